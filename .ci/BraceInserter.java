@@ -15,60 +15,60 @@ import java.util.TreeMap;
 final class BraceInserter extends TreeScanner<Void, Void> {
   private final CompilationUnitTree unit;
   private final SourcePositions positions;
-  private final TreeMap<Long, String> missing = new TreeMap<>();
+  private final TreeMap<Long, String> bracesByOffset = new TreeMap<>();
 
   private BraceInserter(CompilationUnitTree unit, SourcePositions positions) {
     this.unit = unit;
     this.positions = positions;
   }
 
-  static String add(String text, CompilationUnitTree unit, SourcePositions positions) {
-    BraceInserter braces = new BraceInserter(unit, positions);
-    braces.scan(unit, null);
-    StringBuilder whole = new StringBuilder(text);
-    for (Map.Entry<Long, String> brace : braces.missing.descendingMap().entrySet()) {
-      whole.insert(Math.toIntExact(brace.getKey()), brace.getValue());
+  static String insertBraces(String text, CompilationUnitTree unit, SourcePositions positions) {
+    BraceInserter inserter = new BraceInserter(unit, positions);
+    inserter.scan(unit, null);
+    StringBuilder result = new StringBuilder(text);
+    for (Map.Entry<Long, String> brace : inserter.bracesByOffset.descendingMap().entrySet()) {
+      result.insert(Math.toIntExact(brace.getKey()), brace.getValue());
     }
-    return whole.toString();
+    return result.toString();
   }
 
   private void enclose(StatementTree body) {
     if (body != null && !(body instanceof BlockTree)) {
-      missing.merge(positions.getStartPosition(unit, body), "{", String::concat);
-      missing.merge(positions.getEndPosition(unit, body), "}", String::concat);
+      bracesByOffset.merge(positions.getStartPosition(unit, body), "{", String::concat);
+      bracesByOffset.merge(positions.getEndPosition(unit, body), "}", String::concat);
     }
   }
 
   @Override
-  public Void visitIf(IfTree tree, Void none) {
+  public Void visitIf(IfTree tree, Void unused) {
     enclose(tree.getThenStatement());
     if (!(tree.getElseStatement() instanceof IfTree)) {
       enclose(tree.getElseStatement());
     }
-    return super.visitIf(tree, none);
+    return super.visitIf(tree, unused);
   }
 
   @Override
-  public Void visitForLoop(ForLoopTree tree, Void none) {
+  public Void visitForLoop(ForLoopTree tree, Void unused) {
     enclose(tree.getStatement());
-    return super.visitForLoop(tree, none);
+    return super.visitForLoop(tree, unused);
   }
 
   @Override
-  public Void visitEnhancedForLoop(EnhancedForLoopTree tree, Void none) {
+  public Void visitEnhancedForLoop(EnhancedForLoopTree tree, Void unused) {
     enclose(tree.getStatement());
-    return super.visitEnhancedForLoop(tree, none);
+    return super.visitEnhancedForLoop(tree, unused);
   }
 
   @Override
-  public Void visitWhileLoop(WhileLoopTree tree, Void none) {
+  public Void visitWhileLoop(WhileLoopTree tree, Void unused) {
     enclose(tree.getStatement());
-    return super.visitWhileLoop(tree, none);
+    return super.visitWhileLoop(tree, unused);
   }
 
   @Override
-  public Void visitDoWhileLoop(DoWhileLoopTree tree, Void none) {
+  public Void visitDoWhileLoop(DoWhileLoopTree tree, Void unused) {
     enclose(tree.getStatement());
-    return super.visitDoWhileLoop(tree, none);
+    return super.visitDoWhileLoop(tree, unused);
   }
 }

@@ -44,7 +44,7 @@ import javax.tools.ToolProvider;
 final class JavaRules extends TreePathScanner<Void, Boolean> {
   private static final int METHOD_LINES_MAX = 70;
   private static final int COLUMNS_MAX = 100;
-  private static final Set<String> CLOCKS_AND_DICE =
+  private static final Set<String> IMPURE_CALLS =
       Set.of(
           "System.exit",
           "System.currentTimeMillis",
@@ -62,7 +62,8 @@ final class JavaRules extends TreePathScanner<Void, Boolean> {
           "ZonedDateTime.now",
           "OffsetDateTime.now");
   private static final Pattern QUALIFIED_TYPE = Pattern.compile("[a-z]+(\\.[a-z_0-9]+)+\\.[A-Z].*");
-  private static final Set<String> DICE = Set.of("Random", "SplittableRandom", "SecureRandom");
+  private static final Set<String> RANDOM_TYPES =
+      Set.of("Random", "SplittableRandom", "SecureRandom");
   private static final Set<String> PROCESS_STATE =
       Set.of(
           "System.out",
@@ -74,28 +75,28 @@ final class JavaRules extends TreePathScanner<Void, Boolean> {
 
   private final Path root;
   private final String file;
-  private final List<Tidy.Finding> found;
+  private final List<Tidy.Finding> findings;
   private final Layer layer;
-  private final boolean test;
+  private final boolean isTest;
   private CompilationUnitTree unit;
   private DocTrees trees;
   private List<String> lines;
   private String text;
 
-  JavaRules(Path root, String file, List<Tidy.Finding> found) {
+  JavaRules(Path root, String file, List<Tidy.Finding> findings) {
     this.root = root;
     this.file = file;
-    this.found = found;
+    this.findings = findings;
     this.layer = Layer.of(file);
-    this.test = file.contains("src/test/");
+    this.isTest = file.contains("src/test/");
   }
 
   /**
    * Checks the source and returns its text. If {@code apply} is set, formats the file in place
    * first and returns the formatted text.
    */
-  String check(String given, boolean apply) throws IOException {
-    text = given;
+  String check(String source, boolean apply) throws IOException {
+    text = source;
     if (!parse()) {
       return text;
     }
@@ -109,7 +110,7 @@ final class JavaRules extends TreePathScanner<Void, Boolean> {
   }
 
   private boolean parse() throws IOException {
-    DiagnosticCollector<JavaFileObject> problems = new DiagnosticCollector<>();
+    DiagnosticCollector<JavaFileObject> diagnostics = new DiagnosticCollector<>();
     var source =
         new SimpleJavaFileObject(URI.create("string:///" + file), JavaFileObject.Kind.SOURCE) {
           @Override
@@ -120,17 +121,17 @@ final class JavaRules extends TreePathScanner<Void, Boolean> {
     JavaCompiler compiler = ToolProvider.getSystemJavaCompiler();
     JavacTask task =
         (JavacTask)
-            compiler.getTask(null, null, problems, List.of("-proc:none"), null, List.of(source));
+            compiler.getTask(null, null, diagnostics, List.of("-proc:none"), null, List.of(source));
     unit = task.parse().iterator().next();
     trees = DocTrees.instance(task);
     List<Tidy.Finding> errors =
-        problems.getDiagnostics().stream()
+        diagnostics.getDiagnostics().stream()
             .filter(problem -> problem.getKind() == Diagnostic.Kind.ERROR)
             .map(
                 error ->
                     new Tidy.Finding(file, error.getLineNumber(), error.getMessage(Locale.ROOT)))
             .toList();
-    found.addAll(errors);
+    findings.addAll(errors);
     return errors.isEmpty();
   }
 
@@ -150,56 +151,59 @@ final class JavaRules extends TreePathScanner<Void, Boolean> {
 
   private void format(boolean apply) throws IOException {
     try {
-      String enclosed = BraceInserter.add(text, unit, trees.getSourcePositions());
-      String wanted = formatUntilStable(enclosed);
-      if (wanted.equals(text)) {
+      String withBraces = BraceInserter.insertBraces(text, unit, trees.getSourcePositions());
+      String formatted = formatUntilStable(withBraces);
+      if (formatted.equals(text)) {
         checkColumns();
       } else if (apply) {
-        Files.writeString(root.resolve(file), wanted);
+        Files.writeString(root.resolve(file), formatted);
         System.out.println("formatted " + file);
-        text = wanted;
+        text = formatted;
         checkColumns();
       } else {
-        List<String> have = text.lines().toList();
-        List<String> want = wanted.lines().toList();
-        int same = 0;
-        while (same < have.size() && same < want.size() && have.get(same).equals(want.get(same))) {
-          same++;
+        List<String> actualLines = text.lines().toList();
+        List<String> expectedLines = formatted.lines().toList();
+        int matchingLines = 0;
+        while (matchingLines < actualLines.size()
+            && matchingLines < expectedLines.size()
+            && actualLines.get(matchingLines).equals(expectedLines.get(matchingLines))) {
+          matchingLines++;
         }
-        found.add(new Tidy.Finding(file, same + 1, "not formatted; .ci/format does it"));
+        findings.add(
+            new Tidy.Finding(file, matchingLines + 1, "not formatted; .ci/format does it"));
       }
     } catch (FormatterException e) {
-      found.add(
+      findings.add(
           new Tidy.Finding(
               file, 1, "cannot be formatted: " + e.getMessage().lines().findFirst().orElse("")));
     }
   }
 
   /** Returns the dotted name of an identifier or member selection, or "" for any other tree. */
-  private static String dotted(Tree tree) {
+  private static String dottedName(Tree tree) {
     if (tree instanceof IdentifierTree name) {
       return name.getName().toString();
     }
     if (!(tree instanceof MemberSelectTree select)) {
       return "";
     }
-    return dotted(select.getExpression()) + "." + select.getIdentifier();
+    return dottedName(select.getExpression()) + "." + select.getIdentifier();
   }
 
   private void checkColumns() {
-    int number = 0;
+    int lineNumber = 0;
     for (String line : (Iterable<String>) text.lines()::iterator) {
-      number++;
+      lineNumber++;
       if (line.length() > COLUMNS_MAX && !line.startsWith("import ") && !line.contains("://")) {
-        found.add(
+        findings.add(
             new Tidy.Finding(
-                file, number, line.length() + " columns; a line has at most " + COLUMNS_MAX));
+                file, lineNumber, line.length() + " columns; a line has at most " + COLUMNS_MAX));
       }
     }
   }
 
   private void report(Tree tree, String message) {
-    found.add(new Tidy.Finding(file, lineOf(tree), message));
+    findings.add(new Tidy.Finding(file, lineOf(tree), message));
   }
 
   private long lineOf(Tree tree) {
@@ -212,16 +216,16 @@ final class JavaRules extends TreePathScanner<Void, Boolean> {
   }
 
   @Override
-  public Void visitPackage(PackageTree tree, Boolean open) {
+  public Void visitPackage(PackageTree tree, Boolean isExported) {
     return null;
   }
 
   @Override
-  public Void visitImport(ImportTree tree, Boolean open) {
+  public Void visitImport(ImportTree tree, Boolean isExported) {
     String name = tree.getQualifiedIdentifier().toString();
     if (tree.isModule()) {
       report(tree, "imports a whole module");
-    } else if (!test) {
+    } else if (!isTest) {
       checkLayer(tree, name);
     }
     if (name.equals("java.lang.Thread.sleep")) {
@@ -231,18 +235,18 @@ final class JavaRules extends TreePathScanner<Void, Boolean> {
   }
 
   private void checkLayer(Tree tree, String name) {
-    String problem = layer.problemWith(name);
-    if (problem != null) {
-      report(tree, problem);
+    String violation = layer.findViolation(name);
+    if (violation != null) {
+      report(tree, violation);
     }
   }
 
-  /** {@code open} is true if all enclosing types are visible outside their package. */
+  /** {@code isExported} is true if all enclosing types are visible outside their package. */
   @Override
-  public Void visitClass(ClassTree tree, Boolean open) {
+  public Void visitClass(ClassTree tree, Boolean isExported) {
     Tree parent = getCurrentPath().getParentPath().getLeaf();
-    boolean member = parent instanceof ClassTree || parent instanceof CompilationUnitTree;
-    boolean visible = member && open && isVisible(tree.getModifiers(), parent);
+    boolean isMember = parent instanceof ClassTree || parent instanceof CompilationUnitTree;
+    boolean visible = isMember && isExported && isVisible(tree.getModifiers(), parent);
     if (visible) {
       requireJavadoc(tree, "type " + tree.getSimpleName());
     }
@@ -259,9 +263,9 @@ final class JavaRules extends TreePathScanner<Void, Boolean> {
     return inInterface && !flags.contains(Modifier.PRIVATE);
   }
 
-  private void requireJavadoc(Tree tree, String what) {
-    if (!test && trees.getDocComment(getCurrentPath()) == null) {
-      report(tree, "no Javadoc on " + what);
+  private void requireJavadoc(Tree tree, String description) {
+    if (!isTest && trees.getDocComment(getCurrentPath()) == null) {
+      report(tree, "no Javadoc on " + description);
     }
   }
 
@@ -276,7 +280,7 @@ final class JavaRules extends TreePathScanner<Void, Boolean> {
   }
 
   @Override
-  public Void visitMethod(MethodTree tree, Boolean open) {
+  public Void visitMethod(MethodTree tree, Boolean isExported) {
     long length = lastLineOf(tree) - lineOf(tree) + 1;
     if (length > METHOD_LINES_MAX && !onlyDelegates(tree)) {
       report(
@@ -287,17 +291,17 @@ final class JavaRules extends TreePathScanner<Void, Boolean> {
     boolean overrides =
         tree.getModifiers().getAnnotations().stream()
             .anyMatch(annotation -> annotation.getAnnotationType().toString().equals("Override"));
-    if (open
-        && layer.documentsMethods()
+    if (isExported
+        && layer.requiresMethodJavadoc()
         && !overrides
         && isVisible(tree.getModifiers(), owner)
         && !isCompactConstructor(tree, owner)) {
-      boolean constructor = tree.getReturnType() == null;
+      boolean isConstructor = tree.getReturnType() == null;
       requireJavadoc(
           tree,
-          constructor ? "constructor of " + owner.getSimpleName() : "method " + tree.getName());
+          isConstructor ? "constructor of " + owner.getSimpleName() : "method " + tree.getName());
     }
-    return super.visitMethod(tree, open);
+    return super.visitMethod(tree, isExported);
   }
 
   /** A compact constructor needs no Javadoc, because the record's Javadoc states its contract. */
@@ -307,28 +311,30 @@ final class JavaRules extends TreePathScanner<Void, Boolean> {
     }
     DocSourcePositions positions = trees.getSourcePositions();
     int start = (int) positions.getStartPosition(unit, tree);
-    int body = (int) positions.getStartPosition(unit, tree.getBody());
-    return text.substring(start, body).stripTrailing().endsWith(" " + owner.getSimpleName());
+    int bodyStart = (int) positions.getStartPosition(unit, tree.getBody());
+    return text.substring(start, bodyStart).stripTrailing().endsWith(" " + owner.getSimpleName());
   }
 
   @Override
-  public Void visitSwitch(SwitchTree tree, Boolean open) {
+  public Void visitSwitch(SwitchTree tree, Boolean isExported) {
     checkCases(tree.getCases());
-    return super.visitSwitch(tree, open);
+    return super.visitSwitch(tree, isExported);
   }
 
   @Override
-  public Void visitSwitchExpression(SwitchExpressionTree tree, Boolean open) {
+  public Void visitSwitchExpression(SwitchExpressionTree tree, Boolean isExported) {
     checkCases(tree.getCases());
-    return super.visitSwitchExpression(tree, open);
+    return super.visitSwitchExpression(tree, isExported);
   }
 
   private void checkCases(List<? extends CaseTree> cases) {
     List<? extends CaseLabelTree> labels =
-        cases.stream().flatMap(each -> each.getLabels().stream()).toList();
-    long patterns = labels.stream().filter(PatternCaseLabelTree.class::isInstance).count();
+        cases.stream().flatMap(caseTree -> caseTree.getLabels().stream()).toList();
+    long patternCount = labels.stream().filter(PatternCaseLabelTree.class::isInstance).count();
     for (CaseLabelTree label : labels) {
-      if (label instanceof DefaultCaseLabelTree && patterns > 0 && patterns == labels.size() - 1) {
+      if (label instanceof DefaultCaseLabelTree
+          && patternCount > 0
+          && patternCount == labels.size() - 1) {
         report(
             label,
             "default hides a type that is added later; name the types, or write `case Object"
@@ -338,20 +344,20 @@ final class JavaRules extends TreePathScanner<Void, Boolean> {
   }
 
   @Override
-  public Void visitMethodInvocation(MethodInvocationTree tree, Boolean open) {
-    String name = dotted(tree.getMethodSelect());
+  public Void visitMethodInvocation(MethodInvocationTree tree, Boolean isExported) {
+    String name = dottedName(tree.getMethodSelect());
     checkSleep(tree, name.replaceFirst("^java\\.lang\\.", ""));
-    return super.visitMethodInvocation(tree, open);
+    return super.visitMethodInvocation(tree, isExported);
   }
 
   @Override
-  public Void visitMemberReference(MemberReferenceTree tree, Boolean open) {
-    String name = dotted(tree.getQualifierExpression()) + "." + tree.getName();
-    if (layer.pure && !test && CLOCKS_AND_DICE.contains(name)) {
+  public Void visitMemberReference(MemberReferenceTree tree, Boolean isExported) {
+    String name = dottedName(tree.getQualifierExpression()) + "." + tree.getName();
+    if (layer.pure && !isTest && IMPURE_CALLS.contains(name)) {
       report(tree, name + " in pure code: make it an argument");
     }
     checkSleep(tree, name);
-    return super.visitMemberReference(tree, open);
+    return super.visitMemberReference(tree, isExported);
   }
 
   private void checkSleep(Tree tree, String name) {
@@ -369,40 +375,40 @@ final class JavaRules extends TreePathScanner<Void, Boolean> {
   }
 
   @Override
-  public Void visitNewClass(NewClassTree tree, Boolean open) {
+  public Void visitNewClass(NewClassTree tree, Boolean isExported) {
     if (layer.pure
-        && !test
+        && !isTest
         && tree.getArguments().isEmpty()
-        && DICE.contains(tree.getIdentifier().toString())) {
+        && RANDOM_TYPES.contains(tree.getIdentifier().toString())) {
       report(tree, "new " + tree.getIdentifier() + "() in pure code: make the seed an argument");
     }
-    return super.visitNewClass(tree, open);
+    return super.visitNewClass(tree, isExported);
   }
 
   @Override
-  public Void visitIdentifier(IdentifierTree tree, Boolean open) {
-    if (layer == Layer.POLICY && !test && tree.getName().contentEquals("Thread")) {
+  public Void visitIdentifier(IdentifierTree tree, Boolean isExported) {
+    if (layer == Layer.POLICY && !isTest && tree.getName().contentEquals("Thread")) {
       report(tree, "Thread in pure code");
     }
     return null;
   }
 
   @Override
-  public Void visitMemberSelect(MemberSelectTree tree, Boolean open) {
-    String name = dotted(tree);
-    boolean outermost = !(getCurrentPath().getParentPath().getLeaf() instanceof MemberSelectTree);
-    if (!test && outermost && QUALIFIED_TYPE.matcher(name).matches()) {
+  public Void visitMemberSelect(MemberSelectTree tree, Boolean isExported) {
+    String name = dottedName(tree);
+    boolean isOutermost = !(getCurrentPath().getParentPath().getLeaf() instanceof MemberSelectTree);
+    if (!isTest && isOutermost && QUALIFIED_TYPE.matcher(name).matches()) {
       checkLayer(tree, name);
     }
-    if (!test
+    if (!isTest
         && layer.pure
-        && CLOCKS_AND_DICE.contains(name.replaceFirst("^java\\.([a-z]+\\.)+", ""))) {
+        && IMPURE_CALLS.contains(name.replaceFirst("^java\\.([a-z]+\\.)+", ""))) {
       report(tree, name + " in pure code: make it an argument");
     }
-    if (!test && layer == Layer.POLICY && PROCESS_STATE.contains(name)) {
+    if (!isTest && layer == Layer.POLICY && PROCESS_STATE.contains(name)) {
       report(tree, name + " in pure code");
     }
-    return super.visitMemberSelect(tree, open);
+    return super.visitMemberSelect(tree, isExported);
   }
 }
 
@@ -433,19 +439,21 @@ enum Layer {
           + "dev.mosey.runtime.|dev.mosey.sim."),
   OTHER("", false, "", "");
 
-  private static final Pattern ROOTS =
+  private static final Pattern ROOT_PACKAGES =
       Pattern.compile("(java|javax|jdk|com|org|net|io|dev|info|scala)\\..*");
 
   private final String directory;
   final boolean pure;
-  private final List<String> allowed;
-  private final List<String> banned;
+  private final List<String> allowedPrefixes;
+  private final List<String> bannedPrefixes;
 
-  Layer(String directory, boolean pure, String allowed, String banned) {
+  Layer(String directory, boolean pure, String allowedPrefixes, String bannedPrefixes) {
     this.directory = directory;
     this.pure = pure;
-    this.allowed = Stream.of(allowed.split("\\|")).filter(prefix -> !prefix.isEmpty()).toList();
-    this.banned = Stream.of(banned.split("\\|")).filter(prefix -> !prefix.isEmpty()).toList();
+    this.allowedPrefixes =
+        Stream.of(allowedPrefixes.split("\\|")).filter(prefix -> !prefix.isEmpty()).toList();
+    this.bannedPrefixes =
+        Stream.of(bannedPrefixes.split("\\|")).filter(prefix -> !prefix.isEmpty()).toList();
   }
 
   static Layer of(String file) {
@@ -456,18 +464,18 @@ enum Layer {
   }
 
   /** True if other modules use this one as an API, so that its public methods need Javadoc. */
-  boolean documentsMethods() {
+  boolean requiresMethodJavadoc() {
     return this == PROTOCOL || this == POLICY;
   }
 
   /** Returns an error message if this layer must not refer to the class, or null if it may. */
-  String problemWith(String name) {
-    if (!ROOTS.matcher(name).matches()) {
+  String findViolation(String name) {
+    if (!ROOT_PACKAGES.matcher(name).matches()) {
       return null;
     }
-    boolean refused =
-        banned.stream().anyMatch(name::startsWith)
-            || !allowed.isEmpty() && allowed.stream().noneMatch(name::startsWith);
-    return refused ? directory + " must not see " + name : null;
+    boolean isForbidden =
+        bannedPrefixes.stream().anyMatch(name::startsWith)
+            || !allowedPrefixes.isEmpty() && allowedPrefixes.stream().noneMatch(name::startsWith);
+    return isForbidden ? directory + " must not see " + name : null;
   }
 }

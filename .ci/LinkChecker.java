@@ -14,10 +14,10 @@ final class LinkChecker {
   private LinkChecker() {}
 
   /** Adds a finding for each broken link. External links are not checked. */
-  static void check(Path root, String file, List<Tidy.Finding> found) throws IOException {
-    int number = 0;
-    for (String line : prose(root.resolve(file))) {
-      number++;
+  static void check(Path root, String file, List<Tidy.Finding> findings) throws IOException {
+    int lineNumber = 0;
+    for (String line : readProseLines(root.resolve(file))) {
+      lineNumber++;
       Matcher link = LINK.matcher(line.replaceAll("`[^`]*`", ""));
       while (link.find()) {
         Path target = root.resolve(file);
@@ -26,30 +26,30 @@ final class LinkChecker {
         }
         if (!Files.exists(target)
             || !link.group(2).isEmpty() && !hasHeading(target, link.group(2))) {
-          found.add(new Tidy.Finding(file, number, "leads to nothing: " + link.group()));
+          findings.add(new Tidy.Finding(file, lineNumber, "leads to nothing: " + link.group()));
         }
       }
     }
   }
 
   /** Returns the lines of the file, with the lines of fenced code blocks blanked. */
-  private static List<String> prose(Path file) throws IOException {
+  private static List<String> readProseLines(Path file) throws IOException {
     List<String> lines = new ArrayList<>();
-    boolean code = false;
+    boolean inCodeBlock = false;
     for (String line : Files.readAllLines(file)) {
-      boolean fence = line.startsWith("```");
-      lines.add(code || fence ? "" : line);
-      code ^= fence;
+      boolean isFence = line.startsWith("```");
+      lines.add(inCodeBlock || isFence ? "" : line);
+      inCodeBlock ^= isFence;
     }
     return lines;
   }
 
   /** True if the file has a heading with the given GitHub-style anchor. */
-  private static boolean hasHeading(Path file, String name) throws IOException {
-    return prose(file).stream()
+  private static boolean hasHeading(Path file, String anchor) throws IOException {
+    return readProseLines(file).stream()
         .filter(line -> line.startsWith("#"))
         .map(line -> line.replaceFirst("#+ +", "").toLowerCase(Locale.ROOT))
         .map(heading -> heading.replaceAll("[^\\p{L}\\p{N} _-]", "").replace(' ', '-'))
-        .anyMatch(name::equals);
+        .anyMatch(anchor::equals);
   }
 }

@@ -68,23 +68,25 @@ public final class QuickJars {
   private static final byte[] SERIALIZABLE_LAMBDA =
       "altMetafactory".getBytes(StandardCharsets.US_ASCII);
 
-  private static final byte[] SIGNED = "Lscala/reflect/Scala".getBytes(StandardCharsets.US_ASCII);
-  private static final Pattern SCALA = Pattern.compile("Lscala/reflect/Scala(Long)?Signature;");
+  private static final byte[] SCALA_SIGNATURE_PREFIX =
+      "Lscala/reflect/Scala".getBytes(StandardCharsets.US_ASCII);
+  private static final Pattern SCALA_SIGNATURE =
+      Pattern.compile("Lscala/reflect/Scala(Long)?Signature;");
 
   /** The libraries' licences require a notice in modified jars. */
-  private static final String NOTICE = "META-INF/CHANGED-FOR-MOSEY";
+  private static final String NOTICE_PATH = "META-INF/CHANGED-FOR-MOSEY";
 
-  private static final String NOTICED =
+  private static final String NOTICE_TEXT =
       """
       Rewritten so that a JVM starts quicker with it: lambdas can't be serialized, comments in
       reference.conf, signatures, most of the manifest and what only compilers and debuggers read
       of classes are gone, and classes for Java 5 are for Java 8. It does the same otherwise.
       """;
 
-  private static final Pattern SIGNATURE = Pattern.compile("META-INF/[^/]+\\.(SF|RSA|DSA|EC)");
+  private static final Pattern JAR_SIGNATURE = Pattern.compile("META-INF/[^/]+\\.(SF|RSA|DSA|EC)");
 
   /** Manifest attributes that affect class loading or supply the version that Mosey reports. */
-  private static final List<Attributes.Name> KEPT =
+  private static final List<Attributes.Name> RETAINED_ATTRIBUTES =
       List.of(Attributes.Name.MULTI_RELEASE, Attributes.Name.IMPLEMENTATION_VERSION);
 
   private static final Pattern COMMENT = Pattern.compile("(?m)^[ \\t]*(#|//).*\\R");
@@ -98,14 +100,14 @@ public final class QuickJars {
           ConstantDescs.CD_MethodHandle,
           ConstantDescs.CD_MethodType);
 
-  private final ClassFile classes;
+  private final ClassFile classFile;
 
-  private QuickJars(ClassLoader all) {
-    classes =
+  private QuickJars(ClassLoader classLoader) {
+    classFile =
         ClassFile.of(
             ClassFile.ConstantPoolSharingOption.NEW_POOL,
             ClassFile.ClassHierarchyResolverOption.of(
-                ClassHierarchyResolver.ofResourceParsing(all)
+                ClassHierarchyResolver.ofResourceParsing(classLoader)
                     .orElse(ClassHierarchyResolver.defaultResolver())
                     .cached(ConcurrentHashMap::new)));
   }
@@ -113,19 +115,19 @@ public final class QuickJars {
   /** Rewrites all jars in the directory {@code args[0]}. */
   public static void main(String[] args) throws IOException {
     List<Path> jars = new ArrayList<>();
-    try (DirectoryStream<Path> found = Files.newDirectoryStream(Path.of(args[0]), "*.jar")) {
-      found.forEach(jars::add);
+    try (DirectoryStream<Path> entries = Files.newDirectoryStream(Path.of(args[0]), "*.jar")) {
+      entries.forEach(jars::add);
     }
-    List<URL> places = new ArrayList<>();
+    List<URL> urls = new ArrayList<>();
     for (Path jar : jars) {
-      places.add(jar.toUri().toURL());
+      urls.add(jar.toUri().toURL());
     }
-    try (URLClassLoader all = new URLClassLoader(places.toArray(URL[]::new))) {
-      QuickJars quick = new QuickJars(all);
-      jars.parallelStream().forEach(quick::rewriteOrFail);
+    try (URLClassLoader classLoader = new URLClassLoader(urls.toArray(URL[]::new))) {
+      QuickJars rewriter = new QuickJars(classLoader);
+      jars.parallelStream().forEach(rewriter::rewriteOrFail);
     }
     for (Path jar : jars) {
-      Files.move(rewrittenOf(jar), jar, StandardCopyOption.REPLACE_EXISTING);
+      Files.move(temporaryPath(jar), jar, StandardCopyOption.REPLACE_EXISTING);
     }
   }
 
@@ -133,83 +135,88 @@ public final class QuickJars {
    * Returns the temporary path of the rewritten jar. The original stays in place until all jars are
    * done, because rewriting the other jars reads its classes.
    */
-  private static Path rewrittenOf(Path jar) {
+  private static Path temporaryPath(Path jar) {
     return jar.resolveSibling(jar.getFileName() + ".new");
   }
 
   private void rewriteOrFail(Path jar) {
     try {
       rewrite(jar);
-    } catch (IOException failed) {
-      throw new UncheckedIOException(failed);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
   }
 
   private void rewrite(Path jar) throws IOException {
-    FileTime time = Files.getLastModifiedTime(jar);
-    Path written = rewrittenOf(jar);
-    try (ZipFile from = new ZipFile(jar.toFile());
-        ZipOutputStream to = new ZipOutputStream(Files.newOutputStream(written))) {
-      to.setLevel(Deflater.BEST_SPEED);
-      for (ZipEntry entry : Collections.list(from.entries())) {
-        if (!SIGNATURE.matcher(entry.getName()).matches() && !entry.getName().equals(NOTICE)) {
-          ZipEntry same = new ZipEntry(entry.getName());
-          same.setTimeLocal(entry.getTimeLocal());
-          to.putNextEntry(same);
-          to.write(rewritten(entry.getName(), from.getInputStream(entry).readAllBytes()));
+    FileTime modifiedTime = Files.getLastModifiedTime(jar);
+    Path temporaryJar = temporaryPath(jar);
+    try (ZipFile in = new ZipFile(jar.toFile());
+        ZipOutputStream out = new ZipOutputStream(Files.newOutputStream(temporaryJar))) {
+      out.setLevel(Deflater.BEST_SPEED);
+      for (ZipEntry entry : Collections.list(in.entries())) {
+        if (!JAR_SIGNATURE.matcher(entry.getName()).matches()
+            && !entry.getName().equals(NOTICE_PATH)) {
+          ZipEntry copy = new ZipEntry(entry.getName());
+          copy.setTimeLocal(entry.getTimeLocal());
+          out.putNextEntry(copy);
+          out.write(rewriteEntry(entry.getName(), in.getInputStream(entry).readAllBytes()));
         }
       }
-      ZipEntry notice = new ZipEntry(NOTICE);
-      notice.setTimeLocal(LocalDateTime.ofInstant(time.toInstant(), ZoneOffset.UTC));
-      to.putNextEntry(notice);
-      to.write(NOTICED.getBytes(StandardCharsets.UTF_8));
+      ZipEntry notice = new ZipEntry(NOTICE_PATH);
+      notice.setTimeLocal(LocalDateTime.ofInstant(modifiedTime.toInstant(), ZoneOffset.UTC));
+      out.putNextEntry(notice);
+      out.write(NOTICE_TEXT.getBytes(StandardCharsets.UTF_8));
     }
-    Files.setLastModifiedTime(written, time);
+    Files.setLastModifiedTime(temporaryJar, modifiedTime);
   }
 
-  private byte[] rewritten(String name, byte[] bytes) throws IOException {
+  private byte[] rewriteEntry(String name, byte[] bytes) throws IOException {
     if (name.equals("reference.conf")) {
       String text = new String(bytes, StandardCharsets.UTF_8);
       // Keep the comments in Mosey's own file: setpe writes them next to the settings.
-      boolean isPlain = !text.contains("\"\"\"") && !text.contains("\nmosd {");
-      return isPlain
+      boolean canStripComments = !text.contains("\"\"\"") && !text.contains("\nmosd {");
+      return canStripComments
           ? COMMENT.matcher(text).replaceAll("").getBytes(StandardCharsets.UTF_8)
           : bytes;
     }
     if (name.equals(JarFile.MANIFEST_NAME)) {
-      return manifest(bytes);
+      return stripManifest(bytes);
     }
     boolean isClass = name.endsWith(".class") && !name.endsWith("module-info.class");
-    boolean isSlow =
+    boolean needsRewrite =
         isClass
-            && (isOld(bytes) || contains(bytes, SERIALIZABLE_LAMBDA) || contains(bytes, SIGNED));
-    return isSlow ? rewritten(bytes) : bytes;
+            && (isBeforeJava6(bytes)
+                || contains(bytes, SERIALIZABLE_LAMBDA)
+                || contains(bytes, SCALA_SIGNATURE_PREFIX));
+    return needsRewrite ? rewriteClass(bytes) : bytes;
   }
 
-  private static byte[] manifest(byte[] bytes) throws IOException {
-    Attributes all = new Manifest(new ByteArrayInputStream(bytes)).getMainAttributes();
-    Manifest less = new Manifest();
-    less.getMainAttributes().put(Attributes.Name.MANIFEST_VERSION, "1.0");
-    for (Attributes.Name kept : KEPT) {
-      if (all.containsKey(kept)) {
-        less.getMainAttributes().put(kept, all.getValue(kept));
+  private static byte[] stripManifest(byte[] bytes) throws IOException {
+    Attributes attributes = new Manifest(new ByteArrayInputStream(bytes)).getMainAttributes();
+    Manifest strippedManifest = new Manifest();
+    strippedManifest.getMainAttributes().put(Attributes.Name.MANIFEST_VERSION, "1.0");
+    for (Attributes.Name name : RETAINED_ATTRIBUTES) {
+      if (attributes.containsKey(name)) {
+        strippedManifest.getMainAttributes().put(name, attributes.getValue(name));
       }
     }
-    ByteArrayOutputStream written = new ByteArrayOutputStream();
-    less.write(written);
-    return written.toByteArray();
+    ByteArrayOutputStream out = new ByteArrayOutputStream();
+    strippedManifest.write(out);
+    return out.toByteArray();
   }
 
-  private byte[] rewritten(byte[] bytes) {
-    ClassTransform plain =
-        ClassTransform.transformingMethodBodies(QuickJars::withPlainLambda)
-            .andThen(QuickJars::withoutSignature);
-    ClassTransform newer =
-        (to, element) -> to.with(isVersion(element) ? ClassFileVersion.of(JAVA_8, 0) : element);
+  private byte[] rewriteClass(byte[] bytes) {
+    ClassTransform simplification =
+        ClassTransform.transformingMethodBodies(QuickJars::simplifyCode)
+            .andThen(QuickJars::stripScalaSignature);
+    ClassTransform versionUpgrade =
+        (builder, element) ->
+            builder.with(isVersion(element) ? ClassFileVersion.of(JAVA_8, 0) : element);
     try {
-      ClassModel read = classes.parse(bytes);
-      return classes.transformClass(read, isOld(bytes) ? plain.andThen(newer) : plain);
-    } catch (IllegalArgumentException notUnderstood) {
+      ClassModel model = classFile.parse(bytes);
+      return classFile.transformClass(
+          model, isBeforeJava6(bytes) ? simplification.andThen(versionUpgrade) : simplification);
+    } catch (IllegalArgumentException e) {
       return bytes; // The unmodified class still works; it only loads more slowly.
     }
   }
@@ -218,29 +225,32 @@ public final class QuickJars {
    * Drops Scala signature annotations, which use memory although only the Scala compiler reads
    * them.
    */
-  private static void withoutSignature(ClassBuilder to, ClassElement element) {
-    if (element instanceof RuntimeVisibleAnnotationsAttribute all) {
-      List<Annotation> kept =
-          all.annotations().stream()
-              .filter(each -> !SCALA.matcher(each.className().stringValue()).matches())
+  private static void stripScalaSignature(ClassBuilder builder, ClassElement element) {
+    if (element instanceof RuntimeVisibleAnnotationsAttribute attribute) {
+      List<Annotation> otherAnnotations =
+          attribute.annotations().stream()
+              .filter(
+                  annotation ->
+                      !SCALA_SIGNATURE.matcher(annotation.className().stringValue()).matches())
               .toList();
-      if (!kept.isEmpty()) {
-        to.with(RuntimeVisibleAnnotationsAttribute.of(kept));
+      if (!otherAnnotations.isEmpty()) {
+        builder.with(RuntimeVisibleAnnotationsAttribute.of(otherAnnotations));
       }
     } else {
-      to.with(element);
+      builder.with(element);
     }
   }
 
-  private static void withPlainLambda(CodeBuilder to, CodeElement element) {
+  private static void simplifyCode(CodeBuilder builder, CodeElement element) {
     if (element instanceof InvokeDynamicInstruction call
         && call.bootstrapMethod().methodName().equals("altMetafactory")
         && isOnlySerializable(call.bootstrapArgs())) {
-      ConstantDesc[] plain = call.bootstrapArgs().subList(0, 3).toArray(ConstantDesc[]::new);
+      ConstantDesc[] arguments = call.bootstrapArgs().subList(0, 3).toArray(ConstantDesc[]::new);
       String name = call.name().stringValue();
-      to.invokedynamic(DynamicCallSiteDesc.of(PLAIN_LAMBDA, name, call.typeSymbol(), plain));
+      builder.invokedynamic(
+          DynamicCallSiteDesc.of(PLAIN_LAMBDA, name, call.typeSymbol(), arguments));
     } else if (!(element instanceof LocalVariable || element instanceof LocalVariableType)) {
-      to.with(element);
+      builder.with(element);
     }
   }
 
@@ -260,17 +270,17 @@ public final class QuickJars {
     return element instanceof ClassFileVersion;
   }
 
-  private static boolean isOld(byte[] bytes) {
+  private static boolean isBeforeJava6(byte[] bytes) {
     return ((bytes[6] & 0xff) << 8 | bytes[7] & 0xff) < JAVA_6;
   }
 
-  private static boolean contains(byte[] bytes, byte[] wanted) {
-    for (int start = 0; start <= bytes.length - wanted.length; start++) {
-      int same = 0;
-      while (same < wanted.length && bytes[start + same] == wanted[same]) {
-        same++;
+  private static boolean contains(byte[] bytes, byte[] pattern) {
+    for (int start = 0; start <= bytes.length - pattern.length; start++) {
+      int matchLength = 0;
+      while (matchLength < pattern.length && bytes[start + matchLength] == pattern[matchLength]) {
+        matchLength++;
       }
-      if (same == wanted.length) {
+      if (matchLength == pattern.length) {
         return true;
       }
     }

@@ -33,7 +33,7 @@ public final class Tidy {
       Pattern.compile(".*\\.(java|c|h|sh|py|xml|conf|ya?ml|service|properties)|.*/[^.]+");
 
   // The literals are split so that this file does not match its own patterns.
-  private static final Pattern UNFINISHED =
+  private static final Pattern UNFINISHED_MARKER =
       Pattern.compile("\\b(TO" + "DO|FIX" + "ME|X" + "XX)\\b");
   private static final Pattern MACHINE_PATH =
       Pattern.compile(
@@ -48,7 +48,7 @@ public final class Tidy {
   private final Path root;
   private final boolean apply;
   private final Collection<Finding> findings = new ConcurrentLinkedQueue<>();
-  private final Set<String> passed = ConcurrentHashMap.newKeySet();
+  private final Set<String> passedKeys = ConcurrentHashMap.newKeySet();
 
   private Tidy(Path root, boolean apply) {
     this.root = root;
@@ -86,56 +86,56 @@ public final class Tidy {
       } else if (!argument.startsWith("-") && root == null) {
         root = Path.of(argument);
       } else {
-        throw usage("cannot use the argument '" + argument + "'");
+        throw exitWithUsage("cannot use the argument '" + argument + "'");
       }
     }
     root = (root == null ? Path.of("") : root).toAbsolutePath().normalize();
     if (!Files.isDirectory(root)) {
-      throw usage("no directory: " + root);
+      throw exitWithUsage("no directory: " + root);
     }
     System.exit(new Tidy(root, apply).run());
   }
 
-  private static RuntimeException usage(String problem) {
+  private static RuntimeException exitWithUsage(String problem) {
     System.err.println("Tidy: " + problem + "; usage: Tidy [--apply] [ROOT]");
     System.exit(2);
     throw new IllegalStateException("unreachable");
   }
 
   private int run() throws IOException {
-    long started = System.nanoTime();
+    long startNanos = System.nanoTime();
     List<String> files = listFiles();
     Path cache = root.resolve("target/tidy/passed");
-    Set<String> passedBefore =
+    Set<String> cachedKeys =
         Files.exists(cache) ? Set.copyOf(Files.readAllLines(cache)) : Set.<String>of();
-    StringBuilder own = new StringBuilder();
-    for (String name : List.of(".ci/Braces.java", ".ci/Tidy.java", ".ci/JavaRules.java")) {
+    StringBuilder ruleSources = new StringBuilder();
+    for (String name : List.of(".ci/BraceInserter.java", ".ci/Tidy.java", ".ci/JavaRules.java")) {
       if (Files.exists(root.resolve(name))) {
-        own.append(read(root.resolve(name)));
+        ruleSources.append(read(root.resolve(name)));
       }
     }
-    String rules = hash(own.toString());
-    files.parallelStream().forEach(file -> check(file, rules, passedBefore));
+    String rulesHash = hash(ruleSources.toString());
+    files.parallelStream().forEach(file -> check(file, rulesHash, cachedKeys));
     // Link checks are not cached, because a change to another file can break a link.
-    List<Finding> broken = new ArrayList<>();
+    List<Finding> brokenLinks = new ArrayList<>();
     for (String file : files) {
       if (file.endsWith(".md")) {
-        LinkChecker.check(root, file, broken);
+        LinkChecker.check(root, file, brokenLinks);
       }
     }
-    findings.addAll(broken);
+    findings.addAll(brokenLinks);
     if (Files.isDirectory(cache.getParent())) {
-      Files.write(cache, new TreeSet<>(passed));
+      Files.write(cache, new TreeSet<>(passedKeys));
     }
-    TreeSet<Finding> sorted = new TreeSet<>(findings);
-    sorted.forEach(System.out::println);
+    TreeSet<Finding> sortedFindings = new TreeSet<>(findings);
+    sortedFindings.forEach(System.out::println);
     System.out.printf(
         Locale.ROOT,
         "Tidy: %d files, %d findings, %.1f s%n",
         files.size(),
-        sorted.size(),
-        (System.nanoTime() - started) / 1e9);
-    return sorted.isEmpty() ? 0 : 1;
+        sortedFindings.size(),
+        (System.nanoTime() - startNanos) / 1e9);
+    return sortedFindings.isEmpty() ? 0 : 1;
   }
 
   /**
@@ -161,10 +161,10 @@ public final class Tidy {
       if (process.waitFor() == 0) {
         return Stream.of(names.split("\0")).filter(this::isFile).distinct().toList();
       }
-    } catch (IOException absent) {
+    } catch (IOException e) {
       // Git is not installed; walk the directory tree instead.
-    } catch (InterruptedException interrupted) {
-      throw new IOException("interrupted while git listed the files", interrupted);
+    } catch (InterruptedException e) {
+      throw new IOException("interrupted while git listed the files", e);
     }
     try (Stream<Path> paths = Files.walk(root)) {
       return paths
@@ -180,7 +180,7 @@ public final class Tidy {
   }
 
   /** Checks one file, unless the same content passed the same checks before. */
-  private void check(String file, String rules, Set<String> passedBefore) {
+  private void check(String file, String rulesHash, Set<String> cachedKeys) {
     try {
       if (Files.size(root.resolve(file)) > TEXT_BYTES_MAX) {
         return;
@@ -189,20 +189,20 @@ public final class Tidy {
       if (text.indexOf('\0') >= 0) {
         return;
       }
-      String key = hash(rules, file, text);
-      if (!passedBefore.contains(key)) {
-        List<Finding> found = new ArrayList<>();
-        checkText(file, text, found);
+      String key = hash(rulesHash, file, text);
+      if (!cachedKeys.contains(key)) {
+        List<Finding> fileFindings = new ArrayList<>();
+        checkText(file, text, fileFindings);
         if (file.endsWith(".java")) {
-          text = new JavaRules(root, file, found).check(text, apply);
+          text = new JavaRules(root, file, fileFindings).check(text, apply);
         }
-        findings.addAll(found);
-        if (!found.isEmpty()) {
+        findings.addAll(fileFindings);
+        if (!fileFindings.isEmpty()) {
           return;
         }
-        key = hash(rules, file, text);
+        key = hash(rulesHash, file, text);
       }
-      passed.add(key);
+      passedKeys.add(key);
     } catch (IOException e) {
       throw new UncheckedIOException(file, e);
     }
@@ -225,26 +225,29 @@ public final class Tidy {
     }
   }
 
-  private void checkText(String file, String text, List<Finding> found) {
-    boolean source = SOURCE_SUFFIX.matcher("/" + file).matches();
+  private void checkText(String file, String text, List<Finding> fileFindings) {
+    boolean isSource = SOURCE_SUFFIX.matcher("/" + file).matches();
     // Flag references to the checkout directory, unless its path is as generic as / or /tmp/x.
-    String here = root.getNameCount() >= 2 && !root.startsWith("/tmp") ? root + "/" : null;
-    int number = 0;
+    String checkoutPath = root.getNameCount() >= 2 && !root.startsWith("/tmp") ? root + "/" : null;
+    int lineNumber = 0;
     for (String line : (Iterable<String>) text.lines()::iterator) {
-      number++;
-      if (source && UNFINISHED.matcher(line).find()) {
-        found.add(
-            new Finding(
-                file, number, "unfinished work marked in the source: do it or describe the limit"));
-      }
-      if (MACHINE_PATH.matcher(line).find() || here != null && line.contains(here)) {
-        found.add(new Finding(file, number, "names a directory of one machine"));
-      }
-      if (REGISTRY_HOST.matcher(line).find()) {
-        found.add(
+      lineNumber++;
+      if (isSource && UNFINISHED_MARKER.matcher(line).find()) {
+        fileFindings.add(
             new Finding(
                 file,
-                number,
+                lineNumber,
+                "unfinished work marked in the source: do it or describe the limit"));
+      }
+      if (MACHINE_PATH.matcher(line).find()
+          || checkoutPath != null && line.contains(checkoutPath)) {
+        fileFindings.add(new Finding(file, lineNumber, "names a directory of one machine"));
+      }
+      if (REGISTRY_HOST.matcher(line).find()) {
+        fileFindings.add(
+            new Finding(
+                file,
+                lineNumber,
                 "names the host of a package registry; leave it to the user's settings"));
       }
     }

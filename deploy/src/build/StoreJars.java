@@ -36,26 +36,26 @@ public final class StoreJars {
   }
 
   private static void rewrite(Path jar, LocalDateTime time) throws IOException {
-    Path written = jar.resolveSibling(jar.getFileName() + ".new");
-    try (ZipFile from = new ZipFile(jar.toFile());
-        ZipOutputStream to = new ZipOutputStream(Files.newOutputStream(written))) {
-      to.setMethod(ZipOutputStream.STORED);
+    Path tempFile = jar.resolveSibling(jar.getFileName() + ".new");
+    try (ZipFile source = new ZipFile(jar.toFile());
+        ZipOutputStream out = new ZipOutputStream(Files.newOutputStream(tempFile))) {
+      out.setMethod(ZipOutputStream.STORED);
       // Some jar readers expect the META-INF entries first.
       Comparator<ZipEntry> order =
           Comparator.comparing((ZipEntry entry) -> !entry.getName().startsWith("META-INF/"))
               .thenComparing(ZipEntry::getName);
-      for (ZipEntry entry : from.stream().sorted(order).toList()) {
-        byte[] bytes = from.getInputStream(entry).readAllBytes();
-        CRC32 sum = new CRC32();
-        sum.update(bytes);
-        ZipEntry same = new ZipEntry(entry.getName());
-        same.setTimeLocal(time);
-        same.setSize(bytes.length);
-        same.setCrc(sum.getValue());
-        to.putNextEntry(same);
-        to.write(bytes);
+      for (ZipEntry entry : source.stream().sorted(order).toList()) {
+        byte[] bytes = source.getInputStream(entry).readAllBytes();
+        CRC32 checksum = new CRC32();
+        checksum.update(bytes);
+        ZipEntry storedEntry = new ZipEntry(entry.getName());
+        storedEntry.setTimeLocal(time);
+        storedEntry.setSize(bytes.length);
+        storedEntry.setCrc(checksum.getValue());
+        out.putNextEntry(storedEntry);
+        out.write(bytes);
       }
     }
-    Files.move(written, jar, StandardCopyOption.REPLACE_EXISTING);
+    Files.move(tempFile, jar, StandardCopyOption.REPLACE_EXISTING);
   }
 }

@@ -20,54 +20,61 @@ final class BacklogBench {
   private static final int JOBS = 200_000;
   private static final int QUICK_JOBS = 2_000;
   private static final int CLIENTS = 40;
-  private static final int LENGTH = 2_000;
-  private static final int STARTS = 3;
+  private static final int ARGUMENT_LENGTH = 2_000;
+  private static final int RESTARTS = 3;
 
   private BacklogBench() {}
 
   static List<BenchResult> run(Path distribution, boolean quick) throws Exception {
     int jobs = quick ? QUICK_JOBS : JOBS;
-    try (BenchCluster one = new BenchCluster(distribution, 1)) {
-      fill(one, jobs);
-      double filled = ProcessUsage.residentMebibytes(one.daemons());
-      Measurements starts = new Measurements();
-      Measurements resident = new Measurements();
-      for (int i = 0; i < STARTS; i++) {
-        ProcessHandle daemon = one.daemons().getFirst();
+    try (BenchCluster cluster = new BenchCluster(distribution, 1)) {
+      fillQueue(cluster, jobs);
+      double filledMebibytes = ProcessUsage.residentMebibytes(cluster.daemons());
+      Measurements restartSeconds = new Measurements();
+      Measurements residentMebibytes = new Measurements();
+      for (int i = 0; i < RESTARTS; i++) {
+        ProcessHandle daemon = cluster.daemons().getFirst();
         daemon.destroyForcibly();
-        one.await("the daemon to exit", () -> !daemon.isAlive());
-        long begun = System.nanoTime();
-        one.shell.run("mosixd", "start");
-        starts.add((System.nanoTime() - begun) / 1e9);
-        resident.add(ProcessUsage.residentMebibytes(one.daemons()));
+        cluster.await("the daemon to exit", () -> !daemon.isAlive());
+        long startNanos = System.nanoTime();
+        cluster.shell.run("mosixd", "start");
+        restartSeconds.add((System.nanoTime() - startNanos) / 1e9);
+        residentMebibytes.add(ProcessUsage.residentMebibytes(cluster.daemons()));
       }
-      if (!one.get("alpha", "jobs/alpha." + jobs).path("state").asText().equals("held")) {
+      if (!cluster.get("alpha", "jobs/alpha." + jobs).path("state").asText().equals("held")) {
         throw new DemoFailure("the last job is no longer held");
       }
-      String many = "%,d jobs".formatted(jobs);
+      String jobsLabel = "%,d jobs".formatted(jobs);
       return List.of(
-          new BenchResult("backlog", "resident after submitting " + many, filled, "MiB", null, 1),
-          new BenchResult("backlog", "start after kill -9", starts.median(), "s", "< 7", STARTS),
           new BenchResult(
-              "backlog", "resident after the restart", resident.median(), "MiB", "< 1024", STARTS));
+              "backlog", "resident after submitting " + jobsLabel, filledMebibytes, "MiB", null, 1),
+          new BenchResult(
+              "backlog", "start after kill -9", restartSeconds.median(), "s", "< 7", RESTARTS),
+          new BenchResult(
+              "backlog",
+              "resident after the restart",
+              residentMebibytes.median(),
+              "MiB",
+              "< 1024",
+              RESTARTS));
     }
   }
 
-  private static void fill(BenchCluster one, int jobs) throws Exception {
+  private static void fillQueue(BenchCluster cluster, int jobs) throws Exception {
     Callable<Void> client =
         () -> {
-          byte[] word = new byte[LENGTH / 2];
+          byte[] randomBytes = new byte[ARGUMENT_LENGTH / 2];
           for (int i = 0; i < jobs / CLIENTS; i++) {
             // Use unique commands, because the journal would deduplicate identical ones.
-            ThreadLocalRandom.current().nextBytes(word);
-            List<String> command = List.of("echo", HexFormat.of().formatHex(word));
-            one.post("alpha", "jobs", Map.of("command", command, "cwd", "/", "hold", true));
+            ThreadLocalRandom.current().nextBytes(randomBytes);
+            List<String> command = List.of("echo", HexFormat.of().formatHex(randomBytes));
+            cluster.post("alpha", "jobs", Map.of("command", command, "cwd", "/", "hold", true));
           }
           return null;
         };
-    try (ExecutorService threads = Executors.newFixedThreadPool(CLIENTS)) {
-      for (Future<Void> each : threads.invokeAll(Collections.nCopies(CLIENTS, client))) {
-        each.get();
+    try (ExecutorService executor = Executors.newFixedThreadPool(CLIENTS)) {
+      for (Future<Void> future : executor.invokeAll(Collections.nCopies(CLIENTS, client))) {
+        future.get();
       }
     }
   }

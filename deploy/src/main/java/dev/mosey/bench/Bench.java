@@ -21,64 +21,69 @@ import java.util.Map;
  * shared machine are unreliable.
  */
 public final class Bench {
-  private interface Measurement {
+  private interface Benchmark {
     List<BenchResult> run(boolean quick) throws Exception;
   }
 
   private final Path distribution;
-  private final Path output;
+  private final Path outputDirectory;
 
   /** The three-node cluster shared by the benchmarks, or null until first used. */
   private BenchCluster cluster;
 
-  private int moves = Integer.MAX_VALUE;
+  private int migrationsMax = Integer.MAX_VALUE;
 
-  private Bench(Path distribution, Path output) {
+  private Bench(Path distribution, Path outputDirectory) {
     this.distribution = distribution;
-    this.output = output;
+    this.outputDirectory = outputDirectory;
   }
 
   /** {@code Bench DISTRIBUTION OUTPUT-FOLDER [--quick] [--moves=N] [NAME...]}. */
   public static void main(String[] arguments) throws IOException {
     Bench bench =
         new Bench(Path.of(arguments[0]).toAbsolutePath(), Path.of(arguments[1]).toAbsolutePath());
-    Map<String, Measurement> all = bench.all();
+    Map<String, Benchmark> benchmarks = bench.benchmarks();
     List<String> names = new ArrayList<>(Arrays.asList(arguments).subList(2, arguments.length));
     boolean quick = names.removeIf("--quick"::equals);
-    for (String word : List.copyOf(names)) {
-      if (word.matches("--moves=[1-9]\\d{0,5}")) {
-        bench.moves = Integer.parseInt(word.substring("--moves=".length()));
-        names.remove(word);
+    for (String argument : List.copyOf(names)) {
+      if (argument.matches("--moves=[1-9]\\d{0,5}")) {
+        bench.migrationsMax = Integer.parseInt(argument.substring("--moves=".length()));
+        names.remove(argument);
       }
     }
     for (String name : names) {
-      if (!all.containsKey(name)) {
+      if (!benchmarks.containsKey(name)) {
         System.err.println("bench: no benchmark is named " + name);
-        System.err.println("hint: " + String.join(", ", all.keySet()) + ", --quick, --moves=N");
+        System.err.println(
+            "hint: " + String.join(", ", benchmarks.keySet()) + ", --quick, --moves=N");
         System.exit(2);
       }
     }
-    System.exit(bench.measure(all, names.isEmpty() ? all.keySet() : names, quick) ? 0 : 1);
+    System.exit(
+        bench.runBenchmarks(benchmarks, names.isEmpty() ? benchmarks.keySet() : names, quick)
+            ? 0
+            : 1);
   }
 
   /** Runs the named benchmarks and returns true if all of them completed. */
-  private boolean measure(Map<String, Measurement> all, Collection<String> names, boolean quick)
+  private boolean runBenchmarks(
+      Map<String, Benchmark> benchmarks, Collection<String> names, boolean quick)
       throws IOException {
-    List<BenchResult> figures = new ArrayList<>();
-    boolean complete = true;
-    head();
+    List<BenchResult> results = new ArrayList<>();
+    boolean allCompleted = true;
+    printHeader();
     try {
       for (String name : names) {
         try {
-          List<BenchResult> some = all.get(name).run(quick);
-          some.forEach(Bench::print);
-          figures.addAll(some);
-        } catch (DemoFailure failed) {
-          System.err.println("bench: " + name + ": " + failed.getMessage());
-          complete = false;
-        } catch (Exception fault) {
-          System.err.println("bench: " + name + ": " + fault);
-          complete = false;
+          List<BenchResult> benchmarkResults = benchmarks.get(name).run(quick);
+          benchmarkResults.forEach(Bench::print);
+          results.addAll(benchmarkResults);
+        } catch (DemoFailure e) {
+          System.err.println("bench: " + name + ": " + e.getMessage());
+          allCompleted = false;
+        } catch (Exception e) {
+          System.err.println("bench: " + name + ": " + e);
+          allCompleted = false;
         }
       }
     } finally {
@@ -86,29 +91,30 @@ public final class Bench {
         cluster.close();
       }
     }
-    write(output, figures, quick);
-    return complete;
+    writeJson(outputDirectory, results, quick);
+    return allCompleted;
   }
 
-  private Map<String, Measurement> all() {
-    Map<String, Measurement> all = new LinkedHashMap<>();
-    all.put("spawn", SpawnBench::run);
-    all.put("home", quick -> HomeBench.run(output, quick));
-    all.put("size", quick -> SizeBench.run(output, quick));
-    all.put("backlog", quick -> BacklogBench.run(distribution, quick));
-    all.put("crowd", quick -> ClusterFormationBench.run(distribution, quick));
-    all.put("idle", quick -> IdleBench.run(cluster(), quick));
-    all.put("start", quick -> StartBench.run(cluster(), quick));
-    all.put("typed", quick -> CommandLatencyBench.run(cluster(), quick));
-    all.put("pipe", quick -> PipeBench.run(distribution, quick));
-    all.put("files", quick -> FilesBench.run(distribution, quick));
-    all.put("throughput", quick -> ThroughputBench.run(cluster(), quick));
-    all.put("moves", quick -> MigrationBench.run(cluster(), distribution, quick, moves));
-    all.put("live", quick -> LiveBench.run(cluster(), distribution, quick, moves));
-    all.put("list", quick -> ListBench.run(cluster(), quick));
-    all.put("slurm", quick -> SlurmBench.run(cluster(), distribution, quick));
-    all.put("balance", quick -> BalanceBench.run(distribution, quick));
-    return all;
+  private Map<String, Benchmark> benchmarks() {
+    Map<String, Benchmark> benchmarks = new LinkedHashMap<>();
+    benchmarks.put("spawn", SpawnBench::run);
+    benchmarks.put("home", quick -> HomeBench.run(outputDirectory, quick));
+    benchmarks.put("size", quick -> SizeBench.run(outputDirectory, quick));
+    benchmarks.put("backlog", quick -> BacklogBench.run(distribution, quick));
+    benchmarks.put("crowd", quick -> ClusterFormationBench.run(distribution, quick));
+    benchmarks.put("idle", quick -> IdleBench.run(cluster(), quick));
+    benchmarks.put("start", quick -> StartBench.run(cluster(), quick));
+    benchmarks.put("typed", quick -> CommandLatencyBench.run(cluster(), quick));
+    benchmarks.put("pipe", quick -> PipeBench.run(distribution, quick));
+    benchmarks.put("files", quick -> FilesBench.run(distribution, quick));
+    benchmarks.put("throughput", quick -> ThroughputBench.run(cluster(), quick));
+    benchmarks.put(
+        "moves", quick -> MigrationBench.run(cluster(), distribution, quick, migrationsMax));
+    benchmarks.put("live", quick -> LiveBench.run(cluster(), distribution, quick, migrationsMax));
+    benchmarks.put("list", quick -> ListBench.run(cluster(), quick));
+    benchmarks.put("slurm", quick -> SlurmBench.run(cluster(), distribution, quick));
+    benchmarks.put("balance", quick -> BalanceBench.run(distribution, quick));
+    return benchmarks;
   }
 
   private BenchCluster cluster() throws IOException {
@@ -118,37 +124,37 @@ public final class Bench {
     return cluster;
   }
 
-  private static void head() {
+  private static void printHeader() {
     System.out.printf(
         "%-11s %-40s %10s %-4s %-8s %s%n", "BENCH", "FIGURE", "VALUE", "", "AIM", "SAMPLES");
   }
 
-  private static void print(BenchResult figure) {
+  private static void print(BenchResult result) {
     System.out.printf(
         Locale.ROOT,
         "%-11s %-40s %10s %-4s %-8s %d%s%n",
-        figure.bench(),
-        figure.name(),
-        figure.isAbsent() ? "absent" : String.format(Locale.ROOT, "%.2f", figure.value()),
-        figure.unit(),
-        figure.aim() == null ? "" : figure.aim(),
-        figure.samples(),
-        figure.met() ? "" : "  missed");
+        result.bench(),
+        result.name(),
+        result.isAbsent() ? "absent" : String.format(Locale.ROOT, "%.2f", result.value()),
+        result.unit(),
+        result.aim() == null ? "" : result.aim(),
+        result.samples(),
+        result.meetsTarget() ? "" : "  missed");
   }
 
-  private static void write(Path output, List<BenchResult> figures, boolean quick)
+  private static void writeJson(Path outputDirectory, List<BenchResult> results, boolean quick)
       throws IOException {
-    Map<String, Object> result = new LinkedHashMap<>();
-    result.put("at", Instant.now().toString());
-    result.put("quick", quick);
-    result.put("cores", Runtime.getRuntime().availableProcessors());
-    result.put("load_average", Files.readString(Path.of("/proc/loadavg")).split(" ")[0]);
-    result.put("figures", figures);
-    Files.createDirectories(output);
-    Path file = output.resolve("bench.json");
+    Map<String, Object> report = new LinkedHashMap<>();
+    report.put("at", Instant.now().toString());
+    report.put("quick", quick);
+    report.put("cores", Runtime.getRuntime().availableProcessors());
+    report.put("load_average", Files.readString(Path.of("/proc/loadavg")).split(" ")[0]);
+    report.put("figures", results);
+    Files.createDirectories(outputDirectory);
+    Path file = outputDirectory.resolve("bench.json");
     Files.writeString(
         file,
-        Json.MAPPER.writer().with(SerializationFeature.INDENT_OUTPUT).writeValueAsString(result));
+        Json.MAPPER.writer().with(SerializationFeature.INDENT_OUTPUT).writeValueAsString(report));
     System.out.println("also as JSON: " + file);
   }
 }

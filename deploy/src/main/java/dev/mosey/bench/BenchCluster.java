@@ -25,49 +25,51 @@ import java.util.stream.Stream;
  * nodes and deletes their files.
  */
 final class BenchCluster implements AutoCloseable {
-  private static final long PATIENCE_NANOS = 300_000_000_000L;
+  private static final long TIMEOUT_NANOS = 300_000_000_000L;
 
   private final Path directory;
-  private final Path keys;
-  private final List<String> names;
+  private final Path keyDirectory;
+  private final List<String> nodeNames;
   private final HttpClient client =
       HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
   final Shell shell;
 
   /** The duration of the start command, which returns when all nodes are ready. */
-  final double startMillis;
+  final double startupMillis;
 
   /** The CPU time that each daemon used during startup. */
-  final List<Double> startCosts;
+  final List<Double> startupCpuMillis;
 
   /** Stops the nodes even if the benchmark is interrupted. */
   private final CleanUp cleanUp;
 
   /** Starts 1 to 4 nodes and waits until they are ready. */
-  BenchCluster(Path distribution, int nodes) throws IOException {
-    this(distribution, nodes, Map.of());
+  BenchCluster(Path distribution, int nodeCount) throws IOException {
+    this(distribution, nodeCount, Map.of());
   }
 
   /** Starts nodes that each report one core of speed 1 and have sixteen slots. */
-  static BenchCluster ofOneCore(Path distribution, int nodes) throws IOException {
+  static BenchCluster withSingleCoreNodes(Path distribution, int nodeCount) throws IOException {
     return new BenchCluster(
-        distribution, nodes, Map.of("MOSD_LOAD_CORES", "1", "MOSD_SPEED", "1", "MOSD_SLOTS", "16"));
+        distribution,
+        nodeCount,
+        Map.of("MOSD_LOAD_CORES", "1", "MOSD_SPEED", "1", "MOSD_SLOTS", "16"));
   }
 
-  private BenchCluster(Path distribution, int nodes, Map<String, String> settings)
+  private BenchCluster(Path distribution, int nodeCount, Map<String, String> settings)
       throws IOException {
     directory = Files.createTempDirectory("mosey-bench-");
-    names = List.of("alpha", "beta", "gamma", "delta").subList(0, nodes);
+    nodeNames = List.of("alpha", "beta", "gamma", "delta").subList(0, nodeCount);
     Map<String, String> environment = new HashMap<>(settings);
-    environment.putAll(Shell.placesIn(directory));
-    keys = Path.of(environment.get("MOSEY_KEY_DIR"));
+    environment.putAll(Shell.isolatedEnvironment(directory));
+    keyDirectory = Path.of(environment.get("MOSEY_KEY_DIR"));
     shell = new Shell(distribution.resolve("bin"), directory, environment);
-    this.cleanUp = new CleanUp(this::end);
-    long began = System.nanoTime();
-    shell.run("mosixd", "start", "--local", Integer.toString(nodes), "--patience", "150s");
-    startMillis = (System.nanoTime() - began) / 1e6;
-    startCosts =
-        daemons().stream().map(daemon -> ProcessUsage.processorMillis(List.of(daemon))).toList();
+    this.cleanUp = new CleanUp(this::stopAndDelete);
+    long startNanos = System.nanoTime();
+    shell.run("mosixd", "start", "--local", Integer.toString(nodeCount), "--patience", "150s");
+    startupMillis = (System.nanoTime() - startNanos) / 1e6;
+    startupCpuMillis =
+        daemons().stream().map(daemon -> ProcessUsage.cpuMillis(List.of(daemon))).toList();
   }
 
   /** Returns a temporary directory that is deleted with the cluster. */
@@ -75,14 +77,14 @@ final class BenchCluster implements AutoCloseable {
     return directory;
   }
 
-  List<String> names() {
-    return names;
+  List<String> nodeNames() {
+    return nodeNames;
   }
 
   /** Returns the daemon processes, without their descendants. */
   List<ProcessHandle> daemons() {
-    return names.stream()
-        .map(name -> ProcessHandle.of(note(name).path("pid").asLong()).orElseThrow())
+    return nodeNames.stream()
+        .map(name -> ProcessHandle.of(readRunFile(name).path("pid").asLong()).orElseThrow())
         .toList();
   }
 
@@ -101,11 +103,11 @@ final class BenchCluster implements AutoCloseable {
   }
 
   /** Polls until the condition holds, or fails on timeout. */
-  void await(String what, BooleanSupplier condition) {
-    long deadline = System.nanoTime() + PATIENCE_NANOS;
+  void await(String description, BooleanSupplier condition) {
+    long deadline = System.nanoTime() + TIMEOUT_NANOS;
     while (!condition.getAsBoolean()) {
       if (System.nanoTime() > deadline) {
-        throw new DemoFailure("timed out waiting for " + what);
+        throw new DemoFailure("timed out waiting for " + description);
       }
       pause(20);
     }
@@ -122,12 +124,12 @@ final class BenchCluster implements AutoCloseable {
   }
 
   private URI uri(String node, String path) {
-    return URI.create(note(node).path("url").asText() + "/mosey/v1/" + path);
+    return URI.create(readRunFile(node).path("url").asText() + "/mosey/v1/" + path);
   }
 
-  private JsonNode note(String node) {
+  private JsonNode readRunFile(String node) {
     try {
-      return Json.MAPPER.readTree(keys.resolve("run").resolve(node + ".json").toFile());
+      return Json.MAPPER.readTree(keyDirectory.resolve("run").resolve(node + ".json").toFile());
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -135,15 +137,15 @@ final class BenchCluster implements AutoCloseable {
 
   private JsonNode send(HttpRequest.Builder request, String node) {
     try {
-      String token = Files.readString(keys.resolve("token")).strip();
-      HttpResponse<String> answer =
+      String token = Files.readString(keyDirectory.resolve("token")).strip();
+      HttpResponse<String> response =
           client.send(
               request.header("Authorization", "Bearer " + token).build(),
               HttpResponse.BodyHandlers.ofString());
-      if (answer.statusCode() >= 300) {
-        throw new DemoFailure(node + " answers " + answer.statusCode() + ": " + answer.body());
+      if (response.statusCode() >= 300) {
+        throw new DemoFailure(node + " answers " + response.statusCode() + ": " + response.body());
       }
-      return Json.MAPPER.readTree(answer.body());
+      return Json.MAPPER.readTree(response.body());
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     } catch (InterruptedException e) {
@@ -152,7 +154,7 @@ final class BenchCluster implements AutoCloseable {
     }
   }
 
-  private void end() {
+  private void stopAndDelete() {
     shell.run("mosixd", "stop");
     try (Stream<Path> files = Files.walk(directory)) {
       files.sorted(Comparator.reverseOrder()).map(Path::toFile).forEach(java.io.File::delete);

@@ -24,7 +24,7 @@ public record BenchResult(
   }
 
   /** True if the target is met or there is no target. */
-  public boolean met() {
+  public boolean meetsTarget() {
     if (aim == null) {
       return true;
     }

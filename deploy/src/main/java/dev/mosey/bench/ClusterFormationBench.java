@@ -20,8 +20,8 @@ import java.util.concurrent.CopyOnWriteArrayList;
 final class ClusterFormationBench implements AutoCloseable {
   private static final int NODES = 30;
   private static final int QUICK_NODES = 4;
-  private static final int PATIENCE_SECONDS = 600;
-  private static final int WATCHED_SECONDS = 60;
+  private static final int TIMEOUT_SECONDS = 600;
+  private static final int OBSERVATION_SECONDS = 60;
 
   private final Path directory = Files.createTempDirectory("mosey-bench-");
   private final List<String> names = new ArrayList<>();
@@ -31,42 +31,48 @@ final class ClusterFormationBench implements AutoCloseable {
   private final CleanUp cleanUp;
 
   private ClusterFormationBench() throws IOException {
-    this.cleanUp = new CleanUp(this::end);
+    this.cleanUp = new CleanUp(this::killAndDelete);
   }
 
   static List<BenchResult> run(Path distribution, boolean quick) throws IOException {
-    int nodes = quick ? QUICK_NODES : NODES;
-    try (ClusterFormationBench crowd = new ClusterFormationBench()) {
-      long begun = System.nanoTime();
-      crowd.start(distribution, nodes);
-      while (!crowd.isOneCluster()) {
-        if (System.nanoTime() - begun > PATIENCE_SECONDS * 1e9) {
+    int nodeCount = quick ? QUICK_NODES : NODES;
+    try (ClusterFormationBench bench = new ClusterFormationBench()) {
+      long startNanos = System.nanoTime();
+      bench.start(distribution, nodeCount);
+      while (!bench.hasConverged()) {
+        if (System.nanoTime() - startNanos > TIMEOUT_SECONDS * 1e9) {
           throw new DemoFailure(
-              "the nodes did not form one cluster within " + PATIENCE_SECONDS + " s");
+              "the nodes did not form one cluster within " + TIMEOUT_SECONDS + " s");
         }
         BenchCluster.pause(1_000);
       }
-      double seconds = (System.nanoTime() - begun) / 1e9;
-      BenchCluster.pause(quick ? 0 : WATCHED_SECONDS * 1_000);
-      long removed =
-          crowd.names.stream().filter(name -> crowd.log(name).contains("event=removed")).count();
+      double seconds = (System.nanoTime() - startNanos) / 1e9;
+      BenchCluster.pause(quick ? 0 : OBSERVATION_SECONDS * 1_000);
+      long removedCount =
+          bench.names.stream()
+              .filter(name -> bench.readLog(name).contains("event=removed"))
+              .count();
       return List.of(
-          new BenchResult("crowd", nodes + " daemons form one cluster", seconds, "s", "< 120", 1),
-          new BenchResult("crowd", "nodes removed by one minute later", removed, "", "< 1", 1));
+          new BenchResult(
+              "crowd", nodeCount + " daemons form one cluster", seconds, "s", "< 120", 1),
+          new BenchResult(
+              "crowd", "nodes removed by one minute later", removedCount, "", "< 1", 1));
     }
   }
 
-  private void start(Path distribution, int nodes) throws IOException {
-    Shell shell = new Shell(distribution.resolve("bin"), directory, Shell.placesIn(directory));
-    String first;
-    try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      first = Integer.toString(free.getLocalPort());
+  private void start(Path distribution, int nodeCount) throws IOException {
+    Shell shell =
+        new Shell(distribution.resolve("bin"), directory, Shell.isolatedEnvironment(directory));
+    String seedPort;
+    try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+      seedPort = Integer.toString(socket.getLocalPort());
     }
-    for (int i = 0; i < nodes; i++) {
+    for (int i = 0; i < nodeCount; i++) {
       String name = "n%02d".formatted(i);
       ProcessBuilder daemon =
-          shell.builder("mosd", "--name", name, "--http-port", "0", "--port", i == 0 ? first : "0");
-      daemon.command().addAll(List.of("--seed", "127.0.0.1:" + first));
+          shell.builder(
+              "mosd", "--name", name, "--http-port", "0", "--port", i == 0 ? seedPort : "0");
+      daemon.command().addAll(List.of("--seed", "127.0.0.1:" + seedPort));
       daemon.redirectErrorStream(true).redirectOutput(directory.resolve(name).toFile());
       names.add(name);
       daemons.add(daemon.start());
@@ -74,17 +80,17 @@ final class ClusterFormationBench implements AutoCloseable {
   }
 
   /** True if each daemon's latest membership log line lists all nodes as reachable members. */
-  private boolean isOneCluster() {
+  private boolean hasConverged() {
     if (!daemons.stream().allMatch(Process::isAlive)) {
       throw new DemoFailure("a daemon exited");
     }
-    String all = "event=membership members=" + names + " unreachable=[]";
+    String expectedLine = "event=membership members=" + names + " unreachable=[]";
     return names.stream()
-        .map(this::log)
-        .allMatch(log -> log.startsWith(all, log.lastIndexOf("event=membership")));
+        .map(this::readLog)
+        .allMatch(log -> log.startsWith(expectedLine, log.lastIndexOf("event=membership")));
   }
 
-  private String log(String name) {
+  private String readLog(String name) {
     try {
       return Files.readString(directory.resolve(name));
     } catch (IOException e) {
@@ -92,11 +98,11 @@ final class ClusterFormationBench implements AutoCloseable {
     }
   }
 
-  private void end() {
+  private void killAndDelete() {
     daemons.forEach(Process::destroyForcibly);
     daemons.forEach(daemon -> daemon.onExit().join());
     try {
-      HomeBench.delete(directory);
+      HomeBench.deleteRecursively(directory);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

@@ -26,7 +26,7 @@ public final class CpuShareProgram implements Program<CpuShareProgram.State> {
   static final double CORE_SHARE = 0.15;
 
   private static final long PERIOD_NANOS = 100_000_000;
-  private static final long GATE_NANOS = 20_000_000;
+  private static final long START_POLL_NANOS = 20_000_000;
 
   /**
    * The progress of a task.
@@ -45,10 +45,10 @@ public final class CpuShareProgram implements Program<CpuShareProgram.State> {
 
   @Override
   public State start(List<String> arguments, Context context) {
-    return first(arguments);
+    return initialState(arguments);
   }
 
-  private static State first(List<String> arguments) {
+  private static State initialState(List<String> arguments) {
     double seconds = Double.parseDouble(arguments.get(2));
     return new State(arguments.get(0), arguments.get(1), "", (long) (seconds * 1e9 * CORE_SHARE));
   }
@@ -56,7 +56,7 @@ public final class CpuShareProgram implements Program<CpuShareProgram.State> {
   @Override
   public Step<State> step(State state, Context context) {
     try {
-      State next = period(state, context.host());
+      State next = runPeriod(state, context.host());
       return next.leftNanos() > 0 ? Step.next(next) : Step.done();
     } catch (IOException e) {
       throw new UncheckedIOException(e);
@@ -65,54 +65,54 @@ public final class CpuShareProgram implements Program<CpuShareProgram.State> {
 
   /** Runs the same work as a plain process, for Slurm. The last argument names the machine. */
   public static void main(String[] arguments) throws IOException {
-    State state = first(List.of(arguments));
+    State state = initialState(List.of(arguments));
     while (state.leftNanos() > 0) {
-      state = period(state, arguments[3]);
+      state = runPeriod(state, arguments[3]);
     }
   }
 
-  private static State period(State state, String host) throws IOException {
+  private static State runPeriod(State state, String host) throws IOException {
     Path folder = Path.of(state.folder());
     if (!Files.exists(folder.resolve("go"))) {
-      LockSupport.parkNanos(GATE_NANOS);
+      LockSupport.parkNanos(START_POLL_NANOS);
       return state;
     }
-    long begin = System.nanoTime();
-    Path machine = folder.resolve("on").resolve(host);
-    Path mark = machine.resolve(state.name());
+    long startNanos = System.nanoTime();
+    Path machineDirectory = folder.resolve("on").resolve(host);
+    Path markerFile = machineDirectory.resolve(state.name());
     if (!host.equals(state.host())) {
       if (!state.host().isEmpty()) {
         Files.deleteIfExists(folder.resolve("on").resolve(state.host()).resolve(state.name()));
       }
-      Files.createDirectories(machine);
-      Files.writeString(mark, "");
+      Files.createDirectories(machineDirectory);
+      Files.writeString(markerFile, "");
     }
-    String[] bodies = machine.toFile().list();
-    int sharers = Math.max(1, bodies == null ? 1 : bodies.length);
-    long part = Math.min(state.leftNanos(), (long) (PERIOD_NANOS * CORE_SHARE / sharers));
-    long left = state.leftNanos() - burn(part);
-    if (left <= 0) {
-      Files.deleteIfExists(mark);
+    String[] markers = machineDirectory.toFile().list();
+    int taskCount = Math.max(1, markers == null ? 1 : markers.length);
+    long sliceNanos = Math.min(state.leftNanos(), (long) (PERIOD_NANOS * CORE_SHARE / taskCount));
+    long remainingNanos = state.leftNanos() - burnCpu(sliceNanos);
+    if (remainingNanos <= 0) {
+      Files.deleteIfExists(markerFile);
       Files.createDirectories(folder.resolve("done"));
       Files.writeString(folder.resolve("done").resolve(state.name()), "");
     } else {
-      LockSupport.parkNanos(PERIOD_NANOS - (System.nanoTime() - begin));
+      LockSupport.parkNanos(PERIOD_NANOS - (System.nanoTime() - startNanos));
     }
-    return new State(state.folder(), state.name(), host, left);
+    return new State(state.folder(), state.name(), host, remainingNanos);
   }
 
   /** Spins for the given thread CPU time and returns the CPU time actually used. */
-  private static long burn(long nanos) {
+  private static long burnCpu(long nanos) {
     ThreadMXBean threads = ManagementFactory.getThreadMXBean();
-    long start = threads.getCurrentThreadCpuTime();
-    long spent = 0;
-    long mix = start;
-    while (spent < nanos) {
+    long startNanos = threads.getCurrentThreadCpuTime();
+    long usedNanos = 0;
+    long mix = startNanos;
+    while (usedNanos < nanos) {
       for (int i = 0; i < 2_000; i++) {
         mix = mix * 6364136223846793005L + 1442695040888963407L;
       }
-      spent = threads.getCurrentThreadCpuTime() - start;
+      usedNanos = threads.getCurrentThreadCpuTime() - startNanos;
     }
-    return mix == 0 ? spent + 1 : spent;
+    return mix == 0 ? usedNanos + 1 : usedNanos;
   }
 }

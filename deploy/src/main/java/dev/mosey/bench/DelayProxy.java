@@ -20,7 +20,7 @@ final class DelayProxy implements AutoCloseable {
   /** An empty packet is the end of the stream. */
   private record Packet(byte[] bytes, long dueNanos) {}
 
-  private final ServerSocket listening = new ServerSocket();
+  private final ServerSocket serverSocket = new ServerSocket();
   private final InetSocketAddress target;
   private final long oneWayNanos;
 
@@ -28,17 +28,17 @@ final class DelayProxy implements AutoCloseable {
       throws IOException {
     this.target = target;
     this.oneWayNanos = roundTrip.toNanos() / 2;
-    listening.bind(address);
-    inBackground(this::accept);
+    serverSocket.bind(address);
+    runInBackground(this::accept);
   }
 
-  private static void inBackground(Callable<Void> work) {
+  private static void runInBackground(Callable<Void> work) {
     Thread.ofPlatform().daemon().start(new FutureTask<>(work));
   }
 
   private Void accept() throws IOException {
     while (true) {
-      Socket client = listening.accept();
+      Socket client = serverSocket.accept();
       try {
         Socket server = new Socket(target.getAddress(), target.getPort());
         forward(client, server);
@@ -52,8 +52,8 @@ final class DelayProxy implements AutoCloseable {
   private void forward(Socket from, Socket to) throws IOException {
     to.setTcpNoDelay(true);
     BlockingQueue<Packet> queue = new ArrayBlockingQueue<>(QUEUED_BUFFERS_MAX);
-    inBackground(() -> receive(from, queue));
-    inBackground(() -> deliver(queue, to));
+    runInBackground(() -> receive(from, queue));
+    runInBackground(() -> deliver(queue, to));
   }
 
   private Void receive(Socket from, BlockingQueue<Packet> queue)
@@ -84,6 +84,6 @@ final class DelayProxy implements AutoCloseable {
 
   @Override
   public void close() throws IOException {
-    listening.close();
+    serverSocket.close();
   }
 }

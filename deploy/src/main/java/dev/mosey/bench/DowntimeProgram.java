@@ -34,23 +34,24 @@ public final class DowntimeProgram implements Program<DowntimeProgram.State> {
 
   @Override
   public State start(List<String> arguments, Context context) {
-    byte[] load = new byte[Integer.parseInt(arguments.get(0))];
-    new SplittableRandom(1).nextBytes(load);
-    int moves = Integer.parseInt(arguments.get(1));
-    return new State(System.nanoTime(), context.incarnation(), moves, load);
+    byte[] payload = new byte[Integer.parseInt(arguments.get(0))];
+    new SplittableRandom(1).nextBytes(payload);
+    int migrations = Integer.parseInt(arguments.get(1));
+    return new State(System.nanoTime(), context.incarnation(), migrations, payload);
   }
 
   @Override
   public Step<State> step(State state, Context context) {
     long now = System.nanoTime();
-    int left = state.left();
+    int remainingMigrations = state.left();
     if (context.incarnation() != state.incarnation()) {
       context.println(Long.toString(now - state.lastNanos()));
-      if (--left == 0) {
+      if (--remainingMigrations == 0) {
         return Step.done();
       }
     }
     LockSupport.parkNanos(STEP_NANOS);
-    return Step.next(new State(System.nanoTime(), context.incarnation(), left, state.load()));
+    return Step.next(
+        new State(System.nanoTime(), context.incarnation(), remainingMigrations, state.load()));
   }
 }

@@ -31,10 +31,10 @@ final class FilesBench implements AutoCloseable {
   private static final String LOOPBACK = "127.0.0.1";
 
   /** Mosey and sshfs both reach the home at this address, on which only the delay proxy listens. */
-  private static final String DELAYED = "127.0.0.2";
+  private static final String PROXY_ADDRESS = "127.0.0.2";
 
   /** Separates the timed command from task startup, which is measured separately. */
-  private static final String SETTLE = "sleep 0.3\n";
+  private static final String SETTLE_COMMAND = "sleep 0.3\n";
 
   /**
    * One row of the benchmark.
@@ -42,25 +42,25 @@ final class FilesBench implements AutoCloseable {
    * @param prepare runs on the home before each sample, with {@code $new} an unused name
    * @param localRatio the goal relative to the local disk; 0 if the goal is to beat sshfs
    */
-  private record Work(String name, String prepare, String command, double localRatio) {}
+  private record TestCase(String name, String prepare, String command, double localRatio) {}
 
-  private static final List<Work> WORK =
+  private static final List<TestCase> TEST_CASES =
       List.of(
-          new Work(
+          new TestCase(
               "warm numpy, 1 s of work",
               ":",
               "/usr/bin/python3 -c 'import numpy, time\nend = time.process_time() + 1\n"
                   + "while time.process_time() < end: pass'",
               1.1),
-          new Work("warm git status", ":", "git -C tree-$way status", 1.5),
-          new Work(
+          new TestCase("warm git status", ":", "git -C tree-$way status", 1.5),
+          new TestCase(
               "cold import numpy",
               "mkdir $new; cp -a numpy $new",
               "cd $new; /usr/bin/python3 -c 'import numpy'",
               0),
-          new Work("unpack 2,000 files", "mkdir $new", "tar xof tree.tar -C $new", 0),
-          new Work("read large file", "touch large", "dd if=large of=/dev/null bs=1M", 0),
-          new Work(
+          new TestCase("unpack 2,000 files", "mkdir $new", "tar xof tree.tar -C $new", 0),
+          new TestCase("read large file", "touch large", "dd if=large of=/dev/null bs=1M", 0),
+          new TestCase(
               "write large file",
               "rm -f written",
               "dd if=/dev/zero of=written bs=1M count=$mebibytes",
@@ -69,10 +69,10 @@ final class FilesBench implements AutoCloseable {
   private final Path directory = Files.createTempDirectory("mosey-bench-");
   private final SeparateMachines machines;
   private final List<DelayProxy> proxies = new ArrayList<>();
-  private final CleanUp cleanUp = new CleanUp(this::end);
+  private final CleanUp cleanUp = new CleanUp(this::tearDown);
   private final boolean isQuick;
   private final int mebibytes;
-  private int lastName;
+  private int sampleNumber;
 
   private FilesBench(Path distribution, boolean isQuick) throws IOException {
     this.machines = new SeparateMachines(directory.resolve("machines"), distribution, MACHINES);
@@ -81,38 +81,38 @@ final class FilesBench implements AutoCloseable {
   }
 
   static List<BenchResult> run(Path distribution, boolean isQuick) throws Exception {
-    boolean isPossible =
+    boolean isSupported =
         new UnixSystem().getUid() == 0
             && Stream.of(NUMPY, SshServer.PROGRAM, Path.of("/usr/bin/sshfs"))
                 .allMatch(Files::exists);
-    if (!isPossible) {
+    if (!isSupported) {
       return List.of(BenchResult.absent(NAME, "needs root, python3-numpy, sshd, sshfs"));
     }
-    List<BenchResult> figures = new ArrayList<>();
+    List<BenchResult> results = new ArrayList<>();
     for (Duration delay : List.of(Duration.ZERO, Duration.ofMillis(1))) {
       try (FilesBench bench = new FilesBench(distribution, isQuick)) {
         bench.start(delay);
-        figures.addAll(bench.measure(delay.isZero() ? "" : " +1 ms"));
+        results.addAll(bench.measure(delay.isZero() ? "" : " +1 ms"));
       }
     }
-    return figures;
+    return results;
   }
 
   private void start(Duration delay) throws IOException, InterruptedException {
     List<Integer> ports = freePorts(5);
     int sshPort = ports.getLast();
-    String address = delay.isZero() ? LOOPBACK : DELAYED;
+    String address = delay.isZero() ? LOOPBACK : PROXY_ADDRESS;
     for (int port : delay.isZero() ? List.<Integer>of() : ports) {
       proxies.add(
           new DelayProxy(
-              new InetSocketAddress(DELAYED, port),
+              new InetSocketAddress(PROXY_ADDRESS, port),
               new InetSocketAddress(InetAddress.getLoopbackAddress(), port),
               delay));
     }
-    ProcessBuilder nodes = new ProcessBuilder();
-    nodes.environment().putAll(Map.of("MOSD_HOST", address, "MOSD_BIND_HOST", LOOPBACK));
-    MachineNodes.start(machines, nodes, ports.subList(0, 4));
-    onHome(
+    ProcessBuilder nodeBuilder = new ProcessBuilder();
+    nodeBuilder.environment().putAll(Map.of("MOSD_HOST", address, "MOSD_BIND_HOST", LOOPBACK));
+    MachineNodes.start(machines, nodeBuilder, ports.subList(0, 4));
+    runOnHome(
         """
         mkdir work; cd work; cp -a %s .; /usr/bin/python3 -m compileall -q numpy
         mkdir tree; cd tree
@@ -123,11 +123,11 @@ final class FilesBench implements AutoCloseable {
         for way in local mosey sshfs; do cp -a tree tree-$way; done
         """
             .formatted(NUMPY, (long) mebibytes << 20));
-    Path work = machines.file("alpha", SeparateMachines.HOME.resolve("work"));
-    outside(SshServer.prepare(directory, LOOPBACK, sshPort));
-    outside(
+    Path workDirectory = machines.file("alpha", SeparateMachines.HOME.resolve("work"));
+    runOutsideMachines(SshServer.prepare(directory, LOOPBACK, sshPort));
+    runOutsideMachines(
         "mkdir sshfs; sshfs -o uid=0,gid=0 %s %s:%s sshfs"
-            .formatted(SshServer.clientOptions(directory, sshPort), address, work));
+            .formatted(SshServer.clientOptions(directory, sshPort), address, workDirectory));
   }
 
   private static List<Integer> freePorts(int count) throws IOException {
@@ -139,80 +139,95 @@ final class FilesBench implements AutoCloseable {
   }
 
   private List<BenchResult> measure(String suffix) throws IOException, InterruptedException {
-    List<BenchResult> figures = new ArrayList<>();
-    long first = onHomeTimed("mosrun -r beta true");
-    figures.add(
-        new BenchResult(NAME, "first task, new mount" + suffix, first / 1e6, "ms", null, 1));
-    for (Work work : WORK) {
-      System.err.println("bench: " + work.name() + suffix);
-      boolean isWarm = work.localRatio() > 0;
+    List<BenchResult> results = new ArrayList<>();
+    long firstTaskNanos = timeOnHome("mosrun -r beta true");
+    results.add(
+        new BenchResult(
+            NAME, "first task, new mount" + suffix, firstTaskNanos / 1e6, "ms", null, 1));
+    for (TestCase testCase : TEST_CASES) {
+      System.err.println("bench: " + testCase.name() + suffix);
+      boolean isWarm = testCase.localRatio() > 0;
       Map<String, Measurements> times = new LinkedHashMap<>();
       for (int round = isWarm ? -2 : 0; round < (isQuick ? 1 : isWarm ? 7 : 3); round++) {
         // Warm rows are compared with the local disk, and sshfs takes seconds for them.
-        for (String way :
+        for (String variant :
             List.of("local", "mosey", "sshfs").subList(0, isWarm && round > 0 ? 2 : 3)) {
-          double millis = sample(work, way);
+          double millis = sample(testCase, variant);
           if (round >= 0) {
-            times.computeIfAbsent(way, unused -> new Measurements()).add(millis);
+            times.computeIfAbsent(variant, unused -> new Measurements()).add(millis);
           }
         }
       }
       double goal =
-          isWarm ? work.localRatio() * times.get("local").median() : times.get("sshfs").median();
-      times.forEach((way, all) -> figures.add(figure(work.name() + suffix, way, all, goal)));
+          isWarm
+              ? testCase.localRatio() * times.get("local").median()
+              : times.get("sshfs").median();
+      times.forEach(
+          (variant, samples) ->
+              results.add(toResult(testCase.name() + suffix, variant, samples, goal)));
     }
-    Map<String, Measurements> starts =
+    Map<String, Measurements> startTimes =
         Map.of("plain", new Measurements(), "mosey", new Measurements());
     for (int round = 0; round < (isQuick ? 5 : 61); round++) {
-      starts.get("plain").add(onHomeTimed("mosrun --files local --cwd / -r beta true") / 1e6);
-      starts.get("mosey").add(onHomeTimed("mosrun -r beta true") / 1e6);
+      startTimes.get("plain").add(timeOnHome("mosrun --files local --cwd / -r beta true") / 1e6);
+      startTimes.get("mosey").add(timeOnHome("mosrun -r beta true") / 1e6);
     }
-    for (String way : List.of("plain", "mosey")) {
-      figures.add(
-          figure("start a task" + suffix, way, starts.get(way), starts.get("plain").median() + 10));
+    for (String variant : List.of("plain", "mosey")) {
+      results.add(
+          toResult(
+              "start a task" + suffix,
+              variant,
+              startTimes.get(variant),
+              startTimes.get("plain").median() + 10));
     }
-    return figures;
+    return results;
   }
 
-  private static BenchResult figure(String name, String way, Measurements all, double goal) {
-    String aim = way.equals("mosey") ? "< " + Math.round(goal) : null;
-    return new BenchResult(NAME, name + ": " + way, all.median(), "ms", aim, all.count());
+  private static BenchResult toResult(
+      String name, String variant, Measurements samples, double goal) {
+    String target = variant.equals("mosey") ? "< " + Math.round(goal) : null;
+    return new BenchResult(
+        NAME, name + ": " + variant, samples.median(), "ms", target, samples.count());
   }
 
-  private double sample(Work work, String way) throws IOException, InterruptedException {
-    String variables = "new=new-%d way=%s mebibytes=%d\n".formatted(++lastName, way, mebibytes);
-    Path script = machines.file("alpha", SeparateMachines.HOME.resolve("work/" + lastName + ".sh"));
-    machines.give(Files.writeString(script, variables + SETTLE + timed(work.command())));
-    onHome(variables + "cd work; " + work.prepare() + "; sync");
-    String run = "bash " + script.getFileName();
+  private double sample(TestCase testCase, String variant)
+      throws IOException, InterruptedException {
+    String variables =
+        "new=new-%d way=%s mebibytes=%d\n".formatted(++sampleNumber, variant, mebibytes);
+    Path script =
+        machines.file("alpha", SeparateMachines.HOME.resolve("work/" + sampleNumber + ".sh"));
+    machines.chownToUser(
+        Files.writeString(script, variables + SETTLE_COMMAND + withTiming(testCase.command())));
+    runOnHome(variables + "cd work; " + testCase.prepare() + "; sync");
+    String runCommand = "bash " + script.getFileName();
     String nanos =
-        switch (way) {
-          case "local" -> onHome("cd work; " + run);
-          case "mosey" -> onHome("cd work; mosrun -r beta " + run);
-          default -> outside("cd sshfs; " + run);
+        switch (variant) {
+          case "local" -> runOnHome("cd work; " + runCommand);
+          case "mosey" -> runOnHome("cd work; mosrun -r beta " + runCommand);
+          default -> runOutsideMachines("cd sshfs; " + runCommand);
         };
     return Long.parseLong(nanos) / 1e6;
   }
 
-  private static String timed(String command) {
+  private static String withTiming(String command) {
     return "set -e; start=${EPOCHREALTIME/[.,]/}\n{ "
         + command
         + "\n} >/dev/null\necho $((${EPOCHREALTIME/[.,]/} - start))000\n";
   }
 
-  private long onHomeTimed(String command) throws IOException, InterruptedException {
-    return Long.parseLong(onHome("cd work; " + timed(command)));
+  private long timeOnHome(String command) throws IOException, InterruptedException {
+    return Long.parseLong(runOnHome("cd work; " + withTiming(command)));
   }
 
-  private String onHome(String script) throws IOException, InterruptedException {
-    return output(machines.command("alpha", SeparateMachines.HOME, "bash", "-ec", script));
+  private String runOnHome(String script) throws IOException, InterruptedException {
+    return runAndCapture(machines.command("alpha", SeparateMachines.HOME, "bash", "-ec", script));
   }
 
-  private String outside(String script) throws IOException, InterruptedException {
-    return output(List.of("bash", "-ec", script));
+  private String runOutsideMachines(String script) throws IOException, InterruptedException {
+    return runAndCapture(List.of("bash", "-ec", script));
   }
 
-  private String output(List<String> command) throws IOException, InterruptedException {
+  private String runAndCapture(List<String> command) throws IOException, InterruptedException {
     Path output = directory.resolve("output");
     Path errors = directory.resolve("errors");
     ProcessBuilder builder = new ProcessBuilder(command).directory(directory.toFile());
@@ -226,10 +241,11 @@ final class FilesBench implements AutoCloseable {
     return Files.readString(output).strip();
   }
 
-  private void end() {
+  private void tearDown() {
     try {
       machines.close();
-      outside("! mountpoint -q sshfs || umount sshfs; [ ! -e sshd.pid ] || kill $(cat sshd.pid)");
+      runOutsideMachines(
+          "! mountpoint -q sshfs || umount sshfs; [ ! -e sshd.pid ] || kill $(cat sshd.pid)");
       for (DelayProxy proxy : proxies) {
         proxy.close();
       }

@@ -55,68 +55,75 @@ import org.slf4j.LoggerFactory;
 final class HomeBench {
   private static final int ROUNDS = 5;
   private static final int IN_FLIGHT = 2000;
-  static final Duration PATIENCE = Duration.ofSeconds(60);
+  static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final NodeName NAME = NodeName.of("bench");
 
-  private static final List<String> TRUE = List.of("true");
+  private static final List<String> TRUE_COMMAND = List.of("true");
 
   private final ActorSystem<Home.Command> home;
-  private long keys;
+  private long nextKey;
 
   HomeBench(ActorSystem<Home.Command> home) {
     this.home = home;
   }
 
-  static List<BenchResult> run(Path place, boolean quick) throws Exception {
+  static List<BenchResult> run(Path parentDirectory, boolean quick) throws Exception {
     // Initialize logging before several threads race to do so.
     LoggerFactory.getILoggerFactory();
-    Path directory = Files.createTempDirectory(Files.createDirectories(place), "home-");
-    Duration each = quick ? Duration.ofMillis(400) : Duration.ofSeconds(3);
-    Measurements disk = new Measurements();
-    Measurements lone = new Measurements();
-    Measurements many = new Measurements();
+    Path directory = Files.createTempDirectory(Files.createDirectories(parentDirectory), "home-");
+    Duration phaseDuration = quick ? Duration.ofMillis(400) : Duration.ofSeconds(3);
+    Measurements syncLatencies = new Measurements();
+    Measurements submitLatencies = new Measurements();
+    Measurements submitRates = new Measurements();
     int rounds = quick ? 1 : ROUNDS;
     try {
       for (int round = 0; round < rounds; round++) {
-        Duration row = quick ? Duration.ofMillis(100) : Duration.ofMillis(300);
-        List<StoreBench.Row> rows = new StoreBench(directory.resolve("disk" + round), row).run();
-        disk.add(rows.getFirst().medianMicros() / 1e3);
+        Duration rowDuration = quick ? Duration.ofMillis(100) : Duration.ofMillis(300);
+        List<StoreBench.Row> rows =
+            new StoreBench(directory.resolve("disk" + round), rowDuration).run();
+        syncLatencies.add(rows.getFirst().medianMicros() / 1e3);
         // Use a new store in each round, because a home limits the number of jobs.
-        try (NodeStore store = store(directory.resolve("data" + round))) {
-          HomeBench bench = new HomeBench(start(store));
-          bench.many(each.dividedBy(3));
-          lone.add(bench.lone(each));
-          many.add(bench.many(each));
+        try (NodeStore store = openStore(directory.resolve("data" + round))) {
+          HomeBench bench = new HomeBench(startHome(store));
+          bench.measureThroughput(phaseDuration.dividedBy(3));
+          submitLatencies.add(bench.measureLatency(phaseDuration));
+          submitRates.add(bench.measureThroughput(phaseDuration));
           bench.home.terminate();
           bench.home.getWhenTerminated().toCompletableFuture().join();
         }
       }
     } finally {
-      delete(directory);
+      deleteRecursively(directory);
     }
     return List.of(
-        new BenchResult("home", "single submit, p50", lone.median(), "ms", "< 1", rounds),
         new BenchResult(
-            "home", "floor: 4 KiB appended and synced, p50", disk.median(), "ms", null, rounds),
+            "home", "single submit, p50", submitLatencies.median(), "ms", "< 1", rounds),
+        new BenchResult(
+            "home",
+            "floor: 4 KiB appended and synced, p50",
+            syncLatencies.median(),
+            "ms",
+            null,
+            rounds),
         new BenchResult(
             "home",
             "submits, " + IN_FLIGHT + " in flight",
-            many.median(),
+            submitRates.median(),
             "/s",
             "> 10000",
             rounds));
   }
 
-  static NodeStore store(Path data) {
+  static NodeStore openStore(Path data) {
     return NodeStore.open(
         data, NAME, StoreSettings.defaults(), Optional.empty(), Instant.now(), new Random(1));
   }
 
-  static ActorSystem<Home.Command> start(NodeStore store) throws IOException {
+  static ActorSystem<Home.Command> startHome(NodeStore store) throws IOException {
     ConfigProblems problems = new ConfigProblems();
     NodeSettings settings = SettingsLoader.load(Map.of(), null, Map.of(), problems);
     HostId self = new HostId(NAME, store.directory().identity().session());
-    Transport nobody =
+    Transport noopTransport =
         new Transport() {
           @Override
           public HostId self() {
@@ -124,18 +131,18 @@ final class HomeBench {
           }
 
           @Override
-          public void send(NodeName to, WireMessage message) {
+          public void send(NodeName recipient, WireMessage message) {
             // The benchmark runs no tasks, so messages are dropped.
           }
         };
-    HomeDependencies parts =
+    HomeDependencies dependencies =
         new HomeDependencies(
-            nobody,
+            noopTransport,
             store.home(),
             "mosey.journal",
             "mosey.snapshots",
             store.output(),
-            store::historyAgain,
+            store::reopenHistory,
             store.directory().space(),
             (from, blob) -> CompletableFuture.failedFuture(new IOException("no other node")),
             job -> CompletableFuture.completedFuture(Optional.empty()),
@@ -148,8 +155,8 @@ final class HomeBench {
             effect -> {},
             Clock.systemUTC(),
             BootClock.system(),
-            why -> System.err.println("bench: " + why),
-            Users.ONE);
+            reason -> System.err.println("bench: " + reason),
+            Users.SINGLE_USER);
     Config config =
         ConfigFactory.parseString(
                 """
@@ -166,10 +173,10 @@ final class HomeBench {
             .withFallback(ConfigFactory.load());
     ActorSystem<Home.Command> system =
         ActorSystem.create(
-            Home.create(parts),
+            Home.create(dependencies),
             "bench",
             ActorSystemSetup.create(BootstrapSetup.create(config), new StoreSetup(store.books())));
-    AskPattern.<Home.Command, BooksId>ask(system, Home.WhenOpen::new, PATIENCE, system.scheduler())
+    AskPattern.<Home.Command, BooksId>ask(system, Home.AwaitOpen::new, TIMEOUT, system.scheduler())
         .toCompletableFuture()
         .join();
     return system;
@@ -177,52 +184,52 @@ final class HomeBench {
 
   /** Submits {@code count} jobs, each with a distinct argument of the given length. */
   void submit(int count, int length) throws InterruptedException {
-    Semaphore free = new Semaphore(IN_FLIGHT);
+    Semaphore permits = new Semaphore(IN_FLIGHT);
     for (int i = 0; i < count; i++) {
-      free.acquire();
+      permits.acquire();
       submit(List.of("echo", String.valueOf(i).repeat(length).substring(0, length)))
-          .whenComplete((reply, failure) -> free.release());
+          .whenComplete((reply, failure) -> permits.release());
     }
-    free.acquire(IN_FLIGHT);
+    permits.acquire(IN_FLIGHT);
   }
 
-  private CompletableFuture<BooksReply> submit(List<String> line) {
-    BooksCommand command = new BooksCommand.Submit("k" + keys++, spec(line), false);
+  private CompletableFuture<BooksReply> submit(List<String> commandLine) {
+    BooksCommand command = new BooksCommand.Submit("k" + nextKey++, spec(commandLine), false);
     return AskPattern.<Home.Command, BooksReply>ask(
-            home, replyTo -> new Home.Ask(command, replyTo), PATIENCE, home.scheduler())
+            home, replyTo -> new Home.Request(command, replyTo), TIMEOUT, home.scheduler())
         .toCompletableFuture();
   }
 
   /** Returns the median latency of sequential submissions, in milliseconds. */
-  private double lone(Duration duration) {
+  private double measureLatency(Duration duration) {
     Measurements samples = new Measurements();
-    long end = System.nanoTime() + duration.toNanos();
-    while (System.nanoTime() < end) {
-      long begun = System.nanoTime();
-      submit(TRUE).join();
-      samples.add((System.nanoTime() - begun) / 1e6);
+    long deadline = System.nanoTime() + duration.toNanos();
+    while (System.nanoTime() < deadline) {
+      long startNanos = System.nanoTime();
+      submit(TRUE_COMMAND).join();
+      samples.add((System.nanoTime() - startNanos) / 1e6);
     }
     return samples.median();
   }
 
   /** Returns the number of concurrent submissions acknowledged per second. */
-  private double many(Duration duration) throws InterruptedException {
-    Semaphore free = new Semaphore(IN_FLIGHT);
+  private double measureThroughput(Duration duration) throws InterruptedException {
+    Semaphore permits = new Semaphore(IN_FLIGHT);
     AtomicLong accepted = new AtomicLong();
-    long begun = System.nanoTime();
-    while (System.nanoTime() < begun + duration.toNanos()) {
-      free.acquire();
-      submit(TRUE)
+    long startNanos = System.nanoTime();
+    while (System.nanoTime() < startNanos + duration.toNanos()) {
+      permits.acquire();
+      submit(TRUE_COMMAND)
           .whenComplete(
               (reply, failure) -> {
                 if (reply instanceof BooksReply.Accepted) {
                   accepted.incrementAndGet();
                 }
-                free.release();
+                permits.release();
               });
     }
-    free.acquire(IN_FLIGHT);
-    return accepted.get() * 1e9 / (System.nanoTime() - begun);
+    permits.acquire(IN_FLIGHT);
+    return accepted.get() * 1e9 / (System.nanoTime() - startNanos);
   }
 
   private static JobSpec spec(List<String> command) {
@@ -255,12 +262,12 @@ final class HomeBench {
         null);
   }
 
-  static void delete(Path directory) throws IOException {
-    List<Path> all = new ArrayList<>();
+  static void deleteRecursively(Path directory) throws IOException {
+    List<Path> paths = new ArrayList<>();
     try (Stream<Path> files = Files.walk(directory)) {
-      files.sorted(Comparator.reverseOrder()).forEach(all::add);
+      files.sorted(Comparator.reverseOrder()).forEach(paths::add);
     }
-    for (Path file : all) {
+    for (Path file : paths) {
       Files.delete(file);
     }
   }

@@ -5,33 +5,33 @@ import java.util.List;
 /** Measures the startup and idle cost per node, including its keeper, in a three-node cluster. */
 final class IdleBench {
   private static final long SETTLING_MILLIS = 30_000;
-  private static final long MILLIS = 60_000;
-  private static final int QUICK = 15;
+  private static final long MEASUREMENT_MILLIS = 60_000;
+  private static final int QUICK_DIVISOR = 15;
 
   private IdleBench() {}
 
   static List<BenchResult> run(BenchCluster cluster, boolean quick) {
-    long millis = quick ? MILLIS / QUICK : MILLIS;
-    Measurements resident = new Measurements();
-    Measurements processor = new Measurements();
-    BenchCluster.pause(quick ? SETTLING_MILLIS / QUICK : SETTLING_MILLIS);
+    long millis = quick ? MEASUREMENT_MILLIS / QUICK_DIVISOR : MEASUREMENT_MILLIS;
+    Measurements residentMebibytes = new Measurements();
+    Measurements cpuPercent = new Measurements();
+    BenchCluster.pause(quick ? SETTLING_MILLIS / QUICK_DIVISOR : SETTLING_MILLIS);
     List<ProcessHandle> daemons = cluster.daemons();
-    List<Double> before = daemons.stream().map(IdleBench::processorMillis).toList();
+    List<Double> cpuMillisBefore = daemons.stream().map(IdleBench::cpuMillis).toList();
     BenchCluster.pause(millis);
     for (int i = 0; i < daemons.size(); i++) {
-      processor.add((processorMillis(daemons.get(i)) - before.get(i)) * 100 / millis);
-      resident.add(ProcessUsage.residentMebibytes(List.of(daemons.get(i))));
+      cpuPercent.add((cpuMillis(daemons.get(i)) - cpuMillisBefore.get(i)) * 100 / millis);
+      residentMebibytes.add(ProcessUsage.residentMebibytes(List.of(daemons.get(i))));
     }
-    Measurements starts = new Measurements();
-    cluster.startCosts.forEach(starts::add);
+    Measurements startupCpu = new Measurements();
+    cluster.startupCpuMillis.forEach(startupCpu::add);
     return List.of(
-        new BenchResult("idle", "start of three nodes", cluster.startMillis, "ms", "< 5000", 1),
-        new BenchResult("idle", "CPU time of a start", starts.median(), "ms", null, 3),
-        new BenchResult("idle", "resident memory", resident.median(), "MiB", "< 150", 3),
-        new BenchResult("idle", "CPU use of one core", processor.median(), "%", "< 1", 3));
+        new BenchResult("idle", "start of three nodes", cluster.startupMillis, "ms", "< 5000", 1),
+        new BenchResult("idle", "CPU time of a start", startupCpu.median(), "ms", null, 3),
+        new BenchResult("idle", "resident memory", residentMebibytes.median(), "MiB", "< 150", 3),
+        new BenchResult("idle", "CPU use of one core", cpuPercent.median(), "%", "< 1", 3));
   }
 
-  private static double processorMillis(ProcessHandle daemon) {
-    return ProcessUsage.processorMillis(List.of(daemon));
+  private static double cpuMillis(ProcessHandle daemon) {
+    return ProcessUsage.cpuMillis(List.of(daemon));
   }
 }

@@ -12,61 +12,62 @@ import java.util.concurrent.atomic.AtomicInteger;
 
 /** Measures the latency of {@code mosq list} on a home under a steady stream of submissions. */
 final class ListBench {
-  private static final int WANTED_RATE = 500;
+  private static final int SUBMITS_PER_SECOND = 500;
   private static final int CLIENTS = 8;
-  private static final int TURNS = 50;
+  private static final int ROUNDS = 50;
 
   private ListBench() {}
 
   static List<BenchResult> run(BenchCluster cluster, boolean quick) throws Exception {
-    AtomicBoolean over = new AtomicBoolean();
-    AtomicInteger submitted = new AtomicInteger();
-    long begun = System.nanoTime();
-    Measurements lists = new Measurements();
+    AtomicBoolean isStopped = new AtomicBoolean();
+    AtomicInteger submitCount = new AtomicInteger();
+    long startNanos = System.nanoTime();
+    Measurements latencies = new Measurements();
     List<Future<?>> clients = new ArrayList<>();
     double rate;
-    try (ExecutorService threads = Executors.newFixedThreadPool(CLIENTS)) {
+    try (ExecutorService executor = Executors.newFixedThreadPool(CLIENTS)) {
       for (int i = 0; i < CLIENTS; i++) {
-        clients.add(threads.submit(() -> submit(cluster, begun, submitted, over)));
+        clients.add(
+            executor.submit(() -> submitUntilStopped(cluster, startNanos, submitCount, isStopped)));
       }
       try {
-        for (int turn = quick ? TURNS - 5 : 0; turn < TURNS; turn++) {
-          lists.add(list(cluster));
+        for (int round = quick ? ROUNDS - 5 : 0; round < ROUNDS; round++) {
+          latencies.add(timeList(cluster));
         }
       } finally {
-        over.set(true);
+        isStopped.set(true);
       }
-      rate = submitted.get() * 1e9 / (System.nanoTime() - begun);
+      rate = submitCount.get() * 1e9 / (System.nanoTime() - startNanos);
     }
     for (Future<?> client : clients) {
       client.get();
     }
     // The next benchmark reuses this cluster and may wait for an empty queue.
     cluster.shell.run("mosq", "cancel", "--yes", "all");
-    int count = lists.count();
+    int count = latencies.count();
     return List.of(
         new BenchResult(
-            "list", "concurrent submissions", rate, "/s", "> " + WANTED_RATE * 9 / 10, 1),
-        new BenchResult("list", "mosq list, p50", lists.median(), "ms", "< 50", count),
-        new BenchResult("list", "mosq list, p95", lists.quantile(0.95), "ms", null, count));
+            "list", "concurrent submissions", rate, "/s", "> " + SUBMITS_PER_SECOND * 9 / 10, 1),
+        new BenchResult("list", "mosq list, p50", latencies.median(), "ms", "< 50", count),
+        new BenchResult("list", "mosq list, p95", latencies.quantile(0.95), "ms", null, count));
   }
 
   /** Submits jobs until stopped. The shared counter paces all clients to the target rate. */
-  private static void submit(
-      BenchCluster cluster, long begun, AtomicInteger submitted, AtomicBoolean over) {
+  private static void submitUntilStopped(
+      BenchCluster cluster, long startNanos, AtomicInteger submitCount, AtomicBoolean isStopped) {
     Map<String, Object> job = Map.of("command", List.of("true"), "cwd", "/", "hold", true);
-    while (!over.get()) {
-      long due = submitted.incrementAndGet() * 1_000L / WANTED_RATE;
-      long now = (System.nanoTime() - begun) / 1_000_000;
-      if (due > now) {
-        BenchCluster.pause(due - now);
+    while (!isStopped.get()) {
+      long dueMillis = submitCount.incrementAndGet() * 1_000L / SUBMITS_PER_SECOND;
+      long elapsedMillis = (System.nanoTime() - startNanos) / 1_000_000;
+      if (dueMillis > elapsedMillis) {
+        BenchCluster.pause(dueMillis - elapsedMillis);
       }
       cluster.post("alpha", "jobs", job);
     }
   }
 
-  private static double list(BenchCluster cluster) throws Exception {
-    long begun = System.nanoTime();
+  private static double timeList(BenchCluster cluster) throws Exception {
+    long startNanos = System.nanoTime();
     int status =
         cluster
             .shell
@@ -78,6 +79,6 @@ final class ListBench {
     if (status != 0) {
       throw new DemoFailure("mosq list exited with " + status);
     }
-    return (System.nanoTime() - begun) / 1e6;
+    return (System.nanoTime() - startNanos) / 1e6;
   }
 }

@@ -17,9 +17,9 @@ import java.util.List;
  * Mosey's native helpers.
  */
 final class LiveBench {
-  private record Size(String name, int mebibytes, int moves, int quickMoves) {
+  private record Size(String name, int mebibytes, int migrations, int quickMigrations) {
     /** Returns the time that the program needs to allocate its memory. */
-    int beginSeconds() {
+    int startupSeconds() {
       return mebibytes / 100;
     }
   }
@@ -32,7 +32,7 @@ final class LiveBench {
 
   private static final int STARTS = 100;
   private static final int QUICK_STARTS = 5;
-  private static final int WARMING = 10;
+  private static final int WARMUP_STARTS = 10;
 
   /** A Perl program that prints, in microseconds, each pause too long to be scheduling noise. */
   private static final String PROGRAM =
@@ -52,7 +52,7 @@ final class LiveBench {
    * Checkpoints and restores a program in place for each input line, and replies with a line.
    * Arguments: the directory of the native helpers, a working directory, and the command.
    */
-  private static final String BY_HAND =
+  private static final String BASELINE_SCRIPT =
       """
       native=$1 here=$2; shift 2
       criu=$native/criu/criu; [ -x "$criu" ] || criu=criu
@@ -77,57 +77,68 @@ final class LiveBench {
   private LiveBench() {}
 
   /** Measures the start overhead, and the downtime for each memory size. */
-  static List<BenchResult> run(BenchCluster cluster, Path distribution, boolean quick, int most)
+  static List<BenchResult> run(
+      BenchCluster cluster, Path distribution, boolean quick, int migrationsMax)
       throws IOException {
     if (!cluster.get("alpha", "nodes/alpha").path("labels").toString().contains("\"live\"")) {
       return List.of(BenchResult.absent("live", "live migration is unavailable on this machine"));
     }
-    List<BenchResult> figures = new ArrayList<>(starts(cluster, quick ? QUICK_STARTS : STARTS));
+    List<BenchResult> results =
+        new ArrayList<>(measureStartOverhead(cluster, quick ? QUICK_STARTS : STARTS));
     for (Size size : SIZES) {
-      int moves = Math.min(most, quick ? size.quickMoves : size.moves);
-      figures.addAll(moves(cluster, distribution, size, moves));
+      int migrations = Math.min(migrationsMax, quick ? size.quickMigrations : size.migrations);
+      results.addAll(measureDowntime(cluster, distribution, size, migrations));
     }
-    return figures;
+    return results;
   }
 
   /** Alternates baseline restores with migrations, so that both see the same machine load. */
-  private static List<BenchResult> moves(
-      BenchCluster cluster, Path distribution, Size size, int moves) throws IOException {
-    Path own = Files.createTempDirectory(cluster.directory(), "by-hand-");
+  private static List<BenchResult> measureDowntime(
+      BenchCluster cluster, Path distribution, Size size, int migrations) throws IOException {
+    Path workDirectory = Files.createTempDirectory(cluster.directory(), "by-hand-");
     List<String> command =
-        new ArrayList<>(List.of("bash", "-c", BY_HAND, "by-hand", natives(distribution), "" + own));
+        new ArrayList<>(
+            List.of(
+                "bash",
+                "-c",
+                BASELINE_SCRIPT,
+                "by-hand",
+                nativeDirectory(distribution),
+                "" + workDirectory));
     command.addAll(program(size));
     Process process =
         new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.DISCARD).start();
     String id;
-    try (BufferedWriter orders = process.outputWriter();
-        BufferedReader answers = process.inputReader()) {
+    try (BufferedWriter requests = process.outputWriter();
+        BufferedReader replies = process.inputReader()) {
       id = submit(cluster, size);
-      BenchCluster.pause(1_000L * size.beginSeconds());
-      for (int move = 1; move <= moves; move++) {
+      BenchCluster.pause(1_000L * size.startupSeconds());
+      for (int i = 1; i <= migrations; i++) {
         BenchCluster.pause(1_000);
-        orders.write("move\n");
-        orders.flush();
-        if (answers.readLine() == null) {
+        requests.write("move\n");
+        requests.flush();
+        if (replies.readLine() == null) {
           throw new DemoFailure("the manual CRIU restore failed");
         }
-        move(cluster, id, move);
+        migrate(cluster, id, i);
       }
       BenchCluster.pause(2_000);
     }
-    Measurements floor = longest(Files.readString(own.resolve("said")), moves);
-    Measurements pauses = longest(cluster.shell.run("mosq", "logs", id), moves);
+    Measurements baseline =
+        longestPauses(Files.readString(workDirectory.resolve("said")), migrations);
+    Measurements pauses = longestPauses(cluster.shell.run("mosq", "logs", id), migrations);
     cluster.shell.run("mosq", "cancel", id);
     String name = size.name + ": ";
-    double ratio = pauses.median() / floor.median();
-    String aim = size.mebibytes == 0 ? "< 1.3" : "< 1";
+    double ratio = pauses.median() / baseline.median();
+    String target = size.mebibytes == 0 ? "< 1.3" : "< 1";
     return List.of(
-        new BenchResult("live", name + "CRIU alone, p50", floor.median(), "ms", null, moves),
-        new BenchResult("live", name + "pause, p50", pauses.median(), "ms", null, moves),
-        new BenchResult("live", name + "pause / CRIU alone", ratio, "", aim, moves));
+        new BenchResult(
+            "live", name + "CRIU alone, p50", baseline.median(), "ms", null, migrations),
+        new BenchResult("live", name + "pause, p50", pauses.median(), "ms", null, migrations),
+        new BenchResult("live", name + "pause / CRIU alone", ratio, "", target, migrations));
   }
 
-  private static String natives(Path distribution) {
+  private static String nativeDirectory(Path distribution) {
     return distribution.resolve("lib/node/native").toString();
   }
 
@@ -136,53 +147,57 @@ final class LiveBench {
   }
 
   /** Measures the start latency that {@code --move live} adds, in alternating runs. */
-  private static List<BenchResult> starts(BenchCluster cluster, int pairs) {
-    Measurements live = new Measurements();
-    Measurements plain = new Measurements();
-    for (int pair = -WARMING; pair < pairs; pair++) {
-      StartBench.Start one = StartBench.one(cluster, "live");
-      StartBench.Start other = StartBench.one(cluster, "never");
+  private static List<BenchResult> measureStartOverhead(BenchCluster cluster, int pairs) {
+    Measurements liveLatencies = new Measurements();
+    Measurements plainLatencies = new Measurements();
+    for (int pair = -WARMUP_STARTS; pair < pairs; pair++) {
+      StartBench.StartTimes liveStart = StartBench.measureStart(cluster, "live");
+      StartBench.StartTimes plainStart = StartBench.measureStart(cluster, "never");
       if (pair >= 0) {
-        live.add(one.began() - one.taken());
-        plain.add(other.began() - other.taken());
+        liveLatencies.add(liveStart.startedAt() - liveStart.acceptedAt());
+        plainLatencies.add(plainStart.startedAt() - plainStart.acceptedAt());
       }
     }
-    double more = live.median() - plain.median();
+    double overheadMillis = liveLatencies.median() - plainLatencies.median();
     return List.of(
-        new BenchResult("live", "submit to start, p50", live.median(), "ms", null, pairs),
+        new BenchResult("live", "submit to start, p50", liveLatencies.median(), "ms", null, pairs),
         new BenchResult(
-            "live", "the same with --move never, p50", plain.median(), "ms", null, pairs),
-        new BenchResult("live", "added start latency, p50", more, "ms", "< 10", pairs));
+            "live", "the same with --move never, p50", plainLatencies.median(), "ms", null, pairs),
+        new BenchResult("live", "added start latency, p50", overheadMillis, "ms", "< 10", pairs));
   }
 
   /** Returns the longest pauses, one per migration. Shorter pauses are scheduling noise. */
-  private static Measurements longest(String said, int moves) {
-    List<Long> gaps = said.lines().map(Long::parseLong).sorted(Comparator.reverseOrder()).toList();
-    if (gaps.size() < moves) {
-      throw new DemoFailure("the program paused " + gaps.size() + " times in " + moves + " moves");
+  private static Measurements longestPauses(String output, int migrations) {
+    List<Long> gaps =
+        output.lines().map(Long::parseLong).sorted(Comparator.reverseOrder()).toList();
+    if (gaps.size() < migrations) {
+      throw new DemoFailure(
+          "the program paused " + gaps.size() + " times in " + migrations + " moves");
     }
     Measurements samples = new Measurements();
-    gaps.subList(0, moves).forEach(micros -> samples.add(micros / 1e3));
+    gaps.subList(0, migrations).forEach(micros -> samples.add(micros / 1e3));
     return samples;
   }
 
   private static String submit(BenchCluster cluster, Size size) {
-    List<String> words =
+    List<String> command =
         new ArrayList<>(List.of("mosq", "submit", "--move", "live", "--on", "alpha,beta", "--"));
-    words.addAll(program(size));
-    String id = cluster.shell.run(words.toArray(String[]::new)).strip();
+    command.addAll(program(size));
+    String id = cluster.shell.run(command.toArray(String[]::new)).strip();
     cluster.await(
-        size.name + " to run", () -> show(cluster, id).path("state").asText().equals("running"));
+        size.name + " to run",
+        () -> fetchJob(cluster, id).path("state").asText().equals("running"));
     return id;
   }
 
-  private static void move(BenchCluster cluster, String id, int wanted) {
-    String to = show(cluster, id).path("host").asText().equals("alpha") ? "beta" : "alpha";
-    cluster.shell.run("migrate", id, to);
-    cluster.await("move " + wanted, () -> show(cluster, id).path("moves").size() >= wanted);
+  private static void migrate(BenchCluster cluster, String id, int expectedCount) {
+    String target = fetchJob(cluster, id).path("host").asText().equals("alpha") ? "beta" : "alpha";
+    cluster.shell.run("migrate", id, target);
+    cluster.await(
+        "move " + expectedCount, () -> fetchJob(cluster, id).path("moves").size() >= expectedCount);
   }
 
-  private static JsonNode show(BenchCluster cluster, String id) {
+  private static JsonNode fetchJob(BenchCluster cluster, String id) {
     return cluster.get("alpha", "jobs/" + id);
   }
 }

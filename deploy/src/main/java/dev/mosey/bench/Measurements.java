@@ -25,12 +25,12 @@ final class Measurements {
    *
    * @throws IllegalStateException if there are no samples
    */
-  double quantile(double share) {
+  double quantile(double fraction) {
     if (values.isEmpty()) {
       throw new IllegalStateException("nothing was measured");
     }
     List<Double> sorted = new ArrayList<>(values);
     Collections.sort(sorted);
-    return sorted.get(Math.min(sorted.size() - 1, (int) (sorted.size() * share)));
+    return sorted.get(Math.min(sorted.size() - 1, (int) (sorted.size() * fraction)));
   }
 }

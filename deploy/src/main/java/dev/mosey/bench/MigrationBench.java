@@ -8,7 +8,8 @@ import java.util.List;
 
 /** Measures the migration downtime of a Java program for several image sizes. */
 final class MigrationBench {
-  private record Size(String name, int bytes, int aimMillis, int moves, int quickMoves) {}
+  private record Size(
+      String name, int bytes, int targetMillis, int migrations, int quickMigrations) {}
 
   private static final List<Size> SIZES =
       List.of(
@@ -17,30 +18,31 @@ final class MigrationBench {
           new Size("64 MiB", 64 << 20, 500, 300, 1));
 
   /** Unmeasured initial migrations, after which both nodes have loaded the program. */
-  private static final int WARMING = 4;
+  private static final int WARMUP_MIGRATIONS = 4;
 
-  private static final int QUICK_WARMING = 1;
+  private static final int QUICK_WARMUP_MIGRATIONS = 1;
 
   private MigrationBench() {}
 
   /**
    * Measures the downtime for each image size.
    *
-   * @param most the maximum number of migrations per size; the targets assume 300
+   * @param migrationsMax the maximum number of migrations per size; the targets assume 300
    */
-  static List<BenchResult> run(BenchCluster cluster, Path distribution, boolean quick, int most) {
-    List<BenchResult> figures = new ArrayList<>();
+  static List<BenchResult> run(
+      BenchCluster cluster, Path distribution, boolean quick, int migrationsMax) {
+    List<BenchResult> results = new ArrayList<>();
     for (Size size : SIZES) {
-      figures.addAll(pauses(cluster, distribution, size, quick, most));
+      results.addAll(measureDowntime(cluster, distribution, size, quick, migrationsMax));
     }
-    return figures;
+    return results;
   }
 
-  private static List<BenchResult> pauses(
-      BenchCluster cluster, Path distribution, Size size, boolean quick, int most) {
-    int counted = Math.min(most, quick ? size.quickMoves : size.moves);
-    int warming = quick ? QUICK_WARMING : WARMING;
-    int all = counted + warming;
+  private static List<BenchResult> measureDowntime(
+      BenchCluster cluster, Path distribution, Size size, boolean quick, int migrationsMax) {
+    int sampleCount = Math.min(migrationsMax, quick ? size.quickMigrations : size.migrations);
+    int warmupCount = quick ? QUICK_WARMUP_MIGRATIONS : WARMUP_MIGRATIONS;
+    int totalCount = sampleCount + warmupCount;
     String id =
         cluster
             .shell
@@ -58,36 +60,39 @@ final class MigrationBench {
                 "--",
                 Integer.toString(size.bytes),
                 // One extra, so that the program does not exit during the last migrate command.
-                Integer.toString(all + 1))
+                Integer.toString(totalCount + 1))
             .strip();
     cluster.await(
-        size.name + " to run", () -> show(cluster, id).path("state").asText().equals("running"));
-    for (int move = 0; move < all; move++) {
-      int wanted = move + 1;
-      String to = show(cluster, id).path("host").asText().equals("alpha") ? "beta" : "alpha";
-      cluster.shell.run("migrate", id, to);
-      cluster.await("move " + wanted, () -> lines(cluster, id).size() >= wanted);
+        size.name + " to run",
+        () -> fetchJob(cluster, id).path("state").asText().equals("running"));
+    for (int i = 0; i < totalCount; i++) {
+      int expectedCount = i + 1;
+      String targetNode =
+          fetchJob(cluster, id).path("host").asText().equals("alpha") ? "beta" : "alpha";
+      cluster.shell.run("migrate", id, targetNode);
+      cluster.await(
+          "move " + expectedCount, () -> outputLines(cluster, id).size() >= expectedCount);
     }
     Measurements samples = new Measurements();
-    for (String nanos : lines(cluster, id).subList(warming, all)) {
+    for (String nanos : outputLines(cluster, id).subList(warmupCount, totalCount)) {
       samples.add(Long.parseLong(nanos) / 1e6);
     }
     cluster.shell.run("mosq", "cancel", id);
-    if (samples.count() != counted) {
-      throw new DemoFailure(id + " reported " + samples.count() + " moves of " + counted);
+    if (samples.count() != sampleCount) {
+      throw new DemoFailure(id + " reported " + samples.count() + " moves of " + sampleCount);
     }
-    String aim = "< " + size.aimMillis;
+    String target = "< " + size.targetMillis;
     String name = "pause, image of " + size.name;
     return List.of(
-        new BenchResult("moves", name + ", p50", samples.median(), "ms", aim, counted),
-        new BenchResult("moves", name + ", p95", samples.quantile(0.95), "ms", null, counted));
+        new BenchResult("moves", name + ", p50", samples.median(), "ms", target, sampleCount),
+        new BenchResult("moves", name + ", p95", samples.quantile(0.95), "ms", null, sampleCount));
   }
 
-  private static JsonNode show(BenchCluster cluster, String id) {
+  private static JsonNode fetchJob(BenchCluster cluster, String id) {
     return cluster.get("alpha", "jobs/" + id);
   }
 
-  private static List<String> lines(BenchCluster cluster, String id) {
+  private static List<String> outputLines(BenchCluster cluster, String id) {
     return cluster.shell.run("mosq", "logs", id).lines().toList();
   }
 }

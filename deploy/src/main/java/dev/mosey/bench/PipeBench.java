@@ -38,11 +38,11 @@ final class PipeBench implements AutoCloseable {
   private PipeBench(Path distribution) throws IOException {
     this.distribution = distribution;
     this.directory = Files.createTempDirectory("mosey-bench-");
-    this.cleanUp = new CleanUp(this::end);
+    this.cleanUp = new CleanUp(this::tearDown);
   }
 
   static List<BenchResult> run(Path distribution, boolean quick) throws IOException {
-    if (!NodeNetworks.arePossible()) {
+    if (!NodeNetworks.isSupported()) {
       return List.of(BenchResult.absent(NAME, "two machines (needs root and the command ip)"));
     }
     try (PipeBench bench = new PipeBench(distribution)) {
@@ -51,101 +51,104 @@ final class PipeBench implements AutoCloseable {
   }
 
   private List<BenchResult> measure(long bytes, int rounds) throws IOException {
-    String start = "mosixd start --patience 150s --name alpha --host " + networks.address("alpha");
-    type("alpha", start);
-    String invitation = type("alpha", "moskey invite -o quiet").strip();
-    type("beta", "moskey join --name beta " + invitation);
-    Map<String, String> ways = new LinkedHashMap<>();
+    String startCommand =
+        "mosixd start --patience 150s --name alpha --host " + networks.address("alpha");
+    runOn("alpha", startCommand);
+    String invitation = runOn("alpha", "moskey invite -o quiet").strip();
+    runOn("beta", "moskey join --name beta " + invitation);
+    Map<String, String> variants = new LinkedHashMap<>();
     // A detachable run does not use the caller's pipes directly, so the data crosses the network.
-    ways.put("a | mosrun -r beta cat | c", "mosrun --detach -r beta cat");
-    Optional<String> ssh = ssh();
-    ssh.ifPresent(command -> ways.put("baseline: a | ssh beta cat | c", command + " cat"));
+    variants.put("a | mosrun -r beta cat | c", "mosrun --detach -r beta cat");
+    Optional<String> sshCommand = startSshServer();
+    sshCommand.ifPresent(
+        command -> variants.put("baseline: a | ssh beta cat | c", command + " cat"));
     Map<String, Measurements> rates = new LinkedHashMap<>();
     for (int round = 0; round < rounds; round++) {
-      for (Map.Entry<String, String> way : ways.entrySet()) {
-        String line = "head -c " + bytes + " /dev/zero | " + way.getValue() + " | wc -c";
-        long begun = System.nanoTime();
-        String counted = type("alpha", line).strip();
-        double seconds = (System.nanoTime() - begun) / 1e9;
-        if (!counted.equals(Long.toString(bytes))) {
-          throw new DemoFailure("of " + bytes + " bytes " + counted + " came through " + line);
+      for (Map.Entry<String, String> variant : variants.entrySet()) {
+        String script = "head -c " + bytes + " /dev/zero | " + variant.getValue() + " | wc -c";
+        long startNanos = System.nanoTime();
+        String byteCount = runOn("alpha", script).strip();
+        double seconds = (System.nanoTime() - startNanos) / 1e9;
+        if (!byteCount.equals(Long.toString(bytes))) {
+          throw new DemoFailure("of " + bytes + " bytes " + byteCount + " came through " + script);
         }
-        rates.computeIfAbsent(way.getKey(), _ -> new Measurements()).add(bytes / 1e6 / seconds);
+        rates.computeIfAbsent(variant.getKey(), _ -> new Measurements()).add(bytes / 1e6 / seconds);
       }
     }
-    List<BenchResult> figures = new ArrayList<>();
-    String aim =
-        ssh.map(_ -> "> " + Math.round(rates.get("baseline: a | ssh beta cat | c").median()))
+    List<BenchResult> results = new ArrayList<>();
+    String target =
+        sshCommand
+            .map(_ -> "> " + Math.round(rates.get("baseline: a | ssh beta cat | c").median()))
             .orElse(null);
     rates.forEach(
-        (way, samples) ->
-            figures.add(
+        (variant, samples) ->
+            results.add(
                 new BenchResult(
                     NAME,
-                    way,
+                    variant,
                     samples.median(),
                     "MB/s",
-                    way.startsWith("baseline") ? null : aim,
+                    variant.startsWith("baseline") ? null : target,
                     samples.count())));
-    if (ssh.isEmpty()) {
-      figures.add(BenchResult.absent(NAME, "baseline: ssh (openssh-server is not installed)"));
+    if (sshCommand.isEmpty()) {
+      results.add(BenchResult.absent(NAME, "baseline: ssh (openssh-server is not installed)"));
     }
-    return figures;
+    return results;
   }
 
   /** Starts sshd on beta and returns the ssh command for it, or empty if sshd is not installed. */
-  private Optional<String> ssh() throws IOException {
+  private Optional<String> startSshServer() throws IOException {
     if (!Files.isExecutable(SshServer.PROGRAM)) {
       return Optional.empty();
     }
-    type("beta", SshServer.prepare(directory, networks.address("beta"), SSH_PORT));
+    runOn("beta", SshServer.prepare(directory, networks.address("beta"), SSH_PORT));
     return Optional.of(
         "ssh " + SshServer.clientOptions(directory, SSH_PORT) + " " + networks.address("beta"));
   }
 
   /** Runs a shell script on a machine and returns its standard output. */
-  private String type(String machine, String line) throws IOException {
+  private String runOn(String machine, String script) throws IOException {
     Shell shell = shells.get(machine);
     if (shell == null) {
       Map<String, String> environment = new HashMap<>();
-      for (String place : List.of("XDG_STATE_HOME", "XDG_RUNTIME_DIR", "XDG_CONFIG_HOME")) {
-        Path folder = directory.resolve(machine).resolve(place.toLowerCase(Locale.ROOT));
-        environment.put(place, Files.createDirectories(folder).toString());
+      for (String variable : List.of("XDG_STATE_HOME", "XDG_RUNTIME_DIR", "XDG_CONFIG_HOME")) {
+        Path folder = directory.resolve(machine).resolve(variable.toLowerCase(Locale.ROOT));
+        environment.put(variable, Files.createDirectories(folder).toString());
       }
       shell = new Shell(distribution.resolve("bin"), directory, environment);
       shells.put(machine, shell);
     }
-    List<String> words = new ArrayList<>(networks.within(machine));
-    words.addAll(List.of("sh", "-c", line));
-    Path said = directory.resolve("said");
+    List<String> command = new ArrayList<>(networks.commandPrefix(machine));
+    command.addAll(List.of("sh", "-c", script));
+    Path stderrFile = directory.resolve("said");
     Process process =
         shell
-            .builder(words.toArray(String[]::new))
+            .builder(command.toArray(String[]::new))
             .redirectInput(Path.of("/dev/null").toFile())
-            .redirectError(said.toFile())
+            .redirectError(stderrFile.toFile())
             .start();
     String out = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
     try {
       if (process.waitFor() != 0) {
-        throw new DemoFailure(line + ": " + Files.readString(said).strip());
+        throw new DemoFailure(script + ": " + Files.readString(stderrFile).strip());
       }
-    } catch (InterruptedException stopped) {
+    } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new DemoFailure("interrupted");
     }
     return out;
   }
 
-  private void end() {
+  private void tearDown() {
     try (networks) {
       for (String machine : shells.keySet()) {
-        type(machine, "mosixd stop; [ ! -e sshd.pid ] || kill $(cat sshd.pid); rm -f sshd.pid");
+        runOn(machine, "mosixd stop; [ ! -e sshd.pid ] || kill $(cat sshd.pid); rm -f sshd.pid");
       }
       try (Stream<Path> files = Files.walk(directory)) {
         files.sorted(Comparator.reverseOrder()).map(Path::toFile).forEach(java.io.File::delete);
       }
-    } catch (IOException | DemoFailure left) {
-      System.err.println("bench: " + directory + " could not be removed: " + left.getMessage());
+    } catch (IOException | DemoFailure e) {
+      System.err.println("bench: " + directory + " could not be removed: " + e.getMessage());
     }
   }
 

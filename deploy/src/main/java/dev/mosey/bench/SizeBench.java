@@ -15,65 +15,65 @@ import org.apache.pekko.actor.typed.javadsl.AskPattern;
  * linearly with the number of jobs.
  */
 final class SizeBench {
-  private static final int FEW = 2_000;
-  private static final int QUICK_FEW = 200;
-  private static final int TIMES = 10;
-  private static final int LENGTH = 2_000;
+  private static final int BASE_JOBS = 2_000;
+  private static final int QUICK_BASE_JOBS = 200;
+  private static final int SCALE_FACTOR = 10;
+  private static final int ARGUMENT_LENGTH = 2_000;
 
   /** The time to open the job records, and the heap that they occupy. */
   private record Cost(double millis, double mebibytes) {}
 
   private SizeBench() {}
 
-  static List<BenchResult> run(Path place, boolean quick) throws Exception {
-    int few = Integer.getInteger("mosey.bench.jobs", quick ? QUICK_FEW : FEW);
-    measure(place, few);
-    Cost small = measure(place, few);
-    Cost large = measure(place, TIMES * few);
-    String jobs = "%,d jobs of 2 KB".formatted(TIMES * few);
+  static List<BenchResult> run(Path parentDirectory, boolean quick) throws Exception {
+    int baseJobs = Integer.getInteger("mosey.bench.jobs", quick ? QUICK_BASE_JOBS : BASE_JOBS);
+    measure(parentDirectory, baseJobs);
+    Cost baseCost = measure(parentDirectory, baseJobs);
+    Cost scaledCost = measure(parentDirectory, SCALE_FACTOR * baseJobs);
+    String jobsLabel = "%,d jobs of 2 KB".formatted(SCALE_FACTOR * baseJobs);
     return List.of(
-        new BenchResult("size", "opening " + jobs, large.millis, "ms", null, 1),
-        new BenchResult("size", "heap of " + jobs, large.mebibytes, "MiB", null, 1),
+        new BenchResult("size", "opening " + jobsLabel, scaledCost.millis, "ms", null, 1),
+        new BenchResult("size", "heap of " + jobsLabel, scaledCost.mebibytes, "MiB", null, 1),
         new BenchResult(
             "size",
             "time, relative to a tenth of the jobs",
-            large.millis / small.millis,
+            scaledCost.millis / baseCost.millis,
             "x",
             "< 12",
             1),
         new BenchResult(
             "size",
             "heap, relative to a tenth of the jobs",
-            large.mebibytes / small.mebibytes,
+            scaledCost.mebibytes / baseCost.mebibytes,
             "x",
             "< 12",
             1));
   }
 
-  private static Cost measure(Path place, int jobs) throws Exception {
-    Path directory = Files.createTempDirectory(Files.createDirectories(place), "size-");
+  private static Cost measure(Path parentDirectory, int jobs) throws Exception {
+    Path directory = Files.createTempDirectory(Files.createDirectories(parentDirectory), "size-");
     try {
-      try (NodeStore store = HomeBench.store(directory)) {
-        ActorSystem<Home.Command> home = HomeBench.start(store);
-        new HomeBench(home).submit(jobs, LENGTH);
+      try (NodeStore store = HomeBench.openStore(directory)) {
+        ActorSystem<Home.Command> home = HomeBench.startHome(store);
+        new HomeBench(home).submit(jobs, ARGUMENT_LENGTH);
         stop(home);
       }
-      double before = usedMebibytes();
-      try (NodeStore store = HomeBench.store(directory)) {
-        long begun = System.nanoTime();
-        ActorSystem<Home.Command> home = HomeBench.start(store);
-        double millis = (System.nanoTime() - begun) / 1e6;
-        Cost cost = new Cost(millis, usedMebibytes() - before);
+      double heapBefore = usedMebibytes();
+      try (NodeStore store = HomeBench.openStore(directory)) {
+        long startNanos = System.nanoTime();
+        ActorSystem<Home.Command> home = HomeBench.startHome(store);
+        double millis = (System.nanoTime() - startNanos) / 1e6;
+        Cost cost = new Cost(millis, usedMebibytes() - heapBefore);
         stop(home);
         return cost;
       }
     } finally {
-      HomeBench.delete(directory);
+      HomeBench.deleteRecursively(directory);
     }
   }
 
   private static void stop(ActorSystem<Home.Command> home) {
-    AskPattern.<Home.Command, Done>ask(home, Home.Stop::new, HomeBench.PATIENCE, home.scheduler())
+    AskPattern.<Home.Command, Done>ask(home, Home.Stop::new, HomeBench.TIMEOUT, home.scheduler())
         .toCompletableFuture()
         .join();
     home.terminate();

@@ -22,7 +22,7 @@ final class SlurmBench {
   private static final int NODES = 3;
   private static final int CORES = Runtime.getRuntime().availableProcessors();
 
-  private static final Map<String, String> WORKS =
+  private static final Map<String, String> SUITE_LABELS =
       Map.of(
           "scripts", "twelve scripts",
           "make", "a makefile's 25 programs by srun",
@@ -31,7 +31,7 @@ final class SlurmBench {
   private final BenchCluster cluster;
   private final Path distribution;
   private final Path script;
-  private final List<BenchResult> figures = new ArrayList<>();
+  private final List<BenchResult> results = new ArrayList<>();
 
   private SlurmBench(BenchCluster cluster, Path distribution) throws IOException {
     this.cluster = cluster;
@@ -51,79 +51,93 @@ final class SlurmBench {
             ? Optional.empty()
             : SlurmCluster.start(Files.createTempDirectory("mosey-bench-slurm-"), NODES, CORES);
     try {
-      for (String work : List.of("scripts", "make", "snakemake")) {
-        bench.compare(work, slurm, quick ? 1 : 3);
+      for (String suite : List.of("scripts", "make", "snakemake")) {
+        bench.compare(suite, slurm, quick ? 1 : 3);
       }
     } finally {
       slurm.ifPresent(SlurmCluster::close);
     }
-    if (slurm.isEmpty() && SlurmCluster.missing() != null) {
-      bench.figures.add(
-          BenchResult.absent(NAME, "baseline: Slurm (" + SlurmCluster.missing() + ")"));
+    if (slurm.isEmpty() && SlurmCluster.unavailableReason() != null) {
+      bench.results.add(
+          BenchResult.absent(NAME, "baseline: Slurm (" + SlurmCluster.unavailableReason() + ")"));
     }
-    return bench.figures;
+    return bench.results;
   }
 
-  private void compare(String work, Optional<SlurmCluster> slurm, int rounds)
+  private void compare(String suite, Optional<SlurmCluster> slurm, int rounds)
       throws IOException, InterruptedException {
-    if (work.equals("snakemake") && !Files.isExecutable(Path.of("/usr/bin/snakemake"))) {
-      figures.add(BenchResult.absent(NAME, "Snakemake (it is not installed)"));
+    if (suite.equals("snakemake") && !Files.isExecutable(Path.of("/usr/bin/snakemake"))) {
+      results.add(BenchResult.absent(NAME, "Snakemake (it is not installed)"));
       return;
     }
     Map<String, Measurements> times = new LinkedHashMap<>();
-    int different = 0;
+    int differenceCount = 0;
     for (int round = 0; round < rounds; round++) {
-      List<String> ours = timed("", times, ours(work));
+      List<String> moseyLines = runTimed("", times, moseyCommand(suite));
       if (slurm.isPresent()) {
-        List<String> theirs =
-            timed("baseline: Slurm, ", times, slurm.get().typed("bash", script.toString(), work));
-        different += differences(work, ours, theirs);
+        List<String> slurmLines =
+            runTimed(
+                "baseline: Slurm, ",
+                times,
+                slurm.get().clientCommand("bash", script.toString(), suite));
+        differenceCount += countDifferences(suite, moseyLines, slurmLines);
       }
     }
     times.forEach(
-        (who, taken) ->
-            figures.add(
-                new BenchResult(NAME, who + WORKS.get(work), taken.median(), "s", null, rounds)));
+        (labelPrefix, samples) ->
+            results.add(
+                new BenchResult(
+                    NAME,
+                    labelPrefix + SUITE_LABELS.get(suite),
+                    samples.median(),
+                    "s",
+                    null,
+                    rounds)));
     if (slurm.isPresent()) {
-      figures.add(
-          new BenchResult(NAME, work + ": lines that differ", different, "", "< 1", rounds));
+      results.add(
+          new BenchResult(NAME, suite + ": lines that differ", differenceCount, "", "< 1", rounds));
     }
   }
 
-  private ProcessBuilder ours(String work) {
-    ProcessBuilder builder = cluster.shell.builder("bash", script.toString(), work);
-    String commands = distribution.resolve("share/slurm/bin").toString();
-    builder.environment().merge("PATH", commands, (path, first) -> first + ":" + path);
+  private ProcessBuilder moseyCommand(String suite) {
+    ProcessBuilder builder = cluster.shell.builder("bash", script.toString(), suite);
+    String binDirectory = distribution.resolve("share/slurm/bin").toString();
+    builder.environment().merge("PATH", binDirectory, (path, prefix) -> prefix + ":" + path);
     return builder.redirectInput(Path.of("/dev/null").toFile());
   }
 
   /** Runs the script in a new directory, records its duration and returns its output lines. */
-  private List<String> timed(String who, Map<String, Measurements> times, ProcessBuilder builder)
+  private List<String> runTimed(
+      String labelPrefix, Map<String, Measurements> times, ProcessBuilder builder)
       throws IOException, InterruptedException {
     Path folder = Files.createTempDirectory(cluster.directory(), "work-");
-    Path said = folder.resolveSibling(folder.getFileName() + ".err");
-    long begun = System.nanoTime();
-    Process process = builder.directory(folder.toFile()).redirectError(said.toFile()).start();
+    Path stderrFile = folder.resolveSibling(folder.getFileName() + ".err");
+    long startNanos = System.nanoTime();
+    Process process = builder.directory(folder.toFile()).redirectError(stderrFile.toFile()).start();
     String out = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
     int status = process.waitFor();
-    times.computeIfAbsent(who, _ -> new Measurements()).add((System.nanoTime() - begun) / 1e9);
+    times
+        .computeIfAbsent(labelPrefix, _ -> new Measurements())
+        .add((System.nanoTime() - startNanos) / 1e9);
     if (status != 0 || out.isEmpty()) {
-      throw new DemoFailure(who + "slurm.sh exited with " + status + ": " + Files.readString(said));
+      throw new DemoFailure(
+          labelPrefix + "slurm.sh exited with " + status + ": " + Files.readString(stderrFile));
     }
     return out.lines().toList();
   }
 
-  private static int differences(String work, List<String> ours, List<String> theirs) {
-    int different = 0;
-    for (int line = 0; line < Math.max(ours.size(), theirs.size()); line++) {
-      String our = line < ours.size() ? ours.get(line) : "(nothing)";
-      String their = line < theirs.size() ? theirs.get(line) : "(nothing)";
-      if (!our.equals(their)) {
-        different++;
+  private static int countDifferences(
+      String suite, List<String> moseyLines, List<String> slurmLines) {
+    int differenceCount = 0;
+    for (int line = 0; line < Math.max(moseyLines.size(), slurmLines.size()); line++) {
+      String moseyLine = line < moseyLines.size() ? moseyLines.get(line) : "(nothing)";
+      String slurmLine = line < slurmLines.size() ? slurmLines.get(line) : "(nothing)";
+      if (!moseyLine.equals(slurmLine)) {
+        differenceCount++;
         System.err.println(
-            work + ": under Slurm: " + their + "\n" + work + ": under Mosey: " + our);
+            suite + ": under Slurm: " + slurmLine + "\n" + suite + ": under Mosey: " + moseyLine);
       }
     }
-    return different;
+    return differenceCount;
   }
 }

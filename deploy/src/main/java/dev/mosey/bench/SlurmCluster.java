@@ -24,23 +24,24 @@ import java.util.stream.Stream;
  */
 final class SlurmCluster {
   private static final List<String> PROGRAMS = List.of("munged", "slurmctld", "slurmd", "sbatch");
-  private static final List<String> FOLDERS = List.of("/usr/sbin", "/usr/bin", "/sbin", "/bin");
-  private static final long PATIENCE_NANOS = 30_000_000_000L;
+  private static final List<String> SEARCH_PATH = List.of("/usr/sbin", "/usr/bin", "/sbin", "/bin");
+  private static final long TIMEOUT_NANOS = 30_000_000_000L;
   private static final int KEY_BYTES = 1024;
 
-  private final Path folder;
+  private final Path directory;
   private final List<Process> daemons = new ArrayList<>();
   private final CleanUp cleanUp;
 
-  private SlurmCluster(Path folder) {
-    this.folder = folder;
-    this.cleanUp = new CleanUp(this::end);
+  private SlurmCluster(Path directory) {
+    this.directory = directory;
+    this.cleanUp = new CleanUp(this::stopDaemons);
   }
 
   /** Returns the reason why Slurm cannot run here, or null if it can. */
-  static String missing() {
+  static String unavailableReason() {
     for (String program : PROGRAMS) {
-      if (FOLDERS.stream().noneMatch(place -> Files.isExecutable(Path.of(place, program)))) {
+      if (SEARCH_PATH.stream()
+          .noneMatch(binDirectory -> Files.isExecutable(Path.of(binDirectory, program)))) {
         return program + " is not installed";
       }
     }
@@ -48,39 +49,39 @@ final class SlurmCluster {
   }
 
   /** Starts a cluster with the given cores per node, or returns empty if Slurm is unavailable. */
-  static Optional<SlurmCluster> start(Path folder, int nodes, int cores) throws IOException {
-    if (missing() != null) {
+  static Optional<SlurmCluster> start(Path directory, int nodes, int cores) throws IOException {
+    if (unavailableReason() != null) {
       return Optional.empty();
     }
-    SlurmCluster slurm = new SlurmCluster(folder);
+    SlurmCluster slurm = new SlurmCluster(directory);
     try {
-      slurm.up(nodes, cores);
-    } catch (IOException | RuntimeException failed) {
+      slurm.startDaemons(nodes, cores);
+    } catch (IOException | RuntimeException e) {
       slurm.close();
-      throw failed;
+      throw e;
     }
     return Optional.of(slurm);
   }
 
-  private void up(int nodes, int cores) throws IOException {
+  private void startDaemons(int nodes, int cores) throws IOException {
     for (String name : List.of("munge", "state", "spool")) {
-      Files.createDirectories(folder.resolve(name));
+      Files.createDirectories(directory.resolve(name));
     }
     // Munge rejects directories that others can write. The benchmark's files need not be private.
-    Path temporary = Path.of("/tmp");
-    for (Path open = folder;
-        open.startsWith(temporary) && !open.equals(temporary);
-        open = open.getParent()) {
-      Files.setPosixFilePermissions(open, PosixFilePermissions.fromString("rwxr-xr-x"));
+    Path tempRoot = Path.of("/tmp");
+    for (Path ancestor = directory;
+        ancestor.startsWith(tempRoot) && !ancestor.equals(tempRoot);
+        ancestor = ancestor.getParent()) {
+      Files.setPosixFilePermissions(ancestor, PosixFilePermissions.fromString("rwxr-xr-x"));
     }
     byte[] key = new byte[KEY_BYTES];
     new SecureRandom().nextBytes(key);
-    Path munge = folder.resolve("munge");
+    Path munge = directory.resolve("munge");
     Files.write(munge.resolve("key"), key);
     Files.setPosixFilePermissions(
         munge.resolve("key"), PosixFilePermissions.fromString("r--------"));
-    Files.writeString(folder.resolve("slurm.conf"), settings(nodes, cores));
-    daemon(
+    Files.writeString(directory.resolve("slurm.conf"), slurmConfig(nodes, cores));
+    startDaemon(
         "munged",
         "munged",
         "-F",
@@ -91,19 +92,21 @@ final class SlurmCluster {
         "--log-file=" + munge.resolve("log"),
         "--seed-file=" + munge.resolve("seed"));
     await("munged", () -> Files.exists(munge.resolve("sock")));
-    daemon("slurmctld", "slurmctld", "-D", "-i");
-    await("slurmctld", () -> say("scontrol", "ping").contains("is UP"));
+    startDaemon("slurmctld", "slurmctld", "-D", "-i");
+    await("slurmctld", () -> runAndCapture("scontrol", "ping").contains("is UP"));
     for (int node = 1; node <= nodes; node++) {
-      Files.createDirectories(folder.resolve("spool/n" + node));
-      daemon("slurmd-" + node, "slurmd", "-D", "-N", "n" + node);
+      Files.createDirectories(directory.resolve("spool/n" + node));
+      startDaemon("slurmd-" + node, "slurmd", "-D", "-N", "n" + node);
     }
     await(
         "the Slurm nodes",
-        () -> say("sinfo", "-h", "-N", "-o", "%t").lines().filter("idle"::equals).count() == nodes);
+        () ->
+            runAndCapture("sinfo", "-h", "-N", "-o", "%t").lines().filter("idle"::equals).count()
+                == nodes);
   }
 
-  private String settings(int nodes, int cores) throws IOException {
-    int port = freePorts(nodes + 1);
+  private String slurmConfig(int nodes, int cores) throws IOException {
+    int port = findFreePortRange(nodes + 1);
     return """
     ClusterName=bench
     SlurmctldHost=localhost(127.0.0.1)
@@ -134,21 +137,21 @@ final class SlurmCluster {
     NodeName=n[1-%3$d] NodeHostname=localhost NodeAddr=127.0.0.1 Port=[%4$d-%5$d] CPUs=%6$d
     PartitionName=main Nodes=ALL Default=YES MaxTime=INFINITE State=UP
     """
-        .formatted(folder, port, nodes, port + 1, port + nodes, cores);
+        .formatted(directory, port, nodes, port + 1, port + nodes, cores);
   }
 
   /** Returns the first port of a range of consecutive ports that are currently free. */
-  private static int freePorts(int count) throws IOException {
+  private static int findFreePortRange(int count) throws IOException {
     for (int attempt = 0; attempt < 50; attempt++) {
       List<ServerSocket> sockets = new ArrayList<>();
       try {
         sockets.add(new ServerSocket(0, 1, InetAddress.getLoopbackAddress()));
-        int first = sockets.getFirst().getLocalPort();
-        for (int more = 1; more < count; more++) {
-          sockets.add(new ServerSocket(first + more, 1, InetAddress.getLoopbackAddress()));
+        int firstPort = sockets.getFirst().getLocalPort();
+        for (int offset = 1; offset < count; offset++) {
+          sockets.add(new ServerSocket(firstPort + offset, 1, InetAddress.getLoopbackAddress()));
         }
-        return first;
-      } catch (IOException | IllegalArgumentException taken) {
+        return firstPort;
+      } catch (IOException | IllegalArgumentException e) {
         // Try another range.
       } finally {
         for (ServerSocket socket : sockets) {
@@ -160,13 +163,13 @@ final class SlurmCluster {
   }
 
   /** Queues tasks of the given durations and returns the seconds until the last has finished. */
-  double makespan(List<Double> seconds) throws IOException {
-    Path bodies = Files.createTempDirectory(folder, "bodies-");
-    Files.writeString(bodies.resolve("go"), "");
+  double measureMakespan(List<Double> seconds) throws IOException {
+    Path taskDirectory = Files.createTempDirectory(directory, "bodies-");
+    Files.writeString(taskDirectory.resolve("go"), "");
     String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
-    long begin = System.nanoTime();
-    for (int body = 0; body < seconds.size(); body++) {
-      say(
+    long startNanos = System.nanoTime();
+    for (int i = 0; i < seconds.size(); i++) {
+      runAndCapture(
           "sbatch",
           "-Q",
           "-o",
@@ -178,69 +181,70 @@ final class SlurmCluster {
                   java,
                   System.getProperty("java.class.path"),
                   CpuShareProgram.class.getName(),
-                  bodies,
-                  body,
-                  seconds.get(body)));
+                  taskDirectory,
+                  i,
+                  seconds.get(i)));
     }
-    Path done = bodies.resolve("done");
+    Path doneDirectory = taskDirectory.resolve("done");
     awaitFor(
-        10 * PATIENCE_NANOS,
+        10 * TIMEOUT_NANOS,
         "Slurm's jobs",
         () -> {
-          String[] ended = done.toFile().list();
-          return ended != null && ended.length == seconds.size();
+          String[] finishedTasks = doneDirectory.toFile().list();
+          return finishedTasks != null && finishedTasks.length == seconds.size();
         });
-    return (System.nanoTime() - begin) / 1e9;
+    return (System.nanoTime() - startNanos) / 1e9;
   }
 
   private interface Condition {
     boolean holds() throws IOException;
   }
 
-  private static void await(String what, Condition condition) throws IOException {
-    awaitFor(PATIENCE_NANOS, what, condition);
+  private static void await(String description, Condition condition) throws IOException {
+    awaitFor(TIMEOUT_NANOS, description, condition);
   }
 
-  private static void awaitFor(long nanos, String what, Condition condition) throws IOException {
-    long deadline = System.nanoTime() + nanos;
+  private static void awaitFor(long timeoutNanos, String description, Condition condition)
+      throws IOException {
+    long deadline = System.nanoTime() + timeoutNanos;
     while (!condition.holds()) {
       if (System.nanoTime() > deadline) {
-        throw new DemoFailure("timed out waiting for " + what);
+        throw new DemoFailure("timed out waiting for " + description);
       }
       BenchCluster.pause(50);
     }
   }
 
-  private void daemon(String name, String... command) throws IOException {
+  private void startDaemon(String name, String... command) throws IOException {
     daemons.add(
         builder(command)
             .redirectErrorStream(true)
-            .redirectOutput(folder.resolve(name + ".out").toFile())
+            .redirectOutput(directory.resolve(name + ".out").toFile())
             .start());
   }
 
-  private String say(String... command) throws IOException {
+  private String runAndCapture(String... command) throws IOException {
     Process process = builder(command).redirectErrorStream(true).start();
     return new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
   }
 
   /** Returns a process builder for a command that uses this cluster. */
-  ProcessBuilder typed(String... command) {
+  ProcessBuilder clientCommand(String... command) {
     return builder(command);
   }
 
   private ProcessBuilder builder(String... command) {
     String program = command[0];
     command[0] =
-        FOLDERS.stream()
-            .map(place -> Path.of(place, program))
+        SEARCH_PATH.stream()
+            .map(binDirectory -> Path.of(binDirectory, program))
             .filter(Files::isExecutable)
             .findFirst()
             .map(Path::toString)
             .orElse(program);
     ProcessBuilder builder = new ProcessBuilder(command);
     builder.redirectInput(Path.of("/dev/null").toFile());
-    builder.environment().putAll(Map.of("SLURM_CONF", folder.resolve("slurm.conf").toString()));
+    builder.environment().putAll(Map.of("SLURM_CONF", directory.resolve("slurm.conf").toString()));
     return builder;
   }
 
@@ -249,16 +253,16 @@ final class SlurmCluster {
     cleanUp.close();
   }
 
-  private void end() {
+  private void stopDaemons() {
     try {
-      say("scancel", "-u", "root");
-    } catch (IOException gone) {
-      System.err.println("bench: cannot cancel Slurm's jobs: " + gone.getMessage());
+      runAndCapture("scancel", "-u", "root");
+    } catch (IOException e) {
+      System.err.println("bench: cannot cancel Slurm's jobs: " + e.getMessage());
     }
     for (Process daemon : daemons.reversed()) {
-      List<ProcessHandle> below;
+      List<ProcessHandle> childProcesses;
       try (Stream<ProcessHandle> descendants = daemon.descendants()) {
-        below = descendants.toList();
+        childProcesses = descendants.toList();
       }
       daemon.destroy();
       try {
@@ -269,7 +273,7 @@ final class SlurmCluster {
         Thread.currentThread().interrupt();
         daemon.destroyForcibly();
       }
-      below.forEach(ProcessHandle::destroyForcibly);
+      childProcesses.forEach(ProcessHandle::destroyForcibly);
     }
   }
 }

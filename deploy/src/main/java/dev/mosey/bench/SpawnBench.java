@@ -32,20 +32,20 @@ import java.util.concurrent.atomic.AtomicInteger;
 final class SpawnBench {
   private static final int ROUNDS = 7;
   private static final int SPAWNS = 1000;
-  private static final int QUICK = 200;
-  private static final int PATIENCE_SECONDS = 60;
+  private static final int QUICK_SPAWNS = 200;
+  private static final int TIMEOUT_SECONDS = 60;
 
-  private interface Way {
+  private interface Spawner {
     void run(int spawns) throws IOException, InterruptedException;
   }
 
   private SpawnBench() {}
 
   static List<BenchResult> run(boolean quick) throws Exception {
-    int spawns = quick ? QUICK : SPAWNS;
+    int spawns = quick ? QUICK_SPAWNS : SPAWNS;
     int rounds = quick ? 1 : ROUNDS;
     Map<String, Measurements> rates = new LinkedHashMap<>();
-    Map<String, Measurements> processor = new LinkedHashMap<>();
+    Map<String, Measurements> cpuTimes = new LinkedHashMap<>();
     KeeperSettings settings =
         new KeeperSettings(
             Optional.empty(),
@@ -55,54 +55,56 @@ final class SpawnBench {
             1 << 20,
             16 << 20,
             Duration.ofSeconds(1));
-    try (Keeper keeper = Keepers.start(settings, UUID.randomUUID().toString(), end -> {})) {
-      Map<String, Way> ways = new LinkedHashMap<>();
-      ways.put("keeper, 2 at once", count -> keep(keeper, count, 2));
-      ways.put("keeper, 4 at once", count -> keep(keeper, count, 4));
-      ways.put("baseline: xargs -P2", SpawnBench::xargs);
-      ways.put("baseline: ProcessBuilder, 2 threads", SpawnBench::processBuilder);
-      for (Way way : ways.values()) {
-        way.run(spawns / 3);
+    try (Keeper keeper = Keepers.start(settings, UUID.randomUUID().toString(), keeperExit -> {})) {
+      Map<String, Spawner> spawners = new LinkedHashMap<>();
+      spawners.put("keeper, 2 at once", count -> spawnWithKeeper(keeper, count, 2));
+      spawners.put("keeper, 4 at once", count -> spawnWithKeeper(keeper, count, 4));
+      spawners.put("baseline: xargs -P2", SpawnBench::spawnWithXargs);
+      spawners.put("baseline: ProcessBuilder, 2 threads", SpawnBench::spawnWithProcessBuilder);
+      for (Spawner spawner : spawners.values()) {
+        spawner.run(spawns / 3);
       }
       for (int round = 0; round < rounds; round++) {
-        for (Map.Entry<String, Way> way : ways.entrySet()) {
-          double before = ProcessUsage.processorMillis(List.of(ProcessHandle.current()));
-          long begun = System.nanoTime();
-          way.getValue().run(spawns);
-          double seconds = (System.nanoTime() - begun) / 1e9;
-          double after = ProcessUsage.processorMillis(List.of(ProcessHandle.current()));
-          rates.computeIfAbsent(way.getKey(), _ -> new Measurements()).add(spawns / seconds);
-          processor
-              .computeIfAbsent(way.getKey(), _ -> new Measurements())
-              .add((after - before) / spawns);
+        for (Map.Entry<String, Spawner> entry : spawners.entrySet()) {
+          double cpuBefore = ProcessUsage.cpuMillis(List.of(ProcessHandle.current()));
+          long startNanos = System.nanoTime();
+          entry.getValue().run(spawns);
+          double seconds = (System.nanoTime() - startNanos) / 1e9;
+          double cpuAfter = ProcessUsage.cpuMillis(List.of(ProcessHandle.current()));
+          rates.computeIfAbsent(entry.getKey(), _ -> new Measurements()).add(spawns / seconds);
+          cpuTimes
+              .computeIfAbsent(entry.getKey(), _ -> new Measurements())
+              .add((cpuAfter - cpuBefore) / spawns);
         }
       }
     }
-    List<BenchResult> figures = new ArrayList<>();
+    List<BenchResult> results = new ArrayList<>();
     rates.forEach(
-        (way, rate) -> {
-          figures.add(new BenchResult("spawn", way, rate.median(), "/s", null, rounds));
-          double each = processor.get(way).median();
-          figures.add(new BenchResult("spawn", way + ", CPU each", each, "ms", null, rounds));
+        (label, rate) -> {
+          results.add(new BenchResult("spawn", label, rate.median(), "/s", null, rounds));
+          double cpuPerSpawn = cpuTimes.get(label).median();
+          results.add(
+              new BenchResult("spawn", label + ", CPU each", cpuPerSpawn, "ms", null, rounds));
         });
-    return figures;
+    return results;
   }
 
-  private static void keep(Keeper keeper, int spawns, int parallel) throws InterruptedException {
-    Ends ends = new Ends(parallel);
+  private static void spawnWithKeeper(Keeper keeper, int spawns, int parallelism)
+      throws InterruptedException {
+    ConcurrencyLimiter limiter = new ConcurrencyLimiter(parallelism);
     WorkloadSpec spec =
         WorkloadSpec.of("/bin/true").environment(Map.of("PATH", "/usr/bin:/bin")).nice(5).build();
     for (int i = 0; i < spawns; i++) {
-      ends.await(1);
-      keeper.spawn(spec, ends);
+      limiter.acquire(1);
+      keeper.spawn(spec, limiter);
     }
-    ends.await(parallel);
-    if (ends.failed.get() > 0) {
-      throw new DemoFailure(ends.failed + " processes failed");
+    limiter.acquire(parallelism);
+    if (limiter.failureCount.get() > 0) {
+      throw new DemoFailure(limiter.failureCount + " processes failed");
     }
   }
 
-  private static void xargs(int spawns) throws IOException, InterruptedException {
+  private static void spawnWithXargs(int spawns) throws IOException, InterruptedException {
     Process process = new ProcessBuilder("xargs", "-P2", "-n1", "/bin/true").start();
     try (OutputStream in = process.getOutputStream()) {
       in.write("x\n".repeat(spawns).getBytes(StandardCharsets.US_ASCII));
@@ -112,15 +114,15 @@ final class SpawnBench {
     }
   }
 
-  private static void processBuilder(int spawns) throws InterruptedException {
-    AtomicInteger left = new AtomicInteger(spawns);
+  private static void spawnWithProcessBuilder(int spawns) throws InterruptedException {
+    AtomicInteger remaining = new AtomicInteger(spawns);
     List<Thread> threads = new ArrayList<>();
     for (int i = 0; i < 2; i++) {
       threads.add(
           Thread.ofPlatform()
               .start(
                   () -> {
-                    while (left.getAndDecrement() > 0) {
+                    while (remaining.getAndDecrement() > 0) {
                       runOnce();
                     }
                   }));
@@ -144,47 +146,47 @@ final class SpawnBench {
   }
 
   /** Limits the number of concurrent workloads and counts failures. */
-  private static final class Ends implements WorkloadListener {
-    private final Semaphore free;
-    private final AtomicInteger failed = new AtomicInteger();
+  private static final class ConcurrencyLimiter implements WorkloadListener {
+    private final Semaphore permits;
+    private final AtomicInteger failureCount = new AtomicInteger();
 
-    Ends(int parallel) {
-      free = new Semaphore(parallel);
+    ConcurrencyLimiter(int parallelism) {
+      permits = new Semaphore(parallelism);
     }
 
-    void await(int count) throws InterruptedException {
-      if (!free.tryAcquire(count, PATIENCE_SECONDS, TimeUnit.SECONDS)) {
+    void acquire(int count) throws InterruptedException {
+      if (!permits.tryAcquire(count, TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
         throw new DemoFailure("timed out waiting for a process to exit");
       }
     }
 
     @Override
-    public void exited(KeeperWorkload body, WorkloadExit exit) {
+    public void onExited(KeeperWorkload workload, WorkloadExit exit) {
       if (exit.shellStatus() != 0) {
-        failed.incrementAndGet();
+        failureCount.incrementAndGet();
       }
-      free.release();
+      permits.release();
     }
 
     @Override
-    public void refused(KeeperWorkload body, StartFailure refusal) {
-      failed.incrementAndGet();
-      free.release();
+    public void onRefused(KeeperWorkload workload, StartFailure failure) {
+      failureCount.incrementAndGet();
+      permits.release();
     }
 
     @Override
-    public void lost(KeeperWorkload body, String reason) {
-      failed.incrementAndGet();
-      free.release();
+    public void onLost(KeeperWorkload workload, String reason) {
+      failureCount.incrementAndGet();
+      permits.release();
     }
 
     @Override
-    public void started(KeeperWorkload body, long pid) {}
+    public void onStarted(KeeperWorkload workload, long pid) {}
 
     @Override
-    public void output(KeeperWorkload body, WorkloadStream stream, byte[] bytes) {}
+    public void onOutput(KeeperWorkload workload, WorkloadStream stream, byte[] bytes) {}
 
     @Override
-    public void leaseLapsed(KeeperWorkload body) {}
+    public void onLeaseExpired(KeeperWorkload workload) {}
   }
 }

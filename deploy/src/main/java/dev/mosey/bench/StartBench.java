@@ -12,59 +12,69 @@ import java.util.Map;
  * to the time that the command itself reads from the clock.
  */
 final class StartBench {
-  private static final int COUNT = 200;
-  private static final int QUICK = 20;
-  private static final int WARMING = 100;
-  private static final int QUICK_WARMING = 10;
+  private static final int SAMPLES = 200;
+  private static final int QUICK_SAMPLES = 20;
+  private static final int WARMUP_RUNS = 100;
+  private static final int QUICK_WARMUP_RUNS = 10;
   private static final List<String> COMMAND = List.of("/bin/date", "+%s%N");
 
   private StartBench() {}
 
   static List<BenchResult> run(BenchCluster cluster, boolean quick) throws IOException {
-    int warming = quick ? QUICK_WARMING : WARMING;
-    int all = warming + (quick ? QUICK : COUNT);
-    Measurements inside = new Measurements();
-    Measurements whole = new Measurements();
-    Measurements floor = new Measurements();
-    for (int i = 0; i < all; i++) {
-      Start start = one(cluster, "never");
-      double before = nowMillis();
-      double alone = Long.parseLong(ran()) / 1e6 - before;
-      if (i >= warming) {
-        inside.add(start.began - start.taken);
-        whole.add(start.began - start.asked);
-        floor.add(alone);
+    int warmupRuns = quick ? QUICK_WARMUP_RUNS : WARMUP_RUNS;
+    int totalRuns = warmupRuns + (quick ? QUICK_SAMPLES : SAMPLES);
+    Measurements daemonLatencies = new Measurements();
+    Measurements totalLatencies = new Measurements();
+    Measurements baseline = new Measurements();
+    for (int i = 0; i < totalRuns; i++) {
+      StartTimes times = measureStart(cluster, "never");
+      double spawnedAt = nowMillis();
+      double directMillis = Long.parseLong(runDirectly()) / 1e6 - spawnedAt;
+      if (i >= warmupRuns) {
+        daemonLatencies.add(times.startedAt - times.acceptedAt);
+        totalLatencies.add(times.startedAt - times.requestedAt);
+        baseline.add(directMillis);
       }
     }
     return List.of(
         new BenchResult(
             "start",
             "submit to start in the daemon, p50",
-            inside.median(),
+            daemonLatencies.median(),
             "ms",
             "< 10",
-            inside.count()),
+            daemonLatencies.count()),
         new BenchResult(
-            "start", "the same, p95", inside.quantile(0.95), "ms", null, inside.count()),
+            "start",
+            "the same, p95",
+            daemonLatencies.quantile(0.95),
+            "ms",
+            null,
+            daemonLatencies.count()),
         new BenchResult(
-            "start", "with the HTTP request, p50", whole.median(), "ms", null, whole.count()),
+            "start",
+            "with the HTTP request, p50",
+            totalLatencies.median(),
+            "ms",
+            null,
+            totalLatencies.count()),
         new BenchResult(
             "start",
             "floor: ProcessBuilder alone, p50",
-            floor.median(),
+            baseline.median(),
             "ms",
             null,
-            floor.count()));
+            baseline.count()));
   }
 
   /** The times at which a command was requested, accepted and started, in epoch milliseconds. */
-  record Start(double asked, double taken, double began) {}
+  record StartTimes(double requestedAt, double acceptedAt, double startedAt) {}
 
   /** Runs one command with the given migration mode and waits for it to finish. */
-  static Start one(BenchCluster cluster, String move) {
-    double asked = nowMillis();
-    Map<String, Object> wish = Map.of("command", COMMAND, "cwd", "/", "move", move);
-    String id = cluster.post("alpha", "jobs", wish).path("id").asText();
+  static StartTimes measureStart(BenchCluster cluster, String moveMode) {
+    double requestedAt = nowMillis();
+    Map<String, Object> request = Map.of("command", COMMAND, "cwd", "/", "move", moveMode);
+    String id = cluster.post("alpha", "jobs", request).path("id").asText();
     JsonNode[] job = new JsonNode[1];
     cluster.await(
         id,
@@ -72,10 +82,10 @@ final class StartBench {
           job[0] = cluster.get("alpha", "jobs/" + id);
           return job[0].hasNonNull("ended");
         });
-    double began = Long.parseLong(cluster.shell.run("mosq", "logs", id).strip()) / 1e6;
+    double startedAt = Long.parseLong(cluster.shell.run("mosq", "logs", id).strip()) / 1e6;
     // Recorded times are truncated to milliseconds, so add the mean error.
-    double taken = Instant.parse(job[0].path("submitted").asText()).toEpochMilli() + 0.5;
-    return new Start(asked, taken, began);
+    double acceptedAt = Instant.parse(job[0].path("submitted").asText()).toEpochMilli() + 0.5;
+    return new StartTimes(requestedAt, acceptedAt, startedAt);
   }
 
   private static double nowMillis() {
@@ -83,7 +93,7 @@ final class StartBench {
     return now.getEpochSecond() * 1e3 + now.getNano() / 1e6;
   }
 
-  private static String ran() throws IOException {
+  private static String runDirectly() throws IOException {
     Process process = new ProcessBuilder(COMMAND).start();
     return new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8).strip();
   }

@@ -19,98 +19,101 @@ import java.util.concurrent.Future;
  */
 final class ThroughputBench {
   private static final int ROUNDS = 5;
-  private static final int ARRAY = 2000;
+  private static final int ARRAY_SIZE = 2000;
   private static final int CLIENTS = 8;
 
   private final BenchCluster cluster;
-  private final int tasks;
-  private int keys;
+  private final int taskCount;
+  private int nextSocketId;
 
-  private ThroughputBench(BenchCluster cluster, int tasks) {
+  private ThroughputBench(BenchCluster cluster, int taskCount) {
     this.cluster = cluster;
-    this.tasks = tasks;
+    this.taskCount = taskCount;
   }
 
-  private interface Way {
+  private interface Runner {
     /** Runs {@code count} no-op commands and waits for them. */
     void run(int count) throws Exception;
   }
 
-  private record Measured(String name, Way way, int count, String rate, String processor) {}
+  private record Variant(
+      String name, Runner runner, int count, String rateTarget, String cpuTarget) {}
 
   static List<BenchResult> run(BenchCluster cluster, boolean quick) throws Exception {
-    ThroughputBench bench = new ThroughputBench(cluster, quick ? ARRAY / 10 : ARRAY);
+    ThroughputBench bench = new ThroughputBench(cluster, quick ? ARRAY_SIZE / 10 : ARRAY_SIZE);
     return bench.measure(quick ? 1 : ROUNDS);
   }
 
   private List<BenchResult> measure(int rounds) throws Exception {
-    List<Measured> ways = new ArrayList<>();
-    ways.add(new Measured("one array", this::array, tasks, "> 500", "< 4"));
-    ways.add(new Measured("one by one", this::singles, tasks / 2, null, null));
-    ways.add(new Measured("baseline: xargs -P2", this::xargs, tasks, null, null));
-    if (onPath("tsp")) {
-      ways.add(new Measured("baseline: task-spooler", this::spooler, tasks / 10, null, null));
+    List<Variant> variants = new ArrayList<>();
+    variants.add(new Variant("one array", this::runArray, taskCount, "> 500", "< 4"));
+    variants.add(new Variant("one by one", this::runIndividualJobs, taskCount / 2, null, null));
+    variants.add(new Variant("baseline: xargs -P2", this::runXargs, taskCount, null, null));
+    if (isOnPath("tsp")) {
+      variants.add(
+          new Variant("baseline: task-spooler", this::runTaskSpooler, taskCount / 10, null, null));
     }
-    for (Measured each : ways) {
-      each.way.run(each.count);
+    for (Variant variant : variants) {
+      variant.runner.run(variant.count);
     }
     List<Measurements> rates = new ArrayList<>();
-    List<Measurements> processor = new ArrayList<>();
-    ways.forEach(
-        each -> {
+    List<Measurements> cpuTimes = new ArrayList<>();
+    variants.forEach(
+        variant -> {
           rates.add(new Measurements());
-          processor.add(new Measurements());
+          cpuTimes.add(new Measurements());
         });
     for (int round = 0; round < rounds; round++) {
-      for (int i = 0; i < ways.size(); i++) {
-        Measured each = ways.get(i);
-        double before = processorMillis();
-        long begun = System.nanoTime();
-        each.way.run(each.count);
-        rates.get(i).add(each.count * 1e9 / (System.nanoTime() - begun));
-        processor.get(i).add((processorMillis() - before) / each.count);
+      for (int i = 0; i < variants.size(); i++) {
+        Variant variant = variants.get(i);
+        double cpuBefore = cpuMillis();
+        long startNanos = System.nanoTime();
+        variant.runner.run(variant.count);
+        rates.get(i).add(variant.count * 1e9 / (System.nanoTime() - startNanos));
+        cpuTimes.get(i).add((cpuMillis() - cpuBefore) / variant.count);
       }
     }
-    List<BenchResult> figures = new ArrayList<>();
-    for (int i = 0; i < ways.size(); i++) {
-      Measured each = ways.get(i);
-      figures.add(
-          new BenchResult("throughput", each.name, rates.get(i).median(), "/s", each.rate, rounds));
-      figures.add(
+    List<BenchResult> results = new ArrayList<>();
+    for (int i = 0; i < variants.size(); i++) {
+      Variant variant = variants.get(i);
+      results.add(
+          new BenchResult(
+              "throughput", variant.name, rates.get(i).median(), "/s", variant.rateTarget, rounds));
+      results.add(
           new BenchResult(
               "throughput",
-              each.name + ", CPU per job",
-              processor.get(i).median(),
+              variant.name + ", CPU per job",
+              cpuTimes.get(i).median(),
               "ms",
-              each.processor,
+              variant.cpuTarget,
               rounds));
     }
-    return figures;
+    return results;
   }
 
   /** Returns the CPU time of the daemons' process trees and of this JVM's reaped children. */
-  private double processorMillis() throws IOException {
+  private double cpuMillis() throws IOException {
     String stat = Files.readString(Path.of("/proc/self/stat"));
     String[] fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ");
-    double own = (Long.parseLong(fields[13]) + Long.parseLong(fields[14])) * 10.0;
-    return ProcessUsage.processorMillis(cluster.daemons()) + own;
+    double childrenMillis = (Long.parseLong(fields[13]) + Long.parseLong(fields[14])) * 10.0;
+    return ProcessUsage.cpuMillis(cluster.daemons()) + childrenMillis;
   }
 
-  private void array(int count) {
+  private void runArray(int count) {
     String id =
         submit("alpha", Map.of("command", List.of("true"), "cwd", "/", "array", "1-" + count));
     cluster.await(id, () -> cluster.get("alpha", "jobs/" + id).hasNonNull("ended"));
-    long done = cluster.get("alpha", "jobs/" + id).path("tasks").path("done").asLong();
-    if (done != count) {
-      throw new DemoFailure(done + " of " + count + " tasks were done");
+    long doneCount = cluster.get("alpha", "jobs/" + id).path("tasks").path("done").asLong();
+    if (doneCount != count) {
+      throw new DemoFailure(doneCount + " of " + count + " tasks were done");
     }
   }
 
-  private void singles(int count) throws Exception {
+  private void runIndividualJobs(int count) throws Exception {
     List<Future<String>> ids = new ArrayList<>();
     try (ExecutorService clients = Executors.newFixedThreadPool(CLIENTS)) {
       for (int i = 0; i < count; i++) {
-        String node = cluster.names().get(i % cluster.names().size());
+        String node = cluster.nodeNames().get(i % cluster.nodeNames().size());
         ids.add(
             clients.submit(
                 () ->
@@ -120,8 +123,8 @@ final class ThroughputBench {
                         .asText()));
       }
     }
-    for (Future<String> each : ids) {
-      String id = each.get();
+    for (Future<String> future : ids) {
+      String id = future.get();
       String home = id.substring(0, id.indexOf('.'));
       cluster.await(id, () -> cluster.get(home, "jobs/" + id).hasNonNull("ended"));
     }
@@ -131,7 +134,7 @@ final class ThroughputBench {
     return cluster.post(node, "jobs", job).path("id").asText();
   }
 
-  private void xargs(int count) throws IOException, InterruptedException {
+  private void runXargs(int count) throws IOException, InterruptedException {
     Process process = new ProcessBuilder("xargs", "-P2", "-n1", "/bin/true").start();
     try (OutputStream in = process.getOutputStream()) {
       in.write("x\n".repeat(count).getBytes(StandardCharsets.US_ASCII));
@@ -142,8 +145,8 @@ final class ThroughputBench {
   }
 
   /** Starts a new task-spooler server for each run, so that its CPU time can be counted. */
-  private void spooler(int count) throws IOException, InterruptedException {
-    Path socket = cluster.directory().resolve("tsp-" + keys++);
+  private void runTaskSpooler(int count) throws IOException, InterruptedException {
+    Path socket = cluster.directory().resolve("tsp-" + nextSocketId++);
     String script =
         "tsp -S 2; i=0; while [ $i -lt %d ]; do tsp -n true >/dev/null; i=$((i+1)); done;"
             + " tsp -w; tsp -K";
@@ -154,7 +157,7 @@ final class ThroughputBench {
     builder.start().waitFor();
   }
 
-  private static boolean onPath(String program) {
+  private static boolean isOnPath(String program) {
     return List.of(System.getenv("PATH").split(":")).stream()
         .anyMatch(folder -> Files.isExecutable(Path.of(folder, program)));
   }

@@ -10,40 +10,40 @@ import java.time.Duration;
 
 /** An HTTP client that uses the cluster key, which the first node creates. */
 final class AuthenticatedClient implements AutoCloseable {
-  private static final Duration CONNECT = Duration.ofSeconds(2);
+  private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(2);
 
-  private final Path keys;
+  private final Path keyDirectory;
   private ClusterKey key;
   private HttpClient client;
 
   /** Reads the key from the given directory on first use. */
-  AuthenticatedClient(Path keys) {
-    this.keys = keys;
+  AuthenticatedClient(Path keyDirectory) {
+    this.keyDirectory = keyDirectory;
   }
 
   synchronized HttpClient client() {
-    open();
+    ensureOpen();
     return client;
   }
 
   synchronized String token() {
-    open();
+    ensureOpen();
     return key.token();
   }
 
-  private void open() {
+  private void ensureOpen() {
     if (client != null) {
       return;
     }
     try {
-      key = ClusterKey.open(new KeyDirectory(keys));
-    } catch (IOException missing) {
-      throw new DemoFailure("the cluster has no key: " + missing.getMessage());
+      key = ClusterKey.open(new KeyDirectory(keyDirectory));
+    } catch (IOException e) {
+      throw new DemoFailure("the cluster has no key: " + e.getMessage());
     }
     client =
         HttpClient.newBuilder()
             .version(HttpClient.Version.HTTP_1_1)
-            .connectTimeout(CONNECT)
+            .connectTimeout(CONNECT_TIMEOUT)
             .sslContext(key.sslContext())
             .build();
   }

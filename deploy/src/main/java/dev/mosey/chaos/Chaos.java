@@ -1,14 +1,14 @@
 package dev.mosey.chaos;
 
-import static dev.mosey.chaos.HistoryChecker.Promise.DAMAGE_UNSEEN;
-import static dev.mosey.chaos.HistoryChecker.Promise.TWICE_SUBMITTED;
+import static dev.mosey.chaos.HistoryChecker.Guarantee.DAMAGE_UNSEEN;
+import static dev.mosey.chaos.HistoryChecker.Guarantee.TWICE_SUBMITTED;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import dev.mosey.chaos.HistoryChecker.Broken;
-import dev.mosey.chaos.HistoryChecker.Facts;
-import dev.mosey.chaos.HistoryChecker.Said;
-import dev.mosey.chaos.HistoryChecker.Verdict;
-import dev.mosey.chaos.HistoryChecker.Wanted;
+import dev.mosey.chaos.HistoryChecker.CheckResult;
+import dev.mosey.chaos.HistoryChecker.ReportedOutcome;
+import dev.mosey.chaos.HistoryChecker.RunHistory;
+import dev.mosey.chaos.HistoryChecker.SubmittedTask;
+import dev.mosey.chaos.HistoryChecker.Violation;
 import dev.mosey.demo.DemoFailure;
 import dev.mosey.protocol.image.DirectoryImage;
 import dev.mosey.protocol.image.DirectoryImage.Bounds;
@@ -43,53 +43,57 @@ import java.util.stream.Stream;
  * if no guarantee was violated. Otherwise the logs and journals are kept for debugging.
  */
 public final class Chaos {
-  private static final List<String> NAMES = List.of("alpha", "beta", "gamma", "delta", "epsilon");
-  private static final long UP_SECONDS_MOST = 180;
-  private static final long SETTLE_SECONDS_MOST = 120;
-  private static final int STUCK_SHOWN = 5;
-  private static final int WIDTH = 100;
+  private static final List<String> NODE_NAMES =
+      List.of("alpha", "beta", "gamma", "delta", "epsilon");
+  private static final long STARTUP_TIMEOUT_SECONDS = 180;
+  private static final long SETTLE_TIMEOUT_SECONDS = 120;
+  private static final int STUCK_JOBS_SHOWN = 5;
+  private static final int HELP_WIDTH = 100;
 
   /** The time allowed after lease expiry to kill the old attempt and start the next. */
-  private static final double TO_BEGIN_SECONDS = 3;
+  private static final double RESTART_ALLOWANCE_SECONDS = 3;
 
   private final ChaosOptions options;
   private final Path directory;
-  private final ChaosTestbed ground;
+  private final ChaosTestbed testbed;
   private final List<ChaosNode> nodes = new ArrayList<>();
-  private final AuthenticatedClient access;
-  private final FailoverClient doors;
-  private final FaultInjector trouble;
-  private final LoadGenerator crowd;
+  private final AuthenticatedClient authenticatedClient;
+  private final FailoverClient client;
+  private final FaultInjector faultInjector;
+  private final LoadGenerator loadGenerator;
 
   private Chaos(ChaosOptions options, Path directory) throws IOException, InterruptedException {
     this.options = options;
     this.directory = directory;
-    Path keys = directory.resolve("key");
+    Path keyDirectory = directory.resolve("key");
     Path settings = directory.resolve("mosd.conf");
     Path script = directory.resolve("witness.sh");
     Files.writeString(script, WitnessLog.SCRIPT);
     Path jar = options.distribution().resolve("lib/demo/mosey-demo.jar");
-    Path files = directory.resolve("witness.image");
-    try (InputStream image = DirectoryImage.pack(Map.of(WitnessLog.BROUGHT, script), Bounds.ANY)) {
-      Files.copy(image, files);
+    Path inputImage = directory.resolve("witness.image");
+    try (InputStream image =
+        DirectoryImage.pack(Map.of(WitnessLog.SCRIPT_NAME, script), Bounds.ANY)) {
+      Files.copy(image, inputImage);
     }
     Path home = Files.createDirectory(directory.resolve("home"));
-    this.ground = ChaosTestbed.of(directory, options.distribution(), NAMES, options.shared());
-    ground.give(Files.createDirectory(keys));
-    ground.give(home);
-    Files.writeString(settings, settings(options, ground.database()));
-    for (String name : NAMES) {
-      nodes.add(node(name, keys, settings));
+    this.testbed =
+        ChaosTestbed.of(directory, options.distribution(), NODE_NAMES, options.usesPostgres());
+    testbed.grantAccess(Files.createDirectory(keyDirectory));
+    testbed.grantAccess(home);
+    Files.writeString(settings, settings(options, testbed.database()));
+    for (String name : NODE_NAMES) {
+      nodes.add(createNode(name, keyDirectory, settings));
     }
-    this.access = new AuthenticatedClient(keys);
-    this.doors = new FailoverClient(nodes, access, new Random(options.seed() + 7));
-    this.trouble = new FaultInjector(nodes, doors, ground, options);
+    this.authenticatedClient = new AuthenticatedClient(keyDirectory);
+    this.client = new FailoverClient(nodes, authenticatedClient, new Random(options.seed() + 7));
+    this.faultInjector = new FaultInjector(nodes, client, testbed, options);
     Path log = directory.resolve("witness");
-    this.crowd =
+    this.loadGenerator =
         new LoadGenerator(
-            doors,
-            new LoadGenerator.Place(log, script, jar, files, home, ground.homeDirectories()),
-            trouble::killed,
+            client,
+            new LoadGenerator.JobFiles(
+                log, script, jar, inputImage, home, testbed.homeDirectories()),
+            faultInjector::killedTasks,
             options);
   }
 
@@ -108,8 +112,8 @@ public final class Chaos {
       lines.add("mosd.store.postgresql.right = " + Math.round(options.leaseSeconds()) + "s");
       lines.add("mosd.store.postgresql.takeover-after = 3s");
     }
-    if (options.without() != null) {
-      lines.add("mosd.unsafe." + options.without().word() + " = false");
+    if (options.disabledMechanism() != null) {
+      lines.add("mosd.unsafe." + options.disabledMechanism().settingName() + " = false");
     }
     return String.join("\n", lines) + "\n";
   }
@@ -120,168 +124,195 @@ public final class Chaos {
   public static void main(String[] arguments) throws Exception {
     ChaosOptions options;
     try {
-      List<String> words = List.of(arguments).subList(1, arguments.length);
-      Parsed<?> typed = Parser.parse(ChaosOptions.COMMAND, words);
-      String asked = Help.asked(typed, WIDTH);
-      if (asked != null) {
-        System.out.print(asked);
+      List<String> optionArguments = List.of(arguments).subList(1, arguments.length);
+      Parsed<?> parsed = Parser.parse(ChaosOptions.COMMAND, optionArguments);
+      String helpText = Help.asked(parsed, HELP_WIDTH);
+      if (helpText != null) {
+        System.out.print(helpText);
         return;
       }
-      options = ChaosOptions.of(Path.of(arguments[0]).toAbsolutePath(), typed);
-    } catch (Failure refused) {
-      System.err.println("chaos: " + refused.getMessage());
-      System.err.println("hint: " + Objects.requireNonNullElse(refused.hint(), "see --help"));
-      System.exit(refused.exit());
+      options = ChaosOptions.of(Path.of(arguments[0]).toAbsolutePath(), parsed);
+    } catch (Failure e) {
+      System.err.println("chaos: " + e.getMessage());
+      System.err.println("hint: " + Objects.requireNonNullElse(e.hint(), "see --help"));
+      System.exit(e.exit());
       return;
     }
-    boolean kept =
-        options.prove() ? proves(options) : play(options).filter(List::isEmpty).isPresent();
-    System.exit(kept ? 0 : 1);
+    boolean hasPassed =
+        options.verifiesChecker()
+            ? verifyChecker(options)
+            : runOnce(options).filter(List::isEmpty).isPresent();
+    System.exit(hasPassed ? 0 : 1);
   }
 
   /** Disables each safety mechanism in turn. Returns true if the checker detects every case. */
-  private static boolean proves(ChaosOptions options) throws Exception {
-    boolean all = true;
-    for (ChaosOptions.Without without : ChaosOptions.Without.values()) {
-      say("without " + without.word() + ": expecting the checker to find a violation");
-      boolean seen =
-          play(options.without(without)).stream()
+  private static boolean verifyChecker(ChaosOptions options) throws Exception {
+    boolean allDetected = true;
+    for (ChaosOptions.SafetyMechanism mechanism : ChaosOptions.SafetyMechanism.values()) {
+      log("without " + mechanism.settingName() + ": expecting the checker to find a violation");
+      boolean isDetected =
+          runOnce(options.withDisabled(mechanism)).stream()
               .flatMap(List::stream)
-              .anyMatch(each -> without.missed().contains(each.promise()));
-      say("without " + without.word() + ": " + (seen ? "detected" : "NOT DETECTED"));
-      all &= seen;
+              .anyMatch(
+                  violation -> mechanism.expectedViolations().contains(violation.guarantee()));
+      log("without " + mechanism.settingName() + ": " + (isDetected ? "detected" : "NOT DETECTED"));
+      allDetected &= isDetected;
     }
-    return all;
+    return allDetected;
   }
 
   /** Returns the violations found in one run, or empty if the run itself failed. */
-  private static Optional<List<Broken>> play(ChaosOptions options) throws Exception {
+  private static Optional<List<Violation>> runOnce(ChaosOptions options) throws Exception {
     Path directory = Files.createTempDirectory("mosey-chaos-");
     Chaos chaos = new Chaos(options, directory);
-    Optional<List<Broken>> broken = Optional.empty();
+    Optional<List<Violation>> violations = Optional.empty();
     try {
-      broken = Optional.of(chaos.run());
-    } catch (ExecutionException crowd) {
-      System.err.println("chaos: " + crowd.getCause().getMessage());
+      violations = Optional.of(chaos.run());
+    } catch (ExecutionException e) {
+      System.err.println("chaos: " + e.getCause().getMessage());
     } catch (DemoFailure e) {
       System.err.println("chaos: " + e.getMessage());
     } finally {
       // Deliberately provoked violations need no debugging.
-      boolean done = broken.isPresent() && (broken.get().isEmpty() || options.without() != null);
-      chaos.end(done);
-      if (done) {
-        delete(directory);
+      boolean hasPassed =
+          violations.isPresent()
+              && (violations.get().isEmpty() || options.disabledMechanism() != null);
+      chaos.tearDown(hasPassed);
+      if (hasPassed) {
+        deleteRecursively(directory);
       } else {
         System.err.println("hint: seed " + options.seed() + "; logs and journals in " + directory);
       }
     }
-    return broken;
+    return violations;
   }
 
-  private ChaosNode node(String name, Path keys, Path settings) {
-    ChaosTestbed.Place place = ground.place(name);
-    List<String> command = new ArrayList<>(place.mosd());
+  private ChaosNode createNode(String name, Path keyDirectory, Path settings) {
+    ChaosTestbed.NodeLocation location = testbed.locationOf(name);
+    List<String> command = new ArrayList<>(location.daemonCommand());
     command.addAll(List.of("--name", name, "--slots", "3", "--speed", "1"));
-    command.addAll(List.of("--host", place.host(), "--port", Integer.toString(place.port())));
-    command.addAll(List.of("--http-port", Integer.toString(place.httpPort())));
-    command.addAll(List.of("--data", place.data().toString()));
-    command.addAll(List.of("--key-dir", keys.toString(), "--config", settings.toString()));
-    for (String seed : NAMES) {
-      ChaosTestbed.Place other = ground.place(seed);
-      command.addAll(List.of("--seed", other.host() + ":" + other.port()));
+    command.addAll(List.of("--host", location.host(), "--port", Integer.toString(location.port())));
+    command.addAll(List.of("--http-port", Integer.toString(location.httpPort())));
+    command.addAll(List.of("--data", location.dataDirectory().toString()));
+    command.addAll(List.of("--key-dir", keyDirectory.toString(), "--config", settings.toString()));
+    for (String seed : NODE_NAMES) {
+      ChaosTestbed.NodeLocation seedLocation = testbed.locationOf(seed);
+      command.addAll(List.of("--seed", seedLocation.host() + ":" + seedLocation.port()));
     }
-    String scheme = ground.networks() == null ? "http://" : "https://";
-    String url = scheme + place.host() + ":" + place.httpPort();
-    return new ChaosNode(name, url, command, place.data(), directory.resolve(name + ".log"));
+    String scheme = testbed.networks() == null ? "http://" : "https://";
+    String url = scheme + location.host() + ":" + location.httpPort();
+    return new ChaosNode(
+        name, url, command, location.dataDirectory(), directory.resolve(name + ".log"));
   }
 
   /** Runs the jobs and faults, and returns all violations. */
-  private List<Broken> run() throws Exception {
-    say("seed " + options.seed() + ": starting " + nodes.size() + " nodes");
-    EnumSet<FaultPlan.Needs> missing = EnumSet.of(FaultPlan.Needs.NETWORKS, FaultPlan.Needs.DISKS);
-    missing.removeAll(ground.there());
-    if (!missing.isEmpty()) {
-      say("not running as root; skipping the faults that need " + missing);
+  private List<Violation> run() throws Exception {
+    log("seed " + options.seed() + ": starting " + nodes.size() + " nodes");
+    EnumSet<FaultPlan.Requirement> missingRequirements =
+        EnumSet.of(FaultPlan.Requirement.NETWORKS, FaultPlan.Requirement.DISKS);
+    missingRequirements.removeAll(testbed.capabilities());
+    if (!missingRequirements.isEmpty()) {
+      log("not running as root; skipping the faults that need " + missingRequirements);
     }
-    if (!ground.hasMachines()) {
-      say("namespaces are unavailable here; the nodes share one machine's files");
+    if (!testbed.hasMachines()) {
+      log("namespaces are unavailable here; the nodes share one machine's files");
     }
     // The first node creates the shared key. It cannot form a cluster alone, so wait only for the
     // key.
     nodes.getFirst().start();
     Path token = directory.resolve("key/token");
-    await("alpha has created the cluster key", UP_SECONDS_MOST, () -> Files.exists(token));
+    await("alpha has created the cluster key", STARTUP_TIMEOUT_SECONDS, () -> Files.exists(token));
     nodes.subList(1, nodes.size()).forEach(ChaosNode::start);
-    awaitAll();
-    FutureTask<Void> working = new FutureTask<>(crowd, null);
-    Thread.ofPlatform().name("crowd").start(working);
-    Verdict verdict;
+    awaitAllNodes();
+    FutureTask<Void> loadTask = new FutureTask<>(loadGenerator, null);
+    Thread.ofPlatform().name("crowd").start(loadTask);
+    CheckResult verdict;
     List<WitnessLog.Line> lines;
-    try (ReadinessMonitor pulse = new ReadinessMonitor(nodes, access)) {
-      trouble.run((long) (options.minutes() * 60_000));
-      say("all faults are repaired; waiting for all nodes to rejoin and all jobs to finish");
-      awaitAll();
-      crowd.close();
-      working.get();
-      Map<String, Said> said = settle();
+    try (ReadinessMonitor readinessMonitor = new ReadinessMonitor(nodes, authenticatedClient)) {
+      faultInjector.run((long) (options.minutes() * 60_000));
+      log("all faults are repaired; waiting for all nodes to rejoin and all jobs to finish");
+      awaitAllNodes();
+      loadGenerator.close();
+      loadTask.get();
+      Map<String, ReportedOutcome> outcomes = awaitOutcomes();
       lines = WitnessLog.read(directory.resolve("witness"));
       verdict =
-          HistoryChecker.of(
-              new Facts(
-                  crowd.wanted(), said, lines, trouble.killed(), pulse.gaps(), recoverySeconds()));
+          HistoryChecker.check(
+              new RunHistory(
+                  loadGenerator.submittedTasks(),
+                  outcomes,
+                  lines,
+                  faultInjector.killedTasks(),
+                  readinessMonitor.outages(),
+                  recoveryLimitSeconds()));
     }
-    List<Broken> broken = new ArrayList<>(verdict.broken());
-    crowd.twice().forEach(each -> broken.add(new Broken(TWICE_SUBMITTED, "", each)));
-    crowd
-        .unheardOf(lines)
+    List<Violation> violations = new ArrayList<>(verdict.violations());
+    loadGenerator
+        .duplicates()
+        .forEach(description -> violations.add(new Violation(TWICE_SUBMITTED, "", description)));
+    loadGenerator
+        .unacknowledgedJobs(lines)
         .forEach(
-            id -> broken.add(new Broken(TWICE_SUBMITTED, id, "no client received this job ID")));
-    trouble.unseen().forEach(each -> broken.add(new Broken(DAMAGE_UNSEEN, "", each)));
-    report(verdict, broken);
-    return broken;
+            id ->
+                violations.add(
+                    new Violation(TWICE_SUBMITTED, id, "no client received this job ID")));
+    faultInjector
+        .undetectedCorruptions()
+        .forEach(description -> violations.add(new Violation(DAMAGE_UNSEEN, "", description)));
+    report(verdict, violations);
+    return violations;
   }
 
-  private void awaitAll() {
+  private void awaitAllNodes() {
     for (ChaosNode node : nodes) {
-      await(node.name() + " is up", UP_SECONDS_MOST, () -> doors.isReady(node, nodes.size()));
+      await(
+          node.name() + " is up",
+          STARTUP_TIMEOUT_SECONDS,
+          () -> client.isReady(node, nodes.size()));
     }
   }
 
   /** Polls until all jobs have finished or progress stalls, and returns their reported outcomes. */
-  private Map<String, Said> settle() {
-    Map<String, Said> said = new ConcurrentHashMap<>();
-    List<Wanted> left = new ArrayList<>(crowd.wanted());
-    long progress = System.nanoTime();
-    while (!left.isEmpty() && System.nanoTime() - progress < SETTLE_SECONDS_MOST * 1_000_000_000L) {
-      int before = left.size();
+  private Map<String, ReportedOutcome> awaitOutcomes() {
+    Map<String, ReportedOutcome> outcomes = new ConcurrentHashMap<>();
+    List<SubmittedTask> unfinishedJobs = new ArrayList<>(loadGenerator.submittedTasks());
+    long lastProgressNanos = System.nanoTime();
+    while (!unfinishedJobs.isEmpty()
+        && System.nanoTime() - lastProgressNanos < SETTLE_TIMEOUT_SECONDS * 1_000_000_000L) {
+      int countBefore = unfinishedJobs.size();
       // Query in parallel, so that stuck jobs do not delay the others.
-      List<Future<?>> asking = new ArrayList<>();
-      try (ExecutorService hands = Executors.newVirtualThreadPerTaskExecutor()) {
-        for (Wanted each : left) {
-          asking.add(
-              hands.submit(() -> said(each.id()).ifPresent(now -> said.put(each.id(), now))));
+      List<Future<?>> queries = new ArrayList<>();
+      try (ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor()) {
+        for (SubmittedTask job : unfinishedJobs) {
+          queries.add(
+              executor.submit(
+                  () ->
+                      fetchOutcome(job.id())
+                          .ifPresent(outcome -> outcomes.put(job.id(), outcome))));
         }
       }
-      LoadGenerator.check(asking);
-      left.removeIf(each -> said.containsKey(each.id()) && said.get(each.id()).isEnd());
-      if (left.size() < before) {
-        progress = System.nanoTime();
+      LoadGenerator.reapCompleted(queries);
+      unfinishedJobs.removeIf(
+          job -> outcomes.containsKey(job.id()) && outcomes.get(job.id()).isFinal());
+      if (unfinishedJobs.size() < countBefore) {
+        lastProgressNanos = System.nanoTime();
       }
-      pause(left.isEmpty() ? 0 : 500);
+      pause(unfinishedJobs.isEmpty() ? 0 : 500);
     }
     // Print the records of the first few stuck jobs for debugging.
-    left.stream()
-        .limit(STUCK_SHOWN)
-        .flatMap(each -> doors.ask("GET", "jobs/" + each.id(), null, null).stream())
-        .forEach(answer -> say("unfinished: " + answer.text()));
-    return said;
+    unfinishedJobs.stream()
+        .limit(STUCK_JOBS_SHOWN)
+        .flatMap(job -> client.send("GET", "jobs/" + job.id(), null, null).stream())
+        .forEach(response -> log("unfinished: " + response.text()));
+    return outcomes;
   }
 
-  private Optional<Said> said(String id) {
+  private Optional<ReportedOutcome> fetchOutcome(String id) {
     // Wait briefly for a running job and for the delivery of its result files.
-    Optional<FailoverClient.Answer> job =
-        doors.ask("GET", "jobs/" + id + "/wait?timeout=5", null, null);
-    Optional<FailoverClient.Answer> output = doors.ask("GET", "jobs/" + id + "/output", null, null);
+    Optional<FailoverClient.Response> job =
+        client.send("GET", "jobs/" + id + "/wait?timeout=5", null, null);
+    Optional<FailoverClient.Response> output =
+        client.send("GET", "jobs/" + id + "/output", null, null);
     if (job.isEmpty()
         || job.get().status() != 200
         || output.isEmpty()
@@ -290,117 +321,132 @@ public final class Chaos {
     }
     if (job.get().body().hasNonNull("frozen")) {
       // The client that froze the job may not have managed to thaw it.
-      crowd.letGoOn(id);
+      loadGenerator.thaw(id);
     }
     JsonNode exit = job.get().body().path("exit").path("code");
-    List<String> kept = crowd.leftBehind(id).orElse(output.get().text().lines().toList());
+    List<String> outputLines =
+        loadGenerator.readResultFile(id).orElse(output.get().text().lines().toList());
     return Optional.of(
-        new Said(
-            job.get().body().path("state").asText(), exit.isInt() ? exit.asInt() : null, kept));
+        new ReportedOutcome(
+            job.get().body().path("state").asText(),
+            exit.isInt() ? exit.asInt() : null,
+            outputLines));
   }
 
-  private void report(Verdict verdict, List<Broken> broken) {
-    long cancelled = crowd.wanted().stream().filter(each -> each.tries() > 0).count();
+  private void report(CheckResult verdict, List<Violation> violations) {
+    long cancelledCount =
+        loadGenerator.submittedTasks().stream().filter(job -> job.cancelRequests() > 0).count();
     System.out.printf(
         Locale.ROOT,
         "seed %d, %s, lease %.0f s: %d jobs (%d cancelled), faults %s%n",
         options.seed(),
-        options.shared() ? "postgresql" : "embedded",
+        options.usesPostgres() ? "postgresql" : "embedded",
         options.leaseSeconds(),
-        crowd.wanted().size(),
-        cancelled,
-        trouble.counts());
-    System.out.println("migrations with saved state: " + verdict.moved());
-    System.out.println("halted right before " + String.join(", ", trouble.halted()));
-    recoveries("home up throughout", verdict, true);
-    recoveries("home temporarily down", verdict, false);
-    late(verdict);
-    for (HistoryChecker.Promise promise : HistoryChecker.Promise.values()) {
-      long count = broken.stream().filter(each -> each.promise() == promise).count();
+        loadGenerator.submittedTasks().size(),
+        cancelledCount,
+        faultInjector.faultCounts());
+    System.out.println("migrations with saved state: " + verdict.migrationCount());
+    System.out.println("halted right before " + String.join(", ", faultInjector.haltedSteps()));
+    printRecoveries("home up throughout", verdict, true);
+    printRecoveries("home temporarily down", verdict, false);
+    printSlowRecoveries(verdict);
+    for (HistoryChecker.Guarantee guarantee : HistoryChecker.Guarantee.values()) {
+      long count =
+          violations.stream().filter(violation -> violation.guarantee() == guarantee).count();
       System.out.printf(
-          "%-16s %d%n", promise.name().toLowerCase(Locale.ROOT).replace('_', ' '), count);
+          "%-16s %d%n", guarantee.name().toLowerCase(Locale.ROOT).replace('_', ' '), count);
     }
-    broken.forEach(
-        each -> System.out.println(each.promise() + " " + each.id() + " " + each.what()));
+    violations.forEach(
+        violation ->
+            System.out.println(
+                violation.guarantee() + " " + violation.id() + " " + violation.description()));
   }
 
-  private static void recoveries(String where, Verdict verdict, boolean homeThere) {
+  private static void printRecoveries(String label, CheckResult verdict, boolean wasHomeUp) {
     List<Double> sorted =
         verdict.recoveries().stream()
-            .filter(each -> each.homeThere() == homeThere)
+            .filter(recovery -> recovery.wasHomeUp() == wasHomeUp)
             .map(HistoryChecker.Recovery::seconds)
             .sorted()
             .toList();
     System.out.printf(
         Locale.ROOT,
         "restarted attempts, %s: %d; recovery time p50 %.1f s, p99 %.1f s, max %.1f s%n",
-        where,
+        label,
         sorted.size(),
         quantile(sorted, 0.5),
         quantile(sorted, 0.99),
         quantile(sorted, 1));
     verdict.recoveries().stream()
-        .filter(each -> !homeThere && !each.homeThere())
+        .filter(recovery -> !wasHomeUp && !recovery.wasHomeUp())
         .max(Comparator.comparingDouble(HistoryChecker.Recovery::seconds))
-        .ifPresent(each -> name("the longest", each));
+        .ifPresent(recovery -> printRecovery("the longest", recovery));
   }
 
-  private double recoverySeconds() {
-    return options.leaseSeconds() + TO_BEGIN_SECONDS;
+  private double recoveryLimitSeconds() {
+    return options.leaseSeconds() + RESTART_ALLOWANCE_SECONDS;
   }
 
   /**
    * Prints the recoveries that exceeded the bound for a single fault. The times use the same clock
    * as the fault and witness logs, so that overlapping faults can be identified.
    */
-  private void late(Verdict verdict) {
-    double most = recoverySeconds();
+  private void printSlowRecoveries(CheckResult verdict) {
+    double limitSeconds = recoveryLimitSeconds();
     verdict.recoveries().stream()
-        .filter(each -> each.homeThere() && each.seconds() > most)
-        .forEach(each -> name(String.format(Locale.ROOT, "more than %.0f s", most), each));
+        .filter(recovery -> recovery.wasHomeUp() && recovery.seconds() > limitSeconds)
+        .forEach(
+            recovery ->
+                printRecovery(
+                    String.format(Locale.ROOT, "more than %.0f s", limitSeconds), recovery));
   }
 
-  private static void name(String why, HistoryChecker.Recovery late) {
+  private static void printRecovery(String label, HistoryChecker.Recovery recovery) {
     System.out.printf(
-        Locale.ROOT, "  %s: %s, from %.1f to %.1f%n", why, late.id(), late.from(), late.to());
+        Locale.ROOT,
+        "  %s: %s, from %.1f to %.1f%n",
+        label,
+        recovery.id(),
+        recovery.lostAt(),
+        recovery.restartedAt());
   }
 
-  private static double quantile(List<Double> sorted, double share) {
+  private static double quantile(List<Double> sorted, double fraction) {
     return sorted.isEmpty()
         ? 0
-        : sorted.get((int) Math.min(sorted.size() - 1, share * sorted.size()));
+        : sorted.get((int) Math.min(sorted.size() - 1, fraction * sorted.size()));
   }
 
-  private void await(String what, long seconds, BooleanSupplier condition) {
-    long until = System.nanoTime() + seconds * 1_000_000_000L;
+  private void await(String description, long seconds, BooleanSupplier condition) {
+    long deadline = System.nanoTime() + seconds * 1_000_000_000L;
     while (!condition.getAsBoolean()) {
-      if (System.nanoTime() > until) {
-        StringBuilder said =
-            new StringBuilder("timed out after " + seconds + " s waiting until " + what);
+      if (System.nanoTime() > deadline) {
+        StringBuilder message =
+            new StringBuilder("timed out after " + seconds + " s waiting until " + description);
         nodes.forEach(
-            node -> said.append('\n').append(node.name()).append(": ").append(node.lastWords()));
-        throw new DemoFailure(said.toString());
+            node -> message.append('\n').append(node.name()).append(": ").append(node.logTail()));
+        throw new DemoFailure(message.toString());
       }
       pause(200);
     }
   }
 
-  private void end(boolean kept) throws IOException {
-    crowd.close();
+  private void tearDown(boolean hasPassed) throws IOException {
+    loadGenerator.close();
     for (ChaosNode node : nodes) {
       if (node.isAlive()) {
-        PosixSignals.send("CONT", node.parts(true));
+        PosixSignals.send("CONT", node.processes(true));
         node.kill();
       }
     }
-    access.close();
-    if (!kept) {
-      ground.keep();
+    authenticatedClient.close();
+    if (!hasPassed) {
+      testbed.preserveData();
     }
-    ground.close();
+    testbed.close();
   }
 
-  static void say(String line) {
+  static void log(String line) {
     System.out.println(line);
     System.out.flush();
   }
@@ -415,7 +461,7 @@ public final class Chaos {
     }
   }
 
-  private static void delete(Path directory) throws IOException {
+  private static void deleteRecursively(Path directory) throws IOException {
     try (Stream<Path> files = Files.walk(directory)) {
       files.sorted(Comparator.reverseOrder()).map(Path::toFile).forEach(java.io.File::delete);
     }

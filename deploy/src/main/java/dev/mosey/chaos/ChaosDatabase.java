@@ -16,10 +16,10 @@ import java.util.stream.Stream;
  * and can be crashed on demand.
  */
 final class ChaosDatabase implements AutoCloseable {
-  private static final Path DEBIAN = Path.of("/usr/lib/postgresql");
-  private static final int CONNECTIONS = 100;
+  private static final Path DEBIAN_INSTALL_ROOT = Path.of("/usr/lib/postgresql");
+  private static final int CONNECTIONS_MAX = 100;
 
-  private final Path programs;
+  private final Path binDirectory;
   private final Path directory;
   private final String host;
   private final int port;
@@ -31,8 +31,8 @@ final class ChaosDatabase implements AutoCloseable {
    * @param host the address at which the nodes reach this machine
    */
   ChaosDatabase(Path directory, String host) throws IOException {
-    this.programs =
-        programs()
+    this.binDirectory =
+        findBinDirectory()
             .orElseThrow(
                 () ->
                     new DemoFailure(
@@ -42,31 +42,33 @@ final class ChaosDatabase implements AutoCloseable {
     this.port = ChaosTestbed.freePorts(1).getFirst();
     if (SystemCommands.isRoot()) {
       // PostgreSQL refuses to run as root, so the user nobody needs access to the files.
-      must("chmod", "711", directory.getParent().toString());
-      must("chown", "nobody", directory.toString());
+      runChecked("chmod", "711", directory.getParent().toString());
+      runChecked("chown", "nobody", directory.toString());
     }
-    server("initdb", "-D", data(), "-A", "trust", "-U", "mosey", "-E", "UTF8");
+    runPostgresTool("initdb", "-D", dataDirectory(), "-A", "trust", "-U", "mosey", "-E", "UTF8");
     Files.writeString(
-        Path.of(data(), "pg_hba.conf"),
+        Path.of(dataDirectory(), "pg_hba.conf"),
         "host all all " + host + "/16 trust\n",
         StandardOpenOption.APPEND);
-    startAgain();
+    start();
   }
 
-  private static Optional<Path> programs() throws IOException {
-    List<Path> places = new ArrayList<>();
-    for (String each : System.getenv("PATH").split(":")) {
-      places.add(Path.of(each));
+  private static Optional<Path> findBinDirectory() throws IOException {
+    List<Path> candidates = new ArrayList<>();
+    for (String pathEntry : System.getenv("PATH").split(":")) {
+      candidates.add(Path.of(pathEntry));
     }
-    if (Files.isDirectory(DEBIAN)) {
-      try (Stream<Path> versions = Files.list(DEBIAN)) {
-        versions.sorted().map(version -> version.resolve("bin")).forEach(places::add);
+    if (Files.isDirectory(DEBIAN_INSTALL_ROOT)) {
+      try (Stream<Path> versions = Files.list(DEBIAN_INSTALL_ROOT)) {
+        versions.sorted().map(version -> version.resolve("bin")).forEach(candidates::add);
       }
     }
-    return places.stream().filter(place -> Files.isExecutable(place.resolve("initdb"))).findFirst();
+    return candidates.stream()
+        .filter(candidate -> Files.isExecutable(candidate.resolve("initdb")))
+        .findFirst();
   }
 
-  private String data() {
+  private String dataDirectory() {
     return directory.resolve("data").toString();
   }
 
@@ -79,31 +81,31 @@ final class ChaosDatabase implements AutoCloseable {
   }
 
   /** Starts the server, initially or after a crash. */
-  void startAgain() {
-    server(
+  void start() {
+    runPostgresTool(
         "pg_ctl",
         "start",
         "-w",
         "-D",
-        data(),
+        dataDirectory(),
         "-l",
         directory.resolve("log").toString(),
         "-o",
         "-p %d -c listen_addresses=127.0.0.1,%s -c max_connections=%d -c unix_socket_directories=%s"
-            .formatted(port, host, CONNECTIONS, directory));
+            .formatted(port, host, CONNECTIONS_MAX, directory));
   }
 
   /** Stops the server immediately, without flushing, and breaks all connections. */
   void crash() {
-    server("pg_ctl", "stop", "-w", "-m", "immediate", "-D", data());
+    runPostgresTool("pg_ctl", "stop", "-w", "-m", "immediate", "-D", dataDirectory());
   }
 
-  private void server(String program, String... arguments) {
+  private void runPostgresTool(String program, String... arguments) {
     List<String> command = new ArrayList<>();
     if (SystemCommands.isRoot()) {
       command.addAll(List.of("setpriv", "--reuid=nobody", "--regid=nogroup", "--clear-groups"));
     }
-    command.add(programs.resolve(program).toString());
+    command.add(binDirectory.resolve(program).toString());
     command.addAll(Arrays.asList(arguments));
     try {
       int status =
@@ -116,18 +118,18 @@ final class ChaosDatabase implements AutoCloseable {
       if (status != 0) {
         throw new DemoFailure(program + " of PostgreSQL failed: status " + status);
       }
-    } catch (IOException missing) {
-      throw new DemoFailure(program + " cannot be run: " + missing.getMessage());
+    } catch (IOException e) {
+      throw new DemoFailure(program + " cannot be run: " + e.getMessage());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new DemoFailure("interrupted");
     }
   }
 
-  private static void must(String... command) {
-    SystemCommands.Said said = SystemCommands.run(command);
-    if (said.status() != 0) {
-      throw new DemoFailure(String.join(" ", command) + ": " + said.text());
+  private static void runChecked(String... command) {
+    SystemCommands.Result result = SystemCommands.run(command);
+    if (result.status() != 0) {
+      throw new DemoFailure(String.join(" ", command) + ": " + result.output());
     }
   }
 
@@ -135,7 +137,7 @@ final class ChaosDatabase implements AutoCloseable {
   public void close() {
     try {
       crash();
-    } catch (DemoFailure already) {
+    } catch (DemoFailure e) {
       // The server was not running.
     }
   }

@@ -14,26 +14,26 @@ import java.util.stream.Stream;
 
 /** Controls one node's daemon, which can be killed and restarted with the same ports and disk. */
 final class ChaosNode {
-  private static final long END_SECONDS_MOST = 90;
-  private static final String ID = "MOSEY_ID=";
+  private static final long EXIT_TIMEOUT_SECONDS = 90;
+  private static final String ID_VARIABLE_PREFIX = "MOSEY_ID=";
 
   /** The exit status of a daemon that reached its injected crash point. */
-  private static final int HALTED = 137;
+  private static final int HALT_EXIT_STATUS = 137;
 
   private final String name;
   private final List<String> command;
-  private final Path data;
-  private final Path log;
+  private final Path dataDirectory;
+  private final Path logFile;
   private final String url;
   private Process process;
 
   /** Creates the node without starting it. */
-  ChaosNode(String name, String url, List<String> command, Path data, Path log) {
+  ChaosNode(String name, String url, List<String> command, Path dataDirectory, Path logFile) {
     this.name = name;
     this.url = url;
     this.command = List.copyOf(command);
-    this.data = data;
-    this.log = log;
+    this.dataDirectory = dataDirectory;
+    this.logFile = logFile;
   }
 
   String name() {
@@ -46,8 +46,8 @@ final class ChaosNode {
   }
 
   /** Returns a corruptor for the node's data directory. */
-  FileCorruptor damage() {
-    return new FileCorruptor(data);
+  FileCorruptor corruptor() {
+    return new FileCorruptor(dataDirectory);
   }
 
   /** Starts the daemon without waiting for it to be ready. */
@@ -63,7 +63,7 @@ final class ChaosNode {
       process =
           builder
               .redirectErrorStream(true)
-              .redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()))
+              .redirectOutput(ProcessBuilder.Redirect.appendTo(logFile.toFile()))
               .redirectInput(ProcessBuilder.Redirect.from(Path.of("/dev/null").toFile()))
               .start();
     } catch (IOException e) {
@@ -78,37 +78,37 @@ final class ChaosNode {
   /** Sends SIGKILL and waits for the daemon to exit. */
   synchronized void kill() {
     process.destroyForcibly();
-    await();
+    awaitExit();
   }
 
   /** Sends SIGTERM and waits for the daemon to exit. */
   synchronized void terminate() {
     process.destroy();
-    await();
+    awaitExit();
   }
 
   /** Sends SIGTERM and returns true if the daemon exits in time. */
-  boolean terminates(long seconds) {
+  boolean tryTerminate(long seconds) {
     synchronized (this) {
       process.destroy();
     }
-    return endsWithin(seconds);
+    return exitsWithin(seconds);
   }
 
-  private void await() {
-    if (!endsWithin(END_SECONDS_MOST)) {
-      throw new DemoFailure(name + " did not exit within " + END_SECONDS_MOST + " s");
+  private void awaitExit() {
+    if (!exitsWithin(EXIT_TIMEOUT_SECONDS)) {
+      throw new DemoFailure(name + " did not exit within " + EXIT_TIMEOUT_SECONDS + " s");
     }
   }
 
   /** Returns true if the daemon exits within the given time. */
-  boolean endsWithin(long seconds) {
-    Process now;
+  boolean exitsWithin(long seconds) {
+    Process currentProcess;
     synchronized (this) {
-      now = process;
+      currentProcess = process;
     }
     try {
-      return now.waitFor(seconds, TimeUnit.SECONDS);
+      return currentProcess.waitFor(seconds, TimeUnit.SECONDS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new DemoFailure("interrupted");
@@ -117,17 +117,17 @@ final class ChaosNode {
 
   /** True if the daemon exited at its injected crash point. Valid only if it was not killed. */
   synchronized boolean hasHalted() {
-    return process.exitValue() == HALTED;
+    return process.exitValue() == HALT_EXIT_STATUS;
   }
 
   /** Returns the daemon process and, optionally, its keeper. */
-  synchronized List<ProcessHandle> parts(boolean keeper) {
-    List<ProcessHandle> parts = new ArrayList<>();
-    parts.add(process.toHandle());
-    if (keeper) {
-      parts.addAll(keepers());
+  synchronized List<ProcessHandle> processes(boolean includeKeeper) {
+    List<ProcessHandle> processes = new ArrayList<>();
+    processes.add(process.toHandle());
+    if (includeKeeper) {
+      processes.addAll(keepers());
     }
-    return parts;
+    return processes;
   }
 
   /** Returns the keeper process, or an empty list while the keeper is being restarted. */
@@ -141,24 +141,24 @@ final class ChaosNode {
   }
 
   /** Returns the wardens' child processes, by task id. */
-  synchronized Map<String, ProcessHandle> bodies() {
-    Map<String, ProcessHandle> bodies = new TreeMap<>();
+  synchronized Map<String, ProcessHandle> workloads() {
+    Map<String, ProcessHandle> workloads = new TreeMap<>();
     wardens().stream()
         .flatMap(ProcessHandle::children)
-        .forEach(body -> idOf(body).ifPresent(id -> bodies.put(id, body)));
-    return bodies;
+        .forEach(workload -> taskIdOf(workload).ifPresent(id -> workloads.put(id, workload)));
+    return workloads;
   }
 
-  private static Optional<String> idOf(ProcessHandle body) {
+  private static Optional<String> taskIdOf(ProcessHandle workload) {
     try {
-      String environment = Files.readString(Path.of("/proc/" + body.pid() + "/environ"));
+      String environment = Files.readString(Path.of("/proc/" + workload.pid() + "/environ"));
       return environment
           .lines()
           .flatMap(line -> Stream.of(line.split("\0")))
-          .filter(entry -> entry.startsWith(ID))
-          .map(entry -> entry.substring(ID.length()))
+          .filter(entry -> entry.startsWith(ID_VARIABLE_PREFIX))
+          .map(entry -> entry.substring(ID_VARIABLE_PREFIX.length()))
           .findFirst();
-    } catch (IOException ended) {
+    } catch (IOException e) {
       return Optional.empty();
     }
   }
@@ -168,9 +168,9 @@ final class ChaosNode {
   }
 
   /** Returns the last five lines of the daemon's log. */
-  String lastWords() {
+  String logTail() {
     try {
-      List<String> lines = Files.readAllLines(log);
+      List<String> lines = Files.readAllLines(logFile);
       return String.join("\n", lines.subList(Math.max(0, lines.size() - 5), lines.size()));
     } catch (IOException e) {
       return "its log cannot be read: " + e.getMessage();

@@ -1,6 +1,6 @@
 package dev.mosey.chaos;
 
-import dev.mosey.chaos.HistoryChecker.Promise;
+import dev.mosey.chaos.HistoryChecker.Guarantee;
 import dev.mosey.protocol.option.Command;
 import dev.mosey.protocol.option.Failure;
 import dev.mosey.protocol.option.Option;
@@ -19,20 +19,20 @@ import java.util.stream.Stream;
  * @param seed the seed of the fault plan
  * @param minutes how long to inject faults
  * @param leaseSeconds the lease of each job
- * @param work the maximum number of unfinished jobs
- * @param shared true to store the job records in PostgreSQL
- * @param prove true to disable each safety mechanism in turn and expect a violation
- * @param without the safety mechanism to disable in order to test the checker, or null
+ * @param unfinishedJobsMax the maximum number of unfinished jobs
+ * @param usesPostgres true to store the job records in PostgreSQL
+ * @param verifiesChecker true to disable each safety mechanism in turn and expect a violation
+ * @param disabledMechanism the safety mechanism to disable in order to test the checker, or null
  */
 record ChaosOptions(
     Path distribution,
     long seed,
     double minutes,
     double leaseSeconds,
-    int work,
-    boolean shared,
-    boolean prove,
-    Without without) {
+    int unfinishedJobsMax,
+    boolean usesPostgres,
+    boolean verifiesChecker,
+    SafetyMechanism disabledMechanism) {
   private static final Option MINUTES =
       Option.value("--minutes", "N", "Inject faults for N minutes (default: 5).");
   private static final Option SEED =
@@ -46,7 +46,9 @@ record ChaosOptions(
           .of(Values.words("embedded", "postgresql"));
   private static final Option WITHOUT =
       Option.value("--without", "MECHANISM", "Disable one safety mechanism, to test the checker.")
-          .of(Values.words(Stream.of(Without.values()).map(Without::word).toList()));
+          .of(
+              Values.words(
+                  Stream.of(SafetyMechanism.values()).map(SafetyMechanism::settingName).toList()));
   private static final Option PROVE =
       Option.flag(
           "--prove", "Disable each safety mechanism in turn, and fail if the checker misses one.");
@@ -62,24 +64,26 @@ record ChaosOptions(
           .examples("deploy/chaos --minutes 10 --seed 7", "deploy/chaos --prove --minutes 0.5");
 
   /** A safety mechanism that can be disabled. */
-  enum Without {
-    LEASES(EnumSet.of(Promise.DOUBLED)),
-    SYNC(EnumSet.of(Promise.LOST, Promise.WENT_BACK, Promise.NOT_DONE, Promise.TWICE_SUBMITTED)),
-    CUT_BACK(EnumSet.of(Promise.OUTPUT));
+  enum SafetyMechanism {
+    LEASES(EnumSet.of(Guarantee.DOUBLED)),
+    SYNC(
+        EnumSet.of(
+            Guarantee.LOST, Guarantee.WENT_BACK, Guarantee.NOT_DONE, Guarantee.TWICE_SUBMITTED)),
+    CUT_BACK(EnumSet.of(Guarantee.OUTPUT));
 
-    private final Set<Promise> missed;
+    private final Set<Guarantee> expectedViolations;
 
-    Without(Set<Promise> missed) {
-      this.missed = missed;
+    SafetyMechanism(Set<Guarantee> expectedViolations) {
+      this.expectedViolations = expectedViolations;
     }
 
     /** Returns the guarantees of which at least one must be violated without this mechanism. */
-    Set<Promise> missed() {
-      return missed;
+    Set<Guarantee> expectedViolations() {
+      return expectedViolations;
     }
 
     /** Returns the name used on the command line and under {@code mosd.unsafe}. */
-    String word() {
+    String settingName() {
       return name().toLowerCase(Locale.ROOT).replace('_', '-');
     }
   }
@@ -89,40 +93,47 @@ record ChaosOptions(
    *
    * @throws Failure if an option is invalid
    */
-  static ChaosOptions of(Path distribution, Parsed<?> typed) {
+  static ChaosOptions of(Path distribution, Parsed<?> parsed) {
     return new ChaosOptions(
         distribution,
-        typed.number(SEED, System.nanoTime() & 0xFFFFFF, 0, 1_000_000_000_000_000L),
-        number(typed, MINUTES, 5, 0.1, 10_000),
-        number(typed, LEASE, 10, 1, 600),
-        (int) typed.number(WORK, 40, 1, 10_000),
-        "postgresql".equals(typed.text(STORE)),
-        typed.has(PROVE),
-        Stream.of(Without.values())
-            .filter(each -> each.word().equals(typed.text(WITHOUT)))
+        parsed.number(SEED, System.nanoTime() & 0xFFFFFF, 0, 1_000_000_000_000_000L),
+        parseNumber(parsed, MINUTES, 5, 0.1, 10_000),
+        parseNumber(parsed, LEASE, 10, 1, 600),
+        (int) parsed.number(WORK, 40, 1, 10_000),
+        "postgresql".equals(parsed.text(STORE)),
+        parsed.has(PROVE),
+        Stream.of(SafetyMechanism.values())
+            .filter(mechanism -> mechanism.settingName().equals(parsed.text(WITHOUT)))
             .findFirst()
             .orElse(null));
   }
 
   /** Returns a copy with the given mechanism disabled. */
-  ChaosOptions without(Without promise) {
+  ChaosOptions withDisabled(SafetyMechanism mechanism) {
     return new ChaosOptions(
-        distribution, seed, minutes, leaseSeconds, work, shared, false, promise);
+        distribution,
+        seed,
+        minutes,
+        leaseSeconds,
+        unfinishedJobsMax,
+        usesPostgres,
+        false,
+        mechanism);
   }
 
-  private static double number(
-      Parsed<?> typed, Option option, double otherwise, double least, double most) {
-    String word = typed.text(option, String.valueOf(otherwise));
+  private static double parseNumber(
+      Parsed<?> parsed, Option option, double defaultValue, double min, double max) {
+    String text = parsed.text(option, String.valueOf(defaultValue));
     try {
-      double value = Double.parseDouble(word);
-      if (value >= least && value <= most) {
+      double value = Double.parseDouble(text);
+      if (value >= min && value <= max) {
         return value;
       }
-    } catch (NumberFormatException notOne) {
+    } catch (NumberFormatException e) {
       // Falls through to the out-of-range error.
     }
     throw Failure.usage(
-        option.name() + " takes a number from " + least + " to " + most + ", not '" + word + "'",
+        option.name() + " takes a number from " + min + " to " + max + ", not '" + text + "'",
         null);
   }
 }

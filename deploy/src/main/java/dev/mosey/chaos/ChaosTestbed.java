@@ -1,6 +1,6 @@
 package dev.mosey.chaos;
 
-import dev.mosey.chaos.FaultPlan.Needs;
+import dev.mosey.chaos.FaultPlan.Requirement;
 import dev.mosey.machines.SeparateMachines;
 import dev.mosey.protocol.image.Trees;
 import dev.mosey.tools.service.Ports;
@@ -31,15 +31,16 @@ final class ChaosTestbed implements AutoCloseable {
   private final SeparateMachines machines;
   private final Path machineDisks;
   private final boolean hasMachines;
-  private final Map<String, Place> places = new HashMap<>();
+  private final Map<String, NodeLocation> locations = new HashMap<>();
 
   /**
    * The launch command, address and storage of a node.
    *
-   * @param mosd the command line that runs {@code mosd} in the node's namespaces
-   * @param data the node's data directory
+   * @param daemonCommand the command line that runs {@code daemonCommand} in the node's namespaces
+   * @param dataDirectory the node's data directory
    */
-  record Place(List<String> mosd, String host, int port, int httpPort, Path data) {}
+  record NodeLocation(
+      List<String> daemonCommand, String host, int port, int httpPort, Path dataDirectory) {}
 
   private ChaosTestbed(
       Path directory,
@@ -52,7 +53,7 @@ final class ChaosTestbed implements AutoCloseable {
     this.machineDisks = Files.createTempDirectory("mosey-chaos-machines-");
     this.machines = new SeparateMachines(machineDisks, distribution, nodes);
     machines.share(directory);
-    this.hasMachines = machines.unavailable() == null;
+    this.hasMachines = machines.unavailableReason() == null;
     this.database = database;
     this.directory = directory;
     this.networks = networks;
@@ -63,35 +64,41 @@ final class ChaosTestbed implements AutoCloseable {
    * Creates a testbed for the given nodes.
    *
    * @param directory the directory for the run's files
-   * @param shared true to store the job records in PostgreSQL
+   * @param usesPostgres true to store the job records in PostgreSQL
    */
-  static ChaosTestbed of(Path directory, Path distribution, List<String> nodes, boolean shared)
+  static ChaosTestbed of(
+      Path directory, Path distribution, List<String> nodes, boolean usesPostgres)
       throws IOException, InterruptedException {
-    NodeNetworks networks = NodeNetworks.arePossible() ? new NodeNetworks(nodes) : null;
-    NodeDisks disks = NodeDisks.arePossible(directory) ? new NodeDisks(directory, nodes) : null;
-    String here = networks == null ? LOOPBACK : networks.own();
-    ChaosDatabase database = shared ? new ChaosDatabase(directory.resolve("postgres"), here) : null;
-    ChaosTestbed ground =
+    NodeNetworks networks = NodeNetworks.isSupported() ? new NodeNetworks(nodes) : null;
+    NodeDisks disks = NodeDisks.isSupported(directory) ? new NodeDisks(directory, nodes) : null;
+    String hostAddress = networks == null ? LOOPBACK : networks.bridgeAddress();
+    ChaosDatabase database =
+        usesPostgres ? new ChaosDatabase(directory.resolve("postgres"), hostAddress) : null;
+    ChaosTestbed testbed =
         new ChaosTestbed(directory, networks, disks, database, distribution, nodes);
     List<Integer> ports = networks == null ? freePorts(2 * nodes.size()) : List.of();
     for (int i = 0; i < nodes.size(); i++) {
       String node = nodes.get(i);
-      Path data = disks == null ? directory.resolve(node) : disks.of(node).resolve("data");
+      Path dataDirectory =
+          disks == null ? directory.resolve(node) : disks.mountPoint(node).resolve("data");
       if (disks != null) {
-        ground.machines.give(disks.of(node));
+        testbed.machines.chownToUser(disks.mountPoint(node));
       }
-      List<String> mosd = new ArrayList<>(networks == null ? List.of() : networks.within(node));
-      mosd.addAll(
-          ground.hasMachines
-              ? ground.machines.command(node, SeparateMachines.HOME, "mosd")
+      List<String> daemonCommand =
+          new ArrayList<>(networks == null ? List.of() : networks.commandPrefix(node));
+      daemonCommand.addAll(
+          testbed.hasMachines
+              ? testbed.machines.command(node, SeparateMachines.HOME, "mosd")
               : List.of(distribution.resolve("bin/mosd").toString()));
-      ground.places.put(
+      testbed.locations.put(
           node,
           networks == null
-              ? new Place(mosd, LOOPBACK, ports.get(i), ports.get(nodes.size() + i), data)
-              : new Place(mosd, networks.address(node), PORT, HTTP_PORT, data));
+              ? new NodeLocation(
+                  daemonCommand, LOOPBACK, ports.get(i), ports.get(nodes.size() + i), dataDirectory)
+              : new NodeLocation(
+                  daemonCommand, networks.address(node), PORT, HTTP_PORT, dataDirectory));
     }
-    return ground;
+    return testbed;
   }
 
   /**
@@ -99,10 +106,10 @@ final class ChaosTestbed implements AutoCloseable {
    * connection takes a port while its server is down.
    */
   static List<Integer> freePorts(int count) {
-    int from = ThreadLocalRandom.current().nextInt(20_000, 32_000);
+    int firstPort = ThreadLocalRandom.current().nextInt(20_000, 32_000);
     Set<Integer> ports = new LinkedHashSet<>();
     while (ports.size() < count) {
-      ports.add(Ports.free(from, LOOPBACK, ports));
+      ports.add(Ports.findFree(firstPort, LOOPBACK, ports));
     }
     return List.copyOf(ports);
   }
@@ -113,7 +120,7 @@ final class ChaosTestbed implements AutoCloseable {
 
   /** Returns the home directories that other nodes mount. Each needs a JVM on every host. */
   Map<String, Path> homeDirectories() {
-    return places.keySet().stream()
+    return locations.keySet().stream()
         .filter(node -> hasMachines && machines.hasFuse())
         .sorted()
         .limit(EXPORTING_NODES)
@@ -122,27 +129,27 @@ final class ChaosTestbed implements AutoCloseable {
   }
 
   /** Lets the nodes write to a directory below the shared one. */
-  Path give(Path below) throws IOException {
-    return machines.give(below);
+  Path grantAccess(Path subdirectory) throws IOException {
+    return machines.chownToUser(subdirectory);
   }
 
-  Place place(String node) {
-    return places.get(node);
+  NodeLocation locationOf(String node) {
+    return locations.get(node);
   }
 
   /** Returns the fault requirements that this testbed meets. */
-  Set<Needs> there() {
-    Set<Needs> there = EnumSet.of(Needs.NOTHING);
+  Set<Requirement> capabilities() {
+    Set<Requirement> capabilities = EnumSet.of(Requirement.NOTHING);
     if (networks != null) {
-      there.add(Needs.NETWORKS);
+      capabilities.add(Requirement.NETWORKS);
     }
     if (disks != null) {
-      there.add(Needs.DISKS);
+      capabilities.add(Requirement.DISKS);
     }
     if (database != null) {
-      there.add(Needs.DATABASE);
+      capabilities.add(Requirement.DATABASE);
     }
-    return there;
+    return capabilities;
   }
 
   /** Returns the database, or null if the nodes use the embedded store. */
@@ -159,12 +166,15 @@ final class ChaosTestbed implements AutoCloseable {
   }
 
   /** Copies the data directories off the nodes' temporary disks for later inspection. */
-  void keep() {
+  void preserveData() {
     if (disks != null) {
-      places.forEach(
-          (node, place) ->
+      locations.forEach(
+          (node, location) ->
               SystemCommands.run(
-                  "cp", "-a", place.data().toString(), directory.resolve(node).toString()));
+                  "cp",
+                  "-a",
+                  location.dataDirectory().toString(),
+                  directory.resolve(node).toString()));
     }
   }
 
@@ -180,7 +190,7 @@ final class ChaosTestbed implements AutoCloseable {
     }
     if (disks != null) {
       disks.close();
-      for (String node : places.keySet()) {
+      for (String node : locations.keySet()) {
         Files.deleteIfExists(directory.resolve(node + ".disk"));
       }
     }

@@ -16,19 +16,19 @@ import java.util.Random;
 
 /** An API client that sends requests to any node and tolerates node failures. */
 final class FailoverClient {
-  private static final Duration ANSWER = Duration.ofSeconds(8);
+  private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(8);
 
   private final List<ChaosNode> nodes;
-  private final AuthenticatedClient access;
+  private final AuthenticatedClient authenticatedClient;
   private final Random random;
 
   /** An HTTP status and response body. */
-  record Answer(int status, byte[] bytes) {
+  record Response(int status, byte[] bytes) {
     /** Parses the body, or returns an empty object if it is not JSON. */
     JsonNode body() {
       try {
         return Json.MAPPER.readTree(bytes);
-      } catch (IOException other) {
+      } catch (IOException e) {
         return Json.MAPPER.createObjectNode();
       }
     }
@@ -38,61 +38,66 @@ final class FailoverClient {
     }
   }
 
-  FailoverClient(List<ChaosNode> nodes, AuthenticatedClient access, Random random) {
+  FailoverClient(List<ChaosNode> nodes, AuthenticatedClient authenticatedClient, Random random) {
     this.nodes = nodes;
-    this.access = access;
+    this.authenticatedClient = authenticatedClient;
     this.random = random;
   }
 
   /** Sends a request to a random node. Returns empty if the node is unreachable or unavailable. */
-  Optional<Answer> ask(String method, String path, Object body, String key) {
-    return ask(any(), method, path, body, key);
+  Optional<Response> send(String method, String path, Object body, String idempotencyKey) {
+    return send(randomNode(), method, path, body, idempotencyKey);
   }
 
-  ChaosNode any() {
+  ChaosNode randomNode() {
     return nodes.get(random.nextInt(nodes.size()));
   }
 
   /** Sends a request to the given node. */
-  Optional<Answer> ask(ChaosNode node, String method, String path, Object body, String key) {
-    HttpRequest.BodyPublisher bytes =
+  Optional<Response> send(
+      ChaosNode node, String method, String path, Object body, String idempotencyKey) {
+    HttpRequest.BodyPublisher publisher =
         body == null
             ? HttpRequest.BodyPublishers.noBody()
             : HttpRequest.BodyPublishers.ofByteArray(Json.bytes(body));
-    return ask(node, method, path, bytes, "application/json", key);
+    return send(node, method, path, publisher, "application/json", idempotencyKey);
   }
 
   /** Uploads a file to the given node. */
-  Optional<Answer> put(ChaosNode node, String path, Path file) {
+  Optional<Response> put(ChaosNode node, String path, Path file) {
     try {
-      HttpRequest.BodyPublisher bytes = HttpRequest.BodyPublishers.ofFile(file);
-      return ask(node, "PUT", path, bytes, "application/octet-stream", null);
-    } catch (IOException missing) {
+      HttpRequest.BodyPublisher publisher = HttpRequest.BodyPublishers.ofFile(file);
+      return send(node, "PUT", path, publisher, "application/octet-stream", null);
+    } catch (IOException e) {
       throw new DemoFailure(file + " cannot be read");
     }
   }
 
-  private Optional<Answer> ask(
+  private Optional<Response> send(
       ChaosNode node,
       String method,
       String path,
       HttpRequest.BodyPublisher body,
-      String type,
-      String key) {
+      String contentType,
+      String idempotencyKey) {
     try {
       HttpRequest.Builder request =
           HttpRequest.newBuilder(URI.create(node.url() + "/mosey/v1/" + path))
-              .timeout(ANSWER)
-              .header("Authorization", "Bearer " + access.token())
-              .header("Content-Type", type)
+              .timeout(REQUEST_TIMEOUT)
+              .header("Authorization", "Bearer " + authenticatedClient.token())
+              .header("Content-Type", contentType)
               .method(method, body);
-      if (key != null) {
-        request.header("Idempotency-Key", key);
+      if (idempotencyKey != null) {
+        request.header("Idempotency-Key", idempotencyKey);
       }
-      HttpResponse<byte[]> answer =
-          access.client().send(request.build(), HttpResponse.BodyHandlers.ofByteArray());
-      boolean later = answer.statusCode() >= 500 || answer.statusCode() == 429;
-      return later ? Optional.empty() : Optional.of(new Answer(answer.statusCode(), answer.body()));
+      HttpResponse<byte[]> response =
+          authenticatedClient
+              .client()
+              .send(request.build(), HttpResponse.BodyHandlers.ofByteArray());
+      boolean isRetryable = response.statusCode() >= 500 || response.statusCode() == 429;
+      return isRetryable
+          ? Optional.empty()
+          : Optional.of(new Response(response.statusCode(), response.body()));
     } catch (IOException unreachable) {
       return Optional.empty();
     } catch (InterruptedException e) {
@@ -102,17 +107,17 @@ final class FailoverClient {
   }
 
   /** True if the node reports exactly the given number of members as up. */
-  boolean isReady(ChaosNode node, int members) {
-    return ask(node, "GET", "nodes", null, null)
-        .filter(answer -> answer.status() == 200)
-        .map(answer -> answer.body().path("items"))
+  boolean isReady(ChaosNode node, int memberCount) {
+    return send(node, "GET", "nodes", null, null)
+        .filter(response -> response.status() == 200)
+        .map(response -> response.body().path("items"))
         .map(
             items -> {
-              int up = 0;
+              int upCount = 0;
               for (JsonNode item : items) {
-                up += item.path("state").asText().equals("up") ? 1 : 0;
+                upCount += item.path("state").asText().equals("up") ? 1 : 0;
               }
-              return up == members;
+              return upCount == memberCount;
             })
         .orElse(false);
   }

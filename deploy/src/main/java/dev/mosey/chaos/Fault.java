@@ -12,7 +12,7 @@ public sealed interface Fault {
   record FreezeDaemon(String node, long millis) implements Fault {}
 
   /** Suspends and resumes the daemon and the keeper. Their descendants keep running. */
-  record FreezeBoth(String node, long millis) implements Fault {}
+  record FreezeDaemonAndKeeper(String node, long millis) implements Fault {}
 
   /** Suspends and resumes the keeper. The daemon and workloads keep running. */
   record FreezeKeeper(String node, long millis) implements Fault {}
@@ -27,10 +27,10 @@ public sealed interface Fault {
   record FreezeWarden(String node, long millis) implements Fault {}
 
   /** Kills one workload, if there is any. Its task fails. */
-  record KillBody(String node) implements Fault {}
+  record KillWorkload(String node) implements Fault {}
 
   /** Suspends and resumes one workload, if there is any. */
-  record FreezeBody(String node, long millis) implements Fault {}
+  record FreezeWorkload(String node, long millis) implements Fault {}
 
   /** Shuts the daemon down gracefully and restarts it. */
   record Restart(String node) implements Fault {}
@@ -55,14 +55,14 @@ public sealed interface Fault {
    *
    * @param where the relative position in the file, 0 to 1
    */
-  record FlippedJournal(String node, double where) implements Fault {}
+  record JournalBitFlip(String node, double where) implements Fault {}
 
   /**
    * Flips a bit in a stored image, if there is any.
    *
    * @param where a fraction from 0 to 1 that selects both the image and the position in it
    */
-  record FlippedImage(String node, double where) implements Fault {}
+  record ImageBitFlip(String node, double where) implements Fault {}
 
   /** Fills the node's disk, so that writes fail. */
   record FullDisk(String node, long millis) implements Fault {}
@@ -75,7 +75,7 @@ public sealed interface Fault {
    *
    * @param oneWay true if traffic in the opposite direction still arrives
    */
-  record Cut(Set<String> from, boolean oneWay, long millis) implements Fault {}
+  record Partition(Set<String> from, boolean oneWay, long millis) implements Fault {}
 
   /** Crashes the shared database and restarts it. */
   record CrashDatabase(long downMillis) implements Fault {}

@@ -19,67 +19,69 @@ import java.util.concurrent.locks.ReentrantReadWriteLock;
 /** Injects the faults of a {@link FaultPlan} into the nodes and repairs each afterwards. */
 final class FaultInjector {
   /** The time allowed for a started daemon to respond on a busy machine. */
-  private static final int UP_SECONDS_MOST = 30;
+  private static final int STARTUP_TIMEOUT_SECONDS = 30;
 
   /** The time allowed for a running daemon to reach its crash point unprompted. */
-  private static final long HALT_SECONDS_MOST = 3;
+  private static final long HALT_TIMEOUT_SECONDS = 3;
 
   /** The time allowed for a daemon to drain after SIGTERM. */
-  private static final long DRAIN_SECONDS_MOST = 6;
+  private static final long DRAIN_TIMEOUT_SECONDS = 6;
 
-  private static final long REFUSE_SECONDS_MOST = 60;
+  private static final long CORRUPTION_EXIT_TIMEOUT_SECONDS = 60;
 
   private final Map<String, ChaosNode> nodes = new TreeMap<>();
   private final List<FaultPlan> plans;
-  private final FailoverClient doors;
-  private final ChaosTestbed ground;
+  private final FailoverClient client;
+  private final ChaosTestbed testbed;
 
   /** A power cut holds the write lock. All other faults hold the read lock. */
-  private final ReadWriteLock lanes = new ReentrantReadWriteLock(true);
+  private final ReadWriteLock faultLock = new ReentrantReadWriteLock(true);
 
-  private final Map<FaultPlan.Kind, Integer> counts = new ConcurrentSkipListMap<>();
-  private final Set<String> killed = ConcurrentHashMap.newKeySet();
-  private final Set<String> unseen = ConcurrentHashMap.newKeySet();
-  private final Set<String> halted = new ConcurrentSkipListSet<>();
-  private final AtomicReference<RuntimeException> failed = new AtomicReference<>();
+  private final Map<FaultPlan.Kind, Integer> faultCounts = new ConcurrentSkipListMap<>();
+  private final Set<String> killedTasks = ConcurrentHashMap.newKeySet();
+  private final Set<String> undetectedCorruptions = ConcurrentHashMap.newKeySet();
+  private final Set<String> haltedSteps = new ConcurrentSkipListSet<>();
+  private final AtomicReference<RuntimeException> firstFailure = new AtomicReference<>();
 
   FaultInjector(
-      List<ChaosNode> nodes, FailoverClient doors, ChaosTestbed ground, ChaosOptions options) {
+      List<ChaosNode> nodes, FailoverClient client, ChaosTestbed testbed, ChaosOptions options) {
     nodes.forEach(node -> this.nodes.put(node.name(), node));
     List<String> names = nodes.stream().map(ChaosNode::name).toList();
-    this.plans = FaultPlan.lanes(options.seed(), names, ground.there(), options.leaseSeconds());
-    this.doors = doors;
-    this.ground = ground;
+    this.plans =
+        FaultPlan.createLanes(
+            options.seed(), names, testbed.capabilities(), options.leaseSeconds());
+    this.client = client;
+    this.testbed = testbed;
   }
 
   /** Describes each corruption that a node failed to detect at startup. */
-  List<String> unseen() {
-    return List.copyOf(unseen);
+  List<String> undetectedCorruptions() {
+    return List.copyOf(undetectedCorruptions);
   }
 
   /** Returns the number of injected faults of each kind. */
-  Map<FaultPlan.Kind, Integer> counts() {
-    return Map.copyOf(counts);
+  Map<FaultPlan.Kind, Integer> faultCounts() {
+    return Map.copyOf(faultCounts);
   }
 
   /** Returns the protocol steps at which a daemon actually crashed. */
-  List<String> halted() {
-    return List.copyOf(halted);
+  List<String> haltedSteps() {
+    return List.copyOf(haltedSteps);
   }
 
   /** Returns the ids of the tasks whose workloads were killed. */
-  Set<String> killed() {
-    return Set.copyOf(killed);
+  Set<String> killedTasks() {
+    return Set.copyOf(killedTasks);
   }
 
   /**
    * Injects faults for the given time, and at least one of each kind. All are repaired on return.
    */
   void run(long millis) {
-    long until = System.nanoTime() + millis * 1_000_000;
+    long deadline = System.nanoTime() + millis * 1_000_000;
     List<Thread> threads = new ArrayList<>();
     for (FaultPlan plan : plans) {
-      threads.add(Thread.ofPlatform().name("trouble").start(() -> lane(plan, until)));
+      threads.add(Thread.ofPlatform().name("trouble").start(() -> runLane(plan, deadline)));
     }
     try {
       for (Thread thread : threads) {
@@ -89,122 +91,132 @@ final class FaultInjector {
       Thread.currentThread().interrupt();
       throw new DemoFailure("interrupted");
     }
-    if (failed.get() != null) {
-      throw failed.get();
+    if (firstFailure.get() != null) {
+      throw firstFailure.get();
     }
   }
 
-  private void lane(FaultPlan plan, long until) {
+  private void runLane(FaultPlan plan, long deadline) {
     try {
-      for (int done = 0; done < plan.kinds() || System.nanoTime() < until; done++) {
+      for (int faultCount = 0;
+          faultCount < plan.firstRoundSize() || System.nanoTime() < deadline;
+          faultCount++) {
         FaultPlan.Step step = plan.next();
         Chaos.pause(step.pauseMillis());
-        boolean all = step.fault() instanceof Fault.PowerCut;
-        Lock lock = all ? lanes.writeLock() : lanes.readLock();
+        boolean isExclusive = step.fault() instanceof Fault.PowerCut;
+        Lock lock = isExclusive ? faultLock.writeLock() : faultLock.readLock();
         lock.lock();
         try {
-          Chaos.say(String.format(Locale.ROOT, "  %.1f %s", LoadGenerator.clock(), step.fault()));
-          counts.merge(step.kind(), 1, Integer::sum);
-          inflict(step.fault());
+          Chaos.log(
+              String.format(Locale.ROOT, "  %.1f %s", LoadGenerator.uptimeSeconds(), step.fault()));
+          faultCounts.merge(step.kind(), 1, Integer::sum);
+          inject(step.fault());
         } finally {
           lock.unlock();
         }
       }
     } catch (RuntimeException e) {
-      failed.compareAndSet(null, e);
+      firstFailure.compareAndSet(null, e);
     }
   }
 
-  private void inflict(Fault fault) {
+  private void inject(Fault fault) {
     switch (fault) {
-      case Fault.KillDaemon kill -> away(nodes.get(kill.node()), kill.downMillis(), () -> {});
+      case Fault.KillDaemon kill ->
+          killAndRestart(nodes.get(kill.node()), kill.downMillis(), () -> {});
       case Fault.FreezeDaemon freeze ->
-          freeze(nodes.get(freeze.node()).parts(false), freeze.millis());
-      case Fault.FreezeBoth freeze -> freeze(nodes.get(freeze.node()).parts(true), freeze.millis());
+          freeze(nodes.get(freeze.node()).processes(false), freeze.millis());
+      case Fault.FreezeDaemonAndKeeper freeze ->
+          freeze(nodes.get(freeze.node()).processes(true), freeze.millis());
       case Fault.FreezeKeeper freeze -> freeze(nodes.get(freeze.node()).keepers(), freeze.millis());
       case Fault.KillKeeper kill ->
           nodes.get(kill.node()).keepers().forEach(ProcessHandle::destroyForcibly);
       case Fault.KillWarden kill ->
-          one(nodes.get(kill.node()).wardens()).forEach(ProcessHandle::destroyForcibly);
+          firstIfAny(nodes.get(kill.node()).wardens()).forEach(ProcessHandle::destroyForcibly);
       case Fault.FreezeWarden freeze ->
-          freeze(one(nodes.get(freeze.node()).wardens()), freeze.millis());
-      case Fault.KillBody kill ->
-          nodes.get(kill.node()).bodies().entrySet().stream()
+          freeze(firstIfAny(nodes.get(freeze.node()).wardens()), freeze.millis());
+      case Fault.KillWorkload kill ->
+          nodes.get(kill.node()).workloads().entrySet().stream()
               .limit(1)
               .forEach(
-                  body -> {
-                    killed.add(body.getKey());
-                    body.getValue().destroyForcibly();
+                  workload -> {
+                    killedTasks.add(workload.getKey());
+                    workload.getValue().destroyForcibly();
                   });
-      case Fault.FreezeBody freeze ->
-          freeze(one(List.copyOf(nodes.get(freeze.node()).bodies().values())), freeze.millis());
+      case Fault.FreezeWorkload freeze ->
+          freeze(
+              firstIfAny(List.copyOf(nodes.get(freeze.node()).workloads().values())),
+              freeze.millis());
       case Fault.Restart restart -> {
         nodes.get(restart.node()).terminate();
         nodes.get(restart.node()).start();
       }
       // A daemon that is still starting may not respond, which is not an error.
       case Fault.Replace replace ->
-          doors.ask(
+          client.send(
               nodes.get(replace.node()),
               "POST",
               "nodes/" + replace.node() + "/restart",
               null,
               null);
       case Fault.HaltAt halt -> halt(nodes.get(halt.node()), halt);
-      case Fault.TornJournal torn -> {
-        ChaosNode node = nodes.get(torn.node());
-        away(node, torn.downMillis(), () -> node.damage().tear());
+      case Fault.TornJournal tornJournal -> {
+        ChaosNode node = nodes.get(tornJournal.node());
+        killAndRestart(node, tornJournal.downMillis(), () -> node.corruptor().appendTornRecord());
       }
-      case Fault.FlippedJournal flipped -> flipped(nodes.get(flipped.node()), flipped.where());
-      case Fault.FlippedImage flipped ->
-          nodes.get(flipped.node()).damage().ofImage(flipped.where()).ifPresent(Bit::flip);
-      case Fault.FullDisk full -> {
-        ground.disks().fill(full.node());
-        lasting(full.millis(), () -> ground.disks().empty(full.node()));
+      case Fault.JournalBitFlip bitFlip ->
+          flipJournalBit(nodes.get(bitFlip.node()), bitFlip.where());
+      case Fault.ImageBitFlip bitFlip ->
+          nodes.get(bitFlip.node()).corruptor().imageBit(bitFlip.where()).ifPresent(Bit::flip);
+      case Fault.FullDisk fullDisk -> {
+        testbed.disks().fill(fullDisk.node());
+        repairAfter(fullDisk.millis(), () -> testbed.disks().freeSpace(fullDisk.node()));
       }
-      case Fault.StalledDisk stalled -> {
-        ground.disks().stall(stalled.node());
-        lasting(stalled.millis(), () -> ground.disks().release(stalled.node()));
+      case Fault.StalledDisk stalledDisk -> {
+        testbed.disks().stall(stalledDisk.node());
+        repairAfter(stalledDisk.millis(), () -> testbed.disks().release(stalledDisk.node()));
       }
-      case Fault.Cut cut -> {
-        ground.networks().cut(cut.from(), cut.oneWay());
-        lasting(cut.millis(), () -> ground.networks().mend(cut.from(), cut.oneWay()));
+      case Fault.Partition partition -> {
+        testbed.networks().partition(partition.from(), partition.oneWay());
+        repairAfter(
+            partition.millis(),
+            () -> testbed.networks().heal(partition.from(), partition.oneWay()));
       }
       case Fault.CrashDatabase crash -> {
-        ground.database().crash();
-        lasting(crash.downMillis(), () -> ground.database().startAgain());
+        testbed.database().crash();
+        repairAfter(crash.downMillis(), () -> testbed.database().start());
       }
-      case Fault.PowerCut cut -> {
+      case Fault.PowerCut powerCut -> {
         nodes.values().forEach(ChaosNode::kill);
-        Chaos.pause(cut.downMillis());
-        for (String node : cut.order()) {
+        Chaos.pause(powerCut.downMillis());
+        for (String node : powerCut.order()) {
           nodes.get(node).start();
-          Chaos.pause(Math.min(1_000, cut.downMillis()));
+          Chaos.pause(Math.min(1_000, powerCut.downMillis()));
         }
       }
     }
   }
 
-  private static List<ProcessHandle> one(List<ProcessHandle> all) {
-    return all.subList(0, Math.min(1, all.size()));
+  private static List<ProcessHandle> firstIfAny(List<ProcessHandle> processes) {
+    return processes.subList(0, Math.min(1, processes.size()));
   }
 
-  private static void lasting(long millis, Runnable putRight) {
+  private static void repairAfter(long millis, Runnable repair) {
     try {
       Chaos.pause(millis);
     } finally {
-      putRight.run();
+      repair.run();
     }
   }
 
-  private static void freeze(List<ProcessHandle> parts, long millis) {
-    PosixSignals.send("STOP", parts);
-    lasting(millis, () -> PosixSignals.send("CONT", parts));
+  private static void freeze(List<ProcessHandle> processes, long millis) {
+    PosixSignals.send("STOP", processes);
+    repairAfter(millis, () -> PosixSignals.send("CONT", processes));
   }
 
-  private static void away(ChaosNode node, long millis, Runnable meanwhile) {
+  private static void killAndRestart(ChaosNode node, long millis, Runnable actionWhileDown) {
     node.kill();
-    meanwhile.run();
+    actionWhileDown.run();
     Chaos.pause(millis);
     node.start();
   }
@@ -222,9 +234,10 @@ final class FaultInjector {
               "MOSD_UNSAFE_HALT_COUNT",
               Integer.toString(halt.count())));
       awaitUp(node);
-      boolean ended = node.endsWithin(HALT_SECONDS_MOST) || node.terminates(DRAIN_SECONDS_MOST);
-      if (ended && node.hasHalted()) {
-        halted.add(step);
+      boolean hasExited =
+          node.exitsWithin(HALT_TIMEOUT_SECONDS) || node.tryTerminate(DRAIN_TIMEOUT_SECONDS);
+      if (hasExited && node.hasHalted()) {
+        haltedSteps.add(step);
       }
     }
     node.kill();
@@ -234,23 +247,23 @@ final class FaultInjector {
 
   /** Waits until the daemon responds or exits. */
   private void awaitUp(ChaosNode node) {
-    for (int i = 0; i < UP_SECONDS_MOST && !node.endsWithin(1); i++) {
-      if (doors.ask(node, "GET", "nodes", null, null).isPresent()) {
+    for (int i = 0; i < STARTUP_TIMEOUT_SECONDS && !node.exitsWithin(1); i++) {
+      if (client.send(node, "GET", "nodes", null, null).isPresent()) {
         return;
       }
     }
   }
 
-  private void flipped(ChaosNode node, double where) {
+  private void flipJournalBit(ChaosNode node, double position) {
     node.kill();
-    node.damage()
-        .ofJournal(where)
+    node.corruptor()
+        .journalBit(position)
         .ifPresent(
             bit -> {
               bit.flip();
               node.start();
-              if (!node.endsWithin(REFUSE_SECONDS_MOST)) {
-                unseen.add(node.name() + " started from " + bit);
+              if (!node.exitsWithin(CORRUPTION_EXIT_TIMEOUT_SECONDS)) {
+                undetectedCorruptions.add(node.name() + " started from " + bit);
                 node.kill();
               }
               bit.flip();

@@ -20,42 +20,42 @@ final class FaultPlan {
    * The maximum fault duration, capped at two leases. Partitions and daemon freezes last twice as
    * long.
    */
-  private static final long DOWN_MILLIS_MOST = 8_000;
+  private static final long DOWN_MILLIS_MAX = 8_000;
 
-  private static final int COUNT_MOST = 2;
+  private static final int HALT_COUNT_MAX = 2;
 
   /** The total number of lanes in a CI build: two for each of the two stores. */
-  private static final int LANES = 4;
+  private static final int TOTAL_LANES = 4;
 
   /** The protocol steps of homes and hosts at which a daemon can be crashed. */
-  static final List<String> STEPS =
+  static final List<String> HALT_STEPS =
       List.of(
           "SendOrders",
           "FetchImage",
           "Send",
           "ReportSoon",
-          "StartBody",
-          "PauseBody",
-          "StopBody",
-          "KillBody",
+          "StartWorkload",
+          "PauseWorkload",
+          "StopWorkload",
+          "KillWorkload",
           "SetLease",
           "SpoolPut",
           "SpoolDrop",
-          "MoveOver");
+          "MigrationFinished");
 
   private final Random random;
-  private final List<String> own;
-  private final List<String> all;
-  private final List<Kind> possible;
-  private final List<Kind> left;
-  private final int kinds;
-  private final long downMillisMost;
+  private final List<String> laneNodes;
+  private final List<String> allNodes;
+  private final List<Kind> eligibleKinds;
+  private final List<Kind> remainingKinds;
+  private final int firstRoundSize;
+  private final long downMillisMax;
 
   /** The upcoming crash points. Used steps rotate to the end. */
-  private final List<String> steps = new ArrayList<>(STEPS);
+  private final List<String> haltSteps = new ArrayList<>(HALT_STEPS);
 
   /** A testbed feature that a fault requires. */
-  enum Needs {
+  enum Requirement {
     NOTHING,
     /** A separate network namespace for each node. */
     NETWORKS,
@@ -81,23 +81,23 @@ final class FaultPlan {
     TORN_JOURNAL,
     FLIPPED_JOURNAL,
     FLIPPED_IMAGE,
-    FULL_DISK(Needs.DISKS, false),
-    STALLED_DISK(Needs.DISKS, false),
-    CUT(Needs.NETWORKS, true),
-    CUT_ONE_WAY(Needs.NETWORKS, true),
-    CRASH_DATABASE(Needs.DATABASE, true),
-    POWER_CUT(Needs.NOTHING, true);
+    FULL_DISK(Requirement.DISKS, false),
+    STALLED_DISK(Requirement.DISKS, false),
+    CUT(Requirement.NETWORKS, true),
+    CUT_ONE_WAY(Requirement.NETWORKS, true),
+    CRASH_DATABASE(Requirement.DATABASE, true),
+    POWER_CUT(Requirement.NOTHING, true);
 
-    private final Needs needs;
-    private final boolean ofAll;
+    private final Requirement requirement;
+    private final boolean isClusterWide;
 
     Kind() {
-      this(Needs.NOTHING, false);
+      this(Requirement.NOTHING, false);
     }
 
-    Kind(Needs needs, boolean ofAll) {
-      this.needs = needs;
-      this.ofAll = ofAll;
+    Kind(Requirement requirement, boolean isClusterWide) {
+      this.requirement = requirement;
+      this.isClusterWide = isClusterWide;
     }
   }
 
@@ -111,115 +111,117 @@ final class FaultPlan {
   private FaultPlan(
       long seed,
       int lane,
-      List<String> own,
-      List<String> all,
-      Set<Needs> there,
+      List<String> laneNodes,
+      List<String> allNodes,
+      Set<Requirement> capabilities,
       double leaseSeconds) {
-    boolean first = lane == 0;
-    this.downMillisMost = Math.min(DOWN_MILLIS_MOST, (long) (2_000 * leaseSeconds));
+    boolean isFirstLane = lane == 0;
+    this.downMillisMax = Math.min(DOWN_MILLIS_MAX, (long) (2_000 * leaseSeconds));
     this.random = new Random(seed + lane);
-    this.own = own;
-    this.all = all;
-    this.possible =
+    this.laneNodes = laneNodes;
+    this.allNodes = allNodes;
+    this.eligibleKinds =
         Arrays.stream(Kind.values())
-            .filter(kind -> there.contains(kind.needs))
-            .filter(kind -> first || !kind.ofAll)
+            .filter(kind -> capabilities.contains(kind.requirement))
+            .filter(kind -> isFirstLane || !kind.isClusterWide)
             .toList();
-    this.left = firstRound(new Random(seed), first, there);
-    this.kinds = left.size();
+    this.remainingKinds = firstRound(new Random(seed), isFirstLane, capabilities);
+    this.firstRoundSize = remainingKinds.size();
     // All lanes share one cyclic order of steps, but start at different offsets.
-    Collections.shuffle(steps, new Random(seed));
-    int before = there.contains(Needs.DATABASE) ? lane + LANES / 2 : lane;
-    Collections.rotate(steps, -before * steps.size() / LANES);
+    Collections.shuffle(haltSteps, new Random(seed));
+    int laneIndex = capabilities.contains(Requirement.DATABASE) ? lane + TOTAL_LANES / 2 : lane;
+    Collections.rotate(haltSteps, -laneIndex * haltSteps.size() / TOTAL_LANES);
   }
 
   /**
    * Returns one plan per lane. The lanes have disjoint nodes, and the first has the smaller half.
    *
-   * @param there the requirements that the testbed meets
+   * @param capabilities the requirements that the testbed meets
    */
-  static List<FaultPlan> lanes(
-      long seed, List<String> nodes, Set<Needs> there, double leaseSeconds) {
+  static List<FaultPlan> createLanes(
+      long seed, List<String> nodes, Set<Requirement> capabilities, double leaseSeconds) {
     int half = nodes.size() / 2;
     return List.of(
-        new FaultPlan(seed, 0, nodes.subList(0, half), nodes, there, leaseSeconds),
-        new FaultPlan(seed, 1, nodes.subList(half, nodes.size()), nodes, there, leaseSeconds));
+        new FaultPlan(seed, 0, nodes.subList(0, half), nodes, capabilities, leaseSeconds),
+        new FaultPlan(
+            seed, 1, nodes.subList(half, nodes.size()), nodes, capabilities, leaseSeconds));
   }
 
   /** Gives each lane half of the kinds. Both get HALT_AT, because they cover different steps. */
-  private List<Kind> firstRound(Random same, boolean first, Set<Needs> there) {
+  private List<Kind> firstRound(
+      Random sharedRandom, boolean isFirstLane, Set<Requirement> capabilities) {
     List<Kind> kinds = new ArrayList<>(List.of(Kind.values()));
-    kinds.removeIf(kind -> kind == Kind.HALT_AT || !there.contains(kind.needs));
-    Collections.shuffle(kinds, same);
+    kinds.removeIf(kind -> kind == Kind.HALT_AT || !capabilities.contains(kind.requirement));
+    Collections.shuffle(kinds, sharedRandom);
     // Cluster-wide faults sort first, which assigns them to the first lane.
-    kinds.sort(Comparator.comparing(kind -> !kind.ofAll));
+    kinds.sort(Comparator.comparing(kind -> !kind.isClusterWide));
     int half = kinds.size() / 2;
-    List<Kind> own =
-        new ArrayList<>(first ? kinds.subList(0, half) : kinds.subList(half, kinds.size()));
-    own.add(Kind.HALT_AT);
-    Collections.shuffle(own, random);
-    return own;
+    List<Kind> laneKinds =
+        new ArrayList<>(isFirstLane ? kinds.subList(0, half) : kinds.subList(half, kinds.size()));
+    laneKinds.add(Kind.HALT_AT);
+    Collections.shuffle(laneKinds, random);
+    return laneKinds;
   }
 
   /** Returns the number of steps after which the lanes together have covered every kind. */
-  int kinds() {
-    return kinds;
+  int firstRoundSize() {
+    return firstRoundSize;
   }
 
   Step next() {
-    if (left.isEmpty()) {
-      left.addAll(possible);
-      Collections.shuffle(left, random);
+    if (remainingKinds.isEmpty()) {
+      remainingKinds.addAll(eligibleKinds);
+      Collections.shuffle(remainingKinds, random);
     }
-    Kind kind = left.removeLast();
-    return new Step(random.nextLong(downMillisMost / 2), kind, fault(kind));
+    Kind kind = remainingKinds.removeLast();
+    return new Step(random.nextLong(downMillisMax / 2), kind, createFault(kind));
   }
 
-  private Fault fault(Kind kind) {
-    String node = own.get(random.nextInt(own.size()));
-    long millis = 500 + random.nextLong(downMillisMost);
+  private Fault createFault(Kind kind) {
+    String node = laneNodes.get(random.nextInt(laneNodes.size()));
+    long millis = 500 + random.nextLong(downMillisMax);
     return switch (kind) {
       case KILL_DAEMON -> new Fault.KillDaemon(node, millis);
       case FREEZE_DAEMON -> new Fault.FreezeDaemon(node, 2 * millis);
-      case FREEZE_BOTH -> new Fault.FreezeBoth(node, 2 * millis);
+      case FREEZE_BOTH -> new Fault.FreezeDaemonAndKeeper(node, 2 * millis);
       case FREEZE_KEEPER -> new Fault.FreezeKeeper(node, millis);
       case KILL_KEEPER -> new Fault.KillKeeper(node);
       case KILL_WARDEN -> new Fault.KillWarden(node);
       case FREEZE_WARDEN -> new Fault.FreezeWarden(node, millis);
-      case KILL_BODY -> new Fault.KillBody(node);
-      case FREEZE_BODY -> new Fault.FreezeBody(node, millis);
+      case KILL_BODY -> new Fault.KillWorkload(node);
+      case FREEZE_BODY -> new Fault.FreezeWorkload(node, millis);
       case RESTART -> new Fault.Restart(node);
       case REPLACE -> new Fault.Replace(node);
       case HALT_AT ->
-          new Fault.HaltAt(node, nextSteps(), 1 + random.nextInt(COUNT_MOST), millis / 2);
+          new Fault.HaltAt(node, nextHaltSteps(), 1 + random.nextInt(HALT_COUNT_MAX), millis / 2);
       case TORN_JOURNAL -> new Fault.TornJournal(node, millis / 2);
-      case FLIPPED_JOURNAL -> new Fault.FlippedJournal(node, random.nextDouble());
-      case FLIPPED_IMAGE -> new Fault.FlippedImage(node, random.nextDouble());
+      case FLIPPED_JOURNAL -> new Fault.JournalBitFlip(node, random.nextDouble());
+      case FLIPPED_IMAGE -> new Fault.ImageBitFlip(node, random.nextDouble());
       case FULL_DISK -> new Fault.FullDisk(node, millis);
       case STALLED_DISK -> new Fault.StalledDisk(node, millis);
-      case CUT -> new Fault.Cut(some(), false, 2 * millis);
-      case CUT_ONE_WAY -> new Fault.Cut(some(), true, 2 * millis);
+      case CUT -> new Fault.Partition(randomSubset(), false, 2 * millis);
+      case CUT_ONE_WAY -> new Fault.Partition(randomSubset(), true, 2 * millis);
       case CRASH_DATABASE -> new Fault.CrashDatabase(millis);
-      case POWER_CUT -> new Fault.PowerCut(shuffled(), millis / 2);
+      case POWER_CUT -> new Fault.PowerCut(shuffledNodes(), millis / 2);
     };
   }
 
   /** Returns enough crash points for the lanes of one CI build to cover all of them. */
-  private List<String> nextSteps() {
-    int count = (steps.size() + LANES - 1) / LANES;
-    List<String> next = List.copyOf(steps.subList(0, count));
-    Collections.rotate(steps, -count);
-    return next;
+  private List<String> nextHaltSteps() {
+    int count = (haltSteps.size() + TOTAL_LANES - 1) / TOTAL_LANES;
+    List<String> selectedSteps = List.copyOf(haltSteps.subList(0, count));
+    Collections.rotate(haltSteps, -count);
+    return selectedSteps;
   }
 
-  private List<String> shuffled() {
-    List<String> order = new ArrayList<>(all);
+  private List<String> shuffledNodes() {
+    List<String> order = new ArrayList<>(allNodes);
     Collections.shuffle(order, random);
     return order;
   }
 
   /** Returns a random non-empty proper subset of the nodes. */
-  private Set<String> some() {
-    return new TreeSet<>(shuffled().subList(0, 1 + random.nextInt(all.size() - 1)));
+  private Set<String> randomSubset() {
+    return new TreeSet<>(shuffledNodes().subList(0, 1 + random.nextInt(allNodes.size() - 1)));
   }
 }

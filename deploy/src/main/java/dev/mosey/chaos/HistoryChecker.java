@@ -1,8 +1,8 @@
 package dev.mosey.chaos;
 
+import dev.mosey.chaos.WitnessLog.Event;
 import dev.mosey.chaos.WitnessLog.Kind;
 import dev.mosey.chaos.WitnessLog.Line;
-import dev.mosey.chaos.WitnessLog.Word;
 import dev.mosey.protocol.api.JobView;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -20,13 +20,13 @@ import java.util.function.Predicate;
  * acknowledged submissions, the outcomes that the cluster reports, and the tasks' own log.
  */
 final class HistoryChecker {
-  private final List<Broken> broken = new ArrayList<>();
-  private final Facts facts;
+  private final List<Violation> violations = new ArrayList<>();
+  private final RunHistory history;
   private final List<Recovery> recoveries = new ArrayList<>();
-  private int moved;
+  private int migrationCount;
 
   /** A guarantee, named after its violation. */
-  enum Promise {
+  enum Guarantee {
     /** Every acknowledged task reaches a final state. */
     LOST,
     /** At most one attempt of a task runs at a time. */
@@ -63,22 +63,23 @@ final class HistoryChecker {
    * One violation of a guarantee.
    *
    * @param id the task or job id
-   * @param what a one-line description
+   * @param description a one-line description
    */
-  record Broken(Promise promise, String id, String what) {}
+  record Violation(Guarantee guarantee, String id, String description) {}
 
   /**
    * A task whose submission was acknowledged.
    *
    * @param steps the number of steps that the task executes
    * @param cancelledAt the uptime at which its cancellation was acknowledged, or NaN
-   * @param tries the number of cancel requests sent, acknowledged or not
-   * @param after the job that the task depends on, or null
+   * @param cancelRequests the number of cancel requests sent, acknowledged or not
+   * @param dependency the job that the task depends on, or null
    */
-  record Wanted(String id, Kind kind, int steps, double cancelledAt, int tries, String after) {
+  record SubmittedTask(
+      String id, Kind kind, int steps, double cancelledAt, int cancelRequests, String dependency) {
     /** Returns a copy with the given cancellation time and request count. */
-    Wanted cancelled(double at, int times) {
-      return new Wanted(id, kind, steps, at, times, after);
+    SubmittedTask withCancellation(double acknowledgedAt, int requestCount) {
+      return new SubmittedTask(id, kind, steps, acknowledgedAt, requestCount, dependency);
     }
   }
 
@@ -86,11 +87,11 @@ final class HistoryChecker {
    * The outcome of a task as reported by the cluster.
    *
    * @param state the state name in the HTTP API
-   * @param exit the exit code, or null
+   * @param exitCode the exit code, or null
    * @param output the lines of the stored output or of the returned result file
    */
-  record Said(String state, Integer exit, List<String> output) {
-    boolean isEnd() {
+  record ReportedOutcome(String state, Integer exitCode, List<String> output) {
+    boolean isFinal() {
       return JobView.State.valueOf(state.toUpperCase(Locale.ROOT)).isEnd();
     }
   }
@@ -98,113 +99,124 @@ final class HistoryChecker {
   /**
    * The input to the checker.
    *
-   * @param wanted the acknowledged tasks
-   * @param said the reported outcomes by task id; a missing task is unknown to the cluster
+   * @param tasks the acknowledged tasks
+   * @param outcomes the reported outcomes by task id; a missing task is unknown to the cluster
    * @param lines the witness log of all tasks, in order
-   * @param killed the ids of tasks whose workloads were killed, and which may therefore fail
-   * @param away the periods in which nodes were not ready
-   * @param noticedWithin the seconds within which a cancelled task must stop running
+   * @param killedTasks the ids of tasks whose workloads were killed, and which may therefore fail
+   * @param outages the periods in which nodes were not ready
+   * @param cancelLimitSeconds the seconds within which a cancelled task must stop running
    */
-  record Facts(
-      List<Wanted> wanted,
-      Map<String, Said> said,
+  record RunHistory(
+      List<SubmittedTask> tasks,
+      Map<String, ReportedOutcome> outcomes,
       List<Line> lines,
-      Set<String> killed,
-      List<ReadinessMonitor.Gap> away,
-      double noticedWithin) {}
+      Set<String> killedTasks,
+      List<ReadinessMonitor.Outage> outages,
+      double cancelLimitSeconds) {}
 
   /**
    * A restart after a lost attempt.
    *
-   * @param from the uptime of the lost attempt's last log line, in seconds
-   * @param to the uptime at which the new attempt started
-   * @param homeThere true if the task's home was up for the whole interval
+   * @param lostAt the uptime of the lost attempt's last log line, in seconds
+   * @param restartedAt the uptime at which the new attempt started
+   * @param wasHomeUp true if the task's home was up for the whole interval
    */
-  record Recovery(String id, double from, double to, boolean homeThere) {
+  record Recovery(String id, double lostAt, double restartedAt, boolean wasHomeUp) {
     double seconds() {
-      return to - from;
+      return restartedAt - lostAt;
     }
   }
 
   /**
    * The findings of the checker.
    *
-   * @param moved the number of times that a task checkpointed on request and resumed on another
-   *     host
+   * @param migrationCount the number of times that a task checkpointed on request and resumed on
+   *     another host
    */
-  record Verdict(List<Broken> broken, List<Recovery> recoveries, int moved) {}
+  record CheckResult(List<Violation> violations, List<Recovery> recoveries, int migrationCount) {}
 
-  private HistoryChecker(Facts facts) {
-    this.facts = facts;
+  private HistoryChecker(RunHistory history) {
+    this.history = history;
   }
 
-  static Verdict of(Facts facts) {
-    HistoryChecker judge = new HistoryChecker(facts);
-    Map<String, List<Line>> byId = new HashMap<>();
-    facts
+  static CheckResult check(RunHistory history) {
+    HistoryChecker checker = new HistoryChecker(history);
+    Map<String, List<Line>> linesByTask = new HashMap<>();
+    history
         .lines()
-        .forEach(line -> byId.computeIfAbsent(line.id(), id -> new ArrayList<>()).add(line));
-    Map<String, Wanted> unique = new LinkedHashMap<>();
-    facts.wanted().forEach(each -> unique.put(each.id(), each));
-    byId.forEach(
+        .forEach(line -> linesByTask.computeIfAbsent(line.id(), id -> new ArrayList<>()).add(line));
+    Map<String, SubmittedTask> tasksById = new LinkedHashMap<>();
+    history.tasks().forEach(task -> tasksById.put(task.id(), task));
+    linesByTask.forEach(
         (id, lines) ->
-            judge.incarnations(id, unique.containsKey(id) ? unique.get(id).kind() : null, lines));
-    for (Wanted each : unique.values()) {
-      List<Line> lines = byId.getOrDefault(each.id(), List.of());
-      judge.end(each, facts.said().get(each.id()), lines);
-      judge.afterCancel(each, lines);
+            checker.checkAttempts(
+                id, tasksById.containsKey(id) ? tasksById.get(id).kind() : null, lines));
+    for (SubmittedTask task : tasksById.values()) {
+      List<Line> lines = linesByTask.getOrDefault(task.id(), List.of());
+      checker.checkOutcome(task, history.outcomes().get(task.id()), lines);
+      checker.checkCancellation(task, lines);
     }
-    return new Verdict(List.copyOf(judge.broken), List.copyOf(judge.recoveries), judge.moved);
+    return new CheckResult(
+        List.copyOf(checker.violations), List.copyOf(checker.recoveries), checker.migrationCount);
   }
 
-  private void found(Promise promise, String id, String what) {
-    broken.add(new Broken(promise, id, what));
+  private void addViolation(Guarantee guarantee, String id, String description) {
+    violations.add(new Violation(guarantee, id, description));
   }
 
-  private void incarnations(String id, Kind kind, List<Line> lines) {
-    Line last = null;
-    TreeMap<Integer, Double> begun = new TreeMap<>();
+  private void checkAttempts(String id, Kind kind, List<Line> lines) {
+    Line previous = null;
+    TreeMap<Integer, Double> startTimes = new TreeMap<>();
     for (Line line : lines) {
-      if (line.word() == Word.TWICE) {
-        found(
-            Promise.DOUBLED,
+      if (line.event() == Event.TWICE) {
+        addViolation(
+            Guarantee.DOUBLED,
             id,
             "another attempt held the task's lock when attempt " + line.incarnation() + " started");
-      } else if (line.word() == Word.START) {
-        if (!begun.isEmpty()
-            && begun.lastKey() >= line.incarnation()
-            && !goesOn(kind, last, line)) {
-          found(Promise.WENT_BACK, id, line.incarnation() + " started after " + begun.lastKey());
+      } else if (line.event() == Event.START) {
+        if (!startTimes.isEmpty()
+            && startTimes.lastKey() >= line.incarnation()
+            && !resumesInPlace(kind, previous, line)) {
+          addViolation(
+              Guarantee.WENT_BACK,
+              id,
+              line.incarnation() + " started after " + startTimes.lastKey());
         }
-        if (last != null
-            && last.word() == Word.LEFT
-            && last.incarnation() == line.incarnation()
-            && last.step() > line.step()) {
-          String what = line.incarnation() + " saved " + last.step() + " and started at ";
-          found(Promise.FELL_BACK, id, what + line.step());
+        if (previous != null
+            && previous.event() == Event.LEFT
+            && previous.incarnation() == line.incarnation()
+            && previous.step() > line.step()) {
+          String description =
+              line.incarnation() + " saved " + previous.step() + " and started at ";
+          addViolation(Guarantee.FELL_BACK, id, description + line.step());
         }
-        if (!begun.isEmpty() && kind == Kind.ONCE) {
-          found(Promise.BEGUN_AGAIN, id, line.incarnation() + " started after " + begun.lastKey());
+        if (!startTimes.isEmpty() && kind == Kind.ONCE) {
+          addViolation(
+              Guarantee.BEGUN_AGAIN,
+              id,
+              line.incarnation() + " started after " + startTimes.lastKey());
         }
-        if (last != null && !last.word().isLast() && kind != Kind.JAVA) {
-          recovered(id, last.seconds(), line.seconds());
+        if (previous != null && !previous.event().isFinal() && kind != Kind.JAVA) {
+          addRecovery(id, previous.seconds(), line.seconds());
         }
-        if (last != null && last.word() == Word.LEFT && !last.host().equals(line.host())) {
-          moved++;
+        if (previous != null
+            && previous.event() == Event.LEFT
+            && !previous.host().equals(line.host())) {
+          migrationCount++;
         }
-        begun.put(line.incarnation(), line.seconds());
-      } else if (!begun.isEmpty() && line.incarnation() < begun.lastKey()) {
-        found(
-            Promise.DOUBLED,
+        startTimes.put(line.incarnation(), line.seconds());
+      } else if (!startTimes.isEmpty() && line.incarnation() < startTimes.lastKey()) {
+        addViolation(
+            Guarantee.DOUBLED,
             id,
             line.incarnation()
                 + " on "
                 + line.host()
                 + " was still running after "
-                + begun.lastKey()
+                + startTimes.lastKey()
                 + " started");
       }
-      last = line;
+      previous = line;
     }
   }
 
@@ -212,19 +224,20 @@ final class HistoryChecker {
    * True if the same attempt resumes on the same host after an aborted migration. Java programs do
    * not log their checkpoints.
    */
-  private static boolean goesOn(Kind kind, Line last, Line start) {
-    return (last.word() == Word.LEFT || kind == Kind.JAVA)
-        && last.incarnation() == start.incarnation()
-        && last.host().equals(start.host());
+  private static boolean resumesInPlace(Kind kind, Line previous, Line start) {
+    return (previous.event() == Event.LEFT || kind == Kind.JAVA)
+        && previous.incarnation() == start.incarnation()
+        && previous.host().equals(start.host());
   }
 
-  private void recovered(String id, double last, double next) {
-    String home = home(id);
-    boolean there = facts.away().stream().noneMatch(gap -> gap.meets(home, last, next));
-    recoveries.add(new Recovery(id, last, next, there));
+  private void addRecovery(String id, double lostAt, double restartedAt) {
+    String home = homeOf(id);
+    boolean wasHomeUp =
+        history.outages().stream().noneMatch(outage -> outage.overlaps(home, lostAt, restartedAt));
+    recoveries.add(new Recovery(id, lostAt, restartedAt, wasHomeUp));
   }
 
-  private static String home(String id) {
+  private static String homeOf(String id) {
     return id.substring(0, id.indexOf('.'));
   }
 
@@ -234,72 +247,82 @@ final class HistoryChecker {
    * start a further attempt. A task on its home node may have no lease, so it can keep running
    * while the daemon is suspended.
    */
-  private void afterCancel(Wanted wanted, List<Line> lines) {
+  private void checkCancellation(SubmittedTask task, List<Line> lines) {
     // Without an acknowledged cancellation the time is NaN, so no line matches.
-    List<Line> later =
-        lines.stream().filter(line -> line.seconds() > wanted.cancelledAt()).toList();
-    double most = wanted.cancelledAt() + facts.noticedWithin();
-    for (Line line : later) {
-      boolean another =
-          line.word() == Word.START && line.incarnation() > later.getFirst().incarnation();
-      boolean leased = !line.host().equals(home(wanted.id()));
-      if (another || leased && line.seconds() > most) {
-        String what = line.incarnation() + (another ? " started on " : " was running on ");
-        String when = "was cancelled at " + wanted.cancelledAt() + ", and ";
-        found(Promise.CANCEL, wanted.id(), when + what + line.host() + " at " + line.seconds());
+    List<Line> linesAfterCancel =
+        lines.stream().filter(line -> line.seconds() > task.cancelledAt()).toList();
+    double deadline = task.cancelledAt() + history.cancelLimitSeconds();
+    for (Line line : linesAfterCancel) {
+      boolean isNewAttempt =
+          line.event() == Event.START
+              && line.incarnation() > linesAfterCancel.getFirst().incarnation();
+      boolean hasLease = !line.host().equals(homeOf(task.id()));
+      if (isNewAttempt || hasLease && line.seconds() > deadline) {
+        String description =
+            line.incarnation() + (isNewAttempt ? " started on " : " was running on ");
+        String prefix = "was cancelled at " + task.cancelledAt() + ", and ";
+        addViolation(
+            Guarantee.CANCEL,
+            task.id(),
+            prefix + description + line.host() + " at " + line.seconds());
         return;
       }
     }
   }
 
-  private void end(Wanted wanted, Said said, List<Line> lines) {
-    String id = wanted.id();
-    if (said == null) {
-      found(Promise.LOST, id, "no node knows this job");
+  private void checkOutcome(SubmittedTask task, ReportedOutcome outcome, List<Line> lines) {
+    String id = task.id();
+    if (outcome == null) {
+      addViolation(Guarantee.LOST, id, "no node knows this job");
       return;
     }
-    double allowed = endedWell(wanted.after());
-    if (!lines.isEmpty() && lines.getFirst().seconds() < allowed) {
-      String what = "started at " + lines.getFirst().seconds() + ", but " + wanted.after();
-      found(Promise.TOO_EARLY, id, what + " succeeded at " + allowed);
+    double earliestStart = succeededAt(task.dependency());
+    if (!lines.isEmpty() && lines.getFirst().seconds() < earliestStart) {
+      String description =
+          "started at " + lines.getFirst().seconds() + ", but " + task.dependency();
+      addViolation(Guarantee.TOO_EARLY, id, description + " succeeded at " + earliestStart);
     }
-    boolean ended = lines.stream().anyMatch(line -> line.word() == Word.END);
-    switch (said.state()) {
+    boolean hasCompleted = lines.stream().anyMatch(line -> line.event() == Event.END);
+    switch (outcome.state()) {
       case "done" -> {
-        if (!ended || said.exit() == null || said.exit() != 0) {
-          found(
-              Promise.NOT_DONE,
+        if (!hasCompleted || outcome.exitCode() == null || outcome.exitCode() != 0) {
+          addViolation(
+              Guarantee.NOT_DONE,
               id,
-              "is done with exit " + said.exit() + "; the job logged its completion: " + ended);
+              "is done with exit "
+                  + outcome.exitCode()
+                  + "; the job logged its completion: "
+                  + hasCompleted);
         }
-        output(wanted, said, lines);
-        if (!Double.isNaN(wanted.cancelledAt())) {
-          found(Promise.CANCEL, id, "was cancelled at " + wanted.cancelledAt() + " and is done");
+        checkOutput(task, outcome, lines);
+        if (!Double.isNaN(task.cancelledAt())) {
+          addViolation(
+              Guarantee.CANCEL, id, "was cancelled at " + task.cancelledAt() + " and is done");
         }
       }
       case "cancelled" -> {
-        if (wanted.tries() == 0 && allowed < Double.POSITIVE_INFINITY) {
-          found(Promise.WRONG_END, id, "is cancelled, but no client cancelled it");
+        if (task.cancelRequests() == 0 && earliestStart < Double.POSITIVE_INFINITY) {
+          addViolation(Guarantee.WRONG_END, id, "is cancelled, but no client cancelled it");
         }
       }
       case "failed" -> {
         // The log may show extra failures that a lost host never reported.
-        long failures = lines.stream().filter(line -> line.word() == Word.FAILED).count();
-        boolean right =
-            wanted.kind() == Kind.FAILING
+        long failures = lines.stream().filter(line -> line.event() == Event.FAILED).count();
+        boolean isExpected =
+            task.kind() == Kind.FAILING
                 && failures > WitnessLog.RETRIES
-                && Objects.equals(said.exit(), WitnessLog.FAILURE);
-        if (!right && !facts.killed().contains(id)) {
-          String what = "failed, exit " + said.exit() + ", after " + failures;
-          found(Promise.WRONG_END, id, what + " failures of its own");
+                && Objects.equals(outcome.exitCode(), WitnessLog.FAILURE_STATUS);
+        if (!isExpected && !history.killedTasks().contains(id)) {
+          String description = "failed, exit " + outcome.exitCode() + ", after " + failures;
+          addViolation(Guarantee.WRONG_END, id, description + " failures of its own");
         }
       }
       case "lost" -> {
-        if (wanted.kind() != Kind.ONCE) {
-          found(Promise.WRONG_END, id, "lost, exit " + said.exit());
+        if (task.kind() != Kind.ONCE) {
+          addViolation(Guarantee.WRONG_END, id, "lost, exit " + outcome.exitCode());
         }
       }
-      default -> found(Promise.LOST, id, "is still " + said.state());
+      default -> addViolation(Guarantee.LOST, id, "is still " + outcome.state());
     }
   }
 
@@ -307,39 +330,39 @@ final class HistoryChecker {
    * Returns the uptime in seconds at which the job's last task succeeded. Returns positive infinity
    * if the job did not succeed, and negative infinity if the job is null.
    */
-  private double endedWell(String job) {
+  private double succeededAt(String job) {
     if (job == null) {
       return Double.NEGATIVE_INFINITY;
     }
-    Predicate<String> ofIt = id -> id.equals(job) || id.startsWith(job + ".");
-    boolean well =
-        facts.said().entrySet().stream()
-            .filter(each -> ofIt.test(each.getKey()))
-            .allMatch(each -> each.getValue().state().equals("done"));
-    return facts.lines().stream()
-        .filter(line -> well && line.word() == Word.END && ofIt.test(line.id()))
+    Predicate<String> belongsToJob = id -> id.equals(job) || id.startsWith(job + ".");
+    boolean hasSucceeded =
+        history.outcomes().entrySet().stream()
+            .filter(entry -> belongsToJob.test(entry.getKey()))
+            .allMatch(entry -> entry.getValue().state().equals("done"));
+    return history.lines().stream()
+        .filter(line -> hasSucceeded && line.event() == Event.END && belongsToJob.test(line.id()))
         .mapToDouble(Line::seconds)
         .max()
         .orElse(Double.POSITIVE_INFINITY);
   }
 
   /** Checks that each step appears once and in order, written by the last attempt that ran it. */
-  private void output(Wanted wanted, Said said, List<Line> lines) {
-    Map<Integer, Integer> by = new HashMap<>();
+  private void checkOutput(SubmittedTask task, ReportedOutcome outcome, List<Line> lines) {
+    Map<Integer, Integer> attemptByStep = new HashMap<>();
     for (Line line : lines) {
-      if (line.word() == Word.STEP) {
-        by.put(line.step(), line.incarnation());
+      if (line.event() == Event.STEP) {
+        attemptByStep.put(line.step(), line.incarnation());
       }
     }
     List<String> expected = new ArrayList<>();
-    for (int step = 1; step <= wanted.steps(); step++) {
-      expected.add(step + " of " + wanted.steps() + " by " + by.get(step));
+    for (int step = 1; step <= task.steps(); step++) {
+      expected.add(step + " of " + task.steps() + " by " + attemptByStep.get(step));
     }
-    if (!said.output().equals(expected)) {
-      found(
-          Promise.OUTPUT,
-          wanted.id(),
-          "the stored output is " + said.output() + ", not " + expected);
+    if (!outcome.output().equals(expected)) {
+      addViolation(
+          Guarantee.OUTPUT,
+          task.id(),
+          "the stored output is " + outcome.output() + ", not " + expected);
     }
   }
 }

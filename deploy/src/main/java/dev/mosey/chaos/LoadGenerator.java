@@ -1,10 +1,10 @@
 package dev.mosey.chaos;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import dev.mosey.chaos.HistoryChecker.Wanted;
+import dev.mosey.chaos.HistoryChecker.SubmittedTask;
+import dev.mosey.chaos.WitnessLog.Event;
 import dev.mosey.chaos.WitnessLog.Kind;
 import dev.mosey.chaos.WitnessLog.Line;
-import dev.mosey.chaos.WitnessLog.Word;
 import dev.mosey.demo.DemoFailure;
 import dev.mosey.machines.SeparateMachines;
 import java.io.IOException;
@@ -35,23 +35,23 @@ import java.util.stream.Stream;
  * home would not know the key.
  */
 final class LoadGenerator implements Runnable {
-  private static final long REPEAT_MILLIS = 200;
-  private static final int REPEATED = 20;
-  private static final double CANCELLED_SHARE = 0.06;
-  private static final double ARRAYS_SHARE = 0.1;
-  private static final double AFTER_SHARE = 0.15;
+  private static final long RETRY_MILLIS = 200;
+  private static final int RESUBMIT_COUNT = 20;
+  private static final double CANCEL_PROBABILITY = 0.06;
+  private static final double ARRAY_PROBABILITY = 0.1;
+  private static final double DEPENDENCY_PROBABILITY = 0.15;
 
   /** The probability per loop iteration of migrating, checkpointing or freezing a task. */
-  private static final double HANDLED_SHARE = 0.2;
+  private static final double MIGRATE_PROBABILITY = 0.2;
 
-  private static final int LASTING_STEPS = 10;
+  private static final int LONG_TASK_STEPS = 10;
   private static final String FREEZE = "freeze";
   private static final String CONTINUE = "continue";
-  private static final List<String> HANDLED =
+  private static final List<String> MIGRATE_TARGETS =
       List.of("alpha", "beta", "gamma", "delta", "epsilon", "checkpoint", FREEZE);
 
   /** The delay per step before a cancel, which lets the task do about a third of its work. */
-  private static final long REGRET_MILLIS_OF_STEP = 30;
+  private static final long CANCEL_DELAY_MILLIS_PER_STEP = 30;
 
   private static final long FROZEN_MILLIS = 1_000;
 
@@ -74,7 +74,7 @@ final class LoadGenerator implements Runnable {
   private static final List<Kind> MOUNTING_KINDS = List.of(Kind.MOUNTED, Kind.MOUNTED_LIVE);
 
   /** Enough retries for a task that fails on a full disk to reach another host. */
-  private static final int RETRIES_MANY = 1_000;
+  private static final int FULL_DISK_RETRIES = 1_000;
 
   /**
    * The grace period for a task that cannot exit because it is suspended or its disk is full. Must
@@ -86,56 +86,65 @@ final class LoadGenerator implements Runnable {
   private static final double LOST_SECONDS = 30;
 
   /** The time allowed for all resubmissions after the faults have been repaired. */
-  private static final long ANSWERED_SECONDS_MOST = 120;
+  private static final long RESUBMIT_TIMEOUT_SECONDS = 120;
 
-  private final FailoverClient doors;
-  private final Place place;
-  private final Supplier<Set<String>> killed;
+  private final FailoverClient client;
+  private final JobFiles jobFiles;
+  private final Supplier<Set<String>> killedTasks;
   private final Random random;
   private final double leaseSeconds;
-  private final int waitingMost;
-  private final Map<String, Wanted> wanted = new ConcurrentHashMap<>();
-  private final Map<Sent, JsonNode> sent = new ConcurrentHashMap<>();
-  private final Map<Wish, String> requests = new ConcurrentHashMap<>();
-  private final List<String> twice = new ArrayList<>();
-  private final AtomicInteger unanswered = new AtomicInteger();
-  private volatile boolean closing;
+  private final int unfinishedJobsMax;
+  private final Map<String, SubmittedTask> submittedTasks = new ConcurrentHashMap<>();
+  private final Map<UploadKey, JsonNode> uploadedBlobs = new ConcurrentHashMap<>();
+  private final Map<Submission, String> jobIds = new ConcurrentHashMap<>();
+  private final List<String> duplicates = new ArrayList<>();
+  private final AtomicInteger unansweredCount = new AtomicInteger();
+  private volatile boolean isClosing;
 
   /** The most recently acknowledged job, or null. */
-  private volatile String newest;
+  private volatile String latestJob;
 
-  private int submitted;
+  private int submissionCount;
 
   /**
    * A job to submit, and the node to submit it to.
    *
-   * @param size the number of array tasks; 1 for a plain job
-   * @param regretted true to cancel the first task shortly after submission
-   * @param after the job that this job depends on, or null
+   * @param taskCount the number of array tasks; 1 for a plain job
+   * @param shouldCancel true to cancel the first task shortly after submission
+   * @param dependency the job that this job depends on, or null
    */
-  private record Wish(
-      String key, ChaosNode node, Kind kind, int steps, int size, boolean regretted, String after) {
+  private record Submission(
+      String key,
+      ChaosNode node,
+      Kind kind,
+      int steps,
+      int taskCount,
+      boolean shouldCancel,
+      String dependency) {
     /** Returns the task ids of the resulting job. */
-    List<String> processes(String job) {
-      return size == 1
+    List<String> taskIds(String job) {
+      return taskCount == 1
           ? List.of(job)
-          : IntStream.rangeClosed(1, size).mapToObj(element -> job + "." + element).toList();
+          : IntStream.rangeClosed(1, taskCount).mapToObj(index -> job + "." + index).toList();
     }
   }
 
   /**
    * Creates a load generator.
    *
-   * @param killed supplies the ids of the tasks that the fault injector has killed
+   * @param killedTasks supplies the ids of the tasks that the fault injector has killed
    */
   LoadGenerator(
-      FailoverClient doors, Place place, Supplier<Set<String>> killed, ChaosOptions options) {
-    this.doors = doors;
-    this.place = place;
-    this.killed = killed;
+      FailoverClient client,
+      JobFiles jobFiles,
+      Supplier<Set<String>> killedTasks,
+      ChaosOptions options) {
+    this.client = client;
+    this.jobFiles = jobFiles;
+    this.killedTasks = killedTasks;
     this.random = new Random(options.seed() + 11);
     this.leaseSeconds = options.leaseSeconds();
-    this.waitingMost = options.work();
+    this.unfinishedJobsMax = options.unfinishedJobsMax();
   }
 
   /**
@@ -148,29 +157,29 @@ final class LoadGenerator implements Runnable {
    * @param home the working directory of those jobs, which receives their result files
    * @param homeDirectories the user's home directory on each node that exports it
    */
-  record Place(
+  record JobFiles(
       Path log, Path script, Path jar, Path image, Path home, Map<String, Path> homeDirectories) {}
 
   /** Identifies a file that was uploaded to a node. */
-  private record Sent(ChaosNode node, Path file) {}
+  private record UploadKey(ChaosNode node, Path file) {}
 
   /** Stops submitting jobs, so that {@link #run} returns soon. */
   void close() {
-    closing = true;
+    isClosing = true;
   }
 
   /** Returns the tasks whose submission was acknowledged. */
-  List<Wanted> wanted() {
-    return List.copyOf(wanted.values());
+  List<SubmittedTask> submittedTasks() {
+    return List.copyOf(submittedTasks.values());
   }
 
   /** Returns the lines of the task's result file, or empty if there is none. */
-  Optional<List<String>> leftBehind(String id) {
-    Wanted task = wanted.get(id);
+  Optional<List<String>> readResultFile(String id) {
+    SubmittedTask task = submittedTasks.get(id);
     boolean isMounted = task != null && MOUNTING_KINDS.contains(task.kind());
     Path directory =
-        isMounted ? place.homeDirectories.get(id.substring(0, id.indexOf('.'))) : place.home;
-    Path file = directory.resolve(id + WitnessLog.LEFT_BEHIND);
+        isMounted ? jobFiles.homeDirectories.get(id.substring(0, id.indexOf('.'))) : jobFiles.home;
+    Path file = directory.resolve(id + WitnessLog.RESULT_SUFFIX);
     try {
       return Files.exists(file) ? Optional.of(Files.readAllLines(file)) : Optional.empty();
     } catch (IOException e) {
@@ -179,105 +188,109 @@ final class LoadGenerator implements Runnable {
   }
 
   /** Describes each idempotency key that created two jobs. */
-  List<String> twice() {
-    return List.copyOf(twice);
+  List<String> duplicates() {
+    return List.copyOf(duplicates);
   }
 
   @Override
   public void run() {
-    List<Future<?>> asking = new ArrayList<>();
+    List<Future<?>> pendingRequests = new ArrayList<>();
     // One thread per request, so that a node that is down does not block the others.
-    try (ExecutorService hands = Executors.newVirtualThreadPerTaskExecutor()) {
-      while (!closing) {
-        check(asking);
-        List<Wanted> unfinished = unfinished();
+    try (ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor()) {
+      while (!isClosing) {
+        reapCompleted(pendingRequests);
+        List<SubmittedTask> unfinishedTasks = unfinishedTasks();
         // A short task would finish before the request arrives.
-        List<Wanted> lasting =
-            unfinished.stream().filter(each -> each.steps() >= LASTING_STEPS).toList();
-        if (!lasting.isEmpty() && random.nextDouble() < HANDLED_SHARE) {
-          Wanted one = lasting.get(random.nextInt(lasting.size()));
-          String how = HANDLED.get(random.nextInt(HANDLED.size()));
-          asking.add(hands.submit(() -> handle(one.id(), how)));
+        List<SubmittedTask> longTasks =
+            unfinishedTasks.stream().filter(task -> task.steps() >= LONG_TASK_STEPS).toList();
+        if (!longTasks.isEmpty() && random.nextDouble() < MIGRATE_PROBABILITY) {
+          SubmittedTask selectedTask = longTasks.get(random.nextInt(longTasks.size()));
+          String target = MIGRATE_TARGETS.get(random.nextInt(MIGRATE_TARGETS.size()));
+          pendingRequests.add(executor.submit(() -> migrateOrFreeze(selectedTask.id(), target)));
         }
-        int room = waitingMost - unfinished.size() - asking.size();
-        while (room > 0) {
-          Wish wish = anyWish();
-          asking.add(hands.submit(() -> take(wish)));
-          room -= wish.size;
+        int capacity = unfinishedJobsMax - unfinishedTasks.size() - pendingRequests.size();
+        while (capacity > 0) {
+          Submission submission = randomSubmission();
+          pendingRequests.add(executor.submit(() -> submitAndTrack(submission)));
+          capacity -= submission.taskCount;
         }
-        Chaos.pause(REPEAT_MILLIS);
+        Chaos.pause(RETRY_MILLIS);
       }
     }
-    check(asking);
-    repeatSome();
+    reapCompleted(pendingRequests);
+    checkIdempotency();
   }
 
   /** Throws if any request has failed, and otherwise removes the completed ones. */
-  static void check(List<Future<?>> asking) {
-    for (Future<?> each : asking) {
-      if (each.state() == Future.State.FAILED) {
-        throw new DemoFailure("a client failed: " + each.exceptionNow().getMessage());
+  static void reapCompleted(List<Future<?>> pendingRequests) {
+    for (Future<?> future : pendingRequests) {
+      if (future.state() == Future.State.FAILED) {
+        throw new DemoFailure("a client failed: " + future.exceptionNow().getMessage());
       }
     }
-    asking.removeIf(Future::isDone);
+    pendingRequests.removeIf(Future::isDone);
   }
 
   /**
    * Returns the unfinished tasks, except those that were cancelled or killed or have a dependency.
    */
-  private List<Wanted> unfinished() {
-    Map<String, Line> last = new HashMap<>();
+  private List<SubmittedTask> unfinishedTasks() {
+    Map<String, Line> lastLines = new HashMap<>();
     try {
-      WitnessLog.read(place.log).forEach(line -> last.put(line.id(), line));
+      WitnessLog.read(jobFiles.log).forEach(line -> lastLines.put(line.id(), line));
     } catch (IOException e) {
       throw new DemoFailure(e.getMessage());
     }
-    Set<String> gone = killed.get();
-    double now = clock();
-    return wanted.values().stream()
-        .filter(each -> each.tries() == 0 && each.after() == null && !gone.contains(each.id()))
-        .filter(each -> !isOver(each, last.get(each.id()), now))
+    Set<String> killedIds = killedTasks.get();
+    double now = uptimeSeconds();
+    return submittedTasks.values().stream()
+        .filter(
+            task ->
+                task.cancelRequests() == 0
+                    && task.dependency() == null
+                    && !killedIds.contains(task.id()))
+        .filter(task -> !isFinished(task, lastLines.get(task.id()), now))
         .toList();
   }
 
-  private boolean isOver(Wanted each, Line last, double now) {
-    return last != null
-        && (last.word() == Word.END
-            || last.word() == Word.FAILED
-            || each.kind() == Kind.ONCE && now - last.seconds() > LOST_SECONDS);
+  private boolean isFinished(SubmittedTask task, Line lastLine, double now) {
+    return lastLine != null
+        && (lastLine.event() == Event.END
+            || lastLine.event() == Event.FAILED
+            || task.kind() == Kind.ONCE && now - lastLine.seconds() > LOST_SECONDS);
   }
 
-  private Map<String, Object> request(Wish wish) {
-    Kind kind = wish.kind;
-    int steps = wish.steps;
-    List<String> arguments = List.of(place.log.toString(), Integer.toString(steps), "0.1");
+  private Map<String, Object> buildRequest(Submission submission) {
+    Kind kind = submission.kind;
+    int steps = submission.steps;
+    List<String> arguments = List.of(jobFiles.log.toString(), Integer.toString(steps), "0.1");
     Map<String, Object> request = new HashMap<>();
     request.put("cwd", "/");
     request.put("name", "witness-" + kind.name().toLowerCase(Locale.ROOT) + "-" + steps);
     request.put("lease_seconds", leaseSeconds);
     request.put("grace_seconds", GRACE_SECONDS);
-    if (wish.size > 1) {
-      request.put("array", "1-" + wish.size);
+    if (submission.taskCount > 1) {
+      request.put("array", "1-" + submission.taskCount);
     }
-    if (wish.after != null) {
-      request.put("after", List.of(wish.after));
+    if (submission.dependency != null) {
+      request.put("after", List.of(submission.dependency));
     }
     if (kind == Kind.JAVA) {
-      request.put("jar", at(wish.node, place.jar));
+      request.put("jar", upload(submission.node, jobFiles.jar));
       request.put("class_name", WitnessProgram.class.getName());
       request.put("command", arguments);
       return request;
     }
-    String brought =
-        "exec sh " + WitnessLog.BROUGHT + " \"$@\" >\"$MOSEY_ID\"" + WitnessLog.LEFT_BEHIND;
+    String inputScriptCommand =
+        "exec sh " + WitnessLog.SCRIPT_NAME + " \"$@\" >\"$MOSEY_ID\"" + WitnessLog.RESULT_SUFFIX;
     List<String> command =
         new ArrayList<>(
             kind == Kind.FILES
-                ? List.of("sh", "-c", brought, "sh")
-                : List.of("sh", place.script.toString()));
+                ? List.of("sh", "-c", inputScriptCommand, "sh")
+                : List.of("sh", jobFiles.script.toString()));
     command.addAll(arguments);
     if (MOUNTING_KINDS.contains(kind)) {
-      String file = "\"$MOSEY_ID\"" + WitnessLog.LEFT_BEHIND;
+      String file = "\"$MOSEY_ID\"" + WitnessLog.RESULT_SUFFIX;
       command.addAll(0, List.of("sh", "-c", ": >" + file + "; exec \"$@\" >>" + file, "sh"));
       request.put("cwd", SeparateMachines.HOME.toString());
     }
@@ -290,7 +303,7 @@ final class LoadGenerator implements Runnable {
         }
       }
       case LIVE, MOUNTED_LIVE -> {
-        request.put("not", kind == Kind.LIVE ? List.of() : List.of(wish.node.name()));
+        request.put("not", kind == Kind.LIVE ? List.of() : List.of(submission.node.name()));
         command.addAll(0, List.of("env", "LIVE=yes"));
         request.put("move", "live");
         request.put("checkpoint_seconds", 1);
@@ -301,14 +314,14 @@ final class LoadGenerator implements Runnable {
         request.put("node_loss", "fail");
       }
       case FAILING -> {
-        command.add(Integer.toString(WitnessLog.FAILURE));
+        command.add(Integer.toString(WitnessLog.FAILURE_STATUS));
         request.put("retries", WitnessLog.RETRIES);
       }
       case FILES -> {
-        request.put("in", at(wish.node, place.image));
-        request.put("out", List.of("*" + WitnessLog.LEFT_BEHIND));
-        request.put("cwd", place.home.toString());
-        request.put("retries", RETRIES_MANY);
+        request.put("in", upload(submission.node, jobFiles.image));
+        request.put("out", List.of("*" + WitnessLog.RESULT_SUFFIX));
+        request.put("cwd", jobFiles.home.toString());
+        request.put("retries", FULL_DISK_RETRIES);
       }
       case JAVA -> throw new IllegalStateException("a Java job has no command");
     }
@@ -316,106 +329,115 @@ final class LoadGenerator implements Runnable {
   }
 
   /** Uploads the file to the node once, and returns its blob reference, or null on failure. */
-  private JsonNode at(ChaosNode node, Path file) {
-    JsonNode known = sent.get(new Sent(node, file));
-    if (known != null) {
-      return known;
+  private JsonNode upload(ChaosNode node, Path file) {
+    JsonNode cachedBlob = uploadedBlobs.get(new UploadKey(node, file));
+    if (cachedBlob != null) {
+      return cachedBlob;
     }
-    Optional<JsonNode> taken =
-        doors
+    Optional<JsonNode> uploadedBlob =
+        client
             .put(node, "blobs", file)
-            .filter(answer -> answer.status() == 200 || answer.status() == 201)
-            .map(FailoverClient.Answer::body);
-    taken.ifPresent(blob -> sent.put(new Sent(node, file), blob));
-    return taken.orElse(null);
+            .filter(response -> response.status() == 200 || response.status() == 201)
+            .map(FailoverClient.Response::body);
+    uploadedBlob.ifPresent(blob -> uploadedBlobs.put(new UploadKey(node, file), blob));
+    return uploadedBlob.orElse(null);
   }
 
-  private Wish anyWish() {
-    int steps = random.nextInt(10) < 6 ? 1 + random.nextInt(4) : LASTING_STEPS + random.nextInt(40);
-    String key = "chaos-" + ++submitted;
-    int size = random.nextDouble() < ARRAYS_SHARE ? 3 + random.nextInt(3) : 1;
-    boolean regretted = random.nextDouble() < CANCELLED_SHARE;
-    String after = random.nextDouble() < AFTER_SHARE ? newest : null;
-    ChaosNode node = doors.any();
+  private Submission randomSubmission() {
+    int steps =
+        random.nextInt(10) < 6 ? 1 + random.nextInt(4) : LONG_TASK_STEPS + random.nextInt(40);
+    String key = "chaos-" + ++submissionCount;
+    int taskCount = random.nextDouble() < ARRAY_PROBABILITY ? 3 + random.nextInt(3) : 1;
+    boolean shouldCancel = random.nextDouble() < CANCEL_PROBABILITY;
+    String dependency = random.nextDouble() < DEPENDENCY_PROBABILITY ? latestJob : null;
+    ChaosNode node = client.randomNode();
     List<Kind> kinds =
-        !place.homeDirectories.containsKey(node.name())
+        !jobFiles.homeDirectories.containsKey(node.name())
             ? KINDS
             : Stream.concat(KINDS.stream(), MOUNTING_KINDS.stream()).toList();
     Kind kind = kinds.get(random.nextInt(kinds.size()));
-    return new Wish(key, node, kind, steps, size, regretted, after);
+    return new Submission(key, node, kind, steps, taskCount, shouldCancel, dependency);
   }
 
-  private void take(Wish wish) {
-    if (wish.kind == Kind.JAVA && at(wish.node, place.jar) == null
-        || wish.kind == Kind.FILES && at(wish.node, place.image) == null) {
+  private void submitAndTrack(Submission submission) {
+    if (submission.kind == Kind.JAVA && upload(submission.node, jobFiles.jar) == null
+        || submission.kind == Kind.FILES && upload(submission.node, jobFiles.image) == null) {
       return;
     }
-    Optional<String> id = submit(wish, () -> closing);
+    Optional<String> id = submit(submission, () -> isClosing);
     if (id.isEmpty()) {
-      unanswered.addAndGet(closing ? 1 : 0);
+      unansweredCount.addAndGet(isClosing ? 1 : 0);
       return;
     }
-    List<Wanted> tasks =
-        wish.processes(id.get()).stream()
-            .map(process -> new Wanted(process, wish.kind, wish.steps, Double.NaN, 0, wish.after))
+    List<SubmittedTask> tasks =
+        submission.taskIds(id.get()).stream()
+            .map(
+                taskId ->
+                    new SubmittedTask(
+                        taskId,
+                        submission.kind,
+                        submission.steps,
+                        Double.NaN,
+                        0,
+                        submission.dependency))
             .toList();
-    tasks.forEach(task -> wanted.put(task.id(), task));
-    requests.put(wish, id.get());
-    newest = id.get();
-    if (wish.regretted) {
-      Chaos.pause(REGRET_MILLIS_OF_STEP * wish.steps);
+    tasks.forEach(task -> submittedTasks.put(task.id(), task));
+    jobIds.put(submission, id.get());
+    latestJob = id.get();
+    if (submission.shouldCancel) {
+      Chaos.pause(CANCEL_DELAY_MILLIS_PER_STEP * submission.steps);
       cancel(tasks.getFirst());
     }
   }
 
   /** Sends a {@code migrate} request, which may be rejected, and thaws a frozen task afterwards. */
-  private void handle(String id, String how) {
-    migrate(id, how);
-    if (how.equals(FREEZE)) {
+  private void migrateOrFreeze(String id, String target) {
+    migrate(id, target);
+    if (target.equals(FREEZE)) {
       Chaos.pause(FROZEN_MILLIS);
-      while (!letGoOn(id) && !closing) {
-        Chaos.pause(REPEAT_MILLIS);
+      while (!thaw(id) && !isClosing) {
+        Chaos.pause(RETRY_MILLIS);
       }
     }
   }
 
   /** Thaws a frozen task. Returns true if a node responded. */
-  boolean letGoOn(String id) {
+  boolean thaw(String id) {
     return migrate(id, CONTINUE);
   }
 
-  private boolean migrate(String id, String how) {
-    return doors
-        .ask("POST", "processes/" + id + "/migrate", Map.of("target", how), null)
+  private boolean migrate(String id, String target) {
+    return client
+        .send("POST", "processes/" + id + "/migrate", Map.of("target", target), null)
         .isPresent();
   }
 
   /** True if the home no longer knows a job that it acknowledged. */
   private boolean isLost(String id) {
     return id != null
-        && doors
-            .ask("GET", "jobs/" + id, null, null)
-            .filter(said -> said.status() == 404)
+        && client
+            .send("GET", "jobs/" + id, null, null)
+            .filter(reply -> reply.status() == 404)
             .isPresent();
   }
 
   /** Retries until the job is acknowledged and returns its id, or empty after giving up. */
-  private Optional<String> submit(Wish wish, BooleanSupplier over) {
-    while (!over.getAsBoolean()) {
-      Optional<FailoverClient.Answer> answer =
-          doors.ask(wish.node, "POST", "jobs", request(wish), wish.key);
-      boolean full =
-          answer.filter(said -> said.body().path("code").asText().equals("full")).isPresent();
-      if (answer.isPresent() && answer.get().status() == 404 && isLost(wish.after)) {
+  private Optional<String> submit(Submission submission, BooleanSupplier shouldStop) {
+    while (!shouldStop.getAsBoolean()) {
+      Optional<FailoverClient.Response> response =
+          client.send(submission.node, "POST", "jobs", buildRequest(submission), submission.key);
+      boolean isQueueFull =
+          response.filter(reply -> reply.body().path("code").asText().equals("full")).isPresent();
+      if (response.isPresent() && response.get().status() == 404 && isLost(submission.dependency)) {
         return Optional.empty(); // the checker reports the lost dependency
       }
-      if (answer.isPresent() && !full) {
-        if (answer.get().status() != 201 && answer.get().status() != 200) {
-          throw new DemoFailure("a submission was rejected: " + answer.get().body());
+      if (response.isPresent() && !isQueueFull) {
+        if (response.get().status() != 201 && response.get().status() != 200) {
+          throw new DemoFailure("a submission was rejected: " + response.get().body());
         }
-        return Optional.of(answer.get().body().path("id").asText());
+        return Optional.of(response.get().body().path("id").asText());
       }
-      Chaos.pause(REPEAT_MILLIS);
+      Chaos.pause(RETRY_MILLIS);
     }
     return Optional.empty();
   }
@@ -424,54 +446,55 @@ final class LoadGenerator implements Runnable {
    * Returns the jobs that ran without an acknowledgement, if they outnumber the unanswered
    * requests. In that case some request created two jobs.
    */
-  List<String> unheardOf(List<Line> lines) {
+  List<String> unacknowledgedJobs(List<Line> lines) {
     Set<String> jobs = new TreeSet<>();
     lines.forEach(line -> jobs.add(jobOf(line.id())));
-    wanted.keySet().forEach(id -> jobs.remove(jobOf(id)));
-    return jobs.size() > unanswered.get() ? List.copyOf(jobs) : List.of();
+    submittedTasks.keySet().forEach(id -> jobs.remove(jobOf(id)));
+    return jobs.size() > unansweredCount.get() ? List.copyOf(jobs) : List.of();
   }
 
-  private static String jobOf(String process) {
-    String[] parts = process.split("\\.");
+  private static String jobOf(String taskId) {
+    String[] parts = taskId.split("\\.");
     return parts[0] + "." + parts[1];
   }
 
-  private void cancel(Wanted job) {
+  private void cancel(SubmittedTask job) {
     String id = job.id();
-    for (int tries = 1; !closing; tries++) {
-      wanted.put(id, job.cancelled(Double.NaN, tries));
-      Optional<FailoverClient.Answer> answer =
-          doors.ask("POST", "jobs/" + id + "/cancel", null, "cancel-" + id);
-      if (answer.isPresent()) {
-        boolean taken =
-            answer.get().status() == 200
-                && !answer.get().body().path("state").asText().equals("done");
-        double at = taken ? clock() : Double.NaN;
-        wanted.put(id, job.cancelled(at, tries));
+    for (int requestCount = 1; !isClosing; requestCount++) {
+      submittedTasks.put(id, job.withCancellation(Double.NaN, requestCount));
+      Optional<FailoverClient.Response> response =
+          client.send("POST", "jobs/" + id + "/cancel", null, "cancel-" + id);
+      if (response.isPresent()) {
+        boolean isAccepted =
+            response.get().status() == 200
+                && !response.get().body().path("state").asText().equals("done");
+        double cancelledAt = isAccepted ? uptimeSeconds() : Double.NaN;
+        submittedTasks.put(id, job.withCancellation(cancelledAt, requestCount));
         return;
       }
-      Chaos.pause(REPEAT_MILLIS);
+      Chaos.pause(RETRY_MILLIS);
     }
   }
 
   /** Resubmits some requests, as if their responses were lost. Each must return the same job. */
-  private void repeatSome() {
-    long until = System.nanoTime() + ANSWERED_SECONDS_MOST * 1_000_000_000L;
-    for (Map.Entry<Wish, String> each : requests.entrySet().stream().limit(REPEATED).toList()) {
-      String key = each.getKey().key;
-      Optional<String> id = submit(each.getKey(), () -> System.nanoTime() > until);
-      if (id.isEmpty() && System.nanoTime() > until) {
+  private void checkIdempotency() {
+    long deadline = System.nanoTime() + RESUBMIT_TIMEOUT_SECONDS * 1_000_000_000L;
+    for (Map.Entry<Submission, String> entry :
+        jobIds.entrySet().stream().limit(RESUBMIT_COUNT).toList()) {
+      String key = entry.getKey().key;
+      Optional<String> id = submit(entry.getKey(), () -> System.nanoTime() > deadline);
+      if (id.isEmpty() && System.nanoTime() > deadline) {
         throw new DemoFailure(key + " was resubmitted, but no node answered");
       }
       // An empty id means that the dependency was lost, which the checker reports.
-      if (id.isPresent() && !id.get().equals(each.getValue())) {
-        twice.add(key + ": " + each.getValue() + ", " + id.get());
+      if (id.isPresent() && !id.get().equals(entry.getValue())) {
+        duplicates.add(key + ": " + entry.getValue() + ", " + id.get());
       }
     }
   }
 
   /** Returns the system uptime in seconds, which is the clock of the witness log. */
-  static double clock() {
+  static double uptimeSeconds() {
     try {
       return Double.parseDouble(Files.readString(Path.of("/proc/uptime")).split(" ")[0]);
     } catch (IOException e) {

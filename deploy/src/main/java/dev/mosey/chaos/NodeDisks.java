@@ -14,8 +14,8 @@ import java.util.List;
  * stalled without affecting the others. Requires root.
  */
 final class NodeDisks implements AutoCloseable {
-  private static final long BYTES = 384L << 20;
-  private static final String FILLER = "filler";
+  private static final long DISK_BYTES = 384L << 20;
+  private static final String FILLER_FILE = "filler";
 
   private final Path directory;
   private final List<String> nodes;
@@ -25,52 +25,52 @@ final class NodeDisks implements AutoCloseable {
   NodeDisks(Path directory, List<String> nodes) throws IOException {
     this.directory = directory;
     this.nodes = List.copyOf(nodes);
-    this.cleanUp = new CleanUp(this::remove);
+    this.cleanUp = new CleanUp(this::unmountAll);
     for (String node : nodes) {
       Path image = directory.resolve(node + ".disk");
       try (RandomAccessFile file = new RandomAccessFile(image.toFile(), "rw")) {
-        file.setLength(BYTES);
+        file.setLength(DISK_BYTES);
       }
-      must("mkfs.ext4", "-q", "-F", "-m", "0", image.toString());
-      Files.createDirectories(of(node));
-      must("mount", "-o", "loop", image.toString(), of(node).toString());
+      runChecked("mkfs.ext4", "-q", "-F", "-m", "0", image.toString());
+      Files.createDirectories(mountPoint(node));
+      runChecked("mount", "-o", "loop", image.toString(), mountPoint(node).toString());
     }
   }
 
   /** True if a trial disk can be mounted in the given directory. */
-  static boolean arePossible(Path directory) {
-    if (!SystemCommands.isRoot() || !SystemCommands.has("fsfreeze", "--version")) {
+  static boolean isSupported(Path directory) {
+    if (!SystemCommands.isRoot() || !SystemCommands.succeeds("fsfreeze", "--version")) {
       return false;
     }
-    try (NodeDisks one =
+    try (NodeDisks trial =
         new NodeDisks(Files.createDirectories(directory.resolve("try")), List.of("one"))) {
-      return Files.isDirectory(one.of("one"));
-    } catch (IOException | DemoFailure refused) {
+      return Files.isDirectory(trial.mountPoint("one"));
+    } catch (IOException | DemoFailure e) {
       return false;
     }
   }
 
-  Path of(String node) {
+  Path mountPoint(String node) {
     return directory.resolve("disk-" + node);
   }
 
   /** Writes a filler file until the disk is full. */
   void fill(String node) {
     byte[] bytes = new byte[1 << 16];
-    try (OutputStream out = Files.newOutputStream(of(node).resolve(FILLER))) {
-      for (long written = 0; written < 2 * BYTES; written += bytes.length) {
+    try (OutputStream out = Files.newOutputStream(mountPoint(node).resolve(FILLER_FILE))) {
+      for (long written = 0; written < 2 * DISK_BYTES; written += bytes.length) {
         out.write(bytes);
       }
       throw new DemoFailure("the disk of " + node + " could not be filled");
-    } catch (IOException full) {
+    } catch (IOException e) {
       // Expected: the disk is now full.
     }
   }
 
   /** Deletes the filler file. */
-  void empty(String node) {
+  void freeSpace(String node) {
     try {
-      Files.deleteIfExists(of(node).resolve(FILLER));
+      Files.deleteIfExists(mountPoint(node).resolve(FILLER_FILE));
     } catch (IOException e) {
       throw new DemoFailure("the disk of " + node + " could not be freed: " + e.getMessage());
     }
@@ -78,25 +78,25 @@ final class NodeDisks implements AutoCloseable {
 
   /** Freezes the file system, which blocks all writers. */
   void stall(String node) {
-    must("fsfreeze", "--freeze", of(node).toString());
+    runChecked("fsfreeze", "--freeze", mountPoint(node).toString());
   }
 
   /** Unfreezes the file system. */
   void release(String node) {
-    must("fsfreeze", "--unfreeze", of(node).toString());
+    runChecked("fsfreeze", "--unfreeze", mountPoint(node).toString());
   }
 
-  private static void must(String... command) {
-    SystemCommands.Said said = SystemCommands.run(command);
-    if (said.status() != 0) {
-      throw new DemoFailure(String.join(" ", command) + ": " + said.text());
+  private static void runChecked(String... command) {
+    SystemCommands.Result result = SystemCommands.run(command);
+    if (result.status() != 0) {
+      throw new DemoFailure(String.join(" ", command) + ": " + result.output());
     }
   }
 
-  private void remove() {
+  private void unmountAll() {
     for (String node : nodes) {
-      SystemCommands.run("fsfreeze", "--unfreeze", of(node).toString());
-      SystemCommands.run("umount", "--lazy", of(node).toString());
+      SystemCommands.run("fsfreeze", "--unfreeze", mountPoint(node).toString());
+      SystemCommands.run("umount", "--lazy", mountPoint(node).toString());
     }
   }
 

@@ -12,13 +12,13 @@ import java.util.concurrent.ThreadLocalRandom;
  * so that packets are dropped silently.
  */
 public final class NodeNetworks implements AutoCloseable {
-  private static final String NOBODY = "02:00:00:00:00:ff";
+  private static final String BLACKHOLE_MAC = "02:00:00:00:00:ff";
 
   private final String tag = Long.toString(ProcessHandle.current().pid(), 36);
   private final String bridge = "mcb" + tag;
 
   /** A subnet of 198.18.0.0/15, which is reserved for network tests (RFC 2544). */
-  private final String prefix =
+  private final String subnetPrefix =
       "198.%d.%d."
           .formatted(
               ThreadLocalRandom.current().nextInt(18, 20),
@@ -32,76 +32,77 @@ public final class NodeNetworks implements AutoCloseable {
     this.nodes = List.copyOf(nodes);
     this.cleanUp = new CleanUp(this::remove);
     ip("link add " + bridge + " type bridge");
-    ip("addr add " + prefix + "1/24 dev " + bridge);
+    ip("addr add " + subnetPrefix + "1/24 dev " + bridge);
     ip("link set " + bridge + " up");
     for (String node : nodes) {
-      String space = space(node);
-      ip("netns add " + space);
-      ip("link add %s type veth peer name eth0 netns %s".formatted(link(node), space));
-      ip("link set %s master %s up".formatted(link(node), bridge));
-      ip("-n %s addr add %s/24 dev eth0".formatted(space, address(node)));
-      ip("-n %s link set eth0 up".formatted(space));
-      ip("-n %s link set lo up".formatted(space));
+      String namespace = namespace(node);
+      ip("netns add " + namespace);
+      ip("link add %s type veth peer name eth0 netns %s".formatted(vethName(node), namespace));
+      ip("link set %s master %s up".formatted(vethName(node), bridge));
+      ip("-n %s addr add %s/24 dev eth0".formatted(namespace, address(node)));
+      ip("-n %s link set eth0 up".formatted(namespace));
+      ip("-n %s link set lo up".formatted(namespace));
     }
   }
 
   /** True if running as root and {@code ip} is installed. */
-  public static boolean arePossible() {
-    return SystemCommands.isRoot() && SystemCommands.has("ip", "-V");
+  public static boolean isSupported() {
+    return SystemCommands.isRoot() && SystemCommands.succeeds("ip", "-V");
   }
 
   /** Returns this machine's address on the bridge. */
-  String own() {
-    return prefix + 1;
+  String bridgeAddress() {
+    return subnetPrefix + 1;
   }
 
   /** Returns the IP address of a node. */
   public String address(String node) {
-    return prefix + (nodes.indexOf(node) + 2);
+    return subnetPrefix + (nodes.indexOf(node) + 2);
   }
 
   /** Returns the prefix that runs a command in the node's network namespace. */
-  public List<String> within(String node) {
-    return List.of("ip", "netns", "exec", space(node));
+  public List<String> commandPrefix(String node) {
+    return List.of("ip", "netns", "exec", namespace(node));
   }
 
   /**
    * Drops the traffic from the given nodes to all others and, unless one-way, the reverse traffic.
    */
-  void cut(Set<String> from, boolean oneWay) {
-    ways(from, oneWay, "neigh replace %s lladdr " + NOBODY + " dev eth0 nud permanent");
+  void partition(Set<String> senders, boolean oneWay) {
+    applyAcrossPartition(
+        senders, oneWay, "neigh replace %s lladdr " + BLACKHOLE_MAC + " dev eth0 nud permanent");
   }
 
   /** Removes a partition that was created with the same arguments. */
-  void mend(Set<String> from, boolean oneWay) {
-    ways(from, oneWay, "neigh del %s dev eth0");
+  void heal(Set<String> senders, boolean oneWay) {
+    applyAcrossPartition(senders, oneWay, "neigh del %s dev eth0");
   }
 
-  private void ways(Set<String> from, boolean oneWay, String command) {
-    for (String sender : from) {
-      for (String other : nodes) {
-        if (!from.contains(other)) {
-          ip("-n " + space(sender) + " " + command.formatted(address(other)));
+  private void applyAcrossPartition(Set<String> senders, boolean oneWay, String command) {
+    for (String sender : senders) {
+      for (String receiver : nodes) {
+        if (!senders.contains(receiver)) {
+          ip("-n " + namespace(sender) + " " + command.formatted(address(receiver)));
           if (!oneWay) {
-            ip("-n " + space(other) + " " + command.formatted(address(sender)));
+            ip("-n " + namespace(receiver) + " " + command.formatted(address(sender)));
           }
         }
       }
     }
   }
 
-  private String space(String node) {
+  private String namespace(String node) {
     return "mosey-chaos-" + tag + "-" + node;
   }
 
-  private String link(String node) {
+  private String vethName(String node) {
     return "mc" + nodes.indexOf(node) + tag;
   }
 
   private void remove() {
     for (String node : nodes) {
-      SystemCommands.run("ip", "link", "del", link(node));
-      SystemCommands.run("ip", "netns", "del", space(node));
+      SystemCommands.run("ip", "link", "del", vethName(node));
+      SystemCommands.run("ip", "netns", "del", namespace(node));
     }
     SystemCommands.run("ip", "link", "del", bridge);
   }
@@ -111,10 +112,10 @@ public final class NodeNetworks implements AutoCloseable {
     cleanUp.close();
   }
 
-  private static void ip(String words) {
-    SystemCommands.Said said = SystemCommands.run(("ip " + words).split(" "));
-    if (said.status() != 0) {
-      throw new DemoFailure("ip " + words + ": " + said.text());
+  private static void ip(String arguments) {
+    SystemCommands.Result result = SystemCommands.run(("ip " + arguments).split(" "));
+    if (result.status() != 0) {
+      throw new DemoFailure("ip " + arguments + ": " + result.output());
     }
   }
 }

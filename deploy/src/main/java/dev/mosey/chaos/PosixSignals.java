@@ -10,10 +10,10 @@ final class PosixSignals {
 
   /** Sends a signal such as STOP or CONT, skipping processes that have exited. */
   static void send(String signal, List<ProcessHandle> processes) {
-    for (ProcessHandle each : processes) {
-      if (each.isAlive()) {
+    for (ProcessHandle process : processes) {
+      if (process.isAlive()) {
         try {
-          new ProcessBuilder("kill", "-" + signal, Long.toString(each.pid()))
+          new ProcessBuilder("kill", "-" + signal, Long.toString(process.pid()))
               .redirectError(ProcessBuilder.Redirect.DISCARD)
               .start()
               .waitFor();

@@ -10,13 +10,13 @@ import java.util.List;
 
 /** Polls the readiness of every node and records the outages. */
 final class ReadinessMonitor implements AutoCloseable {
-  private static final Duration ANSWER = Duration.ofMillis(500);
-  private static final long EVERY_MILLIS = 200;
+  private static final Duration REQUEST_TIMEOUT = Duration.ofMillis(500);
+  private static final long POLL_INTERVAL_MILLIS = 200;
 
-  private final AuthenticatedClient access;
-  private final List<Gap> gaps = new ArrayList<>();
+  private final AuthenticatedClient authenticatedClient;
+  private final List<Outage> outages = new ArrayList<>();
   private final List<Thread> threads = new ArrayList<>();
-  private volatile boolean closing;
+  private volatile boolean isClosing;
 
   /**
    * A period in which a node was not ready.
@@ -24,49 +24,51 @@ final class ReadinessMonitor implements AutoCloseable {
    * @param from the uptime in seconds at which the node was last ready
    * @param to the uptime at which it was ready again
    */
-  record Gap(String node, double from, double to) {
-    boolean meets(String other, double begin, double end) {
-      return node.equals(other) && from < end && to > begin;
+  record Outage(String node, double from, double to) {
+    boolean overlaps(String nodeName, double start, double end) {
+      return node.equals(nodeName) && from < end && to > start;
     }
   }
 
   /** Starts one polling thread per node. */
-  ReadinessMonitor(List<ChaosNode> nodes, AuthenticatedClient access) {
-    this.access = access;
+  ReadinessMonitor(List<ChaosNode> nodes, AuthenticatedClient authenticatedClient) {
+    this.authenticatedClient = authenticatedClient;
     for (ChaosNode node : nodes) {
-      threads.add(Thread.ofVirtual().name("pulse").start(() -> watch(node)));
+      threads.add(Thread.ofVirtual().name("pulse").start(() -> poll(node)));
     }
   }
 
-  private void watch(ChaosNode node) {
-    double ready = LoadGenerator.clock();
-    boolean gap = false;
-    while (!closing) {
+  private void poll(ChaosNode node) {
+    double lastReadyAt = LoadGenerator.uptimeSeconds();
+    boolean isDown = false;
+    while (!isClosing) {
       if (isReady(node)) {
-        double now = LoadGenerator.clock();
-        if (gap) {
-          add(new Gap(node.name(), ready, now));
+        double now = LoadGenerator.uptimeSeconds();
+        if (isDown) {
+          add(new Outage(node.name(), lastReadyAt, now));
         }
-        ready = now;
-        gap = false;
+        lastReadyAt = now;
+        isDown = false;
       } else {
-        gap = true;
+        isDown = true;
       }
-      Chaos.pause(EVERY_MILLIS);
+      Chaos.pause(POLL_INTERVAL_MILLIS);
     }
-    if (gap) {
-      add(new Gap(node.name(), ready, Double.POSITIVE_INFINITY));
+    if (isDown) {
+      add(new Outage(node.name(), lastReadyAt, Double.POSITIVE_INFINITY));
     }
   }
 
   private boolean isReady(ChaosNode node) {
     try {
       HttpRequest.Builder request =
-          HttpRequest.newBuilder(URI.create(node.url() + "/ready")).timeout(ANSWER);
-      HttpResponse<Void> answer =
-          access.client().send(request.build(), HttpResponse.BodyHandlers.discarding());
-      return answer.statusCode() == 200;
-    } catch (IOException away) {
+          HttpRequest.newBuilder(URI.create(node.url() + "/ready")).timeout(REQUEST_TIMEOUT);
+      HttpResponse<Void> response =
+          authenticatedClient
+              .client()
+              .send(request.build(), HttpResponse.BodyHandlers.discarding());
+      return response.statusCode() == 200;
+    } catch (IOException e) {
       return false;
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
@@ -74,18 +76,18 @@ final class ReadinessMonitor implements AutoCloseable {
     }
   }
 
-  private synchronized void add(Gap gap) {
-    gaps.add(gap);
+  private synchronized void add(Outage outage) {
+    outages.add(outage);
   }
 
   /** Returns the outages recorded so far. */
-  synchronized List<Gap> gaps() {
-    return List.copyOf(gaps);
+  synchronized List<Outage> outages() {
+    return List.copyOf(outages);
   }
 
   @Override
   public void close() {
-    closing = true;
+    isClosing = true;
     try {
       for (Thread thread : threads) {
         thread.join();

@@ -9,17 +9,17 @@ final class SystemCommands {
   private SystemCommands() {}
 
   /** A command's exit status and its combined stdout and stderr. */
-  record Said(int status, String text) {}
+  record Result(int status, String output) {}
 
   /** Runs a command and waits for it to exit. */
-  static Said run(String... command) {
+  static Result run(String... command) {
     try {
       Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
       process.getOutputStream().close();
-      String text = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-      return new Said(process.waitFor(), text.strip());
-    } catch (IOException missing) {
-      return new Said(127, String.valueOf(missing.getMessage()));
+      String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+      return new Result(process.waitFor(), output.strip());
+    } catch (IOException e) {
+      return new Result(127, String.valueOf(e.getMessage()));
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new DemoFailure("interrupted");
@@ -27,11 +27,11 @@ final class SystemCommands {
   }
 
   /** True if the command exists and exits with 0. */
-  static boolean has(String... command) {
+  static boolean succeeds(String... command) {
     return run(command).status() == 0;
   }
 
   static boolean isRoot() {
-    return run("id", "-u").text().equals("0");
+    return run("id", "-u").output().equals("0");
   }
 }

@@ -66,13 +66,13 @@ final class WitnessLog {
       """;
 
   /** The script's file name when it is sent as an input file. */
-  static final String BROUGHT = "witness.sh";
+  static final String SCRIPT_NAME = "witness.sh";
 
   /** Appended to the task id to name the result file. */
-  static final String LEFT_BEHIND = ".out";
+  static final String RESULT_SUFFIX = ".out";
 
   /** The exit status of jobs that fail on purpose. */
-  static final int FAILURE = 3;
+  static final int FAILURE_STATUS = 3;
 
   static final int RETRIES = 1;
 
@@ -101,7 +101,7 @@ final class WitnessLog {
   }
 
   /** An event in the life of an attempt. */
-  enum Word {
+  enum Event {
     START,
     STEP,
     /** The attempt has checkpointed and is exiting. */
@@ -112,7 +112,7 @@ final class WitnessLog {
     TWICE;
 
     /** True if the attempt exits after this event. */
-    boolean isLast() {
+    boolean isFinal() {
       return this == LEFT || this == END || this == FAILED;
     }
   }
@@ -124,7 +124,7 @@ final class WitnessLog {
    * @param id the task id
    * @param step the completed step, or the step at which the attempt starts
    */
-  record Line(double seconds, Word word, String id, int incarnation, String host, int step) {}
+  record Line(double seconds, Event event, String id, int incarnation, String host, int step) {}
 
   /**
    * Returns all entries in order.
@@ -137,19 +137,19 @@ final class WitnessLog {
       return lines;
     }
     for (String text : Files.readAllLines(file)) {
-      String[] words = text.split(" ");
+      String[] fields = text.split(" ");
       try {
-        Word word = Word.valueOf(words[1].toUpperCase(Locale.ROOT));
+        Event event = Event.valueOf(fields[1].toUpperCase(Locale.ROOT));
         lines.add(
             new Line(
-                Double.parseDouble(words[0]),
-                word,
-                words[2],
-                Integer.parseInt(words[3]),
-                words[4],
-                Integer.parseInt(words[5])));
-      } catch (RuntimeException garbled) {
-        throw new IOException(file + " has a malformed line: " + text, garbled);
+                Double.parseDouble(fields[0]),
+                event,
+                fields[2],
+                Integer.parseInt(fields[3]),
+                fields[4],
+                Integer.parseInt(fields[5])));
+      } catch (RuntimeException e) {
+        throw new IOException(file + " has a malformed line: " + text, e);
       }
     }
     return lines;

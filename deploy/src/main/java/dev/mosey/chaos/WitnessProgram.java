@@ -15,7 +15,7 @@ import java.util.List;
  * the first step of each attempt.
  */
 public final class WitnessProgram implements Program<WitnessProgram.State> {
-  private int saidBy;
+  private int loggedIncarnation;
 
   /**
    * The progress of the program.
@@ -40,28 +40,28 @@ public final class WitnessProgram implements Program<WitnessProgram.State> {
 
   @Override
   public Step<State> step(State state, Context context) throws Exception {
-    if (saidBy != context.incarnation()) {
-      saidBy = context.incarnation();
-      say("start", state, context);
+    if (loggedIncarnation != context.incarnation()) {
+      loggedIncarnation = context.incarnation();
+      logEvent("start", state, context);
     }
     // sleeps because a step should take time without using the CPU
     Thread.sleep(state.pauseMillis());
-    say("step", state, context);
+    logEvent("step", state, context);
     context.println(state.step() + " of " + state.steps() + " by " + context.incarnation());
     if (state.step() < state.steps()) {
       return Step.next(
           new State(state.log(), state.step() + 1, state.steps(), state.pauseMillis()));
     }
-    say("end", state, context);
+    logEvent("end", state, context);
     return Step.done();
   }
 
-  private static void say(String word, State state, Context context) throws IOException {
-    String clock = Files.readString(Path.of("/proc/uptime")).split(" ")[0];
+  private static void logEvent(String event, State state, Context context) throws IOException {
+    String uptime = Files.readString(Path.of("/proc/uptime")).split(" ")[0];
     String line =
         "%s %s %s %d %s %d%n"
             .formatted(
-                clock, word, context.id(), context.incarnation(), context.host(), state.step());
+                uptime, event, context.id(), context.incarnation(), context.host(), state.step());
     Files.write(
         Path.of(state.log()),
         line.getBytes(StandardCharsets.UTF_8),

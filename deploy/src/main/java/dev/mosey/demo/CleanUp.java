@@ -8,61 +8,61 @@ import java.util.Deque;
  * reverse order, because nodes cannot be stopped once their network is gone.
  */
 public final class CleanUp implements AutoCloseable {
-  private static final Run THIS_RUN = new Run();
+  private static final Registry GLOBAL_REGISTRY = new Registry();
 
   static {
-    Runtime.getRuntime().addShutdownHook(new Thread(THIS_RUN::interrupt));
+    Runtime.getRuntime().addShutdownHook(new Thread(GLOBAL_REGISTRY::interrupt));
   }
 
   /** The cleanup actions of one run. */
-  static final class Run {
-    private final Deque<CleanUp> all = new ArrayDeque<>();
-    private boolean interrupted;
+  static final class Registry {
+    private final Deque<CleanUp> cleanUps = new ArrayDeque<>();
+    private boolean isInterrupted;
 
-    private synchronized void add(CleanUp one) {
-      if (interrupted) {
+    private synchronized void add(CleanUp cleanUp) {
+      if (isInterrupted) {
         throw new DemoFailure("interrupted");
       }
-      all.push(one);
+      cleanUps.push(cleanUp);
     }
 
     void interrupt() {
       synchronized (this) {
-        interrupted = true;
+        isInterrupted = true;
       }
-      for (CleanUp each : all) {
+      for (CleanUp cleanUp : cleanUps) {
         try {
-          each.close();
-        } catch (RuntimeException failed) {
-          System.err.println("clean-up failed: " + failed.getMessage());
+          cleanUp.close();
+        } catch (RuntimeException e) {
+          System.err.println("clean-up failed: " + e.getMessage());
         }
       }
     }
   }
 
-  private final Runnable removal;
-  private boolean closed;
+  private final Runnable action;
+  private boolean isClosed;
 
   /**
    * Registers the action. Call this before creating the resource that it removes.
    *
    * @throws DemoFailure if shutdown has begun, because the resource would leak
    */
-  public CleanUp(Runnable removal) {
-    this(THIS_RUN, removal);
+  public CleanUp(Runnable action) {
+    this(GLOBAL_REGISTRY, action);
   }
 
-  CleanUp(Run run, Runnable removal) {
-    this.removal = removal;
-    run.add(this);
+  CleanUp(Registry registry, Runnable action) {
+    this.action = action;
+    registry.add(this);
   }
 
   /** Runs the action. A concurrent caller blocks until the action has completed. */
   @Override
   public synchronized void close() {
-    if (!closed) {
-      closed = true;
-      removal.run();
+    if (!isClosed) {
+      isClosed = true;
+      action.run();
     }
   }
 }

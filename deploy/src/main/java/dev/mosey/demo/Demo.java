@@ -29,20 +29,20 @@ import java.util.stream.Stream;
  * </ol>
  */
 public final class Demo {
-  private static final int BOARDS = 2;
+  private static final int QUEENS_TASKS = 2;
   private static final int ROUNDS_MAX = 8;
 
   /** The pipeline's migration targets, ending on the node that will be killed. */
-  private static final List<String> WAY = List.of("beta", "gamma");
+  private static final List<String> ROUTE = List.of("beta", "gamma");
 
-  private static final List<String> WAY_FROM_BETA = List.of("alpha", "gamma");
-  private static final Duration PATIENCE = Duration.ofMinutes(5);
+  private static final List<String> ROUTE_FROM_BETA = List.of("alpha", "gamma");
+  private static final Duration TIMEOUT = Duration.ofMinutes(5);
 
   private final DemoCluster cluster;
   private final Shell shell;
   private final Path directory;
   private final boolean onTerminal;
-  private final long begun = System.nanoTime();
+  private final long startNanos = System.nanoTime();
 
   private Demo(DemoCluster cluster, boolean onTerminal) {
     this.cluster = cluster;
@@ -60,17 +60,17 @@ public final class Demo {
     Path directory = Files.createTempDirectory("mosey-demo-");
     int status = 1;
     try {
-      String verdict;
+      String summary;
       try (DemoCluster cluster = new DemoCluster(distribution, directory)) {
         Demo demo = new Demo(cluster, isTerminal());
         try {
-          verdict = demo.run();
+          summary = demo.run();
         } finally {
           demo.clearProgress();
         }
       }
-      System.out.println(verdict);
-      delete(directory);
+      System.out.println(summary);
+      deleteRecursively(directory);
       status = 0;
     } catch (DemoFailure | IOException e) {
       System.err.println("demo: " + e.getMessage());
@@ -90,35 +90,35 @@ public final class Demo {
   /** Runs all stages and returns the summary line. */
   private String run() throws IOException, InterruptedException {
     Path jdk = Path.of(System.getProperty("java.home"));
-    List<Path> files = DemoWork.files(jdk);
-    say("starting three nodes on " + cluster.description());
+    List<Path> files = DemoWork.inputFiles(jdk);
+    log("starting three nodes on " + cluster.description());
     cluster.start();
-    JsonNode nodes = shell.json("mosctl", "status").path("items");
-    say(nodes.size() + " nodes are up: " + names(nodes));
+    JsonNode nodes = shell.runJson("mosctl", "status").path("items");
+    log(nodes.size() + " nodes are up: " + names(nodes));
 
-    String pipeline = crossAllNodes();
-    String compressing = loseANode(files);
-    if (pipeline != null) {
-      await("the pipeline", () -> allEnded(pipeline), () -> "the pipeline: " + running());
+    String pipelineJob = migratePipeline();
+    String compressJob = demonstrateNodeLoss(files);
+    if (pipelineJob != null) {
+      await("the pipeline", () -> isDone(pipelineJob), () -> "the pipeline: " + describeRunning());
     }
-    String boards = spread();
+    String queensJob = demonstrateBalancing();
 
-    await("all N-queens tasks", () -> allEnded(boards), () -> "N-queens: " + running());
-    say("processing the same files without Mosey, one at a time, for comparison");
+    await("all N-queens tasks", () -> isDone(queensJob), () -> "N-queens: " + describeRunning());
+    log("processing the same files without Mosey, one at a time, for comparison");
     Map<Path, String> expected =
-        DemoWork.locally(files, done -> progress(done + " of " + files.size()));
-    return compare(boards, pipeline, compressing, files, expected);
+        DemoWork.hashLocally(files, doneCount -> showProgress(doneCount + " of " + files.size()));
+    return verifyResults(queensJob, pipelineJob, compressJob, files, expected);
   }
 
   /** Starts and migrates the pipeline. Returns its id, or null if live migration is unavailable. */
-  private String crossAllNodes() throws InterruptedException {
-    JsonNode able = shell.json("features", "alpha").path("items").path(0);
-    if (!able.path("labels").toString().contains("live")) {
-      String cure = able.path("live_cure").asText();
-      say(
+  private String migratePipeline() throws InterruptedException {
+    JsonNode features = shell.runJson("features", "alpha").path("items").path(0);
+    if (!features.path("labels").toString().contains("live")) {
+      String hint = features.path("live_cure").asText();
+      log(
           "skipping live migration, which is unavailable on this machine: "
-              + able.path("live").asText()
-              + (cure.isEmpty() ? "" : " (" + cure + ")"));
+              + features.path("live").asText()
+              + (hint.isEmpty() ? "" : " (" + hint + ")"));
       return null;
     }
     String id =
@@ -143,43 +143,46 @@ public final class Demo {
                 "sh",
                 "-c",
                 DemoWork.PIPELINE + "; until [ -e \"$0\" ]; do sleep 0.1; done",
-                killed().getFileName().toString())
+                killMarker().getFileName().toString())
             .strip();
-    await("the pipeline to run", () -> state(id).equals("running"), this::running);
-    say(id + ": running seq | xz | xz -d | sha256sum in a loop on " + host(id));
-    for (String to : host(id).equals("beta") ? WAY_FROM_BETA : WAY) {
-      say("  " + shell.json("migrate", id, to).path("message").asText());
+    await("the pipeline to run", () -> state(id).equals("running"), this::describeRunning);
+    log(id + ": running seq | xz | xz -d | sha256sum in a loop on " + host(id));
+    for (String target : host(id).equals("beta") ? ROUTE_FROM_BETA : ROUTE) {
+      log("  " + shell.runJson("migrate", id, target).path("message").asText());
     }
     return id;
   }
 
   /** The pipeline waits for this file, so that it is still running when its node is killed. */
-  private Path killed() {
+  private Path killMarker() {
     return directory.resolve("killed");
   }
 
   private String host(String id) {
-    return shell.json("mosq", "show", id).path("host").asText();
+    return shell.runJson("mosq", "show", id).path("host").asText();
   }
 
   /**
    * Submits N-queens jobs until the balancer has migrated a task. On a busy machine, a job can
    * finish before a migration pays off.
    */
-  private String spread() throws InterruptedException {
+  private String demonstrateBalancing() throws InterruptedException {
     for (int round = 0; round < ROUNDS_MAX; round++) {
-      String id = startBoards();
-      await("an N-queens task to migrate", () -> movesOf(id) > 0 || allEnded(id), this::running);
-      if (movesOf(id) > 0) {
-        say("the load balancer migrated a running N-queens task; " + running());
+      String id = startQueens();
+      await(
+          "an N-queens task to migrate",
+          () -> countMigrations(id) > 0 || isDone(id),
+          this::describeRunning);
+      if (countMigrations(id) > 0) {
+        log("the load balancer migrated a running N-queens task; " + describeRunning());
         return id;
       }
-      say(id + " finished before a migration paid off, as can happen on a busy machine");
+      log(id + " finished before a migration paid off, as can happen on a busy machine");
     }
     throw new DemoFailure("the balancer migrated no task in " + ROUNDS_MAX + " rounds");
   }
 
-  private String startBoards() throws InterruptedException {
+  private String startQueens() throws InterruptedException {
     shell.run("mosctl", "block", "beta");
     Path examples =
         Path.of(System.getProperty("mosey.home"), "share", "examples", "mosey-examples.jar");
@@ -191,13 +194,13 @@ public final class Demo {
                 "--name",
                 "queens",
                 "--array",
-                "1-" + BOARDS,
+                "1-" + QUEENS_TASKS,
                 "--on",
                 "alpha,beta",
                 "--cwd",
                 "/",
                 "--jar",
-                cluster.onNodes(examples).toString(),
+                cluster.pathOnNodes(examples).toString(),
                 "--class",
                 "dev.mosey.examples.Queens",
                 "--",
@@ -205,12 +208,12 @@ public final class Demo {
             .strip();
     await(
         "two N-queens tasks to run on alpha",
-        () -> runningBy(id).getOrDefault("alpha", 0) >= 2,
-        this::running);
-    say(
+        () -> runningTasksByHost(id).getOrDefault("alpha", 0) >= 2,
+        this::describeRunning);
+    log(
         id
             + ": "
-            + BOARDS
+            + QUEENS_TASKS
             + " tasks that solve "
             + DemoWork.QUEENS
             + " queens started on alpha; beta now accepts tasks too");
@@ -218,7 +221,7 @@ public final class Demo {
     return id;
   }
 
-  private String loseANode(List<Path> files) throws IOException, InterruptedException {
+  private String demonstrateNodeLoss(List<Path> files) throws IOException, InterruptedException {
     List<String> inputs = new ArrayList<>();
     for (Path file : files) {
       inputs.add("input-" + (inputs.size() + 1));
@@ -245,124 +248,130 @@ public final class Demo {
                 "sh",
                 "{}")
             .strip();
-    say(id + ": " + files.size() + " files in alpha's directory are being compressed and hashed");
+    log(id + ": " + files.size() + " files in alpha's directory are being compressed and hashed");
     await(
         "half of the files",
         () ->
-            done(id) * 2 >= files.size()
-                || (done(id) * 4 >= files.size() && runningBy(id).containsKey("gamma")),
-        () -> howFar(id, files.size()));
+            countDone(id) * 2 >= files.size()
+                || (countDone(id) * 4 >= files.size()
+                    && runningTasksByHost(id).containsKey("gamma")),
+        () -> describeProgress(id, files.size()));
     killGamma();
-    await("all files", () -> allEnded(id), () -> howFar(id, files.size()));
-    say("all files are done, including those that gamma had started");
+    await("all files", () -> isDone(id), () -> describeProgress(id, files.size()));
+    log("all files are done, including those that gamma had started");
     return id;
   }
 
   private void killGamma() throws IOException {
     cluster.kill("gamma");
-    Files.createFile(killed());
-    say(
+    Files.createFile(killMarker());
+    log(
         "killed gamma with SIGKILL; when their 5 s leases expire, its tasks restart on other nodes,"
             + " from a checkpoint if they have one");
   }
 
-  private String compare(
-      String boards,
-      String pipeline,
-      String compressing,
+  private String verifyResults(
+      String queensJob,
+      String pipelineJob,
+      String compressJob,
       List<Path> files,
       Map<Path, String> expected)
       throws IOException {
-    say("comparing every result");
-    int wrong = 0;
-    for (int task = 1; task <= BOARDS; task++) {
-      wrong +=
-          check(
-              boards + "." + task,
-              shell.run("mosq", "logs", boards + "." + task).strip(),
+    log("comparing every result");
+    int mismatches = 0;
+    for (int task = 1; task <= QUEENS_TASKS; task++) {
+      mismatches +=
+          countMismatch(
+              queensJob + "." + task,
+              shell.run("mosq", "logs", queensJob + "." + task).strip(),
               DemoWork.QUEENS_SOLUTIONS);
     }
-    if (pipeline != null) {
-      wrong += check(pipeline, shell.run("mosq", "logs", pipeline).strip(), DemoWork.hashed());
+    if (pipelineJob != null) {
+      mismatches +=
+          countMismatch(
+              pipelineJob,
+              shell.run("mosq", "logs", pipelineJob).strip(),
+              DemoWork.expectedPipelineOutput());
     }
     for (int i = 0; i < files.size(); i++) {
-      String id = compressing + "." + (i + 1);
-      wrong +=
-          check(
+      String id = compressJob + "." + (i + 1);
+      mismatches +=
+          countMismatch(
               id,
               Files.readString(directory.resolve("input-" + (i + 1) + ".sha256")).strip(),
               expected.get(files.get(i)));
     }
     clearProgress();
-    List<String> jobs = Stream.of(pipeline, compressing, boards).filter(Objects::nonNull).toList();
-    DemoTables table = new DemoTables(elements(jobs));
+    List<String> jobs =
+        Stream.of(pipelineJob, compressJob, queensJob).filter(Objects::nonNull).toList();
+    DemoTables table = new DemoTables(fetchTasks(jobs));
     table.printJobs(jobs);
-    table.printMoves();
+    table.printMigrations();
     System.out.printf(
         Locale.ROOT,
         "%n%d migrations with a total downtime of %.2f s; %d tasks recovered automatically from a"
             + " lost node.%n",
-        table.moves(),
+        table.migrationCount(),
         table.pauseSeconds(),
         table.restarts());
-    int results = BOARDS + files.size() + (pipeline == null ? 0 : 1);
-    if (wrong > 0) {
-      throw new DemoFailure(wrong + " of " + results + " results are wrong");
+    int resultCount = QUEENS_TASKS + files.size() + (pipelineJob == null ? 0 : 1);
+    if (mismatches > 0) {
+      throw new DemoFailure(mismatches + " of " + resultCount + " results are wrong");
     }
-    return "all " + results + " results correct";
+    return "all " + resultCount + " results correct";
   }
 
-  private int check(String id, String found, String expected) {
-    if (found.equals(expected)) {
+  private int countMismatch(String id, String actual, String expected) {
+    if (actual.equals(expected)) {
       return 0;
     }
-    System.err.println("demo: " + id + " returned '" + found + "', expected '" + expected + "'");
+    System.err.println("demo: " + id + " returned '" + actual + "', expected '" + expected + "'");
     return 1;
   }
 
-  private List<JsonNode> elements(List<String> ids) {
-    List<JsonNode> all = new ArrayList<>();
+  private List<JsonNode> fetchTasks(List<String> ids) {
+    List<JsonNode> taskViews = new ArrayList<>();
     for (String id : ids) {
-      JsonNode job = shell.json("mosq", "show", id);
-      long tasks = 0;
+      JsonNode job = shell.runJson("mosq", "show", id);
+      long taskCount = 0;
       for (JsonNode count : job.path("tasks")) {
-        tasks += count.asLong();
+        taskCount += count.asLong();
       }
       if (!job.hasNonNull("array")) {
-        all.add(job);
+        taskViews.add(job);
       }
-      for (long task = 1; job.hasNonNull("array") && task <= tasks; task++) {
-        all.add(shell.json("mosq", "show", id + "." + task));
+      for (long task = 1; job.hasNonNull("array") && task <= taskCount; task++) {
+        taskViews.add(shell.runJson("mosq", "show", id + "." + task));
       }
     }
-    return all;
+    return taskViews;
   }
 
   /** Counts running tasks by host, for one job or, if the id is null, for all jobs. */
-  private Map<String, Integer> runningBy(String id) {
-    Map<String, Integer> running = new TreeMap<>();
-    for (JsonNode process : shell.json("mosps").path("items")) {
+  private Map<String, Integer> runningTasksByHost(String id) {
+    Map<String, Integer> countsByHost = new TreeMap<>();
+    for (JsonNode process : shell.runJson("mosps").path("items")) {
       if ((id == null || process.path("job").asText().equals(id))
           && process.path("state").asText().equals("running")) {
-        running.merge(process.path("host").asText(), 1, Integer::sum);
+        countsByHost.merge(process.path("host").asText(), 1, Integer::sum);
       }
     }
-    return running;
+    return countsByHost;
   }
 
-  private int movesOf(String id) {
-    return elements(List.of(id)).stream().mapToInt(task -> task.path("moves").size()).sum();
+  private int countMigrations(String id) {
+    return fetchTasks(List.of(id)).stream().mapToInt(task -> task.path("moves").size()).sum();
   }
 
   private String state(String id) {
-    return shell.json("mosq", "show", id).path("state").asText();
+    return shell.runJson("mosq", "show", id).path("state").asText();
   }
 
-  private long done(String id) {
-    return shell.json("mosq", "show", id).path("tasks").path("done").asLong();
+  private long countDone(String id) {
+    return shell.runJson("mosq", "show", id).path("tasks").path("done").asLong();
   }
 
-  private boolean allEnded(String id) {
+  private boolean isDone(String id) {
     String state = state(id);
     if (List.of("failed", "cancelled", "lost").contains(state)) {
       throw new DemoFailure(id + " is " + state + ": " + shell.run("mosq", "why", id));
@@ -370,39 +379,41 @@ public final class Demo {
     return state.equals("done");
   }
 
-  private void await(String what, BooleanSupplier condition, Supplier<String> far)
+  private void await(String description, BooleanSupplier condition, Supplier<String> progressText)
       throws InterruptedException {
-    long deadline = System.nanoTime() + PATIENCE.toNanos();
+    long deadline = System.nanoTime() + TIMEOUT.toNanos();
     while (!condition.getAsBoolean()) {
       if (System.nanoTime() > deadline) {
-        throw new DemoFailure("waited " + PATIENCE.toSeconds() + " s for " + what);
+        throw new DemoFailure("waited " + TIMEOUT.toSeconds() + " s for " + description);
       }
       if (onTerminal) {
-        progress(far.get());
+        showProgress(progressText.get());
       }
       // sleeps because it polls the cluster, as a user at a terminal would
       Thread.sleep(300);
     }
   }
 
-  private String howFar(String id, int all) {
-    return done(id) + " of " + all + " files; " + running();
+  private String describeProgress(String id, int total) {
+    return countDone(id) + " of " + total + " files; " + describeRunning();
   }
 
   /** Describes the number of running tasks on each host. */
-  private String running() {
-    Map<String, Integer> running = runningBy(null);
-    return running.isEmpty() ? "nothing is running yet" : "running: " + DemoTables.words(running);
+  private String describeRunning() {
+    Map<String, Integer> countsByHost = runningTasksByHost(null);
+    return countsByHost.isEmpty()
+        ? "nothing is running yet"
+        : "running: " + DemoTables.formatCounts(countsByHost);
   }
 
-  private void say(String line) {
+  private void log(String line) {
     clearProgress();
-    System.out.printf(Locale.ROOT, "%5.1f s  %s%n", seconds(begun), line);
+    System.out.printf(Locale.ROOT, "%5.1f s  %s%n", secondsSince(startNanos), line);
   }
 
-  private void progress(String line) {
+  private void showProgress(String line) {
     if (onTerminal) {
-      System.out.printf(Locale.ROOT, "\r%5.1f s  %-70.70s", seconds(begun), line);
+      System.out.printf(Locale.ROOT, "\r%5.1f s  %-70.70s", secondsSince(startNanos), line);
       System.out.flush();
     }
   }
@@ -413,8 +424,8 @@ public final class Demo {
     }
   }
 
-  private static double seconds(long since) {
-    return (System.nanoTime() - since) / 1e9;
+  private static double secondsSince(long sinceNanos) {
+    return (System.nanoTime() - sinceNanos) / 1e9;
   }
 
   private static String names(JsonNode nodes) {
@@ -423,7 +434,7 @@ public final class Demo {
     return String.join(", ", names);
   }
 
-  private static void delete(Path directory) throws IOException {
+  private static void deleteRecursively(Path directory) throws IOException {
     try (Stream<Path> files = Files.walk(directory)) {
       files.sorted(Comparator.reverseOrder()).map(Path::toFile).forEach(java.io.File::delete);
     }

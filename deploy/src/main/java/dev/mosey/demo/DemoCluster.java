@@ -14,12 +14,12 @@ import java.util.Set;
 
 /** The demo's three nodes: on separate machines if namespaces work here, else plain local nodes. */
 final class DemoCluster implements AutoCloseable {
-  private static final List<String> NAMES = List.of("alpha", "beta", "gamma");
+  private static final List<String> NODE_NAMES = List.of("alpha", "beta", "gamma");
   private static final int FIRST_PORT = 17_355;
 
   private final Path directory;
   private final SeparateMachines machines;
-  private final String unavailable;
+  private final String unavailableReason;
   private final boolean sharesNothing;
   private final Path workingDirectory;
   private final Shell shell;
@@ -28,38 +28,39 @@ final class DemoCluster implements AutoCloseable {
   /** Prepares the machines; all files go into the given directory. */
   DemoCluster(Path distribution, Path directory) throws IOException, InterruptedException {
     this.directory = directory;
-    this.machines = new SeparateMachines(directory.resolve("machines"), distribution, NAMES);
-    this.unavailable = machines.unavailable();
-    this.sharesNothing = unavailable == null && machines.hasFuse();
-    Path inside =
+    this.machines = new SeparateMachines(directory.resolve("machines"), distribution, NODE_NAMES);
+    this.unavailableReason = machines.unavailableReason();
+    this.sharesNothing = unavailableReason == null && machines.hasFuse();
+    Path pathOnMachine =
         sharesNothing ? SeparateMachines.HOME : machines.share(directory.resolve("shared"));
-    this.workingDirectory = sharesNothing ? machines.file("alpha", inside) : inside;
-    Path programs = distribution.resolve("bin");
+    this.workingDirectory = sharesNothing ? machines.file("alpha", pathOnMachine) : pathOnMachine;
+    Path binDirectory = distribution.resolve("bin");
     this.shell =
-        unavailable == null
-            ? new Shell(programs, machines.command("alpha", inside), workingDirectory, Map.of())
-            : new Shell(programs, workingDirectory, Shell.placesIn(directory));
+        unavailableReason == null
+            ? new Shell(
+                binDirectory, machines.command("alpha", pathOnMachine), workingDirectory, Map.of())
+            : new Shell(binDirectory, workingDirectory, Shell.isolatedEnvironment(directory));
     this.cleanUp = new CleanUp(this::stop);
   }
 
   /** Describes where the nodes run. */
   String description() {
-    return unavailable == null
+    return unavailableReason == null
         ? "three simulated machines that share "
             + (sharesNothing ? "no files" : "one directory (no FUSE here)")
-        : "this machine (no separate machines: " + unavailable + ")";
+        : "this machine (no separate machines: " + unavailableReason + ")";
   }
 
   void start() throws IOException, InterruptedException {
-    if (unavailable != null) {
-      shell.run("mosixd", "start", "--local", Integer.toString(NAMES.size()));
+    if (unavailableReason != null) {
+      shell.run("mosixd", "start", "--local", Integer.toString(NODE_NAMES.size()));
       return;
     }
-    String configured = System.getenv("MOSD_PORT");
-    int from = configured == null ? FIRST_PORT : Integer.parseInt(configured);
+    String configuredPort = System.getenv("MOSD_PORT");
+    int firstPort = configuredPort == null ? FIRST_PORT : Integer.parseInt(configuredPort);
     Set<Integer> ports = new LinkedHashSet<>();
-    while (ports.size() < 2 * NAMES.size()) {
-      ports.add(Ports.free(from, "127.0.0.1", ports));
+    while (ports.size() < 2 * NODE_NAMES.size()) {
+      ports.add(Ports.findFree(firstPort, "127.0.0.1", ports));
     }
     MachineNodes.start(machines, new ProcessBuilder(), List.copyOf(ports));
   }
@@ -75,8 +76,8 @@ final class DemoCluster implements AutoCloseable {
   }
 
   /** Returns the path under which the nodes see a file of the distribution. */
-  Path onNodes(Path file) {
-    return unavailable != null
+  Path pathOnNodes(Path file) {
+    return unavailableReason != null
         ? file
         : SeparateMachines.DISTRIBUTION.resolve(
             Path.of(System.getProperty("mosey.home")).relativize(file));
@@ -84,19 +85,19 @@ final class DemoCluster implements AutoCloseable {
 
   /** Kills a node with SIGKILL. On a separate machine, its tasks are killed too. */
   void kill(String name) throws IOException {
-    if (unavailable == null) {
+    if (unavailableReason == null) {
       machines.powerOff(name);
       return;
     }
-    Path note = directory.resolve("mosey_key_dir/run/" + name + ".json");
-    ProcessHandle.of(Json.MAPPER.readTree(Files.readString(note)).path("pid").asLong())
+    Path runFile = directory.resolve("mosey_key_dir/run/" + name + ".json");
+    ProcessHandle.of(Json.MAPPER.readTree(Files.readString(runFile)).path("pid").asLong())
         .orElseThrow(() -> new DemoFailure(name + " is not running"))
         .destroyForcibly();
   }
 
   private void stop() {
     machines.close();
-    if (unavailable != null) {
+    if (unavailableReason != null) {
       shell.run("mosixd", "stop");
     }
   }

@@ -23,33 +23,33 @@ final class DemoTables {
         "%n%-9s %-9s %5s  %-26s %5s %8s %6s %6s%n",
         "ID", "NAME", "TASKS", "ENDED ON", "MOVES", "RESTARTS", "CPU s", "TOOK s");
     for (String job : jobs) {
-      List<JsonNode> all = of(job);
-      Map<String, Integer> hosts = new TreeMap<>();
+      List<JsonNode> jobTasks = tasksOf(job);
+      Map<String, Integer> countsByHost = new TreeMap<>();
       int moves = 0;
       int restarts = 0;
-      double processor = 0;
-      for (JsonNode task : all) {
-        hosts.merge(task.path("host").asText("?"), 1, Integer::sum);
+      double cpuSeconds = 0;
+      for (JsonNode task : jobTasks) {
+        countsByHost.merge(task.path("host").asText("?"), 1, Integer::sum);
         moves += task.path("moves").size();
         restarts += task.path("restarts").asInt();
-        processor += task.path("cpu_seconds").asDouble();
+        cpuSeconds += task.path("cpu_seconds").asDouble();
       }
       System.out.printf(
           Locale.ROOT,
           "%-9s %-9s %5d  %-26s %5d %8d %6.1f %6.1f%n",
           job,
-          all.getFirst().path("name").asText(),
-          all.size(),
-          words(hosts),
+          jobTasks.getFirst().path("name").asText(),
+          jobTasks.size(),
+          formatCounts(countsByHost),
           moves,
           restarts,
-          processor,
-          tookSeconds(job));
+          cpuSeconds,
+          elapsedSeconds(job));
     }
   }
 
   /** Prints one row per migration. */
-  void printMoves() {
+  void printMigrations() {
     System.out.printf("%n%-9s %-17s %8s  %s%n", "MOVED", "FROM, TO", "PAUSE ms", "WHY");
     for (JsonNode task : tasks) {
       for (JsonNode move : task.path("moves")) {
@@ -64,7 +64,7 @@ final class DemoTables {
     }
   }
 
-  int moves() {
+  int migrationCount() {
     return tasks.stream().mapToInt(task -> task.path("moves").size()).sum();
   }
 
@@ -83,26 +83,26 @@ final class DemoTables {
   }
 
   /** Returns the time from a job's submission until its last task finished. */
-  private double tookSeconds(String job) {
+  private double elapsedSeconds(String job) {
     double longest = 0;
-    for (JsonNode task : of(job)) {
-      Instant submitted = Instant.parse(task.path("submitted").asText());
-      Instant ended = Instant.parse(task.path("ended").asText());
-      longest = Math.max(longest, Duration.between(submitted, ended).toMillis() / 1000.0);
+    for (JsonNode task : tasksOf(job)) {
+      Instant submittedAt = Instant.parse(task.path("submitted").asText());
+      Instant endedAt = Instant.parse(task.path("ended").asText());
+      longest = Math.max(longest, Duration.between(submittedAt, endedAt).toMillis() / 1000.0);
     }
     return longest;
   }
 
-  private List<JsonNode> of(String job) {
+  private List<JsonNode> tasksOf(String job) {
     return tasks.stream().filter(task -> task.path("job").asText().equals(job)).toList();
   }
 
   /** Formats counts as {@code alpha 3, beta 1}. */
-  static String words(Map<String, Integer> hosts) {
-    StringBuilder words = new StringBuilder();
-    hosts.forEach(
+  static String formatCounts(Map<String, Integer> countsByHost) {
+    StringBuilder text = new StringBuilder();
+    countsByHost.forEach(
         (host, count) ->
-            words.append(words.isEmpty() ? "" : ", ").append(host).append(' ').append(count));
-    return words.toString();
+            text.append(text.isEmpty() ? "" : ", ").append(host).append(' ').append(count));
+    return text.toString();
   }
 }

@@ -27,24 +27,24 @@ final class DemoWork {
   static final String QUEENS_SOLUTIONS = "16 queens: 14772512 ways";
 
   private static final int PARTS = 12;
-  private static final int NUMBERS = 100_000;
+  private static final int NUMBERS_PER_PART = 100_000;
 
-  private static final long LARGE_BYTES = 4L << 20;
+  private static final long FILE_BYTES_MAX = 4L << 20;
 
   /** An ordinary shell loop whose iterations each take about a second and spawn new processes. */
   static final String PIPELINE =
       ("for part in $(seq %d); do seq -f \"$part %%.0f\" %d | xz -1 | xz -d | sha256sum;"
               + " sleep 1; done")
-          .formatted(PARTS, NUMBERS);
+          .formatted(PARTS, NUMBERS_PER_PART);
 
   private DemoWork() {}
 
   /** Returns the expected output of the pipeline. */
-  static String hashed() {
+  static String expectedPipelineOutput() {
     List<String> lines = new ArrayList<>();
     for (int part = 1; part <= PARTS; part++) {
       StringBuilder numbers = new StringBuilder();
-      for (int i = 1; i <= NUMBERS; i++) {
+      for (int i = 1; i <= NUMBERS_PER_PART; i++) {
         numbers.append(part).append(' ').append(i).append('\n');
       }
       lines.add(sha256(numbers.toString()) + "  -");
@@ -57,33 +57,33 @@ final class DemoWork {
       byte[] hash =
           MessageDigest.getInstance("SHA-256").digest(text.getBytes(StandardCharsets.UTF_8));
       return HexFormat.of().formatHex(hash);
-    } catch (NoSuchAlgorithmException missing) {
-      throw new IllegalStateException("every JDK has SHA-256", missing);
+    } catch (NoSuchAlgorithmException e) {
+      throw new IllegalStateException("every JDK has SHA-256", e);
     }
   }
 
   /** Returns the medium-sized files in a JDK's lib directory, sorted. */
-  static List<Path> files(Path jdk) throws IOException {
+  static List<Path> inputFiles(Path jdk) throws IOException {
     try (Stream<Path> files = Files.walk(jdk.resolve("lib"))) {
-      return files.filter(Files::isRegularFile).filter(DemoWork::worthwhile).sorted().toList();
+      return files.filter(Files::isRegularFile).filter(DemoWork::isMediumSized).sorted().toList();
     }
   }
 
-  private static boolean worthwhile(Path file) {
+  private static boolean isMediumSized(Path file) {
     long bytes = file.toFile().length();
-    return bytes > 20_000 && bytes < LARGE_BYTES;
+    return bytes > 20_000 && bytes < FILE_BYTES_MAX;
   }
 
   /**
    * Computes each file's expected hash sequentially, without Mosey.
    *
-   * @param far receives the number of completed files before each file is processed
+   * @param onProgress receives the number of completed files before each file is processed
    */
-  static Map<Path, String> locally(List<Path> files, IntConsumer far)
+  static Map<Path, String> hashLocally(List<Path> files, IntConsumer onProgress)
       throws IOException, InterruptedException {
     Map<Path, String> hashes = new TreeMap<>();
     for (Path file : files) {
-      far.accept(hashes.size());
+      onProgress.accept(hashes.size());
       Process process = new ProcessBuilder("sh", "-c", COMPRESS, "sh", file.toString()).start();
       hashes.put(
           file,

@@ -19,9 +19,9 @@ import java.util.concurrent.TimeUnit;
  * directories.
  */
 public final class Shell {
-  private static final long PATIENCE_SECONDS = 150;
+  private static final long TIMEOUT_SECONDS = 150;
 
-  private final Path programs;
+  private final Path binDirectory;
   private final List<String> prefix;
   private final Map<String, String> environment;
   private final Path directory;
@@ -29,19 +29,19 @@ public final class Shell {
   /**
    * Creates a shell.
    *
-   * @param programs the directory of the executables
+   * @param binDirectory the directory of the executables
    * @param directory the working directory, which also receives the stderr file
    * @param environment variables that override those of this process
    */
-  public Shell(Path programs, Path directory, Map<String, String> environment) {
-    this(programs, List.of(), directory, environment);
+  public Shell(Path binDirectory, Path directory, Map<String, String> environment) {
+    this(binDirectory, List.of(), directory, environment);
   }
 
   /**
    * Creates a shell that runs every command through a wrapper, which resolves it in its own PATH.
    */
-  Shell(Path programs, List<String> prefix, Path directory, Map<String, String> environment) {
-    this.programs = programs;
+  Shell(Path binDirectory, List<String> prefix, Path directory, Map<String, String> environment) {
+    this.binDirectory = binDirectory;
     this.prefix = List.copyOf(prefix);
     this.directory = directory;
     this.environment = environment;
@@ -50,12 +50,12 @@ public final class Shell {
   /**
    * Creates private key, data and settings directories and returns the variables that select them.
    */
-  public static Map<String, String> placesIn(Path directory) throws IOException {
+  public static Map<String, String> isolatedEnvironment(Path directory) throws IOException {
     Map<String, String> environment = new HashMap<>();
-    for (String place :
+    for (String variable :
         List.of("MOSEY_KEY_DIR", "XDG_STATE_HOME", "XDG_RUNTIME_DIR", "XDG_CONFIG_HOME")) {
-      Path folder = Files.createDirectories(directory.resolve(place.toLowerCase(Locale.ROOT)));
-      environment.put(place, folder.toString());
+      Path folder = Files.createDirectories(directory.resolve(variable.toLowerCase(Locale.ROOT)));
+      environment.put(variable, folder.toString());
     }
     return environment;
   }
@@ -63,23 +63,23 @@ public final class Shell {
   /** Runs a command and returns its stdout. Throws with the command's output if it fails. */
   public String run(String... command) {
     Path stderr = directory.resolve("stderr");
-    List<String> words = new ArrayList<>(Arrays.asList(command));
+    List<String> commandLine = new ArrayList<>(Arrays.asList(command));
     if (prefix.isEmpty()) {
-      words.set(0, programs.resolve(command[0]).toString());
+      commandLine.set(0, binDirectory.resolve(command[0]).toString());
     }
-    words.addAll(0, prefix);
+    commandLine.addAll(0, prefix);
     try {
-      ProcessBuilder builder = new ProcessBuilder(words).directory(directory.toFile());
+      ProcessBuilder builder = new ProcessBuilder(commandLine).directory(directory.toFile());
       builder
           .redirectError(stderr.toFile())
           .redirectInput(ProcessBuilder.Redirect.from(Path.of("/dev/null").toFile()));
       builder.environment().putAll(environment);
       Process process = builder.start();
-      String said = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-      if (!process.waitFor(PATIENCE_SECONDS, TimeUnit.SECONDS)) {
+      String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+      if (!process.waitFor(TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
         process.destroyForcibly();
         throw new DemoFailure(
-            String.join(" ", command) + " did not exit within " + PATIENCE_SECONDS + " s");
+            String.join(" ", command) + " did not exit within " + TIMEOUT_SECONDS + " s");
       }
       if (process.exitValue() != 0) {
         throw new DemoFailure(
@@ -87,9 +87,9 @@ public final class Shell {
                 + " exited with "
                 + process.exitValue()
                 + ": "
-                + (Files.readString(stderr) + said).strip());
+                + (Files.readString(stderr) + output).strip());
       }
-      return said;
+      return output;
     } catch (IOException e) {
       throw new DemoFailure(command[0] + " cannot be run: " + e.getMessage());
     } catch (InterruptedException e) {
@@ -100,27 +100,29 @@ public final class Shell {
 
   /** Returns a process builder for the command, with the distribution first in its {@code PATH}. */
   public ProcessBuilder builder(String... command) {
-    List<String> words = new ArrayList<>(Arrays.asList(command));
-    Path own = programs.resolve(command[0]);
-    if (Files.isExecutable(own)) {
-      words.set(0, own.toString());
+    List<String> commandLine = new ArrayList<>(Arrays.asList(command));
+    Path executable = binDirectory.resolve(command[0]);
+    if (Files.isExecutable(executable)) {
+      commandLine.set(0, executable.toString());
     }
-    ProcessBuilder builder = new ProcessBuilder(words).directory(directory.toFile());
+    ProcessBuilder builder = new ProcessBuilder(commandLine).directory(directory.toFile());
     builder.environment().putAll(environment);
-    builder.environment().merge("PATH", programs.toString(), (path, first) -> first + ":" + path);
+    builder
+        .environment()
+        .merge("PATH", binDirectory.toString(), (path, binPath) -> binPath + ":" + path);
     return builder;
   }
 
   /** Runs a command with {@code -o json} and parses its output. */
-  public JsonNode json(String... command) {
-    String[] words = Arrays.copyOf(command, command.length + 2);
-    words[command.length] = "-o";
-    words[command.length + 1] = "json";
-    String said = run(words);
+  public JsonNode runJson(String... command) {
+    String[] commandLine = Arrays.copyOf(command, command.length + 2);
+    commandLine[command.length] = "-o";
+    commandLine[command.length + 1] = "json";
+    String output = run(commandLine);
     try {
-      return Json.MAPPER.readTree(said);
+      return Json.MAPPER.readTree(output);
     } catch (IOException e) {
-      throw new DemoFailure(String.join(" ", words) + " printed no JSON: " + said);
+      throw new DemoFailure(String.join(" ", commandLine) + " printed no JSON: " + output);
     }
   }
 }

@@ -12,8 +12,8 @@ import java.util.List;
  * operands. In a comma-separated list, the last item is completed.
  */
 final class Completions {
-  private static final String ASK_IDS = "mosq listall -a -o quiet --limit 200 2>/dev/null";
-  private static final String ASK_NODES = "mosctl status -o quiet 2>/dev/null";
+  private static final String LIST_IDS_COMMAND = "mosq listall -a -o quiet --limit 200 2>/dev/null";
+  private static final String LIST_NODES_COMMAND = "mosctl status -o quiet 2>/dev/null";
 
   private static final String BASH_FUNCTIONS =
       """
@@ -72,43 +72,43 @@ final class Completions {
           echo $count
       end
       """
-          .formatted(ASK_IDS, ASK_NODES);
+          .formatted(LIST_IDS_COMMAND, LIST_NODES_COMMAND);
 
   private final Command<?> tool;
-  private final List<Option> common;
+  private final List<Option> commonOptions;
 
   Completions(Command<?> tool) {
     this.tool = tool;
-    this.common = tool.common(tool);
+    this.commonOptions = tool.common(tool);
   }
 
   private List<Option> options(Command<?> command) {
-    List<Option> all = new ArrayList<>();
-    all.addAll(command.options());
-    all.addAll(common);
-    return all;
+    List<Option> options = new ArrayList<>();
+    options.addAll(command.options());
+    options.addAll(commonOptions);
+    return options;
   }
 
   /** Returns a shell case pattern that matches all names of the subcommand. */
-  private static String pattern(Command<?> verb) {
-    return String.join("|", acceptedNames(verb));
+  private static String casePattern(Command<?> subcommand) {
+    return String.join("|", acceptedNames(subcommand));
   }
 
-  private static List<String> acceptedNames(Command<?> verb) {
-    List<String> names = new ArrayList<>(verb.names());
-    names.addAll(verb.hiddenAliases());
+  private static List<String> acceptedNames(Command<?> subcommand) {
+    List<String> names = new ArrayList<>(subcommand.names());
+    names.addAll(subcommand.hiddenAliases());
     return names;
   }
 
-  private static String words(List<Option> options) {
-    List<String> words = new ArrayList<>();
-    options.forEach(option -> words.addAll(option.names()));
-    return String.join(" ", words);
+  private static String optionNames(List<Option> options) {
+    List<String> names = new ArrayList<>();
+    options.forEach(option -> names.addAll(option.names()));
+    return String.join(" ", names);
   }
 
   /** Returns the names of the options that take the next argument as their value. */
-  private static String withValue(List<Option> options) {
-    return words(options.stream().filter(Completions::takesNextWord).toList());
+  private static String valueOptionNames(List<Option> options) {
+    return optionNames(options.stream().filter(Completions::takesNextWord).toList());
   }
 
   private static boolean takesNextWord(Option option) {
@@ -123,60 +123,63 @@ final class Completions {
 
   /** Returns the completion script for bash. */
   String bash() {
-    StringBuilder s = new StringBuilder();
-    String f = functionName();
-    s.append("# Completions of ").append(tool.name()).append(" for bash.\n");
-    s.append(BASH_FUNCTIONS).append(f).append("() {\n");
-    s.append("  local word=${COMP_WORDS[COMP_CWORD]} option=${COMP_WORDS[COMP_CWORD - 1]}\n");
-    s.append("  local at first=0 verb=\n  COMPREPLY=()\n");
-    s.append("  [[ $word == = ]] && word=\n");
-    s.append("  [[ $option == = ]] && option=${COMP_WORDS[COMP_CWORD - 2]}\n");
+    StringBuilder script = new StringBuilder();
+    String function = functionName();
+    script.append("# Completions of ").append(tool.name()).append(" for bash.\n");
+    script.append(BASH_FUNCTIONS).append(function).append("() {\n");
+    script.append("  local word=${COMP_WORDS[COMP_CWORD]} option=${COMP_WORDS[COMP_CWORD - 1]}\n");
+    script.append("  local at first=0 verb=\n  COMPREPLY=()\n");
+    script.append("  [[ $word == = ]] && word=\n");
+    script.append("  [[ $option == = ]] && option=${COMP_WORDS[COMP_CWORD - 2]}\n");
     if (!tool.verbs().isEmpty()) {
-      s.append("  _mosey_count 1 '").append(withValue(options(tool))).append("'\n");
-      s.append("  ((at)) && verb=${COMP_WORDS[first]}\n");
+      script.append("  _mosey_count 1 '").append(valueOptionNames(options(tool))).append("'\n");
+      script.append("  ((at)) && verb=${COMP_WORDS[first]}\n");
     }
-    s.append("  case $verb in\n");
-    for (Command<?> verb : tool.verbs()) {
-      s.append("    ").append(pattern(verb)).append(")\n");
-      bashCommand(s, verb);
-      s.append("      ;;\n");
+    script.append("  case $verb in\n");
+    for (Command<?> subcommand : tool.verbs()) {
+      script.append("    ").append(casePattern(subcommand)).append(")\n");
+      appendBashCommand(script, subcommand);
+      script.append("      ;;\n");
     }
-    s.append("    '')\n");
-    bashCommand(s, tool);
-    s.append("      ;;\n  esac\n}\n");
-    s.append("complete -F ").append(f).append(' ');
-    s.append(String.join(" ", tool.names())).append('\n');
-    return s.toString();
+    script.append("    '')\n");
+    appendBashCommand(script, tool);
+    script.append("      ;;\n  esac\n}\n");
+    script.append("complete -F ").append(function).append(' ');
+    script.append(String.join(" ", tool.names())).append('\n');
+    return script.toString();
   }
 
-  private void bashCommand(StringBuilder s, Command<?> command) {
+  private void appendBashCommand(StringBuilder script, Command<?> command) {
     List<Option> options = options(command);
-    s.append("      _mosey_count first+1 '").append(withValue(options)).append("'\n");
+    script.append("      _mosey_count first+1 '").append(valueOptionNames(options)).append("'\n");
     if (command.stopsAtOperand()) {
-      s.append("      ((at)) && { _mosey_files -f; return; }\n");
+      script.append("      ((at)) && { _mosey_files -f; return; }\n");
     }
-    s.append("      case $option in\n");
+    script.append("      case $option in\n");
     for (Option option : options) {
       if (takesNextWord(option)) {
-        s.append("        ").append(String.join("|", option.names())).append(") ");
-        s.append(bashValues(option.values())).append("; return ;;\n");
+        script.append("        ").append(String.join("|", option.names())).append(") ");
+        script.append(bashValues(option.values())).append("; return ;;\n");
       }
     }
-    s.append("      esac\n");
-    s.append("      [[ $word == -* ]] && { _mosey_offer ").append(words(options));
-    s.append("; return; }\n");
+    script.append("      esac\n");
+    script.append("      [[ $word == -* ]] && { _mosey_offer ").append(optionNames(options));
+    script.append("; return; }\n");
     if (!command.verbs().isEmpty()) {
       List<String> names = command.verbs().stream().map(Command::name).toList();
-      s.append("      _mosey_offer ").append(String.join(" ", names)).append('\n');
+      script.append("      _mosey_offer ").append(String.join(" ", names)).append('\n');
       return;
     }
-    s.append("      case $at in\n");
-    int place = 0;
+    script.append("      case $at in\n");
+    int position = 0;
     for (Operand operand : command.operands()) {
-      s.append("        ").append(operand.most() > 1 ? "*" : String.valueOf(place++)).append(") ");
-      s.append(bashValues(operand.values())).append(" ;;\n");
+      script
+          .append("        ")
+          .append(operand.most() > 1 ? "*" : String.valueOf(position++))
+          .append(") ");
+      script.append(bashValues(operand.values())).append(" ;;\n");
     }
-    s.append("      esac\n");
+    script.append("      esac\n");
   }
 
   private static String bashValues(Values values) {
@@ -193,8 +196,8 @@ final class Completions {
   private static String candidates(Values values) {
     String words = String.join(" ", values.words());
     return switch (values.kind()) {
-      case ID -> words + " $(" + ASK_IDS + ")";
-      case NODE -> (words + " $(" + ASK_NODES + ")").strip();
+      case ID -> words + " $(" + LIST_IDS_COMMAND + ")";
+      case NODE -> (words + " $(" + LIST_NODES_COMMAND + ")").strip();
       case ANY, FILE, DIRECTORY, COMMAND, WORDS -> words;
     };
   }
@@ -203,34 +206,34 @@ final class Completions {
 
   /** Returns the completion script for zsh. */
   String zsh() {
-    StringBuilder s = new StringBuilder();
-    s.append("#compdef ").append(tool.name()).append('\n');
-    s.append("# Completions of ").append(tool.name()).append(" for zsh.\n");
-    s.append(functionName()).append("() {\n");
+    StringBuilder script = new StringBuilder();
+    script.append("#compdef ").append(tool.name()).append('\n');
+    script.append("# Completions of ").append(tool.name()).append(" for zsh.\n");
+    script.append(functionName()).append("() {\n");
     if (tool.verbs().isEmpty()) {
-      zshArguments(s, "  ", " -S", zshCommand(tool));
+      appendZshArguments(script, "  ", " -S", zshCommand(tool));
     } else {
-      s.append("  local context state line verbs\n  typeset -A opt_args\n");
+      script.append("  local context state line verbs\n  typeset -A opt_args\n");
       List<String> specs = zshOptions(tool);
       specs.add("(-)1: :->verb"); // the remaining arguments belong to the subcommand
       specs.add("*:: :->rest");
-      zshArguments(s, "  ", " -C", specs);
-      s.append("  case $state in\n    verb)\n      verbs=(\n");
-      for (Command<?> verb : tool.verbs()) {
-        s.append("        '").append(zshText(verb.name())).append(':');
-        s.append(zshText(verb.summary())).append("'\n");
+      appendZshArguments(script, "  ", " -C", specs);
+      script.append("  case $state in\n    verb)\n      verbs=(\n");
+      for (Command<?> subcommand : tool.verbs()) {
+        script.append("        '").append(escapeZsh(subcommand.name())).append(':');
+        script.append(escapeZsh(subcommand.summary())).append("'\n");
       }
-      s.append(
+      script.append(
           "      )\n      _describe verb verbs\n      ;;\n    rest)\n      case $line[1] in\n");
-      for (Command<?> verb : tool.verbs()) {
-        s.append("        ").append(pattern(verb)).append(")\n");
-        zshArguments(s, "          ", " -S", zshCommand(verb));
-        s.append("          ;;\n");
+      for (Command<?> subcommand : tool.verbs()) {
+        script.append("        ").append(casePattern(subcommand)).append(")\n");
+        appendZshArguments(script, "          ", " -S", zshCommand(subcommand));
+        script.append("          ;;\n");
       }
-      s.append("      esac\n      ;;\n  esac\n");
+      script.append("      esac\n      ;;\n  esac\n");
     }
-    s.append("}\n").append(functionName()).append(" \"$@\"\n");
-    return s.toString();
+    script.append("}\n").append(functionName()).append(" \"$@\"\n");
+    return script.toString();
   }
 
   /** Returns the zsh completion script for an alias of the tool. */
@@ -244,10 +247,12 @@ final class Completions {
         + " \"$@\"\n";
   }
 
-  private static void zshArguments(StringBuilder s, String indent, String how, List<String> specs) {
-    s.append(indent).append("_arguments").append(how);
-    specs.forEach(spec -> s.append(" \\\n").append(indent).append("  '").append(spec).append('\''));
-    s.append('\n');
+  private static void appendZshArguments(
+      StringBuilder script, String indent, String flags, List<String> specs) {
+    script.append(indent).append("_arguments").append(flags);
+    specs.forEach(
+        spec -> script.append(" \\\n").append(indent).append("  '").append(spec).append('\''));
+    script.append('\n');
   }
 
   private List<String> zshCommand(Command<?> command) {
@@ -258,12 +263,12 @@ final class Completions {
       specs.add("*::argument:_normal");
       return specs;
     }
-    int place = 1;
+    int position = 1;
     for (Operand operand : command.operands()) {
-      boolean rest = operand.most() > 1;
+      boolean isVariadic = operand.most() > 1;
       specs.add(
-          (rest ? "*:" : place++ + (operand.least() == 0 ? "::" : ":"))
-              + zshText(operand.label())
+          (isVariadic ? "*:" : position++ + (operand.least() == 0 ? "::" : ":"))
+              + escapeZsh(operand.label())
               + ":"
               + zshValues(operand.values(), false));
     }
@@ -275,19 +280,19 @@ final class Completions {
     for (Option option : options(command)) {
       for (String name : option.names()) {
         String spec = (option.repeats() ? "*" : "") + name;
-        String help = "[" + zshText(option.help()) + "]";
+        String help = "[" + escapeZsh(option.help()) + "]";
         if (option.isFlag()) {
           specs.add(spec + help);
           continue;
         }
         // A value may be attached to its option, and an optional value must be.
-        boolean apart = takesNextWord(option);
-        spec += name.startsWith("--") ? "=" : apart ? "+" : "";
+        boolean takesSeparateValue = takesNextWord(option);
+        spec += name.startsWith("--") ? "=" : takesSeparateValue ? "+" : "";
         String values = zshValues(option.values(), option.isList());
         specs.add(
             spec
-                + (apart ? help + ":" : "-" + help + "::")
-                + zshText(option.label())
+                + (takesSeparateValue ? help + ":" : "-" + help + "::")
+                + escapeZsh(option.label())
                 + ":"
                 + values);
       }
@@ -295,17 +300,17 @@ final class Completions {
     return specs;
   }
 
-  private static String zshValues(Values values, boolean list) {
+  private static String zshValues(Values values, boolean isList) {
     return switch (values.kind()) {
       case ANY -> " ";
       case FILE -> "_files";
       case DIRECTORY -> "_files -/";
       case COMMAND -> "_command_names -e";
-      case ID, NODE, WORDS -> (list ? "_sequence compadd - " : "compadd - ") + candidates(values);
+      case ID, NODE, WORDS -> (isList ? "_sequence compadd - " : "compadd - ") + candidates(values);
     };
   }
 
-  private static String zshText(String text) {
+  private static String escapeZsh(String text) {
     return text.replace("\\", "\\\\")
         .replace("'", "'\\''")
         .replace(":", "\\:")
@@ -317,24 +322,31 @@ final class Completions {
 
   /** Returns the completion script for fish. */
   String fish() {
-    StringBuilder s = new StringBuilder();
-    s.append("# Completions of ").append(tool.name()).append(" for fish.\n");
-    s.append(FISH_FUNCTIONS);
-    s.append("complete -c ").append(tool.name()).append(" -f\n");
-    for (Command<?> verb : tool.verbs()) {
-      s.append("complete -c ").append(tool.name()).append(" -n __fish_use_subcommand -a ");
-      s.append(verb.name()).append(" -d ").append(fishText(verb.summary())).append('\n');
-      String when = "__fish_seen_subcommand_from " + String.join(" ", acceptedNames(verb));
-      verb.options().forEach(option -> fishOption(s, option, " -n '" + when + "'"));
-      fishOperands(s, verb, when, 1);
+    StringBuilder script = new StringBuilder();
+    script.append("# Completions of ").append(tool.name()).append(" for fish.\n");
+    script.append(FISH_FUNCTIONS);
+    script.append("complete -c ").append(tool.name()).append(" -f\n");
+    for (Command<?> subcommand : tool.verbs()) {
+      script.append("complete -c ").append(tool.name()).append(" -n __fish_use_subcommand -a ");
+      script
+          .append(subcommand.name())
+          .append(" -d ")
+          .append(quoteFish(subcommand.summary()))
+          .append('\n');
+      String condition =
+          "__fish_seen_subcommand_from " + String.join(" ", acceptedNames(subcommand));
+      subcommand
+          .options()
+          .forEach(option -> appendFishOption(script, option, " -n '" + condition + "'"));
+      appendFishOperands(script, subcommand, condition, 1);
     }
-    String when = tool.verbs().isEmpty() ? "" : " -n __fish_use_subcommand";
-    tool.options().forEach(o -> fishOption(s, o, when));
-    common.forEach(option -> fishOption(s, option, ""));
+    String condition = tool.verbs().isEmpty() ? "" : " -n __fish_use_subcommand";
+    tool.options().forEach(option -> appendFishOption(script, option, condition));
+    commonOptions.forEach(option -> appendFishOption(script, option, ""));
     if (tool.verbs().isEmpty()) {
-      fishOperands(s, tool, "", 0);
+      appendFishOperands(script, tool, "", 0);
     }
-    return s.toString();
+    return script.toString();
   }
 
   /** Returns the fish completion script for an alias. Fish needs one file per command name. */
@@ -345,60 +357,66 @@ final class Completions {
   /**
    * Appends the completions for each operand position.
    *
-   * @param when the fish condition under which they apply, or empty
-   * @param before the number of subcommand words before the operands
+   * @param condition the fish condition under which they apply, or empty
+   * @param subcommandDepth the number of subcommand words before the operands
    */
-  private void fishOperands(StringBuilder s, Command<?> command, String when, int before) {
-    String options = withValue(options(command));
-    String begin = "complete -c " + tool.name();
+  private void appendFishOperands(
+      StringBuilder script, Command<?> command, String condition, int subcommandDepth) {
+    String options = valueOptionNames(options(command));
+    String prefix = "complete -c " + tool.name();
     if (command.stopsAtOperand()) {
       // The fish helper stops parsing its own options at the first short option.
-      s.append(begin).append(when.isEmpty() ? "" : " -n '" + when + "'");
-      s.append(" -a '(__fish_complete_subcommand --fcs-skip=").append(before + 1);
-      s.append(" -o ").append(options).append(")'\n");
+      script.append(prefix).append(condition.isEmpty() ? "" : " -n '" + condition + "'");
+      script.append(" -a '(__fish_complete_subcommand --fcs-skip=").append(subcommandDepth + 1);
+      script.append(" -o ").append(options).append(")'\n");
       return;
     }
-    int place = before;
+    int position = subcommandDepth;
     for (Operand operand : command.operands()) {
       String values = fishValues(operand.values(), false);
       if (!values.isEmpty()) {
-        s.append(begin).append(" -n '").append(when).append(when.isEmpty() ? "" : "; and ");
-        s.append("test (__mosey_count ").append(options).append(") ");
-        s.append(operand.most() > 1 ? "-ge " : "-eq ").append(place);
-        s.append('\'').append(values).append('\n');
+        script
+            .append(prefix)
+            .append(" -n '")
+            .append(condition)
+            .append(condition.isEmpty() ? "" : "; and ");
+        script.append("test (__mosey_count ").append(options).append(") ");
+        script.append(operand.most() > 1 ? "-ge " : "-eq ").append(position);
+        script.append('\'').append(values).append('\n');
       }
-      place++;
+      position++;
     }
   }
 
-  private void fishOption(StringBuilder s, Option option, String when) {
-    s.append("complete -c ").append(tool.name()).append(when);
+  private void appendFishOption(StringBuilder script, Option option, String condition) {
+    script.append("complete -c ").append(tool.name()).append(condition);
     for (String name : option.names()) {
       String kind = name.startsWith("--") ? " -l " : name.length() > 2 ? " -o " : " -s ";
-      s.append(kind).append(name.substring(name.startsWith("--") ? 2 : 1));
+      script.append(kind).append(name.substring(name.startsWith("--") ? 2 : 1));
     }
     if (takesNextWord(option)) {
-      s.append(" -r").append(fishValues(option.values(), option.isList()));
+      script.append(" -r").append(fishValues(option.values(), option.isList()));
     }
-    s.append(" -d ").append(fishText(option.help())).append('\n');
+    script.append(" -d ").append(quoteFish(option.help())).append('\n');
   }
 
-  private static String fishValues(Values values, boolean list) {
+  private static String fishValues(Values values, boolean isList) {
     String words = String.join(" ", values.words());
     return switch (values.kind()) {
       case ANY -> "";
       case FILE, DIRECTORY -> " -F";
       case COMMAND -> " -F -a '(__fish_complete_command)'";
-      case ID -> " -a '(" + (list ? "__fish_complete_list , " : "") + "__mosey_ids)'";
+      case ID -> " -a '(" + (isList ? "__fish_complete_list , " : "") + "__mosey_ids)'";
       case NODE ->
           " -a '"
-              + (words + " (" + (list ? "__fish_complete_list , " : "") + "__mosey_nodes)").strip()
+              + (words + " (" + (isList ? "__fish_complete_list , " : "") + "__mosey_nodes)")
+                  .strip()
               + "'";
       case WORDS -> " -a '" + words + "'";
     };
   }
 
-  private static String fishText(String text) {
+  private static String quoteFish(String text) {
     return "'" + text.replace("\\", "\\\\").replace("'", "\\'") + "'";
   }
 }

@@ -34,7 +34,8 @@ public final class GenerateDocs {
     }
     // man searches next to each PATH entry, so these pages never hide those of a real Slurm.
     for (Command<?> program : slurmPrograms()) {
-      put(directory.resolve("slurm/man/man1/" + program.name() + ".1"), ManualPage.of(program));
+      writeFile(
+          directory.resolve("slurm/man/man1/" + program.name() + ".1"), ManualPage.of(program));
     }
   }
 
@@ -60,23 +61,24 @@ public final class GenerateDocs {
 
   private static void write(Path directory, Command<?> tool) throws IOException {
     String name = tool.name();
-    put(directory.resolve("man/man1/" + name + ".1"), ManualPage.of(tool));
+    writeFile(directory.resolve("man/man1/" + name + ".1"), ManualPage.of(tool));
     Completions completions = new Completions(tool);
-    for (String each : tool.names()) {
-      if (!each.equals(name)) {
-        put(directory.resolve("man/man1/" + each + ".1"), ".so man1/" + name + ".1\n");
+    for (String commandName : tool.names()) {
+      if (!commandName.equals(name)) {
+        writeFile(directory.resolve("man/man1/" + commandName + ".1"), ".so man1/" + name + ".1\n");
       }
-      put(directory.resolve("completions/bash/" + each), completions.bash());
+      writeFile(directory.resolve("completions/bash/" + commandName), completions.bash());
     }
-    put(directory.resolve("completions/zsh/_" + name), completions.zsh());
-    put(directory.resolve("completions/fish/" + name + ".fish"), completions.fish());
+    writeFile(directory.resolve("completions/zsh/_" + name), completions.zsh());
+    writeFile(directory.resolve("completions/fish/" + name + ".fish"), completions.fish());
     for (String alias : tool.aliases()) {
-      put(directory.resolve("completions/zsh/_" + alias), completions.zshAlias(alias));
-      put(directory.resolve("completions/fish/" + alias + ".fish"), completions.fishAlias(alias));
+      writeFile(directory.resolve("completions/zsh/_" + alias), completions.zshAlias(alias));
+      writeFile(
+          directory.resolve("completions/fish/" + alias + ".fish"), completions.fishAlias(alias));
     }
   }
 
-  private static void put(Path file, String text) throws IOException {
+  private static void writeFile(Path file, String text) throws IOException {
     Files.createDirectories(file.getParent());
     Files.writeString(file, text);
   }

@@ -25,40 +25,40 @@ final class ManualPage {
   }
 
   private void write() {
-    line(".TH " + tool.name().toUpperCase(Locale.ROOT) + " 1 \"\" \"Mosey\" \"Mosey\"");
-    line(".SH NAME");
-    line(text(String.join(", ", tool.names())) + " \\- " + text(tool.summary()));
-    line(".SH SYNOPSIS");
-    synopsis(tool);
-    tool.verbs().forEach(this::synopsis);
-    line(".SH DESCRIPTION");
-    line(text(tool.summary()) + ".");
-    paragraphs(tool);
+    writeLine(".TH " + tool.name().toUpperCase(Locale.ROOT) + " 1 \"\" \"Mosey\" \"Mosey\"");
+    writeLine(".SH NAME");
+    writeLine(escape(String.join(", ", tool.names())) + " \\- " + escape(tool.summary()));
+    writeLine(".SH SYNOPSIS");
+    writeSynopsis(tool);
+    tool.verbs().forEach(this::writeSynopsis);
+    writeLine(".SH DESCRIPTION");
+    writeLine(escape(tool.summary()) + ".");
+    writeDetails(tool);
     if (!tool.operands().isEmpty() || !tool.options().isEmpty()) {
-      line(".SH OPTIONS");
+      writeLine(".SH OPTIONS");
     }
-    arguments(tool);
-    ownOptions(tool);
+    writeOperands(tool);
+    writeOptionGroups(tool);
     if (!tool.verbs().isEmpty()) {
-      line(".SH SUBCOMMANDS");
-      tool.verbs().forEach(this::verb);
+      writeLine(".SH SUBCOMMANDS");
+      tool.verbs().forEach(this::writeSubcommand);
     }
     if (!tool.common().isEmpty()) {
-      line(".SH GLOBAL OPTIONS");
-      options(tool.common(tool));
+      writeLine(".SH GLOBAL OPTIONS");
+      writeOptions(tool.common(tool));
     }
-    line(".SH EXIT STATUS");
-    exits(tool);
+    writeLine(".SH EXIT STATUS");
+    writeExitStatuses(tool);
     if (tool.common().contains(Common.NODE)) {
-      environment();
+      writeEnvironment();
     }
-    line(".SH EXAMPLES");
-    examples(tool);
-    line(".SH SEE ALSO");
-    line(String.join(", ", others()));
+    writeLine(".SH EXAMPLES");
+    writeExamples(tool);
+    writeLine(".SH SEE ALSO");
+    writeLine(String.join(", ", seeAlso()));
   }
 
-  private List<String> others() {
+  private List<String> seeAlso() {
     return GenerateDocs.programs().stream()
         .map(Command::name)
         .filter(name -> !name.equals(tool.name()))
@@ -66,102 +66,102 @@ final class ManualPage {
         .toList();
   }
 
-  private void synopsis(Command<?> command) {
-    line(".PP");
-    line(".B " + text(Help.synopsis(tool, command)));
+  private void writeSynopsis(Command<?> command) {
+    writeLine(".PP");
+    writeLine(".B " + escape(Help.synopsis(tool, command)));
   }
 
-  private void paragraphs(Command<?> command) {
+  private void writeDetails(Command<?> command) {
     for (String paragraph : command.details()) {
-      line(".PP");
-      line(text(paragraph));
+      writeLine(".PP");
+      writeLine(escape(paragraph));
     }
   }
 
-  private void arguments(Command<?> command) {
-    command.operands().forEach(operand -> item(operand.label(), operand.help()));
+  private void writeOperands(Command<?> command) {
+    command.operands().forEach(operand -> writeItem(operand.label(), operand.help()));
   }
 
-  private void ownOptions(Command<?> command) {
-    options(Group.ungrouped(command.options(), command.optionGroups()));
+  private void writeOptionGroups(Command<?> command) {
+    writeOptions(Group.ungrouped(command.options(), command.optionGroups()));
     for (Group<Option> group : command.optionGroups()) {
-      line(".PP");
-      line(text(group.title()) + ":");
-      options(group.members());
+      writeLine(".PP");
+      writeLine(escape(group.title()) + ":");
+      writeOptions(group.members());
     }
   }
 
-  private void options(List<Option> options) {
-    options.forEach(this::option);
+  private void writeOptions(List<Option> options) {
+    options.forEach(this::writeOption);
   }
 
-  private void option(Option option) {
-    item(Help.names(option), option.help());
+  private void writeOption(Option option) {
+    writeItem(Help.names(option), option.help());
   }
 
-  private void verb(Command<?> verb) {
-    String also = verb.aliases().isEmpty() ? "" : ", " + String.join(", ", verb.aliases());
-    line(".SS " + text(verb.name() + also));
-    line(text(verb.summary()) + ".");
-    if (!verb.hiddenAliases().isEmpty()) {
-      line("MOSIX name: " + text(String.join(", ", verb.hiddenAliases())) + ".");
+  private void writeSubcommand(Command<?> subcommand) {
+    String aliases =
+        subcommand.aliases().isEmpty() ? "" : ", " + String.join(", ", subcommand.aliases());
+    writeLine(".SS " + escape(subcommand.name() + aliases));
+    writeLine(escape(subcommand.summary()) + ".");
+    if (!subcommand.hiddenAliases().isEmpty()) {
+      writeLine("MOSIX name: " + escape(String.join(", ", subcommand.hiddenAliases())) + ".");
     }
-    paragraphs(verb);
-    arguments(verb);
-    ownOptions(verb);
-    if (!verb.exits().isEmpty()) {
-      line(".PP");
-      line("Exit status:");
-      exits(verb);
+    writeDetails(subcommand);
+    writeOperands(subcommand);
+    writeOptionGroups(subcommand);
+    if (!subcommand.exits().isEmpty()) {
+      writeLine(".PP");
+      writeLine("Exit status:");
+      writeExitStatuses(subcommand);
     }
-    examples(verb);
+    writeExamples(subcommand);
   }
 
-  private void exits(Command<?> command) {
+  private void writeExitStatuses(Command<?> command) {
     for (String exit : command.exits().isEmpty() ? Help.USUAL_EXITS : command.exits()) {
       int colon = exit.indexOf(':');
-      item(exit.substring(0, colon), exit.substring(colon + 1));
+      writeItem(exit.substring(0, colon), exit.substring(colon + 1));
     }
   }
 
-  private void environment() {
-    line(".SH ENVIRONMENT");
-    item("MOSEY_NODE", "The node to connect to, or a comma-separated list to try in order.");
-    item("MOSEY_KEY_DIR", "The directory that holds the cluster key.");
-    item("MOSEY_TOKEN", "The access token to use instead of the one in the key directory.");
-    item("MOSEY_FORMAT", "The output format: table, wide, json or quiet.");
-    item("MOSEY_TIMEOUT", "The timeout for a request, in seconds (default: 30).");
-    item("NO_COLOR", "Disables colored output.");
-    item(
+  private void writeEnvironment() {
+    writeLine(".SH ENVIRONMENT");
+    writeItem("MOSEY_NODE", "The node to connect to, or a comma-separated list to try in order.");
+    writeItem("MOSEY_KEY_DIR", "The directory that holds the cluster key.");
+    writeItem("MOSEY_TOKEN", "The access token to use instead of the one in the key directory.");
+    writeItem("MOSEY_FORMAT", "The output format: table, wide, json or quiet.");
+    writeItem("MOSEY_TIMEOUT", "The timeout for a request, in seconds (default: 30).");
+    writeItem("NO_COLOR", "Disables colored output.");
+    writeItem(
         "COLUMNS",
         "The width of tables on a terminal (default: 80). In a pipe, each row is one line.");
   }
 
-  private void examples(Command<?> command) {
+  private void writeExamples(Command<?> command) {
     if (command.examples().isEmpty()) {
       return;
     }
-    line(".PP");
-    line(".nf");
-    command.examples().forEach(example -> line(text(example)));
-    line(".fi");
+    writeLine(".PP");
+    writeLine(".nf");
+    command.examples().forEach(example -> writeLine(escape(example)));
+    writeLine(".fi");
   }
 
-  private void item(String label, String help) {
-    line(".TP");
-    line(".B " + text(label));
-    line(text(help));
+  private void writeItem(String label, String help) {
+    writeLine(".TP");
+    writeLine(".B " + escape(label));
+    writeLine(escape(help));
   }
 
-  private void line(String line) {
+  private void writeLine(String line) {
     page.append(line).append('\n');
   }
 
   /** Escapes text so that roff prints it literally. */
-  static String text(String plain) {
+  static String escape(String text) {
     String escaped =
-        plain
-            .replace("\\", "\\e")
+        text.replace("\\", "\\e")
             .replace("-", "\\-")
             .replace("'", "\\(aq")
             .replace("^", "\\(ha")

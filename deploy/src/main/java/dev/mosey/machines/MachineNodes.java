@@ -10,7 +10,7 @@ import java.util.stream.Stream;
 
 /** Starts one node on each of the {@link SeparateMachines}, as their user would. */
 public final class MachineNodes {
-  private static final Path KEYS = SeparateMachines.HOME.resolve(".config/mosey");
+  private static final Path KEY_DIRECTORY = SeparateMachines.HOME.resolve(".config/mosey");
 
   private MachineNodes() {}
 
@@ -25,49 +25,50 @@ public final class MachineNodes {
       SeparateMachines machines, ProcessBuilder builder, List<Integer> ports, String... options)
       throws IOException, InterruptedException {
     List<String> names = machines.names();
-    List<Process> starting = new ArrayList<>();
+    List<Process> launchers = new ArrayList<>();
     for (int i = 0; i < names.size(); i++) {
-      List<String> words = new ArrayList<>(List.of("mosixd", "start", "--name", names.get(i)));
+      List<String> command = new ArrayList<>(List.of("mosixd", "start", "--name", names.get(i)));
       if (i > 0) {
         copyKey(machines, names.getFirst(), names.get(i));
-        words.addAll(List.of("--seed", "127.0.0.1:" + ports.getFirst()));
+        command.addAll(List.of("--seed", "127.0.0.1:" + ports.getFirst()));
       }
-      words.addAll(List.of("--", "--port", ports.get(2 * i).toString()));
-      words.addAll(List.of("--http-port", ports.get(2 * i + 1).toString()));
-      words.addAll(List.of(options));
+      command.addAll(List.of("--", "--port", ports.get(2 * i).toString()));
+      command.addAll(List.of("--http-port", ports.get(2 * i + 1).toString()));
+      command.addAll(List.of(options));
       builder.command(
-          machines.command(names.get(i), SeparateMachines.HOME, words.toArray(String[]::new)));
-      builder.redirectErrorStream(true).redirectOutput(output(machines, names.get(i)).toFile());
-      starting.add(builder.start());
+          machines.command(names.get(i), SeparateMachines.HOME, command.toArray(String[]::new)));
+      builder.redirectErrorStream(true).redirectOutput(startLog(machines, names.get(i)).toFile());
+      launchers.add(builder.start());
       if (i == 0) {
         // The first node creates the key that the others need.
-        await(starting.getFirst(), output(machines, names.getFirst()));
+        await(launchers.getFirst(), startLog(machines, names.getFirst()));
       }
     }
     for (int i = 1; i < names.size(); i++) {
-      await(starting.get(i), output(machines, names.get(i)));
+      await(launchers.get(i), startLog(machines, names.get(i)));
     }
   }
 
-  private static Path output(SeparateMachines machines, String name) {
+  private static Path startLog(SeparateMachines machines, String name) {
     return machines.file(name, Path.of("/start.log"));
   }
 
-  private static void await(Process start, Path output) throws IOException, InterruptedException {
-    if (start.waitFor() != 0) {
-      throw new IOException("a node did not start: " + Files.readString(output).strip());
+  private static void await(Process launcher, Path logFile)
+      throws IOException, InterruptedException {
+    if (launcher.waitFor() != 0) {
+      throw new IOException("a node did not start: " + Files.readString(logFile).strip());
     }
   }
 
   private static void copyKey(SeparateMachines machines, String from, String to)
       throws IOException {
-    Path source = machines.file(from, KEYS);
-    Path target = machines.file(to, KEYS);
-    machines.give(Files.createDirectories(target.getParent()));
-    machines.give(Files.copy(source, target, StandardCopyOption.COPY_ATTRIBUTES));
+    Path source = machines.file(from, KEY_DIRECTORY);
+    Path target = machines.file(to, KEY_DIRECTORY);
+    machines.chownToUser(Files.createDirectories(target.getParent()));
+    machines.chownToUser(Files.copy(source, target, StandardCopyOption.COPY_ATTRIBUTES));
     try (Stream<Path> files = Files.list(source)) {
       for (Path file : files.filter(Files::isRegularFile).toList()) {
-        machines.give(
+        machines.chownToUser(
             Files.copy(
                 file, target.resolve(file.getFileName()), StandardCopyOption.COPY_ATTRIBUTES));
       }

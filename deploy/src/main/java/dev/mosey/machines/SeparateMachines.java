@@ -37,13 +37,13 @@ public final class SeparateMachines implements AutoCloseable {
   private static final Path FUSE = Path.of("/dev/fuse");
   private static final int USER_ID = 61_234;
   private static final long KILL_TIMEOUT_SECONDS = 60;
-  private static final List<String> OWN_DIRECTORIES = List.of("home", "var/tmp", "tmp");
+  private static final List<String> PRIVATE_DIRECTORIES = List.of("home", "var/tmp", "tmp");
   private static final List<String> LIBRARY_DIRECTORIES =
       List.of("/usr/lib/x86_64-linux-gnu", "/usr/lib/aarch64-linux-gnu", "/usr/lib64", "/usr/lib");
 
   private final UnixSystem caller = new UnixSystem();
   private final Path directory;
-  private final Path memory;
+  private final Path shmDirectory;
   private final List<String> names;
 
   /** Maps the in-machine path of each shared directory to its real path. */
@@ -57,7 +57,7 @@ public final class SeparateMachines implements AutoCloseable {
   public SeparateMachines(Path directory, Path distribution, List<String> names)
       throws IOException {
     this.directory = Files.createDirectories(directory);
-    this.memory = Files.createTempDirectory(Path.of("/dev/shm"), "mosey-machines-");
+    this.shmDirectory = Files.createTempDirectory(Path.of("/dev/shm"), "mosey-machines-");
     this.names = List.copyOf(names);
     mounts.put(DISTRIBUTION, distribution.toRealPath());
     mounts.put(JDK, Path.of(System.getProperty("java.home")));
@@ -73,7 +73,7 @@ public final class SeparateMachines implements AutoCloseable {
   }
 
   /** Returns why the machines do not work on this system, or null if they do. */
-  public String unavailable() throws IOException, InterruptedException {
+  public String unavailableReason() throws IOException, InterruptedException {
     Process trial =
         new ProcessBuilder(command(names.getLast(), HOME, "true"))
             .redirectErrorStream(true)
@@ -88,16 +88,16 @@ public final class SeparateMachines implements AutoCloseable {
    * Makes a directory visible on all machines under its own path, like an NFS mount, and gives it
    * to the user. This affects only commands that are started afterwards.
    */
-  public Path share(Path shared) throws IOException {
-    mounts.put(shared, give(Files.createDirectories(shared)));
+  public Path share(Path sharedDirectory) throws IOException {
+    mounts.put(sharedDirectory, chownToUser(Files.createDirectories(sharedDirectory)));
     for (String name : names) {
       writeScript(name);
     }
-    return shared;
+    return sharedDirectory;
   }
 
   /** Makes the machines' user the owner of a file that the caller has created. */
-  public Path give(Path file) throws IOException {
+  public Path chownToUser(Path file) throws IOException {
     if (isRoot()) {
       Files.setAttribute(file, "unix:uid", USER_ID, LinkOption.NOFOLLOW_LINKS);
       Files.setAttribute(file, "unix:gid", USER_ID, LinkOption.NOFOLLOW_LINKS);
@@ -113,25 +113,27 @@ public final class SeparateMachines implements AutoCloseable {
   }
 
   /** Returns the command line that runs a command on a machine, in the given directory there. */
-  public List<String> command(String name, Path workingDirectory, String... words) {
+  public List<String> command(String name, Path workingDirectory, String... arguments) {
     List<String> command =
         new ArrayList<>(List.of("sh", script(name).toString(), workingDirectory.toString()));
-    command.addAll(List.of(words));
+    command.addAll(List.of(arguments));
     return command;
   }
 
   /** Returns the real path of a file in a machine's home or temporary directories. */
-  public Path file(String name, Path inside) {
-    return directory.resolve(name).resolve(inside.getRoot().relativize(inside));
+  public Path file(String name, Path pathOnMachine) {
+    return directory.resolve(name).resolve(pathOnMachine.getRoot().relativize(pathOnMachine));
   }
 
   /** Kills every process of a machine, as a power failure would, and waits until they are gone. */
   public void powerOff(String name) {
     long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(KILL_TIMEOUT_SECONDS);
-    for (List<ProcessHandle> left = processes(name); !left.isEmpty(); left = processes(name)) {
-      left.forEach(ProcessHandle::destroyForcibly);
+    for (List<ProcessHandle> survivors = processes(name);
+        !survivors.isEmpty();
+        survivors = processes(name)) {
+      survivors.forEach(ProcessHandle::destroyForcibly);
       if (System.nanoTime() > deadline) {
-        throw new IllegalStateException("cannot kill the processes of " + name + ": " + left);
+        throw new IllegalStateException("cannot kill the processes of " + name + ": " + survivors);
       }
     }
   }
@@ -141,7 +143,7 @@ public final class SeparateMachines implements AutoCloseable {
   public void close() {
     names.forEach(this::powerOff);
     try {
-      Trees.delete(memory);
+      Trees.delete(shmDirectory);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -170,20 +172,20 @@ public final class SeparateMachines implements AutoCloseable {
 
   private void createDisks(String name) throws IOException {
     Path disk = directory.resolve(name);
-    give(Files.createDirectories(file(name, HOME)));
-    for (Path temporary :
-        List.of(disk.resolve("tmp"), disk.resolve("var/tmp"), memory.resolve(name))) {
-      Files.setAttribute(Files.createDirectories(temporary), "unix:mode", 01777);
+    chownToUser(Files.createDirectories(file(name, HOME)));
+    for (Path tempDirectory :
+        List.of(disk.resolve("tmp"), disk.resolve("var/tmp"), shmDirectory.resolve(name))) {
+      Files.setAttribute(Files.createDirectories(tempDirectory), "unix:mode", 01777);
     }
     Files.writeString(Files.createDirectories(disk.resolve("lib")).resolve("libextra.so.1"), name);
     Files.createDirectories(disk.resolve("dev"));
     Path etc = Files.createDirectories(disk.resolve("etc"));
-    extend(etc, "hosts", "127.0.1.1 pc-" + name);
-    extend(etc, "group", USER + ":x:" + USER_ID + ":");
-    extend(etc, "passwd", "%s:x:%d:%d::%s:/bin/sh".formatted(USER, USER_ID, USER_ID, HOME));
+    copyAndAppend(etc, "hosts", "127.0.1.1 pc-" + name);
+    copyAndAppend(etc, "group", USER + ":x:" + USER_ID + ":");
+    copyAndAppend(etc, "passwd", "%s:x:%d:%d::%s:/bin/sh".formatted(USER, USER_ID, USER_ID, HOME));
   }
 
-  private static void extend(Path etc, String name, String line) throws IOException {
+  private static void copyAndAppend(Path etc, String name, String line) throws IOException {
     Files.writeString(etc.resolve(name), Files.readString(Path.of("/etc", name)) + line + "\n");
   }
 
@@ -239,7 +241,7 @@ public final class SeparateMachines implements AutoCloseable {
     if (name.equals(names.getLast())) {
       String libraries =
           LIBRARY_DIRECTORIES.stream()
-              .filter(each -> Files.isDirectory(Path.of(each)))
+              .filter(candidate -> Files.isDirectory(Path.of(candidate)))
               .findFirst()
               .orElseThrow();
       commands.add(
@@ -247,16 +249,19 @@ public final class SeparateMachines implements AutoCloseable {
     }
     for (Map.Entry<Path, Path> mount : mounts.entrySet()) {
       // A directory that the machine's own directories do not cover is visible anyway.
-      if (OWN_DIRECTORIES.stream().anyMatch(own -> mount.getKey().startsWith("/" + own))) {
+      if (PRIVATE_DIRECTORIES.stream()
+          .anyMatch(privatePath -> mount.getKey().startsWith("/" + privatePath))) {
         Path target = Files.createDirectories(file(name, mount.getKey()));
         commands.add("mount --rbind " + quoted(mount.getValue()) + " " + quoted(target));
       }
     }
-    commands.add("mount --bind " + quoted(memory.resolve(name)) + " /dev/shm");
+    commands.add("mount --bind " + quoted(shmDirectory.resolve(name)) + " /dev/shm");
     return Stream.concat(
             commands.stream(),
-            OWN_DIRECTORIES.stream()
-                .map(own -> "mount --no-canonicalize --rbind " + own + " /" + own))
+            PRIVATE_DIRECTORIES.stream()
+                .map(
+                    privatePath ->
+                        "mount --no-canonicalize --rbind " + privatePath + " /" + privatePath))
         .toList();
   }
 

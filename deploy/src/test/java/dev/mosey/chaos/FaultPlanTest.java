@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.mosey.chaos.FaultPlan.Kind;
-import dev.mosey.chaos.FaultPlan.Needs;
+import dev.mosey.chaos.FaultPlan.Requirement;
 import dev.mosey.protocol.option.Parser;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -16,7 +16,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class FaultPlanTest {
-  private static final Set<Needs> ALL = EnumSet.allOf(Needs.class);
+  private static final Set<Requirement> ALL_CAPABILITIES = EnumSet.allOf(Requirement.class);
   private static final List<String> NODES = List.of("a", "b", "c", "d", "e");
 
   private static List<FaultPlan.Step> steps(FaultPlan plan, int count) {
@@ -24,48 +24,48 @@ class FaultPlanTest {
   }
 
   @Test
-  void theSameSeedIsTheSamePlan() {
-    assertThat(steps(FaultPlan.lanes(7, NODES, ALL, 10).getFirst(), 50))
-        .isEqualTo(steps(FaultPlan.lanes(7, NODES, ALL, 10).getFirst(), 50))
-        .isNotEqualTo(steps(FaultPlan.lanes(8, NODES, ALL, 10).getFirst(), 50));
+  void sameSeedProducesSamePlan() {
+    assertThat(steps(FaultPlan.createLanes(7, NODES, ALL_CAPABILITIES, 10).getFirst(), 50))
+        .isEqualTo(steps(FaultPlan.createLanes(7, NODES, ALL_CAPABILITIES, 10).getFirst(), 50))
+        .isNotEqualTo(steps(FaultPlan.createLanes(8, NODES, ALL_CAPABILITIES, 10).getFirst(), 50));
   }
 
   @Test
-  void theLanesDivideTheKindsBetweenThemBeforeOneIsThereAgain() {
+  void lanesCoverEveryFaultKindBeforeRepeating() {
     for (long seed = 1; seed < 9; seed++) {
-      List<Kind> seen = new ArrayList<>();
-      for (FaultPlan plan : FaultPlan.lanes(seed, NODES, ALL, 10)) {
-        steps(plan, plan.kinds()).forEach(step -> seen.add(step.kind()));
+      List<Kind> kinds = new ArrayList<>();
+      for (FaultPlan plan : FaultPlan.createLanes(seed, NODES, ALL_CAPABILITIES, 10)) {
+        steps(plan, plan.firstRoundSize()).forEach(step -> kinds.add(step.kind()));
       }
-      assertThat(seen).contains(Kind.HALT_AT).containsOnlyOnceElementsOf(oneLane());
-      assertThat(seen).hasSize(Kind.values().length + 1);
+      assertThat(kinds).contains(Kind.HALT_AT).containsOnlyOnceElementsOf(singleLaneKinds());
+      assertThat(kinds).hasSize(Kind.values().length + 1);
     }
   }
 
-  private static Set<Kind> oneLane() {
+  private static Set<Kind> singleLaneKinds() {
     return EnumSet.complementOf(EnumSet.of(Kind.HALT_AT));
   }
 
   @Test
-  void oneRunOnEachStoreHaltsBeforeEachStepOfTheProtocol() {
-    Set<Needs> ownDisks = EnumSet.complementOf(EnumSet.of(Needs.DATABASE));
+  void oneRunPerStoreHaltsBeforeEveryProtocolStep() {
+    Set<Requirement> withoutDatabase = EnumSet.complementOf(EnumSet.of(Requirement.DATABASE));
     for (long seed = 1; seed < 9; seed++) {
       Set<String> steps = new TreeSet<>();
-      for (Set<Needs> there : List.of(ownDisks, ALL)) {
-        for (FaultPlan plan : FaultPlan.lanes(seed, NODES, there, 10)) {
-          steps(plan, plan.kinds()).stream()
+      for (Set<Requirement> capabilities : List.of(withoutDatabase, ALL_CAPABILITIES)) {
+        for (FaultPlan plan : FaultPlan.createLanes(seed, NODES, capabilities, 10)) {
+          steps(plan, plan.firstRoundSize()).stream()
               .map(FaultPlan.Step::fault)
               .filter(Fault.HaltAt.class::isInstance)
               .forEach(halt -> steps.addAll(((Fault.HaltAt) halt).steps()));
         }
       }
-      assertThat(steps).containsExactlyInAnyOrderElementsOf(FaultPlan.STEPS);
+      assertThat(steps).containsExactlyInAnyOrderElementsOf(FaultPlan.HALT_STEPS);
     }
   }
 
   @Test
-  void whatTheMachineDoesNotAllowIsLeftOut() {
-    for (FaultPlan plan : FaultPlan.lanes(3, NODES, EnumSet.of(Needs.NOTHING), 10)) {
+  void omitsFaultsThatMachineDoesNotSupport() {
+    for (FaultPlan plan : FaultPlan.createLanes(3, NODES, EnumSet.of(Requirement.NOTHING), 10)) {
       assertThat(steps(plan, 50))
           .extracting(FaultPlan.Step::kind)
           .isNotEmpty()
@@ -75,27 +75,29 @@ class FaultPlanTest {
   }
 
   @Test
-  void withShortLeasesFaultsAreShorterAndStillOutlastThem() {
-    List<Long> millis =
-        steps(FaultPlan.lanes(3, NODES, ALL, 2).getFirst(), 400).stream()
+  void downtimeScalesWithShortLeaseAndCanExceedLease() {
+    List<Long> downtimesMillis =
+        steps(FaultPlan.createLanes(3, NODES, ALL_CAPABILITIES, 2).getFirst(), 400).stream()
             .map(FaultPlan.Step::fault)
             .filter(Fault.KillDaemon.class::isInstance)
             .map(kill -> ((Fault.KillDaemon) kill).downMillis())
             .toList();
-    assertThat(millis).allMatch(down -> down < 4_500).anyMatch(down -> down > 3_000);
+    assertThat(downtimesMillis)
+        .allMatch(downMillis -> downMillis < 4_500)
+        .anyMatch(downMillis -> downMillis > 3_000);
   }
 
   @Test
-  void aCutIsBetweenSomeAndOthers() {
-    FaultPlan.lanes(3, NODES, ALL, 10).stream()
+  void partitionHasNodesOnBothSides() {
+    FaultPlan.createLanes(3, NODES, ALL_CAPABILITIES, 10).stream()
         .flatMap(plan -> steps(plan, 200).stream())
         .map(FaultPlan.Step::fault)
-        .filter(Fault.Cut.class::isInstance)
-        .forEach(cut -> assertThat(((Fault.Cut) cut).from()).hasSizeBetween(1, 4));
+        .filter(Fault.Partition.class::isInstance)
+        .forEach(cut -> assertThat(((Fault.Partition) cut).from()).hasSizeBetween(1, 4));
   }
 
   @Test
-  void whatIsWrongOnTheCommandLineIsSaid() {
+  void parsesOptionsAndReportsInvalidValues() {
     assertThat(options("--seed", "5", "--minutes", "0.5"))
         .satisfies(options -> assertThat(options.seed()).isEqualTo(5))
         .satisfies(options -> assertThat(options.minutes()).isEqualTo(0.5));
@@ -105,7 +107,7 @@ class FaultPlanTest {
         .hasMessage("invalid value 'luck' for --without: expected one of leases, sync, cut-back");
   }
 
-  private static ChaosOptions options(String... words) {
-    return ChaosOptions.of(Path.of("/d"), Parser.parse(ChaosOptions.COMMAND, List.of(words)));
+  private static ChaosOptions options(String... arguments) {
+    return ChaosOptions.of(Path.of("/d"), Parser.parse(ChaosOptions.COMMAND, List.of(arguments)));
   }
 }

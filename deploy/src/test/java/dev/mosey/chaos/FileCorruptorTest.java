@@ -21,13 +21,13 @@ class FileCorruptorTest {
     "32761, 32761, 32767",
     "32762, 32768, 32918"
   })
-  void aTornRecordLeavesNoGapWhereAWriterWouldLeaveNone(int size, int begins, int ends)
+  void tornRecordIsPaddedOnlyWhereWriterWouldPad(int size, int recordStart, int recordEnd)
       throws IOException {
     Path log = Files.createDirectory(data.resolve("books")).resolve("000001.log");
     Files.write(log, new byte[size]);
-    new FileCorruptor(data).tear();
-    byte[] torn = Files.readAllBytes(log);
-    assertThat(torn).hasSize(ends);
-    assertThat(torn[begins]).isEqualTo((byte) 0xed);
+    new FileCorruptor(data).appendTornRecord();
+    byte[] tornLog = Files.readAllBytes(log);
+    assertThat(tornLog).hasSize(recordEnd);
+    assertThat(tornLog[recordStart]).isEqualTo((byte) 0xed);
   }
 }

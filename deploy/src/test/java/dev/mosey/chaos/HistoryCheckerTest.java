@@ -2,14 +2,14 @@ package dev.mosey.chaos;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mosey.chaos.HistoryChecker.Promise;
+import dev.mosey.chaos.HistoryChecker.CheckResult;
+import dev.mosey.chaos.HistoryChecker.Guarantee;
 import dev.mosey.chaos.HistoryChecker.Recovery;
-import dev.mosey.chaos.HistoryChecker.Said;
-import dev.mosey.chaos.HistoryChecker.Verdict;
-import dev.mosey.chaos.HistoryChecker.Wanted;
+import dev.mosey.chaos.HistoryChecker.ReportedOutcome;
+import dev.mosey.chaos.HistoryChecker.SubmittedTask;
+import dev.mosey.chaos.WitnessLog.Event;
 import dev.mosey.chaos.WitnessLog.Kind;
 import dev.mosey.chaos.WitnessLog.Line;
-import dev.mosey.chaos.WitnessLog.Word;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -19,266 +19,276 @@ import org.junit.jupiter.api.Test;
 
 class HistoryCheckerTest {
   private static final String ID = "alpha.1";
-  private static final Wanted WANTED = new Wanted(ID, Kind.RESTART, 2, Double.NaN, 0, null);
-  private static final Said DONE = said(1);
+  private static final SubmittedTask TASK =
+      new SubmittedTask(ID, Kind.RESTART, 2, Double.NaN, 0, null);
+  private static final ReportedOutcome DONE = doneInAttempt(1);
 
   private final List<Line> lines = new ArrayList<>();
-  private final Set<String> killed = new HashSet<>();
-  private final List<ReadinessMonitor.Gap> away = new ArrayList<>();
+  private final Set<String> killedIds = new HashSet<>();
+  private final List<ReadinessMonitor.Outage> outages = new ArrayList<>();
   private double clock;
 
-  private static Said said(int incarnation) {
-    return new Said("done", 0, List.of("1 of 2 by " + incarnation, "2 of 2 by " + incarnation));
+  private static ReportedOutcome doneInAttempt(int incarnation) {
+    return new ReportedOutcome(
+        "done", 0, List.of("1 of 2 by " + incarnation, "2 of 2 by " + incarnation));
   }
 
   /**
    * Appends events of one attempt to the witness log. Each call counts steps from the beginning.
    */
-  private HistoryCheckerTest wrote(int incarnation, Word... words) {
+  private HistoryCheckerTest logEvents(int incarnation, Event... events) {
     int step = 0;
-    for (Word word : words) {
-      step += word == Word.STEP ? 1 : 0;
-      lines.add(new Line(++clock, word, ID, incarnation, "beta", step));
+    for (Event event : events) {
+      step += event == Event.STEP ? 1 : 0;
+      lines.add(new Line(++clock, event, ID, incarnation, "beta", step));
     }
     return this;
   }
 
-  private HistoryCheckerTest complete(int incarnation) {
-    return wrote(incarnation, Word.START, Word.STEP, Word.STEP, Word.END);
+  private HistoryCheckerTest logFullRun(int incarnation) {
+    return logEvents(incarnation, Event.START, Event.STEP, Event.STEP, Event.END);
   }
 
-  private HistoryChecker.Facts facts(Wanted wanted, Map<String, Said> known) {
-    return new HistoryChecker.Facts(List.of(wanted), known, lines, killed, away, 5);
+  private HistoryChecker.RunHistory facts(
+      SubmittedTask task, Map<String, ReportedOutcome> outcomes) {
+    return new HistoryChecker.RunHistory(List.of(task), outcomes, lines, killedIds, outages, 5);
   }
 
-  private List<Promise> judged(Wanted wanted, Said said) {
-    Map<String, Said> known = said == null ? Map.of() : Map.of(ID, said);
-    return HistoryChecker.of(facts(wanted, known)).broken().stream()
-        .map(HistoryChecker.Broken::promise)
+  private List<Guarantee> violations(SubmittedTask task, ReportedOutcome outcome) {
+    Map<String, ReportedOutcome> outcomes = outcome == null ? Map.of() : Map.of(ID, outcome);
+    return HistoryChecker.check(facts(task, outcomes)).violations().stream()
+        .map(HistoryChecker.Violation::guarantee)
         .distinct()
         .toList();
   }
 
   @Test
-  void whatRanOnceAndIsDoneKeepsAllPromises() {
-    assertThat(complete(1).judged(WANTED, DONE)).isEmpty();
+  void singleCompletedRunHasNoViolations() {
+    assertThat(logFullRun(1).violations(TASK, DONE)).isEmpty();
   }
 
   @Test
-  void whatBeganAgainAfterItsHostWasLostKeepsThemTooAndIsTimed() {
-    wrote(1, Word.START, Word.STEP);
+  void acceptsRestartAfterHostLossAndMeasuresRecovery() {
+    logEvents(1, Event.START, Event.STEP);
     clock += 4;
-    complete(2);
-    Verdict verdict = HistoryChecker.of(facts(WANTED, Map.of(ID, said(2))));
-    assertThat(verdict.broken()).isEmpty();
-    Recovery homeThere = new Recovery(ID, 2, 7, true);
-    assertThat(verdict.recoveries()).containsExactly(homeThere);
-    away.add(new ReadinessMonitor.Gap("beta", 2, 100));
-    assertThat(HistoryChecker.of(facts(WANTED, Map.of(ID, said(2)))).recoveries())
-        .containsExactly(homeThere);
-    away.add(new ReadinessMonitor.Gap("alpha", 6.5, 8));
-    assertThat(HistoryChecker.of(facts(WANTED, Map.of(ID, said(2)))).recoveries())
+    logFullRun(2);
+    CheckResult verdict = HistoryChecker.check(facts(TASK, Map.of(ID, doneInAttempt(2))));
+    assertThat(verdict.violations()).isEmpty();
+    Recovery withHomeUp = new Recovery(ID, 2, 7, true);
+    assertThat(verdict.recoveries()).containsExactly(withHomeUp);
+    outages.add(new ReadinessMonitor.Outage("beta", 2, 100));
+    assertThat(HistoryChecker.check(facts(TASK, Map.of(ID, doneInAttempt(2)))).recoveries())
+        .containsExactly(withHomeUp);
+    outages.add(new ReadinessMonitor.Outage("alpha", 6.5, 8));
+    assertThat(HistoryChecker.check(facts(TASK, Map.of(ID, doneInAttempt(2)))).recoveries())
         .containsExactly(new Recovery(ID, 2, 7, false));
   }
 
   @Test
-  void whatLeftByItselfWasNotLost() {
-    wrote(1, Word.START, Word.STEP, Word.LEFT).complete(2);
-    Verdict verdict = HistoryChecker.of(facts(WANTED, Map.of(ID, said(2))));
-    assertThat(verdict.broken()).isEmpty();
+  void voluntaryExitDoesNotCountAsRecovery() {
+    logEvents(1, Event.START, Event.STEP, Event.LEFT).logFullRun(2);
+    CheckResult verdict = HistoryChecker.check(facts(TASK, Map.of(ID, doneInAttempt(2))));
+    assertThat(verdict.violations()).isEmpty();
     assertThat(verdict.recoveries()).isEmpty();
-    assertThat(verdict.moved()).as("the task resumed on the same host").isZero();
+    assertThat(verdict.migrationCount()).as("the task resumed on the same host").isZero();
   }
 
   @Test
-  void whatHasSavedAndStaysAfterAllGoesOnAsTheSameIncarnationThere() {
-    wrote(1, Word.START, Word.STEP, Word.LEFT);
-    Line again = new Line(++clock, Word.START, ID, 1, "beta", 1);
-    lines.add(again);
-    wrote(1, Word.STEP, Word.STEP, Word.END);
-    assertThat(judged(WANTED, DONE)).isEmpty();
-    lines.replaceAll(line -> line.equals(again) ? new Line(4, Word.START, ID, 1, "beta", 0) : line);
-    assertThat(judged(WANTED, DONE)).containsExactly(Promise.FELL_BACK);
-    lines.removeIf(line -> line.word() == Word.LEFT);
-    assertThat(judged(WANTED, DONE)).containsExactly(Promise.WENT_BACK);
+  void abortedMigrationMustResumeFromCheckpointInSameAttempt() {
+    logEvents(1, Event.START, Event.STEP, Event.LEFT);
+    Line resumeLine = new Line(++clock, Event.START, ID, 1, "beta", 1);
+    lines.add(resumeLine);
+    logEvents(1, Event.STEP, Event.STEP, Event.END);
+    assertThat(violations(TASK, DONE)).isEmpty();
+    lines.replaceAll(
+        line -> line.equals(resumeLine) ? new Line(4, Event.START, ID, 1, "beta", 0) : line);
+    assertThat(violations(TASK, DONE)).containsExactly(Guarantee.FELL_BACK);
+    lines.removeIf(line -> line.event() == Event.LEFT);
+    assertThat(violations(TASK, DONE)).containsExactly(Guarantee.WENT_BACK);
   }
 
   @Test
-  void whatSomebodyKilledMayHaveFailed() {
-    wrote(1, Word.START, Word.STEP);
-    Said failed = new Said("failed", null, List.of("1 of 2 by 1"));
-    assertThat(judged(WANTED, failed)).containsExactly(Promise.WRONG_END);
-    killed.add(ID);
-    assertThat(judged(WANTED, failed)).isEmpty();
+  void killedTaskMayFail() {
+    logEvents(1, Event.START, Event.STEP);
+    ReportedOutcome failed = new ReportedOutcome("failed", null, List.of("1 of 2 by 1"));
+    assertThat(violations(TASK, failed)).containsExactly(Guarantee.WRONG_END);
+    killedIds.add(ID);
+    assertThat(violations(TASK, failed)).isEmpty();
   }
 
   @Test
-  void whatNobodyKnowsOrStillWaitsIsLost() {
-    assertThat(judged(WANTED, null)).containsExactly(Promise.LOST);
-    assertThat(judged(WANTED, new Said("waiting", null, List.of()))).containsExactly(Promise.LOST);
+  void reportsUnknownOrPendingTaskAsLost() {
+    assertThat(violations(TASK, null)).containsExactly(Guarantee.LOST);
+    assertThat(violations(TASK, new ReportedOutcome("waiting", null, List.of())))
+        .containsExactly(Guarantee.LOST);
   }
 
   @Test
-  void twoThatRunAtOnceAreSeenByTheLockAndByTheOrderOfTheirLines() {
-    wrote(1, Word.START).wrote(2, Word.TWICE).complete(2);
-    assertThat(judged(WANTED, said(2))).containsExactly(Promise.DOUBLED);
+  void detectsConcurrentAttemptsByLockAndByLogOrder() {
+    logEvents(1, Event.START).logEvents(2, Event.TWICE).logFullRun(2);
+    assertThat(violations(TASK, doneInAttempt(2))).containsExactly(Guarantee.DOUBLED);
     lines.clear();
-    wrote(1, Word.START).wrote(2, Word.START).wrote(1, Word.STEP);
-    wrote(2, Word.STEP, Word.STEP, Word.END);
-    assertThat(judged(WANTED, said(2))).containsExactly(Promise.DOUBLED);
+    logEvents(1, Event.START).logEvents(2, Event.START).logEvents(1, Event.STEP);
+    logEvents(2, Event.STEP, Event.STEP, Event.END);
+    assertThat(violations(TASK, doneInAttempt(2))).containsExactly(Guarantee.DOUBLED);
   }
 
   @Test
-  void anIncarnationThatWasThereBeforeIsSeen() {
-    wrote(2, Word.START).complete(2);
-    assertThat(judged(WANTED, said(2))).containsExactly(Promise.WENT_BACK);
+  void detectsReusedAttemptNumber() {
+    logEvents(2, Event.START).logFullRun(2);
+    assertThat(violations(TASK, doneInAttempt(2))).containsExactly(Guarantee.WENT_BACK);
   }
 
   @Test
-  void whatIsDoneButWasNotIsSeen() {
-    wrote(1, Word.START, Word.STEP, Word.STEP);
-    assertThat(judged(WANTED, DONE)).containsExactly(Promise.NOT_DONE);
+  void detectsUnfinishedTaskReportedAsDone() {
+    logEvents(1, Event.START, Event.STEP, Event.STEP);
+    assertThat(violations(TASK, DONE)).containsExactly(Guarantee.NOT_DONE);
   }
 
   @Test
-  void anEndThatNothingGaveCauseForIsSeen() {
-    complete(1);
-    assertThat(judged(WANTED, new Said("failed", null, List.of())))
-        .containsExactly(Promise.WRONG_END);
-    assertThat(judged(WANTED, new Said("cancelled", null, List.of())))
-        .containsExactly(Promise.WRONG_END);
+  void detectsUnexplainedFailureOrCancellation() {
+    logFullRun(1);
+    assertThat(violations(TASK, new ReportedOutcome("failed", null, List.of())))
+        .containsExactly(Guarantee.WRONG_END);
+    assertThat(violations(TASK, new ReportedOutcome("cancelled", null, List.of())))
+        .containsExactly(Guarantee.WRONG_END);
   }
 
   @Test
-  void outputThatIsShortOrTwiceOrOutOfOrderIsSeen() {
-    complete(1);
-    for (List<String> kept :
+  void detectsMissingDuplicatedOrReorderedOutput() {
+    logFullRun(1);
+    for (List<String> output :
         List.of(
             List.of("1 of 2 by 1"),
             List.of("1 of 2 by 1", "1 of 2 by 1", "2 of 2 by 1"),
             List.of("2 of 2 by 1", "1 of 2 by 1"),
             List.of("1 of 2 by 1", "2 of 2 by 2"))) {
-      assertThat(judged(WANTED, new Said("done", 0, kept)))
-          .as("%s", kept)
-          .containsExactly(Promise.OUTPUT);
+      assertThat(violations(TASK, new ReportedOutcome("done", 0, output)))
+          .as("%s", output)
+          .containsExactly(Guarantee.OUTPUT);
     }
   }
 
   @Test
-  void outputThatAnAttemptLeftBehindThoughTheNextDidThatStepAgainIsSeen() {
-    wrote(1, Word.START, Word.STEP).complete(2);
-    Said both = new Said("done", 0, List.of("1 of 2 by 1", "2 of 2 by 2"));
-    assertThat(judged(WANTED, both)).containsExactly(Promise.OUTPUT);
+  void detectsStaleOutputFromEarlierAttempt() {
+    logEvents(1, Event.START, Event.STEP).logFullRun(2);
+    ReportedOutcome mixedOutput =
+        new ReportedOutcome("done", 0, List.of("1 of 2 by 1", "2 of 2 by 2"));
+    assertThat(violations(TASK, mixedOutput)).containsExactly(Guarantee.OUTPUT);
   }
 
   @Test
-  void whatIsToRunOnceAtMostMayBeLostButNotBegunAgain() {
-    Wanted once = new Wanted(ID, Kind.ONCE, 2, Double.NaN, 0, null);
-    wrote(1, Word.START, Word.STEP);
-    Said lost = new Said("lost", null, List.of("1 of 2 by 1"));
-    assertThat(judged(once, lost)).isEmpty();
-    assertThat(judged(WANTED, lost)).containsExactly(Promise.WRONG_END);
-    complete(2);
-    assertThat(judged(once, said(2))).containsExactly(Promise.BEGUN_AGAIN);
+  void atMostOnceTaskMayBeLostButNotRestarted() {
+    SubmittedTask atMostOnceTask = new SubmittedTask(ID, Kind.ONCE, 2, Double.NaN, 0, null);
+    logEvents(1, Event.START, Event.STEP);
+    ReportedOutcome lost = new ReportedOutcome("lost", null, List.of("1 of 2 by 1"));
+    assertThat(violations(atMostOnceTask, lost)).isEmpty();
+    assertThat(violations(TASK, lost)).containsExactly(Guarantee.WRONG_END);
+    logFullRun(2);
+    assertThat(violations(atMostOnceTask, doneInAttempt(2))).containsExactly(Guarantee.BEGUN_AGAIN);
   }
 
   @Test
-  void aProgramGoesOnAsTheSameIncarnationOnlyWhereItWas() {
-    Wanted program = new Wanted(ID, Kind.JAVA, 2, Double.NaN, 0, null);
-    wrote(1, Word.START, Word.STEP).complete(1);
-    assertThat(judged(program, DONE)).isEmpty();
+  void javaProgramMayResumeSameAttemptOnlyOnSameHost() {
+    SubmittedTask program = new SubmittedTask(ID, Kind.JAVA, 2, Double.NaN, 0, null);
+    logEvents(1, Event.START, Event.STEP).logFullRun(1);
+    assertThat(violations(program, DONE)).isEmpty();
     lines.clear();
-    wrote(1, Word.START, Word.STEP);
-    lines.add(new Line(++clock, Word.START, ID, 1, "gamma", 1));
-    wrote(1, Word.STEP, Word.STEP, Word.END);
-    assertThat(judged(program, DONE)).containsExactly(Promise.WENT_BACK);
+    logEvents(1, Event.START, Event.STEP);
+    lines.add(new Line(++clock, Event.START, ID, 1, "gamma", 1));
+    logEvents(1, Event.STEP, Event.STEP, Event.END);
+    assertThat(violations(program, DONE)).containsExactly(Guarantee.WENT_BACK);
   }
 
   @Test
-  void whatFailsByItselfHasFailedOnlyOnceItWasTriedAsOftenAsWasAskedFor() {
-    Wanted failing = new Wanted(ID, Kind.FAILING, 2, Double.NaN, 0, null);
-    Said failed = new Said("failed", WitnessLog.FAILURE, List.of());
-    wrote(1, Word.START, Word.STEP, Word.STEP, Word.FAILED);
-    assertThat(judged(failing, failed)).containsExactly(Promise.WRONG_END);
-    wrote(2, Word.START, Word.STEP, Word.STEP, Word.FAILED);
-    assertThat(judged(failing, failed)).isEmpty();
-    assertThat(judged(failing, new Said("failed", 1, List.of())))
+  void failingTaskMayFailOnlyAfterAllRetries() {
+    SubmittedTask failingTask = new SubmittedTask(ID, Kind.FAILING, 2, Double.NaN, 0, null);
+    ReportedOutcome failed = new ReportedOutcome("failed", WitnessLog.FAILURE_STATUS, List.of());
+    logEvents(1, Event.START, Event.STEP, Event.STEP, Event.FAILED);
+    assertThat(violations(failingTask, failed)).containsExactly(Guarantee.WRONG_END);
+    logEvents(2, Event.START, Event.STEP, Event.STEP, Event.FAILED);
+    assertThat(violations(failingTask, failed)).isEmpty();
+    assertThat(violations(failingTask, new ReportedOutcome("failed", 1, List.of())))
         .as("unexpected exit code")
-        .containsExactly(Promise.WRONG_END);
-    assertThat(judged(failing, said(2))).contains(Promise.NOT_DONE);
-    assertThat(HistoryChecker.of(facts(failing, Map.of(ID, failed))).recoveries())
+        .containsExactly(Guarantee.WRONG_END);
+    assertThat(violations(failingTask, doneInAttempt(2))).contains(Guarantee.NOT_DONE);
+    assertThat(HistoryChecker.check(facts(failingTask, Map.of(ID, failed))).recoveries())
         .as("no host was lost")
         .isEmpty();
   }
 
   @Test
-  void whatBeganBeforeAllThatItWaitsForHadEndedWellIsSeen() {
-    Wanted waiting = new Wanted(ID, Kind.RESTART, 2, Double.NaN, 0, "beta.7");
-    lines.add(new Line(0.5, Word.END, "beta.7.1", 1, "beta", 2));
-    complete(1);
-    Said other = new Said("done", 0, List.of());
-    Map<String, Said> both = Map.of(ID, DONE, "beta.7.1", other, "beta.7.2", other);
-    assertThat(HistoryChecker.of(facts(waiting, both)).broken()).isEmpty();
-    lines.add(new Line(1.5, Word.END, "beta.7.2", 1, "beta", 2));
-    assertThat(HistoryChecker.of(facts(waiting, both)).broken())
-        .extracting(HistoryChecker.Broken::promise)
-        .containsExactly(Promise.TOO_EARLY);
+  void detectsStartBeforeAllDependenciesSucceeded() {
+    SubmittedTask dependentTask = new SubmittedTask(ID, Kind.RESTART, 2, Double.NaN, 0, "beta.7");
+    lines.add(new Line(0.5, Event.END, "beta.7.1", 1, "beta", 2));
+    logFullRun(1);
+    ReportedOutcome dependencyOutcome = new ReportedOutcome("done", 0, List.of());
+    Map<String, ReportedOutcome> outcomes =
+        Map.of(ID, DONE, "beta.7.1", dependencyOutcome, "beta.7.2", dependencyOutcome);
+    assertThat(HistoryChecker.check(facts(dependentTask, outcomes)).violations()).isEmpty();
+    lines.add(new Line(1.5, Event.END, "beta.7.2", 1, "beta", 2));
+    assertThat(HistoryChecker.check(facts(dependentTask, outcomes)).violations())
+        .extracting(HistoryChecker.Violation::guarantee)
+        .containsExactly(Guarantee.TOO_EARLY);
   }
 
   @Test
-  void whatWaitsForOneThatHasNotEndedWellIsCancelledAndNeverBegins() {
-    Wanted waiting = new Wanted(ID, Kind.RESTART, 2, Double.NaN, 0, "beta.7");
-    Said cancelled = new Said("cancelled", null, List.of());
-    lines.add(new Line(0.5, Word.END, "beta.7", 1, "beta", 2));
-    Map<String, Said> failed = Map.of(ID, cancelled, "beta.7", new Said("failed", 3, List.of()));
-    assertThat(HistoryChecker.of(facts(waiting, failed)).broken()).isEmpty();
-    assertThat(HistoryChecker.of(facts(waiting, Map.of(ID, cancelled, "beta.7", DONE))).broken())
+  void taskWithFailedDependencyMustBeCancelledWithoutStarting() {
+    SubmittedTask dependentTask = new SubmittedTask(ID, Kind.RESTART, 2, Double.NaN, 0, "beta.7");
+    ReportedOutcome cancelled = new ReportedOutcome("cancelled", null, List.of());
+    lines.add(new Line(0.5, Event.END, "beta.7", 1, "beta", 2));
+    Map<String, ReportedOutcome> failedDependency =
+        Map.of(ID, cancelled, "beta.7", new ReportedOutcome("failed", 3, List.of()));
+    assertThat(HistoryChecker.check(facts(dependentTask, failedDependency)).violations()).isEmpty();
+    assertThat(
+            HistoryChecker.check(facts(dependentTask, Map.of(ID, cancelled, "beta.7", DONE)))
+                .violations())
         .as("cancelled although the dependency succeeded")
-        .extracting(HistoryChecker.Broken::promise)
-        .containsExactly(Promise.WRONG_END);
-    wrote(1, Word.START);
-    assertThat(HistoryChecker.of(facts(waiting, failed)).broken())
-        .extracting(HistoryChecker.Broken::promise)
-        .containsExactly(Promise.TOO_EARLY);
+        .extracting(HistoryChecker.Violation::guarantee)
+        .containsExactly(Guarantee.WRONG_END);
+    logEvents(1, Event.START);
+    assertThat(HistoryChecker.check(facts(dependentTask, failedDependency)).violations())
+        .extracting(HistoryChecker.Violation::guarantee)
+        .containsExactly(Guarantee.TOO_EARLY);
   }
 
   @Test
-  void whatWasCancelledAndIsDoneIsSeen() {
-    complete(1);
-    assertThat(judged(new Wanted(ID, Kind.RESTART, 2, 1.5, 1, null), DONE))
-        .containsExactly(Promise.CANCEL);
-    assertThat(judged(new Wanted(ID, Kind.RESTART, 2, Double.NaN, 3, null), DONE))
+  void detectsCancelledTaskReportedAsDone() {
+    logFullRun(1);
+    assertThat(violations(new SubmittedTask(ID, Kind.RESTART, 2, 1.5, 1, null), DONE))
+        .containsExactly(Guarantee.CANCEL);
+    assertThat(violations(new SubmittedTask(ID, Kind.RESTART, 2, Double.NaN, 3, null), DONE))
         .as("never acknowledged")
         .isEmpty();
     assertThat(
-            judged(
-                new Wanted(ID, Kind.RESTART, 2, 1.5, 1, null),
-                new Said("cancelled", null, List.of())))
+            violations(
+                new SubmittedTask(ID, Kind.RESTART, 2, 1.5, 1, null),
+                new ReportedOutcome("cancelled", null, List.of())))
         .isEmpty();
   }
 
   @Test
-  void whatWasCancelledAndRunsOnForLongerThanItsHostMayNotKnowIsSeen() {
-    Wanted wanted = new Wanted(ID, Kind.RESTART, 2, 1.5, 1, null);
-    Said cancelled = new Said("cancelled", null, List.of());
-    complete(1);
+  void detectsCancelledTaskRunningBeyondLease() {
+    SubmittedTask task = new SubmittedTask(ID, Kind.RESTART, 2, 1.5, 1, null);
+    ReportedOutcome cancelled = new ReportedOutcome("cancelled", null, List.of());
+    logFullRun(1);
     clock = 6;
-    wrote(1, Word.STEP);
-    assertThat(judged(wanted, cancelled)).containsExactly(Promise.CANCEL);
-    assertThat(judged(new Wanted(ID, Kind.RESTART, 2, Double.NaN, 1, null), cancelled))
+    logEvents(1, Event.STEP);
+    assertThat(violations(task, cancelled)).containsExactly(Guarantee.CANCEL);
+    assertThat(violations(new SubmittedTask(ID, Kind.RESTART, 2, Double.NaN, 1, null), cancelled))
         .as("never acknowledged")
         .isEmpty();
-    lines.replaceAll(line -> new Line(line.seconds(), line.word(), ID, 1, "alpha", line.step()));
-    assertThat(judged(wanted, cancelled)).as("a task on its home has no lease").isEmpty();
+    lines.replaceAll(line -> new Line(line.seconds(), line.event(), ID, 1, "alpha", line.step()));
+    assertThat(violations(task, cancelled)).as("a task on its home has no lease").isEmpty();
   }
 
   @Test
-  void whatWasCancelledAndIsGivenOutAgainIsSeen() {
-    Said cancelled = new Said("cancelled", null, List.of());
-    wrote(1, Word.START, Word.STEP).wrote(2, Word.START);
-    assertThat(judged(new Wanted(ID, Kind.RESTART, 2, 1.5, 1, null), cancelled))
-        .containsExactly(Promise.CANCEL);
-    assertThat(judged(new Wanted(ID, Kind.RESTART, 2, 2.5, 1, null), cancelled))
+  void detectsCancelledTaskPlacedAgain() {
+    ReportedOutcome cancelled = new ReportedOutcome("cancelled", null, List.of());
+    logEvents(1, Event.START, Event.STEP).logEvents(2, Event.START);
+    assertThat(violations(new SubmittedTask(ID, Kind.RESTART, 2, 1.5, 1, null), cancelled))
+        .containsExactly(Guarantee.CANCEL);
+    assertThat(violations(new SubmittedTask(ID, Kind.RESTART, 2, 2.5, 1, null), cancelled))
         .as("the start order may have been in flight")
         .isEmpty();
   }

@@ -8,22 +8,22 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class CleanUpTest {
-  private final CleanUp.Run run = new CleanUp.Run();
-  private final List<String> removed = new ArrayList<>();
+  private final CleanUp.Registry run = new CleanUp.Registry();
+  private final List<String> removedResources = new ArrayList<>();
 
-  private CleanUp of(String what) {
-    return new CleanUp(run, () -> removed.add(what));
+  private CleanUp register(String resource) {
+    return new CleanUp(run, () -> removedResources.add(resource));
   }
 
   @Test
-  void anInterruptedRunRemovesTheLastFirstAndNothingTwice() {
-    try (CleanUp _ = of("network");
-        CleanUp _ = of("nodes")) {
-      of("disks").close();
+  void interruptCleansUpInReverseOrderExactlyOnce() {
+    try (CleanUp _ = register("network");
+        CleanUp _ = register("nodes")) {
+      register("disks").close();
       run.interrupt();
-      assertThat(removed).containsExactly("disks", "nodes", "network");
+      assertThat(removedResources).containsExactly("disks", "nodes", "network");
     }
-    assertThat(removed).hasSize(3);
+    assertThat(removedResources).hasSize(3);
   }
 
   /**
@@ -31,17 +31,17 @@ class CleanUpTest {
    * start new nodes.
    */
   @Test
-  void anInterruptedRunSetsUpNothingMore() {
+  void rejectsRegistrationAfterInterrupt() {
     run.interrupt();
-    assertThatThrownBy(() -> of("nodes")).hasMessage("interrupted");
+    assertThatThrownBy(() -> register("nodes")).hasMessage("interrupted");
   }
 
   @Test
-  void whatCanNotBeRemovedKeepsNothingElse() {
-    try (CleanUp _ = of("network");
+  void failedCleanUpDoesNotBlockOthers() {
+    try (CleanUp _ = register("network");
         CleanUp _ = new CleanUp(run, CleanUpTest::fail)) {
       run.interrupt();
-      assertThat(removed).containsExactly("network");
+      assertThat(removedResources).containsExactly("network");
     }
   }
 

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import dev.mosey.deploy.Installation.Said;
+import dev.mosey.deploy.Installation.CommandResult;
 import dev.mosey.protocol.json.Json;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -30,42 +30,47 @@ import org.junit.jupiter.api.parallel.ResourceLock;
  * disappears with the process that holds it. The user ann has an account on each remote machine,
  * with fish as the login shell.
  */
-@ResourceLock(Installation.USERS)
+@ResourceLock(Installation.USERS_LOCK)
 @Order(1) // Starts first because this is one of the slowest classes.
 class AddIT {
   private static final int UID = 61_355;
-  private static final Duration PATIENCE = Duration.ofMinutes(3);
+  private static final Duration TIMEOUT = Duration.ofMinutes(3);
 
   private final Installation mosey = new Installation();
   private final Map<String, Process> machines = new TreeMap<>();
   private final List<Process> servers = new ArrayList<>();
 
   @BeforeEach
-  void connect() throws IOException {
-    boolean possible =
+  void createNetwork() throws IOException {
+    boolean hasPrerequisites =
         mosey.run("id", "-u").line().equals("0")
             && Stream.of("sshd", "nft", "fish")
                 .allMatch(name -> mosey.run("sh", "-c", "command -v " + name).status() == 0);
     assumeTrue(
-        possible || System.getenv("MOSEY_NO_SKIP") != null, "needs root, sshd, nft and fish");
+        hasPrerequisites || System.getenv("MOSEY_NO_SKIP") != null,
+        "needs root, sshd, nft and fish");
     // Use the default settings on every machine, to prove that the documented ports are sufficient.
     mosey.environment().keySet().removeIf(name -> name.startsWith("MOSD_"));
-    hold("switch");
-    on("switch", "ip link add lab type bridge").ok();
-    on("switch", "ip link set lab up").ok();
-    folder(".");
+    createNamespaces("switch");
+    runOn("switch", "ip link add lab type bridge").ok();
+    runOn("switch", "ip link set lab up").ok();
+    createDirectory(".");
     mosey.run("ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", path("key")).ok();
-    Path program = Files.createDirectories(mosey.folder().resolve("bin")).resolve("ssh");
-    Files.writeString(program, "#!/bin/sh\nexec /usr/bin/ssh -F " + path("config") + " \"$@\"\n");
-    mosey.run("chmod", "755", program.toString()).ok();
+    Path sshWrapper = Files.createDirectories(mosey.folder().resolve("bin")).resolve("ssh");
+    Files.writeString(
+        sshWrapper, "#!/bin/sh\nexec /usr/bin/ssh -F " + path("config") + " \"$@\"\n");
+    mosey.run("chmod", "755", sshWrapper.toString()).ok();
     mosey
         .environment()
-        .merge("PATH", program.getParent().toString(), (path, ours) -> ours + ":" + path);
-    machine("pc0", 10, "22, 17355");
+        .merge(
+            "PATH",
+            sshWrapper.getParent().toString(),
+            (path, wrapperDirectory) -> wrapperDirectory + ":" + path);
+    createMachine("pc0", 10, "22, 17355");
   }
 
   @AfterEach
-  void disconnect() {
+  void destroyNetwork() {
     mosey.close();
     servers.forEach(Process::destroyForcibly);
     machines.values().forEach(Process::destroyForcibly);
@@ -76,46 +81,47 @@ class AddIT {
   }
 
   /** Creates a directory that non-root users can traverse. */
-  private void folder(String name) {
+  private void createDirectory(String name) {
     mosey.run("mkdir", "-p", path(name)).ok();
     mosey.run("chmod", "755", path(name)).ok();
   }
 
-  private void hold(String name) throws IOException {
+  private void createNamespaces(String name) throws IOException {
     ProcessBuilder holder =
         new ProcessBuilder(
             "unshare", "-n", "-u", "-m", "sh", "-c", "hostname " + name + "; exec sleep 1h");
     holder.environment().putAll(mosey.environment());
     machines.put(name, holder.start());
-    String own = mosey.run("readlink", "/proc/self/ns/net").line();
-    String held = "/proc/" + machines.get(name).pid() + "/ns/net";
+    String testNamespace = mosey.run("readlink", "/proc/self/ns/net").line();
+    String namespaceLink = "/proc/" + machines.get(name).pid() + "/ns/net";
     mosey.await(
         "a network for " + name,
-        () -> mosey.run("readlink", held).line(),
-        net -> !net.isEmpty() && !net.equals(own));
-    mosey.await(name, () -> on(name, "hostname").line(), name::equals);
+        () -> mosey.run("readlink", namespaceLink).line(),
+        namespace -> !namespace.isEmpty() && !namespace.equals(testNamespace));
+    mosey.await(name, () -> runOn(name, "hostname").line(), name::equals);
   }
 
   /** Runs a command line on a machine. */
-  private Said on(String machine, String line) {
-    return on(machine, line.split(" "));
+  private CommandResult runOn(String machine, String line) {
+    return runOn(machine, line.split(" "));
   }
 
-  private Said on(String machine, String... words) {
+  private CommandResult runOn(String machine, String... command) {
     String pid = Long.toString(machines.get(machine).pid());
-    Stream<String> enter =
+    Stream<String> nsenter =
         Stream.of("nsenter", "-t", pid, "-n", "-u", "-m", "--wd=" + mosey.folder());
-    return mosey.run(PATIENCE, Stream.concat(enter, Arrays.stream(words)).toArray(String[]::new));
+    return mosey.run(
+        TIMEOUT, Stream.concat(nsenter, Arrays.stream(command)).toArray(String[]::new));
   }
 
-  private void machine(String name, int number, String ports) throws IOException {
-    hold(name);
+  private void createMachine(String name, int number, String ports) throws IOException {
+    createNamespaces(name);
     String pid = Long.toString(machines.get(name).pid());
-    on("switch", "ip link add " + name + " type veth peer name eth0 netns " + pid).ok();
-    on("switch", "ip link set " + name + " master lab up").ok();
-    on(name, "ip link set lo up").ok();
-    on(name, "ip addr add 198.18.5." + number + "/24 dev eth0").ok();
-    on(name, "ip link set eth0 up").ok();
+    runOn("switch", "ip link add " + name + " type veth peer name eth0 netns " + pid).ok();
+    runOn("switch", "ip link set " + name + " master lab up").ok();
+    runOn(name, "ip link set lo up").ok();
+    runOn(name, "ip addr add 198.18.5." + number + "/24 dev eth0").ok();
+    runOn(name, "ip link set eth0 up").ok();
     Path rules = mosey.folder().resolve(name + ".nft");
     Files.writeString(
         rules,
@@ -131,13 +137,13 @@ class AddIT {
         }
         """
             .formatted(ports));
-    on(name, "nft", "-f", rules.toString()).ok();
+    runOn(name, "nft", "-f", rules.toString()).ok();
   }
 
   /** Creates a machine that runs sshd and accepts ann's key. */
-  private void served(String name, int number, String ports) throws IOException {
-    machine(name, number, ports);
-    folder(name);
+  private void createSshMachine(String name, int number, String ports) throws IOException {
+    createMachine(name, number, ports);
+    createDirectory(name);
     String home = path(name);
     mosey.run("chown", UID + ":" + UID, home).ok();
     mosey.run("ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", path(name + ".host")).ok();
@@ -157,9 +163,9 @@ class AddIT {
         PasswordAuthentication no
         """
             .formatted(number, path(name + ".host"), path("key.pub")));
-    on(name, "mount", "-t", "tmpfs", "none", "/run").ok();
-    on(name, "mkdir", "-p", "/run/sshd").ok();
-    on(name, "mount", "--bind", path(name + ".passwd"), "/etc/passwd").ok();
+    runOn(name, "mount", "-t", "tmpfs", "none", "/run").ok();
+    runOn(name, "mkdir", "-p", "/run/sshd").ok();
+    runOn(name, "mount", "--bind", path(name + ".passwd"), "/etc/passwd").ok();
     String hostKey = Files.readString(mosey.folder().resolve(name + ".host.pub"));
     append("known", name + " " + hostKey);
     append(
@@ -191,8 +197,8 @@ class AddIT {
     servers.add(server.start());
     mosey.await(
         "sshd on " + name,
-        () -> on(name, "sh", "-c", "cat /proc/net/tcp"),
-        said -> said.out().contains(":0016 "));
+        () -> runOn(name, "sh", "-c", "cat /proc/net/tcp"),
+        result -> result.out().contains(":0016 "));
   }
 
   private void append(String file, String text) throws IOException {
@@ -206,34 +212,35 @@ class AddIT {
    */
   @Test
   @Timeout(value = 6, unit = TimeUnit.MINUTES)
-  void machinesBecomeNodesWhereTheFirstOneListenedToItselfOnly() throws IOException {
-    served("pc1", 11, "22, 17355");
-    served("pc2", 12, "22");
-    on("pc0", "mosixd start").ok();
-    Said said = on("pc0", "moskey add ann@pc1 ann@pc2 ann@pc3");
-    assertThat(said.status()).as("%s", said).isEqualTo(1);
-    assertThat(said.out().lines().sorted())
+  void addsMachinesWhenFirstNodeListensOnLoopbackOnly() throws IOException {
+    createSshMachine("pc1", 11, "22, 17355");
+    createSshMachine("pc2", 12, "22");
+    runOn("pc0", "mosixd start").ok();
+    CommandResult result = runOn("pc0", "moskey add ann@pc1 ann@pc2 ann@pc3");
+    assertThat(result.status()).as("%s", result).isEqualTo(1);
+    assertThat(result.out().lines().sorted())
         .satisfiesExactly(
-            open -> assertThat(open).startsWith("pc1  joined: "),
-            two -> assertThat(two).matches("pc2  failed: .*:17355.* open the port on pc2.*"),
-            none -> assertThat(none).startsWith("pc3  failed: cannot resolve the host name"));
-    assertThat(said.err())
+            pc1Line -> assertThat(pc1Line).startsWith("pc1  joined: "),
+            pc2Line ->
+                assertThat(pc2Line).matches("pc2  failed: .*:17355.* open the port on pc2.*"),
+            pc3Line -> assertThat(pc3Line).startsWith("pc3  failed: cannot resolve the host name"));
+    assertThat(result.err())
         .contains("listens on loopback only; restarting to listen on 198.18.5.10");
-    assertThat(nodes()).containsExactlyInAnyOrder("pc0", "pc1");
-    on("pc0", "mosq submit --wait --on pc1 -- id -u").ok();
-    assertThat(on("pc0", "mosq logs last").line()).isEqualTo(Integer.toString(UID));
+    assertThat(nodeNames()).containsExactlyInAnyOrder("pc0", "pc1");
+    runOn("pc0", "mosq submit --wait --on pc1 -- id -u").ok();
+    assertThat(runOn("pc0", "mosq logs last").line()).isEqualTo(Integer.toString(UID));
 
-    on("pc2", "nft insert rule inet filter input tcp dport 17355 accept").ok();
-    Said again = on("pc0", "moskey add ann@pc1 ann@pc2").ok();
-    assertThat(again.out()).contains("pc1  already a node: ", "pc2  joined: ");
-    assertThat(nodes()).containsExactlyInAnyOrder("pc0", "pc1", "pc2");
+    runOn("pc2", "nft insert rule inet filter input tcp dport 17355 accept").ok();
+    CommandResult retry = runOn("pc0", "moskey add ann@pc1 ann@pc2").ok();
+    assertThat(retry.out()).contains("pc1  already a node: ", "pc2  joined: ");
+    assertThat(nodeNames()).containsExactlyInAnyOrder("pc0", "pc1", "pc2");
   }
 
-  private List<String> nodes() throws IOException {
-    Said said = on("pc0", "mosctl status -o json");
-    JsonNode items = Json.MAPPER.readTree(said.ok().out()).path("items");
-    List<String> up = new ArrayList<>();
-    items.forEach(node -> up.add(node.path("name").asText()));
-    return up;
+  private List<String> nodeNames() throws IOException {
+    CommandResult result = runOn("pc0", "mosctl status -o json");
+    JsonNode items = Json.MAPPER.readTree(result.ok().out()).path("items");
+    List<String> names = new ArrayList<>();
+    items.forEach(node -> names.add(node.path("name").asText()));
+    return names;
   }
 }

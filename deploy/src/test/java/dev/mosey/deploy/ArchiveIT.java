@@ -3,7 +3,7 @@ package dev.mosey.deploy;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
-import dev.mosey.deploy.Installation.Said;
+import dev.mosey.deploy.Installation.CommandResult;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -23,24 +23,24 @@ import org.junit.jupiter.api.Test;
  * them.
  */
 class ArchiveIT {
-  private static Installation unpacked;
+  private static Installation installation;
 
   /** The unpacked distribution. Tests that modify files must work on a copy. */
   private static Path original;
 
   @BeforeAll
   static void unpack() throws IOException {
-    unpacked = new Installation();
-    try (Stream<Path> files = Files.list(unpacked.root().resolve("deploy/target"))) {
+    installation = new Installation();
+    try (Stream<Path> files = Files.list(installation.root().resolve("deploy/target"))) {
       Path archive = files.filter(f -> f.toString().endsWith(".tar.gz")).findFirst().orElseThrow();
-      unpacked.run("tar", "-xzf", archive.toString()).ok();
+      installation.run("tar", "-xzf", archive.toString()).ok();
     }
-    original = unpacked.folder().resolve("mosey");
+    original = installation.folder().resolve("mosey");
   }
 
   @AfterAll
   static void remove() {
-    unpacked.close();
+    installation.close();
   }
 
   /**
@@ -53,17 +53,17 @@ class ArchiveIT {
   }
 
   @Test
-  void itRunsWithoutCachesAndWithThoseOfAnotherPlace() throws IOException {
-    runsWithNew("tools");
+  void runsWithMissingForeignOrRebuiltToolsCache() throws IOException {
+    assertRunsAfterRebuilding("tools");
   }
 
   @Test
   @Tag("long")
-  void itMakesAllCachesAgain() throws IOException {
-    runsWithNew("tools", "mosd");
+  void rebuildsAllCaches() throws IOException {
+    assertRunsAfterRebuilding("tools", "mosd");
   }
 
-  private static void runsWithNew(String... caches) throws IOException {
+  private static void assertRunsAfterRebuilding(String... caches) throws IOException {
     try (Installation mosey = new Installation()) {
       Path home = copy(mosey);
       Path cache = home.resolve("lib/cache");
@@ -73,82 +73,87 @@ class ArchiveIT {
       Files.writeString(cache.resolve("tools.aot"), "of another JDK");
       assertThat(mosey.run(home.resolve("bin/mosq") + "", "--version").status()).isZero();
       // Existing caches must be replaced. The caches from the build stand in for an earlier run.
-      try (Stream<Path> built = Files.list(mosey.programs().resolveSibling("lib/cache"))) {
-        for (Path file : built.toList()) {
+      try (Stream<Path> builtCaches =
+          Files.list(mosey.binDirectory().resolveSibling("lib/cache"))) {
+        for (Path file : builtCaches.toList()) {
           Files.copy(file, cache.resolve(file.getFileName()), StandardCopyOption.REPLACE_EXISTING);
         }
       }
-      Path last = cache.resolve(caches[caches.length - 1] + ".aot");
-      FileTime before = Files.getLastModifiedTime(last);
+      Path lastCache = cache.resolve(caches[caches.length - 1] + ".aot");
+      FileTime previousModifiedTime = Files.getLastModifiedTime(lastCache);
       // make-caches starts two nodes without caches, which is slow on a busy machine.
-      Duration patience = Duration.ofSeconds(150);
-      Stream<String> make = Stream.of(home.resolve("libexec/make-caches").toString());
-      Said made =
-          mosey.run(patience, Stream.concat(make, Stream.of(caches)).toArray(String[]::new)).ok();
-      assertThat(made.out() + made.err()).isEmpty();
-      assertThat(Files.getLastModifiedTime(last)).isGreaterThan(before);
+      Duration timeout = Duration.ofSeconds(150);
+      Stream<String> makeCaches = Stream.of(home.resolve("libexec/make-caches").toString());
+      CommandResult result =
+          mosey
+              .run(timeout, Stream.concat(makeCaches, Stream.of(caches)).toArray(String[]::new))
+              .ok();
+      assertThat(result.out() + result.err()).isEmpty();
+      assertThat(Files.getLastModifiedTime(lastCache)).isGreaterThan(previousModifiedTime);
       assertThat(cache).isDirectoryContaining("glob:**/worker-*.jsa");
       assertThat(cache.resolve("tools.aot").toFile().length()).isGreaterThan(1 << 20);
       try (Stream<Path> files = Files.list(cache)) {
         assertThat(files).hasSize(3);
       }
       // The caches move with the installation, so nothing may refer to the old path.
-      Path moved = Files.move(home, home.resolveSibling("elsewhere"));
-      mosey.run(moved.resolve("bin/mosixd") + "", "start").ok();
-      String jar = moved.resolve("share/examples/mosey-examples.jar").toString();
+      Path movedHome = Files.move(home, home.resolveSibling("elsewhere"));
+      mosey.run(movedHome.resolve("bin/mosixd") + "", "start").ok();
+      String jar = movedHome.resolve("share/examples/mosey-examples.jar").toString();
       String queens = "dev.mosey.examples.Queens";
       List<String> submit = List.of("submit", "--wait", "--jar", jar, "--class", queens, "--", "6");
-      List<String> words = new ArrayList<>(List.of(moved.resolve("bin/mosq") + ""));
-      words.addAll(submit);
-      mosey.run(words.toArray(String[]::new)).ok();
+      List<String> command = new ArrayList<>(List.of(movedHome.resolve("bin/mosq") + ""));
+      command.addAll(submit);
+      mosey.run(command.toArray(String[]::new)).ok();
       assertThat(mosey.logs()).doesNotContain("event=weak-supervision");
     }
   }
 
   @Test
-  void everyProgramHasAManualPageAndCompletions() throws IOException {
-    List<String> programs = names(original.resolve("bin"));
+  void everyProgramHasManPageAndCompletions() throws IOException {
+    List<String> programs = fileNames(original.resolve("bin"));
     // the targets of the other programs' links
     programs.removeAll(List.of("launch", "mosey-front"));
     assertThat(programs).contains("mosq", "mosmigrate", "mosd");
-    assertThat(names(original.resolve("share/man/man1")))
+    assertThat(fileNames(original.resolve("share/man/man1")))
         .containsExactlyElementsOf(programs.stream().map(name -> name + ".1").toList());
-    assertThat(names(original.resolve("share/slurm/man/man1")))
+    assertThat(fileNames(original.resolve("share/slurm/man/man1")))
         .containsExactlyElementsOf(
-            names(original.resolve("share/slurm/bin")).stream().map(name -> name + ".1").toList());
+            fileNames(original.resolve("share/slurm/bin")).stream()
+                .map(name -> name + ".1")
+                .toList());
     Path completions = original.resolve("share/completions");
-    assertThat(names(completions.resolve("bash"))).containsExactlyElementsOf(programs);
-    assertThat(names(completions.resolve("zsh")))
+    assertThat(fileNames(completions.resolve("bash"))).containsExactlyElementsOf(programs);
+    assertThat(fileNames(completions.resolve("zsh")))
         .containsExactlyElementsOf(programs.stream().map(name -> "_" + name).toList());
-    assertThat(names(completions.resolve("fish")))
+    assertThat(fileNames(completions.resolve("fish")))
         .containsExactlyInAnyOrderElementsOf(
             programs.stream().map(name -> name + ".fish").toList());
   }
 
-  private static List<String> names(Path folder) throws IOException {
+  private static List<String> fileNames(Path folder) throws IOException {
     try (Stream<Path> files = Files.list(folder)) {
       return new ArrayList<>(files.map(file -> file.getFileName().toString()).sorted().toList());
     }
   }
 
   @Test
-  void theSettingsOfANodeAreThereToBeReadWithTheirDefaults() throws IOException {
+  void shipsReferenceConfigurationWithDefaults() throws IOException {
     Path reference = original.resolve("conf/reference.conf");
     assertThat(ConfigFactory.parseFile(reference.toFile()).getConfig("mosd").root().keySet())
         .as("settings, including those from included files")
         .contains("slots", "stream", "store");
-    assertThat(unpacked.run("mosconf", "--set", "slots").err())
+    assertThat(installation.run("mosconf", "--set", "slots").err())
         .contains(
             "hint: see "
-                + unpacked.programs().resolveSibling("conf/reference.conf")
+                + installation.binDirectory().resolveSibling("conf/reference.conf")
                 + " for all settings");
   }
 
   @Test
-  void noLibraryIsThereInTwoVersions() throws IOException {
+  void containsOneVersionOfEachLibrary() throws IOException {
     Path lib = original.resolve("lib");
-    List<String> jars = names(lib);
-    jars.addAll(names(lib.resolve("node")));
+    List<String> jars = fileNames(lib);
+    jars.addAll(fileNames(lib.resolve("node")));
     assertThat(jars.stream().filter(name -> name.endsWith(".jar")))
         .hasSizeGreaterThan(20)
         .extracting(name -> name.replaceFirst("-\\d[0-9.]*(-SNAPSHOT)?", ""))
@@ -156,12 +161,12 @@ class ArchiveIT {
   }
 
   @Test
-  void cachesThatCannotBeMadeAreNoFailure() throws IOException {
+  void unwritableCacheDirectoryIsOnlyWarning() throws IOException {
     try (Installation mosey = new Installation()) {
       Path home = copy(mosey);
       Files.writeString(home.resolve("lib/cache"), "a file where the folder belongs");
-      Said said = mosey.run(home.resolve("libexec/make-caches").toString()).ok();
-      assertThat(said.err()).contains("cannot write to").hasLineCount(1);
+      CommandResult result = mosey.run(home.resolve("libexec/make-caches").toString()).ok();
+      assertThat(result.err()).contains("cannot write to").hasLineCount(1);
     }
   }
 }

@@ -2,7 +2,7 @@ package dev.mosey.deploy;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mosey.deploy.Installation.Said;
+import dev.mosey.deploy.Installation.CommandResult;
 import dev.mosey.program.Context;
 import dev.mosey.program.Program;
 import dev.mosey.program.Step;
@@ -31,7 +31,12 @@ class BadProgramsIT {
     jar = mosey.folder().resolve("bad.jar");
     try (JarOutputStream out = new JarOutputStream(Files.newOutputStream(jar))) {
       for (Class<?> type :
-          List.of(Third.class, Third.At.class, Secret.class, Secret.Held.class, Neither.class)) {
+          List.of(
+              FailingProgram.class,
+              FailingProgram.StepCount.class,
+              UnserializableProgram.class,
+              UnserializableProgram.ThreadState.class,
+              NotAProgram.class)) {
         String name = type.getName().replace('.', '/') + ".class";
         out.putNextEntry(new JarEntry(name));
         try (InputStream code = type.getClassLoader().getResourceAsStream(name)) {
@@ -47,27 +52,27 @@ class BadProgramsIT {
   }
 
   /** Fails in its third step. */
-  public static final class Third implements Program<Third.At> {
+  public static final class FailingProgram implements Program<FailingProgram.StepCount> {
     /** The number of completed steps. */
-    public record At(int steps) {}
+    public record StepCount(int steps) {}
 
     @Override
-    public Class<At> stateType() {
-      return At.class;
+    public Class<StepCount> stateType() {
+      return StepCount.class;
     }
 
     @Override
-    public At start(List<String> arguments, Context context) {
+    public StepCount start(List<String> arguments, Context context) {
       context.println("begins");
-      return new At(0);
+      return new StepCount(0);
     }
 
     @Override
-    public Step<At> step(At at, Context context) {
-      if (at.steps() == 2) {
+    public Step<StepCount> step(StepCount state, Context context) {
+      if (state.steps() == 2) {
         throw new IllegalStateException("the third step fails");
       }
-      return Step.next(new At(at.steps() + 1));
+      return Step.next(new StepCount(state.steps() + 1));
     }
   }
 
@@ -75,57 +80,58 @@ class BadProgramsIT {
    * Has a state that cannot be serialized. Runs until the file "stop" exists in the working
    * directory.
    */
-  public static final class Secret implements Program<Secret.Held> {
+  public static final class UnserializableProgram
+      implements Program<UnserializableProgram.ThreadState> {
     /** Holds a thread, which cannot be serialized. */
-    public record Held(Thread thread) {}
+    public record ThreadState(Thread thread) {}
 
     @Override
-    public Class<Held> stateType() {
-      return Held.class;
+    public Class<ThreadState> stateType() {
+      return ThreadState.class;
     }
 
     @Override
-    public Held start(List<String> arguments, Context context) {
-      return new Held(Thread.currentThread());
+    public ThreadState start(List<String> arguments, Context context) {
+      return new ThreadState(Thread.currentThread());
     }
 
     @Override
-    public Step<Held> step(Held held, Context context) throws Exception {
+    public Step<ThreadState> step(ThreadState state, Context context) throws Exception {
       // sleeps because a program that only waits should not burn a core
       Thread.sleep(20);
-      return Files.exists(Path.of("stop")) ? Step.done(0) : Step.next(held);
+      return Files.exists(Path.of("stop")) ? Step.done(0) : Step.next(state);
     }
   }
 
   /** Does not implement {@link Program}. */
-  public static final class Neither {}
+  public static final class NotAProgram {}
 
-  private static Said submit(String type) {
-    return mosey.run("mosq", "submit", "--wait", "--jar", jar.toString(), "--class", type);
+  private static CommandResult submit(String className) {
+    return mosey.run("mosq", "submit", "--wait", "--jar", jar.toString(), "--class", className);
   }
 
   @Test
-  void aJarWithoutTheClassIs126AndSaysWhichClassIsMissing() {
-    Said said = submit("no.such.Program");
-    assertThat(said.status()).isEqualTo(126);
-    String id = said.out().strip();
+  void missingClassExits126AndIsNamedInError() {
+    CommandResult result = submit("no.such.Program");
+    assertThat(result.status()).isEqualTo(126);
+    String id = result.out().strip();
     assertThat(mosey.run("mosq", "logs", "--stderr", id).ok().out())
         .contains("no.such.Program is not in the jar");
   }
 
   @Test
-  void aClassThatIsNoProgramIs126() {
-    Said said = submit(Neither.class.getName());
-    assertThat(said.status()).isEqualTo(126);
-    assertThat(mosey.run("mosq", "logs", "--stderr", said.out().strip()).ok().out())
+  void classThatIsNotProgramExits126() {
+    CommandResult result = submit(NotAProgram.class.getName());
+    assertThat(result.status()).isEqualTo(126);
+    assertThat(mosey.run("mosq", "logs", "--stderr", result.out().strip()).ok().out())
         .contains("does not implement dev.mosey.program.Program");
   }
 
   @Test
-  void aClassThatThrowsInItsThirdStepFailsWithItsOwnTrace() {
-    Said said = submit(Third.class.getName());
-    assertThat(said.status()).isEqualTo(1);
-    String id = said.out().strip();
+  void throwingProgramFailsWithOwnStackTrace() {
+    CommandResult result = submit(FailingProgram.class.getName());
+    assertThat(result.status()).isEqualTo(1);
+    String id = result.out().strip();
     assertThat(mosey.state(id)).isEqualTo("failed");
     assertThat(mosey.run("mosq", "logs", id).ok().out()).isEqualTo("begins\n");
     assertThat(mosey.run("mosq", "logs", "--stderr", id).ok().out())
@@ -134,7 +140,7 @@ class BadProgramsIT {
   }
 
   @Test
-  void aStateThatDoesNotSerialiseRunsOnAndIsNotMoved() throws IOException {
+  void unserializableStateFailsMigrationButKeepsRunning() throws IOException {
     Path folder = Files.createDirectories(mosey.folder().resolve("secret"));
     String id =
         mosey
@@ -146,32 +152,32 @@ class BadProgramsIT {
                 "--jar",
                 jar.toString(),
                 "--class",
-                Secret.class.getName())
+                UnserializableProgram.class.getName())
             .ok()
             .line();
     mosey.await("the job to run", () -> mosey.state(id), "running"::equals);
-    Said said = mosey.run("migrate", id, "out");
-    assertThat(said.status()).isEqualTo(1);
-    assertThat(said.err()).startsWith("migrate: ").doesNotContain("Exception");
+    CommandResult result = mosey.run("migrate", id, "out");
+    assertThat(result.status()).isEqualTo(1);
+    assertThat(result.err()).startsWith("migrate: ").doesNotContain("Exception");
     assertThat(mosey.state(id)).isEqualTo("running");
     Files.createFile(folder.resolve("stop"));
     assertThat(mosey.run("mosq", "wait", id).status()).isZero();
   }
 
   @Test
-  void aFileThatIsNoJarIsRefusedBeforeAnythingIsSubmitted() throws IOException {
+  void rejectsInvalidJarBeforeSubmitting() throws IOException {
     Path text = Files.writeString(mosey.folder().resolve("text.jar"), "no jar");
-    Said said = mosey.run("mosq", "submit", "--jar", text.toString(), "--class", "a.B");
-    assertThat(said.status()).isIn(1, 2);
-    assertThat(said.out()).isEmpty();
-    assertThat(said.err()).startsWith("mosq: ").contains("text.jar");
+    CommandResult result = mosey.run("mosq", "submit", "--jar", text.toString(), "--class", "a.B");
+    assertThat(result.status()).isIn(1, 2);
+    assertThat(result.out()).isEmpty();
+    assertThat(result.err()).startsWith("mosq: ").contains("text.jar");
   }
 
   @Test
-  void aPortInUseIsOneLineAndAHint() throws IOException {
-    try (ServerSocket other = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      String taken = Integer.toString(other.getLocalPort());
-      Said said =
+  void portInUsePrintsOneErrorAndHint() throws IOException {
+    try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+      String usedPort = Integer.toString(socket.getLocalPort());
+      CommandResult result =
           mosey.run(
               "mosd",
               "--name",
@@ -179,12 +185,12 @@ class BadProgramsIT {
               "--port",
               "0",
               "--http-port",
-              taken,
+              usedPort,
               "--data",
               mosey.folder().resolve("beta").toString());
-      assertThat(said.status()).isEqualTo(1);
-      assertThat(said.err().lines().filter(line -> line.startsWith("mosd: "))).hasSize(1);
-      assertThat(said.err()).contains(taken).contains("hint: ").doesNotContain("\tat ");
+      assertThat(result.status()).isEqualTo(1);
+      assertThat(result.err().lines().filter(line -> line.startsWith("mosd: "))).hasSize(1);
+      assertThat(result.err()).contains(usedPort).contains("hint: ").doesNotContain("\tat ");
     }
   }
 }

@@ -3,7 +3,7 @@ package dev.mosey.deploy;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import dev.mosey.deploy.Installation.Said;
+import dev.mosey.deploy.Installation.CommandResult;
 import dev.mosey.protocol.json.Json;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -28,27 +28,28 @@ class BenchIT {
   @Test
   @Tag("long")
   @Timeout(value = 6, unit = TimeUnit.MINUTES)
-  void theQuickRunMeasuresEverythingAndKeepsIt() throws IOException {
+  void quickRunMeasuresAndSavesEveryBenchmark() throws IOException {
     try (Installation mosey = new Installation()) {
-      Instant begun = Instant.now();
+      Instant startTime = Instant.now();
       Path bench = mosey.root().resolve("deploy/bench");
-      Said said = mosey.run(Duration.ofMinutes(5), bench.toString(), "--quick").ok();
-      assertThat(said.err()).isEmpty();
+      CommandResult result = mosey.run(Duration.ofMinutes(5), bench.toString(), "--quick").ok();
+      assertThat(result.err()).isEmpty();
       Path file = mosey.root().resolve("deploy/target/bench/bench.json");
-      JsonNode result = Json.MAPPER.readTree(Files.readAllBytes(file));
-      assertThat(Instant.parse(result.path("at").asText())).isAfterOrEqualTo(begun);
-      assertThat(result.path("quick").asBoolean()).isTrue();
-      TreeMap<String, TreeSet<String>> aims = new TreeMap<>();
-      for (JsonNode figure : result.path("figures")) {
-        assertThat(figure.path("value").asDouble()).as("%s", figure).isNotNegative();
-        assertThat(said.out()).contains(figure.path("name").asText());
-        TreeSet<String> ofBench =
-            aims.computeIfAbsent(figure.path("bench").asText(), name -> new TreeSet<>());
-        if (figure.hasNonNull("aim")) {
-          ofBench.add(figure.path("aim").asText());
+      JsonNode report = Json.MAPPER.readTree(Files.readAllBytes(file));
+      assertThat(Instant.parse(report.path("at").asText())).isAfterOrEqualTo(startTime);
+      assertThat(report.path("quick").asBoolean()).isTrue();
+      TreeMap<String, TreeSet<String>> targetsByBench = new TreeMap<>();
+      for (JsonNode measurement : report.path("figures")) {
+        assertThat(measurement.path("value").asDouble()).as("%s", measurement).isNotNegative();
+        assertThat(result.out()).contains(measurement.path("name").asText());
+        TreeSet<String> targets =
+            targetsByBench.computeIfAbsent(
+                measurement.path("bench").asText(), name -> new TreeSet<>());
+        if (measurement.hasNonNull("aim")) {
+          targets.add(measurement.path("aim").asText());
         }
       }
-      assertThat(aims)
+      assertThat(targetsByBench)
           .containsOnlyKeys(
               ("spawn home size backlog crowd idle start typed pipe files throughput moves live"
                       + " list slurm balance")
@@ -63,7 +64,7 @@ class BenchIT {
 
   @Test
   @Tag("long")
-  void whoInterruptsItLeavesNoNodesBehind() throws Exception {
+  void interruptLeavesNoNodesRunning() throws Exception {
     try (Installation mosey = new Installation()) {
       Path bench = mosey.root().resolve("deploy/bench");
       ProcessBuilder builder =
@@ -74,22 +75,23 @@ class BenchIT {
       builder.environment().put("TMPDIR", mosey.folder().toString());
       Process process = builder.start();
       ProcessHandle alpha =
-          mosey.await("a node", () -> alphaBelow(mosey.folder()), Optional::isPresent).get();
+          mosey.await("a node", () -> findAlphaDaemon(mosey.folder()), Optional::isPresent).get();
       process.destroy();
       assertThat(process.waitFor(60, TimeUnit.SECONDS)).isTrue();
       // The daemon has already exited, but the machine's init process still has to reap it.
       mosey.await("the daemon to be reaped", alpha::isAlive, alive -> !alive);
-      assertThat(alphaBelow(mosey.folder())).isEmpty();
+      assertThat(findAlphaDaemon(mosey.folder())).isEmpty();
     }
   }
 
   /** Returns the daemon of the benchmark's first node, or empty if that node is not running. */
-  private static Optional<ProcessHandle> alphaBelow(Path temporary) {
-    try (DirectoryStream<Path> all = Files.newDirectoryStream(temporary, "mosey-bench-*")) {
-      for (Path bench : all) {
-        Path note = bench.resolve("mosey_key_dir/run/alpha.json");
-        if (Files.exists(note)) {
-          return ProcessHandle.of(Json.MAPPER.readTree(note.toFile()).path("pid").asLong());
+  private static Optional<ProcessHandle> findAlphaDaemon(Path tempDirectory) {
+    try (DirectoryStream<Path> directories =
+        Files.newDirectoryStream(tempDirectory, "mosey-bench-*")) {
+      for (Path bench : directories) {
+        Path runFile = bench.resolve("mosey_key_dir/run/alpha.json");
+        if (Files.exists(runFile)) {
+          return ProcessHandle.of(Json.MAPPER.readTree(runFile.toFile()).path("pid").asLong());
         }
       }
       return Optional.empty();
@@ -99,11 +101,11 @@ class BenchIT {
   }
 
   @Test
-  void aNameThatIsNoneGetsOneLineAndAHint() {
+  void unknownBenchmarkPrintsErrorAndHint() {
     try (Installation mosey = new Installation()) {
-      Said said = mosey.run(mosey.root().resolve("deploy/bench").toString(), "movse");
-      assertThat(said.status()).isEqualTo(2);
-      assertThat(said.err()).contains("no benchmark is named movse").contains("moves");
+      CommandResult result = mosey.run(mosey.root().resolve("deploy/bench").toString(), "movse");
+      assertThat(result.status()).isEqualTo(2);
+      assertThat(result.err()).contains("no benchmark is named movse").contains("moves");
     }
   }
 }

@@ -35,8 +35,8 @@ final class Browser implements AutoCloseable {
    *     during cleanup
    */
   static Browser open(Path home) {
-    Optional<File> chromium = program("chromium");
-    Optional<File> chromedriver = program("chromedriver");
+    Optional<File> chromium = findExecutable("chromium");
+    Optional<File> chromedriver = findExecutable("chromedriver");
     assumeTrue(
         chromium.isPresent() && chromedriver.isPresent() || System.getenv("MOSEY_NO_SKIP") != null,
         "no browser: chromium and chromedriver are not installed");
@@ -70,9 +70,9 @@ final class Browser implements AutoCloseable {
     return new Browser(driver);
   }
 
-  private static Optional<File> program(String name) {
+  private static Optional<File> findExecutable(String name) {
     return Stream.of(System.getenv("PATH").split(":"))
-        .map(place -> Path.of(place, name))
+        .map(directory -> Path.of(directory, name))
         .filter(Files::isExecutable)
         .findFirst()
         .map(Path::toFile);
@@ -86,7 +86,7 @@ final class Browser implements AutoCloseable {
    * Returns the uncaught script errors and Content Security Policy violations logged since the last
    * call.
    */
-  List<String> faults() {
+  List<String> scriptErrors() {
     return driver.manage().logs().get(LogType.BROWSER).getAll().stream()
         .map(Object::toString)
         .filter(line -> line.contains("Security Policy") || line.contains("Uncaught"))
@@ -104,7 +104,7 @@ final class Browser implements AutoCloseable {
         .sum();
   }
 
-  void picture(Path file) {
+  void saveScreenshot(Path file) {
     try {
       Files.write(file, driver.getScreenshotAs(OutputType.BYTES));
     } catch (IOException e) {

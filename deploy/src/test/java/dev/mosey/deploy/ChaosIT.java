@@ -3,7 +3,7 @@ package dev.mosey.deploy;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import dev.mosey.deploy.Installation.Said;
+import dev.mosey.deploy.Installation.CommandResult;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -33,42 +33,43 @@ class ChaosIT {
 
   @Test
   @Timeout(value = 9, unit = TimeUnit.MINUTES)
-  void noPromiseIsBrokenWhateverHappensToTheNodes() {
-    eachKindOfFaultOnceOn("embedded");
+  void guaranteesHoldUnderFaultsWithEmbeddedStore() {
+    assertSurvivesEveryFaultKind("embedded");
   }
 
   @Test
   @Tag("long")
   @Timeout(value = 9, unit = TimeUnit.MINUTES)
-  void norWithTheBooksInADatabase() {
-    eachKindOfFaultOnceOn("postgresql");
+  void guaranteesHoldUnderFaultsWithPostgres() {
+    assertSurvivesEveryFaultKind("postgresql");
   }
 
-  private static void eachKindOfFaultOnceOn(String store) {
+  private static void assertSurvivesEveryFaultKind(String store) {
     try (Installation mosey = new Installation()) {
       String chaos = mosey.root().resolve("deploy/chaos").toString();
       String line = chaos + " --minutes 0.3 --lease 2 --work 8 --seed 1 --store " + store;
-      Said said = mosey.run(Duration.ofMinutes(8), line.split(" "));
+      CommandResult result = mosey.run(Duration.ofMinutes(8), line.split(" "));
       assumeTrue(
-          !said.err().contains("needs PostgreSQL") || System.getenv("MOSEY_NO_SKIP") != null,
+          !result.err().contains("needs PostgreSQL") || System.getenv("MOSEY_NO_SKIP") != null,
           "PostgreSQL is not installed");
-      assertThat(said.ok().out())
+      assertThat(result.ok().out())
           .containsPattern("seed 1, " + store + ", lease 2 s: [1-9]\\d+ jobs")
           .contains(FAULTS)
           .doesNotContain("namespaces are unavailable")
           .containsPattern("halted right before [A-Z]")
           .containsPattern("lost +0\n")
           .containsPattern("doubled +0\n");
-      assertThat(said.out().contains("CRASH_DATABASE=")).isEqualTo(store.equals("postgresql"));
+      assertThat(result.out().contains("CRASH_DATABASE=")).isEqualTo(store.equals("postgresql"));
     }
   }
 
   @Test
-  void anOptionThatIsNoneGetsOneLineAndAHint() {
+  void unknownOptionPrintsErrorAndHint() {
     try (Installation mosey = new Installation()) {
-      Said said = mosey.run(mosey.root().resolve("deploy/chaos").toString(), "--minuets", "3");
-      assertThat(said.status()).isEqualTo(2);
-      assertThat(said.err())
+      CommandResult result =
+          mosey.run(mosey.root().resolve("deploy/chaos").toString(), "--minuets", "3");
+      assertThat(result.status()).isEqualTo(2);
+      assertThat(result.err())
           .contains("chaos: unknown option --minuets")
           .contains("hint: did you mean --minutes?");
     }

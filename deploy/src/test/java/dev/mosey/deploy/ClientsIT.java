@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import dev.mosey.deploy.Installation.Said;
+import dev.mosey.deploy.Installation.CommandResult;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -20,9 +20,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.ResourceLock;
 
 /** Tests unmodified third-party programs that use Mosey's tools as their shell or batch queue. */
-@ResourceLock(Installation.SHARED)
+@ResourceLock(Installation.SHARED_CLUSTER_LOCK)
 class ClientsIT {
-  private static final Duration LONG = Duration.ofSeconds(150);
+  private static final Duration TIMEOUT = Duration.ofSeconds(150);
   private static Installation mosey;
 
   @BeforeAll
@@ -35,38 +35,39 @@ class ClientsIT {
     mosey.close();
   }
 
-  private static Said shell(String line) {
-    return mosey.run(LONG, "bash", "-c", line);
+  private static CommandResult shell(String line) {
+    return mosey.run(TIMEOUT, "bash", "-c", line);
   }
 
-  private static JsonNode ended() {
+  private static JsonNode finishedJobs() {
     return mosey.json("mosq", "history", "--limit", "1000").path("items");
   }
 
   @Test
-  void makeBuildsARealProgramOverAllNodesToTheLastBit() throws IOException {
+  void makeBuildsIdenticalBinariesAcrossAllNodes() throws IOException {
     assumeTrue(shell("command -v make gcc").status() == 0, "there is no make or gcc");
-    Path kept = mosey.root().resolve("target/ci/source");
-    assumeTrue(Files.isDirectory(kept), "Debian's sources of Lua were not fetched (.ci/run does)");
+    Path sources = mosey.root().resolve("target/ci/source");
+    assumeTrue(
+        Files.isDirectory(sources), "Debian's sources of Lua were not fetched (.ci/run does)");
     String build = "make -C lua-* -s -j8 posix";
     assertThat(Files.readString(mosey.root().resolve("docs/recipes.md")))
         .contains(build + " SHELL=mosrun");
     build += " MYCFLAGS=-O0";
-    Said said =
+    CommandResult result =
         shell(
             "tar xf "
-                + kept
+                + sources
                 + "/lua5.4_*.orig.tar.gz && "
                 + build
                 + " SHELL=mosrun && lua-*/src/lua -e 'print(6 * 7)' && mv lua-*/src/lua{,c} . && "
                 + "make -C lua-* -s clean && "
                 + build
                 + " && cmp lua lua-*/src/lua && cmp luac lua-*/src/luac");
-    assertThat(said.ok().out()).contains("42");
+    assertThat(result.ok().out()).contains("42");
     // A jobserver warning would mean that the recursive make ran serially on one node.
-    assertThat(said.err()).doesNotContain("jobserver");
+    assertThat(result.err()).doesNotContain("jobserver");
     Set<String> hosts = new TreeSet<>();
-    for (JsonNode job : ended()) {
+    for (JsonNode job : finishedJobs()) {
       String line = job.path("command").toString();
       assertThat(line).doesNotContain("make ");
       if (line.contains("-std=gnu99")) {
@@ -77,13 +78,13 @@ class ClientsIT {
   }
 
   @Test
-  void aLineOfAPosixMakefileEndsWithItsFirstFailure() throws IOException {
+  void posixMakefileRecipeStopsAtFirstFailure() throws IOException {
     Files.writeString(
         mosey.folder().resolve("posix.mk"),
         ".POSIX:\nall:\n\t@echo first; false; echo second\nunset:\n\t@echo $${NONE}\n");
-    Said said = shell("make -f posix.mk SHELL=mosrun");
-    assertThat(said.out()).isEqualTo("first\n");
-    assertThat(said.status()).isEqualTo(2);
+    CommandResult result = shell("make -f posix.mk SHELL=mosrun");
+    assertThat(result.out()).isEqualTo("first\n");
+    assertThat(result.status()).isEqualTo(2);
     assertThat(shell("make -f posix.mk SHELL=mosrun .SHELLFLAGS=-euc unset").err())
         .contains("NONE");
     assertThat(
@@ -92,7 +93,7 @@ class ClientsIT {
   }
 
   @Test
-  void xargsAndParallelHaveTheStatusOfEachOfManyProgramsThatFailInTheirWays() throws IOException {
+  void xargsAndParallelSeeEveryExitStatus() throws IOException {
     Files.writeString(
         mosey.folder().resolve("one"),
         """
@@ -100,59 +101,67 @@ class ClientsIT {
         [ $1 -ne 77 ] || kill -TERM $$
         echo $1
         """);
-    Said said =
+    CommandResult result =
         shell(
             "seq 200 | xargs -P8 -n1 mosrun sh ./one >printed; echo $?;"
                 + " sort -n printed | cmp - <(seq 200 | awk '$1 % 10 && $1 != 77') && echo all");
-    assertThat(said.out()).as(said.err()).isEqualTo("123\nall\n");
+    assertThat(result.out()).as(result.err()).isEqualTo("123\nall\n");
     assertThat(shell("seq 5 | xargs -n1 mosrun sh -c 'exit 255'").status()).isEqualTo(124);
     assumeTrue(shell("command -v parallel").status() == 0, "there is no GNU parallel");
-    Said many =
+    CommandResult parallelResult =
         shell(
             "parallel -k -j8 --joblog log mosrun sh ./one ::: $(seq 70 90) | tr '\\n' ' ';"
                 + " echo ${PIPESTATUS[0]}; awk 'NR > 1 && $7 {print $7}' log | sort | uniq -c");
-    assertThat(many.out().replaceAll(" +", " "))
+    assertThat(parallelResult.out().replaceAll(" +", " "))
         .isEqualTo("71 72 73 74 75 76 78 79 81 82 83 84 85 86 87 88 89 4\n 1 143\n 3 9\n");
-    Said halted =
+    CommandResult haltResult =
         shell("seq 50 | parallel -j4 --halt now,fail=1 --joblog log mosrun sh ./one; echo $?");
-    assertThat(halted.out().lines().toList()).contains("9").doesNotContain("50");
+    assertThat(haltResult.out().lines().toList()).contains("9").doesNotContain("50");
   }
 
   @Test
-  void aGigabyteComesThroughAPipelineUnchanged() {
+  void pipesOneGigabyteUnchanged() {
     // Each block starts with its number, so lost, duplicated or reordered blocks are detected.
-    Said said =
+    CommandResult result =
         shell(
             "head -c 50000000 /dev/urandom >block; all() { for i in {1..20}; do echo $i; cat block;"
                 + " done; }; all | mosrun -r beta cat | cmp - <(all) && echo same; rm block");
-    assertThat(said.ok().line()).as(said.err()).isEqualTo("same");
+    assertThat(result.ok().line()).as(result.err()).isEqualTo("same");
   }
 
   @Test
-  void whoWritesStandsStillWhileNobodyReads() {
-    String many = "dd if=/dev/zero bs=65536 count=1500 status=none";
+  void writerBlocksUntilReaderReads() {
+    String writer = "dd if=/dev/zero bs=65536 count=1500 status=none";
     // sleeps because there is no event that shows that the writer stays blocked
-    String late = "sleep 2; [ ! -e all ] || echo nobody stood still; wc -c; rm all";
-    assertThat(shell("mosrun -r beta sh -c '" + many + "; echo >all' | (" + late + ")").ok().line())
+    String slowReader = "sleep 2; [ ! -e all ] || echo nobody stood still; wc -c; rm all";
+    assertThat(
+            shell("mosrun -r beta sh -c '" + writer + "; echo >all' | (" + slowReader + ")")
+                .ok()
+                .line())
         .isEqualTo("98304000");
-    assertThat(shell("(" + many + "; echo >all) | mosrun -r beta sh -c '" + late + "'").ok().line())
+    assertThat(
+            shell("(" + writer + "; echo >all) | mosrun -r beta sh -c '" + slowReader + "'")
+                .ok()
+                .line())
         .isEqualTo("98304000");
   }
 
   @Test
-  void whoWritesStandsStillAlsoWhereWhatItWritesGoesThroughTheNodes() {
+  void writerBlocksWhenStreamsAreRelayedThroughNodes() {
     // A detached program never inherits its client's pipes.
     String run = "mosrun --detach -r beta sh -c ";
-    String many = "seq 4000000; echo >all";
+    String writer = "seq 4000000; echo >all";
     // sleeps because there is no event that shows that the writer stays blocked
-    String late = "sleep 2; [ ! -e all ] || echo nobody stood still; cksum; rm all";
-    String sum = shell("seq 4000000 | cksum").ok().line();
-    assertThat(shell(run + "'" + many + "' | (" + late + ")").ok().line()).isEqualTo(sum);
-    assertThat(shell("(" + many + ") | " + run + "'" + late + "'").ok().line()).isEqualTo(sum);
+    String slowReader = "sleep 2; [ ! -e all ] || echo nobody stood still; cksum; rm all";
+    String checksum = shell("seq 4000000 | cksum").ok().line();
+    assertThat(shell(run + "'" + writer + "' | (" + slowReader + ")").ok().line())
+        .isEqualTo(checksum);
+    assertThat(shell("(" + writer + ") | " + run + "'" + slowReader + "'").ok().line())
+        .isEqualTo(checksum);
   }
 
   @Test
-  void aPipelineEndsWhenItsReaderHasEnough() {
+  void pipelineEndsWhenReaderExits() {
     assertThat(shell("mosrun -r beta yes | head -1; echo ${PIPESTATUS[@]}").out())
         .isEqualTo("y\n141 0\n");
     assertThat(shell("yes | mosrun -r beta head -1; echo ${PIPESTATUS[@]}").out())
@@ -164,24 +173,25 @@ class ClientsIT {
   }
 
   @Test
-  void aStreamThatTheCallerClosedStaysClosed() {
-    Said said =
+  void streamClosedByCallerStaysClosed() {
+    CommandResult result =
         shell("mosrun cat <&-; echo $?; mosrun sh -c 'echo no >&2; echo yes' 2>&-; echo $?");
-    assertThat(said.out()).isEqualTo("0\nyes\n0\n");
-    assertThat(said.err()).isEmpty();
-    Said without = shell("export MOSEY_NO_SERVER=1; mosrun cat <&-; echo $?; mosq list >&-");
-    assertThat(without.out()).isEqualTo("0\n");
+    assertThat(result.out()).isEqualTo("0\nyes\n0\n");
+    assertThat(result.err()).isEmpty();
+    CommandResult noServerResult =
+        shell("export MOSEY_NO_SERVER=1; mosrun cat <&-; echo $?; mosq list >&-");
+    assertThat(noServerResult.out()).isEqualTo("0\n");
     for (String server : List.of("", "MOSEY_NO_SERVER=1 ")) {
-      for (String nowhere : List.of(">&-", ">/dev/full")) {
-        Said lost = shell(server + "mosrun echo lost " + nowhere);
-        assertThat(lost.status()).as(server + nowhere).isNotZero();
+      for (String redirection : List.of(">&-", ">/dev/full")) {
+        CommandResult failedWrite = shell(server + "mosrun echo lost " + redirection);
+        assertThat(failedWrite.status()).as(server + redirection).isNotZero();
       }
     }
   }
 
   @Test
-  void aShellUsesItAsAnyOtherProgram() {
-    Said said =
+  void mosrunBehavesLikeLocalCommandInShell() {
+    CommandResult result =
         shell(
             """
             x=$(mosrun -r beta echo a b); echo "[$x]"
@@ -202,8 +212,8 @@ class ClientsIT {
             nohup mosrun echo hup 2>/dev/null
             mosrun -r beta sh -c 'mosrun -r gamma sh -c "cat; echo \\$MOSEY_HOST"' <<<inner
             """);
-    assertThat(said.out())
-        .as(said.err())
+    assertThat(result.out())
+        .as(result.err())
         .isEqualTo(
             """
             [a b]
@@ -231,7 +241,7 @@ class ClientsIT {
   }
 
   @Test
-  void aScriptForSlurmRunsAsItIsAndItsFileGrowsMeanwhile() throws IOException {
+  void slurmScriptRunsUnchangedAndStreamsToOutputFile() throws IOException {
     Files.writeString(
         mosey.folder().resolve("slurm.sh"),
         """
@@ -242,7 +252,7 @@ class ClientsIT {
         srun -n 2 sh -c 'echo $SLURM_PROCID' | sort
         exit $((SLURM_ARRAY_TASK_ID == 4))
         """);
-    Said said =
+    CommandResult result =
         shell(
             """
             PATH=%s:$PATH
@@ -251,14 +261,14 @@ class ClientsIT {
             squeue -h -j $id -o %%i:%%t | sed s/$id//; touch go; mosq wait $id >wait
             sacct -nP -j $id -o JobID,State,ExitCode | sed s/$id//; cat sweep-${id}_4.txt
             """
-                .formatted(mosey.programs().resolveSibling("share/slurm/bin")));
-    assertThat(said.out())
-        .as(said.err())
+                .formatted(mosey.binDirectory().resolveSibling("share/slurm/bin")));
+    assertThat(result.out())
+        .as(result.err())
         .isEqualTo("_3:R\n_4:R\n_3|COMPLETED|0:0\n_4|FAILED|1:0\nout\nerr\n0\n1\n");
   }
 
   @Test
-  void exceedingTheRequestedMemoryIsOutOfMemoryForSlurm() throws IOException {
+  void sacctReportsOutOfMemoryWhenRequestIsExceeded() throws IOException {
     Files.writeString(
         mosey.folder().resolve("greedy.sh"),
         """
@@ -266,16 +276,16 @@ class ClientsIT {
         #SBATCH --mem=30M -o /dev/null
         exec python3 -c 'import time; data = b"x" * (200 << 20); time.sleep(100)'
         """);
-    Said said =
+    CommandResult result =
         shell(
             """
             PATH=%s:$PATH
             id=$(sbatch --parsable greedy.sh); mosq wait $id >/dev/null 2>&1
             sacct -nP -j $id -o State; mosq show --json $id | grep -o '"cause": *"[a-z_]*"'
             """
-                .formatted(mosey.programs().resolveSibling("share/slurm/bin")));
-    assertThat(said.out().replace(" ", "").lines())
-        .as(said.err())
+                .formatted(mosey.binDirectory().resolveSibling("share/slurm/bin")));
+    assertThat(result.out().replace(" ", "").lines())
+        .as(result.err())
         .containsExactly(
             "OUT_OF_MEMORY", "\"cause\":\"memory_limit\"", "\"cause\":\"memory_limit\"");
   }
@@ -285,7 +295,7 @@ class ClientsIT {
    * directory, then polls squeue and the exit status file.
    */
   @Test
-  void nextflowFindsWhatItExpectsOfSlurm() throws IOException {
+  void slurmCommandsBehaveAsNextflowExpects() throws IOException {
     Files.writeString(
         mosey.folder().resolve("wrapper"),
         """
@@ -312,7 +322,7 @@ class ClientsIT {
         wait $pid || status=$?
         wait $first $second
         """);
-    Said said =
+    CommandResult result =
         shell(
             """
             PATH=%s:$PATH
@@ -333,24 +343,24 @@ class ClientsIT {
             for i in a b c; do echo $i $(cat work/$i/.exitcode); done
             sort work/a/.command.log
             """
-                .formatted(mosey.programs().resolveSibling("share/slurm/bin")));
-    assertThat(said.out()).as(said.err()).isEqualTo("a 0\nb 5\nc 143\nerr\nout\n");
+                .formatted(mosey.binDirectory().resolveSibling("share/slurm/bin")));
+    assertThat(result.out()).as(result.err()).isEqualTo("a 0\nb 5\nc 143\nerr\nout\n");
   }
 
   @Test
   @Tag("long")
-  void submititAndDaskTakeItForSlurm() {
+  void submititAndDaskWorkWithSlurmCommands() {
     String python = System.getProperty("mosey.python", "python3");
     assumeTrue(
         mosey.run(python, "-c", "import submitit, dask_jobqueue").status() == 0,
         "there is no submitit or dask-jobqueue");
-    Path commands = mosey.programs().resolveSibling("share/slurm/bin");
+    Path commands = mosey.binDirectory().resolveSibling("share/slurm/bin");
     Path test = mosey.root().resolve("deploy/src/test/python/slurm_clients_test.py");
     assertThat(shell("PATH=%s:$PATH %s %s".formatted(commands, python, test)).ok().err())
         .contains("\nOK\n");
   }
 
-  private static final String RULES =
+  private static final String SNAKEFILE =
       """
       PARTS = ["a", "b"]
       rule all:
@@ -389,24 +399,24 @@ class ClientsIT {
    * Creates a directory with the Snakefile. Returns a shell prefix that sets {@code $run} to
    * Snakemake with Mosey's profile.
    */
-  private static String snakemake(Path folder) throws IOException {
+  private static String prepareSnakemake(Path folder) throws IOException {
     assumeTrue(shell("command -v snakemake").status() == 0, "there is no snakemake");
     Files.createDirectory(folder);
-    Files.writeString(folder.resolve("Snakefile"), RULES);
+    Files.writeString(folder.resolve("Snakefile"), SNAKEFILE);
     // With CI=true, Snakemake polls its jobs every second instead of every ten.
     return "cd "
         + folder
         + "; export CI=true PYTHONDONTWRITEBYTECODE=1; run='env --default-signal=INT snakemake"
         + " --nocolor --profile "
-        + mosey.programs().resolveSibling("share/integrations/snakemake")
+        + mosey.binDirectory().resolveSibling("share/integrations/snakemake")
         + "'; ";
   }
 
   @Test
-  void snakemakeRunsItsRulesInTheirOrderAndKnowsWhichFailed() throws IOException {
+  void snakemakeRunsRulesInOrderAndReportsFailedRule() throws IOException {
     Path folder = mosey.folder().resolve("rules");
-    Said said = shell(snakemake(folder) + "$run --keep-going all never");
-    assertThat(said.status()).as(said.err()).isEqualTo(1);
+    CommandResult result = shell(prepareSnakemake(folder) + "$run --keep-going all never");
+    assertThat(result.status()).as(result.err()).isEqualTo(1);
     assertThat(Files.readAllLines(folder.resolve("report")))
         .isEqualTo(List.of("1002", "alpha", "1002", "alpha"));
     try (Stream<Path> files = Files.list(folder)) {
@@ -414,34 +424,34 @@ class ClientsIT {
           .contains("left.a", "right.b")
           .doesNotContain("never", "join.a");
     }
-    assertThat(said.err()).containsOnlyOnce("Error in rule fails").contains("10 of 11 steps");
-    String id = said.err().replaceAll("(?s).*cluster_jobid: (\\S+).*", "$1");
+    assertThat(result.err()).containsOnlyOnce("Error in rule fails").contains("10 of 11 steps");
+    String id = result.err().replaceAll("(?s).*cluster_jobid: (\\S+).*", "$1");
     assertThat(mosey.run("mosq", "logs", id, "--stderr").out()).contains("oops");
     assertThat(mosey.json("mosq", "show", id).path("name").asText()).isEqualTo("fails");
   }
 
   @Test
-  void aSnakemakeThatIsInterruptedCancelsItsJobs() throws IOException {
+  void interruptedSnakemakeCancelsJobs() throws IOException {
     Path folder = mosey.folder().resolve("interrupted");
-    Said said =
+    CommandResult result =
         shell(
             "set -m; "
-                + snakemake(folder)
+                + prepareSnakemake(folder)
                 + "$run slow.1 slow.2 & until [ -e begun.1 ] && [ -e begun.2 ] &&"
                 + " [ $(cat .snakemake/log/*.log | grep -c 'with external jobid') = 2 ];"
                 + " do sleep 0.1; [ $SECONDS -lt 120 ] || { mosq list; mosq why; exit 9; } >&2;"
                 + " done; echo interrupting >&2; kill -INT -- -$!; wait $!");
-    assertThat(said.status()).as(said.err()).isEqualTo(1);
-    assertThat(said.err()).doesNotContain("Traceback").doesNotContain("failed.");
+    assertThat(result.status()).as(result.err()).isEqualTo(1);
+    assertThat(result.err()).doesNotContain("Traceback").doesNotContain("failed.");
     mosey.await(
         "both jobs to be cancelled",
         () -> {
-          int cancelled = 0;
-          for (JsonNode job : ended()) {
-            boolean it = job.path("name").asText().equals("slow");
-            cancelled += it && job.path("state").asText().equals("cancelled") ? 1 : 0;
+          int cancelledCount = 0;
+          for (JsonNode job : finishedJobs()) {
+            boolean isSlowJob = job.path("name").asText().equals("slow");
+            cancelledCount += isSlowJob && job.path("state").asText().equals("cancelled") ? 1 : 0;
           }
-          return cancelled;
+          return cancelledCount;
         },
         count -> count == 2);
   }

@@ -3,7 +3,7 @@ package dev.mosey.deploy;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import dev.mosey.deploy.Installation.Said;
+import dev.mosey.deploy.Installation.CommandResult;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
@@ -11,17 +11,18 @@ import org.junit.jupiter.api.Test;
 /** Checks that newly started nodes use the settings written by setpe and mosconf. */
 class ConfigurationIT {
   @Test
-  void aNodeOfAnotherInstallationJoinsTheSeedThatSetpeHasSet() throws Exception {
+  void nodeJoinsSeedConfiguredWithSetpe() throws Exception {
     try (Installation first = new Installation();
         Installation second = new Installation()) {
       first.run("mosixd", "start", "--name", "alpha").ok();
       JsonNode alpha = first.json("mosctl", "status").path("items").path(0);
       String address = alpha.path("address").asText().replaceFirst(".*[@/]", "");
-      String line = first.run("moskey", "invite", "--seed", address, "-o", "quiet").ok().line();
-      second.run("moskey", "join", "--no-start", line).ok();
+      String invitation =
+          first.run("moskey", "invite", "--seed", address, "-o", "quiet").ok().line();
+      second.run("moskey", "join", "--no-start", invitation).ok();
 
-      Said wrong = second.run("setpe", "-w", "nowhere");
-      assertThat(wrong.status()).isEqualTo(2);
+      CommandResult invalidResult = second.run("setpe", "-w", "nowhere");
+      assertThat(invalidResult.status()).isEqualTo(2);
       assertThat(second.run("setpe", "-o", "quiet").ok().line()).isEmpty();
       second.run("setpe", "-w", address).ok();
       assertThat(second.run("setpe", "-o", "quiet").ok().line()).isEqualTo(address);
@@ -34,20 +35,23 @@ class ConfigurationIT {
       assertThat(second.json("mosctl", "status").path("items")).hasSize(2);
       assertThat(first.json("mosctl", "status").path("items")).hasSize(2);
 
-      Said off = second.run("setpe", "-off").ok();
-      assertThat(off.err()).contains("run 'mosixd restart' to apply the new list to beta");
+      CommandResult offResult = second.run("setpe", "-off").ok();
+      assertThat(offResult.err()).contains("run 'mosixd restart' to apply the new list to beta");
       assertThat(second.run("setpe", "-o", "quiet").ok().line()).isEmpty();
     }
   }
 
   @Test
-  void aNodeIsStartedAsMosconfHasWrittenIt() throws Exception {
+  void nodeStartsWithSettingsWrittenByMosconf() throws Exception {
     try (Installation mosey = new Installation()) {
       Path file = Path.of(mosey.environment().get("MOSEY_KEY_DIR"), "mosd.conf");
-      String[] twoFaults = {"mosconf", "--slots", "many", "--role", "boss", "--label", "fast"};
-      Said wrong = mosey.run(twoFaults);
-      assertThat(wrong.status()).isEqualTo(1);
-      assertThat(wrong.err().lines().filter(line -> line.startsWith("mosconf: "))).hasSize(2);
+      String[] commandWithTwoErrors = {
+        "mosconf", "--slots", "many", "--role", "boss", "--label", "fast"
+      };
+      CommandResult invalidResult = mosey.run(commandWithTwoErrors);
+      assertThat(invalidResult.status()).isEqualTo(1);
+      assertThat(invalidResult.err().lines().filter(line -> line.startsWith("mosconf: ")))
+          .hasSize(2);
       assertThat(file).doesNotExist();
 
       Files.writeString(mosey.folder().resolve("freeze.conf"), "/images\n0 1 6 4\n");

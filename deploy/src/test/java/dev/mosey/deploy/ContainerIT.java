@@ -2,7 +2,7 @@ package dev.mosey.deploy;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mosey.deploy.Installation.Said;
+import dev.mosey.deploy.Installation.CommandResult;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -22,7 +22,7 @@ import org.yaml.snakeyaml.Yaml;
  * volumes.
  */
 class ContainerIT {
-  private static final Pattern IN_IMAGE = Pattern.compile("/opt/mosey/([^\\s\"\\],:]+)");
+  private static final Pattern IMAGE_PATH = Pattern.compile("/opt/mosey/([^\\s\"\\],:]+)");
 
   private final Path root = Path.of(System.getProperty("mosey.root"));
   private final Path distribution = root.resolve("deploy/target/mosey");
@@ -30,27 +30,27 @@ class ContainerIT {
   private final Map<String, Map<String, Object>> services = services();
 
   @Test
-  void everyInstructionIsOneAndEveryPathIsInTheDistribution() {
+  void instructionsAreValidAndPathsExistInDistribution() {
     assertThat(instructions)
         .allMatch(
             line ->
                 line.matches(
                     "(FROM|RUN|COPY|ENV|USER|WORKDIR|VOLUME|EXPOSE|HEALTHCHECK|STOPSIGNAL"
                         + "|ENTRYPOINT) .+"));
-    Matcher path = IN_IMAGE.matcher(String.join("\n", instructions));
-    int paths = 0;
+    Matcher path = IMAGE_PATH.matcher(String.join("\n", instructions));
+    int pathCount = 0;
     while (path.find()) {
       assertThat(distribution.resolve(path.group(1))).exists();
-      paths++;
+      pathCount++;
     }
-    assertThat(paths).isGreaterThanOrEqualTo(3);
+    assertThat(pathCount).isGreaterThanOrEqualTo(3);
     assertThat(instruction("USER")).isNotEqualTo("root");
     assertThat(instructions.indexOf("USER " + instruction("USER")))
         .isLessThan(instructions.indexOf("ENTRYPOINT " + instruction("ENTRYPOINT")));
   }
 
   @Test
-  void composeBuildsFromTheDistributionAndWaitsForTheDrain() {
+  void composeBuildsFromDistributionAndWaitsForDrain() {
     assertThat(services).containsOnlyKeys("alpha", "beta", "gamma");
     Path compose = root.resolve("deploy/container");
     services.forEach(
@@ -67,7 +67,7 @@ class ContainerIT {
   }
 
   @Test
-  void itsCommandsFormAClusterOfThreeThatIsHealthyAndStopsWithStatusZero() throws IOException {
+  void servicesFormHealthyClusterAndStopCleanly() throws IOException {
     try (Installation mosey = new Installation()) {
       Path script = mosey.folder().resolve("compose.sh");
       Files.write(script, script(mosey.folder()));
@@ -77,12 +77,12 @@ class ContainerIT {
       }
       command.addAll(List.of("--mount", "--net", "--uts", "--pid", "--fork", "--kill-child"));
       command.addAll(List.of("--mount-proc", "sh", "-e", script.toString()));
-      Said said = mosey.run(Duration.ofMinutes(2), command.toArray(String[]::new));
-      String all = said.out() + said.err();
-      assertThat(all).contains("alpha ended with 0", "beta ended with 0", "gamma ended with 0");
-      assertThat(all).contains("healthy: alpha", "healthy: beta", "healthy: gamma");
-      assertThat(all).containsPattern("(beta|gamma) is up in a cluster of 3, https://");
-      assertThat(all).contains("ran on its volume").doesNotContain("warning:");
+      CommandResult result = mosey.run(Duration.ofMinutes(2), command.toArray(String[]::new));
+      String output = result.out() + result.err();
+      assertThat(output).contains("alpha ended with 0", "beta ended with 0", "gamma ended with 0");
+      assertThat(output).contains("healthy: alpha", "healthy: beta", "healthy: gamma");
+      assertThat(output).containsPattern("(beta|gamma) is up in a cluster of 3, https://");
+      assertThat(output).contains("ran on its volume").doesNotContain("warning:");
     }
   }
 
@@ -105,10 +105,14 @@ class ContainerIT {
       String lib = folder + "/lib-" + name;
       lines.add("mkdir -p " + lib + "/mosey " + lib + "/mosey-key");
       lines.add("mount --bind " + folder + "/volume-key " + lib + "/mosey-key");
-      String inside =
+      String containerCommand =
           "hostname %s; mount --rbind %s /var/lib; exec env -i %s %s"
-              .formatted(name, lib, environment(name), here(word(instruction("ENTRYPOINT"))));
-      lines.add("unshare --uts --mount sh -c '" + inside + "' &");
+              .formatted(
+                  name,
+                  lib,
+                  environment(name),
+                  toLocalPath(executableOf(instruction("ENTRYPOINT"))));
+      lines.add("unshare --uts --mount sh -c '" + containerCommand + "' &");
       lines.add(name + "=$!; n=0");
       String check = instruction("HEALTHCHECK").replaceFirst(".*? CMD ", "");
       lines.add("until env -i " + environment(name) + " sh -c '" + check + "' 2>/dev/null; do");
@@ -149,17 +153,17 @@ class ContainerIT {
         .forEach((name, value) -> environment.put(name.toString(), value.toString()));
     environment.put("JAVA_HOME", System.getProperty("java.home"));
     environment.put("PATH", System.getenv("PATH"));
-    StringBuilder words = new StringBuilder();
-    environment.forEach((name, value) -> words.append(name + "=\"" + value + "\" "));
-    return words.toString();
+    StringBuilder assignments = new StringBuilder();
+    environment.forEach((name, value) -> assignments.append(name + "=\"" + value + "\" "));
+    return assignments.toString();
   }
 
-  private String here(String path) {
+  private String toLocalPath(String path) {
     return path.replace("/opt/mosey", distribution.toString());
   }
 
   /** Returns the only element of an instruction in exec form. */
-  private static String word(String execForm) {
+  private static String executableOf(String execForm) {
     assertThat(execForm).matches("\\[\"[^\"]+\"]");
     return execForm.substring(2, execForm.length() - 2);
   }

@@ -2,7 +2,7 @@ package dev.mosey.deploy;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mosey.deploy.Installation.Said;
+import dev.mosey.deploy.Installation.CommandResult;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -17,12 +17,12 @@ import org.junit.jupiter.api.Timeout;
 /** Runs the demo end to end, as the README's first command does. */
 @Order(1) // Starts first because this is one of the slowest classes.
 class DemoIT {
-  private static final Pattern JOB =
+  private static final Pattern JOB_ROW =
       Pattern.compile(
           "alpha\\.\\d+ +(?<name>[a-z]+) +(?<tasks>\\d+)  (?<hosts>[a-z]+ \\d+(, [a-z]+ \\d+)*) +"
               + "(?<moves>\\d+) +(?<restarts>\\d+) +(?<cpu>[\\d.]+) +(?<took>[\\d.]+)");
 
-  private static final Pattern MOVE =
+  private static final Pattern MIGRATION_ROW =
       Pattern.compile("alpha\\.\\d+(\\.\\d+)? +[a-z]+ -> [a-z]+ +\\d+  .+");
 
   private static int number(Matcher row, String group) {
@@ -31,35 +31,37 @@ class DemoIT {
 
   @Test
   @Timeout(value = 10, unit = TimeUnit.MINUTES)
-  void theDemoReturnsEveryResultAfterMovesAndTheLossOfANode() {
+  void demoReturnsAllResultsAfterMigrationsAndNodeLoss() {
     try (Installation mosey = new Installation()) {
-      Said said = mosey.run(Duration.ofMinutes(9), mosey.root().resolve("deploy/demo").toString());
-      assertThat(said.status()).as("%s%n%s", said.out(), said.err()).isZero();
-      List<String> lines = said.out().lines().toList();
-      assertThat(said.err()).isEmpty();
+      CommandResult result =
+          mosey.run(Duration.ofMinutes(9), mosey.root().resolve("deploy/demo").toString());
+      assertThat(result.status()).as("%s%n%s", result.out(), result.err()).isZero();
+      List<String> lines = result.out().lines().toList();
+      assertThat(result.err()).isEmpty();
       assertThat(lines.getFirst()).contains("on three simulated machines that share no files");
       assertThat(lines).anyMatch(line -> line.contains("3 nodes are up: alpha, beta, gamma"));
       assertThat(lines).anyMatch(line -> line.contains("killed gamma with SIGKILL"));
       assertThat(lines.getLast()).matches("all (\\d+) results correct");
-      int results = Integer.parseInt(lines.getLast().replaceAll("\\D", ""));
+      int resultCount = Integer.parseInt(lines.getLast().replaceAll("\\D", ""));
       // Columns: ID NAME TASKS ENDED-ON MOVES RESTARTS CPU TOOK. Expect three jobs and one result
       // per task.
       Map<String, Matcher> jobs = new TreeMap<>();
       for (String line : lines) {
-        Matcher row = JOB.matcher(line);
+        Matcher row = JOB_ROW.matcher(line);
         if (row.matches()) {
           jobs.put(row.group("name"), row);
         }
       }
       assertThat(jobs).containsOnlyKeys("compress", "pipeline", "queens");
       assertThat(jobs.values().stream().mapToInt(row -> number(row, "tasks")).sum())
-          .isEqualTo(results);
+          .isEqualTo(resultCount);
       assertThat(number(jobs.get("queens"), "moves")).isPositive();
       assertThat(number(jobs.get("pipeline"), "moves")).isGreaterThanOrEqualTo(2);
       assertThat(number(jobs.get("pipeline"), "restarts")).isPositive();
       assertThat(jobs.values()).allMatch(row -> Double.parseDouble(row.group("took")) > 0);
       int moves = jobs.values().stream().mapToInt(row -> number(row, "moves")).sum();
-      assertThat(lines.stream().filter(line -> MOVE.matcher(line).matches())).hasSize(moves);
+      assertThat(lines.stream().filter(line -> MIGRATION_ROW.matcher(line).matches()))
+          .hasSize(moves);
     }
   }
 }

@@ -23,7 +23,7 @@ class DocumentedNamesTest {
   private static final Pattern SETTING = Pattern.compile("`(mosd(?:\\.[a-z][a-z-]*)+)[` ]");
   private static final Pattern CLASS = Pattern.compile("`(?:[a-z]+/)*([A-Z][a-z]+[A-Za-z]*)`");
 
-  private static List<String> named(Path page, Pattern pattern) throws IOException {
+  private static List<String> findNames(Path page, Pattern pattern) throws IOException {
     return pattern
         .matcher(Files.readString(page))
         .results()
@@ -32,25 +32,25 @@ class DocumentedNamesTest {
   }
 
   @Test
-  void eachSettingExists() throws IOException {
+  void documentedSettingsExist() throws IOException {
     Config reference = ConfigFactory.defaultReference();
-    int checked = 0;
+    int settingCount = 0;
     List<Path> pages;
     try (Stream<Path> files = Files.list(ROOT.resolve("docs"))) {
       pages = files.filter(file -> file.toString().endsWith(".md")).toList();
     }
     for (Path page : pages) {
-      List<String> settings = named(page, SETTING);
-      checked += settings.size();
+      List<String> settings = findNames(page, SETTING);
+      settingCount += settings.size();
       assertThat(settings)
           .as(page.toString())
           .allMatch(name -> name.equals("mosd.conf") || reference.hasPathOrNull(name));
     }
-    assertThat(checked).isGreaterThan(50);
+    assertThat(settingCount).isGreaterThan(50);
   }
 
   @Test
-  void eachClassOfTheArchitectureExists() throws IOException {
+  void classesInArchitecturePageExist() throws IOException {
     Set<String> classes = new HashSet<>();
     for (String module : MODULES) {
       try (Stream<Path> files = Files.walk(ROOT.resolve(module).resolve("src"))) {
@@ -60,7 +60,7 @@ class DocumentedNamesTest {
             .forEach(name -> classes.add(name.substring(0, name.length() - ".java".length())));
       }
     }
-    assertThat(named(ROOT.resolve("docs/architecture.md"), CLASS))
+    assertThat(findNames(ROOT.resolve("docs/architecture.md"), CLASS))
         .hasSizeGreaterThan(100)
         .allMatch(classes::contains);
   }

@@ -2,7 +2,7 @@ package dev.mosey.deploy;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mosey.deploy.Installation.Said;
+import dev.mosey.deploy.Installation.CommandResult;
 import dev.mosey.machines.SeparateMachines;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.ResourceLock;
 
 /** Jobs see the submitter's files on machines that share nothing. */
-@ResourceLock(TestMachines.SHARED)
+@ResourceLock(TestMachines.SHARED_MACHINES_LOCK)
 class HomeFilesIT {
   /** Changes its files in every way between two gates, and prints what it then finds. */
   private static final String CHANGE_EVERYTHING =
@@ -48,30 +48,30 @@ class HomeFilesIT {
       """;
 
   private static TestMachines mosey;
-  private static int projects;
+  private static int projectCount;
 
   private String project;
 
   @BeforeAll
-  static void giveEveryMachineItsOwnFiles() {
+  static void createPerMachineFiles() {
     mosey = TestMachines.shared();
     for (String machine : TestMachines.NODES) {
-      mosey.on(machine, "mkdir .ssh; hostname | tee .ssh/key >machine").ok();
+      mosey.runOn(machine, "mkdir .ssh; hostname | tee .ssh/key >machine").ok();
     }
   }
 
   @BeforeEach
   void createProjectOnAlpha() {
-    project = "project " + ++projects;
-    mosey.on("alpha", "mkdir '" + project + "'").ok();
+    project = "project " + ++projectCount;
+    mosey.runOn("alpha", "mkdir '" + project + "'").ok();
   }
 
-  private Said inProject(String script) {
-    return mosey.on("alpha", "cd '" + project + "' && " + script);
+  private CommandResult runInProject(String script) {
+    return mosey.runOn("alpha", "cd '" + project + "' && " + script);
   }
 
   private Path file(String name) {
-    return mosey.inHome("alpha", project + "/" + name);
+    return mosey.homeFile("alpha", project + "/" + name);
   }
 
   private void awaitFile(String name) {
@@ -79,33 +79,33 @@ class HomeFilesIT {
   }
 
   @Test
-  void anArrayRunsOnEveryMachineAmongTheSubmittersFiles() throws IOException {
+  void arrayTasksSeeSubmitterFilesOnEveryMachine() throws IOException {
     Files.writeString(
         file("task.sh"),
         "cat ~/machine >/dev/shm/$$; mv /dev/shm/$$ ../result-$MOSEY_TASK\n"
-            + Installation.untilHostsHaveOne(3));
-    Said submitted =
-        inProject("mkdir hosts; cd hosts; mosq submit --wait -a 1-24 -- sh ../task.sh").ok();
+            + Installation.hostBarrierScript(3));
+    CommandResult result =
+        runInProject("mkdir hosts; cd hosts; mosq submit --wait -a 1-24 -- sh ../task.sh").ok();
 
-    assertThat(submitted.err()).isEmpty();
+    assertThat(result.err()).isEmpty();
     assertThat(file("hosts").toFile().list()).hasSize(3);
-    assertThat(inProject("cat result-*").out()).isEqualTo("pc-alpha\n".repeat(24));
-    assertThat(mosey.inHome("beta", project)).doesNotExist();
-    assertThat(inProject("mosq show last").out()).containsPattern("exports +/home/user\n");
-    assertThat(inProject("mosrun -r alpha stat -f -c %T .").line()).doesNotContain("fuse");
+    assertThat(runInProject("cat result-*").out()).isEqualTo("pc-alpha\n".repeat(24));
+    assertThat(mosey.homeFile("beta", project)).doesNotExist();
+    assertThat(runInProject("mosq show last").out()).containsPattern("exports +/home/user\n");
+    assertThat(runInProject("mosrun -r alpha stat -f -c %T .").line()).doesNotContain("fuse");
   }
 
   @Test
-  void scriptsInputNestedSubmitsAndPythonFunctionsUseTheMount() throws IOException {
+  void scriptsStdinNestedSubmitsAndPythonUseMount() throws IOException {
     Files.writeString(file("job.sh"), "#!/bin/sh\nhostname; cat - ~/machine\n");
     assertThat(
-            inProject("echo in >in; mosq submit --follow --on beta --stdin in --script job.sh")
+            runInProject("echo in >in; mosq submit --follow --on beta --stdin in --script job.sh")
                 .ok()
                 .out())
         .isEqualTo("pc-beta\nin\npc-alpha\n");
-    assertThat(inProject("mosrun -r gamma mosq submit --follow -- cat in").ok().out())
+    assertThat(runInProject("mosrun -r gamma mosq submit --follow -- cat in").ok().out())
         .isEqualTo("in\n");
-    assertThat(inProject("mosrun -r beta ./missing").status()).isEqualTo(127);
+    assertThat(runInProject("mosrun -r beta ./missing").status()).isEqualTo(127);
     String program =
         """
         import mosey, socket
@@ -113,16 +113,16 @@ class HomeFilesIT {
             print(*pool.submit(lambda: (socket.gethostname(), open("in").read().strip())).result())
         """;
     String python = "PYTHONPATH=" + SeparateMachines.DISTRIBUTION + "/share/python python3 -c '";
-    assertThat(inProject(python + program + "'").ok().line()).isEqualTo("pc-gamma in");
+    assertThat(runInProject(python + program + "'").ok().line()).isEqualTo("pc-gamma in");
   }
 
   @Test
-  void credentialsStayOnTheHomeUnlessTheJobNamesThem() {
-    assertThat(inProject("mosrun -r beta cat ~/.ssh/key").ok().line()).isEqualTo("pc-beta");
-    assertThat(inProject("mosrun -r beta --files ~/.ssh cat ~/.ssh/key").ok().line())
+  void exportsCredentialsOnlyOnRequest() {
+    assertThat(runInProject("mosrun -r beta cat ~/.ssh/key").ok().line()).isEqualTo("pc-beta");
+    assertThat(runInProject("mosrun -r beta --files ~/.ssh cat ~/.ssh/key").ok().line())
         .isEqualTo("pc-alpha");
     assertThat(
-            inProject(
+            runInProject(
                     "echo x >~/.netrc; mosq submit --wait --on beta -- cat ~/.netrc; mosq show"
                         + " last")
                 .out())
@@ -130,42 +130,48 @@ class HomeFilesIT {
   }
 
   @Test
-  void aDirectoryThatIsNamedByALinkIsFoundUnderThatPathToo() {
-    inProject(
+  void directoryExportedBySymlinkIsVisibleUnderBothPaths() {
+    runInProject(
             "mkdir -p /var/tmp/disk/set; hostname >/var/tmp/disk/set/input;"
                 + " ln -s disk /var/tmp/link; ln -s /var/tmp/link/set data")
         .ok();
 
     for (String path : List.of("/var/tmp/link", "data")) {
       String read = "cat data/input /var/tmp/link/set/input /var/tmp/disk/set/input";
-      assertThat(inProject("mosrun -r beta --files " + path + " " + read).ok().out())
+      assertThat(runInProject("mosrun -r beta --files " + path + " " + read).ok().out())
           .isEqualTo("pc-alpha\n".repeat(3));
     }
-    Said unexported = inProject("cd data; mosq submit --on gamma -- true; mosq cancel last");
+    CommandResult unexported =
+        runInProject("cd data; mosq submit --on gamma -- true; mosq cancel last");
     assertThat(unexported.err()).contains("export the directory with --files .");
-    assertThat(inProject("ln -s \"$PWD\" /var/tmp/back; mosrun --files /var/tmp/back true").err())
+    assertThat(
+            runInProject("ln -s \"$PWD\" /var/tmp/back; mosrun --files /var/tmp/back true").err())
         .contains("/var/tmp/back is a symbolic link into another exported directory");
   }
 
   @Test
   void otherDirectoriesAreExportedOnRequest() {
     String data = "/var/tmp/only/on/alpha";
-    inProject("mkdir -p %s; hostname >%1$s/input".formatted(data)).ok();
-    assertThat(inProject("mosrun -r beta cat " + data + "/input").status()).isOne();
-    for (String way :
+    runInProject("mkdir -p %s; hostname >%1$s/input".formatted(data)).ok();
+    assertThat(runInProject("mosrun -r beta cat " + data + "/input").status()).isOne();
+    for (String commandPrefix :
         List.of("mosrun --files %s", "cd %s; mosrun --files .", "cd /; MOSEY_FILES=%s mosrun")) {
-      assertThat(inProject(way.formatted(data) + " -r beta cat " + data + "/input").ok().line())
+      assertThat(
+              runInProject(commandPrefix.formatted(data) + " -r beta cat " + data + "/input")
+                  .ok()
+                  .line())
           .isEqualTo("pc-alpha");
     }
-    assertThat(inProject("mosrun --files /etc true").err()).contains("/etc is a system directory");
-    assertThat(inProject("mosrun --files nowhere true").err())
+    assertThat(runInProject("mosrun --files /etc true").err())
+        .contains("/etc is a system directory");
+    assertThat(runInProject("mosrun --files nowhere true").err())
         .contains("no such directory: 'nowhere'");
-    assertThat(inProject("mosrun --files local --files . true").err())
+    assertThat(runInProject("mosrun --files local --files . true").err())
         .contains("cannot be combined");
   }
 
   @Test
-  void aLiveJobMigratesWithItsProgramItsOpenFilesAndItsMappings() throws IOException {
+  void liveJobMigratesWithExecutableOpenFilesAndMappings() throws IOException {
     Files.writeString(
         file("count.py"),
         """
@@ -180,7 +186,7 @@ class HomeFilesIT {
         print(count[0])
         """);
     String id =
-        inProject(
+        runInProject(
                 "cp /usr/bin/python3 .; echo in >in; mosq submit --move live --lock --stdin in --"
                     + " ./python3 count.py")
             .ok()
@@ -191,19 +197,19 @@ class HomeFilesIT {
         mosey.run("migrate", id, target).ok();
       }
     }
-    assertThat(inProject("mosq exec " + id + " -- sh -c 'hostname; ls log'").ok().out())
+    assertThat(runInProject("mosq exec " + id + " -- sh -c 'hostname; ls log'").ok().out())
         .isEqualTo("pc-gamma\nlog\n");
     assertThat(mosey.run("mosq", "why", id).out()).contains("uses files from alpha");
     Files.createFile(file("stop"));
     mosey.run("mosq", "wait", id).ok();
 
     int count = Integer.parseInt(mosey.run("mosq", "logs", id).line());
-    assertThat(file("log")).hasContent(Installation.numbers(count));
+    assertThat(file("log")).hasContent(Installation.counterOutput(count));
     assertThat(mosey.json("mosq", "show", id).path("restarts").asInt()).isZero();
   }
 
   @Test
-  void locksAreNeverFreeDuringMigrationsAndRestartsOfBothDaemons() throws IOException {
+  void locksStayHeldAcrossMigrationsAndDaemonRestarts() throws IOException {
     Files.writeString(
         file("hold.py"),
         """
@@ -223,7 +229,7 @@ class HomeFilesIT {
         """);
     mosey.run("mosctl", "block", "alpha").ok();
     String id =
-        inProject("mosq submit --move live --lease 2m --lock -- python3 hold.py").ok().line();
+        runInProject("mosq submit --move live --lease 2m --lock -- python3 hold.py").ok().line();
     try {
       awaitFile("held");
     } finally {
@@ -232,9 +238,9 @@ class HomeFilesIT {
     String range = "lockf(f, LOCK_EX, 1, 5)";
     List<Process> waiters =
         List.of(
-            waiter("whole", "flock(f, LOCK_EX)"),
-            waiter("ranges", range),
-            waiter("described", range));
+            startLockWaiter("whole", "flock(f, LOCK_EX)"),
+            startLockWaiter("ranges", range),
+            startLockWaiter("described", range));
     for (int move = 0; move < 2; move++) {
       mosey.run("migrate", id, mosey.host(id).equals("beta") ? "gamma" : "beta").ok();
     }
@@ -253,7 +259,7 @@ class HomeFilesIT {
   }
 
   /** Starts a program on the home that prints a file as soon as it gets a lock on it. */
-  private Process waiter(String name, String lock) throws IOException {
+  private Process startLockWaiter(String name, String lock) throws IOException {
     String program =
         "from fcntl import *; f = open('%s', 'r+'); %s; print(f.read())"
             .formatted(file(name), lock);
@@ -261,18 +267,17 @@ class HomeFilesIT {
   }
 
   @Test
-  void afterTheLossOfAHostFilesAreRolledBackUnlessAnotherProgramHasChangedThem()
-      throws IOException {
+  void hostLossRollsBackFilesUnlessChangedByAnotherProgram() throws IOException {
     Files.writeString(file("change.py"), CHANGE_EVERYTHING);
     String submit = "mosq submit --move live -A 1h --lease 4s --lock --on beta,gamma -- ";
     mosey.run("mosctl", "block", "gamma").ok();
-    String alone = inProject(submit + "python3 change.py").ok().line();
-    String shared =
+    String soleWriterId = runInProject(submit + "python3 change.py").ok().line();
+    String sharedFileScript =
         "echo start >>both; touch /tmp/at-$MOSEY_ID-checkpointed; until [ -e checkpointed ]; do"
             + " sleep 0.1; done; echo mine >>both; touch /tmp/at-$MOSEY_ID-lost; until [ -e lost ];"
             + " do sleep 0.1; done";
-    String accompanied = inProject(submit + "sh -c '" + shared + "'").ok().line();
-    for (String id : List.of(alone, accompanied)) {
+    String sharedWriterId = runInProject(submit + "sh -c '" + sharedFileScript + "'").ok().line();
+    for (String id : List.of(soleWriterId, sharedWriterId)) {
       awaitGate(id, "checkpointed");
       mosey.run("migrate", id, "checkpoint").ok();
       mosey.await(
@@ -280,46 +285,50 @@ class HomeFilesIT {
     }
     mosey.run("mosctl", "noblock", "gamma").ok();
     Files.createFile(file("checkpointed"));
-    awaitGate(alone, "lost");
-    awaitGate(accompanied, "lost");
+    awaitGate(soleWriterId, "lost");
+    awaitGate(sharedWriterId, "lost");
     mosey.powerOff("beta");
     try {
-      inProject("echo other >>both; touch lost; mosq wait " + alone + " " + accompanied).ok();
+      runInProject(
+              "echo other >>both; touch lost; mosq wait " + soleWriterId + " " + sharedWriterId)
+          .ok();
     } finally {
       mosey.powerOn("beta");
     }
 
-    assertThat(mosey.run("mosq", "logs", alone).line()).isEqualTo("1 1 1 1 1 1");
-    assertThat(mosey.run("mosq", "show", alone).out()).contains("resumed from its checkpoint");
-    assertThat(mosey.json("mosq", "show", alone).path("note").asText())
+    assertThat(mosey.run("mosq", "logs", soleWriterId).line()).isEqualTo("1 1 1 1 1 1");
+    assertThat(mosey.run("mosq", "show", soleWriterId).out())
+        .contains("resumed from its checkpoint");
+    assertThat(mosey.json("mosq", "show", soleWriterId).path("note").asText())
         .contains("later changes to the exported files were rolled back, unless beta shares");
     assertThat(file("both")).hasContent("start\nmine\nother\nstart\nmine\n");
-    assertThat(mosey.run("mosq", "show", accompanied).out().replaceAll("\\s+", " "))
+    assertThat(mosey.run("mosq", "show", sharedWriterId).out().replaceAll("\\s+", " "))
         .contains(
             "restarted from the beginning",
             "another program has also changed /home/user/" + project + "/both");
-    Path logs = mosey.inHome("alpha", ".local/state/mosey/alpha/undo-1");
+    Path logs = mosey.homeFile("alpha", ".local/state/mosey/alpha/undo-1");
     mosey.await(
         "the undo logs to be deleted",
         () -> List.of(logs.toFile().list()),
-        left -> !left.contains(alone));
+        remainingLogs -> !remainingLogs.contains(soleWriterId));
   }
 
   @Test
-  void aTaskBlocksWhileItsHomeIsOffAndThenContinues() {
+  void taskBlocksWhileHomeIsDownThenContinues() {
     String script =
         "touch /tmp/at-$MOSEY_ID-started; until [ -e /tmp/$MOSEY_ID ]; do sleep 0.1; done;"
             + " cat ~/machine >copy";
-    String id = inProject("mosq submit --on beta -- sh -c '" + script + "'").ok().line();
+    String id = runInProject("mosq submit --on beta -- sh -c '" + script + "'").ok().line();
     awaitGate(id, "started");
 
     mosey.powerOff("alpha");
     try {
-      mosey.on("beta", "touch /tmp/" + id).ok();
+      mosey.runOn("beta", "touch /tmp/" + id).ok();
       mosey.await(
           "the reason",
-          () -> mosey.on("gamma", "mosq why " + id).err(),
-          why -> why.contains(id + " is still running (blocked on files from alpha"));
+          () -> mosey.runOn("gamma", "mosq why " + id).err(),
+          explanation ->
+              explanation.contains(id + " is still running (blocked on files from alpha"));
     } finally {
       mosey.powerOn("alpha");
     }
@@ -332,7 +341,7 @@ class HomeFilesIT {
   private static void awaitGate(String id, String name) {
     mosey.await(
         name,
-        () -> mosey.on("beta", "test -e /tmp/at-" + id + "-" + name).status(),
+        () -> mosey.runOn("beta", "test -e /tmp/at-" + id + "-" + name).status(),
         status -> status == 0);
   }
 }

@@ -36,7 +36,7 @@ final class Installation implements AutoCloseable {
    * A script that counts to $1, one step every 10 ms, and waits at 100 until the file $2 exists. On
    * SIGTERM it writes a checkpoint and exits with 85.
    */
-  static final String COUNTING =
+  static final String COUNTER_SCRIPT =
       """
       i=0
       [ ! -f "$MOSEY_CHECKPOINT_DIR/i" ] || read -r i <"$MOSEY_CHECKPOINT_DIR/i"
@@ -47,36 +47,36 @@ final class Installation implements AutoCloseable {
       done
       """;
 
-  private static final Duration PATIENCE = Duration.ofSeconds(90);
-  private static final long PAUSE_MILLIS = 20;
+  private static final Duration TIMEOUT = Duration.ofSeconds(90);
+  private static final long POLL_MILLIS_MIN = 20;
 
   /** Polling backs off to this interval so that it does not starve the processes under test. */
-  private static final long PAUSE_MILLIS_MOST = 250;
+  private static final long POLL_MILLIS_MAX = 250;
 
   /**
    * The resource lock for test classes that use {@link #shared()}. They run one at a time, because
    * each relies on the job alias "last" and on having all slots.
    */
-  static final String SHARED = "the shared cluster";
+  static final String SHARED_CLUSTER_LOCK = "the shared cluster";
 
   /**
    * The resource lock for test classes that add users or mount over /etc/passwd. Linux removes such
    * a mount when the file is replaced.
    */
-  static final String USERS = "the users of this machine";
+  static final String USERS_LOCK = "the users of this machine";
 
   /** Below Linux's ephemeral port range. */
-  private static final int PORTS_FROM = 20_000;
+  private static final int FIRST_PORT = 20_000;
 
-  private static final int PORTS_EACH = 100;
-  private static final AtomicInteger INSTALLED = new AtomicInteger();
+  private static final int PORTS_PER_INSTALLATION = 100;
+  private static final AtomicInteger INSTALLATION_COUNT = new AtomicInteger();
 
   private static Installation shared;
 
   private final Path root = Path.of(System.getProperty("mosey.root"));
 
   /** The directory that holds the nodes' files. */
-  private final Path place;
+  private final Path nodesDirectory;
 
   private final Path home;
   private final Map<String, String> environment = new TreeMap<>();
@@ -84,7 +84,7 @@ final class Installation implements AutoCloseable {
   Installation() {
     try {
       home = Files.createTempDirectory("mosey-installed-");
-      place = home;
+      nodesDirectory = home;
       for (String name :
           List.of("MOSEY_KEY_DIR", "XDG_STATE_HOME", "XDG_RUNTIME_DIR", "XDG_CONFIG_HOME")) {
         environment.put(
@@ -97,16 +97,16 @@ final class Installation implements AutoCloseable {
     }
     // Ignore the machine's system-wide node, if there is one.
     environment.put("MOSEY_LOGIN", home.resolve("login").toString());
-    environment.put("PATH", programs() + ":" + System.getenv("PATH"));
+    environment.put("PATH", binDirectory() + ":" + System.getenv("PATH"));
     // Shortens the wait until the cluster removes a killed node.
     environment.put("MOSD_CLUSTER_STABLE_AFTER", "3s");
     // Calibration costs one CPU second per node, and no test here needs the result.
     environment.put("MOSD_LOAD_CALIBRATION_DELAY", "1h");
     // Use a private port range, so that another installation cannot take the ports of a stopped
     // node.
-    int ports = PORTS_FROM + PORTS_EACH * INSTALLED.getAndIncrement();
-    environment.put("MOSD_PORT", Integer.toString(ports));
-    environment.put("MOSD_HTTP_PORT", Integer.toString(ports + PORTS_EACH / 2));
+    int basePort = FIRST_PORT + PORTS_PER_INSTALLATION * INSTALLATION_COUNT.getAndIncrement();
+    environment.put("MOSD_PORT", Integer.toString(basePort));
+    environment.put("MOSD_HTTP_PORT", Integer.toString(basePort + PORTS_PER_INSTALLATION / 2));
     environment.put("COLUMNS", "100");
     environment.put("NO_COLOR", "1");
   }
@@ -116,8 +116,8 @@ final class Installation implements AutoCloseable {
    */
   private Installation(Installation other) {
     try {
-      place = other.place;
-      home = Files.createTempDirectory(place, "user-");
+      nodesDirectory = other.nodesDirectory;
+      home = Files.createTempDirectory(nodesDirectory, "user-");
       environment.putAll(other.environment);
       environment.put("TEST_FOLDER", home.toString()); // lets close() find the test's processes
     } catch (IOException e) {
@@ -132,14 +132,14 @@ final class Installation implements AutoCloseable {
    */
   static synchronized Installation shared() {
     if (shared == null) {
-      Installation started = new Installation();
-      Runtime.getRuntime().addShutdownHook(new Thread(started::close));
-      started.run("mosixd", "start", "--local", "3").ok();
-      started.await(
+      Installation cluster = new Installation();
+      Runtime.getRuntime().addShutdownHook(new Thread(cluster::close));
+      cluster.run("mosixd", "start", "--local", "3").ok();
+      cluster.await(
           "three nodes to accept guests",
-          () -> started.json("mosctl", "status").path("items").toString(),
+          () -> cluster.json("mosctl", "status").path("items").toString(),
           nodes -> nodes.split("\"mode\":\"open\"").length == 4);
-      shared = started;
+      shared = cluster;
     }
     return new Installation(shared);
   }
@@ -151,8 +151,8 @@ final class Installation implements AutoCloseable {
   }
 
   /** The exit status and output of a command. */
-  record Said(int status, String out, String err) {
-    Said ok() {
+  record CommandResult(int status, String out, String err) {
+    CommandResult ok() {
       assertThat(status).as("exit status; stderr: %s stdout: %s", err, out).isZero();
       return this;
     }
@@ -167,14 +167,14 @@ final class Installation implements AutoCloseable {
    * Returns a script for array tasks that holds its slot until {@code hosts} different hosts have
    * run a task.
    */
-  static String untilHostsHaveOne(int hosts) {
+  static String hostBarrierScript(int hosts) {
     return "met=met-${MOSEY_ID%.*}; touch $met-$MOSEY_HOST; until set -- $met-*; [ $# -ge "
         + hosts
         + " ]; do sleep 0.1; done";
   }
 
-  /** Returns the output of {@link #COUNTING} for the given count. */
-  static String numbers(int count) {
+  /** Returns the output of {@link #COUNTER_SCRIPT} for the given count. */
+  static String counterOutput(int count) {
     return IntStream.rangeClosed(1, count).mapToObj(i -> i + "\n").collect(Collectors.joining());
   }
 
@@ -183,7 +183,7 @@ final class Installation implements AutoCloseable {
     return home;
   }
 
-  Path programs() {
+  Path binDirectory() {
     return root.resolve("deploy/target/mosey/bin");
   }
 
@@ -196,38 +196,38 @@ final class Installation implements AutoCloseable {
   }
 
   /** Runs a command as a user would, with empty stdin. */
-  Said run(String... command) {
-    return run(PATIENCE, command);
+  CommandResult run(String... command) {
+    return run(TIMEOUT, command);
   }
 
   /** Runs a command with empty stdin and the given timeout. */
-  Said run(Duration patience, String... command) {
-    List<String> words = new ArrayList<>(List.of(command));
-    if (Files.exists(programs().resolve(command[0]))) {
-      words.set(0, programs().resolve(command[0]).toString());
+  CommandResult run(Duration timeout, String... command) {
+    List<String> arguments = new ArrayList<>(List.of(command));
+    if (Files.exists(binDirectory().resolve(command[0]))) {
+      arguments.set(0, binDirectory().resolve(command[0]).toString());
     }
     try {
       Path out = Files.createTempFile(home, "out", "");
       Path err = Files.createTempFile(home, "err", "");
       ProcessBuilder builder =
-          new ProcessBuilder(words)
+          new ProcessBuilder(arguments)
               .directory(home.toFile())
               .redirectInput(Path.of("/dev/null").toFile())
               .redirectOutput(out.toFile())
               .redirectError(err.toFile());
       builder.environment().putAll(environment);
       Process process = builder.start();
-      if (!process.waitFor(patience.toSeconds(), TimeUnit.SECONDS)) {
+      if (!process.waitFor(timeout.toSeconds(), TimeUnit.SECONDS)) {
         process.destroyForcibly();
         throw new AssertionError(
             String.join(" ", command)
                 + " did not exit within "
-                + patience
+                + timeout
                 + "; output: "
                 + Files.readString(out)
                 + Files.readString(err));
       }
-      return new Said(process.exitValue(), read(out), read(err));
+      return new CommandResult(process.exitValue(), read(out), read(err));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     } catch (InterruptedException e) {
@@ -238,32 +238,33 @@ final class Installation implements AutoCloseable {
 
   /** Runs a command with {@code -o json} and parses the one value that it prints. */
   JsonNode json(String... command) {
-    String[] words = java.util.Arrays.copyOf(command, command.length + 2);
-    words[command.length] = "-o";
-    words[command.length + 1] = "json";
-    Said said = run(words).ok();
+    String[] arguments = java.util.Arrays.copyOf(command, command.length + 2);
+    arguments[command.length] = "-o";
+    arguments[command.length + 1] = "json";
+    CommandResult result = run(arguments).ok();
     try {
-      return Json.MAPPER.readTree(said.out());
+      return Json.MAPPER.readTree(result.out());
     } catch (IOException e) {
-      throw new AssertionError(String.join(" ", words) + " printed no JSON: " + said.out(), e);
+      throw new AssertionError(
+          String.join(" ", arguments) + " printed no JSON: " + result.out(), e);
     }
   }
 
   /** Polls until the condition holds. On timeout, fails with the last value and the node logs. */
-  <T> T await(String what, Supplier<T> question, java.util.function.Predicate<T> condition) {
-    long deadline = System.nanoTime() + PATIENCE.toNanos();
-    long pause = PAUSE_MILLIS;
+  <T> T await(String description, Supplier<T> probe, java.util.function.Predicate<T> condition) {
+    long deadline = System.nanoTime() + TIMEOUT.toNanos();
+    long pollMillis = POLL_MILLIS_MIN;
     while (true) {
-      T answer = question.get();
-      if (condition.test(answer)) {
-        return answer;
+      T value = probe.get();
+      if (condition.test(value)) {
+        return value;
       }
       if (System.nanoTime() > deadline) {
         throw new AssertionError(
-            "waited " + PATIENCE + " for " + what + "; last value: " + answer + "\n" + logs());
+            "waited " + TIMEOUT + " for " + description + "; last value: " + value + "\n" + logs());
       }
-      pause(pause);
-      pause = Math.min(PAUSE_MILLIS_MOST, pause + pause / 2);
+      pause(pollMillis);
+      pollMillis = Math.min(POLL_MILLIS_MAX, pollMillis + pollMillis / 2);
     }
   }
 
@@ -283,16 +284,16 @@ final class Installation implements AutoCloseable {
 
   /** Returns the daemon process of a node in this installation. */
   ProcessHandle daemon(String node) {
-    return ProcessHandle.of(note(node).path("pid").asLong())
+    return ProcessHandle.of(readRunFile(node).path("pid").asLong())
         .orElseThrow(() -> new AssertionError(node + " has no run file with a living process"));
   }
 
   /** Returns the HTTP API URL of a node in this installation. */
   String url(String node) {
-    return note(node).path("url").asText();
+    return readRunFile(node).path("url").asText();
   }
 
-  private JsonNode note(String node) {
+  private JsonNode readRunFile(String node) {
     try {
       Path file = find(node + ".json").orElseThrow(() -> new AssertionError("no " + node));
       return Json.MAPPER.readTree(file.toFile());
@@ -309,7 +310,7 @@ final class Installation implements AutoCloseable {
   }
 
   private Optional<Path> find(String name) {
-    return filesBelow(place).filter(file -> file.endsWith(name)).findFirst();
+    return filesBelow(nodesDirectory).filter(file -> file.endsWith(name)).findFirst();
   }
 
   /**
@@ -320,9 +321,9 @@ final class Installation implements AutoCloseable {
     if (!Files.isDirectory(path, LinkOption.NOFOLLOW_LINKS)) {
       return Stream.of(path).filter(Files::isRegularFile);
     }
-    try (Stream<Path> inside = Files.list(path)) {
-      return inside.toList().stream().flatMap(Installation::filesBelow);
-    } catch (NoSuchFileException gone) {
+    try (Stream<Path> entries = Files.list(path)) {
+      return entries.toList().stream().flatMap(Installation::filesBelow);
+    } catch (NoSuchFileException ignored) {
       return Stream.empty();
     } catch (IOException e) {
       throw new UncheckedIOException(e);
@@ -332,13 +333,13 @@ final class Installation implements AutoCloseable {
   /** Returns the last lines of each node log, for failure messages. */
   String logs() {
     StringBuilder text = new StringBuilder();
-    try (Stream<Path> files = filesBelow(place)) {
+    try (Stream<Path> files = filesBelow(nodesDirectory)) {
       for (Path log :
           files
-              .filter(f -> f.toString().endsWith(".log") && f.toFile().isFile())
+              .filter(file -> file.toString().endsWith(".log") && file.toFile().isFile())
               // Numbered logs are binary files of a database, including the browser's.
-              .filter(f -> !f.getFileName().toString().matches("\\d+\\.log"))
-              .filter(f -> !f.endsWith("chrome_debug.log"))
+              .filter(file -> !file.getFileName().toString().matches("\\d+\\.log"))
+              .filter(file -> !file.endsWith("chrome_debug.log"))
               .sorted()
               .toList()) {
         List<String> lines = Files.readAllLines(log, StandardCharsets.ISO_8859_1);
@@ -365,15 +366,17 @@ final class Installation implements AutoCloseable {
    */
   @Override
   public void close() {
-    if (!place.equals(home)) {
+    if (!nodesDirectory.equals(home)) {
       run("mosq", "cancel", "all");
     }
     // Repeat until none remain, because a supervisor may just have restarted a killed process.
-    long until = System.nanoTime() + PATIENCE.toNanos();
-    for (List<ProcessHandle> left = started(); !left.isEmpty(); left = started()) {
-      left.forEach(ProcessHandle::destroyForcibly);
-      if (System.nanoTime() > until) {
-        throw new AssertionError("can't be killed: " + left);
+    long deadline = System.nanoTime() + TIMEOUT.toNanos();
+    for (List<ProcessHandle> remaining = startedProcesses();
+        !remaining.isEmpty();
+        remaining = startedProcesses()) {
+      remaining.forEach(ProcessHandle::destroyForcibly);
+      if (System.nanoTime() > deadline) {
+        throw new AssertionError("can't be killed: " + remaining);
       }
     }
     try (Stream<Path> files = Files.walk(home)) {
@@ -387,16 +390,16 @@ final class Installation implements AutoCloseable {
    * Returns the processes whose environment mentions this installation's directory: nodes, tasks
    * and tools.
    */
-  private List<ProcessHandle> started() {
-    return ProcessHandle.allProcesses().filter(this::isOurs).toList();
+  private List<ProcessHandle> startedProcesses() {
+    return ProcessHandle.allProcesses().filter(this::belongsToInstallation).toList();
   }
 
-  private boolean isOurs(ProcessHandle process) {
+  private boolean belongsToInstallation(ProcessHandle process) {
     try {
       Path environ = Path.of("/proc", String.valueOf(process.pid()), "environ");
       return new String(Files.readAllBytes(environ), StandardCharsets.ISO_8859_1)
           .contains(home.toString());
-    } catch (IOException goneOrOfOthers) {
+    } catch (IOException e) {
       return false;
     }
   }

@@ -3,7 +3,7 @@ package dev.mosey.deploy;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import dev.mosey.deploy.Installation.Said;
+import dev.mosey.deploy.Installation.CommandResult;
 import dev.mosey.protocol.json.Json;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -24,15 +24,15 @@ import org.junit.jupiter.api.Test;
 class JsonIT {
   private static Installation mosey;
   private static Schemas schemas;
-  private final Set<String> typed = new TreeSet<>();
-  private final List<String> faults = new ArrayList<>();
+  private final Set<String> coveredCommands = new TreeSet<>();
+  private final List<String> problems = new ArrayList<>();
 
   @BeforeAll
   static void start() {
     mosey = new Installation();
     mosey.run("mosixd", "start", "--local", "2", "--slots", "8").ok();
     mosey.environment().put("MOSEY_FORMAT", "json");
-    schemas = new Schemas(mosey.programs().resolveSibling("share/schema"));
+    schemas = new Schemas(mosey.binDirectory().resolveSibling("share/schema"));
   }
 
   @AfterAll
@@ -42,210 +42,212 @@ class JsonIT {
   }
 
   /** Runs a command that must succeed, and validates the output against the command's schemas. */
-  private JsonNode types(String line, String... more) {
-    return types(true, line, more);
+  private JsonNode check(String line, String... extraArguments) {
+    return check(true, line, extraArguments);
   }
 
   /**
    * Runs a command that must fail. The output may match the error schema or one of the command's
    * schemas.
    */
-  private void fails(String line) {
-    types(false, line);
+  private void checkFailure(String line) {
+    check(false, line);
   }
 
   /**
    * Checks that a command that runs a program passes the program's output and exit status through
    * unchanged.
    */
-  private void passes(String line, int status, String out) throws IOException {
-    List<String> words = Arrays.asList(line.split(" "));
-    Said said = mosey.run(words.toArray(String[]::new));
-    assertThat(files(words)).as(line).isEmpty();
-    if (said.status() != status || !said.out().equals(out)) {
-      faults.add(line + " exited with " + said.status() + " and printed " + said.out());
+  private void checkPassThrough(String line, int status, String out) throws IOException {
+    List<String> arguments = Arrays.asList(line.split(" "));
+    CommandResult result = mosey.run(arguments.toArray(String[]::new));
+    assertThat(schemaFiles(arguments)).as(line).isEmpty();
+    if (result.status() != status || !result.out().equals(out)) {
+      problems.add(line + " exited with " + result.status() + " and printed " + result.out());
     }
   }
 
-  private JsonNode types(boolean well, String line, String... more) {
-    List<String> words = new ArrayList<>(Arrays.asList(line.split(" ")));
-    words.addAll(Arrays.asList(more));
-    Said said = mosey.run(words.toArray(String[]::new));
+  private JsonNode check(boolean expectsSuccess, String line, String... extraArguments) {
+    List<String> arguments = new ArrayList<>(Arrays.asList(line.split(" ")));
+    arguments.addAll(Arrays.asList(extraArguments));
+    CommandResult result = mosey.run(arguments.toArray(String[]::new));
     try {
-      JsonNode value = Json.MAPPER.readTree(said.out());
-      List<String> files = new ArrayList<>(files(words));
-      if (!well) {
+      JsonNode value = Json.MAPPER.readTree(result.out());
+      List<String> files = new ArrayList<>(schemaFiles(arguments));
+      if (!expectsSuccess) {
         files.add("error.json");
       }
-      if (well != (said.status() == 0)) {
-        faults.add(line + " exited with " + said.status());
+      if (expectsSuccess != (result.status() == 0)) {
+        problems.add(line + " exited with " + result.status());
       }
-      boolean fits = false;
-      List<String> wrong = new ArrayList<>();
+      boolean matchesSchema = false;
+      List<String> mismatches = new ArrayList<>();
       for (String file : files) {
-        List<String> found = schemas.faults(file, value);
-        fits |= found.isEmpty();
-        found.forEach(fault -> wrong.add(file + ": " + fault));
+        List<String> violations = schemas.validate(file, value);
+        matchesSchema |= violations.isEmpty();
+        violations.forEach(violation -> mismatches.add(file + ": " + violation));
       }
-      if (!fits) {
-        faults.add(line + " printed " + said.out() + wrong);
+      if (!matchesSchema) {
+        problems.add(line + " printed " + result.out() + mismatches);
       }
       return value;
-    } catch (IOException noJson) {
-      faults.add(line + " printed no JSON: " + said.out() + said.err());
+    } catch (IOException e) {
+      problems.add(line + " printed no JSON: " + result.out() + result.err());
       return Json.MAPPER.createObjectNode();
     }
   }
 
-  private List<String> files(List<String> words) throws IOException {
-    String command = words.getFirst();
-    if (words.size() > 1 && schemas.index().containsKey(command + " " + words.get(1))) {
-      command += " " + words.get(1);
+  private List<String> schemaFiles(List<String> arguments) throws IOException {
+    String command = arguments.getFirst();
+    if (arguments.size() > 1 && schemas.index().containsKey(command + " " + arguments.get(1))) {
+      command += " " + arguments.get(1);
     }
-    typed.add(command);
+    coveredCommands.add(command);
     return schemas.index().get(command);
   }
 
   @Test
-  void eachCommandPrintsOneValueThatFitsItsSchema() throws IOException {
-    types("mosq submit -J patient --hold -m 200M --on alpha -- sleep 600");
-    types("mosq submit -a 1-3 -- sh -c", "exit $((MOSEY_TASK / 3))");
-    fails("mosq wait alpha.2");
-    fails("mosq wait alpha.2.1 alpha.2");
-    types("mosq submit --move restart --on alpha,beta -- sleep 600");
+  void everyCommandPrintsOneValueMatchingSchema() throws IOException {
+    check("mosq submit -J patient --hold -m 200M --on alpha -- sleep 600");
+    check("mosq submit -a 1-3 -- sh -c", "exit $((MOSEY_TASK / 3))");
+    checkFailure("mosq wait alpha.2");
+    checkFailure("mosq wait alpha.2.1 alpha.2");
+    check("mosq submit --move restart --on alpha,beta -- sleep 600");
     mosey.await("the job to run", () -> mosey.state("alpha.3"), "running"::equals);
-    types("mosq submit --dry-run -- true");
-    for (String each : "list listall locallist locallistall history share why".split(" ")) {
-      types("mosq " + each);
+    check("mosq submit --dry-run -- true");
+    for (String command : "list listall locallist locallistall history share why".split(" ")) {
+      check("mosq " + command);
     }
-    types("mosq");
-    types("mosq status");
-    types("mosq status alpha.1");
-    types("mosq list --elements alpha.2");
-    types("mosq show alpha.1");
-    types("mosq show alpha.1-3");
-    types("mosq history --sum user,month");
-    types("mosq logs alpha.2.1");
-    types("mosq why alpha.1");
-    types("mosq why alpha.3 beta");
-    for (String each :
+    check("mosq");
+    check("mosq status");
+    check("mosq status alpha.1");
+    check("mosq list --elements alpha.2");
+    check("mosq show alpha.1");
+    check("mosq show alpha.1-3");
+    check("mosq history --sum user,month");
+    check("mosq logs alpha.2.1");
+    check("mosq why alpha.1");
+    check("mosq why alpha.3 beta");
+    for (String command :
         "priority_8 top bottom cngpri_7 advance retard release hold run retry".split(" ")) {
-      types("mosq " + each.replace('_', ' ') + " alpha.1");
+      check("mosq " + command.replace('_', ' ') + " alpha.1");
     }
-    types("mosq signal CONT alpha.3");
-    fails("mosq hold alpha.1 alpha.999");
-    fails("mosq show alpha.999");
-    for (String each : List.of("mosrun", "mosenv", "mosqueue", "native")) {
-      passes(each + " echo {}", 0, "{}\n");
-      passes(each + " sh -c exit${IFS}7", 7, "");
+    check("mosq signal CONT alpha.3");
+    checkFailure("mosq hold alpha.1 alpha.999");
+    checkFailure("mosq show alpha.999");
+    for (String command : List.of("mosrun", "mosenv", "mosqueue", "native")) {
+      checkPassThrough(command + " echo {}", 0, "{}\n");
+      checkPassThrough(command + " sh -c exit${IFS}7", 7, "");
     }
-    fails("mosrun --on nowhere true");
-    fails("mosqueue --on nowhere true");
-    fails("native /nonexistent");
-    passes("mosq exec alpha.3 -- echo {}", 0, "{}\n");
-    types("mosps");
-    String there = mosey.json("mosq", "show", "alpha.3").path("host").asText();
-    types("migrate alpha.3 " + (there.equals("alpha") ? "beta" : "alpha"));
-    types("migrate alpha.3 " + there + " --no-wait");
-    types("mosq show alpha.3");
-    types("mosq why alpha.3");
-    types("moskillall -CONT");
-    nodes();
-    types("mosq cancel alpha.3");
-    types("mosq cancel alpha.1 alpha.3");
-    simulator();
-    service();
-    assertThat(faults).isEmpty();
-    assertThat(typed).isEqualTo(new TreeSet<>(schemas.index().keySet()));
+    checkFailure("mosrun --on nowhere true");
+    checkFailure("mosqueue --on nowhere true");
+    checkFailure("native /nonexistent");
+    checkPassThrough("mosq exec alpha.3 -- echo {}", 0, "{}\n");
+    check("mosps");
+    String host = mosey.json("mosq", "show", "alpha.3").path("host").asText();
+    check("migrate alpha.3 " + (host.equals("alpha") ? "beta" : "alpha"));
+    check("migrate alpha.3 " + host + " --no-wait");
+    check("mosq show alpha.3");
+    check("mosq why alpha.3");
+    check("moskillall -CONT");
+    checkNodeCommands();
+    check("mosq cancel alpha.3");
+    check("mosq cancel alpha.1 alpha.3");
+    checkSimulatorCommands();
+    checkServiceCommands();
+    assertThat(problems).isEmpty();
+    assertThat(coveredCommands).isEqualTo(new TreeSet<>(schemas.index().keySet()));
   }
 
-  private void nodes() {
-    types("mosctl status");
-    types("mosctl status alpha -o json");
-    for (String each :
+  private void checkNodeCommands() {
+    check("mosctl status");
+    check("mosctl status alpha -o json");
+    for (String command :
         "stay nostay lstay nolstay block noblock bring isolate rejoin expel drain undrain"
             .split(" ")) {
-      types("mosctl " + each + " beta");
+      check("mosctl " + command + " beta");
     }
-    types("mosctl stay alpha beta");
-    types("mosctl nostay alpha beta");
-    types("mosctl setspeed 1.5 alpha");
-    types("mosctl backup " + mosey.folder().resolve("backup") + " alpha");
-    fails("mosctl adopt /nonexistent alpha");
-    fails("mosctl forget beta");
-    types("mosctl getload alpha");
-    types("mosctl getspeed alpha beta");
-    types("mosctl whois");
-    types("mosctl localstatus alpha");
-    types("mosctl rstatus beta");
-    types("bestnode");
-    types("bestnode -p 2 -v");
-    types("features");
-    types("features alpha");
-    types("mon");
-    types("mon --web");
-    types("tune");
-    types("tune show");
-    types("tune --set differential=0.4");
-    fails("tune --set differential=x");
-    types("tune measure --from alpha beta");
-    types("tune costs");
-    types("tune_mosix");
-    types("prep_tune");
+    check("mosctl stay alpha beta");
+    check("mosctl nostay alpha beta");
+    check("mosctl setspeed 1.5 alpha");
+    check("mosctl backup " + mosey.folder().resolve("backup") + " alpha");
+    checkFailure("mosctl adopt /nonexistent alpha");
+    checkFailure("mosctl forget beta");
+    check("mosctl getload alpha");
+    check("mosctl getspeed alpha beta");
+    check("mosctl whois");
+    check("mosctl localstatus alpha");
+    check("mosctl rstatus beta");
+    check("bestnode");
+    check("bestnode -p 2 -v");
+    check("features");
+    check("features alpha");
+    check("mon");
+    check("mon --web");
+    check("tune");
+    check("tune show");
+    check("tune --set differential=0.4");
+    checkFailure("tune --set differential=x");
+    check("tune measure --from alpha beta");
+    check("tune costs");
+    check("tune_mosix");
+    check("prep_tune");
   }
 
-  private void simulator() {
-    types("mosim run bag --tasks 20");
-    types("mosim compare bag --tasks 20 --seeds 2");
-    types("mosim curve bag --values 0,1 --tasks 20 --seeds 2");
-    types("mosim paper opportunity-cost --scenarios 1");
-    types("mosim protocol --seeds 2");
-    fails("mosim protocol --nodes 1");
+  private void checkSimulatorCommands() {
+    check("mosim run bag --tasks 20");
+    check("mosim compare bag --tasks 20 --seeds 2");
+    check("mosim curve bag --values 0,1 --tasks 20 --seeds 2");
+    check("mosim paper opportunity-cost --scenarios 1");
+    check("mosim protocol --seeds 2");
+    checkFailure("mosim protocol --nodes 1");
   }
 
-  private void service() throws IOException {
-    types("moskey show");
-    types("moskey show --token");
-    fails("moskey token");
-    types("mosctl audit");
-    fails("moskey invite --seed 10.0.0.5:port");
-    JsonNode invitation = types("moskey invite --seed 10.0.0.5:17355");
-    types(
+  private void checkServiceCommands() throws IOException {
+    check("moskey show");
+    check("moskey show --token");
+    checkFailure("moskey token");
+    check("mosctl audit");
+    checkFailure("moskey invite --seed 10.0.0.5:port");
+    JsonNode invitation = check("moskey invite --seed 10.0.0.5:17355");
+    check(
         "moskey join --no-start --key-dir " + mosey.folder().resolve("joined"),
         invitation.path("invitation").asText());
     // Stub out ssh, so that the test never contacts a real machine with this name.
     mosey
         .run("sh", "-c", "mkdir off; printf '#!/bin/sh\\nexit 255' >off/ssh; chmod +x off/ssh")
         .ok();
-    mosey.environment().merge("PATH", mosey.folder() + "/off:", (path, off) -> off + path);
-    fails("moskey add ann@pc1");
-    types("moskey rotate");
-    types("setcl");
-    types("setcl bio --nodes bio1..bio38 --priority 45");
-    fails("setcl chem --go");
-    types("mosctl cngpri bio 40");
-    types("mosctl closegrid bio");
-    types("mosctl opengrid");
-    types("setcl bio -off");
-    types("setpe");
-    types("mosconf");
-    types("mos_checkconf");
-    fails("mos_checkconf /nonexistent");
-    fails("mos_checkconf --nonsense");
-    types("mosixd status");
-    types("mosixd start");
-    types("qmd start --name beta");
-    types("remoted start --name beta");
-    types("mosctl restart beta");
+    mosey
+        .environment()
+        .merge("PATH", mosey.folder() + "/off:", (path, stubDirectory) -> stubDirectory + path);
+    checkFailure("moskey add ann@pc1");
+    check("moskey rotate");
+    check("setcl");
+    check("setcl bio --nodes bio1..bio38 --priority 45");
+    checkFailure("setcl chem --go");
+    check("mosctl cngpri bio 40");
+    check("mosctl closegrid bio");
+    check("mosctl opengrid");
+    check("setcl bio -off");
+    check("setpe");
+    check("mosconf");
+    check("mos_checkconf");
+    checkFailure("mos_checkconf /nonexistent");
+    checkFailure("mos_checkconf --nonsense");
+    check("mosixd status");
+    check("mosixd start");
+    check("qmd start --name beta");
+    check("remoted start --name beta");
+    check("mosctl restart beta");
     mosey.await(
         "beta to be back",
         () -> mosey.json("mosctl", "status", "beta").at("/items/0/state").asText(),
         "up"::equals);
-    types("mosixd restart beta");
+    check("mosixd restart beta");
     String url = mosey.json("mosctl", "status", "beta").at("/items/0/http").asText();
-    types("mosq submit --hold --node " + url + " -- true");
-    fails("mosctl retire beta --deadline 0s");
-    types("mosctl shutdown beta");
-    types("mosixd stop alpha");
+    check("mosq submit --hold --node " + url + " -- true");
+    checkFailure("mosctl retire beta --deadline 0s");
+    check("mosctl shutdown beta");
+    check("mosixd stop alpha");
   }
 }

@@ -22,7 +22,7 @@ class LauncherTest {
   private static final Path LAUNCHER =
       Path.of(System.getProperty("mosey.root"), "deploy/src/dist/bin/launch");
 
-  @TempDir Path machine;
+  @TempDir Path fakeRoot;
   private Path program;
 
   @BeforeEach
@@ -30,45 +30,45 @@ class LauncherTest {
     String text = Files.readString(LAUNCHER);
     for (String folder : List.of("/usr/lib/jvm/*", "/opt/*")) {
       assertThat(text).contains(" " + folder);
-      text = text.replace(" " + folder, " " + machine + folder);
+      text = text.replace(" " + folder, " " + fakeRoot + folder);
     }
-    program = executable("mosey/bin/mosq", text);
-    executable("path/readlink", "#!/bin/sh\nexec /bin/readlink \"$@\"\n");
+    program = writeExecutable("mosey/bin/mosq", text);
+    writeExecutable("path/readlink", "#!/bin/sh\nexec /bin/readlink \"$@\"\n");
     // An older JDK is first on the PATH, as on most machines.
-    jdk("usr/lib/jvm/java-21", "21.0.5");
-    Path old = machine.resolve("usr/lib/jvm/java-21/bin/java");
-    Files.createSymbolicLink(machine.resolve("path/java"), old);
+    createFakeJdk("usr/lib/jvm/java-21", "21.0.5");
+    Path oldJava = fakeRoot.resolve("usr/lib/jvm/java-21/bin/java");
+    Files.createSymbolicLink(fakeRoot.resolve("path/java"), oldJava);
   }
 
-  private Path executable(String name, String text) throws IOException {
-    Path file = machine.resolve(name);
+  private Path writeExecutable(String name, String text) throws IOException {
+    Path file = fakeRoot.resolve(name);
     Files.createDirectories(file.getParent());
     Files.writeString(file, text);
     return Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rwxr-xr-x"));
   }
 
   /** Creates a fake JDK whose java command only prints its own path. */
-  private void jdk(String folder, String version) throws IOException {
-    executable(folder + "/bin/java", "#!/bin/sh\necho \"$0\"\n");
+  private void createFakeJdk(String folder, String version) throws IOException {
+    writeExecutable(folder + "/bin/java", "#!/bin/sh\necho \"$0\"\n");
     String release = "IMPLEMENTOR=\"Someone\"\nJAVA_VERSION=\"" + version + "\"\n";
-    Files.writeString(machine.resolve(folder).resolve("release"), release);
+    Files.writeString(fakeRoot.resolve(folder).resolve("release"), release);
   }
 
   /** Runs the launcher and returns its output followed by the exit status. */
-  private String started(Map<String, String> more) throws Exception {
+  private String launch(Map<String, String> extraEnvironment) throws Exception {
     ProcessBuilder builder = new ProcessBuilder(program.toString(), "list");
     builder.environment().clear();
-    builder.environment().put("PATH", machine.resolve("path").toString());
-    builder.environment().put("HOME", machine.resolve("home").toString());
-    builder.environment().putAll(more);
+    builder.environment().put("PATH", fakeRoot.resolve("path").toString());
+    builder.environment().put("HOME", fakeRoot.resolve("home").toString());
+    builder.environment().putAll(extraEnvironment);
     Process process = builder.redirectErrorStream(true).start();
-    String said = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-    return said + process.waitFor();
+    String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+    return output + process.waitFor();
   }
 
   @Test
-  void withoutAJdk25ItSaysWhatToInstall() throws Exception {
-    assertThat(started(Map.of("JAVA_HOME", machine.resolve("gone").toString())).lines())
+  void printsInstallHintWhenJdk25IsMissing() throws Exception {
+    assertThat(launch(Map.of("JAVA_HOME", fakeRoot.resolve("gone").toString())).lines())
         .containsExactly(
             "mosq: cannot find JDK 25 in JAVA_HOME, PATH or /usr/lib/jvm",
             "hint: install JDK 25, for example the package openjdk-25-jdk-headless or"
@@ -84,37 +84,37 @@ class LauncherTest {
         "home/.jdks/openjdk-25",
         "opt/jdk-25"
       })
-  void findsAJdk25InTheUsualFolders(String folder) throws Exception {
-    jdk(folder, "25.0.1");
-    assertThat(started(Map.of())).isEqualTo(machine.resolve(folder) + "/bin/java\n0");
+  void findsJdk25InStandardDirectories(String folder) throws Exception {
+    createFakeJdk(folder, "25.0.1");
+    assertThat(launch(Map.of())).isEqualTo(fakeRoot.resolve(folder) + "/bin/java\n0");
   }
 
   /** The JVM decodes file names by locale, and would add "Picked up ..." lines to the output. */
   @Test
-  void whatIsMeantForOtherProgramsIsNoSettingOfItsJvm() throws Exception {
-    jdk("opt/jdk-25", "25.0.1");
-    executable("opt/jdk-25/bin/java", "#!/bin/sh\nexec /usr/bin/env\n");
-    Files.createSymbolicLink(machine.resolve("path/od"), Path.of("/usr/bin/od"));
-    Map<String, String> set =
+  void jvmIgnoresCallerLocaleAndJavaOptions() throws Exception {
+    createFakeJdk("opt/jdk-25", "25.0.1");
+    writeExecutable("opt/jdk-25/bin/java", "#!/bin/sh\nexec /usr/bin/env\n");
+    Files.createSymbolicLink(fakeRoot.resolve("path/od"), Path.of("/usr/bin/od"));
+    Map<String, String> environment =
         Map.of("LC_ALL", "C", "_JAVA_OPTIONS", "-Xmx3g", "JAVA_TOOL_OPTIONS", "-Dx=y");
-    assertThat(started(set).lines())
+    assertThat(launch(environment).lines())
         .contains("LC_ALL=C.UTF-8", "0")
         .noneMatch(line -> line.contains("JAVA_"));
   }
 
   @Test
-  void theOneOfJavaHomeComesFirst() throws Exception {
-    jdk("usr/lib/jvm/temurin-25", "25.0.1");
-    jdk("mine", "25");
-    String mine = machine.resolve("mine").toString();
-    assertThat(started(Map.of("JAVA_HOME", mine))).isEqualTo(mine + "/bin/java\n0");
+  void prefersJavaHomeOverSystemJdk() throws Exception {
+    createFakeJdk("usr/lib/jvm/temurin-25", "25.0.1");
+    createFakeJdk("mine", "25");
+    String javaHome = fakeRoot.resolve("mine").toString();
+    assertThat(launch(Map.of("JAVA_HOME", javaHome))).isEqualTo(javaHome + "/bin/java\n0");
   }
 
   @Test
-  void butAfterTheOneThatCameAlongForWhichTheCachesWereMade() throws Exception {
-    jdk("mosey/lib/java", "25.0.1");
-    jdk("mine", "25");
-    assertThat(started(Map.of("JAVA_HOME", machine.resolve("mine").toString())))
-        .isEqualTo(machine.resolve("mosey/lib/java/bin/java") + "\n0");
+  void prefersBundledJdkOverJavaHome() throws Exception {
+    createFakeJdk("mosey/lib/java", "25.0.1");
+    createFakeJdk("mine", "25");
+    assertThat(launch(Map.of("JAVA_HOME", fakeRoot.resolve("mine").toString())))
+        .isEqualTo(fakeRoot.resolve("mosey/lib/java/bin/java") + "\n0");
   }
 }

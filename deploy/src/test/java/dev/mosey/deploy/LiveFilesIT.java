@@ -28,7 +28,7 @@ class LiveFilesIT {
   }
 
   @Test
-  void thePrivateDirectoriesAreExactCopies() throws IOException {
+  void copiesPrivateDirectoriesExactly() throws IOException {
     job.start(
         """
         list() { find $TMPDIR /dev/shm/d -printf '%p %y %m %n %T@ %l\\n' | sort; }
@@ -52,7 +52,7 @@ class LiveFilesIT {
   }
 
   @Test
-  void aSocketAndALockInThePrivateDirectoryMigrate() throws IOException {
+  void migratesSocketAndLockInPrivateDirectory() throws IOException {
     job.start(
         """
         exec 9>$TMPDIR/lock; flock 9
@@ -121,16 +121,17 @@ class LiveFilesIT {
 
   @ParameterizedTest(name = "{1}")
   @MethodSource("obstacles")
-  void whatCannotBePreservedIsRefusedAndTheJobRunsOn(String setUp, String reason)
-      throws IOException {
+  void refusesUnsupportedStateAndKeepsJobRunning(String setUp, String reason) throws IOException {
     job.start("py \"" + setUp + "\nready(); print('end')\"");
 
-    assertThat(job.order("save")).startsWith("unable ").contains(reason.formatted(job.folder()));
+    assertThat(job.sendCommand("save"))
+        .startsWith("unable ")
+        .contains(reason.formatted(job.folder()));
     assertThat(job.finish()).isEqualTo("end\n");
   }
 
   @Test
-  void aConnectionToALocalServiceIsNamed() throws IOException {
+  void refusalNamesConnectedLocalService() throws IOException {
     Path path = job.folder().resolve("service");
     try (ServerSocketChannel service = ServerSocketChannel.open(StandardProtocolFamily.UNIX)) {
       service.bind(UnixDomainSocketAddress.of(path));
@@ -138,7 +139,7 @@ class LiveFilesIT {
       job.start(
           "py \"import socket; s = socket.socket(socket.AF_UNIX); s.connect('service'); ready()\"");
       try (SocketChannel connection = service.accept()) {
-        assertThat(job.order("save")).contains("a service on this node through " + path);
+        assertThat(job.sendCommand("save")).contains("a service on this node through " + path);
         assertThat(connection.isOpen()).isTrue();
         job.finish();
       }
@@ -146,7 +147,7 @@ class LiveFilesIT {
   }
 
   @Test
-  void aLockThatIsHeldOnlyBrieflyIsNoObstacle() throws IOException {
+  void brieflyHeldLockDoesNotBlockMigration() throws IOException {
     job.start(
         """
         py '
@@ -169,7 +170,8 @@ class LiveFilesIT {
    * Starts a Python job, checkpoints it between the two code fragments, and then powers off its
    * machine.
    */
-  private void loseAfter(String first, String second, String result) throws IOException {
+  private void runAndPowerOff(
+      String beforeCheckpoint, String afterCheckpoint, String resultExpression) throws IOException {
     job.start(
         """
         py "%s
@@ -180,7 +182,7 @@ class LiveFilesIT {
         while not os.path.exists('go'): time.sleep(0.02)
         print(%s)"
         """
-            .formatted(first, second, result));
+            .formatted(beforeCheckpoint, afterCheckpoint, resultExpression));
     job.checkpoint();
     Files.createFile(job.folder().resolve("step"));
     job.awaitOutput("stepped");
@@ -200,9 +202,10 @@ class LiveFilesIT {
 
   @ParameterizedTest(name = "{1}")
   @MethodSource("overwrites")
-  void aJobDoesNotResumeOverAFileThatItHasOverwritten(String first, String second)
-      throws IOException {
-    loseAfter("g = open('g', 'wb', 0); " + first, "g.write(b'kept'); " + second, "0");
+  void refusesRestoreWhenFileWasOverwrittenAfterCheckpoint(
+      String beforeCheckpoint, String afterCheckpoint) throws IOException {
+    runAndPowerOff(
+        "g = open('g', 'wb', 0); " + beforeCheckpoint, "g.write(b'kept'); " + afterCheckpoint, "0");
 
     assertThat(job.restore("beta"))
         .isEqualTo("stale " + job.folder() + "/f was changed after the checkpoint");
@@ -210,32 +213,32 @@ class LiveFilesIT {
   }
 
   @Test
-  void whatWasOnlyAddedSinceTheCheckpointIsWrittenOnce() throws IOException {
-    loseAfter("f = open('f', 'wb', 0); f.write(b'a')", "f.write(b'b')", "open('f').read()");
+  void dataAppendedAfterCheckpointIsWrittenOnce() throws IOException {
+    runAndPowerOff("f = open('f', 'wb', 0); f.write(b'a')", "f.write(b'b')", "open('f').read()");
 
     assertThat(job.restore("beta")).isEqualTo("up");
     assertThat(job.finish()).endsWith("\nab\n");
   }
 
   @Test
-  void anInputThatGrowsWhileTheJobIsFrozenIsReadOn() throws IOException {
+  void readsInputAppendedWhileJobWasFrozen() throws IOException {
     job.start("printf '1\\n2\\n' >in; exec 5<in 6<in; read a <&5; ready; cat <&5; cat <&6").save();
-    job.on("beta", "echo 3 >>in").ok();
+    job.runOn("beta", "echo 3 >>in").ok();
 
     assertThat(job.restore("beta")).isEqualTo("up");
     assertThat(job.finish()).isEqualTo("2\n3\n1\n2\n3\n");
   }
 
   @Test
-  void anOpenFileOfOneMachineIsNotConfusedWithAnothers() throws IOException {
-    job.on("alpha", "echo new >~/data").ok();
-    job.on("beta", "echo old >~/data; touch -d 2020-01-01 ~/data").ok();
+  void restoreRequiresMatchingOpenFileOnTarget() throws IOException {
+    job.runOn("alpha", "echo new >~/data").ok();
+    job.runOn("beta", "echo old >~/data; touch -d 2020-01-01 ~/data").ok();
     job.start("exec 5<~/data; ready; cat <&5").save();
 
     assertThat(job.restore("beta"))
         .isEqualTo("lost /home/user/data on this node is not the file that the job was using");
     assertThat(job.restore("gamma")).contains("/home/user/data", "No such file");
-    job.on("gamma", "echo new >~/data").ok();
+    job.runOn("gamma", "echo new >~/data").ok();
     assertThat(job.restore("gamma")).isEqualTo("up");
     assertThat(job.finish()).isEqualTo("new\n");
   }
@@ -243,13 +246,13 @@ class LiveFilesIT {
   /** Creates the same file on two machines, as {@code rsync -a} would. */
   private void copyToAlphaAndBeta(String name) {
     for (String machine : List.of("alpha", "beta")) {
-      job.on(machine, "echo same >~/%1$s; touch -d 2020-01-01 ~/%1$s".formatted(name)).ok();
+      job.runOn(machine, "echo same >~/%1$s; touch -d 2020-01-01 ~/%1$s".formatted(name)).ok();
     }
   }
 
   @ParameterizedTest
   @ValueSource(strings = {">>", "<>"})
-  void aJobNeverWritesToACopyOfItsFile(String redirection) throws IOException {
+  void refusesRestoreOntoCopyOfWritableFile(String redirection) throws IOException {
     copyToAlphaAndBeta("copied");
     job.start("exec 5" + redirection + "~/copied; ready; echo more >&5; tail -1 ~/copied").save();
     assertThat(job.restore("beta"))
@@ -259,25 +262,25 @@ class LiveFilesIT {
   }
 
   @Test
-  void anInputWithTheSameSizeAndTimeButOtherContentIsRefused() throws IOException {
+  void refusesInputWithSameSizeAndTimeButDifferentContent() throws IOException {
     copyToAlphaAndBeta("input");
-    job.on("beta", "echo diff >~/input; touch -d 2020-01-01 ~/input").ok();
+    job.runOn("beta", "echo diff >~/input; touch -d 2020-01-01 ~/input").ok();
     job.start("exec 5<~/input; ready; cat <&5").save();
     assertThat(job.restore("beta"))
         .startsWith("lost /home/user/input on this node is not the file");
   }
 
   @Test
-  void anotherMachinesFileIsNeverCutBack() throws IOException {
-    job.on("beta", "echo precious >~/log").ok();
+  void neverTruncatesFileOfAnotherMachine() throws IOException {
+    job.runOn("beta", "echo precious >~/log").ok();
     job.start("exec 5>~/log; ready").save();
 
     assertThat(job.restore("beta")).startsWith("lost /home/user/log on this node is not the file");
-    assertThat(job.on("beta", "cat ~/log").out()).isEqualTo("precious\n");
+    assertThat(job.runOn("beta", "cat ~/log").out()).isEqualTo("precious\n");
   }
 
   @Test
-  void aJobThatKeepsAFileInTmpResumesOnlyWhereThatFileIs() throws IOException {
+  void jobWithFileInTmpResumesOnlyOnSameMachine() throws IOException {
     job.start("f=$(mktemp /tmp/part.XXXXXX); echo 1 >>$f; ready; echo 2 >>$f; cat $f").save();
 
     assertThat(job.restore("beta"))
@@ -288,7 +291,7 @@ class LiveFilesIT {
   }
 
   @Test
-  void aFileInTmpThatIsNamedAfterAProcessOfTheJobKeepsTheJobOnItsMachine() throws IOException {
+  void tmpFileNamedAfterJobPidPinsJobToMachine() throws IOException {
     job.start("(echo 1 >/tmp/chunk$$.1); ready; cat /tmp/chunk$$.*").save();
 
     assertThat(job.restore("beta")).startsWith("lost the job may need /tmp/chunk");
@@ -297,9 +300,9 @@ class LiveFilesIT {
   }
 
   @Test
-  void aProcessThatHasChangedToAnUnsharedDirectoryStaysOnItsMachine() throws IOException {
-    job.on("alpha", "mkdir ~/entered; echo alpha >~/entered/data").ok();
-    job.on("beta", "mkdir ~/entered; echo beta >~/entered/data").ok();
+  void unsharedWorkingDirectoryPinsJobToMachine() throws IOException {
+    job.runOn("alpha", "mkdir ~/entered; echo alpha >~/entered/data").ok();
+    job.runOn("beta", "mkdir ~/entered; echo beta >~/entered/data").ok();
     job.start("cd ~/entered; (cd \"$OLDPWD\"; ready); cat data").save();
 
     assertThat(job.restore("beta"))
@@ -309,16 +312,16 @@ class LiveFilesIT {
   }
 
   @Test
-  void filesThatOtherProgramsWriteToTmpAreNoObstacle() throws IOException {
+  void unrelatedFilesInTmpDoNotBlockMigration() throws IOException {
     job.start("ready");
-    job.on("alpha", "echo x >/tmp/unrelated").ok();
+    job.runOn("alpha", "echo x >/tmp/unrelated").ok();
 
     assertThat(job.migrate("beta").finish()).isEmpty();
   }
 
   /** The released program is built from the repository's history. */
   @Test
-  void aCheckpointOfTheLastReleaseIsRestored() throws IOException {
+  void restoresCheckpointFromPreviousRelease() throws IOException {
     try (Installation build = new Installation()) {
       String script =
           "git -C \"$0\" archive 9886756d node/keeper | tar x && make -s -C node/keeper"
@@ -328,8 +331,8 @@ class LiveFilesIT {
       job.start(
           "exec 5>out 6>>log; echo a | tee $TMPDIR/t >&5; ready; echo b >&5; cat out $TMPDIR/t"
               + " log");
-      assertThat(job.order("carry\nsave")).isEqualTo("saved");
-      job.on("beta", "echo lost >>out; echo other >>log").ok();
+      assertThat(job.sendCommand("carry\nsave")).isEqualTo("saved");
+      job.runOn("beta", "echo lost >>out; echo other >>log").ok();
       job.usePrograms(build.root().resolve("node/runtime/target/sanitized"));
     }
 

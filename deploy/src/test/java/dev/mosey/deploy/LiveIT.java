@@ -21,9 +21,9 @@ import org.junit.jupiter.api.parallel.ResourceLock;
 
 /** Checks that unmodified programs migrate live and behave as they do without migration. */
 @Order(1) // This class mostly waits, so it should overlap with other classes.
-@ResourceLock(TestMachines.SHARED)
+@ResourceLock(TestMachines.SHARED_MACHINES_LOCK)
 class LiveIT {
-  private static final List<String> WAY = List.of("beta", "gamma", "alpha");
+  private static final List<String> ROUTE = List.of("beta", "gamma", "alpha");
 
   /** Scripts by description. Each runs for a few seconds and prints its result. */
   private static final Map<String, String> PROGRAMS = new LinkedHashMap<>();
@@ -87,97 +87,97 @@ class LiveIT {
   @BeforeAll
   static void install() throws IOException {
     mosey = TestMachines.shared();
-    copy("waits.c");
+    copyResource("waits.c");
   }
 
-  private static Path copy(String resource) throws IOException {
+  private static Path copyResource(String resource) throws IOException {
     try (InputStream text = LiveIT.class.getResourceAsStream(resource)) {
       return Files.write(mosey.folder().resolve(resource), text.readAllBytes());
     }
   }
 
-  private static String submit(String... words) {
+  private static String submit(String... arguments) {
     List<String> command = new ArrayList<>(List.of("mosq", "submit", "--move", "live"));
-    command.addAll(List.of(words));
-    return running(mosey.run(command.toArray(String[]::new)).ok().line());
+    command.addAll(List.of(arguments));
+    return awaitRunning(mosey.run(command.toArray(String[]::new)).ok().line());
   }
 
-  private static String submitIn(Path folder, String move, String script) {
-    String in = folder.toString();
-    return running(
+  private static String submitIn(Path folder, String moveMode, String script) {
+    String directory = folder.toString();
+    return awaitRunning(
         mosey
-            .run("mosq", "submit", "--move", move, "--cwd", in, "--", "sh", "-c", script)
+            .run("mosq", "submit", "--move", moveMode, "--cwd", directory, "--", "sh", "-c", script)
             .ok()
             .line());
   }
 
-  private static Path ownFolder() throws IOException {
+  private static Path newFolder() throws IOException {
     return mosey.newFolder();
   }
 
-  private static String running(String id) {
+  private static String awaitRunning(String id) {
     mosey.await(id + " to run", () -> mosey.state(id), List.of("running", "done")::contains);
     return id;
   }
 
   /** Returns the errors of the migrations that failed. */
-  private static String moveOver(String id, List<String> way) {
+  private static String migrateAlong(String id, List<String> route) {
     StringBuilder errors = new StringBuilder();
-    for (String node : way) {
+    for (String node : route) {
       errors.append(mosey.run("migrate", id, node).err());
     }
     return errors.toString();
   }
 
-  private static int moves(String id) {
+  private static int migrationCount(String id) {
     return mosey.json("mosq", "show", id).path("moves").size();
   }
 
   @Test
-  void theirResultsAreThoseOfAnUnmovedRun() throws IOException {
-    Map<String, String> unmoved = new LinkedHashMap<>();
+  void migratedProgramsProduceSameOutputAsBaseline() throws IOException {
+    Map<String, String> baselineJobs = new LinkedHashMap<>();
     Map<String, String> jobs = new LinkedHashMap<>();
-    for (Map.Entry<String, String> each : PROGRAMS.entrySet()) {
-      Path folder = ownFolder();
+    for (Map.Entry<String, String> program : PROGRAMS.entrySet()) {
+      Path folder = newFolder();
       Files.createFile(folder.resolve("finish"));
-      unmoved.put(each.getKey(), submitIn(folder, "never", each.getValue()));
+      baselineJobs.put(program.getKey(), submitIn(folder, "never", program.getValue()));
     }
-    for (Map.Entry<String, String> each : PROGRAMS.entrySet()) {
+    for (Map.Entry<String, String> program : PROGRAMS.entrySet()) {
       String id;
       int tries = 0;
       StringBuilder errors = new StringBuilder();
       // Retry if the job finished before it could be migrated, because such a run proves nothing.
       do {
-        Path folder = ownFolder();
-        id = submitIn(folder, "live", each.getValue());
-        errors.append(moveOver(id, WAY));
+        Path folder = newFolder();
+        id = submitIn(folder, "live", program.getValue());
+        errors.append(migrateAlong(id, ROUTE));
         Files.createFile(folder.resolve("finish"));
-      } while (moves(id) == 0 && ++tries < 3);
-      assertThat(moves(id)).as("%s: %s", each.getKey(), errors).isPositive();
-      jobs.put(each.getKey(), id);
+      } while (migrationCount(id) == 0 && ++tries < 3);
+      assertThat(migrationCount(id)).as("%s: %s", program.getKey(), errors).isPositive();
+      jobs.put(program.getKey(), id);
     }
     for (Map.Entry<String, String> job : jobs.entrySet()) {
       String id = job.getValue();
-      String other = unmoved.get(job.getKey());
-      mosey.run("mosq", "wait", id, other).ok();
-      String expected = mosey.run("mosq", "logs", other).out();
+      String baselineId = baselineJobs.get(job.getKey());
+      mosey.run("mosq", "wait", id, baselineId).ok();
+      String expected = mosey.run("mosq", "logs", baselineId).out();
       assertThat(expected).as(job.getKey()).isNotEmpty();
       assertThat(mosey.run("mosq", "logs", id).out()).as(job.getKey()).isEqualTo(expected);
     }
   }
 
   @Test
-  void theStreamsOfMosrunMoveAlongBothWays() throws IOException {
+  void mosrunInputAndOutputFollowMigration() throws IOException {
     String numbers =
         IntStream.rangeClosed(1, 30_000).mapToObj(i -> i + "\n").collect(Collectors.joining());
     Path in = Files.writeString(mosey.folder().resolve("numbers"), numbers);
     Path out = mosey.folder().resolve("came");
-    Path go = mosey.folder().resolve("go");
+    Path gate = mosey.folder().resolve("go");
     String program =
         "while read -r a; do echo $a; done; until [ -e $0 ]; do sleep 0.1; done; read b";
     // Keep stdin open until after the migrations, so that the last output is written on the new
     // host.
-    String feed = "(cat " + in + "; until [ -e " + go + " ]; do sleep 0.1; done)";
+    String feed = "(cat " + in + "; until [ -e " + gate + " ]; do sleep 0.1; done)";
     mosey
         .run(
             "sh",
@@ -187,7 +187,7 @@ class LiveIT {
                 + " | mosrun --move live sh -c '"
                 + program
                 + "; exit 7' "
-                + go
+                + gate
                 + "; echo $?; } >"
                 + out
                 + " 2>&1 &")
@@ -196,18 +196,18 @@ class LiveIT {
         mosey.await(
             "the job to run",
             () -> mosey.json("mosps").path("items").path(0).path("id").asText(),
-            found -> !found.isEmpty());
+            jobId -> !jobId.isEmpty());
     mosey.await("the first line of output", () -> out.toFile().length(), length -> length > 0);
-    moveOver(id, WAY);
-    Files.createFile(go);
+    migrateAlong(id, ROUTE);
+    Files.createFile(gate);
     mosey.await("the job to finish", () -> read(out), text -> text.endsWith("\n7\n"));
     assertThat(read(out)).isEqualTo(numbers + "7\n");
-    assertThat(moves(id)).isGreaterThanOrEqualTo(2);
+    assertThat(migrationCount(id)).isGreaterThanOrEqualTo(2);
   }
 
   @Test
-  void mosrunStopsAtACheckpointAndGoesOnFromItsFile() throws IOException {
-    Path folder = ownFolder();
+  void mosrunStopsAtCheckpointAndResumesFromFile() throws IOException {
+    Path folder = newFolder();
     Files.writeString(folder.resolve("in"), "first\nsecond\n");
     Files.writeString(folder.resolve("state.1"), "the user's own");
     String script =
@@ -220,18 +220,18 @@ class LiveIT {
         mosrun -I state.2 -o json | grep -o '"state":"frozen"'
         touch go; mosrun -R state.2; echo $?
         """;
-    Installation.Said said = mosey.run("sh", "-c", script, folder.toString()).ok();
-    assertThat(said.out())
-        .as(said.err())
+    Installation.CommandResult result = mosey.run("sh", "-c", script, folder.toString()).ok();
+    assertThat(result.out())
+        .as(result.err())
         .isEqualTo("143\n\"state\":\"frozen\"\nfirst\nsecond\n7\n");
-    assertThat(said.err())
+    assertThat(result.err())
         .contains("was checkpointed and stopped\nhint: run 'mosrun -R state.2' to resume");
     assertThat(folder.resolve("begun")).hasSize(1);
     assertThat(folder.resolve("state.1")).hasContent("the user's own");
   }
 
   @Test
-  void whatMosrunCheckpointsEndsWhenNobodyReadsIt() {
+  void checkpointedMosrunJobIsCancelledWhenReaderExits() {
     String line = "mosrun -A 10 -J unread sh -c 'while echo more; do sleep 0.1; done' | head -n 1";
     assertThat(mosey.run("sh", "-c", line).ok().line()).isEqualTo("more");
     mosey.await("the job to finish", () -> mosey.state("unread"), "cancelled"::equals);
@@ -246,12 +246,12 @@ class LiveIT {
   }
 
   @Test
-  void itsDirectoryTravelsWithWhatItHasWrittenSoFar() throws IOException {
-    Path given = Files.writeString(mosey.folder().resolve("given"), "5\n4\n3\n2\n1\n");
+  void workingDirectoryMigratesWithPartialOutput() throws IOException {
+    Path input = Files.writeString(mosey.folder().resolve("given"), "5\n4\n3\n2\n1\n");
     String program =
         "pwd; while read -r a; do echo $a; sleep 0.5; done <given >made; sort made; mktemp -u";
-    String id = submit("--in", given.toString(), "--out", "made", "--", "sh", "-c", program);
-    moveOver(id, List.of("beta", "gamma"));
+    String id = submit("--in", input.toString(), "--out", "made", "--", "sh", "-c", program);
+    migrateAlong(id, List.of("beta", "gamma"));
     mosey.run("mosq", "wait", id).ok();
     assertThat(mosey.run("mosq", "logs", id).out())
         .startsWith("/dev/shm/job/work\n1\n2\n3\n4\n5\n/dev/shm/job/tmp/");
@@ -259,13 +259,13 @@ class LiveIT {
   }
 
   @Test
-  void itGoesOnFromItsLastCheckpointWhenItsHostIsLost() throws IOException {
+  void resumesFromLastCheckpointAfterHostLoss() throws IOException {
     Path file = mosey.folder().resolve("written");
-    Path go = mosey.folder().resolve("go-lost");
+    Path gate = mosey.folder().resolve("go-lost");
     String program =
         ("i=0; while [ $i -lt 60 ]; do i=$((i+1)); echo $i; echo $i >&3; sleep 0.1;"
                 + " [ $i != 59 ] || until [ -e %s ]; do sleep 0.1; done; done 3>%s")
-            .formatted(go, file);
+            .formatted(gate, file);
     String id =
         submit(
             "-A", "1", "--lease", "4s", "--lock", "--on", "beta,gamma", "--", "sh", "-c", program);
@@ -274,9 +274,9 @@ class LiveIT {
         () -> mosey.json("mosq", "show", id).path("checkpoint"),
         checkpoint -> !checkpoint.isMissingNode());
     String host = host(id);
-    String counter = submitCounterThatOverwritesItsFile(host);
+    String counter = submitMappedFileCounter(host);
     mosey.powerOff(host);
-    Files.createFile(go);
+    Files.createFile(gate);
     try {
       mosey.run("mosq", "wait", id, counter).ok();
     } finally {
@@ -285,8 +285,8 @@ class LiveIT {
     JsonNode job = mosey.json("mosq", "show", id);
     assertThat(job.path("restarts").asInt()).isPositive();
     assertThat(job.path("host").asText()).isNotEqualTo(host);
-    assertThat(mosey.run("mosq", "logs", id).out()).isEqualTo(Installation.numbers(60));
-    assertThat(file).hasContent(Installation.numbers(60));
+    assertThat(mosey.run("mosq", "logs", id).out()).isEqualTo(Installation.counterOutput(60));
+    assertThat(file).hasContent(Installation.counterOutput(60));
     assertThat(job.path("attempts").path(0).has("resumed_from")).isTrue();
     assertThat(mosey.run("mosq", "show", id).out())
         .containsPattern("note +resumed from its checkpoint of 20");
@@ -298,8 +298,8 @@ class LiveIT {
   /**
    * Returns when the job has counted in a mapped file both before and after its only checkpoint.
    */
-  private static String submitCounterThatOverwritesItsFile(String host) throws IOException {
-    Path folder = ownFolder();
+  private static String submitMappedFileCounter(String host) throws IOException {
+    Path folder = newFolder();
     String program =
         """
         import mmap, os, time
@@ -327,22 +327,25 @@ class LiveIT {
             "python3",
             "-c",
             program);
-    mosey.await("the counter's first step", () -> Files.exists(folder.resolve("at-1")), is -> is);
+    mosey.await(
+        "the counter's first step", () -> Files.exists(folder.resolve("at-1")), exists -> exists);
     if (!host(id).equals(host)) {
       mosey.run("migrate", id, host).ok();
     }
     mosey.run("migrate", id, "checkpoint").ok();
     Files.createFile(folder.resolve("step"));
-    mosey.await("the counter's second step", () -> Files.exists(folder.resolve("at-2")), is -> is);
+    mosey.await(
+        "the counter's second step", () -> Files.exists(folder.resolve("at-2")), exists -> exists);
     return id;
   }
 
   /** Starts a live job that prints "ready", and returns its id when it has. */
   private static String submitReady(Path folder, String script, String... options) {
-    List<String> words = new ArrayList<>(List.of(options));
+    List<String> arguments = new ArrayList<>(List.of(options));
     String prelude = "after() { until [ -e $1 ]; do sleep 0.05; done; }; ";
-    words.addAll(List.of("--lock", "--cwd", folder.toString(), "--", "sh", "-c", prelude + script));
-    String id = submit(words.toArray(String[]::new));
+    arguments.addAll(
+        List.of("--lock", "--cwd", folder.toString(), "--", "sh", "-c", prelude + script));
+    String id = submit(arguments.toArray(String[]::new));
     awaitOutput(id, "ready\n");
     return id;
   }
@@ -358,8 +361,8 @@ class LiveIT {
   }
 
   @Test
-  void aLockedDatabaseMigratesOnlyAfterItsCommitAndEveryRefusalIsReported() throws IOException {
-    Path folder = ownFolder();
+  void lockedDatabaseMigratesOnlyAfterCommitAndReportsRefusals() throws IOException {
+    Path folder = newFolder();
     String id =
         submitReady(
             folder,
@@ -380,14 +383,14 @@ class LiveIT {
     String reason = "holds a lock on " + folder + "/t.db";
 
     for (String request : List.of("out", "checkpoint", "freeze")) {
-      Installation.Said refused = mosey.run("migrate", id, request);
-      assertThat(refused.status()).as(request).isOne();
-      assertThat(refused.err()).as(request).contains(reason);
+      Installation.CommandResult result = mosey.run("migrate", id, request);
+      assertThat(result.status()).as(request).isOne();
+      assertThat(result.err()).as(request).contains(reason);
     }
     assertThat(mosey.run("mosq", "show", id).out())
         .contains("checkpoints failed, the last at", reason);
     assertThat(mosey.run("mosq", "why", id).out()).contains(reason);
-    assertThat(mosey.on(host, "cat .local/state/mosey/*.log").out())
+    assertThat(mosey.runOn(host, "cat .local/state/mosey/*.log").out())
         .contains("event=checkpoint-failed id=" + id);
 
     Files.createFile(folder.resolve("commit"));
@@ -398,8 +401,8 @@ class LiveIT {
 
   /** The daemon refuses this name only after the job has been dumped and killed. */
   @Test
-  void aRefusedImageDoesNotBlockLaterMigrations() throws IOException {
-    Path folder = ownFolder();
+  void refusedImageDoesNotBlockLaterMigrations() throws IOException {
+    Path folder = newFolder();
     String id =
         submitReady(
             folder,
@@ -415,27 +418,27 @@ class LiveIT {
   }
 
   @Test
-  void aJobThatTheTargetCannotRestoreReturnsToItsFiles() throws IOException {
-    Path folder = ownFolder();
+  void jobResumesOnSourceWhenTargetLacksFiles() throws IOException {
+    Path folder = newFolder();
     String id =
         submitReady(
             folder,
             "f=$(mktemp /tmp/part.XXXXXX); echo 1 >$f; echo ready; after go; cat $f; rm $f");
     String host = host(id);
 
-    Installation.Said refused = mosey.run("migrate", id, "out");
+    Installation.CommandResult result = mosey.run("migrate", id, "out");
 
-    assertThat(refused.status()).isOne();
-    assertThat(refused.err()).contains("the job may need /tmp/part.");
+    assertThat(result.status()).isOne();
+    assertThat(result.err()).contains("the job may need /tmp/part.");
     assertThat(finish(id, folder)).isEqualTo("ready\n1\n");
     assertThat(host(id)).isEqualTo(host);
-    assertThat(moves(id)).isZero();
+    assertThat(migrationCount(id)).isZero();
     assertThat(mosey.run("mosq", "show", id).out()).contains("migration failed: ");
   }
 
   @Test
-  void aJobWithAGpuIsNotCheckpointed() throws IOException {
-    Path folder = ownFolder();
+  void refusesToCheckpointGpuJob() throws IOException {
+    Path folder = newFolder();
     String id = submitReady(folder, "echo ready; after go", "--need", "gpu=1");
 
     assertThat(mosey.run("migrate", id, "out").err()).contains("assigned a device (gpu)");
@@ -444,7 +447,7 @@ class LiveIT {
   }
 
   @Test
-  void inputsKeepTheirTimesAndDefaultsDoNotOverrideTheUsersVariables() throws IOException {
+  void preservesFileTimesAndUserEnvironmentVariables() throws IOException {
     String script =
         """
         cd %s; touch -d 2020-01-02 old
@@ -453,14 +456,14 @@ class LiveIT {
             echo $UV_USE_IO_URING ${OMPI_MCA_btl:+1}'
         date -r old +%%F
         """
-            .formatted(ownFolder());
+            .formatted(newFolder());
 
-    assertThat(mosey.on("beta", script).ok().out()).isEqualTo("2020-01-02\n1 1\n2021-03-04\n");
+    assertThat(mosey.runOn("beta", script).ok().out()).isEqualTo("2020-01-02\n1 1\n2021-03-04\n");
   }
 
   @Test
-  void theHintForAJobThatMayNotMigrateStartsWithLiveMigration() throws IOException {
-    String id = submitIn(ownFolder(), "never", "sleep 600");
+  void hintForNonMigratableJobSuggestsLiveMigration() throws IOException {
+    String id = submitIn(newFolder(), "never", "sleep 600");
 
     String error = mosey.run("migrate", id, "out").err();
     mosey.run("mosq", "cancel", id).ok();
@@ -473,15 +476,15 @@ class LiveIT {
    * duplicated after a host loss.
    */
   @Test
-  void itWritesNothingAfterACheckpointUntilThatIsKnown() throws IOException {
+  void writesNoOutputUntilCheckpointIsReported() throws IOException {
     String programs = SeparateMachines.DISTRIBUTION.resolve("lib/node/native").toString();
-    assertThat(mosey.run("python3", copy("late-reader.py").toString(), programs).ok().out())
+    assertThat(mosey.run("python3", copyResource("late-reader.py").toString(), programs).ok().out())
         .isEqualTo("up\nwritten meanwhile: 0\nkept\n");
   }
 
   @Test
-  void itGoesOnWhereTheSystemsLibrariesAreOfAnotherBuild() throws IOException {
-    Path script = copy("other-builds.sh");
+  void resumesOnHostWithDifferentSystemLibraries() throws IOException {
+    Path script = copyResource("other-builds.sh");
     String programs = SeparateMachines.DISTRIBUTION.resolve("lib/node/native").toString();
     assertThat(mosey.run("bash", script.toString(), programs).ok().out())
         .isEqualTo("begun\n0\n1\n2\nTrue True\n2302955073 and others\n");
@@ -489,53 +492,55 @@ class LiveIT {
 
   /** A parent cannot be stopped until its vfork child has called exec. */
   @Test
-  void itMovesWhileItStartsAnotherProgram() throws IOException {
-    endsWellAfterAMove("slow-child.c");
+  void migratesWhileSpawningChild() throws IOException {
+    assertSucceedsAfterMigration("slow-child.c");
   }
 
   @Test
-  void whatLiesBelowItsStackStaysAsItIs() throws IOException {
-    endsWellAfterAMove("small-stack.c");
+  void preservesMemoryBelowStack() throws IOException {
+    assertSucceedsAfterMigration("small-stack.c");
   }
 
   /**
    * Compiles and runs a C program, migrates it once it has created the file "ready", and then
    * creates the file "go".
    */
-  private static void endsWellAfterAMove(String source) throws IOException {
-    Path folder = ownFolder();
+  private static void assertSucceedsAfterMigration(String source) throws IOException {
+    Path folder = newFolder();
     // Bind symbols at startup, because lazy binding would overflow a small stack.
-    String program = "gcc -Wl,-z,now -o program %s && exec ./program".formatted(copy(source));
+    String program =
+        "gcc -Wl,-z,now -o program %s && exec ./program".formatted(copyResource(source));
     String id = submitIn(folder, "live", program);
-    mosey.await("the program to be ready", () -> Files.exists(folder.resolve("ready")), is -> is);
-    Installation.Said moved = mosey.run("migrate", id, "out");
+    mosey.await(
+        "the program to be ready", () -> Files.exists(folder.resolve("ready")), exists -> exists);
+    Installation.CommandResult migration = mosey.run("migrate", id, "out");
     Files.createFile(folder.resolve("go"));
-    moved.ok();
+    migration.ok();
     mosey.run("mosq", "wait", id).ok();
   }
 
   @Test
-  void whateverMovesProcessesMovesItAndLiveCanBeTheDefaultOfAPerson() throws IOException {
-    Path go = mosey.folder().resolve("go-home");
+  void jobMadeLiveByEnvironmentSurvivesExpelDrainAndFreeze() throws IOException {
+    Path gate = mosey.folder().resolve("go-home");
     String program =
         "i=0; until [ -e $0 ] && [ $i -ge 30 ]; do i=$((i+1)); echo $i; sleep 0.05; done";
-    String job = "mosq submit --on beta,gamma -- sh -c '" + program + "' " + go;
-    String id = running(mosey.run("sh", "-c", "MOSEY_MOVE=live " + job).ok().line());
+    String job = "mosq submit --on beta,gamma -- sh -c '" + program + "' " + gate;
+    String id = awaitRunning(mosey.run("sh", "-c", "MOSEY_MOVE=live " + job).ok().line());
     List<String> hosts = new ArrayList<>(List.of(host(id)));
-    for (String verb : List.of("expel", "drain")) {
-      mosey.run("mosctl", verb, hosts.getLast()).ok();
+    for (String subcommand : List.of("expel", "drain")) {
+      mosey.run("mosctl", subcommand, hosts.getLast()).ok();
       mosey.await("the job to run on another host", () -> mosey.state(id), "running"::equals);
       hosts.add(host(id));
-      assertThat(hosts.getLast()).as(verb).isNotEqualTo(hosts.get(hosts.size() - 2));
+      assertThat(hosts.getLast()).as(subcommand).isNotEqualTo(hosts.get(hosts.size() - 2));
       mosey.run("mosctl", "undrain", hosts.get(hosts.size() - 2)).ok();
     }
     mosey.run("migrate", id, "freeze").ok();
     assertThat(mosey.state(id)).isEqualTo("frozen");
     mosey.run("migrate", id, "continue").ok();
-    Files.createFile(go);
+    Files.createFile(gate);
     mosey.run("mosq", "wait", id).ok();
-    String said = mosey.run("mosq", "logs", id).out();
-    assertThat(said).isEqualTo(Installation.numbers((int) said.lines().count()));
+    String output = mosey.run("mosq", "logs", id).out();
+    assertThat(output).isEqualTo(Installation.counterOutput((int) output.lines().count()));
     assertThat(mosey.json("mosq", "show", id).path("restarts").asInt()).isZero();
   }
 
@@ -544,28 +549,28 @@ class LiveIT {
   }
 
   @Test
-  void whereItCannotBeBroughtBackItGoesOnAsIfNothingHadBeen() throws IOException {
-    Path go = mosey.folder().resolve("go-back");
+  void jobResumesOnSourceWhenRestoreFails() throws IOException {
+    Path gate = mosey.folder().resolve("go-back");
     String program =
         "for i in $(seq 40); do echo $i; sleep 0.1;"
             + " [ $i != 39 ] || until [ -e $0 ]; do sleep 0.1; done; done";
-    String id = submit("--on", "alpha,beta", "--lock", "--", "sh", "-c", program, go.toString());
+    String id = submit("--on", "alpha,beta", "--lock", "--", "sh", "-c", program, gate.toString());
     String host = host(id);
     String target = host.equals("alpha") ? "beta" : "alpha";
-    Path failsAt = Files.writeString(mosey.folder().resolve("fails-at"), target + "\n");
-    Installation.Said said = mosey.run("migrate", id, target);
-    Files.delete(failsAt);
-    Files.createFile(go);
-    assertThat(said.status()).as(said.toString()).isOne();
-    assertThat(said.err()).contains(target + ": CRIU failed to restore the job");
+    Path failingNodeFile = Files.writeString(mosey.folder().resolve("fails-at"), target + "\n");
+    Installation.CommandResult result = mosey.run("migrate", id, target);
+    Files.delete(failingNodeFile);
+    Files.createFile(gate);
+    assertThat(result.status()).as(result.toString()).isOne();
+    assertThat(result.err()).contains(target + ": CRIU failed to restore the job");
     mosey.run("mosq", "wait", id).ok();
     assertThat(host(id)).isEqualTo(host);
-    assertThat(mosey.run("mosq", "logs", id).out()).isEqualTo(Installation.numbers(40));
+    assertThat(mosey.run("mosq", "logs", id).out()).isEqualTo(Installation.counterOutput(40));
   }
 
   @Test
-  void whatCannotMoveSaysWhyAndRunsOn() throws IOException {
-    Path go = mosey.folder().resolve("go-on");
+  void nonMigratableJobReportsReasonAndKeepsRunning() throws IOException {
+    Path gate = mosey.folder().resolve("go-on");
     String program =
         """
         exec python3 -c '
@@ -575,17 +580,18 @@ class LiveIT {
         while not os.path.exists(sys.argv[1]): time.sleep(0.1)
         print("done")' %s
         """
-            .formatted(go);
+            .formatted(gate);
     String id = submit("--on", "alpha,beta", "--lock", "--", "sh", "-c", program);
     mosey.await(
         "the job to open a terminal",
         () -> mosey.run("mosq", "logs", id).out(),
         "writing\n"::equals);
     String host = host(id);
-    Installation.Said said = mosey.run("migrate", id, host.equals("alpha") ? "beta" : "alpha");
-    assertThat(said.status()).isNotZero();
-    assertThat(said.err()).contains("the job uses a terminal");
-    Files.createFile(go);
+    Installation.CommandResult result =
+        mosey.run("migrate", id, host.equals("alpha") ? "beta" : "alpha");
+    assertThat(result.status()).isNotZero();
+    assertThat(result.err()).contains("the job uses a terminal");
+    Files.createFile(gate);
     mosey.run("mosq", "wait", id).ok();
     assertThat(mosey.run("mosq", "logs", id).out()).isEqualTo("writing\ndone\n");
   }

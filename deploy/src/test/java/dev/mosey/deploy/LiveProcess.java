@@ -36,9 +36,9 @@ final class LiveProcess implements AutoCloseable {
 
   private static final String REDIRECT = "exec \"$@\" 3<&0 4>&1 </dev/null >>../output 2>&1";
 
-  private final Installation outside = new Installation();
+  private final Installation installation = new Installation();
   private final SeparateMachines machines;
-  private final Path shared;
+  private final Path sharedDirectory;
   private final Path folder;
   private final Path image;
   private final List<String> environment = new ArrayList<>();
@@ -46,22 +46,22 @@ final class LiveProcess implements AutoCloseable {
   private String script;
   private Path criuWrapper;
   private Process process;
-  private BufferedReader answers;
-  private Path state;
-  private int runs;
+  private BufferedReader replies;
+  private Path stateDirectory;
+  private int runCount;
 
   LiveProcess() {
     try {
       machines =
           new SeparateMachines(
-              outside.folder().resolve("machines"),
-              outside.programs().getParent(),
+              installation.folder().resolve("machines"),
+              installation.binDirectory().getParent(),
               TestMachines.NODES);
-      shared = machines.share(outside.folder().resolve("shared"));
-      folder = machines.give(Files.createDirectory(shared.resolve("work")));
-      image = outside.folder().resolve("image");
-      machines.give(Files.createFile(shared.resolve("output")));
-      usePrograms(outside.root().resolve("node/runtime/target/sanitized"));
+      sharedDirectory = machines.share(installation.folder().resolve("shared"));
+      folder = machines.chownToUser(Files.createDirectory(sharedDirectory.resolve("work")));
+      image = installation.folder().resolve("image");
+      machines.chownToUser(Files.createFile(sharedDirectory.resolve("output")));
+      usePrograms(installation.root().resolve("node/runtime/target/sanitized"));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -72,7 +72,7 @@ final class LiveProcess implements AutoCloseable {
     for (String name : List.of("mosd-live", "mosd-guard")) {
       Files.copy(
           programs.resolve(name),
-          shared.resolve(name),
+          sharedDirectory.resolve(name),
           StandardCopyOption.REPLACE_EXISTING,
           StandardCopyOption.COPY_ATTRIBUTES);
     }
@@ -89,7 +89,7 @@ final class LiveProcess implements AutoCloseable {
     return this;
   }
 
-  LiveProcess with(String variable, String value) {
+  LiveProcess withEnvironment(String variable, String value) {
     environment.add(variable + "=" + value);
     return this;
   }
@@ -105,14 +105,15 @@ final class LiveProcess implements AutoCloseable {
         %3$s
         """
             .formatted(criu(), before, after);
-    criuWrapper = Files.writeString(shared.resolve("criu-wrapper"), text);
+    criuWrapper = Files.writeString(sharedDirectory.resolve("criu-wrapper"), text);
     Files.setPosixFilePermissions(criuWrapper, PosixFilePermissions.fromString("rwxr-xr-x"));
     return this;
   }
 
   /** Runs a script on a machine beside the job, in the job's directory. */
-  Installation.Said on(String machine, String other) {
-    return outside.run(machines.command(machine, folder, "sh", "-c", other).toArray(String[]::new));
+  Installation.CommandResult runOn(String machine, String command) {
+    return installation.run(
+        machines.command(machine, folder, "sh", "-c", command).toArray(String[]::new));
   }
 
   /** Compiles a C file of the test resources into the job's directory, as {@code program}. */
@@ -121,7 +122,7 @@ final class LiveProcess implements AutoCloseable {
       Files.copy(text, folder.resolve(source));
     }
     // Bind symbols at startup, because lazy binding would overflow a small stack.
-    on("alpha", "gcc -Wall -Wextra -Werror -pthread -Wl,-z,now -o program " + source).ok();
+    runOn("alpha", "gcc -Wall -Wextra -Werror -pthread -Wl,-z,now -o program " + source).ok();
     return this;
   }
 
@@ -134,37 +135,38 @@ final class LiveProcess implements AutoCloseable {
   }
 
   void awaitOutput(String text) {
-    outside.await(text, this::output, output -> output.contains(text) || !process.isAlive());
+    installation.await(text, this::output, output -> output.contains(text) || !process.isAlive());
     assertThat(output()).contains(text);
   }
 
   /** Sends commands to {@code mosd-live} and returns its reply. */
-  String order(String lines) throws IOException {
+  String sendCommand(String lines) throws IOException {
     process.getOutputStream().write((lines + "\n").getBytes(StandardCharsets.UTF_8));
     process.getOutputStream().flush();
-    String answer = answers.readLine();
-    if ("kept".equals(answer) || "saved".equals(answer)) {
-      pack(answer.equals("saved"));
+    String reply = replies.readLine();
+    if ("kept".equals(reply) || "saved".equals(reply)) {
+      collectImage(reply.equals("saved"));
     }
-    return answer;
+    return reply;
   }
 
   LiveProcess checkpoint() throws IOException {
-    assertThat(order("keep")).as(this::output).isEqualTo("kept");
+    assertThat(sendCommand("keep")).as(this::output).isEqualTo("kept");
     return this;
   }
 
   /** Takes a checkpoint, and runs a script on alpha before the job resumes. */
-  void checkpointWhile(String other) throws IOException {
+  void checkpointWhile(String command) throws IOException {
     process.getOutputStream().write("keep\n".getBytes(StandardCharsets.UTF_8));
     process.getOutputStream().flush();
-    outside.await("the image", () -> Files.exists(state.resolve("images/commit")), is -> is);
-    on("alpha", other).ok();
-    assertThat(answers.readLine()).isEqualTo("kept");
+    installation.await(
+        "the image", () -> Files.exists(stateDirectory.resolve("images/commit")), exists -> exists);
+    runOn("alpha", command).ok();
+    assertThat(replies.readLine()).isEqualTo("kept");
   }
 
   LiveProcess save() throws IOException {
-    assertThat(order("save")).as(this::output).isEqualTo("saved");
+    assertThat(sendCommand("save")).as(this::output).isEqualTo("saved");
     return this;
   }
 
@@ -197,60 +199,68 @@ final class LiveProcess implements AutoCloseable {
 
   private String output() {
     try {
-      return Files.readString(shared.resolve("output"));
+      return Files.readString(sharedDirectory.resolve("output"));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
   }
 
   private String launch(String machine, boolean isRestore) throws IOException {
-    state = Files.createDirectory(shared.resolve("state-" + ++runs));
-    Path images = Files.createDirectory(state.resolve("images"));
+    stateDirectory = Files.createDirectory(sharedDirectory.resolve("state-" + ++runCount));
+    Path images = Files.createDirectory(stateDirectory.resolve("images"));
     if (isRestore) {
       try (InputStream bytes = Files.newInputStream(image)) {
         DirectoryImage.unpack(bytes, images, DirectoryImage.Bounds.ANY);
       }
     } else {
-      Files.createDirectories(state.resolve("travels/tmp"));
+      Files.createDirectories(stateDirectory.resolve("travels/tmp"));
     }
-    try (Stream<Path> files = Files.walk(state)) {
+    try (Stream<Path> files = Files.walk(stateDirectory)) {
       for (Path file : runsAsCaller ? List.<Path>of() : files.toList()) {
-        machines.give(file);
+        machines.chownToUser(file);
       }
     }
-    List<String> words = new ArrayList<>(List.of("env"));
-    words.addAll(environment);
+    List<String> command = new ArrayList<>(List.of("env"));
+    command.addAll(environment);
     String criu = criuWrapper == null ? criu() : criuWrapper.toString();
-    words.addAll(List.of("sh", "-c", REDIRECT, "sh", shared + "/mosd-live", "-c", criu));
-    words.addAll(
-        List.of("-g", shared + "/mosd-guard", "-t", state + "/travels", images.toString()));
-    words.addAll(List.of("sh", "-c", script));
+    command.addAll(List.of("sh", "-c", REDIRECT, "sh", sharedDirectory + "/mosd-live", "-c", criu));
+    command.addAll(
+        List.of(
+            "-g",
+            sharedDirectory + "/mosd-guard",
+            "-t",
+            stateDirectory + "/travels",
+            images.toString()));
+    command.addAll(List.of("sh", "-c", script));
     ProcessBuilder builder =
         new ProcessBuilder(
-            runsAsCaller ? words : machines.command(machine, folder, words.toArray(String[]::new)));
-    builder.environment().putAll(outside.environment());
+            runsAsCaller
+                ? command
+                : machines.command(machine, folder, command.toArray(String[]::new)));
+    builder.environment().putAll(installation.environment());
     process = builder.directory(folder.toFile()).redirectErrorStream(true).start();
-    answers = process.inputReader(StandardCharsets.UTF_8);
-    return answers.readLine();
+    replies = process.inputReader(StandardCharsets.UTF_8);
+    return replies.readLine();
   }
 
   String criuVersion() {
-    return outside.run(criu(), "--version").ok().out();
+    return installation.run(criu(), "--version").ok().out();
   }
 
   private String criu() {
-    String bundled = "lib/node/native/criu/criu";
-    Path built = outside.programs().resolveSibling(bundled);
-    return !Files.exists(built)
+    String bundledPath = "lib/node/native/criu/criu";
+    Path builtCriu = installation.binDirectory().resolveSibling(bundledPath);
+    return !Files.exists(builtCriu)
         ? "criu"
-        : (runsAsCaller ? built : SeparateMachines.DISTRIBUTION.resolve(bundled)).toString();
+        : (runsAsCaller ? builtCriu : SeparateMachines.DISTRIBUTION.resolve(bundledPath))
+            .toString();
   }
 
-  private void pack(boolean hasEnded) throws IOException {
-    if (hasEnded) {
+  private void collectImage(boolean expectsExit) throws IOException {
+    if (expectsExit) {
       assertThat(process.onExit().join().exitValue()).as(this::output).isEqualTo(85);
     }
-    Path commit = state.resolve("images/commit");
+    Path commit = stateDirectory.resolve("images/commit");
     try (InputStream bytes = DirectoryImage.pack(commit, DirectoryImage.Bounds.ANY)) {
       Files.copy(bytes, image, StandardCopyOption.REPLACE_EXISTING);
     }
@@ -260,6 +270,6 @@ final class LiveProcess implements AutoCloseable {
   @Override
   public void close() {
     machines.close();
-    outside.close();
+    installation.close();
   }
 }

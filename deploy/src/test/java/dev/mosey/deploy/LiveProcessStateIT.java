@@ -23,7 +23,7 @@ class LiveProcessStateIT {
     job.close();
   }
 
-  private static void letItWait() throws InterruptedException {
+  private static void sleepBetweenCheckpoints() throws InterruptedException {
     // sleeps because the job must spend time in its waits between two checkpoints
     TimeUnit.MILLISECONDS.sleep(400);
   }
@@ -34,10 +34,10 @@ class LiveProcessStateIT {
 
   /** Checkpoints are less than 2 s apart, so a wait that restarted from zero would never finish. */
   @Test
-  void timedWaitsContinueWithTheirRemainingTime() throws Exception {
+  void timedWaitsResumeWithRemainingTime() throws Exception {
     job.compile("remaining-time.c").start("sleep 2 & ./program; wait");
     for (int round = 0; round < 12 && !output().contains("all have ended"); round++) {
-      letItWait();
+      sleepBetweenCheckpoints();
       if (round % 2 == 0) {
         job.checkpoint();
       } else {
@@ -51,7 +51,7 @@ class LiveProcessStateIT {
 
   /** Timers keep running while the job is stopped, as they do during a dump on a busy machine. */
   @Test
-  void noTimerExpiresEarlyOrLosesTicksAfterASlowDump() throws IOException {
+  void noTimerExpiresEarlyOrLosesTicksAfterSlowDump() throws IOException {
     job.aroundDump("sleep 1", "").compile("timers.c").start("exec ./program");
 
     assertThat(job.migrate("beta").finish())
@@ -61,7 +61,7 @@ class LiveProcessStateIT {
 
   /** CRIU reads a process's pending signals first and its timers last. */
   @Test
-  void aSignalThatArrivesDuringTheDumpMigratesWithTheJob() throws IOException {
+  void signalDuringDumpStaysPendingAfterMigration() throws IOException {
     job.aroundDump("", "pkill -ALRM python")
         .start(
             """
@@ -77,7 +77,7 @@ class LiveProcessStateIT {
 
   /** The handler's flags decide whether the call fails or is repeated, as without a migration. */
   @Test
-  void aSignalThatArrivesDuringTheDumpInterruptsTheWaitAfterTheMigration() throws IOException {
+  void signalDuringDumpInterruptsWaitAfterMigration() throws IOException {
     job.aroundDump("pkill -USR1 program", "").compile("interrupted.c").start("exec ./program");
 
     assertThat(job.migrate("beta").finish())
@@ -86,7 +86,7 @@ class LiveProcessStateIT {
 
   /** On a busy machine, a restored or traced process takes a while to reach its stopped state. */
   @Test
-  void processesThatRarelyGetTheCpuKeepTheirStoppedOrRunningState() throws IOException {
+  void cpuStarvedProcessesKeepStoppedOrRunningState() throws IOException {
     job.start(
         """
         py '
@@ -114,7 +114,7 @@ class LiveProcessStateIT {
 
   /** The kernel continues such a wait in restart_syscall. */
   @Test
-  void aWaitThatWasSuspendedBeforeDoesNotEndEarly() throws IOException {
+  void previouslySuspendedWaitDoesNotEndEarly() throws IOException {
     job.start(
         """
         py '
@@ -137,7 +137,7 @@ class LiveProcessStateIT {
   }
 
   @Test
-  void aRefusedCheckpointInterruptsNoWait() throws IOException {
+  void refusedCheckpointDoesNotInterruptWait() throws IOException {
     job.start(
         """
         py '
@@ -148,7 +148,7 @@ class LiveProcessStateIT {
         print(libc.epoll_wait(libc.epoll_create1(0), ctypes.create_string_buffer(16), 1, 1500))'
         """);
 
-    assertThat(job.order("keep")).isEqualTo("unable the job uses a terminal");
+    assertThat(job.sendCommand("keep")).isEqualTo("unable the job uses a terminal");
     assertThat(job.finish()).isEqualTo("0\n");
   }
 
@@ -157,7 +157,7 @@ class LiveProcessStateIT {
    * read.
    */
   @Test
-  void aSignalThatArrivesDuringACheckpointInterruptsTheWait() throws IOException {
+  void signalDuringCheckpointInterruptsWait() throws IOException {
     job.start(
         """
         py '
@@ -167,21 +167,21 @@ class LiveProcessStateIT {
         signal.pause()
         print("woken")'
         """);
-    long python =
+    long pythonPid =
         job.handle()
             .descendants()
-            .filter(each -> each.info().command().orElse("").contains("python"))
+            .filter(process -> process.info().command().orElse("").contains("python"))
             .findFirst()
             .orElseThrow()
             .pid();
 
-    job.checkpointWhile("kill -USR1 " + python);
+    job.checkpointWhile("kill -USR1 " + pythonPid);
 
     assertThat(job.finish()).isEqualTo("woken\n");
   }
 
   @Test
-  void theProgramDoesNotSeeTheSignalThatResumesIt() throws IOException {
+  void programDoesNotSeeSigcontOnResume() throws IOException {
     job.start(
         """
         py '
@@ -201,7 +201,8 @@ class LiveProcessStateIT {
     for (List<String> id :
         List.of(List.of("alpha.1", "1"), List.of("alpha.1", "2"), List.of("alpha.2", "1"))) {
       try (LiveProcess task = new LiveProcess()) {
-        task.with("MOSEY_JOB", id.getFirst()).with("MOSEY_TASK", id.getLast());
+        task.withEnvironment("MOSEY_JOB", id.getFirst())
+            .withEnvironment("MOSEY_TASK", id.getLast());
         pids.add(task.start("ready; echo $$").finish());
       }
     }
@@ -264,7 +265,7 @@ class LiveProcessStateIT {
   }
 
   @Test
-  void aJvmMigratesWithoutOptions() throws IOException {
+  void jvmMigratesWithoutSpecialOptions() throws IOException {
     Files.writeString(
         job.folder().resolve("Main.java"),
         """
@@ -281,7 +282,7 @@ class LiveProcessStateIT {
   }
 
   @Test
-  void carryingLibrariesLeavesTheJobsMemoryAlone() throws IOException {
+  void bundlingLibrariesLeavesMappingsUnchanged() throws IOException {
     job.start(
         """
         py '
@@ -291,16 +292,16 @@ class LiveProcessStateIT {
         print(len(before) > 9, libraries() == before)'
         """);
 
-    assertThat(job.order("carry\nkeep")).isEqualTo("kept");
-    assertThat(job.order("carry\nsave")).isEqualTo("saved");
+    assertThat(job.sendCommand("carry\nkeep")).isEqualTo("kept");
+    assertThat(job.sendCommand("carry\nsave")).isEqualTo("saved");
     assertThat(job.restore("gamma")).isEqualTo("up");
     assertThat(job.finish()).isEqualTo("True True\n");
   }
 
   @Test
-  void aLibraryThatIsReplacedWhileTheJobRunsMigratesWithIt() throws IOException {
+  void deletedLibraryMigratesWithJob() throws IOException {
     Files.writeString(job.folder().resolve("lib.c"), "int n; int next(void) { return ++n; }");
-    job.on("alpha", "gcc -shared -fPIC lib.c -o lib.so").ok();
+    job.runOn("alpha", "gcc -shared -fPIC lib.c -o lib.so").ok();
     job.start(
         """
         py '
@@ -316,7 +317,7 @@ class LiveProcessStateIT {
   }
 
   @Test
-  void aMountThatAppearsLaterIsVisibleToTheJob() throws IOException {
+  void jobSeesMountCreatedAfterStart() throws IOException {
     Installation.assumeRoot();
     Path automounts = Files.createDirectory(job.folder().resolve("auto"));
     try (Installation root = new Installation()) {
@@ -339,7 +340,7 @@ class LiveProcessStateIT {
   }
 
   @Test
-  void rootsJobsMayWatchFilesAndFilterTheirSystemCalls() throws IOException {
+  void rootJobMigratesWithInotifyAndSeccomp() throws IOException {
     Installation.assumeRoot();
     job.asCaller()
         .start(
@@ -365,7 +366,7 @@ class LiveProcessStateIT {
 
   /** CRIU 4.1 reads an option of every socket that newer kernels provide only for some kinds. */
   @Test
-  void aConnectionWithinRootsJobMigratesWhereCriuKnowsTheKernel() throws IOException {
+  void rootJobLoopbackConnectionMigratesIfCriuSupportsKernel() throws IOException {
     Installation.assumeRoot();
     job.asCaller()
         .start(
@@ -386,7 +387,7 @@ class LiveProcessStateIT {
 
     if (Files.exists(job.folder().resolve("newer-kernel"))
         && job.criuVersion().matches("(?s)Version: 4\\.[01]\\b.*")) {
-      assertThat(job.order("save")).contains("need CRIU 4.2 or later on this kernel");
+      assertThat(job.sendCommand("save")).contains("need CRIU 4.2 or later on this kernel");
     } else {
       job.migrate("beta");
     }

@@ -43,23 +43,27 @@ class LiveProgramsIT {
   private static final Duration RUN_TIMEOUT = Duration.ofMinutes(5);
   private static final List<String> NODES = TestMachines.NODES;
 
-  private static final Map<String, String> EXPECTED = new HashMap<>();
-  private static final Map<String, String[]> TABLE = new LinkedHashMap<>();
+  private static final Map<String, String> EXPECTED_OUTPUTS = new HashMap<>();
+  private static final Map<String, String[]> OUTCOME_TABLE = new LinkedHashMap<>();
   private static TestMachines mosey;
 
   /** An entry of live-programs.txt. {@code refusal} is null for a program that must migrate. */
-  record Program(String name, String isInstalled, String refusal, boolean repeats, String script) {
+  record Program(String name, String installCheck, String refusal, boolean repeats, String script) {
     static Program parse(String entry) {
       String[] parts = entry.split("\n", 2);
-      List<String> head = List.of(parts[0].split(" \\| "));
+      List<String> headerFields = List.of(parts[0].split(" \\| "));
       String refusal =
-          head.stream()
-              .filter(word -> word.startsWith("refused: "))
-              .map(word -> word.split(": ", 2)[1])
+          headerFields.stream()
+              .filter(field -> field.startsWith("refused: "))
+              .map(field -> field.split(": ", 2)[1])
               .findFirst()
               .orElse(null);
       return new Program(
-          head.get(0), head.get(1), refusal, head.contains("repeats"), parts[1].strip());
+          headerFields.get(0),
+          headerFields.get(1),
+          refusal,
+          headerFields.contains("repeats"),
+          parts[1].strip());
     }
 
     @Override
@@ -101,7 +105,7 @@ class LiveProgramsIT {
     String output() {
       mosey.run(RUN_TIMEOUT, "mosq", "wait", id);
       String output = mosey.run("mosq", "logs", id).out();
-      String expected = expected(program);
+      String expected = expectedOutput(program);
       boolean isRepeated =
           !output.isEmpty() && output.equals(expected.repeat(output.length() / expected.length()));
       return isRepeated
@@ -118,13 +122,13 @@ class LiveProgramsIT {
   }
 
   @AfterEach
-  void cancelWhatIsLeft() {
+  void cancelRemainingJobs() {
     mosey.run("mosq", "cancel", "all");
   }
 
   @AfterAll
   static void stop() {
-    TABLE.forEach(
+    OUTCOME_TABLE.forEach(
         (name, row) -> System.out.println("| " + name + " | " + String.join(" | ", row) + " |"));
     mosey.close();
   }
@@ -143,11 +147,11 @@ class LiveProgramsIT {
   }
 
   private static boolean isInstalled(Program program) {
-    return mosey.run("bash", "-c", program.isInstalled()).status() == 0;
+    return mosey.run("bash", "-c", program.installCheck()).status() == 0;
   }
 
-  private static String expected(Program program) {
-    return EXPECTED.computeIfAbsent(
+  private static String expectedOutput(Program program) {
+    return EXPECTED_OUTPUTS.computeIfAbsent(
         program.name(),
         name -> {
           String script = "cd \"$(mktemp -d ./plain.XXXXXX)\"\n" + program.script();
@@ -157,29 +161,30 @@ class LiveProgramsIT {
         });
   }
 
-  private static void record(Program program, int column, String outcome) {
-    TABLE.computeIfAbsent(program.name(), name -> new String[] {"-", "-", "-"})[column] = outcome;
+  private static void recordOutcome(Program program, int column, String outcome) {
+    OUTCOME_TABLE.computeIfAbsent(program.name(), name -> new String[] {"-", "-", "-"})[column] =
+        outcome;
   }
 
   @ParameterizedTest
   @MethodSource("programs")
-  void checkpointedAndMigrated(Program program) throws IOException {
+  void checkpointsAndMigrationsDoNotChangeOutput(Program program) throws IOException {
     assumeThat(isInstalled(program)).as(program.name() + " is installed").isTrue();
-    Job checkpointed = Job.submit(program, "-A", "3s", "--lock");
-    Job migrated = Job.submit(program, "-A", "1h", "--lock");
-    migrate(migrated);
-    migrated.stop();
+    Job checkpointedJob = Job.submit(program, "-A", "3s", "--lock");
+    Job migratedJob = Job.submit(program, "-A", "1h", "--lock");
+    migrate(migratedJob);
+    migratedJob.stop();
     for (int i = 0; i < CHECKPOINTS; i++) {
-      awaitCheckpoint(checkpointed);
+      awaitCheckpoint(checkpointedJob);
     }
-    checkpointed.stop();
+    checkpointedJob.stop();
 
-    assertThat(migrated.output()).as("migrated").isEqualTo(expected(program));
-    assertThat(checkpointed.output()).as("checkpointed").isEqualTo(expected(program));
-    assertThat(migrated.view().path("restarts").asInt()).isZero();
+    assertThat(migratedJob.output()).as("migrated").isEqualTo(expectedOutput(program));
+    assertThat(checkpointedJob.output()).as("checkpointed").isEqualTo(expectedOutput(program));
+    assertThat(migratedJob.view().path("restarts").asInt()).isZero();
     String outcome = program.refusal() == null ? "same result" : "refused, same result";
-    record(program, 0, outcome);
-    record(program, 1, outcome);
+    recordOutcome(program, 0, outcome);
+    recordOutcome(program, 1, outcome);
   }
 
   /**
@@ -189,15 +194,15 @@ class LiveProgramsIT {
   private static void migrate(Job job) {
     String refusal = job.program().refusal();
     List<String> errors = new ArrayList<>();
-    for (int counted = 0; counted < MOVES; ) {
+    for (int count = 0; count < MOVES; ) {
       assertThat(errors).as("refused migrations").hasSizeLessThan(3 * MOVES);
       String target = NODES.get((NODES.indexOf(mosey.host(job.id())) + 1) % NODES.size());
-      Installation.Said said = mosey.run("migrate", job.id(), target);
-      if (refusal == null ? said.status() == 0 : said.err().contains(refusal)) {
-        counted++;
-      } else if (said.status() != 0) {
-        errors.add(said.err());
-        System.out.println(job.program() + ": " + said.err().strip());
+      Installation.CommandResult result = mosey.run("migrate", job.id(), target);
+      if (refusal == null ? result.status() == 0 : result.err().contains(refusal)) {
+        count++;
+      } else if (result.status() != 0) {
+        errors.add(result.err());
+        System.out.println(job.program() + ": " + result.err().strip());
       }
       mosey.run("sleep", "0.4");
     }
@@ -205,20 +210,20 @@ class LiveProgramsIT {
 
   /** Waits for the next checkpoint, or for the expected refusal. */
   private static void awaitCheckpoint(Job job) {
-    JsonNode before = job.view().path("checkpoint");
+    JsonNode previousCheckpoint = job.view().path("checkpoint");
     String refusal = job.program().refusal();
     mosey.await(
         "a checkpoint of " + job.program(),
         job::view,
         view ->
             refusal == null
-                ? !view.path("checkpoint").equals(before)
+                ? !view.path("checkpoint").equals(previousCheckpoint)
                 : view.path("note").asText().contains(refusal));
   }
 
   @ParameterizedTest
   @MethodSource("groups")
-  void withTheirHostKilled(List<Program> group) throws IOException {
+  void programsResumeOrRestartAfterHostLoss(List<Program> group) throws IOException {
     List<Job> jobs = new ArrayList<>();
     mosey.run("mosctl", "block", "gamma").ok();
     for (Program program : group.stream().filter(LiveProgramsIT::isInstalled).toList()) {
@@ -247,15 +252,15 @@ class LiveProgramsIT {
   private static void checkAfterLoss(Job job, SoftAssertions softly) {
     String output = job.output();
     String note = job.note();
-    boolean isSame = output.equals(expected(job.program()));
+    boolean isSame = output.equals(expectedOutput(job.program()));
     softly
         .assertThat(note)
         .as(job.program().name())
         .containsAnyOf("resumed from its checkpoint", "restarted from the beginning");
     if (!job.program().repeats()) {
-      softly.assertThat(output).as(job.program().name()).isEqualTo(expected(job.program()));
+      softly.assertThat(output).as(job.program().name()).isEqualTo(expectedOutput(job.program()));
     }
-    record(
+    recordOutcome(
         job.program(),
         2,
         (note.startsWith("resumed") ? "resumed, " : "restarted, ")
@@ -263,16 +268,16 @@ class LiveProgramsIT {
   }
 
   @Test
-  void moves200Times() throws IOException {
-    Path go = mosey.folder().resolve("go");
+  void survives200Migrations() throws IOException {
+    Path gate = mosey.folder().resolve("go");
     String script =
-        "i=0; until [ -e " + go + " ]; do i=$((i+1)); echo $i; sleep 0.05; done; echo $i in all";
+        "i=0; until [ -e " + gate + " ]; do i=$((i+1)); echo $i; sleep 0.05; done; echo $i in all";
     String id = submit(mosey.folder(), script);
     for (int move = 0; move < MANY_MOVES; move++) {
       mosey.run("migrate", id, NODES.get(move % NODES.size()));
     }
     JsonNode job = mosey.json("mosq", "show", id);
-    Files.createFile(go);
+    Files.createFile(gate);
     mosey.run("mosq", "wait", id).ok();
     List<String> lines = mosey.run("mosq", "logs", id).out().lines().toList();
     assertThat(lines.getLast()).isEqualTo(lines.size() - 1 + " in all");
@@ -284,11 +289,11 @@ class LiveProgramsIT {
   }
 
   private static String submit(Path directory, String script, String... options) {
-    List<String> words =
+    List<String> command =
         new ArrayList<>(List.of("mosq", "submit", "--move", "live", "--files", "shared"));
-    words.addAll(List.of(options));
-    words.addAll(List.of("--cwd", directory.toString(), "--", "bash", "-c", script));
-    String id = mosey.run(words.toArray(String[]::new)).ok().line();
+    command.addAll(List.of(options));
+    command.addAll(List.of("--cwd", directory.toString(), "--", "bash", "-c", script));
+    String id = mosey.run(command.toArray(String[]::new)).ok().line();
     mosey.await(id + " to run", () -> mosey.state(id), "running"::equals);
     return id;
   }

@@ -3,7 +3,7 @@ package dev.mosey.deploy;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import dev.mosey.deploy.Installation.Said;
+import dev.mosey.deploy.Installation.CommandResult;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.ResourceLock;
 
 /** Tests {@code mosrun} from a shell, xargs and make, on three nodes. */
-@ResourceLock(Installation.SHARED)
+@ResourceLock(Installation.SHARED_CLUSTER_LOCK)
 class MosrunIT {
   private static Installation mosey;
 
@@ -27,28 +27,28 @@ class MosrunIT {
     mosey.close();
   }
 
-  private static Said shell(String line) {
+  private static CommandResult shell(String line) {
     return mosey.run("sh", "-c", line);
   }
 
   @Test
-  void streamsStatusAndPlaceAreThoseOfTheProgramOnEveryNode() {
+  void preservesStreamsStatusAndDirectoryOnEveryNode() {
     for (String node : new String[] {"alpha", "beta", "gamma"}) {
-      Said said =
+      CommandResult result =
           shell(
               "echo in | A='b c' mosrun -r "
                   + node
                   + " sh -c 'cat; pwd; echo $A on $MOSEY_HOST; echo err >&2; exit 7'");
-      assertThat(said.status()).isEqualTo(7);
-      assertThat(said.out()).isEqualTo("in\n" + mosey.folder() + "\nb c on " + node + "\n");
-      assertThat(said.err()).isEqualTo("err\n");
+      assertThat(result.status()).isEqualTo(7);
+      assertThat(result.out()).isEqualTo("in\n" + mosey.folder() + "\nb c on " + node + "\n");
+      assertThat(result.err()).isEqualTo("err\n");
     }
   }
 
   @Test
-  void whatEndsOtherwiseHasTheStatusThatAShellWouldGiveIt() {
+  void abnormalExitsHaveShellExitStatuses() {
     assertThat(shell("mosrun sh -c 'kill -9 $$'").status()).isEqualTo(137);
-    Said missing = shell("mosrun no-such-program-anywhere");
+    CommandResult missing = shell("mosrun no-such-program-anywhere");
     assertThat(missing.status()).isEqualTo(127);
     assertThat(missing.err()).contains("not found");
     assertThat(shell("mosrun -r nowhere true").status()).isEqualTo(125);
@@ -56,42 +56,43 @@ class MosrunIT {
   }
 
   @Test
-  void aPipelineThroughAnotherNodeKeepsEveryByte() {
-    Said said =
+  void pipelineThroughRemoteNodePreservesEveryByte() {
+    CommandResult result =
         shell(
             "head -c 50000000 /dev/urandom >data; sha256sum <data;"
                 + " cat data | mosrun -r beta cat | sha256sum;"
                 + " cat data | mosrun --detach -r beta cat 2>id | sha256sum;"
                 + " mosrun -r gamma cat <data | sha256sum; rm data");
-    assertThat(said.ok().out().lines().distinct().toList()).hasSize(1);
-    assertThat(said.out().lines().count()).isEqualTo(4);
+    assertThat(result.ok().out().lines().distinct().toList()).hasSize(1);
+    assertThat(result.out().lines().count()).isEqualTo(4);
   }
 
   @Test
-  void itsHomeHasWhatItWroteOnlyIfThatWasAsked() {
-    String beta = "mosrun --keep -r beta";
-    Said kept = shell(beta + " seq 1000000 | sha256sum; mosq logs -f last | sha256sum");
-    assertThat(kept.ok().out().lines().toList()).hasSize(2);
-    assertThat(kept.out().lines().distinct()).hasSize(1);
-    assertThat(shell(beta + " yes | head -n 1; mosq logs -f last | head -n 1").out())
+  void homeStoresOutputOnlyWithKeep() {
+    String runOnBeta = "mosrun --keep -r beta";
+    CommandResult result =
+        shell(runOnBeta + " seq 1000000 | sha256sum; mosq logs -f last | sha256sum");
+    assertThat(result.ok().out().lines().toList()).hasSize(2);
+    assertThat(result.out().lines().distinct()).hasSize(1);
+    assertThat(shell(runOnBeta + " yes | head -n 1; mosq logs -f last | head -n 1").out())
         .isEqualTo("y\ny\n");
     assertThat(shell("mosrun -r beta echo said; mosq logs -f last").ok().out()).isEqualTo("said\n");
   }
 
   /** With --detach, the streams are relayed through the client, as they are between machines. */
   @Test
-  void whoWritesWhatNobodyReadsAnyMoreIsToldAndNobodyElse() {
+  void sigpipeReachesOnlyWritingProcess() {
     String program = "'yes; echo $? >after; exit 5'";
-    Said said =
+    CommandResult result =
         shell(
             "(mosrun --detach -r beta sh -c %s 2>id; echo $? >status) | head -n 1; cat after status"
                 .formatted(program));
-    assertThat(said.ok().out()).isEqualTo("y\n141\n5\n");
+    assertThat(result.ok().out()).isEqualTo("y\n141\n5\n");
     assertThat(shell("mosq wait $(cut -d' ' -f2 id)").status()).isEqualTo(5);
   }
 
   @Test
-  void mosixLettersForACheckpointTakeTheIdOfItsProcess() {
+  void mosixCheckpointOptionsAcceptTaskId() {
     String id = shell("mosq submit -- sleep 600").ok().line();
     mosey.await(
         "the job to run",
@@ -105,11 +106,14 @@ class MosrunIT {
   }
 
   @Test
-  void onTheSameMachineThePipesAreThoseOfTheProgramItself() {
-    String names = "readlink /proc/self/fd/0 /proc/self/fd/1 /proc/self/fd/2";
-    Said said = shell("echo | (" + names + "; mosrun -r beta " + names + ") 2>&1 | cat");
-    assertThat(said.ok().out().lines()).hasSize(6);
-    assertThat(said.out().lines().distinct()).hasSize(2).allMatch(name -> name.startsWith("pipe:"));
+  void programInheritsCallerPipesOnSameMachine() {
+    String printPipes = "readlink /proc/self/fd/0 /proc/self/fd/1 /proc/self/fd/2";
+    CommandResult result =
+        shell("echo | (" + printPipes + "; mosrun -r beta " + printPipes + ") 2>&1 | cat");
+    assertThat(result.ok().out().lines()).hasSize(6);
+    assertThat(result.out().lines().distinct())
+        .hasSize(2)
+        .allMatch(name -> name.startsWith("pipe:"));
     assertThat(shell("printf 12345 | (mosrun -r beta head -c 2; echo; cat) | cat").ok().out())
         .as("unread input remains for the next command")
         .isEqualTo("12\n345");
@@ -117,26 +121,27 @@ class MosrunIT {
   }
 
   @Test
-  void aSignalReachesTheProgramAndAClientsDeathEndsIt() throws IOException {
+  void forwardsSignalsAndSendsSighupWhenClientDies() throws IOException {
     Path ready = mosey.folder().resolve("ready");
-    Said asked =
+    CommandResult result =
         shell(
             "mosrun sh -c 'trap \"echo asked; exit 3\" TERM; echo >ready;"
                 + " while :; do sleep 0.05; done' & client=$!;"
                 + " until [ -e ready ]; do sleep 0.05; done; kill -TERM $client; wait $client");
-    assertThat(asked.out()).isEqualTo("asked\n");
-    assertThat(asked.status()).isEqualTo(3);
+    assertThat(result.out()).isEqualTo("asked\n");
+    assertThat(result.status()).isEqualTo(3);
     Files.delete(ready);
-    Path over = mosey.folder().resolve("over");
+    Path hangUpMarker = mosey.folder().resolve("over");
     shell(
         "mosrun sh -c 'trap \"echo >over; exit\" HUP; echo >ready;"
             + " while :; do sleep 0.05; done' >out 2>&1 & client=$!;"
             + " until [ -e ready ]; do sleep 0.05; done; kill -9 $client");
-    mosey.await("the program to receive SIGHUP", () -> Files.exists(over), Boolean::booleanValue);
+    mosey.await(
+        "the program to receive SIGHUP", () -> Files.exists(hangUpMarker), Boolean::booleanValue);
   }
 
   @Test
-  void xargsAndMakeUseItUnchanged() throws IOException {
+  void worksWithXargsAndMake() throws IOException {
     assertThat(shell("seq 16 | xargs -P8 -n1 mosrun echo | sort -n | tr '\\n' ' '").line())
         .isEqualTo("1 2 3 4 5 6 7 8 9 10 11 12 13 14 15 16");
     Files.writeString(
@@ -153,14 +158,15 @@ class MosrunIT {
   }
 
   @Test
-  void gnuParallelUsesItUnchanged() {
+  void worksWithGnuParallel() {
     assumeTrue(shell("command -v parallel").status() == 0, "there is no GNU parallel");
-    Said said = shell("parallel -k -j8 mosrun echo {} ::: a b c d e f g h | tr '\\n' ' '");
-    assertThat(said.ok().line()).isEqualTo("a b c d e f g h");
+    CommandResult result =
+        shell("parallel -k -j8 mosrun echo {} ::: a b c d e f g h | tr '\\n' ' '");
+    assertThat(result.ok().line()).isEqualTo("a b c d e f g h");
   }
 
   @Test
-  void theLinesOfAFileRunSoManyAtATimeAndThoseThatFailAreWrittenDown() throws IOException {
+  void commandFileRunsWithLimitedConcurrencyAndRecordsFailures() throws IOException {
     Path folder = mosey.folder();
     Files.createDirectory(folder.resolve("running"));
     StringBuilder lines = new StringBuilder("# forty of them\n\n");
@@ -173,9 +179,10 @@ class MosrunIT {
       lines.append("; rm running/").append(i).append(i % 13 == 0 ? "; exit 1\n" : "\n");
     }
     Files.writeString(folder.resolve("lines"), lines.toString());
-    Said said = shell("mosrun -S4 lines,failed | sort -n | tr '\\n' ' '; mosrun -S4 lines >again");
-    assertThat(said.status()).isEqualTo(3);
-    assertThat(said.out().strip().split(" ")).hasSize(40).startsWith("1", "2").endsWith("40");
+    CommandResult result =
+        shell("mosrun -S4 lines,failed | sort -n | tr '\\n' ' '; mosrun -S4 lines >again");
+    assertThat(result.status()).isEqualTo(3);
+    assertThat(result.out().strip().split(" ")).hasSize(40).startsWith("1", "2").endsWith("40");
     assertThat(Files.readAllLines(folder.resolve("failed")))
         .hasSize(3)
         .allMatch(line -> line.endsWith("exit 1"));
@@ -186,35 +193,37 @@ class MosrunIT {
   }
 
   @Test
-  void whatIsCreatedHasTheUmaskOfWhoeverStartedIt() {
-    Said said =
+  void programInheritsCallerUmask() {
+    CommandResult result =
         shell(
             "umask 027; mosrun -r beta sh -c umask; umask 077; MOSEY_NO_SERVER=1 mosrun sh -c"
                 + " umask; umask 0; mosq submit -- sh -c umask >id; mosq wait $(cat id) >ends; mosq"
                 + " logs $(cat id)");
-    assertThat(said.ok().out().lines()).containsExactly("0027", "0077", "0000");
+    assertThat(result.ok().out().lines()).containsExactly("0027", "0077", "0000");
   }
 
   @Test
-  void nativeBecomesTheProgramAndSaysWhatIsNone() throws IOException {
-    Said said =
+  void nativeExecsProgramOrReportsExecFailure() throws IOException {
+    CommandResult result =
         shell(
             "echo $$; export MOSEY_RUN_OPTIONS=-L; exec native sh -c 'echo $$ $MOSEY_RUN_OPTIONS'");
-    assertThat(said.ok().out().lines().distinct()).as("the same process").hasSize(1);
-    Said missing = shell("native no-such-program-anywhere");
+    assertThat(result.ok().out().lines().distinct()).as("the same process").hasSize(1);
+    CommandResult missing = shell("native no-such-program-anywhere");
     assertThat(missing.status()).isEqualTo(127);
     assertThat(missing.err()).isEqualTo("native: no-such-program-anywhere: command not found\n");
     Files.writeString(mosey.folder().resolve("data"), "no program");
-    Said data = shell("native ./data");
-    assertThat(data.status()).isEqualTo(126);
-    assertThat(data.err()).isEqualTo("native: ./data: cannot execute: permission denied\n");
+    CommandResult notExecutable = shell("native ./data");
+    assertThat(notExecutable.status()).isEqualTo(126);
+    assertThat(notExecutable.err())
+        .isEqualTo("native: ./data: cannot execute: permission denied\n");
   }
 
   @Test
-  void anInnerMosrunKeepsTheNameOfTheOuterOneAndNativeDoesNot() {
-    String name = "echo $(mosq show $MOSEY_ID -o json | tr , '\\n' | grep \\\"name\\\")";
-    assertThat(shell("mosrun -J outer mosrun sh -c '" + name + "'").ok().out()).contains("outer");
-    assertThat(shell("mosrun -J outer native mosrun sh -c '" + name + "'").ok().out())
+  void nestedMosrunInheritsJobNameExceptThroughNative() {
+    String printName = "echo $(mosq show $MOSEY_ID -o json | tr , '\\n' | grep \\\"name\\\")";
+    assertThat(shell("mosrun -J outer mosrun sh -c '" + printName + "'").ok().out())
+        .contains("outer");
+    assertThat(shell("mosrun -J outer native mosrun sh -c '" + printName + "'").ok().out())
         .doesNotContain("outer");
   }
 }

@@ -19,7 +19,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests {@code mosrun} in a terminal, using tmux to send keys and read the screen. */
-@ResourceLock(Installation.SHARED)
+@ResourceLock(Installation.SHARED_CLUSTER_LOCK)
 class MosrunTerminalIT {
   private static Installation mosey;
 
@@ -28,7 +28,7 @@ class MosrunTerminalIT {
    */
   private static String server;
 
-  private static int servers;
+  private static int serverCount;
 
   @BeforeAll
   static void install() {
@@ -41,27 +41,27 @@ class MosrunTerminalIT {
     mosey.close();
   }
 
-  private static Installation.Said tmux(String... words) {
-    List<String> line = new ArrayList<>(List.of("tmux", "-L", server));
-    line.addAll(List.of(words));
-    return mosey.run(line.toArray(String[]::new));
+  private static Installation.CommandResult tmux(String... arguments) {
+    List<String> command = new ArrayList<>(List.of("tmux", "-L", server));
+    command.addAll(List.of(arguments));
+    return mosey.run(command.toArray(String[]::new));
   }
 
   @BeforeEach
-  void open() {
-    server = "mosey-" + ProcessHandle.current().pid() + "-" + ++servers;
+  void openTerminal() {
+    server = "mosey-" + ProcessHandle.current().pid() + "-" + ++serverCount;
     tmux("-f", "/dev/null", "new-session", "-d", "-x", "80", "-y", "24", "sh").ok();
   }
 
   @AfterEach
-  void close() {
+  void closeTerminal() {
     tmux("kill-server");
   }
 
-  private static void type(String... keys) {
-    List<String> words = new ArrayList<>(List.of("send-keys"));
-    words.addAll(List.of(keys));
-    tmux(words.toArray(String[]::new)).ok();
+  private static void sendKeys(String... keys) {
+    List<String> arguments = new ArrayList<>(List.of("send-keys"));
+    arguments.addAll(List.of(keys));
+    tmux(arguments.toArray(String[]::new)).ok();
   }
 
   private static String screen() {
@@ -69,32 +69,33 @@ class MosrunTerminalIT {
   }
 
   private static void awaitScreen(String text) {
-    mosey.await("'" + text + "' on the screen", MosrunTerminalIT::screen, s -> s.contains(text));
+    mosey.await(
+        "'" + text + "' on the screen", MosrunTerminalIT::screen, screen -> screen.contains(text));
   }
 
   @Test
-  void aProgramHasATerminalOfTheSameSizeAndHearsThatItChanges() {
+  void programSeesTerminalSizeAndResizes() {
     String program =
         "trap \"echo now \\$(stty size)\" WINCH; echo at $(stty size) on $MOSEY_HOST;"
             + " while :; do sleep 0.1; done";
-    type("mosrun -r beta sh -c '" + program + "'; echo was $?", "Enter");
+    sendKeys("mosrun -r beta sh -c '" + program + "'; echo was $?", "Enter");
     awaitScreen("at 24 80 on beta");
     tmux("resize-window", "-x", "100", "-y", "30").ok();
     awaitScreen("now 30 100");
-    type("C-c");
+    sendKeys("C-c");
     awaitScreen("was 130");
   }
 
   @Test
-  void anEditorWorksAsIfItWereHereAndTheTerminalIsAsBefore() throws IOException {
+  void remoteEditorWorksAndTerminalIsRestored() throws IOException {
     assumeTrue(mosey.run("sh", "-c", "command -v vi").status() == 0, "there is no vi");
-    type("stty -g >before; mosrun -r beta vi -u NONE note", "Enter");
+    sendKeys("stty -g >before; mosrun -r beta vi -u NONE note", "Enter");
     awaitScreen("~");
-    type("ihello", "Escape", "C-z");
+    sendKeys("ihello", "Escape", "C-z");
     awaitScreen("Stopped");
-    type("fg; echo was $?; stty -g >after", "Enter");
+    sendKeys("fg; echo was $?; stty -g >after", "Enter");
     awaitScreen("hello");
-    type(":wq", "Enter");
+    sendKeys(":wq", "Enter");
     awaitScreen("was 0");
     Path folder = mosey.folder();
     // The shell creates the file before stty writes to it.
@@ -110,23 +111,25 @@ class MosrunTerminalIT {
    */
   @ParameterizedTest
   @ValueSource(strings = {"", "MOSEY_NO_SERVER=1 "})
-  void ctrlZGivesTheShellBackFromAWholeScriptAndFgGoesOn(String how) {
+  void ctrlZSuspendsWholeScriptAndFgResumes(String environmentPrefix) {
     String program = "stty size; while read word; do echo got \\$word; done";
     mosey.await(
         "a tool server",
         () -> mosey.run("sh", "-c", "mosctl status; ls $XDG_RUNTIME_DIR/mosey/*.sock").status(),
         status -> status == 0);
-    type(how + "sh -c \"mosrun -r beta sh -c '" + program + "'; echo was \\$?\"", "Enter");
+    sendKeys(
+        environmentPrefix + "sh -c \"mosrun -r beta sh -c '" + program + "'; echo was \\$?\"",
+        "Enter");
     awaitScreen("24 80");
-    assertThat(hasFront()).isEqualTo(how.isEmpty());
-    type("C-z");
+    assertThat(isNativeFrontRunning()).isEqualTo(environmentPrefix.isEmpty());
+    sendKeys("C-z");
     awaitScreen("Stopped");
-    type("echo here $((40 + 2))", "Enter");
+    sendKeys("echo here $((40 + 2))", "Enter");
     awaitScreen("here 42");
-    type("fg", "Enter");
-    type("word", "Enter");
+    sendKeys("fg", "Enter");
+    sendKeys("word", "Enter");
     awaitScreen("got word");
-    type("C-d");
+    sendKeys("C-d");
     awaitScreen("was 0");
   }
 
@@ -134,53 +137,54 @@ class MosrunTerminalIT {
    * True if a process in this terminal is the native front end, which runs without a JVM of its
    * own.
    */
-  private static boolean hasFront() {
-    String front = mosey.programs().resolve("mosey-front").toString();
-    long shell = Long.parseLong(tmux("display-message", "-p", "#{pane_pid}").ok().line());
-    return ProcessHandle.of(shell)
+  private static boolean isNativeFrontRunning() {
+    String front = mosey.binDirectory().resolve("mosey-front").toString();
+    long shellPid = Long.parseLong(tmux("display-message", "-p", "#{pane_pid}").ok().line());
+    return ProcessHandle.of(shellPid)
         .orElseThrow()
         .descendants()
         .anyMatch(process -> process.info().command().filter(front::equals).isPresent());
   }
 
   @Test
-  void whatRunsInTheBackgroundLeavesTheKeysToTheShell() {
-    type(
+  void backgroundRunLeavesKeyboardInputToShell() {
+    sendKeys(
         "mosrun -r beta sh -c 'echo be\\gun; until [ -e go ]; do sleep 0.1; done; echo en\\ded' &",
         "Enter");
     awaitScreen("begun");
-    type("echo here $((40 + 2))", "Enter");
+    sendKeys("echo here $((40 + 2))", "Enter");
     awaitScreen("here 42");
-    type(">go", "Enter");
+    sendKeys(">go", "Enter");
     awaitScreen("ended");
     assertThat(screen()).doesNotContain("Stopped");
   }
 
   @Test
-  void whatWasDetachedIsJoinedAgainFromAnotherTerminal() {
-    type("mosrun --detach -r beta sh -c 'read a; echo first $a; read b; echo then $b'", "Enter");
+  void reattachesToDetachedProgramFromAnotherTerminal() {
+    sendKeys(
+        "mosrun --detach -r beta sh -c 'read a; echo first $a; read b; echo then $b'", "Enter");
     awaitScreen("alpha.");
-    Matcher said = Pattern.compile("alpha\\.[0-9]+").matcher(screen());
-    assertThat(said.find()).isTrue();
-    String id = said.group();
-    type("one", "Enter");
+    Matcher matcher = Pattern.compile("alpha\\.[0-9]+").matcher(screen());
+    assertThat(matcher.find()).isTrue();
+    String id = matcher.group();
+    sendKeys("one", "Enter");
     awaitScreen("first one");
-    close();
-    open();
-    type("mosrun --attach " + id + "; echo was $?", "Enter");
+    closeTerminal();
+    openTerminal();
+    sendKeys("mosrun --attach " + id + "; echo was $?", "Enter");
     mosey.await("the job to run", () -> mosey.state(id), "running"::equals);
-    type("two", "Enter");
+    sendKeys("two", "Enter");
     awaitScreen("then two");
     awaitScreen("was 0");
   }
 
   @Test
-  void standardErrorThatGoesElsewhereStaysApartAndWithoutATerminalItGetsPipes() {
-    type("mosrun sh -c 'tty; echo aside >&2' 2>err; echo was $?", "Enter");
+  void redirectedStderrStaysSeparateAndNoTerminalUsesPipes() {
+    sendKeys("mosrun sh -c 'tty; echo aside >&2' 2>err; echo was $?", "Enter");
     awaitScreen("was 0");
     assertThat(screen()).contains("/dev/pts/");
     assertThat(mosey.folder().resolve("err")).hasContent("aside");
-    type("clear; mosrun --no-terminal tty; echo was $?", "Enter");
+    sendKeys("clear; mosrun --no-terminal tty; echo was $?", "Enter");
     awaitScreen("not a tty");
   }
 }

@@ -21,7 +21,7 @@ class NetworkFileSystemIT {
       """;
 
   /** Leaves the client with the size that the file had before the job's last write. */
-  private static final String CACHE_AN_OLD_SIZE =
+  private static final String CACHE_STALE_SIZE =
       """
       cd "$0"; cp -p server/out whole; : >server/out
       cat client/out; stat --cached=never client/out
@@ -29,7 +29,7 @@ class NetworkFileSystemIT {
       """;
 
   @Test
-  void aStaleCachedSizeDoesNotBlockAMigration() throws IOException {
+  void staleCachedSizeDoesNotBlockMigration() throws IOException {
     try (Installation host = new Installation();
         LiveProcess job = new LiveProcess()) {
       assumeThat(host.run("sh", "-c", "command -v sshfs && [ $(id -u) = 0 ]").status()).isZero();
@@ -37,7 +37,7 @@ class NetworkFileSystemIT {
       host.run("sh", "-ec", MOUNT, folder.toString()).ok();
       try {
         job.start("exec 5>client/out; echo 1 >&5; ready; echo 2 >&5; cat client/out").save();
-        assertThat(host.run("sh", "-ec", CACHE_AN_OLD_SIZE, folder.toString()).ok().out())
+        assertThat(host.run("sh", "-ec", CACHE_STALE_SIZE, folder.toString()).ok().out())
             .contains("cached size 0");
 
         assertThat(job.restore("beta")).isEqualTo("up");

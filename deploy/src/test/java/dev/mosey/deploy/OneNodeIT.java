@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import dev.mosey.deploy.Installation.Said;
+import dev.mosey.deploy.Installation.CommandResult;
 import dev.mosey.protocol.json.Json;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -34,25 +34,25 @@ class OneNodeIT {
   }
 
   @Test
-  void nativeCodeIsTakenFromTheDistributionAndNothingIsUnpacked() throws IOException {
+  void loadsNativeLibrariesDirectlyFromDistribution() throws IOException {
     String node = mosey.json("mosctl", "status").path("items").path(0).path("name").asText();
     Path maps = Path.of("/proc", Long.toString(mosey.daemon(node).pid()), "maps");
-    List<String> ours =
+    List<String> libraries =
         Files.readAllLines(maps).stream()
             .map(line -> line.substring(line.lastIndexOf(' ') + 1))
             .filter(file -> file.matches(".*/lib(rocksdbjni|amazonCorretto).*"))
             .distinct()
             .toList();
-    assertThat(ours)
+    assertThat(libraries)
         .hasSize(2)
         .allMatch(file -> Path.of(file).getParent().endsWith("lib/node/native"));
   }
 
   @Test
-  void aCommandsOutputAndExitComeBack() {
-    Said submitted =
+  void returnsCommandOutputAndExitCode() {
+    CommandResult result =
         mosey.run("mosq", "submit", "--", "sh", "-c", "echo out; echo err >&2; exit 3").ok();
-    String id = submitted.line();
+    String id = result.line();
     assertThat(id).matches("[a-z0-9_-]+\\.\\d+");
     assertThat(mosey.run("mosq", "wait", id).status()).isEqualTo(3);
     assertThat(mosey.run("mosq", "logs", id).ok().out()).isEqualTo("out\n");
@@ -64,23 +64,23 @@ class OneNodeIT {
   }
 
   @Test
-  void submitWaitGivesTheProgramsStatusAndASignalIs128Plus() {
+  void submitWaitReturnsExitCodeOr128PlusSignal() {
     assertThat(mosey.run("mosq", "submit", "--wait", "--", "true").status()).isZero();
     assertThat(mosey.run("mosq", "submit", "--wait", "--", "sh", "-c", "kill -TERM $$").status())
         .isEqualTo(143);
   }
 
   @Test
-  void aCommandThatIsNowhereIs127AndOneThatCantRunIs126() throws IOException {
-    Path plain = Files.writeString(mosey.folder().resolve("plain.txt"), "no program");
+  void missingCommandExits127AndNonExecutableExits126() throws IOException {
+    Path plainFile = Files.writeString(mosey.folder().resolve("plain.txt"), "no program");
     assertThat(mosey.run("mosq", "submit", "--wait", "--", "no-such-program-anywhere").status())
         .isEqualTo(127);
-    assertThat(mosey.run("mosq", "submit", "--wait", "--", plain.toString()).status())
+    assertThat(mosey.run("mosq", "submit", "--wait", "--", plainFile.toString()).status())
         .isEqualTo(126);
   }
 
   @Test
-  void environmentDirectoryAndStandardInputArriveWhole() throws IOException {
+  void passesEnvironmentDirectoryAndStdin() throws IOException {
     Path in = Files.writeString(mosey.folder().resolve("in"), "first\nsecond\n");
     Path dir = Files.createDirectories(mosey.folder().resolve("a dir"));
     String id =
@@ -106,7 +106,7 @@ class OneNodeIT {
   }
 
   @Test
-  void anArrayIsOneRowAndEachElementHasItsOwnOutput() {
+  void arrayIsOneJobWithSeparateOutputPerTask() {
     String id =
         mosey
             .run("mosq", "submit", "--array", "1-5", "--", "sh", "-c", "echo $MOSEY_TASK")
@@ -118,40 +118,42 @@ class OneNodeIT {
   }
 
   @Test
-  void theInterfaceAnswersAsItDescribesItself() {
+  void apiResponsesMatchOpenApiSchema() {
     String id = mosey.run("mosq", "submit", "-a", "1-3", "--", "false").ok().line();
     mosey.run("mosq", "wait", id);
     String node = mosey.json("mosctl", "status").at("/items/0/name").asText();
-    JsonNode description = asks(node, "/mosey/v1/openapi.json");
-    Schemas schemas = new Schemas(mosey.programs().resolveSibling("share/schema"));
-    int checked = 0;
-    for (Map.Entry<String, JsonNode> path : description.get("paths").properties()) {
-      JsonNode answer = path.getValue().at("/get/responses/200/content/application~1json/schema");
-      if (answer.isObject()) {
-        ObjectNode schema = answer.deepCopy();
-        schema.set("components", description.get("components"));
-        String asked = path.getKey().replace("{id}", id).replace("{name}", node);
-        assertThat(schemas.faults(schema, asks(node, asked))).as(asked).isEmpty();
-        checked++;
+    JsonNode openApi = getJson(node, "/mosey/v1/openapi.json");
+    Schemas schemas = new Schemas(mosey.binDirectory().resolveSibling("share/schema"));
+    int routeCount = 0;
+    for (Map.Entry<String, JsonNode> path : openApi.get("paths").properties()) {
+      JsonNode responseSchema =
+          path.getValue().at("/get/responses/200/content/application~1json/schema");
+      if (responseSchema.isObject()) {
+        ObjectNode schema = responseSchema.deepCopy();
+        schema.set("components", openApi.get("components"));
+        String requestPath = path.getKey().replace("{id}", id).replace("{name}", node);
+        assertThat(schemas.validate(schema, getJson(node, requestPath))).as(requestPath).isEmpty();
+        routeCount++;
       }
     }
-    assertThat(checked).isGreaterThan(15);
+    assertThat(routeCount).isGreaterThan(15);
   }
 
-  private static JsonNode asks(String node, String path) {
-    String key = "Authorization: Bearer " + mosey.run("moskey", "show", "--token").ok().line();
+  private static JsonNode getJson(String node, String path) {
+    String authorization =
+        "Authorization: Bearer " + mosey.run("moskey", "show", "--token").ok().line();
     try {
       return Json.MAPPER.readTree(
-          mosey.run("curl", "-sfH", key, mosey.url(node) + path).ok().out());
-    } catch (IOException noJson) {
-      throw new AssertionError(path + " did not return JSON", noJson);
+          mosey.run("curl", "-sfH", authorization, mosey.url(node) + path).ok().out());
+    } catch (IOException e) {
+      throw new AssertionError(path + " did not return JSON", e);
     }
   }
 
   @Test
-  void aTimeLimitEndsAProgramThatIgnoresTerm() {
-    String deaf = "trap '' TERM; echo deaf; while :; do sleep 1; done";
-    String[] submit = {"mosq", "submit", "-t", "1s", "--grace", "1s", "--", "sh", "-c", deaf};
+  void timeLimitKillsProgramThatIgnoresSigterm() {
+    String script = "trap '' TERM; echo deaf; while :; do sleep 1; done";
+    String[] submit = {"mosq", "submit", "-t", "1s", "--grace", "1s", "--", "sh", "-c", script};
     String id;
     int status;
     int tries = 0;
@@ -166,17 +168,17 @@ class OneNodeIT {
   }
 
   @Test
-  void cancelEndsWhatRunsAndWhatWaits() {
-    String running = mosey.run("mosq", "submit", "--", "sleep", "600").ok().line();
-    mosey.await("the job to run", () -> mosey.state(running), "running"::equals);
-    String held = mosey.run("mosq", "submit", "--hold", "--", "true").ok().line();
-    mosey.run("mosq", "cancel", running, held).ok();
-    mosey.await("the job to be cancelled", () -> mosey.state(running), "cancelled"::equals);
-    assertThat(mosey.state(held)).isEqualTo("cancelled");
+  void cancelsRunningAndHeldJobs() {
+    String runningId = mosey.run("mosq", "submit", "--", "sleep", "600").ok().line();
+    mosey.await("the job to run", () -> mosey.state(runningId), "running"::equals);
+    String heldId = mosey.run("mosq", "submit", "--hold", "--", "true").ok().line();
+    mosey.run("mosq", "cancel", runningId, heldId).ok();
+    mosey.await("the job to be cancelled", () -> mosey.state(runningId), "cancelled"::equals);
+    assertThat(mosey.state(heldId)).isEqualTo("cancelled");
   }
 
   @Test
-  void holdReleaseAndDependenciesOrderWhatStarts() {
+  void holdReleaseAndDependenciesControlStartOrder() {
     String first = mosey.run("mosq", "submit", "--hold", "--", "true").ok().line();
     String second = mosey.run("mosq", "submit", "--after", first, "--", "true").ok().line();
     assertThat(mosey.state(first)).isEqualTo("held");
@@ -184,69 +186,73 @@ class OneNodeIT {
     assertThat(mosey.run("mosq", "why", second).ok().out()).contains(first);
     mosey.run("mosq", "release", first).ok();
     mosey.run("mosq", "wait", first, second).ok();
-    String failing = mosey.run("mosq", "submit", "--", "false").ok().line();
-    String hanging = mosey.run("mosq", "submit", "--after", failing, "--", "true").ok().line();
-    mosey.await("the dependent to be cancelled", () -> mosey.state(hanging), "cancelled"::equals);
+    String failingId = mosey.run("mosq", "submit", "--", "false").ok().line();
+    String dependentId =
+        mosey.run("mosq", "submit", "--after", failingId, "--", "true").ok().line();
+    mosey.await(
+        "the dependent to be cancelled", () -> mosey.state(dependentId), "cancelled"::equals);
   }
 
   @Test
-  void aRepeatedSubmitWithTheSameKeyIsTheSameJob() {
+  void repeatedSubmitWithSameKeyReturnsSameJob() {
     String first = mosey.run("mosq", "submit", "--key", "only-once", "--", "true").ok().line();
     assertThat(mosey.run("mosq", "submit", "--key", "only-once", "--", "true").ok().line())
         .isEqualTo(first);
   }
 
   @Test
-  void wrongInputGetsOneLineAndAHintAndChangesNothing() {
-    long before = mosey.json("mosq", "history").path("items").size();
-    record Wrong(int status, String named, String... command) {}
-    for (Wrong wrong :
-        new Wrong[] {
-          new Wrong(2, "--no-such-option", "mosq", "submit", "--no-such-option", "--", "true"),
-          new Wrong(2, "submti", "mosq", "submti"),
-          new Wrong(1, "no such node: nowhere", "mosq", "show", "nowhere.17"),
-          new Wrong(
+  void invalidInputPrintsErrorAndChangesNothing() {
+    long historySize = mosey.json("mosq", "history").path("items").size();
+    record InvalidCall(int status, String expectedText, String... command) {}
+    for (InvalidCall call :
+        new InvalidCall[] {
+          new InvalidCall(
+              2, "--no-such-option", "mosq", "submit", "--no-such-option", "--", "true"),
+          new InvalidCall(2, "submti", "mosq", "submti"),
+          new InvalidCall(1, "no such node: nowhere", "mosq", "show", "nowhere.17"),
+          new InvalidCall(
               1,
               "999999",
               "mosq",
               "show",
               mosey.json("mosctl", "status").path("items").path(0).path("name").asText()
                   + ".999999"),
-          new Wrong(1, "no such file: 'file'", "mosq", "submit", "--in", "file", "--", "true"),
-          new Wrong(3, "127.0.0.1:1", "mosq", "--node", "http://127.0.0.1:1", "list"),
+          new InvalidCall(
+              1, "no such file: 'file'", "mosq", "submit", "--in", "file", "--", "true"),
+          new InvalidCall(3, "127.0.0.1:1", "mosq", "--node", "http://127.0.0.1:1", "list"),
         }) {
-      Said said = mosey.run(wrong.command());
-      assertThat(said.status())
-          .as("%s: %s", String.join(" ", wrong.command()), said.err())
-          .isEqualTo(wrong.status());
-      assertThat(said.err())
+      CommandResult result = mosey.run(call.command());
+      assertThat(result.status())
+          .as("%s: %s", String.join(" ", call.command()), result.err())
+          .isEqualTo(call.status());
+      assertThat(result.err())
           .startsWith("mosq: ")
-          .contains(wrong.named())
+          .contains(call.expectedText())
           .doesNotContain("Exception")
           .doesNotContain("\tat ");
-      assertThat(said.out()).isEmpty();
+      assertThat(result.out()).isEmpty();
     }
-    assertThat(mosey.json("mosq", "history").path("items").size()).isEqualTo(before);
+    assertThat(mosey.json("mosq", "history").path("items").size()).isEqualTo(historySize);
   }
 
   @Test
-  void theQueueSurvivesKill9AndARestartOfTheNode() {
-    String held =
+  void queueSurvivesSigkillAndRestart() {
+    String heldId =
         mosey
             .run("mosq", "submit", "--hold", "--name", "patient", "--", "echo", "still here")
             .ok()
             .line();
-    String node = held.substring(0, held.indexOf('.'));
+    String node = heldId.substring(0, heldId.indexOf('.'));
     mosey.kill9(node);
     mosey.run("mosixd", "start").ok();
-    assertThat(mosey.state(held)).isEqualTo("held");
-    mosey.run("mosq", "release", held).ok();
-    mosey.run("mosq", "wait", held).ok();
-    assertThat(mosey.run("mosq", "logs", held).ok().out()).isEqualTo("still here\n");
+    assertThat(mosey.state(heldId)).isEqualTo("held");
+    mosey.run("mosq", "release", heldId).ok();
+    mosey.run("mosq", "wait", heldId).ok();
+    assertThat(mosey.run("mosq", "logs", heldId).ok().out()).isEqualTo("still here\n");
   }
 
   @Test
-  void aScriptRunsAsItWasAtSubmitUntilItIsIdle() throws IOException {
+  void scriptIsCopiedAtSubmitAndKilledAtIdleLimit() throws IOException {
     Path script = mosey.folder().resolve("job.sh");
     Files.writeString(
         script, "#!/bin/sh\n#MOSEY --idle-limit 2s --hold\necho $1 ${0##*/}; sleep 600\n");

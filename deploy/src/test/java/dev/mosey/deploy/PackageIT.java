@@ -15,24 +15,24 @@ import org.junit.jupiter.api.Timeout;
 
 /** Tests the packages built by {@code deploy/package}, which bundle a Java runtime. */
 class PackageIT {
-  private static final long BYTES_MOST = 120_000_000;
+  private static final long PACKAGE_BYTES_MAX = 120_000_000;
 
   private final Installation mosey = new Installation();
   private final Path script = mosey.root().resolve("deploy/package");
-  private final Path made = mosey.root().resolve("deploy/target/package");
+  private final Path outputDirectory = mosey.root().resolve("deploy/target/package");
 
   @Test
-  void itHasAllOfTheDistributionAndRunsOnItsOwnJava() throws IOException {
+  void packageContainsDistributionAndRunsOnBundledJava() throws IOException {
     try (mosey) {
       mosey.run(Duration.ofSeconds(150), script.toString(), "--draft").ok();
-      Path unpacked = made("mosey-*[0-9]");
+      Path unpacked = findArtifact("mosey-*[0-9]");
       mosey.run(unpacked.resolve("bin/mosixd").toString(), "start", "--name", "alpha").ok();
       assertThat(mosey.daemon("alpha").info().command())
           .hasValue(unpacked.resolve("lib/java/bin/java").toString());
 
       assertThat(mosey.json("features", "alpha").path("items").path(0).path("live").asText())
           .isEqualTo("any program moves here");
-      String deb = made("mosey_*.deb").toString();
+      String deb = findArtifact("mosey_*.deb").toString();
       assertThat(mosey.run("dpkg-deb", "--field", deb, "Package", "Depends").ok().out())
           .contains("Package: mosey\n")
           .doesNotContain("jre", "jdk");
@@ -50,23 +50,23 @@ class PackageIT {
           .contains("usr/bin/mosq", "usr/bin/mosmon", "usr/lib/systemd/system/mosd.service")
           .contains("usr/share/man/man1/mosq.1.gz", "usr/share/bash-completion/completions/mosq")
           .doesNotContain("usr/bin/mon", "usr/bin/launch")
-          .containsAll(distributed());
+          .containsAll(distributionFiles());
     }
   }
 
-  private Path made(String glob) throws IOException {
-    try (var found = Files.newDirectoryStream(made, glob)) {
-      return found.iterator().next();
+  private Path findArtifact(String glob) throws IOException {
+    try (var matches = Files.newDirectoryStream(outputDirectory, glob)) {
+      return matches.iterator().next();
     }
   }
 
   /** Returns the package paths of all files in the distribution, except machine-specific ones. */
-  private List<String> distributed() throws IOException {
-    Path built = mosey.programs().getParent();
-    try (Stream<Path> files = Files.walk(built)) {
+  private List<String> distributionFiles() throws IOException {
+    Path distribution = mosey.binDirectory().getParent();
+    try (Stream<Path> files = Files.walk(distribution)) {
       return files
           .filter(file -> !Files.isDirectory(file))
-          .map(file -> built.relativize(file).toString())
+          .map(file -> distribution.relativize(file).toString())
           .filter(name -> !name.matches("lib/cache/.*|lib/node/native/librocksdb.*"))
           .map(name -> "usr/lib/mosey/" + name.replaceFirst("(/man1/.*\\.1)$", "$1.gz"))
           .toList();
@@ -76,7 +76,7 @@ class PackageIT {
   /**
    * Runs the archive from a read-only mount, as when several machines share it from a file server.
    */
-  private void theArchiveRunsFromWhereNobodyCanWrite() throws IOException {
+  private void assertArchiveRunsReadOnly() throws IOException {
     String line =
         """
         mkdir there && tar -xJf %s -C there && mount --bind there there
@@ -85,7 +85,7 @@ class PackageIT {
         mosixd start && mosq submit --wait -- true && mosixd restart && mosq list
         mosq submit --move live -- sleep 5 && migrate last checkpoint && mosixd stop
         """
-            .formatted(made("mosey-*.tar.xz"));
+            .formatted(findArtifact("mosey-*.tar.xz"));
     mosey.run(Duration.ofMinutes(5), "unshare", "-m", "sh", "-ec", line).ok();
   }
 
@@ -93,30 +93,41 @@ class PackageIT {
   @Test
   @Tag("long")
   @Timeout(value = 60, unit = TimeUnit.MINUTES)
-  void itIsInstalledUpgradedRemovedAndPurgedInRealSystems() throws IOException {
+  void installsUpgradesRemovesAndPurgesOnDebianSystems() throws IOException {
     try (mosey) {
       String warnings = mosey.run(Duration.ofMinutes(15), script.toString()).ok().err();
-      Path deb = made("mosey_*.deb");
-      assertThat(Files.size(deb)).isLessThan(BYTES_MOST);
-      assertThat(Files.size(made("mosey-*.tar.xz"))).isLessThan(BYTES_MOST);
-      String archive = made("mosey-*.tar.xz").toString();
+      Path deb = findArtifact("mosey_*.deb");
+      assertThat(Files.size(deb)).isLessThan(PACKAGE_BYTES_MAX);
+      assertThat(Files.size(findArtifact("mosey-*.tar.xz"))).isLessThan(PACKAGE_BYTES_MAX);
+      String archive = findArtifact("mosey-*.tar.xz").toString();
       assertThat(mosey.run("tar", "-xOf", archive, "--wildcards", "*/licenses/SOURCES").ok().out())
           .contains("criu=4", "glibc=");
       // Some Debian mirrors serve no source packages.
       if (!warnings.contains("do not distribute the packages without the source packages")) {
-        assertThat(mosey.run("tar", "-tf", made("mosey-*-criu-sources.tar").toString()).ok().out())
+        assertThat(
+                mosey
+                    .run("tar", "-tf", findArtifact("mosey-*-criu-sources.tar").toString())
+                    .ok()
+                    .out())
             .containsPattern("criu_4.*orig")
             .containsPattern("glibc_.*orig");
       }
-      theArchiveRunsFromWhereNobodyCanWrite();
+      assertArchiveRunsReadOnly();
       mosey.run(Duration.ofMinutes(5), "lintian", "--fail-on", "error", deb.toString()).ok();
-      String life = getClass().getResource("debian-systems.sh").getPath();
+      String lifecycleScript = getClass().getResource("debian-systems.sh").getPath();
       String systems = mosey.root().resolve("target/systems").toString();
       mosey
-          .run(Duration.ofMinutes(40), "sh", life, deb.toString(), systems, "bookworm", "trixie")
+          .run(
+              Duration.ofMinutes(40),
+              "sh",
+              lifecycleScript,
+              deb.toString(),
+              systems,
+              "bookworm",
+              "trixie")
           .ok();
-      String afternoon = mosey.root().resolve("deploy/afternoon").toString();
-      mosey.run(Duration.ofMinutes(20), afternoon, deb.toString()).ok();
+      String afternoonScript = mosey.root().resolve("deploy/afternoon").toString();
+      mosey.run(Duration.ofMinutes(20), afternoonScript, deb.toString()).ok();
     }
   }
 }

@@ -23,19 +23,19 @@ class PageAtScaleIT {
   private static final int PROCESSES = 10_000;
 
   /** The factor by which the page's clock is accelerated. */
-  private static final int SPEED = 60;
+  private static final int CLOCK_SPEEDUP = 60;
 
   private static final double MIB = 1024 * 1024;
 
-  private static PretendCluster cluster;
+  private static FakeCluster cluster;
   private static Browser browser;
-  private static int told;
+  private static int replacedTasks;
 
   @BeforeAll
   static void open(@TempDir Path home) {
     browser = Browser.open(home);
     browser.driver().executeCdpCommand("Performance.enable", Map.of("timeDomain", "threadTicks"));
-    cluster = new PretendCluster(MACHINES, PROCESSES);
+    cluster = new FakeCluster(MACHINES, PROCESSES);
   }
 
   @AfterAll
@@ -49,9 +49,9 @@ class PageAtScaleIT {
   }
 
   /** Reloads the page and returns the milliseconds until it was first rendered. */
-  private static double firstView() {
+  private static double measureFirstRender() {
     browser.driver().get("about:blank");
-    browser.driver().get(cluster.link());
+    browser.driver().get(cluster.pageUrl());
     Object millis =
         browser
             .driver()
@@ -66,9 +66,10 @@ class PageAtScaleIT {
   }
 
   @Test
-  void theFirstViewIsThereWithinASecond() {
-    firstView();
-    double[] millis = IntStream.range(0, 7).mapToDouble(i -> firstView()).sorted().toArray();
+  void firstRenderTakesUnderOneSecond() {
+    measureFirstRender();
+    double[] millis =
+        IntStream.range(0, 7).mapToDouble(i -> measureFirstRender()).sorted().toArray();
     System.out.printf(
         "first view: median %.0f ms, best %.0f ms; of that script %.0f ms%n",
         millis[3], millis[0], 1000 * browser.metric("ScriptDuration"));
@@ -76,20 +77,24 @@ class PageAtScaleIT {
   }
 
   /**
-   * Finishes {@code each} tasks, starts as many, and migrates one. Returns once the page has
+   * Finishes {@code count} tasks, starts as many, and migrates one. Returns once the page has
    * rendered the changes.
    */
-  private static void change(int each, int pageSeconds) {
-    for (int i = 0; i < each; i++) {
-      tell("job-ended", told % PROCESSES, Map.of("state", "done"));
-      tell("job-started", PROCESSES + told, Map.of("state", "running", "to", machine(told)));
-      told++;
+  private static void replaceTasks(int count, int pageSeconds) {
+    for (int i = 0; i < count; i++) {
+      publishJobEvent("job-ended", replacedTasks % PROCESSES, Map.of("state", "done"));
+      publishJobEvent(
+          "job-started",
+          PROCESSES + replacedTasks,
+          Map.of("state", "running", "to", nodeName(replacedTasks)));
+      replacedTasks++;
     }
     String now = Instant.now().toString();
-    String seen = "seen." + told;
-    cluster.tell(
+    String markerId = "seen." + replacedTasks;
+    cluster.publish(
         Map.of(
-            "event", "move", "at", now, "job", seen, "from", "n1", "to", "n2", "state", "moved"));
+            "event", "move", "at", now, "job", markerId, "from", "n1", "to", "n2", "state",
+            "moved"));
     browser
         .driver()
         .executeAsyncScript(
@@ -99,34 +104,34 @@ class PageAtScaleIT {
               ? done() : setTimeout(look, 10);
             setTimeout(look, pause);
             """,
-            seen,
+            markerId,
             pageSeconds * 1000);
   }
 
-  private static String machine(int i) {
+  private static String nodeName(int i) {
     return "n" + i % MACHINES;
   }
 
-  private static void tell(String event, int number, Map<String, Object> more) {
-    Map<String, Object> all = new HashMap<>(more);
-    all.putAll(
+  private static void publishJobEvent(String event, int number, Map<String, Object> extraFields) {
+    Map<String, Object> fields = new HashMap<>(extraFields);
+    fields.putAll(
         Map.of("event", event, "job", "n0." + number, "count", 1, "name", "simulation " + number));
-    cluster.tell(all);
+    cluster.publish(fields);
   }
 
   @Test
-  void anUpdateTakesLittleScript() {
-    firstView();
-    change(20, 0);
+  void updateTakesAtMost50MillisOfScriptTime() {
+    measureFirstRender();
+    replaceTasks(20, 0);
     double before = browser.metric("ScriptDuration");
-    IntStream.range(0, 20).forEach(i -> change(20, 0));
+    IntStream.range(0, 20).forEach(i -> replaceTasks(20, 0));
     double millis = 1000 * (browser.metric("ScriptDuration") - before) / 20;
     System.out.printf("an update: %.1f ms of script%n", millis);
     assertThat(millis).isBetween(0.1, 50.0);
   }
 
   @Test
-  void anHourOfEventsLeavesTheMemoryAsItWas() {
+  void heapStaysFlatOverOneHourOfEvents() {
     Map<?, ?> script =
         browser
             .driver()
@@ -139,13 +144,13 @@ class PageAtScaleIT {
                     window.setTimeout = (what, millis = 0) => later(what, millis / %1$d);
                     Date.now = () => begun + %1$d * (now() - begun);
                     """
-                        .formatted(SPEED)));
+                        .formatted(CLOCK_SPEEDUP)));
     try {
-      firstView();
-      IntStream.range(0, 10).forEach(minute -> change(600, 60));
-      double before = memory();
-      IntStream.range(0, 60).forEach(minute -> change(600, 60));
-      double after = memory();
+      measureFirstRender();
+      IntStream.range(0, 10).forEach(minute -> replaceTasks(600, 60));
+      double before = heapBytes();
+      IntStream.range(0, 60).forEach(minute -> replaceTasks(600, 60));
+      double after = heapBytes();
       System.out.printf("memory: %.1f MiB, an hour later %.1f MiB%n", before / MIB, after / MIB);
       assertThat(after).isLessThan(1.1 * before + MIB);
     } finally {
@@ -158,7 +163,7 @@ class PageAtScaleIT {
   }
 
   /** Returns the page's heap usage in bytes after a garbage collection. */
-  private static double memory() {
+  private static double heapBytes() {
     browser.driver().executeCdpCommand("HeapProfiler.collectGarbage", Map.of());
     return browser.metric("JSHeapUsedSize");
   }

@@ -11,41 +11,42 @@ import org.openqa.selenium.Keys;
 import org.openqa.selenium.chromium.ChromiumNetworkConditions;
 
 /** Tests the web page's views and actions, and compares them with the command-line tools. */
-@ResourceLock(Installation.SHARED)
-class PageIT extends OpenPage {
+@ResourceLock(Installation.SHARED_CLUSTER_LOCK)
+class PageIT extends WebPageTestSupport {
   @Test
-  void aProcessIsSeenOnItsNodeAndGoesWhereItMoves() {
+  void showsTaskOnHostAndFollowsMigration() {
     String id = submit("--move", "restart", "--name", "<b>hare</b>", "--", "sleep", "100");
-    String before = host(id);
-    sees(node(before) + " .guest", "<b>hare</b>");
+    String source = awaitHost(id);
+    awaitText(nodeSelector(source) + " .guest", "<b>hare</b>");
     mosey.run("migrate", id, "out").ok();
-    String after = host(id);
-    assertThat(after).isNotEqualTo(before);
-    sees(node(after) + " .guest", "<b>hare</b>");
-    assertThat(text(node(before))).doesNotContain("hare");
-    sees(".moves", id + " " + before + " → " + after);
+    String target = awaitHost(id);
+    assertThat(target).isNotEqualTo(source);
+    awaitText(nodeSelector(target) + " .guest", "<b>hare</b>");
+    assertThat(text(nodeSelector(source))).doesNotContain("hare");
+    awaitText(".moves", id + " " + source + " → " + target);
     mosey.run("mosq", "cancel", id).ok();
-    mosey.await("the task to disappear", () -> text(".nodes"), seen -> !seen.contains("hare"));
+    mosey.await(
+        "the task to disappear", () -> text(".nodes"), content -> !content.contains("hare"));
   }
 
   @Test
-  void whatWaitsSaysWhyAndWhatFailedSaysHow() {
+  void showsPendingReasonAndExitCode() {
     submit("--hold", "--name", "tortoise", "--", "true");
-    sees(".queue", "tortoise");
-    sees(".queue", "held until released");
+    awaitText(".queue", "tortoise");
+    awaitText(".queue", "held until released");
     submit("--name", "broken", "--", "sh", "-c", "exit 3");
-    sees(".ended", "failed: exit 3");
+    awaitText(".ended", "failed: exit 3");
   }
 
   @Test
-  void whatWaitsIsHeldReleasedAndPutInOrder() {
-    takeAllSlots();
+  void holdsReleasesAndReprioritizesPendingJob() {
+    occupyAllSlots();
     String id = submit("--name", "patient", "--", "true");
-    open("job/" + id);
+    navigateTo("job/" + id);
     press("Hold");
-    sees(".job .badge", "held");
+    awaitText(".job .badge", "held");
     press("Release");
-    sees(".job .badge", "waiting");
+    awaitText(".job .badge", "waiting");
     press("Priority");
     type("dialog input", Keys.chord(Keys.CONTROL, "a"), "7");
     press("Set priority");
@@ -53,45 +54,45 @@ class PageIT extends OpenPage {
         "the new priority",
         () -> mosey.json("mosq", "show", id).path("priority").asInt(),
         priority -> priority == 7);
-    open("queue");
-    sees("tbody tr:first-child", "patient");
-    sees("tbody tr:first-child", "next in the queue");
+    navigateTo("queue");
+    awaitText("tbody tr:first-child", "patient");
+    awaitText("tbody tr:first-child", "next in the queue");
     assertThat(text("tbody tr:nth-child(2)")).contains("1 job ahead in the queue");
   }
 
   @Test
-  void theTimelineHasWhatWasRunAgain() {
+  void timelineShowsRetries() {
     String id = submit("--retries", "1", "--", "sh", "-c", "exit 3");
-    open("job/" + id);
-    sees(".timeline", "requeued");
-    sees(".timeline", "restarted on ");
-    sees(".timeline", "failed");
+    navigateTo("job/" + id);
+    awaitText(".timeline", "requeued");
+    awaitText(".timeline", "restarted on ");
+    awaitText(".timeline", "failed");
   }
 
   @Test
-  void listsAreSearchedAndPutInOrder() {
+  void searchesAndSortsLists() {
     submit("--name", "ape", "--", "sleep", "100");
     submit("--name", "zebra", "--", "sleep", "100");
-    open("processes");
-    sees("tbody", "ape");
-    sees("tbody", "zebra");
+    navigateTo("processes");
+    awaitText("tbody", "ape");
+    awaitText("tbody", "zebra");
     press("Command");
-    sees("tbody tr:first-child", "ape");
+    awaitText("tbody tr:first-child", "ape");
     press("Command");
-    sees("tbody tr:first-child", "zebra");
+    awaitText("tbody tr:first-child", "zebra");
     browser.findElement(By.id("find")).sendKeys("APE");
-    sees(".list [role=status]", "1 of ");
+    awaitText(".list [role=status]", "1 of ");
     assertThat(text("tbody")).contains("ape").doesNotContain("zebra");
   }
 
   @Test
-  void whatWasTypedIsKeptWhenItIsRefused() {
+  void keepsFormInputWhenSubmitIsRejected() {
     press("Submit");
     type("dialog textarea", "echo much");
     browser.findElement(By.cssSelector(".fields [title^=FIRST]")).sendKeys("5-1");
-    sees(".same", "--array 5-1");
+    awaitText(".same", "--array 5-1");
     browser.findElement(By.cssSelector("dialog [type=submit]")).sendKeys(Keys.ENTER);
-    sees("dialog [role=alert]", "FIRST <= LAST");
+    awaitText("dialog [role=alert]", "FIRST <= LAST");
     assertThat(browser.findElement(By.cssSelector("dialog textarea")).getDomProperty("value"))
         .isEqualTo("echo much");
     press("Close");
@@ -100,46 +101,46 @@ class PageIT extends OpenPage {
   }
 
   @Test
-  void whatFindsNoRoomSaysWhenItWillProbablyStart() {
-    takeAllSlots();
+  void showsEstimatedStartOfPendingJob() {
+    occupyAllSlots();
     submit("--name", "later", "--", "true");
-    sees(".queue", "later");
-    sees(".queue", "starts in about");
+    awaitText(".queue", "later");
+    awaitText(".queue", "starts in about");
   }
 
   @Test
-  void aLostConnectionIsSaidAndWhatHappenedMeanwhileIsShown() {
-    ChromiumNetworkConditions none = new ChromiumNetworkConditions();
-    none.setOffline(true);
+  void reportsLostConnectionAndCatchesUpAfterReconnect() {
+    ChromiumNetworkConditions offline = new ChromiumNetworkConditions();
+    offline.setOffline(true);
     String host;
     try {
-      browser.setNetworkConditions(none);
-      sees("[role=alert]", "is unreachable");
-      host = host(submit("--name", "meanwhile", "--", "sleep", "100"));
+      browser.setNetworkConditions(offline);
+      awaitText("[role=alert]", "is unreachable");
+      host = awaitHost(submit("--name", "meanwhile", "--", "sleep", "100"));
     } finally {
       browser.deleteNetworkConditions();
     }
-    sees(".link", "live");
-    sees(node(host), "meanwhile");
+    awaitText(".link", "live");
+    awaitText(nodeSelector(host), "meanwhile");
     assertThat(text("[role=alert]")).isEmpty();
   }
 
   @Test
-  void aJobIsShownWithItsOutputInColourWhileItRuns() {
+  void showsColouredOutputOfRunningJob() {
     String id =
         submit(
             "--",
             "sh",
             "-c",
             "printf '\\033[31mred\\033[0m <i>one\\ntwo\\n'; echo no >&2; sleep 100");
-    open("job/" + id);
-    sees(".stdout", "red <i>one\ntwo");
-    sees(".stderr", "no");
-    sees(".timeline", "started on " + host(id));
+    navigateTo("job/" + id);
+    awaitText(".stdout", "red <i>one\ntwo");
+    awaitText(".stderr", "no");
+    awaitText(".timeline", "started on " + awaitHost(id));
     assertThat(browser.findElement(By.cssSelector(".stdout span[style]")).getText())
         .isEqualTo("red");
     browser.findElement(By.id("search")).sendKeys("ONE");
-    sees(".stdout mark", "one");
+    awaitText(".stdout mark", "one");
     assertThat(text(".stdout .text")).doesNotContain("two");
   }
 
@@ -149,17 +150,17 @@ class PageIT extends OpenPage {
           + "DUlEQVR4nGNgYGD4DwABBAEAX+XDSwAAAABJRU5ErkJggg==";
 
   @Test
-  void theLastImageOfAJobIsSeenWhileItRunsAndItsFilesAreThereAfterwards() {
-    String writes = "echo " + PNG + " | base64 -d >'<b>1.png'; echo half >2.png; ";
-    String id = submit("--out", "*.png", "--", "sh", "-c", writes + "sleep 100");
-    open("job/" + id);
-    sees(".files figure", "<b>1.png");
-    sees(".files ul", "2.png");
-    sees("[aria-label='Resource usage']", "Memory");
-    String ended = submit("--out", "*.png", "--", "sh", "-c", writes);
-    mosey.run("mosq", "wait", ended).ok();
-    open("job/" + ended);
-    sees(".files figure", "<b>1.png");
+  void showsLatestImageWhileRunningAndFilesAfterExit() {
+    String writeFiles = "echo " + PNG + " | base64 -d >'<b>1.png'; echo half >2.png; ";
+    String id = submit("--out", "*.png", "--", "sh", "-c", writeFiles + "sleep 100");
+    navigateTo("job/" + id);
+    awaitText(".files figure", "<b>1.png");
+    awaitText(".files ul", "2.png");
+    awaitText("[aria-label='Resource usage']", "Memory");
+    String finishedId = submit("--out", "*.png", "--", "sh", "-c", writeFiles);
+    mosey.run("mosq", "wait", finishedId).ok();
+    navigateTo("job/" + finishedId);
+    awaitText(".files figure", "<b>1.png");
     Object text =
         browser.executeAsyncScript(
             """
@@ -167,12 +168,12 @@ class PageIT extends OpenPage {
             import(location.origin + "/page/api.js").then(({ file }) => file(id, "2.png"))
               .then((blob) => blob.text()).then(done);
             """,
-            ended);
+            finishedId);
     assertThat(text).isEqualTo("half\n");
   }
 
   @Test
-  void whatIsWrittenInPiecesIsReadAsATerminalReadsIt() {
+  void parsesEscapeSequencesSplitAcrossChunks() {
     Object lines =
         browser.executeAsyncScript(
             """
@@ -194,97 +195,100 @@ class PageIT extends OpenPage {
   }
 
   @Test
-  void theElementsOfAnArrayAreOneLookAndLeadToWhatWentWrong() {
+  void arraySummaryLinksToFailedTask() {
     String id = submit("--array", "1-40", "--", "sh", "-c", "[ $MOSEY_TASK != 7 ] || exit 9");
-    open("job/" + id);
-    sees(".elements", "39 done");
-    sees(".elements .bad", "7");
+    navigateTo("job/" + id);
+    awaitText(".elements", "39 done");
+    awaitText(".elements .bad", "7");
     browser.findElement(By.cssSelector(".elements .bad a")).sendKeys(Keys.ENTER);
-    sees(".timeline", "exit 9");
-    open("job/" + id);
+    awaitText(".timeline", "exit 9");
+    navigateTo("job/" + id);
     press("Retry failed tasks");
-    sees(".said", id + " is ");
+    awaitText(".said", id + " is ");
   }
 
   @Test
-  void aJobIsSubmittedHeldReleasedMovedFrozenAndCancelledByKeyboard() {
+  void controlsJobLifecycleByKeyboard() {
     press("Submit");
     type("dialog textarea", "echo \"it's\" here; sleep 100");
-    sees(".same", "mosq submit -- sh -c 'echo \"it'\\''s\" here; sleep 100'");
+    awaitText(".same", "mosq submit -- sh -c 'echo \"it'\\''s\" here; sleep 100'");
     browser.findElement(By.cssSelector("dialog [type=submit]")).sendKeys(Keys.ENTER);
-    sees(".stdout", "it's here");
+    awaitText(".stdout", "it's here");
     String id = mosey.json("mosq", "show", "last").path("id").asText();
     press("Cancel");
-    sees("dialog", "will be killed and lose all progress");
+    awaitText("dialog", "will be killed and lose all progress");
     type("dialog button", Keys.ESCAPE);
     mosey.await("the job to keep running", () -> mosey.state(id), "running"::equals);
     press("Freeze");
     press("Resume");
-    sees(".said", "resume");
+    awaitText(".said", "resume");
     press("Cancel");
     press("Yes, cancel");
-    sees(".job .badge", "cancelled");
+    awaitText(".job .badge", "cancelled");
     assertThat(mosey.state(id)).isEqualTo("cancelled");
 
-    String held = submit("--hold", "--move", "restart", "--", "sleep", "100");
-    open("job/" + held);
+    String heldId = submit("--hold", "--move", "restart", "--", "sleep", "100");
+    navigateTo("job/" + heldId);
     press("Release");
-    String before = host(held);
+    String source = awaitHost(heldId);
     Stream.of("alpha", "beta", "gamma")
-        .filter(node -> !node.equals(before))
-        .forEach(node -> awaitRoom(held, node));
+        .filter(node -> !node.equals(source))
+        .forEach(node -> awaitCapacity(heldId, node));
     press("Migrate");
     type("dialog [type=radio]", Keys.SPACE);
-    sees("dialog .forecast", "The task ");
+    awaitText("dialog .forecast", "The task ");
     press("Start migration");
-    sees(".said", held + " migrated");
-    assertThat(host(held)).isNotEqualTo(before);
+    awaitText(".said", heldId + " migrated");
+    assertThat(awaitHost(heldId)).isNotEqualTo(source);
   }
 
   @Test
-  void aNodeIsBlockedDrainedAndOpenedAgain() {
-    open("node/gamma");
+  void blocksDrainsAndReopensNode() {
+    navigateTo("node/gamma");
     try {
       press("Block");
-      sees(".said", "gamma is blocked and accepts no new tasks");
-      sees(".badge", "blocked");
+      awaitText(".said", "gamma is blocked and accepts no new tasks");
+      awaitText(".badge", "blocked");
       press("Drain");
-      sees("dialog", "accept no new tasks");
+      awaitText("dialog", "accept no new tasks");
       press("Drain node");
-      sees(".badge", "draining");
+      awaitText(".badge", "draining");
       press("Reopen");
-      sees(".said", "gamma accepts new tasks");
-      sees(".badge", "open");
+      awaitText(".said", "gamma accepts new tasks");
+      awaitText(".badge", "open");
     } finally {
       mosey.run("mosctl", "undrain", "gamma");
     }
   }
 
   @Test
-  void whoDragsAProcessToANodeIsToldWhatItBringsAndAskedBeforeItMoves() {
+  void draggingTaskShowsEstimateAndAsksBeforeMigrating() {
     String id = submit("--move", "restart", "--name", "dragged", "--", "sleep", "100");
-    String before = host(id);
-    sees(node(before), "dragged");
-    String after = before.equals("beta") ? "gamma" : "beta";
-    awaitRoom(id, after);
-    drag("dragstart", node(before) + " [href$='" + id + "']");
-    mosey.await("the migration estimate", () -> text(node(after) + " .hint"), s -> !s.isEmpty());
-    drag("dragover", node(after));
-    sees(node(after) + " .hint", "The task ");
-    drag("drop", node(after));
+    String source = awaitHost(id);
+    awaitText(nodeSelector(source), "dragged");
+    String target = source.equals("beta") ? "gamma" : "beta";
+    awaitCapacity(id, target);
+    drag("dragstart", nodeSelector(source) + " [href$='" + id + "']");
+    mosey.await(
+        "the migration estimate",
+        () -> text(nodeSelector(target) + " .hint"),
+        hint -> !hint.isEmpty());
+    drag("dragover", nodeSelector(target));
+    awaitText(nodeSelector(target) + " .hint", "The task ");
+    drag("drop", nodeSelector(target));
     press("Start migration");
-    sees(node(after) + " .guest", "dragged");
+    awaitText(nodeSelector(target) + " .guest", "dragged");
   }
 
   /**
    * Waits for free capacity on the node. The page requests a migration estimate only once, and the
    * previous test may have left the node full.
    */
-  private static void awaitRoom(String id, String node) {
+  private static void awaitCapacity(String id, String node) {
     mosey.await(
         node + " to have capacity for " + id,
         () -> mosey.json("mosq", "why", id, node).at("/nodes/0"),
-        there -> there.path("could").asBoolean());
+        candidate -> candidate.path("could").asBoolean());
   }
 
   /** Dispatches a synthetic drag event, because headless Chromium does not support dragging. */

@@ -3,7 +3,7 @@ package dev.mosey.deploy;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import dev.mosey.deploy.Installation.Said;
+import dev.mosey.deploy.Installation.CommandResult;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -17,9 +17,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.ResourceLock;
 
 /** Tests running Python functions on the cluster. */
-@ResourceLock(Installation.SHARED)
+@ResourceLock(Installation.SHARED_CLUSTER_LOCK)
 class PythonIT {
-  private static final Pattern BLOCK =
+  private static final Pattern CODE_BLOCK =
       Pattern.compile("^```python\\n(.*?)^```", Pattern.MULTILINE | Pattern.DOTALL);
 
   private static Installation mosey;
@@ -35,8 +35,8 @@ class PythonIT {
     mosey.close();
   }
 
-  private static Said python(Path script) {
-    String path = "PYTHONPATH=" + mosey.programs().resolveSibling("share/python");
+  private static CommandResult runPython(Path script) {
+    String path = "PYTHONPATH=" + mosey.binDirectory().resolveSibling("share/python");
     return mosey.run(
         Duration.ofSeconds(150),
         "env",
@@ -48,22 +48,23 @@ class PythonIT {
   }
 
   @Test
-  void theExecutorKeepsItsPromises() {
-    Said said = python(mosey.root().resolve("deploy/src/test/python/executor_test.py"));
-    assertThat(said.ok().err()).contains("\nOK\n");
+  void executorTestSuitePasses() {
+    CommandResult result =
+        runPython(mosey.root().resolve("deploy/src/test/python/executor_test.py"));
+    assertThat(result.ok().err()).contains("\nOK\n");
   }
 
   @Test
-  void theExamplesOfThePageRun() throws IOException {
+  void documentedExamplesRun() throws IOException {
     String page = Files.readString(mosey.root().resolve("docs/python.md"));
     List<String> examples =
-        BLOCK.matcher(page).results().map((MatchResult block) -> block.group(1)).toList();
+        CODE_BLOCK.matcher(page).results().map((MatchResult block) -> block.group(1)).toList();
     assertThat(examples).hasSize(2);
     Path script = mosey.folder().resolve("example.py");
     Files.writeString(script, examples.getFirst());
-    assertThat(python(script).ok().out())
+    assertThat(runPython(script).ok().out())
         .isEqualTo("[0, 1, 4, 9, 16, 25, 36, 49, 64, 81]\n1267650600228229401496703205376\n");
     Files.writeString(script, examples.getLast());
-    assertThat(python(script).ok().out()).isEqualTo("{'one': 3000, 'two': 3000}\n");
+    assertThat(runPython(script).ok().out()).isEqualTo("{'one': 3000, 'two': 3000}\n");
   }
 }

@@ -22,51 +22,52 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 @Order(1) // Starts first because this is one of the slowest classes.
 class ReadmeIT {
-  private static final Pattern BLOCK =
+  private static final Pattern CODE_BLOCK =
       Pattern.compile("^```sh\\n(.*?)^```", Pattern.MULTILINE | Pattern.DOTALL);
 
   /**
    * Prefixes of commands that are covered elsewhere: the demo, the build and the tests themselves.
    */
-  private static final List<String> RUN_ELSEWHERE =
+  private static final List<String> SKIPPED_PREFIXES =
       List.of("deploy/demo", "mvn ", "git clone", "export PATH=");
 
   @Test
-  void everyCommandOfTheReadmeDoesWhatItSays() throws IOException {
+  void readmeCommandsSucceed() throws IOException {
     try (Installation mosey = new Installation()) {
-      type(mosey, "README.md");
+      runCommands(mosey, "README.md");
     }
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"docs/jobs.md", "docs/moving-programs.md", "docs/recipes.md"})
-  @ResourceLock(Installation.SHARED)
-  void everyCommandOfAGuideDoesWhatItSays(String page) throws IOException {
+  @ResourceLock(Installation.SHARED_CLUSTER_LOCK)
+  void guideCommandsSucceed(String page) throws IOException {
     try (Installation mosey = Installation.shared()) {
-      type(mosey, page);
+      runCommands(mosey, page);
     }
   }
 
   /** Returns the contents of a page's {@code sh} code blocks, in order. */
-  static List<String> blocks(Installation mosey, String page) throws IOException {
-    return BLOCK
+  static List<String> codeBlocks(Installation mosey, String page) throws IOException {
+    return CODE_BLOCK
         .matcher(Files.readString(mosey.root().resolve(page)))
         .results()
         .map((MatchResult block) -> block.group(1))
         .toList();
   }
 
-  private static void type(Installation mosey, String page) throws IOException {
+  private static void runCommands(Installation mosey, String page) throws IOException {
     String commands =
-        blocks(mosey, page).stream()
+        codeBlocks(mosey, page).stream()
             .flatMap(String::lines)
-            .filter(line -> RUN_ELSEWHERE.stream().noneMatch(line::startsWith))
+            .filter(line -> SKIPPED_PREFIXES.stream().noneMatch(line::startsWith))
             .collect(Collectors.joining("\n"));
     assertThat(commands.lines()).as("commands in " + page).hasSizeGreaterThan(5);
     Path script = mosey.folder().resolve("page.sh");
-    Path standIns = mosey.root().resolve("deploy/src/test/programs");
-    String javac = "PATH=" + standIns + ":" + System.getProperty("java.home") + "/bin:$PATH";
-    Files.writeString(script, "set -eu\n" + javac + "\nset -x\n" + commands + "\n");
+    Path stubPrograms = mosey.root().resolve("deploy/src/test/programs");
+    String pathAssignment =
+        "PATH=" + stubPrograms + ":" + System.getProperty("java.home") + "/bin:$PATH";
+    Files.writeString(script, "set -eu\n" + pathAssignment + "\nset -x\n" + commands + "\n");
     mosey.run(Duration.ofMinutes(4), "sh", script.toString()).ok();
   }
 }

@@ -22,14 +22,16 @@ class ReleasedDataIT {
   static List<String> releases() throws IOException {
     Path root = Path.of(System.getProperty("mosey.root"));
     try (Stream<Path> files = Files.list(root.resolve(ARCHIVES))) {
-      return files.map(f -> f.getFileName() + "").filter(f -> f.endsWith(".tar.gz")).toList();
+      return files
+          .map(file -> file.getFileName() + "")
+          .filter(file -> file.endsWith(".tar.gz"))
+          .toList();
     }
   }
 
   @ParameterizedTest
   @MethodSource("releases")
-  void itsJobsTheirOutputAndItsSettingsAreThereAndWhatWaitedRuns(String release)
-      throws IOException {
+  void loadsJobsOutputAndSettingsAndRunsPendingJobs(String release) throws IOException {
     try (Installation mosey = new Installation()) {
       String archive = mosey.root().resolve(ARCHIVES).resolve(release).toString();
       mosey.run("tar", "-xzf", archive).ok();
@@ -43,8 +45,8 @@ class ReleasedDataIT {
           .extracting(tune -> tune.path("value").asText())
           .containsExactly("0.45");
       assertThat(mosey.json("mosctl", "status").at("/items/0/mode").asText()).isEqualTo("blocked");
-      ended(mosey);
-      waiting(mosey);
+      assertFinishedJobs(mosey);
+      assertPendingJobs(mosey);
 
       mosey.run("mosctl", "noblock", "alpha").ok();
       mosey.run("migrate", "alpha.6", "continue").ok();
@@ -64,27 +66,27 @@ class ReleasedDataIT {
     return mosey.run("mosq", "logs", id).ok().out();
   }
 
-  private static void ended(Installation mosey) {
+  private static void assertFinishedJobs(Installation mosey) {
     assertThat(mosey.state("alpha.1")).isEqualTo("done");
     assertThat(logs(mosey, "alpha.1")).contains("hello\n");
     assertThat(mosey.run("mosq", "logs", "--stderr", "alpha.1").ok().out()).isEqualTo("oops\n");
-    JsonNode failed = mosey.json("mosq", "show", "alpha.2");
-    assertThat(failed.path("state").asText()).isEqualTo("failed");
-    assertThat(failed.at("/exit/code").asInt()).isEqualTo(7);
+    JsonNode failedJob = mosey.json("mosq", "show", "alpha.2");
+    assertThat(failedJob.path("state").asText()).isEqualTo("failed");
+    assertThat(failedJob.at("/exit/code").asInt()).isEqualTo(7);
     assertThat(mosey.state("alpha.3.4")).isEqualTo("failed");
     assertThat(logs(mosey, "alpha.3.5")).isEqualTo("25\n");
     assertThat(mosey.state("alpha.4")).isEqualTo("done");
     assertThat(mosey.state("alpha.5")).isEqualTo("cancelled");
   }
 
-  private static void waiting(Installation mosey) {
+  private static void assertPendingJobs(Installation mosey) {
     assertThat(mosey.state("alpha.6")).isEqualTo("frozen");
-    JsonNode held = mosey.json("mosq", "show", "alpha.7");
-    assertThat(held.path("state").asText()).isEqualTo("held");
-    assertThat(held.path("priority").asInt()).isEqualTo(20);
+    JsonNode heldJob = mosey.json("mosq", "show", "alpha.7");
+    assertThat(heldJob.path("state").asText()).isEqualTo("held");
+    assertThat(heldJob.path("priority").asInt()).isEqualTo(20);
     assertThat(mosey.state("alpha.8")).isEqualTo("waiting");
-    JsonNode once = mosey.json("mosq", "show", "alpha.11");
-    assertThat(once.at("/resources/cores").asInt()).isEqualTo(2);
-    assertThat(once.path("name").asText()).isEqualTo("once");
+    JsonNode atMostOnceJob = mosey.json("mosq", "show", "alpha.11");
+    assertThat(atMostOnceJob.at("/resources/cores").asInt()).isEqualTo(2);
+    assertThat(atMostOnceJob.path("name").asText()).isEqualTo("once");
   }
 }

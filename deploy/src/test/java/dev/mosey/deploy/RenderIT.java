@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import dev.mosey.deploy.Installation.Said;
+import dev.mosey.deploy.Installation.CommandResult;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -24,33 +24,35 @@ class RenderIT {
 
   @Test
   @Timeout(600)
-  void aFilmIsWholeThoughANodeIsLostWhileItIsRendered() throws IOException {
+  void rendersCompleteFilmDespiteNodeLoss() throws IOException {
     try (Installation mosey = new Installation()) {
       assumeTrue(
           mosey.run("sh", "-c", "command -v blender && command -v ffmpeg").status() == 0,
           "there is no blender or no ffmpeg");
       mosey.run("mosixd", "start", "--local", "3").ok();
       Path script = mosey.folder().resolve("film.sh");
-      Files.writeString(script, "set -eu\n" + ReadmeIT.blocks(mosey, "docs/recipes.md").getFirst());
-      CompletableFuture<Said> film =
+      Files.writeString(
+          script, "set -eu\n" + ReadmeIT.codeBlocks(mosey, "docs/recipes.md").getFirst());
+      CompletableFuture<CommandResult> rendering =
           CompletableFuture.supplyAsync(
               () -> mosey.run(Duration.ofMinutes(9), "sh", script.toString()));
       mosey.await(
           "gamma to render",
           () -> mosey.json("mosps", "--host", "gamma").path("items").toString(),
-          running -> running.contains("\"running\"") || film.isDone());
+          tasks -> tasks.contains("\"running\"") || rendering.isDone());
       mosey.kill9("gamma");
-      film.join().ok();
-      int restarted = 0;
+      rendering.join().ok();
+      int restarts = 0;
       for (JsonNode frame : mosey.json("mosq", "listall", "--elements", "last").path("items")) {
-        restarted += frame.path("restarts").asInt();
+        restarts += frame.path("restarts").asInt();
       }
-      assertThat(restarted).as("restarted frames").isPositive();
+      assertThat(restarts).as("restarted frames").isPositive();
       assertThat(IntStream.rangeClosed(1, FRAMES))
           .allMatch(i -> Files.exists(mosey.folder().resolve("f_%04d.png".formatted(i))));
-      String count =
+      String countFrames =
           "ffprobe -v error -count_frames -show_entries stream=nb_read_frames -of csv=p=0";
-      assertThat(mosey.run("sh", "-c", count + " film.mp4").ok().line()).isEqualTo("" + FRAMES);
+      assertThat(mosey.run("sh", "-c", countFrames + " film.mp4").ok().line())
+          .isEqualTo("" + FRAMES);
     }
   }
 }

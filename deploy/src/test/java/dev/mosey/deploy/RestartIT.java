@@ -21,35 +21,35 @@ class RestartIT {
   private static final String[] NODES = {"alpha", "beta", "gamma"};
 
   /** A script that prints a counter and its PID every 100 ms until the file $0 exists. */
-  private static final String LINES =
+  private static final String COUNTER_SCRIPT =
       "i=0; until [ -e $0 ]; do i=$((i+1)); echo $i of $$; sleep 0.1; done; echo $i in all; exit 7";
 
   private static Installation mosey;
 
   /** A symbolic link to the installed version. */
-  private static Path version;
+  private static Path versionLink;
 
-  private final Path until = mosey.folder().resolve("until-" + UUID.randomUUID());
+  private final Path stopFile = mosey.folder().resolve("until-" + UUID.randomUUID());
 
   @BeforeAll
   static void install() throws IOException {
     mosey = new Installation();
-    version = Files.createSymbolicLink(mosey.folder().resolve("version"), distribution());
-    mosey.environment().put("MOSEY_MOSD", version.resolve("bin/mosd").toString());
+    versionLink = Files.createSymbolicLink(mosey.folder().resolve("version"), distribution());
+    mosey.environment().put("MOSEY_MOSD", versionLink.resolve("bin/mosd").toString());
     mosey.run("mosixd", "start", "--local", "3").ok();
   }
 
   private static Path distribution() {
-    return mosey.programs().getParent();
+    return mosey.binDirectory().getParent();
   }
 
   /** Simulates an upgrade: copies the programs to a new directory and points the link there. */
-  private static Path installAnother() throws IOException {
-    Path next = Files.createDirectory(mosey.folder().resolve("next"));
-    mosey.run("cp", "-a", mosey.programs().toString(), next.toString()).ok();
-    Files.createSymbolicLink(next.resolve("lib"), distribution().resolve("lib"));
-    Files.delete(version);
-    return Files.createSymbolicLink(version, next).toRealPath();
+  private static Path installNextVersion() throws IOException {
+    Path nextVersion = Files.createDirectory(mosey.folder().resolve("next"));
+    mosey.run("cp", "-a", mosey.binDirectory().toString(), nextVersion.toString()).ok();
+    Files.createSymbolicLink(nextVersion.resolve("lib"), distribution().resolve("lib"));
+    Files.delete(versionLink);
+    return Files.createSymbolicLink(versionLink, nextVersion).toRealPath();
   }
 
   @AfterAll
@@ -57,23 +57,23 @@ class RestartIT {
     mosey.close();
   }
 
-  private static void awaitThree() {
+  private static void awaitAllNodesUp() {
     mosey.await(
         "all three nodes to be up",
         () -> mosey.json("mosctl", "status").path("items"),
         nodes -> {
-          int up = 0;
+          int upCount = 0;
           for (JsonNode node : nodes) {
-            up += node.path("state").asText().equals("up") ? 1 : 0;
+            upCount += node.path("state").asText().equals("up") ? 1 : 0;
           }
-          return up == NODES.length;
+          return upCount == NODES.length;
         });
   }
 
   private String submitOn(String node, String... options) {
     List<String> command = new ArrayList<>(List.of("mosq", "submit", "--on", node));
     command.addAll(List.of(options));
-    command.addAll(List.of("--", "sh", "-c", LINES, until.toString()));
+    command.addAll(List.of("--", "sh", "-c", COUNTER_SCRIPT, stopFile.toString()));
     String id = mosey.run(command.toArray(String[]::new)).ok().line();
     mosey.await(id + " to run", () -> mosey.state(id), "running"::equals);
     return id;
@@ -83,13 +83,13 @@ class RestartIT {
    * Starts an attached program whose stdin stays open and whose streams are relayed through the
    * nodes. Returns its output file.
    */
-  private Path attachTo(String node) {
+  private Path startAttached(String node) {
     Path out = mosey.folder().resolve("attached-" + node);
     String program =
         "read a; i=0; until [ -e $0 ]; do i=$((i+1)); echo $i; sleep 0.1; done; read b;"
             + " echo $a $b; exit 9";
-    String input = "(echo first; until [ -e " + until + " ]; do sleep 0.1; done; echo last)";
-    String run = " | mosrun --detach -r " + node + " sh -c '" + program + "' " + until;
+    String input = "(echo first; until [ -e " + stopFile + " ]; do sleep 0.1; done; echo last)";
+    String run = " | mosrun --detach -r " + node + " sh -c '" + program + "' " + stopFile;
     mosey
         .run("sh", "-c", "{ " + input + run + "; echo $?; } >" + out + " 2>" + out + ".err &")
         .ok();
@@ -100,7 +100,7 @@ class RestartIT {
     return out;
   }
 
-  private static String linesOf(long pid, long count) {
+  private static String expectedOutput(long pid, long count) {
     StringBuilder lines = new StringBuilder();
     for (int i = 1; i <= count; i++) {
       lines.append(i).append(" of ").append(pid).append('\n');
@@ -109,35 +109,35 @@ class RestartIT {
   }
 
   @Test
-  void everyNodeIsRestartedUnderLoadAndNoCommandEndsOrBeginsAgain() throws IOException {
-    awaitThree();
-    Map<String, String> jobs = new LinkedHashMap<>();
+  void restartsAllNodesWithoutInterruptingTasks() throws IOException {
+    awaitAllNodesUp();
+    Map<String, String> hostsByJob = new LinkedHashMap<>();
     for (String node : NODES) {
-      jobs.put(submitOn(node), node);
+      hostsByJob.put(submitOn(node), node);
       // Use a long lease, because a restart is slow on a busy machine and this test does not
       // measure speed.
-      jobs.put(submitOn(node, "--move", "restart", "--lock", "--lease", "60s"), node);
+      hostsByJob.put(submitOn(node, "--move", "restart", "--lock", "--lease", "60s"), node);
     }
-    List<Path> attached = List.of(attachTo("alpha"), attachTo("beta"));
-    Map<String, Long> daemons = new LinkedHashMap<>();
+    List<Path> attachedOutputs = List.of(startAttached("alpha"), startAttached("beta"));
+    Map<String, Long> daemonPids = new LinkedHashMap<>();
     for (String node : NODES) {
-      daemons.put(node, mosey.daemon(node).pid());
+      daemonPids.put(node, mosey.daemon(node).pid());
     }
     mosey.run("mosixd", "restart").ok();
-    awaitThree();
+    awaitAllNodesUp();
     for (String node : NODES) {
-      assertThat(mosey.daemon(node).pid()).as(node).isEqualTo(daemons.get(node));
+      assertThat(mosey.daemon(node).pid()).as(node).isEqualTo(daemonPids.get(node));
     }
-    String next = installAnother().toString();
+    String nextVersion = installNextVersion().toString();
     assertThat(mosey.run("mosctl", "restart", "beta").ok().out()).contains("keep running");
-    Path began = Path.of("/proc", daemons.get("beta").toString(), "cmdline");
+    Path cmdline = Path.of("/proc", daemonPids.get("beta").toString(), "cmdline");
     mosey.await(
         "beta to run the new version",
-        () -> lines(began).toString(),
-        command -> command.contains("-Dmosey.home=" + next + "\0"));
-    String later = mosey.run("mosq", "submit", "--", "true").ok().line();
-    Files.createFile(until);
-    jobs.forEach(
+        () -> readLines(cmdline).toString(),
+        command -> command.contains("-Dmosey.home=" + nextVersion + "\0"));
+    String laterId = mosey.run("mosq", "submit", "--", "true").ok().line();
+    Files.createFile(stopFile);
+    hostsByJob.forEach(
         (id, node) -> {
           assertThat(mosey.run("mosq", "wait", id).status()).as(id).isEqualTo(7);
           JsonNode job = mosey.json("mosq", "show", id);
@@ -146,12 +146,15 @@ class RestartIT {
           assertThat(job.path("host").asText()).as(id).isEqualTo(node);
           String out = mosey.run("mosq", "logs", id).ok().out();
           long pid = Long.parseLong(out.lines().findFirst().orElseThrow().split(" ")[2]);
-          assertThat(out).as(id).isEqualTo(linesOf(pid, out.lines().count() - 1));
+          assertThat(out).as(id).isEqualTo(expectedOutput(pid, out.lines().count() - 1));
         });
-    mosey.run("mosq", "wait", later).ok();
-    for (Path each : attached) {
+    mosey.run("mosq", "wait", laterId).ok();
+    for (Path outputFile : attachedOutputs) {
       List<String> lines =
-          mosey.await(each + " to end", () -> lines(each), now -> now.getLast().equals("9"));
+          mosey.await(
+              outputFile + " to end",
+              () -> readLines(outputFile),
+              current -> current.getLast().equals("9"));
       assertThat(lines).endsWith("first last", "9");
       for (int i = 0; i < lines.size() - 2; i++) {
         assertThat(lines.get(i)).isEqualTo(Integer.toString(i + 1));
@@ -159,23 +162,23 @@ class RestartIT {
     }
   }
 
-  private static List<String> lines(Path file) {
+  private static List<String> readLines(Path file) {
     try {
       return Files.readAllLines(file);
-    } catch (IOException unreadable) {
-      throw new UncheckedIOException(unreadable);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
   }
 
   @Test
-  void aWrongConfigurationEndsNoNode() throws IOException {
-    awaitThree();
+  void invalidConfigurationLeavesNodesRunning() throws IOException {
+    awaitAllNodesUp();
     Path file = Path.of(mosey.environment().get("MOSEY_KEY_DIR"), "mosd.conf");
     Files.writeString(file, "mosd.slots = many\n");
     try {
-      Installation.Said said = mosey.run("mosixd", "restart");
-      assertThat(said.status()).isEqualTo(1);
-      assertThat(said.err()).contains("not restarting alpha").contains("mosd.slots");
+      Installation.CommandResult result = mosey.run("mosixd", "restart");
+      assertThat(result.status()).isEqualTo(1);
+      assertThat(result.err()).contains("not restarting alpha").contains("mosd.slots");
       assertThat(mosey.run("mosixd", "status").status()).as("all nodes are running").isZero();
     } finally {
       Files.delete(file);
@@ -183,17 +186,18 @@ class RestartIT {
   }
 
   @Test
-  void whatIsCancelledOrEndsDuringARestartEndsAllTheSame() {
-    awaitThree();
-    String cancelled = submitOn("gamma");
-    String ends = "until [ -e restarts ]; do sleep 0.1; done; sleep 1; exit 5";
-    String brief = mosey.run("mosq", "submit", "--on", "gamma", "--", "sh", "-c", ends).line();
-    mosey.await(brief + " to run", () -> mosey.state(brief), "running"::equals);
+  void recordsCancellationAndExitDuringRestart() {
+    awaitAllNodesUp();
+    String cancelledId = submitOn("gamma");
+    String script = "until [ -e restarts ]; do sleep 0.1; done; sleep 1; exit 5";
+    String shortJobId =
+        mosey.run("mosq", "submit", "--on", "gamma", "--", "sh", "-c", script).line();
+    mosey.await(shortJobId + " to run", () -> mosey.state(shortJobId), "running"::equals);
     mosey.run("sh", "-c", "touch restarts; mosctl restart gamma").ok();
-    mosey.run("mosq", "cancel", cancelled).ok();
-    assertThat(mosey.run("mosq", "wait", brief).status()).isEqualTo(5);
-    mosey.run("mosq", "wait", cancelled);
-    assertThat(mosey.state(cancelled)).isEqualTo("cancelled");
-    awaitThree();
+    mosey.run("mosq", "cancel", cancelledId).ok();
+    assertThat(mosey.run("mosq", "wait", shortJobId).status()).isEqualTo(5);
+    mosey.run("mosq", "wait", cancelledId);
+    assertThat(mosey.state(cancelledId)).isEqualTo("cancelled");
+    awaitAllNodesUp();
   }
 }

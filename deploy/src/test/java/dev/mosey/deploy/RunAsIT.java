@@ -2,7 +2,7 @@ package dev.mosey.deploy;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mosey.deploy.Installation.Said;
+import dev.mosey.deploy.Installation.CommandResult;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -20,7 +20,7 @@ import org.junit.jupiter.api.parallel.ResourceLock;
  * Tests the identity and isolation of two local users' programs in a shared cluster, following the
  * list in docs/sharing.md. Needs root, as the daemon does.
  */
-@ResourceLock(Installation.USERS)
+@ResourceLock(Installation.USERS_LOCK)
 class RunAsIT {
   private static final String ANN = "mosey-own-a";
   private static final String BOB = "mosey-own-b";
@@ -47,7 +47,7 @@ class RunAsIT {
     mosey.run("mosixd", "start", "--name", "alpha").ok();
     // Both nodes run on one machine, and users authenticate through the first.
     mosey.environment().put("MOSD_USERS_LOGIN", mosey.folder().resolve("other").toString());
-    String first = "127.0.0.1:" + mosey.environment().get("MOSD_PORT");
+    String seed = "127.0.0.1:" + mosey.environment().get("MOSD_PORT");
     // Let every user open /dev/fuse on beta, as udev normally does.
     String withFuse =
         "mkdir dev; mount -t tmpfs tmpfs dev; cp -a /dev/fuse dev; chmod 666 dev/fuse;"
@@ -55,7 +55,7 @@ class RunAsIT {
     mosey
         .run(
             "unshare", "--mount", "sh", "-c", withFuse, "sh", "mosixd", "start", "--name", "beta",
-            "--seed", first)
+            "--seed", seed)
         .ok();
   }
 
@@ -73,8 +73,8 @@ class RunAsIT {
             .redirectOutput(ProcessBuilder.Redirect.DISCARD)
             .start()
             .waitFor();
-      } catch (IOException | InterruptedException left) {
-        System.err.println(command + ": " + left.getMessage());
+      } catch (IOException | InterruptedException e) {
+        System.err.println(command + ": " + e.getMessage());
       }
     }
   }
@@ -84,20 +84,20 @@ class RunAsIT {
   }
 
   /** Runs a script as the given user, in a clean login environment without the cluster key. */
-  private static Said as(String user, String script) {
-    List<String> words =
+  private static CommandResult runAs(String user, String script) {
+    List<String> command =
         new ArrayList<>(
             List.of("setpriv", "--reuid", user, "--regid", user, "--init-groups", "env", "-i"));
-    words.add("HOME=" + home(user));
-    words.add("XDG_RUNTIME_DIR=" + home(user) + "/run");
-    words.add("MOSEY_LOGIN=" + mosey.environment().get("MOSEY_LOGIN"));
-    words.add("PATH=" + mosey.environment().get("PATH"));
-    words.addAll(List.of("COLUMNS=100", "NO_COLOR=1", "sh", "-c", "cd && " + script));
-    return mosey.run(words.toArray(String[]::new));
+    command.add("HOME=" + home(user));
+    command.add("XDG_RUNTIME_DIR=" + home(user) + "/run");
+    command.add("MOSEY_LOGIN=" + mosey.environment().get("MOSEY_LOGIN"));
+    command.add("PATH=" + mosey.environment().get("PATH"));
+    command.addAll(List.of("COLUMNS=100", "NO_COLOR=1", "sh", "-c", "cd && " + script));
+    return mosey.run(command.toArray(String[]::new));
   }
 
-  private static String printed(String user, String script) {
-    return as(user, script).ok().out();
+  private static String outputAs(String user, String script) {
+    return runAs(user, script).ok().out();
   }
 
   private static String state(String id) {
@@ -105,24 +105,25 @@ class RunAsIT {
   }
 
   private static void awaitFile(Path file) {
-    mosey.await(file.toString(), () -> Files.exists(file), there -> there);
+    mosey.await(file.toString(), () -> Files.exists(file), exists -> exists);
   }
 
   @Test
-  void aProgramIsWhoSubmittedIt() {
-    String who = "id -un; id -Gn; pwd; umask; ulimit -S -c; echo $HOME $USER";
+  void programRunsAsSubmitter() {
+    String printIdentity = "id -un; id -Gn; pwd; umask; ulimit -S -c; echo $HOME $USER";
     String group = ANN + " " + GROUP;
-    String submit = "umask 027; ulimit -S -c 0; mosq submit --wait -- sh -c '" + who + "'";
-    assertThat(printed(ANN, submit + "; mosq logs last"))
+    String submit =
+        "umask 027; ulimit -S -c 0; mosq submit --wait -- sh -c '" + printIdentity + "'";
+    assertThat(outputAs(ANN, submit + "; mosq logs last"))
         .endsWith(
             String.join(
                 "\n", ANN, group, home(ANN).toString(), "0027", "0", home(ANN) + " " + ANN + "\n"));
-    assertThat(printed(BOB, "mosrun id -un")).isEqualTo(BOB + "\n");
+    assertThat(outputAs(BOB, "mosrun id -un")).isEqualTo(BOB + "\n");
   }
 
   @Test
-  void itsResultsAreItsUsers() throws IOException {
-    printed(
+  void resultFilesBelongToSubmitter() throws IOException {
+    outputAs(
         ANN,
         "umask 027; mosq submit --wait --stdout got --out made -- sh -c 'echo 1; echo 2 >made'");
     for (String name : List.of("got", "made")) {
@@ -134,55 +135,62 @@ class RunAsIT {
   }
 
   @Test
-  void nobodyReadsAnothersWorkDirectoryOrCheckpoint() {
+  void otherUserCannotReadWorkDirectory() {
     String script = "pwd >" + home(ANN) + "/place; echo secret >file; exec sleep 300";
-    String job = printed(ANN, "mosq submit --out file -- sh -c '" + script + "'").strip();
-    Path place = home(ANN).resolve("place");
-    awaitFile(place);
-    String work = printed(ANN, "cat place").strip();
-    assertThat(as(BOB, "cat " + work + "/file").err()).contains("Permission denied");
-    assertThat(as(BOB, "ls " + Path.of(work).getParent().getParent()).err())
+    String job = outputAs(ANN, "mosq submit --out file -- sh -c '" + script + "'").strip();
+    Path pathFile = home(ANN).resolve("place");
+    awaitFile(pathFile);
+    String workDirectory = outputAs(ANN, "cat place").strip();
+    assertThat(runAs(BOB, "cat " + workDirectory + "/file").err()).contains("Permission denied");
+    assertThat(runAs(BOB, "ls " + Path.of(workDirectory).getParent().getParent()).err())
         .contains("Permission denied");
-    assertThat(printed(ANN, "cat " + work + "/file; mosq cancel " + job)).startsWith("secret\n");
+    assertThat(outputAs(ANN, "cat " + workDirectory + "/file; mosq cancel " + job))
+        .startsWith("secret\n");
   }
 
   /** Tries a link as a result file, as a result file's parent directory, and as the stdout file. */
   @Test
-  void noLinkBringsAnotherUsersFileOrRoots() throws IOException {
-    Path roots = Files.writeString(mosey.folder().resolve("of-root"), "root's");
-    Files.setPosixFilePermissions(roots, PosixFilePermissions.fromString("rw-------"));
-    String bobs = home(BOB) + "/private";
-    printed(BOB, "mkdir -p dir && echo bobs | tee private dir/private");
-    for (String secret : List.of(roots.toString(), bobs)) {
-      String linked = "ln -s " + secret + " out; cp " + secret + " copy; ln " + secret + " hard; :";
-      as(ANN, "mosq submit --wait --out out --out copy --out hard -- sh -c '" + linked + "'");
+  void linksGiveNoAccessToFilesOfRootOrOtherUsers() throws IOException {
+    Path rootFile = Files.writeString(mosey.folder().resolve("of-root"), "root's");
+    Files.setPosixFilePermissions(rootFile, PosixFilePermissions.fromString("rw-------"));
+    String bobFile = home(BOB) + "/private";
+    outputAs(BOB, "mkdir -p dir && echo bobs | tee private dir/private");
+    for (String secret : List.of(rootFile.toString(), bobFile)) {
+      String linkScript =
+          "ln -s " + secret + " out; cp " + secret + " copy; ln " + secret + " hard; :";
+      runAs(
+          ANN, "mosq submit --wait --out out --out copy --out hard -- sh -c '" + linkScript + "'");
       for (String name : List.of("out", "copy", "hard")) {
         assertThat(Files.exists(home(ANN).resolve(name), LinkOption.NOFOLLOW_LINKS)).isFalse();
       }
-      String before = Files.readString(Path.of(secret));
-      Said said = as(ANN, "ln -sf " + secret + " to; mosq submit --wait --stdout to -- echo mine");
-      assertThat(said.status()).isNotZero();
-      assertThat(Path.of(secret)).hasContent(before.strip());
+      String originalContent = Files.readString(Path.of(secret));
+      CommandResult result =
+          runAs(ANN, "ln -sf " + secret + " to; mosq submit --wait --stdout to -- echo mine");
+      assertThat(result.status()).isNotZero();
+      assertThat(Path.of(secret)).hasContent(originalContent.strip());
     }
-    String above = "ln -s " + home(BOB) + "/dir dir";
-    as(ANN, "mosq submit --wait --out dir/private -- sh -c '" + above + "'");
+    String linkParent = "ln -s " + home(BOB) + "/dir dir";
+    runAs(ANN, "mosq submit --wait --out dir/private -- sh -c '" + linkParent + "'");
     assertThat(Files.exists(home(ANN).resolve("dir"), LinkOption.NOFOLLOW_LINKS)).isFalse();
-    as(ANN, above + "; mosq submit --wait --stdout dir/new -- echo mine");
+    runAs(ANN, linkParent + "; mosq submit --wait --stdout dir/new -- echo mine");
     assertThat(home(BOB).resolve("dir/new")).doesNotExist();
   }
 
   @Test
-  void aProgramCanNeitherSignalNorReadTheDaemonOrItsData() throws IOException {
+  void programCannotSignalDaemonOrReadDaemonData() throws IOException {
     List<String> nodes = new ArrayList<>();
-    mosey.json("mosctl", "status").path("items").forEach(n -> nodes.add(n.path("name").asText()));
-    long daemon = mosey.daemon(nodes.getFirst()).pid();
+    mosey
+        .json("mosctl", "status")
+        .path("items")
+        .forEach(node -> nodes.add(node.path("name").asText()));
+    long daemonPid = mosey.daemon(nodes.getFirst()).pid();
     Path data;
-    try (Stream<Path> found = Installation.filesBelow(mosey.folder())) {
-      data = found.filter(each -> each.endsWith("identity")).findFirst().orElseThrow().getParent();
+    try (Stream<Path> files = Installation.filesBelow(mosey.folder())) {
+      data = files.filter(file -> file.endsWith("identity")).findFirst().orElseThrow().getParent();
     }
-    String look =
+    String probeScript =
         "for p in "
-            + daemon
+            + daemonPid
             + " $PPID; do kill -9 $p; cat /proc/$p/environ; ls /proc/$p/fd; done;"
             + " cat "
             + data
@@ -191,73 +199,76 @@ class RunAsIT {
             + "; ls "
             + mosey.environment().get("MOSEY_KEY_DIR")
             + "/*; echo open; ls -1 /proc/$$/fd; echo no more; env";
-    String all = as(ANN, "mosrun sh -c '" + look + "' 2>&1").out();
-    assertThat(all.lines().filter(line -> line.matches("(?i).*(not permitted|denied).*")))
+    String output = runAs(ANN, "mosrun sh -c '" + probeScript + "' 2>&1").out();
+    assertThat(output.lines().filter(line -> line.matches("(?i).*(not permitted|denied).*")))
         .hasSizeGreaterThanOrEqualTo(8);
-    assertThat(all).contains("\nopen\n0\n1\n2\nno more\n").doesNotContain("MOSEY_KEY_DIR", "MOSD_");
+    assertThat(output)
+        .contains("\nopen\n0\n1\n2\nno more\n")
+        .doesNotContain("MOSEY_KEY_DIR", "MOSD_");
   }
 
   @Test
-  void aJavaProgramRunsAsItsUserToo() {
-    String jar = mosey.programs().resolve("../share/examples/mosey-examples.jar").toString();
+  void javaProgramRunsAsSubmitter() {
+    String jar = mosey.binDirectory().resolve("../share/examples/mosey-examples.jar").toString();
     String submit = "mosq submit --jar " + jar + " --class dev.mosey.examples.Queens -- 18";
-    String job = printed(ANN, submit).strip();
+    String job = outputAs(ANN, submit).strip();
     mosey.await("the job's worker to run", () -> state(job), "running"::equals);
     assertThat(mosey.run("pgrep", "-u", ANN, "-f", "Worker").ok().out()).isNotBlank();
-    printed(ANN, "mosq cancel " + job);
+    outputAs(ANN, "mosq cancel " + job);
   }
 
   @Test
-  void aProgramMovesAndIsStillItsUser() {
-    String count =
+  void programKeepsUserAfterMigration() {
+    String script =
         "for i in 1 2 3; do id -un; touch step$i; until [ -e go$i ]; do sleep 0.1; done; done";
-    String job = printed(ANN, "mosq submit --move live -- sh -c '" + count + "'").strip();
+    String job = outputAs(ANN, "mosq submit --move live -- sh -c '" + script + "'").strip();
     for (int i = 1; i < 3; i++) {
       awaitFile(home(ANN).resolve("step" + i));
-      String from = mosey.json("mosq", "show", job).path("host").asText();
-      printed(ANN, "migrate " + job + " out");
+      String source = mosey.json("mosq", "show", job).path("host").asText();
+      outputAs(ANN, "migrate " + job + " out");
       mosey.await(
           "another host",
           () -> mosey.json("mosq", "show", job).path("host").asText(),
-          host -> !host.isEmpty() && !host.equals(from));
-      printed(ANN, "touch go" + i);
+          host -> !host.isEmpty() && !host.equals(source));
+      outputAs(ANN, "touch go" + i);
     }
-    String said = printed(ANN, "touch go3; mosq wait " + job + " >end; mosq logs " + job);
-    assertThat(said).isEqualTo((ANN + "\n").repeat(3));
+    String output = outputAs(ANN, "touch go3; mosq wait " + job + " >end; mosq logs " + job);
+    assertThat(output).isEqualTo((ANN + "\n").repeat(3));
   }
 
   @Test
-  void whatRunsBesideAJobIsItsUserInItsPlace() {
-    String job = printed(ANN, "mosq submit -- sh -c 'export WORD=x; exec sleep 300'").strip();
+  void execRunsAsJobUserInJobDirectory() {
+    String job = outputAs(ANN, "mosq submit -- sh -c 'export WORD=x; exec sleep 300'").strip();
     mosey.await("the job to run", () -> state(job), "running"::equals);
-    assertThat(printed(ANN, "mosq exec " + job + " -- sh -c 'id -un; pwd'"))
+    assertThat(outputAs(ANN, "mosq exec " + job + " -- sh -c 'id -un; pwd'"))
         .isEqualTo(ANN + "\n" + home(ANN) + "\n");
     // EOF on stdin may arrive after the command has exited, which must not change the exit status.
-    printed(ANN, "for i in $(seq 30); do mosq exec " + job + " -- true </dev/null || exit; done");
-    printed(ANN, "mosq cancel " + job);
+    outputAs(ANN, "for i in $(seq 30); do mosq exec " + job + " -- true </dev/null || exit; done");
+    outputAs(ANN, "mosq cancel " + job);
   }
 
   @Test
-  void whatTellsOfAnEndRunsAsItsUser() {
-    printed(ANN, "mosq submit --wait --notify 'id -un >told; env >>told' -- true");
+  void notifyCommandRunsAsSubmitter() {
+    outputAs(ANN, "mosq submit --wait --notify 'id -un >told; env >>told' -- true");
     awaitFile(home(ANN).resolve("told"));
     mosey.await(
         "the notify command's output",
-        () -> printed(ANN, "cat told"),
-        said -> said.contains("MOSEY_STATE"));
-    assertThat(printed(ANN, "cat told")).startsWith(ANN + "\n").doesNotContain("MOSD_", "KEY_DIR");
+        () -> outputAs(ANN, "cat told"),
+        output -> output.contains("MOSEY_STATE"));
+    assertThat(outputAs(ANN, "cat told")).startsWith(ANN + "\n").doesNotContain("MOSD_", "KEY_DIR");
   }
 
   @Test
-  void aMountServesEachUserWithThatUsersRightsAlone() {
-    Path common = mosey.folder().resolve("exported");
-    mosey.run("install", "-d", "-m", "775", "-g", GROUP, common.toString()).ok();
-    String run = "mosrun -r beta --files " + common + " --cwd " + common + " sh -c ";
-    printed(ANN, run + "'stat -f -c %T . >type; umask 077; echo private >anns'");
-    Said bob = as(BOB, run + "'cat type anns; touch bobs'");
+  void mountEnforcesPermissionsOfEachUser() {
+    Path exportedDirectory = mosey.folder().resolve("exported");
+    mosey.run("install", "-d", "-m", "775", "-g", GROUP, exportedDirectory.toString()).ok();
+    String run =
+        "mosrun -r beta --files " + exportedDirectory + " --cwd " + exportedDirectory + " sh -c ";
+    outputAs(ANN, run + "'stat -f -c %T . >type; umask 077; echo private >anns'");
+    CommandResult bobResult = runAs(BOB, run + "'cat type anns; touch bobs'");
 
-    assertThat(mosey.run("stat", "-c", "%U", common + "/anns").line()).isEqualTo(ANN);
-    assertThat(bob.out()).startsWith("fuse").doesNotContain("private");
-    assertThat(bob.err()).contains("anns: Permission denied", "'bobs': Permission denied");
+    assertThat(mosey.run("stat", "-c", "%U", exportedDirectory + "/anns").line()).isEqualTo(ANN);
+    assertThat(bobResult.out()).startsWith("fuse").doesNotContain("private");
+    assertThat(bobResult.err()).contains("anns: Permission denied", "'bobs': Permission denied");
   }
 }

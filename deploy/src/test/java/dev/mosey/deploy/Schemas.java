@@ -22,7 +22,7 @@ final class Schemas {
   private final Path directory;
   private final JsonSchemaFactory factory =
       JsonSchemaFactory.getInstance(SpecVersion.VersionFlag.V202012);
-  private final Map<String, JsonSchema> read = new TreeMap<>();
+  private final Map<String, JsonSchema> cache = new TreeMap<>();
 
   Schemas(Path directory) {
     this.directory = directory;
@@ -33,18 +33,18 @@ final class Schemas {
    */
   Map<String, List<String>> index() throws IOException {
     Map<String, List<String>> commands = new TreeMap<>();
-    json("index.json")
+    readJson("index.json")
         .path("commands")
         .properties()
         .forEach(
-            each ->
+            entry ->
                 commands.put(
-                    each.getKey(), each.getValue().valueStream().map(JsonNode::asText).toList()));
+                    entry.getKey(), entry.getValue().valueStream().map(JsonNode::asText).toList()));
     return commands;
   }
 
   /** Reads a file from the schema directory as plain JSON. */
-  JsonNode json(String file) throws IOException {
+  JsonNode readJson(String file) throws IOException {
     return Json.MAPPER.readTree(directory.resolve(file).toFile());
   }
 
@@ -52,21 +52,21 @@ final class Schemas {
    * Returns the value's violations of the schema in the file, or an empty list if the value is
    * valid.
    */
-  List<String> faults(String file, JsonNode value) {
+  List<String> validate(String file, JsonNode value) {
     return schema(file).validate(value).stream().map(ValidationMessage::getMessage).toList();
   }
 
   /** Returns the value's violations of a self-contained schema. */
-  List<String> faults(JsonNode schema, JsonNode value) {
+  List<String> validate(JsonNode schema, JsonNode value) {
     return factory.getSchema(schema).validate(value).stream()
         .map(ValidationMessage::getMessage)
         .toList();
   }
 
   private JsonSchema schema(String file) {
-    return read.computeIfAbsent(
+    return cache.computeIfAbsent(
         file,
-        any ->
+        key ->
             factory.getSchema(
                 SchemaLocation.of(directory.resolve(file).toUri().toString()),
                 SchemaValidatorsConfig.builder().formatAssertionsEnabled(true).build()));

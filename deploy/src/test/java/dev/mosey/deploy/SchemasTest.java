@@ -32,7 +32,7 @@ class SchemasTest {
   /**
    * Commands without a schema, because they pass through the output of the program that they run.
    */
-  private static final Set<String> PROGRAMS =
+  private static final Set<String> PASS_THROUGH_COMMANDS =
       Set.of("mosrun", "mosenv", "mosqueue", "native", "mosq exec");
 
   private final Schemas schemas = new Schemas(DIRECTORY);
@@ -50,42 +50,43 @@ class SchemasTest {
     "migrated.json, MigrateResult",
     "fault.json, ProgramFault"
   })
-  void eachNamesTheFieldsOfTheInterfaceAndHoldsThemToTheirTypes(String file, String golden)
-      throws IOException {
-    JsonNode whole = Json.MAPPER.readTree(GOLDEN.resolve(golden + ".json").toFile());
-    assertThat(schemas.faults(file, whole)).isEmpty();
-    JsonNode schema = schemas.json(file);
-    Set<String> fields = fields(whole);
+  void schemaCoversApiFieldsAndEnforcesTypes(String file, String golden) throws IOException {
+    JsonNode sample = Json.MAPPER.readTree(GOLDEN.resolve(golden + ".json").toFile());
+    assertThat(schemas.validate(file, sample)).isEmpty();
+    JsonNode schema = schemas.readJson(file);
+    Set<String> fields = fields(sample);
     assertThat(fields(schema.path("properties"))).containsAll(fields);
     for (String field : fields) {
-      ObjectNode other = whole.deepCopy();
-      other.putArray(field).add(true);
-      assertThat(schemas.faults(file, other)).as("%s with the wrong type", field).isNotEmpty();
+      ObjectNode wrongType = sample.deepCopy();
+      wrongType.putArray(field).add(true);
+      assertThat(schemas.validate(file, wrongType))
+          .as("%s with the wrong type", field)
+          .isNotEmpty();
     }
     assertThat(schema.path("required")).isNotEmpty();
     for (JsonNode required : schema.path("required")) {
-      ObjectNode without = whole.deepCopy();
-      without.remove(required.asText());
-      assertThat(schemas.faults(file, without)).as("without %s", required).isNotEmpty();
+      ObjectNode missingField = sample.deepCopy();
+      missingField.remove(required.asText());
+      assertThat(schemas.validate(file, missingField)).as("without %s", required).isNotEmpty();
     }
-    ObjectNode later = whole.deepCopy();
-    later.put("field_of_a_later_release", 1);
-    assertThat(schemas.faults(file, later)).isEmpty();
+    ObjectNode withUnknownField = sample.deepCopy();
+    withUnknownField.put("field_of_a_later_release", 1);
+    assertThat(schemas.validate(file, withUnknownField)).isEmpty();
   }
 
   /** Builds the value directly, because the command takes minutes. */
   @Test
-  void theSimulatedAgesOfGossipFitTheirSchema() {
+  void simulatedGossipAgesMatchSchema() {
     Ages ages = new Ages(3.9, 9.2);
     Line line = new Line(32, 8, ages, ages, 100);
-    JsonNode printed = Json.MAPPER.valueToTree(Page.of(List.of(line)));
-    assertThat(schemas.faults("simulated-gossip-list.json", printed)).isEmpty();
+    JsonNode output = Json.MAPPER.valueToTree(Page.of(List.of(line)));
+    assertThat(schemas.validate("simulated-gossip-list.json", output)).isEmpty();
   }
 
-  private static boolean isReadByTheGateway(JsonNode request) {
+  private static boolean isAcceptedByGateway(JsonNode request) {
     try {
       return Json.parseStrictly(Json.bytes(request), SubmitRequest.class) != null;
-    } catch (IllegalArgumentException refused) {
+    } catch (IllegalArgumentException e) {
       return false;
     }
   }
@@ -98,32 +99,32 @@ class SchemasTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"", "/attached", "/attached/terminal", "/in", "/jar", "/slurm", "/stdin"})
-  void aRequestToSubmitFitsItsSchemaIfTheGatewayReadsItAndOnlyThen(String part) throws IOException {
-    ObjectNode whole =
+  void submitSchemaAndGatewayAcceptSameRequests(String pointer) throws IOException {
+    ObjectNode sample =
         (ObjectNode) Json.MAPPER.readTree(GOLDEN.resolve("SubmitRequest.json").toFile());
     // The golden file is never regenerated, so it lacks the fields that were added later.
-    whole.put("files", "shared").put("cwd_id", "boot:1:2");
-    whole.put("cwd_marker", "").put("uses_directory", "/data");
-    whole.putArray("exports").add("/data");
+    sample.put("files", "shared").put("cwd_id", "boot:1:2");
+    sample.put("cwd_marker", "").put("uses_directory", "/data");
+    sample.putArray("exports").add("/data");
     JsonNode schema =
-        schemas.json("submit.json").at(part.replaceAll("/", "/properties/") + "/properties");
-    assertThat(fields(schema)).isEqualTo(fields(whole.at(part)));
-    assertThat(schemas.faults("submit.json", whole)).isEmpty();
-    assertThat(isReadByTheGateway(whole)).isTrue();
-    Set<String> fields = fields(whole.at(part));
+        schemas.readJson("submit.json").at(pointer.replaceAll("/", "/properties/") + "/properties");
+    assertThat(fields(schema)).isEqualTo(fields(sample.at(pointer)));
+    assertThat(schemas.validate("submit.json", sample)).isEmpty();
+    assertThat(isAcceptedByGateway(sample)).isTrue();
+    Set<String> fields = fields(sample.at(pointer));
     fields.add("field_that_nobody_knows");
     for (String field : fields) {
-      JsonNode other = whole.deepCopy();
-      ((ObjectNode) other.at(part)).putArray(field).addArray().addArray();
-      assertThat(schemas.faults("submit.json", other))
+      JsonNode wrongType = sample.deepCopy();
+      ((ObjectNode) wrongType.at(pointer)).putArray(field).addArray().addArray();
+      assertThat(schemas.validate("submit.json", wrongType))
           .as("%s set to nested arrays", field)
           .isNotEmpty();
-      assertThat(isReadByTheGateway(other)).as("%s set to nested arrays", field).isFalse();
+      assertThat(isAcceptedByGateway(wrongType)).as("%s set to nested arrays", field).isFalse();
     }
   }
 
   @Test
-  void theIndexHasEachCommandAndEachFile() throws IOException {
+  void indexListsEveryCommandAndOnlyExistingSchemas() throws IOException {
     List<String> commands = new ArrayList<>();
     List<Command<?>> tools = GenerateDocs.programs();
     tools.removeIf(program -> program.name().equals("mosd"));
@@ -131,30 +132,31 @@ class SchemasTest {
       if (tool.action() != null || tool.verbs().isEmpty()) {
         commands.add(tool.name());
       }
-      for (Command<?> verb : tool.verbs()) {
-        commands.add(tool.name() + " " + verb.name());
-        verb.hiddenAliases().forEach(alias -> commands.add(tool.name() + " " + alias));
+      for (Command<?> subcommand : tool.verbs()) {
+        commands.add(tool.name() + " " + subcommand.name());
+        subcommand.hiddenAliases().forEach(alias -> commands.add(tool.name() + " " + alias));
       }
     }
     assertThat(schemas.index().keySet()).containsExactlyInAnyOrderElementsOf(commands);
-    Set<String> without = new TreeSet<>();
+    Set<String> commandsWithoutSchema = new TreeSet<>();
     schemas
         .index()
         .forEach(
             (command, files) -> {
               if (files.isEmpty()) {
-                without.add(command);
+                commandsWithoutSchema.add(command);
               }
             });
-    assertThat(without).isEqualTo(new TreeSet<>(PROGRAMS));
-    Set<String> used = new TreeSet<>();
-    schemas.index().values().forEach(used::addAll);
-    assertThat(used).allSatisfy(file -> assertThat(DIRECTORY.resolve(file)).isRegularFile());
+    assertThat(commandsWithoutSchema).isEqualTo(new TreeSet<>(PASS_THROUGH_COMMANDS));
+    Set<String> referencedFiles = new TreeSet<>();
+    schemas.index().values().forEach(referencedFiles::addAll);
+    assertThat(referencedFiles)
+        .allSatisfy(file -> assertThat(DIRECTORY.resolve(file)).isRegularFile());
     try (Stream<Path> files = Files.list(DIRECTORY)) {
       for (Path file : files.toList()) {
         String text = Files.readString(file);
-        boolean index = file.endsWith("index.json");
-        assertThat(index || text.contains("draft/2020-12/schema")).as(file.toString()).isTrue();
+        boolean isIndex = file.endsWith("index.json");
+        assertThat(isIndex || text.contains("draft/2020-12/schema")).as(file.toString()).isTrue();
       }
     }
   }

@@ -3,7 +3,7 @@ package dev.mosey.deploy;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import dev.mosey.deploy.Installation.Said;
+import dev.mosey.deploy.Installation.CommandResult;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -24,12 +24,13 @@ import org.junit.jupiter.api.Test;
 class SetclIT {
   private static final int STEPS = 300;
   private static Installation mosey;
-  private static Path counting;
+  private static Path counterScript;
 
   @BeforeAll
   static void start() throws IOException {
     mosey = new Installation();
-    counting = Files.writeString(mosey.folder().resolve("counting.sh"), Installation.COUNTING);
+    counterScript =
+        Files.writeString(mosey.folder().resolve("counting.sh"), Installation.COUNTER_SCRIPT);
     mosey.run("mosixd", "start", "--local", "3", "--slots", "1").ok();
     mosey.await(
         "three nodes to accept guests",
@@ -43,29 +44,29 @@ class SetclIT {
   }
 
   @AfterEach
-  void makeThePoolOneAgain() {
+  void removePartnerClusters() {
     mosey.run("moskillall");
-    at("beta", "setcl", "main", "-off");
+    runAgainst("beta", "setcl", "main", "-off");
     mosey.run("setcl", "bio", "-off");
     mosey.await(
         "only the main cluster to remain", () -> clusters("gamma"), List.of("main")::equals);
   }
 
   /** Runs a command against the given node. */
-  private static Said at(String node, String command, String... more) {
-    List<String> words = new ArrayList<>(List.of(command, "--node", mosey.url(node)));
-    words.addAll(List.of(more));
-    return mosey.run(words.toArray(String[]::new));
+  private static CommandResult runAgainst(String node, String command, String... arguments) {
+    List<String> commandLine = new ArrayList<>(List.of(command, "--node", mosey.url(node)));
+    commandLine.addAll(List.of(arguments));
+    return mosey.run(commandLine.toArray(String[]::new));
   }
 
-  private static void refused(String why, String... line) {
-    Said said = mosey.run(line);
-    assertThat(said.status()).as(said.out()).isEqualTo(1);
-    assertThat(said.err()).contains(why).doesNotContain("Exception");
+  private static void assertRefused(String reason, String... command) {
+    CommandResult result = mosey.run(command);
+    assertThat(result.status()).as(result.out()).isEqualTo(1);
+    assertThat(result.err()).contains(reason).doesNotContain("Exception");
   }
 
   private static List<String> clusters(String node) {
-    return at(node, "setcl", "-o", "quiet").ok().out().lines().toList();
+    return runAgainst(node, "setcl", "-o", "quiet").ok().out().lines().toList();
   }
 
   private static String host(String id) {
@@ -73,49 +74,54 @@ class SetclIT {
   }
 
   /** Waits until every node lists exactly these clusters. */
-  private static void all(String... names) {
+  private static void awaitClusters(String... names) {
     for (String node : List.of("alpha", "beta", "gamma")) {
       mosey.await(node + " to list the clusters", () -> clusters(node), List.of(names)::equals);
     }
   }
 
   @Test
-  void aPartnersGuestsMakeRoomForTheOwnersAtOnceAndLoseNothing() throws IOException {
-    refused("must end in a number", "setcl", "bio", "--nodes", "beta..beta9,gamma");
+  void ownerJobPreemptsPartnerGuestsWithoutLosingProgress() throws IOException {
+    assertRefused("must end in a number", "setcl", "bio", "--nodes", "beta..beta9,gamma");
     mosey.run("setcl", "bio", "--nodes", "beta,gamma", "--priority", "45").ok();
-    all("main", "bio");
-    at("beta", "setcl", "main", "--priority", "60").ok();
+    awaitClusters("main", "bio");
+    runAgainst("beta", "setcl", "main", "--priority", "60").ok();
     mosey.await(
         "bio's priority for main to propagate",
         () -> mosey.run("setcl", "-o", "json").out(),
-        said -> said.contains("\"their_priority\":60"));
+        output -> output.contains("\"their_priority\":60"));
 
-    Path until = mosey.folder().resolve("until");
+    Path gate = mosey.folder().resolve("until");
     Set<String> hosts = new TreeSet<>();
     List<String> guests = new ArrayList<>();
-    for (String move : List.of("live", "checkpoint", "live")) {
-      String[] command = {"--", "sh", counting.toString(), "" + STEPS, until.toString()};
-      String id = at("alpha", "mosq", with(command, "submit", "--move", move)).ok().line();
+    for (String moveMode : List.of("live", "checkpoint", "live")) {
+      String[] command = {"--", "sh", counterScript.toString(), "" + STEPS, gate.toString()};
+      String id =
+          runAgainst("alpha", "mosq", prependOptions(command, "submit", "--move", moveMode))
+              .ok()
+              .line();
       guests.add(id);
       mosey.await("the job to run", () -> mosey.state(id), "running"::equals);
       hosts.add(host(id));
     }
     assertThat(hosts).containsExactly("alpha", "beta", "gamma");
 
-    String holds = "until [ -e until ]; do sleep 0.05; done";
-    String owners = at("beta", "mosq", "submit", "--", "sh", "-c", holds).ok().line();
-    mosey.await("the owner's job to run", () -> mosey.state(owners), "running"::equals);
-    assertThat(host(owners)).isIn("beta", "gamma");
+    String blockingCommand = "until [ -e until ]; do sleep 0.05; done";
+    String ownerJobId =
+        runAgainst("beta", "mosq", "submit", "--", "sh", "-c", blockingCommand).ok().line();
+    mosey.await("the owner's job to run", () -> mosey.state(ownerJobId), "running"::equals);
+    assertThat(host(ownerJobId)).isIn("beta", "gamma");
     assertThat(guests.stream().map(mosey::state)).doesNotContain("done");
     mosey.await(
         "a guest to be frozen",
         () -> guests.stream().map(mosey::state).toList(),
         states -> states.contains("frozen"));
 
-    Files.createFile(until);
+    Files.createFile(gate);
     for (String id : guests) {
       mosey.run("mosq", "wait", id).ok();
-      assertThat(mosey.run("mosq", "logs", id).ok().out()).isEqualTo(Installation.numbers(STEPS));
+      assertThat(mosey.run("mosq", "logs", id).ok().out())
+          .isEqualTo(Installation.counterOutput(STEPS));
     }
     assertThat(guests)
         .anySatisfy(
@@ -124,57 +130,68 @@ class SetclIT {
                     .isGreaterThan(1));
   }
 
-  private static String[] with(String[] command, String... options) {
+  private static String[] prependOptions(String[] command, String... options) {
     return Stream.of(options, command).flatMap(Stream::of).toArray(String[]::new);
   }
 
   @Test
-  void jobsGoOnlyWhereBothSidesLetThem() {
+  void jobsCrossClustersOnlyWhenBothSidesAllow() {
     mosey.run("setcl", "bio", "--nodes", "beta,gamma").ok();
-    all("main", "bio");
-    at("gamma", "setcl", "main", "--no-come").ok();
+    awaitClusters("main", "bio");
+    runAgainst("gamma", "setcl", "main", "--no-come").ok();
     mosey.await(
         "alpha to learn that bio refuses its jobs",
-        () -> at("alpha", "setcl", "-o", "json").out(),
-        said -> said.contains("\"goes\":false"));
-    String[] holds = {"--", "sh", "-c", "until [ -e refused ]; do sleep 0.05; done; sleep 0.5"};
+        () -> runAgainst("alpha", "setcl", "-o", "json").out(),
+        output -> output.contains("\"goes\":false"));
+    String[] blockingCommand = {
+      "--", "sh", "-c", "until [ -e refused ]; do sleep 0.05; done; sleep 0.5"
+    };
     String id =
-        at("alpha", "mosq", with(holds, "submit", "-a", "1-3", "--move", "restart")).ok().line();
+        runAgainst(
+                "alpha",
+                "mosq",
+                prependOptions(blockingCommand, "submit", "-a", "1-3", "--move", "restart"))
+            .ok()
+            .line();
     mosey.await("the first task to run", () -> mosey.state(id + ".1"), "running"::equals);
     assertThat(mosey.run("mosq", "why", id + ".3", "beta").ok().out())
         .contains("cluster bio does not accept jobs from cluster main");
-    refused("cluster bio does not accept jobs from cluster main", "migrate", id + ".1", "beta");
+    assertRefused(
+        "cluster bio does not accept jobs from cluster main", "migrate", id + ".1", "beta");
     mosey.run("touch", "refused").ok();
     mosey.run("mosq", "wait", id).ok();
     for (int task = 1; task <= 3; task++) {
       assertThat(host(id + "." + task)).isEqualTo("alpha");
     }
     // The opposite direction is still allowed.
-    String meets = Installation.untilHostsHaveOne(3);
-    String theirs = at("beta", "mosq", "submit", "-a", "1-6", "--", "sh", "-c", meets).ok().line();
-    mosey.run("mosq", "wait", theirs).ok();
+    String barrierScript = Installation.hostBarrierScript(3);
+    String bioJobId =
+        runAgainst("beta", "mosq", "submit", "-a", "1-6", "--", "sh", "-c", barrierScript)
+            .ok()
+            .line();
+    mosey.run("mosq", "wait", bioJobId).ok();
     Set<String> hosts = new TreeSet<>();
     for (int task = 1; task <= 6; task++) {
-      hosts.add(host(theirs + "." + task));
+      hosts.add(host(bioJobId + "." + task));
     }
     assertThat(hosts).containsExactly("alpha", "beta", "gamma");
   }
 
   @Test
-  void whatMosixsFilesSayIsKnownToAllNodesAndSurvivesTheirRestart() throws IOException {
+  void importedMosixPartnersReachAllNodesAndSurviveRestart() throws IOException {
     Path folder = Files.createDirectory(mosey.folder().resolve("partners"));
     Files.writeString(folder.resolve("bio"), "Biology\n45 1 1 0\nbeta 1 1 1 1\ngamma 1 1 1 1\n");
     Files.writeString(folder.resolve("chem"), "Chemistry\n50 1 0 0\nx1 20 1 1 1\n");
     mosey.run("bash", "-c", "setcl -f partners/bio -f partners/chem").ok();
-    all("main", "bio", "chem");
+    awaitClusters("main", "bio", "chem");
     mosey.run("mosixd", "restart", "gamma").ok();
-    all("main", "bio", "chem");
+    awaitClusters("main", "bio", "chem");
     JsonNode chem = mosey.json("setcl").path("items").path(2);
     assertThat(chem.path("nodes").asText()).isEqualTo("x1..x20");
     assertThat(chem.path("may_come").asBoolean()).isFalse();
-    refused(
+    assertRefused(
         "gamma cannot be in two clusters: bio and", "setcl", "chem", "--nodes", "x1..x20,gamma");
     mosey.run("setcl", "chem", "-off").ok();
-    all("main", "bio");
+    awaitClusters("main", "bio");
   }
 }

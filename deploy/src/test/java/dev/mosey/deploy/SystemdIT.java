@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
-import dev.mosey.deploy.Installation.Said;
+import dev.mosey.deploy.Installation.CommandResult;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -21,47 +21,47 @@ import org.junit.jupiter.params.provider.ValueSource;
  * tests run the units' commands directly.
  */
 class SystemdIT {
-  private static final String SYSTEM = "mosd.service";
-  private static final String USER = "user/mosd.service";
+  private static final String SYSTEM_UNIT = "mosd.service";
+  private static final String USER_UNIT = "user/mosd.service";
 
   @ParameterizedTest
-  @ValueSource(strings = {SYSTEM, USER})
-  void aStopIsADrainForWhichThereIsTime(String name) throws IOException {
-    List<String> unit = lines(name);
+  @ValueSource(strings = {SYSTEM_UNIT, USER_UNIT})
+  void stopTimeoutLeavesTimeToDrain(String name) throws IOException {
+    List<String> unit = readUnit(name);
     assertThat(unit).contains("KillSignal=SIGTERM", "KillMode=mixed", "Delegate=yes");
     Config shutdown = ConfigFactory.defaultReference().getConfig("mosd.shutdown");
-    Duration needed = shutdown.getDuration("drain").plus(shutdown.getDuration("leave"));
+    Duration shutdownTime = shutdown.getDuration("drain").plus(shutdown.getDuration("leave"));
     assertThat(Duration.ofSeconds(Long.parseLong(value(unit, "TimeoutStopSec"))))
-        .isGreaterThan(needed);
+        .isGreaterThan(shutdownTime);
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {SYSTEM, USER})
-  void systemdFindsNothingToSay(String name) throws IOException {
+  @ValueSource(strings = {SYSTEM_UNIT, USER_UNIT})
+  void unitPassesSystemdVerification(String name) throws IOException {
     try (Installation mosey = new Installation()) {
       Path copy = mosey.folder().resolve("mosd.service");
-      List<String> unit = new ArrayList<>(lines(name));
-      unit.replaceAll(line -> here(mosey, line));
+      List<String> unit = new ArrayList<>(readUnit(name));
+      unit.replaceAll(line -> adaptLine(mosey, line));
       Files.write(copy, unit);
       for (String line : unit) {
         assertThat(line).matches("|#.*|\\[(Unit|Service|Install)]|[A-Z][A-Za-z]+=.+");
       }
       assertThat(Path.of(value(unit, "ExecStart"))).isExecutable();
-      if (onPath("systemd-analyze")) {
-        String whose = name.equals(USER) ? "--user" : "--system";
-        Said said = mosey.run("systemd-analyze", whose, "--man=no", "verify", copy.toString());
-        assertThat(said.out() + said.err()).isEmpty();
-        assertThat(said.status()).isZero();
+      if (isOnPath("systemd-analyze")) {
+        String scope = name.equals(USER_UNIT) ? "--user" : "--system";
+        CommandResult result =
+            mosey.run("systemd-analyze", scope, "--man=no", "verify", copy.toString());
+        assertThat(result.out() + result.err()).isEmpty();
+        assertThat(result.status()).isZero();
       }
     }
   }
 
   @Test
-  void itsCommandStartsANodeThatAReloadReplacesAndItsSignalEndsEvenThenWithStatusZero()
-      throws Exception {
+  void unitCommandsStartReloadAndStopNodeCleanly() throws Exception {
     try (Installation mosey = new Installation()) {
-      List<String> unit = lines(SYSTEM);
-      ProcessBuilder builder = new ProcessBuilder(here(mosey, value(unit, "ExecStart")));
+      List<String> unit = readUnit(SYSTEM_UNIT);
+      ProcessBuilder builder = new ProcessBuilder(adaptLine(mosey, value(unit, "ExecStart")));
       builder.environment().putAll(mosey.environment());
       for (String setting : value(unit, "Environment").split(" ")) {
         String[] parts = setting.split("=", 2);
@@ -69,8 +69,8 @@ class SystemdIT {
       }
       // The settings that an administrator would put in /etc/default/mosd.
       builder.environment().putAll(java.util.Map.of("MOSD_PORT", "0", "MOSD_HTTP_PORT", "0"));
-      Path key = Path.of(builder.environment().get("MOSEY_KEY_DIR"));
-      mosey.environment().put("MOSEY_KEY_DIR", key.toString());
+      Path keyDirectory = Path.of(builder.environment().get("MOSEY_KEY_DIR"));
+      mosey.environment().put("MOSEY_KEY_DIR", keyDirectory.toString());
       Process node = builder.redirectError(mosey.folder().resolve("mosd.log").toFile()).start();
       assertThat(node.inputReader().readLine()).contains(" is up in a cluster of 1, http://");
       Path script = mosey.folder().resolve("saves");
@@ -81,40 +81,41 @@ class SystemdIT {
               .ok()
               .line();
       mosey.await("the job to run", () -> mosey.run("mosq", "logs", id).out(), "begun\n"::equals);
-      String[] reload = here(mosey, value(unit, "ExecReload")).split(" ");
+      String[] reload = adaptLine(mosey, value(unit, "ExecReload")).split(" ");
       mosey.run(reload).ok();
       assertThat(node.inputReader().readLine()).contains(" is up in a cluster of 1, http://");
       assertThat(mosey.json("mosq", "show", id).path("restarts").asInt()).isZero();
       // A stop signal that arrives during the handover must be handled by the new daemon.
       mosey.run("sh", "-c", String.join(" ", reload) + " && kill -TERM " + node.pid()).ok();
-      long patience = Long.parseLong(value(unit, "TimeoutStopSec"));
-      assertThat(node.waitFor(patience, TimeUnit.SECONDS)).isTrue();
+      long timeoutSeconds = Long.parseLong(value(unit, "TimeoutStopSec"));
+      assertThat(node.waitFor(timeoutSeconds, TimeUnit.SECONDS)).isTrue();
       assertThat(node.exitValue()).isZero();
       assertThat(ProcessHandle.allProcesses())
-          .noneMatch(p -> p.info().commandLine().orElse("").contains(script.toString()));
+          .noneMatch(
+              process -> process.info().commandLine().orElse("").contains(script.toString()));
     }
   }
 
   /** Adapts the paths and the user in a unit file line to the test installation. */
-  private static String here(Installation mosey, String line) {
-    return line.replaceFirst("(%h/.local/lib|/opt)/mosey/bin", mosey.programs().toString())
+  private static String adaptLine(Installation mosey, String line) {
+    return line.replaceFirst("(%h/.local/lib|/opt)/mosey/bin", mosey.binDirectory().toString())
         .replace("User=mosey", "User=root");
   }
 
-  private static List<String> lines(String unit) throws IOException {
+  private static List<String> readUnit(String unit) throws IOException {
     Path home = Path.of(System.getProperty("mosey.root"), "deploy/target/mosey");
     return Files.readAllLines(home.resolve("share/systemd").resolve(unit));
   }
 
-  private static String value(List<String> unit, String key) {
+  private static String value(List<String> unit, String directive) {
     return unit.stream()
-        .filter(line -> line.startsWith(key + "="))
-        .map(line -> line.substring(key.length() + 1))
+        .filter(line -> line.startsWith(directive + "="))
+        .map(line -> line.substring(directive.length() + 1))
         .findFirst()
-        .orElseThrow(() -> new AssertionError("the unit has no " + key));
+        .orElseThrow(() -> new AssertionError("the unit has no " + directive));
   }
 
-  private static boolean onPath(String program) {
+  private static boolean isOnPath(String program) {
     return List.of(System.getenv("PATH").split(":")).stream()
         .anyMatch(folder -> Files.isExecutable(Path.of(folder, program)));
   }

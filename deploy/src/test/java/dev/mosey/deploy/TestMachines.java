@@ -1,7 +1,7 @@
 package dev.mosey.deploy;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import dev.mosey.deploy.Installation.Said;
+import dev.mosey.deploy.Installation.CommandResult;
 import dev.mosey.machines.MachineNodes;
 import dev.mosey.machines.SeparateMachines;
 import java.io.IOException;
@@ -20,7 +20,7 @@ import java.util.stream.IntStream;
  */
 final class TestMachines implements AutoCloseable {
   /** The lock of the test classes that use {@link #shared()}. */
-  static final String SHARED = "the shared separate machines";
+  static final String SHARED_MACHINES_LOCK = "the shared separate machines";
 
   static final List<String> NODES = List.of("alpha", "beta", "gamma");
 
@@ -32,7 +32,7 @@ final class TestMachines implements AutoCloseable {
 
   private static TestMachines shared;
 
-  private final Installation outside = new Installation();
+  private final Installation installation = new Installation();
   private SeparateMachines machines;
   private Path folder;
 
@@ -40,10 +40,12 @@ final class TestMachines implements AutoCloseable {
     try {
       machines =
           new SeparateMachines(
-              outside.folder().resolve("machines"), outside.programs().getParent(), NODES);
-      folder = machines.share(outside.folder().resolve("shared"));
-      outside.environment().put("MOSD_PROCESSES_LIVE_CRIU", criuWrapper().toString());
-      outside
+              installation.folder().resolve("machines"),
+              installation.binDirectory().getParent(),
+              NODES);
+      folder = machines.share(installation.folder().resolve("shared"));
+      installation.environment().put("MOSD_PROCESSES_LIVE_CRIU", writeCriuWrapper().toString());
+      installation
           .environment()
           .put("MOSD_CONFIG", Files.writeString(folder.resolve("mosd.conf"), CONFIG).toString());
       start();
@@ -66,10 +68,11 @@ final class TestMachines implements AutoCloseable {
   }
 
   /** Writes a CRIU wrapper that fails restores on the node named in the file {@code fails-at}. */
-  private Path criuWrapper() throws IOException {
-    String bundled = "lib/node/native/criu/criu";
-    boolean isBundled = Files.exists(outside.programs().resolveSibling(bundled));
-    String criu = isBundled ? SeparateMachines.DISTRIBUTION.resolve(bundled).toString() : "criu";
+  private Path writeCriuWrapper() throws IOException {
+    String bundledPath = "lib/node/native/criu/criu";
+    boolean isBundled = Files.exists(installation.binDirectory().resolveSibling(bundledPath));
+    String criu =
+        isBundled ? SeparateMachines.DISTRIBUTION.resolve(bundledPath).toString() : "criu";
     String script =
         """
         #!/bin/sh
@@ -82,10 +85,10 @@ final class TestMachines implements AutoCloseable {
   }
 
   private void start() throws IOException, InterruptedException {
-    int first = Integer.parseInt(outside.environment().get("MOSD_PORT"));
+    int firstPort = Integer.parseInt(installation.environment().get("MOSD_PORT"));
     ProcessBuilder builder = new ProcessBuilder();
-    builder.environment().putAll(outside.environment());
-    List<Integer> ports = IntStream.range(first, first + 2 * NODES.size()).boxed().toList();
+    builder.environment().putAll(installation.environment());
+    List<Integer> ports = IntStream.range(firstPort, firstPort + 2 * NODES.size()).boxed().toList();
     MachineNodes.start(machines, builder, ports, "--slots", "8");
     NODES.forEach(this::awaitReady);
   }
@@ -98,7 +101,7 @@ final class TestMachines implements AutoCloseable {
     for (String observer : NODES) {
       await(
           observer + " to see three open nodes",
-          () -> on(observer, "mosctl status -o json").out(),
+          () -> runOn(observer, "mosctl status -o json").out(),
           nodes -> nodes.split("\"mode\":\"open\"").length == NODES.size() + 1);
     }
   }
@@ -110,29 +113,29 @@ final class TestMachines implements AutoCloseable {
 
   /** Creates an empty directory that all machines share. */
   Path newFolder() throws IOException {
-    return machines.give(Files.createTempDirectory(folder, "job-"));
+    return machines.chownToUser(Files.createTempDirectory(folder, "job-"));
   }
 
   /** Returns the path at which the test can access a file in a machine's home directory. */
-  Path inHome(String machine, String file) {
+  Path homeFile(String machine, String file) {
     return machines.file(machine, SeparateMachines.HOME.resolve(file));
   }
 
-  Said run(String... command) {
-    return outside.run(words("alpha", folder, command));
+  CommandResult run(String... command) {
+    return installation.run(commandOn("alpha", folder, command));
   }
 
-  Said run(Duration timeout, String... command) {
-    return outside.run(timeout, words("alpha", folder, command));
+  CommandResult run(Duration timeout, String... command) {
+    return installation.run(timeout, commandOn("alpha", folder, command));
   }
 
   /** Runs a shell script on a machine, in the user's home directory there. */
-  Said on(String machine, String script) {
-    return outside.run(words(machine, SeparateMachines.HOME, "sh", "-c", script));
+  CommandResult runOn(String machine, String script) {
+    return installation.run(commandOn(machine, SeparateMachines.HOME, "sh", "-c", script));
   }
 
   JsonNode json(String... command) {
-    return outside.json(words("alpha", folder, command));
+    return installation.json(commandOn("alpha", folder, command));
   }
 
   String state(String id) {
@@ -143,8 +146,8 @@ final class TestMachines implements AutoCloseable {
     return json("mosq", "show", id).path("host").asText();
   }
 
-  <T> T await(String what, Supplier<T> question, Predicate<T> condition) {
-    return outside.await(what, question, condition);
+  <T> T await(String description, Supplier<T> probe, Predicate<T> condition) {
+    return installation.await(description, probe, condition);
   }
 
   /** Kills a machine's daemon and all of its jobs at once. */
@@ -154,17 +157,17 @@ final class TestMachines implements AutoCloseable {
 
   /** Starts a machine's daemon again and waits until the cluster is complete. */
   void powerOn(String machine) {
-    on(machine, "mosixd start").ok();
+    runOn(machine, "mosixd start").ok();
     awaitReady(machine);
   }
 
   /** Replaces a machine's daemon while its jobs run, and waits until the cluster is complete. */
   void restart(String machine) {
-    on(machine, "mosixd restart").ok();
+    runOn(machine, "mosixd restart").ok();
     awaitReady(machine);
   }
 
-  private String[] words(String machine, Path directory, String... command) {
+  private String[] commandOn(String machine, Path directory, String... command) {
     return machines.command(machine, directory, command).toArray(String[]::new);
   }
 
@@ -173,6 +176,6 @@ final class TestMachines implements AutoCloseable {
     if (machines != null) {
       machines.close();
     }
-    outside.close();
+    installation.close();
   }
 }

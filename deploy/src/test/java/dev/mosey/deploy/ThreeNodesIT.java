@@ -3,7 +3,7 @@ package dev.mosey.deploy;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import dev.mosey.deploy.Installation.Said;
+import dev.mosey.deploy.Installation.CommandResult;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -21,12 +21,13 @@ import org.junit.jupiter.api.Test;
  */
 class ThreeNodesIT {
   private static Installation mosey;
-  private static Path counting;
+  private static Path counterScript;
 
   @BeforeAll
   static void install() throws IOException {
     mosey = new Installation();
-    counting = Files.writeString(mosey.folder().resolve("counting.sh"), Installation.COUNTING);
+    counterScript =
+        Files.writeString(mosey.folder().resolve("counting.sh"), Installation.COUNTER_SCRIPT);
   }
 
   @AfterAll
@@ -58,10 +59,11 @@ class ThreeNodesIT {
   }
 
   @Test
-  void workIsSharedAndReadableFromEveryNode() {
+  void spreadsTasksAndServesResultsFromEveryNode() {
     assertThat(mosey.json("mosctl", "status").path("items")).hasSize(3);
-    String says = "echo $MOSEY_HOST; " + Installation.untilHostsHaveOne(3);
-    String id = mosey.run("mosq", "submit", "--array", "1-12", "--", "sh", "-c", says).ok().line();
+    String script = "echo $MOSEY_HOST; " + Installation.hostBarrierScript(3);
+    String id =
+        mosey.run("mosq", "submit", "--array", "1-12", "--", "sh", "-c", script).ok().line();
     mosey.run("mosq", "wait", id).ok();
     assertThat(hostsOf(id, 12)).containsExactly("alpha", "beta", "gamma");
     for (JsonNode node : mosey.json("mosctl", "status").path("items")) {
@@ -76,7 +78,7 @@ class ThreeNodesIT {
   }
 
   @Test
-  void whatWasOnlyJustSubmittedMovesAsSoonAsItRuns() {
+  void migrateWaitsForJustSubmittedJobToStart() {
     String script =
         "id=$(mosq submit --begin +1s --move restart -- sleep 300); migrate $id out; moved=$?;"
             + " mosq cancel $id; exit $moved";
@@ -84,10 +86,10 @@ class ThreeNodesIT {
   }
 
   @Test
-  void aRunningCommandMovesByHandAndItsOutputIsTheSameAsUnmoved() throws IOException {
-    String until = mosey.folder().resolve("moved").toString();
+  void manualMigrationPreservesOutput() throws IOException {
+    String gate = mosey.folder().resolve("moved").toString();
     String[] submit = {
-      "mosq", "submit", "--move", "checkpoint", "--", "sh", counting.toString(), "200", until
+      "mosq", "submit", "--move", "checkpoint", "--", "sh", counterScript.toString(), "200", gate
     };
     String id = mosey.run(submit).ok().line();
     mosey.await("the job to run", () -> mosey.state(id), "running"::equals);
@@ -96,15 +98,15 @@ class ThreeNodesIT {
         assertThat(mosey.run("migrate", id, target).ok().out()).contains(target).contains("ms");
       }
     }
-    Files.createFile(Path.of(until));
+    Files.createFile(Path.of(gate));
     mosey.run("mosq", "wait", id).ok();
-    assertThat(mosey.run("mosq", "logs", id).ok().out()).isEqualTo(Installation.numbers(200));
+    assertThat(mosey.run("mosq", "logs", id).ok().out()).isEqualTo(Installation.counterOutput(200));
     assertThat(mosey.json("mosq", "show", id).path("moves").size()).isGreaterThanOrEqualTo(2);
     assertThat(mosey.run("mosq", "why", id).ok().out()).contains("beta");
   }
 
   @Test
-  void whatWaitsAtAnAbsentHomeIsSaid() {
+  void listIsMarkedIncompleteWhenHomeIsUnreachable() {
     String node = mosey.url("beta");
     String id = mosey.run("mosq", "--node", node, "submit", "--hold", "--", "true").ok().line();
     assertThat(id).startsWith("beta.");
@@ -114,25 +116,25 @@ class ThreeNodesIT {
         mosey.await(
             "beta to be reported as unreachable",
             () -> mosey.json("mosq", "--node", alpha, "list"),
-            l -> l.path("incomplete").toString().contains("beta"));
+            jobs -> jobs.path("incomplete").toString().contains("beta"));
     assertThat(list.path("items").toString()).doesNotContain(id);
     mosey.run("mosixd", "start", "--local", "3").ok();
     mosey.await(
         "beta's job records to be readable again",
         () -> mosey.run("mosq", "--node", alpha, "show", id).status(),
-        s -> s == 0);
+        status -> status == 0);
   }
 
   @Test
-  void filesTravelToTheHostAndBackWhenFinishedAndSomebodyIsToldOfTheEnd() throws IOException {
+  void stagesFilesInAndOutAndNotifiesOnExit() throws IOException {
     Path data = Files.createDirectories(mosey.folder().resolve("staged/data"));
     Files.writeString(data.resolve("words"), "hello\n");
-    Path from = Files.createDirectories(mosey.folder().resolve("submitted-from"));
-    Path told = mosey.folder().resolve("told");
+    Path submitDirectory = Files.createDirectories(mosey.folder().resolve("submitted-from"));
+    Path notifyLog = mosey.folder().resolve("told");
     String script =
         "[ $(ls) = staged ] || exit 9; pwd >plots.txt; tr a-z A-Z <staged/data/words >out.txt;"
             + " while [ ! -e "
-            + told
+            + notifyLog
             + ".go ]; do sleep 0.1; done; echo $MOSEY_HOST";
     String[] submit = {
       "mosq",
@@ -142,41 +144,47 @@ class ThreeNodesIT {
       "--on",
       "beta",
       "--cwd",
-      from.toString(),
+      submitDirectory.toString(),
       "--in",
       "staged",
       "--out",
       "*.txt",
       "--notify",
-      "echo $MOSEY_ID $MOSEY_EXIT >>" + told,
+      "echo $MOSEY_ID $MOSEY_EXIT >>" + notifyLog,
       "--",
       "sh",
       "-c",
       script
     };
-    String waits = mosey.run(submit).ok().line();
-    mosey.await("the job to run", () -> mosey.state(waits), "running"::equals);
-    Files.move(from, mosey.folder().resolve("gone")); // along with any results already delivered
-    Path go = Files.createFile(Path.of(told + ".go"));
-    Said missed = mosey.run("mosq", "wait", waits);
-    assertThat(missed.status()).isEqualTo(125);
-    assertThat(missed.out()).contains("mosq logs " + waits);
-    mosey.run("mosq", "--node", mosey.url("gamma"), "logs", waits, "--to", "fetched").ok();
+    String undeliveredId = mosey.run(submit).ok().line();
+    mosey.await("the job to run", () -> mosey.state(undeliveredId), "running"::equals);
+    Files.move(
+        submitDirectory,
+        mosey.folder().resolve("gone")); // along with any results already delivered
+    Path gate = Files.createFile(Path.of(notifyLog + ".go"));
+    CommandResult result = mosey.run("mosq", "wait", undeliveredId);
+    assertThat(result.status()).isEqualTo(125);
+    assertThat(result.out()).contains("mosq logs " + undeliveredId);
+    mosey.run("mosq", "--node", mosey.url("gamma"), "logs", undeliveredId, "--to", "fetched").ok();
     assertThat(mosey.folder().resolve("fetched/out.txt")).hasContent("HELLO");
-    assertThat(mosey.folder().resolve("fetched/" + waits + ".out")).hasContent("beta");
+    assertThat(mosey.folder().resolve("fetched/" + undeliveredId + ".out")).hasContent("beta");
 
-    Files.delete(go);
-    Files.createDirectory(from);
+    Files.delete(gate);
+    Files.createDirectory(submitDirectory);
     String id = mosey.run(submit).ok().line();
     mosey.await(
-        "the completed result file", () -> read(from.resolve("out.txt")), "HELLO\n"::equals);
+        "the completed result file",
+        () -> read(submitDirectory.resolve("out.txt")),
+        "HELLO\n"::equals);
     mosey.await("the job to keep running", () -> mosey.state(id), "running"::equals);
-    Files.createFile(go);
+    Files.createFile(gate);
     mosey.run("mosq", "wait", id).ok();
-    assertThat(from.resolve("out.txt")).hasContent("HELLO");
-    assertThat(from.resolve("plots.txt")).content().doesNotContain(from.toString());
-    String both = waits + " 125\n" + id + " 0\n";
-    mosey.await("both notifications", () -> read(told), both::equals);
+    assertThat(submitDirectory.resolve("out.txt")).hasContent("HELLO");
+    assertThat(submitDirectory.resolve("plots.txt"))
+        .content()
+        .doesNotContain(submitDirectory.toString());
+    String expectedNotifications = undeliveredId + " 125\n" + id + " 0\n";
+    mosey.await("both notifications", () -> read(notifyLog), expectedNotifications::equals);
   }
 
   private static String read(Path file) {
@@ -188,8 +196,8 @@ class ThreeNodesIT {
   }
 
   @Test
-  void drainMovesWhatCanMoveAndNothingIsLost() throws IOException {
-    Path until = mosey.folder().resolve("drained");
+  void drainMigratesTasksWithoutLosingOutput() throws IOException {
+    Path gate = mosey.folder().resolve("drained");
     String id =
         mosey
             .run(
@@ -203,29 +211,29 @@ class ThreeNodesIT {
                 "1-2",
                 "--",
                 "sh",
-                counting.toString(),
+                counterScript.toString(),
                 "200",
-                until.toString())
+                gate.toString())
             .ok()
             .line();
     mosey.await(
         "both tasks to run",
         () -> mosey.json("mosq", "show", id).path("tasks").path("running").asInt(),
-        n -> n == 2);
+        count -> count == 2);
     mosey.run("mosctl", "drain", "gamma").ok();
     assertThat(mosey.json("mosps").path("items").toString()).doesNotContain("\"host\":\"gamma\"");
-    Files.createFile(until);
+    Files.createFile(gate);
     mosey.run("mosq", "wait", id).ok();
     assertThat(mosey.run("mosq", "logs", id + ".1").ok().out())
-        .isEqualTo(Installation.numbers(200));
+        .isEqualTo(Installation.counterOutput(200));
     assertThat(mosey.run("mosq", "logs", id + ".2").ok().out())
-        .isEqualTo(Installation.numbers(200));
+        .isEqualTo(Installation.counterOutput(200));
   }
 
   @Test
-  void aClientWhoseNodeDiesGoesOnOverTheNextAndMissesNothing() {
+  void clientFailsOverToNextNodeWithoutLosingOutput() {
     String urls = mosey.url("alpha") + "," + mosey.url("beta");
-    Said said =
+    CommandResult result =
         mosey.run(
             "sh",
             "-c",
@@ -236,15 +244,15 @@ class ThreeNodesIT {
                 + " until [ -e half ]; do sleep 0.05; done; kill -9 "
                 + mosey.daemon("alpha").pid()
                 + "; wait $client");
-    assertThat(said.status()).as(said.err()).isEqualTo(9);
-    assertThat(said.out().lines().toList())
+    assertThat(result.status()).as(result.err()).isEqualTo(9);
+    assertThat(result.out().lines().toList())
         .hasSize(101)
         .startsWith("1", "2", "3")
         .endsWith("99", "100", "got word");
   }
 
   @Test
-  void tunesAreInForceEverywhereWithinSecondsAndKept() {
+  void tuneChangesReachEveryNode() {
     mosey.run("tune", "--set", "differential=0.7").ok();
     for (JsonNode node : mosey.json("mosctl", "status").path("items")) {
       String url = node.path("http").asText();
@@ -258,25 +266,27 @@ class ThreeNodesIT {
   }
 
   @Test
-  void theWaysBetweenNodesAreMeasuredShownAndKept() {
-    JsonNode measured =
+  void measuresStoresAndShowsLinkCosts() {
+    JsonNode measurement =
         mosey.json("tune", "measure", "--from", "beta", "gamma").path("items").path(0);
-    assertThat(measured.path("from").asText()).isEqualTo("beta");
-    assertThat(measured.path("to").asText()).isEqualTo("gamma");
-    for (String figure : List.of("round_trip_ms", "start_ms")) {
-      assertThat(measured.path(figure).asDouble()).as(figure).isBetween(0.01, 10_000.0);
+    assertThat(measurement.path("from").asText()).isEqualTo("beta");
+    assertThat(measurement.path("to").asText()).isEqualTo("gamma");
+    for (String field : List.of("round_trip_ms", "start_ms")) {
+      assertThat(measurement.path(field).asDouble()).as(field).isBetween(0.01, 10_000.0);
     }
     for (String step : List.of("write", "carry", "read")) {
-      assertThat(measured.path(step + "_bytes_per_second").asDouble()).as(step).isGreaterThan(1e5);
+      assertThat(measurement.path(step + "_bytes_per_second").asDouble())
+          .as(step)
+          .isGreaterThan(1e5);
     }
     assertThat(mosey.json("tune", "costs").path("items").toString())
-        .contains(measured.path("measured_at").asText());
+        .contains(measurement.path("measured_at").asText());
     assertThat(mosey.run("tune", "costs").ok().out()).containsPattern("beta +gamma +\\d");
     assertThat(mosey.run("prep_tune", "gamma").ok().out())
         .contains("gamma is ready to be measured");
-    Said nobody = mosey.run("tune", "measure", "delta");
-    assertThat(nobody.status()).isEqualTo(1);
-    assertThat(nobody.err()).contains("no such node: delta");
+    CommandResult result = mosey.run("tune", "measure", "delta");
+    assertThat(result.status()).isEqualTo(1);
+    assertThat(result.err()).contains("no such node: delta");
     assertThat(mosey.run("tune", "measure", "--from", "beta", "beta").err())
         .contains("cannot measure a link from beta to itself");
   }

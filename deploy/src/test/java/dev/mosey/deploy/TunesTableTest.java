@@ -14,11 +14,12 @@ import org.junit.jupiter.api.Test;
 class TunesTableTest {
   private static String row(Tune tune) {
     return "| `%s` | %s | %s | %s | %s |"
-        .formatted(tune.wireName(), tune.unit(), tune.range(), tune.defaultValue(), tune.meaning());
+        .formatted(
+            tune.wireName(), tune.unit(), tune.range(), tune.defaultValue(), tune.description());
   }
 
   @Test
-  void theGuideNamesEveryTuneWithUnitRangeDefaultAndMeaning() throws IOException {
+  void guideListsEveryTuneWithUnitRangeDefaultAndMeaning() throws IOException {
     String rows =
         Arrays.stream(Tune.values()).map(TunesTableTest::row).collect(Collectors.joining("\n"));
     assertThat(Files.readString(Path.of("../docs/balancing.md"))).contains(rows);

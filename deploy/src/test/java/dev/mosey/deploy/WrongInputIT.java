@@ -3,7 +3,7 @@ package dev.mosey.deploy;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import dev.mosey.deploy.Installation.Said;
+import dev.mosey.deploy.Installation.CommandResult;
 import dev.mosey.tools.service.LocalNodeSettings;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -21,7 +21,7 @@ import org.junit.jupiter.params.provider.CsvFileSource;
  */
 class WrongInputIT {
   private static Installation mosey;
-  private static List<String> before;
+  private static List<String> initialState;
 
   /** Sets up three jobs: alpha.1 is held, alpha.2 has succeeded, and alpha.3 is running. */
   @BeforeAll
@@ -41,14 +41,16 @@ class WrongInputIT {
     mosey.run("mosq", "submit", "--wait", "--", "true").ok();
     mosey.run("mosq", "submit", "--", "sleep", "600").ok();
     mosey.await("alpha.3 to run", () -> mosey.state("alpha.3"), "running"::equals);
-    before = seen();
+    initialState = snapshotState();
   }
 
   /** Checked only once, because a snapshot takes four times as long as a test case. */
   @AfterAll
-  static void nothingHasChanged() {
-    try (Installation over = mosey) {
-      assertThat(seen()).as("the final state of %s", over.folder()).isEqualTo(before);
+  static void assertStateUnchanged() {
+    try (Installation installation = mosey) {
+      assertThat(snapshotState())
+          .as("the final state of %s", installation.folder())
+          .isEqualTo(initialState);
     }
   }
 
@@ -58,44 +60,44 @@ class WrongInputIT {
       delimiter = '|',
       quoteCharacter = '`',
       nullValues = "none")
-  void isAnsweredInOneLine(String line, int status, String message, String hint) {
-    Said said = mosey.run("bash", "-c", line);
+  void printsOneLineErrorWithExpectedStatus(String line, int status, String message, String hint) {
+    CommandResult result = mosey.run("bash", "-c", line);
     String expected = message + "\n" + (hint == null ? "" : "hint: " + hint + "\n");
-    assertThat(said.err().replace(mosey.folder().toString(), "FOLDER")).isEqualTo(expected);
-    assertThat(said.status()).isEqualTo(status);
-    assertThat(said.out()).isEmpty();
+    assertThat(result.err().replace(mosey.folder().toString(), "FOLDER")).isEqualTo(expected);
+    assertThat(result.status()).isEqualTo(status);
+    assertThat(result.out()).isEmpty();
   }
 
   /** Returns a snapshot of all state that a command could have changed. */
-  private static List<String> seen() {
-    List<String> seen = new ArrayList<>();
+  private static List<String> snapshotState() {
+    List<String> snapshot = new ArrayList<>();
     for (JsonNode job : mosey.json("mosq", "listall", "-a").path("items")) {
-      seen.add(words(job, "id", "state", "priority", "incarnation"));
+      snapshot.add(joinFields(job, "id", "state", "priority", "incarnation"));
     }
     for (JsonNode node : mosey.json("mosctl", "status").path("items")) {
-      seen.add(words(node, "name", "state", "mode", "stay"));
+      snapshot.add(joinFields(node, "name", "state", "mode", "stay"));
     }
     for (JsonNode tune : mosey.json("tune").path("items")) {
-      seen.add(words(tune, "name", "value"));
+      snapshot.add(joinFields(tune, "name", "value"));
     }
     try {
       Path keys = Path.of(mosey.environment().get("MOSEY_KEY_DIR"));
-      seen.add(Files.readString(keys.resolve("token")));
-      seen.add(Files.readString(keys.resolve("cluster.pem")));
+      snapshot.add(Files.readString(keys.resolve("token")));
+      snapshot.add(Files.readString(keys.resolve("cluster.pem")));
       Path state = Path.of(mosey.environment().get("XDG_STATE_HOME"));
-      seen.add(Files.readString(LocalNodeSettings.file(state.resolve("mosey"))));
-      seen.add("mosd.conf " + Files.exists(keys.resolve("mosd.conf")));
+      snapshot.add(Files.readString(LocalNodeSettings.file(state.resolve("mosey"))));
+      snapshot.add("mosd.conf " + Files.exists(keys.resolve("mosd.conf")));
     } catch (IOException e) {
       throw new java.io.UncheckedIOException(e);
     }
-    return seen;
+    return snapshot;
   }
 
-  private static String words(JsonNode value, String... fields) {
-    StringBuilder words = new StringBuilder();
+  private static String joinFields(JsonNode value, String... fields) {
+    StringBuilder text = new StringBuilder();
     for (String field : fields) {
-      words.append(value.path(field).asText()).append(' ');
+      text.append(value.path(field).asText()).append(' ');
     }
-    return words.toString();
+    return text.toString();
   }
 }

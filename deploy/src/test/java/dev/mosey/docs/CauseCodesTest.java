@@ -16,17 +16,17 @@ import org.junit.jupiter.api.Test;
 class CauseCodesTest {
 
   @Test
-  void theHttpApiPageListsExactlyTheCodes() throws IOException {
+  void httpApiPageListsExactlyAllCauseCodes() throws IOException {
     String page = Files.readString(Path.of("../docs/http-api.md"));
     String table = page.substring(page.indexOf("| why | codes |"), page.indexOf("## Events"));
-    Set<String> listed =
+    Set<String> documentedCodes =
         Pattern.compile("`([a-z_]+)`")
             .matcher(table)
             .results()
             .map(match -> match.group(1))
             .filter(word -> !word.equals("cause"))
             .collect(Collectors.toSet());
-    assertThat(listed)
+    assertThat(documentedCodes)
         .containsExactlyInAnyOrderElementsOf(Stream.of(Cause.values()).map(Cause::word).toList());
   }
 }

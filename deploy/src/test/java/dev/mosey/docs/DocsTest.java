@@ -23,14 +23,14 @@ class DocsTest {
    * Shell stubs that answer only the exact queries with which the completion scripts fetch
    * candidates.
    */
-  private static final String CLUSTER =
+  private static final String CLUSTER_STUBS =
       """
       mosq() { [[ "$*" == "listall -a -o quiet --limit 200" ]] && printf '%s\\n' alpha.17 beta.3; }
       mosctl() { [[ "$*" == "status -o quiet" ]] && printf '%s\\n' alpha beta gamma; }
       """;
 
   /** Typed input and the expected result of tab completion, which is the same in every shell. */
-  private static final String TABS =
+  private static final String COMPLETION_CASES =
       """
       mosq wh -> mosq why
       mosq why alp -> mosq why alpha.17
@@ -69,7 +69,7 @@ class DocsTest {
   }
 
   @Test
-  void eachToolHasAManualPageThatNamesEachOfItsOptions() throws IOException {
+  void everyToolHasManPageListingAllOptions() throws IOException {
     for (Command<?> tool : GenerateDocs.programs()) {
       String page = Files.readString(directory.resolve("man/man1/" + tool.name() + ".1"));
       assertThat(page).startsWith(".TH ").contains(".SH NAME\n", ".SH SYNOPSIS\n", ".SH EXAMPLES");
@@ -77,7 +77,7 @@ class DocsTest {
           .as(tool.name())
           .allSatisfy(
               line -> assertThat(line).doesNotStartWith("'").matches("(\\.[A-Za-z]{1,2}|[^.]).*|"));
-      options(tool).forEach(option -> assertThat(page).contains(ManualPage.text(option.name())));
+      options(tool).forEach(option -> assertThat(page).contains(ManualPage.escape(option.name())));
       for (String alias : tool.aliases()) {
         assertThat(directory.resolve("man/man1/" + alias + ".1"))
             .hasContent(".so man1/" + tool.name() + ".1");
@@ -86,30 +86,30 @@ class DocsTest {
   }
 
   @Test
-  void aManualPageNamesThoseOfAllOthers() throws IOException {
+  void seeAlsoListsAllOtherTools() throws IOException {
     String page = Files.readString(directory.resolve("man/man1/mosq.1"));
-    String others = page.substring(page.indexOf(".SH SEE ALSO"));
+    String seeAlso = page.substring(page.indexOf(".SH SEE ALSO"));
     for (Command<?> tool : GenerateDocs.programs()) {
       assertThat(
-              others.contains(" " + tool.name() + "(1)")
-                  || others.contains("\n" + tool.name() + "(1)"))
+              seeAlso.contains(" " + tool.name() + "(1)")
+                  || seeAlso.contains("\n" + tool.name() + "(1)"))
           .as(tool.name())
           .isEqualTo(!tool.name().equals("mosq"));
     }
   }
 
   @Test
-  void manFindsNothingToWarnAbout() throws Exception {
+  void manPagesRenderWithoutWarnings() throws Exception {
     assumeTrue(isInstalled("man") && isInstalled("groff"), "man is not installed");
     for (Command<?> tool : GenerateDocs.programs()) {
       Path page = directory.resolve("man/man1/" + tool.name() + ".1");
-      String checked = "man --warnings -E UTF-8 -l -Tutf8 -Z " + page + " 2>&1 >/dev/null";
-      assertThat(run("bash", "-c", checked)).as(tool.name()).isEmpty();
+      String command = "man --warnings -E UTF-8 -l -Tutf8 -Z " + page + " 2>&1 >/dev/null";
+      assertThat(run("bash", "-c", command)).as(tool.name()).isEmpty();
     }
   }
 
   @Test
-  void manFindsTheSlurmPagesOnceTheSlurmCommandsAreOnThePath() throws Exception {
+  void manFindsSlurmPagesWhenSlurmCommandsAreOnPath() throws Exception {
     assumeTrue(isInstalled("man") && isInstalled("groff"), "man is not installed");
     Path bin = Files.createDirectories(directory.resolve("slurm/bin"));
     String man = "unset MANPATH; PATH=" + bin + ":$PATH man ";
@@ -124,7 +124,7 @@ class DocsTest {
   }
 
   @Test
-  void bashUnderstandsTheCompletions() throws Exception {
+  void bashCompletionsHaveValidSyntax() throws Exception {
     for (Command<?> tool : GenerateDocs.programs()) {
       Path script = directory.resolve("completions/bash/" + tool.name());
       assertThat(run("bash", "-n", script.toString())).as(tool.name()).isEmpty();
@@ -132,18 +132,21 @@ class DocsTest {
   }
 
   @Test
-  void bashProposesVerbsOptionsAndWords() throws Exception {
-    assertThat(completed("mosq", "mosq", "can")).containsExactly("cancel");
-    assertThat(completed("mosq", "mosq", "submit", "--node-l")).containsExactly("--node-loss");
-    assertThat(completed("mosq", "mosq", "submit", "--move", "res")).containsExactly("restart");
-    assertThat(completed("mosq", "mosq", "--node", "x", "wait", "--time"))
+  void bashCompletesSubcommandsOptionsAndValues() throws Exception {
+    assertThat(bashCompletions("mosq", "mosq", "can")).containsExactly("cancel");
+    assertThat(bashCompletions("mosq", "mosq", "submit", "--node-l"))
+        .containsExactly("--node-loss");
+    assertThat(bashCompletions("mosq", "mosq", "submit", "--move", "res"))
+        .containsExactly("restart");
+    assertThat(bashCompletions("mosq", "mosq", "--node", "x", "wait", "--time"))
         .containsExactly("--timeout");
-    assertThat(completed("mosctl", "mosctl", "no")).containsExactly("nostay", "nolstay", "noblock");
-    assertThat(completed("mosd", "mosd", "--rol")).containsExactly("--role");
+    assertThat(bashCompletions("mosctl", "mosctl", "no"))
+        .containsExactly("nostay", "nolstay", "noblock");
+    assertThat(bashCompletions("mosd", "mosd", "--rol")).containsExactly("--role");
   }
 
-  private static List<String> completed(String tool, String... words) throws Exception {
-    StringBuilder script = new StringBuilder(CLUSTER).append("source ");
+  private static List<String> bashCompletions(String tool, String... words) throws Exception {
+    StringBuilder script = new StringBuilder(CLUSTER_STUBS).append("source ");
     script.append(directory.resolve("completions/bash/" + tool)).append("\nCOMP_WORDS=(");
     for (String word : words) {
       script.append('\'').append(word).append("' ");
@@ -153,33 +156,37 @@ class DocsTest {
     return run("bash", "-c", script.toString()).lines().distinct().toList();
   }
 
-  private static Map<String, String> tabs() {
-    Map<String, String> tabs = new LinkedHashMap<>();
-    TABS.lines().map(line -> line.split(" -> ")).forEach(tab -> tabs.put(tab[0], tab[1]));
-    return tabs;
+  private static Map<String, String> completionCases() {
+    Map<String, String> cases = new LinkedHashMap<>();
+    COMPLETION_CASES
+        .lines()
+        .map(line -> line.split(" -> "))
+        .forEach(parts -> cases.put(parts[0], parts[1]));
+    return cases;
   }
 
   @Test
-  void bashCompletesWithWhatTheClusterHas() throws Exception {
-    for (String line : tabs().keySet()) {
+  void bashCompletesJobIdsAndNodeNames() throws Exception {
+    for (String line : completionCases().keySet()) {
       // Bash splits --option=value into three words.
       String[] words = line.split(" |(?<==)|(?==)");
-      List<String> offered = completed(words[0], words);
-      assertThat(offered).as(line).hasSize(1);
-      int kept = line.length() - words[words.length - 1].length();
-      assertThat(line.substring(0, kept) + offered.getFirst()).isEqualTo(tabs().get(line));
+      List<String> candidates = bashCompletions(words[0], words);
+      assertThat(candidates).as(line).hasSize(1);
+      int prefixLength = line.length() - words[words.length - 1].length();
+      assertThat(line.substring(0, prefixLength) + candidates.getFirst())
+          .isEqualTo(completionCases().get(line));
     }
   }
 
   @Test
-  void zshCompletesWithWhatTheClusterHas() throws Exception {
+  void zshCompletesJobIdsAndNodeNames() throws Exception {
     assumeTrue(isInstalled("zsh"), "zsh is not installed");
     Path home = Files.createDirectory(directory.resolve("zsh"));
-    Files.write(home.resolve("lines"), tabs().keySet());
+    Files.write(home.resolve("lines"), completionCases().keySet());
     // Each prompt takes the next line, completes it, and records the result.
     Files.writeString(
         home.resolve(".zshrc"),
-        CLUSTER
+        CLUSTER_STUBS
             + """
             fpath=($ZDOTDIR/../completions/zsh $fpath)
             autoload -Uz compinit && compinit -u -D
@@ -200,13 +207,13 @@ class DocsTest {
     run("env", "ZDOTDIR=" + home, "TERM=xterm", "timeout", "100", "zsh", "-fc", terminal);
     assertThat(Files.readAllLines(home.resolve("completed")))
         .map(line -> line.replaceFirst("[ ,]$", "")) // zsh appends a separator
-        .containsExactlyElementsOf(tabs().values());
+        .containsExactlyElementsOf(completionCases().values());
   }
 
   @Test
-  void fishCompletesWithWhatTheClusterHas() throws Exception {
+  void fishCompletesJobIdsAndNodeNames() throws Exception {
     assumeTrue(isInstalled("fish"), "fish is not installed");
-    List<String> lines = List.copyOf(tabs().keySet());
+    List<String> lines = List.copyOf(completionCases().keySet());
     Files.write(directory.resolve("lines"), lines);
     String script =
         """
@@ -225,16 +232,17 @@ class DocsTest {
         end <$HOME/lines
         """;
     String home = "HOME=" + directory;
-    List<String> offered = run("env", home, "fish", "--no-config", "-c", script).lines().toList();
-    assertThat(offered).hasSameSizeAs(lines);
+    List<String> candidates =
+        run("env", home, "fish", "--no-config", "-c", script).lines().toList();
+    assertThat(candidates).hasSameSizeAs(lines);
     for (int i = 0; i < lines.size(); i++) {
-      String kept = lines.get(i).substring(0, lines.get(i).lastIndexOf(' ') + 1);
-      assertThat(kept + offered.get(i)).isEqualTo(tabs().get(lines.get(i)));
+      String prefix = lines.get(i).substring(0, lines.get(i).lastIndexOf(' ') + 1);
+      assertThat(prefix + candidates.get(i)).isEqualTo(completionCases().get(lines.get(i)));
     }
   }
 
   @Test
-  void zshAndFishGetEachOption() throws IOException {
+  void zshAndFishCompletionsIncludeEveryOption() throws IOException {
     for (Command<?> tool : GenerateDocs.programs()) {
       String zsh = Files.readString(directory.resolve("completions/zsh/_" + tool.name()));
       String fish =
@@ -266,7 +274,7 @@ class DocsTest {
   }
 
   @Test
-  void zshUnderstandsTheCompletions() throws Exception {
+  void zshCompletionsHaveValidSyntax() throws Exception {
     assumeTrue(isInstalled("zsh"), "zsh is not installed");
     for (Command<?> tool : GenerateDocs.programs()) {
       assertThat(run("zsh", "-n", directory.resolve("completions/zsh/_" + tool.name()).toString()))
@@ -275,7 +283,7 @@ class DocsTest {
   }
 
   private static long count(String text, char c) {
-    return text.chars().filter(each -> each == c).count();
+    return text.chars().filter(character -> character == c).count();
   }
 
   private static boolean isInstalled(String program) {

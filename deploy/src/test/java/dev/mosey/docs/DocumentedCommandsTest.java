@@ -23,40 +23,43 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Checks that the tools can parse every command line in the documentation. */
 class DocumentedCommandsTest {
   private static final Path ROOT = Path.of(System.getProperty("mosey.root"));
-  private static final Pattern SPAN = Pattern.compile("`([^`]+)`");
+  private static final Pattern CODE_SPAN = Pattern.compile("`([^`]+)`");
   private static final Pattern WORD = Pattern.compile("'([^']*)'|\"([^\"]*)\"|(\\S+)");
   private static final Pattern OPERATOR = Pattern.compile("&&|\\|\\|?|;|<|>.*");
-  private static final int COLUMN_OF_OURS = 2;
+  private static final int MOSEY_COLUMN = 2;
 
   private final Map<String, Command<?>> tools = new HashMap<>();
 
   DocumentedCommandsTest() {
     for (Command<?> tool : GenerateDocs.programs()) {
-      tool.names().forEach(each -> tools.put(each, tool));
+      tool.names().forEach(name -> tools.put(name, tool));
     }
   }
 
-  private static List<String> words(String line) {
-    List<String> words = new ArrayList<>();
-    Matcher word = WORD.matcher(line);
-    while (word.find()) {
-      String bare = word.group(3);
-      if (bare != null && OPERATOR.matcher(bare).matches()) {
+  private static List<String> splitArguments(String line) {
+    List<String> arguments = new ArrayList<>();
+    Matcher matcher = WORD.matcher(line);
+    while (matcher.find()) {
+      String unquoted = matcher.group(3);
+      if (unquoted != null && OPERATOR.matcher(unquoted).matches()) {
         break;
       }
-      words.add(bare != null ? bare : word.group(1) != null ? word.group(1) : word.group(2));
+      arguments.add(
+          unquoted != null
+              ? unquoted
+              : matcher.group(1) != null ? matcher.group(1) : matcher.group(2));
     }
-    return words;
+    return arguments;
   }
 
-  private void isUnderstood(String span, String... excused) {
-    List<String> words = words(span);
-    Command<?> tool = tools.get(words.getFirst());
+  private void assertParses(String span, String... allowedErrors) {
+    List<String> arguments = splitArguments(span);
+    Command<?> tool = tools.get(arguments.getFirst());
     assertThat(tool).as("the tool of `%s`", span).isNotNull();
     try {
-      Parser.parse(tool, words.subList(1, words.size()));
+      Parser.parse(tool, arguments.subList(1, arguments.size()));
     } catch (Failure failure) {
-      assertThat(excused)
+      assertThat(allowedErrors)
           .as("`%s`: %s", span, failure.getMessage())
           .anyMatch(failure.getMessage()::contains);
     }
@@ -64,58 +67,59 @@ class DocumentedCommandsTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"docs/for-mosix-users.md", "docs/for-slurm-users.md"})
-  void eachCommandOfOursInTheTablesExists(String document) throws IOException {
-    int checked = 0;
+  void commandsInComparisonTablesParse(String document) throws IOException {
+    int commandCount = 0;
     for (String line : Files.readAllLines(ROOT.resolve(document))) {
       String[] cells = line.split(" *(?<!\\\\)\\| *", -1);
-      if (line.startsWith("|") && cells.length > COLUMN_OF_OURS) {
-        Matcher span = SPAN.matcher(cells[COLUMN_OF_OURS]);
+      if (line.startsWith("|") && cells.length > MOSEY_COLUMN) {
+        Matcher span = CODE_SPAN.matcher(cells[MOSEY_COLUMN]);
         while (span.find()) {
-          isUnderstood(span.group(1));
-          checked++;
+          assertParses(span.group(1));
+          commandCount++;
         }
       }
     }
-    assertThat(checked).isGreaterThan(50);
+    assertThat(commandCount).isGreaterThan(50);
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"docs/for-mosix-users.md", "docs/for-slurm-users.md", "README.md"})
-  void whatElseLooksLikeACommandOfOursIsOne(String document) throws IOException {
-    Matcher span = SPAN.matcher(Files.readString(ROOT.resolve(document)));
+  void inlineCommandsParse(String document) throws IOException {
+    Matcher span = CODE_SPAN.matcher(Files.readString(ROOT.resolve(document)));
     while (span.find()) {
       String text = span.group(1);
-      boolean typed = text.indexOf(' ') > 0 && tools.containsKey(words(text).getFirst());
-      if (typed) {
+      boolean isCommand =
+          text.indexOf(' ') > 0 && tools.containsKey(splitArguments(text).getFirst());
+      if (isCommand) {
         // Prose may mention a command without its arguments.
-        isUnderstood(text, "missing argument ");
+        assertParses(text, "missing argument ");
       }
     }
   }
 
   @Test
-  void eachLineToTypeInThePagesOfTheManualIsUnderstood() throws IOException {
+  void commandsInShellBlocksParse() throws IOException {
     List<Path> pages;
     try (Stream<Path> files = Files.list(ROOT.resolve("docs"))) {
       pages = files.filter(file -> file.toString().endsWith(".md")).toList();
     }
-    int checked = 0;
+    int commandCount = 0;
     for (Path page : pages) {
-      boolean shell = false;
+      boolean isInShellBlock = false;
       for (String line : Files.readAllLines(page)) {
         if (line.strip().startsWith("```")) {
-          shell = line.strip().equals("```sh");
-        } else if (shell && tools.containsKey(line.split(" ", 2)[0])) {
-          isUnderstood(line.replaceFirst("\\s+#.*", ""));
-          checked++;
+          isInShellBlock = line.strip().equals("```sh");
+        } else if (isInShellBlock && tools.containsKey(line.split(" ", 2)[0])) {
+          assertParses(line.replaceFirst("\\s+#.*", ""));
+          commandCount++;
         }
       }
     }
-    assertThat(checked).isGreaterThan(20);
+    assertThat(commandCount).isGreaterThan(20);
   }
 
   @Test
-  void eachToolIsInTheTablesForUsersOfMosix() throws IOException {
+  void mosixGuideMentionsEveryTool() throws IOException {
     String document = Files.readString(ROOT.resolve("docs/for-mosix-users.md"));
     for (String name : Tools.names()) {
       assertThat(document).containsPattern("`" + name + "[ `]");

@@ -27,7 +27,7 @@ class HelpWordingTest {
 
   @ParameterizedTest(name = "{0}")
   @MethodSource("programs")
-  void helpMatchesItsGoldenFile(Command<?> program) throws IOException {
+  void helpMatchesGoldenFile(Command<?> program) throws IOException {
     StringBuilder help = new StringBuilder(Help.of(program, program, COLUMNS));
     for (Command<?> subcommand : program.verbs()) {
       help.append('\n').append(Help.of(program, subcommand, COLUMNS));

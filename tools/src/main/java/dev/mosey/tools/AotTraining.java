@@ -21,16 +21,16 @@ import java.util.Map;
  * outside this process.
  */
 public final class AotTraining {
-  private static final String JOB =
+  private static final String JOB_JSON =
       "{\"id\":\"alpha.1\",\"job\":\"alpha.1\",\"command\":[\"true\"],\"state\":\"%s\","
           + "\"user\":\"ann\",\"priority\":50,\"home\":\"alpha\",\"host\":\"beta\","
           + "\"resources\":{\"cores\":1.0},\"submitted\":\"2030-01-01T00:00:00Z\","
           + "\"started\":\"2030-01-01T00:00:00Z\",\"cpu_seconds\":1.5,"
           + "\"tasks\":{\"running\":1,\"done\":2},\"exit\":{\"code\":0}}";
-  private static final String NODE =
+  private static final String NODE_JSON =
       "{\"name\":\"alpha\",\"state\":\"up\",\"mode\":\"open\",\"load\":0.5,\"cores\":2}";
 
-  private static final List<String> LINES =
+  private static final List<String> COMMAND_LINES =
       List.of(
           "mosq",
           "mosq list",
@@ -59,25 +59,25 @@ public final class AotTraining {
   /** Runs the training commands and discards their output. */
   public static void main(String[] arguments) throws IOException {
     try (ServerSocket server = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
-      Thread node = new Thread(() -> serve(server), "node");
-      node.setDaemon(true);
-      node.start();
+      Thread stubNode = new Thread(() -> serve(server), "node");
+      stubNode.setDaemon(true);
+      stubNode.start();
       Map<String, String> environment =
           Map.of("MOSEY_NODE", "http://127.0.0.1:" + server.getLocalPort(), "MOSEY_TOKEN", "none");
-      PrintStream nowhere =
+      PrintStream nullStream =
           new PrintStream(OutputStream.nullOutputStream(), false, StandardCharsets.UTF_8);
       Caller caller =
           new Caller(
               environment,
               Path.of("/"),
               new ByteArrayInputStream(new byte[0]),
-              nowhere,
-              nowhere,
+              nullStream,
+              nullStream,
               Caller.Terminal.ofThisProcess(),
               Signals.NONE);
-      for (String line : LINES) {
-        List<String> words = Arrays.asList(line.split(" "));
-        Main.run(words.getFirst(), words.subList(1, words.size()), caller);
+      for (String line : COMMAND_LINES) {
+        List<String> argv = Arrays.asList(line.split(" "));
+        Main.run(argv.getFirst(), argv.subList(1, argv.size()), caller);
       }
     }
   }
@@ -88,7 +88,7 @@ public final class AotTraining {
         BufferedReader in =
             new BufferedReader(
                 new InputStreamReader(socket.getInputStream(), StandardCharsets.UTF_8));
-        String request = in.readLine();
+        String requestLine = in.readLine();
         int length = 0;
         for (String line = in.readLine(); line != null && !line.isEmpty(); line = in.readLine()) {
           if (line.startsWith("Content-Length: ")) {
@@ -98,34 +98,39 @@ public final class AotTraining {
         for (int i = 0; i < length; i++) {
           in.read();
         }
-        byte[] body = answer(request == null ? "" : request).getBytes(StandardCharsets.UTF_8);
-        String head =
+        byte[] body =
+            responseBody(requestLine == null ? "" : requestLine).getBytes(StandardCharsets.UTF_8);
+        String headers =
             "HTTP/1.1 200 OK\r\nConnection: close\r\nMosey-State: done\r\nContent-Length: "
                 + body.length
                 + "\r\n\r\n";
-        socket.getOutputStream().write(head.getBytes(StandardCharsets.UTF_8));
+        socket.getOutputStream().write(headers.getBytes(StandardCharsets.UTF_8));
         socket.getOutputStream().write(body);
-      } catch (IOException closed) {
+      } catch (IOException e) {
         return;
       }
     }
   }
 
-  private static String answer(String request) {
-    if (request.contains("/output?")) {
+  private static String responseBody(String requestLine) {
+    if (requestLine.contains("/output?")) {
       return "";
     }
-    if (request.contains("/nodes/best")) {
+    if (requestLine.contains("/nodes/best")) {
       return "{\"nodes\":[{\"node\":\"alpha\"}]}";
     }
-    if (request.contains("/nodes?") || request.contains("/tunes")) {
-      return "{\"items\":[" + NODE + "]}";
+    if (requestLine.contains("/nodes?") || requestLine.contains("/tunes")) {
+      return "{\"items\":[" + NODE_JSON + "]}";
     }
-    if (request.contains("/jobs?") || request.contains("/processes?")) {
-      return "{\"items\":[" + JOB.formatted("running") + "," + JOB.formatted("waiting") + "]}";
+    if (requestLine.contains("/jobs?") || requestLine.contains("/processes?")) {
+      return "{\"items\":["
+          + JOB_JSON.formatted("running")
+          + ","
+          + JOB_JSON.formatted("waiting")
+          + "]}";
     }
-    return request.contains("/history?")
-        ? "{\"items\":[" + JOB.formatted("done") + "]}"
-        : JOB.formatted("done");
+    return requestLine.contains("/history?")
+        ? "{\"items\":[" + JOB_JSON.formatted("done") + "]}"
+        : JOB_JSON.formatted("done");
   }
 }

@@ -31,7 +31,7 @@ public record Caller(
     Terminal terminal,
     Signals signals) {
   private static final int COLUMNS_DEFAULT = 80;
-  private static final int COLUMNS_LEAST = 20;
+  private static final int COLUMNS_MIN = 20;
 
   /**
    * Describes which standard streams are terminals.
@@ -56,7 +56,7 @@ public record Caller(
         return target.startsWith("/dev/pts/")
             || target.startsWith("/dev/tty")
             || target.equals("/dev/console");
-      } catch (IOException | UnsupportedOperationException unknown) {
+      } catch (IOException | UnsupportedOperationException e) {
         return false;
       }
     }
@@ -72,25 +72,27 @@ public record Caller(
    * Resolves a file name against the caller's directory. The path is normalized unless that would
    * change its meaning, which can happen when {@code ..} follows a symbolic link.
    */
-  public Path file(String name) {
-    Path named = directory.resolve(name);
-    Path plain = named.normalize();
-    if (plain.getNameCount() == named.getNameCount() || plain.getParent() == null) {
-      return plain;
+  public Path resolveFile(String name) {
+    Path resolved = directory.resolve(name);
+    Path normalized = resolved.normalize();
+    if (normalized.getNameCount() == resolved.getNameCount() || normalized.getParent() == null) {
+      return normalized;
     }
-    boolean above = named.endsWith("..") || named.endsWith(".");
-    Path folder = above ? named : named.getParent();
+    boolean endsWithDots = resolved.endsWith("..") || resolved.endsWith(".");
+    Path resolvedDirectory = endsWithDots ? resolved : resolved.getParent();
     try {
-      return Files.isSameFile(folder, above ? plain : plain.getParent()) ? plain : named;
-    } catch (IOException missing) {
-      return Files.exists(folder) ? named : plain;
+      return Files.isSameFile(resolvedDirectory, endsWithDots ? normalized : normalized.getParent())
+          ? normalized
+          : resolved;
+    } catch (IOException e) {
+      return Files.exists(resolvedDirectory) ? resolved : normalized;
     }
   }
 
   /** Resolves a program's working directory as {@code cd} does, preferring the logical path. */
-  public Path folder(String name) {
-    Path plain = directory.resolve(name).normalize();
-    return Files.isDirectory(plain) ? plain : file(name);
+  public Path resolveDirectory(String name) {
+    Path normalized = directory.resolve(name).normalize();
+    return Files.isDirectory(normalized) ? normalized : resolveFile(name);
   }
 
   /**
@@ -112,35 +114,35 @@ public record Caller(
   /**
    * Returns the maximum length of an output line, which is unlimited unless stdout is a terminal.
    */
-  public int width() {
+  public int lineWidth() {
     return terminal.out() ? columns() : Integer.MAX_VALUE;
   }
 
   /** Returns the terminal width. {@code COLUMNS} overrides the detected value. */
   public int columns() {
-    String set = variable("COLUMNS");
-    if (set != null) {
+    String value = variable("COLUMNS");
+    if (value != null) {
       try {
-        return Math.max(COLUMNS_LEAST, Integer.parseInt(set.trim()));
-      } catch (NumberFormatException notANumber) {
+        return Math.max(COLUMNS_MIN, Integer.parseInt(value.trim()));
+      } catch (NumberFormatException e) {
         // Treat an invalid value as unset.
       }
     }
-    return terminal.columns() > 0 ? Math.max(COLUMNS_LEAST, terminal.columns()) : COLUMNS_DEFAULT;
+    return terminal.columns() > 0 ? Math.max(COLUMNS_MIN, terminal.columns()) : COLUMNS_DEFAULT;
   }
 
   /** True if standard output should be coloured. */
-  public boolean colours() {
+  public boolean usesColour() {
     return terminal.out() && variable("NO_COLOR") == null && !"dumb".equals(variable("TERM"));
   }
 
   /** True if the caller's locale uses UTF-8. */
-  public boolean utf8() {
+  public boolean supportsUtf8() {
     for (String name : new String[] {"LC_ALL", "LC_CTYPE", "LANG"}) {
       String locale = variable(name);
       if (locale != null && !locale.isEmpty()) {
-        String lower = locale.toLowerCase(Locale.ROOT);
-        return lower.contains("utf-8") || lower.contains("utf8");
+        String lowerCase = locale.toLowerCase(Locale.ROOT);
+        return lowerCase.contains("utf-8") || lowerCase.contains("utf8");
       }
     }
     return false;

@@ -30,9 +30,9 @@ public final class CallerEnvironment {
   public static final String LIMITS = "MOSEY_LIMITS";
 
   /** The variable that holds the file descriptor from which to read the captured state. */
-  private static final String TOLD = "MOSEY_CALLER";
+  private static final String DESCRIPTOR_VARIABLE = "MOSEY_CALLER";
 
-  private static final Pattern LIMIT =
+  private static final Pattern LIMIT_LINE =
       Pattern.compile("^Max (.+?) {2,}(\\d+|unlimited) ", Pattern.MULTILINE);
 
   /**
@@ -53,42 +53,43 @@ public final class CallerEnvironment {
 
   /** Returns the environment with which the current process was launched, including the umask. */
   static Map<String, String> ofThisProcess() {
-    Map<String, String> variables = told(System.getenv(TOLD));
+    Map<String, String> variables = readCaptured(System.getenv(DESCRIPTOR_VARIABLE));
     if (!variables.containsKey(UMASK)) {
-      try (Stream<String> facts = Files.lines(Path.of("/proc/self/status"))) {
-        facts
+      try (Stream<String> statusLines = Files.lines(Path.of("/proc/self/status"))) {
+        statusLines
             .filter(line -> line.startsWith("Umask:"))
             .forEach(line -> variables.put(UMASK, line.substring("Umask:".length()).strip()));
-      } catch (IOException | UncheckedIOException unknown) {
+      } catch (IOException | UncheckedIOException e) {
         // The program then inherits the umask of the process that starts it.
       }
     }
     return variables;
   }
 
-  private static Map<String, String> told(String descriptor) {
-    Map<String, String> own = new LinkedHashMap<>(System.getenv());
-    own.keySet().removeAll(List.of(UMASK, LIMITS, TOLD));
+  private static Map<String, String> readCaptured(String descriptor) {
+    Map<String, String> jvmVariables = new LinkedHashMap<>(System.getenv());
+    jvmVariables.keySet().removeAll(List.of(UMASK, LIMITS, DESCRIPTOR_VARIABLE));
     if (descriptor == null) {
-      return own;
+      return jvmVariables;
     }
     try {
-      Map<String, String> told = read(Files.readString(Path.of("/proc/self/fd", descriptor)));
-      return told.isEmpty() ? own : told;
-    } catch (IOException | IllegalArgumentException notTold) {
-      return own;
+      Map<String, String> capturedVariables =
+          decodeHex(Files.readString(Path.of("/proc/self/fd", descriptor)));
+      return capturedVariables.isEmpty() ? jvmVariables : capturedVariables;
+    } catch (IOException | IllegalArgumentException e) {
+      return jvmVariables;
     }
   }
 
   /** Decodes an environment from hex-encoded, NUL-terminated strings. */
-  public static Map<String, String> read(String digits) {
-    byte[] bytes = HexFormat.of().parseHex(digits.replaceAll("\\s", ""));
+  public static Map<String, String> decodeHex(String hex) {
+    byte[] bytes = HexFormat.of().parseHex(hex.replaceAll("\\s", ""));
     List<byte[]> strings = new ArrayList<>();
-    int from = 0;
-    for (int at = 0; at <= bytes.length; at++) {
-      if (at == bytes.length || bytes[at] == 0) {
-        strings.add(Arrays.copyOfRange(bytes, from, at));
-        from = at + 1;
+    int start = 0;
+    for (int i = 0; i <= bytes.length; i++) {
+      if (i == bytes.length || bytes[i] == 0) {
+        strings.add(Arrays.copyOfRange(bytes, start, i));
+        start = i + 1;
       }
     }
     return of(strings);
@@ -100,14 +101,14 @@ public final class CallerEnvironment {
     String limits = "";
     for (byte[] string : strings) {
       String text = ByteText.of(string);
-      int equals = text.indexOf('=');
-      if (equals > 0) {
-        variables.put(text.substring(0, equals), text.substring(equals + 1));
+      int equalsIndex = text.indexOf('=');
+      if (equalsIndex > 0) {
+        variables.put(text.substring(0, equalsIndex), text.substring(equalsIndex + 1));
       } else if (text.startsWith("Limit ")) {
-        limits = limits(text);
+        limits = parseLimits(text);
       }
     }
-    variables.remove(TOLD);
+    variables.remove(DESCRIPTOR_VARIABLE);
     variables.remove(LIMITS);
     if (!limits.isEmpty()) {
       variables.put(LIMITS, limits);
@@ -115,13 +116,13 @@ public final class CallerEnvironment {
     return variables;
   }
 
-  private static String limits(String table) {
+  private static String parseLimits(String table) {
     List<String> limits = new ArrayList<>();
-    Matcher line = LIMIT.matcher(table);
-    while (line.find()) {
-      String name = LIMIT_NAMES.get(line.group(1));
+    Matcher matcher = LIMIT_LINE.matcher(table);
+    while (matcher.find()) {
+      String name = LIMIT_NAMES.get(matcher.group(1));
       if (name != null) {
-        limits.add(name + "=" + line.group(2));
+        limits.add(name + "=" + matcher.group(2));
       }
     }
     return String.join(" ", limits);
@@ -131,13 +132,14 @@ public final class CallerEnvironment {
    * Returns the logical working directory ({@code PWD}) of a process if it is valid, otherwise the
    * physical one. The logical path keeps symbolic links, which other machines may have as well.
    */
-  public static Path directory(long pid, Path physical, Map<String, String> environment) {
+  public static Path logicalDirectory(long pid, Path physical, Map<String, String> environment) {
     try {
-      Path called = Path.of(environment.getOrDefault("PWD", ""));
-      boolean plain = called.isAbsolute() && called.equals(called.normalize());
-      boolean here = plain && Files.isSameFile(called, Path.of("/proc/" + pid + "/cwd"));
-      return here ? called : physical;
-    } catch (IOException | InvalidPathException elsewhere) {
+      Path logical = Path.of(environment.getOrDefault("PWD", ""));
+      boolean isNormalized = logical.isAbsolute() && logical.equals(logical.normalize());
+      boolean isCurrent =
+          isNormalized && Files.isSameFile(logical, Path.of("/proc/" + pid + "/cwd"));
+      return isCurrent ? logical : physical;
+    } catch (IOException | InvalidPathException e) {
       return physical;
     }
   }

@@ -21,18 +21,18 @@ import java.util.function.Consumer;
  * target node.
  */
 public final class CommandContext implements AutoCloseable {
-  private final Parsed<CommandContext> in;
+  private final Parsed<CommandContext> arguments;
   private final Caller caller;
-  private final OutputFormat mode;
+  private final OutputFormat format;
   private CallerKeys keys;
   private Client client;
-  private final List<Path> ownFiles = new ArrayList<>();
+  private final List<Path> temporaryFiles = new ArrayList<>();
 
   /** Creates a context without contacting a node. */
-  public CommandContext(Parsed<CommandContext> in, Caller caller) {
-    this.in = in;
+  public CommandContext(Parsed<CommandContext> arguments, Caller caller) {
+    this.arguments = arguments;
     this.caller = caller;
-    this.mode = OutputFormat.of(in, caller);
+    this.format = OutputFormat.of(arguments, caller);
   }
 
   /** Creates a tool or subcommand that accepts the common options. */
@@ -40,16 +40,16 @@ public final class CommandContext implements AutoCloseable {
     return Command.<CommandContext>named(name, summary).common(Common.ALL);
   }
 
-  public Parsed<CommandContext> in() {
-    return in;
+  public Parsed<CommandContext> arguments() {
+    return arguments;
   }
 
   public Caller caller() {
     return caller;
   }
 
-  public OutputFormat mode() {
-    return mode;
+  public OutputFormat format() {
+    return format;
   }
 
   public PrintStream out() {
@@ -58,7 +58,7 @@ public final class CommandContext implements AutoCloseable {
 
   public CallerKeys keys() {
     if (keys == null) {
-      keys = CallerKeys.of(caller, in.text(Common.KEY_DIR));
+      keys = CallerKeys.of(caller, arguments.text(Common.KEY_DIR));
     }
     return keys;
   }
@@ -66,18 +66,18 @@ public final class CommandContext implements AutoCloseable {
   /** Returns the client for the target node, creating it on first use. */
   public Client client() {
     if (client == null) {
-      client = Client.of(caller, in.text(Common.NODE), keys());
+      client = Client.of(caller, arguments.text(Common.NODE), keys());
     }
     return client;
   }
 
   /** Converts the timestamps in a node's message to the caller's time zone. Accepts null. */
-  public String local(String said) {
-    return Timestamps.local(said, caller.zone());
+  public String localizeTimes(String message) {
+    return Timestamps.localize(message, caller.zone());
   }
 
   /** Prints a value on one line. */
-  public void json(JsonValue value) {
+  public void printJson(JsonValue value) {
     out().println(value);
   }
 
@@ -86,20 +86,20 @@ public final class CommandContext implements AutoCloseable {
    *
    * @return true if any text was truncated
    */
-  public boolean table(Table table) {
+  public boolean printTable(Table table) {
     return table.print(caller);
   }
 
   /** Prints a diagnostic line, prefixed with the tool name, to standard error. */
-  public void note(String line) {
-    caller.err().println(in.tool().name() + ": " + line);
+  public void printNote(String line) {
+    caller.err().println(arguments.tool().name() + ": " + line);
     caller.err().flush();
   }
 
   /** Prints a diagnostic line unless it is null. */
-  public void noteIfAny(String line) {
+  public void printNoteIfAny(String line) {
     if (line != null) {
-      note(line);
+      printNote(line);
       caller.err().flush();
     }
   }
@@ -107,31 +107,31 @@ public final class CommandContext implements AutoCloseable {
   /**
    * Prints a list response in the selected format, with a warning if it is incomplete.
    *
-   * @param id the name of the field that holds an item's id
-   * @param table prints the items as a table
+   * @param idField the name of the field that holds an item's id
+   * @param tablePrinter prints the items as a table
    */
-  public int page(JsonValue page, String id, Consumer<List<JsonValue>> table) {
+  public int printPage(JsonValue page, String idField, Consumer<List<JsonValue>> tablePrinter) {
     List<JsonValue> items = page.get("items").items();
-    switch (mode) {
-      case JSON -> json(page);
-      case QUIET -> items.forEach(item -> out().println(item.text(id)));
-      case TABLE, WIDE -> table.accept(items);
+    switch (format) {
+      case JSON -> printJson(page);
+      case QUIET -> items.forEach(item -> out().println(item.text(idField)));
+      case TABLE, WIDE -> tablePrinter.accept(items);
     }
-    if (mode != OutputFormat.JSON) {
-      notes(page);
+    if (format != OutputFormat.JSON) {
+      printNotes(page);
     }
     return 0;
   }
 
   /**
    * Reports the outcome of a request with several targets. Unless the format is JSON, only the
-   * failures are printed, because the caller has already printed {@code answers}.
+   * failures are printed, because the caller has already printed {@code responses}.
    *
    * @return the tool's exit status
    */
-  public int several(List<JsonValue> answers, List<Failure> failures) {
-    if (mode == OutputFormat.JSON) {
-      JsonValue.Members result = new JsonValue.Members().put("items", answers);
+  public int reportResults(List<JsonValue> responses, List<Failure> failures) {
+    if (format == OutputFormat.JSON) {
+      JsonValue.Members result = new JsonValue.Members().put("items", responses);
       List<JsonValue> errors = new ArrayList<>();
       for (Failure failure : failures) {
         errors.add(
@@ -143,10 +143,10 @@ public final class CommandContext implements AutoCloseable {
       if (!errors.isEmpty()) {
         result.put("error", errors.getFirst()).put("errors", errors);
       }
-      json(result);
+      printJson(result);
     } else {
       for (Failure failure : failures) {
-        note(failure.getMessage());
+        printNote(failure.getMessage());
         if (failure.hint() != null) {
           caller.err().println("hint: " + failure.hint());
         }
@@ -156,23 +156,23 @@ public final class CommandContext implements AutoCloseable {
   }
 
   /** Warns that a list is incomplete because a home is unreachable. */
-  public void notes(JsonValue page) {
+  public void printNotes(JsonValue page) {
     List<String> notes = page.texts("notes");
-    notes.forEach(each -> note(local(each)));
+    notes.forEach(note -> printNote(localizeTimes(note)));
     if (notes.isEmpty()) {
       page.texts("incomplete")
-          .forEach(home -> note(home + " is unreachable: its jobs are not shown"));
+          .forEach(home -> printNote(home + " is unreachable: its jobs are not shown"));
     }
   }
 
   /** Registers a temporary file for deletion when the command finishes. */
-  public void deleteInTheEnd(Path file) {
-    ownFiles.add(file);
+  public void deleteOnClose(Path file) {
+    temporaryFiles.add(file);
   }
 
   @Override
   public void close() {
-    ownFiles.forEach(file -> file.toFile().delete());
+    temporaryFiles.forEach(file -> file.toFile().delete());
     if (client != null) {
       client.close();
     }

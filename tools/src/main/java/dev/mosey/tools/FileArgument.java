@@ -18,64 +18,64 @@ import java.util.function.Consumer;
  * A file named on the command line, where {@code -} means standard input.
  *
  * @param caller the invoking process
- * @param named the name as given
+ * @param name the name as given
  */
-public record FileArgument(Caller caller, String named) {
-  private static final int PART_BYTES = 1 << 20;
+public record FileArgument(Caller caller, String name) {
+  private static final int CHUNK_BYTES = 1 << 20;
 
   /** Returns the name to use in messages. */
-  public String called() {
-    return named.equals("-") ? "standard input" : named;
+  public String displayName() {
+    return name.equals("-") ? "standard input" : name;
   }
 
-  public byte[] bytes() {
+  public byte[] readBytes() {
     try {
-      return named.equals("-")
+      return name.equals("-")
           ? caller.in().readAllBytes()
-          : Files.readAllBytes(caller.file(named));
-    } catch (NoSuchFileException missing) {
-      throw Failure.refused("no such file: '" + named + "'", null);
-    } catch (IOException unreadable) {
-      throw Failure.refused("cannot read '" + named + "': " + FileTrouble.why(unreadable), null);
+          : Files.readAllBytes(caller.resolveFile(name));
+    } catch (NoSuchFileException e) {
+      throw Failure.refused("no such file: '" + name + "'", null);
+    } catch (IOException e) {
+      throw Failure.refused("cannot read '" + name + "': " + FileTrouble.why(e), null);
     }
   }
 
   /** Reads all lines, detecting the encoding and line endings. */
-  public List<String> lines() {
-    return lines(null);
+  public List<String> readLines() {
+    return readLines(null);
   }
 
   /**
    * Reads all lines.
    *
-   * @param ofZeros the hint to show if the file contains NUL bytes
+   * @param nulHint the hint to show if the file contains NUL bytes
    */
-  public List<String> lines(String ofZeros) {
-    List<String> all = new ArrayList<>();
-    lines(ofZeros, all::addAll);
-    return all;
+  public List<String> readLines(String nulHint) {
+    List<String> lines = new ArrayList<>();
+    readLines(nulHint, lines::addAll);
+    return lines;
   }
 
   /** Reads the lines in batches, because the whole file may not fit in memory. */
-  public void lines(String ofZeros, Consumer<List<String>> reader) {
-    int[] before = {0};
-    parts(
+  public void readLines(String nulHint, Consumer<List<String>> consumer) {
+    int[] linesRead = {0};
+    readChunks(
         '\n',
-        part -> {
-          List<String> lines = lines(ofZeros, part, before[0]);
-          before[0] += lines.size();
-          reader.accept(lines);
+        chunk -> {
+          List<String> lines = decodeLines(nulHint, chunk, linesRead[0]);
+          linesRead[0] += lines.size();
+          consumer.accept(lines);
         });
   }
 
-  private List<String> lines(String ofZeros, byte[] saved, int before) {
+  private List<String> decodeLines(String nulHint, byte[] content, int linesRead) {
     try {
-      if (ofZeros != null && isOneNameWithLineEnds(saved)) {
-        throw Failure.refused(called() + ": not a text file: the last byte is NUL", ofZeros);
+      if (nulHint != null && isSingleNameWithNewlines(content)) {
+        throw Failure.refused(displayName() + ": not a text file: the last byte is NUL", nulHint);
       }
-      return SavedText.lines(saved);
-    } catch (NotText unclear) {
-      throw refusal(unclear.behind(before), ofZeros);
+      return SavedText.lines(content);
+    } catch (NotText e) {
+      throw notTextFailure(e.behind(linesRead), nulHint);
     }
   }
 
@@ -83,70 +83,70 @@ public record FileArgument(Caller caller, String named) {
    * Reads the content in chunks that end at a delimiter. Content without single-byte delimiters,
    * such as UTF-16, can only be decoded as a whole and is passed as one chunk.
    */
-  public void parts(char end, Consumer<byte[]> reader) {
+  public void readChunks(char delimiter, Consumer<byte[]> consumer) {
     try {
-      if (named.equals("-")) {
-        readParts(caller.in(), end, reader);
+      if (name.equals("-")) {
+        splitIntoChunks(caller.in(), delimiter, consumer);
         return;
       }
-      try (InputStream in = Files.newInputStream(caller.file(named))) {
-        readParts(in, end, reader);
+      try (InputStream in = Files.newInputStream(caller.resolveFile(name))) {
+        splitIntoChunks(in, delimiter, consumer);
       }
-    } catch (NoSuchFileException missing) {
-      throw Failure.refused("no such file: '" + named + "'", null);
-    } catch (IOException unreadable) {
-      throw Failure.refused("cannot read '" + named + "': " + FileTrouble.why(unreadable), null);
+    } catch (NoSuchFileException e) {
+      throw Failure.refused("no such file: '" + name + "'", null);
+    } catch (IOException e) {
+      throw Failure.refused("cannot read '" + name + "': " + FileTrouble.why(e), null);
     }
   }
 
-  private static void readParts(InputStream in, char end, Consumer<byte[]> reader)
+  private static void splitIntoChunks(InputStream in, char delimiter, Consumer<byte[]> consumer)
       throws IOException {
-    byte[] part = in.readNBytes(PART_BYTES);
-    boolean isPlain = end == 0 || lastEnd(part, '\0') == 0;
-    if (part.length < PART_BYTES || !isPlain || lastEnd(part, end) == 0) {
-      reader.accept(joined(part, in.readAllBytes()));
+    byte[] chunk = in.readNBytes(CHUNK_BYTES);
+    boolean isSplittable = delimiter == 0 || indexAfterLast(chunk, '\0') == 0;
+    if (chunk.length < CHUNK_BYTES || !isSplittable || indexAfterLast(chunk, delimiter) == 0) {
+      consumer.accept(concat(chunk, in.readAllBytes()));
       return;
     }
-    while (part.length > 0) {
-      int ends = lastEnd(part, end);
-      if (ends > 0) {
-        reader.accept(Arrays.copyOf(part, ends));
+    while (chunk.length > 0) {
+      int completeLength = indexAfterLast(chunk, delimiter);
+      if (completeLength > 0) {
+        consumer.accept(Arrays.copyOf(chunk, completeLength));
       }
-      byte[] rest = Arrays.copyOfRange(part, ends, part.length);
-      byte[] more = in.readNBytes(PART_BYTES);
-      if (more.length == 0 && rest.length > 0) {
-        reader.accept(rest);
+      byte[] remainder = Arrays.copyOfRange(chunk, completeLength, chunk.length);
+      byte[] nextBytes = in.readNBytes(CHUNK_BYTES);
+      if (nextBytes.length == 0 && remainder.length > 0) {
+        consumer.accept(remainder);
       }
-      part = more.length == 0 ? more : joined(rest, more);
+      chunk = nextBytes.length == 0 ? nextBytes : concat(remainder, nextBytes);
     }
   }
 
-  private static int lastEnd(byte[] part, char end) {
-    int at = part.length;
-    while (at > 0 && part[at - 1] != end) {
-      at--;
+  private static int indexAfterLast(byte[] chunk, char delimiter) {
+    int index = chunk.length;
+    while (index > 0 && chunk[index - 1] != delimiter) {
+      index--;
     }
-    return at;
+    return index;
   }
 
-  private static byte[] joined(byte[] one, byte[] next) {
-    byte[] both = Arrays.copyOf(one, one.length + next.length);
-    System.arraycopy(next, 0, both, one.length, next.length);
-    return both;
+  private static byte[] concat(byte[] first, byte[] second) {
+    byte[] result = Arrays.copyOf(first, first.length + second.length);
+    System.arraycopy(second, 0, result, first.length, second.length);
+    return result;
   }
 
   /**
    * Detects {@code find -print0} output with a single name that contains newlines. Output with
    * several names has embedded NUL bytes and is already rejected as binary.
    */
-  private static boolean isOneNameWithLineEnds(byte[] saved) {
-    String bytes = new String(saved, StandardCharsets.ISO_8859_1);
-    boolean ends = bytes.indexOf('\0') == bytes.length() - 1 && !bytes.endsWith("\n\0");
-    return ends && bytes.indexOf('\n') >= 0;
+  private static boolean isSingleNameWithNewlines(byte[] content) {
+    String bytes = new String(content, StandardCharsets.ISO_8859_1);
+    boolean endsWithOnlyNul = bytes.indexOf('\0') == bytes.length() - 1 && !bytes.endsWith("\n\0");
+    return endsWithOnlyNul && bytes.indexOf('\n') >= 0;
   }
 
   /** Returns the error to report for a file that is not text. */
-  public Failure refusal(NotText unclear, String ofZeros) {
-    return Failure.refused(unclear.what(called()), unclear.hint(named, ofZeros));
+  public Failure notTextFailure(NotText cause, String nulHint) {
+    return Failure.refused(cause.what(displayName()), cause.hint(name, nulHint));
   }
 }

@@ -10,18 +10,18 @@ import java.util.List;
  * it.
  */
 public final class JobControl {
-  private static final int ANCESTORS_MOST = 64;
+  private static final int ANCESTORS_MAX = 64;
 
   private JobControl() {}
 
   /** The parent PID, process group and session of a process. */
-  private record Member(long parent, long group, long session) {
+  private record ProcessStat(long parent, long group, long session) {
     /**
      * Parses {@code /proc/PID/stat}. The second field, the command name, may contain any character.
      */
-    static Member of(String stat) {
+    static ProcessStat parse(String stat) {
       List<String> fields = List.of(stat.substring(stat.lastIndexOf(')') + 2).split(" "));
-      return new Member(
+      return new ProcessStat(
           Long.parseLong(fields.get(1)),
           Long.parseLong(fields.get(2)),
           Long.parseLong(fields.get(3)));
@@ -35,10 +35,10 @@ public final class JobControl {
    */
   public static boolean hasShell() {
     try {
-      Member self = read("self");
-      Member ancestor = self;
-      for (int i = 0; i < ANCESTORS_MOST && ancestor.parent > 1; i++) {
-        ancestor = read(Long.toString(ancestor.parent));
+      ProcessStat self = readStat("self");
+      ProcessStat ancestor = self;
+      for (int i = 0; i < ANCESTORS_MAX && ancestor.parent > 1; i++) {
+        ancestor = readStat(Long.toString(ancestor.parent));
         if (ancestor.session != self.session) {
           return false;
         }
@@ -46,18 +46,18 @@ public final class JobControl {
           return true;
         }
       }
-    } catch (IOException | RuntimeException unknown) {
+    } catch (IOException | RuntimeException e) {
       // If in doubt, assume that there is no shell.
     }
     return false;
   }
 
-  private static Member read(String process) throws IOException {
-    return Member.of(Files.readString(Path.of("/proc", process, "stat")));
+  private static ProcessStat readStat(String pid) throws IOException {
+    return ProcessStat.parse(Files.readString(Path.of("/proc", pid, "stat")));
   }
 
   /** Sends SIGTSTP to the whole process group, including a calling script, as Ctrl-Z does. */
-  public static void tellGroup() throws IOException {
+  public static void suspendGroup() throws IOException {
     new ProcessBuilder("sh", "-c", "kill -TSTP 0").start();
   }
 }

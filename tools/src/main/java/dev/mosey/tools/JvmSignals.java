@@ -12,7 +12,7 @@ import java.util.function.IntConsumer;
  * accessed by reflection to avoid compiler warnings.
  */
 final class JvmSignals implements Signals {
-  private static final Map<String, Integer> NUMBERS =
+  private static final Map<String, Integer> NUMBERS_BY_NAME =
       Map.of("HUP", HUP, "INT", INT, "TERM", TERM, "CONT", CONT, "TSTP", TSTP, "WINCH", WINCH);
 
   private final Tty terminal = new SttyTerminal();
@@ -20,33 +20,37 @@ final class JvmSignals implements Signals {
   @Override
   public void listen(IntConsumer listener) {
     try {
-      Class<?> signal = Class.forName("sun.misc.Signal");
-      Class<?> handler = Class.forName("sun.misc.SignalHandler");
-      Object ours =
+      Class<?> signalClass = Class.forName("sun.misc.Signal");
+      Class<?> handlerClass = Class.forName("sun.misc.SignalHandler");
+      Object handlerProxy =
           Proxy.newProxyInstance(
               JvmSignals.class.getClassLoader(),
-              new Class<?>[] {handler},
+              new Class<?>[] {handlerClass},
               (proxy, method, arguments) -> {
                 if (method.getName().equals("handle")) {
                   listener.accept(
-                      NUMBERS.get((String) signal.getMethod("getName").invoke(arguments[0])));
+                      NUMBERS_BY_NAME.get(
+                          (String) signalClass.getMethod("getName").invoke(arguments[0])));
                 }
                 return null;
               });
-      for (String name : List.copyOf(NUMBERS.keySet())) {
-        take(signal, handler, name, ours);
+      for (String name : List.copyOf(NUMBERS_BY_NAME.keySet())) {
+        installHandler(signalClass, handlerClass, name, handlerProxy);
       }
-    } catch (ReflectiveOperationException missing) {
+    } catch (ReflectiveOperationException e) {
       // Without handlers, SIGINT and SIGTERM terminate this process and, as a result, the program.
     }
   }
 
-  private static void take(Class<?> signal, Class<?> handler, String name, Object ours)
+  private static void installHandler(
+      Class<?> signalClass, Class<?> handlerClass, String name, Object handlerProxy)
       throws ReflectiveOperationException {
     try {
-      Object which = signal.getConstructor(String.class).newInstance(name);
-      signal.getMethod("handle", signal, handler).invoke(null, which, ours);
-    } catch (InvocationTargetException reserved) {
+      Object namedSignal = signalClass.getConstructor(String.class).newInstance(name);
+      signalClass
+          .getMethod("handle", signalClass, handlerClass)
+          .invoke(null, namedSignal, handlerProxy);
+    } catch (InvocationTargetException e) {
       // The JVM reserves this signal.
     }
   }
@@ -55,17 +59,17 @@ final class JvmSignals implements Signals {
   @Override
   public void stop() {
     try {
-      long self = ProcessHandle.current().pid();
-      new ProcessBuilder("sh", "-c", "kill -STOP " + self).start().waitFor();
-    } catch (IOException missing) {
+      long pid = ProcessHandle.current().pid();
+      new ProcessBuilder("sh", "-c", "kill -STOP " + pid).start().waitFor();
+    } catch (IOException e) {
       // This process keeps running and the shell keeps waiting, while the program stays suspended.
-    } catch (InterruptedException interrupted) {
+    } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
   }
 
   @Override
-  public void end(int status) {
+  public void exit(int status) {
     Runtime.getRuntime().halt(status);
   }
 
@@ -80,7 +84,7 @@ final class JvmSignals implements Signals {
   }
 
   @Override
-  public boolean isOwn() {
+  public boolean isCurrentProcess() {
     return true;
   }
 }

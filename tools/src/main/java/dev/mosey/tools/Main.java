@@ -26,20 +26,20 @@ import java.util.Map;
  * arguments.
  */
 public final class Main {
-  private static final int BUFFER = 1 << 16;
+  private static final int STDOUT_BUFFER_BYTES = 1 << 16;
 
   /** Error messages are truncated to this length, because they may quote arbitrarily long input. */
-  private static final int MESSAGE_MOST = 600;
+  private static final int MESSAGE_LENGTH_MAX = 600;
 
-  private static final List<String> COMMON_WITH_VALUE =
+  private static final List<String> COMMON_OPTIONS_WITH_VALUE =
       List.of("--node", "--key-dir", "-o", "--output");
 
   private Main() {}
 
   /** Runs one tool and exits with its status. */
   public static void main(String[] arguments) {
-    PrintStream out = stream(FileDescriptor.out, BUFFER);
-    PrintStream err = stream(FileDescriptor.err, 1 << 10);
+    PrintStream out = openStream(FileDescriptor.out, STDOUT_BUFFER_BYTES);
+    PrintStream err = openStream(FileDescriptor.err, 1 << 10);
     if (arguments.length == 0) {
       err.println(
           "mosey: missing command name: expected one of " + String.join(", ", Tools.names()));
@@ -47,22 +47,23 @@ public final class Main {
       System.exit(Failure.USAGE);
     }
     Map<String, String> environment = CallerEnvironment.ofThisProcess();
-    Path physical = Path.of("").toAbsolutePath();
+    Path physicalDirectory = Path.of("").toAbsolutePath();
     Caller caller =
         new Caller(
             environment,
-            CallerEnvironment.directory(ProcessHandle.current().pid(), physical, environment),
+            CallerEnvironment.logicalDirectory(
+                ProcessHandle.current().pid(), physicalDirectory, environment),
             System.in,
             out,
             err,
             Caller.Terminal.ofThisProcess(),
             Signals.ofThisProcess());
-    List<String> words = Arrays.asList(arguments).subList(1, arguments.length);
+    List<String> toolArguments = Arrays.asList(arguments).subList(1, arguments.length);
     int status;
     try {
-      status = run(arguments[0], RawArguments.ofThisProcess(words), caller);
-    } catch (Failure notText) {
-      status = report(arguments[0], words, caller, notText);
+      status = run(arguments[0], RawArguments.ofThisProcess(toolArguments), caller);
+    } catch (Failure failure) {
+      status = reportFailure(arguments[0], toolArguments, caller, failure);
       out.flush();
       err.flush();
     }
@@ -70,45 +71,45 @@ public final class Main {
     Runtime.getRuntime().halt(status);
   }
 
-  private static PrintStream stream(FileDescriptor descriptor, int buffer) {
+  private static PrintStream openStream(FileDescriptor descriptor, int bufferBytes) {
     return new PrintStream(
-        new BufferedOutputStream(new FileOutputStream(descriptor), buffer),
+        new BufferedOutputStream(new FileOutputStream(descriptor), bufferBytes),
         descriptor == FileDescriptor.err, // auto-flush stderr
         StandardCharsets.UTF_8);
   }
 
   /** Runs one tool, flushes the caller's streams and returns the exit status. */
-  public static int run(String name, List<String> words, Caller caller) {
+  public static int run(String name, List<String> arguments, Caller caller) {
     try {
       Command<CommandContext> tool = Tools.find(name);
       if (tool == null) {
-        String near = Nearest.to(name, Tools.names());
+        String suggestion = Nearest.to(name, Tools.names());
         throw Failure.usage(
-            "not a Mosey command", near == null ? null : "did you mean " + near + "?");
+            "not a Mosey command", suggestion == null ? null : "did you mean " + suggestion + "?");
       }
-      return run(Parser.parse(tool, words), caller);
+      return run(Parser.parse(tool, arguments), caller);
     } catch (Failure failure) {
-      return report(name, words, caller, failure);
-    } catch (InvalidPathException noName) {
+      return reportFailure(name, arguments, caller, failure);
+    } catch (InvalidPathException e) {
       Failure failure =
           Failure.usage(
-              "invalid file name '" + noName.getInput() + "'",
+              "invalid file name '" + e.getInput() + "'",
               "use valid UTF-8 in file names, including those in environment variables");
-      return report(name, words, caller, failure);
-    } catch (OutOfMemoryError tooMuch) {
+      return reportFailure(name, arguments, caller, failure);
+    } catch (OutOfMemoryError e) {
       Failure failure =
           Failure.refused(
               "out of memory", "request fewer rows with --limit N, or split a long input list");
-      return report(name, words, caller, failure);
-    } catch (RuntimeException fault) {
+      return reportFailure(name, arguments, caller, failure);
+    } catch (RuntimeException e) {
       if (caller.variable("MOSEY_DEBUG") != null) {
-        fault.printStackTrace(caller.err());
+        e.printStackTrace(caller.err());
       }
       Failure failure =
           Failure.refused(
-              "internal error: " + fault,
+              "internal error: " + e,
               "please report this bug; set MOSEY_DEBUG=1 for a stack trace");
-      return report(name, words, caller, failure);
+      return reportFailure(name, arguments, caller, failure);
     } finally {
       caller.out().flush();
       caller.err().flush();
@@ -116,18 +117,19 @@ public final class Main {
   }
 
   private static int run(Parsed<CommandContext> parsed, Caller caller) {
-    String asked = Help.asked(parsed, caller.columns());
-    if (asked != null) {
-      caller.out().print(asked);
+    String helpText = Help.asked(parsed, caller.columns());
+    if (helpText != null) {
+      caller.out().print(helpText);
       return 0;
     }
-    try (CommandContext run = new CommandContext(parsed, caller)) {
-      return parsed.command().action().applyAsInt(run);
+    try (CommandContext context = new CommandContext(parsed, caller)) {
+      return parsed.command().action().applyAsInt(context);
     }
   }
 
-  private static int report(String name, List<String> words, Caller caller, Failure failure) {
-    if (Common.isJsonWanted(words, caller.variable("MOSEY_FORMAT"))) {
+  private static int reportFailure(
+      String name, List<String> arguments, Caller caller, Failure failure) {
+    if (Common.isJsonWanted(arguments, caller.variable("MOSEY_FORMAT"))) {
       JsonValue.Members error =
           new JsonValue.Members()
               .put("code", failure.code())
@@ -136,35 +138,38 @@ public final class Main {
       caller.out().println(new JsonValue.Members().put("error", error));
     } else {
       caller.out().flush();
-      caller.err().println(oneLine(name + ": " + failure.getMessage()));
+      caller.err().println(sanitize(name + ": " + failure.getMessage()));
       if (failure.hint() != null) {
-        caller.err().println(oneLine("hint: " + failure.hint()));
+        caller.err().println(sanitize("hint: " + failure.hint()));
       }
     }
-    boolean programs =
-        Mosrun.NAMES.contains(name) || name.equals("mosq") && keepsProgramsStatus(words);
-    return programs && failure.exit() <= Failure.UNREACHED ? Failure.OWN : failure.exit();
+    boolean usesProgramStatus =
+        Mosrun.NAMES.contains(name) || name.equals("mosq") && exitsWithProgramStatus(arguments);
+    return usesProgramStatus && failure.exit() <= Failure.UNREACHED ? Failure.OWN : failure.exit();
   }
 
   /** Truncates a message and keeps control characters in user input from reaching the terminal. */
-  private static String oneLine(String text) {
+  private static String sanitize(String text) {
     String line = Table.printable(text);
-    return line.length() <= MESSAGE_MOST ? line : line.substring(0, MESSAGE_MOST) + "...";
+    return line.length() <= MESSAGE_LENGTH_MAX
+        ? line
+        : line.substring(0, MESSAGE_LENGTH_MAX) + "...";
   }
 
   /**
    * True if the command exits with a program's status, so Mosey's own errors need a distinct one.
    */
-  private static boolean keepsProgramsStatus(List<String> words) {
-    int end = words.indexOf("--");
-    List<String> typed = end < 0 ? words : words.subList(0, end);
-    boolean waits = typed.contains("--wait") || typed.contains("--follow");
-    for (int i = 0; i < typed.size(); i++) {
-      String word = typed.get(i);
-      if (!word.startsWith("-")) {
-        return List.of("wait", "exec").contains(word) || (word.equals("submit") && waits);
+  private static boolean exitsWithProgramStatus(List<String> arguments) {
+    int separatorIndex = arguments.indexOf("--");
+    List<String> toolArguments =
+        separatorIndex < 0 ? arguments : arguments.subList(0, separatorIndex);
+    boolean waits = toolArguments.contains("--wait") || toolArguments.contains("--follow");
+    for (int i = 0; i < toolArguments.size(); i++) {
+      String argument = toolArguments.get(i);
+      if (!argument.startsWith("-")) {
+        return List.of("wait", "exec").contains(argument) || (argument.equals("submit") && waits);
       }
-      if (COMMON_WITH_VALUE.contains(word)) {
+      if (COMMON_OPTIONS_WITH_VALUE.contains(argument)) {
         i++;
       }
     }

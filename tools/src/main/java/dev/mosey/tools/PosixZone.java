@@ -17,59 +17,62 @@ import java.util.regex.Pattern;
  * rules for the start and end of DST.
  *
  * @param standard the offset outside DST
- * @param summer the offset during DST; equals the standard offset in a zone without DST
- * @param begin the start of DST, in local standard time
- * @param end the end of DST, in local daylight saving time
+ * @param daylight the offset during DST; equals the standard offset in a zone without DST
+ * @param startRule the start of DST, in local standard time
+ * @param endRule the end of DST, in local daylight saving time
  */
-record PosixZone(ZoneOffset standard, ZoneOffset summer, String begin, String end) {
+record PosixZone(ZoneOffset standard, ZoneOffset daylight, String startRule, String endRule) {
   private static final String NAME = "(?:[A-Za-z]{3,}|<[A-Za-z0-9+-]+>)";
   private static final String TIME = "([+-]?\\d{1,3}(?::\\d{1,2}){0,2})";
   private static final String DAY = "(?:J?\\d{1,3}|M\\d{1,2}\\.[1-5]\\.[0-6])";
   private static final String RULE = "(" + DAY + "(?:/" + TIME + ")?)";
-  private static final Pattern STANDARD = Pattern.compile(NAME + TIME);
-  private static final Pattern SUMMER =
+  private static final Pattern STANDARD_PATTERN = Pattern.compile(NAME + TIME);
+  private static final Pattern DAYLIGHT_PATTERN =
       Pattern.compile(NAME + TIME + "?(?:," + RULE + "," + RULE + ")?");
 
   /** The conventional default for a zone that specifies no DST rules. */
-  private static final String BEGIN = "M3.2.0";
+  private static final String DEFAULT_START_RULE = "M3.2.0";
 
-  private static final String END = "M11.1.0";
-  private static final int HOUR = 3600;
-  private static final int SWITCH = 2 * HOUR;
+  private static final String DEFAULT_END_RULE = "M11.1.0";
+  private static final int SECONDS_PER_HOUR = 3600;
+  private static final int DEFAULT_TRANSITION_SECONDS = 2 * SECONDS_PER_HOUR;
 
   /** Parses a zone, falling back to UTC if the text is invalid. */
   static PosixZone parse(String text) {
-    Matcher standard = STANDARD.matcher(text);
+    Matcher standard = STANDARD_PATTERN.matcher(text);
     if (!standard.lookingAt()) {
       return fixed(ZoneOffset.UTC);
     }
     try {
-      int west = seconds(standard.group(1));
-      ZoneOffset outside = ZoneOffset.ofTotalSeconds(-west);
-      Matcher summer = SUMMER.matcher(text.substring(standard.end()));
-      if (!summer.matches()) {
-        return fixed(outside);
+      int standardSecondsWest = parseSeconds(standard.group(1));
+      ZoneOffset standardOffset = ZoneOffset.ofTotalSeconds(-standardSecondsWest);
+      Matcher daylight = DAYLIGHT_PATTERN.matcher(text.substring(standard.end()));
+      if (!daylight.matches()) {
+        return fixed(standardOffset);
       }
-      int inside = summer.group(1) == null ? west - HOUR : seconds(summer.group(1));
-      boolean ruled = summer.group(2) != null;
+      int daylightSecondsWest =
+          daylight.group(1) == null
+              ? standardSecondsWest - SECONDS_PER_HOUR
+              : parseSeconds(daylight.group(1));
+      boolean hasRules = daylight.group(2) != null;
       return new PosixZone(
-          outside,
-          ZoneOffset.ofTotalSeconds(-inside),
-          ruled ? summer.group(2) : BEGIN,
-          ruled ? summer.group(4) : END);
-    } catch (DateTimeException tooFar) {
+          standardOffset,
+          ZoneOffset.ofTotalSeconds(-daylightSecondsWest),
+          hasRules ? daylight.group(2) : DEFAULT_START_RULE,
+          hasRules ? daylight.group(4) : DEFAULT_END_RULE);
+    } catch (DateTimeException e) {
       return fixed(ZoneOffset.UTC);
     }
   }
 
   private static PosixZone fixed(ZoneOffset offset) {
-    return new PosixZone(offset, offset, BEGIN, END);
+    return new PosixZone(offset, offset, DEFAULT_START_RULE, DEFAULT_END_RULE);
   }
 
   /** Converts {@code [+-]hh[:mm[:ss]]} to seconds. */
-  private static int seconds(String time) {
+  private static int parseSeconds(String time) {
     int seconds = 0;
-    int unit = HOUR;
+    int unit = SECONDS_PER_HOUR;
     for (String part : time.replaceAll("[+-]", "").split(":")) {
       seconds += Integer.parseInt(part) * unit;
       unit /= 60;
@@ -78,33 +81,34 @@ record PosixZone(ZoneOffset standard, ZoneOffset summer, String begin, String en
   }
 
   /** Returns the transitions of one year, as a map from epoch second to new offset. */
-  Map<Long, ZoneOffset> changes(Year year) {
-    Map<Long, ZoneOffset> changes = new LinkedHashMap<>();
-    if (!summer.equals(standard)) {
-      changes.put(moment(begin, year) - standard.getTotalSeconds(), summer);
-      changes.put(moment(end, year) - summer.getTotalSeconds(), standard);
+  Map<Long, ZoneOffset> transitions(Year year) {
+    Map<Long, ZoneOffset> transitions = new LinkedHashMap<>();
+    if (!daylight.equals(standard)) {
+      transitions.put(localEpochSecond(startRule, year) - standard.getTotalSeconds(), daylight);
+      transitions.put(localEpochSecond(endRule, year) - daylight.getTotalSeconds(), standard);
     }
-    return changes;
+    return transitions;
   }
 
   /**
    * Returns the time at which a rule applies, in the local time in effect before the transition.
    */
-  private static long moment(String rule, Year year) {
+  private static long localEpochSecond(String rule, Year year) {
     String[] parts = rule.split("/");
-    long day = day(parts[0], year).toEpochDay();
-    return day * 24 * HOUR + (parts.length == 1 ? SWITCH : seconds(parts[1]));
+    long day = transitionDate(parts[0], year).toEpochDay();
+    return day * 24 * SECONDS_PER_HOUR
+        + (parts.length == 1 ? DEFAULT_TRANSITION_SECONDS : parseSeconds(parts[1]));
   }
 
-  private static LocalDate day(String rule, Year year) {
-    LocalDate first = year.atDay(1);
+  private static LocalDate transitionDate(String rule, Year year) {
+    LocalDate firstDay = year.atDay(1);
     if (rule.startsWith("J")) {
       // The Jn form does not count 29 February.
       int day = Integer.parseInt(rule.substring(1));
-      return first.plusDays(day - 1L + (year.isLeap() && day >= 60 ? 1 : 0));
+      return firstDay.plusDays(day - 1L + (year.isLeap() && day >= 60 ? 1 : 0));
     }
     if (!rule.startsWith("M")) {
-      return first.plusDays(Integer.parseInt(rule));
+      return firstDay.plusDays(Integer.parseInt(rule));
     }
     String[] parts = rule.substring(1).split("\\.");
     int week = Integer.parseInt(parts[1]);

@@ -18,40 +18,40 @@ public final class RawArguments {
   private RawArguments() {}
 
   /** True if any argument may have been decoded incorrectly. */
-  public static boolean areDoubtful(List<String> words) {
-    return words.stream().anyMatch(word -> word.indexOf(REPLACEMENT) >= 0);
+  public static boolean mayBeGarbled(List<String> arguments) {
+    return arguments.stream().anyMatch(argument -> argument.indexOf(REPLACEMENT) >= 0);
   }
 
   /**
    * Returns the trailing arguments of this process, decoded as UTF-8 regardless of the locale.
    *
-   * @param read the same arguments as decoded by the JVM
+   * @param jvmArguments the same arguments as decoded by the JVM
    * @throws Failure a usage error if an argument is not valid UTF-8, which nodes require
    */
-  static List<String> ofThisProcess(List<String> read) {
-    if (!areDoubtful(read)) {
-      return read;
+  static List<String> ofThisProcess(List<String> jvmArguments) {
+    if (!mayBeGarbled(jvmArguments)) {
+      return jvmArguments;
     }
     try {
-      byte[] line = Files.readAllBytes(Path.of("/proc/self/cmdline"));
+      byte[] commandLine = Files.readAllBytes(Path.of("/proc/self/cmdline"));
       // ISO 8859-1 preserves every byte. Each argument is NUL-terminated.
-      String[] all = new String(line, StandardCharsets.ISO_8859_1).split("\0", -1);
-      int end = all.length - 1;
-      return Arrays.asList(all).subList(end - read.size(), end).stream()
-          .map(RawArguments::text)
+      String[] argv = new String(commandLine, StandardCharsets.ISO_8859_1).split("\0", -1);
+      int end = argv.length - 1;
+      return Arrays.asList(argv).subList(end - jvmArguments.size(), end).stream()
+          .map(RawArguments::decodeUtf8)
           .toList();
-    } catch (IOException unknown) {
-      return read;
+    } catch (IOException e) {
+      return jvmArguments;
     }
   }
 
-  private static String text(String bytes) {
-    byte[] typed = bytes.getBytes(StandardCharsets.ISO_8859_1);
+  private static String decodeUtf8(String latin1) {
+    byte[] rawBytes = latin1.getBytes(StandardCharsets.ISO_8859_1);
     try {
-      return StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(typed)).toString();
-    } catch (CharacterCodingException notText) {
+      return StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(rawBytes)).toString();
+    } catch (CharacterCodingException e) {
       throw Failure.usage(
-          "'" + new String(typed, StandardCharsets.UTF_8) + "' is not valid UTF-8",
+          "'" + new String(rawBytes, StandardCharsets.UTF_8) + "' is not valid UTF-8",
           "arguments must be UTF-8; if this is a file name, rename the file");
     }
   }

@@ -13,17 +13,17 @@ import java.util.regex.Pattern;
  * a program on any node, and only warns if it might exist on another node.
  */
 public final class ShellSyntaxCheck {
-  private static final Pattern FOR_SHELL = Pattern.compile("[|&;<>`\\n]|\\$[({A-Za-z]");
-  private static final Pattern VARIABLE = Pattern.compile("[A-Za-z_]\\w*=.*");
-  private static final Set<String> WORDS_OF_SHELLS =
+  private static final Pattern SHELL_METACHARACTERS = Pattern.compile("[|&;<>`\\n]|\\$[({A-Za-z]");
+  private static final Pattern ASSIGNMENT = Pattern.compile("[A-Za-z_]\\w*=.*");
+  private static final Set<String> SHELL_BUILTINS =
       Set.of(
           "cd", "source", ".", "export", "alias", "eval", "ulimit", "umask", "for", "while", "if");
 
-  private final CommandContext run;
+  private final CommandContext context;
   private final Path directory;
 
-  private ShellSyntaxCheck(CommandContext run, Path directory) {
-    this.run = run;
+  private ShellSyntaxCheck(CommandContext context, Path directory) {
+    this.context = context;
     this.directory = directory;
   }
 
@@ -33,57 +33,60 @@ public final class ShellSyntaxCheck {
    * @param directory the command's working directory
    * @throws Failure a usage error if the command cannot be a program
    */
-  public static void check(CommandContext run, List<String> command, Path directory) {
-    new ShellSyntaxCheck(run, directory).check(command.getFirst(), String.join(" ", command));
+  public static void check(CommandContext context, List<String> command, Path directory) {
+    new ShellSyntaxCheck(context, directory).check(command.getFirst(), String.join(" ", command));
   }
 
-  private void check(String program, String line) {
-    boolean path = program.contains("/");
-    Path file = file(program);
-    if (path ? file != null && Files.exists(file) : isOnPath(program)) {
-      if (path && Files.isRegularFile(file) && !Files.isExecutable(file)) {
-        say(
+  private void check(String program, String commandLine) {
+    boolean isPath = program.contains("/");
+    Path file = resolveOrNull(program);
+    if (isPath ? file != null && Files.exists(file) : isOnPath(program)) {
+      if (isPath && Files.isRegularFile(file) && !Files.isExecutable(file)) {
+        warn(
             "'" + program + "' is not executable",
             "run 'chmod +x " + program + "', or use --script");
       }
       return;
     }
-    String tool =
-        run.in().tool().name() + (run.in().tool().verbs().isEmpty() ? " " : " submit -- ");
-    if (FOR_SHELL.matcher(program).find()) {
+    String toolPrefix =
+        context.arguments().tool().name()
+            + (context.arguments().tool().verbs().isEmpty() ? " " : " submit -- ");
+    if (SHELL_METACHARACTERS.matcher(program).find()) {
       throw Failure.usage(
           "command not found: '" + program + "' was passed as a single word",
-          "run it with a shell: " + tool + "sh -c " + quoted(program));
+          "run it with a shell: " + toolPrefix + "sh -c " + shellQuote(program));
     }
     if (isOnPath(program.strip().split("\\s+", 2)[0])) {
       throw Failure.usage(
           "command not found: '" + program + "' was passed as a single word",
-          "remove the quotes: " + tool + program.strip());
+          "remove the quotes: " + toolPrefix + program.strip());
     }
-    if (VARIABLE.matcher(program).matches()) {
-      say("'" + program + "' is not a command", "to set a variable: " + tool + "env " + line);
-    } else if (WORDS_OF_SHELLS.contains(program)) {
-      say(
+    if (ASSIGNMENT.matcher(program).matches()) {
+      warn(
+          "'" + program + "' is not a command",
+          "to set a variable: " + toolPrefix + "env " + commandLine);
+    } else if (SHELL_BUILTINS.contains(program)) {
+      warn(
           "'" + program + "' is a shell builtin or keyword",
-          "run it with a shell: " + tool + "sh -c " + quoted(line));
-    } else if (!path && file != null && Files.isRegularFile(file)) {
-      say(
+          "run it with a shell: " + toolPrefix + "sh -c " + shellQuote(commandLine));
+    } else if (!isPath && file != null && Files.isRegularFile(file)) {
+      warn(
           "'" + program + "' is not on your PATH; the file in this directory is ./" + program,
           "use 'mosq submit --script " + program + "' to send the file with the job");
     }
   }
 
-  private void say(String what, String hint) {
-    if (run.mode().forPeople()) {
-      run.note(what);
-      run.caller().err().println("hint: " + hint);
+  private void warn(String message, String hint) {
+    if (context.format().isHumanReadable()) {
+      context.printNote(message);
+      context.caller().err().println("hint: " + hint);
     }
   }
 
   private boolean isOnPath(String program) {
-    String path = run.caller().variable("PATH");
-    for (String each : path == null || program.isEmpty() ? new String[0] : path.split(":")) {
-      Path file = file(each + "/" + program);
+    String path = context.caller().variable("PATH");
+    for (String pathEntry : path == null || program.isEmpty() ? new String[0] : path.split(":")) {
+      Path file = resolveOrNull(pathEntry + "/" + program);
       if (file != null && Files.isRegularFile(file) && Files.isExecutable(file)) {
         return true;
       }
@@ -91,15 +94,15 @@ public final class ShellSyntaxCheck {
     return false;
   }
 
-  private Path file(String name) {
+  private Path resolveOrNull(String name) {
     try {
       return directory.resolve(name);
-    } catch (InvalidPathException inThisLocale) {
+    } catch (InvalidPathException e) {
       return null;
     }
   }
 
-  private static String quoted(String text) {
+  private static String shellQuote(String text) {
     return "'" + text.replace("'", "'\\''") + "'";
   }
 }

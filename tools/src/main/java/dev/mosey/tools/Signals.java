@@ -17,7 +17,7 @@ public interface Signals {
   int PIPE = 13;
 
   /** A pseudo signal: the reader of standard error closed the pipe. */
-  int ERROR_PIPE = 113;
+  int STDERR_CLOSED = 113;
 
   /** A request to terminate. */
   int TERM = 15;
@@ -45,7 +45,7 @@ public interface Signals {
         }
 
         @Override
-        public void end(int status) {
+        public void exit(int status) {
           // There is no process to terminate.
         }
 
@@ -56,9 +56,9 @@ public interface Signals {
       };
 
   /** True for termination signals; false for job control, resize and closed-pipe signals. */
-  static boolean ends(int number) {
-    return switch (number) {
-      case CONT, WINCH, TSTP, PIPE, ERROR_PIPE -> false;
+  static boolean isTerminating(int signal) {
+    return switch (signal) {
+      case CONT, WINCH, TSTP, PIPE, STDERR_CLOSED -> false;
       default -> true;
     };
   }
@@ -78,7 +78,7 @@ public interface Signals {
   void stop();
 
   /** Makes the calling process exit immediately. Returns only if that process is not this JVM. */
-  void end(int status);
+  void exit(int status);
 
   /** Returns the terminal of the calling process. */
   Tty terminal();
@@ -89,7 +89,7 @@ public interface Signals {
   }
 
   /** True if the calling process is this JVM, which cannot send anything while it is stopped. */
-  default boolean isOwn() {
+  default boolean isCurrentProcess() {
     return false;
   }
 }

@@ -11,66 +11,66 @@ import java.util.List;
 /** Controls the terminal of this JVM by running {@code stty}. */
 final class SttyTerminal implements Tty {
   private static final File DEVICE = new File("/dev/tty");
-  private static final int SIZE_MOST = 65_535;
+  private static final int DIMENSION_MAX = 65_535;
 
   /** Field indexes in /proc/self/stat, counted from the field after the command name. */
-  private static final int GROUP = 2;
+  private static final int GROUP_FIELD = 2;
 
-  private static final int FOREGROUND_GROUP = 5;
+  private static final int FOREGROUND_GROUP_FIELD = 5;
 
   /** The settings to restore, or null if the terminal is not in raw mode. */
-  private String before;
+  private String savedSettings;
 
-  private boolean endsWithProcess;
+  private boolean hasShutdownHook;
 
   @Override
   public boolean isInForeground() {
     try {
       String stat = Files.readString(Path.of("/proc/self/stat"));
       String[] fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ");
-      return fields[GROUP].equals(fields[FOREGROUND_GROUP]);
-    } catch (IOException | IndexOutOfBoundsException unknown) {
+      return fields[GROUP_FIELD].equals(fields[FOREGROUND_GROUP_FIELD]);
+    } catch (IOException | IndexOutOfBoundsException e) {
       return false;
     }
   }
 
   @Override
   public Size size() {
-    String[] words = stty("size").split(" ");
+    String[] dimensions = stty("size").split(" ");
     try {
-      return new Size(bounded(words[0]), bounded(words[1]));
-    } catch (NumberFormatException | IndexOutOfBoundsException unknown) {
+      return new Size(parseDimension(dimensions[0]), parseDimension(dimensions[1]));
+    } catch (NumberFormatException | IndexOutOfBoundsException e) {
       return new Size(0, 0);
     }
   }
 
-  private static int bounded(String number) {
-    return Math.clamp(Integer.parseInt(number), 0, SIZE_MOST);
+  private static int parseDimension(String number) {
+    return Math.clamp(Integer.parseInt(number), 0, DIMENSION_MAX);
   }
 
   @Override
-  public synchronized void lend() {
-    if (before != null || !isInForeground()) {
+  public synchronized void enterRawMode() {
+    if (savedSettings != null || !isInForeground()) {
       return;
     }
     String settings = stty("-g");
     if (settings.isEmpty()) {
       return;
     }
-    before = settings;
-    if (!endsWithProcess) {
-      endsWithProcess = true;
-      Runtime.getRuntime().addShutdownHook(new Thread(this::giveBack, "terminal"));
+    savedSettings = settings;
+    if (!hasShutdownHook) {
+      hasShutdownHook = true;
+      Runtime.getRuntime().addShutdownHook(new Thread(this::restore, "terminal"));
     }
     stty("raw", "-echo");
   }
 
   @Override
-  public synchronized void giveBack() {
-    if (before != null && isInForeground()) {
-      stty(before);
+  public synchronized void restore() {
+    if (savedSettings != null && isInForeground()) {
+      stty(savedSettings);
     }
-    before = null;
+    savedSettings = null;
   }
 
   /**
@@ -79,32 +79,33 @@ final class SttyTerminal implements Tty {
    */
   @Override
   public void suspend() {
-    giveBack();
-    String what = JobControl.hasShell() ? "-STOP 0" : "-CONT " + ProcessHandle.current().pid();
+    restore();
+    String killArguments =
+        JobControl.hasShell() ? "-STOP 0" : "-CONT " + ProcessHandle.current().pid();
     try {
-      new ProcessBuilder("sh", "-c", "kill " + what).start().waitFor();
-    } catch (IOException missing) {
+      new ProcessBuilder("sh", "-c", "kill " + killArguments).start().waitFor();
+    } catch (IOException e) {
       // The remote program stays suspended until this process receives SIGCONT.
-    } catch (InterruptedException interrupted) {
+    } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
   }
 
   /** Runs stty and returns its output, or an empty string on failure. */
   private static String stty(String... arguments) {
-    List<String> words = new ArrayList<>(List.of("stty"));
-    words.addAll(List.of(arguments));
+    List<String> command = new ArrayList<>(List.of("stty"));
+    command.addAll(List.of(arguments));
     try {
-      Process asked =
-          new ProcessBuilder(words)
+      Process process =
+          new ProcessBuilder(command)
               .redirectInput(DEVICE)
               .redirectError(ProcessBuilder.Redirect.DISCARD)
               .start();
-      String said = new String(asked.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-      return asked.waitFor() == 0 ? said.strip() : "";
-    } catch (IOException missing) {
+      String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+      return process.waitFor() == 0 ? output.strip() : "";
+    } catch (IOException e) {
       return "";
-    } catch (InterruptedException interrupted) {
+    } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       return "";
     }

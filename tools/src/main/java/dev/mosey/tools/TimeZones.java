@@ -23,26 +23,26 @@ import java.util.TreeMap;
  * POSIX rules, and otherwise as UTC.
  */
 final class TimeZones {
-  private static final String LOCAL = "/etc/localtime";
-  private static final String FOLDER = "/usr/share/zoneinfo";
+  private static final String LOCALTIME_FILE = "/etc/localtime";
+  private static final String ZONEINFO_DIRECTORY = "/usr/share/zoneinfo";
   private static final int FIRST_YEAR = 1970;
   private static final int LAST_YEAR = 2200;
 
-  private static final byte[] MARK = {'T', 'Z', 'i', 'f'};
-  private static final int RESERVED = 15;
-  private static final int OLD_BYTES = 4;
+  private static final byte[] TZIF_MAGIC = {'T', 'Z', 'i', 'f'};
+  private static final int RESERVED_BYTES = 15;
+  private static final int V1_TIME_BYTES = 4;
   private static final int TYPE_BYTES = 6;
 
   private TimeZones() {}
 
   /** Returns the time zone rules that the environment selects. */
   static ZoneRules of(Map<String, String> environment) {
-    String set = environment.getOrDefault("TZ", LOCAL);
-    String name = set.startsWith(":") ? set.substring(1) : set;
+    String tzValue = environment.getOrDefault("TZ", LOCALTIME_FILE);
+    String name = tzValue.startsWith(":") ? tzValue.substring(1) : tzValue;
     try {
-      Path folder = Path.of(environment.getOrDefault("TZDIR", FOLDER));
-      return name.isEmpty() ? ZoneOffset.UTC.getRules() : ofFile(folder.resolve(name));
-    } catch (IOException | RuntimeException noSuchFile) {
+      Path directory = Path.of(environment.getOrDefault("TZDIR", ZONEINFO_DIRECTORY));
+      return name.isEmpty() ? ZoneOffset.UTC.getRules() : ofFile(directory.resolve(name));
+    } catch (IOException | RuntimeException e) {
       return ofName(name);
     }
   }
@@ -55,13 +55,13 @@ final class TimeZones {
       return ZoneRulesProvider.getRules(name, false);
     }
     PosixZone zone = PosixZone.parse(name);
-    return rules(zone.standard(), changes(zone));
+    return buildRules(zone.standard(), offsetChanges(zone));
   }
 
-  private static NavigableMap<Long, ZoneOffset> changes(PosixZone zone) {
+  private static NavigableMap<Long, ZoneOffset> offsetChanges(PosixZone zone) {
     NavigableMap<Long, ZoneOffset> changes = new TreeMap<>();
     for (int year = FIRST_YEAR; year <= LAST_YEAR; year++) {
-      changes.putAll(zone.changes(Year.of(year)));
+      changes.putAll(zone.transitions(Year.of(year)));
     }
     return changes;
   }
@@ -69,55 +69,56 @@ final class TimeZones {
   /**
    * Builds zone rules from an explicit list of transitions.
    *
-   * @param first the offset before the first transition
+   * @param initialOffset the offset before the first transition
    * @param changes maps the epoch second of each transition to the new offset
    */
-  private static ZoneRules rules(ZoneOffset first, NavigableMap<Long, ZoneOffset> changes) {
+  private static ZoneRules buildRules(
+      ZoneOffset initialOffset, NavigableMap<Long, ZoneOffset> changes) {
     List<ZoneOffsetTransition> transitions = new ArrayList<>();
-    ZoneOffset before = first;
+    ZoneOffset oldOffset = initialOffset;
     for (Map.Entry<Long, ZoneOffset> change : changes.entrySet()) {
-      ZoneOffset after = change.getValue();
-      if (!after.equals(before)) {
-        LocalDateTime at = LocalDateTime.ofEpochSecond(change.getKey(), 0, before);
-        transitions.add(ZoneOffsetTransition.of(at, before, after));
+      ZoneOffset newOffset = change.getValue();
+      if (!newOffset.equals(oldOffset)) {
+        LocalDateTime localTime = LocalDateTime.ofEpochSecond(change.getKey(), 0, oldOffset);
+        transitions.add(ZoneOffsetTransition.of(localTime, oldOffset, newOffset));
       }
-      before = after;
+      oldOffset = newOffset;
     }
-    return ZoneRules.of(first, first, List.of(), transitions, List.of());
+    return ZoneRules.of(initialOffset, initialOffset, List.of(), transitions, List.of());
   }
 
   /** Reads a TZif file (RFC 9636). The 64-bit data block, if present, replaces the 32-bit block. */
   private static ZoneRules ofFile(Path file) throws IOException {
     ByteBuffer in = ByteBuffer.wrap(Files.readAllBytes(file));
     NavigableMap<Long, ZoneOffset> changes = new TreeMap<>();
-    boolean hasSecond = in.get(MARK.length) != 0;
-    ZoneOffset first = part(in, OLD_BYTES, changes);
-    if (hasSecond) {
+    boolean has64BitBlock = in.get(TZIF_MAGIC.length) != 0;
+    ZoneOffset initialOffset = readDataBlock(in, V1_TIME_BYTES, changes);
+    if (has64BitBlock) {
       changes.clear();
-      first = part(in, Long.BYTES, changes);
-      String last = StandardCharsets.US_ASCII.decode(in).toString().strip();
-      if (!last.isEmpty()) {
-        long known = changes.isEmpty() ? Long.MIN_VALUE : changes.lastKey();
-        changes.putAll(changes(PosixZone.parse(last)).tailMap(known, false));
+      initialOffset = readDataBlock(in, Long.BYTES, changes);
+      String footer = StandardCharsets.US_ASCII.decode(in).toString().strip();
+      if (!footer.isEmpty()) {
+        long lastTransition = changes.isEmpty() ? Long.MIN_VALUE : changes.lastKey();
+        changes.putAll(offsetChanges(PosixZone.parse(footer)).tailMap(lastTransition, false));
       }
     }
-    return rules(first, changes);
+    return buildRules(initialOffset, changes);
   }
 
-  private static ZoneOffset part(ByteBuffer in, int timeBytes, Map<Long, ZoneOffset> changes)
-      throws IOException {
-    byte[] mark = new byte[MARK.length];
-    in.get(mark).position(in.position() + 1 + RESERVED);
-    if (!Arrays.equals(mark, MARK)) {
+  private static ZoneOffset readDataBlock(
+      ByteBuffer in, int timeBytes, Map<Long, ZoneOffset> changes) throws IOException {
+    byte[] magic = new byte[TZIF_MAGIC.length];
+    in.get(magic).position(in.position() + 1 + RESERVED_BYTES);
+    if (!Arrays.equals(magic, TZIF_MAGIC)) {
       throw new IOException("not a time zone file");
     }
-    int flags = in.getInt() + in.getInt();
-    int leaps = in.getInt();
+    int indicatorCount = in.getInt() + in.getInt();
+    int leapCount = in.getInt();
     long[] times = new long[in.getInt()];
     int[] offsets = new int[in.getInt()];
-    int letters = in.getInt();
+    int charCount = in.getInt();
     for (int i = 0; i < times.length; i++) {
-      times[i] = timeBytes == OLD_BYTES ? in.getInt() : in.getLong();
+      times[i] = timeBytes == V1_TIME_BYTES ? in.getInt() : in.getLong();
     }
     byte[] types = new byte[times.length];
     in.get(types);
@@ -125,7 +126,8 @@ final class TimeZones {
       offsets[i] = in.getInt();
       in.position(in.position() + TYPE_BYTES - Integer.BYTES);
     }
-    in.position(in.position() + letters + leaps * (timeBytes + Integer.BYTES) + flags);
+    in.position(
+        in.position() + charCount + leapCount * (timeBytes + Integer.BYTES) + indicatorCount);
     for (int i = 0; i < times.length; i++) {
       changes.put(times[i], ZoneOffset.ofTotalSeconds(offsets[types[i]]));
     }

@@ -19,12 +19,12 @@ public interface Tty {
         }
 
         @Override
-        public void lend() {
+        public void enterRawMode() {
           // There is no terminal to configure.
         }
 
         @Override
-        public void giveBack() {
+        public void restore() {
           // There are no settings to restore.
         }
 
@@ -37,7 +37,7 @@ public interface Tty {
   /** The terminal dimensions, which are 0 if unknown. */
   record Size(int rows, int columns) {
     /** Encodes the size for a stream frame, with the columns in the low 16 bits. */
-    public long packed() {
+    public long encode() {
       return (long) rows << 16 | columns;
     }
   }
@@ -48,11 +48,11 @@ public interface Tty {
   /** True if the process may use the terminal. A background process would be stopped if it did. */
   boolean isInForeground();
 
-  /** Switches to raw mode until {@link #giveBack} is called. Does nothing in the background. */
-  void lend();
+  /** Switches to raw mode until {@link #restore} is called. Does nothing in the background. */
+  void enterRawMode();
 
   /** Restores the settings that were in effect before raw mode. */
-  void giveBack();
+  void restore();
 
   /**
    * Restores the terminal and suspends the caller's shell job, as Ctrl-Z does. Without a

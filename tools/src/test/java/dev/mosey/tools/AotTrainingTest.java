@@ -9,15 +9,15 @@ import org.junit.jupiter.api.Test;
 
 class AotTrainingTest {
   @Test
-  void endsAndSaysNothing() throws Exception {
-    PrintStream before = System.out;
-    ByteArrayOutputStream said = new ByteArrayOutputStream();
-    System.setOut(new PrintStream(said, true, StandardCharsets.UTF_8));
+  void finishesWithoutOutput() throws Exception {
+    PrintStream originalOut = System.out;
+    ByteArrayOutputStream output = new ByteArrayOutputStream();
+    System.setOut(new PrintStream(output, true, StandardCharsets.UTF_8));
     try {
       AotTraining.main(new String[0]);
     } finally {
-      System.setOut(before);
+      System.setOut(originalOut);
     }
-    assertThat(said.size()).isZero();
+    assertThat(output.size()).isZero();
   }
 }

@@ -16,67 +16,73 @@ class CallerTest {
   private Path link;
 
   @BeforeEach
-  void layOut() throws IOException {
+  void createDirectories() throws IOException {
     Files.createDirectories(folder.resolve("disk/ann/data"));
     Files.createDirectories(folder.resolve("home"));
     Files.writeString(folder.resolve("disk/notes"), "beside the disk's folder");
     link = Files.createSymbolicLink(folder.resolve("home/ann"), folder.resolve("disk/ann"));
   }
 
-  private Caller at(Path directory) {
+  private Caller callerIn(Path directory) {
     return new Caller(
         Map.of("HOME", "/"), directory, null, null, null, Caller.Terminal.NONE, Signals.NONE);
   }
 
   @Test
-  void aFileIsTheOneThatTheKernelFindsUnderItsName() {
-    assertThat(at(link).file("./data/x")).isEqualTo(link.resolve("data/x"));
-    assertThat(at(link).file("data/../x")).isEqualTo(link.resolve("x"));
-    assertThat(at(link).file("../notes")).exists();
-    assertThat(at(link).file("../new/../x")).isEqualTo(link.resolve("../new/../x").normalize());
-    assertThat(at(Path.of("/")).file("..")).isEqualTo(Path.of("/"));
+  void resolvesFilePathsLikeKernel() {
+    assertThat(callerIn(link).resolveFile("./data/x")).isEqualTo(link.resolve("data/x"));
+    assertThat(callerIn(link).resolveFile("data/../x")).isEqualTo(link.resolve("x"));
+    assertThat(callerIn(link).resolveFile("../notes")).exists();
+    assertThat(callerIn(link).resolveFile("../new/../x"))
+        .isEqualTo(link.resolve("../new/../x").normalize());
+    assertThat(callerIn(Path.of("/")).resolveFile("..")).isEqualTo(Path.of("/"));
   }
 
   @Test
-  void aFolderIsTheOneToWhichCdWouldGo() {
-    assertThat(at(link).folder("..")).isEqualTo(folder.resolve("home"));
-    assertThat(at(link).folder("data")).isEqualTo(link.resolve("data"));
+  void resolvesDirectoryPathsLikeCd() {
+    assertThat(callerIn(link).resolveDirectory("..")).isEqualTo(folder.resolve("home"));
+    assertThat(callerIn(link).resolveDirectory("data")).isEqualTo(link.resolve("data"));
   }
 
   @Test
-  void aDirectoryIsCalledAsTheShellCallsItWhereThatIsTrue() throws Exception {
-    Path physical = folder.resolve("disk/ann");
-    Process there = new ProcessBuilder("cat").directory(physical.toFile()).start();
-    for (String wrong : List.of("", "disk", folder + "/home", folder + "/home/../home/ann")) {
-      assertThat(CallerEnvironment.directory(there.pid(), physical, Map.of("PWD", wrong)))
-          .isEqualTo(physical);
+  void usesPwdOnlyWhenValid() throws Exception {
+    Path physicalPath = folder.resolve("disk/ann");
+    Process process = new ProcessBuilder("cat").directory(physicalPath.toFile()).start();
+    for (String invalidPwd : List.of("", "disk", folder + "/home", folder + "/home/../home/ann")) {
+      assertThat(
+              CallerEnvironment.logicalDirectory(
+                  process.pid(), physicalPath, Map.of("PWD", invalidPwd)))
+          .isEqualTo(physicalPath);
     }
-    assertThat(CallerEnvironment.directory(there.pid(), physical, Map.of("PWD", link.toString())))
+    assertThat(
+            CallerEnvironment.logicalDirectory(
+                process.pid(), physicalPath, Map.of("PWD", link.toString())))
         .isEqualTo(link);
-    there.destroy();
+    process.destroy();
   }
 
   @Test
-  void whoHasNoHomeIsToldWhatToSet() {
-    String before = System.setProperty("user.home", "?");
+  void reportsMissingHomeDirectoryWithHint() {
+    String originalHome = System.setProperty("user.home", "?");
     try {
-      Typist.Seen seen = new Typist(folder).without("HOME").without("MOSEY_TOKEN").types("mosq");
-      assertThat(seen.err())
+      CliRunner.CliResult result =
+          new CliRunner(folder).withoutEnv("HOME").withoutEnv("MOSEY_TOKEN").run("mosq");
+      assertThat(result.err())
           .isEqualTo(
               """
               mosq: cannot determine your home directory
               hint: set HOME, or XDG_STATE_HOME and XDG_CONFIG_HOME
               """);
     } finally {
-      System.setProperty("user.home", before);
+      System.setProperty("user.home", originalHome);
     }
   }
 
   @Test
-  void aVariableThatNamesNoFileIsSaidInOneLine() {
-    Typist.Seen seen =
-        new Typist(folder).without("MOSEY_TOKEN").with("HOME", "/caf\udce9").types("mosq");
-    assertThat(seen.status()).isEqualTo(2);
-    assertThat(seen.err()).contains("invalid file name '", "'\nhint: ");
+  void reportsInvalidPathInEnvironment() {
+    CliRunner.CliResult result =
+        new CliRunner(folder).withoutEnv("MOSEY_TOKEN").withEnv("HOME", "/caf\udce9").run("mosq");
+    assertThat(result.status()).isEqualTo(2);
+    assertThat(result.err()).contains("invalid file name '", "'\nhint: ");
   }
 }

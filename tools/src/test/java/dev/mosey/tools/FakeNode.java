@@ -22,16 +22,16 @@ import java.util.concurrent.Executors;
 public final class FakeNode implements AutoCloseable {
   private final HttpServer server;
   private final ExecutorService executor = Executors.newCachedThreadPool();
-  private final Map<String, Deque<Canned>> answers = new HashMap<>();
-  private final Map<String, Runnable> effects = new HashMap<>();
-  private final List<Asked> asked = new CopyOnWriteArrayList<>();
+  private final Map<String, Deque<StubResponse>> responses = new HashMap<>();
+  private final Map<String, Runnable> callbacks = new HashMap<>();
+  private final List<RecordedRequest> requests = new CopyOnWriteArrayList<>();
   private final Set<InetSocketAddress> clients = ConcurrentHashMap.newKeySet();
 
   /** A request that the server received. */
-  public record Asked(String line, Map<String, String> headers, String body) {}
+  public record RecordedRequest(String line, Map<String, String> headers, String body) {}
 
-  private record Canned(
-      int status, Map<String, String> headers, byte[] body, boolean dies, boolean streamed) {}
+  private record StubResponse(
+      int status, Map<String, String> headers, byte[] body, boolean disconnects, boolean chunked) {}
 
   public FakeNode() {
     try {
@@ -62,42 +62,42 @@ public final class FakeNode implements AutoCloseable {
 
   public FakeNode on(String request, int status, Map<String, String> headers, String body) {
     byte[] bytes = body.getBytes(StandardCharsets.UTF_8);
-    return add(request, new Canned(status, headers, bytes, false, false));
+    return add(request, new StubResponse(status, headers, bytes, false, false));
   }
 
   /** Stubs a chunked response. */
-  public FakeNode streams(String request, byte[] body) {
-    return add(request, new Canned(200, Map.of(), body, false, true));
+  public FakeNode streamOn(String request, byte[] body) {
+    return add(request, new StubResponse(200, Map.of(), body, false, true));
   }
 
   /** Registers a callback that runs before the response is sent. */
-  public synchronized FakeNode doing(String request, Runnable effect) {
-    effects.put(request, effect);
+  public synchronized FakeNode beforeResponse(String request, Runnable callback) {
+    callbacks.put(request, callback);
     return this;
   }
 
   /** Makes the server read the request and close the connection without responding. */
-  public FakeNode dies(String request) {
-    return add(request, new Canned(0, Map.of(), new byte[0], true, false));
+  public FakeNode disconnectOn(String request) {
+    return add(request, new StubResponse(0, Map.of(), new byte[0], true, false));
   }
 
-  private synchronized FakeNode add(String request, Canned canned) {
-    answers.computeIfAbsent(request, any -> new ArrayDeque<>()).add(canned);
+  private synchronized FakeNode add(String request, StubResponse response) {
+    responses.computeIfAbsent(request, key -> new ArrayDeque<>()).add(response);
     return this;
   }
 
-  public List<Asked> asked() {
-    return Collections.unmodifiableList(asked);
+  public List<RecordedRequest> requests() {
+    return Collections.unmodifiableList(requests);
   }
 
   /** Returns the number of connections on which requests arrived. */
-  public int connections() {
+  public int connectionCount() {
     return clients.size();
   }
 
   /** Returns the received request lines without the API path prefix. */
-  public List<String> lines() {
-    return asked.stream().map(Asked::line).toList();
+  public List<String> requestLines() {
+    return requests.stream().map(RecordedRequest::line).toList();
   }
 
   private void handle(HttpExchange exchange) throws IOException {
@@ -108,52 +108,53 @@ public final class FakeNode implements AutoCloseable {
       Map<String, String> headers = new HashMap<>();
       exchange.getRequestHeaders().forEach((name, values) -> headers.put(name, values.getFirst()));
       byte[] body = exchange.getRequestBody().readAllBytes();
-      asked.add(new Asked(line, headers, new String(body, StandardCharsets.UTF_8)));
-      effect(line).run();
-      Canned canned = next(line);
-      if (canned.dies) {
+      requests.add(new RecordedRequest(line, headers, new String(body, StandardCharsets.UTF_8)));
+      callbackFor(line).run();
+      StubResponse response = nextResponse(line);
+      if (response.disconnects) {
         return;
       }
-      canned.headers.forEach((name, value) -> exchange.getResponseHeaders().set(name, value));
-      boolean empty = canned.body.length == 0 || exchange.getRequestMethod().equals("HEAD");
-      int length = canned.streamed ? 0 : canned.body.length; // 0 selects chunked encoding.
-      exchange.sendResponseHeaders(canned.status, empty ? -1 : length);
+      response.headers.forEach((name, value) -> exchange.getResponseHeaders().set(name, value));
+      boolean empty = response.body.length == 0 || exchange.getRequestMethod().equals("HEAD");
+      int length = response.chunked ? 0 : response.body.length; // 0 selects chunked encoding.
+      exchange.sendResponseHeaders(response.status, empty ? -1 : length);
       if (!empty) {
-        exchange.getResponseBody().write(canned.body);
+        exchange.getResponseBody().write(response.body);
       }
     }
   }
 
-  private synchronized Runnable effect(String line) {
-    return effects.getOrDefault(line, () -> {});
+  private synchronized Runnable callbackFor(String line) {
+    return callbacks.getOrDefault(line, () -> {});
   }
 
-  private synchronized Canned next(String line) {
-    Deque<Canned> queue =
-        answers.getOrDefault(
+  private synchronized StubResponse nextResponse(String line) {
+    Deque<StubResponse> queue =
+        responses.getOrDefault(
             line,
-            answers.entrySet().stream()
-                .filter(each -> each.getKey().endsWith("*"))
-                .filter(each -> line.startsWith(each.getKey().replace("*", "")))
+            responses.entrySet().stream()
+                .filter(entry -> entry.getKey().endsWith("*"))
+                .filter(entry -> line.startsWith(entry.getKey().replace("*", "")))
                 .map(Map.Entry::getValue)
                 .findFirst()
                 .orElse(null));
     if (queue == null) {
       String title = "nothing canned for " + line;
       String problem = "{\"title\":\"" + title + "\",\"status\":404,\"code\":\"not_found\"}";
-      return new Canned(404, Map.of(), problem.getBytes(StandardCharsets.UTF_8), false, false);
+      return new StubResponse(
+          404, Map.of(), problem.getBytes(StandardCharsets.UTF_8), false, false);
     }
     return queue.size() > 1 ? queue.poll() : queue.peek();
   }
 
   /** Closes all connections and the listening port, so the node becomes unreachable. */
-  public void leave() {
+  public void stop() {
     server.stop(0);
   }
 
   @Override
   public void close() {
-    leave();
+    stop();
     executor.shutdownNow();
   }
 }

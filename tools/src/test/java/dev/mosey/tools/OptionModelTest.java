@@ -20,17 +20,20 @@ class OptionModelTest {
   @TempDir Path directory;
 
   private static List<Command<CommandContext>> commands() {
-    List<Command<CommandContext>> all = new ArrayList<>();
+    List<Command<CommandContext>> commands = new ArrayList<>();
     for (String name : Tools.names()) {
       Command<CommandContext> tool = Tools.find(name);
-      all.add(tool);
-      all.addAll(tool.verbs());
+      commands.add(tool);
+      commands.addAll(tool.verbs());
     }
-    return all;
+    return commands;
   }
 
-  private static Command<CommandContext> verb(String tool, String verb) {
-    return Tools.find(tool).verbs().stream().filter(v -> v.isCalled(verb)).findFirst().get();
+  private static Command<CommandContext> subcommand(String tool, String subcommand) {
+    return Tools.find(tool).verbs().stream()
+        .filter(candidate -> candidate.isCalled(subcommand))
+        .findFirst()
+        .get();
   }
 
   @ParameterizedTest
@@ -79,8 +82,8 @@ class OptionModelTest {
         "--jar",
         "--class"
       })
-  void submitHasEveryOptionOfTheContract(String name) {
-    assertThat(verb("mosq", "submit").options())
+  void submitHasAllSpecifiedOptions(String name) {
+    assertThat(subcommand("mosq", "submit").options())
         .anySatisfy(option -> assertThat(option.names()).contains(name));
   }
 
@@ -109,12 +112,12 @@ class OptionModelTest {
         "why",
         "retry"
       })
-  void mosqHasEveryVerbOfTheContract(String name) {
-    assertThat(verb("mosq", name).action()).isNotNull();
+  void mosqHasAllSpecifiedSubcommands(String name) {
+    assertThat(subcommand("mosq", name).action()).isNotNull();
   }
 
   @Test
-  void everythingThatCanBeTypedIsExplained() {
+  void allCommandsOptionsAndOperandsHaveHelp() {
     for (Command<CommandContext> command : commands()) {
       assertThat(command.summary()).as(command.name()).isNotBlank().doesNotEndWith(".");
       assertThat(command.examples()).as("examples of %s", command.name()).isNotEmpty();
@@ -123,8 +126,10 @@ class OptionModelTest {
       options.addAll(command.common(command));
       for (Option option : options) {
         assertThat(option.help()).as("%s %s", command.name(), option.name()).endsWith(".");
-        assertThat(option.names()).allMatch(n -> n.matches("-[A-Za-z0]|--[a-z][a-z-]+"));
-        option.names().forEach(n -> assertThat(names.add(n)).as("%s is unique", n).isTrue());
+        assertThat(option.names()).allMatch(name -> name.matches("-[A-Za-z0]|--[a-z][a-z-]+"));
+        option
+            .names()
+            .forEach(name -> assertThat(names.add(name)).as("%s is unique", name).isTrue());
       }
       command
           .operands()
@@ -134,21 +139,21 @@ class OptionModelTest {
 
   @Test
   void helpShowsUsageOptionsExitsAndExamples() {
-    Typist typist = new Typist(directory);
+    CliRunner cli = new CliRunner(directory);
     for (Command<CommandContext> command : commands()) {
-      boolean tool = Tools.names().contains(command.name());
-      List<String> words = new ArrayList<>();
+      boolean isTool = Tools.names().contains(command.name());
+      List<String> arguments = new ArrayList<>();
       for (String name : Tools.names()) {
-        if (!tool
+        if (!isTool
             && Tools.find(name).verbs().stream()
-                .anyMatch(verb -> verb.summary().equals(command.summary()))) {
-          words.add(name);
+                .anyMatch(subcommand -> subcommand.summary().equals(command.summary()))) {
+          arguments.add(name);
         }
       }
-      words.add(command.name());
-      words.add("--help");
-      Typist.Seen help = typist.runs(words);
-      assertThat(help.status()).as("%s", words).isZero();
+      arguments.add(command.name());
+      arguments.add("--help");
+      CliRunner.CliResult help = cli.runArgs(arguments);
+      assertThat(help.status()).as("%s", arguments).isZero();
       assertThat(help.err()).isEmpty();
       assertThat(help.out()).contains("usage: ", "Exit status:", "Examples:", "--json");
       command.options().forEach(option -> assertThat(help.out()).contains(option.name()));
@@ -156,12 +161,12 @@ class OptionModelTest {
   }
 
   @Test
-  void theVersionIsSaid() {
-    assertThat(new Typist(directory).types("mosps --version").out()).startsWith("mosps of Mosey ");
+  void printsVersion() {
+    assertThat(new CliRunner(directory).run("mosps --version").out()).startsWith("mosps of Mosey ");
   }
 
   @Test
-  void optionsMayStandBeforeAndAfterTheVerbAndBeWrittenInFiveWays() {
+  void parsesAllOptionFormsBeforeAndAfterSubcommand() {
     Command<CommandContext> mosq = Tools.find("mosq");
     for (String line :
         List.of(
@@ -182,7 +187,7 @@ class OptionModelTest {
   }
 
   @Test
-  void whatFollowsTheCommandBelongsToIt() {
+  void stopsParsingOptionsAtProgramName() {
     Parsed<CommandContext> parsed =
         Parser.parse(Tools.find("mosq"), List.of("submit", "tar", "-J", "--help", "--", "-p", "x"));
     assertThat(parsed.operands()).containsExactly("tar", "-J", "--help", "--", "-p", "x");
@@ -190,7 +195,7 @@ class OptionModelTest {
   }
 
   @Test
-  void switchesShareAWord() {
+  void parsesCombinedShortOptions() {
     Parsed<CommandContext> parsed = Parser.parse(Tools.find("bestnode"), List.of("-wvm2G"));
     assertThat(parsed.values()).hasSize(3);
   }

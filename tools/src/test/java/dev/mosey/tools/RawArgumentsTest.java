@@ -3,7 +3,7 @@ package dev.mosey.tools;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mosey.tools.Typist.Seen;
+import dev.mosey.tools.CliRunner.CliResult;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
@@ -31,7 +31,7 @@ class RawArgumentsTest {
    * Runs a command line in a shell, which can pass invalid UTF-8. The shell function {@code tool}
    * starts a Mosey tool.
    */
-  private Seen types(String locale, String line) throws Exception {
+  private CliResult runInShell(String locale, String line) throws Exception {
     String tool = "tool() { exec \"$0\" -XX:TieredStopAtLevel=1 " + MAIN + " \"$@\"; }\n";
     String java = Path.of(System.getProperty("java.home"), "bin/java").toString();
     ProcessBuilder builder =
@@ -45,18 +45,18 @@ class RawArgumentsTest {
     process.getOutputStream().close();
     String out = new String(process.getInputStream().readAllBytes(), UTF_8);
     String err = new String(process.getErrorStream().readAllBytes(), UTF_8);
-    return new Seen(process.waitFor(), out, err);
+    return new CliResult(process.waitFor(), out, err);
   }
 
   @Test
-  void whatIsNoTextIsRefusedAndNotChanged() throws Exception {
-    String word = "\"$(printf 'a\\351')\"";
+  void rejectsInvalidUtf8Argument() throws Exception {
+    String argument = "\"$(printf 'a\\351')\"";
     String message = ": 'a\ufffd' is not valid UTF-8\n" + HINT;
-    assertThat(types("C.UTF-8", "tool mosq submit -- echo " + word))
-        .isEqualTo(new Seen(2, "", "mosq" + message));
-    assertThat(types("C.UTF-8", "tool mosrun echo " + word))
-        .isEqualTo(new Seen(125, "", "mosrun" + message));
-    assertThat(node.asked()).isEmpty();
+    assertThat(runInShell("C.UTF-8", "tool mosq submit -- echo " + argument))
+        .isEqualTo(new CliResult(2, "", "mosq" + message));
+    assertThat(runInShell("C.UTF-8", "tool mosrun echo " + argument))
+        .isEqualTo(new CliResult(125, "", "mosrun" + message));
+    assertThat(node.requests()).isEmpty();
   }
 
   /**
@@ -65,23 +65,24 @@ class RawArgumentsTest {
    */
   @ParameterizedTest
   @ValueSource(strings = {"C", "C.UTF-8"})
-  void textArrivesAsItWasTypedInEveryLocale(String locale) throws Exception {
+  void preservesUtf8ArgumentsInAnyLocale(String locale) throws Exception {
     node.on("POST /jobs", 201, "{\"id\":\"alpha.1\"}");
     String octal = "\"$(printf 'caf\\303\\251 \\357\\277\\275')\"";
-    assertThat(types(locale, "tool mosq submit -- echo " + octal + " ''"))
-        .isEqualTo(new Seen(0, "alpha.1\n", ""));
-    assertThat(node.asked().getLast().body())
+    assertThat(runInShell(locale, "tool mosq submit -- echo " + octal + " ''"))
+        .isEqualTo(new CliResult(0, "alpha.1\n", ""));
+    assertThat(node.requests().getLast().body())
         .contains("\"command\":[\"echo\",\"caf\u00e9 \ufffd\",\"\"]");
   }
 
   @ParameterizedTest
   @CsvSource({"mosq submit -- true, 2", "mosrun true, 125"})
-  void aDirectoryWhoseNameIsNoTextIsRefusedAtOnce(String typed, int status) throws Exception {
-    Seen seen = types("C.UTF-8", "mkdir \"$(printf 'b\\351')\"; cd b*; tool " + typed);
-    assertThat(seen.err())
-        .startsWith(typed.split(" ")[0] + ": cannot find the current directory by its path '")
+  void rejectsWorkingDirectoryWithInvalidUtf8Name(String commandLine, int status) throws Exception {
+    CliResult result =
+        runInShell("C.UTF-8", "mkdir \"$(printf 'b\\351')\"; cd b*; tool " + commandLine);
+    assertThat(result.err())
+        .startsWith(commandLine.split(" ")[0] + ": cannot find the current directory by its path '")
         .contains("b\ufffd'\nhint: ");
-    assertThat(seen.status()).isEqualTo(status);
-    assertThat(node.asked()).noneMatch(asked -> asked.line().contains("/jobs"));
+    assertThat(result.status()).isEqualTo(status);
+    assertThat(node.requests()).noneMatch(request -> request.line().contains("/jobs"));
   }
 }

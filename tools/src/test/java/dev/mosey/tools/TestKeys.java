@@ -15,25 +15,25 @@ public final class TestKeys {
    * Keys are reused because generating one starts a JVM, and no test needs more than four distinct
    * keys.
    */
-  private static final KeyStore[] MADE = new KeyStore[4];
+  private static final KeyStore[] CACHE = new KeyStore[4];
 
-  private static int given;
+  private static int issuedCount;
 
   private TestKeys() {}
 
   /** Returns a key store with one key pair, which differs from the previous three returned. */
   public static synchronized KeyStore store() {
-    int turn = given++ % MADE.length;
-    if (MADE[turn] == null) {
-      MADE[turn] = make();
+    int index = issuedCount++ % CACHE.length;
+    if (CACHE[index] == null) {
+      CACHE[index] = generate();
     }
-    return MADE[turn];
+    return CACHE[index];
   }
 
-  private static KeyStore make() {
+  private static KeyStore generate() {
     try {
       Path file = Files.createTempDirectory("mosey-key").resolve("k.p12");
-      Process made =
+      Process keytool =
           new ProcessBuilder(
                   Path.of(System.getProperty("java.home"), "bin", "keytool").toString(),
                   "-J-XX:TieredStopAtLevel=1",
@@ -58,7 +58,7 @@ public final class TestKeys {
               .redirectErrorStream(true)
               .redirectOutput(ProcessBuilder.Redirect.DISCARD)
               .start();
-      if (made.waitFor() != 0) {
+      if (keytool.waitFor() != 0) {
         throw new AssertionError("keytool failed");
       }
       KeyStore store = KeyStore.getInstance(file.toFile(), PASSWORD);

@@ -14,13 +14,13 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class TimeZonesTest {
-  private static final DateTimeFormatter LIKE_DATE = DateTimeFormatter.ofPattern("xxxx");
+  private static final DateTimeFormatter OFFSET_FORMAT = DateTimeFormatter.ofPattern("xxxx");
 
   /**
    * Instants in winter, in summer, and on both sides of DST transitions in Europe, America and
    * Australia.
    */
-  private static final List<Long> MOMENTS =
+  private static final List<Long> EPOCH_SECONDS =
       List.of(
           1_000_000_000L,
           1_767_225_600L,
@@ -64,26 +64,27 @@ class TimeZonesTest {
         "nowhere/at/all",
         "Mars"
       })
-  void aZoneIsWhatDateTakesItFor(String name) throws Exception {
-    List<String> here = new ArrayList<>();
-    List<String> there = new ArrayList<>();
-    for (long moment : MOMENTS) {
-      ZoneOffset offset = TimeZones.of(Map.of("TZ", name)).getOffset(Instant.ofEpochSecond(moment));
-      here.add(LIKE_DATE.format(offset));
-      there.add(ofDate(name, moment));
+  void offsetsMatchDateCommand(String name) throws Exception {
+    List<String> actual = new ArrayList<>();
+    List<String> expected = new ArrayList<>();
+    for (long epochSecond : EPOCH_SECONDS) {
+      ZoneOffset offset =
+          TimeZones.of(Map.of("TZ", name)).getOffset(Instant.ofEpochSecond(epochSecond));
+      actual.add(OFFSET_FORMAT.format(offset));
+      expected.add(offsetFromDateCommand(name, epochSecond));
     }
-    assertThat(here).isEqualTo(there);
+    assertThat(actual).isEqualTo(expected);
   }
 
-  private static String ofDate(String zone, long moment) throws Exception {
-    ProcessBuilder date = new ProcessBuilder("date", "-d", "@" + moment, "+%z");
+  private static String offsetFromDateCommand(String zone, long epochSecond) throws Exception {
+    ProcessBuilder date = new ProcessBuilder("date", "-d", "@" + epochSecond, "+%z");
     date.environment().put("TZ", zone);
     Process process = date.start();
     return new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8).strip();
   }
 
   @Test
-  void whereAMachineHasNoFilesTheUsualNamesAreKnown() {
+  void resolvesStandardZonesWithoutZoneinfoFiles() {
     Map<String, String> environment = Map.of("TZ", "Europe/Berlin", "TZDIR", "/nowhere");
     assertThat(TimeZones.of(environment).getOffset(Instant.ofEpochSecond(1_783_000_000)))
         .isEqualTo(ZoneOffset.ofHours(2));

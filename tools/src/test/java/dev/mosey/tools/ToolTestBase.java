@@ -9,11 +9,11 @@ import org.junit.jupiter.api.io.TempDir;
 public abstract class ToolTestBase {
   @TempDir protected Path directory;
   protected final FakeNode node = new FakeNode();
-  protected Typist typist;
+  protected CliRunner cli;
 
   @BeforeEach
-  final void sitDown() {
-    typist = new Typist(directory).at(node);
+  final void createCli() {
+    cli = new CliRunner(directory).withNode(node);
   }
 
   @AfterEach

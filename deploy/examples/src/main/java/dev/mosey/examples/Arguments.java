@@ -6,24 +6,25 @@ import java.util.List;
 final class Arguments {
   private Arguments() {}
 
-  static int integer(List<String> arguments, int position, String what, int least, int most) {
-    return (int) number(arguments, position, what, least, most);
+  static int parseInt(List<String> arguments, int position, String description, int min, int max) {
+    return (int) parseLong(arguments, position, description, min, max);
   }
 
-  static long number(List<String> arguments, int position, String what, long least, long most) {
-    String wanted = what + " must be " + least + " to " + most;
+  static long parseLong(
+      List<String> arguments, int position, String description, long min, long max) {
+    String requirement = description + " must be " + min + " to " + max;
     if (position >= arguments.size()) {
-      throw new IllegalArgumentException(wanted + "; it is missing");
+      throw new IllegalArgumentException(requirement + "; it is missing");
     }
-    String given = arguments.get(position);
+    String argument = arguments.get(position);
     try {
-      long number = Long.parseLong(given);
-      if (number >= least && number <= most) {
+      long number = Long.parseLong(argument);
+      if (number >= min && number <= max) {
         return number;
       }
     } catch (NumberFormatException notANumber) {
       // Falls through to the out-of-range error, which states the expected value.
     }
-    throw new IllegalArgumentException(wanted + ", not '" + given + "'");
+    throw new IllegalArgumentException(requirement + ", not '" + argument + "'");
   }
 }

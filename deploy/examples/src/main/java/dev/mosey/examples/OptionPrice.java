@@ -23,7 +23,7 @@ public final class OptionPrice implements Program<OptionPrice.State> {
   private static final double STRIKE = 100;
   private static final double RATE = 0.03;
   private static final double VOLATILITY = 0.2;
-  private static final double DATE_YEARS = 1.0 / DATES;
+  private static final double YEARS_PER_DATE = 1.0 / DATES;
 
   /**
    * The progress of the simulation.
@@ -52,18 +52,18 @@ public final class OptionPrice implements Program<OptionPrice.State> {
 
   @Override
   public State start(List<String> arguments, Context context) {
-    long paths = Arguments.number(arguments, 0, "the number of paths", 1, 1_000_000_000_000L);
+    long paths = Arguments.parseLong(arguments, 0, "the number of paths", 1, 1_000_000_000_000L);
     long seed =
         arguments.size() > 1
-            ? Arguments.number(arguments, 1, "the seed", 0, Long.MAX_VALUE)
+            ? Arguments.parseLong(arguments, 1, "the seed", 0, Long.MAX_VALUE)
             : context.task().orElse(0);
     return new State(paths, 0, seed, 0, 0, 0, 0);
   }
 
   @Override
   public Step<State> step(State state, Context context) {
-    double drift = (RATE - VOLATILITY * VOLATILITY / 2) * DATE_YEARS;
-    double spread = VOLATILITY * StrictMath.sqrt(DATE_YEARS);
+    double drift = (RATE - VOLATILITY * VOLATILITY / 2) * YEARS_PER_DATE;
+    double spread = VOLATILITY * StrictMath.sqrt(YEARS_PER_DATE);
     double discount = StrictMath.exp(-RATE);
     Normal normal = new Normal(state.random());
     double asian = state.asian();
@@ -72,36 +72,36 @@ public final class OptionPrice implements Program<OptionPrice.State> {
     double europeanSquares = state.europeanSquares();
     long end = Math.min(state.paths(), state.done() + PATHS_PER_STEP);
     for (long path = state.done(); path < end; path++) {
-      double logarithm = 0;
-      double total = 0;
-      double last = PRICE;
+      double logReturn = 0;
+      double priceSum = 0;
+      double price = PRICE;
       for (int date = 0; date < DATES; date++) {
-        logarithm += drift + spread * normal.next();
-        last = PRICE * StrictMath.exp(logarithm);
-        total += last;
+        logReturn += drift + spread * normal.next();
+        price = PRICE * StrictMath.exp(logReturn);
+        priceSum += price;
       }
-      double onAverage = discount * Math.max(total / DATES - STRIKE, 0);
-      double atEnd = discount * Math.max(last - STRIKE, 0);
-      asian += onAverage;
-      asianSquares += onAverage * onAverage;
-      european += atEnd;
-      europeanSquares += atEnd * atEnd;
+      double asianPayoff = discount * Math.max(priceSum / DATES - STRIKE, 0);
+      double europeanPayoff = discount * Math.max(price - STRIKE, 0);
+      asian += asianPayoff;
+      asianSquares += asianPayoff * asianPayoff;
+      european += europeanPayoff;
+      europeanSquares += europeanPayoff * europeanPayoff;
     }
     State next =
         new State(
             state.paths(), end, normal.state(), asian, asianSquares, european, europeanSquares);
-    context.progress(end * 100 / state.paths() + " %, " + figure(asian, asianSquares, end));
+    context.progress(end * 100 / state.paths() + " %, " + formatEstimate(asian, asianSquares, end));
     if (end < state.paths()) {
       return Step.next(next);
     }
     context.println("paths     " + end);
-    context.println("asian     " + figure(asian, asianSquares, end));
-    context.println("european  " + figure(european, europeanSquares, end));
+    context.println("asian     " + formatEstimate(asian, asianSquares, end));
+    context.println("european  " + formatEstimate(european, europeanSquares, end));
     return Step.done();
   }
 
   /** Formats the mean and its standard error. */
-  private static String figure(double sum, double squares, long count) {
+  private static String formatEstimate(double sum, double squares, long count) {
     double mean = sum / count;
     double variance = Math.max(squares / count - mean * mean, 0);
     return String.format(Locale.ROOT, "%.9f +- %.9f", mean, StrictMath.sqrt(variance / count));
@@ -112,7 +112,7 @@ public final class OptionPrice implements Program<OptionPrice.State> {
    * counter scrambled by the SplitMix64 finalizer (Steele, Lea, Flood 2014).
    */
   private static final class Normal {
-    private static final long GOLDEN = 0x9e3779b97f4a7c15L;
+    private static final long GOLDEN_GAMMA = 0x9e3779b97f4a7c15L;
     private long counter;
     private double spare = Double.NaN;
 
@@ -127,9 +127,9 @@ public final class OptionPrice implements Program<OptionPrice.State> {
 
     double next() {
       if (!Double.isNaN(spare)) {
-        double kept = spare;
+        double value = spare;
         spare = Double.NaN;
-        return kept;
+        return value;
       }
       double x;
       double y;
@@ -145,7 +145,7 @@ public final class OptionPrice implements Program<OptionPrice.State> {
     }
 
     private double uniform() {
-      counter += GOLDEN;
+      counter += GOLDEN_GAMMA;
       long z = counter;
       z = (z ^ (z >>> 30)) * 0xbf58476d1ce4e5b9L;
       z = (z ^ (z >>> 27)) * 0x94d049bb133111ebL;

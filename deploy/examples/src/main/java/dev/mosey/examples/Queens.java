@@ -36,9 +36,9 @@ public final class Queens implements Program<Queens.State> {
 
   @Override
   public State start(List<String> arguments, Context context) {
-    int size = Arguments.integer(arguments, 0, "N, the size of the board", 1, 20);
+    int size = Arguments.parseInt(arguments, 0, "N, the size of the board", 1, 20);
     int[] untried = new int[size];
-    untried[0] = all(size);
+    untried[0] = allColumnsMask(size);
     return new State(size, 0, untried, new int[size], new int[size], new int[size], 0);
   }
 
@@ -59,27 +59,27 @@ public final class Queens implements Program<Queens.State> {
         solutions++;
         continue;
       }
-      int below = row + 1;
-      state.columns()[below] = state.columns()[row] | queen;
-      state.left()[below] = (state.left()[row] | queen) << 1;
-      state.right()[below] = (state.right()[row] | queen) >>> 1;
-      int attacked = state.columns()[below] | state.left()[below] | state.right()[below];
-      state.untried()[below] = all(size) & ~attacked;
-      row = below;
+      int nextRow = row + 1;
+      state.columns()[nextRow] = state.columns()[row] | queen;
+      state.left()[nextRow] = (state.left()[row] | queen) << 1;
+      state.right()[nextRow] = (state.right()[row] | queen) >>> 1;
+      int attacked = state.columns()[nextRow] | state.left()[nextRow] | state.right()[nextRow];
+      state.untried()[nextRow] = allColumnsMask(size) & ~attacked;
+      row = nextRow;
     }
     if (row < 0) {
       context.println(size + " queens: " + solutions + " ways");
       return Step.done();
     }
     // The branches are similar in size, so the first row's untried columns indicate progress.
-    int firstLeft = Integer.bitCount(state.untried()[0]);
-    context.progress((size - firstLeft - 1) * 100 / size + " %, " + solutions + " ways");
+    int remainingBranches = Integer.bitCount(state.untried()[0]);
+    context.progress((size - remainingBranches - 1) * 100 / size + " %, " + solutions + " ways");
     return Step.next(
         new State(
             size, row, state.untried(), state.columns(), state.left(), state.right(), solutions));
   }
 
-  private static int all(int size) {
+  private static int allColumnsMask(int size) {
     return (1 << size) - 1;
   }
 }

@@ -62,7 +62,7 @@ public final class WordCount implements Program<WordCount.State> {
     }
     int top = 20;
     if (arguments.size() > 1) {
-      top = Arguments.integer(arguments, 1, "the number of words", 0, 1_000_000);
+      top = Arguments.parseInt(arguments, 1, "the number of words", 0, 1_000_000);
     }
     String root = Path.of(arguments.get(0)).toAbsolutePath().normalize().toString();
     return new State(new ArrayList<>(List.of(root)), 0, 0, 0, new TreeMap<>(), top);
@@ -80,32 +80,32 @@ public final class WordCount implements Program<WordCount.State> {
     try {
       if (Files.isDirectory(path, LinkOption.NOFOLLOW_LINKS)) {
         state.pending().removeLast();
-        state.pending().addAll(entries(path));
+        state.pending().addAll(listEntries(path));
         return Step.next(state);
       }
-      return Step.next(read(state, path));
+      return Step.next(readChunk(state, path));
     } catch (IOException e) {
       context.printError("skipped: " + e + "\n");
       state.pending().removeLast();
-      return Step.next(at(state, 0, state.files(), state.bytes()));
+      return Step.next(withProgress(state, 0, state.files(), state.bytes()));
     }
   }
 
   /** Lists files and subdirectories in reverse name order, so that the stack pops them in order. */
-  private static List<String> entries(Path directory) throws IOException {
+  private static List<String> listEntries(Path directory) throws IOException {
     try (Stream<Path> entries = Files.list(directory)) {
       return entries
           .filter(
-              each ->
-                  Files.isDirectory(each, LinkOption.NOFOLLOW_LINKS)
-                      || Files.isRegularFile(each, LinkOption.NOFOLLOW_LINKS))
+              entry ->
+                  Files.isDirectory(entry, LinkOption.NOFOLLOW_LINKS)
+                      || Files.isRegularFile(entry, LinkOption.NOFOLLOW_LINKS))
           .map(Path::toString)
           .sorted(Collections.reverseOrder())
           .toList();
     }
   }
 
-  private static State read(State state, Path file) throws IOException {
+  private static State readChunk(State state, Path file) throws IOException {
     ByteBuffer buffer = ByteBuffer.allocate(CHUNK_BYTES);
     try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ)) {
       channel.position(state.offset());
@@ -113,27 +113,28 @@ public final class WordCount implements Program<WordCount.State> {
         // Keep reading until the chunk is full or the file ends.
       }
     }
-    boolean last = buffer.hasRemaining();
-    int length = last ? buffer.position() : endOfWords(buffer.array(), buffer.position());
-    count(new String(buffer.array(), 0, length, StandardCharsets.UTF_8), state.counts());
-    if (last) {
+    boolean isLastChunk = buffer.hasRemaining();
+    int length =
+        isLastChunk ? buffer.position() : lastWordBoundary(buffer.array(), buffer.position());
+    countWords(new String(buffer.array(), 0, length, StandardCharsets.UTF_8), state.counts());
+    if (isLastChunk) {
       state.pending().removeLast();
     }
-    return at(
+    return withProgress(
         state,
-        last ? 0 : state.offset() + length,
-        state.files() + (last ? 1 : 0),
+        isLastChunk ? 0 : state.offset() + length,
+        state.files() + (isLastChunk ? 1 : 0),
         state.bytes() + length);
   }
 
-  private static State at(State state, long offset, long files, long bytes) {
+  private static State withProgress(State state, long offset, long files, long bytes) {
     return new State(state.pending(), offset, files, bytes, state.counts(), state.top());
   }
 
   /**
    * Returns the position after the last space or newline, so that no word or character is split.
    */
-  private static int endOfWords(byte[] bytes, int length) {
+  private static int lastWordBoundary(byte[] bytes, int length) {
     int end = length;
     while (end > 0 && bytes[end - 1] != ' ' && bytes[end - 1] != '\n') {
       end--;
@@ -141,16 +142,16 @@ public final class WordCount implements Program<WordCount.State> {
     return end == 0 ? length : end;
   }
 
-  private static void count(String text, Map<String, Long> counts) {
-    int from = -1;
-    for (int at = 0; at <= text.length(); at++) {
-      boolean inside = at < text.length() && Character.isLetterOrDigit(text.charAt(at));
-      if (inside && from < 0) {
-        from = at;
+  private static void countWords(String text, Map<String, Long> counts) {
+    int wordStart = -1;
+    for (int i = 0; i <= text.length(); i++) {
+      boolean isInWord = i < text.length() && Character.isLetterOrDigit(text.charAt(i));
+      if (isInWord && wordStart < 0) {
+        wordStart = i;
       }
-      if (!inside && from >= 0) {
-        counts.merge(text.substring(from, at).toLowerCase(Locale.ROOT), 1L, Long::sum);
-        from = -1;
+      if (!isInWord && wordStart >= 0) {
+        counts.merge(text.substring(wordStart, i).toLowerCase(Locale.ROOT), 1L, Long::sum);
+        wordStart = -1;
       }
     }
   }
@@ -171,6 +172,6 @@ public final class WordCount implements Program<WordCount.State> {
             Map.Entry.<String, Long>comparingByValue(Comparator.reverseOrder())
                 .thenComparing(Map.Entry.comparingByKey()))
         .limit(state.top())
-        .forEach(each -> context.println(each.getValue() + " " + each.getKey()));
+        .forEach(entry -> context.println(entry.getValue() + " " + entry.getKey()));
   }
 }

@@ -25,18 +25,18 @@ class ExamplesTest {
       Path.of(Queens.class.getProtectionDomain().getCodeSource().getLocation().getPath());
 
   @Test
-  void queensFindTheKnownCounts() throws Exception {
-    assertThat(unmoved(Queens.class, "12")).isEqualTo("12 queens: 14200 ways\n");
-    assertThat(moved(Queens.class, 1, "12")).isEqualTo("12 queens: 14200 ways\n");
+  void queensFindsKnownSolutionCount() throws Exception {
+    assertThat(runWithoutMigration(Queens.class, "12")).isEqualTo("12 queens: 14200 ways\n");
+    assertThat(runWithMigration(Queens.class, 1, "12")).isEqualTo("12 queens: 14200 ways\n");
   }
 
   @Test
-  void anOptionPriceIsRightWithinItsErrorAndTheSameBitByBitWhenMoved() throws Exception {
-    String plain = unmoved(OptionPrice.class, "40000", "7");
-    assertThat(moved(OptionPrice.class, 2, "40000", "7")).isEqualTo(plain);
-    String[] european = plain.lines().toList().get(2).split("\\s+");
-    double price = Double.parseDouble(european[1]);
-    double error = Double.parseDouble(european[3]);
+  void optionPriceIsAccurateAndUnchangedByMigration() throws Exception {
+    String baseline = runWithoutMigration(OptionPrice.class, "40000", "7");
+    assertThat(runWithMigration(OptionPrice.class, 2, "40000", "7")).isEqualTo(baseline);
+    String[] europeanRow = baseline.lines().toList().get(2).split("\\s+");
+    double price = Double.parseDouble(europeanRow[1]);
+    double error = Double.parseDouble(europeanRow[3]);
     // The Black-Scholes value for spot price 100, strike 100, rate 3 %, volatility 20 % and one
     // year.
     assertThat(price).isBetween(9.4134 - 4 * error, 9.4134 + 4 * error);
@@ -44,7 +44,7 @@ class ExamplesTest {
   }
 
   @Test
-  void wordsOfATreeAreCountedOnceAlsoAcrossChunks(@TempDir Path tree) throws Exception {
+  void wordCountCountsEachWordOnceAcrossChunks(@TempDir Path tree) throws Exception {
     Random random = new Random(3);
     StringBuilder text = new StringBuilder();
     for (int word = 0; word < 60_000; word++) {
@@ -53,25 +53,27 @@ class ExamplesTest {
     Files.createDirectories(tree.resolve("a/b"));
     Files.writeString(tree.resolve("a/b/large.txt"), text);
     Files.writeString(tree.resolve("a/small.txt"), "Apple apple, APPLE; pear.");
-    String plain = unmoved(WordCount.class, tree.toString(), "2");
-    assertThat(plain).startsWith("60004 words, 52 different, in 2 files of ");
-    assertThat(moved(WordCount.class, 1, tree.toString(), "2")).isEqualTo(plain);
+    String baseline = runWithoutMigration(WordCount.class, tree.toString(), "2");
+    assertThat(baseline).startsWith("60004 words, 52 different, in 2 files of ");
+    assertThat(runWithMigration(WordCount.class, 1, tree.toString(), "2")).isEqualTo(baseline);
   }
 
-  private String unmoved(Class<? extends Program<?>> program, String... arguments)
+  private String runWithoutMigration(Class<? extends Program<?>> program, String... arguments)
       throws Exception {
     return run(program, Integer.MAX_VALUE, arguments);
   }
 
-  private String moved(Class<? extends Program<?>> program, int everySteps, String... arguments)
+  private String runWithMigration(
+      Class<? extends Program<?>> program, int stepsPerMigration, String... arguments)
       throws Exception {
-    return run(program, everySteps, arguments);
+    return run(program, stepsPerMigration, arguments);
   }
 
-  private String run(Class<? extends Program<?>> program, int everySteps, String... arguments)
+  private String run(
+      Class<? extends Program<?>> program, int stepsPerMigration, String... arguments)
       throws Exception {
-    Recorder out = new Recorder();
-    Stepper<?> stepper = Stepper.load(classes, program.getName(), out);
+    RecordingContext context = new RecordingContext();
+    Stepper<?> stepper = Stepper.load(classes, program.getName(), context);
     stepper.start(List.of(arguments));
     int steps = 0;
     while (true) {
@@ -80,24 +82,24 @@ class ExamplesTest {
         assertThat(status).hasValue(0);
         stepper.close();
         assertThat(steps).as("steps after which the program could migrate").isPositive();
-        return out.printed.toString();
+        return context.output.toString();
       }
-      if (++steps % everySteps == 0) {
+      if (++steps % stepsPerMigration == 0) {
         ByteArrayOutputStream image = new ByteArrayOutputStream();
         stepper.pack(image);
         stepper.close();
-        stepper = Stepper.load(classes, program.getName(), out);
+        stepper = Stepper.load(classes, program.getName(), context);
         stepper.resume(new ByteArrayInputStream(image.toByteArray()));
       }
     }
   }
 
-  private static final class Recorder implements Context {
-    final StringBuilder printed = new StringBuilder();
+  private static final class RecordingContext implements Context {
+    final StringBuilder output = new StringBuilder();
 
     @Override
     public void print(String text) {
-      printed.append(text);
+      output.append(text);
     }
 
     @Override

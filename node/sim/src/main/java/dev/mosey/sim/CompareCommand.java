@@ -29,7 +29,7 @@ final class CompareCommand {
 
   private static final Option SEEDS =
       Option.value("--seeds", "N", "Repeat each simulation with N seeds (default: 30).");
-  private static final Option SOME =
+  private static final Option POLICY_FILTER =
       Option.value("--policies", "P,...", "Compare only these policies (default: all).");
   private static final Option CHECK =
       Option.value(
@@ -45,31 +45,35 @@ final class CompareCommand {
     return Command.<SimulatorInvocation>named(
             "compare", "Compare policies across workloads and seeds")
         .operands(Operand.any("WORKLOAD", WORKLOADS, "The workloads to simulate (default: all)."))
-        .options(SOME, RunCommand.NODES, TASKS, SEEDS, RunCommand.TUNES, CHECK)
+        .options(POLICY_FILTER, RunCommand.NODES, TASKS, SEEDS, RunCommand.TUNES, CHECK)
         .does(CompareCommand::run);
   }
 
-  private static int run(SimulatorInvocation call) {
-    Parsed<SimulatorInvocation> in = call.in();
-    int nodes = (int) in.number(RunCommand.NODES, 16, 2, 100_000);
-    int tasks = (int) in.number(TASKS, 500, 1, 10_000_000);
-    int seeds = (int) in.number(SEEDS, 30, 1, 100_000);
+  private static int run(SimulatorInvocation invocation) {
+    Parsed<SimulatorInvocation> parsed = invocation.arguments();
+    int nodes = (int) parsed.number(RunCommand.NODES, 16, 2, 100_000);
+    int tasks = (int) parsed.number(TASKS, 500, 1, 10_000_000);
+    int seeds = (int) parsed.number(SEEDS, 30, 1, 100_000);
     List<String> policies =
-        in.has(SOME) ? List.of(in.text(SOME).split(",", -1)) : Simulation.POLICIES;
-    policies.forEach(policy -> POLICIES.check(SOME.name(), policy));
-    List<String> workloads = in.operands().isEmpty() ? Workloads.NAMES : in.operands();
+        parsed.has(POLICY_FILTER)
+            ? List.of(parsed.text(POLICY_FILTER).split(",", -1))
+            : Simulation.POLICIES;
+    policies.forEach(policy -> POLICIES.check(POLICY_FILTER.name(), policy));
+    List<String> workloads = parsed.operands().isEmpty() ? Workloads.NAMES : parsed.operands();
     workloads.forEach(workload -> WORKLOADS.check("WORKLOAD", workload));
-    String checked = in.text(CHECK);
-    if (checked != null) {
-      checkable(checked, policies, seeds);
+    String checkedPolicy = parsed.text(CHECK);
+    if (checkedPolicy != null) {
+      validateCheckOption(checkedPolicy, policies, seeds);
     }
-    Map<String, String> tunes = RunCommand.tunes(in.text(RunCommand.TUNES, ""));
+    Map<String, String> tunes = RunCommand.parseTunes(parsed.text(RunCommand.TUNES, ""));
     List<Comparison> comparisons = new ArrayList<>();
     for (String workload : workloads) {
       comparisons.add(Comparison.of(workload, policies, nodes, tasks, seeds, tunes));
     }
-    print(comparisons, call.json(), nodes, tasks, seeds, call.out());
-    return checked == null ? 0 : verdict(comparisons, checked, call.err());
+    print(comparisons, invocation.json(), nodes, tasks, seeds, invocation.out());
+    return checkedPolicy == null
+        ? 0
+        : checkAgainstBaselines(comparisons, checkedPolicy, invocation.err());
   }
 
   private static void print(
@@ -80,7 +84,7 @@ final class CompareCommand {
       int seeds,
       PrintStream out) {
     if (json) {
-      out.println(Mosim.json(Page.of(comparisons)));
+      out.println(Mosim.toJson(Page.of(comparisons)));
       return;
     }
     out.println(
@@ -97,30 +101,33 @@ final class CompareCommand {
   }
 
   /** Rejects {@code --check} unless the policy and all baselines run with at least two seeds. */
-  private static void checkable(String checked, List<String> policies, int seeds) {
-    Values.words(policies).check(CHECK.name(), checked);
+  private static void validateCheckOption(String checkedPolicy, List<String> policies, int seeds) {
+    Values.words(policies).check(CHECK.name(), checkedPolicy);
     if (seeds < 2 || !policies.containsAll(Comparison.BASELINES)) {
       throw Failure.usage(
-          "--check " + checked + " requires all baseline policies and at least two seeds",
+          "--check " + checkedPolicy + " requires all baseline policies and at least two seeds",
           "use --seeds 2 or more, and either omit --policies or include "
               + String.join(", ", Comparison.BASELINES));
     }
   }
 
-  private static int verdict(List<Comparison> comparisons, String checked, PrintStream err) {
-    List<Comparison> worse =
-        comparisons.stream().filter(each -> each.worseThanBaselines(checked)).toList();
-    for (Comparison each : worse) {
+  private static int checkAgainstBaselines(
+      List<Comparison> comparisons, String checkedPolicy, PrintStream err) {
+    List<Comparison> regressions =
+        comparisons.stream()
+            .filter(comparison -> comparison.isWorseThanBaselines(checkedPolicy))
+            .toList();
+    for (Comparison comparison : regressions) {
       err.printf(
           Locale.ROOT,
           "mosim: %s is significantly worse than %s on %s: mean slowdown %.3f vs. %.3f%n",
-          checked,
-          each.bestBaseline(),
-          each.workload(),
-          each.slowdown(checked).mean(),
-          each.slowdown(each.bestBaseline()).mean());
+          checkedPolicy,
+          comparison.bestBaseline(),
+          comparison.workload(),
+          comparison.slowdown(checkedPolicy).mean(),
+          comparison.slowdown(comparison.bestBaseline()).mean());
     }
-    return worse.isEmpty() ? 0 : Mosim.BROKEN;
+    return regressions.isEmpty() ? 0 : Mosim.EXIT_VIOLATION;
   }
 
   private static TextTable table(List<Comparison> comparisons) {
@@ -142,8 +149,8 @@ final class CompareCommand {
             comparison.workload() + "/" + policy,
             String.format(Locale.ROOT, "%.3f", comparison.slowdown(policy).mean()),
             "+-" + comparison.slowdown(policy).halfWidthText(),
-            against(comparison, policy, "oracle"),
-            against(comparison, policy, comparison.bestBaseline()),
+            formatDifference(comparison, policy, "oracle"),
+            formatDifference(comparison, policy, comparison.bestBaseline()),
             mean(comparison, policy, SimulationResult::p95Slowdown),
             mean(comparison, policy, SimulationResult::makespanSeconds),
             mean(comparison, policy, SimulationResult::movesPerTask),
@@ -154,30 +161,34 @@ final class CompareCommand {
     return table;
   }
 
-  private static String against(Comparison comparison, String policy, String other) {
-    if (other == null || !comparison.outcomes().containsKey(other) || policy.equals(other)) {
+  private static String formatDifference(Comparison comparison, String policy, String reference) {
+    if (reference == null
+        || !comparison.outcomes().containsKey(reference)
+        || policy.equals(reference)) {
       return "-";
     }
     return String.format(
         Locale.ROOT,
         "%+.1f%%%s",
-        100 * comparison.excess(policy, other).mean() / comparison.slowdown(other).mean(),
-        mark(comparison, policy, other));
+        100
+            * comparison.excessSlowdown(policy, reference).mean()
+            / comparison.slowdown(reference).mean(),
+        significanceMarker(comparison, policy, reference));
   }
 
   /**
    * Returns the significance marker. Only a balancing policy is flagged as worse than a baseline.
    */
-  private static String mark(Comparison comparison, String policy, String other) {
-    boolean news =
-        Comparison.BASELINES.contains(other)
+  private static String significanceMarker(Comparison comparison, String policy, String reference) {
+    boolean isRegression =
+        Comparison.BASELINES.contains(reference)
             && !Comparison.BASELINES.contains(policy)
-            && comparison.worseThanBaselines(policy);
-    return news ? "!" : comparison.differ(policy, other) ? "*" : "";
+            && comparison.isWorseThanBaselines(policy);
+    return isRegression ? "!" : comparison.differsSignificantly(policy, reference) ? "*" : "";
   }
 
   private static double mean(
-      Comparison comparison, String policy, ToDoubleFunction<SimulationResult> figure) {
-    return comparison.outcomes().get(policy).stream().mapToDouble(figure).average().orElse(0);
+      Comparison comparison, String policy, ToDoubleFunction<SimulationResult> metric) {
+    return comparison.outcomes().get(policy).stream().mapToDouble(metric).average().orElse(0);
   }
 }

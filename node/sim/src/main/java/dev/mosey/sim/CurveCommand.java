@@ -70,42 +70,43 @@ final class CurveCommand {
       Estimate movesPerTask,
       Estimate cameBackPart) {}
 
-  private static int run(SimulatorInvocation call) {
-    Parsed<SimulatorInvocation> in = call.in();
-    int nodes = (int) in.number(RunCommand.NODES, 16, 2, 100_000);
-    int tasks = (int) in.number(CompareCommand.TASKS, 500, 1, 10_000_000);
-    int seeds = (int) in.number(SEEDS, 10, 1, 100_000);
-    String policy = in.text(POLICY, Simulation.POLICIES.getFirst());
-    String tune = in.text(TUNE, "differential");
-    List<String> values = List.of(in.text(VALUES, "0,0.5,1,2,4,8").split(",", -1));
+  private static int run(SimulatorInvocation invocation) {
+    Parsed<SimulatorInvocation> parsed = invocation.arguments();
+    int nodes = (int) parsed.number(RunCommand.NODES, 16, 2, 100_000);
+    int tasks = (int) parsed.number(CompareCommand.TASKS, 500, 1, 10_000_000);
+    int seeds = (int) parsed.number(SEEDS, 10, 1, 100_000);
+    String policy = parsed.text(POLICY, Simulation.POLICIES.getFirst());
+    String tune = parsed.text(TUNE, "differential");
+    List<String> values = List.of(parsed.text(VALUES, "0,0.5,1,2,4,8").split(",", -1));
     List<String> workloads =
-        in.operands().isEmpty() ? List.of("bursty", "unequal", "tides") : in.operands();
+        parsed.operands().isEmpty() ? List.of("bursty", "unequal", "tides") : parsed.operands();
     workloads.forEach(workload -> CompareCommand.WORKLOADS.check("WORKLOAD", workload));
-    Map<String, String> others = RunCommand.tunes(in.text(RunCommand.TUNES, ""));
-    List<Map<String, String>> sets = new ArrayList<>();
+    Map<String, String> fixedTunes = RunCommand.parseTunes(parsed.text(RunCommand.TUNES, ""));
+    List<Map<String, String>> tuneSets = new ArrayList<>();
     for (String value : values) {
-      Map<String, String> set = new TreeMap<>(others);
-      set.putAll(RunCommand.tunes(tune + "=" + value));
-      sets.add(set);
+      Map<String, String> tunes = new TreeMap<>(fixedTunes);
+      tunes.putAll(RunCommand.parseTunes(tune + "=" + value));
+      tuneSets.add(tunes);
     }
     List<Point> points = new ArrayList<>();
     for (String workload : workloads) {
       for (int i = 0; i < values.size(); i++) {
-        List<SimulationResult> outcomes =
-            Comparison.of(workload, List.of(policy), nodes, tasks, seeds, sets.get(i))
+        List<SimulationResult> results =
+            Comparison.of(workload, List.of(policy), nodes, tasks, seeds, tuneSets.get(i))
                 .outcomes()
                 .get(policy);
-        points.add(point(workload, values.get(i), outcomes));
+        points.add(point(workload, values.get(i), results));
       }
     }
-    String svg = in.text(SVG);
+    String svg = parsed.text(SVG);
     if (svg != null) {
-      RunCommand.write(Path.of(svg), picture(tune, policy, workloads, values, points).svg());
+      RunCommand.write(Path.of(svg), chart(tune, policy, workloads, values, points).toSvg());
     }
-    if (call.json()) {
-      call.out().println(Mosim.json(Page.of(points)));
+    if (invocation.json()) {
+      invocation.out().println(Mosim.toJson(Page.of(points)));
     } else {
-      call.out()
+      invocation
+          .out()
           .printf(
               Locale.ROOT,
               "%s, %d nodes, %d tasks, seeds 1 to %d; means with 95%% confidence intervals%n",
@@ -113,24 +114,24 @@ final class CurveCommand {
               nodes,
               tasks,
               seeds);
-      call.out().print(table(tune, points));
+      invocation.out().print(table(tune, points));
     }
     return 0;
   }
 
-  private static Point point(String workload, String value, List<SimulationResult> outcomes) {
+  private static Point point(String workload, String value, List<SimulationResult> results) {
     return new Point(
         workload,
         value,
-        estimate(outcomes, SimulationResult::makespanSeconds),
-        estimate(outcomes, SimulationResult::meanSlowdown),
-        estimate(outcomes, SimulationResult::movesPerTask),
-        estimate(outcomes, SimulationResult::cameBackSoon));
+        estimate(results, SimulationResult::makespanSeconds),
+        estimate(results, SimulationResult::meanSlowdown),
+        estimate(results, SimulationResult::movesPerTask),
+        estimate(results, SimulationResult::cameBackSoon));
   }
 
   private static Estimate estimate(
-      List<SimulationResult> outcomes, ToDoubleFunction<SimulationResult> figure) {
-    return Estimate.of(outcomes.stream().map(figure::applyAsDouble).toList());
+      List<SimulationResult> results, ToDoubleFunction<SimulationResult> metric) {
+    return Estimate.of(results.stream().map(metric::applyAsDouble).toList());
   }
 
   private static TextTable table(String tune, List<Point> points) {
@@ -160,17 +161,17 @@ final class CurveCommand {
     return table;
   }
 
-  private static CurveChart picture(
+  private static CurveChart chart(
       String tune, String policy, List<String> workloads, List<String> values, List<Point> points) {
-    CurveChart picture = new CurveChart(tune + " under " + policy, values);
-    picture.add("makespan (s)", lines(workloads, points, Point::makespanSeconds));
-    picture.add("mean slowdown", lines(workloads, points, Point::slowdown));
-    picture.add("migrations per task", lines(workloads, points, Point::movesPerTask));
-    return picture;
+    CurveChart chart = new CurveChart(tune + " under " + policy, values);
+    chart.addPanel("makespan (s)", lines(workloads, points, Point::makespanSeconds));
+    chart.addPanel("mean slowdown", lines(workloads, points, Point::slowdown));
+    chart.addPanel("migrations per task", lines(workloads, points, Point::movesPerTask));
+    return chart;
   }
 
   private static List<CurveChart.Line> lines(
-      List<String> workloads, List<Point> points, Function<Point, Estimate> figure) {
+      List<String> workloads, List<Point> points, Function<Point, Estimate> metric) {
     return workloads.stream()
         .map(
             workload ->
@@ -178,7 +179,7 @@ final class CurveCommand {
                     workload,
                     points.stream()
                         .filter(point -> point.workload().equals(workload))
-                        .map(figure)
+                        .map(metric)
                         .toList()))
         .toList();
   }

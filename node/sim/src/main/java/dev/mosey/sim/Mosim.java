@@ -23,9 +23,9 @@ import java.util.stream.Stream;
 
 /** The entry point of {@code mosim}, the load balancer simulator. */
 public final class Mosim {
-  static final int BROKEN = 1;
-  private static final int WIDTH = 100;
-  private static final String[] EXITS = {
+  static final int EXIT_VIOLATION = 1;
+  private static final int HELP_WIDTH = 100;
+  private static final String[] EXIT_STATUSES = {
     "0:success", "1:an invariant was violated, or --check failed", "2:usage error"
   };
 
@@ -50,19 +50,19 @@ public final class Mosim {
             "Policies: " + String.join(", ", Simulation.POLICIES) + ".",
             "Workloads: "
                 + Stream.concat(Workloads.NAMES.stream(), Stream.of("scale"))
-                    .map(name -> name + " (" + Workloads.meaning(name) + ")")
+                    .map(name -> name + " (" + Workloads.describe(name) + ")")
                     .collect(Collectors.joining(", "))
                 + ".")
         .verbs(
             List.of(
-                RunCommand.command().exits(EXITS),
-                CompareCommand.command().exits(EXITS),
-                CurveCommand.command().exits(EXITS),
-                PaperCommand.command().exits(EXITS),
-                ProtocolCommand.command().exits(EXITS)))
+                RunCommand.command().exits(EXIT_STATUSES),
+                CompareCommand.command().exits(EXIT_STATUSES),
+                CurveCommand.command().exits(EXIT_STATUSES),
+                PaperCommand.command().exits(EXIT_STATUSES),
+                ProtocolCommand.command().exits(EXIT_STATUSES)))
         .common(List.of(OUTPUT, Common.JSON, Common.HELP, Common.VERSION))
         .lenient()
-        .exits(EXITS)
+        .exits(EXIT_STATUSES)
         .examples(
             "mosim run unequal --policy opportunity-cost --svg loads.svg",
             "mosim compare tides bag --tunes differential=1",
@@ -86,42 +86,42 @@ public final class Mosim {
    * @param format the default output format from MOSEY_FORMAT, or null
    * @return the exit status
    */
-  public static int run(List<String> words, String format, PrintStream out, PrintStream err) {
-    boolean json = Common.isJsonWanted(words, format);
-    ProgramFault fault;
+  public static int run(List<String> arguments, String format, PrintStream out, PrintStream err) {
+    boolean json = Common.isJsonWanted(arguments, format);
+    ProgramFault error;
     int status;
     try {
-      Parsed<SimulatorInvocation> in = Parser.parse(command(), words);
-      String asked = Help.asked(in, WIDTH);
-      if (asked != null) {
-        out.print(asked);
+      Parsed<SimulatorInvocation> parsed = Parser.parse(command(), arguments);
+      String helpText = Help.asked(parsed, HELP_WIDTH);
+      if (helpText != null) {
+        out.print(helpText);
         return 0;
       }
-      return in.command().action().applyAsInt(new SimulatorInvocation(in, json, out, err));
-    } catch (Violation broken) {
-      String message = "invariant violated " + broken.getMessage();
+      return parsed.command().action().applyAsInt(new SimulatorInvocation(parsed, json, out, err));
+    } catch (Violation violation) {
+      String message = "invariant violated " + violation.getMessage();
       String hint = "report this as a bug; include the command and the seed, which reproduce it";
-      fault = new ProgramFault("broken", message, hint);
-      status = BROKEN;
-    } catch (Failure wrong) {
-      String hint = Objects.requireNonNullElse(wrong.hint(), "run 'mosim --help' for usage");
-      fault = new ProgramFault(wrong.code(), wrong.getMessage(), hint);
-      status = wrong.exit();
+      error = new ProgramFault("broken", message, hint);
+      status = EXIT_VIOLATION;
+    } catch (Failure failure) {
+      String hint = Objects.requireNonNullElse(failure.hint(), "run 'mosim --help' for usage");
+      error = new ProgramFault(failure.code(), failure.getMessage(), hint);
+      status = failure.exit();
     }
     if (json) {
-      out.println(json(new ProgramFault.Whole(fault)));
+      out.println(toJson(new ProgramFault.Whole(error)));
     } else {
-      err.println("mosim: " + fault.message());
-      err.println("hint: " + fault.hint());
+      err.println("mosim: " + error.message());
+      err.println("hint: " + error.hint());
     }
     return status;
   }
 
-  static String json(Object value) {
+  static String toJson(Object value) {
     try {
       return Json.MAPPER.writeValueAsString(value);
-    } catch (JsonProcessingException impossible) {
-      throw new IllegalStateException(impossible);
+    } catch (JsonProcessingException e) {
+      throw new IllegalStateException(e);
     }
   }
 }

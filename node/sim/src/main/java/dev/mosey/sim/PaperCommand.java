@@ -39,16 +39,17 @@ final class PaperCommand {
         .does(PaperCommand::run);
   }
 
-  private static int run(SimulatorInvocation call) {
-    PAPERS.check("WHICH", call.in().operand());
-    long seed = call.in().number(RunCommand.SEED, 1, 0, 1L << 62);
-    if (call.in().operand().equals("gossip")) {
-      int steps = (int) call.in().number(STEPS, 100, 1, 1_000_000);
-      List<GossipTrial.Line> lines = GossipPaper.lines(steps, seed);
-      call.out()
+  private static int run(SimulatorInvocation invocation) {
+    PAPERS.check("WHICH", invocation.arguments().operand());
+    long seed = invocation.arguments().number(RunCommand.SEED, 1, 0, 1L << 62);
+    if (invocation.arguments().operand().equals("gossip")) {
+      int steps = (int) invocation.arguments().number(STEPS, 100, 1, 1_000_000);
+      List<GossipTrial.Line> lines = GossipPaper.measureAll(steps, seed);
+      invocation
+          .out()
           .print(
-              call.json()
-                  ? Mosim.json(Page.of(lines)) + "\n"
+              invocation.json()
+                  ? Mosim.toJson(Page.of(lines)) + "\n"
                   : "age of load information in gossip steps, measured over "
                       + steps
                       + " steps, seed "
@@ -59,13 +60,16 @@ final class PaperCommand {
                       + " already is on arrival\n");
       return 0;
     }
-    int scenarios = (int) call.in().number(SCENARIOS, 3_000, 1, 1_000_000);
-    int live = (int) call.in().number(LIVE, Math.min(scenarios, 100), 1, 1_000_000);
-    Map<String, List<Double>> slowdowns = OpportunityPaper.slowdowns(seed, scenarios, live);
-    call.out()
+    int scenarios = (int) invocation.arguments().number(SCENARIOS, 3_000, 1, 1_000_000);
+    int liveScenarios =
+        (int) invocation.arguments().number(LIVE, Math.min(scenarios, 100), 1, 1_000_000);
+    Map<String, List<Double>> slowdowns =
+        OpportunityPaper.slowdowns(seed, scenarios, liveScenarios);
+    invocation
+        .out()
         .print(
-            call.json()
-                ? Mosim.json(slowdowns) + "\n"
+            invocation.json()
+                ? Mosim.toJson(slowdowns) + "\n"
                 : "mean slowdown over all scenarios, starting at seed "
                     + seed
                     + "\n"

@@ -20,7 +20,7 @@ public final class PlainJob {
       Resources request,
       long graceMillis,
       long leaseMillis,
-      MoveMode move,
+      MoveMode moveMode,
       NodeLoss nodeLoss) {
     return new JobSpec(
         Kind.COMMAND,
@@ -40,7 +40,7 @@ public final class PlainJob {
         graceMillis,
         leaseMillis,
         0,
-        move,
+        moveMode,
         nodeLoss,
         false,
         List.of(),

@@ -10,7 +10,7 @@ import java.util.stream.LongStream;
 
 /** Implements {@code mosim protocol}, which tests leases, migration and recovery under faults. */
 final class ProtocolCommand {
-  private static final long UPHEAVAL_MILLIS = 60_000;
+  private static final long FAULT_PHASE_MILLIS = 60_000;
   private static final double FAULTS_PER_NODE = 1.5;
 
   private static final Option NODES =
@@ -41,47 +41,47 @@ final class ProtocolCommand {
    * @param broken the number of violated invariants; always 0, because a violation aborts the
    *     command
    */
-  record Sum(
+  record Totals(
       int nodes, long firstSeed, long seeds, long events, long ended, long restarts, int broken) {}
 
-  private static int run(SimulatorInvocation call) {
-    int nodes = (int) call.in().number(NODES, 8, 2, 10_000);
-    long seeds = call.in().number(SEEDS, 1_000, 1, 1_000_000_000);
-    long first = call.in().number(SEED, 1, 0, 1L << 62);
-    FleetConfig shape =
+  private static int run(SimulatorInvocation invocation) {
+    int nodes = (int) invocation.arguments().number(NODES, 8, 2, 10_000);
+    long seeds = invocation.arguments().number(SEEDS, 1_000, 1, 1_000_000_000);
+    long firstSeed = invocation.arguments().number(SEED, 1, 0, 1L << 62);
+    FleetConfig config =
         new FleetConfig(
             nodes,
             Math.max(1, nodes * 3 / 8),
             2,
             nodes * 3 / 2,
-            UPHEAVAL_MILLIS,
+            FAULT_PHASE_MILLIS,
             FAULTS_PER_NODE,
             SafetyRules.SAFE);
-    Sum none = new Sum(nodes, first, seeds, 0, 0, 0, 0);
-    Sum sum =
-        LongStream.range(first, first + seeds)
+    Totals emptyTotals = new Totals(nodes, firstSeed, seeds, 0, 0, 0, 0);
+    Totals totals =
+        LongStream.range(firstSeed, firstSeed + seeds)
             .parallel()
-            .mapToObj(seed -> held(Fleet.run(shape, seed)))
-            .reduce(none, ProtocolCommand::plus, ProtocolCommand::plus);
-    call.out().println(call.json() ? Mosim.json(sum) : text(sum));
+            .mapToObj(seed -> toTotalsOrThrow(Fleet.run(config, seed)))
+            .reduce(emptyTotals, ProtocolCommand::combine, ProtocolCommand::combine);
+    invocation.out().println(invocation.json() ? Mosim.toJson(totals) : format(totals));
     return 0;
   }
 
-  private static Sum held(Fleet.Result result) {
-    if (result.fault() != null) {
+  private static Totals toTotalsOrThrow(Fleet.Result result) {
+    if (result.violation() != null) {
       throw new Violation(
           "with seed "
               + result.seed()
               + ": "
-              + result.fault()
+              + result.violation()
               + "\n  "
               + String.join("\n  ", result.trace()));
     }
-    return new Sum(0, 0, 0, result.events(), result.ended(), result.restarts(), 0);
+    return new Totals(0, 0, 0, result.events(), result.finishedJobs(), result.restarts(), 0);
   }
 
-  private static Sum plus(Sum a, Sum b) {
-    return new Sum(
+  private static Totals combine(Totals a, Totals b) {
+    return new Totals(
         Math.max(a.nodes, b.nodes),
         Math.max(a.firstSeed, b.firstSeed),
         Math.max(a.seeds, b.seeds),
@@ -91,19 +91,19 @@ final class ProtocolCommand {
         0);
   }
 
-  private static String text(Sum sum) {
+  private static String format(Totals totals) {
     return """
     %,d clusters of %d nodes (seeds %d to %d): %,d events, %,d jobs finished, \
     %,d restarts and migrations
     no invariant was violated\
     """
         .formatted(
-            sum.seeds,
-            sum.nodes,
-            sum.firstSeed,
-            sum.firstSeed + sum.seeds - 1,
-            sum.events,
-            sum.ended,
-            sum.restarts);
+            totals.seeds,
+            totals.nodes,
+            totals.firstSeed,
+            totals.firstSeed + totals.seeds - 1,
+            totals.events,
+            totals.ended,
+            totals.restarts);
   }
 }

@@ -65,71 +65,73 @@ final class RunCommand {
     return names;
   }
 
-  private static int run(SimulatorInvocation call) {
-    Parsed<SimulatorInvocation> in = call.in();
-    long seed = in.number(SEED, 1, 0, Long.MAX_VALUE);
-    int nodes = (int) in.number(NODES, 16, 2, 100_000);
-    int tasks = (int) in.number(TASKS, 1_000, 1, 10_000_000);
-    String policy = in.text(POLICY, "all");
-    Map<String, String> tunes = tunes(in.text(TUNES, ""));
-    String svg = in.text(SVG);
+  private static int run(SimulatorInvocation invocation) {
+    Parsed<SimulatorInvocation> parsed = invocation.arguments();
+    long seed = parsed.number(SEED, 1, 0, Long.MAX_VALUE);
+    int nodes = (int) parsed.number(NODES, 16, 2, 100_000);
+    int tasks = (int) parsed.number(TASKS, 1_000, 1, 10_000_000);
+    String policy = parsed.text(POLICY, "all");
+    Map<String, String> tunes = parseTunes(parsed.text(TUNES, ""));
+    String svg = parsed.text(SVG);
     if (svg != null && policy.equals("all")) {
       throw Failure.usage("--svg requires a single policy", "choose one with --policy");
     }
-    Traces.Trace trace = trace(in, nodes);
-    List<SimulationResult> outcomes = new ArrayList<>();
+    Traces.Trace trace = readTrace(parsed, nodes);
+    List<SimulationResult> results = new ArrayList<>();
     for (String name : policy.equals("all") ? Simulation.POLICIES : List.of(policy)) {
-      Scenario scenario = trace == null ? scenario(in, nodes, tasks, seed) : trace.scenario();
-      Simulation.Result result = Simulation.run(scenario, name, tunes, seed);
-      outcomes.add(result.outcome());
+      Scenario scenario = trace == null ? scenario(parsed, nodes, tasks, seed) : trace.scenario();
+      Simulation.Result output = Simulation.run(scenario, name, tunes, seed);
+      results.add(output.statistics());
       if (svg != null) {
-        write(Path.of(svg), result.picture().svg());
+        write(Path.of(svg), output.heatmap().toSvg());
       }
     }
-    if (call.json()) {
-      call.out().println(Mosim.json(Page.of(outcomes)));
+    if (invocation.json()) {
+      invocation.out().println(Mosim.toJson(Page.of(results)));
     } else {
-      call.out().println(heading(outcomes.getFirst()));
-      call.out().print(table(outcomes));
-      if (trace != null && trace.leftOut() > 0) {
-        call.out().println("jobs skipped because no CPU time was recorded: " + trace.leftOut());
+      invocation.out().println(heading(results.getFirst()));
+      invocation.out().print(table(results));
+      if (trace != null && trace.skippedJobs() > 0) {
+        invocation
+            .out()
+            .println("jobs skipped because no CPU time was recorded: " + trace.skippedJobs());
       }
     }
     return 0;
   }
 
-  private static Traces.Trace trace(Parsed<SimulatorInvocation> in, int nodes) {
-    String trace = in.text(TRACE);
-    if (trace != null && !in.operands().isEmpty()) {
+  private static Traces.Trace readTrace(Parsed<SimulatorInvocation> parsed, int nodes) {
+    String traceFile = parsed.text(TRACE);
+    if (traceFile != null && !parsed.operands().isEmpty()) {
       throw Failure.usage("cannot use both --trace and a WORKLOAD argument", "omit one of them");
     }
-    return trace == null ? null : Traces.read(Path.of(trace), nodes);
+    return traceFile == null ? null : Traces.read(Path.of(traceFile), nodes);
   }
 
   private static Scenario scenario(
-      Parsed<SimulatorInvocation> in, int nodes, int tasks, long seed) {
-    String name = in.operands().isEmpty() ? "poisson" : in.operand();
+      Parsed<SimulatorInvocation> parsed, int nodes, int tasks, long seed) {
+    String name = parsed.operands().isEmpty() ? "poisson" : parsed.operand();
     WORKLOADS.check("WORKLOAD", name);
     return Workloads.of(name, nodes, tasks, seed);
   }
 
   /** Parses and validates tunes of the form {@code differential=0.5,residency=10}. */
-  static Map<String, String> tunes(String text) {
+  static Map<String, String> parseTunes(String text) {
     Map<String, String> tunes = new TreeMap<>();
-    for (String one : text.isBlank() ? new String[0] : text.split(",")) {
-      int equals = one.indexOf('=');
-      if (equals < 1) {
+    for (String assignment : text.isBlank() ? new String[0] : text.split(",")) {
+      int separatorIndex = assignment.indexOf('=');
+      if (separatorIndex < 1) {
         throw Failure.usage(
-            "invalid value '" + one + "' for --tunes: expected NAME=VALUE",
+            "invalid value '" + assignment + "' for --tunes: expected NAME=VALUE",
             "use the form --tunes differential=0.5");
       }
-      tunes.put(one.substring(0, equals), one.substring(equals + 1));
+      tunes.put(assignment.substring(0, separatorIndex), assignment.substring(separatorIndex + 1));
     }
-    Map<String, String> refused = Tunes.DEFAULTS.refusals(tunes);
-    if (!refused.isEmpty()) {
-      Map.Entry<String, String> first = refused.entrySet().iterator().next();
+    Map<String, String> errors = Tunes.DEFAULTS.validate(tunes);
+    if (!errors.isEmpty()) {
+      Map.Entry<String, String> firstError = errors.entrySet().iterator().next();
       throw Failure.usage(
-          "--tunes: " + first.getKey() + ": " + first.getValue(),
+          "--tunes: " + firstError.getKey() + ": " + firstError.getValue(),
           "run 'tune' to list the tuning parameters");
     }
     return tunes;
@@ -138,25 +140,25 @@ final class RunCommand {
   static void write(Path file, String text) {
     try {
       Files.writeString(file, text);
-    } catch (IOException failed) {
+    } catch (IOException e) {
       throw Failure.usage(
-          "cannot write " + file + ": " + failed.getClass().getSimpleName(),
+          "cannot write " + file + ": " + e.getClass().getSimpleName(),
           "specify a file in a writable directory");
     }
   }
 
-  private static String heading(SimulationResult outcome) {
-    return outcome.workload()
+  private static String heading(SimulationResult result) {
+    return result.workload()
         + ", "
-        + outcome.nodes()
+        + result.nodes()
         + " nodes, "
-        + outcome.tasks()
+        + result.tasks()
         + " tasks, seed "
-        + outcome.seed()
+        + result.seed()
         + "; slowdown = (finish - arrival) / CPU demand";
   }
 
-  private static TextTable table(List<SimulationResult> outcomes) {
+  private static TextTable table(List<SimulationResult> results) {
     TextTable table =
         new TextTable(
             "policy",
@@ -171,20 +173,20 @@ final class RunCommand {
             "realised s",
             "age s",
             "max s");
-    for (SimulationResult one : outcomes) {
+    for (SimulationResult result : results) {
       table.add(
-          one.policy(),
-          one.meanSlowdown(),
-          one.medianSlowdown(),
-          one.p95Slowdown(),
-          one.makespanSeconds(),
-          one.movesPerTask(),
-          100 * one.cameBack(),
-          100 * one.cameBackSoon(),
-          one.predictedGainSeconds(),
-          one.realisedGainSeconds(),
-          one.reportAgeMeanSeconds(),
-          one.reportAgeMaxSeconds());
+          result.policy(),
+          result.meanSlowdown(),
+          result.medianSlowdown(),
+          result.p95Slowdown(),
+          result.makespanSeconds(),
+          result.movesPerTask(),
+          100 * result.cameBack(),
+          100 * result.cameBackSoon(),
+          result.predictedGainSeconds(),
+          result.realisedGainSeconds(),
+          result.reportAgeMeanSeconds(),
+          result.reportAgeMaxSeconds());
     }
     return table;
   }

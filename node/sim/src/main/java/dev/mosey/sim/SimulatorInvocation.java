@@ -6,10 +6,10 @@ import java.io.PrintStream;
 /**
  * The arguments and output streams of one {@code mosim} invocation.
  *
- * @param in the parsed command line
+ * @param arguments the parsed command line
  * @param json true to print JSON
  * @param out the stream for results
  * @param err the stream for diagnostics
  */
 record SimulatorInvocation(
-    Parsed<SimulatorInvocation> in, boolean json, PrintStream out, PrintStream err) {}
+    Parsed<SimulatorInvocation> arguments, boolean json, PrintStream out, PrintStream err) {}

@@ -22,14 +22,14 @@ class MosimTest {
   private final ByteArrayOutputStream out = new ByteArrayOutputStream();
   private final ByteArrayOutputStream err = new ByteArrayOutputStream();
 
-  private int run(String... words) {
-    return run(null, words);
+  private int run(String... arguments) {
+    return run(null, arguments);
   }
 
-  private int run(String usual, String[] words) {
+  private int run(String defaultFormat, String[] arguments) {
     return Mosim.run(
-        List.of(words),
-        usual,
+        List.of(arguments),
+        defaultFormat,
         new PrintStream(out, true, StandardCharsets.UTF_8),
         new PrintStream(err, true, StandardCharsets.UTF_8));
   }
@@ -42,20 +42,20 @@ class MosimTest {
     "--json protocol --seeds 1, wide",
     "protocol --seeds 1, json",
   })
-  void printsJsonWhereThatIsTypedOrTheUsualFormatOfAllTools(String line, String usual)
+  void printsJsonWhenSelectedByOptionOrDefault(String line, String defaultFormat)
       throws IOException {
-    assertThat(run(usual, line.split(" "))).isZero();
+    assertThat(run(defaultFormat, line.split(" "))).isZero();
     assertThat(new ObjectMapper().readTree(out.toByteArray()).get("broken").asInt()).isZero();
   }
 
   @Test
-  void whatIsTypedWinsOverTheUsualFormat() {
+  void outputOptionOverridesDefaultFormat() {
     assertThat(run("json", "protocol --seeds 1 -o table".split(" "))).isZero();
     assertThat(out.toString(StandardCharsets.UTF_8)).endsWith("no invariant was violated\n");
   }
 
   @Test
-  void anErrorIsJsonWhereTheResultWouldBe() {
+  void printsJsonErrorToStdout() {
     assertThat(run("run", "--json", "--fast")).isEqualTo(2);
     assertThat(out.toString(StandardCharsets.UTF_8))
         .isEqualTo(
@@ -89,7 +89,7 @@ class MosimTest {
     "protocol fast, unexpected argument 'fast'",
     "protocol --nodes 1, expected an integer from 2",
   })
-  void wrongUsageGetsOneLineAndAHint(String line, String message) {
+  void usageErrorPrintsMessageAndHint(String line, String message) {
     assertThat(run(line.split(" "))).isEqualTo(2);
     assertThat(out.size()).isZero();
     assertThat(err.toString(StandardCharsets.UTF_8).lines())
@@ -110,7 +110,7 @@ class MosimTest {
   }
 
   @Test
-  void simulatesTheProtocolOfWholeClustersAndCountsWhatHappened() throws IOException {
+  void protocolSimulationReportsCounts() throws IOException {
     assertThat(run("protocol", "--nodes", "6", "--seeds", "20", "-o", "json")).isZero();
     JsonNode json = new ObjectMapper().readTree(out.toByteArray());
     assertThat(json.get("broken").asInt()).isZero();
@@ -119,7 +119,7 @@ class MosimTest {
   }
 
   @Test
-  void printsFiguresAsJsonWithTheirSeed() throws IOException {
+  void printsStatisticsAndSeedAsJson() throws IOException {
     assertThat(run("run", "bursty", "--tasks", "60", "--seed", "5", "-o", "json")).isZero();
     JsonNode json = new ObjectMapper().readTree(out.toByteArray());
     assertThat(json.get("items")).hasSize(6);
@@ -128,30 +128,30 @@ class MosimTest {
   }
 
   @Test
-  void failsWhenABalancerIsWorseThanTheBestBaseline() {
-    String compare =
+  void failsWhenPolicyIsWorseThanBestBaseline() {
+    String commandLine =
         "compare heavy-memory --nodes 8 --tasks 60 --seeds 5 --check opportunity-cost"
             + " --policies opportunity-cost,static,random,round-robin";
-    assertThat(run(compare.split(" "))).isZero();
+    assertThat(run(commandLine.split(" "))).isZero();
     assertThat(out.toString(StandardCharsets.UTF_8)).doesNotContain("%!").contains("%*");
     assertThat(err.size()).isZero();
-    String fleeing = " --tunes memory-low=80,memory-high=95,cost.setup=100,residency=0";
-    assertThat(run((compare + fleeing).split(" "))).isEqualTo(1);
+    String harmfulTunes = " --tunes memory-low=80,memory-high=95,cost.setup=100,residency=0";
+    assertThat(run((commandLine + harmfulTunes).split(" "))).isEqualTo(1);
     assertThat(out.toString(StandardCharsets.UTF_8)).contains("%!");
     assertThat(err.toString(StandardCharsets.UTF_8))
         .startsWith("mosim: opportunity-cost is significantly worse than static on heavy-memory");
   }
 
   @Test
-  void oneSeedProvesNothing() {
+  void singleSeedIsNeverSignificant() {
     assertThat(run("compare unequal --tasks 60 --seeds 1".split(" "))).isZero();
     assertThat(out.toString(StandardCharsets.UTF_8).lines().skip(2))
         .noneMatch(line -> line.contains("%*") || line.contains("%!"));
   }
 
   @Test
-  void drawsATuneAgainstMakespanAndMoves(@TempDir Path folder) throws IOException {
-    Path svg = folder.resolve("curve.svg");
+  void plotsTuneAgainstMakespanAndMigrations(@TempDir Path directory) throws IOException {
+    Path svg = directory.resolve("curve.svg");
     String line = "curve tides bursty --values 0,8 --tasks 200 --seeds 3 -o json --svg " + svg;
     assertThat(run(line.split(" "))).isZero();
     JsonNode points = new ObjectMapper().readTree(out.toByteArray()).get("items");
@@ -168,8 +168,8 @@ class MosimTest {
   }
 
   @Test
-  void replaysATraceAndNamesTheLineThatIsWrong(@TempDir Path folder) throws IOException {
-    Path trace = folder.resolve("day.jsonl");
+  void replaysTraceAndReportsInvalidLine(@TempDir Path directory) throws IOException {
+    Path trace = directory.resolve("day.jsonl");
     Files.writeString(
         trace,
         """
@@ -187,12 +187,12 @@ class MosimTest {
 
   /** The history comes from a real two-node cluster: an array, a failed job and a cancelled job. */
   @Test
-  void replaysTheHistoryOfARealCluster(@TempDir Path folder) throws IOException {
-    Path day = folder.resolve("history.csv");
-    try (InputStream recorded = MosimTest.class.getResourceAsStream("history.csv")) {
-      Files.copy(Objects.requireNonNull(recorded), day);
+  void replaysHistoryOfRealCluster(@TempDir Path directory) throws IOException {
+    Path historyFile = directory.resolve("history.csv");
+    try (InputStream in = MosimTest.class.getResourceAsStream("history.csv")) {
+      Files.copy(Objects.requireNonNull(in), historyFile);
     }
-    assertThat(run("run", "--trace", day.toString(), "--policy", "oracle")).isZero();
+    assertThat(run("run", "--trace", historyFile.toString(), "--policy", "oracle")).isZero();
     assertThat(out.toString(StandardCharsets.UTF_8))
         .contains("2 nodes, 7 tasks")
         .as("the last long task was submitted 2.517 s after the first and used 1.741 " + "s")
@@ -200,8 +200,8 @@ class MosimTest {
         .contains("no CPU time was recorded: 1\n");
     out.reset();
     String machines = "{\"machine\": \"gamma\", \"speed\": 2}\n";
-    Files.writeString(day, machines + Files.readString(day));
-    assertThat(run("run", "--trace", day.toString(), "--policy", "oracle")).isZero();
+    Files.writeString(historyFile, machines + Files.readString(historyFile));
+    assertThat(run("run", "--trace", historyFile.toString(), "--policy", "oracle")).isZero();
     assertThat(out.toString(StandardCharsets.UTF_8)).contains("3 nodes, 7 tasks");
   }
 
@@ -214,12 +214,13 @@ class MosimTest {
         "a.1,alpha,2026-11-23T03:40:51Z|3 fields, but the header has 4",
         "\"a.1,alpha|unterminated quoted field",
       })
-  void namesTheLineOfAHistoryThatIsWrong(String line, String message, @TempDir Path folder)
+  void reportsInvalidHistoryLine(String line, String message, @TempDir Path directory)
       throws IOException {
-    Path day = folder.resolve("history.csv");
-    String good = "a.0,alpha,2026-11-23T03:40:50Z,1.5";
-    Files.writeString(day, "id,home,submitted,cpu_seconds\n" + good + "\n" + line + "\n");
-    assertThat(run("run", "--trace", day.toString())).isEqualTo(2);
+    Path historyFile = directory.resolve("history.csv");
+    String validLine = "a.0,alpha,2026-11-23T03:40:50Z,1.5";
+    Files.writeString(
+        historyFile, "id,home,submitted,cpu_seconds\n" + validLine + "\n" + line + "\n");
+    assertThat(run("run", "--trace", historyFile.toString())).isEqualTo(2);
     assertThat(err.toString(StandardCharsets.UTF_8)).contains("line 3: " + message);
   }
 }

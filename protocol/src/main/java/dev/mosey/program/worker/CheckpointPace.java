@@ -15,24 +15,24 @@ package dev.mosey.program.worker;
 public final class CheckpointPace {
   private static final double NANOS_PER_MILLI = 1e6;
 
-  private final double leastNanos;
-  private final double lossNanos;
+  private final double minIntervalNanos;
+  private final double mtbfNanos;
   private double costNanos = -1;
 
   /**
    * Creates an instance without cost samples.
    *
-   * @param leastMillis the minimum and initial interval; 0 disables checkpoints
-   * @param lossMillis the mean time between machine failures; 0 always selects the minimum interval
+   * @param minIntervalMillis the minimum and initial interval; 0 disables checkpoints
+   * @param mtbfMillis the mean time between machine failures; 0 always selects the minimum interval
    */
-  public CheckpointPace(long leastMillis, long lossMillis) {
-    this.leastNanos = leastMillis * NANOS_PER_MILLI;
-    this.lossNanos = lossMillis * NANOS_PER_MILLI;
+  public CheckpointPace(long minIntervalMillis, long mtbfMillis) {
+    this.minIntervalNanos = minIntervalMillis * NANOS_PER_MILLI;
+    this.mtbfNanos = mtbfMillis * NANOS_PER_MILLI;
   }
 
   /** True if periodic checkpoints are enabled. */
   public boolean isOn() {
-    return leastNanos > 0;
+    return minIntervalNanos > 0;
   }
 
   /** Records how long a checkpoint paused the program. */
@@ -42,23 +42,26 @@ public final class CheckpointPace {
 
   /** Returns the time from the end of one checkpoint to the start of the next. */
   public long intervalNanos() {
-    boolean known = costNanos >= 0 && lossNanos > 0;
-    return (long) (known ? Math.max(leastNanos, optimum(costNanos, lossNanos)) : leastNanos);
+    boolean canEstimate = costNanos >= 0 && mtbfNanos > 0;
+    return (long)
+        (canEstimate
+            ? Math.max(minIntervalNanos, optimalInterval(costNanos, mtbfNanos))
+            : minIntervalNanos);
   }
 
   /**
    * Computes Daly's estimate. All times are in the same unit.
    *
    * @param cost the duration of a checkpoint; not negative
-   * @param loss the mean time between failures; positive
-   * @return the work time between checkpoints, which equals {@code loss} if a checkpoint costs at
+   * @param mtbf the mean time between failures; positive
+   * @return the work time between checkpoints, which equals {@code mtbf} if a checkpoint costs at
    *     least twice that
    */
-  static double optimum(double cost, double loss) {
-    if (cost >= 2 * loss) {
-      return loss;
+  static double optimalInterval(double cost, double mtbf) {
+    if (cost >= 2 * mtbf) {
+      return mtbf;
     }
-    double part = cost / (2 * loss);
-    return Math.sqrt(2 * cost * loss) * (1 + Math.sqrt(part) / 3 + part / 9) - cost;
+    double ratio = cost / (2 * mtbf);
+    return Math.sqrt(2 * cost * mtbf) * (1 + Math.sqrt(ratio) / 3 + ratio / 9) - cost;
   }
 }

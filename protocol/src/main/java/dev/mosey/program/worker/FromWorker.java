@@ -53,28 +53,28 @@ public sealed interface FromWorker {
         case Started ignored -> out.writeByte('s');
         case Progress progress -> {
           out.writeByte('p');
-          Task.text(out, progress.line());
+          Task.writeString(out, progress.line());
         }
-        case Packed packed -> {
+        case Packed checkpoint -> {
           out.writeByte('i');
-          out.writeInt(packed.request());
-          out.writeInt(packed.bytes() == null ? -1 : packed.bytes().length);
-          if (packed.bytes() != null) {
-            out.write(packed.bytes());
+          out.writeInt(checkpoint.request());
+          out.writeInt(checkpoint.bytes() == null ? -1 : checkpoint.bytes().length);
+          if (checkpoint.bytes() != null) {
+            out.write(checkpoint.bytes());
           }
-          Task.text(out, packed.path());
-          out.writeLong(packed.stdout());
-          out.writeLong(packed.stderr());
-          out.writeLong(packed.micros());
+          Task.writeString(out, checkpoint.path());
+          out.writeLong(checkpoint.stdout());
+          out.writeLong(checkpoint.stderr());
+          out.writeLong(checkpoint.micros());
         }
-        case NotPacked failed -> {
+        case NotPacked failure -> {
           out.writeByte('n');
-          out.writeInt(failed.request());
-          Task.text(out, failed.why());
+          out.writeInt(failure.request());
+          Task.writeString(out, failure.why());
         }
       }
-    } catch (IOException impossible) {
-      throw new IllegalStateException(impossible);
+    } catch (IOException e) {
+      throw new IllegalStateException(e);
     }
     byte[] frame = bytes.toByteArray();
     ByteBuffer.wrap(frame).putInt(0, frame.length - Integer.BYTES);
@@ -93,8 +93,8 @@ public sealed interface FromWorker {
      */
     public List<FromWorker> take(byte[] bytes) throws IOException {
       pending.write(bytes);
-      byte[] all = pending.toByteArray();
-      ByteBuffer buffer = ByteBuffer.wrap(all);
+      byte[] bufferedBytes = pending.toByteArray();
+      ByteBuffer buffer = ByteBuffer.wrap(bufferedBytes);
       List<FromWorker> frames = new ArrayList<>();
       while (buffer.remaining() >= Integer.BYTES) {
         int length = buffer.getInt(buffer.position());
@@ -104,30 +104,31 @@ public sealed interface FromWorker {
         if (buffer.remaining() < Integer.BYTES + length) {
           break;
         }
-        int from = buffer.position() + Integer.BYTES;
-        frames.add(parse(new DataInputStream(new ByteArrayInputStream(all, from, length))));
-        buffer.position(from + length);
+        int offset = buffer.position() + Integer.BYTES;
+        frames.add(
+            parse(new DataInputStream(new ByteArrayInputStream(bufferedBytes, offset, length))));
+        buffer.position(offset + length);
       }
       pending.reset();
-      pending.write(all, buffer.position(), buffer.remaining());
+      pending.write(bufferedBytes, buffer.position(), buffer.remaining());
       return frames;
     }
 
     private static FromWorker parse(DataInputStream in) throws IOException {
-      byte kind = in.readByte();
-      return switch (kind) {
+      byte type = in.readByte();
+      return switch (type) {
         case 'r' -> new Ready();
         case 's' -> new Started();
-        case 'p' -> new Progress(Task.text(in));
+        case 'p' -> new Progress(Task.readString(in));
         case 'i' -> {
           int request = in.readInt();
           int length = in.readInt();
           byte[] bytes = length < 0 ? null : in.readNBytes(length);
           yield new Packed(
-              request, bytes, Task.text(in), in.readLong(), in.readLong(), in.readLong());
+              request, bytes, Task.readString(in), in.readLong(), in.readLong(), in.readLong());
         }
-        case 'n' -> new NotPacked(in.readInt(), Task.text(in));
-        default -> throw new IOException("unknown frame type " + kind);
+        case 'n' -> new NotPacked(in.readInt(), Task.readString(in));
+        default -> throw new IOException("unknown frame type " + type);
       };
     }
   }

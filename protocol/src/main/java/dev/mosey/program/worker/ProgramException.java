@@ -12,8 +12,8 @@ public final class ProgramException extends Exception {
   /**
    * Creates an exception with exit status 1 for an error in the program itself, or 126 otherwise.
    */
-  public ProgramException(int status, String line) {
-    super(line);
+  public ProgramException(int status, String message) {
+    super(message);
     this.status = status;
   }
 

@@ -15,7 +15,7 @@ import java.io.InputStream;
  */
 final class StateFactory extends CBORFactory {
   private static final long serialVersionUID = 1L;
-  private static final int PIECE_BYTES = 64 * 1024;
+  private static final int CHUNK_BYTES = 64 * 1024;
 
   StateFactory() {
     super(
@@ -29,11 +29,11 @@ final class StateFactory extends CBORFactory {
 
   @Override
   protected CBORParser _createParser(InputStream in, IOContext context) throws IOException {
-    return new InPlace(this, in, context);
+    return new InPlaceParser(this, in, context);
   }
 
-  private static final class InPlace extends CBORParser {
-    InPlace(StateFactory factory, InputStream in, IOContext context) {
+  private static final class InPlaceParser extends CBORParser {
+    InPlaceParser(StateFactory factory, InputStream in, IOContext context) {
       super(
           context,
           factory._parserFeatures,
@@ -50,17 +50,17 @@ final class StateFactory extends CBORFactory {
     @Override
     protected byte[] _finishLongContiguousBytes(int length) throws IOException {
       byte[] bytes = new byte[length];
-      int here = Math.min(length, _inputEnd - _inputPtr);
-      System.arraycopy(_inputBuffer, _inputPtr, bytes, 0, here);
-      _inputPtr += here;
-      while (here < length) {
+      int offset = Math.min(length, _inputEnd - _inputPtr);
+      System.arraycopy(_inputBuffer, _inputPtr, bytes, 0, offset);
+      _inputPtr += offset;
+      while (offset < length) {
         // Read in chunks, because the JDK allocates a temporary buffer as large as the request.
-        int read = _inputStream.read(bytes, here, Math.min(length - here, PIECE_BYTES));
-        if (read < 0) {
-          _reportIncompleteBinaryRead(length, here);
+        int count = _inputStream.read(bytes, offset, Math.min(length - offset, CHUNK_BYTES));
+        if (count < 0) {
+          _reportIncompleteBinaryRead(length, offset);
         }
-        _currInputProcessed += read;
-        here += read;
+        _currInputProcessed += count;
+        offset += count;
       }
       return bytes;
     }

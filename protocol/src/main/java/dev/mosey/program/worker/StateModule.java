@@ -19,24 +19,26 @@ final class StateModule extends SimpleModule {
 
   StateModule() {
     super("state");
-    setSerializerModifier(new Refusing());
+    setSerializerModifier(new JdkBeanGuard());
   }
 
-  private static final class Refusing extends BeanSerializerModifier {
+  private static final class JdkBeanGuard extends BeanSerializerModifier {
     private static final long serialVersionUID = 1L;
 
     @Override
     public JsonSerializer<?> modifySerializer(
         SerializationConfig config, BeanDescription description, JsonSerializer<?> serializer) {
       Class<?> type = description.getBeanClass();
-      boolean ofTheJdk = type.getClassLoader() == null || type.getModule().isNamed();
-      return serializer instanceof BeanSerializerBase && ofTheJdk ? new Refusal() : serializer;
+      boolean isJdkClass = type.getClassLoader() == null || type.getModule().isNamed();
+      return serializer instanceof BeanSerializerBase && isJdkClass
+          ? new FailingSerializer()
+          : serializer;
     }
   }
 
-  private static final class Refusal extends JsonSerializer<Object> {
+  private static final class FailingSerializer extends JsonSerializer<Object> {
     @Override
-    public void serialize(Object value, JsonGenerator to, SerializerProvider provider)
+    public void serialize(Object value, JsonGenerator generator, SerializerProvider provider)
         throws IOException {
       String type = value.getClass().getName();
       provider.reportBadDefinition(

@@ -35,7 +35,7 @@ public final class Stepper<S> implements AutoCloseable {
   public static final String FORMAT = "java/1";
 
   /** The CBOR encoding of an empty object. */
-  private static final byte[] EMPTY = {(byte) 0xA0};
+  private static final byte[] EMPTY_OBJECT = {(byte) 0xA0};
 
   private final URLClassLoader loader;
   private final Program<S> program;
@@ -65,7 +65,7 @@ public final class Stepper<S> implements AutoCloseable {
       throw new ProgramException(126, "cannot read the jar: " + e.getMessage());
     }
     try {
-      Program<?> program = instance(loader, className);
+      Program<?> program = instantiate(loader, className);
       return new Stepper<>(loader, program, context);
     } catch (ProgramException e) {
       closeQuietly(loader);
@@ -74,37 +74,39 @@ public final class Stepper<S> implements AutoCloseable {
   }
 
   /** Creates the mapper lazily, because most programs finish before their first checkpoint. */
-  private ObjectMapper ownMapper() {
+  private ObjectMapper lazyMapper() {
     if (mapper == null) {
-      mapper = mapper();
+      mapper = createMapper();
     }
     return mapper;
   }
 
-  boolean isOf(String name) {
+  boolean hasClassName(String name) {
     return className.equals(name);
   }
 
   /** Warms up the state's serializers, to shorten the first {@link #resume} and {@link #pack}. */
-  void prepare() {
+  void warmUp() {
     try {
-      S empty = ownMapper().readValue(new ByteArrayInputStream(EMPTY), program.stateType());
-      ownMapper().writeValueAsBytes(empty);
-    } catch (IOException | RuntimeException refusesToBeEmpty) {
+      S empty = lazyMapper().readValue(new ByteArrayInputStream(EMPTY_OBJECT), program.stateType());
+      lazyMapper().writeValueAsBytes(empty);
+    } catch (IOException | RuntimeException ignored) {
       // The state type may reject an empty object; the warm-up has still had its effect.
     }
   }
 
   /** Creates the mapper that reads and writes states. */
-  static ObjectMapper mapper() {
+  static ObjectMapper createMapper() {
     return new ObjectMapper(new StateFactory())
         .registerModules(new Jdk8Module(), new JavaTimeModule(), new StateModule());
   }
 
-  private static Program<?> instance(ClassLoader loader, String className) throws ProgramException {
+  private static Program<?> instantiate(ClassLoader loader, String className)
+      throws ProgramException {
     try {
-      Object made = Class.forName(className, true, loader).getDeclaredConstructor().newInstance();
-      if (made instanceof Program<?> program) {
+      Object instance =
+          Class.forName(className, true, loader).getDeclaredConstructor().newInstance();
+      if (instance instanceof Program<?> program) {
         return program;
       }
       throw new ProgramException(
@@ -115,7 +117,7 @@ public final class Stepper<S> implements AutoCloseable {
       throw new ProgramException(
           126, "class " + className + " must be public and have a public no-argument constructor");
     } catch (ReflectiveOperationException | LinkageError e) {
-      throw new ProgramException(126, "cannot load class " + className + ": " + reason(e));
+      throw new ProgramException(126, "cannot load class " + className + ": " + describe(e));
     }
   }
 
@@ -141,14 +143,14 @@ public final class Stepper<S> implements AutoCloseable {
     try {
       DataInputStream in = new DataInputStream(image);
       String format = in.readUTF();
-      String of = in.readUTF();
-      if (!format.equals(FORMAT) || !of.equals(className)) {
+      String imageClassName = in.readUTF();
+      if (!format.equals(FORMAT) || !imageClassName.equals(className)) {
         throw new ProgramException(
             126,
             "the checkpoint has format "
                 + format
                 + " and class "
-                + of
+                + imageClassName
                 + "; expected format "
                 + FORMAT
                 + " and class "
@@ -156,10 +158,10 @@ public final class Stepper<S> implements AutoCloseable {
       }
       // Release the old state first, because both may not fit in memory.
       state = null;
-      state = ownMapper().readValue(image, program.stateType());
+      state = lazyMapper().readValue(image, program.stateType());
     } catch (IOException e) {
       throw new ProgramException(
-          126, "cannot restore the state of " + className + ": " + reason(e));
+          126, "cannot restore the state of " + className + ": " + describe(e));
     }
   }
 
@@ -192,45 +194,46 @@ public final class Stepper<S> implements AutoCloseable {
     out.writeUTF(FORMAT);
     out.writeUTF(className);
     try {
-      ownMapper()
+      lazyMapper()
           .writer()
           .without(JsonGenerator.Feature.AUTO_CLOSE_TARGET)
           .writeValue((OutputStream) out, state);
     } catch (JsonProcessingException e) {
       throw new ProgramException(
-          1, "cannot serialize the state " + state.getClass().getName() + ": " + reason(e));
+          1, "cannot serialize the state " + state.getClass().getName() + ": " + describe(e));
     }
     out.flush();
   }
 
   /** Formats the stack trace of a program's exception, without Mosey's own frames. */
-  public static String trace(Throwable thrown) {
-    String own = Stepper.class.getPackageName();
-    for (Throwable each = thrown; each != null; each = each.getCause()) {
-      StackTraceElement[] frames = each.getStackTrace();
-      int kept = 0;
-      while (kept < frames.length && !frames[kept].getClassName().startsWith(own)) {
-        kept++;
+  public static String trace(Throwable error) {
+    String workerPackage = Stepper.class.getPackageName();
+    for (Throwable cause = error; cause != null; cause = cause.getCause()) {
+      StackTraceElement[] frames = cause.getStackTrace();
+      int frameCount = 0;
+      while (frameCount < frames.length
+          && !frames[frameCount].getClassName().startsWith(workerPackage)) {
+        frameCount++;
       }
-      each.setStackTrace(Arrays.copyOf(frames, kept));
+      cause.setStackTrace(Arrays.copyOf(frames, frameCount));
     }
     StringWriter text = new StringWriter();
-    thrown.printStackTrace(new PrintWriter(text));
+    error.printStackTrace(new PrintWriter(text));
     return text.toString();
   }
 
   /** Describes a failure in one line, without Jackson's source location. */
-  private static String reason(Throwable failure) {
-    String said =
+  private static String describe(Throwable failure) {
+    String jacksonMessage =
         failure instanceof JsonProcessingException json ? json.getOriginalMessage() : null;
-    String text = said != null ? said : String.valueOf(failure.getMessage());
+    String text = jacksonMessage != null ? jacksonMessage : String.valueOf(failure.getMessage());
     String path =
         failure instanceof JsonMappingException mapping && !mapping.getPath().isEmpty()
             ? " (at " + mapping.getPathReference() + ")"
             : "";
-    String kind =
+    String prefix =
         failure instanceof JsonProcessingException ? "" : failure.getClass().getSimpleName() + ": ";
-    return (kind + text + path).replaceAll("\\s*\\R\\s*", " ");
+    return (prefix + text + path).replaceAll("\\s*\\R\\s*", " ");
   }
 
   @Override

@@ -49,7 +49,7 @@ public record Task(
   void write(DataOutput out) throws IOException {
     out.writeUTF(id);
     out.writeInt(task);
-    text(out, entry);
+    writeString(out, entry);
     out.writeUTF(host);
     out.writeInt(incarnation);
     out.writeInt(resources.amounts().size());
@@ -57,14 +57,14 @@ public record Task(
       out.writeUTF(amount.getKey());
       out.writeDouble(amount.getValue());
     }
-    text(out, jar);
-    text(out, className);
+    writeString(out, jar);
+    writeString(out, className);
     out.writeInt(arguments.size());
     for (String argument : arguments) {
-      text(out, argument);
+      writeString(out, argument);
     }
-    text(out, state);
-    text(out, scratch);
+    writeString(out, state);
+    writeString(out, scratch);
     out.writeLong(checkpointMillis);
     out.writeLong(lossMillis);
   }
@@ -72,18 +72,18 @@ public record Task(
   static Task read(DataInput in) throws IOException {
     String id = in.readUTF();
     int task = in.readInt();
-    String entry = text(in);
+    String entry = readString(in);
     String host = in.readUTF();
     int incarnation = in.readInt();
     Map<String, Double> amounts = new TreeMap<>();
-    for (int left = in.readInt(); left > 0; left--) {
+    for (int remaining = in.readInt(); remaining > 0; remaining--) {
       amounts.put(in.readUTF(), in.readDouble());
     }
-    String jar = text(in);
-    String className = text(in);
+    String jar = readString(in);
+    String className = readString(in);
     List<String> arguments = new ArrayList<>();
-    for (int left = in.readInt(); left > 0; left--) {
-      arguments.add(text(in));
+    for (int remaining = in.readInt(); remaining > 0; remaining--) {
+      arguments.add(readString(in));
     }
     return new Task(
         id,
@@ -95,14 +95,14 @@ public record Task(
         jar,
         className,
         arguments,
-        text(in),
-        text(in),
+        readString(in),
+        readString(in),
         in.readLong(),
         in.readLong());
   }
 
   /** Writes a nullable string of any length; {@code writeUTF} is limited to 64 KiB. */
-  static void text(DataOutput out, String text) throws IOException {
+  static void writeString(DataOutput out, String text) throws IOException {
     if (text == null) {
       out.writeInt(-1);
       return;
@@ -112,7 +112,7 @@ public record Task(
     out.write(bytes);
   }
 
-  static String text(DataInput in) throws IOException {
+  static String readString(DataInput in) throws IOException {
     int length = in.readInt();
     if (length < 0) {
       return null;

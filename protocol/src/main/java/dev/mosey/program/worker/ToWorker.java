@@ -40,9 +40,9 @@ public sealed interface ToWorker {
           out.writeByte('R');
           run.task().write(out);
         }
-        case ReadAhead ahead -> {
+        case ReadAhead readAhead -> {
           out.writeByte('A');
-          out.writeUTF(ahead.image());
+          out.writeUTF(readAhead.image());
         }
         case Pack pack -> {
           out.writeByte('P');
@@ -51,8 +51,8 @@ public sealed interface ToWorker {
         }
         case Continue ignored -> out.writeByte('C');
       }
-    } catch (IOException impossible) {
-      throw new IllegalStateException(impossible);
+    } catch (IOException e) {
+      throw new IllegalStateException(e);
     }
     return bytes.toByteArray();
   }
@@ -63,13 +63,13 @@ public sealed interface ToWorker {
    * @throws IOException if the pipe is closed or the frame is malformed
    */
   static ToWorker read(DataInputStream in) throws IOException {
-    byte kind = in.readByte();
-    return switch (kind) {
+    byte type = in.readByte();
+    return switch (type) {
       case 'R' -> new Run(Task.read(in));
       case 'A' -> new ReadAhead(in.readUTF());
       case 'P' -> new Pack(in.readInt(), in.readBoolean());
       case 'C' -> new Continue();
-      default -> throw new IOException("unknown frame type " + kind);
+      default -> throw new IOException("unknown frame type " + type);
     };
   }
 }

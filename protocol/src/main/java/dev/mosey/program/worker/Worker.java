@@ -38,30 +38,30 @@ public final class Worker {
   private static final long NANOS_PER_MILLI = 1_000_000;
 
   /** The minimum interval between progress messages to the daemon. */
-  private static final long PROGRESS_NANOS = 200 * NANOS_PER_MILLI;
+  private static final long PROGRESS_INTERVAL_NANOS = 200 * NANOS_PER_MILLI;
 
   private final OutputStream control;
-  private final LinkedBlockingQueue<ToWorker> wishes = new LinkedBlockingQueue<>();
-  private final Counted out;
-  private final Counted err;
+  private final LinkedBlockingQueue<ToWorker> requests = new LinkedBlockingQueue<>();
+  private final CountingOutputStream out;
+  private final CountingOutputStream err;
   private Task task;
-  private Stepper<?> prepared;
-  private String preparedJar;
+  private Stepper<?> preloadedStepper;
+  private String preloadedJar;
 
   /** The path of the image that the preloaded program has already restored, or null. */
-  private String readAhead;
+  private String preloadedImage;
 
-  private String saidProgress;
+  private String reportedProgress;
   private String progress;
-  private long progressAtNanos;
+  private long lastProgressNanos;
   private CheckpointPace pace;
-  private long checkpointAtNanos;
-  private boolean warned;
+  private long nextCheckpointNanos;
+  private boolean checkpointWarningPrinted;
 
   private Worker(OutputStream control) {
     this.control = control;
-    this.out = new Counted(new FileOutputStream(FileDescriptor.out));
-    this.err = new Counted(new FileOutputStream(FileDescriptor.err));
+    this.out = new CountingOutputStream(new FileOutputStream(FileDescriptor.out));
+    this.err = new CountingOutputStream(new FileOutputStream(FileDescriptor.err));
   }
 
   /**
@@ -72,25 +72,25 @@ public final class Worker {
    *     a class data archive and exit
    */
   public static void main(String[] arguments) throws IOException {
-    String how = arguments.length == 0 ? "" : arguments[0];
-    if (how.equals(TRAIN)) {
-      Warming.run();
+    String mode = arguments.length == 0 ? "" : arguments[0];
+    if (mode.equals(TRAIN)) {
+      WorkerWarmup.run();
       return;
     }
     Worker worker = new Worker(new FileOutputStream("/proc/self/fd/4"));
     System.setOut(new PrintStream(worker.out, false, StandardCharsets.UTF_8));
     System.setErr(new PrintStream(worker.err, true, StandardCharsets.UTF_8));
-    if (how.equals(IDLE)) {
-      Warming.run();
-      worker.prepare(arguments[1], arguments[2]);
+    if (mode.equals(IDLE)) {
+      WorkerWarmup.run();
+      worker.preloadProgram(arguments[1], arguments[2]);
     }
-    Thread listener = new Thread(worker::listen, "control");
+    Thread listener = new Thread(worker::readRequests, "control");
     listener.setDaemon(true);
     listener.start();
-    if (!how.equals(IDLE)) {
-      Warming.later();
+    if (!mode.equals(IDLE)) {
+      WorkerWarmup.runInBackground();
     }
-    worker.say(new FromWorker.Ready());
+    worker.send(new FromWorker.Ready());
     int status = worker.run();
     System.out.flush();
     System.err.flush();
@@ -102,33 +102,37 @@ public final class Worker {
    * Preloads the program. A failure is ignored, because it recurs and is reported when the task
    * starts. Output from class initialization is held back and becomes part of the task's output.
    */
-  private void prepare(String jar, String className) {
+  private void preloadProgram(String jar, String className) {
     out.hold();
     err.hold();
     try {
-      prepared = Stepper.load(Path.of(jar), className, new Outside());
-      prepared.prepare();
-      preparedJar = jar;
-    } catch (Throwable toldWhenItIsToRun) {
-      prepared = null;
+      preloadedStepper = Stepper.load(Path.of(jar), className, new WorkerContext());
+      preloadedStepper.warmUp();
+      preloadedJar = jar;
+    } catch (Throwable e) {
+      preloadedStepper = null;
     }
   }
 
-  private Stepper<?> stepper() throws ProgramException, IOException {
-    boolean same =
-        prepared != null && task.jar().equals(preparedJar) && prepared.isOf(task.className());
-    out.release(same);
-    err.release(same);
-    return same ? prepared : Stepper.load(Path.of(task.jar()), task.className(), new Outside());
+  private Stepper<?> loadStepper() throws ProgramException, IOException {
+    boolean usePreloaded =
+        preloadedStepper != null
+            && task.jar().equals(preloadedJar)
+            && preloadedStepper.hasClassName(task.className());
+    out.release(usePreloaded);
+    err.release(usePreloaded);
+    return usePreloaded
+        ? preloadedStepper
+        : Stepper.load(Path.of(task.jar()), task.className(), new WorkerContext());
   }
 
-  private void listen() {
+  private void readRequests() {
     try (InputStream pipe = new FileInputStream("/proc/self/fd/3");
         DataInputStream in = new DataInputStream(new BufferedInputStream(pipe))) {
       while (true) {
-        wishes.add(ToWorker.read(in));
+        requests.add(ToWorker.read(in));
       }
-    } catch (IOException daemonIsGone) {
+    } catch (IOException e) {
       Runtime.getRuntime().halt(1);
     }
   }
@@ -136,26 +140,26 @@ public final class Worker {
   private int run() throws IOException {
     try {
       while (task == null) {
-        switch (wishes.take()) {
+        switch (requests.take()) {
           case ToWorker.Run run -> task = run.task();
-          case ToWorker.ReadAhead ahead -> {
-            readAhead(ahead.image());
-            say(new FromWorker.Ready());
+          case ToWorker.ReadAhead preload -> {
+            preloadImage(preload.image());
+            send(new FromWorker.Ready());
           }
           case ToWorker.Pack ignored -> {} // There is no state to checkpoint yet.
           case ToWorker.Continue ignored -> {}
         }
       }
-      try (Stepper<?> stepper = stepper()) {
+      try (Stepper<?> stepper = loadStepper()) {
         return run(stepper);
       }
     } catch (ProgramException e) {
       System.out.flush();
       System.err.println("mosey: " + e.getMessage());
       return e.status();
-    } catch (Throwable thrown) {
+    } catch (Throwable e) {
       System.out.flush();
-      System.err.print(Stepper.trace(thrown));
+      System.err.print(Stepper.trace(e));
       return 1;
     }
   }
@@ -163,23 +167,24 @@ public final class Worker {
   private int run(Stepper<?> stepper) throws Exception {
     if (task.state() == null) {
       stepper.start(task.arguments());
-    } else if (stepper != prepared || !task.state().equals(readAhead)) {
-      read(stepper, task.state());
+    } else if (stepper != preloadedStepper || !task.state().equals(preloadedImage)) {
+      restore(stepper, task.state());
     }
-    say(new FromWorker.Started());
+    send(new FromWorker.Started());
     pace = new CheckpointPace(task.checkpointMillis(), task.lossMillis());
-    checkpointAtNanos = System.nanoTime() + pace.intervalNanos();
+    nextCheckpointNanos = System.nanoTime() + pace.intervalNanos();
     OptionalInt status = OptionalInt.empty();
     while (status.isEmpty()) {
-      obey(stepper);
+      handleRequests(stepper);
       status = stepper.step();
       out.flushPending();
-      sayProgress();
+      reportProgress();
     }
     return status.getAsInt();
   }
 
-  private static void read(Stepper<?> stepper, String file) throws ProgramException, IOException {
+  private static void restore(Stepper<?> stepper, String file)
+      throws ProgramException, IOException {
     try (InputStream image = Files.newInputStream(Path.of(file))) {
       stepper.resume(new BufferedInputStream(image, BUFFER_BYTES));
     }
@@ -189,96 +194,97 @@ public final class Worker {
    * Restores an image in advance. A failure is ignored, because it recurs and is reported when the
    * task starts.
    */
-  private void readAhead(String image) {
-    if (prepared == null) {
+  private void preloadImage(String image) {
+    if (preloadedStepper == null) {
       return;
     }
-    readAhead = null;
+    preloadedImage = null;
     try {
-      read(prepared, image);
-      readAhead = image;
-    } catch (ProgramException | IOException | RuntimeException | LinkageError toldWhenNeeded) {
-      prepared.prepare();
+      restore(preloadedStepper, image);
+      preloadedImage = image;
+    } catch (ProgramException | IOException | RuntimeException | LinkageError e) {
+      preloadedStepper.warmUp();
     }
   }
 
   /**
    * Handles the queued requests between two steps, and takes a periodic checkpoint if one is due.
    */
-  private void obey(Stepper<?> stepper) throws IOException, InterruptedException {
+  private void handleRequests(Stepper<?> stepper) throws IOException, InterruptedException {
     boolean paused = false;
-    for (ToWorker wish = wishes.poll();
-        wish != null;
-        wish = paused ? wishes.take() : wishes.poll()) {
-      switch (wish) {
-        case ToWorker.Pack pack -> paused = pack(stepper, pack.request()) && pack.pause();
+    for (ToWorker request = requests.poll();
+        request != null;
+        request = paused ? requests.take() : requests.poll()) {
+      switch (request) {
+        case ToWorker.Pack pack ->
+            paused = writeCheckpoint(stepper, pack.request()) && pack.pause();
         case ToWorker.Continue ignored -> paused = false;
         case ToWorker.Run ignored -> {} // The task is already running.
         case ToWorker.ReadAhead ignored -> {}
       }
     }
-    if (pace.isOn() && System.nanoTime() - checkpointAtNanos >= 0) {
-      checkpoint(stepper);
+    if (pace.isOn() && System.nanoTime() - nextCheckpointNanos >= 0) {
+      takePeriodicCheckpoint(stepper);
     }
   }
 
-  private void checkpoint(Stepper<?> stepper) throws IOException {
-    long began = System.nanoTime();
+  private void takePeriodicCheckpoint(Stepper<?> stepper) throws IOException {
+    long startNanos = System.nanoTime();
     // Skip this checkpoint if the daemon has not yet collected the previous image.
     if (Files.notExists(imagePath(0))) {
-      pack(stepper, 0);
-      pace.took(System.nanoTime() - began);
+      writeCheckpoint(stepper, 0);
+      pace.took(System.nanoTime() - startNanos);
     }
-    checkpointAtNanos = System.nanoTime() + pace.intervalNanos();
+    nextCheckpointNanos = System.nanoTime() + pace.intervalNanos();
   }
 
-  private Path imagePath(int request) {
-    return Path.of(task.scratch(), "image-" + request);
+  private Path imagePath(int requestId) {
+    return Path.of(task.scratch(), "image-" + requestId);
   }
 
-  private boolean pack(Stepper<?> stepper, int request) throws IOException {
-    long began = System.nanoTime();
+  private boolean writeCheckpoint(Stepper<?> stepper, int requestId) throws IOException {
+    long startNanos = System.nanoTime();
     System.out.flush();
     System.err.flush();
-    try (Image image = new Image(imagePath(request))) {
+    try (ImageOutputStream image = new ImageOutputStream(imagePath(requestId))) {
       stepper.pack(image);
       image.finish();
-      long micros = (System.nanoTime() - began) / 1_000;
-      say(
+      long micros = (System.nanoTime() - startNanos) / 1_000;
+      send(
           new FromWorker.Packed(
-              request, image.bytes(), image.path(), out.total(), err.total(), micros));
+              requestId, image.bytes(), image.path(), out.totalBytes(), err.totalBytes(), micros));
       return true;
     } catch (ProgramException | IOException | RuntimeException | StackOverflowError e) {
-      String why = e.getMessage() == null ? e.getClass().getName() : e.getMessage();
-      Files.deleteIfExists(imagePath(request));
-      if (request == 0 && !warned) {
-        warned = true;
-        System.err.println("mosey: checkpoint failed: " + why);
+      String reason = e.getMessage() == null ? e.getClass().getName() : e.getMessage();
+      Files.deleteIfExists(imagePath(requestId));
+      if (requestId == 0 && !checkpointWarningPrinted) {
+        checkpointWarningPrinted = true;
+        System.err.println("mosey: checkpoint failed: " + reason);
       }
-      say(new FromWorker.NotPacked(request, why));
+      send(new FromWorker.NotPacked(requestId, reason));
       return false;
     }
   }
 
-  private void sayProgress() throws IOException {
-    if (progress == null || progress.equals(saidProgress)) {
+  private void reportProgress() throws IOException {
+    if (progress == null || progress.equals(reportedProgress)) {
       return;
     }
     long now = System.nanoTime();
-    if (saidProgress != null && now - progressAtNanos < PROGRESS_NANOS) {
+    if (reportedProgress != null && now - lastProgressNanos < PROGRESS_INTERVAL_NANOS) {
       return;
     }
-    progressAtNanos = now;
-    saidProgress = progress;
-    say(new FromWorker.Progress(progress));
+    lastProgressNanos = now;
+    reportedProgress = progress;
+    send(new FromWorker.Progress(progress));
   }
 
-  private void say(FromWorker message) throws IOException {
+  private void send(FromWorker message) throws IOException {
     control.write(message.frame());
   }
 
   /** The context that is passed to the program. */
-  private final class Outside implements Context {
+  private final class WorkerContext implements Context {
     @Override
     public void print(String text) {
       System.out.print(text);
@@ -328,90 +334,90 @@ public final class Worker {
   }
 
   /** A buffered stream that counts its bytes and can hold output back. */
-  private static final class Counted extends OutputStream {
-    private final OutputStream to;
+  private static final class CountingOutputStream extends OutputStream {
+    private final OutputStream delegate;
     private final byte[] buffer = new byte[8192];
-    private int used;
-    private long total;
-    private ByteArrayOutputStream held;
+    private int bufferedBytes;
+    private long totalBytes;
+    private ByteArrayOutputStream heldOutput;
 
-    Counted(OutputStream to) {
-      this.to = to;
+    CountingOutputStream(OutputStream delegate) {
+      this.delegate = delegate;
     }
 
-    synchronized long total() {
-      return total;
+    synchronized long totalBytes() {
+      return totalBytes;
     }
 
     /** Holds all output back until {@link #release}. */
     synchronized void hold() {
-      held = new ByteArrayOutputStream();
+      heldOutput = new ByteArrayOutputStream();
     }
 
     /** Writes or discards the held output, and stops holding. */
-    synchronized void release(boolean kept) throws IOException {
-      if (held == null) {
+    synchronized void release(boolean keepOutput) throws IOException {
+      if (heldOutput == null) {
         return;
       }
-      byte[] before = held.toByteArray();
-      held = null;
-      if (kept) {
-        write(before, 0, before.length);
+      byte[] heldBytes = heldOutput.toByteArray();
+      heldOutput = null;
+      if (keepOutput) {
+        write(heldBytes, 0, heldBytes.length);
       }
     }
 
     synchronized void flushPending() throws IOException {
-      if (used > 0) {
+      if (bufferedBytes > 0) {
         flush();
       }
     }
 
     @Override
     public synchronized void write(int value) throws IOException {
-      if (held != null) {
-        held.write(value);
+      if (heldOutput != null) {
+        heldOutput.write(value);
         return;
       }
-      if (used == buffer.length) {
+      if (bufferedBytes == buffer.length) {
         flush();
       }
-      buffer[used++] = (byte) value;
-      total++;
+      buffer[bufferedBytes++] = (byte) value;
+      totalBytes++;
     }
 
     @Override
-    public synchronized void write(byte[] bytes, int from, int length) throws IOException {
-      if (held != null) {
-        held.write(bytes, from, length);
+    public synchronized void write(byte[] bytes, int offset, int length) throws IOException {
+      if (heldOutput != null) {
+        heldOutput.write(bytes, offset, length);
         return;
       }
-      total += length;
-      if (length > buffer.length - used) {
+      totalBytes += length;
+      if (length > buffer.length - bufferedBytes) {
         flush();
       }
       if (length >= buffer.length) {
-        to.write(bytes, from, length);
+        delegate.write(bytes, offset, length);
       } else {
-        System.arraycopy(bytes, from, buffer, used, length);
-        used += length;
+        System.arraycopy(bytes, offset, buffer, bufferedBytes, length);
+        bufferedBytes += length;
       }
     }
 
     @Override
     public synchronized void flush() throws IOException {
-      int length = used;
-      used = 0;
-      to.write(buffer, 0, length);
+      int length = bufferedBytes;
+      bufferedBytes = 0;
+      delegate.write(buffer, 0, length);
     }
   }
 
   /** Buffers an image in memory, and spills it to a file once it is too large to inline. */
-  private static final class Image extends OutputStream {
+  private static final class ImageOutputStream extends OutputStream {
     private final Path path;
-    private ByteArrayOutputStream small = new ByteArrayOutputStream();
-    private OutputStream large;
+    private ByteArrayOutputStream memoryBuffer = new ByteArrayOutputStream();
+    private OutputStream fileStream;
 
-    Image(Path path) {
+    ImageOutputStream(Path path) {
       this.path = path;
     }
 
@@ -421,33 +427,33 @@ public final class Worker {
     }
 
     @Override
-    public void write(byte[] bytes, int from, int length) throws IOException {
-      if (large == null && small.size() + length > INLINE_BYTES_MAX) {
-        large = new BufferedOutputStream(Files.newOutputStream(path), BUFFER_BYTES);
-        small.writeTo(large);
-        small = null;
+    public void write(byte[] bytes, int offset, int length) throws IOException {
+      if (fileStream == null && memoryBuffer.size() + length > INLINE_BYTES_MAX) {
+        fileStream = new BufferedOutputStream(Files.newOutputStream(path), BUFFER_BYTES);
+        memoryBuffer.writeTo(fileStream);
+        memoryBuffer = null;
       }
-      (large == null ? small : large).write(bytes, from, length);
+      (fileStream == null ? memoryBuffer : fileStream).write(bytes, offset, length);
     }
 
     byte[] bytes() {
-      return large == null ? small.toByteArray() : null;
+      return fileStream == null ? memoryBuffer.toByteArray() : null;
     }
 
     String path() {
-      return large == null ? null : path.toString();
+      return fileStream == null ? null : path.toString();
     }
 
     void finish() throws IOException {
-      if (large != null) {
-        large.flush();
+      if (fileStream != null) {
+        fileStream.flush();
       }
     }
 
     @Override
     public void close() throws IOException {
-      if (large != null) {
-        large.close();
+      if (fileStream != null) {
+        fileStream.close();
       }
     }
   }

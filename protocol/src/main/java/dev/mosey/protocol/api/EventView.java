@@ -94,22 +94,23 @@ public record EventView(
   }
 
   /** Creates the event that reports the loss of earlier events. */
-  public static EventView reread(Instant at, String node, String reason) {
+  public static EventView reread(Instant time, String node, String reason) {
     return new EventView(
-        REREAD, at, node, null, null, null, null, null, null, null, null, null, null, reason, null);
+        REREAD, time, node, null, null, null, null, null, null, null, null, null, null, reason,
+        null);
   }
 
   /** Creates an event for a node that became reachable or unreachable. */
-  public static EventView node(String event, Instant at, String self, String node) {
+  public static EventView node(String event, Instant time, String self, String node) {
     return new EventView(
-        event, at, self, null, null, null, null, null, null, null, node, null, null, null, null);
+        event, time, self, null, null, null, null, null, null, null, node, null, null, null, null);
   }
 
   /** Creates an event for a change of the tunes. {@code changes} lists the old and new values. */
-  public static EventView tuned(Instant at, String self, String changes) {
+  public static EventView tuned(Instant time, String self, String changes) {
     return new EventView(
         "tunes-changed",
-        at,
+        time,
         self,
         null,
         null,
@@ -126,10 +127,10 @@ public record EventView(
   }
 
   /** Creates an event from a move ledger entry. */
-  public static EventView move(Instant at, String self, MoveView move) {
+  public static EventView move(Instant time, String self, MoveView move) {
     return new EventView(
         "move",
-        at,
+        time,
         self,
         move.id(),
         null,

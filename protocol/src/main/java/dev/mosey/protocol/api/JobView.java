@@ -283,18 +283,18 @@ public record JobView(
   /**
    * Returns a copy with a finished job's note, undelivered result files and unsent notification.
    */
-  public JobView left(String line, Blob kept, String untold) {
-    return with(line, cantMove, kept, untold, starts);
+  public JobView left(String newNote, Blob resultFiles, String pendingNotice) {
+    return with(newNote, cantMove, resultFiles, pendingNotice, starts);
   }
 
   /** Returns a copy with the given reason why the task cannot migrate. */
-  public JobView fixed(String why) {
-    return with(note, why, files, notice, starts);
+  public JobView fixed(String cantMoveReason) {
+    return with(note, cantMoveReason, files, notice, starts);
   }
 
   /** Returns a copy with the given estimated start time. */
-  public JobView starting(Instant when) {
-    return with(note, cantMove, files, notice, when);
+  public JobView starting(Instant estimatedStart) {
+    return with(note, cantMove, files, notice, estimatedStart);
   }
 
   /**
@@ -434,8 +434,8 @@ public record JobView(
      *
      * @throws IllegalArgumentException if there is no such state
      */
-    public static State of(String word) {
-      return valueOf(word.toUpperCase(java.util.Locale.ROOT));
+    public static State of(String stateName) {
+      return valueOf(stateName.toUpperCase(java.util.Locale.ROOT));
     }
 
     /** Returns the lower-case name used in JSON and tables. */

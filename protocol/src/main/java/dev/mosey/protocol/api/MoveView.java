@@ -40,12 +40,12 @@ public record MoveView(
    * @param changes the changed tunes with their old and new values
    * @param version the version of the tunes after the change
    */
-  public static MoveView tuned(String node, Instant at, String changes, long version) {
+  public static MoveView tuned(String node, Instant time, String changes, long version) {
     return new MoveView(
         null,
         node,
         null,
-        at,
+        time,
         null,
         TUNED,
         null,

@@ -229,8 +229,9 @@ public record SubmitRequest(
 
   /** Returns the command to display for the whole job, which may be empty. */
   public List<String> shown() {
-    List<String> given = command == null ? template : command;
-    List<String> first = commands == null || commands.isEmpty() ? List.of() : commands.getFirst();
-    return given == null ? first : given;
+    List<String> explicitCommand = command == null ? template : command;
+    List<String> firstCommand =
+        commands == null || commands.isEmpty() ? List.of() : commands.getFirst();
+    return explicitCommand == null ? firstCommand : explicitCommand;
   }
 }

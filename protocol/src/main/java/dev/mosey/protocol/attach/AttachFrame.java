@@ -86,23 +86,23 @@ public record AttachFrame(int kind, long number, byte[] bytes) {
   /** The maximum amount of unacknowledged input. */
   public static final int INPUT_WINDOW_BYTES = 1 << 20;
 
-  private static final byte[] NOTHING = {};
+  private static final byte[] EMPTY_PAYLOAD = {};
 
   /** Creates a frame without a payload. */
   public static AttachFrame of(int kind, long number) {
-    return new AttachFrame(kind, number, NOTHING);
+    return new AttachFrame(kind, number, EMPTY_PAYLOAD);
   }
 
   /** Sends a slice of an array as one frame, in a single write. */
   public static void write(
-      OutputStream to, int kind, long number, byte[] bytes, int from, int count)
+      OutputStream out, int kind, long number, byte[] bytes, int offset, int count)
       throws IOException {
-    new FrameBatch().add(kind, number, bytes, from, count).writeTo(to);
+    new FrameBatch().add(kind, number, bytes, offset, count).writeTo(out);
   }
 
   /** Sends this frame in a single write. */
-  public void writeTo(OutputStream to) throws IOException {
-    write(to, kind, number, bytes, 0, bytes.length);
+  public void writeTo(OutputStream out) throws IOException {
+    write(out, kind, number, bytes, 0, bytes.length);
   }
 
   /**
@@ -110,21 +110,21 @@ public record AttachFrame(int kind, long number, byte[] bytes) {
    *
    * @throws IOException if reading fails or the frame is malformed
    */
-  public static AttachFrame read(DataInputStream from) throws IOException {
-    int kind = from.read();
+  public static AttachFrame read(DataInputStream in) throws IOException {
+    int kind = in.read();
     if (kind < 0) {
       return null;
     }
-    long number = from.readLong();
-    int count = from.readInt();
+    long number = in.readLong();
+    int count = in.readInt();
     if (count < 0 || count > BYTES_MAX) {
       throw new IOException("invalid frame length in the mosrun stream: " + count);
     }
     if (count == 0) {
-      return new AttachFrame(kind, number, NOTHING);
+      return new AttachFrame(kind, number, EMPTY_PAYLOAD);
     }
     byte[] bytes = new byte[count];
-    from.readFully(bytes); // readNBytes would read in chunks of 16 KiB.
+    in.readFully(bytes); // readNBytes would read in chunks of 16 KiB.
     return new AttachFrame(kind, number, bytes);
   }
 }

@@ -23,13 +23,13 @@ public final class FrameBatch {
   }
 
   /** Adds a frame whose payload is a slice of an array. */
-  public FrameBatch add(int kind, long number, byte[] bytes, int from, int count) {
+  public FrameBatch add(int kind, long number, byte[] bytes, int offset, int count) {
     int size = buffer.position();
     if (buffer.remaining() < HEADER_BYTES + count) {
       int capacity = Math.max(size + HEADER_BYTES + count, size + size / 2);
       buffer = ByteBuffer.wrap(Arrays.copyOf(buffer.array(), capacity)).position(size);
     }
-    buffer.put((byte) kind).putLong(number).putInt(count).put(bytes, from, count);
+    buffer.put((byte) kind).putLong(number).putInt(count).put(bytes, offset, count);
     return this;
   }
 
@@ -39,11 +39,11 @@ public final class FrameBatch {
   }
 
   /** Writes the buffered frames, if any. The batch is empty afterwards, even if the write fails. */
-  public void writeTo(OutputStream to) throws IOException {
+  public void writeTo(OutputStream out) throws IOException {
     int size = buffer.position();
     buffer.clear();
     if (size > 0) {
-      to.write(buffer.array(), 0, size);
+      out.write(buffer.array(), 0, size);
     }
   }
 }

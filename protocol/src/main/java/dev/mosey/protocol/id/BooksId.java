@@ -30,24 +30,26 @@ public record BooksId(NodeName home, String storeId, long epoch, long opening) {
   }
 
   /**
-   * True if these records cover the tasks of a host that last accepted orders from {@code obeyed}:
-   * either the store is the same, or these records have replaced it.
+   * True if these records cover the tasks of a host that last accepted orders from {@code
+   * lastAccepted}: either the store is the same, or these records have replaced it.
    */
-  public boolean isKnownAs(BooksId obeyed) {
-    return storeId.equals(obeyed.storeId) || !obeyed.isForgotten() && succeeds(obeyed);
+  public boolean isKnownAs(BooksId lastAccepted) {
+    return storeId.equals(lastAccepted.storeId)
+        || !lastAccepted.isForgotten() && succeeds(lastAccepted);
   }
 
   /**
-   * True if a host that last accepted orders from {@code known} may accept them from these records:
-   * the epoch is higher, or the epoch and store are the same and the open count is not lower.
+   * True if a host that last accepted orders from {@code lastAccepted} may accept them from these
+   * records: the epoch is higher, or the epoch and store are the same and the open count is not
+   * lower.
    */
-  public boolean succeeds(BooksId known) {
-    if (!home.equals(known.home)) {
+  public boolean succeeds(BooksId lastAccepted) {
+    if (!home.equals(lastAccepted.home)) {
       return false;
     }
-    if (epoch != known.epoch) {
-      return epoch > known.epoch;
+    if (epoch != lastAccepted.epoch) {
+      return epoch > lastAccepted.epoch;
     }
-    return storeId.equals(known.storeId) && opening >= known.opening;
+    return storeId.equals(lastAccepted.storeId) && opening >= lastAccepted.opening;
   }
 }

@@ -15,11 +15,11 @@ public record NodeAddress(String host, int port) {
   /** The default cluster port. */
   public static final int PORT_USUAL = 17_355;
 
-  private static final int PORT_MOST = 65_535;
-  private static final Pattern NAME =
+  private static final int PORT_MAX = 65_535;
+  private static final Pattern HOST_NAME_PATTERN =
       Pattern.compile("[A-Za-z0-9_]([A-Za-z0-9_.-]*[A-Za-z0-9_.])?");
-  private static final Pattern FOUR_NUMBERS = Pattern.compile("[0-9]+(\\.[0-9]+){3}");
-  private static final Pattern NUMBERS = Pattern.compile("[0-9.]+");
+  private static final Pattern IPV4_PATTERN = Pattern.compile("[0-9]+(\\.[0-9]+){3}");
+  private static final Pattern NUMERIC_PATTERN = Pattern.compile("[0-9.]+");
 
   /**
    * Parses {@code HOST:PORT}, or an IP address or qualified host name with the default port.
@@ -44,40 +44,40 @@ public record NodeAddress(String host, int port) {
   /**
    * Parses {@code HOST:PORT} or {@code HOST}.
    *
-   * @param portUsual the port to use if the text has none
+   * @param defaultPort the port to use if the text has none
    * @throws IllegalArgumentException with a user-facing message
    */
-  public static NodeAddress parse(String text, int portUsual) {
+  public static NodeAddress parse(String text, int defaultPort) {
     String stripped = text.strip();
     int colon = stripped.lastIndexOf(':');
-    boolean bare = colon != stripped.indexOf(':') && !stripped.startsWith("[");
-    if (bare || colon < 0 || stripped.endsWith("]")) {
-      return new NodeAddress(host(text, stripped), portUsual);
+    boolean isBareIpv6 = colon != stripped.indexOf(':') && !stripped.startsWith("[");
+    if (isBareIpv6 || colon < 0 || stripped.endsWith("]")) {
+      return new NodeAddress(parseHost(text, stripped), defaultPort);
     }
     String port = stripped.substring(colon + 1);
     if (!port.matches("[0-9]{1,5}")
         || Integer.parseInt(port) < 1
-        || Integer.parseInt(port) > PORT_MOST) {
+        || Integer.parseInt(port) > PORT_MAX) {
       throw malformed(text);
     }
-    return new NodeAddress(host(text, stripped.substring(0, colon)), Integer.parseInt(port));
+    return new NodeAddress(parseHost(text, stripped.substring(0, colon)), Integer.parseInt(port));
   }
 
-  private static String host(String text, String host) {
-    boolean brackets = host.startsWith("[") && host.endsWith("]");
-    String inner = brackets ? host.substring(1, host.length() - 1) : host;
+  private static String parseHost(String text, String host) {
+    boolean hasBrackets = host.startsWith("[") && host.endsWith("]");
+    String literal = hasBrackets ? host.substring(1, host.length() - 1) : host;
     try {
-      if (brackets || inner.indexOf(':') >= 0) {
-        return shortest(Inet6Address.ofLiteral(inner).getAddress(), inner);
+      if (hasBrackets || literal.indexOf(':') >= 0) {
+        return formatIpv6(Inet6Address.ofLiteral(literal).getAddress(), literal);
       }
-      if (NUMBERS.matcher(inner).matches()) {
-        if (FOUR_NUMBERS.matcher(inner).matches()) {
-          return Inet4Address.ofLiteral(inner).getHostAddress();
+      if (NUMERIC_PATTERN.matcher(literal).matches()) {
+        if (IPV4_PATTERN.matcher(literal).matches()) {
+          return Inet4Address.ofLiteral(literal).getHostAddress();
         }
-      } else if (NAME.matcher(inner).matches()) {
-        return inner;
+      } else if (HOST_NAME_PATTERN.matcher(literal).matches()) {
+        return literal;
       }
-    } catch (IllegalArgumentException noAddress) {
+    } catch (IllegalArgumentException ignored) {
       // Reported as a malformed address below.
     }
     throw malformed(text);
@@ -93,8 +93,8 @@ public record NodeAddress(String host, int port) {
    */
   public static String hostOf(String host) {
     try {
-      return host("", host.strip());
-    } catch (IllegalArgumentException odd) {
+      return parseHost("", host.strip());
+    } catch (IllegalArgumentException e) {
       return host;
     }
   }
@@ -105,37 +105,37 @@ public record NodeAddress(String host, int port) {
   }
 
   /** Formats an IPv6 address according to RFC 5952, omitting the first longest run of zeros. */
-  private static String shortest(byte[] address, String literal) {
+  private static String formatIpv6(byte[] address, String literal) {
     int[] groups = new int[address.length / 2];
     for (int i = 0; i < groups.length; i++) {
       groups[i] = (address[2 * i] & 0xff) << 8 | address[2 * i + 1] & 0xff;
     }
-    int from = 0;
-    int length = 1;
+    int zeroRunStart = 0;
+    int zeroRunLength = 1;
     for (int i = 0; i < groups.length; i++) {
       int end = i;
       while (end < groups.length && groups[end] == 0) {
         end++;
       }
-      if (end - i > length) {
-        from = i;
-        length = end - i;
+      if (end - i > zeroRunLength) {
+        zeroRunStart = i;
+        zeroRunLength = end - i;
       }
     }
     StringBuilder text = new StringBuilder();
     for (int i = 0; i < groups.length; i++) {
-      if (length > 1 && i == from) {
+      if (zeroRunLength > 1 && i == zeroRunStart) {
         text.append("::");
-        i += length - 1;
+        i += zeroRunLength - 1;
       } else {
-        boolean first = text.isEmpty() || text.charAt(text.length() - 1) == ':';
-        text.append(first ? "" : ":").append(Integer.toHexString(groups[i]));
+        boolean omitColon = text.isEmpty() || text.charAt(text.length() - 1) == ':';
+        text.append(omitColon ? "" : ":").append(Integer.toHexString(groups[i]));
       }
     }
     // Java appends a scope id to every address, but only link-local addresses need one.
-    boolean ofOneLink = (groups[0] & 0xffc0) == 0xfe80;
+    boolean isLinkLocal = (groups[0] & 0xffc0) == 0xfe80;
     int scope = literal.indexOf('%');
-    return ofOneLink && scope >= 0 ? text + literal.substring(scope) : text.toString();
+    return isLinkLocal && scope >= 0 ? text + literal.substring(scope) : text.toString();
   }
 
   @Override

@@ -13,7 +13,7 @@ import java.util.regex.Pattern;
  * @param value the name, in lower case
  */
 public record NodeName(@JsonValue String value) implements Comparable<NodeName> {
-  private static final Pattern SHAPE = Pattern.compile("[a-z0-9][a-z0-9_-]{0,62}");
+  private static final Pattern NAME_PATTERN = Pattern.compile("[a-z0-9][a-z0-9_-]{0,62}");
 
   /**
    * Keywords that the tools accept in place of a node name, and that are therefore not valid names.
@@ -38,7 +38,7 @@ public record NodeName(@JsonValue String value) implements Comparable<NodeName> 
    *     reserved
    */
   public NodeName {
-    if (value == null || !SHAPE.matcher(value).matches()) {
+    if (value == null || !NAME_PATTERN.matcher(value).matches()) {
       throw new IllegalArgumentException(
           "invalid node name '"
               + value

@@ -36,7 +36,7 @@ public record ProcessId(NodeName home, long job, int task) implements Comparable
     try {
       int task = parts.length == 3 ? Integer.parseUnsignedInt(parts[2]) : SINGLE;
       return new ProcessId(NodeName.of(parts[0]), Long.parseUnsignedLong(parts[1]), task);
-    } catch (IllegalArgumentException notANumber) {
+    } catch (IllegalArgumentException e) {
       throw malformed(text);
     }
   }

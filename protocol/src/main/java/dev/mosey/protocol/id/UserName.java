@@ -23,7 +23,7 @@ public final class UserName {
       return name.equals(UNKNOWN)
           ? Files.getAttribute(Path.of("/proc/self"), "unix:uid").toString()
           : name;
-    } catch (IOException noNumber) {
+    } catch (IOException e) {
       return name;
     }
   }

@@ -62,7 +62,7 @@ public final class DirectoryImage {
   public static final String OLDER = "!older";
 
   /** Enough bytes to include the base image reference, whose name sorts first. */
-  private static final int OLDER_BYTES_MAX = 256;
+  private static final int BASE_REFERENCE_BYTES_MAX = 256;
 
   /** The mode of a parent directory that is added implicitly. */
   private static final int PARENT_MODE = 0755;
@@ -95,34 +95,35 @@ public final class DirectoryImage {
   /**
    * Streams an image that combines files and directory trees from several locations.
    *
-   * @param named the source for each relative, {@code /}-separated name in the image; the empty
+   * @param sources the source for each relative, {@code /}-separated name in the image; the empty
    *     name puts a directory's content at the root
    * @throws IOException as for a single directory, or if two files would have the same name
    */
-  public static InputStream pack(Map<String, Path> named, Bounds bounds) throws IOException {
-    return new Packing(collect(named, bounds));
+  public static InputStream pack(Map<String, Path> sources, Bounds bounds) throws IOException {
+    return new ImageInputStream(collect(sources, bounds));
   }
 
   /**
    * Like {@link #pack(Map, Bounds)}, but also keeps modification times and hard links, on which
    * programs such as {@code make} depend.
    */
-  public static InputStream packWithTimes(Map<String, Path> named, Bounds bounds)
+  public static InputStream packWithTimes(Map<String, Path> sources, Bounds bounds)
       throws IOException {
-    Collection<Entry> entries = collect(named, bounds);
+    Collection<Entry> entries = collect(sources, bounds);
     List<Path> files =
         entries.stream().filter(entry -> entry.type() != 'L').map(Entry::path).toList();
     byte[] trailer = FileTimes.trailer(files);
-    return new SequenceInputStream(new Packing(entries), new ByteArrayInputStream(trailer));
+    return new SequenceInputStream(
+        new ImageInputStream(entries), new ByteArrayInputStream(trailer));
   }
 
-  private static Collection<Entry> collect(Map<String, Path> named, Bounds bounds)
+  private static Collection<Entry> collect(Map<String, Path> sources, Bounds bounds)
       throws IOException {
-    Collecting collected = new Collecting(bounds);
-    for (Map.Entry<String, Path> each : named.entrySet()) {
-      collected.add(each.getKey(), each.getValue());
+    EntryCollector collector = new EntryCollector(bounds);
+    for (Map.Entry<String, Path> entry : sources.entrySet()) {
+      collector.add(entry.getKey(), entry.getValue());
     }
-    return collected.entries.values();
+    return collector.entries.values();
   }
 
   /**
@@ -134,83 +135,84 @@ public final class DirectoryImage {
   public static String name(Path path) throws IOException {
     String text = path.toString();
     // U+FFFD replaces invalid bytes, but may also be a real part of the name.
-    if (text.indexOf('\uFFFD') >= 0 && !isNamed(path, text)) {
+    if (text.indexOf('\uFFFD') >= 0 && !roundTrips(path, text)) {
       throw new IOException("file name " + text + " is not valid UTF-8");
     }
     return text;
   }
 
-  private static boolean isNamed(Path path, String text) {
+  private static boolean roundTrips(Path path, String text) {
     try {
       return Path.of(text).equals(path);
-    } catch (InvalidPathException unwritable) {
+    } catch (InvalidPathException e) {
       return false;
     }
   }
 
   /** Collects the entries to archive, sorted by name. */
-  private static final class Collecting {
+  private static final class EntryCollector {
     private final Bounds bounds;
-    private final NavigableMap<String, Entry> entries = new TreeMap<>(Collecting::parentsFirst);
-    private long bytes;
+    private final NavigableMap<String, Entry> entries =
+        new TreeMap<>(EntryCollector::compareParentsFirst);
+    private long totalBytes;
 
-    Collecting(Bounds bounds) {
+    EntryCollector(Bounds bounds) {
       this.bounds = bounds;
     }
 
     /** Compares names so that a directory's content immediately follows the directory. */
-    private static int parentsFirst(String one, String other) {
-      int common = Math.min(one.length(), other.length());
-      for (int at = 0; at < common; at++) {
-        char a = one.charAt(at);
-        char b = other.charAt(at);
+    private static int compareParentsFirst(String left, String right) {
+      int common = Math.min(left.length(), right.length());
+      for (int i = 0; i < common; i++) {
+        char a = left.charAt(i);
+        char b = right.charAt(i);
         if (a != b) {
           return a == '/' ? -1 : b == '/' ? 1 : Character.compare(a, b);
         }
       }
-      return Integer.compare(one.length(), other.length());
+      return Integer.compare(left.length(), right.length());
     }
 
     void add(String name, Path path) throws IOException {
       for (int end = name.indexOf('/'); end >= 0; end = name.indexOf('/', end + 1)) {
         String parent = name.substring(0, end);
-        Entry there = entries.get(parent);
-        if (there == null) {
+        Entry existing = entries.get(parent);
+        if (existing == null) {
           put(new Entry('D', null, parent, PARENT_MODE, 0, null));
-        } else if (there.type() != 'D') {
-          throw twice(parent);
+        } else if (existing.type() != 'D') {
+          throw duplicateName(parent);
         }
       }
       collect(name, path);
     }
 
     private void collect(String name, Path path) throws IOException {
-      boolean directory = true;
+      boolean isDirectory = true;
       if (!name.isEmpty()) {
-        Entry there = entries.get(name);
-        if (there != null && path.equals(there.path())) {
+        Entry existing = entries.get(name);
+        if (existing != null && path.equals(existing.path())) {
           return;
         }
-        Entry entry = entry(name, path);
-        directory = entry.type() == 'D';
-        if (there != null && (there.type() != 'D' || !directory)) {
-          throw twice(name);
+        Entry entry = createEntry(name, path);
+        isDirectory = entry.type() == 'D';
+        if (existing != null && (existing.type() != 'D' || !isDirectory)) {
+          throw duplicateName(name);
         }
         put(entry);
       }
-      if (!directory) {
+      if (!isDirectory) {
         return;
       }
       for (Path child : children(path)) {
-        String last = name(child.getFileName());
-        collect(name.isEmpty() ? last : name + "/" + last, child);
+        String childName = name(child.getFileName());
+        collect(name.isEmpty() ? childName : name + "/" + childName, child);
       }
     }
 
     private List<Path> children(Path directory) throws IOException {
-      try (Stream<Path> listed = Files.list(directory)) {
+      try (Stream<Path> listing = Files.list(directory)) {
         // Stop listing just past the limit, so that a huge directory is rejected cheaply.
-        List<Path> names = listed.limit(bounds.files() - entries.size() + 1L).toList();
+        List<Path> names = listing.limit(bounds.files() - entries.size() + 1L).toList();
         checkCount(entries.size() + names.size());
         return names;
       }
@@ -222,12 +224,12 @@ public final class DirectoryImage {
       }
     }
 
-    private static Entry entry(String name, Path path) throws IOException {
+    private static Entry createEntry(String name, Path path) throws IOException {
       BasicFileAttributes attributes =
           Files.readAttributes(path, BasicFileAttributes.class, LinkOption.NOFOLLOW_LINKS);
       if (attributes.isSymbolicLink()) {
         String target = name(Files.readSymbolicLink(path));
-        if (leadsOut(name, target)) {
+        if (escapesRoot(name, target)) {
           throw new IOException("symbolic link " + name + " points outside the directory");
         }
         return new Entry('L', path, name, 0, 0, target);
@@ -242,8 +244,8 @@ public final class DirectoryImage {
     }
 
     private void put(Entry entry) throws IOException {
-      bytes += entry.size();
-      if (bytes > bounds.bytes()) {
+      totalBytes += entry.size();
+      if (totalBytes > bounds.bytes()) {
         throw new IOException(
             "the files are too large (the limit is " + bounds.bytes() + " bytes)");
       }
@@ -251,12 +253,12 @@ public final class DirectoryImage {
       checkCount(entries.size());
     }
 
-    private static IOException twice(String name) {
+    private static IOException duplicateName(String name) {
       return new IOException("two files would have the same name: " + name);
     }
   }
 
-  private static boolean leadsOut(String name, String target) {
+  private static boolean escapesRoot(String name, String target) {
     if (target.startsWith("/")) {
       return true;
     }
@@ -280,18 +282,18 @@ public final class DirectoryImage {
    *     exceeds the limits; files already written remain
    */
   public static void unpack(InputStream image, Path directory, Bounds bounds) throws IOException {
-    CheckedInputStream checked = new CheckedInputStream(image, new CRC32C());
-    DataInputStream in = new DataInputStream(checked);
-    List<Path> made = new ArrayList<>();
-    Deque<Entry> modes = read(in, directory, bounds, Leaving.NOTHING, made);
-    int expected = (int) checked.getChecksum().getValue();
-    if (in.readInt() != expected) {
-      throw damaged("checksum mismatch");
+    CheckedInputStream checkedStream = new CheckedInputStream(image, new CRC32C());
+    DataInputStream in = new DataInputStream(checkedStream);
+    List<Path> createdPaths = new ArrayList<>();
+    Deque<Entry> pendingModes = readEntries(in, directory, bounds, SkipFilter.NONE, createdPaths);
+    int expectedCrc = (int) checkedStream.getChecksum().getValue();
+    if (in.readInt() != expectedCrc) {
+      throw corrupt("checksum mismatch");
     }
-    FileTimes.apply(image, made);
+    FileTimes.apply(image, createdPaths);
     // Set modes last, children first, because a read-only directory cannot be populated.
-    for (Entry each : modes) {
-      setMode(each.path(), each.mode());
+    for (Entry entry : pendingModes) {
+      setMode(entry.path(), entry.mode());
     }
   }
 
@@ -310,32 +312,35 @@ public final class DirectoryImage {
    *
    * @param image read from its current position
    * @param directory an existing, empty directory
-   * @param leaves returns true for the name and size of a file to skip
+   * @param shouldSkip returns true for the name and size of a file to skip
    * @return the skipped files, in image order
    * @throws IOException as for {@link #unpack(InputStream, Path, Bounds)}
    */
   public static List<Left> unpack(
-      SeekableByteChannel image, Path directory, Bounds bounds, BiPredicate<String, Long> leaves)
+      SeekableByteChannel image,
+      Path directory,
+      Bounds bounds,
+      BiPredicate<String, Long> shouldSkip)
       throws IOException {
-    List<Left> left = new ArrayList<>();
+    List<Left> skippedFiles = new ArrayList<>();
     DataInputStream in = new DataInputStream(Channels.newInputStream(image));
-    Deque<Entry> modes =
-        read(
+    Deque<Entry> pendingModes =
+        readEntries(
             in,
             directory,
             bounds,
             (name, size) -> {
-              if (!leaves.test(name, size)) {
+              if (!shouldSkip.test(name, size)) {
                 return false;
               }
-              left.add(new Left(name, image.position(), size));
+              skippedFiles.add(new Left(name, image.position(), size));
               return true;
             },
             new ArrayList<>());
-    for (Entry each : modes) {
-      setMode(each.path(), each.mode());
+    for (Entry entry : pendingModes) {
+      setMode(entry.path(), entry.mode());
     }
-    return left;
+    return skippedFiles;
   }
 
   /** Returns the content of an {@link #OLDER} file that refers to this base image. */
@@ -350,27 +355,27 @@ public final class DirectoryImage {
    */
   public static Blob older(InputStream image) throws IOException {
     DataInputStream head =
-        new DataInputStream(new ByteArrayInputStream(image.readNBytes(OLDER_BYTES_MAX)));
+        new DataInputStream(new ByteArrayInputStream(image.readNBytes(BASE_REFERENCE_BYTES_MAX)));
     try {
       if (!Arrays.equals(head.readNBytes(HEADER.length), HEADER)
           || head.readByte() != 'F'
-          || !text(head).equals(OLDER)) {
+          || !readString(head).equals(OLDER)) {
         return null;
       }
       head.readUnsignedShort();
-      int size = Math.clamp(head.readLong(), 0, OLDER_BYTES_MAX);
-      String[] words = new String(head.readNBytes(size), StandardCharsets.US_ASCII).split(" ");
-      return new Blob(words[0], Long.parseLong(words[1]));
-    } catch (EOFException tooShort) {
+      int size = Math.clamp(head.readLong(), 0, BASE_REFERENCE_BYTES_MAX);
+      String[] fields = new String(head.readNBytes(size), StandardCharsets.US_ASCII).split(" ");
+      return new Blob(fields[0], Long.parseLong(fields[1]));
+    } catch (EOFException e) {
       return null;
     }
   }
 
   /** Decides, before a file's content is read, whether to skip the file. */
-  private interface Leaving {
-    Leaving NOTHING = (name, size) -> false;
+  private interface SkipFilter {
+    SkipFilter NONE = (name, size) -> false;
 
-    boolean leaves(String name, long size) throws IOException;
+    boolean shouldSkip(String name, long size) throws IOException;
   }
 
   /**
@@ -382,16 +387,17 @@ public final class DirectoryImage {
    * @throws IOException as for {@link #unpack}
    */
   public static void unpackOver(InputStream image, Path directory, String id) throws IOException {
-    Path apart = directory.resolve("." + id + ".part");
-    Trees.delete(apart);
+    Path stagingDirectory = directory.resolve("." + id + ".part");
+    Trees.delete(stagingDirectory);
     // Keep the staging directory private, because files get their final modes only at the end.
     Files.createDirectory(
-        apart, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
+        stagingDirectory,
+        PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
     try {
-      unpack(image, apart, Bounds.ANY);
-      Trees.merge(apart, directory);
+      unpack(image, stagingDirectory, Bounds.ANY);
+      Trees.merge(stagingDirectory, directory);
     } finally {
-      Trees.delete(apart);
+      Trees.delete(stagingDirectory);
     }
   }
 
@@ -402,7 +408,7 @@ public final class DirectoryImage {
    * @throws IOException with the error that {@link #unpack} would report
    */
   public static void check(InputStream image, Bounds bounds) throws IOException {
-    read(new DataInputStream(image), null, bounds, Leaving.NOTHING, new ArrayList<>());
+    readEntries(new DataInputStream(image), null, bounds, SkipFilter.NONE, new ArrayList<>());
   }
 
   /**
@@ -412,7 +418,7 @@ public final class DirectoryImage {
    */
   public static Set<String> files(InputStream image) throws IOException {
     Set<String> names = new HashSet<>();
-    read(
+    readEntries(
         new DataInputStream(image),
         null,
         Bounds.ANY,
@@ -425,36 +431,40 @@ public final class DirectoryImage {
    * Reads the entries up to the end marker.
    *
    * @param directory where to create the entries, or null to only validate them
-   * @param made receives the created directories and files, in order
+   * @param createdPaths receives the created directories and files, in order
    * @return the entries whose modes have yet to be set
    */
-  private static Deque<Entry> read(
-      DataInputStream in, Path directory, Bounds bounds, Leaving leaving, List<Path> made)
+  private static Deque<Entry> readEntries(
+      DataInputStream in,
+      Path directory,
+      Bounds bounds,
+      SkipFilter skipFilter,
+      List<Path> createdPaths)
       throws IOException {
     byte[] header = in.readNBytes(HEADER.length);
     if (!Arrays.equals(header, HEADER)) {
-      throw damaged("invalid header");
+      throw corrupt("invalid header");
     }
     Set<String> directories = new HashSet<>();
-    Deque<Entry> modes = new ArrayDeque<>();
+    Deque<Entry> pendingModes = new ArrayDeque<>();
     long bytesLeft = bounds.bytes();
     for (int files = 0; ; files++) {
       byte type = in.readByte();
       if (type == 'E') {
-        return modes;
+        return pendingModes;
       }
       if (files >= bounds.files()) {
         throw new IOException("too many files (the limit is " + bounds.files() + ")");
       }
-      String name = text(in);
+      String name = readString(in);
       int mode = in.readUnsignedShort();
-      Path path = place(directory, name, directories);
+      Path path = resolveEntry(directory, name, directories);
       switch (type) {
         case 'D' -> {
           if (path != null) {
             Files.createDirectory(path);
-            modes.push(new Entry('D', path, name, mode, 0, null));
-            made.add(path);
+            pendingModes.push(new Entry('D', path, name, mode, 0, null));
+            createdPaths.add(path);
           }
           directories.add(name);
         }
@@ -465,24 +475,24 @@ public final class DirectoryImage {
             throw new IOException(
                 "the files are too large (the limit is " + bounds.bytes() + " bytes)");
           }
-          if (leaving.leaves(name, size) || path == null) {
+          if (skipFilter.shouldSkip(name, size) || path == null) {
             in.skipNBytes(size);
           } else {
-            write(in, path, size);
-            modes.push(new Entry('F', path, name, mode, size, null));
-            made.add(path);
+            extractFile(in, path, size);
+            pendingModes.push(new Entry('F', path, name, mode, size, null));
+            createdPaths.add(path);
           }
         }
         case 'L' -> {
-          String target = text(in);
-          if (target.indexOf('\0') >= 0 || leadsOut(name, target)) {
-            throw damaged("symbolic link " + name + " points outside the directory");
+          String target = readString(in);
+          if (target.indexOf('\0') >= 0 || escapesRoot(name, target)) {
+            throw corrupt("symbolic link " + name + " points outside the directory");
           }
           if (path != null) {
             Files.createSymbolicLink(path, Path.of(target));
           }
         }
-        default -> throw damaged("unknown entry type");
+        default -> throw corrupt("unknown entry type");
       }
     }
   }
@@ -491,104 +501,104 @@ public final class DirectoryImage {
    * Validates an entry's name and resolves it against the directory. Returns null if the directory
    * is null.
    */
-  private static Path place(Path directory, String name, Set<String> directories)
+  private static Path resolveEntry(Path directory, String name, Set<String> directories)
       throws IOException {
     if (name.indexOf('\0') >= 0) {
-      throw damaged("a path contains a NUL byte");
+      throw corrupt("a path contains a NUL byte");
     }
     Path relative = Path.of(name);
-    boolean plain =
+    boolean isNormalized =
         !relative.isAbsolute() && relative.normalize().toString().equals(name) && !name.isEmpty();
-    if (!plain || name.equals("..") || name.startsWith("../")) {
-      throw damaged("a path points outside the directory");
+    if (!isNormalized || name.equals("..") || name.startsWith("../")) {
+      throw corrupt("a path points outside the directory");
     }
     Path parent = relative.getParent();
     // The parent must be a directory from this image, so that nothing is written through a symbolic
     // link.
     if (parent != null && !directories.contains(parent.toString())) {
-      throw damaged("the parent directory of a path is missing");
+      throw corrupt("the parent directory of a path is missing");
     }
     return directory == null ? null : directory.resolve(relative);
   }
 
-  private static void write(DataInputStream in, Path path, long size) throws IOException {
+  private static void extractFile(DataInputStream in, Path path, long size) throws IOException {
     byte[] chunk = new byte[CHUNK_BYTES];
     try (OutputStream out = Files.newOutputStream(path, StandardOpenOption.CREATE_NEW)) {
-      for (long left = size; left > 0; ) {
-        int count = in.read(chunk, 0, (int) Math.min(left, chunk.length));
+      for (long remaining = size; remaining > 0; ) {
+        int count = in.read(chunk, 0, (int) Math.min(remaining, chunk.length));
         if (count < 0) {
           throw new EOFException("the file archive is truncated");
         }
         out.write(chunk, 0, count);
-        left -= count;
+        remaining -= count;
       }
     }
   }
 
-  private static String text(DataInputStream in) throws IOException {
+  private static String readString(DataInputStream in) throws IOException {
     int length = in.readInt();
     if (length < 0 || length > PATH_BYTES_MAX) {
-      throw damaged("a path is too long");
+      throw corrupt("a path is too long");
     }
     byte[] bytes = new byte[length];
     in.readFully(bytes);
     return new String(bytes, StandardCharsets.UTF_8);
   }
 
-  private static IOException damaged(String how) {
-    return new IOException("the file archive is corrupt: " + how);
+  private static IOException corrupt(String detail) {
+    return new IOException("the file archive is corrupt: " + detail);
   }
 
   /** Encodes the entries lazily as the image is read. */
-  private static final class Packing extends InputStream {
+  private static final class ImageInputStream extends InputStream {
     private final Deque<Entry> entries;
     private final CRC32C checksum = new CRC32C();
     private InputStream current = new ByteArrayInputStream(HEADER);
-    private Entry file;
+    private Entry pendingFile;
     private String name;
-    private long left = HEADER.length;
-    private boolean ended;
+    private long remaining = HEADER.length;
+    private boolean endMarkerWritten;
 
-    Packing(Collection<Entry> entries) {
+    ImageInputStream(Collection<Entry> entries) {
       this.entries = new ArrayDeque<>(entries);
     }
 
     @Override
     public int read() throws IOException {
-      byte[] one = new byte[1];
-      return read(one, 0, 1) < 0 ? -1 : one[0] & 0xff;
+      byte[] buffer = new byte[1];
+      return read(buffer, 0, 1) < 0 ? -1 : buffer[0] & 0xff;
     }
 
     @Override
-    public int read(byte[] into, int at, int length) throws IOException {
+    public int read(byte[] buffer, int offset, int length) throws IOException {
       if (length == 0) {
         return 0;
       }
-      while (left == 0) {
-        if (!next()) {
+      while (remaining == 0) {
+        if (!advance()) {
           return -1;
         }
       }
-      int count = current.read(into, at, (int) Math.min(length, left));
+      int count = current.read(buffer, offset, (int) Math.min(length, remaining));
       if (count < 0) {
         throw new IOException(name + " shrank while it was being archived");
       }
-      checksum.update(into, at, count);
-      left -= count;
+      checksum.update(buffer, offset, count);
+      remaining -= count;
       return count;
     }
 
     /** Advances to the next entry header or file content. Returns false at the end of the image. */
-    private boolean next() throws IOException {
+    private boolean advance() throws IOException {
       current.close();
-      if (file != null) {
-        current = Files.newInputStream(file.path());
-        left = file.size();
-        name = file.name();
-        file = null;
+      if (pendingFile != null) {
+        current = Files.newInputStream(pendingFile.path());
+        remaining = pendingFile.size();
+        name = pendingFile.name();
+        pendingFile = null;
         return true;
       }
-      if (ended) {
+      if (endMarkerWritten) {
         return false;
       }
       ByteArrayOutputStream bytes = new ByteArrayOutputStream();
@@ -598,25 +608,25 @@ public final class DirectoryImage {
         out.writeByte('E');
         checksum.update('E');
         out.writeInt((int) checksum.getValue());
-        ended = true;
+        endMarkerWritten = true;
       } else {
         out.writeByte(entry.type());
-        text(out, entry.name());
+        writeString(out, entry.name());
         out.writeShort(entry.mode());
         if (entry.type() == 'F') {
           out.writeLong(entry.size());
-          file = entry;
+          pendingFile = entry;
         }
         if (entry.type() == 'L') {
-          text(out, entry.target());
+          writeString(out, entry.target());
         }
       }
       current = new ByteArrayInputStream(bytes.toByteArray());
-      left = bytes.size();
+      remaining = bytes.size();
       return true;
     }
 
-    private static void text(DataOutputStream out, String text) throws IOException {
+    private static void writeString(DataOutputStream out, String text) throws IOException {
       byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
       out.writeInt(bytes.length);
       out.write(bytes);

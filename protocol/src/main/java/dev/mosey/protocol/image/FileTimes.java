@@ -38,15 +38,18 @@ final class FileTimes {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     DataOutputStream out = new DataOutputStream(bytes);
     out.write(HEADER);
-    Map<Object, Integer> seen = new HashMap<>();
+    Map<Object, Integer> indexByFileKey = new HashMap<>();
     for (int index = 0; index < files.size(); index++) {
       Path file = files.get(index);
-      BasicFileAttributes found =
+      BasicFileAttributes attributes =
           file == null ? null : Files.readAttributes(file, BasicFileAttributes.class);
-      Integer first =
-          found != null && found.isRegularFile() ? seen.putIfAbsent(found.fileKey(), index) : null;
-      out.writeLong(found == null ? UNKNOWN : found.lastModifiedTime().to(TimeUnit.NANOSECONDS));
-      out.writeInt(first == null ? NO_LINK : first);
+      Integer linkTargetIndex =
+          attributes != null && attributes.isRegularFile()
+              ? indexByFileKey.putIfAbsent(attributes.fileKey(), index)
+              : null;
+      out.writeLong(
+          attributes == null ? UNKNOWN : attributes.lastModifiedTime().to(TimeUnit.NANOSECONDS));
+      out.writeInt(linkTargetIndex == null ? NO_LINK : linkTargetIndex);
     }
     return bytes.toByteArray();
   }
@@ -60,9 +63,9 @@ final class FileTimes {
     long[] times = new long[files.size()];
     for (int index = 0; index < files.size(); index++) {
       times[index] = in.readLong();
-      int first = in.readInt();
-      if (first != NO_LINK) {
-        link(files, first, index);
+      int linkTargetIndex = in.readInt();
+      if (linkTargetIndex != NO_LINK) {
+        link(files, linkTargetIndex, index);
       }
     }
     // Linking changes a directory's time, so the times come last.
@@ -74,21 +77,21 @@ final class FileTimes {
     }
   }
 
-  private static void link(List<Path> files, int first, int index) throws IOException {
+  private static void link(List<Path> files, int linkTargetIndex, int index) throws IOException {
     Path copy = files.get(index);
     boolean isValid =
-        first >= 0
-            && first < index
+        linkTargetIndex >= 0
+            && linkTargetIndex < index
             && Files.isRegularFile(copy, LinkOption.NOFOLLOW_LINKS)
-            && Files.isRegularFile(files.get(first), LinkOption.NOFOLLOW_LINKS);
+            && Files.isRegularFile(files.get(linkTargetIndex), LinkOption.NOFOLLOW_LINKS);
     if (!isValid) {
       throw new IOException("the file archive is corrupt: the target of a hard link is missing");
     }
     Files.delete(copy);
     try {
-      Files.createLink(copy, files.get(first));
-    } catch (IOException | UnsupportedOperationException noHardLinks) {
-      Files.copy(files.get(first), copy);
+      Files.createLink(copy, files.get(linkTargetIndex));
+    } catch (IOException | UnsupportedOperationException e) {
+      Files.copy(files.get(linkTargetIndex), copy);
     }
   }
 }

@@ -16,7 +16,8 @@ import java.util.stream.Stream;
 
 /** Deletes and merges directory trees. */
 public final class Trees {
-  private static final Set<PosixFilePermission> OWN = PosixFilePermissions.fromString("rwx------");
+  private static final Set<PosixFilePermission> OWNER_RWX =
+      PosixFilePermissions.fromString("rwx------");
 
   private Trees() {}
 
@@ -30,7 +31,7 @@ public final class Trees {
     delete(directory, false);
   }
 
-  private static void delete(Path root, boolean itselfToo) throws IOException {
+  private static void delete(Path root, boolean includeRoot) throws IOException {
     if (Files.notExists(root, LinkOption.NOFOLLOW_LINKS)) {
       return;
     }
@@ -41,8 +42,8 @@ public final class Trees {
           public FileVisitResult preVisitDirectory(Path directory, BasicFileAttributes attributes)
               throws IOException {
             // A task may have removed the directory's read or write permission.
-            if (isLocked(directory)) {
-              Files.setPosixFilePermissions(directory, OWN);
+            if (lacksOwnerAccess(directory)) {
+              Files.setPosixFilePermissions(directory, OWNER_RWX);
             }
             return FileVisitResult.CONTINUE;
           }
@@ -58,11 +59,11 @@ public final class Trees {
           @Override
           public FileVisitResult visitFileFailed(Path file, IOException failure)
               throws IOException {
-            if (!Files.isDirectory(file, LinkOption.NOFOLLOW_LINKS) || !isLocked(file)) {
+            if (!Files.isDirectory(file, LinkOption.NOFOLLOW_LINKS) || !lacksOwnerAccess(file)) {
               throw failure;
             }
-            Files.setPosixFilePermissions(file, OWN);
-            delete(file, itselfToo || !file.equals(root));
+            Files.setPosixFilePermissions(file, OWNER_RWX);
+            delete(file, includeRoot || !file.equals(root));
             return FileVisitResult.CONTINUE;
           }
 
@@ -72,7 +73,7 @@ public final class Trees {
             if (failure != null) {
               throw failure;
             }
-            if (itselfToo || !directory.equals(root)) {
+            if (includeRoot || !directory.equals(root)) {
               Files.delete(directory);
             }
             return FileVisitResult.CONTINUE;
@@ -84,29 +85,30 @@ public final class Trees {
    * Checks the mode bits, because an access check would apply to root even while root acts for
    * another user.
    */
-  private static boolean isLocked(Path directory) throws IOException {
-    return !Files.getPosixFilePermissions(directory, LinkOption.NOFOLLOW_LINKS).containsAll(OWN);
+  private static boolean lacksOwnerAccess(Path directory) throws IOException {
+    return !Files.getPosixFilePermissions(directory, LinkOption.NOFOLLOW_LINKS)
+        .containsAll(OWNER_RWX);
   }
 
   /**
    * Moves a directory's content into another directory on the same file system. Each file is moved
    * atomically. Existing files are replaced, and existing directories are merged.
    */
-  static void merge(Path from, Path into) throws IOException {
-    if (isLocked(from)) {
-      Files.setPosixFilePermissions(from, OWN);
+  static void merge(Path source, Path destination) throws IOException {
+    if (lacksOwnerAccess(source)) {
+      Files.setPosixFilePermissions(source, OWNER_RWX);
     }
     List<Path> children;
-    try (Stream<Path> listed = Files.list(from)) {
-      children = listed.toList();
+    try (Stream<Path> listing = Files.list(source)) {
+      children = listing.toList();
     }
     for (Path child : children) {
-      Path target = into.resolve(child.getFileName());
-      boolean directory = Files.isDirectory(child, LinkOption.NOFOLLOW_LINKS);
-      if (directory && Files.isDirectory(target)) {
+      Path target = destination.resolve(child.getFileName());
+      boolean isDirectory = Files.isDirectory(child, LinkOption.NOFOLLOW_LINKS);
+      if (isDirectory && Files.isDirectory(target)) {
         merge(child, target);
       } else {
-        move(child, target, directory && isLocked(child));
+        move(child, target, isDirectory && lacksOwnerAccess(child));
       }
     }
   }
@@ -115,14 +117,15 @@ public final class Trees {
    * Moves a path, temporarily making a directory writable if necessary, which changing its parent
    * requires.
    */
-  private static void move(Path from, Path to, boolean locked) throws IOException {
-    Set<PosixFilePermission> modes = locked ? Files.getPosixFilePermissions(from) : OWN;
-    if (locked) {
-      Files.setPosixFilePermissions(from, OWN);
+  private static void move(Path source, Path target, boolean needsChmod) throws IOException {
+    Set<PosixFilePermission> permissions =
+        needsChmod ? Files.getPosixFilePermissions(source) : OWNER_RWX;
+    if (needsChmod) {
+      Files.setPosixFilePermissions(source, OWNER_RWX);
     }
-    Files.move(from, to, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
-    if (locked) {
-      Files.setPosixFilePermissions(to, modes);
+    Files.move(source, target, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+    if (needsChmod) {
+      Files.setPosixFilePermissions(target, permissions);
     }
   }
 }

@@ -17,14 +17,14 @@ import java.util.stream.IntStream;
  * @param atOnce the maximum number of concurrent tasks, or 0 for no limit
  */
 public record ArraySpec(List<Range> ranges, int atOnce) {
-  private static final Pattern SHAPE = Pattern.compile("([\\d,:-]+)(?:%(\\d{1,9}))?");
-  private static final Pattern RANGE =
+  private static final Pattern ARRAY_PATTERN = Pattern.compile("([\\d,:-]+)(?:%(\\d{1,9}))?");
+  private static final Pattern RANGE_PATTERN =
       Pattern.compile("(\\d{1,9})(?:-(\\d{1,9})(?::(\\d{1,9}))?)?");
 
   /**
    * A list is expanded in order to sort it, so its size is limited, unlike that of a single range.
    */
-  private static final int LISTED_MOST = 1_000_000;
+  private static final int LISTED_INDICES_MAX = 1_000_000;
 
   /**
    * A range of evenly spaced indices.
@@ -53,8 +53,8 @@ public record ArraySpec(List<Range> ranges, int atOnce) {
       return (last - first) / step + 1;
     }
 
-    private String text(boolean alone) {
-      return first == last && !alone
+    private String format(boolean isOnlyRange) {
+      return first == last && !isOnlyRange
           ? Integer.toString(first)
           : first + "-" + last + (step == 1 ? "" : ":" + step);
     }
@@ -72,10 +72,10 @@ public record ArraySpec(List<Range> ranges, int atOnce) {
    */
   @JsonCreator
   public static ArraySpec parse(String text) {
-    Matcher m = SHAPE.matcher(text);
-    List<Range> typed = new ArrayList<>();
-    for (String part : m.matches() ? m.group(1).split(",", -1) : new String[] {""}) {
-      Matcher range = RANGE.matcher(part);
+    Matcher matcher = ARRAY_PATTERN.matcher(text);
+    List<Range> parsedRanges = new ArrayList<>();
+    for (String part : matcher.matches() ? matcher.group(1).split(",", -1) : new String[] {""}) {
+      Matcher range = RANGE_PATTERN.matcher(part);
       if (!range.matches()) {
         throw new IllegalArgumentException(
             "invalid array '"
@@ -83,45 +83,47 @@ public record ArraySpec(List<Range> ranges, int atOnce) {
                 + "': expected FIRST-LAST[:STEP][%MAX], e.g. 1-100%4 or 1,5,7-9");
       }
       int first = Integer.parseInt(range.group(1));
-      typed.add(
+      parsedRanges.add(
           new Range(
               first,
               range.group(2) == null ? first : Integer.parseInt(range.group(2)),
               range.group(3) == null ? 1 : Integer.parseInt(range.group(3)),
               0));
     }
-    if (m.group(2) != null && Integer.parseInt(m.group(2)) == 0) {
+    if (matcher.group(2) != null && Integer.parseInt(matcher.group(2)) == 0) {
       throw new IllegalArgumentException(
           "invalid array '" + text + "': %MAX must be at least 1; omit it for no limit");
     }
-    int atOnce = m.group(2) == null ? 0 : Integer.parseInt(m.group(2));
-    return new ArraySpec(typed.size() == 1 ? typed : inOrder(typed), atOnce);
+    int atOnce = matcher.group(2) == null ? 0 : Integer.parseInt(matcher.group(2));
+    return new ArraySpec(parsedRanges.size() == 1 ? parsedRanges : normalize(parsedRanges), atOnce);
   }
 
-  private static List<Range> inOrder(List<Range> typed) {
-    if (typed.stream().mapToLong(Range::size).sum() > LISTED_MOST) {
+  private static List<Range> normalize(List<Range> parsedRanges) {
+    if (parsedRanges.stream().mapToLong(Range::size).sum() > LISTED_INDICES_MAX) {
       throw new IllegalArgumentException(
-          "an array list can have at most " + LISTED_MOST + " indices");
+          "an array list can have at most " + LISTED_INDICES_MAX + " indices");
     }
     int[] indices =
-        typed.stream()
-            .flatMapToInt(r -> IntStream.range(0, r.size()).map(i -> r.first + i * r.step))
+        parsedRanges.stream()
+            .flatMapToInt(
+                range -> IntStream.range(0, range.size()).map(i -> range.first + i * range.step))
             .sorted()
             .distinct()
             .toArray();
     List<Range> ranges = new ArrayList<>();
-    int at = 0;
-    while (at < indices.length) {
-      int end = at + 1;
-      int step = end < indices.length ? indices[end] - indices[at] : 1;
+    int position = 0;
+    while (position < indices.length) {
+      int end = position + 1;
+      int step = end < indices.length ? indices[end] - indices[position] : 1;
       while (end < indices.length && indices[end] - indices[end - 1] == step) {
         end++;
       }
-      if (end - at == 2 && step > 1) {
+      if (end - position == 2 && step > 1) {
         end--; // Keep two non-adjacent indices separate; the second may start a range.
       }
-      ranges.add(new Range(indices[at], indices[end - 1], end - at == 1 ? 1 : step, at));
-      at = end;
+      ranges.add(
+          new Range(indices[position], indices[end - 1], end - position == 1 ? 1 : step, position));
+      position = end;
     }
     return List.copyOf(ranges);
   }
@@ -133,13 +135,13 @@ public record ArraySpec(List<Range> ranges, int atOnce) {
 
   /** Returns the array index of the task at a zero-based position. */
   public int indexAt(int position) {
-    Range range = ranges.get(rangeOf(position, false));
+    Range range = ranges.get(findRange(position, false));
     return range.first + (position - range.before) * range.step;
   }
 
   /** Returns the zero-based position of an array index, or -1 if the array has no such index. */
   public int positionOf(int index) {
-    Range range = ranges.get(rangeOf(index, true));
+    Range range = ranges.get(findRange(index, true));
     int distance = index - range.first;
     return distance < 0 || index > range.last || distance % range.step != 0
         ? -1
@@ -148,7 +150,7 @@ public record ArraySpec(List<Range> ranges, int atOnce) {
 
   /** Returns the number of indices that are smaller than this number. */
   public int below(long number) {
-    Range range = ranges.get(rangeOf(number, true));
+    Range range = ranges.get(findRange(number, true));
     int distance = (int) Math.min(number, range.last + 1L) - range.first;
     return range.before + Math.max(0, Math.ceilDiv(distance, range.step));
   }
@@ -159,11 +161,11 @@ public record ArraySpec(List<Range> ranges, int atOnce) {
    */
   public List<String> indices(int from, int to) {
     List<String> texts = new ArrayList<>();
-    for (int at = from; at <= to; ) {
-      Range range = ranges.get(rangeOf(at, false));
+    for (int position = from; position <= to; ) {
+      Range range = ranges.get(findRange(position, false));
       int end = Math.min(to, range.before + range.size() - 1);
-      texts.add(new Range(indexAt(at), indexAt(end), range.step, 0).text(false));
-      at = end + 1;
+      texts.add(new Range(indexAt(position), indexAt(end), range.step, 0).format(false));
+      position = end + 1;
     }
     return texts;
   }
@@ -172,7 +174,7 @@ public record ArraySpec(List<Range> ranges, int atOnce) {
    * Finds the last range that starts at or before this index or position, or the first range if
    * there is none.
    */
-  private int rangeOf(long value, boolean isIndex) {
+  private int findRange(long value, boolean isIndex) {
     int low = 0;
     int high = ranges.size() - 1;
     while (low < high) {
@@ -190,8 +192,8 @@ public record ArraySpec(List<Range> ranges, int atOnce) {
   @JsonValue
   @Override
   public String toString() {
-    boolean alone = ranges.size() == 1;
-    return ranges.stream().map(range -> range.text(alone)).collect(Collectors.joining(","))
+    boolean isOnlyRange = ranges.size() == 1;
+    return ranges.stream().map(range -> range.format(isOnlyRange)).collect(Collectors.joining(","))
         + (atOnce == 0 ? "" : "%" + atOnce);
   }
 }

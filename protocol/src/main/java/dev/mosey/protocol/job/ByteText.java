@@ -13,9 +13,9 @@ import java.nio.charset.StandardCharsets;
  * which valid text never contains but JSON can carry.
  */
 public final class ByteText {
-  private static final int ALONE = 0xdc00;
-  private static final int FIRST = ALONE + 0x80;
-  private static final int LAST = ALONE + 0xff;
+  private static final int ESCAPE_BASE = 0xdc00;
+  private static final int ESCAPE_MIN = ESCAPE_BASE + 0x80;
+  private static final int ESCAPE_MAX = ESCAPE_BASE + 0xff;
 
   private ByteText() {}
 
@@ -27,7 +27,7 @@ public final class ByteText {
     CoderResult result = decoder.decode(in, out, true);
     while (result.isError()) {
       for (int i = 0; i < result.length(); i++) {
-        out.put((char) (ALONE + (in.get() & 0xff)));
+        out.put((char) (ESCAPE_BASE + (in.get() & 0xff)));
       }
       result = decoder.reset().decode(in, out, true);
     }
@@ -42,11 +42,11 @@ public final class ByteText {
     ByteArrayOutputStream out = new ByteArrayOutputStream(text.length() + 16);
     text.codePoints()
         .forEach(
-            letter -> {
-              if (isByte(letter)) {
-                out.write(letter - ALONE);
+            codePoint -> {
+              if (isEscapedByte(codePoint)) {
+                out.write(codePoint - ESCAPE_BASE);
               } else {
-                out.writeBytes(Character.toString(letter).getBytes(StandardCharsets.UTF_8));
+                out.writeBytes(Character.toString(codePoint).getBytes(StandardCharsets.UTF_8));
               }
             });
     return out.toByteArray();
@@ -54,10 +54,10 @@ public final class ByteText {
 
   /** True if the string contains no escaped bytes. */
   public static boolean isText(String text) {
-    return text.codePoints().noneMatch(ByteText::isByte);
+    return text.codePoints().noneMatch(ByteText::isEscapedByte);
   }
 
-  private static boolean isByte(int letter) {
-    return letter >= FIRST && letter <= LAST;
+  private static boolean isEscapedByte(int codePoint) {
+    return codePoint >= ESCAPE_MIN && codePoint <= ESCAPE_MAX;
   }
 }

@@ -152,11 +152,11 @@ public enum Cause {
   /**
    * Returns the code of a stored or received reason. Older versions wrote only the text.
    *
-   * @param given the code that came with the text, or null
+   * @param code the code that came with the text, or null
    * @param text the text, or null
    * @return null if both arguments are null
    */
-  public static Cause resolve(Cause given, String text) {
-    return given != null || text == null ? given : LegacyReasons.causeOf(text);
+  public static Cause resolve(Cause code, String text) {
+    return code != null || text == null ? code : LegacyReasons.causeOf(text);
   }
 }

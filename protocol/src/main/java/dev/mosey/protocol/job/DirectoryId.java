@@ -12,18 +12,18 @@ import java.util.UUID;
  * client of a network file system has its own id for a shared directory.
  */
 public final class DirectoryId {
-  private static final String BOOT = bootId();
+  private static final String BOOT_ID = bootId();
 
   private DirectoryId() {}
 
   /** Returns the id, or null if the path is not a directory that the caller can reach. */
   public static String of(Path directory) {
     try {
-      Map<String, Object> found = Files.readAttributes(directory, "unix:dev,ino,isDirectory");
-      return Boolean.TRUE.equals(found.get("isDirectory"))
-          ? BOOT + ":" + found.get("dev") + ":" + found.get("ino")
+      Map<String, Object> attributes = Files.readAttributes(directory, "unix:dev,ino,isDirectory");
+      return Boolean.TRUE.equals(attributes.get("isDirectory"))
+          ? BOOT_ID + ":" + attributes.get("dev") + ":" + attributes.get("ino")
           : null;
-    } catch (IOException unreachable) {
+    } catch (IOException e) {
       return null;
     }
   }
@@ -31,7 +31,7 @@ public final class DirectoryId {
   private static String bootId() {
     try {
       return Files.readString(Path.of("/proc/sys/kernel/random/boot_id")).strip();
-    } catch (IOException unknown) {
+    } catch (IOException e) {
       // A value that no other process has makes every comparison fall back to a marker file.
       return UUID.randomUUID().toString();
     }

@@ -24,7 +24,7 @@ public final class DirectoryMarker {
     try {
       Files.createFile(directory.resolve(name));
       return name;
-    } catch (IOException readOnly) {
+    } catch (IOException e) {
       return null;
     }
   }

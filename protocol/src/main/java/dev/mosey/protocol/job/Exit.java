@@ -93,10 +93,10 @@ public record Exit(Integer code, Integer signal, String why, Integer endedWithIt
   }
 
   /** Returns the note for a program that left this many child processes running. */
-  public static String wereEndedWithIt(int programs) {
-    return programs == 1
+  public static String wereEndedWithIt(int processCount) {
+    return processCount == 1
         ? "1 background process was killed when the task exited; use 'wait' to let it finish"
-        : programs
+        : processCount
             + " background processes were killed when the task exited; use 'wait' to let them"
             + " finish";
   }

@@ -15,27 +15,29 @@ import dev.mosey.protocol.id.NodeName;
  */
 public record Image(
     Blob blob, String format, NodeName at, long stdout, long stderr, long takenAtMillis) {
-  private static final String BUILDS = " +";
+  private static final String INCREMENTAL_MARKER = " +";
 
   /**
    * Returns the format string of an incremental image.
    *
    * @param format the format of a full image
-   * @param wholeAtMillis when the base image was taken
+   * @param baseTakenAtMillis when the base image was taken
    */
-  public static String building(String format, long wholeAtMillis) {
-    return format + BUILDS + wholeAtMillis;
+  public static String building(String format, long baseTakenAtMillis) {
+    return format + INCREMENTAL_MARKER + baseTakenAtMillis;
   }
 
   /** Strips the incremental suffix, if any, from a format string. */
   public static String withoutOlder(String format) {
-    int end = format.indexOf(BUILDS);
-    return end < 0 ? format : format.substring(0, end);
+    int markerIndex = format.indexOf(INCREMENTAL_MARKER);
+    return markerIndex < 0 ? format : format.substring(0, markerIndex);
   }
 
   /** Returns the time of the full image: this image's own, or its base's if it is incremental. */
   public long wholeAtMillis() {
-    int end = format.indexOf(BUILDS);
-    return end < 0 ? takenAtMillis : Long.parseLong(format.substring(end + BUILDS.length()));
+    int markerIndex = format.indexOf(INCREMENTAL_MARKER);
+    return markerIndex < 0
+        ? takenAtMillis
+        : Long.parseLong(format.substring(markerIndex + INCREMENTAL_MARKER.length()));
   }
 }

@@ -337,15 +337,15 @@ public record JobSpec(
    * Returns the specification to send to one task's host, with that task's command and without the
    * array. Older hosts cannot parse index lists.
    */
-  public JobSpec ofTask(List<String> words) {
-    return with(words, null, null, env, beginMillis, resources, origin);
+  public JobSpec ofTask(List<String> taskCommand) {
+    return with(taskCommand, null, null, env, beginMillis, resources, origin);
   }
 
   /** Returns a copy with this memory request. */
   public JobSpec withMemory(double megabytes) {
-    SortedMap<String, Double> asked = new TreeMap<>(resources.amounts());
-    asked.put(Resources.MEMORY_MB, megabytes);
-    return with(command, array, entries, env, beginMillis, new Resources(asked), origin);
+    SortedMap<String, Double> amounts = new TreeMap<>(resources.amounts());
+    amounts.put(Resources.MEMORY_MB, megabytes);
+    return with(command, array, entries, env, beginMillis, new Resources(amounts), origin);
   }
 
   /** Returns a copy that runs only on nodes that see this directory; null lifts the restriction. */

@@ -16,14 +16,14 @@ import java.nio.file.Path;
  * @param err the equivalent for stderr
  */
 public record Pipes(String machine, long pid, String in, String out, String err) {
-  private static final String KIND = "pipe:[";
+  private static final String PIPE_PREFIX = "pipe:[";
 
   /** Returns the pipes of a local process, or null if it has none. */
   public static Pipes of(long pid) {
-    String in = name(pid, 0);
-    String out = name(pid, 1);
-    String err = name(pid, 2);
-    String machine = in == null && out == null && err == null ? null : thisMachine();
+    String in = pipeName(pid, 0);
+    String out = pipeName(pid, 1);
+    String err = pipeName(pid, 2);
+    String machine = in == null && out == null && err == null ? null : localMachineId();
     return machine == null ? null : new Pipes(machine, pid, in, out, err);
   }
 
@@ -47,37 +47,37 @@ public record Pipes(String machine, long pid, String in, String out, String err)
    * have been reused.
    */
   private Path path(int descriptor, String name) {
-    boolean same =
+    boolean isSamePipe =
         name != null
-            && name.equals(name(pid, descriptor))
+            && name.equals(pipeName(pid, descriptor))
             && machine != null
-            && machine.equals(thisMachine());
-    return same ? descriptor(pid, descriptor) : null;
+            && machine.equals(localMachineId());
+    return isSamePipe ? descriptorPath(pid, descriptor) : null;
   }
 
-  private static Path descriptor(long pid, int descriptor) {
+  private static Path descriptorPath(long pid, int descriptor) {
     return Path.of("/proc/" + pid + "/fd/" + descriptor);
   }
 
-  private static String name(long pid, int descriptor) {
-    String name = link(descriptor(pid, descriptor));
-    return name != null && name.startsWith(KIND) ? name : null;
+  private static String pipeName(long pid, int descriptor) {
+    String name = readLink(descriptorPath(pid, descriptor));
+    return name != null && name.startsWith(PIPE_PREFIX) ? name : null;
   }
 
-  private static String thisMachine() {
+  private static String localMachineId() {
     try {
-      String boot = Files.readString(Path.of("/proc/sys/kernel/random/boot_id")).strip();
-      String processes = link(Path.of("/proc/self/ns/pid"));
-      return processes == null ? null : boot + " " + processes;
-    } catch (IOException unknown) {
+      String bootId = Files.readString(Path.of("/proc/sys/kernel/random/boot_id")).strip();
+      String pidNamespace = readLink(Path.of("/proc/self/ns/pid"));
+      return pidNamespace == null ? null : bootId + " " + pidNamespace;
+    } catch (IOException e) {
       return null;
     }
   }
 
-  private static String link(Path path) {
+  private static String readLink(Path path) {
     try {
       return Files.readSymbolicLink(path).toString();
-    } catch (IOException gone) {
+    } catch (IOException e) {
       return null;
     }
   }

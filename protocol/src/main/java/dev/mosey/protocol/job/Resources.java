@@ -36,21 +36,21 @@ public record Resources(@JsonValue SortedMap<String, Double> amounts) {
   public static final double PLENTY = 1e9;
 
   /** The name of a consumable resource never contains a colon. */
-  private static final String LABEL = "label:";
+  private static final String LABEL_PREFIX = "label:";
 
   /** The empty set of resources. */
   public static final Resources NONE = new Resources(new TreeMap<>());
 
   /** Copies and rounds the amounts, and drops those that are 0. */
   public Resources {
-    SortedMap<String, Double> kept = new TreeMap<>();
+    SortedMap<String, Double> normalized = new TreeMap<>();
     for (Map.Entry<String, Double> entry : amounts.entrySet()) {
       double rounded = Math.rint(entry.getValue() * 1000) / 1000;
       if (rounded != 0) {
-        kept.put(entry.getKey(), rounded);
+        normalized.put(entry.getKey(), rounded);
       }
     }
-    amounts = Collections.unmodifiableSortedMap(kept);
+    amounts = Collections.unmodifiableSortedMap(normalized);
   }
 
   /** Creates an instance from an unsorted map. */
@@ -65,9 +65,9 @@ public record Resources(@JsonValue SortedMap<String, Double> amounts) {
   }
 
   /** Returns a copy with the given amount of each label. */
-  public Resources withLabels(Collection<String> labels, double each) {
+  public Resources withLabels(Collection<String> labels, double amount) {
     SortedMap<String, Double> result = new TreeMap<>(amounts);
-    labels.forEach(label -> result.put(LABEL + label, each));
+    labels.forEach(label -> result.put(LABEL_PREFIX + label, amount));
     return new Resources(result);
   }
 
@@ -97,18 +97,18 @@ public record Resources(@JsonValue SortedMap<String, Double> amounts) {
 
   /** Returns the label that a resource name encodes, or null if it is not a label. */
   public static String labelIn(String resource) {
-    return resource.startsWith(LABEL) ? resource.substring(LABEL.length()) : null;
+    return resource.startsWith(LABEL_PREFIX) ? resource.substring(LABEL_PREFIX.length()) : null;
   }
 
   /**
    * Describes the first requested label or resource that exceeds a node's total, or returns null if
    * there is none. Ignores cores and memory, which can be oversubscribed.
    */
-  public String lackedBy(Resources all) {
+  public String lackedBy(Resources nodeTotal) {
     for (Map.Entry<String, Double> entry : amounts.entrySet()) {
       String name = entry.getKey();
-      boolean named = !name.equals(CORES) && !name.equals(MEMORY_MB);
-      if (named && entry.getValue() > all.get(name)) {
+      boolean isHardLimit = !name.equals(CORES) && !name.equals(MEMORY_MB);
+      if (isHardLimit && entry.getValue() > nodeTotal.get(name)) {
         return labelIn(name) == null ? name : "the label " + labelIn(name);
       }
     }

@@ -33,7 +33,7 @@ public final class Json {
   /** The shared JSON mapper. Thread-safe, and must not be reconfigured. */
   public static final ObjectMapper MAPPER = configure(new JsonMapper());
 
-  private static final ObjectMapper STRICT =
+  private static final ObjectMapper STRICT_MAPPER =
       configure(
               JsonMapper.builder()
                   .enable(StreamReadFeature.STRICT_DUPLICATE_DETECTION)
@@ -93,7 +93,7 @@ public final class Json {
    * @throws IllegalArgumentException with a one-line message that locates the error
    */
   public static <T> T parseStrictly(byte[] json, Class<T> type) {
-    return parse(STRICT, json, type);
+    return parse(STRICT_MAPPER, json, type);
   }
 
   private static <T> T parse(ObjectMapper mapper, byte[] json, Class<T> type) {
@@ -104,59 +104,60 @@ public final class Json {
       }
       return value;
     } catch (UnrecognizedPropertyException e) {
-      throw new IllegalArgumentException("unknown field " + path(e) + where(e), e);
+      throw new IllegalArgumentException("unknown field " + fieldPath(e) + locationSuffix(e), e);
     } catch (JsonMappingException e) {
-      String field = path(e).isEmpty() ? "the JSON value" : path(e);
-      String own = own(e);
+      String field = fieldPath(e).isEmpty() ? "the JSON value" : fieldPath(e);
+      String validationError = validationMessage(e);
       throw new IllegalArgumentException(
-          own != null
-              ? field + ": " + own
-              : e.getCause() instanceof StreamReadException unread
-                  ? unreadable(unread)
-                  : field + " " + expected(e) + where(e),
+          validationError != null
+              ? field + ": " + validationError
+              : e.getCause() instanceof StreamReadException syntaxError
+                  ? describeSyntaxError(syntaxError)
+                  : field + " " + describeMismatch(e) + locationSuffix(e),
           e);
     } catch (JsonProcessingException e) {
-      throw new IllegalArgumentException(unreadable(e), e);
+      throw new IllegalArgumentException(describeSyntaxError(e), e);
     } catch (java.io.IOException e) {
       throw new IllegalArgumentException("cannot read JSON: " + e.getMessage(), e);
     }
   }
 
-  private static String path(JsonMappingException e) {
+  private static String fieldPath(JsonMappingException e) {
     StringBuilder path = new StringBuilder();
-    for (JsonMappingException.Reference step : e.getPath()) {
-      if (step.getFieldName() != null) {
-        path.append(path.isEmpty() ? "" : ".").append(step.getFieldName());
+    for (JsonMappingException.Reference reference : e.getPath()) {
+      if (reference.getFieldName() != null) {
+        path.append(path.isEmpty() ? "" : ".").append(reference.getFieldName());
       } else {
-        path.append('[').append(step.getIndex()).append(']');
+        path.append('[').append(reference.getIndex()).append(']');
       }
     }
     return path.isEmpty() ? "" : "'" + path + "'";
   }
 
-  private static String where(JsonProcessingException e) {
-    JsonLocation at = e.getLocation();
-    return at == null || at.getLineNr() < 1
+  private static String locationSuffix(JsonProcessingException e) {
+    JsonLocation location = e.getLocation();
+    return location == null || location.getLineNr() < 1
         ? ""
-        : " (line " + at.getLineNr() + ", column " + at.getColumnNr() + ")";
+        : " (line " + location.getLineNr() + ", column " + location.getColumnNr() + ")";
   }
 
   /** Returns the user-facing message from a record's own validation, or null. */
-  private static String own(JsonMappingException e) {
-    return e.getCause() instanceof IllegalArgumentException refused && refused.getMessage() != null
-        ? refused.getMessage().lines().findFirst().orElse(null)
+  private static String validationMessage(JsonMappingException e) {
+    return e.getCause() instanceof IllegalArgumentException cause && cause.getMessage() != null
+        ? cause.getMessage().lines().findFirst().orElse(null)
         : null;
   }
 
-  private static String expected(JsonMappingException e) {
-    String said = e.getOriginalMessage() == null ? "" : e.getOriginalMessage();
-    if (said.startsWith("Trailing token")) {
+  private static String describeMismatch(JsonMappingException e) {
+    String message = e.getOriginalMessage() == null ? "" : e.getOriginalMessage();
+    if (message.startsWith("Trailing token")) {
       return "is followed by extra data";
     }
-    if (said.startsWith("Cannot map `null`")) {
+    if (message.startsWith("Cannot map `null`")) {
       return "must not be absent or null";
     }
-    Class<?> type = e instanceof MismatchedInputException wrong ? wrong.getTargetType() : null;
+    Class<?> type =
+        e instanceof MismatchedInputException mismatch ? mismatch.getTargetType() : null;
     if (type == null) {
       return "has the wrong type";
     }
@@ -176,21 +177,21 @@ public final class Json {
   }
 
   /** Describes a syntax error, an exceeded parser limit or a number that is out of range. */
-  private static String unreadable(JsonProcessingException e) {
-    String said = e.getOriginalMessage() == null ? "" : e.getOriginalMessage();
+  private static String describeSyntaxError(JsonProcessingException e) {
+    String message = e.getOriginalMessage() == null ? "" : e.getOriginalMessage();
     if (e instanceof InputCoercionException) {
-      return "a number is out of range" + where(e);
+      return "a number is out of range" + locationSuffix(e);
     }
-    String what =
+    String detail =
         switch (e) {
-          case JsonEOFException end -> ": unexpected end of input";
-          case StreamConstraintsException much ->
-              said.contains("nesting") ? ": nested too deeply" : ": a name or value is too long";
+          case JsonEOFException eof -> ": unexpected end of input";
+          case StreamConstraintsException limitError ->
+              message.contains("nesting") ? ": nested too deeply" : ": a name or value is too long";
           case JsonProcessingException other ->
-              said.startsWith("Duplicate field ")
-                  ? ": duplicate field " + said.substring("Duplicate field ".length())
+              message.startsWith("Duplicate field ")
+                  ? ": duplicate field " + message.substring("Duplicate field ".length())
                   : "";
         };
-    return "invalid JSON" + what + where(e);
+    return "invalid JSON" + detail + locationSuffix(e);
   }
 }

@@ -26,14 +26,14 @@ import java.util.List;
  */
 public record InvitationLine(KeyMaterial key, List<String> seeds) {
   private static final String PREFIX = "mosey1-";
-  private static final int CHECK_BYTES = 6;
-  private static final int SEEDS_MOST = 100;
+  private static final int CHECKSUM_BYTES = 6;
+  private static final int SEEDS_MAX = 100;
 
   /** Copies the seeds and limits their number. */
   public InvitationLine {
     seeds = List.copyOf(seeds);
-    if (seeds.size() > SEEDS_MOST) {
-      throw new IllegalArgumentException("an invitation can have at most " + SEEDS_MOST + " seeds");
+    if (seeds.size() > SEEDS_MAX) {
+      throw new IllegalArgumentException("an invitation can have at most " + SEEDS_MAX + " seeds");
     }
   }
 
@@ -41,20 +41,20 @@ public record InvitationLine(KeyMaterial key, List<String> seeds) {
   public String line() {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     try (DataOutputStream out = new DataOutputStream(bytes)) {
-      put(out, key.privateKey());
-      put(out, key.certificate());
-      put(out, key.token().getBytes(StandardCharsets.UTF_8));
+      writeField(out, key.privateKey());
+      writeField(out, key.certificate());
+      writeField(out, key.token().getBytes(StandardCharsets.UTF_8));
       out.writeShort(seeds.size());
       for (String seed : seeds) {
-        put(out, seed.getBytes(StandardCharsets.UTF_8));
+        writeField(out, seed.getBytes(StandardCharsets.UTF_8));
       }
-    } catch (IOException impossible) {
-      throw new UncheckedIOException(impossible);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
     byte[] content = bytes.toByteArray();
-    byte[] whole = Arrays.copyOf(content, content.length + CHECK_BYTES);
-    System.arraycopy(KeyMaterial.sha256(content), 0, whole, content.length, CHECK_BYTES);
-    return PREFIX + Base64.getUrlEncoder().withoutPadding().encodeToString(whole);
+    byte[] payload = Arrays.copyOf(content, content.length + CHECKSUM_BYTES);
+    System.arraycopy(KeyMaterial.sha256(content), 0, payload, content.length, CHECKSUM_BYTES);
+    return PREFIX + Base64.getUrlEncoder().withoutPadding().encodeToString(payload);
   }
 
   /**
@@ -62,41 +62,41 @@ public record InvitationLine(KeyMaterial key, List<String> seeds) {
    *
    * @throws IllegalArgumentException with a user-facing message
    */
-  public static InvitationLine parse(String pasted) {
-    String line = pasted.replaceAll("\\s", "");
+  public static InvitationLine parse(String input) {
+    String line = input.replaceAll("\\s", "");
     if (!line.startsWith(PREFIX)) {
       throw new IllegalArgumentException(
           "invalid invitation: expected a line that starts with "
               + PREFIX
               + "; run 'moskey invite' to get one");
     }
-    byte[] whole;
+    byte[] payload;
     try {
-      whole = Base64.getUrlDecoder().decode(line.substring(PREFIX.length()));
-    } catch (IllegalArgumentException damaged) {
-      throw incomplete(damaged);
+      payload = Base64.getUrlDecoder().decode(line.substring(PREFIX.length()));
+    } catch (IllegalArgumentException e) {
+      throw incomplete(e);
     }
-    if (whole.length <= CHECK_BYTES) {
+    if (payload.length <= CHECKSUM_BYTES) {
       throw incomplete(null);
     }
-    byte[] content = Arrays.copyOf(whole, whole.length - CHECK_BYTES);
-    byte[] check = Arrays.copyOfRange(whole, content.length, whole.length);
-    if (!Arrays.equals(check, Arrays.copyOf(KeyMaterial.sha256(content), CHECK_BYTES))) {
+    byte[] content = Arrays.copyOf(payload, payload.length - CHECKSUM_BYTES);
+    byte[] checksum = Arrays.copyOfRange(payload, content.length, payload.length);
+    if (!Arrays.equals(checksum, Arrays.copyOf(KeyMaterial.sha256(content), CHECKSUM_BYTES))) {
       throw incomplete(null);
     }
     try (DataInputStream in = new DataInputStream(new ByteArrayInputStream(content))) {
-      byte[] privateKey = take(in);
-      byte[] certificate = take(in);
-      String token = new String(take(in), StandardCharsets.UTF_8);
+      byte[] privateKey = readField(in);
+      byte[] certificate = readField(in);
+      String token = new String(readField(in), StandardCharsets.UTF_8);
       List<String> seeds = new ArrayList<>();
       int count = in.readUnsignedShort();
       for (int i = 0; i < count; i++) {
-        seeds.add(new String(take(in), StandardCharsets.UTF_8));
+        seeds.add(new String(readField(in), StandardCharsets.UTF_8));
       }
       KeyMaterial key = new KeyMaterial(privateKey, certificate, token);
       return new InvitationLine(KeyMaterial.fromPem(key.pem(), token), seeds);
-    } catch (IOException tooShort) {
-      throw incomplete(tooShort);
+    } catch (IOException e) {
+      throw incomplete(e);
     }
   }
 
@@ -105,12 +105,12 @@ public record InvitationLine(KeyMaterial key, List<String> seeds) {
         "the invitation is incomplete; paste the whole line that 'moskey invite' printed", cause);
   }
 
-  private static void put(DataOutputStream out, byte[] bytes) throws IOException {
+  private static void writeField(DataOutputStream out, byte[] bytes) throws IOException {
     out.writeShort(bytes.length);
     out.write(bytes);
   }
 
-  private static byte[] take(DataInputStream in) throws IOException {
+  private static byte[] readField(DataInputStream in) throws IOException {
     byte[] bytes = new byte[in.readUnsignedShort()];
     in.readFully(bytes);
     return bytes;

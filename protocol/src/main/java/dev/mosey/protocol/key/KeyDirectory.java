@@ -22,10 +22,10 @@ import java.util.Optional;
  * @param path the directory, which need not exist
  */
 public record KeyDirectory(Path path) {
-  private static final String PEM = "cluster.pem";
-  private static final String TOKEN = "token";
-  private static final String LOCK = ".lock";
-  private static final String CHANGING = "changing";
+  private static final String PEM_FILE = "cluster.pem";
+  private static final String TOKEN_FILE = "token";
+  private static final String LOCK_FILE = ".lock";
+  private static final String ROTATION_DIRECTORY = "changing";
 
   /** A generator of cluster keys. */
   @FunctionalInterface
@@ -49,22 +49,21 @@ public record KeyDirectory(Path path) {
    * @throws IOException with a user-facing message if the key is unreadable or corrupt
    */
   public Optional<KeyMaterial> read() throws IOException {
-    if (!Files.exists(path.resolve(PEM)) || !Files.exists(path.resolve(TOKEN))) {
+    if (!Files.exists(path.resolve(PEM_FILE)) || !Files.exists(path.resolve(TOKEN_FILE))) {
       return Optional.empty();
     }
     try {
-      KeyMaterial found =
+      KeyMaterial key =
           KeyMaterial.fromPem(
-              Files.readString(path.resolve(PEM)), Files.readString(path.resolve(TOKEN)));
+              Files.readString(path.resolve(PEM_FILE)), Files.readString(path.resolve(TOKEN_FILE)));
       // The two files are not replaced atomically, so during a rotation the token may belong to the
       // previous key.
-      Optional<KeyMaterial> whole = changing(found.fingerprint()).read();
-      return whole.isPresent() ? whole : Optional.of(found);
-    } catch (NoSuchFileException removedMeanwhile) {
+      Optional<KeyMaterial> rotationCopy = rotationDirectory(key.fingerprint()).read();
+      return rotationCopy.isPresent() ? rotationCopy : Optional.of(key);
+    } catch (NoSuchFileException e) {
       return Optional.empty();
-    } catch (IllegalArgumentException damaged) {
-      throw new IOException(
-          "the cluster key in " + path + " is unusable: " + damaged.getMessage(), damaged);
+    } catch (IllegalArgumentException e) {
+      throw new IOException("the cluster key in " + path + " is unusable: " + e.getMessage(), e);
     }
   }
 
@@ -75,19 +74,19 @@ public record KeyDirectory(Path path) {
    * @throws IOException with a user-facing message if a key is unreadable or corrupt
    */
   public List<KeyMaterial> accepted() throws IOException {
-    List<KeyMaterial> all = new ArrayList<>(read().stream().toList());
-    for (String fingerprint : names(path.resolve(CHANGING))) {
-      changing(fingerprint).read().filter(key -> !all.contains(key)).ifPresent(all::add);
+    List<KeyMaterial> keys = new ArrayList<>(read().stream().toList());
+    for (String fingerprint : listNames(path.resolve(ROTATION_DIRECTORY))) {
+      rotationDirectory(fingerprint).read().filter(key -> !keys.contains(key)).ifPresent(keys::add);
     }
-    return all;
+    return keys;
   }
 
-  private KeyDirectory changing(String fingerprint) {
-    return new KeyDirectory(path.resolve(CHANGING).resolve(fingerprint));
+  private KeyDirectory rotationDirectory(String fingerprint) {
+    return new KeyDirectory(path.resolve(ROTATION_DIRECTORY).resolve(fingerprint));
   }
 
   /** Lists a directory, treating a missing one as empty. */
-  private static String[] names(Path directory) {
+  private static String[] listNames(Path directory) {
     String[] names = directory.toFile().list();
     return names == null ? new String[0] : names;
   }
@@ -98,35 +97,35 @@ public record KeyDirectory(Path path) {
    *
    * @throws IOException with a user-facing message
    */
-  public KeyMaterial readOrMake(Maker maker) throws IOException {
-    Optional<KeyMaterial> present = read();
-    if (present.isPresent()) {
-      return present.get();
+  public KeyMaterial readOrMake(Maker generator) throws IOException {
+    Optional<KeyMaterial> existingKey = read();
+    if (existingKey.isPresent()) {
+      return existingKey.get();
     }
     createDirectory();
     // A JVM cannot lock the same file twice, so its threads also need a monitor.
     synchronized (KeyDirectory.class) {
       try (FileChannel channel =
           FileChannel.open(
-              path.resolve(LOCK), StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
+              path.resolve(LOCK_FILE), StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
         channel.lock();
-        Optional<KeyMaterial> madeMeanwhile = read();
-        if (madeMeanwhile.isPresent()) {
-          return madeMeanwhile.get();
+        Optional<KeyMaterial> concurrentKey = read();
+        if (concurrentKey.isPresent()) {
+          return concurrentKey.get();
         }
-        if (Files.exists(path.resolve(PEM)) || Files.exists(path.resolve(TOKEN))) {
+        if (Files.exists(path.resolve(PEM_FILE)) || Files.exists(path.resolve(TOKEN_FILE))) {
           throw new IOException(
               "the cluster key in "
                   + path
                   + " is incomplete: "
-                  + PEM
+                  + PEM_FILE
                   + " or "
-                  + TOKEN
+                  + TOKEN_FILE
                   + " is missing");
         }
-        KeyMaterial made = maker.make();
-        write(made);
-        return made;
+        KeyMaterial newKey = generator.make();
+        write(newKey);
+        return newKey;
       }
     }
   }
@@ -144,21 +143,22 @@ public record KeyDirectory(Path path) {
    * Stores the active key and the set of accepted keys. Several nodes may write the same keys
    * concurrently.
    *
-   * @param accepted all accepted keys, including {@code shown}
+   * @param acceptedKeys all accepted keys, including {@code activeKey}
    * @throws IOException if they cannot be written
    */
-  public void write(KeyMaterial shown, Collection<KeyMaterial> accepted) throws IOException {
-    List<String> changing = new ArrayList<>();
-    if (accepted.size() > 1) {
-      for (KeyMaterial each : accepted) {
-        changing(each.fingerprint()).put(each);
-        changing.add(each.fingerprint());
+  public void write(KeyMaterial activeKey, Collection<KeyMaterial> acceptedKeys)
+      throws IOException {
+    List<String> retainedFingerprints = new ArrayList<>();
+    if (acceptedKeys.size() > 1) {
+      for (KeyMaterial key : acceptedKeys) {
+        rotationDirectory(key.fingerprint()).writeKeyFiles(key);
+        retainedFingerprints.add(key.fingerprint());
       }
     }
-    put(shown);
-    for (String fingerprint : names(path.resolve(CHANGING))) {
-      if (!changing.contains(fingerprint)) {
-        remove(path.resolve(CHANGING).resolve(fingerprint));
+    writeKeyFiles(activeKey);
+    for (String fingerprint : listNames(path.resolve(ROTATION_DIRECTORY))) {
+      if (!retainedFingerprints.contains(fingerprint)) {
+        deleteDirectory(path.resolve(ROTATION_DIRECTORY).resolve(fingerprint));
       }
     }
   }
@@ -169,22 +169,22 @@ public record KeyDirectory(Path path) {
    * @throws IOException if it cannot be deleted
    */
   public void delete() throws IOException {
-    Files.deleteIfExists(path.resolve(TOKEN));
-    Files.deleteIfExists(path.resolve(PEM));
+    Files.deleteIfExists(path.resolve(TOKEN_FILE));
+    Files.deleteIfExists(path.resolve(PEM_FILE));
   }
 
-  private static void remove(Path directory) throws IOException {
-    for (String file : names(directory)) {
+  private static void deleteDirectory(Path directory) throws IOException {
+    for (String file : listNames(directory)) {
       Files.deleteIfExists(directory.resolve(file));
     }
     Files.deleteIfExists(directory);
   }
 
-  private void put(KeyMaterial material) throws IOException {
+  private void writeKeyFiles(KeyMaterial material) throws IOException {
     createDirectory();
-    replace(path.resolve(PEM), material.pem());
+    writeAtomically(path.resolve(PEM_FILE), material.pem());
     // Write the token last: both files exist only once the key is complete.
-    replace(path.resolve(TOKEN), material.token() + "\n");
+    writeAtomically(path.resolve(TOKEN_FILE), material.token() + "\n");
   }
 
   private void createDirectory() throws IOException {
@@ -194,21 +194,21 @@ public record KeyDirectory(Path path) {
     }
   }
 
-  private static void replace(Path file, String text) throws IOException {
+  private static void writeAtomically(Path file, String text) throws IOException {
     Path directory = file.toAbsolutePath().getParent();
-    Path written =
+    Path tempFile =
         Files.createTempFile(
             directory,
             file.getFileName().toString(),
             ".new",
             PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
-    try (FileChannel channel = FileChannel.open(written, StandardOpenOption.WRITE)) {
+    try (FileChannel channel = FileChannel.open(tempFile, StandardOpenOption.WRITE)) {
       channel.write(java.nio.ByteBuffer.wrap(text.getBytes(StandardCharsets.UTF_8)));
       channel.force(true);
     }
-    Files.move(written, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
-    try (FileChannel renamed = FileChannel.open(directory, StandardOpenOption.READ)) {
-      renamed.force(true);
+    Files.move(tempFile, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+    try (FileChannel directoryChannel = FileChannel.open(directory, StandardOpenOption.READ)) {
+      directoryChannel.force(true);
     }
   }
 }

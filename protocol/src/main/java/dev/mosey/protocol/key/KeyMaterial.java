@@ -26,13 +26,13 @@ import java.util.regex.Pattern;
  */
 public record KeyMaterial(byte[] privateKey, byte[] certificate, String token)
     implements Comparable<KeyMaterial> {
-  private static final String KEY = "PRIVATE KEY";
-  private static final String CERTIFICATE = "CERTIFICATE";
-  private static final int LINE = 64;
+  private static final String KEY_LABEL = "PRIVATE KEY";
+  private static final String CERTIFICATE_LABEL = "CERTIFICATE";
+  private static final int PEM_LINE_LENGTH = 64;
 
   /** Returns the private key and the certificate in standard PEM format. */
   public String pem() {
-    return block(KEY, privateKey) + block(CERTIFICATE, certificate);
+    return encodePemBlock(KEY_LABEL, privateKey) + encodePemBlock(CERTIFICATE_LABEL, certificate);
   }
 
   /**
@@ -42,7 +42,8 @@ public record KeyMaterial(byte[] privateKey, byte[] certificate, String token)
    */
   public static KeyMaterial fromPem(String pem, String token) {
     KeyMaterial material =
-        new KeyMaterial(unblock(KEY, pem), unblock(CERTIFICATE, pem), token.strip());
+        new KeyMaterial(
+            decodePemBlock(KEY_LABEL, pem), decodePemBlock(CERTIFICATE_LABEL, pem), token.strip());
     material.signer();
     material.x509();
     if (material.token.isEmpty()) {
@@ -59,8 +60,8 @@ public record KeyMaterial(byte[] privateKey, byte[] certificate, String token)
   public PrivateKey signer() {
     try {
       return KeyFactory.getInstance("EC").generatePrivate(new PKCS8EncodedKeySpec(privateKey));
-    } catch (GeneralSecurityException malformed) {
-      throw new IllegalArgumentException("the private key is corrupt", malformed);
+    } catch (GeneralSecurityException e) {
+      throw new IllegalArgumentException("the private key is corrupt", e);
     }
   }
 
@@ -74,8 +75,8 @@ public record KeyMaterial(byte[] privateKey, byte[] certificate, String token)
       return (X509Certificate)
           CertificateFactory.getInstance("X.509")
               .generateCertificate(new ByteArrayInputStream(certificate));
-    } catch (GeneralSecurityException malformed) {
-      throw new IllegalArgumentException("the certificate is corrupt", malformed);
+    } catch (GeneralSecurityException e) {
+      throw new IllegalArgumentException("the certificate is corrupt", e);
     }
   }
 
@@ -104,25 +105,26 @@ public record KeyMaterial(byte[] privateKey, byte[] certificate, String token)
   static byte[] sha256(byte[] bytes) {
     try {
       return MessageDigest.getInstance("SHA-256").digest(bytes);
-    } catch (NoSuchAlgorithmException missing) {
-      throw new IllegalStateException(missing);
+    } catch (NoSuchAlgorithmException e) {
+      throw new IllegalStateException(e);
     }
   }
 
-  private static String block(String name, byte[] bytes) {
+  private static String encodePemBlock(String label, byte[] bytes) {
     String body =
-        Base64.getMimeEncoder(LINE, "\n".getBytes(StandardCharsets.US_ASCII)).encodeToString(bytes);
-    return "-----BEGIN " + name + "-----\n" + body + "\n-----END " + name + "-----\n";
+        Base64.getMimeEncoder(PEM_LINE_LENGTH, "\n".getBytes(StandardCharsets.US_ASCII))
+            .encodeToString(bytes);
+    return "-----BEGIN " + label + "-----\n" + body + "\n-----END " + label + "-----\n";
   }
 
-  private static byte[] unblock(String name, String pem) {
+  private static byte[] decodePemBlock(String label, String pem) {
     Matcher block =
         Pattern.compile(
-                "-----BEGIN " + name + "-----(.*?)-----END " + name + "-----", Pattern.DOTALL)
+                "-----BEGIN " + label + "-----(.*?)-----END " + label + "-----", Pattern.DOTALL)
             .matcher(pem);
     if (!block.find()) {
       throw new IllegalArgumentException(
-          "the PEM file contains no " + name.toLowerCase(java.util.Locale.ROOT));
+          "the PEM file contains no " + label.toLowerCase(java.util.Locale.ROOT));
     }
     return Base64.getMimeDecoder().decode(block.group(1));
   }

@@ -27,7 +27,7 @@ public record RunNote(
    * The index of the thread count among the fields after the command name in {@code
    * /proc/PID/stat}.
    */
-  private static final int THREADS = 17;
+  private static final int THREAD_COUNT_FIELD = 17;
 
   /** Creates a note without a separate local URL. */
   public RunNote(String name, long pid, long startedAtMillis, String bootId, String url) {
@@ -35,9 +35,9 @@ public record RunNote(
   }
 
   /** Creates a note for the current process. */
-  public static RunNote ofThisProcess(String name, String url, String here) {
+  public static RunNote ofThisProcess(String name, String url, String localUrl) {
     ProcessHandle self = ProcessHandle.current();
-    return new RunNote(name, self.pid(), startOf(self), currentBootId(), url, here);
+    return new RunNote(name, self.pid(), startMillis(self), currentBootId(), url, localUrl);
   }
 
   /** Returns the URL that local tools should use. */
@@ -50,21 +50,24 @@ public record RunNote(
    *
    * @throws IOException if it cannot be written
    */
-  public void leave(KeyDirectory keys) throws IOException {
-    Files.createDirectories(keys.run());
-    Path written = Files.createTempFile(keys.run(), name, ".new");
-    Files.write(written, Json.bytes(this));
+  public void leave(KeyDirectory keyDirectory) throws IOException {
+    Files.createDirectories(keyDirectory.run());
+    Path tempFile = Files.createTempFile(keyDirectory.run(), name, ".new");
+    Files.write(tempFile, Json.bytes(this));
     Files.move(
-        written, file(keys), StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+        tempFile,
+        file(keyDirectory),
+        StandardCopyOption.ATOMIC_MOVE,
+        StandardCopyOption.REPLACE_EXISTING);
   }
 
   /** Deletes the file, unless another process has replaced it. */
-  public void remove(KeyDirectory keys) {
+  public void remove(KeyDirectory keyDirectory) {
     try {
-      if (read(file(keys)).filter(this::equals).isPresent()) {
-        Files.deleteIfExists(file(keys));
+      if (read(file(keyDirectory)).filter(this::equals).isPresent()) {
+        Files.deleteIfExists(file(keyDirectory));
       }
-    } catch (IOException staysBehind) {
+    } catch (IOException ignored) {
       // A stale file is harmless, because readers check that the process is alive.
     }
   }
@@ -74,15 +77,17 @@ public record RunNote(
     return currentBootId().equals(bootId)
         && ProcessHandle.of(pid)
             .filter(ProcessHandle::isAlive)
-            .filter(each -> Math.abs(startOf(each) - startedAtMillis) < START_TOLERANCE_MILLIS)
-            .filter(each -> !isZombie(each.pid()))
+            .filter(
+                process ->
+                    Math.abs(startMillis(process) - startedAtMillis) < START_TOLERANCE_MILLIS)
+            .filter(process -> !isZombie(process.pid()))
             .isPresent();
   }
 
   private static boolean isZombie(long pid) {
     try {
       return isZombie(Files.readString(Path.of("/proc/" + pid + "/stat")));
-    } catch (IOException gone) {
+    } catch (IOException e) {
       return true;
     }
   }
@@ -94,29 +99,29 @@ public record RunNote(
    */
   static boolean isZombie(String stat) {
     String[] fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ");
-    return fields[0].equals("Z") && fields[THREADS].equals("1");
+    return fields[0].equals("Z") && fields[THREAD_COUNT_FIELD].equals("1");
   }
 
-  private Path file(KeyDirectory keys) {
-    return keys.run().resolve(name + ".json");
+  private Path file(KeyDirectory keyDirectory) {
+    return keyDirectory.run().resolve(name + ".json");
   }
 
   private static Optional<RunNote> read(Path file) {
     try {
       return Optional.of(Json.parse(Files.readAllBytes(file), RunNote.class));
-    } catch (IOException | IllegalArgumentException notANote) {
+    } catch (IOException | IllegalArgumentException e) {
       return Optional.empty();
     }
   }
 
-  private static long startOf(ProcessHandle process) {
+  private static long startMillis(ProcessHandle process) {
     return process.info().startInstant().map(java.time.Instant::toEpochMilli).orElse(0L);
   }
 
   private static String currentBootId() {
     try {
       return Files.readString(Path.of("/proc/sys/kernel/random/boot_id")).strip();
-    } catch (IOException noSuchFile) {
+    } catch (IOException e) {
       return "";
     }
   }

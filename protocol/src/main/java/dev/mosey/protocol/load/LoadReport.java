@@ -111,16 +111,16 @@ public record LoadReport(
    * {@code io}.
    */
   public Map<String, Double> pressure() {
-    Map<String, Double> known = new LinkedHashMap<>();
-    putKnown(known, "cpu", pressureCpu);
-    putKnown(known, "memory", pressureMemory);
-    putKnown(known, "io", pressureIo);
-    return known;
+    Map<String, Double> pressures = new LinkedHashMap<>();
+    putIfKnown(pressures, "cpu", pressureCpu);
+    putIfKnown(pressures, "memory", pressureMemory);
+    putIfKnown(pressures, "io", pressureIo);
+    return pressures;
   }
 
-  private static void putKnown(Map<String, Double> known, String name, double value) {
+  private static void putIfKnown(Map<String, Double> pressures, String name, double value) {
     if (value >= 0) {
-      known.put(name, value);
+      pressures.put(name, value);
     }
   }
 
@@ -142,8 +142,8 @@ public record LoadReport(
   }
 
   /** Returns a copy adjusted for the tasks that have arrived or left since the report was made. */
-  public LoadReport counting(double loadNow, int runningNow, Resources freeNow) {
-    return with(ageMillis, loadNow, runningNow, freeNow, mode);
+  public LoadReport counting(double newLoad, int newRunning, Resources newFree) {
+    return with(ageMillis, newLoad, newRunning, newFree, mode);
   }
 
   /** Returns a copy with the mode {@code open}. */

@@ -18,18 +18,18 @@ public final class Command<R> {
   private List<String> aliases = List.of();
   private List<String> hiddenAliases = List.of();
   private List<Group<Option>> optionGroups = List.of();
-  private List<Group<Command<R>>> verbGroups = List.of();
+  private List<Group<Command<R>>> subcommandGroups = List.of();
   private List<String> details = List.of();
   private List<Operand> operands = List.of();
   private List<Option> options = List.of();
-  private List<Option> common = List.of(Common.HELP, Common.VERSION);
-  private List<Command<R>> verbs = List.of();
+  private List<Option> globalOptions = List.of(Common.HELP, Common.VERSION);
+  private List<Command<R>> subcommands = List.of();
   private List<String> examples = List.of();
-  private List<String> exits = List.of();
-  private Option setting;
+  private List<String> exitStatuses = List.of();
+  private Option assignmentOption;
   private boolean lenient;
   private boolean stopsAtOperand;
-  private Predicate<String> operandWithDash = word -> false;
+  private Predicate<String> operandWithDash = argument -> false;
   private ToIntFunction<R> action;
 
   private Command(String name, String summary) {
@@ -47,15 +47,15 @@ public final class Command<R> {
     copy.aliases = aliases;
     copy.hiddenAliases = hiddenAliases;
     copy.optionGroups = optionGroups;
-    copy.verbGroups = verbGroups;
+    copy.subcommandGroups = subcommandGroups;
     copy.details = details;
     copy.operands = operands;
     copy.options = options;
-    copy.common = common;
-    copy.verbs = verbs;
+    copy.globalOptions = globalOptions;
+    copy.subcommands = subcommands;
     copy.examples = examples;
-    copy.exits = exits;
-    copy.setting = setting;
+    copy.exitStatuses = exitStatuses;
+    copy.assignmentOption = assignmentOption;
     copy.lenient = lenient;
     copy.stopsAtOperand = stopsAtOperand;
     copy.operandWithDash = operandWithDash;
@@ -65,29 +65,29 @@ public final class Command<R> {
   }
 
   /** Sets the command's aliases. */
-  public Command<R> alias(String... others) {
-    return with(copy -> copy.aliases = List.of(others));
+  public Command<R> alias(String... names) {
+    return with(copy -> copy.aliases = List.of(names));
   }
 
   /** Adds names that keep working but are not advertised in help or suggested for a typo. */
-  public Command<R> hiddenAlias(String... others) {
-    return with(copy -> copy.hiddenAliases = List.of(others));
+  public Command<R> hiddenAlias(String... names) {
+    return with(copy -> copy.hiddenAliases = List.of(names));
   }
 
   /** Adds options that help and the manual page list under their own heading. */
   public Command<R> optionGroup(String title, Option... members) {
-    List<Group<Option>> all = new ArrayList<>(optionGroups);
-    all.add(new Group<>(title, List.of(members)));
-    return options(members).with(copy -> copy.optionGroups = List.copyOf(all));
+    List<Group<Option>> groups = new ArrayList<>(optionGroups);
+    groups.add(new Group<>(title, List.of(members)));
+    return options(members).with(copy -> copy.optionGroups = List.copyOf(groups));
   }
 
   /** Adds subcommands that help lists under their own heading. */
   public Command<R> verbGroup(String title, List<Command<R>> members) {
-    List<Group<Command<R>>> groups = new ArrayList<>(verbGroups);
+    List<Group<Command<R>>> groups = new ArrayList<>(subcommandGroups);
     groups.add(new Group<>(title, members));
-    List<Command<R>> all = new ArrayList<>(verbs);
-    all.addAll(members);
-    return verbs(all).with(copy -> copy.verbGroups = List.copyOf(groups));
+    List<Command<R>> newSubcommands = new ArrayList<>(subcommands);
+    newSubcommands.addAll(members);
+    return verbs(newSubcommands).with(copy -> copy.subcommandGroups = List.copyOf(groups));
   }
 
   /** Returns the options that were added with {@link #optionGroup}. */
@@ -97,7 +97,7 @@ public final class Command<R> {
 
   /** Returns the subcommands that were added with {@link #verbGroup}. */
   public List<Group<Command<R>>> verbGroups() {
-    return verbGroups;
+    return subcommandGroups;
   }
 
   /** Returns the names that were added with {@link #hiddenAlias}. */
@@ -111,27 +111,27 @@ public final class Command<R> {
   }
 
   /** Sets the positional arguments. */
-  public Command<R> operands(Operand... all) {
-    return with(copy -> copy.operands = List.of(all));
+  public Command<R> operands(Operand... newOperands) {
+    return with(copy -> copy.operands = List.of(newOperands));
   }
 
   /** Adds options to those already defined. */
-  public Command<R> options(Option... more) {
-    List<Option> all = new ArrayList<>(options);
-    all.addAll(List.of(more));
-    return with(copy -> copy.options = List.copyOf(all));
+  public Command<R> options(Option... extraOptions) {
+    List<Option> newOptions = new ArrayList<>(options);
+    newOptions.addAll(List.of(extraOptions));
+    return with(copy -> copy.options = List.copyOf(newOptions));
   }
 
   /**
    * Sets the global options, which also apply to all subcommands. The default is help and version.
    */
-  public Command<R> common(List<Option> all) {
-    return with(copy -> copy.common = List.copyOf(all));
+  public Command<R> common(List<Option> newOptions) {
+    return with(copy -> copy.globalOptions = List.copyOf(newOptions));
   }
 
   /** Sets the subcommands. */
-  public Command<R> verbs(List<Command<R>> all) {
-    return with(copy -> copy.verbs = List.copyOf(all));
+  public Command<R> verbs(List<Command<R>> newSubcommands) {
+    return with(copy -> copy.subcommands = List.copyOf(newSubcommands));
   }
 
   /** Sets the example command lines. */
@@ -141,7 +141,7 @@ public final class Command<R> {
 
   /** Replaces the default exit statuses in help. Each has the form {@code 0:description}. */
   public Command<R> exits(String... statuses) {
-    return with(copy -> copy.exits = List.of(statuses));
+    return with(copy -> copy.exitStatuses = List.of(statuses));
   }
 
   /**
@@ -149,7 +149,7 @@ public final class Command<R> {
    * subcommand.
    */
   public Command<R> setsBy(Option option) {
-    return with(copy -> copy.setting = option);
+    return with(copy -> copy.assignmentOption = option);
   }
 
   /**
@@ -166,13 +166,13 @@ public final class Command<R> {
   }
 
   /** Treats matching arguments, such as {@code -KILL}, as operands despite their leading dash. */
-  public Command<R> takesWithDash(Predicate<String> which) {
-    return with(copy -> copy.operandWithDash = which);
+  public Command<R> takesWithDash(Predicate<String> predicate) {
+    return with(copy -> copy.operandWithDash = predicate);
   }
 
   /** Sets the action, which returns the exit status. */
-  public Command<R> does(ToIntFunction<R> what) {
-    return with(copy -> copy.action = what);
+  public Command<R> does(ToIntFunction<R> handler) {
+    return with(copy -> copy.action = handler);
   }
 
   /** Returns the command's primary name. */
@@ -207,18 +207,19 @@ public final class Command<R> {
 
   /** Returns the global options, which also apply to subcommands. */
   public List<Option> common() {
-    return common;
+    return globalOptions;
   }
 
   /** Returns the global options for a subcommand, without the names that its own options shadow. */
-  public List<Option> common(Command<?> verb) {
-    List<String> taken = verb.options.stream().flatMap(option -> option.names().stream()).toList();
-    return common.stream().map(option -> option.without(taken)).toList();
+  public List<Option> common(Command<?> subcommand) {
+    List<String> shadowedNames =
+        subcommand.options.stream().flatMap(option -> option.names().stream()).toList();
+    return globalOptions.stream().map(option -> option.without(shadowedNames)).toList();
   }
 
   /** Returns the subcommands. */
   public List<Command<R>> verbs() {
-    return verbs;
+    return subcommands;
   }
 
   /** Returns the example command lines. */
@@ -230,12 +231,12 @@ public final class Command<R> {
    * Returns the exit statuses in the form {@code 0:description}, or an empty list for the defaults.
    */
   public List<String> exits() {
-    return exits;
+    return exitStatuses;
   }
 
   /** Returns the option given to {@link #setsBy}, or null. */
   public Option setting() {
-    return setting;
+    return assignmentOption;
   }
 
   /** True if options may be repeated or have empty values; see {@link #lenient()}. */
@@ -249,8 +250,8 @@ public final class Command<R> {
   }
 
   /** True if the argument is an operand despite its leading dash. */
-  public boolean isOperandWithDash(String word) {
-    return operandWithDash.test(word);
+  public boolean isOperandWithDash(String argument) {
+    return operandWithDash.test(argument);
   }
 
   /**
@@ -268,7 +269,7 @@ public final class Command<R> {
   }
 
   /** True if the argument is this command's name or any of its aliases. */
-  public boolean isCalled(String word) {
-    return name.equals(word) || aliases.contains(word) || hiddenAliases.contains(word);
+  public boolean isCalled(String argument) {
+    return name.equals(argument) || aliases.contains(argument) || hiddenAliases.contains(argument);
   }
 }

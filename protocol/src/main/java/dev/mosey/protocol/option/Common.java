@@ -48,19 +48,19 @@ public final class Common {
    * True if the arguments request JSON output. Scans them directly, so it also works when they
    * cannot be parsed.
    *
-   * @param usual the value of MOSEY_FORMAT, or null
+   * @param defaultFormat the value of MOSEY_FORMAT, or null
    */
-  public static boolean isJsonWanted(List<String> words, String usual) {
-    String mode = usual;
-    for (int i = 0; i < words.size() && !words.get(i).equals("--"); i++) {
-      String word = words.get(i);
-      String next = i + 1 < words.size() ? words.get(i + 1) : "";
-      switch (word) {
-        case "--json", "-ojson", "-o=json", "--output=json" -> mode = "json";
-        case "-o", "--output" -> mode = next;
+  public static boolean isJsonWanted(List<String> arguments, String defaultFormat) {
+    String format = defaultFormat;
+    for (int i = 0; i < arguments.size() && !arguments.get(i).equals("--"); i++) {
+      String argument = arguments.get(i);
+      String next = i + 1 < arguments.size() ? arguments.get(i + 1) : "";
+      switch (argument) {
+        case "--json", "-ojson", "-o=json", "--output=json" -> format = "json";
+        case "-o", "--output" -> format = next;
         default -> {}
       }
     }
-    return "json".equals(mode);
+    return "json".equals(format);
   }
 }

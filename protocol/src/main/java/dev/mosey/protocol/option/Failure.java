@@ -21,22 +21,22 @@ public final class Failure extends RuntimeException {
    */
   public static final int OWN = 125;
 
-  private final int exit;
+  private final int exitStatus;
   private final String code;
   private final String hint;
 
   /**
    * Creates a failure.
    *
-   * @param exit the command's exit status
+   * @param exitStatus the command's exit status
    * @param code a stable, machine-readable code
    * @param message a one-line description
    * @param hint advice on how to fix the error, or null
    */
-  public Failure(int exit, String code, String message, String hint) {
+  public Failure(int exitStatus, String code, String message, String hint) {
     // Skip the stack trace, which is slow to capture and never shown.
     super(message, null, false, false);
-    this.exit = exit;
+    this.exitStatus = exitStatus;
     this.code = code;
     this.hint = hint;
   }
@@ -53,7 +53,7 @@ public final class Failure extends RuntimeException {
 
   /** Returns the command's exit status. */
   public int exit() {
-    return exit;
+    return exitStatus;
   }
 
   /** Returns the stable, machine-readable error code. */

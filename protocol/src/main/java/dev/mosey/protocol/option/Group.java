@@ -16,9 +16,9 @@ public record Group<T>(String title, List<T> members) {
     members = List.copyOf(members);
   }
 
-  /** Returns the items of {@code all} that belong to none of the groups. */
-  public static <T> List<T> ungrouped(List<T> all, List<Group<T>> groups) {
-    List<T> rest = new ArrayList<>(all);
+  /** Returns the items of {@code items} that belong to none of the groups. */
+  public static <T> List<T> ungrouped(List<T> items, List<Group<T>> groups) {
+    List<T> rest = new ArrayList<>(items);
     groups.forEach(group -> rest.removeAll(group.members()));
     return rest;
   }

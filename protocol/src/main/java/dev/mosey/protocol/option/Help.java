@@ -10,8 +10,8 @@ public final class Help {
           "0:success", "1:request refused or not found", "2:usage error", "3:no node is reachable");
 
   private static final int INDENT = 2;
-  private static final int COLUMN = 28;
-  private static final int WIDTH_MOST = 100;
+  private static final int DESCRIPTION_COLUMN = 28;
+  private static final int WIDTH_MAX = 100;
 
   /** Longer lists of examples are split, so that the first options stay on the first screen. */
   private static final int OPENING_EXAMPLES_MAX = 5;
@@ -20,7 +20,7 @@ public final class Help {
   private final int width;
 
   private Help(int width) {
-    this.width = Math.min(width, WIDTH_MOST);
+    this.width = Math.min(width, WIDTH_MAX);
   }
 
   /** Renders the help of a tool or subcommand for a terminal of this width. */
@@ -67,66 +67,67 @@ public final class Help {
   }
 
   private void write(Command<?> tool, Command<?> command) {
-    paragraph("usage: " + synopsis(tool, command), 0);
+    writeParagraph("usage: " + synopsis(tool, command), 0);
     text.append('\n');
-    paragraph(command.summary() + (command.summary().endsWith(".") ? "" : "."), 0);
+    writeParagraph(command.summary() + (command.summary().endsWith(".") ? "" : "."), 0);
     if (!command.aliases().isEmpty()) {
-      paragraph("Aliases: " + String.join(", ", command.aliases()) + ".", 0);
+      writeParagraph("Aliases: " + String.join(", ", command.aliases()) + ".", 0);
     }
     List<String> examples = command.examples();
-    int opening =
+    int openingCount =
         examples.size() > OPENING_EXAMPLES_MAX ? OPENING_EXAMPLES_MAX - 1 : examples.size();
-    examples("Examples", examples.subList(0, opening));
-    subcommands(command);
-    command.optionGroups().forEach(group -> options(group.title(), group.members()));
+    writeExamples("Examples", examples.subList(0, openingCount));
+    writeSubcommands(command);
+    command.optionGroups().forEach(group -> writeOptions(group.title(), group.members()));
     if (!command.operands().isEmpty()) {
-      heading("Arguments");
-      command.operands().forEach(operand -> item(operand.label(), operand.help()));
+      writeHeading("Arguments");
+      command.operands().forEach(operand -> writeItem(operand.label(), operand.help()));
     }
-    options("Options", Group.ungrouped(command.options(), command.optionGroups()));
-    details(command.details());
-    options("Global options", tool.common(command));
-    heading("Exit status");
+    writeOptions("Options", Group.ungrouped(command.options(), command.optionGroups()));
+    writeDetails(command.details());
+    writeOptions("Global options", tool.common(command));
+    writeHeading("Exit status");
     for (String exit : command.exits().isEmpty() ? USUAL_EXITS : command.exits()) {
       int colon = exit.indexOf(':');
-      item(exit.substring(0, colon), exit.substring(colon + 1));
+      writeItem(exit.substring(0, colon), exit.substring(colon + 1));
     }
-    examples("More examples", examples.subList(opening, examples.size()));
+    writeExamples("More examples", examples.subList(openingCount, examples.size()));
   }
 
-  private void examples(String title, List<String> lines) {
+  private void writeExamples(String title, List<String> lines) {
     if (!lines.isEmpty()) {
-      heading(title);
+      writeHeading(title);
       lines.forEach(line -> text.append("  ").append(line).append('\n'));
     }
   }
 
-  private void details(List<String> paragraphs) {
+  private void writeDetails(List<String> paragraphs) {
     for (int i = 0; i < paragraphs.size(); i++) {
       text.append(i == 0 ? "\nDescription:\n" : "\n");
-      paragraph(paragraphs.get(i), INDENT);
+      writeParagraph(paragraphs.get(i), INDENT);
     }
   }
 
-  private <R> void subcommands(Command<R> command) {
-    command.verbGroups().forEach(group -> subcommands(group.title(), group.members()));
-    subcommands("Subcommands", Group.ungrouped(command.verbs(), command.verbGroups()));
+  private <R> void writeSubcommands(Command<R> command) {
+    command.verbGroups().forEach(group -> writeSubcommands(group.title(), group.members()));
+    writeSubcommands("Subcommands", Group.ungrouped(command.verbs(), command.verbGroups()));
   }
 
-  private <R> void subcommands(String title, List<Command<R>> verbs) {
-    if (!verbs.isEmpty()) {
-      heading(title);
-      verbs.forEach(verb -> item(String.join(", ", verb.names()), verb.summary()));
+  private <R> void writeSubcommands(String title, List<Command<R>> subcommands) {
+    if (!subcommands.isEmpty()) {
+      writeHeading(title);
+      subcommands.forEach(
+          subcommand -> writeItem(String.join(", ", subcommand.names()), subcommand.summary()));
     }
   }
 
-  private void options(String title, List<Option> options) {
+  private void writeOptions(String title, List<Option> options) {
     if (options.isEmpty()) {
       return;
     }
-    heading(title);
+    writeHeading(title);
     for (Option option : options) {
-      item(names(option), option.help());
+      writeItem(names(option), option.help());
     }
   }
 
@@ -139,42 +140,42 @@ public final class Help {
     return names + (option.isValueOptional() ? "" : " ") + option.label();
   }
 
-  private void heading(String title) {
+  private void writeHeading(String title) {
     text.append('\n').append(title).append(":\n");
   }
 
-  private void item(String left, String right) {
-    text.append(" ".repeat(INDENT)).append(left);
-    int used = INDENT + left.length();
-    if (used >= COLUMN - 1) {
+  private void writeItem(String term, String description) {
+    text.append(" ".repeat(INDENT)).append(term);
+    int column = INDENT + term.length();
+    if (column >= DESCRIPTION_COLUMN - 1) {
       text.append('\n');
-      used = 0;
+      column = 0;
     }
-    text.append(" ".repeat(COLUMN - used));
-    wrap(right, COLUMN, COLUMN);
+    text.append(" ".repeat(DESCRIPTION_COLUMN - column));
+    wrap(description, DESCRIPTION_COLUMN, DESCRIPTION_COLUMN);
   }
 
-  private void paragraph(String line, int indent) {
+  private void writeParagraph(String line, int indent) {
     text.append(" ".repeat(indent));
     wrap(line, indent, indent);
   }
 
-  private void wrap(String line, int startsAt, int indent) {
-    int column = startsAt;
-    boolean first = true;
+  private void wrap(String line, int startColumn, int indent) {
+    int column = startColumn;
+    boolean atLineStart = true;
     for (String word : line.split(" ")) {
-      if (!first && column + 1 + word.length() > width) {
+      if (!atLineStart && column + 1 + word.length() > width) {
         text.append('\n').append(" ".repeat(indent));
         column = indent;
-        first = true;
+        atLineStart = true;
       }
-      if (!first) {
+      if (!atLineStart) {
         text.append(' ');
         column++;
       }
       text.append(word);
       column += word.length();
-      first = false;
+      atLineStart = false;
     }
     text.append('\n');
   }

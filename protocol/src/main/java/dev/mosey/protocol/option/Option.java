@@ -50,9 +50,10 @@ public record Option(
   }
 
   /** Returns a copy without these names. */
-  Option without(List<String> taken) {
-    List<String> left = names.stream().filter(name -> !taken.contains(name)).toList();
-    return new Option(left, label, help, repeats, values);
+  Option without(List<String> excludedNames) {
+    List<String> remainingNames =
+        names.stream().filter(name -> !excludedNames.contains(name)).toList();
+    return new Option(remainingNames, label, help, repeats, values);
   }
 
   /** True if the option takes no value. */

@@ -28,13 +28,13 @@ public record Parsed<R>(
 
   /** Returns the option's last value, or null if it was not given. */
   public String text(Option option) {
-    List<String> all = values.get(option);
-    return all == null ? null : all.getLast();
+    List<String> optionValues = values.get(option);
+    return optionValues == null ? null : optionValues.getLast();
   }
 
   /** Returns the option's last value, or the default if it was not given. */
-  public String text(Option option, String otherwise) {
-    return has(option) ? text(option) : otherwise;
+  public String text(Option option, String defaultValue) {
+    return has(option) ? text(option) : defaultValue;
   }
 
   /** Returns all values of a repeatable option. */
@@ -43,17 +43,17 @@ public record Parsed<R>(
   }
 
   /** Parses the option as an integer in an inclusive range. Returns null if it was not given. */
-  public Long number(Option option, long least, long most) {
+  public Long number(Option option, long min, long max) {
     String text = text(option);
     if (text == null) {
       return null;
     }
     try {
       long value = Long.parseLong(text);
-      if (value >= least && value <= most) {
+      if (value >= min && value <= max) {
         return value;
       }
-    } catch (NumberFormatException notANumber) {
+    } catch (NumberFormatException ignored) {
       // Reported as a usage error below.
     }
     throw Failure.usage(
@@ -62,16 +62,16 @@ public record Parsed<R>(
             + "' for "
             + option.name()
             + ": expected an integer "
-            + (most == Long.MAX_VALUE ? "of at least " + least : "from " + least + " to " + most),
+            + (max == Long.MAX_VALUE ? "of at least " + min : "from " + min + " to " + max),
         null);
   }
 
   /**
    * Parses the option as an integer in an inclusive range. Returns the default if it was not given.
    */
-  public long number(Option option, long otherwise, long least, long most) {
-    Long given = number(option, least, most);
-    return given == null ? otherwise : given;
+  public long number(Option option, long defaultValue, long min, long max) {
+    Long value = number(option, min, max);
+    return value == null ? defaultValue : value;
   }
 
   /** Returns the first operand. */

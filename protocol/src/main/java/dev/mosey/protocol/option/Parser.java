@@ -13,15 +13,15 @@ import java.util.Map;
  */
 public final class Parser<R> {
   private final Command<R> tool;
-  private final List<String> words;
+  private final List<String> arguments;
   private final Map<Option, List<String>> values = new LinkedHashMap<>();
   private final List<String> operands = new ArrayList<>();
   private Command<R> command;
-  private int next;
+  private int nextIndex;
 
-  private Parser(Command<R> tool, List<String> words) {
+  private Parser(Command<R> tool, List<String> arguments) {
     this.tool = tool;
-    this.words = words;
+    this.arguments = arguments;
     this.command = tool;
   }
 
@@ -30,144 +30,151 @@ public final class Parser<R> {
    *
    * @throws Failure on a usage error
    */
-  public static <R> Parsed<R> parse(Command<R> tool, List<String> words) {
-    return new Parser<>(tool, words).parse();
+  public static <R> Parsed<R> parse(Command<R> tool, List<String> arguments) {
+    return new Parser<>(tool, arguments).parse();
   }
 
   private Parsed<R> parse() {
     boolean optionsEnded = false;
-    while (next < words.size()) {
-      String word = words.get(next++);
+    while (nextIndex < arguments.size()) {
+      String argument = arguments.get(nextIndex++);
       // A negative number is an operand, as in "mosq signal -9 ID", unless an option has that name.
       boolean isOption =
-          word.length() > 1
-              && word.charAt(0) == '-'
-              && (!Character.isDigit(word.charAt(1)) || isNamed(word.substring(0, 2)))
-              && !command.isOperandWithDash(word);
+          argument.length() > 1
+              && argument.charAt(0) == '-'
+              && (!Character.isDigit(argument.charAt(1)) || hasOption(argument.substring(0, 2)))
+              && !command.isOperandWithDash(argument);
       if (optionsEnded || !isOption) {
-        take(word);
+        parsePositional(argument);
         optionsEnded |= command.stopsAtOperand() && !operands.isEmpty();
-      } else if (word.equals("--")) {
+      } else if (argument.equals("--")) {
         optionsEnded = true;
-      } else if (word.startsWith("--")) {
-        longOption(word);
+      } else if (argument.startsWith("--")) {
+        parseLongOption(argument);
       } else {
-        shortOptions(word);
+        parseShortOptions(argument);
       }
     }
     Parsed<R> parsed = new Parsed<>(tool, command, values, operands);
     if (!parsed.has(Common.HELP) && !parsed.has(Common.VERSION)) {
-      check(parsed);
+      validate(parsed);
     }
     return parsed;
   }
 
-  private boolean isNamed(String option) {
-    return command.options().stream().anyMatch(each -> each.names().contains(option));
+  private boolean hasOption(String name) {
+    return command.options().stream().anyMatch(option -> option.names().contains(name));
   }
 
-  private void take(String word) {
+  private void parsePositional(String argument) {
     if (command.name().equals(tool.name()) && !tool.verbs().isEmpty() && operands.isEmpty()) {
-      if (word.equals("help") && tool.verbs().stream().noneMatch(verb -> verb.isCalled(word))) {
-        put(Common.HELP, "");
+      if (argument.equals("help")
+          && tool.verbs().stream().noneMatch(subcommand -> subcommand.isCalled(argument))) {
+        addValue(Common.HELP, "");
         return;
       }
-      command = verb(word);
+      command = findSubcommand(argument);
       // Options before the subcommand were parsed as the tool's; check that they are still valid.
-      values.keySet().forEach(given -> option(given.name(), given.name()));
+      values.keySet().forEach(option -> findOption(option.name(), option.name()));
     } else {
-      operands.add(word);
+      operands.add(argument);
     }
   }
 
-  private Command<R> verb(String word) {
+  private Command<R> findSubcommand(String argument) {
     List<String> names = new ArrayList<>();
-    for (Command<R> verb : tool.verbs()) {
-      if (verb.isCalled(word)) {
-        return verb;
+    for (Command<R> subcommand : tool.verbs()) {
+      if (subcommand.isCalled(argument)) {
+        return subcommand;
       }
     }
-    tool.verbs().forEach(verb -> names.addAll(verb.names()));
-    String near = Nearest.to(word, names);
-    String meant = near == null ? setting(word) : near;
+    tool.verbs().forEach(subcommand -> names.addAll(subcommand.names()));
+    String nearest = Nearest.to(argument, names);
+    String suggestion = nearest == null ? suggestAssignment(argument) : nearest;
     throw Failure.usage(
-        "unknown subcommand '" + word + "'",
-        meant == null
+        "unknown subcommand '" + argument + "'",
+        suggestion == null
             ? "run '" + tool.name() + " --help' to list the subcommands"
-            : "did you mean " + tool.name() + " " + meant + "?");
+            : "did you mean " + tool.name() + " " + suggestion + "?");
   }
 
   /**
    * Suggests {@code --set NAME=VALUE} for the input {@code NAME VALUE} or {@code NAME=VALUE}, or
    * returns null.
    */
-  private String setting(String word) {
-    boolean whole = word.indexOf('=') > 0;
-    if (tool.setting() == null || !whole && next == words.size()) {
+  private String suggestAssignment(String argument) {
+    boolean hasValue = argument.indexOf('=') > 0;
+    if (tool.setting() == null || !hasValue && nextIndex == arguments.size()) {
       return null;
     }
-    return tool.setting().name() + " " + (whole ? word : word + "=" + words.get(next));
+    return tool.setting().name()
+        + " "
+        + (hasValue ? argument : argument + "=" + arguments.get(nextIndex));
   }
 
-  private void longOption(String word) {
-    int equals = word.indexOf('=');
-    String name = equals < 0 ? word : word.substring(0, equals);
-    Option option = option(name, word);
+  private void parseLongOption(String argument) {
+    int equalsIndex = argument.indexOf('=');
+    String name = equalsIndex < 0 ? argument : argument.substring(0, equalsIndex);
+    Option option = findOption(name, argument);
     if (option.isFlag()) {
-      if (equals >= 0) {
+      if (equalsIndex >= 0) {
         throw Failure.usage(name + " does not take a value", null);
       }
-      put(option, "");
+      addValue(option, "");
     } else {
-      put(option, equals >= 0 ? given(option, word.substring(equals + 1)) : value(option));
+      addValue(
+          option,
+          equalsIndex >= 0
+              ? requireNonEmpty(option, argument.substring(equalsIndex + 1))
+              : nextValue(option));
     }
   }
 
-  private void shortOptions(String word) {
-    for (int i = 1; i < word.length(); i++) {
-      Option option = option("-" + word.charAt(i), word);
+  private void parseShortOptions(String argument) {
+    for (int i = 1; i < argument.length(); i++) {
+      Option option = findOption("-" + argument.charAt(i), argument);
       if (option.isFlag()) {
-        put(option, "");
+        addValue(option, "");
       } else {
-        String rest = word.substring(i + 1);
-        put(
+        String rest = argument.substring(i + 1);
+        addValue(
             option,
-            rest.isEmpty() ? value(option) : rest.startsWith("=") ? rest.substring(1) : rest);
+            rest.isEmpty() ? nextValue(option) : rest.startsWith("=") ? rest.substring(1) : rest);
         return;
       }
     }
   }
 
-  private String value(Option option) {
+  private String nextValue(Option option) {
     if (option.isValueOptional()) {
       return "";
     }
-    if (next == words.size()) {
+    if (nextIndex == arguments.size()) {
       throw Failure.usage(option.name() + " requires a value: " + option.label(), null);
     }
-    return given(option, words.get(next++));
+    return requireNonEmpty(option, arguments.get(nextIndex++));
   }
 
   /**
    * Rejects an empty value unless the tool is lenient, because it usually comes from an unset
    * variable.
    */
-  private String given(Option option, String value) {
+  private String requireNonEmpty(Option option, String value) {
     if (value.isEmpty() && !tool.isLenient()) {
       throw Failure.usage(option.name() + " requires a value: " + option.label(), null);
     }
     return value;
   }
 
-  private void put(Option option, String value) {
-    List<String> all = values.computeIfAbsent(option, any -> new ArrayList<>());
-    if (!all.isEmpty() && !option.repeats() && !option.isFlag() && !tool.isLenient()) {
+  private void addValue(Option option, String value) {
+    List<String> optionValues = values.computeIfAbsent(option, key -> new ArrayList<>());
+    if (!optionValues.isEmpty() && !option.repeats() && !option.isFlag() && !tool.isLenient()) {
       throw Failure.usage(option.name() + " was given more than once", null);
     }
-    all.add(value);
+    optionValues.add(value);
   }
 
-  private Option option(String name, String word) {
+  private Option findOption(String name, String argument) {
     List<String> names = new ArrayList<>();
     for (List<Option> options : List.of(command.options(), tool.common())) {
       for (Option option : options) {
@@ -177,52 +184,53 @@ public final class Parser<R> {
         names.addAll(option.names());
       }
     }
-    String near = name.startsWith("--") ? suggestOption(name, names) : null;
-    String typed =
+    String nearest = name.startsWith("--") ? suggestOption(name, names) : null;
+    String commandName =
         tool.name().equals(command.name()) ? tool.name() : tool.name() + " " + command.name();
     throw Failure.usage(
         "unknown option "
             + name
-            + (name.equals(word) || word.startsWith("--") ? "" : " in '" + word + "'"),
-        near == null
-            ? "run '" + typed + " --help' to list the options"
-            : "did you mean " + near + "?");
+            + (name.equals(argument) || argument.startsWith("--") ? "" : " in '" + argument + "'"),
+        nearest == null
+            ? "run '" + commandName + " --help' to list the options"
+            : "did you mean " + nearest + "?");
   }
 
   /** Returns the one or two options that start with the name, else the nearest one, else null. */
   private static String suggestOption(String name, List<String> names) {
-    List<String> longer = names.stream().filter(each -> each.startsWith(name)).distinct().toList();
-    return longer.isEmpty() || longer.size() > 2
+    List<String> prefixMatches =
+        names.stream().filter(candidate -> candidate.startsWith(name)).distinct().toList();
+    return prefixMatches.isEmpty() || prefixMatches.size() > 2
         ? Nearest.to(name, names)
-        : String.join(" or ", longer);
+        : String.join(" or ", prefixMatches);
   }
 
-  private void check(Parsed<R> parsed) {
+  private void validate(Parsed<R> parsed) {
     if (command.action() == null && !command.verbs().isEmpty()) {
       throw Failure.usage(
           "missing subcommand: expected one of "
               + String.join(", ", tool.verbs().stream().map(Command::name).toList()),
           "run '" + tool.name() + " --help' for details");
     }
-    int least = 0;
-    long most = 0;
+    int minOperands = 0;
+    long maxOperands = 0;
     for (Operand operand : command.operands()) {
-      if (operands.size() < least + operand.least()) {
+      if (operands.size() < minOperands + operand.least()) {
         throw Failure.usage(
             "missing argument " + operand.label(), "usage: " + Help.synopsis(tool, command));
       }
-      least += operand.least();
-      most += operand.most();
+      minOperands += operand.least();
+      maxOperands += operand.most();
     }
-    if (operands.size() > most) {
+    if (operands.size() > maxOperands) {
       throw Failure.usage(
-          "unexpected argument '" + operands.get((int) most) + "'",
+          "unexpected argument '" + operands.get((int) maxOperands) + "'",
           "usage: " + Help.synopsis(tool, command));
     }
-    for (Map.Entry<Option, List<String>> each : parsed.values().entrySet()) {
-      Option option = each.getKey();
+    for (Map.Entry<Option, List<String>> entry : parsed.values().entrySet()) {
+      Option option = entry.getKey();
       if (option.values().kind() == Values.Kind.WORDS) {
-        each.getValue().forEach(value -> option.values().check(option.name(), value));
+        entry.getValue().forEach(value -> option.values().check(option.name(), value));
       }
     }
   }

@@ -64,19 +64,19 @@ public record Values(Kind kind, List<String> words) {
   /**
    * Checks that a value is one of the keywords.
    *
-   * @param what the option or variable to name in the error
+   * @param name the option or variable to name in the error
    * @throws Failure if the value is not allowed
    */
-  public void check(String what, String word) {
-    if (!words.contains(word)) {
+  public void check(String name, String value) {
+    if (!words.contains(value)) {
       throw Failure.usage(
           "invalid value '"
-              + word
+              + value
               + "' for "
-              + what
+              + name
               + ": expected one of "
               + String.join(", ", words),
-          Nearest.hint(word, words));
+          Nearest.hint(value, words));
     }
   }
 }

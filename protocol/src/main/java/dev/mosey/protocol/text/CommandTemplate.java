@@ -14,29 +14,29 @@ import java.util.stream.IntStream;
  * file name, so it is quoted wherever a shell would interpret it.
  */
 public final class CommandTemplate {
-  private static final String ENTRY = "{}";
+  private static final String PLACEHOLDER = "{}";
 
   /** Matches text without characters that are special to shells or interpreters. */
-  private static final Pattern TAME = Pattern.compile("[\\p{L}\\p{M}\\p{N}_./:,+@%=-]*");
+  private static final Pattern SAFE_TEXT = Pattern.compile("[\\p{L}\\p{M}\\p{N}_./:,+@%=-]*");
 
-  private static final Set<String> SHELLS =
+  private static final Set<String> POSIX_SHELLS =
       Set.of("sh", "bash", "rbash", "dash", "ash", "zsh", "ksh", "ksh93", "mksh", "yash");
   private static final Set<String> OTHER_SHELLS = Set.of("csh", "tcsh", "fish", "pwsh");
 
   /** Programs that pass the argument of {@code -c} to a shell. */
-  private static final Set<String> CALLERS_OF_SHELLS =
+  private static final Set<String> SHELL_WRAPPERS =
       Set.of("su", "runuser", "sg", "flock", "script");
 
   /** Programs that join their arguments into one command for a local or remote shell. */
-  private static final Set<String> JOINERS = Set.of("ssh", "rsh", "parallel", "watch");
+  private static final Set<String> ARGUMENT_JOINERS = Set.of("ssh", "rsh", "parallel", "watch");
 
-  private static final Pattern SHELL_TEXT = Pattern.compile("-[A-Za-z]*c[A-Za-z]*");
-  private static final Pattern SSH_WITH_VALUE = Pattern.compile("-[bcDEeFIiJLlmOopQRSWwB]");
-  private static final Pattern AWK_WITH_VALUE = Pattern.compile("-[vFf]");
+  private static final Pattern SHELL_COMMAND_OPTION = Pattern.compile("-[A-Za-z]*c[A-Za-z]*");
+  private static final Pattern SSH_VALUE_OPTIONS = Pattern.compile("-[bcDEeFIiJLlmOopQRSWwB]");
+  private static final Pattern AWK_VALUE_OPTIONS = Pattern.compile("-[vFf]");
   private static final Set<String> AWKS = Set.of("awk", "gawk", "mawk", "nawk", "original-awk");
 
   /** Maps interpreter names to the options with which they take inline code. */
-  private static final Map<Pattern, Pattern> LANGUAGES =
+  private static final Map<Pattern, Pattern> INLINE_CODE_OPTIONS =
       Map.of(
           Pattern.compile("(python|pypy)[\\d.]*"),
           Pattern.compile("-[A-Za-z]*c"),
@@ -52,30 +52,30 @@ public final class CommandTemplate {
           Pattern.compile("-[a-z\\d]*S|--split-string"));
 
   /** Options of shells and interpreters that consume the next argument. */
-  private static final Pattern VALUE_FOLLOWS =
+  private static final Pattern VALUE_OPTIONS =
       Pattern.compile("[-+][a-z]*[oO]|-[WXI]|--rcfile|--init-file");
 
-  private static final Pattern OWN_USE =
+  private static final Pattern PROGRAMS_USING_BRACES =
       Pattern.compile("(?<![\\w.-])(?:\\S*/)?(?:find|xargs|parallel|fd|fdfind|jq)(?![\\w./-])");
 
-  private static final Pattern DATA = Pattern.compile("-d|--(data.*|json|body|config)");
+  private static final Pattern DATA_OPTIONS = Pattern.compile("-d|--(data.*|json|body|config)");
 
-  private enum Kind {
+  private enum ArgumentKind {
     WORD,
     SHELL,
     PROGRAM
   }
 
-  private final List<String> words;
-  private final Kind[] kinds;
+  private final List<String> arguments;
+  private final ArgumentKind[] kinds;
 
   /** Creates a template, and uses the program names in it to detect which arguments are code. */
-  public CommandTemplate(List<String> words) {
-    this.words = words;
-    this.kinds = new Kind[words.size()];
-    Arrays.fill(kinds, Kind.WORD);
+  public CommandTemplate(List<String> arguments) {
+    this.arguments = arguments;
+    this.kinds = new ArgumentKind[arguments.size()];
+    Arrays.fill(kinds, ArgumentKind.WORD);
     for (int i = 0; i < kinds.length; i++) {
-      mark(words.get(i).substring(words.get(i).lastIndexOf('/') + 1), i + 1);
+      classify(arguments.get(i).substring(arguments.get(i).lastIndexOf('/') + 1), i + 1);
     }
   }
 
@@ -83,63 +83,69 @@ public final class CommandTemplate {
    * Classifies the arguments that this program interprets as code, given the index of its first
    * argument.
    */
-  private void mark(String program, int next) {
-    if (SHELLS.contains(program)) {
-      mark(next, SHELL_TEXT, Kind.SHELL);
+  private void classify(String program, int start) {
+    if (POSIX_SHELLS.contains(program)) {
+      classify(start, SHELL_COMMAND_OPTION, ArgumentKind.SHELL);
     } else if (OTHER_SHELLS.contains(program)) {
-      mark(next, SHELL_TEXT, Kind.PROGRAM);
+      classify(start, SHELL_COMMAND_OPTION, ArgumentKind.PROGRAM);
     } else if (AWKS.contains(program)) {
-      int first = operand(next, AWK_WITH_VALUE);
-      boolean inFile = words.subList(next, first).stream().anyMatch(w -> w.startsWith("-f"));
-      mark(first, inFile ? first : first + 1);
-    } else if (JOINERS.contains(program)) {
-      mark(program.endsWith("sh") ? operand(next, SSH_WITH_VALUE) + 1 : next, kinds.length);
-    } else if (CALLERS_OF_SHELLS.contains(program)) {
-      int text = Math.max(words.lastIndexOf("-c"), words.lastIndexOf("--command")) + 1;
-      if (text > next && text < kinds.length) {
-        kinds[text] = Kind.SHELL;
+      int scriptIndex = firstOperandIndex(start, AWK_VALUE_OPTIONS);
+      boolean hasScriptFile =
+          arguments.subList(start, scriptIndex).stream()
+              .anyMatch(argument -> argument.startsWith("-f"));
+      classify(scriptIndex, hasScriptFile ? scriptIndex : scriptIndex + 1);
+    } else if (ARGUMENT_JOINERS.contains(program)) {
+      classify(
+          program.endsWith("sh") ? firstOperandIndex(start, SSH_VALUE_OPTIONS) + 1 : start,
+          kinds.length);
+    } else if (SHELL_WRAPPERS.contains(program)) {
+      int commandIndex =
+          Math.max(arguments.lastIndexOf("-c"), arguments.lastIndexOf("--command")) + 1;
+      if (commandIndex > start && commandIndex < kinds.length) {
+        kinds[commandIndex] = ArgumentKind.SHELL;
       }
     } else {
-      LANGUAGES.forEach(
+      INLINE_CODE_OPTIONS.forEach(
           (name, option) -> {
             if (name.matcher(program).matches()) {
-              mark(next, option, Kind.PROGRAM);
+              classify(start, option, ArgumentKind.PROGRAM);
             }
           });
     }
   }
 
   /** Classifies the first operand if the preceding options include one such as {@code -c}. */
-  private void mark(int next, Pattern option, Kind kind) {
-    boolean given = false;
-    int at = next;
-    while (at < kinds.length && (words.get(at).startsWith("-") || words.get(at).startsWith("+"))) {
-      given |= option.matcher(words.get(at)).matches();
-      at += VALUE_FOLLOWS.matcher(words.get(at)).matches() ? 2 : 1;
+  private void classify(int start, Pattern option, ArgumentKind kind) {
+    boolean optionFound = false;
+    int index = start;
+    while (index < kinds.length
+        && (arguments.get(index).startsWith("-") || arguments.get(index).startsWith("+"))) {
+      optionFound |= option.matcher(arguments.get(index)).matches();
+      index += VALUE_OPTIONS.matcher(arguments.get(index)).matches() ? 2 : 1;
     }
-    if (given && at < kinds.length) {
-      kinds[at] = kind;
+    if (optionFound && index < kinds.length) {
+      kinds[index] = kind;
     }
   }
 
-  private void mark(int from, int to) {
+  private void classify(int from, int to) {
     for (int i = from; i < Math.min(to, kinds.length); i++) {
-      kinds[i] = Kind.PROGRAM;
+      kinds[i] = ArgumentKind.PROGRAM;
     }
   }
 
   /** Returns the index of the first operand. */
-  private int operand(int next, Pattern withValue) {
-    int at = next;
-    while (at < kinds.length && words.get(at).startsWith("-")) {
-      at += withValue.matcher(words.get(at)).matches() ? 2 : 1;
+  private int firstOperandIndex(int start, Pattern valueOptions) {
+    int index = start;
+    while (index < kinds.length && arguments.get(index).startsWith("-")) {
+      index += valueOptions.matcher(arguments.get(index)).matches() ? 2 : 1;
     }
-    return Math.min(at, kinds.length);
+    return Math.min(index, kinds.length);
   }
 
   /** True if the command contains {@code {}}. */
   public boolean isUsed() {
-    return words.stream().anyMatch(word -> word.contains(ENTRY));
+    return arguments.stream().anyMatch(argument -> argument.contains(PLACEHOLDER));
   }
 
   /**
@@ -148,11 +154,17 @@ public final class CommandTemplate {
    */
   public boolean hasOwnUse() {
     for (int i = 0; i < kinds.length; i++) {
-      String word = words.get(i);
-      boolean data = i > 0 && word.equals(ENTRY) && DATA.matcher(words.get(i - 1)).matches();
-      boolean program = kinds[i] == Kind.PROGRAM && word.contains(ENTRY);
-      boolean named = OWN_USE.matcher(word).matches();
-      if (data || program || named || kinds[i] == Kind.SHELL && OWN_USE.matcher(word).find()) {
+      String argument = arguments.get(i);
+      boolean isJsonData =
+          i > 0
+              && argument.equals(PLACEHOLDER)
+              && DATA_OPTIONS.matcher(arguments.get(i - 1)).matches();
+      boolean isInlineCode = kinds[i] == ArgumentKind.PROGRAM && argument.contains(PLACEHOLDER);
+      boolean usesBraces = PROGRAMS_USING_BRACES.matcher(argument).matches();
+      if (isJsonData
+          || isInlineCode
+          || usesBraces
+          || kinds[i] == ArgumentKind.SHELL && PROGRAMS_USING_BRACES.matcher(argument).find()) {
         return true;
       }
     }
@@ -161,39 +173,42 @@ public final class CommandTemplate {
 
   /** True if each entry is a complete shell script, as in {@code sh -c {}}. */
   public boolean runsEntries() {
-    return has(Kind.SHELL, ENTRY::equals);
+    return anyArgumentMatches(ArgumentKind.SHELL, PLACEHOLDER::equals);
   }
 
   /** Returns the command for the task with this entry. */
   public List<String> with(String entry) {
-    return with(new Filling.Entry(entry), isTame(entry));
+    return expand(new Substitution.Entry(entry), isTame(entry));
   }
 
   /**
    * Returns a task's command with GNU parallel's placeholders replaced. Returns null if a value
    * would be interpreted as code despite quoting.
    */
-  public List<String> with(Marks marks) {
-    boolean tame = marks.values().stream().allMatch(CommandTemplate::isTame);
-    return tame || !isRead(marks.pattern()) ? with(marks, tame) : null;
+  public List<String> with(Marks placeholders) {
+    boolean safe = placeholders.values().stream().allMatch(CommandTemplate::isTame);
+    return safe || !isInterpretedAsCode(placeholders.pattern()) ? expand(placeholders, safe) : null;
   }
 
-  private List<String> with(Filling filling, boolean tame) {
-    List<String> filled = new ArrayList<>(kinds.length);
+  private List<String> expand(Substitution substitution, boolean safe) {
+    List<String> command = new ArrayList<>(kinds.length);
     for (int i = 0; i < kinds.length; i++) {
-      String word = words.get(i);
-      if (kinds[i] != Kind.SHELL) {
-        filled.addAll(filling.words(word));
-      } else if (word.equals(ENTRY)) {
-        filled.add(String.join("\n", filling.words(word)));
-      } else if (tame) {
-        filled.add(
-            filling.pattern().matcher(word).replaceAll(mark -> String.join(" ", filling.of(mark))));
+      String argument = arguments.get(i);
+      if (kinds[i] != ArgumentKind.SHELL) {
+        command.addAll(substitution.words(argument));
+      } else if (argument.equals(PLACEHOLDER)) {
+        command.add(String.join("\n", substitution.words(argument)));
+      } else if (safe) {
+        command.add(
+            substitution
+                .pattern()
+                .matcher(argument)
+                .replaceAll(match -> String.join(" ", substitution.of(match))));
       } else {
-        filled.add(ShellText.with(word, filling));
+        command.add(ShellText.substitute(argument, substitution));
       }
     }
-    return List.copyOf(filled);
+    return List.copyOf(command);
   }
 
   /**
@@ -201,22 +216,29 @@ public final class CommandTemplate {
    * safe.
    */
   public String misread(List<String> entries) {
-    boolean read = isRead(Filling.Entry.MARK);
-    return read ? entries.stream().filter(each -> !isTame(each)).findFirst().orElse(null) : null;
+    boolean interpretedAsCode = isInterpretedAsCode(Substitution.Entry.PLACEHOLDER);
+    return interpretedAsCode
+        ? entries.stream().filter(entry -> !isTame(entry)).findFirst().orElse(null)
+        : null;
   }
 
-  private boolean isRead(Pattern marks) {
-    return has(Kind.PROGRAM, word -> marks.matcher(word).find())
-        || has(Kind.SHELL, word -> !word.equals(ENTRY) && ShellText.isReadTwice(word, marks));
+  private boolean isInterpretedAsCode(Pattern placeholders) {
+    return anyArgumentMatches(
+            ArgumentKind.PROGRAM, argument -> placeholders.matcher(argument).find())
+        || anyArgumentMatches(
+            ArgumentKind.SHELL,
+            argument ->
+                !argument.equals(PLACEHOLDER)
+                    && ShellText.isEvaluatedTwice(argument, placeholders));
   }
 
   /** True if the entry has no special characters, so that it needs no quoting. */
   public static boolean isTame(String entry) {
-    return TAME.matcher(entry).matches();
+    return SAFE_TEXT.matcher(entry).matches();
   }
 
-  private boolean has(Kind kind, Predicate<String> like) {
+  private boolean anyArgumentMatches(ArgumentKind kind, Predicate<String> predicate) {
     return IntStream.range(0, kinds.length)
-        .anyMatch(i -> kinds[i] == kind && like.test(words.get(i)));
+        .anyMatch(i -> kinds[i] == kind && predicate.test(arguments.get(i)));
   }
 }

@@ -10,12 +10,12 @@ public final class FileTrouble {
   private FileTrouble() {}
 
   /** Returns a user-facing description of the error. */
-  public static String why(IOException failed) {
-    return switch (failed) {
-      case FileAlreadyExistsException inTheWay -> inTheWay.getFile() + " is not a directory";
-      case AccessDeniedException denied -> "permission denied for " + denied.getFile();
-      case NoSuchFileException none -> "no such file or directory: " + none.getFile();
-      case IOException other -> other.getMessage();
+  public static String why(IOException error) {
+    return switch (error) {
+      case FileAlreadyExistsException e -> e.getFile() + " is not a directory";
+      case AccessDeniedException e -> "permission denied for " + e.getFile();
+      case NoSuchFileException e -> "no such file or directory: " + e.getFile();
+      case IOException e -> e.getMessage();
     };
   }
 }

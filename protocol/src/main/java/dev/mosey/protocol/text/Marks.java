@@ -17,12 +17,12 @@ import java.util.regex.Pattern;
  * @param number the task number, starting at 1
  * @param values one or more input values
  */
-public record Marks(int number, List<String> values) implements Filling {
-  private static final Pattern MARK =
+public record Marks(int number, List<String> values) implements Substitution {
+  private static final Pattern PLACEHOLDER =
       Pattern.compile("(?<!\\$)\\{(?:(#)|(-?[1-9]\\d{0,6})?(/\\.|//|/|\\.)?)\\}");
 
-  private static final Pattern SLASHES = Pattern.compile("/+\\z");
-  private static final Pattern ENDING = Pattern.compile("\\.[^/.]*\\z");
+  private static final Pattern TRAILING_SLASHES = Pattern.compile("/+\\z");
+  private static final Pattern EXTENSION = Pattern.compile("\\.[^/.]*\\z");
 
   /** Copies the list. */
   public Marks {
@@ -30,68 +30,72 @@ public record Marks(int number, List<String> values) implements Filling {
   }
 
   /** True if any argument contains a placeholder. */
-  public static boolean areIn(List<String> words) {
-    return words.stream().anyMatch(word -> MARK.matcher(word).find());
+  public static boolean areIn(List<String> arguments) {
+    return arguments.stream().anyMatch(argument -> PLACEHOLDER.matcher(argument).find());
   }
 
   @Override
   public Pattern pattern() {
-    return MARK;
+    return PLACEHOLDER;
   }
 
   @Override
-  public List<String> of(MatchResult mark) {
-    if (mark.group(1) != null) {
+  public List<String> of(MatchResult match) {
+    if (match.group(1) != null) {
       return List.of(Integer.toString(number));
     }
-    String part = mark.group(3) == null ? "" : mark.group(3);
-    if (mark.group(2) == null) {
-      return values.stream().map(value -> part(value, part)).toList();
+    String modifier = match.group(3) == null ? "" : match.group(3);
+    if (match.group(2) == null) {
+      return values.stream().map(value -> applyModifier(value, modifier)).toList();
     }
-    int place = Integer.parseInt(mark.group(2));
-    int at = place < 0 ? values.size() + place : place - 1;
-    return List.of(at < 0 || at >= values.size() ? "" : part(values.get(at), part));
+    int position = Integer.parseInt(match.group(2));
+    int index = position < 0 ? values.size() + position : position - 1;
+    return List.of(
+        index < 0 || index >= values.size() ? "" : applyModifier(values.get(index), modifier));
   }
 
   /** Repeats the argument once per value if it contains a placeholder for all values. */
   @Override
-  public List<String> words(String word) {
-    boolean each =
-        MARK.matcher(word)
+  public List<String> words(String argument) {
+    boolean repeatPerValue =
+        PLACEHOLDER
+            .matcher(argument)
             .results()
-            .anyMatch(mark -> mark.group(1) == null && mark.group(2) == null);
-    return (each ? values : values.subList(0, 1)).stream().map(value -> word(word, value)).toList();
+            .anyMatch(match -> match.group(1) == null && match.group(2) == null);
+    return (repeatPerValue ? values : values.subList(0, 1))
+        .stream().map(value -> expand(argument, value)).toList();
   }
 
-  private String word(String word, String value) {
-    Marks one = new Marks(number, List.of(value));
-    return MARK.matcher(word)
+  private String expand(String argument, String value) {
+    Marks singleValue = new Marks(number, List.of(value));
+    return PLACEHOLDER
+        .matcher(argument)
         .replaceAll(
-            mark -> {
-              Marks which = mark.group(2) == null ? one : this;
-              return Matcher.quoteReplacement(which.of(mark).getFirst());
+            match -> {
+              Marks source = match.group(2) == null ? singleValue : this;
+              return Matcher.quoteReplacement(source.of(match).getFirst());
             });
   }
 
-  private static String part(String value, String which) {
-    int name = value.lastIndexOf('/') + 1;
-    return switch (which) {
-      case "." -> ENDING.matcher(value).replaceFirst("");
-      case "/" -> value.substring(name);
+  private static String applyModifier(String value, String modifier) {
+    int nameStart = value.lastIndexOf('/') + 1;
+    return switch (modifier) {
+      case "." -> EXTENSION.matcher(value).replaceFirst("");
+      case "/" -> value.substring(nameStart);
       case "//" -> directory(value);
-      case "/." -> ENDING.matcher(value.substring(name)).replaceFirst("");
+      case "/." -> EXTENSION.matcher(value.substring(nameStart)).replaceFirst("");
       default -> value;
     };
   }
 
   /** Returns the parent directory like {@code dirname}, ignoring trailing slashes. */
   private static String directory(String value) {
-    String path = SLASHES.matcher(value).replaceFirst("");
+    String path = TRAILING_SLASHES.matcher(value).replaceFirst("");
     int slash = path.lastIndexOf('/');
     if (slash < 0) {
       return path.isEmpty() && !value.isEmpty() ? "/" : ".";
     }
-    String before = SLASHES.matcher(path.substring(0, slash)).replaceFirst("");
-    return before.isEmpty() ? "/" : before;
+    String parent = TRAILING_SLASHES.matcher(path.substring(0, slash)).replaceFirst("");
+    return parent.isEmpty() ? "/" : parent;
   }
 }

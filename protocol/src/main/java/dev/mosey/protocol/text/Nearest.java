@@ -9,11 +9,11 @@ public final class Nearest {
   /** Returns the candidate with the smallest edit distance, or null if none is close enough. */
   public static String to(String word, Collection<String> candidates) {
     String best = null;
-    int least = Math.max(1, word.length() / 3) + 1;
+    int bestDistance = Math.max(1, word.length() / 3) + 1;
     for (String candidate : candidates) {
       int distance = distance(word, candidate);
-      if (distance < least) {
-        least = distance;
+      if (distance < bestDistance) {
+        bestDistance = distance;
         best = candidate;
       }
     }
@@ -38,14 +38,15 @@ public final class Nearest {
           d[i][j] = i + j;
           continue;
         }
-        int change = a.charAt(i - 1) == b.charAt(j - 1) ? 0 : 1;
-        d[i][j] = Math.min(Math.min(d[i - 1][j], d[i][j - 1]) + 1, d[i - 1][j - 1] + change);
-        boolean swapped =
+        int substitutionCost = a.charAt(i - 1) == b.charAt(j - 1) ? 0 : 1;
+        d[i][j] =
+            Math.min(Math.min(d[i - 1][j], d[i][j - 1]) + 1, d[i - 1][j - 1] + substitutionCost);
+        boolean isTransposition =
             i > 1
                 && j > 1
                 && a.charAt(i - 1) == b.charAt(j - 2)
                 && a.charAt(i - 2) == b.charAt(j - 1);
-        if (swapped) {
+        if (isTransposition) {
           d[i][j] = Math.min(d[i][j], d[i - 2][j - 2] + 1);
         }
       }

@@ -8,29 +8,30 @@ public final class NotText extends Exception {
   private static final long serialVersionUID = 1L;
 
   private final int line;
-  private final String cure;
+  private final String hintTemplate;
 
   /**
    * Creates the exception.
    *
    * @param line the line number, starting at 1, or 0 for the whole file
-   * @param cause a description of the problem
-   * @param cure the hint, with {@code FILE} as a placeholder for the file name; null to let the
-   *     caller supply one
+   * @param message a description of the problem
+   * @param hintTemplate the hint, with {@code FILE} as a placeholder for the file name; null to let
+   *     the caller supply one
    */
-  NotText(int line, String cause, String cure) {
+  NotText(int line, String message, String hintTemplate) {
     // Skip the stack trace, which is never shown to the user.
-    super(cause, null, false, false);
+    super(message, null, false, false);
     this.line = line;
-    this.cure = cure;
+    this.hintTemplate = hintTemplate;
   }
 
   /**
    * Returns a copy with the line number shifted, for a section of a file that follows this many
    * lines.
    */
-  public NotText behind(int lines) {
-    return new NotText(line == 0 && lines == 0 ? 0 : line + lines, getMessage(), cure);
+  public NotText behind(int precedingLines) {
+    return new NotText(
+        line == 0 && precedingLines == 0 ? 0 : line + precedingLines, getMessage(), hintTemplate);
   }
 
   /** Returns the message prefixed with the file name and line number. */
@@ -41,9 +42,9 @@ public final class NotText extends Exception {
   /**
    * Returns advice on how to fix this file.
    *
-   * @param ofZeros the hint to return if the problem is a NUL byte
+   * @param nulByteHint the hint to return if the problem is a NUL byte
    */
-  public String hint(String file, String ofZeros) {
-    return cure == null ? ofZeros : cure.replace("FILE", file);
+  public String hint(String file, String nulByteHint) {
+    return hintTemplate == null ? nulByteHint : hintTemplate.replace("FILE", file);
   }
 }

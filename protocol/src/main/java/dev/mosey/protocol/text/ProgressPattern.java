@@ -25,7 +25,7 @@ public final class ProgressPattern {
           "(\\d+)%");
 
   /** The maximum number of character reads per search, which limits backtracking. */
-  private static final int EFFORT_MOST = 1_000_000;
+  private static final int CHAR_READS_MAX = 1_000_000;
 
   private final Pattern pattern;
 
@@ -33,14 +33,14 @@ public final class ProgressPattern {
    * True for ffmpeg, whose longest input is the total. Otherwise each total replaces the previous
    * one.
    */
-  private final boolean keepsLargest;
+  private final boolean keepsLargestTotal;
 
   private double done = Double.NaN;
   private double total;
 
-  private ProgressPattern(Pattern pattern, boolean hasTotal, boolean keepsLargest) {
+  private ProgressPattern(Pattern pattern, boolean hasTotal, boolean keepsLargestTotal) {
     this.pattern = pattern;
-    this.keepsLargest = keepsLargest;
+    this.keepsLargestTotal = keepsLargestTotal;
     this.total = hasTotal ? Double.NaN : 100;
   }
 
@@ -53,9 +53,9 @@ public final class ProgressPattern {
     Pattern pattern;
     try {
       pattern = Pattern.compile(KNOWN.getOrDefault(text, text));
-    } catch (PatternSyntaxException malformed) {
+    } catch (PatternSyntaxException e) {
       throw new IllegalArgumentException(
-          "invalid regular expression '" + text + "': " + malformed.getDescription(), malformed);
+          "invalid regular expression '" + text + "': " + e.getDescription(), e);
     }
     int groups = pattern.matcher("").groupCount();
     if (groups < 1 || groups > 2) {
@@ -71,8 +71,8 @@ public final class ProgressPattern {
   }
 
   /** Sets a total that was read from other output. */
-  public void total(double known) {
-    total = known;
+  public void total(double newTotal) {
+    total = newTotal;
   }
 
   /**
@@ -81,41 +81,41 @@ public final class ProgressPattern {
    * @return the progress, such as {@code 42%}, or null if unknown
    * @throws IllegalStateException if matching takes too long
    */
-  public String read(CharSequence printed) {
-    Matcher matcher = pattern.matcher(new Bounded(printed, new int[] {EFFORT_MOST}));
+  public String read(CharSequence output) {
+    Matcher matcher = pattern.matcher(new ReadLimitedText(output, new int[] {CHAR_READS_MAX}));
     while (matcher.find()) {
       if (matcher.hitEnd()) {
         break; // The number may be incomplete.
       }
-      done = value(matcher.group(1), done);
-      double all = matcher.groupCount() == 2 ? value(matcher.group(2), total) : total;
-      total = keepsLargest && total > all ? total : all;
+      done = parseAmount(matcher.group(1), done);
+      double newTotal = matcher.groupCount() == 2 ? parseAmount(matcher.group(2), total) : total;
+      total = keepsLargestTotal && total > newTotal ? total : newTotal;
     }
-    double share = 100 * done / total;
-    return Double.isFinite(share) ? (int) Math.clamp(share, 0, 100) + "%" : null;
+    double percent = 100 * done / total;
+    return Double.isFinite(percent) ? (int) Math.clamp(percent, 0, 100) + "%" : null;
   }
 
   /** Parses a number or a time, or returns the fallback if the text is neither. */
-  private static double value(String text, double before) {
+  private static double parseAmount(String text, double fallback) {
     if (text == null) {
-      return before;
+      return fallback;
     }
     double value = 0;
     for (String part : text.split(":")) {
       try {
         value = 60 * value + Double.parseDouble(part);
-      } catch (NumberFormatException other) {
-        return before;
+      } catch (NumberFormatException e) {
+        return fallback;
       }
     }
     return value;
   }
 
   /** A character sequence that throws after too many reads, to abort a slow match. */
-  private record Bounded(CharSequence text, int[] left) implements CharSequence {
+  private record ReadLimitedText(CharSequence text, int[] remainingReads) implements CharSequence {
     @Override
     public char charAt(int index) {
-      if (left[0]-- == 0) {
+      if (remainingReads[0]-- == 0) {
         throw new IllegalStateException("the --progress pattern takes too long to match");
       }
       return text.charAt(index);

@@ -14,7 +14,7 @@ import java.util.List;
  * bytes. Rejects a file whose encoding is ambiguous.
  */
 public final class SavedText {
-  private static final char MARK = '\ufeff';
+  private static final char BOM = '\ufeff';
   private static final char CTRL_Z = 0x1a;
   private static final Charset UTF_32BE = Charset.forName("UTF-32BE");
   private static final Charset UTF_32LE = Charset.forName("UTF-32LE");
@@ -26,8 +26,8 @@ public final class SavedText {
    *
    * @throws NotText if the encoding cannot be determined
    */
-  public static List<String> lines(byte[] saved) throws NotText {
-    return text(saved).lines().toList();
+  public static List<String> lines(byte[] content) throws NotText {
+    return text(content).lines().toList();
   }
 
   /**
@@ -35,10 +35,10 @@ public final class SavedText {
    *
    * @throws NotText if the encoding cannot be determined
    */
-  public static String text(byte[] saved) throws NotText {
-    String text = strict(plain(saved)).replace('\r', '\n');
+  public static String text(byte[] content) throws NotText {
+    String text = decodeUtf8Strictly(plain(content)).replace('\r', '\n');
     // Concatenated files may have a byte order mark before each part.
-    return text.indexOf(MARK) < 0 ? text : text.replace("\n" + MARK, "\n");
+    return text.indexOf(BOM) < 0 ? text : text.replace("\n" + BOM, "\n");
   }
 
   /**
@@ -47,41 +47,42 @@ public final class SavedText {
    *
    * @throws NotText if the file has NUL bytes that no encoding explains
    */
-  public static byte[] plain(byte[] saved) throws NotText {
-    byte[] text = inUtf8(saved);
+  public static byte[] plain(byte[] content) throws NotText {
+    byte[] text = toUtf8(content);
     int end = text.length;
     while (end > 0 && (text[end - 1] == 0 || text[end - 1] == CTRL_Z)) {
       end--;
     }
-    int zero = indexOf(text, (byte) 0, end);
-    if (zero < end) {
-      throw new NotText(lineAt(text, zero), "not a text file: found a NUL byte", null);
+    int nulIndex = indexOf(text, (byte) 0, end);
+    if (nulIndex < end) {
+      throw new NotText(lineAt(text, nulIndex), "not a text file: found a NUL byte", null);
     }
-    return withLineEndsOfUnix(text, end);
+    return normalizeLineEndings(text, end);
   }
 
-  private static byte[] inUtf8(byte[] saved) throws NotText {
-    if (begins(saved, 0xef, 0xbb, 0xbf)) {
-      return Arrays.copyOfRange(saved, 3, saved.length);
+  private static byte[] toUtf8(byte[] content) throws NotText {
+    if (startsWith(content, 0xef, 0xbb, 0xbf)) {
+      return Arrays.copyOfRange(content, 3, content.length);
     }
-    if (begins(saved, 0, 0, 0xfe, 0xff)) {
-      return marked(saved, 4, UTF_32BE);
+    if (startsWith(content, 0, 0, 0xfe, 0xff)) {
+      return transcodeAfterBom(content, 4, UTF_32BE);
     }
-    if (begins(saved, 0xff, 0xfe, 0, 0) && saved.length % 4 == 0) {
-      return marked(saved, 4, UTF_32LE);
+    if (startsWith(content, 0xff, 0xfe, 0, 0) && content.length % 4 == 0) {
+      return transcodeAfterBom(content, 4, UTF_32LE);
     }
-    if (begins(saved, 0xfe, 0xff)) {
-      return marked(saved, 2, StandardCharsets.UTF_16BE);
+    if (startsWith(content, 0xfe, 0xff)) {
+      return transcodeAfterBom(content, 2, StandardCharsets.UTF_16BE);
     }
-    if (begins(saved, 0xff, 0xfe)) {
-      return marked(saved, 2, StandardCharsets.UTF_16LE);
+    if (startsWith(content, 0xff, 0xfe)) {
+      return transcodeAfterBom(content, 2, StandardCharsets.UTF_16LE);
     }
-    String unmarked = unmarked(saved);
-    return unmarked == null ? saved : unmarked.getBytes(StandardCharsets.UTF_8);
+    String utf16Text = detectUtf16(content);
+    return utf16Text == null ? content : utf16Text.getBytes(StandardCharsets.UTF_8);
   }
 
-  private static byte[] marked(byte[] saved, int mark, Charset encoding) throws NotText {
-    String text = decoded(saved, mark, encoding);
+  private static byte[] transcodeAfterBom(byte[] content, int bomLength, Charset encoding)
+      throws NotText {
+    String text = tryDecode(content, bomLength, encoding);
     if (text == null) {
       throw new NotText(
           0,
@@ -97,77 +98,79 @@ public final class SavedText {
    * Decodes UTF-16 that has no byte order mark, or returns null if in doubt. The data must have the
    * NUL pattern of UTF-16, contain a line break and not be valid as plain text.
    */
-  private static String unmarked(byte[] saved) {
-    int end = saved.length;
-    while (end > 0 && saved[end - 1] == 0) {
+  private static String detectUtf16(byte[] content) {
+    int end = content.length;
+    while (end > 0 && content[end - 1] == 0) {
       end--;
     }
-    boolean plain = indexOf(saved, (byte) 0, end) == end && !hasControls(latin(saved, 0, end));
-    if (plain || saved.length % 2 != 0 || hasStrays(saved, end)) {
+    boolean isPlainText =
+        indexOf(content, (byte) 0, end) == end
+            && !hasControlCharacters(decodeLatin1(content, 0, end));
+    if (isPlainText || content.length % 2 != 0 || isTextWithStrayNuls(content, end)) {
       return null;
     }
-    String found = null;
-    for (Charset each : List.of(StandardCharsets.UTF_16LE, StandardCharsets.UTF_16BE)) {
-      String text = decoded(saved, 0, each);
-      boolean lines = text != null && (text.indexOf('\n') >= 0 || text.indexOf('\r') >= 0);
-      if (lines && !hasControls(text.replaceFirst("\0+$", ""))) {
-        if (found != null) {
+    String result = null;
+    for (Charset charset : List.of(StandardCharsets.UTF_16LE, StandardCharsets.UTF_16BE)) {
+      String text = tryDecode(content, 0, charset);
+      boolean hasLineBreak = text != null && (text.indexOf('\n') >= 0 || text.indexOf('\r') >= 0);
+      if (hasLineBreak && !hasControlCharacters(text.replaceFirst("\0+$", ""))) {
+        if (result != null) {
           return null;
         }
-        found = text;
+        result = text;
       }
     }
-    return found;
+    return result;
   }
 
   /**
    * True if the data is UTF-8 text apart from a few NULs, such as string terminators. In UTF-16,
    * every other byte would be NUL.
    */
-  private static boolean hasStrays(byte[] saved, int end) {
-    byte[] rest = new byte[end];
-    int kept = 0;
+  private static boolean isTextWithStrayNuls(byte[] content, int end) {
+    byte[] nonNulBytes = new byte[end];
+    int count = 0;
     for (int i = 0; i < end; i++) {
-      if (saved[i] != 0) {
-        rest[kept++] = saved[i];
+      if (content[i] != 0) {
+        nonNulBytes[count++] = content[i];
       }
     }
-    String text = decoded(Arrays.copyOf(rest, kept), 0, StandardCharsets.UTF_8);
-    return text != null && !hasControls(text) && 4 * (end - kept) < end;
+    String text = tryDecode(Arrays.copyOf(nonNulBytes, count), 0, StandardCharsets.UTF_8);
+    return text != null && !hasControlCharacters(text) && 4 * (end - count) < end;
   }
 
-  private static boolean hasControls(String text) {
+  private static boolean hasControlCharacters(String text) {
     return text.chars().anyMatch(c -> c < ' ' && "\t\n\r\f\033\032".indexOf(c) < 0);
   }
 
-  private static String latin(byte[] bytes, int from, int to) {
+  private static String decodeLatin1(byte[] bytes, int from, int to) {
     return new String(bytes, from, to - from, StandardCharsets.ISO_8859_1);
   }
 
-  private static String decoded(byte[] saved, int from, Charset encoding) {
+  private static String tryDecode(byte[] content, int from, Charset encoding) {
     try {
-      ByteBuffer bytes = ByteBuffer.wrap(saved, from, saved.length - from);
+      ByteBuffer bytes = ByteBuffer.wrap(content, from, content.length - from);
       return encoding.newDecoder().decode(bytes).toString();
-    } catch (CharacterCodingException other) {
+    } catch (CharacterCodingException e) {
       return null;
     }
   }
 
-  private static String strict(byte[] text) throws NotText {
-    String whole = decoded(text, 0, StandardCharsets.UTF_8);
-    if (whole != null) {
-      return whole;
+  private static String decodeUtf8Strictly(byte[] text) throws NotText {
+    String result = tryDecode(text, 0, StandardCharsets.UTF_8);
+    if (result != null) {
+      return result;
     }
     int line = 0;
-    for (String each : latin(text, 0, text.length).split("[\r\n]", -1)) {
+    for (String rawLine : decodeLatin1(text, 0, text.length).split("[\r\n]", -1)) {
       line++;
-      byte[] bytes = each.getBytes(StandardCharsets.ISO_8859_1);
-      if (decoded(bytes, 0, StandardCharsets.UTF_8) == null) {
-        String shown = new String(bytes, StandardCharsets.UTF_8).strip();
+      byte[] bytes = rawLine.getBytes(StandardCharsets.ISO_8859_1);
+      if (tryDecode(bytes, 0, StandardCharsets.UTF_8) == null) {
+        String excerpt = new String(bytes, StandardCharsets.UTF_8).strip();
         throw new NotText(
             line,
             "'"
-                + (shown.length() > 60 ? shown.substring(0, 60) + "..." : shown)
+                + (excerpt.length() > 60 ? excerpt.substring(0, 60) + "..." : excerpt)
                 + "' is not valid UTF-8",
             "if the file comes from an older Windows, convert it with 'iconv -f WINDOWS-1252 -t"
                 + " UTF-8 FILE'");
@@ -177,43 +180,43 @@ public final class SavedText {
   }
 
   /** Converts CRLF to LF. A lone CR counts as a line ending only if the text has no LF. */
-  private static byte[] withLineEndsOfUnix(byte[] text, int end) {
-    boolean unix = indexOf(text, (byte) '\n', end) < end;
+  private static byte[] normalizeLineEndings(byte[] text, int end) {
+    boolean hasLineFeed = indexOf(text, (byte) '\n', end) < end;
     if (indexOf(text, (byte) '\r', end) == end) {
       return end == text.length ? text : Arrays.copyOf(text, end);
     }
-    ByteArrayOutputStream lines = new ByteArrayOutputStream(end);
+    ByteArrayOutputStream out = new ByteArrayOutputStream(end);
     for (int i = 0; i < end; i++) {
       if (text[i] != '\r') {
-        lines.write(text[i]);
-      } else if (!unix) {
-        lines.write('\n');
+        out.write(text[i]);
+      } else if (!hasLineFeed) {
+        out.write('\n');
       } else if (i + 1 == end || text[i + 1] != '\n') {
-        lines.write('\r');
+        out.write('\r');
       }
     }
-    return lines.toByteArray();
+    return out.toByteArray();
   }
 
-  private static boolean begins(byte[] saved, int... mark) {
-    boolean begins = saved.length >= mark.length;
-    for (int i = 0; begins && i < mark.length; i++) {
-      begins = saved[i] == (byte) mark[i];
+  private static boolean startsWith(byte[] content, int... prefix) {
+    boolean matches = content.length >= prefix.length;
+    for (int i = 0; matches && i < prefix.length; i++) {
+      matches = content[i] == (byte) prefix[i];
     }
-    return begins;
+    return matches;
   }
 
-  private static int indexOf(byte[] text, byte wanted, int end) {
+  private static int indexOf(byte[] text, byte target, int end) {
     int i = 0;
-    while (i < end && text[i] != wanted) {
+    while (i < end && text[i] != target) {
       i++;
     }
     return i;
   }
 
-  private static int lineAt(byte[] text, int at) {
+  private static int lineAt(byte[] text, int offset) {
     int line = 1;
-    for (int i = 0; i < at; i++) {
+    for (int i = 0; i < offset; i++) {
       line += text[i] == '\n' || text[i] == '\r' && text[i + 1] != '\n' ? 1 : 0;
     }
     return line;

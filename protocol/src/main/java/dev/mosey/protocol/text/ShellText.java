@@ -23,7 +23,7 @@ final class ShellText {
    * Matches constructs that would evaluate a value as code: nested interpreters and bash
    * arithmetic.
    */
-  private static final Pattern READS_CODE =
+  private static final Pattern EVALUATING_CONSTRUCTS =
       Pattern.compile(
           ("\\b(?:eval|let|trap|ssh|rsh|parallel|watch)(?:[ \\t]+WORD)+"
                   + "|\\b(?:ba|da|z|k|mk|c|tc|fi)?sh\\s+(?:-\\S+\\s+)*-\\w*c\\s+WORD"
@@ -38,93 +38,101 @@ final class ShellText {
       Pattern.compile("<<(-?)[ \\t]*(\\\\?)(['\"]?)([A-Za-z0-9_.-]+)\\3");
 
   /** The quoting context at the top level and inside {@code $(...)}. */
-  private static final char OPEN = ')';
+  private static final char UNQUOTED = ')';
 
   private final String text;
-  private final Filling filling;
-  private final Matcher marks;
+  private final Substitution substitution;
+  private final Matcher placeholders;
 
   /** The generated variable names, keyed by value. */
   private final Map<String, String> variables = new LinkedHashMap<>();
 
   private final StringBuilder out = new StringBuilder();
-  private final Deque<Character> within = new ArrayDeque<>();
-  private Matcher document;
-  private int at;
+  private final Deque<Character> contextStack = new ArrayDeque<>();
+  private Matcher pendingHereDocument;
+  private int position;
 
-  private ShellText(String text, Filling filling) {
+  private ShellText(String text, Substitution substitution) {
     this.text = text;
-    this.filling = filling;
-    this.marks = filling.pattern().matcher(text).useTransparentBounds(true);
-    within.push(OPEN);
+    this.substitution = substitution;
+    this.placeholders = substitution.pattern().matcher(text).useTransparentBounds(true);
+    contextStack.push(UNQUOTED);
   }
 
   /** Returns the script with its placeholders replaced, preceded by the variable assignments. */
-  static String with(String text, Filling filling) {
-    ShellText shell = new ShellText(text, filling);
-    String filled = shell.filled();
-    StringBuilder all = new StringBuilder();
+  static String substitute(String text, Substitution substitution) {
+    ShellText shell = new ShellText(text, substitution);
+    String script = shell.replacePlaceholders();
+    StringBuilder result = new StringBuilder();
     shell.variables.forEach(
         (value, name) ->
-            all.append(name).append("='").append(value.replace("'", "'\\''")).append("'; "));
-    return all.append(filled).toString();
+            result.append(name).append("='").append(value.replace("'", "'\\''")).append("'; "));
+    return result.append(script).toString();
   }
 
   /** True if a placeholder is inside a construct that evaluates its text as code again. */
-  static boolean isReadTwice(String text, Pattern marks) {
-    return READS_CODE.matcher(text).results().anyMatch(part -> marks.matcher(part.group()).find());
+  static boolean isEvaluatedTwice(String text, Pattern placeholders) {
+    return EVALUATING_CONSTRUCTS
+        .matcher(text)
+        .results()
+        .anyMatch(construct -> placeholders.matcher(construct.group()).find());
   }
 
-  private String filled() {
-    while (at < text.length()) {
-      char inside = within.element();
-      if (text.charAt(at) == '{' && marks.region(at, text.length()).lookingAt()) {
-        out.append(references(inside, filling.of(marks)));
-        at = marks.end();
-      } else if (text.charAt(at) == '\n' && document != null) {
-        hereDocument();
+  private String replacePlaceholders() {
+    while (position < text.length()) {
+      char context = contextStack.element();
+      if (text.charAt(position) == '{'
+          && placeholders.region(position, text.length()).lookingAt()) {
+        out.append(references(context, substitution.of(placeholders)));
+        position = placeholders.end();
+      } else if (text.charAt(position) == '\n' && pendingHereDocument != null) {
+        copyHereDocument();
       } else {
-        char c = text.charAt(at);
-        copy(c == '\\' && inside != '\'' && at + 1 < text.length() ? 2 : 1);
-        follow(c, inside);
+        char c = text.charAt(position);
+        copy(c == '\\' && context != '\'' && position + 1 < text.length() ? 2 : 1);
+        updateContext(c, context);
       }
     }
     return out.toString();
   }
 
-  private String references(char inside, List<String> values) {
-    String all = values.stream().map(v -> reference(inside, v)).collect(Collectors.joining(" "));
-    return inside == '\'' ? "'" + all + "'" : all;
+  private String references(char context, List<String> values) {
+    String joinedReferences =
+        values.stream().map(value -> reference(context, value)).collect(Collectors.joining(" "));
+    return context == '\'' ? "'" + joinedReferences + "'" : joinedReferences;
   }
 
-  private String reference(char inside, String value) {
-    String next = variables.isEmpty() ? VARIABLE : VARIABLE + "_" + (variables.size() + 1);
-    String name = variables.computeIfAbsent(value, first -> next);
-    return inside == '"' ? "${" + name + "}" : "\"$" + name + "\"";
+  private String reference(char context, String value) {
+    String nextName = variables.isEmpty() ? VARIABLE : VARIABLE + "_" + (variables.size() + 1);
+    String name = variables.computeIfAbsent(value, key -> nextName);
+    return context == '"' ? "${" + name + "}" : "\"$" + name + "\"";
   }
 
-  private void copy(int letters) {
-    out.append(text, at, at + letters);
-    at += letters;
+  private void copy(int count) {
+    out.append(text, position, position + count);
+    position += count;
   }
 
   /** Updates the quoting context after a character has been copied. */
-  private void follow(char c, char inside) {
-    boolean open = inside == OPEN || inside == '`';
-    boolean calls = c == '(' && (open || text.startsWith("$", at - 2));
-    if (c == inside && within.size() > 1) {
-      within.pop();
-    } else if (inside != '\'' && (c == '`' || calls)) {
-      within.push(calls ? OPEN : c);
-    } else if (open && (c == '\'' || c == '"')) {
-      within.push(c);
-    } else if (open && c == '#' && (at < 2 || " \t\n;(".indexOf(text.charAt(at - 2)) >= 0)) {
-      int end = text.indexOf('\n', at);
-      copy((end < 0 ? text.length() : end) - at);
-    } else if (open && c == '<' && document == null) {
-      Matcher begins = HERE_DOCUMENT.matcher(text).region(at - 1, text.length());
-      boolean string = text.startsWith("<<<", at - 1) || text.startsWith("<<", at - 2);
-      document = begins.lookingAt() && !string ? begins : null;
+  private void updateContext(char c, char context) {
+    boolean unquoted = context == UNQUOTED || context == '`';
+    boolean opensSubshell = c == '(' && (unquoted || text.startsWith("$", position - 2));
+    if (c == context && contextStack.size() > 1) {
+      contextStack.pop();
+    } else if (context != '\'' && (c == '`' || opensSubshell)) {
+      contextStack.push(opensSubshell ? UNQUOTED : c);
+    } else if (unquoted && (c == '\'' || c == '"')) {
+      contextStack.push(c);
+    } else if (unquoted
+        && c == '#'
+        && (position < 2 || " \t\n;(".indexOf(text.charAt(position - 2)) >= 0)) {
+      int end = text.indexOf('\n', position);
+      copy((end < 0 ? text.length() : end) - position);
+    } else if (unquoted && c == '<' && pendingHereDocument == null) {
+      Matcher redirection = HERE_DOCUMENT.matcher(text).region(position - 1, text.length());
+      boolean isHereString =
+          text.startsWith("<<<", position - 1) || text.startsWith("<<", position - 2);
+      pendingHereDocument = redirection.lookingAt() && !isHereString ? redirection : null;
     }
   }
 
@@ -132,25 +140,27 @@ final class ShellText {
    * Copies a here-document up to its delimiter. Quotes are literal there, and a quoted delimiter
    * also disables variable expansion.
    */
-  private void hereDocument() {
+  private void copyHereDocument() {
     copy(1);
-    String tabs = document.group(1).isEmpty() ? "" : "\\t*";
-    Matcher end =
-        Pattern.compile("(?m)^" + tabs + Pattern.quote(document.group(4)) + "$").matcher(text);
-    int to = end.find(at) ? end.end() : text.length();
-    boolean literal = !(document.group(2) + document.group(3)).isEmpty();
+    String tabs = pendingHereDocument.group(1).isEmpty() ? "" : "\\t*";
+    Matcher delimiter =
+        Pattern.compile("(?m)^" + tabs + Pattern.quote(pendingHereDocument.group(4)) + "$")
+            .matcher(text);
+    int endIndex = delimiter.find(position) ? delimiter.end() : text.length();
+    boolean literal = !(pendingHereDocument.group(2) + pendingHereDocument.group(3)).isEmpty();
     out.append(
-        filling
+        substitution
             .pattern()
-            .matcher(text.substring(at, to))
+            .matcher(text.substring(position, endIndex))
             .replaceAll(
-                mark -> {
-                  String values = String.join(" ", filling.of(mark));
-                  boolean plain = literal && !values.contains("\n");
-                  String in = plain ? values : references('"', filling.of(mark));
-                  return Matcher.quoteReplacement(in);
+                match -> {
+                  String values = String.join(" ", substitution.of(match));
+                  boolean insertVerbatim = literal && !values.contains("\n");
+                  String replacement =
+                      insertVerbatim ? values : references('"', substitution.of(match));
+                  return Matcher.quoteReplacement(replacement);
                 }));
-    at = to;
-    document = null;
+    position = endIndex;
+    pendingHereDocument = null;
   }
 }

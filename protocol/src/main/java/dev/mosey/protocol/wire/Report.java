@@ -46,10 +46,10 @@ public record Report(
    * as partial.
    */
   public Report {
-    List<Guest> known =
+    List<Guest> knownGuests =
         guests.stream().filter(guest -> guest != null && guest.state() != null).toList();
-    partial = partial || known.size() < guests.size();
-    guests = known;
+    partial = partial || knownGuests.size() < guests.size();
+    guests = knownGuests;
   }
 
   /** Creates a complete report from a session that inherited no tasks. */
@@ -64,13 +64,13 @@ public record Report(
   }
 
   /** Returns a copy with these guests. */
-  public Report with(List<Guest> others) {
-    return new Report(host, seq, books, others, partial, continues, machine);
+  public Report with(List<Guest> newGuests) {
+    return new Report(host, seq, books, newGuests, partial, continues, machine);
   }
 
   /** Returns a copy with this machine id. */
-  public Report from(String which) {
-    return new Report(host, seq, books, guests, partial, continues, which);
+  public Report from(String machineId) {
+    return new Report(host, seq, books, guests, partial, continues, machineId);
   }
 
   /**
@@ -109,9 +109,16 @@ public record Report(
     }
 
     /** Returns a copy in another state. */
-    public Guest in(GuestState other) {
+    public Guest in(GuestState newState) {
       return new Guest(
-          id, incarnation, other, cpuMillis, rssBytes, progress, wroteAtMillis, checkpointFailure);
+          id,
+          incarnation,
+          newState,
+          cpuMillis,
+          rssBytes,
+          progress,
+          wroteAtMillis,
+          checkpointFailure);
     }
 
     /** Creates a guest that has written no output. */

@@ -12,15 +12,15 @@ public record UserLoad(long running, long waiting, double cores, double memoryMb
   /** The load of a user without tasks. */
   public static final UserLoad NONE = new UserLoad(0, 0, 0, 0);
 
-  private static final double PARTS = 1_000;
+  private static final double ROUNDING_SCALE = 1_000;
 
   /** Returns the component-wise sum. */
   public UserLoad plus(UserLoad other) {
     return new UserLoad(
         running + other.running,
         waiting + other.waiting,
-        even(cores + other.cores),
-        even(memoryMb + other.memoryMb));
+        round(cores + other.cores),
+        round(memoryMb + other.memoryMb));
   }
 
   /** Returns the component-wise difference. */
@@ -29,7 +29,7 @@ public record UserLoad(long running, long waiting, double cores, double memoryMb
   }
 
   /** Rounds to three decimals, so that adding and then subtracting an amount leaves no residue. */
-  private static double even(double sum) {
-    return Math.rint(sum * PARTS) / PARTS;
+  private static double round(double sum) {
+    return Math.rint(sum * ROUNDING_SCALE) / ROUNDING_SCALE;
   }
 }

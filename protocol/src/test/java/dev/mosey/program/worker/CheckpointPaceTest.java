@@ -20,58 +20,58 @@ class CheckpointPaceTest {
    * Returns the expected wall time per unit of useful work under exponentially distributed failures
    * (Daly, eq. 13).
    */
-  private static double waste(double work, double cost, double loss) {
-    return loss * Math.expm1((work + cost) / loss) / work;
+  private static double expectedTimePerWork(double work, double cost, double meanTimeToFailure) {
+    return meanTimeToFailure * Math.expm1((work + cost) / meanTimeToFailure) / work;
   }
 
   @Test
-  void beginsWithTheShortestInterval() {
+  void startsWithMinimumInterval() {
     assertThat(new CheckpointPace(10_000, DAY_MILLIS).intervalNanos()).isEqualTo(10 * SECOND);
   }
 
   @Test
-  void whatCostsLittleIsKeptAtTheShortestInterval() {
+  void cheapCheckpointsUseMinimumInterval() {
     assertThat(pace(SECOND / 10_000).intervalNanos()).isEqualTo(10 * SECOND);
   }
 
   @Test
-  void whatCostsMoreIsKeptLessOftenByTheRootOfTheCost() {
-    double one = pace(SECOND).intervalNanos();
-    assertThat(one / SECOND).isCloseTo(415.7, within(1.0));
-    assertThat(pace(4 * SECOND).intervalNanos() / one).isCloseTo(2, within(0.02));
+  void intervalGrowsWithSquareRootOfCost() {
+    double baseIntervalNanos = pace(SECOND).intervalNanos();
+    assertThat(baseIntervalNanos / SECOND).isCloseTo(415.7, within(1.0));
+    assertThat(pace(4 * SECOND).intervalNanos() / baseIntervalNanos).isCloseTo(2, within(0.02));
   }
 
   @Test
-  void noOtherIntervalWastesLess() {
+  void optimumMinimizesExpectedTime() {
     for (double cost : new double[] {0.001, 0.01, 0.1, 0.3}) {
-      double best = CheckpointPace.optimum(cost, 1);
-      double least = waste(best, cost, 1);
-      for (double other = 0.5; other < 2; other += 0.05) {
-        assertThat(waste(other * best, cost, 1))
-            .as("%s times the interval at a cost of %s", other, cost)
-            .isGreaterThanOrEqualTo(least * 0.999);
+      double optimum = CheckpointPace.optimalInterval(cost, 1);
+      double minimumTime = expectedTimePerWork(optimum, cost, 1);
+      for (double factor = 0.5; factor < 2; factor += 0.05) {
+        assertThat(expectedTimePerWork(factor * optimum, cost, 1))
+            .as("%s times the interval at a cost of %s", factor, cost)
+            .isGreaterThanOrEqualTo(minimumTime * 0.999);
       }
     }
   }
 
   @Test
-  void neverWorksLongerThanAMachineLivesWhereCheckpointsCostMost() {
-    assertThat(CheckpointPace.optimum(2, 1)).isEqualTo(1);
-    assertThat(CheckpointPace.optimum(100, 1)).isEqualTo(1);
+  void capsIntervalAtMeanTimeToFailure() {
+    assertThat(CheckpointPace.optimalInterval(2, 1)).isEqualTo(1);
+    assertThat(CheckpointPace.optimalInterval(100, 1)).isEqualTo(1);
   }
 
   @Test
-  void followsTheCostAsItChanges() {
+  void adaptsIntervalWhenCostChanges() {
     CheckpointPace pace = pace(SECOND);
-    long before = pace.intervalNanos();
+    long initialIntervalNanos = pace.intervalNanos();
     for (int i = 0; i < 20; i++) {
       pace.took(9 * SECOND);
     }
-    assertThat((double) pace.intervalNanos() / before).isCloseTo(3, within(0.05));
+    assertThat((double) pace.intervalNanos() / initialIntervalNanos).isCloseTo(3, within(0.05));
   }
 
   @Test
-  void keepsAFixedIntervalWhereOneIsAsked() {
+  void fixedIntervalIgnoresCost() {
     CheckpointPace pace = new CheckpointPace(60_000, 0);
     pace.took(30 * SECOND);
     assertThat(pace.intervalNanos()).isEqualTo(60 * SECOND);

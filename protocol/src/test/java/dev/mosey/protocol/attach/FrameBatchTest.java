@@ -16,44 +16,44 @@ import org.junit.jupiter.api.Test;
 class FrameBatchTest {
   private final FrameBatch batch = new FrameBatch();
 
-  private byte[] written() throws IOException {
-    ByteArrayOutputStream to = new ByteArrayOutputStream();
-    batch.writeTo(to);
-    return to.toByteArray();
+  private byte[] drainBatch() throws IOException {
+    ByteArrayOutputStream out = new ByteArrayOutputStream();
+    batch.writeTo(out);
+    return out.toByteArray();
   }
 
   @Test
-  void aFrameIsItsKindItsNumberItsLengthAndItsBytes() throws IOException {
+  void encodesKindNumberLengthAndPayload() throws IOException {
     batch.add(AttachFrame.STDIN, 258, new byte[] {1, 2, 3, 4}, 1, 2);
-    assertThat(HexFormat.of().formatHex(written()))
+    assertThat(HexFormat.of().formatHex(drainBatch()))
         .isEqualTo("10" + "0000000000000102" + "00000002" + "0203");
   }
 
   @Test
-  void whatIsAddedUntilItIsFullIsReadAsItWas() throws IOException {
+  void fullBatchRoundTrips() throws IOException {
     byte[] bytes = new byte[AttachFrame.BYTES_MAX];
     new SplittableRandom(1).nextBytes(bytes);
-    int frames = 0;
-    for (; !batch.isFull(); frames++) {
-      batch.add(AttachFrame.STDOUT, frames, bytes, 0, frames * 1_000);
+    int frameCount = 0;
+    for (; !batch.isFull(); frameCount++) {
+      batch.add(AttachFrame.STDOUT, frameCount, bytes, 0, frameCount * 1_000);
     }
-    DataInputStream from = new DataInputStream(new ByteArrayInputStream(written()));
-    assertThat(frames).isEqualTo(24);
-    for (int each = 0; each < frames; each++) {
-      AttachFrame frame = AttachFrame.read(from);
-      assertThat(frame.number()).isEqualTo(each);
-      assertThat(frame.bytes()).isEqualTo(Arrays.copyOf(bytes, each * 1_000));
+    DataInputStream in = new DataInputStream(new ByteArrayInputStream(drainBatch()));
+    assertThat(frameCount).isEqualTo(24);
+    for (int i = 0; i < frameCount; i++) {
+      AttachFrame frame = AttachFrame.read(in);
+      assertThat(frame.number()).isEqualTo(i);
+      assertThat(frame.bytes()).isEqualTo(Arrays.copyOf(bytes, i * 1_000));
     }
-    assertThat(AttachFrame.read(from)).isNull();
-    assertThat(written()).isEmpty();
+    assertThat(AttachFrame.read(in)).isNull();
+    assertThat(drainBatch()).isEmpty();
   }
 
   @Test
-  void whatCouldNotBeWrittenDoesNotGoOverTheNextConnection() throws IOException {
-    OutputStream broken = OutputStream.nullOutputStream();
-    broken.close();
+  void discardsFramesAfterFailedWrite() throws IOException {
+    OutputStream closedStream = OutputStream.nullOutputStream();
+    closedStream.close();
     batch.add(AttachFrame.of(AttachFrame.SIGNAL, 2));
-    assertThatIOException().isThrownBy(() -> batch.writeTo(broken));
-    assertThat(written()).isEmpty();
+    assertThatIOException().isThrownBy(() -> batch.writeTo(closedStream));
+    assertThat(drainBatch()).isEmpty();
   }
 }

@@ -15,14 +15,14 @@ class JobNumberTest {
    * Users store job numbers in their files, and all Mosey versions must compute the same values.
    */
   @Test
-  void neverChanges() {
+  void numbersAreStable() {
     assertThat(JobNumber.of(ProcessId.parse("alpha.17"))).isEqualTo(17_804_355_691L);
     assertThat(JobNumber.of(ProcessId.parse("alpha.17.0"))).isEqualTo(17_804_355_692L);
     assertThat(JobNumber.of(ProcessId.parse("node-7_b.1.41"))).isEqualTo(1_475_364_783L);
   }
 
   @Test
-  void leadsBackToItsJobAmongHundredsOfHomes() {
+  void resolvesNumberToJobAmongHundredsOfHomes() {
     for (NodeName home : HOMES) {
       for (ProcessId id :
           List.of(new ProcessId(home, 1, -1), new ProcessId(home, 9_007_198, 999))) {
@@ -37,7 +37,7 @@ class JobNumberTest {
   }
 
   @Test
-  void aShortNumberIsNone() {
+  void rejectsShortAndDottedNumbers() {
     assertThat(JobNumber.isLike("17")).isFalse();
     assertThat(JobNumber.isLike("17804355691.3")).isFalse();
     assertThat(JobNumber.meant(804_355_691L, List.of(ALPHA))).isEmpty();

@@ -23,9 +23,9 @@ final class NodeAddressTest {
     "2001:db8:0:1:1:1:1:1, [2001:db8:0:1:1:1:1:1]:17355",
     "fe80::, [fe80::]:17355",
   })
-  void hasOneFormWhateverWasTyped(String typed, String address) {
-    assertThat(NodeAddress.parse(typed)).hasToString(address);
-    assertThat(NodeAddress.parse(address)).isEqualTo(NodeAddress.parse(typed));
+  void normalizesAddress(String input, String address) {
+    assertThat(NodeAddress.parse(input)).hasToString(address);
+    assertThat(NodeAddress.parse(address)).isEqualTo(NodeAddress.parse(input));
   }
 
   @ParameterizedTest
@@ -48,9 +48,9 @@ final class NodeAddressTest {
         "a b",
         "-x",
       })
-  void whatIsNoAddressIsRefused(String typed) {
-    assertThatThrownBy(() -> NodeAddress.parse(typed))
+  void rejectsInvalidAddress(String input) {
+    assertThatThrownBy(() -> NodeAddress.parse(input))
         .isInstanceOf(IllegalArgumentException.class)
-        .hasMessage("invalid address '" + typed + "': expected HOST:PORT");
+        .hasMessage("invalid address '" + input + "': expected HOST:PORT");
   }
 }

@@ -10,9 +10,9 @@ import org.junit.jupiter.api.Test;
 class UserNameTest {
   /** Otherwise all users without a name would count as one user for fair share. */
   @Test
-  void whoHasNoNameIsCalledByTheirNumber() throws IOException {
-    Object own = Files.getAttribute(Path.of("/proc/self"), "unix:uid");
-    assertThat(UserName.of("?")).isEqualTo(own.toString());
+  void fallsBackToUidWhenUserHasNoName() throws IOException {
+    Object uid = Files.getAttribute(Path.of("/proc/self"), "unix:uid");
+    assertThat(UserName.of("?")).isEqualTo(uid.toString());
     assertThat(UserName.of("ann")).isEqualTo("ann");
   }
 }

@@ -13,11 +13,11 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class ArraySpecTest {
   private static List<Integer> indices(ArraySpec array) {
-    List<Integer> all = new ArrayList<>();
+    List<Integer> indices = new ArrayList<>();
     for (int position = 0; position < array.size(); position++) {
-      all.add(array.indexAt(position));
+      indices.add(array.indexAt(position));
     }
-    return all;
+    return indices;
   }
 
   @ParameterizedTest
@@ -33,37 +33,37 @@ class ArraySpecTest {
         "3,1,3,10-30:10 | 1,3,10-30:10",
         "20260101,20260103 | 20260101,20260103"
       })
-  void whatWasTypedIsOneListInItsOrder(String typed, String same) {
-    ArraySpec array = ArraySpec.parse(typed);
-    assertThat(array).hasToString(same);
-    assertThat(ArraySpec.parse(same)).isEqualTo(array);
+  void normalizesIndexList(String input, String canonical) {
+    ArraySpec array = ArraySpec.parse(input);
+    assertThat(array).hasToString(canonical);
+    assertThat(ArraySpec.parse(canonical)).isEqualTo(array);
   }
 
   @Test
-  void indicesAndPositionsOfAnyListBelongTogether() {
+  void mapsIndicesToPositionsForRandomLists() {
     Random random = new Random(19);
     for (int round = 0; round < 300; round++) {
-      TreeSet<Integer> wanted = new TreeSet<>();
-      List<String> words = new ArrayList<>();
+      TreeSet<Integer> expected = new TreeSet<>();
+      List<String> ranges = new ArrayList<>();
       for (int part = random.nextInt(6); part >= 0; part--) {
         int first = random.nextInt(60);
         int last = first + random.nextInt(20);
         int step = 1 + random.nextInt(4);
-        words.add(first + "-" + last + ":" + step);
+        ranges.add(first + "-" + last + ":" + step);
         for (int index = first; index <= last; index += step) {
-          wanted.add(index);
+          expected.add(index);
         }
       }
-      ArraySpec array = ArraySpec.parse(String.join(",", words));
-      assertThat(indices(array)).as("%s", words).containsExactlyElementsOf(wanted);
-      int from = random.nextInt(array.size());
-      String part = String.join(",", array.indices(from, array.size() - 1));
+      ArraySpec array = ArraySpec.parse(String.join(",", ranges));
+      assertThat(indices(array)).as("%s", ranges).containsExactlyElementsOf(expected);
+      int startPosition = random.nextInt(array.size());
+      String part = String.join(",", array.indices(startPosition, array.size() - 1));
       assertThat(indices(ArraySpec.parse(part)))
-          .containsExactlyElementsOf(wanted.stream().skip(from).toList());
+          .containsExactlyElementsOf(expected.stream().skip(startPosition).toList());
       for (int index = -1; index < 85; index++) {
-        int below = wanted.headSet(index).size();
-        assertThat(array.below(index)).isEqualTo(below);
-        assertThat(array.positionOf(index)).isEqualTo(wanted.contains(index) ? below : -1);
+        int countBelow = expected.headSet(index).size();
+        assertThat(array.below(index)).isEqualTo(countBelow);
+        assertThat(array.positionOf(index)).isEqualTo(expected.contains(index) ? countBelow : -1);
       }
     }
   }
@@ -72,7 +72,7 @@ class ArraySpecTest {
   @CsvSource(
       delimiter = '|',
       value = {"1,", ",1", "1--3", "1-3%0", "5-1", "1-3:0", "x", "''", "%4", "1-999999999,3"})
-  void whatIsNoListIsRefused(String typed) {
-    assertThatThrownBy(() -> ArraySpec.parse(typed)).isInstanceOf(IllegalArgumentException.class);
+  void rejectsInvalidIndexList(String input) {
+    assertThatThrownBy(() -> ArraySpec.parse(input)).isInstanceOf(IllegalArgumentException.class);
   }
 }

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 
 class ByteTextTest {
   @Property(seed = "1")
-  void anyBytesComeBackAlsoOverJson(@ForAll @Size(max = 40) byte[] bytes) throws Exception {
+  void arbitraryBytesRoundTripThroughJson(@ForAll @Size(max = 40) byte[] bytes) throws Exception {
     String text = ByteText.of(bytes);
     assertThat(ByteText.bytes(text)).isEqualTo(bytes);
     byte[] json = Json.MAPPER.writeValueAsBytes(Map.of("X", text));
@@ -20,7 +20,7 @@ class ByteTextTest {
   }
 
   @Test
-  void textIsItself() {
+  void validUtf8IsUnchanged() {
     String text = "Größe 😀 \ufffd";
     assertThat(ByteText.of(text.getBytes(StandardCharsets.UTF_8))).isEqualTo(text);
     assertThat(ByteText.isText(text)).isTrue();

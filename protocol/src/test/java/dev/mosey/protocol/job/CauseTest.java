@@ -80,13 +80,13 @@ class CauseTest {
           DEPENDENCY_FAILED | it waited for alpha.1, which failed (time limit)
           DEPENDENCY_FAILED | it waited for alpha.1, which failed (x: not found on any host)
           """)
-  void mapsTheTextsOfOlderVersions(Cause cause, String text) {
+  void mapsLegacyTextsToCauses(Cause cause, String text) {
     assertThat(Cause.resolve(null, text)).isEqualTo(cause);
   }
 
   @ParameterizedTest
   @EnumSource
-  void codeInJsonWinsOverTheText(Cause cause) {
+  void jsonCodeOverridesText(Cause cause) {
     Exit exit = Exit.signal(9).withReason(new Reason(cause, "time limit"));
     assertThat(Json.MAPPER.valueToTree(exit).path("cause").asText()).isEqualTo(cause.word());
     assertThat(Json.parse(Json.bytes(exit), Exit.class).cause()).isEqualTo(cause);
@@ -94,20 +94,20 @@ class CauseTest {
   }
 
   @Test
-  void codeOfANewerVersionIsOther() {
+  void unknownCodeMapsToOther() {
     Exit exit = read("{'code':1,'why':'time limit','cause':'struck_by_lightning'}", Exit.class);
     assertThat(exit.reason()).isEqualTo(new Reason(Cause.OTHER, "time limit"));
     assertThat(Cause.of("struck_by_lightning")).isEqualTo(Cause.OTHER);
   }
 
   @Test
-  void programThatEndedOnItsOwnHasNoCause() {
+  void normalExitHasNoCause() {
     assertThat(Json.bytes(Exit.code(3))).asString(StandardCharsets.UTF_8).isEqualTo("{\"code\":3}");
     assertThat(Exit.code(3).reason()).isNull();
   }
 
   @Test
-  void storedJobOfAnOlderVersionGetsItsCodes() {
+  void derivesCausesForLegacyJob() {
     JobView job =
         read(
             "{'id':'a.1','reason':'time limit','exit':{'signal':15,'why':'time limit'},"
@@ -120,15 +120,15 @@ class CauseTest {
   }
 
   @Test
-  void messagesOfAnOlderNodeGetTheirCodes() {
-    String left = "{'s':'left','why':'lease lapsed'}";
-    assertThat(((Report.GuestState.Left) read(left, Report.GuestState.class)).cause())
+  void derivesCausesForLegacyMessages() {
+    String leftJson = "{'s':'left','why':'lease lapsed'}";
+    assertThat(((Report.GuestState.Left) read(leftJson, Report.GuestState.class)).cause())
         .isEqualTo(Cause.LEASE_EXPIRED);
-    String stop = "{'o':'stop','why':'cancelled'}";
-    assertThat(((Orders.Order.Stop) read(stop, Orders.Order.class)).cause())
+    String stopJson = "{'o':'stop','why':'cancelled'}";
+    assertThat(((Orders.Order.Stop) read(stopJson, Orders.Order.class)).cause())
         .isEqualTo(Cause.CANCELLED);
-    String event = "{'event':'job-requeued','reason':'b was forgotten'}";
-    assertThat(read(event, EventView.class).cause()).isEqualTo(Cause.HOST_FORGOTTEN);
+    String eventJson = "{'event':'job-requeued','reason':'b was forgotten'}";
+    assertThat(read(eventJson, EventView.class).cause()).isEqualTo(Cause.HOST_FORGOTTEN);
     assertThat(read("{'event':'job-changed','reason':'held'}", EventView.class).cause()).isNull();
   }
 }

@@ -8,21 +8,21 @@ import org.junit.jupiter.api.Test;
 
 class PipesTest {
   @Test
-  void areFoundOnTheSameMachineWhileTheyAreTheSame() throws IOException, InterruptedException {
+  void resolvesPathsOnlyForSamePipesOnSameMachine() throws IOException, InterruptedException {
     Process client =
         new ProcessBuilder("sleep", "300").redirectError(Path.of("/dev/null").toFile()).start();
     Pipes pipes = Pipes.of(client.pid());
     try {
-      Path place = Path.of("/proc/" + client.pid() + "/fd");
-      assertThat(pipes.pathIn()).isEqualTo(place.resolve("0")).exists();
-      assertThat(pipes.pathOut()).isEqualTo(place.resolve("1"));
+      Path fdDirectory = Path.of("/proc/" + client.pid() + "/fd");
+      assertThat(pipes.pathIn()).isEqualTo(fdDirectory.resolve("0")).exists();
+      assertThat(pipes.pathOut()).isEqualTo(fdDirectory.resolve("1"));
       assertThat(pipes.pathErr()).as("no pipe").isNull();
 
-      Pipes elsewhere = new Pipes("another boot", pipes.pid(), pipes.in(), pipes.out(), null);
-      assertThat(elsewhere.pathIn()).isNull();
-      Pipes another = new Pipes(pipes.machine(), pipes.pid(), "pipe:[1]", pipes.out(), null);
-      assertThat(another.pathIn()).as("the descriptor was reused").isNull();
-      assertThat(another.pathOut()).isNotNull();
+      Pipes remotePipes = new Pipes("another boot", pipes.pid(), pipes.in(), pipes.out(), null);
+      assertThat(remotePipes.pathIn()).isNull();
+      Pipes stalePipes = new Pipes(pipes.machine(), pipes.pid(), "pipe:[1]", pipes.out(), null);
+      assertThat(stalePipes.pathIn()).as("the descriptor was reused").isNull();
+      assertThat(stalePipes.pathOut()).isNotNull();
     } finally {
       client.destroyForcibly().waitFor();
     }

@@ -41,7 +41,7 @@ final class InvitationLineTest {
   @TempDir Path directory;
 
   @Test
-  void whatIsPrintedOnOneMachineIsReadOnTheOther() {
+  void roundTripsEvenWhenLineIsWrapped() {
     InvitationLine invitation = new InvitationLine(KEY, List.of("10.0.0.5:17355", "beta:1"));
     assertThat(invitation.line()).doesNotContainAnyWhitespaces().startsWith("mosey1-");
     assertThat(InvitationLine.parse(invitation.line())).isEqualTo(invitation);
@@ -50,13 +50,15 @@ final class InvitationLineTest {
   }
 
   @Test
-  void aDamagedLineIsRefusedWhereverItIsDamaged() {
+  void rejectsTruncatedOrCorruptLine() {
     String line = new InvitationLine(KEY, List.of("10.0.0.5:17355")).line();
-    for (int at = "mosey1-".length(); at < line.length(); at += 7) {
-      String cut = line.substring(0, at);
+    for (int offset = "mosey1-".length(); offset < line.length(); offset += 7) {
+      String truncated = line.substring(0, offset);
       String flipped =
-          line.substring(0, at) + (line.charAt(at) == 'A' ? 'B' : 'A') + line.substring(at + 1);
-      assertThatThrownBy(() -> InvitationLine.parse(cut)).hasMessageContaining("incomplete");
+          line.substring(0, offset)
+              + (line.charAt(offset) == 'A' ? 'B' : 'A')
+              + line.substring(offset + 1);
+      assertThatThrownBy(() -> InvitationLine.parse(truncated)).hasMessageContaining("incomplete");
       assertThatThrownBy(() -> InvitationLine.parse(flipped)).hasMessageContaining("incomplete");
     }
     assertThatThrownBy(() -> InvitationLine.parse("hello"))
@@ -64,29 +66,32 @@ final class InvitationLineTest {
   }
 
   @Test
-  void noSecretIsShownByAccident() {
+  void toStringHidesSecrets() {
     assertThat(new InvitationLine(KEY, List.of("a:1")).toString()).doesNotContain("a-token");
     assertThat(KEY.toString()).isEqualTo("key " + KEY.fingerprint());
   }
 
   @Test
-  void ofSeveralNodesStartedAtOnceOneMakesTheKey() throws Exception {
+  void concurrentNodesGenerateOneKey() throws Exception {
     KeyDirectory keys = new KeyDirectory(directory.resolve("mosey"));
-    AtomicInteger made = new AtomicInteger();
-    Callable<KeyMaterial> node =
+    AtomicInteger generatedCount = new AtomicInteger();
+    Callable<KeyMaterial> readOrCreateKey =
         () ->
             keys.readOrMake(
                 () ->
                     new KeyMaterial(
-                        KEY.privateKey(), KEY.certificate(), "t" + made.incrementAndGet()));
-    try (ExecutorService nodes = Executors.newFixedThreadPool(4)) {
-      List<KeyMaterial> got = new ArrayList<>();
-      for (Future<KeyMaterial> each : nodes.invokeAll(Collections.nCopies(16, node))) {
-        got.add(each.get());
+                        KEY.privateKey(),
+                        KEY.certificate(),
+                        "t" + generatedCount.incrementAndGet()));
+    try (ExecutorService executor = Executors.newFixedThreadPool(4)) {
+      List<KeyMaterial> results = new ArrayList<>();
+      for (Future<KeyMaterial> future :
+          executor.invokeAll(Collections.nCopies(16, readOrCreateKey))) {
+        results.add(future.get());
       }
-      assertThat(got).containsOnly(keys.read().orElseThrow());
+      assertThat(results).containsOnly(keys.read().orElseThrow());
     }
-    assertThat(made).hasValue(1);
+    assertThat(generatedCount).hasValue(1);
     for (String file : List.of("cluster.pem", "token")) {
       assertThat(
               PosixFilePermissions.toString(
@@ -96,7 +101,7 @@ final class InvitationLineTest {
   }
 
   @Test
-  void aKeyThatIsHalfReplacedIsReadWhole() throws IOException {
+  void readsConsistentKeyDuringReplacement() throws IOException {
     KeyDirectory keys = new KeyDirectory(directory);
     keys.write(KEY, List.of(KEY, KEY));
     Files.writeString(directory.resolve("token"), "of the key before\n");
@@ -108,7 +113,7 @@ final class InvitationLineTest {
   }
 
   @Test
-  void aDamagedKeyIsNamedAndNotReplaced() throws IOException {
+  void reportsCorruptKeyWithoutOverwriting() throws IOException {
     KeyDirectory keys = new KeyDirectory(directory);
     keys.write(KEY);
     Files.writeString(directory.resolve("cluster.pem"), "nothing");
@@ -125,12 +130,13 @@ final class InvitationLineTest {
   }
 
   @Test
-  void aNoteTellsWhetherItsNodeStillRuns() {
-    RunNote mine = RunNote.ofThisProcess("alpha", "http://127.0.0.1:1", null);
-    long started = mine.startedAtMillis();
-    assertThat(mine.alive()).isTrue();
-    assertThat(new RunNote("beta", mine.pid(), started - 5_000, mine.bootId(), "u").alive())
+  void runNoteDetectsWhetherNodeIsAlive() {
+    RunNote note = RunNote.ofThisProcess("alpha", "http://127.0.0.1:1", null);
+    long startedAtMillis = note.startedAtMillis();
+    assertThat(note.alive()).isTrue();
+    assertThat(new RunNote("beta", note.pid(), startedAtMillis - 5_000, note.bootId(), "u").alive())
         .isFalse();
-    assertThat(new RunNote("gamma", mine.pid(), started, "another boot", "u").alive()).isFalse();
+    assertThat(new RunNote("gamma", note.pid(), startedAtMillis, "another boot", "u").alive())
+        .isFalse();
   }
 }

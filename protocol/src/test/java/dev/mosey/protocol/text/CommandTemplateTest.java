@@ -15,7 +15,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class CommandTemplateTest {
-  private static final List<String> WILD =
+  private static final List<String> UNSAFE_ENTRIES =
       List.of(
           "x; touch pwned",
           "$(touch pwned)",
@@ -65,24 +65,24 @@ class CommandTemplateTest {
         "printf '<%s>' ${none-{}}",
         "f() { printf '<%s>' \"$1\"; }; f {}"
       })
-  void anEntryIsOneWordOfAShellsTextAndNeverACommand(String text) throws Exception {
-    for (int i = 0; i < WILD.size(); i++) {
+  void quotesEntryAsSingleShellWord(String script) throws Exception {
+    for (int i = 0; i < UNSAFE_ENTRIES.size(); i++) {
       List<String> command = new ArrayList<>(SHELLS.get(i % SHELLS.size()));
-      command.add(text);
+      command.add(script);
       CommandTemplate template = new CommandTemplate(command);
-      assertThat(template.misread(WILD)).isNull();
-      assertThat(run(template.with(WILD.get(i))))
+      assertThat(template.misread(UNSAFE_ENTRIES)).isNull();
+      assertThat(run(template.with(UNSAFE_ENTRIES.get(i))))
           .as("%s", command)
-          .isEqualTo("<" + WILD.get(i) + ">");
+          .isEqualTo("<" + UNSAFE_ENTRIES.get(i) + ">");
     }
     assertThat(Files.exists(directory.resolve("pwned"))).isFalse();
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"EOF", "'EOF'", "\\EOF"})
-  void aHereDocumentGetsTheEntryAsText(String delimiter) throws Exception {
-    String text = "cat <<" + delimiter + "\n\"{}\"\nEOF\necho '{}'";
-    CommandTemplate template = new CommandTemplate(List.of("sh", "-c", text));
+  void hereDocumentReceivesLiteralEntry(String delimiter) throws Exception {
+    String script = "cat <<" + delimiter + "\n\"{}\"\nEOF\necho '{}'";
+    CommandTemplate template = new CommandTemplate(List.of("sh", "-c", script));
     assertThat(run(template.with("a $(b) c"))).isEqualTo("\"a $(b) c\"\na $(b) c\n");
   }
 
@@ -101,8 +101,8 @@ class CommandTemplateTest {
         "sh|-c|find . -exec sh -c 'stat {}' ';'",
         "bash|-c|echo $(({}+1))"
       })
-  void whereAnEntryWouldBeReadAsAProgramNothingWildIsTaken(String words) {
-    CommandTemplate template = new CommandTemplate(Arrays.asList(words.split("\\|")));
+  void rejectsUnsafeEntryThatWouldBeEvaluatedAsCode(String arguments) {
+    CommandTemplate template = new CommandTemplate(Arrays.asList(arguments.split("\\|")));
     assertThat(template.misread(List.of("17", "data/Größe-1.txt", "x; y"))).isEqualTo("x; y");
     assertThat(template.misread(List.of("17", "data/Größe-1.txt"))).isNull();
   }
@@ -122,12 +122,12 @@ class CommandTemplateTest {
         "sh|-c|trap 'rm -f t' EXIT; n=$((n+1)); awk '{print}' {}",
         "env|A=1|gzip|{}"
       })
-  void elsewhereAnEntryIsPutInAsItIs(String words) {
-    CommandTemplate template = new CommandTemplate(Arrays.asList(words.split("\\|")));
-    assertThat(template.misread(WILD)).isNull();
-    if (!words.contains("trap")) {
+  void acceptsAnyEntryInSafePositions(String arguments) {
+    CommandTemplate template = new CommandTemplate(Arrays.asList(arguments.split("\\|")));
+    assertThat(template.misread(UNSAFE_ENTRIES)).isNull();
+    if (!arguments.contains("trap")) {
       assertThat(template.with("x; y"))
-          .containsExactlyElementsOf(Arrays.asList(words.replace("{}", "x; y").split("\\|")));
+          .containsExactlyElementsOf(Arrays.asList(arguments.replace("{}", "x; y").split("\\|")));
     }
   }
 
@@ -140,19 +140,19 @@ class CommandTemplateTest {
         "curl|-d|{}|http://x/",
         "python3|-c|d = {}"
       })
-  void someProgramsMeanSomethingElseByIt(String words) {
-    assertThat(new CommandTemplate(Arrays.asList(words.split("\\|"))).hasOwnUse()).isTrue();
+  void detectsProgramsThatInterpretBraces(String arguments) {
+    assertThat(new CommandTemplate(Arrays.asList(arguments.split("\\|"))).hasOwnUse()).isTrue();
   }
 
   @ParameterizedTest
   @ValueSource(
       strings = {"echo|frame|{}", "./find.sh|{}", "sh|-c|render --frame {}", "sim|--seed|{}"})
-  void othersDoNot(String words) {
-    assertThat(new CommandTemplate(Arrays.asList(words.split("\\|"))).hasOwnUse()).isFalse();
+  void ordinaryProgramsDoNotInterpretBraces(String arguments) {
+    assertThat(new CommandTemplate(Arrays.asList(arguments.split("\\|"))).hasOwnUse()).isFalse();
   }
 
   @Test
-  void whatMeansNothingToAShellChangesNothingAboutItsText() {
+  void substitutesSafeEntryWithoutQuoting() {
     CommandTemplate template = new CommandTemplate(List.of("sh", "-c", "echo $(({}*2)) '{}'"));
     assertThat(template.with("17")).containsExactly("sh", "-c", "echo $((17*2)) '17'");
     assertThat(template.runsEntries()).isFalse();

@@ -15,17 +15,18 @@ class FileTroubleTest {
 
   /** For these exceptions, the JDK's message is only the file name. */
   @Test
-  void saysMoreThanTheName() throws IOException {
+  void describesErrorAsWellAsFileName() throws IOException {
     Path file = Files.createFile(directory.resolve("a"));
     assertThatThrownBy(() -> Files.createDirectories(file))
         .isInstanceOfSatisfying(
             IOException.class,
-            failed -> assertThat(FileTrouble.why(failed)).isEqualTo(file + " is not a directory"));
+            exception ->
+                assertThat(FileTrouble.why(exception)).isEqualTo(file + " is not a directory"));
     assertThatThrownBy(() -> Files.readString(directory.resolve("b")))
         .isInstanceOfSatisfying(
             IOException.class,
-            failed ->
-                assertThat(FileTrouble.why(failed)).startsWith("no such file or directory: /"));
+            exception ->
+                assertThat(FileTrouble.why(exception)).startsWith("no such file or directory: /"));
     assertThat(FileTrouble.why(new AccessDeniedException("/a")))
         .isEqualTo("permission denied for /a");
   }

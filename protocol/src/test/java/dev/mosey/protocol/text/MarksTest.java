@@ -9,8 +9,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class MarksTest {
-  private static List<String> filled(List<String> values, String... words) {
-    return new CommandTemplate(List.of(words)).with(new Marks(3, values));
+  private static List<String> expand(List<String> values, String... arguments) {
+    return new CommandTemplate(List.of(arguments)).with(new Marks(3, values));
   }
 
   /** The expected values are the output of GNU parallel 20221122 for {.} {/} {//} {/.}. */
@@ -44,26 +44,26 @@ class MarksTest {
         "`n\nl/x\ny.z` | `n\nl/x\ny` | `x\ny.z` | `n\nl` | `x\ny`",
         "``         | ``     | ``     | .      | ``"
       })
-  void aValueHasThePartsThatGnuParallelGivesIt(
-      String value, String stem, String name, String directory, String bare) {
-    assertThat(filled(List.of(value), "x", "{}", "{.}", "{/}", "{//}", "{/.}", "<{1/.}>"))
-        .containsExactly("x", value, stem, name, directory, bare, "<" + bare + ">");
+  void pathPlaceholdersMatchGnuParallel(
+      String value, String stem, String name, String directory, String nameStem) {
+    assertThat(expand(List.of(value), "x", "{}", "{.}", "{/}", "{//}", "{/.}", "<{1/.}>"))
+        .containsExactly("x", value, stem, name, directory, nameStem, "<" + nameStem + ">");
   }
 
   @Test
-  void ofSeveralValuesEachHasItsWordUnlessOneIsNamed() {
+  void expandsArgumentPerValueUnlessPlaceholderIsPositional() {
     List<String> values = List.of("a.q", "b c.r");
-    assertThat(filled(values, "x", "{}", "<{}-{.}>", "{#}:{-1}", "{2.}", "{3}", "{#}{}"))
+    assertThat(expand(values, "x", "{}", "<{}-{.}>", "{#}:{-1}", "{2.}", "{3}", "{#}{}"))
         .containsExactly(
             "x", "a.q", "b c.r", "<a.q-a>", "<b c.r-b c>", "3:b c.r", "b c", "", "3a.q", "3b c.r");
-    assertThat(filled(values, "x", "{0}", "${1}", "{a}", "{ }", "{,}"))
+    assertThat(expand(values, "x", "{0}", "${1}", "{a}", "{ }", "{,}"))
         .containsExactly("x", "{0}", "${1}", "{a}", "{ }", "{,}");
   }
 
   @Test
-  void whatAShellReadsStaysAValue() throws Exception {
+  void valuesAreNeverEvaluatedAsCode() throws Exception {
     List<String> command =
-        filled(
+        expand(
             List.of("it's; $(x).t", "2"),
             "sh",
             "-c",
@@ -73,7 +73,7 @@ class MarksTest {
     Process shell = new ProcessBuilder(command).start();
     assertThat(new String(shell.getInputStream().readAllBytes(), StandardCharsets.UTF_8))
         .isEqualTo("<it's; $(x)><it's; $(x).t><3><it's; $(x).t><2><2>");
-    assertThat(filled(List.of("x; y"), "python3", "-c", "open('{}')")).isNull();
-    assertThat(filled(List.of("17"), "python3", "-c", "open('{}')")).endsWith("open('17')");
+    assertThat(expand(List.of("x; y"), "python3", "-c", "open('{}')")).isNull();
+    assertThat(expand(List.of("17"), "python3", "-c", "open('{}')")).endsWith("open('17')");
   }
 }

@@ -27,12 +27,12 @@ class ProgressPatternTest {
         "'(\\d+)/(\\d+)'; '1/0 '; -",
         "'(\\w+) done'; 'all done.'; -"
       })
-  void theLastThatWasPrintedCounts(String pattern, String printed, String progress) {
-    assertThat(ProgressPattern.of(pattern).read(printed)).isEqualTo(progress);
+  void reportsLastCompleteMatch(String pattern, String output, String progress) {
+    assertThat(ProgressPattern.of(pattern).read(output)).isEqualTo(progress);
   }
 
   @Test
-  void whatThereIsInAllIsRemembered() {
+  void remembersTotalAcrossReads() {
     ProgressPattern ffmpeg = ProgressPattern.of("ffmpeg");
     assertThat(ffmpeg.read("Duration: 00:00:10.0, ")).isNull();
     assertThat(ffmpeg.read("time=00:00:05.0 ")).isEqualTo("50%");
@@ -40,14 +40,14 @@ class ProgressPatternTest {
   }
 
   @Test
-  void noExpressionTakesLong() {
+  void abortsCatastrophicBacktracking() {
     assertThatThrownBy(() -> ProgressPattern.of("(a+)+b").read("a".repeat(4000)))
         .isInstanceOf(IllegalStateException.class);
   }
 
   @ParameterizedTest
   @CsvSource({"(", "a", "(a)(b)(c)"})
-  void whatHasNotOneOrTwoGroupsIsRefused(String pattern) {
+  void requiresValidPatternWithOneOrTwoGroups(String pattern) {
     assertThatThrownBy(() -> ProgressPattern.of(pattern))
         .isInstanceOf(IllegalArgumentException.class);
   }

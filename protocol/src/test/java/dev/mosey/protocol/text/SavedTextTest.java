@@ -14,8 +14,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 class SavedTextTest {
   private static final String TEXT = "Größe 1.txt\n\n日本.txt\nlast";
 
-  private static byte[] bytes(String latin) {
-    return latin.getBytes(StandardCharsets.ISO_8859_1);
+  private static byte[] bytes(String latin1Text) {
+    return latin1Text.getBytes(StandardCharsets.ISO_8859_1);
   }
 
   @ParameterizedTest
@@ -29,20 +29,19 @@ class SavedTextTest {
     "UTF-32LE, true",
     "UTF-32BE, true"
   })
-  void everyUnicodeEncodingGivesTheSameLinesWhateverEndsThem(String encoding, boolean marked)
-      throws NotText {
-    for (String end : List.of("\n", "\r\n", "\r")) {
-      for (String rest : List.of("", end, end + "\032", end + "\0\0")) {
-        String saved = (marked ? "\ufeff" : "") + TEXT.replace("\n", end) + rest;
-        assertThat(SavedText.lines(saved.getBytes(Charset.forName(encoding))))
-            .as("%s, BOM %s, %s", encoding, marked, rest.length())
+  void decodesAllUnicodeEncodingsAndLineEndings(String encoding, boolean hasBom) throws NotText {
+    for (String lineEnding : List.of("\n", "\r\n", "\r")) {
+      for (String trailer : List.of("", lineEnding, lineEnding + "\032", lineEnding + "\0\0")) {
+        String content = (hasBom ? "\ufeff" : "") + TEXT.replace("\n", lineEnding) + trailer;
+        assertThat(SavedText.lines(content.getBytes(Charset.forName(encoding))))
+            .as("%s, BOM %s, %s", encoding, hasBom, trailer.length())
             .containsExactly("Größe 1.txt", "", "日本.txt", "last");
       }
     }
   }
 
   @Test
-  void lineEndsMayBeMixedAndFilesPutTogether() throws NotText {
+  void acceptsMixedLineEndingsAndConcatenatedFiles() throws NotText {
     assertThat(SavedText.lines("a\r\nb\nc\rd\n\ufeffe".getBytes(StandardCharsets.UTF_8)))
         .containsExactly("a", "b", "c", "d", "e");
     assertThat(SavedText.text(bytes(""))).isEmpty();
@@ -50,15 +49,15 @@ class SavedTextTest {
   }
 
   @Test
-  void aProgramGetsOlderLettersAndAReturnWithinALineAsTheyAre() throws NotText {
+  void plainPreservesLatin1AndEmbeddedCarriageReturn() throws NotText {
     assertThat(SavedText.plain(bytes("#!/bin/sh\r\ntr -d '\r' <caf\u00e9\n")))
         .isEqualTo(bytes("#!/bin/sh\ntr -d '\r' <caf\u00e9\n"));
-    byte[] clean = bytes("#!/bin/sh\nls\n");
-    assertThat(SavedText.plain(clean)).isSameAs(clean);
+    byte[] unixScript = bytes("#!/bin/sh\nls\n");
+    assertThat(SavedText.plain(unixScript)).isSameAs(unixScript);
   }
 
   @Test
-  void anOlderEncodingIsRefusedWithItsLineAndTheCure() {
+  void rejectsLegacyEncodingWithLineNumberAndHint() {
     assertThatThrownBy(() -> SavedText.text(bytes("one\r\ntwo\r\ncaf\u00e9.txt\r\n")))
         .isInstanceOfSatisfying(
             NotText.class,
@@ -80,7 +79,7 @@ class SavedTextTest {
         "\u00ff\u00feabc",
         "Biology of\0\n45 11\n"
       })
-  void zerosThatNoEncodingExplainsAreRefused(String content) {
+  void rejectsStrayNulBytes(String content) {
     // The output of find -print0 for one-letter names looks like UTF-16.
     assertThatThrownBy(() -> SavedText.text(bytes(content))).isInstanceOf(NotText.class);
   }

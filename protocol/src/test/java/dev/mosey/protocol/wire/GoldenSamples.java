@@ -26,95 +26,101 @@ public final class GoldenSamples {
 
   /** Returns a sample of the type, or of the first subtype if the type is sealed. */
   public static <T> T of(Class<T> type) {
-    return type.cast(value(type));
+    return type.cast(sampleValue(type));
   }
 
   /** Returns one sample per subtype of a sealed interface. */
-  public static <T> List<T> all(Class<T> sealed) {
-    List<T> all = new ArrayList<>();
-    for (Class<?> kind : sealed.getPermittedSubclasses()) {
-      if (kind.isSealed()) {
-        all(kind).forEach(value -> all.add(sealed.cast(value)));
+  public static <T> List<T> all(Class<T> sealedType) {
+    List<T> samples = new ArrayList<>();
+    for (Class<?> subtype : sealedType.getPermittedSubclasses()) {
+      if (subtype.isSealed()) {
+        all(subtype).forEach(value -> samples.add(sealedType.cast(value)));
       } else {
-        all.add(sealed.cast(value(kind)));
+        samples.add(sealedType.cast(sampleValue(subtype)));
       }
     }
-    return all;
+    return samples;
   }
 
-  private static Object value(Type type) {
+  private static Object sampleValue(Type type) {
     if (type instanceof ParameterizedType generic) {
-      Type last = generic.getActualTypeArguments()[generic.getActualTypeArguments().length - 1];
-      Class<?> raw = (Class<?>) generic.getRawType();
-      if (raw == List.class) {
-        return last instanceof Class<?> c && c.isSealed() ? all(c) : List.of(value(last));
+      Type elementType =
+          generic.getActualTypeArguments()[generic.getActualTypeArguments().length - 1];
+      Class<?> rawType = (Class<?>) generic.getRawType();
+      if (rawType == List.class) {
+        return elementType instanceof Class<?> elementClass && elementClass.isSealed()
+            ? all(elementClass)
+            : List.of(sampleValue(elementType));
       }
-      if (raw == Set.class) {
-        return Set.of(value(last));
+      if (rawType == Set.class) {
+        return Set.of(sampleValue(elementType));
       }
-      if (raw == Map.class) {
-        return Map.of(value(generic.getActualTypeArguments()[0]), value(last));
+      if (rawType == Map.class) {
+        return Map.of(sampleValue(generic.getActualTypeArguments()[0]), sampleValue(elementType));
       }
-      if (raw == SortedMap.class) {
-        return new TreeMap<>(Map.of(value(generic.getActualTypeArguments()[0]), value(last)));
+      if (rawType == SortedMap.class) {
+        return new TreeMap<>(
+            Map.of(sampleValue(generic.getActualTypeArguments()[0]), sampleValue(elementType)));
       }
-      return record(raw);
+      return sampleRecord(rawType);
     }
-    Class<?> type1 = (Class<?>) type;
-    if (type1 == String.class) {
+    Class<?> valueClass = (Class<?>) type;
+    if (valueClass == String.class) {
       return "text ü";
     }
-    if (type1 == int.class || type1 == Integer.class) {
+    if (valueClass == int.class || valueClass == Integer.class) {
       return 7;
     }
-    if (type1 == long.class || type1 == Long.class) {
+    if (valueClass == long.class || valueClass == Long.class) {
       return 1_234_567_890_123L;
     }
-    if (type1 == double.class || type1 == Double.class) {
+    if (valueClass == double.class || valueClass == Double.class) {
       return 1.5;
     }
-    if (type1 == boolean.class || type1 == Boolean.class) {
+    if (valueClass == boolean.class || valueClass == Boolean.class) {
       return true;
     }
-    if (type1 == byte[].class) {
+    if (valueClass == byte[].class) {
       return new byte[] {0, 1, -1};
     }
-    if (type1 == Instant.class) {
+    if (valueClass == Instant.class) {
       return Instant.parse("2026-01-02T03:04:05.678Z");
     }
-    if (type1 == Duration.class) {
+    if (valueClass == Duration.class) {
       return Duration.ofMillis(1_500);
     }
-    if (type1 == NodeName.class) {
+    if (valueClass == NodeName.class) {
       return NodeName.of("alpha");
     }
-    if (type1 == Blob.class) {
+    if (valueClass == Blob.class) {
       return new Blob("0123456789abcdef".repeat(4), 42);
     }
-    if (type1 == ArraySpec.class) {
+    if (valueClass == ArraySpec.class) {
       return ArraySpec.parse("1-9:2%3");
     }
-    if (type1.isEnum()) {
-      return type1.getEnumConstants()[0];
+    if (valueClass.isEnum()) {
+      return valueClass.getEnumConstants()[0];
     }
-    if (type1.isSealed()) {
-      return value(type1.getPermittedSubclasses()[0]);
+    if (valueClass.isSealed()) {
+      return sampleValue(valueClass.getPermittedSubclasses()[0]);
     }
-    return record(type1);
+    return sampleRecord(valueClass);
   }
 
-  private static Object record(Class<?> type) {
+  private static Object sampleRecord(Class<?> type) {
     try {
-      RecordComponent[] parts = type.getRecordComponents();
-      if (parts == null) {
+      RecordComponent[] components = type.getRecordComponents();
+      if (components == null) {
         throw new AssertionError("missing sample definition for " + type + "?");
       }
       Class<?>[] types =
-          Arrays.stream(parts).map(RecordComponent::getType).toArray(Class<?>[]::new);
+          Arrays.stream(components).map(RecordComponent::getType).toArray(Class<?>[]::new);
       Constructor<?> constructor = type.getDeclaredConstructor(types);
       constructor.setAccessible(true);
       return constructor.newInstance(
-          Arrays.stream(parts).map(part -> value(part.getGenericType())).toArray());
+          Arrays.stream(components)
+              .map(component -> sampleValue(component.getGenericType()))
+              .toArray());
     } catch (ReflectiveOperationException e) {
       throw new LinkageError("no sample of " + type, e);
     }

@@ -40,18 +40,18 @@ class GoldenTest {
   private static final ObjectMapper CBOR = Json.mapper(new CBORFactory());
 
   /** A sample value and the name of the golden file to compare it with. */
-  record Form(String name, Class<?> type, Object value) {
+  record Sample(String name, Class<?> type, Object value) {
     @Override
     public String toString() {
       return name;
     }
   }
 
-  static Stream<Form> forms() {
-    List<Form> forms = new ArrayList<>();
+  static Stream<Sample> samples() {
+    List<Sample> samples = new ArrayList<>();
     for (WireMessage message : GoldenSamples.all(WireMessage.class)) {
       String name = "wire/" + WireMessage.nameOf(message).replace('/', '-');
-      forms.add(new Form(name, WireMessage.class, message));
+      samples.add(new Sample(name, WireMessage.class, message));
     }
     for (Class<?> view :
         List.of(
@@ -68,86 +68,94 @@ class GoldenTest {
             Problem.class,
             ProgramFault.class,
             SubmitRequest.class)) {
-      forms.add(new Form("api/" + view.getSimpleName(), view, GoldenSamples.of(view)));
+      samples.add(new Sample("api/" + view.getSimpleName(), view, GoldenSamples.of(view)));
     }
-    return forms.stream();
+    return samples.stream();
   }
 
   @ParameterizedTest
-  @MethodSource("forms")
-  void saysAllThatTheFirstReleaseDid(Form form) throws IOException {
-    JsonNode golden = golden(form);
+  @MethodSource("samples")
+  void preservesAllFieldsOfFirstRelease(Sample sample) throws IOException {
+    JsonNode golden = loadGolden(sample);
 
-    assertThat(missing(golden, Json.MAPPER.readTree(Json.bytes(form.value())), "")).isEmpty();
-    Object read = Json.MAPPER.treeToValue(golden, form.type());
-    assertThat(missing(golden, Json.MAPPER.readTree(Json.bytes(read)), "")).isEmpty();
+    assertThat(findIncompatibilities(golden, Json.MAPPER.readTree(Json.bytes(sample.value())), ""))
+        .isEmpty();
+    Object decoded = Json.MAPPER.treeToValue(golden, sample.type());
+    assertThat(findIncompatibilities(golden, Json.MAPPER.readTree(Json.bytes(decoded)), ""))
+        .isEmpty();
   }
 
   /** Lists the golden values that are missing or changed. Fields and subtypes may only be added. */
-  private static List<String> missing(JsonNode golden, JsonNode now, String at) {
-    List<String> missing = new ArrayList<>();
-    if (golden.isObject() && now.isObject()) {
+  private static List<String> findIncompatibilities(JsonNode golden, JsonNode actual, String path) {
+    List<String> problems = new ArrayList<>();
+    if (golden.isObject() && actual.isObject()) {
       golden
           .properties()
           .forEach(
               field ->
-                  missing.addAll(
-                      missing(
-                          field.getValue(), now.path(field.getKey()), at + "/" + field.getKey())));
-    } else if (golden.isArray() && now.isArray()) {
+                  problems.addAll(
+                      findIncompatibilities(
+                          field.getValue(),
+                          actual.path(field.getKey()),
+                          path + "/" + field.getKey())));
+    } else if (golden.isArray() && actual.isArray()) {
       for (JsonNode element : golden) {
-        boolean there = false;
-        for (JsonNode other : now) {
-          there |= missing(element, other, at).isEmpty();
+        boolean found = false;
+        for (JsonNode candidate : actual) {
+          found |= findIncompatibilities(element, candidate, path).isEmpty();
         }
-        if (!there) {
-          missing.add(at + ": " + element);
+        if (!found) {
+          problems.add(path + ": " + element);
         }
       }
-    } else if (!golden.equals(now)) {
-      missing.add(at + ": " + golden + " is " + now);
+    } else if (!golden.equals(actual)) {
+      problems.add(path + ": " + golden + " is " + actual);
     }
-    return missing;
+    return problems;
   }
 
   @ParameterizedTest
-  @MethodSource("forms")
-  void comesThroughTheWireWhole(Form form) throws IOException {
-    Object read = CBOR.readValue(CBOR.writeValueAsBytes(form.value()), form.type());
+  @MethodSource("samples")
+  void roundTripsThroughCbor(Sample sample) throws IOException {
+    Object decoded = CBOR.readValue(CBOR.writeValueAsBytes(sample.value()), sample.type());
 
-    assertThat(read).usingRecursiveComparison().isEqualTo(form.value());
+    assertThat(decoded).usingRecursiveComparison().isEqualTo(sample.value());
   }
 
   @ParameterizedTest
-  @MethodSource("forms")
-  void isReadFromANewerVersionThatSaysMore(Form form) throws IOException {
-    ObjectNode more = (ObjectNode) golden(form).deepCopy();
-    more.put("said_by_a_newer_version", 1);
+  @MethodSource("samples")
+  void ignoresUnknownFields(Sample sample) throws IOException {
+    ObjectNode extendedJson = (ObjectNode) loadGolden(sample).deepCopy();
+    extendedJson.put("said_by_a_newer_version", 1);
 
-    Object read = Json.MAPPER.treeToValue(more, form.type());
+    Object decoded = Json.MAPPER.treeToValue(extendedJson, sample.type());
 
-    assertThat(missing(golden(form), Json.MAPPER.readTree(Json.bytes(read)), "")).isEmpty();
+    assertThat(
+            findIncompatibilities(
+                loadGolden(sample), Json.MAPPER.readTree(Json.bytes(decoded)), ""))
+        .isEmpty();
   }
 
   @Test
-  void everyMessageHasANameWithItsVersion() {
+  void everyMessageHasVersionedName() {
     assertThat(GoldenSamples.all(WireMessage.class))
         .hasSize(WireMessage.class.getPermittedSubclasses().length)
         .allSatisfy(message -> assertThat(WireMessage.nameOf(message)).matches("[a-z-]+/\\d+"));
   }
 
-  private static JsonNode golden(Form form) throws IOException {
-    String place = "/golden/" + form.name() + ".json";
-    try (InputStream in = GoldenTest.class.getResourceAsStream(place)) {
+  private static JsonNode loadGolden(Sample sample) throws IOException {
+    String resource = "/golden/" + sample.name() + ".json";
+    try (InputStream in = GoldenTest.class.getResourceAsStream(resource)) {
       if (in != null) {
         return Json.MAPPER.readTree(in);
       }
     }
-    assertThat(Boolean.getBoolean("mosey.golden.write")).as(place).isTrue();
-    Path file = Path.of("src/test/resources" + place);
+    assertThat(Boolean.getBoolean("mosey.golden.write")).as(resource).isTrue();
+    Path file = Path.of("src/test/resources" + resource);
     Files.createDirectories(file.getParent());
     Files.writeString(
-        file, Json.MAPPER.writerWithDefaultPrettyPrinter().writeValueAsString(form.value()) + "\n");
-    return Json.MAPPER.readTree(Json.bytes(form.value()));
+        file,
+        Json.MAPPER.writerWithDefaultPrettyPrinter().writeValueAsString(sample.value()) + "\n");
+    return Json.MAPPER.readTree(Json.bytes(sample.value()));
   }
 }

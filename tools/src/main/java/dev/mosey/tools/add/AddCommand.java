@@ -53,50 +53,55 @@ public final class AddCommand {
       Option.flag("--replace", "Overwrite another cluster's key on the remote machine.");
   private static final Option DRY_RUN =
       Option.flag("-n, --dry-run", "Log in and check each machine, but change nothing.");
-  private static final Option PATIENCE =
+  private static final Option TIMEOUT =
       Option.value("--patience", "D", "Wait up to D for each machine to join (default: 60s).");
 
-  private static final int AT_ONCE = 8;
-  private static final int MACHINES_MOST = 1000;
-  private static final double PATIENCE_SECONDS = 60;
+  private static final int PARALLELISM = 8;
+  private static final int MACHINES_MAX = 1000;
+  private static final double DEFAULT_TIMEOUT_SECONDS = 60;
 
   /** Added to the join timeout, to cover the remote script's other work. */
-  private static final int MORE_SECONDS = 60;
+  private static final int TIMEOUT_MARGIN_SECONDS = 60;
 
-  private final CommandContext run;
+  private final CommandContext context;
   private final Path ssh;
   private final byte[] script;
-  private final LocalMachine here;
+  private final LocalMachine localMachine;
   private final KeyMaterial key;
-  private final double patience;
+  private final double timeoutSeconds;
 
   /** Held while ssh may prompt for a password, so that only one machine prompts at a time. */
-  private final ReentrantLock keyboard = new ReentrantLock();
+  private final ReentrantLock promptLock = new ReentrantLock();
 
   private String invitation;
 
-  private AddCommand(CommandContext run, double patience) {
-    this.run = run;
-    this.patience = patience;
-    this.ssh = JoinCommands.program(run, "ssh");
+  private AddCommand(CommandContext context, double timeoutSeconds) {
+    this.context = context;
+    this.timeoutSeconds = timeoutSeconds;
+    this.ssh = JoinCommands.findProgram(context, "ssh");
     if (ssh == null) {
       throw Failure.refused("cannot find ssh on the PATH", "install openssh-client");
     }
-    List<JsonValue> nodes = Pages.all(run.client(), "/nodes", Long.MAX_VALUE).get("items").items();
-    Set<String> up =
+    List<JsonValue> nodes =
+        Pages.fetchAll(context.client(), "/nodes", Long.MAX_VALUE).get("items").items();
+    Set<String> upNodes =
         nodes.stream()
             .filter(node -> "up".equals(node.text("state")))
             .map(node -> node.text("name", ""))
             .collect(Collectors.toSet());
-    if (up.isEmpty()) {
-      throw JoinCommands.noneIsUp();
+    if (upNodes.isEmpty()) {
+      throw JoinCommands.noNodeUpFailure();
     }
-    this.key = run.keys().material();
-    Installation installation = Installation.running();
-    this.here =
+    this.key = context.keys().material();
+    Installation installation = Installation.current();
+    this.localMachine =
         new LocalMachine(
-            installation, key.fingerprint(), up, run.in().has(REPLACE), run.keys().isShared(key));
-    this.script = script(here);
+            installation,
+            key.fingerprint(),
+            upNodes,
+            context.arguments().has(REPLACE),
+            context.keys().isMultiUserKey(key));
+    this.script = buildScript(localMachine);
   }
 
   public static Command<CommandContext> command() {
@@ -118,7 +123,7 @@ public final class AddCommand {
                 + " already joined are left unchanged.",
             "Up to 8 machines are added in parallel. On a terminal, ssh may prompt for passwords,"
                 + " one machine at a time. Port 17355 must be open between the machines.")
-        .options(FILE, DRY_RUN, HOST, REPLACE, PATIENCE)
+        .options(FILE, DRY_RUN, HOST, REPLACE, TIMEOUT)
         .exits(
             "0:all machines are in the cluster",
             "1:at least one machine could not be added",
@@ -127,25 +132,28 @@ public final class AddCommand {
         .does(AddCommand::run);
   }
 
-  private static int run(CommandContext run) {
-    List<SshDestination> machines = machines(run);
-    String typed = run.in().text(PATIENCE);
-    double patience = typed == null ? PATIENCE_SECONDS : Units.seconds("--patience", typed);
-    return new AddCommand(run, patience).addAll(machines);
+  private static int run(CommandContext context) {
+    List<SshDestination> machines = parseDestinations(context);
+    String timeoutText = context.arguments().text(TIMEOUT);
+    double timeoutSeconds =
+        timeoutText == null
+            ? DEFAULT_TIMEOUT_SECONDS
+            : Units.parseSeconds("--patience", timeoutText);
+    return new AddCommand(context, timeoutSeconds).addAll(machines);
   }
 
-  private static List<SshDestination> machines(CommandContext run) {
+  private static List<SshDestination> parseDestinations(CommandContext context) {
     Set<SshDestination> machines = new LinkedHashSet<>();
-    run.in().operands().forEach(word -> machines.add(SshDestination.parse(word)));
-    String file = run.in().text(FILE);
+    context.arguments().operands().forEach(entry -> machines.add(SshDestination.parse(entry)));
+    String file = context.arguments().text(FILE);
     if (file != null) {
-      FileArgument given = new FileArgument(run.caller(), file);
-      int number = 0;
-      for (String line : given.lines()) {
-        number++;
-        for (String word : line.replaceFirst("#.*", "").split("[\\s,;]+")) {
-          if (!word.isEmpty()) {
-            machines.add(ofFile(given.called() + ":" + number, word));
+      FileArgument fileArgument = new FileArgument(context.caller(), file);
+      int lineNumber = 0;
+      for (String line : fileArgument.readLines()) {
+        lineNumber++;
+        for (String entry : line.replaceFirst("#.*", "").split("[\\s,;]+")) {
+          if (!entry.isEmpty()) {
+            machines.add(parseFileEntry(fileArgument.displayName() + ":" + lineNumber, entry));
           }
         }
       }
@@ -154,17 +162,17 @@ public final class AddCommand {
       throw Failure.usage(
           "no machines given", "name the machines to add, e.g. 'moskey add ann@pc1 ann@pc2'");
     }
-    if (machines.size() > MACHINES_MOST) {
-      throw Failure.usage("cannot add more than " + MACHINES_MOST + " machines at once", null);
+    if (machines.size() > MACHINES_MAX) {
+      throw Failure.usage("cannot add more than " + MACHINES_MAX + " machines at once", null);
     }
     return List.copyOf(machines);
   }
 
-  private static SshDestination ofFile(String where, String word) {
+  private static SshDestination parseFileEntry(String location, String entry) {
     try {
-      return SshDestination.parse(word);
-    } catch (Failure malformed) {
-      throw Failure.usage(where + ": " + malformed.getMessage(), malformed.hint());
+      return SshDestination.parse(entry);
+    } catch (Failure e) {
+      throw Failure.usage(location + ": " + e.getMessage(), e.hint());
     }
   }
 
@@ -172,174 +180,187 @@ public final class AddCommand {
    * Builds the script for the remote machine. The script embeds this installation's launcher, which
    * locates a Java runtime.
    */
-  private static byte[] script(LocalMachine here) {
+  private static byte[] buildScript(LocalMachine localMachine) {
     try {
-      String launcher = here.installation() == null ? "" : here.installation().launcher();
-      String script = variable("launcher", launcher) + text("there.sh");
+      String launcher =
+          localMachine.installation() == null ? "" : localMachine.installation().launcher();
+      String script = shellAssignment("launcher", launcher) + readResource("there.sh");
       script =
-          here.shared()
-              ? variable("script", script + text("service.sh") + "main") + text("as-root.sh")
+          localMachine.isShared()
+              ? shellAssignment("script", script + readResource("service.sh") + "main")
+                  + readResource("as-root.sh")
               : script + "main";
       return script.getBytes(StandardCharsets.UTF_8);
-    } catch (IOException damaged) {
-      throw Failure.refused(
-          "the local Mosey installation is damaged: " + FileTrouble.why(damaged), null);
+    } catch (IOException e) {
+      throw Failure.refused("the local Mosey installation is damaged: " + FileTrouble.why(e), null);
     }
   }
 
-  private static String variable(String name, String value) {
+  private static String shellAssignment(String name, String value) {
     return name + "='" + value.replace("'", "'\\''") + "'\n";
   }
 
-  private static String text(String resource) throws IOException {
-    try (InputStream text = AddCommand.class.getResourceAsStream(resource)) {
-      return new String(text.readAllBytes(), StandardCharsets.UTF_8);
+  private static String readResource(String resource) throws IOException {
+    try (InputStream in = AddCommand.class.getResourceAsStream(resource)) {
+      return new String(in.readAllBytes(), StandardCharsets.UTF_8);
     }
   }
 
   private int addAll(List<SshDestination> machines) {
-    int width = machines.stream().mapToInt(to -> to.host().length()).max().orElse(0);
-    List<AddResult> all = new ArrayList<>();
+    int width =
+        machines.stream().mapToInt(destination -> destination.host().length()).max().orElse(0);
+    List<AddResult> results = new ArrayList<>();
     try (ExecutorService workers =
-        Executors.newFixedThreadPool(AT_ONCE, Thread.ofVirtual().factory())) {
-      ExecutorCompletionService<AddResult> done = new ExecutorCompletionService<>(workers);
-      machines.forEach(to -> done.submit(() -> add(to)));
+        Executors.newFixedThreadPool(PARALLELISM, Thread.ofVirtual().factory())) {
+      ExecutorCompletionService<AddResult> completionService =
+          new ExecutorCompletionService<>(workers);
+      machines.forEach(destination -> completionService.submit(() -> add(destination)));
       for (int i = 0; i < machines.size(); i++) {
-        AddResult added = done.take().get();
-        all.add(added);
-        print(added, width);
+        AddResult result = completionService.take().get();
+        results.add(result);
+        print(result, width);
       }
-    } catch (InterruptedException stopped) {
+    } catch (InterruptedException e) {
       throw Failure.refused(
           "interrupted",
           "run the command again; machines that have already joined are left unchanged");
-    } catch (ExecutionException fault) {
-      throw new IllegalStateException(fault.getCause());
+    } catch (ExecutionException e) {
+      throw new IllegalStateException(e.getCause());
     }
-    if (run.mode() == OutputFormat.JSON) {
-      run.json(new JsonValue.Members().put("items", all.stream().map(AddResult::json).toList()));
+    if (context.format() == OutputFormat.JSON) {
+      context.printJson(
+          new JsonValue.Members().put("items", results.stream().map(AddResult::json).toList()));
     }
-    return all.stream().allMatch(added -> added.failure() == null) ? 0 : Failure.REFUSED;
+    return results.stream().allMatch(result -> result.failure() == null) ? 0 : Failure.REFUSED;
   }
 
-  private void print(AddResult added, int width) {
-    switch (run.mode()) {
+  private void print(AddResult result, int width) {
+    switch (context.format()) {
       case JSON -> {}
       case QUIET -> {
-        if (added.node() != null) {
-          run.out().println(added.node());
+        if (result.node() != null) {
+          context.out().println(result.node());
         }
       }
       case TABLE, WIDE ->
-          run.out()
+          context
+              .out()
               .println(
-                  Table.printable(("%-" + width + "s  ").formatted(added.to().host()) + added));
+                  Table.printable(
+                      ("%-" + width + "s  ").formatted(result.destination().host()) + result));
     }
-    run.out().flush();
+    context.out().flush();
   }
 
-  private AddResult add(SshDestination to) {
-    RemoteMachine there = new RemoteMachine(Map.of());
-    try (SshLogin login = login(to)) {
-      there = login.there();
-      if (there.said().isEmpty()) {
-        throw lost(login);
+  private AddResult add(SshDestination destination) {
+    RemoteMachine remoteMachine = new RemoteMachine(Map.of());
+    try (SshLogin login = login(destination)) {
+      remoteMachine = login.readFacts();
+      if (remoteMachine.facts().isEmpty()) {
+        throw connectionLost(login);
       }
-      AddStep step = AddStep.of(there, here, to);
-      if (step.action() == AddStep.Action.STOP || run.in().has(DRY_RUN)) {
-        login.tell("stop\n".getBytes(StandardCharsets.UTF_8));
-        return new AddResult(to, there, step, step.node(), run.in().has(DRY_RUN), null);
+      AddStep step = AddStep.of(remoteMachine, localMachine, destination);
+      if (step.action() == AddStep.Action.STOP || context.arguments().has(DRY_RUN)) {
+        login.send("stop\n".getBytes(StandardCharsets.UTF_8));
+        return new AddResult(
+            destination, remoteMachine, step, step.node(), context.arguments().has(DRY_RUN), null);
       }
-      return new AddResult(to, there, step, take(login, there, step), false, null);
-    } catch (Failure failed) {
-      return new AddResult(to, there, null, null, run.in().has(DRY_RUN), failed);
+      return new AddResult(
+          destination, remoteMachine, step, executeStep(login, remoteMachine, step), false, null);
+    } catch (Failure e) {
+      return new AddResult(
+          destination, remoteMachine, null, null, context.arguments().has(DRY_RUN), e);
     }
   }
 
-  private SshLogin login(SshDestination to) {
-    PrintStream terminal = run.caller().terminal().err() ? run.caller().err() : null;
-    SshLogin silent = start(to, null);
-    if (silent.isIn()) {
-      return silent;
+  private SshLogin login(SshDestination destination) {
+    PrintStream terminal = context.caller().terminal().err() ? context.caller().err() : null;
+    SshLogin batchLogin = startSsh(destination, null);
+    if (batchLogin.awaitLogin()) {
+      return batchLogin;
     }
-    List<String> said = silent.said();
-    if (terminal == null || !SshErrors.wantsPerson(said)) {
-      throw SshErrors.of(to, said, false);
+    List<String> diagnostics = batchLogin.diagnostics();
+    if (terminal == null || !SshErrors.needsInteractiveLogin(diagnostics)) {
+      throw SshErrors.toFailure(destination, diagnostics, false);
     }
-    keyboard.lock();
+    promptLock.lock();
     try {
-      SshLogin asking = start(to, terminal);
-      if (asking.isIn()) {
-        return asking;
+      SshLogin interactiveLogin = startSsh(destination, terminal);
+      if (interactiveLogin.awaitLogin()) {
+        return interactiveLogin;
       }
-      throw SshErrors.of(to, asking.said(), true);
+      throw SshErrors.toFailure(destination, interactiveLogin.diagnostics(), true);
     } finally {
-      keyboard.unlock();
+      promptLock.unlock();
     }
   }
 
-  private SshLogin start(SshDestination to, PrintStream terminal) {
+  private SshLogin startSsh(SshDestination destination, PrintStream terminal) {
     try {
-      return new SshLogin(ssh, run.caller().environment(), to, script, terminal);
-    } catch (IOException failed) {
-      throw Failure.refused("cannot start ssh: " + failed.getMessage(), null);
+      return new SshLogin(ssh, context.caller().environment(), destination, script, terminal);
+    } catch (IOException e) {
+      throw Failure.refused("cannot start ssh: " + e.getMessage(), null);
     }
   }
 
   /** Runs the step on the remote machine and returns the name of its node. */
-  private String take(SshLogin login, RemoteMachine there, AddStep step) {
-    String folder = step.copies() ? "mosey-" + here.installation().version() : "-";
-    List<String> words = new ArrayList<>(List.of("--patience", patience + "s"));
+  private String executeStep(SshLogin login, RemoteMachine remoteMachine, AddStep step) {
+    String directoryName =
+        step.needsCopy() ? "mosey-" + localMachine.installation().version() : "-";
+    List<String> arguments = new ArrayList<>(List.of("--patience", timeoutSeconds + "s"));
     if (step.action() == AddStep.Action.JOIN) {
       if (step.node() != null) {
-        words.addAll(List.of("--name", step.node()));
+        arguments.addAll(List.of("--name", step.node()));
       }
-      if (here.replaces()) {
-        words.add("--replace");
+      if (localMachine.canReplaceKey()) {
+        arguments.add("--replace");
       }
     }
-    String line = invitation(there);
+    String line = invitation(remoteMachine);
     if (step.action() == AddStep.Action.SERVE) {
-      words =
+      arguments =
           List.of(
-              Long.toString((long) Math.ceil(patience)),
+              Long.toString((long) Math.ceil(timeoutSeconds)),
               String.join(",", InvitationLine.parse(line).seeds()));
     }
     String action = step.action().name().toLowerCase(Locale.ROOT);
-    String told = String.join("\n", action, folder, String.join(" ", words), line, "");
-    login.tell(told.getBytes(StandardCharsets.UTF_8));
-    if (step.copies()) {
-      login.copy(here.installation());
+    String instructions =
+        String.join("\n", action, directoryName, String.join(" ", arguments), line, "");
+    login.send(instructions.getBytes(StandardCharsets.UTF_8));
+    if (step.needsCopy()) {
+      login.sendInstallation(localMachine.installation());
     }
-    RemoteMachine answer =
-        login.answer(Duration.ofMillis((long) (1000 * (patience + MORE_SECONDS))));
-    if (!answer.text("failed").isEmpty()) {
-      throw Failure.refused(answer.text("failed"), null);
+    RemoteMachine response =
+        login.awaitResponse(
+            Duration.ofMillis((long) (1000 * (timeoutSeconds + TIMEOUT_MARGIN_SECONDS))));
+    if (!response.text("failed").isEmpty()) {
+      throw Failure.refused(response.text("failed"), null);
     }
-    for (String part : answer.text("answer").split("\t")) {
+    for (String part : response.text("answer").split("\t")) {
       if (part.startsWith("{")) {
-        return node(JsonText.parse(part));
+        return parseNodeName(JsonText.parse(part));
       }
     }
-    if (answer.text("answer").isEmpty()) {
-      throw lost(login);
+    if (response.text("answer").isEmpty()) {
+      throw connectionLost(login);
     }
-    throw Failure.refused("remote error: " + RemoteMachine.firstLine(answer.text("answer")), null);
+    throw Failure.refused(
+        "remote error: " + RemoteMachine.firstLine(response.text("answer")), null);
   }
 
-  private static String node(JsonValue answer) {
-    if (answer.has("error")) {
-      JsonValue error = answer.get("error");
+  private static String parseNodeName(JsonValue response) {
+    if (response.has("error")) {
+      JsonValue error = response.get("error");
       throw Failure.refused("remote error: " + error.text("message", ""), error.text("hint"));
     }
-    return answer.get("items").items().getFirst().text("name", "");
+    return response.get("items").items().getFirst().text("name", "");
   }
 
-  private static Failure lost(SshLogin login) {
+  private static Failure connectionLost(SshLogin login) {
     login.close();
-    List<String> said = login.said();
+    List<String> diagnostics = login.diagnostics();
     return Failure.refused(
-        "ssh connection lost" + (said.isEmpty() ? "" : ": " + said.getLast()),
+        "ssh connection lost" + (diagnostics.isEmpty() ? "" : ": " + diagnostics.getLast()),
         "run the command again; machines that have already joined are left unchanged");
   }
 
@@ -347,10 +368,13 @@ public final class AddCommand {
    * Returns the invitation, which all machines share. Without {@code --host}, the route to the
    * first machine determines this machine's address.
    */
-  private synchronized String invitation(RemoteMachine there) {
+  private synchronized String invitation(RemoteMachine remoteMachine) {
     if (invitation == null) {
-      String host = run.in().has(HOST) ? run.in().text(HOST) : towards(there.text("reached"));
-      invitation = new InvitationLine(key, JoinCommands.seeds(run, host)).line();
+      String host =
+          context.arguments().has(HOST)
+              ? context.arguments().text(HOST)
+              : localAddressFor(remoteMachine.text("reached"));
+      invitation = new InvitationLine(key, JoinCommands.prepareSeeds(context, host)).line();
     }
     return invitation;
   }
@@ -359,12 +383,13 @@ public final class AddCommand {
    * Returns the local address on the route to a remote address, or null if there is no route or the
    * address is loopback.
    */
-  private static String towards(String other) {
+  private static String localAddressFor(String remoteAddress) {
     try {
-      InetAddress own =
-          JoinCommands.towards(new InetSocketAddress(InetAddress.ofLiteral(other), 1));
-      return own.isLoopbackAddress() ? null : JoinCommands.text(own);
-    } catch (IOException | UncheckedIOException | IllegalArgumentException noWay) {
+      InetAddress localAddress =
+          JoinCommands.sourceAddressFor(
+              new InetSocketAddress(InetAddress.ofLiteral(remoteAddress), 1));
+      return localAddress.isLoopbackAddress() ? null : JoinCommands.formatAddress(localAddress);
+    } catch (IOException | UncheckedIOException | IllegalArgumentException e) {
       return null;
     }
   }

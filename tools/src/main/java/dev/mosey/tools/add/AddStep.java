@@ -11,10 +11,10 @@ import java.util.regex.Pattern;
  * The minimal action that makes a remote machine a node of the cluster.
  *
  * @param action the instruction for {@code there.sh}
- * @param copies whether Mosey must be copied to the machine first
+ * @param needsCopy whether Mosey must be copied to the machine first
  * @param node the name of the user's existing node on the machine, or null
  */
-record AddStep(Action action, boolean copies, String node) {
+record AddStep(Action action, boolean needsCopy, String node) {
   /** The instructions that {@code there.sh} accepts, which are sent in lower case. */
   enum Action {
     /** Does nothing, because the machine is already in the cluster. */
@@ -37,115 +37,128 @@ record AddStep(Action action, boolean copies, String node) {
    *
    * @throws Failure if the user must first fix a problem on the machine
    */
-  static AddStep of(RemoteMachine there, LocalMachine here, SshDestination to) {
-    if (here.shared()) {
-      refuseWhatCantServe(there, to);
+  static AddStep of(
+      RemoteMachine remoteMachine, LocalMachine localMachine, SshDestination destination) {
+    if (localMachine.isShared()) {
+      checkCanRunService(remoteMachine, destination);
     }
-    boolean ours = there.text("key").equals(here.fingerprint());
-    Optional<JsonValue> up = node(there, "up");
-    String name = up.map(node -> node.text("name", "")).orElse("");
-    if (ours && here.up().contains(name)) {
+    boolean hasClusterKey = remoteMachine.text("key").equals(localMachine.fingerprint());
+    Optional<JsonValue> upNode = findNode(remoteMachine, "up");
+    String name = upNode.map(node -> node.text("name", "")).orElse("");
+    if (hasClusterKey && localMachine.upNodes().contains(name)) {
       return new AddStep(Action.STOP, false, name);
     }
-    if (up.isPresent() && !here.shared()) {
+    if (upNode.isPresent() && !localMachine.isShared()) {
       throw Failure.refused(
           "your node " + name + " on that machine belongs to another cluster",
-          "stop the node with '" + to.command() + " mosixd stop', then add the machine again");
+          "stop the node with '"
+              + destination.command()
+              + " mosixd stop', then add the machine again");
     }
-    boolean copies = lacks(there, here.installation());
-    if (copies) {
-      refuseWhatCantBeCopied(there, here.installation());
+    boolean needsCopy = isMissingOrOutdated(remoteMachine, localMachine.installation());
+    if (needsCopy) {
+      checkCanCopy(remoteMachine, localMachine.installation());
     }
-    if (!ours && !there.text("key").isEmpty() && !here.replaces()) {
+    if (!hasClusterKey && !remoteMachine.text("key").isEmpty() && !localMachine.canReplaceKey()) {
       throw Failure.refused(
           "the machine has the key of another cluster", "use --replace to overwrite that key");
     }
-    if (here.shared()) {
-      return new AddStep(Action.SERVE, copies, null);
+    if (localMachine.isShared()) {
+      return new AddStep(Action.SERVE, needsCopy, null);
     }
-    Optional<JsonValue> starting = node(there, "starting");
-    return starting.isPresent() && ours
-        ? new AddStep(Action.START, copies, starting.get().text("name"))
+    Optional<JsonValue> startingNode = findNode(remoteMachine, "starting");
+    return startingNode.isPresent() && hasClusterKey
+        ? new AddStep(Action.START, needsCopy, startingNode.get().text("name"))
         : new AddStep(
-            Action.JOIN, copies, node(there, "down").map(n -> n.text("name")).orElse(null));
+            Action.JOIN,
+            needsCopy,
+            findNode(remoteMachine, "down").map(downNode -> downNode.text("name")).orElse(null));
   }
 
   /**
    * Requires root and systemd. The key of a shared cluster allows impersonating any user, so only
    * root may receive it.
    */
-  private static void refuseWhatCantServe(RemoteMachine there, SshDestination to) {
-    if (!there.text("user").equals("0")) {
+  private static void checkCanRunService(RemoteMachine remoteMachine, SshDestination destination) {
+    if (!remoteMachine.text("user").equals("0")) {
       throw Failure.refused(
           "a node of a shared cluster runs as root, but this account has no passwordless sudo",
-          "add root@" + to.host() + " instead, or use an account that has passwordless sudo");
+          "add root@"
+              + destination.host()
+              + " instead, or use an account that has passwordless sudo");
     }
-    if (there.text("systemd").isEmpty()) {
+    if (remoteMachine.text("systemd").isEmpty()) {
       throw Failure.refused(
           "cannot install the mosd service: the machine does not run systemd",
           "start mosd there as root, with MOSD_USERS_SHARED=on and the key from 'moskey invite'");
     }
   }
 
-  private static Optional<JsonValue> node(RemoteMachine there, String state) {
-    List<JsonValue> nodes = there.nodes();
+  private static Optional<JsonValue> findNode(RemoteMachine remoteMachine, String state) {
+    List<JsonValue> nodes = remoteMachine.nodes();
     return nodes.stream().filter(node -> node.text("state", "").equals(state)).findFirst();
   }
 
   /** True if the machine has no working Mosey, or an older version than the local one. */
-  private static boolean lacks(RemoteMachine there, Installation here) {
-    Matcher version = VERSION.matcher(RemoteMachine.firstLine(there.text("version")));
-    boolean runs = there.text("version").contains(" of Mosey ");
-    return !runs || here != null && version.find() && isOlder(version.group(), here.version());
+  private static boolean isMissingOrOutdated(
+      RemoteMachine remoteMachine, Installation installation) {
+    Matcher version = VERSION.matcher(RemoteMachine.firstLine(remoteMachine.text("version")));
+    boolean isInstalled = remoteMachine.text("version").contains(" of Mosey ");
+    return !isInstalled
+        || installation != null
+            && version.find()
+            && isOlder(version.group(), installation.version());
   }
 
   /** Compares only the numeric components of the two versions. */
-  static boolean isOlder(String one, String other) {
-    Matcher numbers = VERSION.matcher(other);
-    String[] mine = one.split("\\.");
-    String[] others = numbers.find() ? numbers.group().split("\\.") : new String[0];
-    for (int i = 0; i < others.length; i++) {
-      long own = i < mine.length ? Long.parseLong(mine[i]) : 0;
-      if (own != Long.parseLong(others[i])) {
-        return own < Long.parseLong(others[i]);
+  static boolean isOlder(String version, String otherVersion) {
+    Matcher matcher = VERSION.matcher(otherVersion);
+    String[] parts = version.split("\\.");
+    String[] otherParts = matcher.find() ? matcher.group().split("\\.") : new String[0];
+    for (int i = 0; i < otherParts.length; i++) {
+      long part = i < parts.length ? Long.parseLong(parts[i]) : 0;
+      if (part != Long.parseLong(otherParts[i])) {
+        return part < Long.parseLong(otherParts[i]);
       }
     }
     return false;
   }
 
-  private static void refuseWhatCantBeCopied(RemoteMachine there, Installation here) {
-    if (!there.text("package").isEmpty()) {
+  private static void checkCanCopy(RemoteMachine remoteMachine, Installation installation) {
+    if (!remoteMachine.text("package").isEmpty()) {
       throw Failure.refused(
           "the machine's Mosey package is older than the local version",
           "upgrade the package on that machine");
     }
-    if (here == null) {
+    if (installation == null) {
       throw Failure.refused(
           "cannot copy Mosey: this command is not running from an installation directory",
           "install Mosey on that machine");
     }
-    if (!there.text("system").equals(here.system())) {
+    if (!remoteMachine.text("system").equals(installation.platform())) {
       throw Failure.refused(
           "cannot copy Mosey: the local build is for "
-              + here.system()
+              + installation.platform()
               + ", not "
-              + there.text("system"),
+              + remoteMachine.text("system"),
           "install a Mosey package for that platform on the machine");
     }
-    if (there.text("libc").isEmpty()) {
+    if (remoteMachine.text("libc").isEmpty()) {
       throw Failure.refused(
           "Mosey requires glibc, but the machine has a different C library", null);
     }
-    if (!here.hasJava() && !there.text("java").isEmpty()) {
+    if (!installation.hasJava() && !remoteMachine.text("java").isEmpty()) {
       throw Failure.refused(
-          "cannot run Mosey on that machine: " + RemoteMachine.firstLine(there.text("java")),
-          RemoteMachine.hint(there.text("java")));
+          "cannot run Mosey on that machine: "
+              + RemoteMachine.firstLine(remoteMachine.text("java")),
+          RemoteMachine.hint(remoteMachine.text("java")));
     }
-    long needed = here.megabytes() + SPARE_MB;
-    if (there.megabytes("free_kb") < needed) {
+    long requiredMb = installation.sizeMb() + SPARE_MB;
+    if (remoteMachine.megabytes("free_kb") < requiredMb) {
       throw Failure.refused(
           "not enough disk space: %s has %d MB free, but Mosey needs %d MB"
-              .formatted(there.text("disk"), there.megabytes("free_kb"), needed),
+              .formatted(
+                  remoteMachine.text("disk"), remoteMachine.megabytes("free_kb"), requiredMb),
           "free up space on that machine");
     }
   }

@@ -25,12 +25,12 @@ import java.util.zip.GZIPOutputStream;
  * first use.
  */
 final class Installation {
-  private static final int BYTES_OF_MB = 1 << 20;
-  private static final int PART = 1 << 16;
+  private static final int BYTES_PER_MB = 1 << 20;
+  private static final int BUFFER_BYTES = 1 << 16;
 
   private final Path home;
   private final String version;
-  private FileChannel packed;
+  private FileChannel cachedArchive;
 
   /**
    * Does not create the archive yet.
@@ -43,7 +43,7 @@ final class Installation {
   }
 
   /** Returns the installation of this program, or null if the program was not started from one. */
-  static Installation running() {
+  static Installation current() {
     String home = System.getProperty("mosey.home");
     String version = Help.class.getPackage().getImplementationVersion();
     return home == null
@@ -56,9 +56,9 @@ final class Installation {
   }
 
   /** Returns the platform in the format of {@code uname -s -m}. */
-  String system() {
-    String machine = System.getProperty("os.arch");
-    return "Linux " + (machine.equals("amd64") ? "x86_64" : machine);
+  String platform() {
+    String architecture = System.getProperty("os.arch");
+    return "Linux " + (architecture.equals("amd64") ? "x86_64" : architecture);
   }
 
   /** True if the installation bundles a Java runtime. */
@@ -71,13 +71,13 @@ final class Installation {
     return Files.readString(home.resolve("bin/launch"));
   }
 
-  long megabytes() {
+  long sizeMb() {
     try (Stream<Path> files = Files.walk(home)) {
       return files.filter(Files::isRegularFile).mapToLong(file -> file.toFile().length()).sum()
-          / BYTES_OF_MB;
-    } catch (IOException unreadable) {
+          / BYTES_PER_MB;
+    } catch (IOException e) {
       throw Failure.refused(
-          "cannot read the local Mosey installation: " + FileTrouble.why(unreadable), null);
+          "cannot read the local Mosey installation: " + FileTrouble.why(e), null);
     }
   }
 
@@ -85,13 +85,13 @@ final class Installation {
    * The cache directory is included only with a bundled runtime, because its contents are specific
    * to one JVM.
    */
-  private List<String> packing() {
-    List<String> words = new ArrayList<>(List.of("tar", "-C", home.toString(), "-cf", "-"));
+  private List<String> tarCommand() {
+    List<String> command = new ArrayList<>(List.of("tar", "-C", home.toString(), "-cf", "-"));
     if (!hasJava()) {
-      words.add("--exclude=./lib/cache");
+      command.add("--exclude=./lib/cache");
     }
-    words.add(".");
-    return words;
+    command.add(".");
+    return command;
   }
 
   /**
@@ -103,45 +103,47 @@ final class Installation {
    * @throws IOException if writing to the stream fails
    */
   void copyTo(OutputStream out) throws IOException {
-    FileChannel archive = packed();
-    ByteBuffer part = ByteBuffer.allocate(PART);
-    for (long at = 0; archive.read(part, at) >= 0; at += part.position(), part.clear()) {
-      out.write(part.array(), 0, part.position());
+    FileChannel archive = ensureArchive();
+    ByteBuffer buffer = ByteBuffer.allocate(BUFFER_BYTES);
+    for (long offset = 0;
+        archive.read(buffer, offset) >= 0;
+        offset += buffer.position(), buffer.clear()) {
+      out.write(buffer.array(), 0, buffer.position());
     }
   }
 
-  private synchronized FileChannel packed() {
-    if (packed != null) {
-      return packed;
+  private synchronized FileChannel ensureArchive() {
+    if (cachedArchive != null) {
+      return cachedArchive;
     }
     try {
       Path file = Files.createTempFile("mosey-", ".tar.gz");
       FileChannel archive = FileChannel.open(file, READ, WRITE);
       Files.delete(file);
       Process tar =
-          new ProcessBuilder(packing()).redirectError(ProcessBuilder.Redirect.DISCARD).start();
-      try (InputStream from = tar.getInputStream()) {
-        GZIPOutputStream to = new Quick(Channels.newOutputStream(archive));
-        from.transferTo(to);
-        to.finish();
+          new ProcessBuilder(tarCommand()).redirectError(ProcessBuilder.Redirect.DISCARD).start();
+      try (InputStream in = tar.getInputStream()) {
+        GZIPOutputStream out = new FastGzipOutputStream(Channels.newOutputStream(archive));
+        in.transferTo(out);
+        out.finish();
       }
       if (tar.waitFor() != 0) {
         throw new IOException("tar failed on " + home);
       }
-      packed = archive;
+      cachedArchive = archive;
       return archive;
-    } catch (IOException failed) {
+    } catch (IOException e) {
       throw Failure.refused(
-          "cannot archive the local Mosey installation: " + FileTrouble.why(failed),
+          "cannot archive the local Mosey installation: " + FileTrouble.why(e),
           "check for free space in " + System.getProperty("java.io.tmpdir"));
-    } catch (InterruptedException stopped) {
+    } catch (InterruptedException e) {
       throw Failure.refused("interrupted", null);
     }
   }
 
-  private static final class Quick extends GZIPOutputStream {
-    Quick(OutputStream to) throws IOException {
-      super(to, PART);
+  private static final class FastGzipOutputStream extends GZIPOutputStream {
+    FastGzipOutputStream(OutputStream out) throws IOException {
+      super(out, BUFFER_BYTES);
       def.setLevel(Deflater.BEST_SPEED);
     }
   }

@@ -7,13 +7,13 @@ import java.util.Set;
  *
  * @param installation the installation to copy, or null if there is none
  * @param fingerprint the fingerprint of the cluster key
- * @param up the names of the nodes that are up
- * @param replaces whether another cluster's key may be overwritten
- * @param shared whether the cluster is multi-user, so that its nodes run as system services
+ * @param upNodes the names of the nodes that are up
+ * @param canReplaceKey whether another cluster's key may be overwritten
+ * @param isShared whether the cluster is multi-user, so that its nodes run as system services
  */
 record LocalMachine(
     Installation installation,
     String fingerprint,
-    Set<String> up,
-    boolean replaces,
-    boolean shared) {}
+    Set<String> upNodes,
+    boolean canReplaceKey,
+    boolean isShared) {}

@@ -8,13 +8,13 @@ import java.util.Map;
 /**
  * The facts that a remote machine has reported.
  *
- * @param said the values, keyed by the names that {@code there.sh} prints
+ * @param facts the values, keyed by the names that {@code there.sh} prints
  */
-record RemoteMachine(Map<String, String> said) {
-  private static final int KB_OF_MB = 1024;
+record RemoteMachine(Map<String, String> facts) {
+  private static final int KB_PER_MB = 1024;
 
   String text(String name) {
-    return said.getOrDefault(name, "").strip();
+    return facts.getOrDefault(name, "").strip();
   }
 
   /** Returns 0 if the value is missing or not a number. */
@@ -24,26 +24,28 @@ record RemoteMachine(Map<String, String> said) {
   }
 
   long megabytes(String name) {
-    return number(name) / KB_OF_MB;
+    return number(name) / KB_PER_MB;
   }
 
   /** Returns the user's nodes on the machine, as listed by {@code mosixd status}. */
   List<JsonValue> nodes() {
     try {
       return JsonText.parse(text("nodes")).get("items").items();
-    } catch (IllegalArgumentException noneOrOdd) {
+    } catch (IllegalArgumentException missingOrInvalid) {
       return List.of();
     }
   }
 
   /** Returns the first line of tab-separated command output, without the program name prefix. */
-  static String firstLine(String answer) {
-    return answer.replaceFirst("\t.*", "").replaceFirst("^[a-z-]+: ", "").strip();
+  static String firstLine(String output) {
+    return output.replaceFirst("\t.*", "").replaceFirst("^[a-z-]+: ", "").strip();
   }
 
   /** Returns the hint line of tab-separated command output, or null. */
-  static String hint(String answer) {
-    int at = answer.indexOf("\thint: ");
-    return at < 0 ? null : answer.substring(at + "\thint: ".length()).replaceFirst("\t.*", "");
+  static String hint(String output) {
+    int index = output.indexOf("\thint: ");
+    return index < 0
+        ? null
+        : output.substring(index + "\thint: ".length()).replaceFirst("\t.*", "");
   }
 }

@@ -23,36 +23,36 @@ record SshDestination(String user, String host, int port) {
    *
    * @throws Failure if the destination is malformed
    */
-  static SshDestination parse(String typed) {
-    String text = typed.strip().replaceFirst("^ssh://([^/]+)/?$", "$1");
-    int at = text.lastIndexOf('@');
-    String user = text.substring(0, Math.max(at, 0));
-    if (at >= 0 && !USER.matcher(user).matches()) {
-      throw malformed(typed);
+  static SshDestination parse(String input) {
+    String text = input.strip().replaceFirst("^ssh://([^/]+)/?$", "$1");
+    int atIndex = text.lastIndexOf('@');
+    String user = text.substring(0, Math.max(atIndex, 0));
+    if (atIndex >= 0 && !USER.matcher(user).matches()) {
+      throw invalidDestination(input);
     }
     try {
-      NodeAddress host = NodeAddress.parse(text.substring(at + 1), 0);
+      NodeAddress host = NodeAddress.parse(text.substring(atIndex + 1), 0);
       return new SshDestination(user, host.host(), host.port());
-    } catch (IllegalArgumentException noHost) {
-      throw malformed(typed);
+    } catch (IllegalArgumentException e) {
+      throw invalidDestination(input);
     }
   }
 
-  private static Failure malformed(String typed) {
-    return Failure.usage("invalid ssh destination '" + typed + "'", "write [USER@]HOST[:PORT]");
+  private static Failure invalidDestination(String input) {
+    return Failure.usage("invalid ssh destination '" + input + "'", "write [USER@]HOST[:PORT]");
   }
 
   /** Returns the ssh arguments for this destination, which must follow all other options. */
-  List<String> words() {
-    List<String> words = new ArrayList<>();
+  List<String> sshArguments() {
+    List<String> arguments = new ArrayList<>();
     if (port > 0) {
-      words.addAll(List.of("-p", Integer.toString(port)));
+      arguments.addAll(List.of("-p", Integer.toString(port)));
     }
     if (!user.isEmpty()) {
-      words.addAll(List.of("-l", user));
+      arguments.addAll(List.of("-l", user));
     }
-    words.addAll(List.of("--", host));
-    return words;
+    arguments.addAll(List.of("--", host));
+    return arguments;
   }
 
   /** Returns the command with which the user can log in manually. */

@@ -24,20 +24,20 @@ import java.util.concurrent.TimeUnit;
  * entered only once.
  */
 final class SshLogin implements AutoCloseable {
-  private static final String BEGINS = "mosey-add 1";
+  private static final String START_MARKER = "mosey-add 1";
 
   /** Only the last diagnostic lines are kept; earlier ones may be a login banner. */
-  private static final int LINES_MOST = 50;
+  private static final int DIAGNOSTIC_LINES_MAX = 50;
 
-  private static final int LINE_MOST = 1 << 16;
-  private static final Duration TO_LOOK = Duration.ofSeconds(60);
-  private static final int END_SECONDS = 5;
+  private static final int LINE_BYTES_MAX = 1 << 16;
+  private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(60);
+  private static final int EXIT_TIMEOUT_SECONDS = 5;
 
   private final Process ssh;
-  private final InputStream out;
-  private final OutputStream in;
-  private final Thread listener;
-  private final List<String> said = Collections.synchronizedList(new ArrayList<>());
+  private final InputStream stdout;
+  private final OutputStream stdin;
+  private final Thread stderrReader;
+  private final List<String> diagnosticLines = Collections.synchronizedList(new ArrayList<>());
   private volatile PrintStream terminal;
 
   /**
@@ -50,11 +50,11 @@ final class SshLogin implements AutoCloseable {
   SshLogin(
       Path program,
       Map<String, String> environment,
-      SshDestination to,
+      SshDestination destination,
       byte[] script,
       PrintStream terminal)
       throws IOException {
-    List<String> words = new ArrayList<>(List.of(program.toString(), "-T", "-a", "-x"));
+    List<String> command = new ArrayList<>(List.of(program.toString(), "-T", "-a", "-x"));
     for (String option :
         List.of(
             "BatchMode=" + (terminal == null ? "yes" : "no"),
@@ -64,75 +64,75 @@ final class SshLogin implements AutoCloseable {
             "LogLevel=ERROR",
             "ClearAllForwardings=yes",
             "RemoteCommand=none")) {
-      words.addAll(List.of("-o", option));
+      command.addAll(List.of("-o", option));
     }
-    words.addAll(to.words());
+    command.addAll(destination.sshArguments());
     // dd reads the script from standard input byte by byte, which leaves the remaining input for
     // the script. The quoting works in any login shell.
-    words.add("exec sh -c 'eval \"$(dd bs=1 count=%d 2>/dev/null)\"'".formatted(script.length));
-    ProcessBuilder builder = new ProcessBuilder(words);
+    command.add("exec sh -c 'eval \"$(dd bs=1 count=%d 2>/dev/null)\"'".formatted(script.length));
+    ProcessBuilder builder = new ProcessBuilder(command);
     builder.environment().clear();
     builder.environment().putAll(environment);
     builder.environment().put("LC_ALL", "C");
     this.terminal = terminal;
     this.ssh = builder.start();
-    this.out = new BufferedInputStream(ssh.getInputStream());
-    this.in = ssh.getOutputStream();
-    this.listener = Thread.ofVirtual().start(this::listen);
-    tell(script);
+    this.stdout = new BufferedInputStream(ssh.getInputStream());
+    this.stdin = ssh.getOutputStream();
+    this.stderrReader = Thread.ofVirtual().start(this::readStderr);
+    send(script);
   }
 
   /** Collects ssh's standard error, and echoes it to the terminal during an interactive login. */
-  private void listen() {
+  private void readStderr() {
     try (InputStream err = new BufferedInputStream(ssh.getErrorStream())) {
-      for (String line = line(err); line != null; line = line(err)) {
-        remember(line);
-        PrintStream shown = terminal;
-        if (shown != null) {
-          shown.println(line);
-          shown.flush();
+      for (String line = readLine(err); line != null; line = readLine(err)) {
+        addDiagnostic(line);
+        PrintStream echoStream = terminal;
+        if (echoStream != null) {
+          echoStream.println(line);
+          echoStream.flush();
         }
       }
-    } catch (IOException ended) {
+    } catch (IOException e) {
       // ssh has exited, so there is no more output.
     }
   }
 
-  private void remember(String line) {
-    synchronized (said) {
+  private void addDiagnostic(String line) {
+    synchronized (diagnosticLines) {
       if (!line.isBlank()) {
-        said.add(line);
+        diagnosticLines.add(line);
       }
-      if (said.size() > LINES_MOST) {
-        said.removeFirst();
+      if (diagnosticLines.size() > DIAGNOSTIC_LINES_MAX) {
+        diagnosticLines.removeFirst();
       }
     }
   }
 
   /** Waits until the remote script has started. Returns false if ssh exits or times out first. */
-  boolean isIn() {
+  boolean awaitLogin() {
     // An interactive login is limited only by the server's own timeout.
-    String line = terminal == null ? next(TO_LOOK) : next(null);
-    while (line != null && !line.equals(BEGINS)) {
-      remember(line);
-      line = next(TO_LOOK);
+    String line = terminal == null ? nextLine(PROBE_TIMEOUT) : nextLine(null);
+    while (line != null && !line.equals(START_MARKER)) {
+      addDiagnostic(line);
+      line = nextLine(PROBE_TIMEOUT);
     }
     terminal = null;
     return line != null;
   }
 
   /** Reads the facts that the remote script reports. They are empty if the connection was lost. */
-  RemoteMachine there() {
+  RemoteMachine readFacts() {
     Map<String, String> facts = new HashMap<>();
-    String line = next(TO_LOOK);
+    String line = nextLine(PROBE_TIMEOUT);
     while (line != null && !line.startsWith("end ")) {
-      put(facts, line);
-      line = next(TO_LOOK);
+      parseFact(facts, line);
+      line = nextLine(PROBE_TIMEOUT);
     }
     return new RemoteMachine(line == null ? Map.of() : Map.copyOf(facts));
   }
 
-  private static void put(Map<String, String> facts, String line) {
+  private static void parseFact(Map<String, String> facts, String line) {
     int space = line.indexOf(' ');
     if (space > 0) {
       facts.put(line.substring(0, space), line.substring(space + 1));
@@ -140,19 +140,19 @@ final class SshLogin implements AutoCloseable {
   }
 
   /** Writes to the remote script. A closed connection is detected when the response is read. */
-  void tell(byte[] text) {
+  void send(byte[] text) {
     try {
-      in.write(text);
-      in.flush();
-    } catch (IOException ended) {
+      stdin.write(text);
+      stdin.flush();
+    } catch (IOException e) {
       // The reason appears in the response or in the diagnostics.
     }
   }
 
-  void copy(Installation installation) {
+  void sendInstallation(Installation installation) {
     try {
-      installation.copyTo(in);
-    } catch (IOException ended) {
+      installation.copyTo(stdin);
+    } catch (IOException e) {
       // The reason appears in the response or in the diagnostics.
     }
   }
@@ -161,17 +161,17 @@ final class SshLogin implements AutoCloseable {
    * Closes the script's input and reads its response, which has the key {@code answer} or {@code
    * failed}, or neither if the connection was lost.
    */
-  RemoteMachine answer(Duration most) {
+  RemoteMachine awaitResponse(Duration timeout) {
     try {
-      in.close();
-    } catch (IOException ended) {
+      stdin.close();
+    } catch (IOException e) {
       // The reason appears in the response or in the diagnostics.
     }
     Map<String, String> facts = new HashMap<>();
-    String line = next(most);
+    String line = nextLine(timeout);
     while (line != null) {
-      put(facts, line);
-      line = facts.containsKey("answer") || facts.containsKey("failed") ? null : next(most);
+      parseFact(facts, line);
+      line = facts.containsKey("answer") || facts.containsKey("failed") ? null : nextLine(timeout);
     }
     return new RemoteMachine(Map.copyOf(facts));
   }
@@ -180,16 +180,16 @@ final class SshLogin implements AutoCloseable {
    * Returns the messages of ssh and of the remote login. Waits briefly for ssh to exit, so that
    * they are complete.
    */
-  List<String> said() {
+  List<String> diagnostics() {
     try {
-      if (ssh.waitFor(END_SECONDS, TimeUnit.SECONDS)) {
-        listener.join(Duration.ofSeconds(END_SECONDS));
+      if (ssh.waitFor(EXIT_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
+        stderrReader.join(Duration.ofSeconds(EXIT_TIMEOUT_SECONDS));
       }
-    } catch (InterruptedException stopped) {
+    } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
-    synchronized (said) {
-      return List.copyOf(said);
+    synchronized (diagnosticLines) {
+      return List.copyOf(diagnosticLines);
     }
   }
 
@@ -197,29 +197,30 @@ final class SshLogin implements AutoCloseable {
    * Returns the script's next line, or null at the end of input. If the timeout expires, kills ssh
    * and returns null. A null timeout waits indefinitely.
    */
-  private String next(Duration most) {
-    if (most == null) {
-      return nextOrNull();
+  private String nextLine(Duration timeout) {
+    if (timeout == null) {
+      return nextLineOrNull();
     }
-    Executor later = CompletableFuture.delayedExecutor(most.toMillis(), TimeUnit.MILLISECONDS);
-    CompletableFuture<Void> end =
+    Executor delayedExecutor =
+        CompletableFuture.delayedExecutor(timeout.toMillis(), TimeUnit.MILLISECONDS);
+    CompletableFuture<Void> watchdog =
         CompletableFuture.runAsync(
             () -> {
-              remember("no response within " + most.toSeconds() + " s");
+              addDiagnostic("no response within " + timeout.toSeconds() + " s");
               ssh.destroy();
             },
-            later);
+            delayedExecutor);
     try {
-      return nextOrNull();
+      return nextLineOrNull();
     } finally {
-      end.cancel(false);
+      watchdog.cancel(false);
     }
   }
 
-  private String nextOrNull() {
+  private String nextLineOrNull() {
     try {
-      return line(out);
-    } catch (IOException ended) {
+      return readLine(stdout);
+    } catch (IOException e) {
       return null;
     }
   }
@@ -228,17 +229,17 @@ final class SshLogin implements AutoCloseable {
    * Reads a line without its terminator, truncating very long lines. Returns null at the end of
    * input.
    */
-  private static String line(InputStream from) throws IOException {
+  private static String readLine(InputStream stream) throws IOException {
     ByteArrayOutputStream line = new ByteArrayOutputStream();
-    int next = from.read();
-    if (next < 0) {
+    int nextByte = stream.read();
+    if (nextByte < 0) {
       return null;
     }
-    while (next >= 0 && next != '\n') {
-      if (next != '\r' && line.size() < LINE_MOST) {
-        line.write(next);
+    while (nextByte >= 0 && nextByte != '\n') {
+      if (nextByte != '\r' && line.size() < LINE_BYTES_MAX) {
+        line.write(nextByte);
       }
-      next = from.read();
+      nextByte = stream.read();
     }
     return line.toString(StandardCharsets.UTF_8);
   }

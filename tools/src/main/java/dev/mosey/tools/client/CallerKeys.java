@@ -37,14 +37,15 @@ import javax.net.ssl.X509TrustManager;
  * Reads the caller's key directory: the token, the certificate and the run files of local nodes.
  */
 public final class CallerKeys {
-  private static final Duration PAGE_LIFE = Duration.ofDays(7);
-  private static final String BOOT_ID = "/proc/sys/kernel/random/boot_id";
+  private static final Duration PAGE_TOKEN_LIFETIME = Duration.ofDays(7);
+  private static final String BOOT_ID_FILE = "/proc/sys/kernel/random/boot_id";
 
   /** A personal token has the form {@code mosey-user.CONTENT.SIGNATURE}. */
-  private static final int PERSONAL_PARTS = 3;
+  private static final int PERSONAL_TOKEN_PARTS = 3;
 
   /** The key directory configured in {@code mosd.service}. */
-  private static final KeyDirectory OF_SERVICE = new KeyDirectory(Path.of("/var/lib/mosey/.key"));
+  private static final KeyDirectory SERVICE_DIRECTORY =
+      new KeyDirectory(Path.of("/var/lib/mosey/.key"));
 
   private final Caller caller;
   private final KeyDirectory directory;
@@ -56,14 +57,14 @@ public final class CallerKeys {
 
   /** Uses the directory from the option, then {@code MOSEY_KEY_DIR}, then the default location. */
   public static CallerKeys of(Caller caller, String option) {
-    String set = option != null ? option : caller.variable("MOSEY_KEY_DIR");
-    if (set != null) {
-      return new CallerKeys(caller, caller.file(set));
+    String configuredPath = option != null ? option : caller.variable("MOSEY_KEY_DIR");
+    if (configuredPath != null) {
+      return new CallerKeys(caller, caller.resolveFile(configuredPath));
     }
-    String config = caller.variable("XDG_CONFIG_HOME");
+    String configHome = caller.variable("XDG_CONFIG_HOME");
     Path base =
-        config != null && config.startsWith("/")
-            ? Path.of(config)
+        configHome != null && configHome.startsWith("/")
+            ? Path.of(configHome)
             : caller.home().resolve(".config");
     return new CallerKeys(caller, base.resolve("mosey"));
   }
@@ -77,56 +78,56 @@ public final class CallerKeys {
    * multi-user node, otherwise null.
    */
   public String token() {
-    String own = ownToken();
-    return own != null ? own : Login.of(caller).map(Pass::token).orElse(null);
+    String token = configuredToken();
+    return token != null ? token : Login.of(caller).map(Pass::token).orElse(null);
   }
 
   /**
    * Like {@link #token}, but an issued token is valid for several days, for use by the web page.
    */
-  public String lastingToken() {
-    String own = ownToken();
-    return own != null ? own : pass(PAGE_LIFE).map(Pass::token).orElse(null);
+  public String longLivedToken() {
+    String token = configuredToken();
+    return token != null ? token : login(PAGE_TOKEN_LIFETIME).map(Pass::token).orElse(null);
   }
 
   /** Logs in to the local multi-user node. Returns empty if there is no such node. */
-  public Optional<Pass> pass(Duration life) {
-    return Login.lasting(caller, life);
+  public Optional<Pass> login(Duration lifetime) {
+    return Login.withLifetime(caller, lifetime);
   }
 
   /** Logs in for one command, unless the caller has a configured token. */
-  Optional<Pass> pass() {
-    return ownToken() == null ? Login.of(caller) : Optional.empty();
+  Optional<Pass> login() {
+    return configuredToken() == null ? Login.of(caller) : Optional.empty();
   }
 
   /** Logs in again after the previous token was rejected or its node became unreachable. */
-  Optional<Pass> anotherPass() {
-    return ownToken() == null ? Login.again(caller) : Optional.empty();
+  Optional<Pass> loginAgain() {
+    return configuredToken() == null ? Login.renew(caller) : Optional.empty();
   }
 
   /** Returns the token from the environment or the key directory, or null. */
-  private String ownToken() {
-    String set = caller.variable("MOSEY_TOKEN");
-    if (set != null) {
-      return plain(set, "MOSEY_TOKEN");
+  private String configuredToken() {
+    String environmentToken = caller.variable("MOSEY_TOKEN");
+    if (environmentToken != null) {
+      return validateToken(environmentToken, "MOSEY_TOKEN");
     }
     Path file = directory.path().resolve("token");
     try {
-      return plain(Files.readString(file), file.toString());
-    } catch (NoSuchFileException none) {
+      return validateToken(Files.readString(file), file.toString());
+    } catch (NoSuchFileException e) {
       return null;
-    } catch (IOException unreadable) {
+    } catch (IOException e) {
       throw Failure.refused(
           "cannot read the cluster token in " + file,
           "check the owner and permissions of the key directory");
     }
   }
 
-  private static String plain(String token, String where) {
+  private static String validateToken(String token, String source) {
     String stripped = token.strip();
     if (stripped.isEmpty() || stripped.chars().anyMatch(c -> c <= ' ' || c > '~')) {
       throw Failure.refused(
-          "the token in " + where + " is corrupt", "run 'moskey join' to replace it");
+          "the token in " + source + " is corrupt", "run 'moskey join' to replace it");
     }
     return stripped;
   }
@@ -138,71 +139,74 @@ public final class CallerKeys {
    */
   public KeyMaterial material() {
     try {
-      return inUse().read().orElseThrow(this::noKey);
-    } catch (IOException damaged) {
-      throw Failure.refused(damaged.getMessage(), null);
+      return effectiveDirectory().read().orElseThrow(this::missingKeyFailure);
+    } catch (IOException e) {
+      throw Failure.refused(e.getMessage(), null);
     }
   }
 
   /** Returns the directory that {@link #material} reads. */
-  public KeyDirectory inUse() {
-    return pass().isPresent() ? OF_SERVICE : directory;
+  public KeyDirectory effectiveDirectory() {
+    return login().isPresent() ? SERVICE_DIRECTORY : directory;
   }
 
-  private Failure noKey() {
-    return pass().isPresent()
+  private Failure missingKeyFailure() {
+    return login().isPresent()
         ? Failure.refused(
             "only root can read the key of a multi-user cluster",
             "run the command with sudo, or set MOSEY_KEY_DIR if the key is not in "
-                + OF_SERVICE.path())
+                + SERVICE_DIRECTORY.path())
         : Failure.refused(
             "no cluster key in " + directory.path(),
             "run 'mosixd start' to create a cluster, or 'moskey join' to join one");
   }
 
   /** True if a local multi-user node uses this key. */
-  public boolean isShared(KeyMaterial key) {
+  public boolean isMultiUserKey(KeyMaterial key) {
     return Login.of(caller)
-        .filter(pass -> digest(key.certificate()).equals(certificate(pass.token())))
+        .filter(
+            credential -> digest(key.certificate()).equals(certificateDigest(credential.token())))
         .isPresent();
   }
 
   /** Returns the caller's nodes that are running on this machine, sorted by name. */
-  public List<RunNote> running() {
+  public List<RunNote> runningNodes() {
     List<RunNote> notes = new ArrayList<>();
     if (!Files.isDirectory(directory.run())) {
       return notes;
     }
     try (DirectoryStream<Path> files = Files.newDirectoryStream(directory.run(), "*.json")) {
-      String boot = bootId();
+      String currentBootId = bootId();
       for (Path file : files) {
-        RunNote note = read(file);
+        RunNote note = readRunNote(file);
         // A reused PID is detected later, when the node is contacted.
-        if (note != null && boot.equals(note.bootId()) && Files.exists(process(note))) {
+        if (note != null
+            && currentBootId.equals(note.bootId())
+            && Files.exists(procDirectory(note))) {
           notes.add(note);
         }
       }
-    } catch (IOException unreadable) {
+    } catch (IOException e) {
       return List.of();
     }
     notes.sort(Comparator.comparing(RunNote::name));
     return notes;
   }
 
-  private static Path process(RunNote note) {
+  private static Path procDirectory(RunNote note) {
     return Path.of("/proc/" + note.pid());
   }
 
-  private static RunNote read(Path file) {
+  private static RunNote readRunNote(Path file) {
     try {
-      return note(Files.readString(file));
-    } catch (IOException gone) {
+      return parseRunNote(Files.readString(file));
+    } catch (IOException e) {
       return null;
     }
   }
 
   /** Parses the run file of a node. Returns null if it is invalid. */
-  public static RunNote note(String json) {
+  public static RunNote parseRunNote(String json) {
     try {
       JsonValue note = JsonText.parse(json);
       return new RunNote(
@@ -212,73 +216,74 @@ public final class CallerKeys {
           note.text("boot_id", ""),
           note.text("url", ""),
           note.text("here"));
-    } catch (IllegalArgumentException notANote) {
+    } catch (IllegalArgumentException e) {
       return null;
     }
   }
 
   /** Returns the kernel's id for the current boot. */
   public static String bootId() throws IOException {
-    return Files.readString(Path.of(BOOT_ID)).strip();
+    return Files.readString(Path.of(BOOT_ID_FILE)).strip();
   }
 
   /**
    * True if the certificate matches the pinned digest or, without one, any currently accepted key.
    * Rereads the keys because they may have been rotated.
    */
-  private boolean isAccepted(X509Certificate shown, String named) throws CertificateException {
-    byte[] certificate = shown.getEncoded();
-    if (named != null) {
-      return named.equals(digest(certificate));
+  private boolean isAccepted(X509Certificate peerCertificate, String pinnedDigest)
+      throws CertificateException {
+    byte[] certificate = peerCertificate.getEncoded();
+    if (pinnedDigest != null) {
+      return pinnedDigest.equals(digest(certificate));
     }
     try {
       return directory.accepted().stream()
           .anyMatch(key -> Arrays.equals(certificate, key.certificate()));
-    } catch (IOException damaged) {
-      throw new CertificateException(damaged.getMessage(), damaged);
+    } catch (IOException e) {
+      throw new CertificateException(e.getMessage(), e);
     }
   }
 
   private static String digest(byte[] certificate) {
     try {
       return HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(certificate));
-    } catch (NoSuchAlgorithmException missing) {
-      throw new IllegalStateException(missing);
+    } catch (NoSuchAlgorithmException e) {
+      throw new IllegalStateException(e);
     }
   }
 
   /** Returns the certificate digest in a personal token, or null for any other token. */
-  static String certificate(String token) {
+  static String certificateDigest(String token) {
     String[] parts = token == null ? new String[0] : token.split("\\.");
-    if (parts.length != PERSONAL_PARTS) {
+    if (parts.length != PERSONAL_TOKEN_PARTS) {
       return null;
     }
     try {
       byte[] content = Base64.getUrlDecoder().decode(parts[1]);
       return JsonText.parse(new String(content, StandardCharsets.UTF_8)).text("certificate");
-    } catch (IllegalArgumentException damaged) {
+    } catch (IllegalArgumentException e) {
       return null;
     }
   }
 
   /** Returns a socket factory that trusts only this cluster's certificate. */
-  SSLSocketFactory tls() {
-    String named = certificate(token());
-    if (named == null) {
+  SSLSocketFactory tlsSocketFactory() {
+    String pinnedDigest = certificateDigest(token());
+    if (pinnedDigest == null) {
       material(); // fails with a clear message if the key is unusable
     }
-    X509TrustManager pinned =
+    X509TrustManager trustManager =
         new X509TrustManager() {
           @Override
-          public void checkClientTrusted(X509Certificate[] chain, String method)
+          public void checkClientTrusted(X509Certificate[] chain, String authType)
               throws CertificateException {
             throw new CertificateException("client certificates are not accepted");
           }
 
           @Override
-          public void checkServerTrusted(X509Certificate[] chain, String method)
+          public void checkServerTrusted(X509Certificate[] chain, String authType)
               throws CertificateException {
-            if (!isAccepted(chain[0], named)) {
+            if (!isAccepted(chain[0], pinnedDigest)) {
               throw new CertificateException("the node has a different cluster key");
             }
           }
@@ -290,10 +295,10 @@ public final class CallerKeys {
         };
     try {
       SSLContext context = SSLContext.getInstance("TLS");
-      context.init(null, new TrustManager[] {pinned}, new SecureRandom());
+      context.init(null, new TrustManager[] {trustManager}, new SecureRandom());
       return context.getSocketFactory();
-    } catch (GeneralSecurityException missing) {
-      throw new IllegalStateException("this JDK has no TLS", missing);
+    } catch (GeneralSecurityException e) {
+      throw new IllegalStateException("this JDK has no TLS", e);
     }
   }
 }

@@ -10,13 +10,13 @@ import java.nio.charset.StandardCharsets;
  * connection.
  */
 final class ChunkedInput extends InputStream {
-  private static final int SIZE_DIGITS_MOST = 8;
+  private static final int SIZE_DIGITS_MAX = 8;
 
   private final InputStream in;
   private final HttpConnection connection;
-  private int left;
-  private boolean begun;
-  private boolean ended;
+  private int chunkRemaining;
+  private boolean hasStarted;
+  private boolean isAtEnd;
 
   ChunkedInput(InputStream in, HttpConnection connection) {
     this.in = in;
@@ -25,44 +25,44 @@ final class ChunkedInput extends InputStream {
 
   @Override
   public int read() throws IOException {
-    byte[] one = new byte[1];
-    return read(one, 0, 1) < 0 ? -1 : one[0] & 0xff;
+    byte[] singleByte = new byte[1];
+    return read(singleByte, 0, 1) < 0 ? -1 : singleByte[0] & 0xff;
   }
 
   @Override
-  public int read(byte[] bytes, int from, int count) throws IOException {
-    if (left == 0 && !ended) {
-      next();
+  public int read(byte[] bytes, int offset, int count) throws IOException {
+    if (chunkRemaining == 0 && !isAtEnd) {
+      readChunkHeader();
     }
-    if (ended) {
+    if (isAtEnd) {
       return -1;
     }
-    int got = in.read(bytes, from, Math.min(count, left));
-    if (got < 0) {
+    int bytesRead = in.read(bytes, offset, Math.min(count, chunkRemaining));
+    if (bytesRead < 0) {
       throw new EOFException("the response was truncated");
     }
-    left -= got;
-    return got;
+    chunkRemaining -= bytesRead;
+    return bytesRead;
   }
 
-  private void next() throws IOException {
-    if (begun && !line().isEmpty()) {
+  private void readChunkHeader() throws IOException {
+    if (hasStarted && !readLine().isEmpty()) {
       throw new IOException("not a valid HTTP response");
     }
-    begun = true;
-    String size = line().split(";", 2)[0].trim();
+    hasStarted = true;
+    String size = readLine().split(";", 2)[0].trim();
     try {
-      if (size.length() > SIZE_DIGITS_MOST) {
+      if (size.length() > SIZE_DIGITS_MAX) {
         throw new NumberFormatException(size);
       }
-      left = Integer.parseInt(size, 16);
-    } catch (NumberFormatException malformed) {
-      throw new IOException("not a valid HTTP response", malformed);
+      chunkRemaining = Integer.parseInt(size, 16);
+    } catch (NumberFormatException e) {
+      throw new IOException("not a valid HTTP response", e);
     }
-    ended = left == 0;
+    isAtEnd = chunkRemaining == 0;
   }
 
-  private String line() throws IOException {
+  private String readLine() throws IOException {
     byte[] line = new byte[80];
     int length = 0;
     for (int b = in.read(); b != '\n'; b = in.read()) {

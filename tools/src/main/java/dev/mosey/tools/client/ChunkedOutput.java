@@ -25,17 +25,17 @@ public final class ChunkedOutput extends OutputStream {
   }
 
   @Override
-  public void write(byte[] bytes, int from, int count) throws IOException {
+  public void write(byte[] bytes, int offset, int count) throws IOException {
     if (count == 0) {
       return;
     }
-    byte[] size = (Integer.toHexString(count) + "\r\n").getBytes(StandardCharsets.US_ASCII);
-    int length = size.length + count + 2;
+    byte[] sizeLine = (Integer.toHexString(count) + "\r\n").getBytes(StandardCharsets.US_ASCII);
+    int length = sizeLine.length + count + 2;
     if (chunk.length < length) {
       chunk = new byte[length];
     }
-    System.arraycopy(size, 0, chunk, 0, size.length);
-    System.arraycopy(bytes, from, chunk, size.length, count);
+    System.arraycopy(sizeLine, 0, chunk, 0, sizeLine.length);
+    System.arraycopy(bytes, offset, chunk, sizeLine.length, count);
     chunk[length - 2] = '\r';
     chunk[length - 1] = '\n';
     out.write(chunk, 0, length);

@@ -24,48 +24,49 @@ import javax.net.ssl.SSLSocketFactory;
  * the next node, unless they concern one specific node.
  */
 public final class Client implements AutoCloseable {
-  private static final String USUAL = "http://127.0.0.1:7626";
+  private static final String DEFAULT_URL = "http://127.0.0.1:7626";
   private static final long TIMEOUT_SECONDS = 30;
-  private static final long PAUSE_MILLIS = 300;
+  private static final long RETRY_DELAY_MILLIS = 300;
 
   /** Extra time for the node to write an upload to disk after the last byte arrives. */
-  private static final Duration UPLOAD_PATIENCE = Duration.ofMinutes(5);
+  private static final Duration UPLOAD_EXTRA_TIMEOUT = Duration.ofMinutes(5);
 
   private static final int UNAUTHORISED = 401;
 
   /** How many nodes to list when looking for fallback nodes. */
-  private static final int NODES_MOST = 500;
+  private static final int LISTED_NODES_MAX = 500;
 
   /** The status with which a node that stores no jobs redirects to a home. */
-  private static final int ELSEWHERE = 307;
+  private static final int TEMPORARY_REDIRECT = 307;
 
   private final CallerKeys keys;
-  private final List<Endpoint> named;
+  private final List<Endpoint> configuredEndpoints;
   private volatile List<Endpoint> endpoints;
 
   /** How the endpoints were determined. */
-  private enum Found {
+  private enum EndpointSource {
     /** Specified by the caller, or one of the caller's running nodes. */
-    SAID,
+    CONFIGURED,
     /** The local multi-user node, to which the caller has logged in. */
-    MACHINE,
+    MULTI_USER_NODE,
     /** The default address, because no node was found. */
-    GUESSED
+    DEFAULT_ADDRESS
   }
 
-  private final Found found;
+  private final EndpointSource endpointSource;
 
   private final Duration timeout;
   private final LongSupplier nanoTime = System::nanoTime;
-  private SSLSocketFactory tls;
+  private SSLSocketFactory socketFactory;
   private HttpConnection connection;
-  private int current;
+  private int currentIndex;
 
-  private Client(CallerKeys keys, List<Endpoint> endpoints, Found found, Duration timeout) {
+  private Client(
+      CallerKeys keys, List<Endpoint> endpoints, EndpointSource endpointSource, Duration timeout) {
     this.keys = keys;
-    this.named = endpoints;
+    this.configuredEndpoints = endpoints;
     this.endpoints = endpoints;
-    this.found = found;
+    this.endpointSource = endpointSource;
     this.timeout = timeout;
   }
 
@@ -76,11 +77,11 @@ public final class Client implements AutoCloseable {
    * @param keys the caller's keys
    */
   public static Client of(Caller caller, String node, CallerKeys keys) {
-    return of(caller, node, keys, USUAL);
+    return of(caller, node, keys, DEFAULT_URL);
   }
 
   /** Creates a client with a different default address. */
-  static Client of(Caller caller, String node, CallerKeys keys, String usual) {
+  static Client of(Caller caller, String node, CallerKeys keys, String defaultUrl) {
     String urls = node != null ? node : caller.variable("MOSEY_NODE");
     List<Endpoint> endpoints = new ArrayList<>();
     if (urls != null) {
@@ -95,38 +96,41 @@ public final class Client implements AutoCloseable {
             "use a URL such as http://127.0.0.1:7626; 'mosixd status' lists your nodes");
       }
     } else {
-      for (RunNote note : keys.running()) {
+      for (RunNote note : keys.runningNodes()) {
         endpoints.add(Endpoint.parse(note.nearest(), note.name()));
       }
     }
-    Found found = Found.SAID;
+    EndpointSource endpointSource = EndpointSource.CONFIGURED;
     if (endpoints.isEmpty()) {
-      Optional<Pass> pass = keys.pass();
-      found = pass.isPresent() ? Found.MACHINE : Found.GUESSED;
-      endpoints.add(pass.map(Client::of).orElseGet(() -> Endpoint.parse(usual, null)));
+      Optional<Pass> credential = keys.login();
+      endpointSource =
+          credential.isPresent() ? EndpointSource.MULTI_USER_NODE : EndpointSource.DEFAULT_ADDRESS;
+      endpoints.add(
+          credential.map(Client::endpointOf).orElseGet(() -> Endpoint.parse(defaultUrl, null)));
     }
-    return new Client(keys, endpoints, found, timeout(caller));
+    return new Client(keys, endpoints, endpointSource, timeout(caller));
   }
 
-  private static Endpoint of(Pass pass) {
-    return Endpoint.parse(pass.url(), pass.node());
+  private static Endpoint endpointOf(Pass credential) {
+    return Endpoint.parse(credential.url(), credential.node());
   }
 
   private static Duration timeout(Caller caller) {
-    String set = caller.variable("MOSEY_TIMEOUT");
+    String value = caller.variable("MOSEY_TIMEOUT");
     try {
-      return Duration.ofSeconds(set == null ? TIMEOUT_SECONDS : Math.max(1, Long.parseLong(set)));
-    } catch (NumberFormatException notANumber) {
+      return Duration.ofSeconds(
+          value == null ? TIMEOUT_SECONDS : Math.max(1, Long.parseLong(value)));
+    } catch (NumberFormatException e) {
       throw Failure.usage(
-          "invalid value '" + set + "' for MOSEY_TIMEOUT: expected a number of seconds", null);
+          "invalid value '" + value + "' for MOSEY_TIMEOUT: expected a number of seconds", null);
     }
   }
 
   /** Returns a copy for use by another thread, starting at the current endpoint. */
-  public synchronized Client another() {
-    Client other = new Client(keys, endpoints, found, timeout);
-    other.current = current;
-    return other;
+  public synchronized Client copy() {
+    Client copy = new Client(keys, endpoints, endpointSource, timeout);
+    copy.currentIndex = currentIndex;
+    return copy;
   }
 
   /** Returns all endpoints in failover order. */
@@ -136,35 +140,40 @@ public final class Client implements AutoCloseable {
 
   /** Returns the endpoint that the next request tries first. */
   public synchronized Endpoint current() {
-    return endpoints.get(current);
+    return endpoints.get(currentIndex);
   }
 
   /**
    * Adds other cluster nodes as fallbacks for the configured endpoints. May run while another
    * thread uses this client.
    */
-  public void meetOthers() {
-    Endpoint asked = current();
-    try (Client asking = new Client(keys, List.of(asked), found, timeout)) {
-      String answering = asking.ask(Request.get("/status")).json().text("node");
-      JsonValue nodes = asking.ask(Request.get("/nodes?limit=" + NODES_MOST)).json();
-      List<Endpoint> others = FallbackNodes.of(answering, nodes.get("items").items(), asked);
-      if (others.stream().anyMatch(Endpoint::secure)) {
-        asking.tls(); // fails if the caller has a token but no certificate to pin
+  public void discoverFallbackNodes() {
+    Endpoint queriedEndpoint = current();
+    try (Client discoveryClient =
+        new Client(keys, List.of(queriedEndpoint), endpointSource, timeout)) {
+      String respondingNode = discoveryClient.execute(Request.get("/status")).json().text("node");
+      JsonValue nodes =
+          discoveryClient.execute(Request.get("/nodes?limit=" + LISTED_NODES_MAX)).json();
+      List<Endpoint> fallbacks =
+          FallbackNodes.select(respondingNode, nodes.get("items").items(), queriedEndpoint);
+      if (fallbacks.stream().anyMatch(Endpoint::secure)) {
+        discoveryClient
+            .socketFactory(); // fails if the caller has a token but no certificate to pin
       }
-      know(others);
-    } catch (Failure unknown) {
+      setFallbacks(fallbacks);
+    } catch (Failure e) {
       // Keep the current endpoints.
     }
   }
 
-  private synchronized void know(List<Endpoint> others) {
-    Map<Endpoint, Endpoint> all = new LinkedHashMap<>();
-    all.put(current().address(), current());
-    named.forEach(endpoint -> all.putIfAbsent(endpoint.address(), endpoint));
-    others.forEach(endpoint -> all.putIfAbsent(endpoint.address(), endpoint));
-    endpoints = List.copyOf(all.values());
-    current = 0;
+  private synchronized void setFallbacks(List<Endpoint> fallbacks) {
+    Map<Endpoint, Endpoint> endpointsByAddress = new LinkedHashMap<>();
+    endpointsByAddress.put(current().address(), current());
+    configuredEndpoints.forEach(
+        endpoint -> endpointsByAddress.putIfAbsent(endpoint.address(), endpoint));
+    fallbacks.forEach(endpoint -> endpointsByAddress.putIfAbsent(endpoint.address(), endpoint));
+    endpoints = List.copyOf(endpointsByAddress.values());
+    currentIndex = 0;
   }
 
   /**
@@ -172,46 +181,47 @@ public final class Client implements AutoCloseable {
    *
    * @throws Failure if no node responds
    */
-  public Response ask(Request request) {
-    return ask(request, endpoints.size());
+  public Response execute(Request request) {
+    return execute(request, endpoints.size());
   }
 
   /** Sends a request to the current node, without failover. */
-  public Response askHere(Request request) {
-    return ask(request, 1);
+  public Response executeOnCurrent(Request request) {
+    return execute(request, 1);
   }
 
-  private Response ask(Request request, int tries) {
+  private Response execute(Request request, int endpointCount) {
     long deadline = nanoTime.getAsLong() + timeout.toNanos();
     while (true) {
       List<String> failures = new ArrayList<>();
-      Optional<Response> answer = askEach(request, tries, failures);
-      if (answer.isPresent()) {
-        return answer.get();
+      Optional<Response> response = tryEndpoints(request, endpointCount, failures);
+      if (response.isPresent()) {
+        return response.get();
       }
-      awaitSuccessor(failures, deadline);
+      awaitRestart(failures, deadline);
     }
   }
 
-  private Optional<Response> askEach(Request request, int tries, List<String> failures) {
-    for (int i = 0; i < tries; i++) {
+  private Optional<Response> tryEndpoints(
+      Request request, int endpointCount, List<String> failures) {
+    for (int i = 0; i < endpointCount; i++) {
       Endpoint endpoint = current();
       try {
-        return Optional.of(patiently(request));
-      } catch (NotSent nothingHappened) {
-        failures.add(endpoint + ": " + nothingHappened.getMessage());
-      } catch (IOException unknown) {
-        if (!request.repeatable()) {
+        return Optional.of(exchangeWithRetry(request));
+      } catch (NotSentException e) {
+        failures.add(endpoint + ": " + e.getMessage());
+      } catch (IOException e) {
+        if (!request.isIdempotent()) {
           throw new Failure(
               Failure.UNREACHED,
               "unknown",
               endpoint + " did not respond: the request may or may not have been carried out",
-              "check with 'mosq show ID' before retrying" + maybeSecure(endpoint));
+              "check with 'mosq show ID' before retrying" + httpsHint(endpoint));
         }
-        failures.add(endpoint + ": " + reason(unknown));
+        failures.add(endpoint + ": " + describe(e));
       }
-      if (tries > 1) {
-        next();
+      if (endpointCount > 1) {
+        failOver();
       }
     }
     return Optional.empty();
@@ -223,43 +233,46 @@ public final class Client implements AutoCloseable {
    *
    * @throws Failure if no node is restarting or the deadline has passed
    */
-  private void awaitSuccessor(List<String> failures, long deadline) {
-    boolean comes =
-        named.stream().anyMatch(endpoint -> endpoint.node() != null)
-            && (keys.running().stream().anyMatch(RunNote::alive) || isMetAgain());
-    if (!comes || nanoTime.getAsLong() > deadline) {
-      throw unreached(failures);
+  private void awaitRestart(List<String> failures, long deadline) {
+    boolean isRestarting =
+        configuredEndpoints.stream().anyMatch(endpoint -> endpoint.node() != null)
+            && (keys.runningNodes().stream().anyMatch(RunNote::alive) || tryLoginAgain());
+    if (!isRestarting || nanoTime.getAsLong() > deadline) {
+      throw unreachableFailure(failures);
     }
-    pause(PAUSE_MILLIS);
+    pause(RETRY_DELAY_MILLIS);
   }
 
   /** Logs in to the local multi-user node again and adopts its address. Returns true on success. */
-  private synchronized boolean isMetAgain() {
-    Optional<Pass> pass = found == Found.MACHINE ? keys.anotherPass() : Optional.empty();
-    pass.ifPresent(
-        given -> {
-          endpoints = List.of(of(given));
-          current = 0;
+  private synchronized boolean tryLoginAgain() {
+    Optional<Pass> credential =
+        endpointSource == EndpointSource.MULTI_USER_NODE ? keys.loginAgain() : Optional.empty();
+    credential.ifPresent(
+        newCredential -> {
+          endpoints = List.of(endpointOf(newCredential));
+          currentIndex = 0;
         });
-    return pass.isPresent();
+    return credential.isPresent();
   }
 
   /**
    * Retries until the timeout while the node reports that it is busy. A read that fails because the
    * job's home is unreachable is not retried, since the outage may be long.
    */
-  private Response patiently(Request request) throws IOException {
+  private Response exchangeWithRetry(Request request) throws IOException {
     long deadline = nanoTime.getAsLong() + timeout.toNanos();
-    boolean isKnownAnew = false;
+    boolean hasRenewedToken = false;
     while (true) {
-      Response answer = exchange(current(), request);
-      if (found == Found.MACHINE && answer.status() == UNAUTHORISED && !isKnownAnew) {
-        isKnownAnew = keys.anotherPass().isPresent(); // the cluster key may have been rotated
-        if (isKnownAnew) {
+      Response response = exchange(current(), request);
+      if (endpointSource == EndpointSource.MULTI_USER_NODE
+          && response.status() == UNAUTHORISED
+          && !hasRenewedToken) {
+        hasRenewedToken = keys.loginAgain().isPresent(); // the cluster key may have been rotated
+        if (hasRenewedToken) {
           continue;
         }
       }
-      if (found == Found.GUESSED && answer.status() == UNAUTHORISED) {
+      if (endpointSource == EndpointSource.DEFAULT_ADDRESS && response.status() == UNAUTHORISED) {
         throw new Failure(
             Failure.REFUSED,
             "unauthorised",
@@ -269,14 +282,14 @@ public final class Client implements AutoCloseable {
             "run 'mosixd start' to start your own node, or ask that node's owner to run 'moskey"
                 + " invite'");
       }
-      boolean busy =
-          (answer.status() == 503 || answer.status() == 429)
-              && answer.header("retry-after") != null;
-      boolean known = busy && request.isQuestion() && answer.isAway();
-      if (!busy || known || nanoTime.getAsLong() > deadline) {
-        return answer;
+      boolean isBusy =
+          (response.status() == 503 || response.status() == 429)
+              && response.header("retry-after") != null;
+      boolean isFinal = isBusy && request.isReadOnly() && response.isHomeUnreachable();
+      if (!isBusy || isFinal || nanoTime.getAsLong() > deadline) {
+        return response;
       }
-      pause(Math.clamp(answer.number("retry-after", 1) * 1000, PAUSE_MILLIS, 5_000));
+      pause(Math.clamp(response.longHeader("retry-after", 1) * 1000, RETRY_DELAY_MILLIS, 5_000));
     }
   }
 
@@ -290,73 +303,81 @@ public final class Client implements AutoCloseable {
 
   /** After a redirect, pins the submission to that home, whichever node forwards it. */
   private Response submit(Request request, String home) {
-    Response answer = give(home == null ? request : request.withQuery("home=" + home), home);
-    return answer.status() == ELSEWHERE ? submit(request, answer.json().text("home")) : answer;
+    Response response =
+        sendSubmission(home == null ? request : request.withQuery("home=" + home), home);
+    return response.status() == TEMPORARY_REDIRECT
+        ? submit(request, response.json().text("home"))
+        : response;
   }
 
-  private Response give(Request request, String home) {
+  private Response sendSubmission(Request request, String home) {
     long deadline = nanoTime.getAsLong() + timeout.toNanos();
     while (true) {
       List<String> failures = new ArrayList<>();
-      Optional<Response> answer = giveToFirst(request, home, failures);
-      if (answer.isPresent()) {
-        return answer.get();
+      Optional<Response> response = submitToFirstReachable(request, home, failures);
+      if (response.isPresent()) {
+        return response.get();
       }
-      awaitSuccessor(failures, deadline);
+      awaitRestart(failures, deadline);
     }
   }
 
-  private Optional<Response> giveToFirst(Request request, String home, List<String> failures) {
+  private Optional<Response> submitToFirstReachable(
+      Request request, String home, List<String> failures) {
     for (int i = 0; i < endpoints.size(); i++) {
       Endpoint endpoint = current();
       try {
-        Response answer = patiently(request);
-        if (home != null && answer.isAway()) {
-          throw untold(request, home, null, "");
+        Response response = exchangeWithRetry(request);
+        if (home != null && response.isHomeUnreachable()) {
+          throw unknownOutcomeFailure(request, home, null, "");
         }
-        return Optional.of(answer);
-      } catch (NotSent nothingHappened) {
-        failures.add(endpoint + ": " + nothingHappened.getMessage());
-        next();
-      } catch (IOException unknown) {
-        return Optional.of(submitAgain(request, endpoint, home));
+        return Optional.of(response);
+      } catch (NotSentException e) {
+        failures.add(endpoint + ": " + e.getMessage());
+        failOver();
+      } catch (IOException e) {
+        return Optional.of(retrySubmission(request, endpoint, home));
       }
     }
     return Optional.empty();
   }
 
-  private Response submitAgain(Request request, Endpoint first, String home) {
+  private Response retrySubmission(Request request, Endpoint originalEndpoint, String home) {
     long deadline = nanoTime.getAsLong() + timeout.toNanos();
     while (nanoTime.getAsLong() < deadline) {
       for (Endpoint endpoint : endpoints) {
-        boolean asIs = home != null || endpoint.equals(first);
-        if (!asIs && first.node() == null) {
+        boolean sendUnchanged = home != null || endpoint.equals(originalEndpoint);
+        if (!sendUnchanged && originalEndpoint.node() == null) {
           continue;
         }
         try {
-          Response answer =
-              exchange(endpoint, asIs ? request : request.withQuery("home=" + first.node()));
-          if (answer.status() < 500) {
-            return answer;
+          Response response =
+              exchange(
+                  endpoint,
+                  sendUnchanged ? request : request.withQuery("home=" + originalEndpoint.node()));
+          if (response.status() < 500) {
+            return response;
           }
-        } catch (IOException stillUnknown) {
+        } catch (IOException e) {
           // Retry in the next round.
         }
       }
-      pause(PAUSE_MILLIS);
+      pause(RETRY_DELAY_MILLIS);
     }
-    throw untold(request, home, first.toString(), maybeSecure(first));
+    throw unknownOutcomeFailure(
+        request, home, originalEndpoint.toString(), httpsHint(originalEndpoint));
   }
 
   /**
    * Reports a submission whose outcome is unknown. The hint names the home, because a node that
    * stores no jobs could redirect a second submission to a different one.
    */
-  private static Failure untold(Request request, String home, String asked, String more) {
+  private static Failure unknownOutcomeFailure(
+      Request request, String home, String nodeUrl, String hintSuffix) {
     return new Failure(
         Failure.UNREACHED,
         "unknown",
-        (home == null ? asked : home)
+        (home == null ? nodeUrl : home)
             + " did not respond: the job may or may not have been accepted",
         "submit again with --key "
             + request.headers().get("Idempotency-Key")
@@ -364,50 +385,50 @@ public final class Client implements AutoCloseable {
                 ? " to the same node"
                 : " to " + home + " directly once it is reachable")
             + "; the key prevents a duplicate job"
-            + more);
+            + hintSuffix);
   }
 
   private static void pause(long millis) {
     try {
       // sleeps because the node requested a delay or is restarting
       Thread.sleep(millis);
-    } catch (InterruptedException interrupted) {
+    } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw Failure.refused("interrupted", null);
     }
   }
 
   /** The connection failed before anything was sent. */
-  private static final class NotSent extends IOException {
+  private static final class NotSentException extends IOException {
     private static final long serialVersionUID = 1L;
 
-    NotSent(String message) {
+    NotSentException(String message) {
       super(message);
     }
   }
 
   private Response exchange(Endpoint endpoint, Request request) throws IOException {
-    IOException unknown = null;
-    if (isKept(endpoint, request)) {
+    IOException firstFailure = null;
+    if (canReuseConnection(endpoint, request)) {
       try {
         return connection.exchange(request, keys.token(), timeout);
-      } catch (java.net.SocketTimeoutException tooSlow) {
-        throw tooSlow;
-      } catch (IOException closed) {
+      } catch (java.net.SocketTimeoutException e) {
+        throw e;
+      } catch (IOException e) {
         // The node may have just closed the idle connection. Retry on a new one.
-        unknown = closed;
+        firstFailure = e;
       }
     }
     close();
     try {
       connection = connect(endpoint);
-    } catch (IOException failed) {
-      throw unknown == null ? new NotSent(reason(failed)) : unknown;
+    } catch (IOException e) {
+      throw firstFailure == null ? new NotSentException(describe(e)) : firstFailure;
     }
     try {
       return connection.exchange(request, keys.token(), timeout);
-    } catch (SSLException failed) {
-      if (hasAnotherKey(failed)) {
+    } catch (SSLException e) {
+      if (isKeyMismatch(e)) {
         throw new Failure(
             Failure.UNREACHED,
             "other_key",
@@ -416,7 +437,7 @@ public final class Client implements AutoCloseable {
                 + keys.directory().path(),
             "run 'moskey invite' on that node, then run the printed 'moskey join' command here");
       }
-      throw unknown == null ? new NotSent(reason(failed)) : unknown;
+      throw firstFailure == null ? new NotSentException(describe(e)) : firstFailure;
     }
   }
 
@@ -424,50 +445,50 @@ public final class Client implements AutoCloseable {
    * True if the request is safe to resend and {@link #connection} is open to the endpoint. Takes a
    * connection from the pool if necessary.
    */
-  private boolean isKept(Endpoint endpoint, Request request) {
-    if (!request.repeatable() && !request.isKeyed()) {
+  private boolean canReuseConnection(Endpoint endpoint, Request request) {
+    if (!request.isIdempotent() && !request.hasIdempotencyKey()) {
       return false;
     }
     if (connection == null) {
       connection = ConnectionPool.SHARED.take(endpoint, keys.token());
     }
     return connection != null
-        && connection.usable()
-        && connection.to().equals(endpoint.address())
+        && connection.isReusable()
+        && connection.endpoint().equals(endpoint.address())
         && connection.isOpen();
   }
 
   /**
-   * Opens a streaming response from {@link #current} on a dedicated connection.
+   * Opens a streaming response from {@link #currentIndex} on a dedicated connection.
    *
-   * @param silence how long the stream may be idle before the connection is considered broken
+   * @param idleTimeout how long the stream may be idle before the connection is considered broken
    * @throws IOException if the node is unreachable; reads from the stream throw it too
    * @throws Failure if the node returns an error
    */
-  public InputStream receive(Request request, Duration silence) throws IOException {
-    return open().receive(request, keys.token(), silence);
+  public InputStream openResponseStream(Request request, Duration idleTimeout) throws IOException {
+    return open().openResponseStream(request, keys.token(), idleTimeout);
   }
 
   /**
-   * Opens a streaming request to {@link #current} on a dedicated connection.
+   * Opens a streaming request to {@link #currentIndex} on a dedicated connection.
    *
    * @throws IOException if the node is unreachable; writes to the stream throw it too
    */
-  public ChunkedOutput send(Request request) throws IOException {
-    return open().send(request, keys.token());
+  public ChunkedOutput openRequestStream(Request request) throws IOException {
+    return open().openRequestStream(request, keys.token());
   }
 
   /**
-   * Streams a PUT body to a path under {@code /mosey/v1} of {@link #current}, on a dedicated
+   * Streams a PUT body to a path under {@code /mosey/v1} of {@link #currentIndex}, on a dedicated
    * connection.
    *
    * @param length the number of bytes to send
    * @throws IOException if the body cannot be read or the node is unreachable
    */
   public Response upload(String path, InputStream body, long length) throws IOException {
-    Request request = Request.put(path, length).patient(UPLOAD_PATIENCE);
-    try (HttpConnection own = open()) {
-      return own.upload(request, keys.token(), timeout, body, length);
+    Request request = Request.put(path, length).withExtraTimeout(UPLOAD_EXTRA_TIMEOUT);
+    try (HttpConnection uploadConnection = open()) {
+      return uploadConnection.upload(request, keys.token(), timeout, body, length);
     }
   }
 
@@ -476,7 +497,9 @@ public final class Client implements AutoCloseable {
   }
 
   private HttpConnection connect(Endpoint endpoint) throws IOException {
-    if (found != Found.SAID && keys.token() != null && PortOwner.isSomebodyElses(endpoint.port())) {
+    if (endpointSource != EndpointSource.CONFIGURED
+        && keys.token() != null
+        && PortOwner.isOwnedByOtherUser(endpoint.port())) {
       throw new Failure(
           Failure.UNREACHED,
           "unreached",
@@ -485,33 +508,33 @@ public final class Client implements AutoCloseable {
               + endpoint
               + " if you trust that node with your cluster key");
     }
-    return HttpConnection.open(endpoint.address(), endpoint.secure() ? tls() : null);
+    return HttpConnection.open(endpoint.address(), endpoint.secure() ? socketFactory() : null);
   }
 
-  /** Advances {@link #current} to the next of the {@link #endpoints}. */
-  public synchronized void next() {
-    current = (current + 1) % endpoints.size();
+  /** Advances {@link #currentIndex} to the next of the {@link #endpoints}. */
+  public synchronized void failOver() {
+    currentIndex = (currentIndex + 1) % endpoints.size();
   }
 
-  private SSLSocketFactory tls() {
-    if (tls == null) {
-      tls = keys.tls();
+  private SSLSocketFactory socketFactory() {
+    if (socketFactory == null) {
+      socketFactory = keys.tlsSocketFactory();
     }
-    return tls;
+    return socketFactory;
   }
 
-  private static String reason(IOException failure) {
+  private static String describe(IOException failure) {
     return switch (failure) {
-      case java.net.ConnectException refused -> "connection refused";
-      case java.net.SocketTimeoutException late -> "timed out";
-      case java.net.UnknownHostException unknown -> "unknown host";
-      case SSLException other -> "TLS handshake failed";
-      case IOException other -> other.getMessage() == null ? "connection lost" : other.getMessage();
+      case java.net.ConnectException e -> "connection refused";
+      case java.net.SocketTimeoutException e -> "timed out";
+      case java.net.UnknownHostException e -> "unknown host";
+      case SSLException e -> "TLS handshake failed";
+      case IOException e -> e.getMessage() == null ? "connection lost" : e.getMessage();
     };
   }
 
   /** Suggests HTTPS, because an HTTPS-only node looks unreachable to a plain HTTP client. */
-  private static String maybeSecure(Endpoint endpoint) {
+  private static String httpsHint(Endpoint endpoint) {
     boolean loopback = endpoint.host().startsWith("127.") || endpoint.host().equals("localhost");
     return endpoint.secure() || loopback
         ? ""
@@ -519,7 +542,7 @@ public final class Client implements AutoCloseable {
   }
 
   /** True if the handshake failed because the node's certificate is not the pinned one. */
-  private static boolean hasAnotherKey(SSLException failure) {
+  private static boolean isKeyMismatch(SSLException failure) {
     Throwable cause = failure;
     while (cause != null && !(cause instanceof CertificateException)) {
       cause = cause.getCause();
@@ -527,21 +550,22 @@ public final class Client implements AutoCloseable {
     return cause != null;
   }
 
-  private Failure unreached(List<String> failures) {
-    boolean own = endpoints.size() == 1 && endpoints.getFirst().toString().equals(USUAL);
+  private Failure unreachableFailure(List<String> failures) {
+    boolean isDefaultAddress =
+        endpoints.size() == 1 && endpoints.getFirst().toString().equals(DEFAULT_URL);
     return new Failure(
         Failure.UNREACHED,
         "unreached",
         "no node is reachable (" + String.join("; ", failures) + ")",
-        own
+        isDefaultAddress
             ? "run 'mosixd start' to start a node here, or use --node URL"
-            : "run 'mosixd status' to list your nodes on this machine" + maybeSecure(current()));
+            : "run 'mosixd status' to list your nodes on this machine" + httpsHint(current()));
   }
 
   @Override
   public void close() {
     if (connection != null) {
-      ConnectionPool.SHARED.keep(connection, keys.token());
+      ConnectionPool.SHARED.release(connection, keys.token());
       connection = null;
     }
   }

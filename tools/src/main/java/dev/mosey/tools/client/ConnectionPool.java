@@ -15,17 +15,17 @@ final class ConnectionPool {
   static final ConnectionPool SHARED = new ConnectionPool(System::nanoTime);
 
   /** Shorter than the node's {@code pekko.http.server.idle-timeout}. */
-  private static final long LONGEST_NANOS = 30_000_000_000L;
+  private static final long IDLE_TIMEOUT_NANOS = 30_000_000_000L;
 
-  private static final int EACH_MOST = 8;
+  private static final int IDLE_PER_KEY_MAX = 8;
 
   /** The token is part of the key because the node must be verified again for a different token. */
-  private record To(Endpoint address, String token) {}
+  private record PoolKey(Endpoint address, String token) {}
 
-  private record Idle(HttpConnection connection, long sinceNanos) {}
+  private record IdleConnection(HttpConnection connection, long idleSinceNanos) {}
 
   private final LongSupplier nanoTime;
-  private final Map<To, Deque<Idle>> idle = new HashMap<>();
+  private final Map<PoolKey, Deque<IdleConnection>> idleByKey = new HashMap<>();
 
   ConnectionPool(LongSupplier nanoTime) {
     this.nanoTime = nanoTime;
@@ -33,30 +33,32 @@ final class ConnectionPool {
 
   /** Returns an idle connection, which the node may have closed in the meantime, or null. */
   synchronized HttpConnection take(Endpoint endpoint, String token) {
-    closeOld();
-    Deque<Idle> kept = idle.get(new To(endpoint.address(), token));
-    return kept == null || kept.isEmpty() ? null : kept.pop().connection();
+    closeExpired();
+    Deque<IdleConnection> connections = idleByKey.get(new PoolKey(endpoint.address(), token));
+    return connections == null || connections.isEmpty() ? null : connections.pop().connection();
   }
 
   /** Returns a connection to the pool, or closes it if it is not reusable or the pool is full. */
-  synchronized void keep(HttpConnection connection, String token) {
-    closeOld();
-    Deque<Idle> kept =
-        idle.computeIfAbsent(new To(connection.to(), token), none -> new ArrayDeque<>());
-    if (connection.usable() && kept.size() < EACH_MOST) {
-      kept.push(new Idle(connection, nanoTime.getAsLong()));
+  synchronized void release(HttpConnection connection, String token) {
+    closeExpired();
+    Deque<IdleConnection> connections =
+        idleByKey.computeIfAbsent(
+            new PoolKey(connection.endpoint(), token), key -> new ArrayDeque<>());
+    if (connection.isReusable() && connections.size() < IDLE_PER_KEY_MAX) {
+      connections.push(new IdleConnection(connection, nanoTime.getAsLong()));
     } else {
       connection.close();
     }
   }
 
-  private void closeOld() {
+  private void closeExpired() {
     long now = nanoTime.getAsLong();
-    for (Deque<Idle> kept : idle.values()) {
-      while (!kept.isEmpty() && now - kept.peekLast().sinceNanos() > LONGEST_NANOS) {
-        kept.removeLast().connection().close();
+    for (Deque<IdleConnection> connections : idleByKey.values()) {
+      while (!connections.isEmpty()
+          && now - connections.peekLast().idleSinceNanos() > IDLE_TIMEOUT_NANOS) {
+        connections.removeLast().connection().close();
       }
     }
-    idle.values().removeIf(Deque::isEmpty);
+    idleByKey.values().removeIf(Deque::isEmpty);
   }
 }

@@ -12,7 +12,7 @@ import dev.mosey.protocol.option.Failure;
  */
 public record Endpoint(boolean secure, String host, int port, String node) {
   private static final int PORT_DEFAULT = 7626;
-  private static final int PORT_MOST = 65_535;
+  private static final int PORT_MAX = 65_535;
 
   /**
    * Parses {@code http://HOST:PORT}, {@code https://HOST:PORT} or {@code HOST[:PORT]}.
@@ -20,26 +20,26 @@ public record Endpoint(boolean secure, String host, int port, String node) {
    * @throws Failure a usage error if the address is invalid
    */
   public static Endpoint parse(String url, String node) {
-    String rest = url;
+    String authority = url;
     boolean secure = false;
-    if (rest.startsWith("https://")) {
+    if (authority.startsWith("https://")) {
       secure = true;
-      rest = rest.substring("https://".length());
-    } else if (rest.startsWith("http://")) {
-      rest = rest.substring("http://".length());
+      authority = authority.substring("https://".length());
+    } else if (authority.startsWith("http://")) {
+      authority = authority.substring("http://".length());
     }
-    while (rest.endsWith("/")) {
-      rest = rest.substring(0, rest.length() - 1);
+    while (authority.endsWith("/")) {
+      authority = authority.substring(0, authority.length() - 1);
     }
-    int colon = rest.endsWith("]") ? -1 : rest.lastIndexOf(':');
-    String host = colon < 0 ? rest : rest.substring(0, colon);
+    int colon = authority.endsWith("]") ? -1 : authority.lastIndexOf(':');
+    String host = colon < 0 ? authority : authority.substring(0, colon);
     if (host.startsWith("[") && host.endsWith("]")) {
       host = host.substring(1, host.length() - 1);
     }
-    int port = colon < 0 ? PORT_DEFAULT : port(rest.substring(colon + 1));
-    boolean odd =
+    int port = colon < 0 ? PORT_DEFAULT : parsePort(authority.substring(colon + 1));
+    boolean isInvalidHost =
         host.isEmpty() || host.chars().anyMatch(c -> c <= ' ' || "/?#@\\".indexOf(c) >= 0);
-    if (odd || port < 1 || port > PORT_MOST) {
+    if (isInvalidHost || port < 1 || port > PORT_MAX) {
       throw Failure.usage(
           "invalid node address '" + url + "'",
           "use a URL such as http://127.0.0.1:7626; 'mosixd status' lists your nodes");
@@ -47,10 +47,10 @@ public record Endpoint(boolean secure, String host, int port, String node) {
     return new Endpoint(secure, host, port, node);
   }
 
-  private static int port(String text) {
+  private static int parsePort(String text) {
     try {
       return Integer.parseInt(text);
-    } catch (NumberFormatException notANumber) {
+    } catch (NumberFormatException e) {
       return -1;
     }
   }

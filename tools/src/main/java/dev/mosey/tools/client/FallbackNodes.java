@@ -8,7 +8,7 @@ import java.util.Set;
 
 /** Selects the nodes that a client can fail over to. Any node can answer for the whole cluster. */
 public final class FallbackNodes {
-  private static final int MOST = 8;
+  private static final int FALLBACKS_MAX = 8;
   private static final Set<String> LOOPBACK = Set.of("127.0.0.1", "localhost", "::1");
 
   private FallbackNodes() {}
@@ -18,37 +18,41 @@ public final class FallbackNodes {
    * members. HTTPS authenticates them; plain HTTP is allowed only for nodes on this machine,
    * because a remote node's loopback address would reach an unrelated local program.
    *
-   * @param answering the name of the node that returned the list
+   * @param respondingNode the name of the node that returned the list
    * @param nodes the items of {@code GET /nodes}
-   * @param asked the endpoint that was queried
+   * @param queriedEndpoint the endpoint that was queried
    */
-  public static List<Endpoint> of(String answering, List<JsonValue> nodes, Endpoint asked) {
-    String here = null;
+  public static List<Endpoint> select(
+      String respondingNode, List<JsonValue> nodes, Endpoint queriedEndpoint) {
+    String respondingHost = null;
     for (JsonValue node : nodes) {
-      here = node.text("name", "").equals(answering) ? host(node.text("address", "")) : here;
+      respondingHost =
+          node.text("name", "").equals(respondingNode)
+              ? host(node.text("address", ""))
+              : respondingHost;
     }
-    List<Endpoint> others = new ArrayList<>();
+    List<Endpoint> fallbacks = new ArrayList<>();
     for (JsonValue node : nodes) {
       String name = node.text("name", "");
       String url = node.text("http");
-      boolean up = url != null && "up".equals(node.text("state"));
-      if (!up || name.equals(answering) || others.size() == MOST) {
+      boolean isUp = url != null && "up".equals(node.text("state"));
+      if (!isUp || name.equals(respondingNode) || fallbacks.size() == FALLBACKS_MAX) {
         continue;
       }
       try {
         Endpoint endpoint = Endpoint.parse(url, name);
-        boolean ofThisMachine =
-            LOOPBACK.contains(asked.host())
+        boolean isLocal =
+            LOOPBACK.contains(queriedEndpoint.host())
                 && LOOPBACK.contains(endpoint.host())
-                && host(node.text("address", "")).equals(here);
-        if (endpoint.secure() || ofThisMachine) {
-          others.add(endpoint);
+                && host(node.text("address", "")).equals(respondingHost);
+        if (endpoint.secure() || isLocal) {
+          fallbacks.add(endpoint);
         }
-      } catch (Failure noAddress) {
+      } catch (Failure e) {
         // Skip a node with an invalid address.
       }
     }
-    return others;
+    return fallbacks;
   }
 
   private static String host(String address) {

@@ -5,35 +5,35 @@ import dev.mosey.tools.CommandContext;
 
 /** Lets a polling command wait out an unreachable home, with one warning per outage. */
 public final class HomeOutage {
-  private static final long PAUSE_MILLIS = 1_000;
+  private static final long RETRY_DELAY_MILLIS = 1_000;
 
-  private final CommandContext run;
-  private boolean said;
+  private final CommandContext context;
+  private boolean hasWarned;
 
-  public HomeOutage(CommandContext run) {
-    this.run = run;
+  public HomeOutage(CommandContext context) {
+    this.context = context;
   }
 
   /**
    * If the response says that the home is unreachable, pauses and returns true so that the caller
    * retries. Prints a warning at the start of an outage.
    *
-   * @param before runs before the warning is printed
+   * @param beforeWarning runs before the warning is printed
    */
-  public boolean goesOn(Response answer, Runnable before) {
-    if (!answer.isAway()) {
-      said = false;
+  public boolean pauseIfUnreachable(Response response, Runnable beforeWarning) {
+    if (!response.isHomeUnreachable()) {
+      hasWarned = false;
       return false;
     }
-    if (!said) {
-      before.run();
-      run.note(answer.failure().getMessage() + "; waiting and retrying");
-      said = true;
+    if (!hasWarned) {
+      beforeWarning.run();
+      context.printNote(response.failure().getMessage() + "; waiting and retrying");
+      hasWarned = true;
     }
     try {
       // sleeps because there is no notification when the home is reachable again
-      Thread.sleep(PAUSE_MILLIS);
-    } catch (InterruptedException interrupted) {
+      Thread.sleep(RETRY_DELAY_MILLIS);
+    } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw Failure.refused("interrupted", null);
     }

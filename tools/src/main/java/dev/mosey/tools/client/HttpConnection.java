@@ -26,8 +26,8 @@ import javax.net.ssl.SSLSocketFactory;
  * because loading {@code java.net.http} takes longer than a whole command should.
  */
 final class HttpConnection implements AutoCloseable {
-  private static final int CONNECT_MILLIS = 2_000;
-  private static final int LINE_MOST = 16 * 1024;
+  private static final int CONNECT_TIMEOUT_MILLIS = 2_000;
+  private static final int LINE_BYTES_MAX = 16 * 1024;
   private static final int CHUNK_BYTES = 1 << 16;
 
   /**
@@ -40,7 +40,7 @@ final class HttpConnection implements AutoCloseable {
   private final Socket socket;
   private final InputStream in;
   private final OutputStream out;
-  private boolean usable = true;
+  private boolean reusable = true;
 
   private HttpConnection(Endpoint endpoint, SocketChannel channel, Socket socket)
       throws IOException {
@@ -54,53 +54,53 @@ final class HttpConnection implements AutoCloseable {
   /**
    * Connects to an endpoint.
    *
-   * @param tls the socket factory, used only for HTTPS
+   * @param socketFactory the socket factory, used only for HTTPS
    * @throws IOException if connecting fails, in which case nothing has been sent
    */
-  static HttpConnection open(Endpoint endpoint, SSLSocketFactory tls) throws IOException {
+  static HttpConnection open(Endpoint endpoint, SSLSocketFactory socketFactory) throws IOException {
     SocketChannel channel = SocketChannel.open();
     Socket socket = channel.socket();
     try {
       socket.connect(
-          new InetSocketAddress(address(endpoint.host()), endpoint.port()), CONNECT_MILLIS);
+          new InetSocketAddress(resolve(endpoint.host()), endpoint.port()), CONNECT_TIMEOUT_MILLIS);
       socket.setTcpNoDelay(true);
       if (endpoint.secure()) {
-        socket = tls.createSocket(socket, endpoint.host(), endpoint.port(), true);
+        socket = socketFactory.createSocket(socket, endpoint.host(), endpoint.port(), true);
       }
       return new HttpConnection(endpoint, channel, socket);
-    } catch (IOException failed) {
+    } catch (IOException e) {
       channel.close();
-      throw failed;
+      throw e;
     }
   }
 
   /** Bypasses the resolver for loopback, which is by far the most common address. */
-  private static InetAddress address(String host) throws UnknownHostException {
+  private static InetAddress resolve(String host) throws UnknownHostException {
     if (host.equals("127.0.0.1") || host.equals("localhost")) {
       return InetAddress.getByAddress(host, new byte[] {127, 0, 0, 1});
     }
     return InetAddress.getByName(host);
   }
 
-  Endpoint to() {
+  Endpoint endpoint() {
     return endpoint;
   }
 
   /** True if the connection can carry another request. */
-  boolean usable() {
-    return usable;
+  boolean isReusable() {
+    return reusable;
   }
 
   /** Checks that the node has not closed the connection. An idle connection has nothing to read. */
   boolean isOpen() {
     try {
       channel.configureBlocking(false);
-      usable &= channel.read(ByteBuffer.allocate(1)) == 0;
+      reusable &= channel.read(ByteBuffer.allocate(1)) == 0;
       channel.configureBlocking(true);
-    } catch (IOException gone) {
-      usable = false;
+    } catch (IOException e) {
+      reusable = false;
     }
-    return usable;
+    return reusable;
   }
 
   /**
@@ -111,25 +111,25 @@ final class HttpConnection implements AutoCloseable {
    * @throws IOException if the exchange fails, in which case the request may have been executed
    */
   Response exchange(Request request, String token, Duration timeout) throws IOException {
-    usable = false;
-    socket.setSoTimeout(Math.toIntExact(timeout.plus(request.patience()).toMillis()));
-    out.write(head(request, token).getBytes(StandardCharsets.UTF_8));
+    reusable = false;
+    socket.setSoTimeout(Math.toIntExact(timeout.plus(request.extraTimeout()).toMillis()));
+    out.write(formatHead(request, token).getBytes(StandardCharsets.UTF_8));
     if (request.body() != null) {
       out.write(request.body());
     }
-    if (request.list() != null) {
-      Files.copy(request.list(), out);
+    if (request.trailingFile() != null) {
+      Files.copy(request.trailingFile(), out);
       out.write('}');
     }
     out.flush();
-    Response answer;
+    Response response;
     try {
-      answer = read(request.method());
-    } catch (NumberFormatException malformed) {
-      throw new IOException("not a valid HTTP response", malformed);
+      response = readResponse(request.method());
+    } catch (NumberFormatException e) {
+      throw new IOException("not a valid HTTP response", e);
     }
-    usable = !"close".equalsIgnoreCase(answer.header("connection"));
-    return answer;
+    reusable = !"close".equalsIgnoreCase(response.header("connection"));
+    return response;
   }
 
   /**
@@ -141,61 +141,62 @@ final class HttpConnection implements AutoCloseable {
    */
   Response upload(Request request, String token, Duration timeout, InputStream body, long length)
       throws IOException {
-    usable = false;
-    socket.setSoTimeout(Math.toIntExact(timeout.plus(request.patience()).toMillis()));
-    out.write(head(request, token).getBytes(StandardCharsets.UTF_8));
+    reusable = false;
+    socket.setSoTimeout(Math.toIntExact(timeout.plus(request.extraTimeout()).toMillis()));
+    out.write(formatHead(request, token).getBytes(StandardCharsets.UTF_8));
     byte[] chunk = new byte[CHUNK_BYTES];
-    IOException cutOff = null;
-    for (long left = length; left > 0 && cutOff == null; ) {
-      int count = body.read(chunk, 0, (int) Math.min(left, chunk.length));
+    IOException writeFailure = null;
+    for (long remaining = length; remaining > 0 && writeFailure == null; ) {
+      int count = body.read(chunk, 0, (int) Math.min(remaining, chunk.length));
       if (count < 0) {
         throw new EOFException("the file shrank during the upload");
       }
-      left -= count;
+      remaining -= count;
       try {
         out.write(chunk, 0, count);
-      } catch (IOException closed) {
-        cutOff = closed;
+      } catch (IOException e) {
+        writeFailure = e;
       }
     }
     try {
-      return read(request.method());
-    } catch (IOException silent) {
-      throw cutOff == null ? silent : cutOff;
+      return readResponse(request.method());
+    } catch (IOException e) {
+      throw writeFailure == null ? e : writeFailure;
     }
   }
 
   /**
    * Sends a request and returns its streaming response. The connection cannot be reused.
    *
-   * @param silence how long the stream may be idle before the connection is considered broken
+   * @param idleTimeout how long the stream may be idle before the connection is considered broken
    * @throws Failure if the node returns an error
    */
-  InputStream receive(Request request, String token, Duration silence) throws IOException {
-    usable = false;
-    socket.setSoTimeout(Math.toIntExact(silence.toMillis()));
-    out.write(head(request, token).getBytes(StandardCharsets.UTF_8));
+  InputStream openResponseStream(Request request, String token, Duration idleTimeout)
+      throws IOException {
+    reusable = false;
+    socket.setSoTimeout(Math.toIntExact(idleTimeout.toMillis()));
+    out.write(formatHead(request, token).getBytes(StandardCharsets.UTF_8));
     out.flush();
     Map<String, String> headers = new HashMap<>();
-    int status = status(headers);
-    boolean chunked = "chunked".equalsIgnoreCase(headers.get("transfer-encoding"));
-    if (status != 200 || !chunked) {
-      throw new Response(endpoint, status, headers, body(request.method(), status, headers))
+    int status = readStatusAndHeaders(headers);
+    boolean isChunked = "chunked".equalsIgnoreCase(headers.get("transfer-encoding"));
+    if (status != 200 || !isChunked) {
+      throw new Response(endpoint, status, headers, readBody(request.method(), status, headers))
           .failure();
     }
     return new ChunkedInput(in, this);
   }
 
   /** Starts a request with a streaming body. The response is never read. */
-  ChunkedOutput send(Request request, String token) throws IOException {
-    usable = false;
-    Request chunked = request.with("Transfer-Encoding", "chunked");
-    out.write(head(chunked, token).getBytes(StandardCharsets.UTF_8));
+  ChunkedOutput openRequestStream(Request request, String token) throws IOException {
+    reusable = false;
+    Request chunkedRequest = request.with("Transfer-Encoding", "chunked");
+    out.write(formatHead(chunkedRequest, token).getBytes(StandardCharsets.UTF_8));
     out.flush();
     return new ChunkedOutput(out, this);
   }
 
-  private String head(Request request, String token) throws IOException {
+  private String formatHead(Request request, String token) throws IOException {
     StringBuilder head = new StringBuilder(256);
     head.append(request.method())
         .append(' ')
@@ -212,32 +213,34 @@ final class HttpConnection implements AutoCloseable {
       head.append(header.getKey()).append(": ").append(header.getValue()).append("\r\n");
     }
     if (request.body() != null) {
-      long list = request.list() == null ? 0 : Files.size(request.list()) + 1;
-      head.append("Content-Length: ").append(request.body().length + list).append("\r\n");
+      long fileBytes = request.trailingFile() == null ? 0 : Files.size(request.trailingFile()) + 1;
+      head.append("Content-Length: ").append(request.body().length + fileBytes).append("\r\n");
     }
     return head.append("\r\n").toString();
   }
 
-  private Response read(String method) throws IOException {
+  private Response readResponse(String method) throws IOException {
     Map<String, String> headers = new HashMap<>();
-    int status = status(headers);
-    return new Response(endpoint, status, headers, body(method, status, headers));
+    int status = readStatusAndHeaders(headers);
+    return new Response(endpoint, status, headers, readBody(method, status, headers));
   }
 
-  private int status(Map<String, String> headers) throws IOException {
-    String first = line();
-    int space = first.indexOf(' ');
+  private int readStatusAndHeaders(Map<String, String> headers) throws IOException {
+    String statusLine = readLine();
+    int space = statusLine.indexOf(' ');
     int status;
     try {
-      status = Integer.parseInt(first.substring(space + 1, Math.min(first.length(), space + 4)));
-    } catch (IndexOutOfBoundsException | NumberFormatException notHttp) {
+      status =
+          Integer.parseInt(
+              statusLine.substring(space + 1, Math.min(statusLine.length(), space + 4)));
+    } catch (IndexOutOfBoundsException | NumberFormatException e) {
       throw new IOException("not a valid HTTP response");
     }
-    if (!first.startsWith("HTTP/1.")) {
+    if (!statusLine.startsWith("HTTP/1.")) {
       throw new IOException("not a valid HTTP response");
     }
     headers.clear();
-    for (String header = line(); !header.isEmpty(); header = line()) {
+    for (String header = readLine(); !header.isEmpty(); header = readLine()) {
       int colon = header.indexOf(':');
       if (colon > 0) {
         headers.put(
@@ -245,50 +248,53 @@ final class HttpConnection implements AutoCloseable {
             header.substring(colon + 1).trim());
       }
     }
-    return status / 100 == 1 ? status(headers) : status;
+    return status / 100 == 1 ? readStatusAndHeaders(headers) : status;
   }
 
-  private byte[] body(String method, int status, Map<String, String> headers) throws IOException {
+  private byte[] readBody(String method, int status, Map<String, String> headers)
+      throws IOException {
     if (method.equals("HEAD") || status == 204 || status == 304) {
       return new byte[0];
     }
     if ("chunked".equalsIgnoreCase(headers.get("transfer-encoding"))) {
-      return chunks();
+      return readChunkedBody();
     }
     String length = headers.get("content-length");
     if (length == null) {
       headers.put("connection", "close");
       return in.readAllBytes();
     }
-    int expected = Integer.parseInt(length);
-    byte[] body = in.readNBytes(expected);
-    if (body.length < expected) {
+    int expectedBytes = Integer.parseInt(length);
+    byte[] body = in.readNBytes(expectedBytes);
+    if (body.length < expectedBytes) {
       throw new EOFException("the response was truncated");
     }
     return body;
   }
 
-  private byte[] chunks() throws IOException {
+  private byte[] readChunkedBody() throws IOException {
     ByteArrayOutputStream body = new ByteArrayOutputStream();
     while (true) {
-      String size = line();
-      int end = size.indexOf(';');
-      int expected = Integer.parseInt(end < 0 ? size.trim() : size.substring(0, end).trim(), 16);
-      byte[] chunk = in.readNBytes(expected);
-      if (chunk.length < expected) {
+      String sizeLine = readLine();
+      int semicolon = sizeLine.indexOf(';');
+      int expectedBytes =
+          Integer.parseInt(
+              semicolon < 0 ? sizeLine.trim() : sizeLine.substring(0, semicolon).trim(), 16);
+      byte[] chunk = in.readNBytes(expectedBytes);
+      if (chunk.length < expectedBytes) {
         throw new EOFException("the response was truncated");
       }
       body.write(chunk);
-      if (!line().isEmpty() || expected == 0) {
+      if (!readLine().isEmpty() || expectedBytes == 0) {
         return body.toByteArray();
       }
     }
   }
 
-  private String line() throws IOException {
+  private String readLine() throws IOException {
     ByteArrayOutputStream line = new ByteArrayOutputStream(80);
     for (int b = in.read(); b != '\n'; b = in.read()) {
-      if (b < 0 || line.size() > LINE_MOST) {
+      if (b < 0 || line.size() > LINE_BYTES_MAX) {
         throw new EOFException("the response was truncated");
       }
       line.write(b);

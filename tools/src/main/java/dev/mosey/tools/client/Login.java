@@ -25,74 +25,76 @@ import jdk.net.ExtendedSocketOptions;
  */
 final class Login {
   /** Enough for most commands. Longer ones log in again. */
-  private static final Duration USUAL = Duration.ofHours(1);
+  private static final Duration DEFAULT_LIFETIME = Duration.ofHours(1);
 
-  private static final Duration LEFT_LEAST = Duration.ofMinutes(5);
+  private static final Duration REMAINING_LIFETIME_MIN = Duration.ofMinutes(5);
 
   /** A restarting node is expected to listen again within this time. */
-  private static final Duration PATIENCE = Duration.ofSeconds(5);
+  private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(5);
 
-  private static final long PAUSE_MILLIS = 100;
+  private static final long RETRY_DELAY_MILLIS = 100;
 
   /** Credentials by socket path. An entry is stale once a new daemon has recreated the socket. */
-  private static final Map<Path, Kept> KEPT = new ConcurrentHashMap<>();
+  private static final Map<Path, CacheEntry> CACHE = new ConcurrentHashMap<>();
 
-  private record Kept(Object file, Pass pass) {}
+  private record CacheEntry(Object socketIdentity, Pass credential) {}
 
   private Login() {}
 
   /** Returns a cached or new credential, or empty if there is no local multi-user node. */
   static Optional<Pass> of(Caller caller) {
-    Path socket = socket(caller);
-    Kept kept = KEPT.get(socket);
-    if (kept != null
-        && kept.file().equals(file(socket))
-        && kept.pass().until() - LEFT_LEAST.toSeconds() > System.currentTimeMillis() / 1000) {
-      return Optional.of(kept.pass());
+    Path socket = socketPath(caller);
+    CacheEntry entry = CACHE.get(socket);
+    if (entry != null
+        && entry.socketIdentity().equals(socketIdentity(socket))
+        && entry.credential().until() - REMAINING_LIFETIME_MIN.toSeconds()
+            > System.currentTimeMillis() / 1000) {
+      return Optional.of(entry.credential());
     }
-    return again(caller);
+    return renew(caller);
   }
 
   /** Logs in again and replaces the cached credential. */
-  static Optional<Pass> again(Caller caller) {
-    Path socket = socket(caller);
-    Object file = file(socket);
-    Optional<Pass> pass = ask(socket, USUAL);
-    pass.ifPresentOrElse(
-        given -> KEPT.put(socket, new Kept(file, given)), () -> KEPT.remove(socket));
-    return pass;
+  static Optional<Pass> renew(Caller caller) {
+    Path socket = socketPath(caller);
+    Object socketIdentity = socketIdentity(socket);
+    Optional<Pass> credential = requestCredential(socket, DEFAULT_LIFETIME);
+    credential.ifPresentOrElse(
+        newCredential -> CACHE.put(socket, new CacheEntry(socketIdentity, newCredential)),
+        () -> CACHE.remove(socket));
+    return credential;
   }
 
   /** Returns an uncached credential with the given lifetime, for use outside this process. */
-  static Optional<Pass> lasting(Caller caller, Duration life) {
-    return ask(socket(caller), life);
+  static Optional<Pass> withLifetime(Caller caller, Duration lifetime) {
+    return requestCredential(socketPath(caller), lifetime);
   }
 
-  private static Path socket(Caller caller) {
-    String set = caller.variable("MOSEY_LOGIN");
-    return set == null ? Path.of(Pass.SOCKET) : caller.file(set);
+  private static Path socketPath(Caller caller) {
+    String configuredPath = caller.variable("MOSEY_LOGIN");
+    return configuredPath == null ? Path.of(Pass.SOCKET) : caller.resolveFile(configuredPath);
   }
 
   /** Identifies the socket file, which a node recreates on every start. */
-  private static Object file(Path socket) {
+  private static Object socketIdentity(Path socket) {
     try {
       return Files.getAttribute(socket, "unix:ino") + " " + Files.getLastModifiedTime(socket);
-    } catch (IOException none) {
+    } catch (IOException e) {
       return "";
     }
   }
 
-  private static Optional<Pass> ask(Path socket, Duration life) {
-    long deadline = System.nanoTime() + PATIENCE.toNanos();
+  private static Optional<Pass> requestCredential(Path socket, Duration lifetime) {
+    long deadline = System.nanoTime() + CONNECT_TIMEOUT.toNanos();
     while (Files.exists(socket)) {
       try (SocketChannel channel = SocketChannel.open(UnixDomainSocketAddress.of(socket))) {
         checkRoot(socket, channel);
         channel.write(
-            ByteBuffer.wrap((life.toSeconds() + "\n").getBytes(StandardCharsets.US_ASCII)));
-        String answer =
+            ByteBuffer.wrap((lifetime.toSeconds() + "\n").getBytes(StandardCharsets.US_ASCII)));
+        String response =
             new String(Channels.newInputStream(channel).readAllBytes(), StandardCharsets.UTF_8);
-        return Optional.of(pass(answer));
-      } catch (IOException nobodyListens) {
+        return Optional.of(parseCredential(response));
+      } catch (IOException e) {
         if (System.nanoTime() > deadline || !pause()) {
           return Optional.empty();
         }
@@ -105,40 +107,40 @@ final class Login {
    * Requires root to own the socket. An impostor could otherwise direct the caller to another node.
    */
   private static void checkRoot(Path socket, SocketChannel channel) throws IOException {
-    boolean isRoots = Integer.valueOf(0).equals(Files.getAttribute(socket, "unix:uid"));
-    String listener = channel.getOption(ExtendedSocketOptions.SO_PEERCRED).user().getName();
-    if (!isRoots || !listener.equals(Files.getOwner(socket).getName())) {
+    boolean isOwnedByRoot = Integer.valueOf(0).equals(Files.getAttribute(socket, "unix:uid"));
+    String peerUser = channel.getOption(ExtendedSocketOptions.SO_PEERCRED).user().getName();
+    if (!isOwnedByRoot || !peerUser.equals(Files.getOwner(socket).getName())) {
       throw Failure.refused(
-          "refusing to log in through " + socket + ": it belongs to " + listener + ", not to root",
+          "refusing to log in through " + socket + ": it belongs to " + peerUser + ", not to root",
           "unset MOSEY_LOGIN, or contact this machine's administrator");
     }
   }
 
-  private static Pass pass(String answer) throws IOException {
+  private static Pass parseCredential(String response) throws IOException {
     try {
-      JsonValue said = JsonText.parse(answer);
-      if (said.text("token") == null) {
+      JsonValue json = JsonText.parse(response);
+      if (json.text("token") == null) {
         throw Failure.refused(
-            said.text("title", "the node did not issue a token"), said.text("hint"));
+            json.text("title", "the node did not issue a token"), json.text("hint"));
       }
       return new Pass(
-          said.text("user", ""),
-          said.isTrue("administrator"),
-          said.text("token"),
-          (long) said.number("until"),
-          said.text("node", ""),
-          said.text("url", ""));
-    } catch (IllegalArgumentException cutOff) {
-      throw new IOException("the response was truncated", cutOff);
+          json.text("user", ""),
+          json.isTrue("administrator"),
+          json.text("token"),
+          (long) json.number("until"),
+          json.text("node", ""),
+          json.text("url", ""));
+    } catch (IllegalArgumentException e) {
+      throw new IOException("the response was truncated", e);
     }
   }
 
   private static boolean pause() {
     try {
       // sleeps because there is no notification when the restarted node listens
-      Thread.sleep(PAUSE_MILLIS);
+      Thread.sleep(RETRY_DELAY_MILLIS);
       return true;
-    } catch (InterruptedException interrupted) {
+    } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       return false;
     }

@@ -12,12 +12,12 @@ import java.util.function.Consumer;
 /** Fetches paginated lists from the node API. */
 public final class Pages {
   /** The size of the first page. Later pages are sized from the average row length. */
-  private static final int FIRST = 500;
+  private static final int FIRST_PAGE_ROWS = 500;
 
   /** The largest page that a node returns. */
-  private static final int ROWS_MOST = 10_000;
+  private static final int PAGE_ROWS_MAX = 10_000;
 
-  private static final int BYTES_MOST = 4 << 20;
+  private static final int PAGE_BYTES_MAX = 4 << 20;
 
   private Pages() {}
 
@@ -25,17 +25,17 @@ public final class Pages {
    * Fetches all pages and merges their {@code items}, {@code incomplete} and {@code notes}.
    *
    * @param path the path and query
-   * @param most the maximum number of items; {@code next} is set if there are more
+   * @param limit the maximum number of items; {@code next} is set if there are more
    */
-  public static JsonValue.Members all(Client client, String path, long most) {
+  public static JsonValue.Members fetchAll(Client client, String path, long limit) {
     List<JsonValue> items = new ArrayList<>();
     Set<String> incomplete = new LinkedHashSet<>();
     Set<String> notes = new LinkedHashSet<>();
-    String next =
-        each(
+    String cursor =
+        forEachPage(
             client,
             path,
-            most,
+            limit,
             page -> {
               items.addAll(page.get("items").items());
               incomplete.addAll(page.texts("incomplete"));
@@ -43,7 +43,7 @@ public final class Pages {
             });
     return new JsonValue.Members()
         .put("items", items)
-        .put("next", next)
+        .put("next", cursor)
         .put("incomplete", incomplete.isEmpty() ? null : List.copyOf(incomplete))
         .put("notes", notes.isEmpty() ? null : List.copyOf(notes));
   }
@@ -53,23 +53,30 @@ public final class Pages {
    *
    * @return the cursor of the next page, or null if the list is complete
    */
-  public static String each(Client client, String path, long most, Consumer<JsonValue> reader) {
-    long read = 0;
-    long bytes = 0;
-    String next = null;
+  public static String forEachPage(
+      Client client, String path, long limit, Consumer<JsonValue> consumer) {
+    long rowsRead = 0;
+    long bytesRead = 0;
+    String cursor = null;
     do {
-      long fitting = read == 0 ? FIRST : Math.clamp(BYTES_MOST * read / bytes, 1, ROWS_MOST);
+      long pageRows =
+          rowsRead == 0
+              ? FIRST_PAGE_ROWS
+              : Math.clamp(PAGE_BYTES_MAX * rowsRead / bytesRead, 1, PAGE_ROWS_MAX);
       String query =
-          path + (path.indexOf('?') < 0 ? "?" : "&") + "limit=" + Math.min(fitting, most - read);
-      Response answer =
-          client.ask(Request.get(next == null ? query : query + "&after=" + encode(next)));
-      JsonValue page = answer.json();
-      reader.accept(page);
-      read += page.get("items").items().size();
-      bytes += answer.body().length;
-      next = page.text("next");
-    } while (next != null && read < most);
-    return next;
+          path
+              + (path.indexOf('?') < 0 ? "?" : "&")
+              + "limit="
+              + Math.min(pageRows, limit - rowsRead);
+      Response response =
+          client.execute(Request.get(cursor == null ? query : query + "&after=" + encode(cursor)));
+      JsonValue page = response.json();
+      consumer.accept(page);
+      rowsRead += page.get("items").items().size();
+      bytesRead += response.body().length;
+      cursor = page.text("next");
+    } while (cursor != null && rowsRead < limit);
+    return cursor;
   }
 
   /** URL-encodes text for a query or path. */
@@ -78,7 +85,7 @@ public final class Pages {
   }
 
   /** Appends {@code name=value&} to a query unless the value is null. */
-  public static void add(StringBuilder query, String name, String value) {
+  public static void addParameter(StringBuilder query, String name, String value) {
     if (value != null) {
       query.append(name).append('=').append(encode(value)).append('&');
     }

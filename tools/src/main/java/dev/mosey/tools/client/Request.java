@@ -13,16 +13,16 @@ import java.util.Map;
  * @param target the absolute path and query
  * @param headers headers in addition to the standard ones
  * @param body the body, or null
- * @param list a file to send after the body, followed by a closing brace; or null
- * @param patience time added to the normal response timeout
+ * @param trailingFile a file to send after the body, followed by a closing brace; or null
+ * @param extraTimeout time added to the normal response timeout
  */
 public record Request(
     String method,
     String target,
     Map<String, String> headers,
     byte[] body,
-    Path list,
-    Duration patience) {
+    Path trailingFile,
+    Duration extraTimeout) {
   private static final String PREFIX = "/mosey/v1";
 
   /** Creates a GET request for a path under {@code /mosey/v1}. */
@@ -31,12 +31,12 @@ public record Request(
   }
 
   /** Creates a GET request for an absolute path, such as a Pekko Management route. */
-  public static Request at(String target) {
+  public static Request getAbsolute(String target) {
     return new Request("GET", target, Map.of(), null, null, Duration.ZERO);
   }
 
   /** Creates a request with a JSON body for a path under {@code /mosey/v1}. */
-  public static Request send(String method, String path, Object json) {
+  public static Request json(String method, String path, Object json) {
     return new Request(
         method,
         PREFIX + path,
@@ -58,52 +58,53 @@ public record Request(
     return new Request("PUT", PREFIX + path, headers, null, null, Duration.ZERO);
   }
 
-  /** Returns a copy without body or headers, for {@link Client#send}. */
+  /** Returns a copy without body or headers, for {@link Client#openRequestStream}. */
   public Request streamed() {
-    return new Request(method, target, Map.of(), null, null, patience);
+    return new Request(method, target, Map.of(), null, null, extraTimeout);
   }
 
   /** Returns a HEAD request for the same target. */
   public Request head() {
-    return new Request("HEAD", target, headers, null, null, patience);
+    return new Request("HEAD", target, headers, null, null, extraTimeout);
   }
 
   /** Returns a copy with an additional header. */
   public Request with(String name, String value) {
-    Map<String, String> more = new LinkedHashMap<>(headers);
-    more.put(name, value);
-    return new Request(method, target, more, body, list, patience);
+    Map<String, String> newHeaders = new LinkedHashMap<>(headers);
+    newHeaders.put(name, value);
+    return new Request(method, target, newHeaders, body, trailingFile, extraTimeout);
   }
 
   /** Returns a copy whose JSON body has an additional member, streamed from a JSON file. */
   public Request with(String member, Path value) {
-    String open = new String(body, StandardCharsets.UTF_8).replaceFirst("}$", "");
-    String comma = open.length() == 1 ? "" : ",";
-    byte[] begin = (open + comma + '"' + member + "\":").getBytes(StandardCharsets.UTF_8);
-    return new Request(method, target, headers, begin, value, patience);
+    String unclosedJson = new String(body, StandardCharsets.UTF_8).replaceFirst("}$", "");
+    String comma = unclosedJson.length() == 1 ? "" : ",";
+    byte[] bodyPrefix =
+        (unclosedJson + comma + '"' + member + "\":").getBytes(StandardCharsets.UTF_8);
+    return new Request(method, target, headers, bodyPrefix, value, extraTimeout);
   }
 
   /** Returns a copy that allows extra time for the response. */
-  public Request patient(Duration more) {
-    return new Request(method, target, headers, body, list, more);
+  public Request withExtraTimeout(Duration timeout) {
+    return new Request(method, target, headers, body, trailingFile, timeout);
   }
 
   /** Returns a copy with an additional query parameter. */
-  Request withQuery(String pair) {
-    String longer = target + (target.indexOf('?') < 0 ? "?" : "&") + pair;
-    return new Request(method, longer, headers, body, list, patience);
+  Request withQuery(String parameter) {
+    String newTarget = target + (target.indexOf('?') < 0 ? "?" : "&") + parameter;
+    return new Request(method, newTarget, headers, body, trailingFile, extraTimeout);
   }
 
-  boolean isQuestion() {
+  boolean isReadOnly() {
     return method.equals("GET") || method.equals("HEAD");
   }
 
   /** True if the receiving node can deduplicate the request by its key. */
-  boolean isKeyed() {
+  boolean hasIdempotencyKey() {
     return headers.containsKey("Idempotency-Key");
   }
 
-  boolean repeatable() {
-    return isQuestion() || method.equals("PUT");
+  boolean isIdempotent() {
+    return isReadOnly() || method.equals("PUT");
   }
 }

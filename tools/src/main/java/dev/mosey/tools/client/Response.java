@@ -9,17 +9,17 @@ import java.util.Map;
 /**
  * An HTTP response from a node.
  *
- * @param from the node that responded
+ * @param endpoint the node that responded
  * @param status the HTTP status code
  * @param headers the headers, keyed by lower-case name
  * @param body the raw body
  */
-public record Response(Endpoint from, int status, Map<String, String> headers, byte[] body) {
-  private static final int ERROR = 400;
+public record Response(Endpoint endpoint, int status, Map<String, String> headers, byte[] body) {
+  private static final int FIRST_ERROR_STATUS = 400;
 
   /** True if the status is below 400. */
-  public boolean ok() {
-    return status < ERROR;
+  public boolean isOk() {
+    return status < FIRST_ERROR_STATUS;
   }
 
   /** Returns the header with this lower-case name, or null. */
@@ -28,12 +28,12 @@ public record Response(Endpoint from, int status, Map<String, String> headers, b
   }
 
   /** Returns a numeric header, or the default if it is missing or invalid. */
-  public long number(String name, long absent) {
+  public long longHeader(String name, long defaultValue) {
     try {
       String text = headers.get(name);
-      return text == null ? absent : Long.parseLong(text.trim());
-    } catch (NumberFormatException notANumber) {
-      return absent;
+      return text == null ? defaultValue : Long.parseLong(text.trim());
+    } catch (NumberFormatException e) {
+      return defaultValue;
     }
   }
 
@@ -43,7 +43,7 @@ public record Response(Endpoint from, int status, Map<String, String> headers, b
    * @throws Failure if the node returned an error
    */
   public JsonValue json() {
-    return orFail().parsed();
+    return orFail().parseBody();
   }
 
   /**
@@ -52,40 +52,40 @@ public record Response(Endpoint from, int status, Map<String, String> headers, b
    * @throws Failure if the node returned an error
    */
   public Response orFail() {
-    if (ok()) {
+    if (isOk()) {
       return this;
     }
     throw failure();
   }
 
   /** True if the request failed because the job's home is unreachable. */
-  public boolean isAway() {
-    return !ok() && failure().code().equals("away");
+  public boolean isHomeUnreachable() {
+    return !isOk() && failure().code().equals("away");
   }
 
   /** Converts an error response to an exception. */
   public Failure failure() {
     JsonValue problem;
     try {
-      problem = parsed();
-    } catch (Failure notOurs) {
+      problem = parseBody();
+    } catch (Failure e) {
       return Failure.refused(
-          "unexpected response from " + from + " (HTTP " + status + ")",
+          "unexpected response from " + endpoint + " (HTTP " + status + ")",
           "check that the address belongs to a Mosey node");
     }
     return new Failure(
         Failure.REFUSED,
         problem.text("code", "error"),
-        problem.text("title", from + " returned HTTP " + status),
+        problem.text("title", endpoint + " returned HTTP " + status),
         problem.text("hint"));
   }
 
-  private JsonValue parsed() {
+  private JsonValue parseBody() {
     try {
       return JsonText.parse(new String(body, StandardCharsets.UTF_8));
-    } catch (IllegalArgumentException malformed) {
+    } catch (IllegalArgumentException e) {
       throw Failure.refused(
-          "unexpected response from " + from + ": not valid JSON",
+          "unexpected response from " + endpoint + ": not valid JSON",
           "check that the address belongs to a Mosey node");
     }
   }

@@ -19,12 +19,12 @@ import java.util.Map;
  * updated by the node's own parser, in a helper process ({@code libexec/configure}).
  */
 public final class Configuration {
-  private final CommandContext run;
-  private final JsonValue answer;
+  private final CommandContext context;
+  private final JsonValue response;
 
-  private Configuration(CommandContext run, JsonValue answer) {
-    this.run = run;
-    this.answer = answer;
+  private Configuration(CommandContext context, JsonValue response) {
+    this.context = context;
+    this.response = response;
   }
 
   /**
@@ -34,8 +34,8 @@ public final class Configuration {
    * @param keys the settings to look up
    * @throws Failure if the file is invalid; all errors are reported
    */
-  public static Configuration read(CommandContext run, Path file, List<String> keys) {
-    return ask(run, file, new JsonValue.Members().put("get", keys));
+  public static Configuration read(CommandContext context, Path file, List<String> keys) {
+    return execute(context, file, new JsonValue.Members().put("get", keys));
   }
 
   /**
@@ -46,121 +46,125 @@ public final class Configuration {
    * @throws Failure if the result would be invalid; all errors are reported and the file is
    *     unchanged
    */
-  public static Configuration change(CommandContext run, Path file, Map<String, Object> values) {
-    JsonValue.Members set = new JsonValue.Members();
-    values.forEach(set::put);
-    return ask(run, file, new JsonValue.Members().put("set", set));
+  public static Configuration update(
+      CommandContext context, Path file, Map<String, Object> values) {
+    JsonValue.Members updates = new JsonValue.Members();
+    values.forEach(updates::put);
+    return execute(context, file, new JsonValue.Members().put("set", updates));
   }
 
-  private static Configuration ask(CommandContext run, Path file, JsonValue.Members question) {
+  private static Configuration execute(
+      CommandContext context, Path file, JsonValue.Members request) {
     if (file != null) {
-      question.put("file", file.toString());
+      request.put("file", file.toString());
     }
-    question.put("key_dir", run.keys().directory().path().toString());
-    Configuration read = new Configuration(run, answer(run, question.toString()));
-    for (JsonValue warning : read.answer.get("warnings").items()) {
-      read.say("warning: " + warning.text("what"), warning.text("hint"));
+    request.put("key_dir", context.keys().directory().path().toString());
+    Configuration configuration =
+        new Configuration(context, runHelper(context, request.toString()));
+    for (JsonValue warning : configuration.response.get("warnings").items()) {
+      configuration.printWithHint("warning: " + warning.text("what"), warning.text("hint"));
     }
-    List<Failure> faults = new ArrayList<>();
-    for (JsonValue fault : read.answer.get("faults").items()) {
-      faults.add(Failure.refused(fault.text("what"), fault.text("hint")));
+    List<Failure> errors = new ArrayList<>();
+    for (JsonValue error : configuration.response.get("faults").items()) {
+      errors.add(Failure.refused(error.text("what"), error.text("hint")));
     }
-    throwAll(run, faults);
-    return read;
+    throwAll(context, errors);
+    return configuration;
   }
 
   /**
    * Prints all errors but the last, and throws the last. In JSON mode, throws one combined error.
    * Does nothing if the list is empty.
    */
-  static void throwAll(CommandContext run, List<Failure> faults) {
-    if (faults.isEmpty()) {
+  static void throwAll(CommandContext context, List<Failure> errors) {
+    if (errors.isEmpty()) {
       return;
     }
-    Failure last = faults.getLast();
-    if (run.mode() == OutputFormat.JSON && faults.size() > 1) {
-      String all = String.join("; ", faults.stream().map(Failure::getMessage).toList());
-      throw new Failure(last.exit(), last.code(), all, last.hint());
+    Failure lastError = errors.getLast();
+    if (context.format() == OutputFormat.JSON && errors.size() > 1) {
+      String combinedMessage = String.join("; ", errors.stream().map(Failure::getMessage).toList());
+      throw new Failure(lastError.exit(), lastError.code(), combinedMessage, lastError.hint());
     }
-    for (Failure fault : faults.subList(0, faults.size() - 1)) {
-      run.note(fault.getMessage());
-      if (fault.hint() != null) {
-        run.caller().err().println("hint: " + fault.hint());
+    for (Failure error : errors.subList(0, errors.size() - 1)) {
+      context.printNote(error.getMessage());
+      if (error.hint() != null) {
+        context.caller().err().println("hint: " + error.hint());
       }
     }
-    throw last;
+    throw lastError;
   }
 
-  private void say(String what, String hint) {
-    run.note(what);
+  private void printWithHint(String message, String hint) {
+    context.printNote(message);
     if (hint != null) {
-      run.caller().err().println("hint: " + hint);
+      context.caller().err().println("hint: " + hint);
     }
   }
 
-  private static JsonValue answer(CommandContext run, String question) {
-    ProcessBuilder builder = new ProcessBuilder(program(run).toString());
+  private static JsonValue runHelper(CommandContext context, String request) {
+    ProcessBuilder builder = new ProcessBuilder(findHelper(context).toString());
     builder.environment().clear();
-    builder.environment().putAll(run.caller().environment());
-    builder.directory(run.caller().directory().toFile());
+    builder.environment().putAll(context.caller().environment());
+    builder.directory(context.caller().directory().toFile());
     try {
       Process process = builder.start();
       try (OutputStream in = process.getOutputStream()) {
-        in.write(question.getBytes(StandardCharsets.UTF_8));
+        in.write(request.getBytes(StandardCharsets.UTF_8));
       }
       String out = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
       String err = new String(process.getErrorStream().readAllBytes(), StandardCharsets.UTF_8);
       if (process.waitFor() == 0) {
         return JsonText.parse(out.strip());
       }
-      String said = err.lines().findFirst().orElse("the helper program failed without a message");
-      throw Failure.refused("cannot read the configuration: " + said, null);
-    } catch (IOException | IllegalArgumentException failed) {
-      throw Failure.refused("cannot read the configuration: " + failed.getMessage(), null);
-    } catch (InterruptedException interrupted) {
+      String errorLine =
+          err.lines().findFirst().orElse("the helper program failed without a message");
+      throw Failure.refused("cannot read the configuration: " + errorLine, null);
+    } catch (IOException | IllegalArgumentException e) {
+      throw Failure.refused("cannot read the configuration: " + e.getMessage(), null);
+    } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw Failure.refused("interrupted", null);
     }
   }
 
-  private static Path program(CommandContext run) {
-    String named = run.caller().variable("MOSEY_CONFIGURE");
+  private static Path findHelper(CommandContext context) {
+    String override = context.caller().variable("MOSEY_CONFIGURE");
     String home = System.getProperty("mosey.home");
-    Path found =
-        named != null
-            ? Path.of(named)
+    Path helper =
+        override != null
+            ? Path.of(override)
             : home != null ? Path.of(home, "libexec", "configure") : null;
-    if (found == null || !Files.isExecutable(found)) {
+    if (helper == null || !Files.isExecutable(helper)) {
       throw Failure.refused(
           "cannot find the configuration helper"
-              + (found == null ? " (libexec/configure)" : " at " + found),
+              + (helper == null ? " (libexec/configure)" : " at " + helper),
           "set MOSEY_CONFIGURE to the path of libexec/configure");
     }
-    return found;
+    return helper;
   }
 
   /** Returns the path of the file. */
   public String file() {
-    return answer.text("file");
+    return response.text("file");
   }
 
   public boolean exists() {
-    return answer.isTrue("exists");
+    return response.isTrue("exists");
   }
 
   /** True if the update changed the file's content. */
-  public boolean changed() {
-    return answer.isTrue("changed");
+  public boolean wasChanged() {
+    return response.isTrue("changed");
   }
 
   /** True if the file sets this key explicitly. */
-  public boolean sets(String key) {
-    return value(key).isTrue("set");
+  public boolean isSet(String key) {
+    return entry(key).isTrue("set");
   }
 
   /** Returns a value as text. Lists are comma-separated. */
   public String text(String key) {
-    JsonValue value = value(key).get("value");
+    JsonValue value = entry(key).get("value");
     if (value instanceof JsonValue.Items) {
       return String.join(",", texts(key));
     }
@@ -169,7 +173,7 @@ public final class Configuration {
 
   /** Returns a value as a list. */
   public List<String> texts(String key) {
-    JsonValue value = value(key).get("value");
+    JsonValue value = entry(key).get("value");
     if (value instanceof JsonValue.Items) {
       return value.items().stream().map(JsonValue::asText).toList();
     }
@@ -177,12 +181,12 @@ public final class Configuration {
   }
 
   /** Returns the name of the environment variable that overrides the file, or null. */
-  public String variable(String key) {
-    return value(key).text("variable");
+  public String overridingVariable(String key) {
+    return entry(key).text("variable");
   }
 
   /** Returns the helper's entry for a key: the value and its source. */
-  JsonValue value(String key) {
-    return answer.get("values").get(key);
+  JsonValue entry(String key) {
+    return response.get("values").get(key);
   }
 }

@@ -13,90 +13,101 @@ import java.util.Map;
  * Updates the configuration file and prints the result for {@code mosconf}.
  *
  * @param file the file, or null for the default
- * @param imported the result of importing MOSIX files
+ * @param importResult the result of importing MOSIX files
  */
-record ConfigurationWriter(CommandContext run, Path file, ImportResult imported) {
+record ConfigurationWriter(CommandContext context, Path file, ImportResult importResult) {
   /** Prints the current settings without changing them. */
-  int show(Configuration read) {
+  int show(Configuration configuration) {
     List<String> keys = Mosconf.SETTINGS.stream().map(Mosconf.Setting::key).toList();
-    switch (run.mode()) {
-      case JSON -> run.json(json(read, keys));
-      case QUIET -> run.out().println(read.file());
+    switch (context.format()) {
+      case JSON -> context.printJson(json(configuration, keys));
+      case QUIET -> context.out().println(configuration.file());
       case TABLE, WIDE -> {
         Table table = new Table().column("SETTING").column("VALUE").column("FROM");
         for (String key : keys) {
-          String from = read.sets(key) ? "file" : "default";
-          String variable = read.variable(key);
-          String text = read.text(key);
-          table.row(List.of(key, text.isEmpty() ? "-" : text, variable == null ? from : variable));
+          String source = configuration.isSet(key) ? "file" : "default";
+          String variable = configuration.overridingVariable(key);
+          String text = configuration.text(key);
+          table.row(
+              List.of(key, text.isEmpty() ? "-" : text, variable == null ? source : variable));
         }
-        run.table(table);
-        run.note(read.file() + (read.exists() ? "" : " does not exist yet"));
+        context.printTable(table);
+        context.printNote(
+            configuration.file() + (configuration.exists() ? "" : " does not exist yet"));
       }
     }
     return 0;
   }
 
   /** Reports that there was nothing to set. */
-  int nothing(Configuration read) {
-    if (run.mode().forPeople()) {
-      remarks();
-      run.note("nothing to set: " + read.file() + " is unchanged");
+  int reportUnchanged(Configuration configuration) {
+    if (context.format().isHumanReadable()) {
+      printImportNotes();
+      context.printNote("nothing to set: " + configuration.file() + " is unchanged");
     } else {
-      print(read, List.of());
+      print(configuration, List.of());
     }
     return 0;
   }
 
   /** Writes the values and prints the result. */
   int write(Map<String, Object> values) {
-    Configuration written = Configuration.change(run, file, values);
-    print(written, new ArrayList<>(values.keySet()));
+    Configuration configuration = Configuration.update(context, file, values);
+    print(configuration, new ArrayList<>(values.keySet()));
     return 0;
   }
 
-  private void print(Configuration written, List<String> keys) {
-    List<String> running = new ArrayList<>();
-    run.keys().running().stream().filter(RunNote::alive).forEach(n -> running.add(n.name()));
-    switch (run.mode()) {
+  private void print(Configuration configuration, List<String> keys) {
+    List<String> runningNodes = new ArrayList<>();
+    context.keys().runningNodes().stream()
+        .filter(RunNote::alive)
+        .forEach(node -> runningNodes.add(node.name()));
+    switch (context.format()) {
       case JSON ->
-          run.json(
-              json(written, keys)
-                  .put("changed", written.changed())
-                  .put("running", running)
-                  .put("taken", imported.taken())
-                  .put("left_out", imported.leftOut()));
-      case QUIET -> run.out().println(written.file());
+          context.printJson(
+              json(configuration, keys)
+                  .put("changed", configuration.wasChanged())
+                  .put("running", runningNodes)
+                  .put("taken", importResult.importedNotes())
+                  .put("left_out", importResult.ignoredNotes()));
+      case QUIET -> context.out().println(configuration.file());
       case TABLE, WIDE -> {
-        remarks();
+        printImportNotes();
         for (String key : keys) {
-          run.out().println(key + " = " + (written.text(key).isEmpty() ? "-" : written.text(key)));
-          if (written.variable(key) != null) {
-            run.note(written.variable(key) + " is set and overrides " + key);
+          context
+              .out()
+              .println(
+                  key
+                      + " = "
+                      + (configuration.text(key).isEmpty() ? "-" : configuration.text(key)));
+          if (configuration.overridingVariable(key) != null) {
+            context.printNote(
+                configuration.overridingVariable(key) + " is set and overrides " + key);
           }
         }
-        run.note(
-            written.changed()
-                ? "wrote " + written.file()
-                : written.file() + " already has these values");
-        if (!running.isEmpty()) {
-          run.note("run 'mosixd restart' to apply the settings to " + String.join(", ", running));
+        context.printNote(
+            configuration.wasChanged()
+                ? "wrote " + configuration.file()
+                : configuration.file() + " already has these values");
+        if (!runningNodes.isEmpty()) {
+          context.printNote(
+              "run 'mosixd restart' to apply the settings to " + String.join(", ", runningNodes));
         }
       }
     }
   }
 
-  private void remarks() {
-    imported.taken().forEach(run::note);
-    imported.leftOut().forEach(each -> run.note("ignored: " + each));
+  private void printImportNotes() {
+    importResult.importedNotes().forEach(context::printNote);
+    importResult.ignoredNotes().forEach(note -> context.printNote("ignored: " + note));
   }
 
-  private static JsonValue.Members json(Configuration read, List<String> keys) {
+  private static JsonValue.Members json(Configuration configuration, List<String> keys) {
     JsonValue.Members values = new JsonValue.Members();
-    keys.forEach(key -> values.put(key, read.value(key).get("value")));
+    keys.forEach(key -> values.put(key, configuration.entry(key).get("value")));
     return new JsonValue.Members()
-        .put("file", read.file())
-        .put("exists", read.exists())
+        .put("file", configuration.file())
+        .put("exists", configuration.exists())
         .put("values", values);
   }
 }

@@ -15,18 +15,18 @@ import java.util.function.BiConsumer;
  */
 final class ImportResult {
   private final Map<String, Object> values = new LinkedHashMap<>();
-  private final List<String> taken = new ArrayList<>();
-  private final List<String> leftOut = new ArrayList<>();
-  private final List<Failure> faults = new ArrayList<>();
+  private final List<String> importedNotes = new ArrayList<>();
+  private final List<String> ignoredNotes = new ArrayList<>();
+  private final List<Failure> errors = new ArrayList<>();
 
   /** Reads a file with the given parser and merges its results. */
-  void take(CommandContext run, String file, BiConsumer<MosixFile, List<String>> how) {
-    MosixFile read = new MosixFile(file, Runtime.getRuntime().availableProcessors());
-    how.accept(read, new FileArgument(run.caller(), file).lines());
-    values.putAll(read.values());
-    taken.addAll(read.taken());
-    leftOut.addAll(read.leftOut());
-    faults.addAll(read.faults());
+  void importFile(CommandContext context, String file, BiConsumer<MosixFile, List<String>> parser) {
+    MosixFile mosixFile = new MosixFile(file, Runtime.getRuntime().availableProcessors());
+    parser.accept(mosixFile, new FileArgument(context.caller(), file).readLines());
+    values.putAll(mosixFile.values());
+    importedNotes.addAll(mosixFile.importedNotes());
+    ignoredNotes.addAll(mosixFile.ignoredNotes());
+    errors.addAll(mosixFile.errors());
   }
 
   /** Returns the mutable map of settings by key. Later entries override earlier ones. */
@@ -35,16 +35,16 @@ final class ImportResult {
   }
 
   /** Returns a message for each imported entry. */
-  List<String> taken() {
-    return taken;
+  List<String> importedNotes() {
+    return importedNotes;
   }
 
   /** Returns a message with the reason for each ignored entry. */
-  List<String> leftOut() {
-    return leftOut;
+  List<String> ignoredNotes() {
+    return ignoredNotes;
   }
 
-  List<Failure> faults() {
-    return faults;
+  List<Failure> errors() {
+    return errors;
   }
 }

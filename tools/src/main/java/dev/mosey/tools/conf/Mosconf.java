@@ -115,24 +115,24 @@ public final class Mosconf {
    *
    * @param key the configuration key
    * @param option the equivalent command-line option
-   * @param list whether the setting takes multiple values
+   * @param isList whether the setting takes multiple values
    */
-  record Setting(String key, Option option, boolean list) {
+  record Setting(String key, Option option, boolean isList) {
     /** Converts user input to the setting's value. For a list, {@code -} means empty. */
-    Object value(List<String> typed, CommandContext run) {
-      if (list) {
-        List<String> all = new ArrayList<>();
-        typed.forEach(
-            each ->
-                List.of(each.split("[,\\s]+")).stream()
-                    .filter(word -> !word.isEmpty() && !word.equals("-"))
-                    .forEach(all::add));
-        return all;
+    Object parseValue(List<String> inputs, CommandContext context) {
+      if (isList) {
+        List<String> items = new ArrayList<>();
+        inputs.forEach(
+            input ->
+                List.of(input.split("[,\\s]+")).stream()
+                    .filter(item -> !item.isEmpty() && !item.equals("-"))
+                    .forEach(items::add));
+        return items;
       }
-      String text = typed.getLast().strip();
-      boolean relative = key.equals("mosd.data") && !text.equals("auto") && !text.startsWith("~");
+      String text = inputs.getLast().strip();
+      boolean isRelative = key.equals("mosd.data") && !text.equals("auto") && !text.startsWith("~");
       // The daemon has a different working directory, so the path must be absolute.
-      return relative ? run.caller().file(text).toString() : text;
+      return isRelative ? context.caller().resolveFile(text).toString() : text;
     }
   }
 
@@ -170,57 +170,64 @@ public final class Mosconf {
         .does(Mosconf::run);
   }
 
-  private static int run(CommandContext run) {
-    String named = run.in().text(FILE);
-    Path file = named == null ? null : run.caller().file(named);
+  private static int run(CommandContext context) {
+    String fileName = context.arguments().text(FILE);
+    Path file = fileName == null ? null : context.caller().resolveFile(fileName);
     List<String> keys = new ArrayList<>(SETTINGS.stream().map(Setting::key).toList());
-    ImportResult imported = new ImportResult();
-    Map<String, Object> values = imported.values();
-    if (run.in().has(QUEUE)) {
-      imported.take(run, run.in().text(QUEUE), MosixFile::queue);
+    ImportResult importResult = new ImportResult();
+    Map<String, Object> values = importResult.values();
+    if (context.arguments().has(QUEUE)) {
+      importResult.importFile(context, context.arguments().text(QUEUE), MosixFile::parseQueueConf);
     }
-    if (run.in().has(FREEZE)) {
-      imported.take(run, run.in().text(FREEZE), MosixFile::freeze);
+    if (context.arguments().has(FREEZE)) {
+      importResult.importFile(
+          context, context.arguments().text(FREEZE), MosixFile::parseFreezeConf);
     }
-    Configuration.throwAll(run, imported.faults());
-    Map<String, Object> typed = typed(run);
-    values.putAll(typed);
-    boolean any = !typed.isEmpty() || run.in().has(QUEUE) || run.in().has(FREEZE);
-    ConfigurationWriter result = new ConfigurationWriter(run, file, imported);
-    if (!any && run.caller().terminal().in()) {
-      Configuration before = Configuration.read(run, file, keys);
-      return new Prompter(run, before, result).hold();
+    Configuration.throwAll(context, importResult.errors());
+    Map<String, Object> optionValues = parseOptions(context);
+    values.putAll(optionValues);
+    boolean hasUpdates =
+        !optionValues.isEmpty()
+            || context.arguments().has(QUEUE)
+            || context.arguments().has(FREEZE);
+    ConfigurationWriter writer = new ConfigurationWriter(context, file, importResult);
+    if (!hasUpdates && context.caller().terminal().in()) {
+      Configuration currentConfig = Configuration.read(context, file, keys);
+      return new Prompter(context, currentConfig, writer).runDialog();
     }
-    if (!any) {
-      return result.show(Configuration.read(run, file, keys));
+    if (!hasUpdates) {
+      return writer.show(Configuration.read(context, file, keys));
     }
     if (values.isEmpty()) {
-      return result.nothing(Configuration.read(run, file, List.of()));
+      return writer.reportUnchanged(Configuration.read(context, file, List.of()));
     }
-    return result.write(values);
+    return writer.write(values);
   }
 
-  private static Map<String, Object> typed(CommandContext run) {
+  private static Map<String, Object> parseOptions(CommandContext context) {
     Map<String, Object> values = new LinkedHashMap<>();
     for (Setting setting : SETTINGS) {
-      if (run.in().has(setting.option())) {
-        values.put(setting.key(), setting.value(run.in().all(setting.option()), run));
+      if (context.arguments().has(setting.option())) {
+        values.put(
+            setting.key(), setting.parseValue(context.arguments().all(setting.option()), context));
       }
     }
-    for (String each : run.in().all(SET)) {
-      int equals = each.indexOf('=');
-      if (equals < 1 || !each.substring(0, equals).matches("[a-z][a-z0-9-]*(\\.[a-z0-9-]+)*")) {
-        Path all = Path.of(System.getProperty("mosey.home", ""), "conf", "reference.conf");
+    for (String assignment : context.arguments().all(SET)) {
+      int equalsIndex = assignment.indexOf('=');
+      if (equalsIndex < 1
+          || !assignment.substring(0, equalsIndex).matches("[a-z][a-z0-9-]*(\\.[a-z0-9-]+)*")) {
+        Path referenceFile =
+            Path.of(System.getProperty("mosey.home", ""), "conf", "reference.conf");
         throw Failure.usage(
-            "invalid value '" + each + "' for --set: expected KEY=VALUE",
-            "see " + all + " for all settings");
+            "invalid value '" + assignment + "' for --set: expected KEY=VALUE",
+            "see " + referenceFile + " for all settings");
       }
-      String key = each.substring(0, equals);
-      String whole = key.startsWith("mosd.") ? key : "mosd." + key;
-      if (values.containsKey(whole)) {
-        throw Failure.usage(whole + " was given more than once", null);
+      String key = assignment.substring(0, equalsIndex);
+      String fullKey = key.startsWith("mosd.") ? key : "mosd." + key;
+      if (values.containsKey(fullKey)) {
+        throw Failure.usage(fullKey + " was given more than once", null);
       }
-      values.put(whole, each.substring(equals + 1));
+      values.put(fullKey, assignment.substring(equalsIndex + 1));
     }
     return values;
   }

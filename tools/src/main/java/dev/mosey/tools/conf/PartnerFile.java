@@ -14,29 +14,29 @@ import java.util.regex.Pattern;
  */
 final class PartnerFile {
   private static final Pattern NAME = Pattern.compile("[a-z0-9][a-z0-9_-]*");
-  private static final Pattern NUMBERED = Pattern.compile("(.*?)(\\d{1,9})");
+  private static final Pattern NUMBERED_NAME = Pattern.compile("(.*?)(\\d{1,9})");
   private static final Pattern ADDRESS = Pattern.compile("[0-9.]+|.*:.*");
   private static final Pattern NUMBER = Pattern.compile("\\d{1,6}");
   private static final Pattern FLAG = Pattern.compile("[01]");
   private static final String HINT =
       "fix the file, or define the cluster with 'setcl NAME --nodes LIST'";
-  private static final int RULE_FIELDS_LEAST = 3;
-  private static final int RULE_FIELDS_MOST = 4;
-  private static final int HOST_FIELDS_MOST = 5;
-  private static final int PARTICIPATE = 3;
+  private static final int RULE_FIELDS_MIN = 3;
+  private static final int RULE_FIELDS_MAX = 4;
+  private static final int HOST_FIELDS_MAX = 5;
+  private static final int PARTICIPATE_INDEX = 3;
 
-  private final String name;
+  private final String fileName;
   private final List<String> nodes = new ArrayList<>();
   private final List<String> notes = new ArrayList<>();
-  private final List<Failure> faults = new ArrayList<>();
+  private final List<Failure> errors = new ArrayList<>();
   private Integer priority;
-  private boolean go;
-  private boolean come;
-  private int line;
+  private boolean allowsOutgoing;
+  private boolean allowsIncoming;
+  private int lineNumber;
 
   /** Creates a parser. The file name is used only in messages. */
-  PartnerFile(String name) {
-    this.name = name;
+  PartnerFile(String fileName) {
+    this.fileName = fileName;
   }
 
   /** Returns a message for each ignored entry, with file name and line number. */
@@ -45,109 +45,111 @@ final class PartnerFile {
   }
 
   /** Returns the errors, each with file name and line number. */
-  List<Failure> faults() {
-    return faults;
+  List<Failure> errors() {
+    return errors;
   }
 
   /** Returns the body of the request that configures the partner cluster. */
-  JsonValue.Members wish() {
+  JsonValue.Members toRequestBody() {
     return new JsonValue.Members()
         .put("nodes", String.join(",", nodes))
         .put("priority", priority)
-        .put("may_go", go)
-        .put("may_come", come);
+        .put("may_go", allowsOutgoing)
+        .put("may_come", allowsIncoming);
   }
 
   PartnerFile read(List<String> lines) {
     if (lines.isEmpty()) {
-      faults.add(Failure.refused(name + " is empty", HINT));
+      errors.add(Failure.refused(fileName + " is empty", HINT));
     }
-    for (String each : lines) {
-      line++;
-      String words = each.replaceFirst("#.*", "").strip();
-      if (line == 1 || words.isEmpty()) {
+    for (String rawLine : lines) {
+      lineNumber++;
+      String content = rawLine.replaceFirst("#.*", "").strip();
+      if (lineNumber == 1 || content.isEmpty()) {
         continue; // The first line is a free-text description.
       }
       if (priority == null) {
-        rule(words.split("\\s+"));
+        parseRuleLine(content.split("\\s+"));
       } else {
-        hosts(words.split("\\s+"));
+        parseHostLine(content.split("\\s+"));
       }
     }
-    if (priority == null && faults.isEmpty()) {
-      fault("missing second line: expected PRIORITY CANGO CANTAKE CANEXPAND");
-    } else if (nodes.isEmpty() && faults.isEmpty()) {
-      fault("the file lists no participating hosts");
+    if (priority == null && errors.isEmpty()) {
+      addError("missing second line: expected PRIORITY CANGO CANTAKE CANEXPAND");
+    } else if (nodes.isEmpty() && errors.isEmpty()) {
+      addError("the file lists no participating hosts");
     }
     return this;
   }
 
-  private void rule(String[] words) {
-    boolean right =
-        words.length >= RULE_FIELDS_LEAST
-            && words.length <= RULE_FIELDS_MOST
-            && NUMBER.matcher(words[0]).matches();
-    for (int i = 1; i < words.length; i++) {
-      right &= FLAG.matcher(words[i]).matches();
+  private void parseRuleLine(String[] fields) {
+    boolean isValid =
+        fields.length >= RULE_FIELDS_MIN
+            && fields.length <= RULE_FIELDS_MAX
+            && NUMBER.matcher(fields[0]).matches();
+    for (int i = 1; i < fields.length; i++) {
+      isValid &= FLAG.matcher(fields[i]).matches();
     }
-    priority = right ? Integer.valueOf(words[0]) : Integer.valueOf(0);
-    if (!right) {
-      fault("invalid line: expected PRIORITY CANGO CANTAKE CANEXPAND, e.g. '45 1 1 1'");
+    priority = isValid ? Integer.valueOf(fields[0]) : Integer.valueOf(0);
+    if (!isValid) {
+      addError("invalid line: expected PRIORITY CANGO CANTAKE CANEXPAND, e.g. '45 1 1 1'");
       return;
     }
-    go = words[1].equals("1");
-    come = words[2].equals("1");
-    if (words.length == RULE_FIELDS_MOST && words[RULE_FIELDS_MOST - 1].equals("1")) {
-      note(
+    allowsOutgoing = fields[1].equals("1");
+    allowsIncoming = fields[2].equals("1");
+    if (fields.length == RULE_FIELDS_MAX && fields[RULE_FIELDS_MAX - 1].equals("1")) {
+      addNote(
           "ignoring CANEXPAND: a task belongs to the cluster of its home node, wherever the task"
               + " ran before");
     }
   }
 
-  private void hosts(String[] words) {
-    boolean right =
-        words.length >= 2 && words.length <= HOST_FIELDS_MOST && NUMBER.matcher(words[1]).matches();
-    for (int i = 2; i < words.length; i++) {
-      right &= FLAG.matcher(words[i]).matches();
+  private void parseHostLine(String[] fields) {
+    boolean isValid =
+        fields.length >= 2
+            && fields.length <= HOST_FIELDS_MAX
+            && NUMBER.matcher(fields[1]).matches();
+    for (int i = 2; i < fields.length; i++) {
+      isValid &= FLAG.matcher(fields[i]).matches();
     }
-    if (!right || Integer.parseInt(words[1]) < 1) {
-      fault("invalid line: expected FIRST-HOST COUNT CORE PARTICIPATE PROXIMATE");
+    if (!isValid || Integer.parseInt(fields[1]) < 1) {
+      addError("invalid line: expected FIRST-HOST COUNT CORE PARTICIPATE PROXIMATE");
       return;
     }
-    if (words.length > PARTICIPATE && words[PARTICIPATE].equals("0")) {
-      note("ignoring " + words[0] + ": PARTICIPATE is 0");
+    if (fields.length > PARTICIPATE_INDEX && fields[PARTICIPATE_INDEX].equals("0")) {
+      addNote("ignoring " + fields[0] + ": PARTICIPATE is 0");
       return;
     }
-    if (ADDRESS.matcher(words[0]).matches()) {
-      fault("'" + words[0] + "' is an IP address: expected a node name");
+    if (ADDRESS.matcher(fields[0]).matches()) {
+      addError("'" + fields[0] + "' is an IP address: expected a node name");
       return;
     }
-    String first = words[0].toLowerCase(java.util.Locale.ROOT).replaceFirst("\\..*", "");
-    int count = Integer.parseInt(words[1]);
-    Matcher numbered = NUMBERED.matcher(first);
-    if (!NAME.matcher(first).matches()) {
-      fault("invalid node name '" + first + "'");
+    String firstHost = fields[0].toLowerCase(java.util.Locale.ROOT).replaceFirst("\\..*", "");
+    int count = Integer.parseInt(fields[1]);
+    Matcher matcher = NUMBERED_NAME.matcher(firstHost);
+    if (!NAME.matcher(firstHost).matches()) {
+      addError("invalid node name '" + firstHost + "'");
     } else if (count == 1) {
-      nodes.add(first);
-    } else if (numbered.matches()) {
-      String digits = Long.toString(Long.parseLong(numbered.group(2)) + count - 1);
-      String zeros = "0".repeat(Math.max(0, numbered.group(2).length() - digits.length()));
-      nodes.add(first + ".." + numbered.group(1) + zeros + digits);
+      nodes.add(firstHost);
+    } else if (matcher.matches()) {
+      String digits = Long.toString(Long.parseLong(matcher.group(2)) + count - 1);
+      String zeros = "0".repeat(Math.max(0, matcher.group(2).length() - digits.length()));
+      nodes.add(firstHost + ".." + matcher.group(1) + zeros + digits);
     } else {
-      fault(
+      addError(
           "cannot expand '"
-              + first
+              + firstHost
               + "' to "
               + count
               + " hosts: the name does not end in a number");
     }
   }
 
-  private void note(String what) {
-    notes.add(name + ":" + line + ": " + what);
+  private void addNote(String message) {
+    notes.add(fileName + ":" + lineNumber + ": " + message);
   }
 
-  private void fault(String what) {
-    faults.add(Failure.refused(name + ":" + line + ": " + what, HINT));
+  private void addError(String message) {
+    errors.add(Failure.refused(fileName + ":" + lineNumber + ": " + message, HINT));
   }
 }

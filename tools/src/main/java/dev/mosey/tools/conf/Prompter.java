@@ -18,20 +18,20 @@ import java.util.Map;
  * Nothing is written until the user confirms. Not thread-safe.
  */
 final class Prompter {
-  private final CommandContext run;
-  private final Configuration before;
-  private final ConfigurationWriter result;
-  private final PrintStream to;
-  private final BufferedReader from;
-  private final Map<String, Object> changed = new LinkedHashMap<>();
+  private final CommandContext context;
+  private final Configuration currentConfig;
+  private final ConfigurationWriter writer;
+  private final PrintStream promptStream;
+  private final BufferedReader reader;
+  private final Map<String, Object> changes = new LinkedHashMap<>();
 
-  Prompter(CommandContext run, Configuration before, ConfigurationWriter result) {
-    this.run = run;
-    this.before = before;
-    this.result = result;
-    this.to = run.caller().err();
-    this.from =
-        new BufferedReader(new InputStreamReader(run.caller().in(), StandardCharsets.UTF_8));
+  Prompter(CommandContext context, Configuration currentConfig, ConfigurationWriter writer) {
+    this.context = context;
+    this.currentConfig = currentConfig;
+    this.writer = writer;
+    this.promptStream = context.caller().err();
+    this.reader =
+        new BufferedReader(new InputStreamReader(context.caller().in(), StandardCharsets.UTF_8));
   }
 
   /**
@@ -39,80 +39,86 @@ final class Prompter {
    *
    * @throws Failure if the user cancels or the input ends; the file is then unchanged
    */
-  int hold() {
-    to.println("Editing the configuration of your nodes: " + before.file());
-    to.println("Enter keeps the value in brackets, - clears a list, Ctrl-C quits without saving.");
+  int runDialog() {
+    promptStream.println("Editing the configuration of your nodes: " + currentConfig.file());
+    promptStream.println(
+        "Enter keeps the value in brackets, - clears a list, Ctrl-C quits without saving.");
     while (true) {
-      Mosconf.SETTINGS.forEach(this::ask);
-      if (changed.isEmpty()) {
-        return result.nothing(before);
+      Mosconf.SETTINGS.forEach(this::promptFor);
+      if (changes.isEmpty()) {
+        return writer.reportUnchanged(currentConfig);
       }
-      to.println();
-      changed.forEach(
+      promptStream.println();
+      changes.forEach(
           (key, value) ->
-              to.println(key + ": " + shown(before.text(key)) + " -> " + shown(text(value))));
-      if (!agrees(answer("Save these changes? [Y/n] "))) {
+              promptStream.println(
+                  key
+                      + ": "
+                      + textOrNone(currentConfig.text(key))
+                      + " -> "
+                      + textOrNone(formatValue(value))));
+      if (!isYes(readAnswer("Save these changes? [Y/n] "))) {
         throw Failure.refused("cancelled: nothing was saved", null);
       }
       try {
-        return result.write(changed);
-      } catch (Failure wrong) {
+        return writer.write(changes);
+      } catch (Failure failure) {
         // The other errors have already been printed. The answers become the defaults of the next
         // round.
-        run.note(wrong.getMessage());
-        if (wrong.hint() != null) {
-          to.println("hint: " + wrong.hint());
+        context.printNote(failure.getMessage());
+        if (failure.hint() != null) {
+          promptStream.println("hint: " + failure.hint());
         }
-        to.println("\nNothing was saved. Please correct your answers.");
+        promptStream.println("\nNothing was saved. Please correct your answers.");
       }
     }
   }
 
-  private void ask(Setting setting) {
-    String was = before.text(setting.key());
-    Object given = changed.get(setting.key());
-    String now = given == null ? was : text(given);
+  private void promptFor(Setting setting) {
+    String savedValue = currentConfig.text(setting.key());
+    Object pendingValue = changes.get(setting.key());
+    String defaultValue = pendingValue == null ? savedValue : formatValue(pendingValue);
     String name = setting.option().name().substring(2);
-    to.println("\n" + setting.option().help());
-    String answer = answer(name + " [" + shown(now) + "] ").strip();
+    promptStream.println("\n" + setting.option().help());
+    String answer = readAnswer(name + " [" + textOrNone(defaultValue) + "] ").strip();
     if (answer.isEmpty()) {
       return;
     }
-    Object value = setting.value(List.of(answer), run);
-    if (text(value).equals(was)) {
-      changed.remove(setting.key());
+    Object value = setting.parseValue(List.of(answer), context);
+    if (formatValue(value).equals(savedValue)) {
+      changes.remove(setting.key());
     } else {
-      changed.put(setting.key(), value);
+      changes.put(setting.key(), value);
     }
   }
 
-  private String answer(String question) {
-    to.print(question);
-    to.flush();
+  private String readAnswer(String prompt) {
+    promptStream.print(prompt);
+    promptStream.flush();
     try {
-      String line = from.readLine();
+      String line = reader.readLine();
       if (line != null) {
         return line;
       }
     } catch (IOException closed) {
       // Treated like the end of input.
     }
-    to.println();
+    promptStream.println();
     throw Failure.refused("input ended before the last answer: nothing was saved", null);
   }
 
-  private static boolean agrees(String answer) {
+  private static boolean isYes(String answer) {
     String word = answer.strip().toLowerCase(Locale.ROOT);
     return word.isEmpty() || word.equals("y") || word.equals("yes");
   }
 
-  private static String text(Object value) {
+  private static String formatValue(Object value) {
     return value instanceof List<?> list
         ? String.join(",", list.stream().map(String::valueOf).toList())
         : String.valueOf(value);
   }
 
-  private static String shown(String text) {
+  private static String textOrNone(String text) {
     return text.isEmpty() ? "none" : text;
   }
 }

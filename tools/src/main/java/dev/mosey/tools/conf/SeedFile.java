@@ -17,37 +17,37 @@ import java.util.regex.Pattern;
  */
 final class SeedFile {
   /** A longer list only adds overhead, because one reachable seed is enough. */
-  static final int SEEDS_MOST = 1000;
+  static final int SEEDS_MAX = 1000;
 
   private static final Pattern HOST = Pattern.compile("[A-Za-z0-9_.-]+|\\[?[0-9A-Fa-f:.]+]?");
   private static final Pattern NUMBER = Pattern.compile("\\d{1,8}");
   private static final Pattern FLAGS = Pattern.compile("[op]+");
 
-  private final String name;
-  private final int port;
-  private final Names names;
+  private final String fileName;
+  private final int defaultPort;
+  private final HostResolver resolver;
   private final Set<String> seeds = new LinkedHashSet<>();
-  private final List<Failure> faults = new ArrayList<>();
+  private final List<Failure> errors = new ArrayList<>();
   private final List<String> notes = new ArrayList<>();
-  private int line;
+  private int lineNumber;
 
   @FunctionalInterface
-  interface Names {
+  interface HostResolver {
     /** Resolves a host name like {@link InetAddress#getByName}. */
-    InetAddress find(String host) throws UnknownHostException;
+    InetAddress resolve(String host) throws UnknownHostException;
   }
 
   /**
    * Creates a parser.
    *
-   * @param name the file name, for messages
-   * @param port the port for seeds that specify none
-   * @param names resolves the first host of a range
+   * @param fileName the file name, for messages
+   * @param defaultPort the port for seeds that specify none
+   * @param resolver resolves the first host of a range
    */
-  SeedFile(String name, int port, Names names) {
-    this.name = name;
-    this.port = port;
-    this.names = names;
+  SeedFile(String fileName, int defaultPort, HostResolver resolver) {
+    this.fileName = fileName;
+    this.defaultPort = defaultPort;
+    this.resolver = resolver;
   }
 
   /** Returns the distinct seeds in file order. */
@@ -56,8 +56,8 @@ final class SeedFile {
   }
 
   /** Returns the errors, each with its location. */
-  List<Failure> faults() {
-    return List.copyOf(faults);
+  List<Failure> errors() {
+    return List.copyOf(errors);
   }
 
   /** Returns a message for each ignored entry, with file name and line number. */
@@ -66,101 +66,106 @@ final class SeedFile {
   }
 
   void read(List<String> lines) {
-    for (String each : lines) {
-      line++;
-      String words = each.replaceFirst("#.*", "").strip();
-      if (!words.isEmpty()) {
-        read(words.split("\\s+"));
+    for (String rawLine : lines) {
+      lineNumber++;
+      String content = rawLine.replaceFirst("#.*", "").strip();
+      if (!content.isEmpty()) {
+        read(content.split("\\s+"));
       }
     }
-    if (seeds.isEmpty() && faults.isEmpty()) {
-      faults.add(
-          Failure.refused("no seeds found in " + name, "to clear the list, run 'setpe -off'"));
+    if (seeds.isEmpty() && errors.isEmpty()) {
+      errors.add(
+          Failure.refused("no seeds found in " + fileName, "to clear the list, run 'setpe -off'"));
     }
-    if (seeds.size() > SEEDS_MOST) {
-      faults.add(
+    if (seeds.size() > SEEDS_MAX) {
+      errors.add(
           Failure.refused(
-              name + " lists more than " + SEEDS_MOST + " hosts",
+              fileName + " lists more than " + SEEDS_MAX + " hosts",
               "list only a few stable nodes; the others are discovered through them"));
     }
   }
 
-  private void read(String[] words) {
-    boolean numbered = words.length == 3 && NUMBER.matcher(words[0]).matches();
-    if (words.length == 1) {
-      one(words[0]);
-    } else if (numbered && words[2].equalsIgnoreCase("ALIAS")) {
-      note("ignoring alias " + words[1] + ": a seed needs only one address");
-    } else if (numbered && NUMBER.matcher(words[2]).matches()) {
-      row(words[1], words[2]);
-    } else if (words.length <= 3 && NUMBER.matcher(words[1]).matches()) {
-      if (words.length == 3 && !flags(words[2])) {
-        fault("invalid MOSIX map flags '" + words[2] + "': expected o, p or both", null);
+  private void read(String[] fields) {
+    boolean hasNodeNumber = fields.length == 3 && NUMBER.matcher(fields[0]).matches();
+    if (fields.length == 1) {
+      addSeed(fields[0]);
+    } else if (hasNodeNumber && fields[2].equalsIgnoreCase("ALIAS")) {
+      addNote("ignoring alias " + fields[1] + ": a seed needs only one address");
+    } else if (hasNodeNumber && NUMBER.matcher(fields[2]).matches()) {
+      addRange(fields[1], fields[2]);
+    } else if (fields.length <= 3 && NUMBER.matcher(fields[1]).matches()) {
+      if (fields.length == 3 && !checkFlags(fields[2])) {
+        addError("invalid MOSIX map flags '" + fields[2] + "': expected o, p or both", null);
       } else {
-        row(words[0], words[1]);
+        addRange(fields[0], fields[1]);
       }
     } else {
-      fault(
+      addError(
           "line is neither a seed nor a MOSIX map entry",
           "write HOST:PORT or FIRST-HOST COUNT on each line");
     }
   }
 
-  private boolean flags(String flags) {
+  private boolean checkFlags(String flags) {
     if (!FLAGS.matcher(flags).matches()) {
       return false;
     }
     if (flags.contains("o")) {
-      note(
+      addNote(
           "ignoring flag o (only for programs started with -G): define partner clusters with setcl"
               + " instead");
     }
     if (flags.contains("p")) {
-      note("ignoring flag p (nearby host, no compression): Mosey measures the cost of migration");
+      addNote(
+          "ignoring flag p (nearby host, no compression): Mosey measures the cost of migration");
     }
     return true;
   }
 
-  private void one(String text) {
+  private void addSeed(String text) {
     try {
-      seeds.add(seed(text, port));
-    } catch (Failure malformed) {
-      fault(malformed.getMessage(), malformed.hint());
+      seeds.add(parseSeed(text, defaultPort));
+    } catch (Failure e) {
+      addError(e.getMessage(), e.hint());
     }
   }
 
-  private void row(String first, String count) {
-    int hosts = Integer.parseInt(count);
-    if (!HOST.matcher(first).matches()) {
-      fault("invalid host name or address '" + first + "'", null);
-    } else if (hosts < 1 || hosts > SEEDS_MOST) {
-      fault(
-          "invalid host count " + count + ": expected 1 to " + SEEDS_MOST,
+  private void addRange(String firstHost, String count) {
+    int hostCount = Integer.parseInt(count);
+    if (!HOST.matcher(firstHost).matches()) {
+      addError("invalid host name or address '" + firstHost + "'", null);
+    } else if (hostCount < 1 || hostCount > SEEDS_MAX) {
+      addError(
+          "invalid host count " + count + ": expected 1 to " + SEEDS_MAX,
           "list only a few stable nodes; the others are discovered through them");
-    } else if (hosts == 1) {
-      seeds.add(address(first));
+    } else if (hostCount == 1) {
+      seeds.add(withDefaultPort(firstHost));
     } else {
       try {
-        byte[] address = names.find(first).getAddress();
-        for (int i = 0; i < hosts; i++) {
-          seeds.add(address(InetAddress.getByAddress(address).getHostAddress()));
-          if (!next(address) && i + 1 < hosts) {
-            fault(
-                "a range of " + count + " hosts from " + first + " runs past the last IP address",
+        byte[] address = resolver.resolve(firstHost).getAddress();
+        for (int i = 0; i < hostCount; i++) {
+          seeds.add(withDefaultPort(InetAddress.getByAddress(address).getHostAddress()));
+          if (!increment(address) && i + 1 < hostCount) {
+            addError(
+                "a range of "
+                    + count
+                    + " hosts from "
+                    + firstHost
+                    + " runs past the last IP address",
                 null);
             return;
           }
         }
-      } catch (UnknownHostException unknown) {
-        fault(
-            "cannot resolve '" + first + "', the first of a range of " + count + " hosts",
+      } catch (UnknownHostException e) {
+        addError(
+            "cannot resolve '" + firstHost + "', the first of a range of " + count + " hosts",
             "replace the name with its IP address");
       }
     }
   }
 
   /** Increments an address in place. Returns false on overflow. */
-  private static boolean next(byte[] address) {
+  private static boolean increment(byte[] address) {
     for (int i = address.length - 1; i >= 0; i--) {
       if (++address[i] != 0) {
         return true;
@@ -169,29 +174,29 @@ final class SeedFile {
     return false;
   }
 
-  private String address(String host) {
-    return seed(host, port);
+  private String withDefaultPort(String host) {
+    return parseSeed(host, defaultPort);
   }
 
-  private void fault(String what, String hint) {
-    faults.add(Failure.refused(name + ":" + line + ": " + what, hint));
+  private void addError(String message, String hint) {
+    errors.add(Failure.refused(fileName + ":" + lineNumber + ": " + message, hint));
   }
 
-  private void note(String what) {
-    notes.add(name + ":" + line + ": " + what);
+  private void addNote(String message) {
+    notes.add(fileName + ":" + lineNumber + ": " + message);
   }
 
   /**
    * Normalizes a seed to {@code HOST:PORT}.
    *
-   * @param port used if the text has no port
+   * @param defaultPort used if the text has no port
    * @throws Failure if the text is malformed
    */
-  static String seed(String text, int port) {
+  static String parseSeed(String text, int defaultPort) {
     try {
-      return NodeAddress.parse(text, port).toString();
-    } catch (IllegalArgumentException malformed) {
-      throw Failure.usage(malformed.getMessage(), NodeAddress.example(text));
+      return NodeAddress.parse(text, defaultPort).toString();
+    } catch (IllegalArgumentException e) {
+      throw Failure.usage(e.getMessage(), NodeAddress.example(text));
     }
   }
 }

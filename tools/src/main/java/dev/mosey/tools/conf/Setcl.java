@@ -53,7 +53,7 @@ public final class Setcl {
           .many();
   private static final String MOSIX_OFF = "-off";
   private static final Pattern NAME = Pattern.compile("[a-z0-9][a-z0-9_-]{0,62}");
-  private static final long PRIORITY_MOST = 65_534;
+  private static final long PRIORITY_MAX = 65_534;
 
   private Setcl() {}
 
@@ -90,41 +90,41 @@ public final class Setcl {
         .does(Setcl::run);
   }
 
-  private static int run(CommandContext run) {
-    List<String> names = new ArrayList<>(run.in().operands());
-    boolean off = run.in().has(OFF);
-    off |= names.remove(MOSIX_OFF);
-    List<String> files = run.in().all(FILE);
-    JsonValue.Members typed = typed(run);
+  private static int run(CommandContext context) {
+    List<String> names = new ArrayList<>(context.arguments().operands());
+    boolean shouldRemove = context.arguments().has(OFF);
+    shouldRemove |= names.remove(MOSIX_OFF);
+    List<String> files = context.arguments().all(FILE);
+    JsonValue.Members settings = parseSettings(context);
     if (names.size() > 1) {
       throw Failure.usage(
           "unexpected argument '" + names.get(1) + "'", "configure one cluster at a time");
     }
-    names.forEach(Setcl::name);
-    if (names.isEmpty() && (off || !typed.all().isEmpty() && files.isEmpty())) {
+    names.forEach(Setcl::validateName);
+    if (names.isEmpty() && (shouldRemove || !settings.entries().isEmpty() && files.isEmpty())) {
       throw Failure.usage("no cluster name given", "run 'setcl' to list the clusters");
     }
-    if (off && !(typed.all().isEmpty() && files.isEmpty())) {
+    if (shouldRemove && !(settings.entries().isEmpty() && files.isEmpty())) {
       throw Failure.usage("cannot combine -off with other settings or with -f", null);
     }
-    if (off) {
-      print(run, answer(run, Request.send("DELETE", "/partners/" + names.getFirst(), null)));
+    if (shouldRemove) {
+      print(context, send(context, Request.json("DELETE", "/partners/" + names.getFirst(), null)));
       return 0;
     }
     if (!files.isEmpty()) {
-      return read(run, names, files, typed);
+      return importFiles(context, names, files, settings);
     }
     if (names.isEmpty()) {
-      print(run, answer(run, Request.get("/partners")));
+      print(context, send(context, Request.get("/partners")));
       return 0;
     }
-    if (typed.all().isEmpty()) {
+    if (settings.entries().isEmpty()) {
       throw Failure.usage(
           "no settings given for cluster " + names.getFirst(),
           "add settings such as --nodes LIST or --priority N, or run 'setcl' alone to list the"
               + " clusters");
     }
-    print(run, put(run, names.getFirst(), typed));
+    print(context, putPartner(context, names.getFirst(), settings));
     return 0;
   }
 
@@ -133,35 +133,39 @@ public final class Setcl {
    *
    * @throws Failure if the name is invalid
    */
-  public static String name(String typed) {
-    if (!NAME.matcher(typed).matches()) {
+  public static String validateName(String name) {
+    if (!NAME.matcher(name).matches()) {
       throw Failure.usage(
-          "invalid cluster name '" + typed + "'",
+          "invalid cluster name '" + name + "'",
           "use up to 63 lower-case letters, digits, - and _, starting with a letter or digit");
     }
-    return typed;
+    return name;
   }
 
-  private static JsonValue.Members typed(CommandContext run) {
-    if (run.in().has(GO) && run.in().has(NO_GO) || run.in().has(COME) && run.in().has(NO_COME)) {
+  private static JsonValue.Members parseSettings(CommandContext context) {
+    if (context.arguments().has(GO) && context.arguments().has(NO_GO)
+        || context.arguments().has(COME) && context.arguments().has(NO_COME)) {
       throw Failure.usage("cannot combine --go with --no-go, or --come with --no-come", null);
     }
-    Long priority = run.in().number(PRIORITY, 1, PRIORITY_MOST);
+    Long priority = context.arguments().number(PRIORITY, 1, PRIORITY_MAX);
     return new JsonValue.Members()
-        .put("nodes", run.in().text(NODES))
+        .put("nodes", context.arguments().text(NODES))
         .put("priority", priority)
-        .put("may_go", wish(run, GO, NO_GO))
-        .put("may_come", wish(run, COME, NO_COME));
+        .put("may_go", parseToggle(context, GO, NO_GO))
+        .put("may_come", parseToggle(context, COME, NO_COME));
   }
 
-  private static Boolean wish(CommandContext run, Option yes, Option no) {
-    return run.in().has(yes) ? Boolean.TRUE : run.in().has(no) ? Boolean.FALSE : null;
+  private static Boolean parseToggle(
+      CommandContext context, Option enableOption, Option disableOption) {
+    return context.arguments().has(enableOption)
+        ? Boolean.TRUE
+        : context.arguments().has(disableOption) ? Boolean.FALSE : null;
   }
 
   /** Validates all files before sending any request. */
-  private static int read(
-      CommandContext run, List<String> names, List<String> files, JsonValue.Members typed) {
-    if (!typed.all().isEmpty()) {
+  private static int importFiles(
+      CommandContext context, List<String> names, List<String> files, JsonValue.Members settings) {
+    if (!settings.entries().isEmpty()) {
       throw Failure.usage(
           "cannot combine -f with other settings",
           "load the file first, then run setcl again with the other settings");
@@ -171,47 +175,49 @@ public final class Setcl {
           "cannot combine a cluster name with several files",
           "omit the name: each cluster is named after its file");
     }
-    Map<String, PartnerFile> wishes = new LinkedHashMap<>();
-    List<Failure> faults = new ArrayList<>();
+    Map<String, PartnerFile> filesByCluster = new LinkedHashMap<>();
+    List<Failure> errors = new ArrayList<>();
     for (String file : files) {
-      String last = file.replaceFirst("/+$", "").replaceFirst(".*/", "");
-      String name = names.isEmpty() ? last.toLowerCase(Locale.ROOT) : names.getFirst();
+      String baseName = file.replaceFirst("/+$", "").replaceFirst(".*/", "");
+      String name = names.isEmpty() ? baseName.toLowerCase(Locale.ROOT) : names.getFirst();
       if (!NAME.matcher(name).matches()) {
         throw Failure.usage(
             "file name '" + name + "' is not a valid cluster name",
             "run 'setcl NAME -f FILE' to choose a name");
       }
-      PartnerFile read = new PartnerFile(last).read(new FileArgument(run.caller(), file).lines());
-      faults.addAll(read.faults());
-      wishes.put(name, read);
+      PartnerFile partnerFile =
+          new PartnerFile(baseName).read(new FileArgument(context.caller(), file).readLines());
+      errors.addAll(partnerFile.errors());
+      filesByCluster.put(name, partnerFile);
     }
-    Configuration.throwAll(run, faults);
-    JsonValue shown = null;
-    for (Map.Entry<String, PartnerFile> wish : wishes.entrySet()) {
-      shown = put(run, wish.getKey(), wish.getValue().wish());
-      wish.getValue().notes().forEach(run::note);
+    Configuration.throwAll(context, errors);
+    JsonValue response = null;
+    for (Map.Entry<String, PartnerFile> entry : filesByCluster.entrySet()) {
+      response = putPartner(context, entry.getKey(), entry.getValue().toRequestBody());
+      entry.getValue().notes().forEach(context::printNote);
     }
-    print(run, shown);
+    print(context, response);
     return 0;
   }
 
-  private static JsonValue put(CommandContext run, String name, JsonValue.Members wish) {
-    return answer(run, Request.send("PUT", "/partners/" + name, wish));
+  private static JsonValue putPartner(
+      CommandContext context, String name, JsonValue.Members settings) {
+    return send(context, Request.json("PUT", "/partners/" + name, settings));
   }
 
-  private static JsonValue answer(CommandContext run, Request request) {
-    return run.client().ask(request).json();
+  private static JsonValue send(CommandContext context, Request request) {
+    return context.client().execute(request).json();
   }
 
   /** Prints a page of clusters. */
-  public static void print(CommandContext run, JsonValue page) {
-    if (run.mode() == OutputFormat.JSON) {
-      run.json(page);
+  public static void print(CommandContext context, JsonValue page) {
+    if (context.format() == OutputFormat.JSON) {
+      context.printJson(page);
       return;
     }
-    List<JsonValue> all = page.get("items").items();
-    if (run.mode() == OutputFormat.QUIET) {
-      all.forEach(each -> run.out().println(each.text("name")));
+    List<JsonValue> clusters = page.get("items").items();
+    if (context.format() == OutputFormat.QUIET) {
+      clusters.forEach(cluster -> context.out().println(cluster.text("name")));
       return;
     }
     Table table =
@@ -224,22 +230,23 @@ public final class Setcl {
             .column("GOES")
             .column("COMES")
             .column("THEIR-PRIORITY");
-    for (JsonValue each : all) {
-      boolean own = each.isTrue("own");
+    for (JsonValue cluster : clusters) {
+      boolean isLocal = cluster.isTrue("own");
       List<String> cells = new ArrayList<>();
-      cells.add(each.text("name") + (own ? " *" : ""));
-      String nodes = each.text("nodes", "");
+      cells.add(cluster.text("name") + (isLocal ? " *" : ""));
+      String nodes = cluster.text("nodes", "");
       cells.add(nodes.isEmpty() ? "all others" : nodes);
-      cells.add(own ? "-" : each.text("priority", "-"));
+      cells.add(isLocal ? "-" : cluster.text("priority", "-"));
       for (String field : List.of("may_go", "may_come", "goes", "comes")) {
-        cells.add(own ? "-" : each.isTrue(field) ? "yes" : "no");
+        cells.add(isLocal ? "-" : cluster.isTrue(field) ? "yes" : "no");
       }
-      cells.add(own ? "-" : each.text("their_priority", "-"));
+      cells.add(isLocal ? "-" : cluster.text("their_priority", "-"));
       table.row(cells);
     }
-    run.table(table);
-    if (all.size() == 1) {
-      run.note("no partner clusters are defined; run 'setcl NAME --nodes LIST' to define one");
+    context.printTable(table);
+    if (clusters.size() == 1) {
+      context.printNote(
+          "no partner clusters are defined; run 'setcl NAME --nodes LIST' to define one");
     }
   }
 }

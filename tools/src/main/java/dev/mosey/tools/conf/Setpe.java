@@ -38,8 +38,8 @@ public final class Setpe {
       Option.flag("--off", "Clear the seed list. MOSIX's spelling -off also works.");
   private static final String MOSIX_OFF = "-off";
   private static final String KEY = "mosd.seed";
-  private static final long PORT_USUAL = NodeAddress.PORT_USUAL;
-  private static final long PORT_MOST = 65_535;
+  private static final long DEFAULT_PORT = NodeAddress.PORT_USUAL;
+  private static final long PORT_MAX = 65_535;
 
   private Setpe() {}
 
@@ -69,51 +69,54 @@ public final class Setpe {
         .does(Setpe::run);
   }
 
-  private static int run(CommandContext run) {
-    List<String> typed = run.in().operands();
-    boolean off = run.in().has(OFF) || typed.contains(MOSIX_OFF);
-    boolean writes = run.in().has(WRITE) || run.in().has(FILE);
-    Long port = run.in().number(PORT, 1, PORT_MOST);
-    if (off
-        && (writes || run.in().has(READ) || typed.stream().anyMatch(w -> !w.equals(MOSIX_OFF)))) {
+  private static int run(CommandContext context) {
+    List<String> operands = context.arguments().operands();
+    boolean shouldClear = context.arguments().has(OFF) || operands.contains(MOSIX_OFF);
+    boolean isWrite = context.arguments().has(WRITE) || context.arguments().has(FILE);
+    Long port = context.arguments().number(PORT, 1, PORT_MAX);
+    if (shouldClear
+        && (isWrite
+            || context.arguments().has(READ)
+            || operands.stream().anyMatch(operand -> !operand.equals(MOSIX_OFF)))) {
       throw Failure.usage(
           "cannot combine -off with -r, -w, -f or seeds",
           "run 'setpe -off' alone to clear the list, or 'setpe -w HOST:PORT' to replace the list");
     }
-    if (writes && run.in().has(READ)) {
+    if (isWrite && context.arguments().has(READ)) {
       throw Failure.usage(
           "cannot combine -r with -w or -f",
           "use -r to print the seed list, or -w to replace the list");
     }
-    if (!writes && !off && !typed.isEmpty()) {
+    if (!isWrite && !shouldClear && !operands.isEmpty()) {
       throw Failure.usage(
-          "unexpected argument '" + typed.getFirst() + "'",
-          "run 'setpe -w " + typed.getFirst() + "' to set the seed");
+          "unexpected argument '" + operands.getFirst() + "'",
+          "run 'setpe -w " + operands.getFirst() + "' to set the seed");
     }
-    if (port != null && !run.in().has(FILE)) {
+    if (port != null && !context.arguments().has(FILE)) {
       throw Failure.usage(
           "--port requires --file", "on the command line, write each seed as HOST:PORT");
     }
-    if (off) {
-      return set(run, List.of());
+    if (shouldClear) {
+      return writeSeeds(context, List.of());
     }
-    return writes ? set(run, wanted(run, typed, port)) : show(run);
+    return isWrite ? writeSeeds(context, collectSeeds(context, operands, port)) : show(context);
   }
 
-  private static List<String> wanted(CommandContext run, List<String> typed, Long port) {
+  private static List<String> collectSeeds(
+      CommandContext context, List<String> operands, Long port) {
     Set<String> seeds = new LinkedHashSet<>();
-    typed.forEach(word -> seeds.add(LocalNodeSettings.seed(word)));
-    String file = run.in().text(FILE);
+    operands.forEach(operand -> seeds.add(LocalNodeSettings.parseSeed(operand)));
+    String file = context.arguments().text(FILE);
     if (file != null) {
-      SeedFile read =
+      SeedFile seedFile =
           new SeedFile(
               file.equals("-") ? "stdin" : file,
-              (int) (port == null ? PORT_USUAL : port),
+              (int) (port == null ? DEFAULT_PORT : port),
               InetAddress::getByName);
-      read.read(new FileArgument(run.caller(), file).lines());
-      Configuration.throwAll(run, read.faults());
-      read.notes().forEach(run::note);
-      seeds.addAll(read.seeds());
+      seedFile.read(new FileArgument(context.caller(), file).readLines());
+      Configuration.throwAll(context, seedFile.errors());
+      seedFile.notes().forEach(context::printNote);
+      seeds.addAll(seedFile.seeds());
     }
     if (seeds.isEmpty()) {
       throw Failure.usage(
@@ -123,52 +126,64 @@ public final class Setpe {
     return new ArrayList<>(seeds);
   }
 
-  private static int show(CommandContext run) {
-    Configuration read = Configuration.read(run, null, List.of(KEY));
-    print(run, read, new JsonValue.Members());
+  private static int show(CommandContext context) {
+    Configuration configuration = Configuration.read(context, null, List.of(KEY));
+    print(context, configuration, new JsonValue.Members());
     return 0;
   }
 
-  private static int set(CommandContext run, List<String> seeds) {
-    Configuration written = Configuration.change(run, null, Map.of(KEY, seeds));
-    List<String> running = new ArrayList<>();
-    run.keys().running().stream().filter(RunNote::alive).forEach(n -> running.add(n.name()));
+  private static int writeSeeds(CommandContext context, List<String> seeds) {
+    Configuration configuration = Configuration.update(context, null, Map.of(KEY, seeds));
+    List<String> runningNodes = new ArrayList<>();
+    context.keys().runningNodes().stream()
+        .filter(RunNote::alive)
+        .forEach(runningNode -> runningNodes.add(runningNode.name()));
     print(
-        run,
-        written,
-        new JsonValue.Members().put("changed", written.changed()).put("running", running));
-    if (!running.isEmpty() && run.mode().forPeople()) {
-      run.note("run 'mosixd restart' to apply the new list to " + String.join(", ", running));
+        context,
+        configuration,
+        new JsonValue.Members()
+            .put("changed", configuration.wasChanged())
+            .put("running", runningNodes));
+    if (!runningNodes.isEmpty() && context.format().isHumanReadable()) {
+      context.printNote(
+          "run 'mosixd restart' to apply the new list to " + String.join(", ", runningNodes));
     }
-    List<String> own = new ArrayList<>();
-    LocalNodeSettings.of(run.caller()).all().stream()
+    List<String> nodesWithSeeds = new ArrayList<>();
+    LocalNodeSettings.load(context.caller()).all().stream()
         .filter(node -> !node.seeds().isEmpty())
-        .forEach(node -> own.add(node.name()));
-    if (!own.isEmpty() && run.mode().forPeople()) {
-      run.note("seeds recorded by 'mosixd start' override this list for " + String.join(", ", own));
+        .forEach(node -> nodesWithSeeds.add(node.name()));
+    if (!nodesWithSeeds.isEmpty() && context.format().isHumanReadable()) {
+      context.printNote(
+          "seeds recorded by 'mosixd start' override this list for "
+              + String.join(", ", nodesWithSeeds));
     }
     return 0;
   }
 
-  private static void print(CommandContext run, Configuration read, JsonValue.Members more) {
-    List<String> seeds = read.texts(KEY);
-    switch (run.mode()) {
+  private static void print(
+      CommandContext context, Configuration configuration, JsonValue.Members extraFields) {
+    List<String> seeds = configuration.texts(KEY);
+    switch (context.format()) {
       case JSON -> {
-        JsonValue.Members all =
-            new JsonValue.Members().put("file", read.file()).put("seeds", seeds);
-        more.all().forEach(all::put);
-        run.json(all);
+        JsonValue.Members json =
+            new JsonValue.Members().put("file", configuration.file()).put("seeds", seeds);
+        extraFields.entries().forEach(json::put);
+        context.printJson(json);
       }
-      case QUIET -> seeds.forEach(run.out()::println);
+      case QUIET -> seeds.forEach(context.out()::println);
       case TABLE, WIDE -> {
-        seeds.forEach(run.out()::println);
-        run.note(
+        seeds.forEach(context.out()::println);
+        context.printNote(
             seeds.isEmpty()
                 ? "no seeds are set: the first node creates a cluster, and the others join through"
                     + " members they already know"
-                : seeds.size() + (seeds.size() == 1 ? " seed" : " seeds") + " in " + read.file());
-        if (read.variable(KEY) != null) {
-          run.note(read.variable(KEY) + " is set and overrides this list");
+                : seeds.size()
+                    + (seeds.size() == 1 ? " seed" : " seeds")
+                    + " in "
+                    + configuration.file());
+        if (configuration.overridingVariable(KEY) != null) {
+          context.printNote(
+              configuration.overridingVariable(KEY) + " is set and overrides this list");
         }
       }
     }

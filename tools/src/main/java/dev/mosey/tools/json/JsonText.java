@@ -8,10 +8,10 @@ import java.util.Map;
 
 /** Reads and writes {@link JsonValue}. */
 public final class JsonText {
-  private static final int DEPTH_MOST = 100;
+  private static final int DEPTH_MAX = 100;
 
   private final String text;
-  private int at;
+  private int position;
   private int depth;
 
   private JsonText(String text) {
@@ -25,134 +25,136 @@ public final class JsonText {
    */
   public static JsonValue parse(String text) {
     JsonText reader = new JsonText(text);
-    JsonValue value = reader.value();
-    reader.skip();
-    if (reader.at < text.length()) {
-      throw reader.wrong("unexpected text after the value");
+    JsonValue value = reader.readValue();
+    reader.skipWhitespace();
+    if (reader.position < text.length()) {
+      throw reader.syntaxError("unexpected text after the value");
     }
     return value;
   }
 
-  private JsonValue value() {
-    skip();
-    if (++depth > DEPTH_MOST) {
-      throw wrong("nesting is too deep");
+  private JsonValue readValue() {
+    skipWhitespace();
+    if (++depth > DEPTH_MAX) {
+      throw syntaxError("nesting is too deep");
     }
     JsonValue value =
         switch (peek()) {
-          case '{' -> object();
-          case '[' -> array();
-          case '"' -> new JsonValue.Text(string());
-          default -> plain();
+          case '{' -> readObject();
+          case '[' -> readArray();
+          case '"' -> new JsonValue.Text(readString());
+          default -> readLiteral();
         };
     depth--;
     return value;
   }
 
-  private JsonValue object() {
+  private JsonValue readObject() {
     Map<String, JsonValue> members = new LinkedHashMap<>();
-    at++;
-    skip();
+    position++;
+    skipWhitespace();
     if (peek() == '}') {
-      at++;
+      position++;
       return new JsonValue.Members(members);
     }
     while (true) {
-      skip();
+      skipWhitespace();
       if (peek() != '"') {
-        throw wrong("expected a field name");
+        throw syntaxError("expected a field name");
       }
-      String name = string();
-      skip();
+      String name = readString();
+      skipWhitespace();
       expect(':');
-      members.put(name, value());
-      skip();
+      members.put(name, readValue());
+      skipWhitespace();
       if (peek() == '}') {
-        at++;
+        position++;
         return new JsonValue.Members(members);
       }
       expect(',');
     }
   }
 
-  private JsonValue array() {
+  private JsonValue readArray() {
     List<JsonValue> items = new ArrayList<>();
-    at++;
-    skip();
+    position++;
+    skipWhitespace();
     if (peek() == ']') {
-      at++;
+      position++;
       return new JsonValue.Items(items);
     }
     while (true) {
-      items.add(value());
-      skip();
+      items.add(readValue());
+      skipWhitespace();
       if (peek() == ']') {
-        at++;
+        position++;
         return new JsonValue.Items(items);
       }
       expect(',');
     }
   }
 
-  private JsonValue plain() {
-    int start = at;
-    while (at < text.length() && ",]} \t\r\n".indexOf(text.charAt(at)) < 0) {
-      at++;
+  private JsonValue readLiteral() {
+    int start = position;
+    while (position < text.length() && ",]} \t\r\n".indexOf(text.charAt(position)) < 0) {
+      position++;
     }
-    String written = text.substring(start, at);
-    switch (written) {
+    String token = text.substring(start, position);
+    switch (token) {
       case "null":
-        return JsonValue.Plain.NULL;
+        return JsonValue.Literal.NULL;
       case "true", "false":
-        return new JsonValue.Plain(written);
+        return new JsonValue.Literal(token);
       default:
-        if (!isNumber(written)) {
-          at = start;
-          throw wrong("expected a value");
+        if (!isNumber(token)) {
+          position = start;
+          throw syntaxError("expected a value");
         }
-        return new JsonValue.Plain(written);
+        return new JsonValue.Literal(token);
     }
   }
 
-  private static boolean isNumber(String written) {
-    if (written.isEmpty()) {
+  private static boolean isNumber(String token) {
+    if (token.isEmpty()) {
       return false;
     }
-    for (int i = 0; i < written.length(); i++) {
-      if ("0123456789+-.eE".indexOf(written.charAt(i)) < 0) {
+    for (int i = 0; i < token.length(); i++) {
+      if ("0123456789+-.eE".indexOf(token.charAt(i)) < 0) {
         return false;
       }
     }
     try {
-      Double.parseDouble(written);
+      Double.parseDouble(token);
       return true;
-    } catch (NumberFormatException notANumber) {
+    } catch (NumberFormatException e) {
       return false;
     }
   }
 
-  private String string() {
-    int start = ++at;
-    while (at < text.length() && text.charAt(at) != '"' && text.charAt(at) != '\\') {
-      at++;
+  private String readString() {
+    int start = ++position;
+    while (position < text.length()
+        && text.charAt(position) != '"'
+        && text.charAt(position) != '\\') {
+      position++;
     }
-    if (at < text.length() && text.charAt(at) == '"') {
-      return text.substring(start, at++);
+    if (position < text.length() && text.charAt(position) == '"') {
+      return text.substring(start, position++);
     }
-    StringBuilder result = new StringBuilder(text.substring(start, at));
+    StringBuilder result = new StringBuilder(text.substring(start, position));
     while (true) {
       char c = peek();
-      at++;
+      position++;
       if (c == '"') {
         return result.toString();
       }
-      result.append(c == '\\' ? escaped() : c);
+      result.append(c == '\\' ? readEscape() : c);
     }
   }
 
-  private char escaped() {
+  private char readEscape() {
     char c = peek();
-    at++;
+    position++;
     return switch (c) {
       case 'n' -> '\n';
       case 't' -> '\t';
@@ -160,43 +162,43 @@ public final class JsonText {
       case 'b' -> '\b';
       case 'f' -> '\f';
       case 'u' -> {
-        if (at + 4 > text.length()) {
-          throw wrong("unexpected end of input");
+        if (position + 4 > text.length()) {
+          throw syntaxError("unexpected end of input");
         }
-        at += 4;
+        position += 4;
         try {
-          yield (char) Integer.parseInt(text, at - 4, at, 16);
-        } catch (NumberFormatException notHexadecimal) {
-          throw wrong("invalid escape sequence");
+          yield (char) Integer.parseInt(text, position - 4, position, 16);
+        } catch (NumberFormatException e) {
+          throw syntaxError("invalid escape sequence");
         }
       }
       case '"', '\\', '/' -> c;
-      default -> throw wrong("invalid escape sequence");
+      default -> throw syntaxError("invalid escape sequence");
     };
   }
 
-  private void skip() {
-    while (at < text.length() && " \t\r\n".indexOf(text.charAt(at)) >= 0) {
-      at++;
+  private void skipWhitespace() {
+    while (position < text.length() && " \t\r\n".indexOf(text.charAt(position)) >= 0) {
+      position++;
     }
   }
 
   private char peek() {
-    if (at >= text.length()) {
-      throw wrong("unexpected end of input");
+    if (position >= text.length()) {
+      throw syntaxError("unexpected end of input");
     }
-    return text.charAt(at);
+    return text.charAt(position);
   }
 
   private void expect(char c) {
     if (peek() != c) {
-      throw wrong("expected '" + c + "'");
+      throw syntaxError("expected '" + c + "'");
     }
-    at++;
+    position++;
   }
 
-  private IllegalArgumentException wrong(String what) {
-    return new IllegalArgumentException("invalid JSON: " + what + " at position " + at);
+  private IllegalArgumentException syntaxError(String problem) {
+    return new IllegalArgumentException("invalid JSON: " + problem + " at position " + position);
   }
 
   /** Writes a value on one line. */
@@ -208,27 +210,27 @@ public final class JsonText {
 
   private static void write(JsonValue value, StringBuilder out) {
     switch (value) {
-      case JsonValue.Plain plain -> out.append(plain.written());
-      case JsonValue.Text plain -> quote(plain.value(), out);
+      case JsonValue.Literal literal -> out.append(literal.token());
+      case JsonValue.Text string -> quote(string.value(), out);
       case JsonValue.Items items -> {
         char separator = '[';
-        for (JsonValue item : items.all()) {
+        for (JsonValue item : items.values()) {
           out.append(separator);
           write(item, out);
           separator = ',';
         }
-        out.append(items.all().isEmpty() ? "[]" : "]");
+        out.append(items.values().isEmpty() ? "[]" : "]");
       }
       case JsonValue.Members members -> {
         char separator = '{';
-        for (Map.Entry<String, JsonValue> member : members.all().entrySet()) {
+        for (Map.Entry<String, JsonValue> member : members.entries().entrySet()) {
           out.append(separator);
           quote(member.getKey(), out);
           out.append(':');
           write(member.getValue(), out);
           separator = ',';
         }
-        out.append(members.all().isEmpty() ? "{}" : "}");
+        out.append(members.entries().isEmpty() ? "{}" : "}");
       }
     }
   }
@@ -244,7 +246,7 @@ public final class JsonText {
         case '\r' -> out.append("\\r");
         case '\t' -> out.append("\\t");
         default -> {
-          if (c < ' ' || isHalf(text, i)) {
+          if (c < ' ' || isLoneSurrogate(text, i)) {
             out.append("\\u").append(HexFormat.of().toHexDigits(c));
           } else {
             out.append(c);
@@ -258,17 +260,18 @@ public final class JsonText {
   /**
    * Detects an unpaired surrogate, which represents an undecodable byte and has no UTF-8 encoding.
    */
-  private static boolean isHalf(String text, int at) {
-    char c = text.charAt(at);
+  private static boolean isLoneSurrogate(String text, int position) {
+    char c = text.charAt(position);
     return Character.isLowSurrogate(c)
-        ? at == 0 || !Character.isHighSurrogate(text.charAt(at - 1))
-        : Character.isHighSurrogate(c) && !Character.isSupplementaryCodePoint(text.codePointAt(at));
+        ? position == 0 || !Character.isHighSurrogate(text.charAt(position - 1))
+        : Character.isHighSurrogate(c)
+            && !Character.isSupplementaryCodePoint(text.codePointAt(position));
   }
 
   /** Formats a number, omitting the fraction of integers. */
-  static String number(Number number) {
+  static String formatNumber(Number number) {
     double value = number.doubleValue();
-    boolean whole = value == Math.rint(value) && Math.abs(value) < 1e15;
-    return whole ? Long.toString(number.longValue()) : number.toString();
+    boolean isInteger = value == Math.rint(value) && Math.abs(value) < 1e15;
+    return isInteger ? Long.toString(number.longValue()) : number.toString();
   }
 }

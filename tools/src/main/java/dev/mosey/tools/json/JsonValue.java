@@ -12,7 +12,7 @@ import java.util.Map;
 public sealed interface JsonValue {
 
   /** A JSON object that preserves the order of its members. */
-  record Members(Map<String, JsonValue> all) implements JsonValue {
+  record Members(Map<String, JsonValue> entries) implements JsonValue {
     /** Creates an empty, mutable object. */
     public Members() {
       this(new LinkedHashMap<>());
@@ -21,7 +21,7 @@ public sealed interface JsonValue {
     /** Sets a member unless the value is null. Accepts the same types as {@link JsonValue#of}. */
     public Members put(String name, Object value) {
       if (value != null) {
-        all.put(name, JsonValue.of(value));
+        entries.put(name, JsonValue.of(value));
       }
       return this;
     }
@@ -33,7 +33,7 @@ public sealed interface JsonValue {
   }
 
   /** A JSON array. */
-  record Items(List<JsonValue> all) implements JsonValue {
+  record Items(List<JsonValue> values) implements JsonValue {
     @Override
     public String toString() {
       return JsonText.write(this);
@@ -49,12 +49,12 @@ public sealed interface JsonValue {
   }
 
   /** A number, boolean or null, stored as its source text. */
-  record Plain(String written) implements JsonValue {
-    public static final Plain NULL = new Plain("null");
+  record Literal(String token) implements JsonValue {
+    public static final Literal NULL = new Literal("null");
 
     @Override
     public String toString() {
-      return written;
+      return token;
     }
   }
 
@@ -62,16 +62,16 @@ public sealed interface JsonValue {
   static JsonValue of(Object value) {
     // This file avoids pattern switches: the first one adds 15 ms to a tool's startup.
     if (value == null) {
-      return Plain.NULL;
+      return Literal.NULL;
     }
-    if (value instanceof JsonValue already) {
-      return already;
+    if (value instanceof JsonValue json) {
+      return json;
     }
-    if (value instanceof Boolean truth) {
-      return new Plain(truth.toString());
+    if (value instanceof Boolean bool) {
+      return new Literal(bool.toString());
     }
     if (value instanceof Number number) {
-      return new Plain(JsonText.number(number));
+      return new Literal(JsonText.formatNumber(number));
     }
     if (value instanceof List<?> list) {
       List<JsonValue> items = new ArrayList<>();
@@ -80,7 +80,7 @@ public sealed interface JsonValue {
     }
     if (value instanceof Map<?, ?> map) {
       Members members = new Members();
-      map.forEach((name, each) -> members.put(name.toString(), each));
+      map.forEach((name, member) -> members.put(name.toString(), member));
       return members;
     }
     return new Text(value.toString());
@@ -89,18 +89,18 @@ public sealed interface JsonValue {
   /** Returns a member, or JSON null if it is missing. */
   default JsonValue get(String name) {
     return this instanceof Members members
-        ? members.all.getOrDefault(name, Plain.NULL)
-        : Plain.NULL;
+        ? members.entries.getOrDefault(name, Literal.NULL)
+        : Literal.NULL;
   }
 
   /** Returns the array's items, or an empty list if this is not an array. */
   default List<JsonValue> items() {
-    return this instanceof Items items ? items.all : List.of();
+    return this instanceof Items items ? items.values : List.of();
   }
 
   /** Returns the object's members, or an empty map if this is not an object. */
   default Map<String, JsonValue> members() {
-    return this instanceof Members members ? members.all : Map.of();
+    return this instanceof Members members ? members.entries : Map.of();
   }
 
   /** Returns a string, number or boolean member as text, or null if it is missing. */
@@ -109,9 +109,9 @@ public sealed interface JsonValue {
   }
 
   /** Returns a member as text, or the default if it is missing. */
-  default String text(String name, String absent) {
+  default String text(String name, String defaultValue) {
     String text = text(name);
-    return text == null ? absent : text;
+    return text == null ? defaultValue : text;
   }
 
   /** Returns a numeric member, or NaN if it is missing. */
@@ -128,7 +128,7 @@ public sealed interface JsonValue {
 
   /** True if the member is the JSON literal {@code true}. */
   default boolean isTrue(String name) {
-    return get(name) instanceof Plain plain && plain.written.equals("true");
+    return get(name) instanceof Literal literal && literal.token.equals("true");
   }
 
   /** True if the member is present and not null. */
@@ -141,18 +141,18 @@ public sealed interface JsonValue {
     if (this instanceof Text text) {
       return text.value;
     }
-    return this instanceof Plain plain && !isNull() ? plain.written : null;
+    return this instanceof Literal literal && !isNull() ? literal.token : null;
   }
 
   default boolean isNull() {
-    return this instanceof Plain plain && plain.written.equals("null");
+    return this instanceof Literal literal && literal.token.equals("null");
   }
 
   /** Returns this value as a number, or NaN if it is not one. */
   default double asNumber() {
     try {
-      return this instanceof Plain plain ? Double.parseDouble(plain.written) : Double.NaN;
-    } catch (NumberFormatException notANumber) {
+      return this instanceof Literal literal ? Double.parseDouble(literal.token) : Double.NaN;
+    } catch (NumberFormatException e) {
       return Double.NaN;
     }
   }

@@ -9,30 +9,31 @@ import java.time.Duration;
 
 /** Executes the actions that the user has confirmed in {@code mon}. */
 final class ActionRunner {
-  private static final Duration MOVE = Duration.ofMinutes(10);
-  private static final Duration NODE = Duration.ofSeconds(60);
+  private static final Duration MIGRATION_TIMEOUT = Duration.ofMinutes(10);
+  private static final Duration NODE_ACTION_TIMEOUT = Duration.ofSeconds(60);
 
   private ActionRunner() {}
 
-  static Request request(Action action) {
+  static Request toRequest(Action action) {
     if (action.target() == null) {
-      return Request.send(
+      return Request.json(
               "POST",
-              "/nodes/" + action.subject() + "/" + action.verb(),
-              new JsonValue.Members().put("deadline_seconds", NODE.toSeconds()))
-          .patient(NODE);
+              "/nodes/" + action.subject() + "/" + action.operation(),
+              new JsonValue.Members().put("deadline_seconds", NODE_ACTION_TIMEOUT.toSeconds()))
+          .withExtraTimeout(NODE_ACTION_TIMEOUT);
     }
     JsonValue body = new JsonValue.Members().put("target", action.target()).put("wait", true);
-    return Request.send("POST", "/processes/" + action.subject() + "/migrate", body).patient(MOVE);
+    return Request.json("POST", "/processes/" + action.subject() + "/migrate", body)
+        .withExtraTimeout(MIGRATION_TIMEOUT);
   }
 
   /** Executes the action, waits for it to finish, and returns a one-line result. */
-  static String carryOut(Client client, Action action) {
+  static String execute(Client client, Action action) {
     try {
-      JsonValue result = client.ask(request(action)).json();
-      return result.text("message", action.verb() + " " + action.subject() + ": done");
-    } catch (Failure refused) {
-      return refused.getMessage() + (refused.hint() == null ? "" : " (" + refused.hint() + ")");
+      JsonValue result = client.execute(toRequest(action)).json();
+      return result.text("message", action.operation() + " " + action.subject() + ": done");
+    } catch (Failure e) {
+      return e.getMessage() + (e.hint() == null ? "" : " (" + e.hint() + ")");
     }
   }
 }

@@ -24,7 +24,7 @@ enum BarMetric {
           List.of(MEMORY, SWAP),
           List.of(SLOTS, USABLE),
           List.of(SPEED));
-  private static final String LETTERS = "almus";
+  private static final String GROUP_KEYS = "almus";
 
   private final String title;
 
@@ -37,12 +37,12 @@ enum BarMetric {
   }
 
   /** Returns the metric that a key switches to, or null if the key selects no metric. */
-  BarMetric on(String letter) {
-    int group = letter.length() == 1 ? LETTERS.indexOf(letter) : -1;
+  BarMetric nextForKey(String key) {
+    int group = key.length() == 1 ? GROUP_KEYS.indexOf(key) : -1;
     if (group < 0) {
       return null;
     }
-    List<BarMetric> displays = GROUPS.get(group);
-    return displays.get((displays.indexOf(this) + 1) % displays.size());
+    List<BarMetric> metrics = GROUPS.get(group);
+    return metrics.get((metrics.indexOf(this) + 1) % metrics.size());
   }
 }

@@ -6,9 +6,9 @@ import java.util.List;
 
 /** Draws the usage bars of a node. */
 final class Bars {
-  private static final double FULL = 0.9;
-  private static final int FIGURE = 5;
-  private static final int LONG_FIGURE = 12;
+  private static final double HIGH_MEMORY_FRACTION = 0.9;
+  private static final int LABEL_WIDTH = 5;
+  private static final int LONG_LABEL_WIDTH = 12;
 
   private Bars() {}
 
@@ -18,10 +18,10 @@ final class Bars {
    * @param used the amount drawn with #
    * @param frozen the additional amount drawn with ~
    * @param scale the value of a full bar
-   * @param figure the formatted value
+   * @param label the formatted value
    * @param style the style of the used part
    */
-  private record Bar(double used, double frozen, double scale, String figure, Style style) {}
+  private record Bar(double used, double frozen, double scale, String label, Style style) {}
 
   /**
    * Draws a node's bar for a metric.
@@ -30,115 +30,126 @@ final class Bars {
    * @param columns the total width of the bar, its brackets, its label and one trailing space
    */
   static void draw(
-      Screen.Writer line,
-      BarMetric display,
+      Screen.LineBuilder line,
+      BarMetric metric,
       ClusterSnapshot cluster,
       JsonValue node,
       double scale,
       int columns) {
-    Bar bar = of(display, cluster, node, scale);
-    int figure = figureWidth(display);
-    int length = Math.max(1, columns - figure - 4);
-    int used = cells(bar.used, bar.scale, length);
-    int both = Math.max(used, cells(bar.used + bar.frozen, bar.scale, length));
-    if (bar.frozen > 0 && both == used) {
+    Bar bar = createBar(metric, cluster, node, scale);
+    int labelWidth = labelWidth(metric);
+    int length = Math.max(1, columns - labelWidth - 4);
+    int usedCells = cells(bar.used, bar.scale, length);
+    int totalCells = Math.max(usedCells, cells(bar.used + bar.frozen, bar.scale, length));
+    if (bar.frozen > 0 && totalCells == usedCells) {
       // Any frozen load gets at least one cell, so that it is visible.
-      used = Math.min(used, length - 1);
-      both = used + 1;
+      usedCells = Math.min(usedCells, length - 1);
+      totalCells = usedCells + 1;
     }
-    line.put("[").bar("#".repeat(used), bar.style).bar("~".repeat(both - used), Style.FROZEN);
-    line.put(" ".repeat(length - both) + "] ").cell(bar.figure, figure, true, Style.PLAIN);
+    line.put("[")
+        .putBar("#".repeat(usedCells), bar.style)
+        .putBar("~".repeat(totalCells - usedCells), Style.FROZEN);
+    line.put(" ".repeat(length - totalCells) + "] ")
+        .putCell(bar.label, labelWidth, true, Style.PLAIN);
   }
 
-  private static int figureWidth(BarMetric display) {
-    return switch (display) {
-      case BOTH, MEMORY, SWAP -> LONG_FIGURE;
-      case ALL, LOAD, FROZEN, SLOTS, USABLE, SPEED -> FIGURE;
+  private static int labelWidth(BarMetric metric) {
+    return switch (metric) {
+      case BOTH, MEMORY, SWAP -> LONG_LABEL_WIDTH;
+      case ALL, LOAD, FROZEN, SLOTS, USABLE, SPEED -> LABEL_WIDTH;
     };
   }
 
   private static int cells(double value, double scale, int length) {
-    double share = value / scale;
-    return Double.isFinite(share) ? Math.clamp(Math.round(share * length), 0, length) : 0;
+    double fraction = value / scale;
+    return Double.isFinite(fraction) ? Math.clamp(Math.round(fraction * length), 0, length) : 0;
   }
 
-  private static Bar of(BarMetric display, ClusterSnapshot cluster, JsonValue node, double scale) {
+  private static Bar createBar(
+      BarMetric metric, ClusterSnapshot cluster, JsonValue node, double scale) {
     double load = node.number("load");
-    double frozen = cluster.frozen(node);
-    return switch (display) {
-      case ALL -> new Bar(load, frozen, scale, Units.hundredths(load), ofLoad(load));
-      case LOAD -> new Bar(load, 0, scale, Units.hundredths(load), ofLoad(load));
-      case FROZEN -> new Bar(0, frozen, scale, Units.hundredths(frozen), Style.FROZEN);
+    double frozen = cluster.frozenLoad(node);
+    return switch (metric) {
+      case ALL -> new Bar(load, frozen, scale, Units.formatHundredths(load), loadStyle(load));
+      case LOAD -> new Bar(load, 0, scale, Units.formatHundredths(load), loadStyle(load));
+      case FROZEN -> new Bar(0, frozen, scale, Units.formatHundredths(frozen), Style.FROZEN);
       case BOTH -> {
-        String figure = Units.hundredths(load) + (frozen > 0 ? "+" + Units.hundredths(frozen) : "");
-        yield new Bar(load, frozen, scale, figure, ofLoad(load));
+        String label =
+            Units.formatHundredths(load) + (frozen > 0 ? "+" + Units.formatHundredths(frozen) : "");
+        yield new Bar(load, frozen, scale, label, loadStyle(load));
       }
-      case MEMORY -> part(node.number("memory_total_mb"), node.number("memory_free_mb"));
-      case SWAP -> part(node.number("swap_total_mb"), node.number("swap_free_mb"));
-      case SLOTS -> share(node.number("running") / node.number("slots"), Style.USED);
-      case USABLE -> share(1 - node.get("pressure").number("memory") / 100, Style.USED);
+      case MEMORY -> memoryBar(node.number("memory_total_mb"), node.number("memory_free_mb"));
+      case SWAP -> memoryBar(node.number("swap_total_mb"), node.number("swap_free_mb"));
+      case SLOTS -> percentBar(node.number("running") / node.number("slots"), Style.USED);
+      case USABLE -> percentBar(1 - node.get("pressure").number("memory") / 100, Style.USED);
       case SPEED -> {
         double speed = node.number("speed");
-        yield new Bar(speed, 0, scale, Units.hundredths(speed), Style.USED);
+        yield new Bar(speed, 0, scale, Units.formatHundredths(speed), Style.USED);
       }
     };
   }
 
-  private static Style ofLoad(double load) {
+  private static Style loadStyle(double load) {
     return load > 2 ? Style.HIGH : load > 1 ? Style.WARN : Style.USED;
   }
 
-  private static Bar part(double total, double free) {
+  private static Bar memoryBar(double total, double free) {
     if (!(total > 0)) {
       return new Bar(0, 0, 1, total == 0 ? "none" : "-", Style.MEMORY);
     }
     double used = (total - free) / total;
-    String figure = Units.size(total - free) + "/" + Units.size(total);
-    return new Bar(used, 0, 1, figure, used > FULL ? Style.HIGH : Style.MEMORY);
+    String label = Units.formatSize(total - free) + "/" + Units.formatSize(total);
+    return new Bar(used, 0, 1, label, used > HIGH_MEMORY_FRACTION ? Style.HIGH : Style.MEMORY);
   }
 
-  private static Bar share(double share, Style style) {
-    String figure = Double.isFinite(share) ? Math.round(share * 100) + "%" : "-";
-    return new Bar(share, 0, 1, figure, style);
+  private static Bar percentBar(double fraction, Style style) {
+    String label = Double.isFinite(fraction) ? Math.round(fraction * 100) + "%" : "-";
+    return new Bar(fraction, 0, 1, label, style);
   }
 
   /** Draws a compact memory bar, for rows that show several bars. */
-  static void memory(Screen.Writer line, JsonValue node, int columns) {
+  static void drawMemory(Screen.LineBuilder line, JsonValue node, int columns) {
     double total = node.number("memory_total_mb");
-    double share = total > 0 ? 1 - node.number("memory_free_mb") / total : Double.NaN;
-    plain(line, share(share, share > FULL ? Style.HIGH : Style.MEMORY), columns);
+    double fraction = total > 0 ? 1 - node.number("memory_free_mb") / total : Double.NaN;
+    drawCompact(
+        line,
+        percentBar(fraction, fraction > HIGH_MEMORY_FRACTION ? Style.HIGH : Style.MEMORY),
+        columns);
   }
 
   /** Draws a compact bar of the slots in use. */
-  static void slots(Screen.Writer line, JsonValue node, int columns) {
-    plain(line, share(node.number("running") / node.number("slots"), Style.USED), columns);
+  static void drawSlots(Screen.LineBuilder line, JsonValue node, int columns) {
+    drawCompact(
+        line, percentBar(node.number("running") / node.number("slots"), Style.USED), columns);
   }
 
-  private static void plain(Screen.Writer line, Bar bar, int columns) {
-    int length = Math.max(1, columns - FIGURE - 4);
-    int used = cells(bar.used, bar.scale, length);
-    line.put("[").bar("#".repeat(used), bar.style).put(" ".repeat(length - used) + "] ");
-    line.cell(bar.figure, FIGURE, true, Style.PLAIN);
+  private static void drawCompact(Screen.LineBuilder line, Bar bar, int columns) {
+    int length = Math.max(1, columns - LABEL_WIDTH - 4);
+    int usedCells = cells(bar.used, bar.scale, length);
+    line.put("[")
+        .putBar("#".repeat(usedCells), bar.style)
+        .put(" ".repeat(length - usedCells) + "] ");
+    line.putCell(bar.label, LABEL_WIDTH, true, Style.PLAIN);
   }
 
   /** Returns the value of a full bar: the smallest round number that no node exceeds. */
-  static double scale(BarMetric display, ClusterSnapshot cluster, List<JsonValue> nodes) {
-    double most = 1;
+  static double scale(BarMetric metric, ClusterSnapshot cluster, List<JsonValue> nodes) {
+    double max = 1;
     for (JsonValue node : nodes) {
       double value =
-          switch (display) {
+          switch (metric) {
             case SPEED -> node.number("speed");
             case LOAD -> node.number("load");
-            case FROZEN -> cluster.frozen(node);
+            case FROZEN -> cluster.frozenLoad(node);
             case ALL, BOTH, MEMORY, SWAP, SLOTS, USABLE -> {
               double load = node.number("load");
-              yield (Double.isNaN(load) ? 0 : load) + cluster.frozen(node);
+              yield (Double.isNaN(load) ? 0 : load) + cluster.frozenLoad(node);
             }
           };
-      most = Double.isFinite(value) ? Math.max(most, value) : most;
+      max = Double.isFinite(value) ? Math.max(max, value) : max;
     }
     double scale = 1;
-    for (int step = 0; scale < most; step++) {
+    for (int step = 0; scale < max; step++) {
       // 1, 2, 5, 10, 20, 50 ...
       scale *= step % 3 == 1 ? 2.5 : 2;
     }

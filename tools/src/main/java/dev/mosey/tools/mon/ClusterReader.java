@@ -11,12 +11,12 @@ import java.util.Set;
 
 /** Fetches the cluster state that the monitor displays from a node. */
 final class ClusterReader {
-  private static final int PROCESSES_MOST = 5000;
-  private static final int JOBS_MOST = 500;
-  private static final int ENDED_MOST = 100;
+  private static final int TASKS_MAX = 5000;
+  private static final int JOBS_MAX = 500;
+  private static final int FINISHED_JOBS_MAX = 100;
 
   /** The number of recent migrations that are shown. */
-  static final int MOVES_MOST = 100;
+  static final int MIGRATIONS_MAX = 100;
 
   private ClusterReader() {}
 
@@ -25,36 +25,40 @@ final class ClusterReader {
    *
    * @throws dev.mosey.protocol.option.Failure if no node responds, or a request is rejected
    */
-  static ClusterSnapshot of(Client client) {
-    JsonValue status = client.ask(Request.get("/status")).json();
-    JsonValue nodes = Pages.all(client, "/nodes", Long.MAX_VALUE);
-    JsonValue processes = Pages.all(client, "/processes", PROCESSES_MOST);
-    JsonValue jobs = Pages.all(client, "/jobs?state=waiting,held&scope=cluster", JOBS_MOST);
-    JsonValue moves = client.ask(Request.get("/moves?limit=" + MOVES_MOST)).json();
-    JsonValue ended = client.ask(Request.get("/history?limit=" + ENDED_MOST)).json();
-    Set<String> notes = new LinkedHashSet<>(processes.texts("notes"));
+  static ClusterSnapshot fetch(Client client) {
+    JsonValue status = client.execute(Request.get("/status")).json();
+    JsonValue nodes = Pages.fetchAll(client, "/nodes", Long.MAX_VALUE);
+    JsonValue tasks = Pages.fetchAll(client, "/processes", TASKS_MAX);
+    JsonValue jobs = Pages.fetchAll(client, "/jobs?state=waiting,held&scope=cluster", JOBS_MAX);
+    JsonValue migrations = client.execute(Request.get("/moves?limit=" + MIGRATIONS_MAX)).json();
+    JsonValue finishedJobs =
+        client.execute(Request.get("/history?limit=" + FINISHED_JOBS_MAX)).json();
+    Set<String> notes = new LinkedHashSet<>(tasks.texts("notes"));
     notes.addAll(jobs.texts("notes"));
-    more(notes, processes, PROCESSES_MOST, "processes");
-    more(notes, jobs, JOBS_MOST, "pending jobs");
+    noteIfTruncated(notes, tasks, TASKS_MAX, "processes");
+    noteIfTruncated(notes, jobs, JOBS_MAX, "pending jobs");
     return new ClusterSnapshot(
             Instant.now(),
             status.text("node"),
             nodes.get("items").items(),
-            processes.get("items").items(),
+            tasks.get("items").items(),
             jobs.get("items").items(),
-            moves.get("items").items(),
+            migrations.get("items").items(),
             List.copyOf(notes))
-        .and(ended.get("items").items(), jobs.get("items").items().isEmpty() ? null : why(client));
+        .withHistoryAndReason(
+            finishedJobs.get("items").items(),
+            jobs.get("items").items().isEmpty() ? null : fetchPendingReason(client));
   }
 
-  private static String why(Client client) {
-    JsonValue why = client.ask(Request.get("/why")).json();
-    return "empty".equals(why.text("reason")) ? null : why.text("summary");
+  private static String fetchPendingReason(Client client) {
+    JsonValue response = client.execute(Request.get("/why")).json();
+    return "empty".equals(response.text("reason")) ? null : response.text("summary");
   }
 
-  private static void more(Set<String> notes, JsonValue page, int most, String what) {
+  private static void noteIfTruncated(
+      Set<String> notes, JsonValue page, int limit, String itemName) {
     if (page.has("next")) {
-      notes.add("only the first " + most + " " + what + " are shown");
+      notes.add("only the first " + limit + " " + itemName + " are shown");
     }
   }
 }

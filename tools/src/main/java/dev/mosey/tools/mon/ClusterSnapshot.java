@@ -17,26 +17,26 @@ import java.util.stream.Stream;
 /**
  * The state of the cluster as one node reported it.
  *
- * @param at the time of the snapshot; null before the first response
+ * @param fetchedAt the time of the snapshot; null before the first response
  * @param node the reporting node, or null
  * @param nodes the items of {@code GET /nodes}
- * @param processes the tasks that have started and not finished
+ * @param tasks the tasks that have started and not finished
  * @param jobs the pending and held jobs, with one entry per array
- * @param moves the recent migrations, newest first
- * @param ended the finished jobs, newest first
- * @param why the reason why the head of the queue is pending; null if the queue is empty
+ * @param migrations the recent migrations, newest first
+ * @param finishedJobs the finished jobs, newest first
+ * @param pendingReason the reason why the head of the queue is pending; null if the queue is empty
  * @param notes warnings about incomplete data
  * @param index lookup tables derived from the other components
  */
 record ClusterSnapshot(
-    Instant at,
+    Instant fetchedAt,
     String node,
     List<JsonValue> nodes,
-    List<JsonValue> processes,
+    List<JsonValue> tasks,
     List<JsonValue> jobs,
-    List<JsonValue> moves,
-    List<JsonValue> ended,
-    String why,
+    List<JsonValue> migrations,
+    List<JsonValue> finishedJobs,
+    String pendingReason,
     List<String> notes,
     Index index) {
   /** The empty snapshot that is used before the first response. */
@@ -45,65 +45,68 @@ record ClusterSnapshot(
 
   ClusterSnapshot {
     nodes = List.copyOf(nodes);
-    processes = List.copyOf(processes);
+    tasks = List.copyOf(tasks);
     jobs = List.copyOf(jobs);
-    moves = List.copyOf(moves);
-    ended = List.copyOf(ended);
+    migrations = List.copyOf(migrations);
+    finishedJobs = List.copyOf(finishedJobs);
     notes = List.copyOf(notes);
   }
 
   /** Creates a snapshot without finished jobs or a pending reason. */
   ClusterSnapshot(
-      Instant at,
+      Instant fetchedAt,
       String node,
       List<JsonValue> nodes,
-      List<JsonValue> processes,
+      List<JsonValue> tasks,
       List<JsonValue> jobs,
-      List<JsonValue> moves,
+      List<JsonValue> migrations,
       List<String> notes) {
     this(
-        at,
+        fetchedAt,
         node,
         nodes,
-        processes,
+        tasks,
         jobs,
-        moves,
+        migrations,
         List.of(),
         null,
         notes,
-        Index.of(nodes, processes));
+        Index.of(nodes, tasks));
   }
 
   /** Returns a copy with the finished jobs and the queue's pending reason. */
-  ClusterSnapshot and(List<JsonValue> history, String reason) {
+  ClusterSnapshot withHistoryAndReason(List<JsonValue> history, String reason) {
     return new ClusterSnapshot(
-        at, node, nodes, processes, jobs, moves, history, reason, notes, index);
+        fetchedAt, node, nodes, tasks, jobs, migrations, history, reason, notes, index);
   }
 
   /**
    * Precomputed values that save each frame from repeatedly scanning thousands of tasks.
    *
    * @param nodes the nodes by name
-   * @param frozen the cores requested by frozen tasks, by node
-   * @param states the number of tasks in each state
+   * @param frozenCores the cores requested by frozen tasks, by node
+   * @param countByState the number of tasks in each state
    */
   record Index(
-      Map<String, JsonValue> nodes, Map<String, Double> frozen, Map<String, Integer> states) {
-    static Index of(List<JsonValue> nodes, List<JsonValue> processes) {
-      Map<String, JsonValue> named = new HashMap<>();
-      nodes.forEach(node -> named.putIfAbsent(node.text("name", "-"), node));
-      Map<String, Double> frozen = new HashMap<>();
-      Map<String, Integer> states = new HashMap<>();
-      for (JsonValue process : processes) {
-        String state = process.text("state", "-");
-        states.merge(state, 1, Integer::sum);
+      Map<String, JsonValue> nodes,
+      Map<String, Double> frozenCores,
+      Map<String, Integer> countByState) {
+    static Index of(List<JsonValue> nodes, List<JsonValue> tasks) {
+      Map<String, JsonValue> nodesByName = new HashMap<>();
+      nodes.forEach(node -> nodesByName.putIfAbsent(node.text("name", "-"), node));
+      Map<String, Double> frozenCores = new HashMap<>();
+      Map<String, Integer> countByState = new HashMap<>();
+      for (JsonValue task : tasks) {
+        String state = task.text("state", "-");
+        countByState.merge(state, 1, Integer::sum);
         if (state.equals("frozen")) {
-          double wanted = process.get("resources").number("cores");
-          String where = process.text("host", process.text("home", ""));
-          frozen.merge(where, Double.isNaN(wanted) ? 1 : wanted, Double::sum);
+          double requestedCores = task.get("resources").number("cores");
+          String nodeName = task.text("host", task.text("home", ""));
+          frozenCores.merge(
+              nodeName, Double.isNaN(requestedCores) ? 1 : requestedCores, Double::sum);
         }
       }
-      return new Index(Map.copyOf(named), Map.copyOf(frozen), Map.copyOf(states));
+      return new Index(Map.copyOf(nodesByName), Map.copyOf(frozenCores), Map.copyOf(countByState));
     }
   }
 
@@ -111,46 +114,56 @@ record ClusterSnapshot(
    * Returns a copy with a newly reported migration, unless it is already listed. The oldest
    * migrations are dropped to stay within the limit.
    */
-  ClusterSnapshot with(JsonValue move, int most) {
-    for (JsonValue known : moves) {
-      if (Objects.equals(known.text("id"), move.text("id"))
-          && Objects.equals(known.text("at"), move.text("at"))) {
+  ClusterSnapshot withMigration(JsonValue migration, int limit) {
+    for (JsonValue existing : migrations) {
+      if (Objects.equals(existing.text("id"), migration.text("id"))
+          && Objects.equals(existing.text("at"), migration.text("at"))) {
         return this;
       }
     }
-    List<JsonValue> more = new ArrayList<>(moves.size() + 1);
-    more.add(move);
-    more.addAll(moves.subList(0, Math.min(moves.size(), most - 1)));
-    return new ClusterSnapshot(at, node, nodes, processes, jobs, more, ended, why, notes, index);
-  }
-
-  /** Returns a copy in which the timestamps in messages are in the user's time zone. */
-  ClusterSnapshot local(ZoneRules zone) {
-    List<String> said = notes.stream().map(note -> Timestamps.local(note, zone)).toList();
+    List<JsonValue> updatedMigrations = new ArrayList<>(migrations.size() + 1);
+    updatedMigrations.add(migration);
+    updatedMigrations.addAll(migrations.subList(0, Math.min(migrations.size(), limit - 1)));
     return new ClusterSnapshot(
-        at,
+        fetchedAt,
         node,
         nodes,
-        local(processes, zone),
-        local(jobs, zone),
-        moves,
-        local(ended, zone),
-        Timestamps.local(why, zone),
-        said,
+        tasks,
+        jobs,
+        updatedMigrations,
+        finishedJobs,
+        pendingReason,
+        notes,
         index);
   }
 
-  private static List<JsonValue> local(List<JsonValue> items, ZoneRules zone) {
-    return items.stream().map(item -> local(item, zone)).toList();
+  /** Returns a copy in which the timestamps in messages are in the user's time zone. */
+  ClusterSnapshot withLocalTimes(ZoneRules zone) {
+    List<String> localNotes = notes.stream().map(note -> Timestamps.localize(note, zone)).toList();
+    return new ClusterSnapshot(
+        fetchedAt,
+        node,
+        nodes,
+        withLocalTimes(tasks, zone),
+        withLocalTimes(jobs, zone),
+        migrations,
+        withLocalTimes(finishedJobs, zone),
+        Timestamps.localize(pendingReason, zone),
+        localNotes,
+        index);
+  }
+
+  private static List<JsonValue> withLocalTimes(List<JsonValue> items, ZoneRules zone) {
+    return items.stream().map(item -> withLocalTimes(item, zone)).toList();
   }
 
   /** Converts only the reason, because a name or a command may contain timestamps too. */
-  private static JsonValue local(JsonValue item, ZoneRules zone) {
+  private static JsonValue withLocalTimes(JsonValue item, ZoneRules zone) {
     String reason = item.text("reason");
-    String local = Timestamps.local(reason, zone);
-    return Objects.equals(reason, local)
+    String localReason = Timestamps.localize(reason, zone);
+    return Objects.equals(reason, localReason)
         ? item
-        : new JsonValue.Members(new LinkedHashMap<>(item.members())).put("reason", local);
+        : new JsonValue.Members(new LinkedHashMap<>(item.members())).put("reason", localReason);
   }
 
   /** Returns the node with this name, or null. */
@@ -159,38 +172,38 @@ record ClusterSnapshot(
   }
 
   /** Returns the task, pending job or finished job with this id, or null. */
-  JsonValue process(String id) {
-    return Stream.of(processes, jobs, ended)
+  JsonValue findTaskOrJob(String id) {
+    return Stream.of(tasks, jobs, finishedJobs)
         .flatMap(List::stream)
-        .filter(each -> Objects.equals(id, each.text("id")))
+        .filter(item -> Objects.equals(id, item.text("id")))
         .findFirst()
         .orElse(null);
   }
 
   /** Returns the running and paused tasks on a node. */
-  List<JsonValue> on(String node) {
-    return processes.stream().filter(process -> node.equals(process.text("host"))).toList();
+  List<JsonValue> tasksOn(String node) {
+    return tasks.stream().filter(task -> node.equals(task.text("host"))).toList();
   }
 
-  List<JsonValue> movesOf(String id) {
-    return moves.stream().filter(move -> id.equals(move.text("id"))).toList();
+  List<JsonValue> migrationsOf(String id) {
+    return migrations.stream().filter(migration -> id.equals(migration.text("id"))).toList();
   }
 
-  long count(String state) {
-    return index.states().getOrDefault(state, 0);
+  long countInState(String state) {
+    return index.countByState().getOrDefault(state, 0);
   }
 
   /** Returns the number of pending and held tasks. A job that is not an array counts as one. */
-  long waiting() {
-    return jobs.stream().mapToLong(ClusterSnapshot::waiting).sum();
+  long pendingTaskCount() {
+    return jobs.stream().mapToLong(ClusterSnapshot::pendingTaskCount).sum();
   }
 
-  private static long waiting(JsonValue json) {
+  private static long pendingTaskCount(JsonValue json) {
     JobText job = new JobText(json);
     return job.isArray() ? job.count("waiting") + job.count("held") : 1;
   }
 
-  long up() {
+  long upNodeCount() {
     return nodes.stream().filter(node -> "up".equals(node.text("state"))).count();
   }
 
@@ -198,28 +211,30 @@ record ClusterSnapshot(
    * Returns the load that frozen tasks would add: their cores divided by the node's. A task counts
    * on its host, or on its home once it has been checkpointed.
    */
-  double frozen(JsonValue node) {
-    double cores = index.frozen().getOrDefault(node.text("name", ""), 0.0);
-    double has = node.number("cores");
-    return has > 0 ? cores / has : cores;
+  double frozenLoad(JsonValue node) {
+    double cores = index.frozenCores().getOrDefault(node.text("name", ""), 0.0);
+    double nodeCores = node.number("cores");
+    return nodeCores > 0 ? cores / nodeCores : cores;
   }
 
   /** Returns the age of a node's data in seconds, or NaN if there is no data. */
-  double age(JsonValue node, Instant now) {
-    double then = node.number("age_seconds");
-    return at == null ? then : then + Math.max(0, Units.since(at.toString(), now));
+  double ageSeconds(JsonValue node, Instant now) {
+    double reportedAge = node.number("age_seconds");
+    return fetchedAt == null
+        ? reportedAge
+        : reportedAge + Math.max(0, Units.secondsSince(fetchedAt.toString(), now));
   }
 
-  JsonValue json() {
+  JsonValue toJson() {
     return new JsonValue.Members()
-        .put("at", at)
+        .put("at", fetchedAt)
         .put("node", node)
         .put("nodes", nodes)
-        .put("processes", processes)
+        .put("processes", tasks)
         .put("jobs", jobs)
-        .put("moves", moves)
-        .put("ended", ended)
-        .put("why", why)
+        .put("moves", migrations)
+        .put("ended", finishedJobs)
+        .put("why", pendingReason)
         .put("notes", notes);
   }
 }

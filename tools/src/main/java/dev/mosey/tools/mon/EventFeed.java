@@ -19,33 +19,34 @@ import java.util.function.Consumer;
  */
 final class EventFeed {
   /** By default, a node sends a heartbeat every 10 s. */
-  private static final Duration SILENCE = Duration.ofSeconds(25);
+  private static final Duration READ_TIMEOUT = Duration.ofSeconds(25);
 
   private EventFeed() {}
 
   /**
    * Blocks until the connection is lost or the node rejects the request.
    *
-   * @param news receives each event, starting with an empty one that stands for any missed events
+   * @param listener receives each event, starting with an empty one that stands for any missed
+   *     events
    */
-  static void follow(Client client, Consumer<JsonValue> news) {
-    try (InputStream stream = client.receive(Request.get("/events"), SILENCE)) {
-      news.accept(new JsonValue.Members());
-      read(stream, news);
-    } catch (IOException | Failure gone) {
+  static void follow(Client client, Consumer<JsonValue> listener) {
+    try (InputStream stream = client.openResponseStream(Request.get("/events"), READ_TIMEOUT)) {
+      listener.accept(new JsonValue.Members());
+      read(stream, listener);
+    } catch (IOException | Failure e) {
       // The caller reconnects. Until then, polling shows the same changes with a delay.
     }
   }
 
   /** Parses server-sent events and passes on their JSON data. */
-  static void read(InputStream stream, Consumer<JsonValue> news) throws IOException {
-    BufferedReader lines =
+  static void read(InputStream stream, Consumer<JsonValue> listener) throws IOException {
+    BufferedReader reader =
         new BufferedReader(new InputStreamReader(stream, StandardCharsets.UTF_8));
-    for (String line = lines.readLine(); line != null; line = lines.readLine()) {
+    for (String line = reader.readLine(); line != null; line = reader.readLine()) {
       if (line.startsWith("data:")) {
         try {
-          news.accept(JsonText.parse(line.substring("data:".length()).strip()));
-        } catch (IllegalArgumentException noJson) {
+          listener.accept(JsonText.parse(line.substring("data:".length()).strip()));
+        } catch (IllegalArgumentException e) {
           // Ignored: the format may be from a newer release.
         }
       }
@@ -53,7 +54,7 @@ final class EventFeed {
   }
 
   /** Converts a migration event to a ledger entry. Returns null for other events. */
-  static JsonValue move(JsonValue event) {
+  static JsonValue toMigration(JsonValue event) {
     return "move".equals(event.text("event"))
         ? new JsonValue.Members()
             .put("id", event.text("job"))

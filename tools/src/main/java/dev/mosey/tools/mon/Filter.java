@@ -13,22 +13,22 @@ final class Filter {
   private Filter() {}
 
   /** Returns the items that contain the text, or all items if the text is empty. */
-  static List<JsonValue> of(String text, List<JsonValue> items) {
+  static List<JsonValue> apply(String text, List<JsonValue> items) {
     if (text.isEmpty()) {
       return items;
     }
-    String wanted = text.toLowerCase(Locale.ROOT);
-    return items.stream().filter(item -> matches(item, wanted)).toList();
+    String query = text.toLowerCase(Locale.ROOT);
+    return items.stream().filter(item -> matches(item, query)).toList();
   }
 
-  private static boolean matches(JsonValue item, String wanted) {
+  private static boolean matches(JsonValue item, String query) {
     for (String field : FIELDS) {
       String value = item.text(field);
-      if (value != null && value.toLowerCase(Locale.ROOT).contains(wanted)) {
+      if (value != null && value.toLowerCase(Locale.ROOT).contains(query)) {
         return true;
       }
     }
     return item.has("command")
-        && new JobText(item).nameAndCommand().toLowerCase(Locale.ROOT).contains(wanted);
+        && new JobText(item).nameAndCommand().toLowerCase(Locale.ROOT).contains(query);
   }
 }

@@ -37,57 +37,59 @@ import org.jline.utils.NonBlockingReader;
  * loop exits.
  */
 final class FullScreen {
-  private static final String ENTER = "\033[?1049h\033[?25l";
-  private static final String LEAVE = "\033[0m\033[?25h\033[?1049l";
+  private static final String ENTER_FULL_SCREEN = "\033[?1049h\033[?25l";
+  private static final String LEAVE_FULL_SCREEN = "\033[0m\033[?25h\033[?1049l";
   private static final long REPAINT_MILLIS = 1_000;
-  private static final long LOCK_MILLIS = 1_000;
+  private static final long LOCK_TIMEOUT_MILLIS = 1_000;
 
   /** The minimum delay before a refresh that an event triggers, because events arrive in bursts. */
-  private static final long CROWD_MILLIS = 500;
+  private static final long DEBOUNCE_MIN_MILLIS = 500;
 
-  private static final long CROWD_MOST_MILLIS = 5_000;
+  private static final long DEBOUNCE_MAX_MILLIS = 5_000;
 
   /** The delay before reconnecting to the event stream. */
-  private static final long AGAIN_MILLIS = 2_000;
+  private static final long RECONNECT_MILLIS = 2_000;
 
   /** Short, so that the monitor quickly detects a hung node and fails over. */
   private static final String TIMEOUT_SECONDS = "8";
 
-  private static final int COLUMNS = 80;
-  private static final int ROWS = 24;
+  private static final int DEFAULT_COLUMNS = 80;
+  private static final int DEFAULT_ROWS = 24;
 
-  private final CommandContext run;
+  private final CommandContext context;
   private final Terminal terminal;
   private final PrintStream out;
-  private final Screen.Dress dress;
-  private final long everyMillis;
-  private final Attributes before;
+  private final Screen.Capabilities capabilities;
+  private final long intervalMillis;
+  private final Attributes originalAttributes;
 
   private final BlockingQueue<Runnable> events = new LinkedBlockingQueue<>();
-  private final BlockingQueue<Boolean> askNow = new ArrayBlockingQueue<>(1);
-  private final CountDownLatch over = new CountDownLatch(1);
-  private final ReentrantLock output = new ReentrantLock();
+  private final BlockingQueue<Boolean> refreshRequests = new ArrayBlockingQueue<>(1);
+  private final CountDownLatch stopLatch = new CountDownLatch(1);
+  private final ReentrantLock outputLock = new ReentrantLock();
 
-  private volatile boolean ended;
+  private volatile boolean isStopped;
 
   /** The address of the node that responded last; null before the first response. */
-  private volatile String asked;
+  private volatile String currentEndpoint;
 
-  private boolean left;
+  private boolean isTerminalRestored;
   private ClusterSnapshot cluster = ClusterSnapshot.UNKNOWN;
-  private String problem;
+  private String pollError;
   private ViewState view;
   private Size size;
-  private Screen painted;
+  private Screen lastScreen;
 
-  private FullScreen(CommandContext run, Terminal terminal, ViewState first, double everySeconds) {
-    this.run = run;
+  private FullScreen(
+      CommandContext context, Terminal terminal, ViewState initialView, double intervalSeconds) {
+    this.context = context;
     this.terminal = terminal;
-    this.out = run.out();
-    this.dress = new Screen.Dress(run.caller().colours(), run.caller().utf8());
-    this.everyMillis = (long) (everySeconds * 1000);
-    this.before = terminal.getAttributes();
-    this.view = first;
+    this.out = context.out();
+    this.capabilities =
+        new Screen.Capabilities(context.caller().usesColour(), context.caller().supportsUtf8());
+    this.intervalMillis = (long) (intervalSeconds * 1000);
+    this.originalAttributes = terminal.getAttributes();
+    this.view = initialView;
     this.size = terminal.getSize();
   }
 
@@ -96,7 +98,7 @@ final class FullScreen {
    *
    * @throws Failure if the terminal does not support a full-screen view
    */
-  static int show(CommandContext run, ViewState first, double everySeconds) {
+  static int show(CommandContext context, ViewState initialView, double intervalSeconds) {
     // The exec provider runs stty, so the JVM needs no native access. Native signals would use the
     // system's default handlers, with which SIGINT exits immediately and leaves the terminal in raw
     // mode.
@@ -107,29 +109,29 @@ final class FullScreen {
             .dumb(false)
             .nativeSignals(false)
             .build()) {
-      new FullScreen(run, terminal, first, everySeconds).loop();
+      new FullScreen(context, terminal, initialView, intervalSeconds).loop();
       return 0;
-    } catch (IOException | IllegalStateException unusable) {
+    } catch (IOException | IllegalStateException e) {
       throw Failure.refused(
-          "cannot use this terminal: " + unusable.getMessage(),
+          "cannot use this terminal: " + e.getMessage(),
           "check that stty is installed, or run 'mon --once' to print a single snapshot");
     }
   }
 
   private void loop() {
     // Shutdown hooks run on SIGTERM, SIGINT and SIGHUP.
-    Thread hook = new Thread(this::leave, "mon-leave");
+    Thread hook = new Thread(this::restoreTerminal, "mon-leave");
     Runtime.getRuntime().addShutdownHook(hook);
     try {
-      terminal.setAttributes(raw());
-      write(ENTER);
-      terminal.handle(Terminal.Signal.WINCH, signal -> events.add(this::resized));
+      terminal.setAttributes(rawAttributes());
+      write(ENTER_FULL_SCREEN);
+      terminal.handle(Terminal.Signal.WINCH, signal -> events.add(this::onResize));
       terminal.handle(Terminal.Signal.CONT, signal -> events.add(this::resume));
       terminal.handle(Terminal.Signal.TSTP, signal -> events.add(this::suspend));
-      background("mon-keys", this::readKeys);
-      background("mon-asks", this::ask);
-      background("mon-hears", this::hear);
-      while (!ended) {
+      startDaemonThread("mon-keys", this::readKeys);
+      startDaemonThread("mon-asks", this::pollCluster);
+      startDaemonThread("mon-hears", this::followEvents);
+      while (!isStopped) {
         paint();
         Runnable event = events.poll(REPAINT_MILLIS, TimeUnit.MILLISECONDS);
         while (event != null) {
@@ -137,13 +139,13 @@ final class FullScreen {
           event = events.poll();
         }
       }
-    } catch (InterruptedException interrupted) {
+    } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } finally {
-      ended = true;
-      over.countDown();
-      leave();
-      awaitTheEnd(hook);
+      isStopped = true;
+      stopLatch.countDown();
+      restoreTerminal();
+      removeHookOrAwaitShutdown(hook);
     }
   }
 
@@ -151,13 +153,13 @@ final class FullScreen {
    * Blocks if a signal is already shutting the JVM down. Returning would replace the signal's exit
    * status with 0.
    */
-  private static void awaitTheEnd(Thread hook) {
+  private static void removeHookOrAwaitShutdown(Thread hook) {
     try {
       Runtime.getRuntime().removeShutdownHook(hook);
-    } catch (IllegalStateException itEnds) {
+    } catch (IllegalStateException shutdownInProgress) {
       try {
         new CountDownLatch(1).await();
-      } catch (InterruptedException interrupted) {
+      } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
       }
     }
@@ -167,105 +169,106 @@ final class FullScreen {
    * Returns the attributes for raw mode: no line buffering, no echo, and Ctrl-C and Ctrl-Z
    * delivered as keys.
    */
-  private Attributes raw() {
-    Attributes raw = new Attributes(before);
+  private Attributes rawAttributes() {
+    Attributes attributes = new Attributes(originalAttributes);
     for (LocalFlag flag :
         new LocalFlag[] {LocalFlag.ICANON, LocalFlag.ECHO, LocalFlag.IEXTEN, LocalFlag.ISIG}) {
-      raw.setLocalFlag(flag, false);
+      attributes.setLocalFlag(flag, false);
     }
     for (InputFlag flag : new InputFlag[] {InputFlag.IXON, InputFlag.ICRNL, InputFlag.INLCR}) {
-      raw.setInputFlag(flag, false);
+      attributes.setInputFlag(flag, false);
     }
-    raw.setControlChar(ControlChar.VMIN, 1);
-    raw.setControlChar(ControlChar.VTIME, 0);
-    return raw;
+    attributes.setControlChar(ControlChar.VMIN, 1);
+    attributes.setControlChar(ControlChar.VTIME, 0);
+    return attributes;
   }
 
-  private static void background(String name, Runnable work) {
+  private static void startDaemonThread(String name, Runnable work) {
     Thread thread = new Thread(work, name);
     thread.setDaemon(true);
     thread.start();
   }
 
-  private void resized() {
+  private void onResize() {
     size = terminal.getSize();
-    painted = null;
+    lastScreen = null;
   }
 
   /** Restores the terminal for the shell, and stops this process until it is continued. */
   private void suspend() {
     if (!JobControl.hasShell()) {
-      view = view.saying("cannot suspend mon: no shell to return to");
+      view = view.withMessage("cannot suspend mon: no shell to return to");
       return;
     }
-    output.lock();
+    outputLock.lock();
     try {
-      out.print(LEAVE);
+      out.print(LEAVE_FULL_SCREEN);
       out.flush();
-      terminal.setAttributes(before);
-      run.caller().signals().stop();
+      terminal.setAttributes(originalAttributes);
+      context.caller().signals().stop();
     } finally {
-      output.unlock();
+      outputLock.unlock();
     }
     resume();
   }
 
   private void resume() {
-    terminal.setAttributes(raw());
-    write(ENTER);
-    resized();
+    terminal.setAttributes(rawAttributes());
+    write(ENTER_FULL_SCREEN);
+    onResize();
   }
 
   private int columns() {
-    return size.getColumns() > 0 ? size.getColumns() : COLUMNS;
+    return size.getColumns() > 0 ? size.getColumns() : DEFAULT_COLUMNS;
   }
 
   private int rows() {
-    return size.getRows() > 0 ? size.getRows() : ROWS;
+    return size.getRows() > 0 ? size.getRows() : DEFAULT_ROWS;
   }
 
   private void paint() {
-    Screen screen = ScreenRenderer.screen(cluster, view, problem, Instant.now(), columns(), rows());
-    write(screen.paint(painted, dress));
-    painted = screen;
+    Screen screen =
+        ScreenRenderer.render(cluster, view, pollError, Instant.now(), columns(), rows());
+    write(screen.paint(lastScreen, capabilities));
+    lastScreen = screen;
   }
 
   private void write(String text) {
-    output.lock();
+    outputLock.lock();
     try {
-      if (!left) {
+      if (!isTerminalRestored) {
         out.print(text);
         out.flush();
       }
     } finally {
-      output.unlock();
+      outputLock.unlock();
     }
   }
 
   /** Restores the terminal. Later calls do nothing. */
-  private void leave() {
-    boolean locked = false;
+  private void restoreTerminal() {
+    boolean isLocked = false;
     try {
       // A terminal whose output is blocked (Ctrl-S) must not prevent the program from exiting.
-      locked = output.tryLock(LOCK_MILLIS, TimeUnit.MILLISECONDS);
-      if (locked && !left) {
-        left = true;
-        out.print(LEAVE);
+      isLocked = outputLock.tryLock(LOCK_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
+      if (isLocked && !isTerminalRestored) {
+        isTerminalRestored = true;
+        out.print(LEAVE_FULL_SCREEN);
         out.flush();
-        terminal.setAttributes(before);
+        terminal.setAttributes(originalAttributes);
       }
-    } catch (InterruptedException interrupted) {
+    } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } finally {
-      if (locked) {
-        output.unlock();
+      if (isLocked) {
+        outputLock.unlock();
       }
     }
   }
 
   private void readKeys() {
     // JLine's own reader changes the terminal's settings, sometimes after they have been restored.
-    InputStream in = run.caller().in();
+    InputStream in = context.caller().in();
     NonBlockingReader reader = NonBlocking.nonBlocking("mon-keys", in, terminal.encoding());
     // Input that is already available is read without a timeout, because the reader thread may not
     // be scheduled in time.
@@ -274,94 +277,96 @@ final class FullScreen {
     try {
       String key = keys.next();
       while (key != null) {
-        String pressed = key;
-        events.add(() -> pressed(pressed));
+        String pressedKey = key;
+        events.add(() -> onKey(pressedKey));
         key = keys.next();
       }
-    } catch (IOException gone) {
+    } catch (IOException e) {
       // The terminal was closed, so the monitor exits.
     } finally {
-      events.add(() -> ended = true);
+      events.add(() -> isStopped = true);
     }
   }
 
-  private void pressed(String key) {
+  private void onKey(String key) {
     if (key.equals("ctrl-l")) {
-      painted = null;
+      lastScreen = null;
       return;
     }
     if (key.equals("ctrl-z")) {
       try {
-        JobControl.tellGroup();
+        JobControl.suspendGroup();
       } catch (IOException noSuchProgram) {
         suspend();
       }
       return;
     }
-    MonitorKeys.Step step = MonitorKeys.press(view, key, cluster, rows());
+    MonitorKeys.KeyResult step = MonitorKeys.press(view, key, cluster, rows());
     view = step.view();
-    ended |= step.quits();
+    isStopped |= step.shouldQuit();
     if (step.action() != null) {
-      background("mon-acts", () -> act(step.action()));
+      startDaemonThread("mon-acts", () -> executeAction(step.action()));
     }
   }
 
-  private Client client() {
-    return Client.of(run.caller(), run.in().text(Common.NODE), run.keys());
+  private Client newClient() {
+    return Client.of(context.caller(), context.arguments().text(Common.NODE), context.keys());
   }
 
-  private void act(Action action) {
-    String said;
-    try (Client own = client()) {
-      said = ActionRunner.carryOut(own, action);
-    } catch (RuntimeException fault) {
-      said = "internal error in mon: " + fault;
+  private void executeAction(Action action) {
+    String result;
+    try (Client client = newClient()) {
+      result = ActionRunner.execute(client, action);
+    } catch (RuntimeException e) {
+      result = "internal error in mon: " + e;
     }
-    String line = said;
-    events.add(() -> view = view.saying(line));
-    askNow.offer(true);
+    String line = result;
+    events.add(() -> view = view.withMessage(line));
+    refreshRequests.offer(true);
   }
 
   /** Creates a client with a short timeout, to detect a hung node quickly. */
-  private Client impatient(String nodes) {
-    Map<String, String> environment = new HashMap<>(run.caller().environment());
+  private Client newPollingClient(String nodes) {
+    Map<String, String> environment = new HashMap<>(context.caller().environment());
     environment.putIfAbsent("MOSEY_TIMEOUT", TIMEOUT_SECONDS);
     Caller caller =
         new Caller(
             environment,
-            run.caller().directory(),
-            run.caller().in(),
-            run.caller().out(),
-            run.caller().err(),
-            run.caller().terminal(),
-            run.caller().signals());
-    String named = nodes == null ? run.in().text(Common.NODE) : nodes;
-    return Client.of(caller, named, run.keys());
+            context.caller().directory(),
+            context.caller().in(),
+            context.caller().out(),
+            context.caller().err(),
+            context.caller().terminal(),
+            context.caller().signals());
+    String endpoints = nodes == null ? context.arguments().text(Common.NODE) : nodes;
+    return Client.of(caller, endpoints, context.keys());
   }
 
-  private void ask() {
-    ZoneRules zone = run.caller().zone();
-    ResponseTimeTracker slowness = new ResponseTimeTracker();
-    try (NodeFailover sources = new NodeFailover(this::impatient)) {
-      while (!ended) {
-        ClusterSnapshot news = null;
+  private void pollCluster() {
+    ZoneRules zone = context.caller().zone();
+    ResponseTimeTracker responseTimes = new ResponseTimeTracker();
+    try (NodeFailover failover = new NodeFailover(this::newPollingClient)) {
+      while (!isStopped) {
+        ClusterSnapshot snapshot = null;
         String failure = null;
-        long begun = System.nanoTime();
+        long startNanos = System.nanoTime();
         try {
-          news = sources.read().local(zone);
-          asked = sources.current();
-        } catch (Failure refused) {
-          failure = refused.getMessage();
-        } catch (RuntimeException fault) {
-          failure = "internal error in mon: " + fault;
+          snapshot = failover.read().withLocalTimes(zone);
+          currentEndpoint = failover.currentEndpoint();
+        } catch (Failure e) {
+          failure = e.getMessage();
+        } catch (RuntimeException e) {
+          failure = "internal error in mon: " + e;
         }
-        ClusterSnapshot seen = news;
-        String wrong = failure;
-        String change = sources.change();
-        events.add(() -> told(seen, wrong, change));
-        await(slowness.after(TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begun)));
+        ClusterSnapshot newSnapshot = snapshot;
+        String errorMessage = failure;
+        String failoverMessage = failover.takeFailoverMessage();
+        events.add(() -> onPollResult(newSnapshot, errorMessage, failoverMessage));
+        awaitNextPoll(
+            responseTimes.recordSample(
+                TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos)));
       }
-    } catch (InterruptedException interrupted) {
+    } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
   }
@@ -370,44 +375,47 @@ final class FullScreen {
    * Waits until the next poll is due or an event requests a refresh. A slow cluster is polled less
    * often.
    */
-  private void await(long tookMillis) throws InterruptedException {
-    if (askNow.poll(Math.max(everyMillis, 3 * tookMillis), TimeUnit.MILLISECONDS) != null) {
-      long rest = Math.clamp(4 * tookMillis, CROWD_MILLIS, CROWD_MOST_MILLIS);
-      if (!over.await(rest, TimeUnit.MILLISECONDS)) {
-        askNow.clear();
+  private void awaitNextPoll(long responseMillis) throws InterruptedException {
+    if (refreshRequests.poll(Math.max(intervalMillis, 3 * responseMillis), TimeUnit.MILLISECONDS)
+        != null) {
+      long debounceMillis =
+          Math.clamp(4 * responseMillis, DEBOUNCE_MIN_MILLIS, DEBOUNCE_MAX_MILLIS);
+      if (!stopLatch.await(debounceMillis, TimeUnit.MILLISECONDS)) {
+        refreshRequests.clear();
       }
     }
   }
 
-  private void hear() {
+  private void followEvents() {
     try {
       do {
-        String whom = asked;
-        if (whom != null) {
-          try (Client own = Client.of(run.caller(), whom, run.keys())) {
-            EventFeed.follow(own, event -> events.add(() -> happened(event)));
+        String endpoint = currentEndpoint;
+        if (endpoint != null) {
+          try (Client client = Client.of(context.caller(), endpoint, context.keys())) {
+            EventFeed.follow(client, event -> events.add(() -> onClusterEvent(event)));
           }
         }
-      } while (!over.await(
-          asked == null ? AGAIN_MILLIS / 10 : AGAIN_MILLIS, TimeUnit.MILLISECONDS));
-    } catch (InterruptedException interrupted) {
+      } while (!stopLatch.await(
+          currentEndpoint == null ? RECONNECT_MILLIS / 10 : RECONNECT_MILLIS,
+          TimeUnit.MILLISECONDS));
+    } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
   }
 
-  private void happened(JsonValue event) {
-    JsonValue move = EventFeed.move(event);
-    if (move != null) {
-      cluster = cluster.with(move, ClusterReader.MOVES_MOST);
+  private void onClusterEvent(JsonValue event) {
+    JsonValue migration = EventFeed.toMigration(event);
+    if (migration != null) {
+      cluster = cluster.withMigration(migration, ClusterReader.MIGRATIONS_MAX);
     }
-    askNow.offer(true);
+    refreshRequests.offer(true);
   }
 
-  private void told(ClusterSnapshot news, String failure, String change) {
-    cluster = news == null ? cluster : news;
-    problem = failure;
-    if (change != null && view.prompt() == null) {
-      view = view.saying(change);
+  private void onPollResult(ClusterSnapshot snapshot, String failure, String failoverMessage) {
+    cluster = snapshot == null ? cluster : snapshot;
+    pollError = failure;
+    if (failoverMessage != null && view.prompt() == null) {
+      view = view.withMessage(failoverMessage);
     }
   }
 }

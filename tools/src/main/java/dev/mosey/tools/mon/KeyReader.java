@@ -4,65 +4,65 @@ import java.io.IOException;
 
 /** Decodes terminal input, including escape sequences, into key names. */
 final class KeyReader {
-  private static final int NOTHING = -2;
+  private static final int NO_INPUT = -2;
   private static final int ESCAPE = 27;
 
   /** Input that follows an escape within this time is part of the same escape sequence. */
-  private static final long SAME_KEY_MILLIS = 50;
+  private static final long ESCAPE_TIMEOUT_MILLIS = 50;
 
-  private static final int SEQUENCE_MOST = 16;
+  private static final int SEQUENCE_LENGTH_MAX = 16;
 
-  private final Source source;
+  private final CharSource source;
 
   /** A character that followed an escape but is not part of a sequence. */
-  private int held = NOTHING;
+  private int pushedBackChar = NO_INPUT;
 
-  KeyReader(Source source) {
+  KeyReader(CharSource source) {
     this.source = source;
   }
 
-  interface Source {
+  interface CharSource {
     /**
      * Reads one character.
      *
-     * @param millis the timeout; 0 waits indefinitely
+     * @param timeoutMillis the timeout; 0 waits indefinitely
      * @return the character, -1 at the end of input, or -2 on timeout
      */
-    int read(long millis) throws IOException;
+    int read(long timeoutMillis) throws IOException;
   }
 
   /** Returns the next key name for {@link MonitorKeys#press}, or null at the end of input. */
   String next() throws IOException {
-    int c = held == NOTHING ? source.read(0) : held;
-    held = NOTHING;
+    int c = pushedBackChar == NO_INPUT ? source.read(0) : pushedBackChar;
+    pushedBackChar = NO_INPUT;
     return switch (c) {
       case -1 -> null;
-      case NOTHING -> "none";
+      case NO_INPUT -> "none";
       case 3 -> "ctrl-c";
       case 12 -> "ctrl-l";
       case 26 -> "ctrl-z";
       case '\t' -> "tab";
       case '\r', '\n' -> "enter";
       case 8, 127 -> "backspace";
-      case ESCAPE -> sequence();
+      case ESCAPE -> readEscapeSequence();
       default -> c < ' ' ? "none" : Character.toString(c);
     };
   }
 
-  private String sequence() throws IOException {
-    int c = source.read(SAME_KEY_MILLIS);
+  private String readEscapeSequence() throws IOException {
+    int c = source.read(ESCAPE_TIMEOUT_MILLIS);
     if (c != '[' && c != 'O') {
-      held = c;
+      pushedBackChar = c;
       return "escape";
     }
     StringBuilder code = new StringBuilder();
     do {
-      c = source.read(SAME_KEY_MILLIS);
+      c = source.read(ESCAPE_TIMEOUT_MILLIS);
       if (c < 0) {
         return "none";
       }
       code.append((char) c);
-    } while (c < '@' && code.length() < SEQUENCE_MOST);
+    } while (c < '@' && code.length() < SEQUENCE_LENGTH_MAX);
     return switch (code.toString()) {
       case "A" -> "up";
       case "B" -> "down";

@@ -8,17 +8,21 @@ import java.util.List;
  * Display options for lists, which are kept when the user changes pages.
  *
  * @param panels the metric of each node panel, from top to bottom
- * @param away whether unreachable nodes are shown
- * @param nodes the sort order of nodes
- * @param processes the sort order of tasks
- * @param reversed whether the sort order is reversed
+ * @param showsUnreachable whether unreachable nodes are shown
+ * @param nodeOrder the sort order of nodes
+ * @param taskOrder the sort order of tasks
+ * @param isReversed whether the sort order is reversed
  */
 record ListOptions(
-    List<BarMetric> panels, boolean away, SortOrder nodes, SortOrder processes, boolean reversed) {
-  private static final int PANELS_MOST = 3;
+    List<BarMetric> panels,
+    boolean showsUnreachable,
+    SortOrder nodeOrder,
+    SortOrder taskOrder,
+    boolean isReversed) {
+  private static final int PANELS_MAX = 3;
 
   /** A new panel shows the first of these metrics that is not shown yet. */
-  private static final List<BarMetric> FURTHER =
+  private static final List<BarMetric> NEW_PANEL_METRICS =
       List.of(BarMetric.BOTH, BarMetric.MEMORY, BarMetric.SLOTS, BarMetric.SPEED);
 
   ListOptions {
@@ -26,50 +30,60 @@ record ListOptions(
   }
 
   /** Returns the defaults: one panel, all nodes, and the API's order. */
-  static ListOptions first(BarMetric display) {
-    return new ListOptions(List.of(display), true, SortOrder.GIVEN, SortOrder.GIVEN, false);
+  static ListOptions initial(BarMetric metric) {
+    return new ListOptions(List.of(metric), true, SortOrder.DEFAULT, SortOrder.DEFAULT, false);
   }
 
   SortOrder order(Page page) {
-    return page == Page.NODES ? nodes : SortOrder.of(page).isEmpty() ? SortOrder.GIVEN : processes;
+    return page == Page.NODES
+        ? nodeOrder
+        : SortOrder.availableFor(page).isEmpty() ? SortOrder.DEFAULT : taskOrder;
   }
 
   /** Returns a copy with the page's next sort order. */
-  ListOptions nextOrder(Page page) {
+  ListOptions withNextOrder(Page page) {
     return page == Page.NODES
-        ? new ListOptions(panels, away, nodes.next(page), processes, false)
-        : new ListOptions(panels, away, nodes, processes.next(page), false);
+        ? new ListOptions(panels, showsUnreachable, nodeOrder.next(page), taskOrder, false)
+        : new ListOptions(panels, showsUnreachable, nodeOrder, taskOrder.next(page), false);
   }
 
-  ListOptions turned() {
-    return new ListOptions(panels, away, nodes, processes, !reversed);
+  ListOptions toggleReversed() {
+    return new ListOptions(panels, showsUnreachable, nodeOrder, taskOrder, !isReversed);
   }
 
-  ListOptions withAway(boolean shown) {
-    return new ListOptions(panels, shown, nodes, processes, reversed);
+  ListOptions withUnreachableNodes(boolean isShown) {
+    return new ListOptions(panels, isShown, nodeOrder, taskOrder, isReversed);
   }
 
   /** Returns a copy in which the last panel shows the given metric. */
-  ListOptions with(BarMetric other) {
-    List<BarMetric> changed = new ArrayList<>(panels);
-    changed.set(changed.size() - 1, other);
-    return new ListOptions(changed, away, nodes, processes, reversed);
+  ListOptions withMetric(BarMetric metric) {
+    List<BarMetric> newPanels = new ArrayList<>(panels);
+    newPanels.set(newPanels.size() - 1, metric);
+    return new ListOptions(newPanels, showsUnreachable, nodeOrder, taskOrder, isReversed);
   }
 
   /** Returns a copy with one more panel, or null if the maximum has been reached. */
-  ListOptions split() {
-    if (panels.size() == PANELS_MOST) {
+  ListOptions withNewPanel() {
+    if (panels.size() == PANELS_MAX) {
       return null;
     }
-    List<BarMetric> more = new ArrayList<>(panels);
-    FURTHER.stream().filter(display -> !panels.contains(display)).findFirst().ifPresent(more::add);
-    return new ListOptions(more, away, nodes, processes, reversed);
+    List<BarMetric> newPanels = new ArrayList<>(panels);
+    NEW_PANEL_METRICS.stream()
+        .filter(metric -> !panels.contains(metric))
+        .findFirst()
+        .ifPresent(newPanels::add);
+    return new ListOptions(newPanels, showsUnreachable, nodeOrder, taskOrder, isReversed);
   }
 
   /** Returns a copy without the last panel, unless that is the only one. */
-  ListOptions closed() {
+  ListOptions withoutLastPanel() {
     return panels.size() == 1
         ? this
-        : new ListOptions(panels.subList(0, panels.size() - 1), away, nodes, processes, reversed);
+        : new ListOptions(
+            panels.subList(0, panels.size() - 1),
+            showsUnreachable,
+            nodeOrder,
+            taskOrder,
+            isReversed);
   }
 }

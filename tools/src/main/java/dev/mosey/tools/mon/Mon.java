@@ -28,18 +28,18 @@ public final class Mon {
   private static final Option SLOTS =
       Option.flag("-u, --utilisation", "Start with the utilisation view (slots in use).");
 
-  private static final Map<Option, BarMetric> BEGINNINGS = new LinkedHashMap<>();
+  private static final Map<Option, BarMetric> METRIC_BY_OPTION = new LinkedHashMap<>();
 
   static {
-    BEGINNINGS.put(LOAD, BarMetric.BOTH);
-    BEGINNINGS.put(MEMORY, BarMetric.MEMORY);
-    BEGINNINGS.put(SPEED, BarMetric.SPEED);
-    BEGINNINGS.put(SLOTS, BarMetric.SLOTS);
+    METRIC_BY_OPTION.put(LOAD, BarMetric.BOTH);
+    METRIC_BY_OPTION.put(MEMORY, BarMetric.MEMORY);
+    METRIC_BY_OPTION.put(SPEED, BarMetric.SPEED);
+    METRIC_BY_OPTION.put(SLOTS, BarMetric.SLOTS);
   }
 
-  private static final double EVERY_DEFAULT = 2;
-  private static final double EVERY_LEAST = 0.5;
-  private static final double EVERY_MOST = 3600;
+  private static final double INTERVAL_DEFAULT_SECONDS = 2;
+  private static final double INTERVAL_MIN_SECONDS = 0.5;
+  private static final double INTERVAL_MAX_SECONDS = 3600;
   private static final int LINES_DEFAULT = 24;
 
   private Mon() {}
@@ -85,100 +85,108 @@ public final class Mon {
         .does(Mon::run);
   }
 
-  private static int run(CommandContext run) {
-    double every = every(run);
-    BarMetric display = display(run);
-    if (run.in().has(WEB)) {
-      if (run.in().has(ONCE)) {
+  private static int run(CommandContext context) {
+    double intervalSeconds = parseInterval(context);
+    BarMetric metric = initialMetric(context);
+    if (context.arguments().has(WEB)) {
+      if (context.arguments().has(ONCE)) {
         throw Failure.usage(
             "--once and --web cannot be used together", "remove one of the two options");
       }
-      return web(run);
+      return printWebLink(context);
     }
-    if (run.mode() == OutputFormat.JSON) {
-      run.json(ClusterReader.of(run.client()).json());
+    if (context.format() == OutputFormat.JSON) {
+      context.printJson(ClusterReader.fetch(context.client()).toJson());
       return 0;
     }
-    if (run.mode() == OutputFormat.QUIET) {
-      ClusterReader.of(run.client()).nodes().forEach(node -> run.out().println(node.text("name")));
+    if (context.format() == OutputFormat.QUIET) {
+      ClusterReader.fetch(context.client())
+          .nodes()
+          .forEach(node -> context.out().println(node.text("name")));
       return 0;
     }
-    if (run.in().has(ONCE)) {
-      return once(run, display);
+    if (context.arguments().has(ONCE)) {
+      return printSnapshot(context, metric);
     }
-    Caller.Terminal terminal = run.caller().terminal();
-    String type = run.caller().variable("TERM");
+    Caller.Terminal terminal = context.caller().terminal();
+    String terminalType = context.caller().variable("TERM");
     if (!terminal.in() || !terminal.out()) {
       throw Failure.refused(
           "the full-screen view needs a terminal on stdin and stdout",
           "run 'mon --once' to print a single snapshot");
     }
-    if (type == null || type.equals("dumb")) {
+    if (terminalType == null || terminalType.equals("dumb")) {
       throw Failure.refused(
           "this terminal (TERM="
-              + (type == null ? "" : type)
+              + (terminalType == null ? "" : terminalType)
               + ") does not support the full-screen view",
           "run 'mon --once' to print a single snapshot");
     }
-    return FullScreen.show(run, ViewState.first(display), every);
+    return FullScreen.show(context, ViewState.initial(metric), intervalSeconds);
   }
 
-  private static double every(CommandContext run) {
-    String typed = run.in().text(EVERY);
-    double every = typed == null ? EVERY_DEFAULT : Units.seconds("--every", typed);
-    if (every < EVERY_LEAST || every > EVERY_MOST) {
-      throw Failure.usage("invalid value '" + typed + "' for --every: expected 0.5s to 1h", null);
+  private static double parseInterval(CommandContext context) {
+    String text = context.arguments().text(EVERY);
+    double intervalSeconds =
+        text == null ? INTERVAL_DEFAULT_SECONDS : Units.parseSeconds("--every", text);
+    if (intervalSeconds < INTERVAL_MIN_SECONDS || intervalSeconds > INTERVAL_MAX_SECONDS) {
+      throw Failure.usage("invalid value '" + text + "' for --every: expected 0.5s to 1h", null);
     }
-    return every;
+    return intervalSeconds;
   }
 
-  private static BarMetric display(CommandContext run) {
-    BarMetric display = BarMetric.ALL;
-    Option given = null;
-    for (Map.Entry<Option, BarMetric> each : BEGINNINGS.entrySet()) {
-      if (run.in().has(each.getKey())) {
-        if (given != null) {
+  private static BarMetric initialMetric(CommandContext context) {
+    BarMetric metric = BarMetric.ALL;
+    Option selectedOption = null;
+    for (Map.Entry<Option, BarMetric> entry : METRIC_BY_OPTION.entrySet()) {
+      if (context.arguments().has(entry.getKey())) {
+        if (selectedOption != null) {
           throw Failure.usage(
-              given.name() + " and " + each.getKey().name() + " cannot be used together",
+              selectedOption.name() + " and " + entry.getKey().name() + " cannot be used together",
               "choose one starting view, then press l, m, u or s in mon to switch");
         }
-        given = each.getKey();
-        display = each.getValue();
+        selectedOption = entry.getKey();
+        metric = entry.getValue();
       }
     }
-    return display;
+    return metric;
   }
 
-  private static int once(CommandContext run, BarMetric display) {
-    Caller caller = run.caller();
-    ClusterSnapshot cluster = ClusterReader.of(run.client()).local(caller.zone());
+  private static int printSnapshot(CommandContext context, BarMetric metric) {
+    Caller caller = context.caller();
+    ClusterSnapshot cluster = ClusterReader.fetch(context.client()).withLocalTimes(caller.zone());
     Screen screen =
-        ScreenRenderer.once(
-            cluster, ViewState.first(display), Instant.now(), caller.columns(), lines(caller));
-    Screen.Dress dress = new Screen.Dress(caller.colours(), caller.utf8());
+        ScreenRenderer.renderOnce(
+            cluster,
+            ViewState.initial(metric),
+            Instant.now(),
+            caller.columns(),
+            terminalHeight(caller));
+    Screen.Capabilities capabilities =
+        new Screen.Capabilities(caller.usesColour(), caller.supportsUtf8());
     for (Screen.Line line : screen.lines()) {
       // Output that is not a terminal gets no bold or reverse video either.
-      run.out().println(caller.terminal().out() ? line.dressed(dress) : line.text());
+      context.out().println(caller.terminal().out() ? line.toAnsi(capabilities) : line.text());
     }
     return 0;
   }
 
-  private static int lines(Caller caller) {
-    String set = caller.variable("LINES");
+  private static int terminalHeight(Caller caller) {
+    String value = caller.variable("LINES");
     try {
-      return set == null ? LINES_DEFAULT : Math.max(4, Integer.parseInt(set.trim()));
+      return value == null ? LINES_DEFAULT : Math.max(4, Integer.parseInt(value.trim()));
     } catch (NumberFormatException notANumber) {
       return LINES_DEFAULT;
     }
   }
 
-  private static int web(CommandContext run) {
-    run.client().ask(Request.get("/status")).orFail();
-    String url = run.client().current() + "/#token=" + run.keys().lastingToken();
-    if (run.mode() == OutputFormat.JSON) {
-      run.json(new JsonValue.Members().put("url", url));
+  private static int printWebLink(CommandContext context) {
+    context.client().execute(Request.get("/status")).orFail();
+    String url = context.client().current() + "/#token=" + context.keys().longLivedToken();
+    if (context.format() == OutputFormat.JSON) {
+      context.printJson(new JsonValue.Members().put("url", url));
     } else {
-      run.out().println(url);
+      context.out().println(url);
     }
     return 0;
   }

@@ -11,9 +11,9 @@ import java.util.Locale;
  */
 final class MonitorKeys {
   /** The number of screen rows that are not list rows. */
-  private static final int FRAME = 5;
+  private static final int NON_LIST_ROWS = 5;
 
-  private static final int TYPED_MOST = 63;
+  private static final int INPUT_LENGTH_MAX = 63;
 
   private MonitorKeys() {}
 
@@ -22,9 +22,9 @@ final class MonitorKeys {
    *
    * @param view the new view state
    * @param action the action to execute, or null
-   * @param quits whether the monitor should exit
+   * @param shouldQuit whether the monitor should exit
    */
-  record Step(ViewState view, Action action, boolean quits) {}
+  record KeyResult(ViewState view, Action action, boolean shouldQuit) {}
 
   /**
    * Handles one key press.
@@ -33,240 +33,263 @@ final class MonitorKeys {
    *     backspace ctrl-c}
    * @param height the screen height, for paging
    */
-  static Step press(ViewState view, String key, ClusterSnapshot cluster, int height) {
+  static KeyResult press(ViewState view, String key, ClusterSnapshot cluster, int height) {
     if (key.equals("ctrl-c")) {
-      return new Step(view, null, true);
+      return new KeyResult(view, null, true);
     }
     if (view.prompt() != null) {
-      return answer(view, key, cluster);
+      return onPromptKey(view, key, cluster);
     }
-    ViewState quiet = view.saying(null);
+    ViewState clearedView = view.withMessage(null);
     return switch (key) {
-      case "q", "Q" -> new Step(quiet, null, true);
-      case "enter", "right" -> stay(enter(quiet, cluster));
-      case "escape" -> stay(escape(quiet));
-      case "backspace", "left" -> stay(quiet.back());
-      case "tab" -> stay(quiet.to(quiet.top().page().next()));
-      case "1", "n" -> stay(quiet.to(Page.NODES));
-      case "2", "p" -> stay(quiet.to(Page.PROCESSES));
-      case "3", "w" -> stay(quiet.to(Page.QUEUE));
-      case "4", "v" -> stay(quiet.to(Page.MOVES));
-      case "5" -> stay(quiet.to(Page.ENDED));
+      case "q", "Q" -> new KeyResult(clearedView, null, true);
+      case "enter", "right" -> withoutAction(openSelectedRow(clearedView, cluster));
+      case "escape" -> withoutAction(onEscape(clearedView));
+      case "backspace", "left" -> withoutAction(clearedView.back());
+      case "tab" -> withoutAction(clearedView.switchTo(clearedView.currentFrame().page().next()));
+      case "1", "n" -> withoutAction(clearedView.switchTo(Page.NODES));
+      case "2", "p" -> withoutAction(clearedView.switchTo(Page.TASKS));
+      case "3", "w" -> withoutAction(clearedView.switchTo(Page.QUEUE));
+      case "4", "v" -> withoutAction(clearedView.switchTo(Page.MIGRATIONS));
+      case "5" -> withoutAction(clearedView.switchTo(Page.FINISHED));
       case "h", "?" ->
-          stay(quiet.top().page() == Page.HELP ? quiet.back() : quiet.into(Frame.of(Page.HELP)));
-      case "M", "F", "C", "E", "B", "N" -> stay(act(quiet, key, cluster));
-      case "/", "g", "o", "O", "d", "z", "e" -> stay(look(quiet, key, height));
-      default -> stay(elsewhere(quiet, key, cluster, height));
+          withoutAction(
+              clearedView.currentFrame().page() == Page.HELP
+                  ? clearedView.back()
+                  : clearedView.push(Frame.of(Page.HELP)));
+      case "M", "F", "C", "E", "B", "N" ->
+          withoutAction(promptForAction(clearedView, key, cluster));
+      case "/", "g", "o", "O", "d", "z", "e" ->
+          withoutAction(onListOptionKey(clearedView, key, height));
+      default -> withoutAction(onMetricOrScrollKey(clearedView, key, cluster, height));
     };
   }
 
-  private static Step stay(ViewState view) {
-    return new Step(view, null, false);
+  private static KeyResult withoutAction(ViewState view) {
+    return new KeyResult(view, null, false);
   }
 
   /** Clears the filter if there is one, and otherwise goes back. */
-  private static ViewState escape(ViewState view) {
-    return view.top().filter().isEmpty() ? view.back() : view.with(view.top().filtered(""));
+  private static ViewState onEscape(ViewState view) {
+    return view.currentFrame().filter().isEmpty()
+        ? view.back()
+        : view.with(view.currentFrame().withFilter(""));
   }
 
-  private static ViewState look(ViewState view, String key, int height) {
-    Page page = view.top().page();
-    ListOptions look = view.look();
+  private static ViewState onListOptionKey(ViewState view, String key, int height) {
+    Page page = view.currentFrame().page();
+    ListOptions options = view.options();
     return switch (key) {
       case "/" ->
           page.isText()
-              ? view.saying("this page has no rows to search")
-              : view.with(Prompt.filter(view.top().filter()));
+              ? view.withMessage("this page has no rows to search")
+              : view.with(Prompt.filter(view.currentFrame().filter()));
       case "g" ->
-          page.isText() ? view.saying("this page has no rows to search") : view.with(Prompt.row());
+          page.isText()
+              ? view.withMessage("this page has no rows to search")
+              : view.with(Prompt.goToRow());
       case "o", "O" ->
-          SortOrder.of(page).isEmpty()
-              ? view.saying("this page cannot be sorted")
-              : view.with(key.equals("o") ? look.nextOrder(page) : look.turned());
-      case "d" -> view.with(look.withAway(!look.away()));
-      case "z" -> split(view, height);
-      default -> page == Page.NODES ? view.with(look.closed()) : view;
+          SortOrder.availableFor(page).isEmpty()
+              ? view.withMessage("this page cannot be sorted")
+              : view.with(key.equals("o") ? options.withNextOrder(page) : options.toggleReversed());
+      case "d" -> view.with(options.withUnreachableNodes(!options.showsUnreachable()));
+      case "z" -> addPanel(view, height);
+      default -> page == Page.NODES ? view.with(options.withoutLastPanel()) : view;
     };
   }
 
-  private static ViewState split(ViewState view, int height) {
-    if (view.top().page() != Page.NODES) {
-      return view.saying("only the node list can be split; press 1 to open it");
+  private static ViewState addPanel(ViewState view, int height) {
+    if (view.currentFrame().page() != Page.NODES) {
+      return view.withMessage("only the node list can be split; press 1 to open it");
     }
-    ListOptions more = view.look().split();
-    if (more == null || more.panels().size() > ScreenRenderer.panels(height)) {
-      return view.saying("cannot fit another panel; press e to close one");
+    ListOptions newOptions = view.options().withNewPanel();
+    if (newOptions == null || newOptions.panels().size() > ScreenRenderer.maxPanels(height)) {
+      return view.withMessage("cannot fit another panel; press e to close one");
     }
-    return view.with(more);
+    return view.with(newOptions);
   }
 
-  private static ViewState elsewhere(
+  private static ViewState onMetricOrScrollKey(
       ViewState view, String key, ClusterSnapshot cluster, int height) {
-    BarMetric display = view.display().on(key);
-    if (display != null) {
-      return view.with(view.look().with(display));
+    BarMetric metric = view.metric().nextForKey(key);
+    if (metric != null) {
+      return view.with(view.options().withMetric(metric));
     }
-    Frame top = view.top();
-    int page = Math.max(1, height - FRAME);
-    if (top.page().isText()) {
-      int last = Math.max(0, ScreenRenderer.length(cluster, view) - ScreenRenderer.room(height));
-      int at = Math.min(top.index(), last);
-      return view.with(top.from(Math.clamp(moved(key, at, page, last), 0, last)));
+    Frame frame = view.currentFrame();
+    int pageSize = Math.max(1, height - NON_LIST_ROWS);
+    if (frame.page().isText()) {
+      int lastIndex =
+          Math.max(
+              0, ScreenRenderer.textLineCount(cluster, view) - ScreenRenderer.bodyHeight(height));
+      int index = Math.min(frame.index(), lastIndex);
+      return view.with(
+          frame.scrollTo(Math.clamp(indexAfterKey(key, index, pageSize, lastIndex), 0, lastIndex)));
     }
-    List<String> rows = view.rows(cluster);
-    int at = top.at(rows);
-    int wanted = moved(key, at, page, rows.size() - 1);
-    return wanted == at ? view : view.with(top.choose(rows, wanted));
+    List<String> rows = view.rowIds(cluster);
+    int index = frame.selectedIndex(rows);
+    int newIndex = indexAfterKey(key, index, pageSize, rows.size() - 1);
+    return newIndex == index ? view : view.with(frame.select(rows, newIndex));
   }
 
-  private static int moved(String key, int at, int page, int last) {
+  private static int indexAfterKey(String key, int index, int pageSize, int lastIndex) {
     return switch (key) {
-      case "up", "k" -> at - 1;
-      case "down", "j" -> at + 1;
-      case "pageup" -> at - page;
-      case "pagedown", " " -> at + page;
+      case "up", "k" -> index - 1;
+      case "down", "j" -> index + 1;
+      case "pageup" -> index - pageSize;
+      case "pagedown", " " -> index + pageSize;
       case "home" -> 0;
-      case "end" -> last;
-      default -> at;
+      case "end" -> lastIndex;
+      default -> index;
     };
   }
 
   /** Returns the id of the selected row, or null. */
-  private static String chosen(ViewState view, ClusterSnapshot cluster) {
-    List<String> rows = view.rows(cluster);
-    return rows.isEmpty() ? null : rows.get(view.top().at(rows));
+  private static String selectedId(ViewState view, ClusterSnapshot cluster) {
+    List<String> rows = view.rowIds(cluster);
+    return rows.isEmpty() ? null : rows.get(view.currentFrame().selectedIndex(rows));
   }
 
-  private static ViewState enter(ViewState view, ClusterSnapshot cluster) {
-    String chosen = chosen(view, cluster);
-    if (chosen == null) {
+  private static ViewState openSelectedRow(ViewState view, ClusterSnapshot cluster) {
+    String selectedId = selectedId(view, cluster);
+    if (selectedId == null) {
       return view;
     }
-    return switch (view.top().page()) {
-      case NODES -> view.into(new Frame(Page.NODE, chosen, null, 0));
-      case PROCESSES, NODE, QUEUE, ENDED -> view.into(new Frame(Page.PROCESS, chosen, null, 0));
-      case MOVES -> {
-        String id = view.items(cluster).get(view.top().at(view.rows(cluster))).text("id");
-        yield id == null ? view : view.into(new Frame(Page.PROCESS, id, null, 0));
+    return switch (view.currentFrame().page()) {
+      case NODES -> view.push(new Frame(Page.NODE, selectedId, null, 0));
+      case TASKS, NODE, QUEUE, FINISHED -> view.push(new Frame(Page.TASK, selectedId, null, 0));
+      case MIGRATIONS -> {
+        String id =
+            view.items(cluster)
+                .get(view.currentFrame().selectedIndex(view.rowIds(cluster)))
+                .text("id");
+        yield id == null ? view : view.push(new Frame(Page.TASK, id, null, 0));
       }
-      case PROCESS, HELP -> view;
+      case TASK, HELP -> view;
     };
   }
 
-  private static ViewState act(ViewState view, String key, ClusterSnapshot cluster) {
-    boolean ofNode = "EBN".contains(key);
-    String subject = ofNode ? node(view, cluster) : process(view, cluster);
+  private static ViewState promptForAction(ViewState view, String key, ClusterSnapshot cluster) {
+    boolean isNodeAction = "EBN".contains(key);
+    String subject = isNodeAction ? selectedNode(view, cluster) : selectedTask(view, cluster);
     if (subject == null) {
-      return view.saying(
-          ofNode
+      return view.withMessage(
+          isNodeAction
               ? "select a node first: press 1 for the node list"
               : "select a process first: press 2 for the process list, or Enter on a node");
     }
     return switch (key) {
       case "M" -> view.with(Prompt.target(new Action("migrate", subject, "")));
-      case "F" -> view.with(Prompt.consent(new Action("freeze", subject, "freeze")));
-      case "C" -> view.with(Prompt.consent(new Action("continue", subject, "continue")));
-      case "E" -> view.with(Prompt.consent(new Action("expel", subject, null)));
-      case "B" -> view.with(Prompt.consent(new Action("block", subject, null)));
-      default -> view.with(Prompt.consent(new Action("noblock", subject, null)));
+      case "F" -> view.with(Prompt.confirmation(new Action("freeze", subject, "freeze")));
+      case "C" -> view.with(Prompt.confirmation(new Action("continue", subject, "continue")));
+      case "E" -> view.with(Prompt.confirmation(new Action("expel", subject, null)));
+      case "B" -> view.with(Prompt.confirmation(new Action("block", subject, null)));
+      default -> view.with(Prompt.confirmation(new Action("noblock", subject, null)));
     };
   }
 
-  private static String node(ViewState view, ClusterSnapshot cluster) {
-    return switch (view.top().page()) {
-      case NODES -> chosen(view, cluster);
-      case NODE -> view.top().subject();
-      case PROCESSES, QUEUE, MOVES, ENDED, PROCESS, HELP -> null;
+  private static String selectedNode(ViewState view, ClusterSnapshot cluster) {
+    return switch (view.currentFrame().page()) {
+      case NODES -> selectedId(view, cluster);
+      case NODE -> view.currentFrame().subject();
+      case TASKS, QUEUE, MIGRATIONS, FINISHED, TASK, HELP -> null;
     };
   }
 
-  private static String process(ViewState view, ClusterSnapshot cluster) {
-    return switch (view.top().page()) {
-      case PROCESSES, NODE -> chosen(view, cluster);
-      case PROCESS -> view.top().subject();
-      case NODES, QUEUE, MOVES, ENDED, HELP -> null;
+  private static String selectedTask(ViewState view, ClusterSnapshot cluster) {
+    return switch (view.currentFrame().page()) {
+      case TASKS, NODE -> selectedId(view, cluster);
+      case TASK -> view.currentFrame().subject();
+      case NODES, QUEUE, MIGRATIONS, FINISHED, HELP -> null;
     };
   }
 
-  private static Step answer(ViewState view, String key, ClusterSnapshot cluster) {
+  private static KeyResult onPromptKey(ViewState view, String key, ClusterSnapshot cluster) {
     Prompt prompt = view.prompt();
-    ViewState after = view.with((Prompt) null);
-    return switch (prompt.asks()) {
-      case CONSENT ->
+    ViewState viewWithoutPrompt = view.with((Prompt) null);
+    return switch (prompt.kind()) {
+      case CONFIRMATION ->
           key.equals("y")
-              ? new Step(after.saying(prompt.action().verb() + " ..."), prompt.action(), false)
-              : stay(after.saying("nothing was done"));
+              ? new KeyResult(
+                  viewWithoutPrompt.withMessage(prompt.action().operation() + " ..."),
+                  prompt.action(),
+                  false)
+              : withoutAction(viewWithoutPrompt.withMessage("nothing was done"));
       case TARGET ->
-          stay(key.equals("escape") ? after.saying("nothing was done") : target(view, key));
-      case FILTER -> stay(filter(view, after, key));
-      case ROW -> stay(row(view, after, key, cluster));
+          withoutAction(
+              key.equals("escape")
+                  ? viewWithoutPrompt.withMessage("nothing was done")
+                  : onTargetKey(view, key));
+      case FILTER -> withoutAction(onFilterKey(view, viewWithoutPrompt, key));
+      case GO_TO_ROW -> withoutAction(onGoToKey(view, viewWithoutPrompt, key, cluster));
     };
   }
 
-  private static ViewState target(ViewState view, String key) {
+  private static ViewState onTargetKey(ViewState view, String key) {
     Prompt prompt = view.prompt();
-    if (key.equals("enter") && !prompt.typed().isEmpty()) {
+    if (key.equals("enter") && !prompt.input().isEmpty()) {
       Action action = prompt.action();
-      return view.with(Prompt.consent(new Action(action.verb(), action.subject(), prompt.typed())));
+      return view.with(
+          Prompt.confirmation(new Action(action.operation(), action.subject(), prompt.input())));
     }
-    boolean taken = key.length() != 1 || isOfName(key.charAt(0));
-    return taken ? view.with(typed(prompt, key)) : view;
+    boolean isAccepted = key.length() != 1 || isNodeNameChar(key.charAt(0));
+    return isAccepted ? view.with(editInput(prompt, key)) : view;
   }
 
-  private static ViewState filter(ViewState view, ViewState after, String key) {
+  private static ViewState onFilterKey(ViewState view, ViewState viewWithoutPrompt, String key) {
     if (key.equals("enter")) {
-      return after;
+      return viewWithoutPrompt;
     }
     if (key.equals("escape")) {
-      return after.with(after.top().filtered(""));
+      return viewWithoutPrompt.with(viewWithoutPrompt.currentFrame().withFilter(""));
     }
-    Prompt more = typed(view.prompt(), key);
-    return view.with(view.top().filtered(more.typed())).with(more);
+    Prompt editedPrompt = editInput(view.prompt(), key);
+    return view.with(view.currentFrame().withFilter(editedPrompt.input())).with(editedPrompt);
   }
 
-  private static ViewState row(
-      ViewState view, ViewState after, String key, ClusterSnapshot cluster) {
+  private static ViewState onGoToKey(
+      ViewState view, ViewState viewWithoutPrompt, String key, ClusterSnapshot cluster) {
     if (key.equals("enter") || key.equals("escape")) {
-      return after;
+      return viewWithoutPrompt;
     }
-    Prompt more = typed(view.prompt(), key);
-    int found = find(view.rows(cluster), more.typed());
-    if (found < 0) {
+    Prompt editedPrompt = editInput(view.prompt(), key);
+    int matchIndex = findRow(view.rowIds(cluster), editedPrompt.input());
+    if (matchIndex < 0) {
       // Ignore a character with which no row would match.
       return view;
     }
-    return view.with(view.top().choose(view.rows(cluster), found)).with(more);
+    return view.with(view.currentFrame().select(view.rowIds(cluster), matchIndex))
+        .with(editedPrompt);
   }
 
   /**
    * Returns the index of the first row that starts with the text, else of the first that contains
    * it, else -1.
    */
-  private static int find(List<String> rows, String typed) {
-    String wanted = typed.toLowerCase(Locale.ROOT);
-    int within = -1;
+  private static int findRow(List<String> rows, String input) {
+    String query = input.toLowerCase(Locale.ROOT);
+    int substringMatch = -1;
     for (int i = 0; i < rows.size(); i++) {
       String row = rows.get(i).toLowerCase(Locale.ROOT);
-      if (row.startsWith(wanted)) {
+      if (row.startsWith(query)) {
         return i;
       }
-      within = within < 0 && row.contains(wanted) ? i : within;
+      substringMatch = substringMatch < 0 && row.contains(query) ? i : substringMatch;
     }
-    return within;
+    return substringMatch;
   }
 
   /** Applies a key to the prompt's input. Special keys other than backspace are ignored. */
-  private static Prompt typed(Prompt prompt, String key) {
-    String text = prompt.typed();
+  private static Prompt editInput(Prompt prompt, String key) {
+    String text = prompt.input();
     if (key.equals("backspace")) {
-      return prompt.typing(
+      return prompt.withInput(
           text.isEmpty() ? text : text.substring(0, text.offsetByCodePoints(text.length(), -1)));
     }
-    boolean character = key.codePointCount(0, key.length()) == 1;
-    return character && text.length() < TYPED_MOST ? prompt.typing(text + key) : prompt;
+    boolean isCharacter = key.codePointCount(0, key.length()) == 1;
+    return isCharacter && text.length() < INPUT_LENGTH_MAX ? prompt.withInput(text + key) : prompt;
   }
 
-  private static boolean isOfName(char c) {
+  private static boolean isNodeNameChar(char c) {
     return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || c == '-' || c == '_';
   }
 }

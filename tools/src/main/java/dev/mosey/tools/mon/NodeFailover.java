@@ -12,20 +12,20 @@ import java.util.function.Function;
  * that one is unreachable. Any node can report the whole cluster. Not thread-safe.
  */
 final class NodeFailover implements AutoCloseable {
-  private final Function<String, Client> clients;
+  private final Function<String, Client> clientFactory;
   private Client client;
-  private ClusterSnapshot last = ClusterSnapshot.UNKNOWN;
-  private String change;
+  private ClusterSnapshot lastSnapshot = ClusterSnapshot.UNKNOWN;
+  private String failoverMessage;
 
   /**
    * Does not contact any node yet.
    *
-   * @param clients creates a client for comma-separated node addresses, or for the user's selected
-   *     node if given null
+   * @param clientFactory creates a client for comma-separated node addresses, or for the user's
+   *     selected node if given null
    */
-  NodeFailover(Function<String, Client> clients) {
-    this.clients = clients;
-    this.client = clients.apply(null);
+  NodeFailover(Function<String, Client> clientFactory) {
+    this.clientFactory = clientFactory;
+    this.client = clientFactory.apply(null);
   }
 
   /**
@@ -34,60 +34,60 @@ final class NodeFailover implements AutoCloseable {
    * @throws Failure if no node responds, or the request is rejected
    */
   ClusterSnapshot read() {
-    ClusterSnapshot read;
+    ClusterSnapshot snapshot;
     try {
-      read = ClusterReader.of(client);
-    } catch (Failure failed) {
-      if (failed.exit() != Failure.UNREACHED) {
-        throw failed;
+      snapshot = ClusterReader.fetch(client);
+    } catch (Failure failure) {
+      if (failure.exit() != Failure.UNREACHED) {
+        throw failure;
       }
-      read = elsewhere(failed);
+      snapshot = readFromFallback(failure);
     }
-    String before = last.node();
-    if (before != null && !before.equals(read.node())) {
-      change = before + " is unreachable; switched to " + read.node();
+    String previousNode = lastSnapshot.node();
+    if (previousNode != null && !previousNode.equals(snapshot.node())) {
+      failoverMessage = previousNode + " is unreachable; switched to " + snapshot.node();
     }
-    last = read;
-    return read;
+    lastSnapshot = snapshot;
+    return snapshot;
   }
 
   /**
    * Tries the other known nodes. Also recreates the default client, to find local nodes that have
    * started since.
    */
-  private ClusterSnapshot elsewhere(Failure failed) {
+  private ClusterSnapshot readFromFallback(Failure failure) {
     List<String> urls =
-        FallbackNodes.of(last.node(), last.nodes(), client.current()).stream()
+        FallbackNodes.select(lastSnapshot.node(), lastSnapshot.nodes(), client.current()).stream()
             .map(Endpoint::toString)
             .toList();
     client.close();
-    client = clients.apply(null);
+    client = clientFactory.apply(null);
     if (urls.isEmpty()) {
-      throw failed;
+      throw failure;
     }
-    Client other = clients.apply(String.join(",", urls));
+    Client fallbackClient = clientFactory.apply(String.join(",", urls));
     try {
-      ClusterSnapshot read = ClusterReader.of(other);
+      ClusterSnapshot snapshot = ClusterReader.fetch(fallbackClient);
       client.close();
-      client = other;
-      return read;
-    } catch (Failure neither) {
-      other.close();
+      client = fallbackClient;
+      return snapshot;
+    } catch (Failure fallbackFailure) {
+      fallbackClient.close();
       // Report the original failure. The next poll tries the user's selected node again.
-      throw failed;
+      throw failure;
     }
   }
 
   /** Returns the address of the node that responded last. */
-  String current() {
+  String currentEndpoint() {
     return client.current().toString();
   }
 
   /** Returns and clears the message about the last failover; null if there is none. */
-  String change() {
-    String said = change;
-    change = null;
-    return said;
+  String takeFailoverMessage() {
+    String message = failoverMessage;
+    failoverMessage = null;
+    return message;
   }
 
   @Override

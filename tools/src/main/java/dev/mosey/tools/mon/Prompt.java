@@ -5,54 +5,54 @@ import dev.mosey.tools.mon.ViewState.Action;
 /**
  * An active prompt at the bottom of the screen.
  *
- * @param asks the kind of input that is expected
+ * @param kind the kind of input that is expected
  * @param action the pending action; null for filter and go-to prompts
- * @param typed the input so far
+ * @param input the input so far
  */
-record Prompt(Asks asks, Action action, String typed) {
-  enum Asks {
+record Prompt(Kind kind, Action action, String input) {
+  enum Kind {
     /** Confirmation of an action with y. */
-    CONSENT,
+    CONFIRMATION,
     /** The target of a migration. */
     TARGET,
     /** The text by which rows are filtered. */
     FILTER,
     /** The name of the row to go to. */
-    ROW
+    GO_TO_ROW
   }
 
-  static Prompt consent(Action action) {
-    return new Prompt(Asks.CONSENT, action, "");
+  static Prompt confirmation(Action action) {
+    return new Prompt(Kind.CONFIRMATION, action, "");
   }
 
   static Prompt target(Action action) {
-    return new Prompt(Asks.TARGET, action, "");
+    return new Prompt(Kind.TARGET, action, "");
   }
 
-  static Prompt filter(String before) {
-    return new Prompt(Asks.FILTER, null, before);
+  static Prompt filter(String currentFilter) {
+    return new Prompt(Kind.FILTER, null, currentFilter);
   }
 
-  static Prompt row() {
-    return new Prompt(Asks.ROW, null, "");
+  static Prompt goToRow() {
+    return new Prompt(Kind.GO_TO_ROW, null, "");
   }
 
-  Prompt typing(String text) {
-    return new Prompt(asks, action, text);
+  Prompt withInput(String text) {
+    return new Prompt(kind, action, text);
   }
 
   /** Returns the prompt's text, including the input so far. */
   String line() {
-    return switch (asks) {
-      case CONSENT -> action.question();
+    return switch (kind) {
+      case CONFIRMATION -> action.confirmationText();
       case TARGET ->
           "migrate "
               + action.subject()
               + " to (node name, 'home', or 'out' for the best other node): "
-              + typed
+              + input
               + "_";
-      case FILTER -> "filter: " + typed + "_  (Enter to apply, Esc to clear)";
-      case ROW -> "go to: " + typed + "_  (Enter to finish)";
+      case FILTER -> "filter: " + input + "_  (Enter to apply, Esc to clear)";
+      case GO_TO_ROW -> "go to: " + input + "_  (Enter to finish)";
     };
   }
 }

@@ -5,14 +5,14 @@ package dev.mosey.tools.mon;
  * responses usually mean that a node was just lost, and that must not delay the next refresh.
  */
 final class ResponseTimeTracker {
-  private long last;
-  private long beforeLast;
+  private long lastMillis;
+  private long secondLastMillis;
 
   /** Records a sample and returns the new estimate in milliseconds. */
-  long after(long millis) {
-    long least = Math.min(millis, Math.min(last, beforeLast));
-    beforeLast = last;
-    last = millis;
-    return least;
+  long recordSample(long millis) {
+    long minMillis = Math.min(millis, Math.min(lastMillis, secondLastMillis));
+    secondLastMillis = lastMillis;
+    lastMillis = millis;
+    return minMillis;
   }
 }

@@ -19,34 +19,36 @@ record Screen(List<Line> lines) {
   /**
    * A run of text in one style.
    *
-   * @param bar whether the text is part of a bar, made of # and ~
+   * @param isBar whether the text is part of a bar, made of # and ~
    */
-  record Span(String text, Style style, boolean bar) {
+  record Span(String text, Style style, boolean isBar) {
     boolean isAscii() {
       return text.chars().allMatch(c -> c < 0x80);
     }
 
-    private String dressed(Dress dress) {
-      String shown = text;
-      if (bar && dress.blocks()) {
-        shown = text.replace('#', '\u2588').replace('~', '\u2592');
-      } else if (!dress.blocks() && !isAscii()) {
-        StringBuilder kept = new StringBuilder();
+    private String toAnsi(Capabilities capabilities) {
+      String displayText = text;
+      if (isBar && capabilities.hasUtf8()) {
+        displayText = text.replace('#', '\u2588').replace('~', '\u2592');
+      } else if (!capabilities.hasUtf8() && !isAscii()) {
+        StringBuilder asciiText = new StringBuilder();
         text.codePoints()
-            .forEach(c -> kept.append(c < 0x80 ? Character.toString(c) : "?".repeat(wide(c))));
-        shown = kept.toString();
+            .forEach(
+                c -> asciiText.append(c < 0x80 ? Character.toString(c) : "?".repeat(charWidth(c))));
+        displayText = asciiText.toString();
       }
-      return style.dress(shown, dress.colours());
+      return style.apply(displayText, capabilities.hasColours());
     }
   }
 
   /**
    * The display capabilities of a terminal.
    *
-   * @param colours whether the 16 ANSI colours are available; otherwise only bold and reverse video
-   * @param blocks whether block characters and other non-ASCII text can be shown
+   * @param hasColours whether the 16 ANSI colours are available; otherwise only bold and reverse
+   *     video
+   * @param hasUtf8 whether block characters and other non-ASCII text can be shown
    */
-  record Dress(boolean colours, boolean blocks) {}
+  record Capabilities(boolean hasColours, boolean hasUtf8) {}
 
   record Line(List<Span> spans) {
     Line {
@@ -61,13 +63,15 @@ record Screen(List<Line> lines) {
     }
 
     /** Returns the text with ANSI escape sequences for its styles. */
-    String dressed(Dress dress) {
-      return dressed(dress, 0);
+    String toAnsi(Capabilities capabilities) {
+      return toAnsi(capabilities, 0);
     }
 
-    private String dressed(Dress dress, int from) {
+    private String toAnsi(Capabilities capabilities, int firstSpan) {
       StringBuilder text = new StringBuilder();
-      spans.subList(from, spans.size()).forEach(span -> text.append(span.dressed(dress)));
+      spans
+          .subList(firstSpan, spans.size())
+          .forEach(span -> text.append(span.toAnsi(capabilities)));
       return text.toString();
     }
   }
@@ -84,24 +88,26 @@ record Screen(List<Line> lines) {
    * are written, from their first difference on. Cells are never cleared before being overwritten,
    * which avoids flicker.
    *
-   * @param before the screen that the terminal shows, or null if unknown
+   * @param previous the screen that the terminal shows, or null if unknown
    */
-  String paint(Screen before, Dress dress) {
+  String paint(Screen previous, Capabilities capabilities) {
     StringBuilder out = new StringBuilder();
-    if (before == null) {
+    if (previous == null) {
       out.append("\033[2J");
     }
     for (int row = 0; row < lines.size(); row++) {
-      Line now = lines.get(row);
-      Line then = before == null || row >= before.lines.size() ? null : before.lines.get(row);
-      if (!Objects.equals(now, then)) {
-        int same = then == null ? 0 : common(then, now);
-        int column = 1 + Writer.columns(now.spans.subList(0, same));
+      Line newLine = lines.get(row);
+      Line oldLine =
+          previous == null || row >= previous.lines.size() ? null : previous.lines.get(row);
+      if (!Objects.equals(newLine, oldLine)) {
+        int commonSpans = oldLine == null ? 0 : countCommonSpans(oldLine, newLine);
+        int column = 1 + LineBuilder.displayWidth(newLine.spans.subList(0, commonSpans));
         out.append("\033[").append(row + 1).append(';').append(column).append("H\033[0m");
-        out.append(now.dressed(dress, same));
+        out.append(newLine.toAnsi(capabilities, commonSpans));
         // Erase only if the line got shorter. On a full line, a terminal may erase the last cell
         // too.
-        if (then != null && Writer.columns(now.spans) < Writer.columns(then.spans)) {
+        if (oldLine != null
+            && LineBuilder.displayWidth(newLine.spans) < LineBuilder.displayWidth(oldLine.spans)) {
           out.append("\033[K");
         }
       }
@@ -113,111 +119,113 @@ record Screen(List<Line> lines) {
    * Returns the number of identical leading spans. Stops at non-ASCII text, whose width varies
    * between terminals.
    */
-  private static int common(Line then, Line now) {
-    int most = Math.min(then.spans.size(), now.spans.size());
-    int same = 0;
-    while (same < most
-        && now.spans.get(same).isAscii()
-        && now.spans.get(same).equals(then.spans.get(same))) {
-      same++;
+  private static int countCommonSpans(Line oldLine, Line newLine) {
+    int limit = Math.min(oldLine.spans.size(), newLine.spans.size());
+    int commonSpans = 0;
+    while (commonSpans < limit
+        && newLine.spans.get(commonSpans).isAscii()
+        && newLine.spans.get(commonSpans).equals(oldLine.spans.get(commonSpans))) {
+      commonSpans++;
     }
-    return same;
+    return commonSpans;
   }
 
-  private static int wide(int point) {
-    return Math.max(0, WCWidth.wcwidth(point));
+  private static int charWidth(int codePoint) {
+    return Math.max(0, WCWidth.wcwidth(codePoint));
   }
 
   /** Builds a line from left to right, truncating it at the given width. */
-  static final class Writer {
+  static final class LineBuilder {
     private final int width;
     private final List<Span> spans = new ArrayList<>();
-    private int used;
+    private int usedColumns;
 
-    Writer(int width) {
+    LineBuilder(int width) {
       this.width = width;
     }
 
-    int left() {
-      return width - used;
+    int remainingColumns() {
+      return width - usedColumns;
     }
 
     /** Appends as much of the text as fits. */
-    Writer put(String text, Style style) {
+    LineBuilder put(String text, Style style) {
       return put(text, style, false);
     }
 
     /** Appends a bar segment of # or ~ characters. */
-    Writer bar(String text, Style style) {
+    LineBuilder putBar(String text, Style style) {
       return put(text, style, true);
     }
 
-    private Writer put(String text, Style style, boolean bar) {
-      String kept = cut(Table.printable(text), left());
-      if (!kept.isEmpty()) {
-        spans.add(new Span(kept, style, bar));
-        used += columns(kept);
+    private LineBuilder put(String text, Style style, boolean isBar) {
+      String visibleText = truncate(Table.printable(text), remainingColumns());
+      if (!visibleText.isEmpty()) {
+        spans.add(new Span(visibleText, style, isBar));
+        usedColumns += displayWidth(visibleText);
       }
       return this;
     }
 
-    Writer put(String text) {
+    LineBuilder put(String text) {
       return put(text, Style.PLAIN);
     }
 
     /** Appends a table cell, truncated or padded to the given width, and a separating space. */
-    Writer cell(String text, int columns, boolean right, Style style) {
+    LineBuilder putCell(String text, int columns, boolean isRightAligned, Style style) {
       String printable = Table.printable(text == null || text.isEmpty() ? "-" : text);
-      String shown = columns(printable) <= columns ? printable : cut(printable, columns - 1) + "~";
-      String padding = " ".repeat(columns - columns(shown));
-      if (right) {
+      String displayText =
+          displayWidth(printable) <= columns ? printable : truncate(printable, columns - 1) + "~";
+      String padding = " ".repeat(columns - displayWidth(displayText));
+      if (isRightAligned) {
         put(padding);
       }
-      put(shown, style);
-      return put(right ? " " : padding + " ");
+      put(displayText, style);
+      return put(isRightAligned ? " " : padding + " ");
     }
 
     /** Appends the spans of another builder. */
-    Writer add(Writer other) {
+    LineBuilder add(LineBuilder other) {
       spans.addAll(other.spans);
-      used += other.used;
+      usedColumns += other.usedColumns;
       return this;
     }
 
     /** Appends text aligned to the right edge. */
-    Writer right(String text, Style style) {
-      return put(" ".repeat(Math.max(0, left() - columns(text)))).put(text, style);
+    LineBuilder putRightAligned(String text, Style style) {
+      return put(" ".repeat(Math.max(0, remainingColumns() - displayWidth(text)))).put(text, style);
     }
 
     /** Builds the line in a single style, padded to the full width. */
-    Line all(Style style) {
+    Line buildFullWidth(Style style) {
       String text = new Line(spans).text();
-      return new Line(List.of(new Span(text + " ".repeat(width - columns(text)), style, false)));
+      return new Line(
+          List.of(new Span(text + " ".repeat(width - displayWidth(text)), style, false)));
     }
 
-    Line done() {
+    Line build() {
       return new Line(spans);
     }
 
-    private static int columns(String text) {
-      return text.codePoints().map(Screen::wide).sum();
+    private static int displayWidth(String text) {
+      return text.codePoints().map(Screen::charWidth).sum();
     }
 
-    private static int columns(List<Span> spans) {
-      return spans.stream().mapToInt(span -> columns(span.text())).sum();
+    private static int displayWidth(List<Span> spans) {
+      return spans.stream().mapToInt(span -> displayWidth(span.text())).sum();
     }
 
-    private static String cut(String text, int columns) {
-      int at = 0;
-      for (int seen = 0; at < text.length(); ) {
-        int point = text.codePointAt(at);
-        seen += wide(point);
-        if (seen > columns) {
+    private static String truncate(String text, int columns) {
+      int index = 0;
+      for (int totalWidth = 0; index < text.length(); ) {
+        int codePoint = text.codePointAt(index);
+        totalWidth += charWidth(codePoint);
+        if (totalWidth > columns) {
           break;
         }
-        at += Character.charCount(point);
+        index += Character.charCount(codePoint);
       }
-      return text.substring(0, at);
+      return text.substring(0, index);
     }
   }
 }

@@ -11,42 +11,42 @@ final class ScreenLayout {
    * Returns the first visible row of a list, so that the selected row is as close to the middle as
    * possible.
    */
-  static int first(int rows, int chosen, int room) {
-    return Math.clamp(chosen - room / 2, 0, Math.max(0, rows - room));
+  static int firstVisibleRow(int rowCount, int selectedIndex, int height) {
+    return Math.clamp(selectedIndex - height / 2, 0, Math.max(0, rowCount - height));
   }
 
   /**
    * Divides rows with max-min fairness: each list gets its request or an equal share of the
    * remainder.
    *
-   * @param wanted the number of rows that each list requests
+   * @param requests the number of rows that each list requests
    */
-  static List<Integer> share(int room, List<Integer> wanted) {
-    List<Integer> given = new ArrayList<>(wanted);
-    int left = Math.max(0, room);
-    boolean[] settled = new boolean[wanted.size()];
-    int open = wanted.size();
+  static List<Integer> allocateRows(int height, List<Integer> requests) {
+    List<Integer> allocations = new ArrayList<>(requests);
+    int remainingRows = Math.max(0, height);
+    boolean[] isSatisfied = new boolean[requests.size()];
+    int unsatisfiedCount = requests.size();
     boolean changed = true;
-    while (changed && open > 0) {
+    while (changed && unsatisfiedCount > 0) {
       changed = false;
-      int fair = left / open;
-      for (int i = 0; i < wanted.size(); i++) {
-        if (!settled[i] && wanted.get(i) <= fair) {
-          settled[i] = true;
-          left -= wanted.get(i);
-          open--;
+      int fairShare = remainingRows / unsatisfiedCount;
+      for (int i = 0; i < requests.size(); i++) {
+        if (!isSatisfied[i] && requests.get(i) <= fairShare) {
+          isSatisfied[i] = true;
+          remainingRows -= requests.get(i);
+          unsatisfiedCount--;
           changed = true;
         }
       }
     }
-    for (int i = 0; i < wanted.size(); i++) {
-      if (!settled[i]) {
-        int part = left / open;
-        given.set(i, part);
-        left -= part;
-        open--;
+    for (int i = 0; i < requests.size(); i++) {
+      if (!isSatisfied[i]) {
+        int allocation = remainingRows / unsatisfiedCount;
+        allocations.set(i, allocation);
+        remainingRows -= allocation;
+        unsatisfiedCount--;
       }
     }
-    return given;
+    return allocations;
   }
 }

@@ -11,16 +11,16 @@ import java.util.List;
 /** Renders a cluster snapshot and a view state into a {@link Screen}, without side effects. */
 final class ScreenRenderer {
   /** The title, the legend and the footer. */
-  private static final int FRAME = 3;
+  private static final int HEADER_FOOTER_ROWS = 3;
 
   /** The lists below the nodes are omitted if fewer rows are available. */
-  private static final int BELOW_LEAST = 3;
+  private static final int SUMMARY_HEIGHT_MIN = 3;
 
   /** The minimum useful height of a node panel. */
-  private static final int PANEL_LEAST = 5;
+  private static final int PANEL_HEIGHT_MIN = 5;
 
   /** A message has at most this many lines after its first. */
-  private static final int SAID_MOST = 3;
+  private static final int MESSAGE_WRAPS_MAX = 3;
 
   private static final List<String> HELP =
       List.of(
@@ -47,61 +47,69 @@ final class ScreenRenderer {
 
   private final ClusterSnapshot cluster;
   private final ViewState view;
-  private final String problem;
+  private final String pollError;
   private final Instant now;
   private final int width;
-  private final int room;
-  private final boolean once;
+  private final int bodyHeight;
+  private final boolean isOneShot;
   private final List<JsonValue> items;
 
   private ScreenRenderer(
       ClusterSnapshot cluster,
       ViewState view,
-      String problem,
+      String pollError,
       Instant now,
       int width,
-      int room,
-      boolean once) {
+      int bodyHeight,
+      boolean isOneShot) {
     this.cluster = cluster;
     this.view = view;
-    this.problem = problem;
+    this.pollError = pollError;
     this.now = now;
     this.width = width;
-    this.room = room;
-    this.once = once;
+    this.bodyHeight = bodyHeight;
+    this.isOneShot = isOneShot;
     this.items = view.items(cluster);
   }
 
   /**
    * Renders the full screen, with one line for each row of the terminal.
    *
-   * @param problem the reason why the data is stale, or null
+   * @param pollError the reason why the data is stale, or null
    */
-  static Screen screen(
-      ClusterSnapshot cluster, ViewState view, String problem, Instant now, int width, int height) {
-    int room = room(height);
-    ScreenRenderer drawing = new ScreenRenderer(cluster, view, problem, now, width, room, false);
-    List<Screen.Line> lines = new ArrayList<>(drawing.head());
-    List<Screen.Line> bottom = drawing.bottom();
-    List<Screen.Line> body = drawing.body();
+  static Screen render(
+      ClusterSnapshot cluster,
+      ViewState view,
+      String pollError,
+      Instant now,
+      int width,
+      int height) {
+    int bodyHeight = bodyHeight(height);
+    ScreenRenderer renderer =
+        new ScreenRenderer(cluster, view, pollError, now, width, bodyHeight, false);
+    List<Screen.Line> lines = new ArrayList<>(renderer.renderHeader());
+    List<Screen.Line> footer = renderer.renderFooter();
+    List<Screen.Line> body = renderer.renderBody();
     // A multi-line message covers the end of the list until the next key press.
-    int left = Math.max(0, room + 1 - bottom.size());
-    lines.addAll(body.subList(0, Math.min(left, body.size())));
-    while (lines.size() < height - bottom.size()) {
+    int visibleRows = Math.max(0, bodyHeight + 1 - footer.size());
+    lines.addAll(body.subList(0, Math.min(visibleRows, body.size())));
+    while (lines.size() < height - footer.size()) {
       lines.add(new Screen.Line(List.of()));
     }
-    lines.addAll(bottom);
+    lines.addAll(footer);
     return new Screen(lines.subList(Math.max(0, lines.size() - height), lines.size()));
   }
 
   /**
    * Renders the output of {@code --once}: all nodes, without the footer or trailing blank lines.
    */
-  static Screen once(ClusterSnapshot cluster, ViewState view, Instant now, int width, int height) {
-    int high = Math.max(height, cluster.nodes().size() + FRAME + 1);
-    ScreenRenderer drawing = new ScreenRenderer(cluster, view, null, now, width, room(high), true);
-    List<Screen.Line> lines = new ArrayList<>(drawing.head());
-    lines.addAll(drawing.body());
+  static Screen renderOnce(
+      ClusterSnapshot cluster, ViewState view, Instant now, int width, int height) {
+    int fullHeight = Math.max(height, cluster.nodes().size() + HEADER_FOOTER_ROWS + 1);
+    ScreenRenderer renderer =
+        new ScreenRenderer(cluster, view, null, now, width, bodyHeight(fullHeight), true);
+    List<Screen.Line> lines = new ArrayList<>(renderer.renderHeader());
+    lines.addAll(renderer.renderBody());
     while (lines.getLast().spans().isEmpty()) {
       lines.removeLast();
     }
@@ -109,203 +117,227 @@ final class ScreenRenderer {
   }
 
   /** Returns the number of lines between the header and the footer. */
-  static int room(int height) {
-    return Math.max(0, height - FRAME);
+  static int bodyHeight(int height) {
+    return Math.max(0, height - HEADER_FOOTER_ROWS);
   }
 
   /** Returns the number of node panels that fit on the screen. */
-  static int panels(int height) {
-    return Math.max(1, room(height) / PANEL_LEAST);
+  static int maxPanels(int height) {
+    return Math.max(1, bodyHeight(height) / PANEL_HEIGHT_MIN);
   }
 
   /** Returns the number of lines of a text page, or 0 for a list. */
-  static int length(ClusterSnapshot cluster, ViewState view) {
-    return switch (view.top().page()) {
+  static int textLineCount(ClusterSnapshot cluster, ViewState view) {
+    return switch (view.currentFrame().page()) {
       case HELP -> HELP.size();
-      case PROCESS -> new Details(cluster, Instant.EPOCH, 1).process(view.top().subject()).size();
-      case NODES, PROCESSES, QUEUE, MOVES, ENDED, NODE -> 0;
+      case TASK ->
+          new DetailRenderer(cluster, Instant.EPOCH, 1)
+              .renderTask(view.currentFrame().subject())
+              .size();
+      case NODES, TASKS, QUEUE, MIGRATIONS, FINISHED, NODE -> 0;
     };
   }
 
-  private List<Screen.Line> head() {
+  private List<Screen.Line> renderHeader() {
     StringBuilder title = new StringBuilder(" Mosey  ");
-    title.append(cluster.up()).append(" of ").append(cluster.nodes().size()).append(" nodes up  ");
+    title
+        .append(cluster.upNodeCount())
+        .append(" of ")
+        .append(cluster.nodes().size())
+        .append(" nodes up  ");
     for (String state : List.of("running", "moving", "frozen")) {
-      long count = cluster.count(state);
+      long count = cluster.countInState(state);
       if (count > 0 || state.equals("running")) {
         title.append(count).append(' ').append(state).append("  ");
       }
     }
-    title.append(cluster.waiting()).append(" waiting");
-    String asked =
-        cluster.at() == null
+    title.append(cluster.pendingTaskCount()).append(" waiting");
+    String sourceText =
+        cluster.fetchedAt() == null
             ? "connecting "
-            : cluster.node() + " " + Units.elapsed(age()) + " ago ";
-    Screen.Line first =
-        new Screen.Writer(width).put(title.toString()).right(asked, Style.PLAIN).all(Style.HEAD);
-    String about = about();
-    int room = about.isEmpty() ? width : Math.max(0, width - about.length() - 2);
-    Screen.Writer second = new Screen.Writer(room).put(" ");
-    if (problem != null) {
-      second.put(problem, Style.BAD);
+            : cluster.node() + " " + Units.formatDuration(snapshotAgeSeconds()) + " ago ";
+    Screen.Line titleLine =
+        new Screen.LineBuilder(width)
+            .put(title.toString())
+            .putRightAligned(sourceText, Style.PLAIN)
+            .buildFullWidth(Style.TITLE);
+    String viewSummary = describeView();
+    int legendWidth = viewSummary.isEmpty() ? width : Math.max(0, width - viewSummary.length() - 2);
+    Screen.LineBuilder legendLine = new Screen.LineBuilder(legendWidth).put(" ");
+    if (pollError != null) {
+      legendLine.put(pollError, Style.BAD);
     } else if (!cluster.notes().isEmpty()) {
-      second.put(String.join("; ", cluster.notes()), Style.WARN);
+      legendLine.put(String.join("; ", cluster.notes()), Style.WARN);
     } else {
-      second.put(legend());
+      legendLine.put(legend());
     }
-    return List.of(first, new Screen.Writer(width).add(second).right(about, Style.BOLD).done());
+    return List.of(
+        titleLine,
+        new Screen.LineBuilder(width)
+            .add(legendLine)
+            .putRightAligned(viewSummary, Style.BOLD)
+            .build());
   }
 
   /**
    * Describes the scroll position, filter and sort order. Empty if the whole page is shown in its
    * default order.
    */
-  private String about() {
-    Frame top = view.top();
-    if (top.page().isText()) {
-      int lines = length(cluster, view);
-      int seen = Math.min(lines - top.index(), room);
-      return lines <= room
+  private String describeView() {
+    Frame frame = view.currentFrame();
+    if (frame.page().isText()) {
+      int lineCount = textLineCount(cluster, view);
+      int visibleLines = Math.min(lineCount - frame.index(), bodyHeight);
+      return lineCount <= bodyHeight
           ? ""
-          : "lines %d-%d of %d ".formatted(top.index() + 1, top.index() + seen, lines);
+          : "lines %d-%d of %d "
+              .formatted(frame.index() + 1, frame.index() + visibleLines, lineCount);
     }
     StringBuilder text = new StringBuilder();
-    if (!top.filter().isEmpty()) {
-      int of = view.all(cluster).size();
-      text.append("/%s: %d of %d ".formatted(Table.printable(top.filter()), items.size(), of));
+    if (!frame.filter().isEmpty()) {
+      int totalCount = view.unfilteredItems(cluster).size();
+      text.append(
+          "/%s: %d of %d ".formatted(Table.printable(frame.filter()), items.size(), totalCount));
     }
-    SortOrder order = view.look().order(top.page());
-    boolean turned = view.look().reversed() && !SortOrder.of(top.page()).isEmpty();
-    if (order != SortOrder.GIVEN || turned) {
-      text.append(order == SortOrder.GIVEN ? "" : "by " + order.title());
-      text.append(turned ? " reversed " : " ");
+    SortOrder order = view.options().order(frame.page());
+    boolean isReversed =
+        view.options().isReversed() && !SortOrder.availableFor(frame.page()).isEmpty();
+    if (order != SortOrder.DEFAULT || isReversed) {
+      text.append(order == SortOrder.DEFAULT ? "" : "by " + order.title());
+      text.append(isReversed ? " reversed " : " ");
     }
     return text.toString();
   }
 
-  private double age() {
-    return Math.max(0, Units.since(cluster.at().toString(), now));
+  private double snapshotAgeSeconds() {
+    return Math.max(0, Units.secondsSince(cluster.fetchedAt().toString(), now));
   }
 
   private String legend() {
-    return switch (view.top().page()) {
+    return switch (view.currentFrame().page()) {
       case NODES -> panel(0).legend();
-      case PROCESSES -> "all processes";
-      case QUEUE -> cluster.why() == null ? "pending jobs" : Table.printable(cluster.why());
-      case ENDED -> "finished jobs, newest first";
-      case MOVES -> "migrations, newest first";
-      case NODE, PROCESS -> view.top().subject();
+      case TASKS -> "all processes";
+      case QUEUE ->
+          cluster.pendingReason() == null
+              ? "pending jobs"
+              : Table.printable(cluster.pendingReason());
+      case FINISHED -> "finished jobs, newest first";
+      case MIGRATIONS -> "migrations, newest first";
+      case NODE, TASK -> view.currentFrame().subject();
       case HELP -> "keys";
     };
   }
 
-  private List<Screen.Line> bottom() {
+  private List<Screen.Line> renderFooter() {
     if (view.prompt() != null) {
-      return said(view.prompt().line());
+      return wrapMessage(view.prompt().line());
     }
     if (view.message() != null) {
-      return said(view.message());
+      return wrapMessage(view.message());
     }
     String keys =
-        switch (view.top().page()) {
+        switch (view.currentFrame().page()) {
           case NODES -> "Enter open  l m u s bars  / filter  E expel  B block  Tab next";
-          case PROCESSES, NODE -> "Enter open  M migrate  F freeze  C continue  / filter  o sort";
-          case PROCESS -> "M migrate  F freeze  C continue  Esc back";
-          case QUEUE, MOVES, ENDED -> "Enter open  Tab next list";
+          case TASKS, NODE -> "Enter open  M migrate  F freeze  C continue  / filter  o sort";
+          case TASK -> "M migrate  F freeze  C continue  Esc back";
+          case QUEUE, MIGRATIONS, FINISHED -> "Enter open  Tab next list";
           case HELP -> "Esc back";
         };
-    return List.of(new Screen.Writer(width).put(" " + keys + "  h help  q quit").done());
+    return List.of(new Screen.LineBuilder(width).put(" " + keys + "  h help  q quit").build());
   }
 
   /** Wraps a message at word boundaries. */
-  private List<Screen.Line> said(String text) {
+  private List<Screen.Line> wrapMessage(String text) {
     List<Screen.Line> lines = new ArrayList<>();
     StringBuilder line = new StringBuilder();
     for (String word : Table.printable(text).split(" ")) {
       if (!line.isEmpty()
           && line.length() + word.length() + 2 > width
-          && lines.size() < SAID_MOST) {
-        lines.add(new Screen.Writer(width).put(" " + line, Style.BOLD).done());
+          && lines.size() < MESSAGE_WRAPS_MAX) {
+        lines.add(new Screen.LineBuilder(width).put(" " + line, Style.BOLD).build());
         line.setLength(0);
       }
       line.append(line.isEmpty() ? "" : " ").append(word);
     }
-    lines.add(new Screen.Writer(width).put(" " + line, Style.BOLD).done());
+    lines.add(new Screen.LineBuilder(width).put(" " + line, Style.BOLD).build());
     return lines;
   }
 
-  private List<Screen.Line> body() {
-    Frame top = view.top();
-    List<String> rows = view.rows(items);
-    int chosen = rows.isEmpty() ? -1 : top.at(rows);
-    Lists lists = new Lists(now, width);
-    Details details = new Details(cluster, now, width);
-    return switch (top.page()) {
-      case NODES -> nodes(once ? -1 : chosen);
-      case PROCESSES -> lists.processes(items, chosen, room);
-      case QUEUE -> lists.jobs(items, chosen, room);
-      case MOVES -> lists.moves(items, chosen, room);
-      case ENDED -> lists.ended(items, chosen, room);
-      case NODE -> details.node(top.subject(), items, chosen, room);
-      case PROCESS -> from(top.index(), details.process(top.subject()));
+  private List<Screen.Line> renderBody() {
+    Frame frame = view.currentFrame();
+    List<String> rows = view.rowIds(items);
+    int selectedIndex = rows.isEmpty() ? -1 : frame.selectedIndex(rows);
+    ListRenderer listRenderer = new ListRenderer(now, width);
+    DetailRenderer detailRenderer = new DetailRenderer(cluster, now, width);
+    return switch (frame.page()) {
+      case NODES -> renderNodePage(isOneShot ? -1 : selectedIndex);
+      case TASKS -> listRenderer.renderTasks(items, selectedIndex, bodyHeight);
+      case QUEUE -> listRenderer.renderPendingJobs(items, selectedIndex, bodyHeight);
+      case MIGRATIONS -> listRenderer.renderMigrations(items, selectedIndex, bodyHeight);
+      case FINISHED -> listRenderer.renderFinishedJobs(items, selectedIndex, bodyHeight);
+      case NODE -> detailRenderer.renderNode(frame.subject(), items, selectedIndex, bodyHeight);
+      case TASK -> scrollTo(frame.index(), detailRenderer.renderTask(frame.subject()));
       case HELP ->
-          from(
-              top.index(),
-              HELP.stream().map(line -> new Screen.Writer(width).put("  " + line).done()).toList());
+          scrollTo(
+              frame.index(),
+              HELP.stream()
+                  .map(line -> new Screen.LineBuilder(width).put("  " + line).build())
+                  .toList());
     };
   }
 
   /** Returns the text from the given line on, without scrolling past the last screenful. */
-  private List<Screen.Line> from(int line, List<Screen.Line> lines) {
-    return lines.subList(Math.clamp(line, 0, Math.max(0, lines.size() - room)), lines.size());
+  private List<Screen.Line> scrollTo(int line, List<Screen.Line> lines) {
+    return lines.subList(Math.clamp(line, 0, Math.max(0, lines.size() - bodyHeight)), lines.size());
   }
 
-  private NodeRows panel(int number) {
-    return new NodeRows(cluster, view.look().panels().get(number), now, width);
+  private NodeRows panel(int index) {
+    return new NodeRows(cluster, view.options().panels().get(index), now, width);
   }
 
-  private List<Screen.Line> nodes(int chosen) {
+  private List<Screen.Line> renderNodePage(int selectedIndex) {
     List<Screen.Line> lines = new ArrayList<>();
-    int panels = Math.min(view.look().panels().size(), Math.max(1, room / PANEL_LEAST));
-    List<Integer> wanted = new ArrayList<>();
-    for (int i = 0; i < panels; i++) {
-      wanted.add(items.size() + (i == 0 ? 1 : 3));
+    int panelCount =
+        Math.min(view.options().panels().size(), Math.max(1, bodyHeight / PANEL_HEIGHT_MIN));
+    List<Integer> requestedRows = new ArrayList<>();
+    for (int i = 0; i < panelCount; i++) {
+      requestedRows.add(items.size() + (i == 0 ? 1 : 3));
     }
-    List<Integer> shares = ScreenLayout.share(room, wanted);
-    for (int i = 0; i < panels; i++) {
-      NodeRows nodes = panel(i);
-      int rest = shares.get(i) - 1;
+    List<Integer> allocations = ScreenLayout.allocateRows(bodyHeight, requestedRows);
+    for (int i = 0; i < panelCount; i++) {
+      NodeRows nodeRows = panel(i);
+      int listHeight = allocations.get(i) - 1;
       if (i > 0) {
         lines.add(new Screen.Line(List.of()));
-        lines.add(new Screen.Writer(width).put(" " + nodes.legend()).done());
-        rest -= 2;
+        lines.add(new Screen.LineBuilder(width).put(" " + nodeRows.legend()).build());
+        listHeight -= 2;
       }
-      lines.add(nodes.head());
-      lines.addAll(nodes.rows(items, chosen, rest));
+      lines.add(nodeRows.renderHeader());
+      lines.addAll(nodeRows.renderRows(items, selectedIndex, listHeight));
     }
-    int below = room - lines.size();
-    if (below >= BELOW_LEAST) {
-      below(lines, below);
+    int remainingRows = bodyHeight - lines.size();
+    if (remainingRows >= SUMMARY_HEIGHT_MIN) {
+      addSummaryLists(lines, remainingRows);
     }
     return lines;
   }
 
-  private void below(List<Screen.Line> lines, int room) {
-    List<List<JsonValue>> lists = List.of(cluster.processes(), cluster.jobs(), cluster.moves());
+  private void addSummaryLists(List<Screen.Line> lines, int height) {
+    List<List<JsonValue>> lists = List.of(cluster.tasks(), cluster.jobs(), cluster.migrations());
     // Each list also needs a blank line and a header. Empty lists get no rows.
-    List<Integer> shares =
-        ScreenLayout.share(
-            room, lists.stream().map(list -> list.isEmpty() ? 0 : list.size() + 2).toList());
-    Lists drawn = new Lists(now, width);
+    List<Integer> allocations =
+        ScreenLayout.allocateRows(
+            height, lists.stream().map(list -> list.isEmpty() ? 0 : list.size() + 2).toList());
+    ListRenderer listRenderer = new ListRenderer(now, width);
     for (int i = 0; i < lists.size(); i++) {
-      int rest = shares.get(i) - 1;
-      if (rest >= 2) {
+      int listHeight = allocations.get(i) - 1;
+      if (listHeight >= 2) {
         lines.add(new Screen.Line(List.of()));
         lines.addAll(
             switch (i) {
-              case 0 -> drawn.processes(lists.get(i), -1, rest);
-              case 1 -> drawn.jobs(lists.get(i), -1, rest);
-              default -> drawn.moves(lists.get(i), -1, rest);
+              case 0 -> listRenderer.renderTasks(lists.get(i), -1, listHeight);
+              case 1 -> listRenderer.renderPendingJobs(lists.get(i), -1, listHeight);
+              default -> listRenderer.renderMigrations(lists.get(i), -1, listHeight);
             });
       }
     }

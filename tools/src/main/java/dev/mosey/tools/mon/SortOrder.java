@@ -11,21 +11,22 @@ import java.util.function.ToDoubleFunction;
 
 /** The sort order of a list. Numeric values sort in descending order, with unknown values last. */
 enum SortOrder {
-  GIVEN(""),
+  DEFAULT(""),
   CPU("CPU"),
   MEMORY("memory"),
   TIME("time"),
-  MOVES("migrations"),
+  MIGRATIONS("migrations"),
   HOST("host"),
   LOAD("load"),
-  IN_USE("memory in use"),
+  MEMORY_IN_USE("memory in use"),
   RUNNING("running"),
   SPEED("speed"),
   AGE("age");
 
-  private static final List<SortOrder> OF_PROCESSES =
-      List.of(GIVEN, CPU, MEMORY, TIME, MOVES, HOST);
-  private static final List<SortOrder> OF_NODES = List.of(GIVEN, LOAD, IN_USE, RUNNING, SPEED, AGE);
+  private static final List<SortOrder> TASK_ORDERS =
+      List.of(DEFAULT, CPU, MEMORY, TIME, MIGRATIONS, HOST);
+  private static final List<SortOrder> NODE_ORDERS =
+      List.of(DEFAULT, LOAD, MEMORY_IN_USE, RUNNING, SPEED, AGE);
 
   private final String title;
 
@@ -39,59 +40,63 @@ enum SortOrder {
   }
 
   /** Returns the orders that a page supports; empty if the page cannot be sorted. */
-  static List<SortOrder> of(Page page) {
+  static List<SortOrder> availableFor(Page page) {
     return switch (page) {
-      case NODES -> OF_NODES;
-      case PROCESSES, NODE -> OF_PROCESSES;
-      case QUEUE, MOVES, ENDED, PROCESS, HELP -> List.of();
+      case NODES -> NODE_ORDERS;
+      case TASKS, NODE -> TASK_ORDERS;
+      case QUEUE, MIGRATIONS, FINISHED, TASK, HELP -> List.of();
     };
   }
 
   /** Returns the page's next order, wrapping around after the last. */
   SortOrder next(Page page) {
-    List<SortOrder> all = of(page);
-    return all.isEmpty() ? this : all.get((all.indexOf(this) + 1) % all.size());
+    List<SortOrder> orders = availableFor(page);
+    return orders.isEmpty() ? this : orders.get((orders.indexOf(this) + 1) % orders.size());
   }
 
   /** An item with its precomputed sort keys. */
-  private record Keyed(JsonValue item, double figure, String text) {}
+  private record SortEntry(JsonValue item, double numericKey, String textKey) {}
 
   /**
    * Returns the items in this order. The sort is stable.
    *
-   * @param at the time of the snapshot
+   * @param snapshotTime the time of the snapshot
    */
-  List<JsonValue> sort(List<JsonValue> items, Instant at, boolean reversed) {
-    if (this == GIVEN) {
-      return reversed ? items.reversed() : items;
+  List<JsonValue> sort(List<JsonValue> items, Instant snapshotTime, boolean isReversed) {
+    if (this == DEFAULT) {
+      return isReversed ? items.reversed() : items;
     }
-    List<Keyed> keyed = new ArrayList<>(items.size());
-    ToDoubleFunction<JsonValue> figure = figure(at);
+    List<SortEntry> entries = new ArrayList<>(items.size());
+    ToDoubleFunction<JsonValue> keyExtractor = keyExtractor(snapshotTime);
     for (JsonValue item : items) {
-      double value = figure.applyAsDouble(item);
-      keyed.add(
-          new Keyed(
+      double value = keyExtractor.applyAsDouble(item);
+      entries.add(
+          new SortEntry(
               item,
               Double.isNaN(value) ? Double.NEGATIVE_INFINITY : value,
               item.text("host", "\uffff")));
     }
-    Comparator<Keyed> order =
+    Comparator<SortEntry> order =
         this == HOST
-            ? Comparator.comparing(Keyed::text)
-            : Comparator.comparingDouble(Keyed::figure).reversed();
-    keyed.sort(reversed ? order.reversed() : order);
-    return keyed.stream().map(Keyed::item).toList();
+            ? Comparator.comparing(SortEntry::textKey)
+            : Comparator.comparingDouble(SortEntry::numericKey).reversed();
+    entries.sort(isReversed ? order.reversed() : order);
+    return entries.stream().map(SortEntry::item).toList();
   }
 
-  private ToDoubleFunction<JsonValue> figure(Instant at) {
+  private ToDoubleFunction<JsonValue> keyExtractor(Instant snapshotTime) {
     return switch (this) {
-      case GIVEN, HOST -> item -> 0;
-      case CPU -> item -> at == null ? 0 : item.number("cpu_seconds") / new JobText(item).ran(at);
+      case DEFAULT, HOST -> item -> 0;
+      case CPU ->
+          item ->
+              snapshotTime == null
+                  ? 0
+                  : item.number("cpu_seconds") / new JobText(item).runSeconds(snapshotTime);
       case MEMORY -> item -> item.number("rss_bytes");
       case TIME -> item -> item.number("cpu_seconds");
-      case MOVES -> item -> item.get("moves").items().size();
+      case MIGRATIONS -> item -> item.get("moves").items().size();
       case LOAD -> item -> item.number("load");
-      case IN_USE -> item -> item.number("memory_total_mb") - item.number("memory_free_mb");
+      case MEMORY_IN_USE -> item -> item.number("memory_total_mb") - item.number("memory_free_mb");
       case RUNNING -> item -> item.number("running");
       case SPEED -> item -> item.number("speed");
       case AGE -> item -> item.number("age_seconds");

@@ -8,7 +8,7 @@ package dev.mosey.tools.mon;
 enum Style {
   PLAIN("", ""),
   BOLD("1", "1"),
-  HEAD("7", "7"),
+  TITLE("7", "7"),
   GOOD("36", ""),
   WARN("33", ""),
   BAD("1;35", "1"),
@@ -17,17 +17,17 @@ enum Style {
   FROZEN("1;34", ""),
   MEMORY("36", "");
 
-  private final String colours;
-  private final String none;
+  private final String colourCode;
+  private final String monochromeCode;
 
-  Style(String colours, String none) {
-    this.colours = colours;
-    this.none = none;
+  Style(String colourCode, String monochromeCode) {
+    this.colourCode = colourCode;
+    this.monochromeCode = monochromeCode;
   }
 
   /** Wraps the text in this style's ANSI escape sequences. */
-  String dress(String text, boolean coloured) {
-    String code = coloured ? colours : none;
+  String apply(String text, boolean hasColours) {
+    String code = hasColours ? colourCode : monochromeCode;
     return code.isEmpty() ? text : "\033[" + code + "m" + text + "\033[0m";
   }
 }

@@ -8,39 +8,39 @@ import java.util.List;
  * The immutable state of the monitor's user interface.
  *
  * @param frames the navigation stack, with the current page last
- * @param look the display options for lists
+ * @param options the display options for lists
  * @param prompt the active prompt, or null
  * @param message the status message, or null
  */
-record ViewState(List<Frame> frames, ListOptions look, Prompt prompt, String message) {
+record ViewState(List<Frame> frames, ListOptions options, Prompt prompt, String message) {
   ViewState {
     frames = List.copyOf(frames);
   }
 
   enum Page {
     NODES,
-    PROCESSES,
+    TASKS,
     QUEUE,
-    MOVES,
-    ENDED,
+    MIGRATIONS,
+    FINISHED,
     NODE,
-    PROCESS,
+    TASK,
     HELP;
 
     /** Returns the page that Tab switches to. */
     Page next() {
       return switch (this) {
-        case NODES -> PROCESSES;
-        case PROCESSES -> QUEUE;
-        case QUEUE -> MOVES;
-        case MOVES -> ENDED;
-        case ENDED, NODE, PROCESS, HELP -> NODES;
+        case NODES -> TASKS;
+        case TASKS -> QUEUE;
+        case QUEUE -> MIGRATIONS;
+        case MIGRATIONS -> FINISHED;
+        case FINISHED, NODE, TASK, HELP -> NODES;
       };
     }
 
     /** True for a page of scrollable text, as opposed to a list with a selected row. */
     boolean isText() {
-      return this == PROCESS || this == HELP;
+      return this == TASK || this == HELP;
     }
   }
 
@@ -48,14 +48,14 @@ record ViewState(List<Frame> frames, ListOptions look, Prompt prompt, String mes
    * An entry of the navigation stack.
    *
    * @param subject the node or task of a detail page; null for a list
-   * @param selected the id of the selected row; null if none has been selected yet
+   * @param selectedId the id of the selected row; null if none has been selected yet
    * @param index the last position of the selected row, used if that row disappears; on a text
    *     page, the first visible line
    * @param filter the text that rows must contain; empty to show all
    */
-  record Frame(Page page, String subject, String selected, int index, String filter) {
-    Frame(Page page, String subject, String selected, int index) {
-      this(page, subject, selected, index, "");
+  record Frame(Page page, String subject, String selectedId, int index, String filter) {
+    Frame(Page page, String subject, String selectedId, int index) {
+      this(page, subject, selectedId, index, "");
     }
 
     /** Opens a page at its first row. */
@@ -64,41 +64,41 @@ record ViewState(List<Frame> frames, ListOptions look, Prompt prompt, String mes
     }
 
     /** Returns the current index of the selected row, or 0 for an empty list. */
-    int at(List<String> rows) {
-      int found = selected == null ? -1 : rows.indexOf(selected);
-      return found >= 0 ? found : Math.clamp(index, 0, Math.max(0, rows.size() - 1));
+    int selectedIndex(List<String> rowIds) {
+      int position = selectedId == null ? -1 : rowIds.indexOf(selectedId);
+      return position >= 0 ? position : Math.clamp(index, 0, Math.max(0, rowIds.size() - 1));
     }
 
     /** Returns a copy with the given row selected. The index is clamped to the list. */
-    Frame choose(List<String> rows, int wanted) {
-      if (rows.isEmpty()) {
+    Frame select(List<String> rowIds, int requestedIndex) {
+      if (rowIds.isEmpty()) {
         return new Frame(page, subject, null, 0, filter);
       }
-      int index = Math.clamp(wanted, 0, rows.size() - 1);
-      return new Frame(page, subject, rows.get(index), index, filter);
+      int index = Math.clamp(requestedIndex, 0, rowIds.size() - 1);
+      return new Frame(page, subject, rowIds.get(index), index, filter);
     }
 
     /** Returns a copy of a text page that is scrolled to the given line. */
-    Frame from(int line) {
+    Frame scrollTo(int line) {
       return new Frame(page, subject, null, line, filter);
     }
 
-    Frame filtered(String text) {
-      return new Frame(page, subject, selected, index, text);
+    Frame withFilter(String text) {
+      return new Frame(page, subject, selectedId, index, text);
     }
   }
 
   /**
    * An operation on a node or a task.
    *
-   * @param verb the operation's display name; for a node also its name in the API
+   * @param operation the operation's display name; for a node also its name in the API
    * @param subject the node name or task id
    * @param target the migration target, {@code freeze} or {@code continue}; null for a node
    */
-  record Action(String verb, String subject, String target) {
-    String question() {
+  record Action(String operation, String subject, String target) {
+    String confirmationText() {
       String action =
-          switch (verb) {
+          switch (operation) {
             case "migrate" ->
                 "migrate "
                     + subject
@@ -107,103 +107,107 @@ record ViewState(List<Frame> frames, ListOptions look, Prompt prompt, String mes
             case "continue" -> "resume " + subject;
             case "expel" -> "migrate all processes off " + subject;
             case "noblock" -> "unblock " + subject;
-            default -> verb + " " + subject;
+            default -> operation + " " + subject;
           };
       return action + "? [y/n]";
     }
   }
 
-  static ViewState first(BarMetric display) {
-    return new ViewState(List.of(Frame.of(Page.NODES)), ListOptions.first(display), null, null);
+  static ViewState initial(BarMetric metric) {
+    return new ViewState(List.of(Frame.of(Page.NODES)), ListOptions.initial(metric), null, null);
   }
 
-  Frame top() {
+  Frame currentFrame() {
     return frames.getLast();
   }
 
   /** Returns the metric of the last panel. */
-  BarMetric display() {
-    return look.panels().getLast();
+  BarMetric metric() {
+    return options.panels().getLast();
   }
 
   /** Opens a page on top of the current one. */
-  ViewState into(Frame frame) {
-    List<Frame> more = new ArrayList<>(frames);
-    more.add(frame);
-    return new ViewState(more, look, null, null);
+  ViewState push(Frame frame) {
+    List<Frame> newFrames = new ArrayList<>(frames);
+    newFrames.add(frame);
+    return new ViewState(newFrames, options, null, null);
   }
 
   /** Returns to the previous page, if there is one. */
   ViewState back() {
     return frames.size() == 1
         ? this
-        : new ViewState(frames.subList(0, frames.size() - 1), look, null, null);
+        : new ViewState(frames.subList(0, frames.size() - 1), options, null, null);
   }
 
   /** Replaces the navigation stack with a single page. */
-  ViewState to(Page page) {
-    return new ViewState(List.of(Frame.of(page)), look, null, null);
+  ViewState switchTo(Page page) {
+    return new ViewState(List.of(Frame.of(page)), options, null, null);
   }
 
   /** Returns a copy with the current frame replaced. */
   ViewState with(Frame frame) {
-    List<Frame> changed = new ArrayList<>(frames);
-    changed.set(changed.size() - 1, frame);
-    return new ViewState(changed, look, prompt, message);
+    List<Frame> newFrames = new ArrayList<>(frames);
+    newFrames.set(newFrames.size() - 1, frame);
+    return new ViewState(newFrames, options, prompt, message);
   }
 
-  ViewState with(ListOptions other) {
-    return new ViewState(frames, other, prompt, message);
+  ViewState with(ListOptions newOptions) {
+    return new ViewState(frames, newOptions, prompt, message);
   }
 
   /** Returns a copy with the given prompt, which may be null, and without a message. */
-  ViewState with(Prompt asked) {
-    return new ViewState(frames, look, asked, null);
+  ViewState with(Prompt newPrompt) {
+    return new ViewState(frames, options, newPrompt, null);
   }
 
-  ViewState saying(String said) {
-    return new ViewState(frames, look, prompt, said);
+  ViewState withMessage(String newMessage) {
+    return new ViewState(frames, options, prompt, newMessage);
   }
 
   /** Returns the unfiltered items of the current page; empty for a text page. */
-  List<JsonValue> all(ClusterSnapshot cluster) {
-    Frame top = top();
-    return switch (top.page()) {
+  List<JsonValue> unfilteredItems(ClusterSnapshot cluster) {
+    Frame frame = currentFrame();
+    return switch (frame.page()) {
       case NODES ->
-          look.away()
+          options.showsUnreachable()
               ? cluster.nodes()
               : cluster.nodes().stream().filter(node -> "up".equals(node.text("state"))).toList();
-      case PROCESSES -> cluster.processes();
+      case TASKS -> cluster.tasks();
       case QUEUE -> cluster.jobs();
-      case MOVES -> cluster.moves();
-      case ENDED -> cluster.ended();
-      case NODE -> cluster.on(top.subject());
-      case PROCESS, HELP -> List.of();
+      case MIGRATIONS -> cluster.migrations();
+      case FINISHED -> cluster.finishedJobs();
+      case NODE -> cluster.tasksOn(frame.subject());
+      case TASK, HELP -> List.of();
     };
   }
 
   /** Returns the filtered and sorted items of the current page. */
   List<JsonValue> items(ClusterSnapshot cluster) {
-    Frame top = top();
-    List<JsonValue> kept = Filter.of(top.filter(), all(cluster));
-    return look.order(top.page())
-        .sort(kept, cluster.at(), look.reversed() && !SortOrder.of(top.page()).isEmpty());
+    Frame frame = currentFrame();
+    List<JsonValue> matches = Filter.apply(frame.filter(), unfilteredItems(cluster));
+    return options
+        .order(frame.page())
+        .sort(
+            matches,
+            cluster.fetchedAt(),
+            options.isReversed() && !SortOrder.availableFor(frame.page()).isEmpty());
   }
 
   /** Returns the row id of each item. */
-  List<String> rows(List<JsonValue> items) {
-    return switch (top().page()) {
+  List<String> rowIds(List<JsonValue> items) {
+    return switch (currentFrame().page()) {
       case NODES -> items.stream().map(node -> node.text("name", "-")).toList();
       // A task can migrate several times, so the row id includes the time.
-      case MOVES ->
-          items.stream().map(each -> each.text("id", "-") + "@" + each.text("at")).toList();
-      case PROCESSES, QUEUE, ENDED, NODE, PROCESS, HELP ->
-          items.stream().map(each -> each.text("id", "-")).toList();
+      case MIGRATIONS ->
+          items.stream().map(item -> item.text("id", "-") + "@" + item.text("at")).toList();
+      case TASKS, QUEUE, FINISHED, NODE, TASK, HELP ->
+          items.stream().map(item -> item.text("id", "-")).toList();
     };
   }
 
   /** Returns the row ids of the current page; empty for a text page. */
-  List<String> rows(ClusterSnapshot cluster) {
-    return rows(items(cluster));
+  List<String> rowIds(ClusterSnapshot cluster) {
+    return rowIds(items(cluster));
   }
 }

@@ -15,7 +15,7 @@ import java.util.List;
 final class AuditCommand {
   private static final Option LIMIT =
       Option.value("-n, --limit", "N", "Show the newest N entries, 1 to 1000 (default: 100).");
-  private static final int LIMIT_MOST = 1_000;
+  private static final int LIMIT_MAX = 1_000;
 
   private AuditCommand() {}
 
@@ -30,30 +30,34 @@ final class AuditCommand {
         .does(AuditCommand::run);
   }
 
-  private static int run(CommandContext run) {
-    String typed = run.in().text(LIMIT);
-    if (typed != null
-        && (!typed.matches("[1-9]\\d{0,3}") || Integer.parseInt(typed) > LIMIT_MOST)) {
+  private static int run(CommandContext context) {
+    String limitText = context.arguments().text(LIMIT);
+    if (limitText != null
+        && (!limitText.matches("[1-9]\\d{0,3}") || Integer.parseInt(limitText) > LIMIT_MAX)) {
       throw Failure.usage(
-          "invalid value '" + typed + "' for --limit: expected 1 to " + LIMIT_MOST, null);
+          "invalid value '" + limitText + "' for --limit: expected 1 to " + LIMIT_MAX, null);
     }
     JsonValue page =
-        run.client().ask(Request.get("/audit" + (typed == null ? "" : "?limit=" + typed))).json();
-    return run.page(page, "request", items -> run.table(table(run, items)));
+        context
+            .client()
+            .execute(Request.get("/audit" + (limitText == null ? "" : "?limit=" + limitText)))
+            .json();
+    return context.printPage(
+        page, "request", items -> context.printTable(buildTable(context, items)));
   }
 
-  private static Table table(CommandContext run, List<JsonValue> items) {
-    boolean wide = run.mode() == OutputFormat.WIDE;
+  private static Table buildTable(CommandContext context, List<JsonValue> items) {
+    boolean isWide = context.format() == OutputFormat.WIDE;
     Table table = new Table().column("AT").column("USER").column("NODE");
-    if (wide) {
+    if (isWide) {
       table.column("FROM").column("JOB");
     }
     table.column("REQUEST").column("OUTCOME");
     for (JsonValue item : items) {
       String user = item.text("user") + (item.isTrue("key") ? " (key)" : "");
       List<String> cells =
-          new ArrayList<>(List.of(run.local(item.text("at")), user, item.text("node")));
-      if (wide) {
+          new ArrayList<>(List.of(context.localizeTimes(item.text("at")), user, item.text("node")));
+      if (isWide) {
         cells.add(item.text("from"));
         cells.add(item.text("job"));
       }

@@ -17,7 +17,7 @@ public final class Bestnode {
   private static final Option CORES =
       Option.value("-c, --cores", "N", "Require N cores per process (default: 1).");
   private static final Option WAIT = Option.flag("-w", "Wait until a suitable node is available.");
-  private static final Option WHY =
+  private static final Option VERBOSE =
       Option.flag("-v", "Show why each node was chosen, and its load after the placement.");
   private static final Option COUNT =
       Option.value(
@@ -28,14 +28,14 @@ public final class Bestnode {
       Option.flag("-G", "Ignored: use setcl to choose the clusters where jobs may run.");
   private static final Option AS_NUMBER =
       Option.flag("-n, -u", "Ignored: nodes are always shown by name.");
-  private static final long ASK_AGAIN_MILLIS = 1_000;
+  private static final long POLL_INTERVAL_MILLIS = 1_000;
 
   private Bestnode() {}
 
   public static Command<CommandContext> command() {
     return CommandContext.command("bestnode", "Print the best node for a new process")
         .alias("mosbestnode")
-        .options(MEMORY, CORES, WAIT, WHY, COUNT, GRID, AS_NUMBER)
+        .options(MEMORY, CORES, WAIT, VERBOSE, COUNT, GRID, AS_NUMBER)
         .exits(
             "0:success",
             "1:no node can accept the process",
@@ -45,20 +45,20 @@ public final class Bestnode {
         .does(Bestnode::run);
   }
 
-  private static int run(CommandContext run) {
+  private static int run(CommandContext context) {
     StringBuilder query = new StringBuilder("/nodes/best?");
-    if (run.in().has(MEMORY)) {
-      double megabytes = Units.megabytes("-m", run.in().text(MEMORY));
+    if (context.arguments().has(MEMORY)) {
+      double megabytes = Units.parseMegabytes("-m", context.arguments().text(MEMORY));
       query.append("memory_mb=").append(Math.round(Math.ceil(megabytes))).append('&');
     }
-    Long cores = run.in().number(CORES, 0, 1_000_000);
+    Long cores = context.arguments().number(CORES, 0, 1_000_000);
     if (cores != null) {
       query.append("cores=").append(cores).append('&');
     }
-    Long count = run.in().number(COUNT, 1, 10_000);
+    Long count = context.arguments().number(COUNT, 1, 10_000);
     query.append("count=").append(count == null ? 1 : count);
-    JsonValue answer = ask(run, query.toString());
-    List<JsonValue> nodes = answer.get("nodes").items();
+    JsonValue response = fetchBestNodes(context, query.toString());
+    List<JsonValue> nodes = response.get("nodes").items();
     if (nodes.isEmpty()) {
       throw new Failure(
           Failure.REFUSED,
@@ -66,43 +66,43 @@ public final class Bestnode {
           "no node can accept the process right now",
           "add -w to wait until a node is available");
     }
-    switch (run.mode()) {
-      case JSON -> run.json(answer);
-      case QUIET -> nodes.forEach(node -> run.out().println(node.text("node")));
-      case TABLE, WIDE -> print(run, nodes);
+    switch (context.format()) {
+      case JSON -> context.printJson(response);
+      case QUIET -> nodes.forEach(node -> context.out().println(node.text("node")));
+      case TABLE, WIDE -> print(context, nodes);
     }
     return 0;
   }
 
-  private static JsonValue ask(CommandContext run, String path) {
+  private static JsonValue fetchBestNodes(CommandContext context, String path) {
     while (true) {
-      JsonValue answer = run.client().ask(Request.get(path)).json();
-      if (!run.in().has(WAIT) || !answer.get("nodes").items().isEmpty()) {
-        return answer;
+      JsonValue response = context.client().execute(Request.get(path)).json();
+      if (!context.arguments().has(WAIT) || !response.get("nodes").items().isEmpty()) {
+        return response;
       }
       try {
         // sleeps because there is no notification when a node becomes available
-        Thread.sleep(ASK_AGAIN_MILLIS);
-      } catch (InterruptedException interrupted) {
+        Thread.sleep(POLL_INTERVAL_MILLIS);
+      } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
-        return answer;
+        return response;
       }
     }
   }
 
-  private static void print(CommandContext run, List<JsonValue> nodes) {
-    if (!run.in().has(WHY)) {
-      nodes.forEach(node -> run.out().println(node.text("node")));
+  private static void print(CommandContext context, List<JsonValue> nodes) {
+    if (!context.arguments().has(VERBOSE)) {
+      nodes.forEach(node -> context.out().println(node.text("node")));
       return;
     }
-    Table table = new Table().column("NODE").number("LOAD").column("WHY").whole();
+    Table table = new Table().column("NODE").numericColumn("LOAD").column("WHY").wrapLastColumn();
     for (JsonValue node : nodes) {
       table.row(
           List.of(
               node.text("node", "-"),
-              Units.hundredths(node.number("load_after")),
+              Units.formatHundredths(node.number("load_after")),
               node.text("why", "-")));
     }
-    run.table(table);
+    context.printTable(table);
   }
 }

@@ -41,36 +41,40 @@ public final class Features {
         .does(Features::run);
   }
 
-  private static int run(CommandContext run) {
-    List<String> wanted = run.in().operands().stream().map(JobIds::node).toList();
-    JsonValue all = run.client().ask(Request.get("/features")).json();
+  private static int run(CommandContext context) {
+    List<String> requestedNames =
+        context.arguments().operands().stream().map(JobIds::parseNodeName).toList();
+    JsonValue response = context.client().execute(Request.get("/features")).json();
     List<JsonValue> nodes = new ArrayList<>();
-    for (String name : wanted) {
-      nodes.add(find(all, name));
+    for (String name : requestedNames) {
+      nodes.add(findNode(response, name));
     }
-    List<JsonValue> shown = wanted.isEmpty() ? all.get("items").items() : nodes;
-    switch (run.mode()) {
-      case JSON -> run.json(wanted.isEmpty() ? all : new JsonValue.Members().put("items", nodes));
-      case QUIET -> shown.forEach(node -> run.out().println(node.text("node")));
+    List<JsonValue> selectedNodes =
+        requestedNames.isEmpty() ? response.get("items").items() : nodes;
+    switch (context.format()) {
+      case JSON ->
+          context.printJson(
+              requestedNames.isEmpty() ? response : new JsonValue.Members().put("items", nodes));
+      case QUIET -> selectedNodes.forEach(node -> context.out().println(node.text("node")));
       case TABLE, WIDE -> {
-        if (wanted.isEmpty()) {
-          table(run, all);
+        if (requestedNames.isEmpty()) {
+          printTable(context, response);
         } else {
-          nodes.forEach(node -> whole(run, node));
+          nodes.forEach(node -> printDetails(context, node));
         }
       }
     }
     return 0;
   }
 
-  private static JsonValue find(JsonValue all, String name) {
-    for (JsonValue node : all.get("items").items()) {
+  private static JsonValue findNode(JsonValue response, String name) {
+    for (JsonValue node : response.get("items").items()) {
       if (name.equals(node.text("node"))) {
         return node;
       }
     }
-    for (JsonValue away : all.get("incomplete").items()) {
-      if (name.equals(away.asText())) {
+    for (JsonValue unreachableNode : response.get("incomplete").items()) {
+      if (name.equals(unreachableNode.asText())) {
         throw new Failure(
             Failure.REFUSED,
             "away",
@@ -82,7 +86,7 @@ public final class Features {
         Failure.REFUSED, "not_found", "no such node: " + name, "run 'mosctl status' to list nodes");
   }
 
-  private static void table(CommandContext run, JsonValue all) {
+  private static void printTable(CommandContext context, JsonValue response) {
     Table table =
         new Table()
             .column("NODE")
@@ -94,63 +98,65 @@ public final class Features {
             .column("STORE")
             .column("HAS")
             .column("ENGINES");
-    for (JsonValue node : all.get("items").items()) {
+    for (JsonValue node : response.get("items").items()) {
       table.row(
           List.of(
               node.text("node", "-"),
-              words(node.get("roles")),
-              words(node.get("kinds")),
+              joinItems(node.get("roles")),
+              joinItems(node.get("kinds")),
               node.text("supervision", "-"),
               node.text("memory", "-"),
               node.text("cgroup", "-"),
               node.text("store", "-"),
-              has(node),
+              formatResourcesAndLabels(node),
               String.join(" ", node.get("engines").members().keySet())));
     }
-    run.table(table);
-    JsonValue common = all.get("cluster");
-    run.out()
+    context.printTable(table);
+    JsonValue commonFeatures = response.get("cluster");
+    context
+        .out()
         .println(
             "available on all hosts: kinds "
-                + words(common.get("kinds"))
+                + joinItems(commonFeatures.get("kinds"))
                 + "; engines "
-                + words(common.get("engines")));
-    run.notes(all);
+                + joinItems(commonFeatures.get("engines")));
+    context.printNotes(response);
   }
 
   /**
    * Formats the resources and labels that --need and --where can request, e.g. {@code gpu=2 ssd}.
    */
-  static String has(JsonValue node) {
-    List<String> words = new ArrayList<>();
+  static String formatResourcesAndLabels(JsonValue node) {
+    List<String> parts = new ArrayList<>();
     node.get("resources")
         .members()
-        .forEach((name, amount) -> words.add(name + "=" + JsonValue.of(amount.asNumber())));
-    words.addAll(node.texts("labels"));
-    return words.isEmpty() ? "-" : String.join(" ", words);
+        .forEach((name, amount) -> parts.add(name + "=" + JsonValue.of(amount.asNumber())));
+    parts.addAll(node.texts("labels"));
+    return parts.isEmpty() ? "-" : String.join(" ", parts);
   }
 
-  private static void whole(CommandContext run, JsonValue node) {
-    run.out().println(node.text("node", "-"));
-    for (Map.Entry<String, JsonValue> each : node.members().entrySet()) {
-      JsonValue value = each.getValue();
-      if (each.getKey().equals("node")) {
+  private static void printDetails(CommandContext context, JsonValue node) {
+    context.out().println(node.text("node", "-"));
+    for (Map.Entry<String, JsonValue> entry : node.members().entrySet()) {
+      JsonValue value = entry.getValue();
+      if (entry.getKey().equals("node")) {
         continue;
       }
       if (value.members().isEmpty()) {
-        String text = value.items().isEmpty() ? value.asText() : words(value);
-        run.out().println("  " + each.getKey() + ": " + text);
+        String text = value.items().isEmpty() ? value.asText() : joinItems(value);
+        context.out().println("  " + entry.getKey() + ": " + text);
       } else {
-        run.out().println("  " + each.getKey() + ":");
+        context.out().println("  " + entry.getKey() + ":");
         value
             .members()
-            .forEach((name, one) -> run.out().println("    " + name + ": " + one.asText()));
+            .forEach(
+                (name, member) -> context.out().println("    " + name + ": " + member.asText()));
       }
     }
   }
 
-  private static String words(JsonValue list) {
-    String words = String.join(" ", list.items().stream().map(JsonValue::asText).toList());
-    return words.isEmpty() ? "-" : words;
+  private static String joinItems(JsonValue list) {
+    String text = String.join(" ", list.items().stream().map(JsonValue::asText).toList());
+    return text.isEmpty() ? "-" : text;
   }
 }

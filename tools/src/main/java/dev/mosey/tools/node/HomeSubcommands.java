@@ -17,57 +17,66 @@ import java.util.List;
  * The {@code mosctl} subcommands for a home's own jobs, raw node statistics and partner clusters.
  */
 final class HomeSubcommands {
-  private static final Duration MOVE = Duration.ofMinutes(10);
-  private static final double DEADLINE_SECONDS = 60;
+  private static final Duration MIGRATION_TIMEOUT = Duration.ofMinutes(10);
+  private static final double DEFAULT_DEADLINE_SECONDS = 60;
   private static final long POLL_SECONDS = 30;
 
   private HomeSubcommands() {}
 
   /** Migrates each of a home's remotely running tasks back to the home, one at a time. */
-  static int bring(CommandContext run) {
+  static int bring(CommandContext context) {
     List<JsonValue> results = new ArrayList<>();
-    for (String node : NodeSubcommands.names(run)) {
-      results.add(brought(run, node, new JsonValue.Members().put("node", node)));
+    for (String node : NodeSubcommands.targetNodeNames(context)) {
+      results.add(migrateTasksHome(context, node, new JsonValue.Members().put("node", node)));
     }
-    return NodeSubcommands.said(run, results);
+    return NodeSubcommands.printResults(context, results);
   }
 
   /**
    * Expels a node's guests and brings its own tasks home. The node stays isolated until {@code
    * rejoin}.
    */
-  static int isolate(CommandContext run) {
+  static int isolate(CommandContext context) {
     List<JsonValue> results = new ArrayList<>();
-    for (String node : NodeSubcommands.names(run)) {
-      Request request = Request.send("POST", "/nodes/" + node + "/isolate", null).patient(MOVE);
-      results.add(brought(run, node, run.client().ask(request).json()));
+    for (String node : NodeSubcommands.targetNodeNames(context)) {
+      Request request =
+          Request.json("POST", "/nodes/" + node + "/isolate", null)
+              .withExtraTimeout(MIGRATION_TIMEOUT);
+      results.add(migrateTasksHome(context, node, context.client().execute(request).json()));
     }
-    return NodeSubcommands.said(run, results);
+    return NodeSubcommands.printResults(context, results);
   }
 
-  private static JsonValue brought(CommandContext run, String node, JsonValue before) {
-    List<String> stillAway = new ArrayList<>();
-    int back = 0;
-    for (JsonValue process :
-        Pages.all(run.client(), "/processes", Long.MAX_VALUE).get("items").items()) {
-      String id = process.text("id");
-      boolean away = node.equals(process.text("home")) && !node.equals(process.text("host", node));
-      if (away && process.text("state", "").equals("running")) {
-        JsonValue wish = new JsonValue.Members().put("target", "home").put("wait", true);
-        Response answer =
-            run.client()
-                .ask(Request.send("POST", "/processes/" + id + "/migrate", wish).patient(MOVE));
-        if (answer.ok() && answer.json().isTrue("moved")) {
-          back++;
+  private static JsonValue migrateTasksHome(
+      CommandContext context, String node, JsonValue previousResult) {
+    List<String> remoteTaskIds = new ArrayList<>();
+    int migratedCount = 0;
+    for (JsonValue task :
+        Pages.fetchAll(context.client(), "/processes", Long.MAX_VALUE).get("items").items()) {
+      String id = task.text("id");
+      boolean isRemote = node.equals(task.text("home")) && !node.equals(task.text("host", node));
+      if (isRemote && task.text("state", "").equals("running")) {
+        JsonValue body = new JsonValue.Members().put("target", "home").put("wait", true);
+        Response response =
+            context
+                .client()
+                .execute(
+                    Request.json("POST", "/processes/" + id + "/migrate", body)
+                        .withExtraTimeout(MIGRATION_TIMEOUT));
+        if (response.isOk() && response.json().isTrue("moved")) {
+          migratedCount++;
         } else {
-          stillAway.add(id);
-          if (run.mode().forPeople()) {
-            run.note(answer.ok() ? answer.json().text("message") : answer.failure().getMessage());
+          remoteTaskIds.add(id);
+          if (context.format().isHumanReadable()) {
+            context.printNote(
+                response.isOk()
+                    ? response.json().text("message")
+                    : response.failure().getMessage());
           }
         }
       }
     }
-    String message = before.text("message", node);
+    String message = previousResult.text("message", node);
     return new JsonValue.Members()
         .put("node", node)
         .put(
@@ -75,75 +84,84 @@ final class HomeSubcommands {
             message
                 + (message.equals(node) ? ": " : "; ")
                 + "brought back "
-                + back
+                + migratedCount
                 + " of its own processes")
-        .put("left", before.texts("left"))
-        .put("away", stillAway);
+        .put("left", previousResult.texts("left"))
+        .put("away", remoteTaskIds);
   }
 
   /**
    * Drains a node and waits for its own jobs. Shuts the daemon down if they all finish before the
    * deadline.
    */
-  static int retire(CommandContext run) {
-    String typed = run.in().text(Mosctl.DEADLINE);
-    double seconds = typed == null ? DEADLINE_SECONDS : Units.seconds("--deadline", typed);
-    long deadline = System.nanoTime() + (long) (seconds * 1e9);
+  static int retire(CommandContext context) {
+    String deadlineText = context.arguments().text(Mosctl.DEADLINE);
+    double seconds =
+        deadlineText == null
+            ? DEFAULT_DEADLINE_SECONDS
+            : Units.parseSeconds("--deadline", deadlineText);
+    long deadlineNanos = System.nanoTime() + (long) (seconds * 1e9);
     List<JsonValue> results = new ArrayList<>();
-    for (String node : NodeSubcommands.names(run)) {
+    for (String node : NodeSubcommands.targetNodeNames(context)) {
       JsonValue.Members body = new JsonValue.Members().put("deadline_seconds", seconds);
-      Duration patience = Duration.ofMillis((long) (seconds * 1000));
-      Request drain = Request.send("POST", "/nodes/" + node + "/drain", body).patient(patience);
-      List<String> left = new ArrayList<>(run.client().ask(drain).json().texts("left"));
-      for (String id : live(run, node)) {
-        if (!ends(run, id, deadline) && !left.contains(id)) {
-          left.add(id);
+      Duration timeout = Duration.ofMillis((long) (seconds * 1000));
+      Request drain =
+          Request.json("POST", "/nodes/" + node + "/drain", body).withExtraTimeout(timeout);
+      List<String> unfinishedIds =
+          new ArrayList<>(context.client().execute(drain).json().texts("left"));
+      for (String id : activeJobIds(context, node)) {
+        if (!awaitJob(context, id, deadlineNanos) && !unfinishedIds.contains(id)) {
+          unfinishedIds.add(id);
         }
       }
       String message = node + " is drained but has unfinished jobs, so it was not shut down";
-      if (left.isEmpty()) {
-        run.client().ask(Request.send("POST", "/nodes/" + node + "/shutdown", body)).json();
+      if (unfinishedIds.isEmpty()) {
+        context.client().execute(Request.json("POST", "/nodes/" + node + "/shutdown", body)).json();
         message = node + " is shutting down; once it has stopped, run 'mosctl forget " + node + "'";
       }
       results.add(
-          new JsonValue.Members().put("node", node).put("message", message).put("left", left));
+          new JsonValue.Members()
+              .put("node", node)
+              .put("message", message)
+              .put("left", unfinishedIds));
     }
-    return NodeSubcommands.said(run, results);
+    return NodeSubcommands.printResults(context, results);
   }
 
-  private static List<String> live(CommandContext run, String home) {
+  private static List<String> activeJobIds(CommandContext context, String home) {
     String query = "/jobs?scope=cluster&home=" + home;
     List<String> ids = new ArrayList<>();
-    for (JsonValue job : Pages.all(run.client(), query, Long.MAX_VALUE).get("items").items()) {
+    for (JsonValue job :
+        Pages.fetchAll(context.client(), query, Long.MAX_VALUE).get("items").items()) {
       ids.add(job.text("id"));
     }
     return ids;
   }
 
-  private static boolean ends(CommandContext run, String id, long deadline) {
+  private static boolean awaitJob(CommandContext context, String id, long deadlineNanos) {
     while (true) {
-      long left = deadline - System.nanoTime();
-      if (left <= 0) {
+      long remainingNanos = deadlineNanos - System.nanoTime();
+      if (remainingNanos <= 0) {
         return false;
       }
-      long seconds = Math.min(POLL_SECONDS, left / 1_000_000_000L + 1);
-      Request wait =
+      long seconds = Math.min(POLL_SECONDS, remainingNanos / 1_000_000_000L + 1);
+      Request request =
           Request.get("/jobs/" + id + "/wait?timeout=" + seconds)
-              .patient(Duration.ofSeconds(seconds));
-      if (run.client().ask(wait).json().has("ended")) {
+              .withExtraTimeout(Duration.ofSeconds(seconds));
+      if (context.client().execute(request).json().has("ended")) {
         return true;
       }
     }
   }
 
   /** Prints each field of a node on its own line, unformatted. */
-  static int raw(CommandContext run) {
+  static int printRawStatus(CommandContext context) {
     List<JsonValue> nodes = new ArrayList<>();
-    for (String name : NodeSubcommands.names(run)) {
-      nodes.add(run.client().ask(Request.get("/nodes/" + name)).json());
+    for (String name : NodeSubcommands.targetNodeNames(context)) {
+      nodes.add(context.client().execute(Request.get("/nodes/" + name)).json());
     }
-    if (run.mode() == OutputFormat.JSON) {
-      run.json(new JsonValue.Members().put("items", nodes));
+    if (context.format() == OutputFormat.JSON) {
+      context.printJson(new JsonValue.Members().put("items", nodes));
       return 0;
     }
     for (JsonValue node : nodes) {
@@ -151,7 +169,7 @@ final class HomeSubcommands {
       for (String field : node.members().keySet()) {
         String value = node.text(field);
         if (value != null) {
-          run.out().println(prefix + field + " " + value);
+          context.out().println(prefix + field + " " + value);
         }
       }
     }
@@ -159,43 +177,44 @@ final class HomeSubcommands {
   }
 
   /** Allows or blocks partners' jobs in the cluster of the connected node. */
-  static int grid(CommandContext run, boolean open) {
-    List<String> asked = run.in().operands().stream().map(Setcl::name).toList();
-    JsonValue now = run.client().ask(Request.get("/partners")).json();
-    int said = 0;
-    for (JsonValue each : now.get("items").items()) {
-      String name = each.text("name");
-      if (!each.isTrue("own") && (asked.isEmpty() || asked.contains(name))) {
-        JsonValue wish = new JsonValue.Members().put("may_come", open);
-        now = run.client().ask(Request.send("PUT", "/partners/" + name, wish)).json();
-        said++;
+  static int setPartnerAccess(CommandContext context, boolean isAllowed) {
+    List<String> requestedNames =
+        context.arguments().operands().stream().map(Setcl::validateName).toList();
+    JsonValue partners = context.client().execute(Request.get("/partners")).json();
+    int updatedCount = 0;
+    for (JsonValue partner : partners.get("items").items()) {
+      String name = partner.text("name");
+      if (!partner.isTrue("own") && (requestedNames.isEmpty() || requestedNames.contains(name))) {
+        JsonValue body = new JsonValue.Members().put("may_come", isAllowed);
+        partners = context.client().execute(Request.json("PUT", "/partners/" + name, body)).json();
+        updatedCount++;
       }
     }
-    if (said == 0) {
+    if (updatedCount == 0) {
       throw Failure.refused(
-          asked.isEmpty()
+          requestedNames.isEmpty()
               ? "no partner clusters are configured"
-              : "no such partner cluster: " + String.join(", ", asked),
+              : "no such partner cluster: " + String.join(", ", requestedNames),
           "run 'setcl' to list clusters");
     }
-    Setcl.print(run, now);
+    Setcl.print(context, partners);
     return 0;
   }
 
   /** Sets the priority of a partner's jobs in this cluster. */
-  static int priority(CommandContext run) {
-    List<String> typed = run.in().operands();
+  static int setPartnerPriority(CommandContext context) {
+    List<String> operands = context.arguments().operands();
     int priority;
     try {
-      priority = Integer.parseInt(typed.getLast());
-    } catch (NumberFormatException notOne) {
+      priority = Integer.parseInt(operands.getLast());
+    } catch (NumberFormatException e) {
       throw Failure.usage(
-          "invalid priority '" + typed.getLast() + "': expected a number",
+          "invalid priority '" + operands.getLast() + "': expected a number",
           "give the cluster, then the priority, e.g. 'mosctl cngpri bio 45'");
     }
-    JsonValue wish = new JsonValue.Members().put("priority", priority);
-    String path = "/partners/" + Setcl.name(typed.getFirst());
-    Setcl.print(run, run.client().ask(Request.send("PUT", path, wish)).json());
+    JsonValue body = new JsonValue.Members().put("priority", priority);
+    String path = "/partners/" + Setcl.validateName(operands.getFirst());
+    Setcl.print(context, context.client().execute(Request.json("PUT", path, body)).json());
     return 0;
   }
 }

@@ -27,80 +27,90 @@ final class MeasureSubcommands {
       Option.value(
               "--from", "NODE", "Measure from this node (default: the node you are connected to).")
           .of(Values.NODE);
-  private static final Operand TO =
+  private static final Operand TARGETS =
       Operand.any("NODE", Values.NODE, "Target nodes (default: all).");
 
   /** Long enough to measure one link on a slow network. */
-  private static final Duration ONE_WAY = Duration.ofSeconds(60);
+  private static final Duration TIMEOUT_PER_LINK = Duration.ofSeconds(60);
 
-  private static final double MILLION = 1e6;
-  private static final double KILO = 1_000;
+  private static final double BYTES_PER_MB = 1e6;
+  private static final double MILLIS_PER_SECOND = 1_000;
 
   private MeasureSubcommands() {}
 
   /** Returns the {@code measure} and {@code costs} subcommands of {@code tune}. */
-  static List<Command<CommandContext>> verbs() {
+  static List<Command<CommandContext>> subcommands() {
     return List.of(
         CommandContext.command("measure", "Measure the cost of migrating to other nodes")
             .details(
                 "Writes, transfers, verifies and reads a test image of 8 MiB, and starts a program."
                     + " Nodes also do this automatically once a day. The load balancer uses the"
                     + " results until real migrations provide better figures.")
-            .operands(TO)
+            .operands(TARGETS)
             .options(FROM)
             .examples("tune measure", "tune measure beta", "tune measure --from beta gamma")
-            .does(run -> show(run, measure(run, run.in().text(FROM), run.in().operands()))),
+            .does(
+                context ->
+                    printCosts(
+                        context,
+                        measure(
+                            context,
+                            context.arguments().text(FROM),
+                            context.arguments().operands()))),
         CommandContext.command("costs", "Show the known migration costs between nodes")
             .examples("tune costs", "tune costs --json")
             .does(
-                run -> {
-                  JsonValue page = run.client().ask(Request.get("/links")).json();
-                  return show(run, page);
+                context -> {
+                  JsonValue page = context.client().execute(Request.get("/links")).json();
+                  return printCosts(context, page);
                 }));
   }
 
-  static Command<CommandContext> prepare() {
+  static Command<CommandContext> prepTuneCommand() {
     return CommandContext.command("prep_tune", "Check that nodes are ready for 'tune measure'")
         .details(
             "MOSIX required one node of each pair to be prepared for a measurement. Mosey needs no"
                 + " preparation, so this command only reports whether each node is up, and its"
                 + " load. A busy node gives slower results than an idle one.")
-        .operands(TO)
+        .operands(TARGETS)
         .examples("prep_tune", "prep_tune beta")
-        .does(MeasureSubcommands::ready);
+        .does(MeasureSubcommands::checkReadiness);
   }
 
-  static Command<CommandContext> all() {
+  static Command<CommandContext> tuneMosixCommand() {
     return CommandContext.command("tune_mosix", "Measure migration costs between all nodes")
         .details("Runs 'tune measure' from each node in turn.")
         .examples("tune_mosix")
         .does(MeasureSubcommands::measureAll);
   }
 
-  private static JsonValue measure(CommandContext run, String from, List<String> to) {
-    JsonValue.Members wish = new JsonValue.Members();
-    if (from != null) {
-      wish.put("from", JobIds.node(from));
+  private static JsonValue measure(CommandContext context, String source, List<String> targets) {
+    JsonValue.Members body = new JsonValue.Members();
+    if (source != null) {
+      body.put("from", JobIds.parseNodeName(source));
     }
-    if (!to.isEmpty()) {
-      wish.put("to", to.stream().map(JobIds::node).toList());
+    if (!targets.isEmpty()) {
+      body.put("to", targets.stream().map(JobIds::parseNodeName).toList());
     }
-    int ways = to.isEmpty() ? names(run).size() : to.size();
-    Request request = Request.send("POST", "/links", wish);
-    return run.client().ask(request.patient(ONE_WAY.multipliedBy(Math.max(1, ways)))).json();
+    int linkCount = targets.isEmpty() ? upNodeNames(context).size() : targets.size();
+    Request request = Request.json("POST", "/links", body);
+    return context
+        .client()
+        .execute(request.withExtraTimeout(TIMEOUT_PER_LINK.multipliedBy(Math.max(1, linkCount))))
+        .json();
   }
 
-  private static int measureAll(CommandContext run) {
+  private static int measureAll(CommandContext context) {
     List<Object> rows = new ArrayList<>();
-    for (String from : names(run)) {
-      rows.addAll(measure(run, from, List.of()).get("items").items());
+    for (String source : upNodeNames(context)) {
+      rows.addAll(measure(context, source, List.of()).get("items").items());
     }
-    return show(run, new JsonValue.Members().put("items", rows));
+    return printCosts(context, new JsonValue.Members().put("items", rows));
   }
 
-  private static List<String> names(CommandContext run) {
+  private static List<String> upNodeNames(CommandContext context) {
     List<String> names = new ArrayList<>();
-    for (JsonValue node : nodes(run)) {
+    for (JsonValue node : fetchNodes(context)) {
       if (node.text("state", "").equals("up")) {
         names.add(node.text("name"));
       }
@@ -108,14 +118,15 @@ final class MeasureSubcommands {
     return names;
   }
 
-  private static List<JsonValue> nodes(CommandContext run) {
-    return run.client().ask(Request.get("/nodes?limit=500")).json().get("items").items();
+  private static List<JsonValue> fetchNodes(CommandContext context) {
+    return context.client().execute(Request.get("/nodes?limit=500")).json().get("items").items();
   }
 
-  private static int ready(CommandContext run) {
-    List<String> wanted = run.in().operands().stream().map(JobIds::node).toList();
-    List<JsonValue> nodes = new ArrayList<>(nodes(run));
-    for (String name : wanted) {
+  private static int checkReadiness(CommandContext context) {
+    List<String> requestedNames =
+        context.arguments().operands().stream().map(JobIds::parseNodeName).toList();
+    List<JsonValue> nodes = new ArrayList<>(fetchNodes(context));
+    for (String name : requestedNames) {
       if (nodes.stream().noneMatch(node -> name.equals(node.text("name")))) {
         throw new Failure(
             Failure.REFUSED,
@@ -124,79 +135,85 @@ final class MeasureSubcommands {
             "run 'mosctl status' to list nodes");
       }
     }
-    nodes.removeIf(node -> !wanted.isEmpty() && !wanted.contains(node.text("name")));
+    nodes.removeIf(
+        node -> !requestedNames.isEmpty() && !requestedNames.contains(node.text("name")));
     List<JsonValue> items = new ArrayList<>();
-    boolean all = true;
+    boolean areAllReady = true;
     for (JsonValue node : nodes) {
-      boolean up = node.text("state", "").equals("up");
-      all &= up;
+      boolean isUp = node.text("state", "").equals("up");
+      areAllReady &= isUp;
       items.add(
           new JsonValue.Members()
               .put("name", node.text("name"))
-              .put("ready", up)
+              .put("ready", isUp)
               .put("state", node.text("state", "away"))
               .put("load", node.has("load") ? node.get("load") : null));
     }
-    switch (run.mode()) {
-      case JSON -> run.json(new JsonValue.Members().put("items", items));
+    switch (context.format()) {
+      case JSON -> context.printJson(new JsonValue.Members().put("items", items));
       case QUIET ->
           items.stream()
               .filter(node -> node.isTrue("ready"))
-              .forEach(node -> run.out().println(node.text("name")));
-      case TABLE, WIDE -> items.forEach(node -> run.out().println(readiness(node)));
+              .forEach(node -> context.out().println(node.text("name")));
+      case TABLE, WIDE -> items.forEach(node -> context.out().println(describeReadiness(node)));
     }
-    return all ? 0 : Failure.REFUSED;
+    return areAllReady ? 0 : Failure.REFUSED;
   }
 
-  private static String readiness(JsonValue node) {
+  private static String describeReadiness(JsonValue node) {
     return node.text("name")
         + (node.isTrue("ready")
-            ? " is ready to be measured; its load is " + Units.hundredths(node.number("load"))
+            ? " is ready to be measured; its load is " + Units.formatHundredths(node.number("load"))
             : " cannot be measured: its state is " + node.text("state"));
   }
 
-  private static int show(CommandContext run, JsonValue page) {
-    if (run.mode() == OutputFormat.JSON) {
-      run.json(page);
+  private static int printCosts(CommandContext context, JsonValue page) {
+    if (context.format() == OutputFormat.JSON) {
+      context.printJson(page);
       return 0;
     }
-    Table table = new Table().column("FROM").column("TO").number("RTT").number("START");
-    table.number("WRITE").number("CARRY").number("READ").number("MEASURED");
-    table.number("SETUP").number("MOVES");
+    Table table =
+        new Table().column("FROM").column("TO").numericColumn("RTT").numericColumn("START");
+    table
+        .numericColumn("WRITE")
+        .numericColumn("CARRY")
+        .numericColumn("READ")
+        .numericColumn("MEASURED");
+    table.numericColumn("SETUP").numericColumn("MOVES");
     Instant now = Instant.now();
     for (JsonValue link : page.get("items").items()) {
       List<String> cells = new ArrayList<>();
       cells.add(link.text("from"));
       cells.add(link.text("to"));
-      cells.add(millis(link.number("round_trip_ms")));
-      cells.add(millis(link.number("start_ms")));
-      cells.add(rate(link.number("write_bytes_per_second")));
-      cells.add(rate(link.number("carry_bytes_per_second")));
-      cells.add(rate(link.number("read_bytes_per_second")));
+      cells.add(formatMillis(link.number("round_trip_ms")));
+      cells.add(formatMillis(link.number("start_ms")));
+      cells.add(formatRate(link.number("write_bytes_per_second")));
+      cells.add(formatRate(link.number("carry_bytes_per_second")));
+      cells.add(formatRate(link.number("read_bytes_per_second")));
       cells.add(
           link.has("measured_at")
-              ? Units.elapsed(Units.since(link.text("measured_at"), now)) + " ago"
+              ? Units.formatDuration(Units.secondsSince(link.text("measured_at"), now)) + " ago"
               : null);
-      cells.add(millis(link.number("setup_ms")));
+      cells.add(formatMillis(link.number("setup_ms")));
       cells.add(link.number("moves") > 0 ? link.text("moves") : null);
       table.row(cells);
     }
-    run.table(table);
+    context.printTable(table);
     return 0;
   }
 
-  private static String millis(double value) {
+  private static String formatMillis(double value) {
     if (Double.isNaN(value)) {
       return null;
     }
-    return value < KILO
+    return value < MILLIS_PER_SECOND
         ? String.format(Locale.ROOT, "%.2f ms", value)
-        : String.format(Locale.ROOT, "%.2f s", value / KILO);
+        : String.format(Locale.ROOT, "%.2f s", value / MILLIS_PER_SECOND);
   }
 
-  private static String rate(double bytesPerSecond) {
+  private static String formatRate(double bytesPerSecond) {
     return Double.isNaN(bytesPerSecond)
         ? null
-        : String.format(Locale.ROOT, "%.0f MB/s", bytesPerSecond / MILLION);
+        : String.format(Locale.ROOT, "%.0f MB/s", bytesPerSecond / BYTES_PER_MB);
   }
 }

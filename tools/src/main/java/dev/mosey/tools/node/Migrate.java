@@ -21,9 +21,9 @@ import java.util.Locale;
 public final class Migrate {
   private static final Option NO_WAIT =
       Option.flag("--no-wait", "Return at once, without waiting for the result.");
-  private static final List<String> WORDS =
+  private static final List<String> TARGET_KEYWORDS =
       List.of("home", "out", "freeze", "continue", "checkpoint", "chkstop", "chkexit");
-  private static final Duration PATIENCE = Duration.ofMinutes(10);
+  private static final Duration TIMEOUT = Duration.ofMinutes(10);
 
   private Migrate() {}
 
@@ -51,7 +51,7 @@ public final class Migrate {
             Operand.one("ID", Values.ID, "Process ID, as shown by mosps."),
             Operand.one(
                 "TARGET",
-                Values.nodeOr(WORDS),
+                Values.nodeOr(TARGET_KEYWORDS),
                 "A node name, or one of home, out, freeze, continue, checkpoint, chkstop and"
                     + " chkexit."))
         .options(JobIds.BY_NAME, NO_WAIT)
@@ -70,88 +70,91 @@ public final class Migrate {
         .does(Migrate::run);
   }
 
-  private static String target(String typed) {
-    if (WORDS.contains(typed)) {
-      return typed;
+  private static String parseTarget(String text) {
+    if (TARGET_KEYWORDS.contains(text)) {
+      return text;
     }
     try {
-      return JobIds.node(typed);
-    } catch (Failure malformed) {
-      String near = Nearest.to(typed.toLowerCase(Locale.ROOT), WORDS);
-      throw near == null
-          ? malformed
-          : Failure.usage(malformed.getMessage(), "did you mean '" + near + "'?");
+      return JobIds.parseNodeName(text);
+    } catch (Failure failure) {
+      String suggestion = Nearest.to(text.toLowerCase(Locale.ROOT), TARGET_KEYWORDS);
+      throw suggestion == null
+          ? failure
+          : Failure.usage(failure.getMessage(), "did you mean '" + suggestion + "'?");
     }
   }
 
-  private static int run(CommandContext run) {
-    String target = target(run.in().operands().get(1));
-    if (!run.in().has(JobIds.BY_NAME)) {
-      return move(run, JobIds.one(run, run.in().operand()), target);
+  private static int run(CommandContext context) {
+    String target = parseTarget(context.arguments().operands().get(1));
+    if (!context.arguments().has(JobIds.BY_NAME)) {
+      return migrateTask(
+          context, JobIds.resolveOne(context, context.arguments().operand()), target);
     }
-    List<String> jobs = JobIds.all(run, run.in().operand());
-    JsonValue page = Pages.all(run.client(), "/processes?mine=true", Long.MAX_VALUE);
-    run.notes(page);
-    List<JsonValue> moved = new ArrayList<>();
-    List<Failure> stayed = new ArrayList<>();
-    for (JsonValue process : page.get("items").items()) {
-      if (jobs.contains(process.text("job")) || jobs.contains(process.text("id"))) {
-        String id = process.text("id");
+    List<String> jobs = JobIds.resolveAll(context, context.arguments().operand());
+    JsonValue page = Pages.fetchAll(context.client(), "/processes?mine=true", Long.MAX_VALUE);
+    context.printNotes(page);
+    List<JsonValue> results = new ArrayList<>();
+    List<Failure> failures = new ArrayList<>();
+    for (JsonValue task : page.get("items").items()) {
+      if (jobs.contains(task.text("job")) || jobs.contains(task.text("id"))) {
+        String id = task.text("id");
         try {
-          JsonValue result = ask(run, id, target);
-          if (!hasMoved(run, result)) {
-            throw stayed(id, result);
+          JsonValue result = requestMigration(context, id, target);
+          if (!isSuccessful(context, result)) {
+            throw migrationFailure(id, result);
           }
-          moved.add(result);
-          say(run, id, result);
-        } catch (Failure refused) {
-          stayed.add(refused);
+          results.add(result);
+          printResult(context, id, result);
+        } catch (Failure e) {
+          failures.add(e);
         }
       }
     }
-    if (moved.isEmpty() && stayed.isEmpty()) {
+    if (results.isEmpty() && failures.isEmpty()) {
       throw Failure.refused(
-          "job " + run.in().operand() + " has no running tasks",
+          "job " + context.arguments().operand() + " has no running tasks",
           "run 'mosps' to list running processes");
     }
-    return run.several(moved, stayed);
+    return context.reportResults(results, failures);
   }
 
-  private static int move(CommandContext run, String id, String target) {
-    JsonValue result = ask(run, id, target);
-    if (run.mode() == OutputFormat.JSON) {
-      run.json(result);
-    } else if (run.mode().forPeople() && !hasMoved(run, result)) {
-      throw stayed(id, result);
+  private static int migrateTask(CommandContext context, String id, String target) {
+    JsonValue result = requestMigration(context, id, target);
+    if (context.format() == OutputFormat.JSON) {
+      context.printJson(result);
+    } else if (context.format().isHumanReadable() && !isSuccessful(context, result)) {
+      throw migrationFailure(id, result);
     } else {
-      say(run, id, result);
+      printResult(context, id, result);
     }
-    return hasMoved(run, result) ? 0 : Failure.REFUSED;
+    return isSuccessful(context, result) ? 0 : Failure.REFUSED;
   }
 
-  private static JsonValue ask(CommandContext run, String id, String target) {
-    boolean waits = !run.in().has(NO_WAIT);
-    JsonValue body = new JsonValue.Members().put("target", target).put("wait", waits);
-    return run.client()
-        .ask(Request.send("POST", "/processes/" + id + "/migrate", body).patient(PATIENCE))
+  private static JsonValue requestMigration(CommandContext context, String id, String target) {
+    boolean shouldWait = !context.arguments().has(NO_WAIT);
+    JsonValue body = new JsonValue.Members().put("target", target).put("wait", shouldWait);
+    return context
+        .client()
+        .execute(
+            Request.json("POST", "/processes/" + id + "/migrate", body).withExtraTimeout(TIMEOUT))
         .json();
   }
 
-  private static boolean hasMoved(CommandContext run, JsonValue result) {
-    return run.in().has(NO_WAIT) || result.isTrue("moved");
+  private static boolean isSuccessful(CommandContext context, JsonValue result) {
+    return context.arguments().has(NO_WAIT) || result.isTrue("moved");
   }
 
-  private static Failure stayed(String id, JsonValue result) {
+  private static Failure migrationFailure(String id, JsonValue result) {
     return Failure.refused(
         result.text("message", id + " did not migrate"),
         "run 'mosq why " + id + "' to see which nodes can accept the process");
   }
 
-  private static void say(CommandContext run, String id, JsonValue result) {
-    switch (run.mode()) {
+  private static void printResult(CommandContext context, String id, JsonValue result) {
+    switch (context.format()) {
       case JSON -> {}
-      case QUIET -> run.out().println(id);
-      case TABLE, WIDE -> run.out().println(result.text("message", id + " migrated"));
+      case QUIET -> context.out().println(id);
+      case TABLE, WIDE -> context.out().println(result.text("message", id + " migrated"));
     }
   }
 }

@@ -36,7 +36,7 @@ public final class Mosctl {
             "For MOSIX users: logmap and nologmap are not supported, because membership changes are"
                 + " always logged. Instead of gridguests, limit the number of guests with 'mosd"
                 + " --slots' and set the priority of each partner cluster with 'mosctl cngpri'.")
-        .verbs(verbs())
+        .verbs(subcommands())
         .examples("mosctl status", "mosctl drain gamma --deadline 5m", "mosctl noblock beta")
         .exits(
             "0:success",
@@ -45,16 +45,16 @@ public final class Mosctl {
             "3:no node is reachable");
   }
 
-  private static List<Command<CommandContext>> verbs() {
-    List<Command<CommandContext>> verbs = new ArrayList<>();
-    verbs.add(
+  private static List<Command<CommandContext>> subcommands() {
+    List<Command<CommandContext>> subcommands = new ArrayList<>();
+    subcommands.add(
         CommandContext.command("status", "Show node state, load, memory and task counts")
             .operands(Operand.any("NODE", Values.NODE, "Nodes to show (default: all)."))
             .examples("mosctl status", "mosctl status beta -o wide")
             .does(NodeSubcommands::status));
-    verbs.addAll(switches());
-    verbs.addAll(books());
-    verbs.add(
+    subcommands.addAll(nodeControlCommands());
+    subcommands.addAll(recoveryCommands());
+    subcommands.add(
         CommandContext.command("forget", "Declare a lost node permanently dead")
             .details(
                 "Tasks that ran on the node restart elsewhere immediately, without waiting for"
@@ -64,7 +64,7 @@ public final class Mosctl {
             .options(YES)
             .examples("mosctl forget gamma")
             .does(NodeSubcommands::forget));
-    verbs.add(
+    subcommands.add(
         CommandContext.command("setspeed", "Set a node's relative CPU speed")
             .operands(
                 Operand.one(
@@ -74,53 +74,53 @@ public final class Mosctl {
                 NODES)
             .examples("mosctl setspeed 1.5 beta")
             .does(NodeSubcommands::setSpeed));
-    verbs.addAll(questions());
-    verbs.addAll(homes());
-    verbs.addAll(partners());
-    return verbs;
+    subcommands.addAll(queryCommands());
+    subcommands.addAll(homeCommands());
+    subcommands.addAll(partnerCommands());
+    return subcommands;
   }
 
-  private static List<Command<CommandContext>> switches() {
+  private static List<Command<CommandContext>> nodeControlCommands() {
     return List.of(
-        verb("stay", "Disable automatic migration off a node"),
-        verb("nostay", "Re-enable automatic migration (undo stay)"),
-        verb("lstay", "Keep a node's own jobs from migrating away")
+        nodeAction("stay", "Disable automatic migration off a node"),
+        nodeAction("nostay", "Re-enable automatic migration (undo stay)"),
+        nodeAction("lstay", "Keep a node's own jobs from migrating away")
             .details(
                 "The load balancer no longer migrates processes that were submitted on the node and"
                     + " are running there. It may still migrate guests, which were submitted on"
                     + " other nodes."),
-        verb("nolstay", "Let a node's own jobs migrate (undo lstay)"),
-        verb("block", "Stop a node from accepting new work")
+        nodeAction("nolstay", "Let a node's own jobs migrate (undo lstay)"),
+        nodeAction("block", "Stop a node from accepting new work")
             .details(
                 "Running processes continue. No new task starts on the node, even if it was"
                     + " submitted there."),
-        verb("noblock", "Let a node accept new work (undo block)")
+        nodeAction("noblock", "Let a node accept new work (undo block)")
             .details(
                 "Also clears any temporary exclusion of the node that was caused by repeated task"
                     + " failures."),
-        verb("expel", "Migrate running processes off a node")
+        nodeAction("expel", "Migrate running processes off a node")
             .details(
                 "Waits for the migrations and lists the processes that remain. Unlike drain, this"
                     + " does not stop the node from accepting new work.")
             .options(DEADLINE),
-        verb("drain", "Block a node and move its work elsewhere")
+        nodeAction("drain", "Block a node and move its work elsewhere")
             .details(
                 "Stops the node from accepting new work, migrates or checkpoints its running"
                     + " processes, and waits for them to leave. Lists the processes that remain at"
                     + " the deadline.")
             .options(DEADLINE)
             .examples("mosctl drain gamma", "mosctl drain gamma --deadline 10m"),
-        verb("undrain", "Return a drained node to service"),
-        verb("shutdown", "Drain a node and stop its daemon")
+        nodeAction("undrain", "Return a drained node to service"),
+        nodeAction("shutdown", "Drain a node and stop its daemon")
             .details(
                 "Processes that cannot migrate or be checkpointed receive SIGTERM immediately. To"
                     + " let them finish, run 'mosctl drain' first.")
             .options(DEADLINE),
-        verb("restart", "Restart a node's daemon; commands keep running")
+        nodeAction("restart", "Restart a node's daemon; commands keep running")
             .examples("mosctl restart beta"));
   }
 
-  private static List<Command<CommandContext>> books() {
+  private static List<Command<CommandContext>> recoveryCommands() {
     return List.of(
         CommandContext.command("backup", "Back up a running node's job data")
             .details(
@@ -152,7 +152,7 @@ public final class Mosctl {
             .does(NodeSubcommands::adopt));
   }
 
-  private static List<Command<CommandContext>> homes() {
+  private static List<Command<CommandContext>> homeCommands() {
     return List.of(
         CommandContext.command("bring", "Migrate a node's own jobs back to it")
             .details(
@@ -172,7 +172,7 @@ public final class Mosctl {
             .operands(NODES)
             .examples("mosctl isolate beta")
             .does(HomeSubcommands::isolate),
-        verb("rejoin", "Let a node share work again (undo isolate)"),
+        nodeAction("rejoin", "Let a node share work again (undo isolate)"),
         CommandContext.command("retire", "Shut down a node once its jobs have finished")
             .details(
                 "Drains the node, waits for the jobs that were submitted on it, and stops its"
@@ -184,17 +184,17 @@ public final class Mosctl {
             .does(HomeSubcommands::retire));
   }
 
-  private static List<Command<CommandContext>> partners() {
+  private static List<Command<CommandContext>> partnerCommands() {
     return List.of(
         CommandContext.command("opengrid", "Accept jobs from partner clusters")
             .details("Applies to the whole cluster of the node you are connected to.")
             .operands(CLUSTERS)
             .examples("mosctl opengrid")
-            .does(run -> HomeSubcommands.grid(run, true)),
+            .does(context -> HomeSubcommands.setPartnerAccess(context, true)),
         CommandContext.command("closegrid", "Stop accepting jobs from partner clusters")
             .operands(CLUSTERS)
             .examples("mosctl closegrid", "mosctl closegrid bio")
-            .does(run -> HomeSubcommands.grid(run, false)),
+            .does(context -> HomeSubcommands.setPartnerAccess(context, false)),
         CommandContext.command("cngpri", "Set the priority of a partner cluster's jobs")
             .operands(
                 Operand.one("CLUSTER", Values.ANY, "Partner cluster."),
@@ -203,20 +203,20 @@ public final class Mosctl {
                     Values.ANY,
                     "Priority from 1 (highest) to 65534 (lowest), as for 'setcl -p'."))
             .examples("mosctl cngpri bio 45")
-            .does(HomeSubcommands::priority));
+            .does(HomeSubcommands::setPartnerPriority));
   }
 
-  private static List<Command<CommandContext>> questions() {
+  private static List<Command<CommandContext>> queryCommands() {
     return List.of(
         CommandContext.command("getload", "Print a node's load (1.0 = all cores busy)")
             .operands(NODES)
             .examples("mosctl getload beta")
-            .does(run -> NodeSubcommands.figure(run, "load")),
+            .does(context -> NodeSubcommands.printField(context, "load")),
         CommandContext.command("getspeed", "Print a node's relative CPU speed")
             .details("The standard core has speed 1.0.")
             .operands(NODES)
             .examples("mosctl getspeed beta")
-            .does(run -> NodeSubcommands.figure(run, "speed")),
+            .does(context -> NodeSubcommands.printField(context, "speed")),
         CommandContext.command("localstatus", "Show the status of the connected node")
             .operands(NODES)
             .examples("mosctl localstatus")
@@ -224,7 +224,7 @@ public final class Mosctl {
         CommandContext.command("rstatus", "Print a node's raw status, one field per line")
             .operands(NODES)
             .examples("mosctl rstatus beta")
-            .does(HomeSubcommands::raw),
+            .does(HomeSubcommands::printRawStatus),
         CommandContext.command("whois", "Look up node names, addresses and HTTP URLs")
             .operands(
                 Operand.any("WHO", Values.NODE, "Node names or addresses (default: all nodes)."))
@@ -233,10 +233,10 @@ public final class Mosctl {
         AuditCommand.command());
   }
 
-  private static Command<CommandContext> verb(String name, String summary) {
+  private static Command<CommandContext> nodeAction(String name, String summary) {
     return CommandContext.command(name, summary)
         .operands(NODES)
         .examples("mosctl " + name + " beta")
-        .does(NodeSubcommands::switched);
+        .does(NodeSubcommands::runNodeAction);
   }
 }

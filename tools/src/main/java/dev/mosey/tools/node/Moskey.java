@@ -51,7 +51,7 @@ public final class Moskey {
       Option.flag("--replace", "Overwrite an existing key from another cluster.");
   private static final Option NO_START =
       Option.flag("--no-start", "Save the key without starting a node.");
-  private static final Option PATIENCE =
+  private static final Option TIMEOUT =
       Option.value(
           "--patience", "D", "Wait this long for the cluster to admit the node (default: 150s).");
   private static final Option TOKEN =
@@ -60,9 +60,9 @@ public final class Moskey {
       Option.value("--days", "N", "Make the token valid for N days, 1 to 366 (default: 30).");
   private static final Option FORCE =
       Option.flag("--force", "Rotate the key even if some nodes are unreachable.");
-  private static final long DAYS_USUAL = 30;
-  private static final double PATIENCE_SECONDS = 150;
-  private static final Duration ROTATION = Duration.ofSeconds(60);
+  private static final long DEFAULT_TOKEN_DAYS = 30;
+  private static final double DEFAULT_TIMEOUT_SECONDS = 150;
+  private static final Duration ROTATION_TIMEOUT = Duration.ofSeconds(60);
 
   private Moskey() {}
 
@@ -91,7 +91,7 @@ public final class Moskey {
                     .details(
                         "Saves the cluster key and starts a node. If the cluster refuses the node"
                             + " or does not respond within --patience, these changes are undone.")
-                    .options(NAME, HOST, REPLACE, NO_START, PATIENCE)
+                    .options(NAME, HOST, REPLACE, NO_START, TIMEOUT)
                     .examples("moskey join mosey1-...", "moskey join < invitation")
                     .does(Moskey::join),
                 AddCommand.command(),
@@ -125,155 +125,164 @@ public final class Moskey {
         .examples("moskey invite", "moskey join mosey1-...");
   }
 
-  private static int invite(CommandContext run) {
-    KeyMaterial key = run.keys().material();
+  private static int invite(CommandContext context) {
+    KeyMaterial key = context.keys().material();
     List<String> seeds =
-        run.in().has(SEED)
-            ? run.in().all(SEED).stream().map(LocalNodeSettings::seed).toList()
-            : JoinCommands.seeds(run, run.in().text(HOST));
+        context.arguments().has(SEED)
+            ? context.arguments().all(SEED).stream().map(LocalNodeSettings::parseSeed).toList()
+            : JoinCommands.prepareSeeds(context, context.arguments().text(HOST));
     String line = new InvitationLine(key, seeds).line();
-    switch (run.mode()) {
+    switch (context.format()) {
       case JSON ->
-          run.json(
+          context.printJson(
               new JsonValue.Members()
                   .put("invitation", line)
                   .put("command", "moskey join " + line)
                   .put("seeds", seeds)
                   .put("fingerprint", key.fingerprint()));
-      case QUIET -> run.out().println(line);
-      case TABLE, WIDE -> run.out().println("moskey join " + line);
+      case QUIET -> context.out().println(line);
+      case TABLE, WIDE -> context.out().println("moskey join " + line);
     }
-    if (run.caller().terminal().out()) {
-      run.note(
+    if (context.caller().terminal().out()) {
+      context.printNote(
           "paste this line on the other machine, and keep it secret: anyone who has it can join");
     }
     return 0;
   }
 
-  private static int join(CommandContext run) {
-    String pasted = String.join("", run.in().operands());
-    if (pasted.isEmpty()) {
-      pasted = String.join("\n", new FileArgument(run.caller(), "-").lines());
+  private static int join(CommandContext context) {
+    String invitationText = String.join("", context.arguments().operands());
+    if (invitationText.isEmpty()) {
+      invitationText = String.join("\n", new FileArgument(context.caller(), "-").readLines());
     }
     InvitationLine invitation;
     try {
-      invitation = InvitationLine.parse(pasted.replaceFirst("^\\s*moskey\\s+join\\s+", ""));
-    } catch (IllegalArgumentException malformed) {
-      throw Failure.usage(malformed.getMessage(), null);
+      invitation = InvitationLine.parse(invitationText.replaceFirst("^\\s*moskey\\s+join\\s+", ""));
+    } catch (IllegalArgumentException e) {
+      throw Failure.usage(e.getMessage(), null);
     }
-    Optional<KeyMaterial> before = keep(run, invitation.key());
-    if (!run.in().has(NO_START) && !invitation.seeds().isEmpty()) {
-      boolean joined = false;
+    Optional<KeyMaterial> previousKey = saveKey(context, invitation.key());
+    if (!context.arguments().has(NO_START) && !invitation.seeds().isEmpty()) {
+      boolean hasJoined = false;
       try {
-        String host = run.in().has(HOST) ? run.in().text(HOST) : ownAddress(invitation.seeds());
-        String typed = run.in().text(PATIENCE);
-        double patience = typed == null ? PATIENCE_SECONDS : Units.seconds("--patience", typed);
-        JoinCommands.join(run, run.in().text(NAME), host, invitation.seeds(), patience);
-        joined = true;
+        String host =
+            context.arguments().has(HOST)
+                ? context.arguments().text(HOST)
+                : localAddress(invitation.seeds());
+        String timeoutText = context.arguments().text(TIMEOUT);
+        double timeoutSeconds =
+            timeoutText == null
+                ? DEFAULT_TIMEOUT_SECONDS
+                : Units.parseSeconds("--patience", timeoutText);
+        JoinCommands.join(
+            context, context.arguments().text(NAME), host, invitation.seeds(), timeoutSeconds);
+        hasJoined = true;
       } finally {
-        if (!joined) {
-          takeBack(run, before);
+        if (!hasJoined) {
+          restoreKey(context, previousKey);
         }
       }
-    } else if (!run.mode().forPeople()) {
-      print(run, invitation);
+    } else if (!context.format().isHumanReadable()) {
+      print(context, invitation);
     }
-    if (run.mode().forPeople()) {
-      run.out()
+    if (context.format().isHumanReadable()) {
+      context
+          .out()
           .println(
               "saved cluster key "
                   + invitation.key().fingerprint()
                   + " in "
-                  + run.keys().directory().path());
+                  + context.keys().directory().path());
     }
     return 0;
   }
 
   /** Restores the previous key after a failed join, or deletes the key if there was none. */
-  private static void takeBack(CommandContext run, Optional<KeyMaterial> before) {
+  private static void restoreKey(CommandContext context, Optional<KeyMaterial> previousKey) {
     try {
-      KeyDirectory keys = run.keys().directory();
-      if (before.isPresent()) {
-        keys.write(before.get());
+      KeyDirectory keys = context.keys().directory();
+      if (previousKey.isPresent()) {
+        keys.write(previousKey.get());
       } else {
         keys.delete();
       }
-    } catch (IOException stays) {
-      run.note(
-          "cannot remove the invitation's key after the failed join: " + FileTrouble.why(stays));
+    } catch (IOException e) {
+      context.printNote(
+          "cannot remove the invitation's key after the failed join: " + FileTrouble.why(e));
     }
   }
 
-  private static void print(CommandContext run, InvitationLine invitation) {
-    switch (run.mode()) {
+  private static void print(CommandContext context, InvitationLine invitation) {
+    switch (context.format()) {
       case JSON ->
-          run.json(
+          context.printJson(
               new JsonValue.Members()
                   .put("fingerprint", invitation.key().fingerprint())
                   .put("seeds", invitation.seeds()));
-      case QUIET -> run.out().println(invitation.key().fingerprint());
+      case QUIET -> context.out().println(invitation.key().fingerprint());
       case TABLE, WIDE -> {}
     }
   }
 
   /** Saves the key and returns the previous one. */
-  private static Optional<KeyMaterial> keep(CommandContext run, KeyMaterial key) {
+  private static Optional<KeyMaterial> saveKey(CommandContext context, KeyMaterial key) {
     try {
-      Optional<KeyMaterial> present = run.keys().directory().read();
-      if (present.isPresent() && present.get().equals(key)) {
-        return present;
+      Optional<KeyMaterial> existingKey = context.keys().directory().read();
+      if (existingKey.isPresent() && existingKey.get().equals(key)) {
+        return existingKey;
       }
-      if (present.isPresent() && !run.in().has(REPLACE)) {
+      if (existingKey.isPresent() && !context.arguments().has(REPLACE)) {
         throw Failure.refused(
-            "a key for another cluster already exists in " + run.keys().directory().path(),
+            "a key for another cluster already exists in " + context.keys().directory().path(),
             "stop the nodes that use that key, then add --replace to overwrite it");
       }
-      run.keys().directory().write(key);
-      return present;
-    } catch (IOException failed) {
-      throw Failure.refused(FileTrouble.why(failed), null);
+      context.keys().directory().write(key);
+      return existingKey;
+    } catch (IOException e) {
+      throw Failure.refused(FileTrouble.why(e), null);
     }
   }
 
   /** Returns this machine's address on the route to the first seed. */
-  private static String ownAddress(List<String> seeds) {
+  private static String localAddress(List<String> seeds) {
     NodeAddress seed = NodeAddress.parse(seeds.getFirst());
     try {
-      return JoinCommands.text(
-          JoinCommands.towards(
+      return JoinCommands.formatAddress(
+          JoinCommands.sourceAddressFor(
               new InetSocketAddress(InetAddress.getByName(seed.host()), seed.port())));
-    } catch (IOException | java.io.UncheckedIOException unreachable) {
+    } catch (IOException | java.io.UncheckedIOException e) {
       throw Failure.refused(
-          "cannot reach " + seed.host() + ": " + unreachable.getMessage(),
+          "cannot reach " + seed.host() + ": " + e.getMessage(),
           "give this machine's address with --host ADDR");
     }
   }
 
-  private static int rotate(CommandContext run) {
-    JsonValue wish = new JsonValue.Members().put("force", run.in().has(FORCE));
-    Request request = Request.send("POST", "/key/rotate", wish).patient(ROTATION);
-    JsonValue done = run.client().ask(request).json();
-    String fingerprint = done.text("fingerprint");
-    int nodes = done.texts("nodes").size();
-    switch (run.mode()) {
-      case JSON -> run.json(done);
-      case QUIET -> run.out().println(fingerprint);
+  private static int rotate(CommandContext context) {
+    JsonValue body = new JsonValue.Members().put("force", context.arguments().has(FORCE));
+    Request request = Request.json("POST", "/key/rotate", body).withExtraTimeout(ROTATION_TIMEOUT);
+    JsonValue response = context.client().execute(request).json();
+    String fingerprint = response.text("fingerprint");
+    int nodeCount = response.texts("nodes").size();
+    switch (context.format()) {
+      case JSON -> context.printJson(response);
+      case QUIET -> context.out().println(fingerprint);
       case TABLE, WIDE ->
-          run.out()
+          context
+              .out()
               .println(
                   "the cluster key is now "
                       + fingerprint
-                      + (nodes == 1 ? " on 1 node" : " on " + nodes + " nodes")
+                      + (nodeCount == 1 ? " on 1 node" : " on " + nodeCount + " nodes")
                       + "; earlier invitations are no longer valid");
     }
-    List<String> old = new ArrayList<>(done.texts("away"));
-    if (hasAnother(run, fingerprint)) {
-      old.add(run.keys().directory().path().toString());
+    List<String> staleKeyHolders = new ArrayList<>(response.texts("away"));
+    if (hasDifferentKey(context, fingerprint)) {
+      staleKeyHolders.add(context.keys().directory().path().toString());
     }
-    old.forEach(
-        who ->
-            run.note(
-                who
+    staleKeyHolders.forEach(
+        holder ->
+            context.printNote(
+                holder
                     + " still has the old key; on that machine, run 'moskey join --replace' with a"
                     + " new invitation from 'moskey invite'"));
     return 0;
@@ -283,82 +292,84 @@ public final class Moskey {
    * True if the caller still has a different key, which happens when no node uses the caller's key
    * directory.
    */
-  private static boolean hasAnother(CommandContext run, String fingerprint) {
+  private static boolean hasDifferentKey(CommandContext context, String fingerprint) {
     try {
-      return run.keys()
+      return context
+          .keys()
           .directory()
           .read()
           .filter(key -> !key.fingerprint().equals(fingerprint))
           .isPresent();
-    } catch (IOException damaged) {
+    } catch (IOException e) {
       return false;
     }
   }
 
-  private static int token(CommandContext run) {
-    Pass pass =
-        run.keys()
-            .pass(Duration.ofDays(days(run.in().text(DAYS))))
+  private static int token(CommandContext context) {
+    Pass credential =
+        context
+            .keys()
+            .login(Duration.ofDays(parseDays(context.arguments().text(DAYS))))
             .orElseThrow(
                 () ->
                     Failure.refused(
                         "cannot issue a personal token: no multi-user node is running on this"
                             + " machine",
                         "for a single-user cluster, run 'moskey show --token'"));
-    if (run.mode() == OutputFormat.JSON) {
-      run.json(
+    if (context.format() == OutputFormat.JSON) {
+      context.printJson(
           new JsonValue.Members()
-              .put("token", pass.token())
-              .put("user", pass.user())
-              .put("administrator", pass.administrator())
-              .put("valid_until", Instant.ofEpochSecond(pass.until())));
+              .put("token", credential.token())
+              .put("user", credential.user())
+              .put("administrator", credential.administrator())
+              .put("valid_until", Instant.ofEpochSecond(credential.until())));
     } else {
-      run.out().println(pass.token());
+      context.out().println(credential.token());
     }
     return 0;
   }
 
-  private static long days(String typed) {
-    if (typed == null) {
-      return DAYS_USUAL;
+  private static long parseDays(String text) {
+    if (text == null) {
+      return DEFAULT_TOKEN_DAYS;
     }
-    if (!typed.matches("\\d{1,3}")
-        || Long.parseLong(typed) < 1
-        || Long.parseLong(typed) > Pass.LONGEST.toDays()) {
+    if (!text.matches("\\d{1,3}")
+        || Long.parseLong(text) < 1
+        || Long.parseLong(text) > Pass.LONGEST.toDays()) {
       throw Failure.usage(
-          "invalid value '" + typed + "' for --days: expected 1 to " + Pass.LONGEST.toDays(), null);
+          "invalid value '" + text + "' for --days: expected 1 to " + Pass.LONGEST.toDays(), null);
     }
-    return Long.parseLong(typed);
+    return Long.parseLong(text);
   }
 
-  private static int show(CommandContext run) {
-    if (run.in().has(TOKEN)) {
-      String token = run.keys().token();
+  private static int show(CommandContext context) {
+    if (context.arguments().has(TOKEN)) {
+      String token = context.keys().token();
       if (token == null) {
-        run.keys().material();
+        context.keys().material();
       }
-      if (run.mode() == OutputFormat.JSON) {
-        run.json(new JsonValue.Members().put("token", token));
+      if (context.format() == OutputFormat.JSON) {
+        context.printJson(new JsonValue.Members().put("token", token));
       } else {
-        run.out().println(token);
+        context.out().println(token);
       }
       return 0;
     }
-    KeyMaterial key = run.keys().material();
-    String path = run.keys().inUse().path().toString();
-    String until = key.x509().getNotAfter().toInstant().toString();
-    switch (run.mode()) {
+    KeyMaterial key = context.keys().material();
+    String path = context.keys().effectiveDirectory().path().toString();
+    String validUntil = key.x509().getNotAfter().toInstant().toString();
+    switch (context.format()) {
       case JSON ->
-          run.json(
+          context.printJson(
               new JsonValue.Members()
                   .put("fingerprint", key.fingerprint())
                   .put("directory", path)
-                  .put("valid_until", until));
-      case QUIET -> run.out().println(key.fingerprint());
+                  .put("valid_until", validUntil));
+      case QUIET -> context.out().println(key.fingerprint());
       case TABLE, WIDE -> {
-        run.out().println("key          " + key.fingerprint());
-        run.out().println("directory    " + path);
-        run.out().println("valid until  " + run.local(until));
+        context.out().println("key          " + key.fingerprint());
+        context.out().println("directory    " + path);
+        context.out().println("valid until  " + context.localizeTimes(validUntil));
       }
     }
     return 0;

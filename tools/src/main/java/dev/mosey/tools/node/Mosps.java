@@ -9,7 +9,7 @@ import dev.mosey.tools.json.JsonValue;
 import dev.mosey.tools.output.OutputFormat;
 import dev.mosey.tools.output.Table;
 import dev.mosey.tools.output.Units;
-import dev.mosey.tools.queue.JobGroup;
+import dev.mosey.tools.queue.JobFilter;
 import dev.mosey.tools.queue.JobIds;
 import dev.mosey.tools.queue.JobText;
 import java.time.Instant;
@@ -25,7 +25,7 @@ public final class Mosps {
   private static final Option ALL = Option.flag("-a, --all", "Show the processes of all users.");
   private static final Option AT_HOME =
       Option.flag("-L", "Show only processes running on their home node.");
-  private static final Option AWAY =
+  private static final Option GUESTS =
       Option.flag("-O, -V", "Show only guests: processes running away from their home node.");
 
   private Mosps() {}
@@ -49,7 +49,7 @@ public final class Mosps {
                 + " -P, use -o wide, which shows the number of migrations but no time estimates or"
                 + " Linux PIDs. Instead of -I and -M, run 'mosctl whois' to see node addresses."
                 + " Instead of -S, run 'mosq show ID' on an array.")
-        .options(USER, HOST, JobGroup.JOB, ALL, AT_HOME, AWAY)
+        .options(USER, HOST, JobFilter.JOB, ALL, AT_HOME, GUESTS)
         .examples(
             "mosps",
             "mosps --host beta",
@@ -59,85 +59,99 @@ public final class Mosps {
         .does(Mosps::run);
   }
 
-  private static int run(CommandContext run) {
+  private static int run(CommandContext context) {
     StringBuilder query = new StringBuilder("/processes?");
-    Pages.add(query, "user", run.in().text(USER));
-    Pages.add(query, "mine", run.in().has(ALL) || run.in().has(USER) ? null : "true");
-    Pages.add(query, "node", run.in().has(HOST) ? JobIds.node(run.in().text(HOST)) : null);
+    Pages.addParameter(query, "user", context.arguments().text(USER));
+    Pages.addParameter(
+        query,
+        "mine",
+        context.arguments().has(ALL) || context.arguments().has(USER) ? null : "true");
+    Pages.addParameter(
+        query,
+        "node",
+        context.arguments().has(HOST)
+            ? JobIds.parseNodeName(context.arguments().text(HOST))
+            : null);
     query.setLength(query.length() - 1);
-    JsonValue.Members page = Pages.all(run.client(), query.toString(), Long.MAX_VALUE);
-    JobGroup.only(run, page, Long.MAX_VALUE);
-    boolean away = run.in().has(AWAY);
-    if (away != run.in().has(AT_HOME)) {
+    JsonValue.Members page = Pages.fetchAll(context.client(), query.toString(), Long.MAX_VALUE);
+    JobFilter.apply(context, page, Long.MAX_VALUE);
+    boolean showsGuests = context.arguments().has(GUESTS);
+    if (showsGuests != context.arguments().has(AT_HOME)) {
       page.put(
           "items",
           page.get("items").items().stream()
-              .filter(item -> away != item.text("home", "").equals(item.text("host")))
+              .filter(item -> showsGuests != item.text("home", "").equals(item.text("host")))
               .toList());
     }
-    return run.page(page, "id", items -> print(run, items));
+    return context.printPage(page, "id", items -> print(context, items));
   }
 
-  private static void print(CommandContext run, List<JsonValue> items) {
-    boolean wide = run.mode() == OutputFormat.WIDE;
+  private static void print(CommandContext context, List<JsonValue> items) {
+    boolean isWide = context.format() == OutputFormat.WIDE;
     Table table = new Table().column("PID").column("USER").column("HOST").column("STATE");
-    table.number("CPU").number("MEM").number("TIME");
-    if (wide) {
-      table.column("HOME").number("INC").number("NMIGS").number("LEASE").column("JOB");
+    table.numericColumn("CPU").numericColumn("MEM").numericColumn("TIME");
+    if (isWide) {
+      table
+          .column("HOME")
+          .numericColumn("INC")
+          .numericColumn("NMIGS")
+          .numericColumn("LEASE")
+          .column("JOB");
       table.column("CANTMOVE").column("FRZ");
     }
-    boolean named = items.stream().anyMatch(item -> item.has("name"));
-    if (named) {
+    boolean hasNames = items.stream().anyMatch(item -> item.has("name"));
+    if (hasNames) {
       table.column("NAME");
     }
-    boolean measured = items.stream().anyMatch(item -> new JobText(item).progress() != null);
-    if (measured) {
+    boolean hasProgress = items.stream().anyMatch(item -> new JobText(item).progress() != null);
+    if (hasProgress) {
       table.column("PROGRESS");
     }
     table.column("COMMAND");
     Instant now = Instant.now();
     for (JsonValue item : items) {
       JobText job = new JobText(item);
-      double processor = item.number("cpu_seconds");
-      double share = 100 * processor / job.ran(now);
+      double cpuSeconds = item.number("cpu_seconds");
+      double cpuPercent = 100 * cpuSeconds / job.runSeconds(now);
       List<String> cells = new ArrayList<>(List.of(job.id(), item.text("user", "-")));
       cells.add(item.text("host"));
       cells.add(job.state());
-      cells.add(Double.isFinite(share) && share >= 0 ? Math.round(share) + "%" : "-");
-      cells.add(Units.size(item.number("rss_bytes") / 1024 / 1024));
-      cells.add(Units.elapsed(processor));
-      if (wide) {
+      cells.add(
+          Double.isFinite(cpuPercent) && cpuPercent >= 0 ? Math.round(cpuPercent) + "%" : "-");
+      cells.add(Units.formatSize(item.number("rss_bytes") / 1024 / 1024));
+      cells.add(Units.formatDuration(cpuSeconds));
+      if (isWide) {
         cells.add(item.text("home"));
         cells.add(item.text("incarnation"));
         cells.add(Integer.toString(item.get("moves").items().size()));
-        cells.add(Units.elapsed(item.number("lease_seconds")));
+        cells.add(Units.formatDuration(item.number("lease_seconds")));
         cells.add(item.text("job"));
         cells.add(item.text("cant_move"));
-        cells.add(frozen(item));
+        cells.add(freezeCode(item));
       }
-      if (named) {
+      if (hasNames) {
         cells.add(item.text("name"));
       }
-      if (measured) {
+      if (hasProgress) {
         cells.add(job.progress());
       }
       cells.add(job.command());
       table.row(cells);
     }
-    run.table(table);
+    context.printTable(table);
   }
 
   /** Returns the value of the FRZ column, using MOSIX's letters. */
-  private static String frozen(JsonValue item) {
+  private static String freezeCode(JsonValue item) {
     return switch (item.text("frozen", "")) {
       case "hand" -> "M";
-      case "" -> packs(item) ? "-" : "N/A";
+      case "" -> canCheckpoint(item) ? "-" : "N/A";
       default -> "A";
     };
   }
 
-  private static boolean packs(JsonValue item) {
-    String move = item.text("move", "");
-    return move.equals("checkpoint") || move.equals("live");
+  private static boolean canCheckpoint(JsonValue item) {
+    String migrationMode = item.text("move", "");
+    return migrationMode.equals("checkpoint") || migrationMode.equals("live");
   }
 }

@@ -20,36 +20,37 @@ import java.util.Locale;
 
 /** Implements the {@code mosctl} subcommands that query and control nodes. */
 final class NodeSubcommands {
-  private static final double DEADLINE_SECONDS = 60;
-  private static final double BACKUP_SECONDS = 3_600;
-  private static final Duration ADOPTION = Duration.ofSeconds(60);
+  private static final double DEFAULT_DEADLINE_SECONDS = 60;
+  private static final double BACKUP_TIMEOUT_SECONDS = 3_600;
+  private static final Duration ADOPTION_TIMEOUT = Duration.ofSeconds(60);
 
   private NodeSubcommands() {}
 
-  static int localStatus(CommandContext run) {
-    return run.page(some(run, names(run)), "name", nodes -> print(run, nodes));
+  static int localStatus(CommandContext context) {
+    return context.printPage(
+        fetchNodes(context, targetNodeNames(context)), "name", nodes -> print(context, nodes));
   }
 
-  static int status(CommandContext run) {
-    List<String> names = run.in().operands();
-    JsonValue page = names.isEmpty() ? all(run) : some(run, names);
-    return run.page(
+  static int status(CommandContext context) {
+    List<String> names = context.arguments().operands();
+    JsonValue page = names.isEmpty() ? fetchAllNodes(context) : fetchNodes(context, names);
+    return context.printPage(
         page,
         "name",
         nodes -> {
-          print(run, nodes);
-          tellOfMoves(run, nodes);
+          print(context, nodes);
+          printLiveMigrationHint(context, nodes);
         });
   }
 
-  private static JsonValue all(CommandContext run) {
-    return Pages.all(run.client(), "/nodes", Long.MAX_VALUE);
+  private static JsonValue fetchAllNodes(CommandContext context) {
+    return Pages.fetchAll(context.client(), "/nodes", Long.MAX_VALUE);
   }
 
-  private static JsonValue some(CommandContext run, List<String> names) {
+  private static JsonValue fetchNodes(CommandContext context, List<String> names) {
     List<JsonValue> nodes = new ArrayList<>();
     for (String name : names) {
-      nodes.add(run.client().ask(Request.get("/nodes/" + name(name))).json());
+      nodes.add(context.client().execute(Request.get("/nodes/" + parseNodeName(name))).json());
     }
     return new JsonValue.Members().put("items", nodes);
   }
@@ -58,7 +59,7 @@ final class NodeSubcommands {
    * Reports whether live migration is available, because new users tend to try migrating an
    * unmodified program first.
    */
-  private static void tellOfMoves(CommandContext run, List<JsonValue> nodes) {
+  private static void printLiveMigrationHint(CommandContext context, List<JsonValue> nodes) {
     List<JsonValue> hosts =
         nodes.stream()
             .filter(node -> node.text("state", "").equals("up") && node.has("slots"))
@@ -66,34 +67,40 @@ final class NodeSubcommands {
     if (hosts.isEmpty()) {
       return;
     }
-    List<String> without =
+    List<String> unsupportedHosts =
         hosts.stream()
             .filter(node -> !node.texts("labels").contains(Resources.MOVES_ANY))
             .map(node -> node.text("name"))
             .toList();
-    if (without.isEmpty()) {
-      run.note("live migration is available; submit jobs with 'mosq submit --move live' to use it");
+    if (unsupportedHosts.isEmpty()) {
+      context.printNote(
+          "live migration is available; submit jobs with 'mosq submit --move live' to use it");
     } else {
-      run.note(
+      context.printNote(
           "live migration is not available on "
-              + String.join(", ", without)
+              + String.join(", ", unsupportedHosts)
               + "; run 'features "
-              + without.getFirst()
+              + unsupportedHosts.getFirst()
               + "' to see why");
     }
   }
 
-  private static void print(CommandContext run, List<JsonValue> nodes) {
-    boolean wide = run.mode() == OutputFormat.WIDE;
-    Table table = new Table().column("NODE").column("STATE").column("MODE").number("LOAD");
-    table.number("SPEED").number("CORES").number("RUN").number("WAIT").number("FREE");
-    table.number("MEM").number("AGE");
-    if (wide) {
+  private static void print(CommandContext context, List<JsonValue> nodes) {
+    boolean isWide = context.format() == OutputFormat.WIDE;
+    Table table = new Table().column("NODE").column("STATE").column("MODE").numericColumn("LOAD");
+    table
+        .numericColumn("SPEED")
+        .numericColumn("CORES")
+        .numericColumn("RUN")
+        .numericColumn("WAIT")
+        .numericColumn("FREE");
+    table.numericColumn("MEM").numericColumn("AGE");
+    if (isWide) {
       table
-          .number("SWAP")
-          .number("CPU%")
-          .number("MEM%")
-          .number("IO%")
+          .numericColumn("SWAP")
+          .numericColumn("CPU%")
+          .numericColumn("MEM%")
+          .numericColumn("IO%")
           .column("STAY")
           .column("ADDRESS");
       table.column("HTTP").column("VERSION").column("HAS");
@@ -104,39 +111,40 @@ final class NodeSubcommands {
       cells.add(node.text("name"));
       cells.add(node.text("state"));
       cells.add(node.text("mode"));
-      cells.add(Units.hundredths(node.number("load")));
-      cells.add(Units.hundredths(node.number("speed")));
+      cells.add(Units.formatHundredths(node.number("load")));
+      cells.add(Units.formatHundredths(node.number("speed")));
       cells.add(node.text("cores"));
       cells.add(node.has("running") ? node.text("running") + "/" + node.text("slots", "-") : null);
       cells.add(node.text("waiting"));
-      cells.add(Units.size(node.number("memory_free_mb")));
-      cells.add(Units.size(node.number("memory_total_mb")));
-      cells.add(Units.elapsed(node.number("age_seconds")));
-      if (wide) {
+      cells.add(Units.formatSize(node.number("memory_free_mb")));
+      cells.add(Units.formatSize(node.number("memory_total_mb")));
+      cells.add(Units.formatDuration(node.number("age_seconds")));
+      if (isWide) {
         cells.add(
             node.number("swap_total_mb") > 0
-                ? Units.size(node.number("swap_free_mb"))
+                ? Units.formatSize(node.number("swap_free_mb"))
                 : node.has("swap_total_mb") ? "none" : null);
         for (String resource : List.of("cpu", "memory", "io")) {
-          cells.add(Units.hundredths(node.get("pressure").number(resource)));
+          cells.add(Units.formatHundredths(node.get("pressure").number(resource)));
         }
         cells.add(!node.has("stay") ? null : node.isTrue("stay") ? "yes" : "no");
         cells.add(node.text("address"));
         cells.add(node.text("http"));
         cells.add(node.text("version"));
-        cells.add(Features.has(node));
+        cells.add(Features.formatResourcesAndLabels(node));
       }
-      cells.add(note(run, node));
+      cells.add(formatNotes(context, node));
       table.row(cells);
     }
-    if (run.table(table)) {
+    if (context.printTable(table)) {
       // Notes go to standard error, so that standard output keeps one line per node.
       nodes.stream()
-          .filter(node -> !note(run, node).isEmpty())
-          .forEach(node -> run.note(node.text("name") + ": " + note(run, node)));
+          .filter(node -> !formatNotes(context, node).isEmpty())
+          .forEach(
+              node -> context.printNote(node.text("name") + ": " + formatNotes(context, node)));
     }
-    if (wide) {
-      nodes.forEach(node -> ages(run, node));
+    if (isWide) {
+      nodes.forEach(node -> printLoadReportAges(context, node));
     }
   }
 
@@ -144,12 +152,12 @@ final class NodeSubcommands {
    * Prints the age of the load reports that a node has received. Only the connected node provides
    * this.
    */
-  private static void ages(CommandContext run, JsonValue node) {
+  private static void printLoadReportAges(CommandContext context, JsonValue node) {
     JsonValue ages = node.get("ages");
     if (Double.isNaN(ages.number("average"))) {
       return;
     }
-    String known =
+    String summary =
         String.format(
             Locale.ROOT,
             "%s: load reports from other nodes are %.2f s old on average, %.2f s at most",
@@ -157,19 +165,21 @@ final class NodeSubcommands {
             ages.number("average"),
             ages.number("maximal"));
     // The expected age is undefined for a cluster of two nodes.
-    double expected = ages.number("expected");
-    String formula =
-        Double.isNaN(expected)
+    double expectedAge = ages.number("expected");
+    String expectedText =
+        Double.isNaN(expectedAge)
             ? ""
-            : String.format(Locale.ROOT, " (expected average: %.2f s)", expected);
-    run.out().println();
-    run.out().println(known + formula + "; " + node.text("moves_pay", "no migrations yet"));
+            : String.format(Locale.ROOT, " (expected average: %.2f s)", expectedAge);
+    context.out().println();
+    context
+        .out()
+        .println(summary + expectedText + "; " + node.text("moves_pay", "no migrations yet"));
   }
 
-  private static String note(CommandContext run, JsonValue node) {
+  private static String formatNotes(CommandContext context, JsonValue node) {
     List<String> notes = new ArrayList<>();
     if (node.has("away")) {
-      notes.add("unreachable since " + run.local(node.text("away")));
+      notes.add("unreachable since " + context.localizeTimes(node.text("away")));
     }
     if (node.has("closed")) {
       notes.add("not accepting guests: " + node.text("closed"));
@@ -181,9 +191,9 @@ final class NodeSubcommands {
     if (!supervision.equals("native")) {
       notes.add("supervision " + supervision);
     }
-    List<String> unread = node.texts("unread");
-    if (!unread.isEmpty()) {
-      notes.add("cannot read " + String.join(", ", unread));
+    List<String> unreadableSources = node.texts("unread");
+    if (!unreadableSources.isEmpty()) {
+      notes.add("cannot read " + String.join(", ", unreadableSources));
     }
     if (node.number("caution") > 1) {
       notes.add(node.text("moves_pay", ""));
@@ -198,84 +208,99 @@ final class NodeSubcommands {
    * Runs a subcommand that maps to the node action of the same name, such as block, drain or
    * shutdown.
    */
-  static int switched(CommandContext run) {
-    String typed = run.in().text(Mosctl.DEADLINE);
-    double deadline = typed == null ? DEADLINE_SECONDS : Units.seconds("--deadline", typed);
+  static int runNodeAction(CommandContext context) {
+    String deadlineText = context.arguments().text(Mosctl.DEADLINE);
+    double deadlineSeconds =
+        deadlineText == null
+            ? DEFAULT_DEADLINE_SECONDS
+            : Units.parseSeconds("--deadline", deadlineText);
     JsonValue.Members body = new JsonValue.Members();
-    if (typed != null) {
-      body.put("deadline_seconds", deadline);
+    if (deadlineText != null) {
+      body.put("deadline_seconds", deadlineSeconds);
     }
-    Duration patience = Duration.ofMillis((long) (deadline * 1000));
-    return each(run, run.in().operands(), run.in().command().name(), body, patience);
+    Duration timeout = Duration.ofMillis((long) (deadlineSeconds * 1000));
+    return sendToEachNode(
+        context,
+        context.arguments().operands(),
+        context.arguments().command().name(),
+        body,
+        timeout);
   }
 
-  static int setSpeed(CommandContext run) {
+  static int setSpeed(CommandContext context) {
     double speed = Double.NaN;
     try {
-      speed = Double.parseDouble(run.in().operand());
+      speed = Double.parseDouble(context.arguments().operand());
     } catch (NumberFormatException notANumber) {
       // NaN fails the range check below.
     }
     if (!(speed >= 0.01 && speed <= 100)) {
       throw Failure.usage(
-          "invalid speed '" + run.in().operand() + "': expected a number from 0.01 to 100",
+          "invalid speed '"
+              + context.arguments().operand()
+              + "': expected a number from 0.01 to 100",
           "give the speed before the node, e.g. 'mosctl setspeed 1.5 beta'");
     }
-    List<String> operands = run.in().operands();
+    List<String> operands = context.arguments().operands();
     JsonValue.Members body = new JsonValue.Members().put("speed", speed);
-    return each(run, operands.subList(1, operands.size()), "setspeed", body, Duration.ZERO);
+    return sendToEachNode(
+        context, operands.subList(1, operands.size()), "setspeed", body, Duration.ZERO);
   }
 
-  static int backup(CommandContext run) {
-    List<String> operands = run.in().operands();
-    String target = directory(run, "DIRECTORY");
+  static int backup(CommandContext context) {
+    List<String> operands = context.arguments().operands();
+    String target = directoryOperand(context, "DIRECTORY");
     // The node responds only after it has copied and synced all data.
     JsonValue.Members body =
-        new JsonValue.Members().put("directory", target).put("deadline_seconds", BACKUP_SECONDS);
-    Duration patience = Duration.ofSeconds((long) BACKUP_SECONDS);
-    return each(run, operands.subList(1, operands.size()), "backup", body, patience);
+        new JsonValue.Members()
+            .put("directory", target)
+            .put("deadline_seconds", BACKUP_TIMEOUT_SECONDS);
+    Duration timeout = Duration.ofSeconds((long) BACKUP_TIMEOUT_SECONDS);
+    return sendToEachNode(context, operands.subList(1, operands.size()), "backup", body, timeout);
   }
 
-  static int adopt(CommandContext run) {
-    List<String> operands = run.in().operands();
+  static int adopt(CommandContext context) {
+    List<String> operands = context.arguments().operands();
     if (operands.size() > 2) {
       throw Failure.usage(
           "adopt accepts only one node",
           "name the node whose machine has the disk: 'mosctl adopt DIR NODE'");
     }
-    String directory = directory(run, "DIR");
+    String directory = directoryOperand(context, "DIR");
     JsonValue.Members body = new JsonValue.Members().put("directory", directory);
-    return each(run, operands.subList(1, operands.size()), "adopt", body, ADOPTION);
+    return sendToEachNode(
+        context, operands.subList(1, operands.size()), "adopt", body, ADOPTION_TIMEOUT);
   }
 
-  private static String directory(CommandContext run, String label) {
-    String typed = run.in().operand();
-    if (typed.isEmpty()) {
+  private static String directoryOperand(CommandContext context, String label) {
+    String operand = context.arguments().operand();
+    if (operand.isEmpty()) {
       throw Failure.usage(label + " must not be empty", null);
     }
-    return run.caller().file(typed).toString();
+    return context.caller().resolveFile(operand).toString();
   }
 
-  static int forget(CommandContext run) {
-    List<String> names = run.in().operands();
-    names.forEach(NodeSubcommands::name);
-    if (!run.in().has(Mosctl.YES) && run.caller().terminal().in()) {
-      confirm(run, names);
+  static int forget(CommandContext context) {
+    List<String> names = context.arguments().operands();
+    names.forEach(NodeSubcommands::parseNodeName);
+    if (!context.arguments().has(Mosctl.YES) && context.caller().terminal().in()) {
+      confirm(context, names);
     }
-    return each(run, names, "forget", new JsonValue.Members(), Duration.ZERO);
+    return sendToEachNode(context, names, "forget", new JsonValue.Members(), Duration.ZERO);
   }
 
-  private static void confirm(CommandContext run, List<String> names) {
-    run.caller()
+  private static void confirm(CommandContext context, List<String> names) {
+    context
+        .caller()
         .err()
         .print(
             "mosctl: declare "
                 + String.join(", ", names)
                 + " permanently dead? If a node is still running, its tasks may run twice. [y/N] ");
-    run.caller().err().flush();
+    context.caller().err().flush();
     int answer;
     try {
-      answer = run.caller().in().read();
+      answer = context.caller().in().read();
     } catch (IOException closed) {
       answer = -1;
     }
@@ -284,136 +309,151 @@ final class NodeSubcommands {
     }
   }
 
-  private static int each(
-      CommandContext run, List<String> named, String verb, JsonValue body, Duration patience) {
-    boolean here = named.isEmpty();
+  private static int sendToEachNode(
+      CommandContext context,
+      List<String> operands,
+      String action,
+      JsonValue body,
+      Duration timeout) {
+    boolean targetsConnectedNode = operands.isEmpty();
     List<JsonValue> results = new ArrayList<>();
-    for (String name : names(run, named)) {
-      Request request = Request.send("POST", "/nodes/" + name + "/" + verb, body).patient(patience);
-      Response answer = here ? run.client().askHere(request) : run.client().ask(request);
-      results.add(result(name, verb, answer.json()));
+    for (String name : targetNodeNames(context, operands)) {
+      Request request =
+          Request.json("POST", "/nodes/" + name + "/" + action, body).withExtraTimeout(timeout);
+      Response response =
+          targetsConnectedNode
+              ? context.client().executeOnCurrent(request)
+              : context.client().execute(request);
+      results.add(toResult(name, action, response.json()));
     }
-    return said(run, results);
+    return printResults(context, results);
   }
 
   /** Adds the node's name and a default message to a response. */
-  private static JsonValue result(String name, String verb, JsonValue answer) {
+  private static JsonValue toResult(String name, String action, JsonValue response) {
     JsonValue.Members result = new JsonValue.Members();
-    answer.members().forEach(result::put);
-    return result.put("node", name).put("message", answer.text("message", verb));
+    response.members().forEach(result::put);
+    return result.put("node", name).put("message", response.text("message", action));
   }
 
   /**
    * Prints each node's result. Returns exit code 1 if any tasks remain or were not brought home.
    */
-  static int said(CommandContext run, List<JsonValue> results) {
-    boolean anyLeft = false;
+  static int printResults(CommandContext context, List<JsonValue> results) {
+    boolean isIncomplete = false;
     for (JsonValue result : results) {
       String name = result.text("node");
-      List<String> left = result.texts("left");
-      List<String> away = result.texts("away");
-      anyLeft |= !(left.isEmpty() && away.isEmpty());
+      List<String> remainingIds = result.texts("left");
+      List<String> remoteIds = result.texts("away");
+      isIncomplete |= !(remainingIds.isEmpty() && remoteIds.isEmpty());
       String message = result.text("message");
-      if (run.mode().forPeople()) {
-        run.out().println(message.startsWith(name) ? message : name + ": " + message);
-        if (!left.isEmpty()) {
-          run.note("still on " + name + ": " + String.join(", ", left));
+      if (context.format().isHumanReadable()) {
+        context.out().println(message.startsWith(name) ? message : name + ": " + message);
+        if (!remainingIds.isEmpty()) {
+          context.printNote("still on " + name + ": " + String.join(", ", remainingIds));
         }
-        if (!away.isEmpty()) {
-          run.note("not brought back to " + name + ": " + String.join(", ", away));
+        if (!remoteIds.isEmpty()) {
+          context.printNote("not brought back to " + name + ": " + String.join(", ", remoteIds));
         }
       }
     }
-    switch (run.mode()) {
+    switch (context.format()) {
       case JSON ->
-          run.json(
+          context.printJson(
               results.size() == 1
                   ? results.getFirst()
                   : new JsonValue.Members().put("items", results));
-      case QUIET -> results.forEach(result -> run.out().println(result.text("node")));
+      case QUIET -> results.forEach(result -> context.out().println(result.text("node")));
       case TABLE, WIDE -> {}
     }
-    return anyLeft ? Failure.REFUSED : 0;
+    return isIncomplete ? Failure.REFUSED : 0;
   }
 
   /** Returns the nodes named on the command line, or else the connected node. */
-  static List<String> names(CommandContext run) {
-    return names(run, run.in().operands());
+  static List<String> targetNodeNames(CommandContext context) {
+    return targetNodeNames(context, context.arguments().operands());
   }
 
-  private static List<String> names(CommandContext run, List<String> typed) {
-    return typed.isEmpty()
-        ? List.of(asked(run))
-        : typed.stream().map(NodeSubcommands::name).toList();
+  private static List<String> targetNodeNames(CommandContext context, List<String> operands) {
+    return operands.isEmpty()
+        ? List.of(connectedNodeName(context))
+        : operands.stream().map(NodeSubcommands::parseNodeName).toList();
   }
 
   /**
    * Returns the name of the connected node. Fails as ambiguous if the user runs several local nodes
    * and has selected none.
    */
-  private static String asked(CommandContext run) {
-    boolean chosen = run.in().has(Common.NODE) || run.caller().variable("MOSEY_NODE") != null;
-    if (!chosen && run.client().endpoints().size() > 1) {
-      List<String> own = run.client().endpoints().stream().map(e -> e.node()).toList();
-      List<String> words = new ArrayList<>(List.of("mosctl", run.in().command().name()));
-      words.addAll(run.in().operands()); // A directory or speed operand precedes the node.
-      words.add(own.getFirst());
+  private static String connectedNodeName(CommandContext context) {
+    boolean isNodeSelected =
+        context.arguments().has(Common.NODE) || context.caller().variable("MOSEY_NODE") != null;
+    if (!isNodeSelected && context.client().endpoints().size() > 1) {
+      List<String> localNodes =
+          context.client().endpoints().stream().map(endpoint -> endpoint.node()).toList();
+      List<String> exampleCommand =
+          new ArrayList<>(List.of("mosctl", context.arguments().command().name()));
+      exampleCommand.addAll(
+          context.arguments().operands()); // A directory or speed operand precedes the node.
+      exampleCommand.add(localNodes.getFirst());
       throw Failure.usage(
-          "no node given, and several of your nodes run on this machine: " + String.join(", ", own),
-          "name the node, e.g. '" + String.join(" ", words) + "'");
+          "no node given, and several of your nodes run on this machine: "
+              + String.join(", ", localNodes),
+          "name the node, e.g. '" + String.join(" ", exampleCommand) + "'");
     }
-    String name = run.client().askHere(Request.get("/status")).json().text("node");
+    String name = context.client().executeOnCurrent(Request.get("/status")).json().text("node");
     if (name == null) {
       throw Failure.refused(
-          run.client().current() + " did not report its node name",
+          context.client().current() + " did not report its node name",
           "give the node name as an argument");
     }
     return name;
   }
 
-  private static String name(String typed) {
-    return JobIds.node(typed);
+  private static String parseNodeName(String operand) {
+    return JobIds.parseNodeName(operand);
   }
 
-  static int figure(CommandContext run, String field) {
-    List<String> names = names(run);
+  static int printField(CommandContext context, String field) {
+    List<String> names = targetNodeNames(context);
     List<JsonValue> results = new ArrayList<>();
     for (String name : names) {
-      JsonValue node = run.client().ask(Request.get("/nodes/" + name)).json();
+      JsonValue node = context.client().execute(Request.get("/nodes/" + name)).json();
       results.add(new JsonValue.Members().put("node", name).put(field, node.get(field)));
-      if (run.mode() != OutputFormat.JSON) {
-        String prefix = names.size() == 1 || run.mode() == OutputFormat.QUIET ? "" : name + " ";
-        run.out().println(prefix + Units.hundredths(node.number(field)));
+      if (context.format() != OutputFormat.JSON) {
+        String prefix =
+            names.size() == 1 || context.format() == OutputFormat.QUIET ? "" : name + " ";
+        context.out().println(prefix + Units.formatHundredths(node.number(field)));
       }
     }
-    if (run.mode() == OutputFormat.JSON) {
-      run.json(
+    if (context.format() == OutputFormat.JSON) {
+      context.printJson(
           results.size() == 1 ? results.getFirst() : new JsonValue.Members().put("items", results));
     }
     return 0;
   }
 
-  static int whoIs(CommandContext run) {
-    List<String> asked = run.in().operands();
-    List<JsonValue> found = new ArrayList<>();
-    List<JsonValue> nodes = all(run).get("items").items();
+  static int whoIs(CommandContext context) {
+    List<String> queries = context.arguments().operands();
+    List<JsonValue> matches = new ArrayList<>();
+    List<JsonValue> nodes = fetchAllNodes(context).get("items").items();
     for (JsonValue node : nodes) {
-      if (asked.isEmpty() || asked.stream().anyMatch(who -> isCalled(node, who))) {
-        found.add(node);
+      if (queries.isEmpty()
+          || queries.stream().anyMatch(query -> matchesNameOrAddress(node, query))) {
+        matches.add(node);
       }
     }
-    for (String who : asked) {
-      if (nodes.stream().noneMatch(node -> isCalled(node, who))) {
+    for (String query : queries) {
+      if (nodes.stream().noneMatch(node -> matchesNameOrAddress(node, query))) {
         throw new Failure(
             Failure.REFUSED,
             "not_found",
-            "no node has the name or address '" + who + "'",
+            "no node has the name or address '" + query + "'",
             "run 'mosctl whois' to list names and addresses");
       }
     }
     Table table = new Table().column("NODE").column("ADDRESS").column("HTTP");
     List<JsonValue> items = new ArrayList<>();
-    for (JsonValue node : found) {
+    for (JsonValue node : matches) {
       table.row(List.of(node.text("name", "-"), node.text("address", "-"), node.text("http", "-")));
       items.add(
           new JsonValue.Members()
@@ -421,20 +461,20 @@ final class NodeSubcommands {
               .put("address", node.text("address"))
               .put("http", node.text("http")));
     }
-    switch (run.mode()) {
-      case JSON -> run.json(new JsonValue.Members().put("items", items));
-      case QUIET -> found.forEach(node -> run.out().println(node.text("name")));
-      case TABLE, WIDE -> run.table(table);
+    switch (context.format()) {
+      case JSON -> context.printJson(new JsonValue.Members().put("items", items));
+      case QUIET -> matches.forEach(node -> context.out().println(node.text("name")));
+      case TABLE, WIDE -> context.printTable(table);
     }
     return 0;
   }
 
-  private static boolean isCalled(JsonValue node, String who) {
+  private static boolean matchesNameOrAddress(JsonValue node, String query) {
     String address = node.text("address", "");
     String host = address.substring(0, Math.max(0, address.lastIndexOf(':')));
-    return who.equals(node.text("name"))
-        || who.equals(address)
-        || who.equals(host)
-        || who.equals(node.text("http"));
+    return query.equals(node.text("name"))
+        || query.equals(address)
+        || query.equals(host)
+        || query.equals(node.text("http"));
   }
 }

@@ -29,79 +29,79 @@ public final class TuneTool {
         .details(
             "Changes take effect on all nodes within seconds and persist across restarts. Use -o"
                 + " wide to see the valid range of each parameter.")
-        .verbs(verbs())
+        .verbs(subcommands())
         .options(SET)
         .setsBy(SET)
         .examples("tune", "tune -o wide", "tune --set differential=0.3 --set residency=5s")
-        .does(run -> run.in().has(SET) ? set(run) : show(run));
+        .does(context -> context.arguments().has(SET) ? set(context) : show(context));
   }
 
-  private static List<Command<CommandContext>> verbs() {
-    List<Command<CommandContext>> verbs = new ArrayList<>();
-    verbs.add(
+  private static List<Command<CommandContext>> subcommands() {
+    List<Command<CommandContext>> subcommands = new ArrayList<>();
+    subcommands.add(
         CommandContext.command("show", "List the tuning parameters and their values")
             .examples("tune show -o wide")
             .does(TuneTool::show));
-    verbs.addAll(MeasureSubcommands.verbs());
-    return verbs;
+    subcommands.addAll(MeasureSubcommands.subcommands());
+    return subcommands;
   }
 
   /** Returns the definition of the {@code prep_tune} command. */
-  public static Command<CommandContext> prepare() {
-    return MeasureSubcommands.prepare();
+  public static Command<CommandContext> prepTuneCommand() {
+    return MeasureSubcommands.prepTuneCommand();
   }
 
   /** Returns the definition of the {@code tune_mosix} command. */
-  public static Command<CommandContext> all() {
-    return MeasureSubcommands.all();
+  public static Command<CommandContext> tuneMosixCommand() {
+    return MeasureSubcommands.tuneMosixCommand();
   }
 
-  private static int set(CommandContext run) {
+  private static int set(CommandContext context) {
     JsonValue.Members body = new JsonValue.Members();
-    for (String pair : run.in().all(SET)) {
-      int equals = pair.indexOf('=');
-      if (equals < 1 || equals == pair.length() - 1) {
+    for (String pair : context.arguments().all(SET)) {
+      int equalsIndex = pair.indexOf('=');
+      if (equalsIndex < 1 || equalsIndex == pair.length() - 1) {
         throw Failure.usage(
             "invalid value '" + pair + "' for --set: expected NAME=VALUE",
             "run 'tune' to list the parameters");
       }
-      body.put(pair.substring(0, equals).strip(), pair.substring(equals + 1).strip());
+      body.put(pair.substring(0, equalsIndex).strip(), pair.substring(equalsIndex + 1).strip());
     }
-    Response answer = run.client().ask(Request.send("PATCH", "/tunes", body));
-    if (answer.status() == UNPROCESSABLE) {
+    Response response = context.client().execute(Request.json("PATCH", "/tunes", body));
+    if (response.status() == UNPROCESSABLE) {
       // Only the nodes know the valid names and ranges, but an invalid value is still a usage
       // error.
-      throw Failure.usage(answer.failure().getMessage(), answer.failure().hint());
+      throw Failure.usage(response.failure().getMessage(), response.failure().hint());
     }
-    JsonValue page = answer.json();
-    List<JsonValue> changed = new ArrayList<>();
+    JsonValue page = response.json();
+    List<JsonValue> changedTunes = new ArrayList<>();
     for (JsonValue tune : page.get("items").items()) {
       if (body.members().containsKey(tune.text("name"))) {
-        changed.add(tune);
+        changedTunes.add(tune);
       }
     }
-    print(run, page, changed);
+    print(context, page, changedTunes);
     return 0;
   }
 
-  private static int show(CommandContext run) {
-    JsonValue page = run.client().ask(Request.get("/tunes")).json();
-    print(run, page, page.get("items").items());
+  private static int show(CommandContext context) {
+    JsonValue page = context.client().execute(Request.get("/tunes")).json();
+    print(context, page, page.get("items").items());
     return 0;
   }
 
-  private static void print(CommandContext run, JsonValue page, List<JsonValue> tunes) {
-    if (run.mode() == OutputFormat.JSON) {
-      run.json(page);
+  private static void print(CommandContext context, JsonValue page, List<JsonValue> tunes) {
+    if (context.format() == OutputFormat.JSON) {
+      context.printJson(page);
       return;
     }
-    if (run.mode() == OutputFormat.QUIET) {
-      tunes.forEach(tune -> run.out().println(tune.text("name") + "=" + tune.text("value")));
+    if (context.format() == OutputFormat.QUIET) {
+      tunes.forEach(tune -> context.out().println(tune.text("name") + "=" + tune.text("value")));
       return;
     }
-    boolean wide = run.mode() == OutputFormat.WIDE;
+    boolean isWide = context.format() == OutputFormat.WIDE;
     Table table = new Table().column("TUNE").column("VALUE").column("UNIT").column("DEFAULT");
-    if (wide) {
+    if (isWide) {
       table.column("RANGE");
     }
     table.column("MEANING");
@@ -110,12 +110,12 @@ public final class TuneTool {
       for (String field : List.of("name", "value", "unit", "default_value")) {
         cells.add(tune.text(field));
       }
-      if (wide) {
+      if (isWide) {
         cells.add(tune.text("range"));
       }
       cells.add(tune.text("meaning"));
       table.row(cells);
     }
-    run.table(table);
+    context.printTable(table);
   }
 }

@@ -18,24 +18,29 @@ public enum OutputFormat {
   QUIET;
 
   /** Returns the format selected by the options, or else by {@code MOSEY_FORMAT}. */
-  public static OutputFormat of(Parsed<CommandContext> in, Caller caller) {
-    if (in.has(Common.JSON)) {
+  public static OutputFormat of(Parsed<CommandContext> arguments, Caller caller) {
+    if (arguments.has(Common.JSON)) {
       return JSON;
     }
-    String word = in.has(Common.OUTPUT) ? in.text(Common.OUTPUT) : caller.variable("MOSEY_FORMAT");
-    return switch (word == null ? "table" : word) {
+    String formatName =
+        arguments.has(Common.OUTPUT)
+            ? arguments.text(Common.OUTPUT)
+            : caller.variable("MOSEY_FORMAT");
+    return switch (formatName == null ? "table" : formatName) {
       case "table" -> TABLE;
       case "wide" -> WIDE;
       case "json" -> JSON;
       case "quiet" -> QUIET;
       default ->
           throw Failure.usage(
-              "invalid value '" + word + "' for MOSEY_FORMAT: expected table, wide, json or quiet",
+              "invalid value '"
+                  + formatName
+                  + "' for MOSEY_FORMAT: expected table, wide, json or quiet",
               null);
     };
   }
 
-  public boolean forPeople() {
+  public boolean isHumanReadable() {
     return this == TABLE || this == WIDE;
   }
 }

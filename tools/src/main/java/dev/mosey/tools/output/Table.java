@@ -10,31 +10,31 @@ import java.util.List;
  * fields.
  */
 public final class Table {
-  private static final int LAST_LEAST = 8;
+  private static final int LAST_COLUMN_WIDTH_MIN = 8;
   private static final String FOLD_INDENT = "    ";
-  private static final String RESET = "\033[0m";
+  private static final String ANSI_RESET = "\033[0m";
 
-  private final List<String> heads = new ArrayList<>();
-  private final List<Boolean> right = new ArrayList<>();
+  private final List<String> headers = new ArrayList<>();
+  private final List<Boolean> rightAligned = new ArrayList<>();
   private final List<List<String>> rows = new ArrayList<>();
-  private boolean whole;
+  private boolean wrapsLastColumn;
 
-  public Table column(String head) {
-    heads.add(head);
-    right.add(false);
+  public Table column(String header) {
+    headers.add(header);
+    rightAligned.add(false);
     return this;
   }
 
   /** Adds a right-aligned column. */
-  public Table number(String head) {
-    heads.add(head);
-    right.add(true);
+  public Table numericColumn(String header) {
+    headers.add(header);
+    rightAligned.add(true);
     return this;
   }
 
   /** Wraps the last column instead of truncating it. */
-  public Table whole() {
-    whole = true;
+  public Table wrapLastColumn() {
+    wrapsLastColumn = true;
     return this;
   }
 
@@ -58,42 +58,45 @@ public final class Table {
    * @return true if any cell was truncated
    */
   public boolean print(Caller caller) {
-    int[] widths = new int[heads.size()];
+    int[] widths = new int[headers.size()];
     for (int i = 0; i < widths.length; i++) {
-      widths[i] = heads.get(i).length();
+      widths[i] = headers.get(i).length();
       for (List<String> row : rows) {
         widths[i] = Math.max(widths[i], length(row.get(i)));
       }
     }
-    int available = caller.width();
-    int gap = total(widths, 2) > available ? 1 : 2;
-    boolean[] folds = fold(widths, gap, available);
+    int availableWidth = caller.lineWidth();
+    int gap = totalWidth(widths, 2) > availableWidth ? 1 : 2;
+    boolean[] folds = fold(widths, gap, availableWidth);
     StringBuilder text = new StringBuilder();
-    line(text, heads, widths, folds, gap, false);
+    appendRow(text, headers, widths, folds, gap, false);
     for (List<String> row : rows) {
-      line(text, row, widths, folds, gap, caller.colours());
+      appendRow(text, row, widths, folds, gap, caller.usesColour());
     }
     caller.out().print(text);
-    int last = widths.length - 1;
-    return !whole && rows.stream().anyMatch(row -> length(row.get(last)) > widths[last]);
+    int lastColumn = widths.length - 1;
+    return !wrapsLastColumn
+        && rows.stream().anyMatch(row -> length(row.get(lastColumn)) > widths[lastColumn]);
   }
 
   /** Returns which columns start a new line, and narrows the last column to the remaining width. */
-  private static boolean[] fold(int[] widths, int gap, int available) {
+  private static boolean[] fold(int[] widths, int gap, int availableWidth) {
     boolean[] folds = new boolean[widths.length];
-    int last = widths.length - 1;
-    int used = widths[0];
+    int lastColumn = widths.length - 1;
+    int usedWidth = widths[0];
     for (int i = 1; i < widths.length; i++) {
-      int least = i == last ? Math.min(widths[i], LAST_LEAST) : widths[i];
-      folds[i] = used + gap + least > available;
-      used = (folds[i] ? FOLD_INDENT.length() : used + gap) + widths[i];
+      int minWidth = i == lastColumn ? Math.min(widths[i], LAST_COLUMN_WIDTH_MIN) : widths[i];
+      folds[i] = usedWidth + gap + minWidth > availableWidth;
+      usedWidth = (folds[i] ? FOLD_INDENT.length() : usedWidth + gap) + widths[i];
     }
-    widths[last] =
-        Math.max(Math.min(widths[last], LAST_LEAST), widths[last] - Math.max(0, used - available));
+    widths[lastColumn] =
+        Math.max(
+            Math.min(widths[lastColumn], LAST_COLUMN_WIDTH_MIN),
+            widths[lastColumn] - Math.max(0, usedWidth - availableWidth));
     return folds;
   }
 
-  private static int total(int[] widths, int gap) {
+  private static int totalWidth(int[] widths, int gap) {
     int total = gap * (widths.length - 1);
     for (int width : widths) {
       total += width;
@@ -101,50 +104,50 @@ public final class Table {
     return total;
   }
 
-  private void line(
+  private void appendRow(
       StringBuilder text,
       List<String> cells,
       int[] widths,
       boolean[] folds,
       int gap,
-      boolean colours) {
-    int at = 0;
+      boolean useColour) {
+    int position = 0;
     for (int i = 0; i < widths.length; i++) {
-      boolean ends = i == widths.length - 1 || folds[i + 1];
-      at = folds[i] ? FOLD_INDENT.length() : at;
-      if (whole && i == widths.length - 1 && length(cells.get(i)) > widths[i]) {
+      boolean endsLine = i == widths.length - 1 || folds[i + 1];
+      position = folds[i] ? FOLD_INDENT.length() : position;
+      if (wrapsLastColumn && i == widths.length - 1 && length(cells.get(i)) > widths[i]) {
         text.append(folds[i] ? "\n" + FOLD_INDENT : "");
-        text.append(wrapped(cells.get(i), widths[i], "\n" + " ".repeat(at))).append('\n');
+        text.append(wrap(cells.get(i), widths[i], "\n" + " ".repeat(position))).append('\n');
         return;
       }
-      at += widths[i] + gap;
-      String cell = cut(cells.get(i), widths[i]);
+      position += widths[i] + gap;
+      String cell = truncate(cells.get(i), widths[i]);
       String padding = " ".repeat(widths[i] - length(cell));
       if (folds[i]) {
         text.append('\n').append(FOLD_INDENT);
       }
-      if (right.get(i)) {
+      if (rightAligned.get(i)) {
         text.append(padding);
       }
-      String colour = colours ? colour(cell) : null;
-      text.append(colour == null ? cell : colour + cell + RESET);
-      if (!ends) {
-        text.append(right.get(i) ? "" : padding).append(" ".repeat(gap));
+      String colour = useColour ? colour(cell) : null;
+      text.append(colour == null ? cell : colour + cell + ANSI_RESET);
+      if (!endsLine) {
+        text.append(rightAligned.get(i) ? "" : padding).append(" ".repeat(gap));
       }
     }
     text.append('\n');
   }
 
   /** Wraps text to the given width, breaking at spaces where possible. */
-  private static String wrapped(String cell, int width, String lineEnd) {
+  private static String wrap(String cell, int width, String lineEnd) {
     StringBuilder text = new StringBuilder();
     String rest = cell;
     while (length(rest) > width) {
-      int most = rest.offsetByCodePoints(0, width);
-      int blank = rest.lastIndexOf(' ', most);
-      int end = blank > 0 ? blank : most;
+      int limit = rest.offsetByCodePoints(0, width);
+      int lastSpace = rest.lastIndexOf(' ', limit);
+      int end = lastSpace > 0 ? lastSpace : limit;
       text.append(rest, 0, end).append(lineEnd);
-      rest = rest.substring(blank > 0 ? end + 1 : end);
+      rest = rest.substring(lastSpace > 0 ? end + 1 : end);
     }
     return text.append(rest).toString();
   }
@@ -168,7 +171,7 @@ public final class Table {
     };
   }
 
-  private static String cut(String cell, int width) {
+  private static String truncate(String cell, int width) {
     return length(cell) <= width
         ? cell
         : cell.substring(0, cell.offsetByCodePoints(0, width - 1)) + "~";
@@ -180,13 +183,13 @@ public final class Table {
 
   /** Replaces tabs and newlines with spaces, and other control characters with question marks. */
   public static String printable(String text) {
-    StringBuilder kept = null;
+    StringBuilder sanitized = null;
     for (int i = 0; i < text.length(); i++) {
       if (Character.isISOControl(text.charAt(i))) {
-        kept = kept == null ? new StringBuilder(text) : kept;
-        kept.setCharAt(i, text.charAt(i) == '\n' || text.charAt(i) == '\t' ? ' ' : '?');
+        sanitized = sanitized == null ? new StringBuilder(text) : sanitized;
+        sanitized.setCharAt(i, text.charAt(i) == '\n' || text.charAt(i) == '\t' ? ' ' : '?');
       }
     }
-    return kept == null ? text : kept.toString();
+    return sanitized == null ? text : sanitized.toString();
   }
 }

@@ -13,9 +13,9 @@ import java.util.regex.Pattern;
  * accept. Machine-readable output stays in UTC.
  */
 public final class Timestamps {
-  private static final Pattern UTC =
+  private static final Pattern UTC_TIMESTAMP =
       Pattern.compile("\\b\\d{4}-\\d\\d-\\d\\dT\\d\\d:\\d\\d:\\d\\d(\\.\\d+)?Z");
-  private static final DateTimeFormatter TO_THE_SECOND =
+  private static final DateTimeFormatter LOCAL_FORMAT =
       DateTimeFormatter.ofPattern("uuuu-MM-dd'T'HH:mm:ss");
 
   private Timestamps() {}
@@ -23,19 +23,21 @@ public final class Timestamps {
   /**
    * Replaces every UTC timestamp in the text with local time.
    *
-   * @param said the text, or null
+   * @param text the text, or null
    */
-  public static String local(String said, ZoneRules zone) {
-    return said == null ? null : UTC.matcher(said).replaceAll(found -> local(found, zone));
+  public static String localize(String text, ZoneRules zone) {
+    return text == null
+        ? null
+        : UTC_TIMESTAMP.matcher(text).replaceAll(match -> localize(match, zone));
   }
 
-  private static String local(MatchResult found, ZoneRules zone) {
+  private static String localize(MatchResult match, ZoneRules zone) {
     try {
-      Instant time = Instant.parse(found.group());
-      return TO_THE_SECOND.format(
+      Instant time = Instant.parse(match.group());
+      return LOCAL_FORMAT.format(
           LocalDateTime.ofEpochSecond(time.getEpochSecond(), 0, zone.getOffset(time)));
-    } catch (DateTimeException noTime) {
-      return found.group();
+    } catch (DateTimeException e) {
+      return match.group();
     }
   }
 }

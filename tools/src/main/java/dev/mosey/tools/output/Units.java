@@ -10,8 +10,8 @@ public final class Units {
   private static final long MINUTE = 60;
   private static final long HOUR = 3600;
   private static final long DAY = 86_400;
-  private static final int FEW_MEGABYTES = 8;
-  private static final double SECONDS_MOST = 10.0 * 365 * DAY;
+  private static final int PLAUSIBLE_MEGABYTES_MIN = 8;
+  private static final double SECONDS_MAX = 10.0 * 365 * DAY;
 
   private Units() {}
 
@@ -19,38 +19,39 @@ public final class Units {
    * Parses a duration such as {@code 90}, {@code 90s}, {@code 1h30m}, {@code 1d} or {@code 500ms}
    * to seconds.
    *
-   * @param what the option name for the error message
+   * @param optionName the option name for the error message
    * @throws Failure a usage error if the text is invalid
    */
-  public static double seconds(String what, String text) {
+  public static double parseSeconds(String optionName, String text) {
     double total = 0;
-    int at = 0;
-    while (at < text.length()) {
-      int start = at;
-      while (at < text.length() && (Character.isDigit(text.charAt(at)) || text.charAt(at) == '.')) {
-        at++;
+    int position = 0;
+    while (position < text.length()) {
+      int start = position;
+      while (position < text.length()
+          && (Character.isDigit(text.charAt(position)) || text.charAt(position) == '.')) {
+        position++;
       }
-      int digits = at;
-      while (at < text.length() && Character.isLetter(text.charAt(at))) {
-        at++;
+      int digitsEnd = position;
+      while (position < text.length() && Character.isLetter(text.charAt(position))) {
+        position++;
       }
-      double factor = factor(text.substring(digits, at));
-      if (digits == start || factor < 0) {
-        throw notADuration(what, text);
+      double factor = secondsPerUnit(text.substring(digitsEnd, position));
+      if (digitsEnd == start || factor < 0) {
+        throw invalidDuration(optionName, text);
       }
       try {
-        total += Double.parseDouble(text.substring(start, digits)) * factor;
-      } catch (NumberFormatException twoPoints) {
-        throw notADuration(what, text);
+        total += Double.parseDouble(text.substring(start, digitsEnd)) * factor;
+      } catch (NumberFormatException e) {
+        throw invalidDuration(optionName, text);
       }
     }
-    if (text.isEmpty() || total > SECONDS_MOST) {
-      throw notADuration(what, text);
+    if (text.isEmpty() || total > SECONDS_MAX) {
+      throw invalidDuration(optionName, text);
     }
     return total;
   }
 
-  private static double factor(String unit) {
+  private static double secondsPerUnit(String unit) {
     return switch (unit) {
       case "", "s" -> 1;
       case "ms" -> 0.001;
@@ -61,9 +62,9 @@ public final class Units {
     };
   }
 
-  private static Failure notADuration(String what, String text) {
+  private static Failure invalidDuration(String optionName, String text) {
     return Failure.usage(
-        "invalid value '" + text + "' for " + what + ": expected a duration",
+        "invalid value '" + text + "' for " + optionName + ": expected a duration",
         "use 90, 90s, 5m, 2h or 1d");
   }
 
@@ -72,7 +73,7 @@ public final class Units {
    *
    * @throws Failure a usage error if the text is invalid
    */
-  public static double megabytes(String what, String text) {
+  public static double parseMegabytes(String optionName, String text) {
     String number = text;
     double factor = 1;
     if (!text.isEmpty()) {
@@ -87,53 +88,53 @@ public final class Units {
       if (value >= 0 && value < 1e12) {
         return value;
       }
-    } catch (NumberFormatException notANumber) {
+    } catch (NumberFormatException e) {
       // Reported below.
     }
     throw Failure.usage(
-        "invalid value '" + text + "' for " + what + ": expected a size", "use 200M or 2G");
+        "invalid value '" + text + "' for " + optionName + ": expected a size", "use 200M or 2G");
   }
 
   /** Returns a warning if a size without a unit is implausibly small in MiB, otherwise null. */
-  public static String doubt(String what, String text) {
-    boolean plain = !text.isEmpty() && text.chars().allMatch(Character::isDigit);
-    if (!plain || Double.parseDouble(text) >= FEW_MEGABYTES) {
+  public static String smallSizeWarning(String optionName, String text) {
+    boolean hasNoUnit = !text.isEmpty() && text.chars().allMatch(Character::isDigit);
+    if (!hasNoUnit || Double.parseDouble(text) >= PLAUSIBLE_MEGABYTES_MIN) {
       return null;
     }
-    return what + " " + text + " means " + text + " MiB; write " + text + "G for GiB";
+    return optionName + " " + text + " means " + text + " MiB; write " + text + "G for GiB";
   }
 
   /**
    * Formats a duration like {@code 12s}, {@code 3m12s} or {@code 4d03h}, or {@code -} if unknown.
    */
-  public static String elapsed(double seconds) {
+  public static String formatDuration(double seconds) {
     if (Double.isNaN(seconds) || seconds < 0) {
       return "-";
     }
-    long whole = (long) seconds;
-    if (whole < MINUTE) {
-      return whole < 10 ? tenths(seconds) + "s" : whole + "s";
+    long wholeSeconds = (long) seconds;
+    if (wholeSeconds < MINUTE) {
+      return wholeSeconds < 10 ? formatTenths(seconds) + "s" : wholeSeconds + "s";
     }
-    if (whole < HOUR) {
-      return pair(whole / MINUTE, "m", whole % MINUTE, "s");
+    if (wholeSeconds < HOUR) {
+      return formatTwoUnits(wholeSeconds / MINUTE, "m", wholeSeconds % MINUTE, "s");
     }
-    return whole < DAY
-        ? pair(whole / HOUR, "h", whole % HOUR / MINUTE, "m")
-        : pair(whole / DAY, "d", whole % DAY / HOUR, "h");
+    return wholeSeconds < DAY
+        ? formatTwoUnits(wholeSeconds / HOUR, "h", wholeSeconds % HOUR / MINUTE, "m")
+        : formatTwoUnits(wholeSeconds / DAY, "d", wholeSeconds % DAY / HOUR, "h");
   }
 
-  private static String pair(long large, String largeUnit, long small, String smallUnit) {
+  private static String formatTwoUnits(long large, String largeUnit, long small, String smallUnit) {
     return large + largeUnit + (small < 10 ? "0" : "") + small + smallUnit;
   }
 
   /** Formats with one decimal place, regardless of the locale. */
-  public static String tenths(double value) {
+  public static String formatTenths(double value) {
     long tenths = Math.round(value * 10);
     return tenths / 10 + "." + Math.abs(tenths % 10);
   }
 
   /** Formats with two decimal places, or as {@code -} if unknown. */
-  public static String hundredths(double value) {
+  public static String formatHundredths(double value) {
     if (Double.isNaN(value)) {
       return "-";
     }
@@ -143,7 +144,7 @@ public final class Units {
   }
 
   /** Formats MiB like {@code 200M} or {@code 1.5G}, or as {@code -} if unknown. */
-  public static String size(double megabytes) {
+  public static String formatSize(double megabytes) {
     if (Double.isNaN(megabytes)) {
       return "-";
     }
@@ -151,21 +152,21 @@ public final class Units {
       return Math.round(megabytes) + "M";
     }
     return megabytes < 1024 * 1024
-        ? tenths(megabytes / 1024) + "G"
-        : tenths(megabytes / 1024 / 1024) + "T";
+        ? formatTenths(megabytes / 1024) + "G"
+        : formatTenths(megabytes / 1024 / 1024) + "T";
   }
 
   /** Returns the seconds since an ISO 8601 time, or NaN if the time is null or malformed. */
-  public static double since(String time, Instant now) {
-    Instant then = instant(time);
-    return then == null ? Double.NaN : Duration.between(then, now).toMillis() / 1000.0;
+  public static double secondsSince(String time, Instant now) {
+    Instant start = parseInstant(time);
+    return start == null ? Double.NaN : Duration.between(start, now).toMillis() / 1000.0;
   }
 
   /** Parses an ISO 8601 time. Returns null if it is null or malformed. */
-  public static Instant instant(String time) {
+  public static Instant parseInstant(String time) {
     try {
       return time == null ? null : Instant.parse(time);
-    } catch (DateTimeParseException malformed) {
+    } catch (DateTimeParseException e) {
       return null;
     }
   }

@@ -8,12 +8,13 @@ import java.util.stream.IntStream;
 
 /** Parses the {@code :::} and {@code ::::} input sources after a command, as GNU parallel does. */
 final class ArgumentSources {
-  private static final String VALUES = ":::";
-  private static final String FILES = "::::";
-  private static final List<String> SIGNS = List.of(VALUES, VALUES + "+", FILES, FILES + "+");
+  private static final String VALUES_SEPARATOR = ":::";
+  private static final String FILES_SEPARATOR = "::::";
+  private static final List<String> SEPARATORS =
+      List.of(VALUES_SEPARATOR, VALUES_SEPARATOR + "+", FILES_SEPARATOR, FILES_SEPARATOR + "+");
 
   /** Bounds the Cartesian product, which grows quickly. No home accepts more tasks than this. */
-  private static final int TASKS_MOST = 1_000_000;
+  private static final int TASKS_MAX = 1_000_000;
 
   /**
    * One list of input values.
@@ -26,19 +27,20 @@ final class ArgumentSources {
   private ArgumentSources() {}
 
   /** Returns the index of the first separator, or the number of arguments if there is none. */
-  static int begin(List<String> words) {
-    return IntStream.range(0, words.size())
-        .filter(i -> SIGNS.contains(words.get(i)))
+  static int firstSeparatorIndex(List<String> arguments) {
+    return IntStream.range(0, arguments.size())
+        .filter(i -> SEPARATORS.contains(arguments.get(i)))
         .findFirst()
-        .orElse(words.size());
+        .orElse(arguments.size());
   }
 
   /** True if any source is standard input. */
-  static boolean readInput(List<String> words) {
-    boolean files = false;
-    for (String word : words) {
-      files = SIGNS.contains(word) ? word.startsWith(FILES) : files;
-      if (files && word.equals("-")) {
+  static boolean readsStdin(List<String> arguments) {
+    boolean inFileSource = false;
+    for (String argument : arguments) {
+      inFileSource =
+          SEPARATORS.contains(argument) ? argument.startsWith(FILES_SEPARATOR) : inFileSource;
+      if (inFileSource && argument.equals("-")) {
         return true;
       }
     }
@@ -46,24 +48,25 @@ final class ArgumentSources {
   }
 
   /** Parses the sources and reads those that are files. */
-  static List<Source> read(CommandContext run, List<String> words) {
+  static List<Source> read(CommandContext context, List<String> arguments) {
     List<Source> sources = new ArrayList<>();
-    int at = 0;
-    while (at < words.size()) {
-      String sign = words.get(at);
-      List<String> rest = words.subList(at + 1, words.size());
-      List<String> values = rest.subList(0, begin(rest));
+    int index = 0;
+    while (index < arguments.size()) {
+      String separator = arguments.get(index);
+      List<String> rest = arguments.subList(index + 1, arguments.size());
+      List<String> values = rest.subList(0, firstSeparatorIndex(rest));
       if (values.isEmpty()) {
         throw Failure.usage(
-            "no values after " + sign, "check whether a shell pattern matched no files");
+            "no values after " + separator, "check whether a shell pattern matched no files");
       }
-      boolean linked = sign.endsWith("+");
-      if (sign.startsWith(FILES)) {
-        values.forEach(file -> sources.add(new Source(linked, new EntryList(run, file).read())));
+      boolean linked = separator.endsWith("+");
+      if (separator.startsWith(FILES_SEPARATOR)) {
+        values.forEach(
+            file -> sources.add(new Source(linked, new EntryList(context, file).read())));
       } else {
         sources.add(new Source(linked, values));
       }
-      at += 1 + values.size();
+      index += 1 + values.size();
     }
     return sources;
   }
@@ -71,38 +74,41 @@ final class ArgumentSources {
   /**
    * Returns the values of each task: the Cartesian product, with the last source varying fastest.
    */
-  static List<List<String>> combined(List<Source> sources) {
+  static List<List<String>> combine(List<Source> sources) {
     List<List<List<String>>> groups = new ArrayList<>();
     for (Source source : sources) {
-      List<List<String>> own = source.values().stream().map(List::of).toList();
+      List<List<String>> sourceRows = source.values().stream().map(List::of).toList();
       boolean linked = source.linked() && !groups.isEmpty();
-      groups.add(linked ? linked(groups.removeLast(), own) : own);
+      groups.add(linked ? zip(groups.removeLast(), sourceRows) : sourceRows);
     }
     long count = 1;
     for (List<List<String>> group : groups) {
       count *= group.size();
-      if (count > TASKS_MOST) {
+      if (count > TASKS_MAX) {
         throw Failure.refused(
-            "the input lists have more than " + TASKS_MOST + " combinations",
+            "the input lists have more than " + TASKS_MAX + " combinations",
             "use :::+ to pair the values instead of combining them");
       }
     }
-    List<List<String>> all = List.of(List.of());
+    List<List<String>> product = List.of(List.of());
     for (List<List<String>> group : groups) {
-      all = all.stream().flatMap(row -> group.stream().map(more -> joined(row, more))).toList();
+      product =
+          product.stream()
+              .flatMap(row -> group.stream().map(suffix -> concat(row, suffix)))
+              .toList();
     }
-    return all;
+    return product;
   }
 
-  private static List<List<String>> linked(List<List<String>> first, List<List<String>> second) {
+  private static List<List<String>> zip(List<List<String>> first, List<List<String>> second) {
     return IntStream.range(0, Math.min(first.size(), second.size()))
-        .mapToObj(i -> joined(first.get(i), second.get(i)))
+        .mapToObj(i -> concat(first.get(i), second.get(i)))
         .toList();
   }
 
-  private static List<String> joined(List<String> first, List<String> second) {
-    List<String> all = new ArrayList<>(first);
-    all.addAll(second);
-    return all;
+  private static List<String> concat(List<String> first, List<String> second) {
+    List<String> result = new ArrayList<>(first);
+    result.addAll(second);
+    return result;
   }
 }

@@ -11,12 +11,12 @@ import java.util.Set;
 
 /** Expands job arrays into their tasks. */
 final class ArrayTasks {
-  private static final int AT_ONCE = 100;
+  private static final int IDS_PER_REQUEST = 100;
 
   private ArrayTasks() {}
 
   /** Returns the ids of an array's tasks, or the job's own id if it is not an array. */
-  static List<String> ids(JsonValue job) {
+  static List<String> taskIds(JsonValue job) {
     String id = job.text("id");
     String range = job.text("array");
     if (range == null) {
@@ -34,20 +34,22 @@ final class ArrayTasks {
    * Fetches jobs and tasks by id, as a page with {@code items}, {@code incomplete} and {@code
    * notes}.
    */
-  static JsonValue.Members named(CommandContext run, List<String> ids) {
+  static JsonValue.Members fetchByIds(CommandContext context, List<String> ids) {
     List<JsonValue> items = new ArrayList<>();
     List<String> incomplete = new ArrayList<>();
     List<String> notes = new ArrayList<>();
-    for (int from = 0; from < ids.size(); from += AT_ONCE) {
-      List<String> part = ids.subList(from, Math.min(ids.size(), from + AT_ONCE));
+    for (int start = 0; start < ids.size(); start += IDS_PER_REQUEST) {
+      List<String> batch = ids.subList(start, Math.min(ids.size(), start + IDS_PER_REQUEST));
       JsonValue page =
-          Pages.all(
-              run.client(), "/jobs?ids=" + Pages.encode(String.join(",", part)), Long.MAX_VALUE);
+          Pages.fetchAll(
+              context.client(),
+              "/jobs?ids=" + Pages.encode(String.join(",", batch)),
+              Long.MAX_VALUE);
       items.addAll(page.get("items").items());
       page.texts("incomplete").stream()
-          .filter(h -> !incomplete.contains(h))
+          .filter(home -> !incomplete.contains(home))
           .forEach(incomplete::add);
-      page.texts("notes").stream().filter(n -> !notes.contains(n)).forEach(notes::add);
+      page.texts("notes").stream().filter(note -> !notes.contains(note)).forEach(notes::add);
     }
     return new JsonValue.Members()
         .put("items", items)
@@ -56,15 +58,15 @@ final class ArrayTasks {
   }
 
   /** Returns a copy of the page in which each array is replaced by its tasks. */
-  static JsonValue.Members opened(CommandContext run, JsonValue.Members page) {
+  static JsonValue.Members expandArrays(CommandContext context, JsonValue.Members page) {
     List<String> ids = new ArrayList<>();
-    page.get("items").items().forEach(job -> ids.addAll(ids(job)));
-    JsonValue.Members all = named(run, ids);
-    for (String kind : List.of("incomplete", "notes")) {
-      Set<String> both = new LinkedHashSet<>(page.texts(kind));
-      both.addAll(all.texts(kind));
-      all.put(kind, both.isEmpty() ? null : List.copyOf(both));
+    page.get("items").items().forEach(job -> ids.addAll(taskIds(job)));
+    JsonValue.Members expandedPage = fetchByIds(context, ids);
+    for (String field : List.of("incomplete", "notes")) {
+      Set<String> merged = new LinkedHashSet<>(page.texts(field));
+      merged.addAll(expandedPage.texts(field));
+      expandedPage.put(field, merged.isEmpty() ? null : List.copyOf(merged));
     }
-    return all;
+    return expandedPage;
   }
 }

@@ -13,49 +13,52 @@ import java.util.Set;
 
 /** Finds jobs that were cancelled because a job they depend on did not succeed. */
 final class CancelledDependents {
-  private static final long LOOKED_AT_MOST = 10_000;
+  private static final long HISTORY_ROWS_MAX = 10_000;
 
   private CancelledDependents() {}
 
   /** Prints the dependents that remain cancelled, with a hint on how to retry them. */
-  static void say(CommandContext run, List<String> ids) {
-    List<String> followers;
+  static void printHint(CommandContext context, List<String> ids) {
+    List<String> dependents;
     try {
-      followers = of(run, ids);
-    } catch (Failure unknown) {
+      dependents = find(context, ids);
+    } catch (Failure e) {
       return; // the retry itself has succeeded
     }
-    if (!followers.isEmpty()) {
-      String them = String.join(" ", followers);
-      boolean one = followers.size() == 1;
-      run.note(
-          (one ? "dependent job " : "dependent jobs ")
-              + them
-              + (one ? " remains" : " remain")
+    if (!dependents.isEmpty()) {
+      String idList = String.join(" ", dependents);
+      boolean isSingle = dependents.size() == 1;
+      context.printNote(
+          (isSingle ? "dependent job " : "dependent jobs ")
+              + idList
+              + (isSingle ? " remains" : " remain")
               + " cancelled");
-      run.caller()
+      context
+          .caller()
           .err()
-          .println("hint: run 'mosq retry " + them + "', or add --followers next time");
+          .println("hint: run 'mosq retry " + idList + "', or add --followers next time");
     }
   }
 
   /** Returns the direct and transitive cancelled dependents of the jobs, in submission order. */
-  static List<String> of(CommandContext run, List<String> ids) {
-    Set<String> before = new HashSet<>();
+  static List<String> find(CommandContext context, List<String> ids) {
+    Set<String> upstreamIds = new HashSet<>();
     // Dependencies refer to whole jobs, so strip the task index.
-    ids.forEach(id -> before.add(id.replaceFirst("^([^.]*\\.[^.]*)\\..*", "$1")));
-    JsonValue page = Pages.all(run.client(), "/history?mine=true&state=cancelled", LOOKED_AT_MOST);
-    List<JsonValue> cancelled = new ArrayList<>(page.get("items").items());
+    ids.forEach(id -> upstreamIds.add(id.replaceFirst("^([^.]*\\.[^.]*)\\..*", "$1")));
+    JsonValue page =
+        Pages.fetchAll(context.client(), "/history?mine=true&state=cancelled", HISTORY_ROWS_MAX);
+    List<JsonValue> cancelledJobs = new ArrayList<>(page.get("items").items());
     // A job can only depend on earlier jobs, so one pass in submission order is enough.
-    cancelled.sort(Comparator.comparing(job -> job.text("submitted", "")));
-    List<String> followers = new ArrayList<>();
-    for (JsonValue job : cancelled) {
-      boolean inVain = new JobText(job).cause() == Cause.DEPENDENCY_FAILED || job.has("tasks");
-      boolean follows = job.texts("after").stream().anyMatch(before::contains);
-      if (inVain && follows && before.add(job.text("id"))) {
-        followers.add(job.text("id"));
+    cancelledJobs.sort(Comparator.comparing(job -> job.text("submitted", "")));
+    List<String> dependents = new ArrayList<>();
+    for (JsonValue job : cancelledJobs) {
+      boolean mayHaveFailedDependency =
+          new JobText(job).cause() == Cause.DEPENDENCY_FAILED || job.has("tasks");
+      boolean isDependent = job.texts("after").stream().anyMatch(upstreamIds::contains);
+      if (mayHaveFailedDependency && isDependent && upstreamIds.add(job.text("id"))) {
+        dependents.add(job.text("id"));
       }
     }
-    return followers;
+    return dependents;
   }
 }

@@ -13,18 +13,18 @@ final class Chunks {
   /**
    * Returns the size of each chunk.
    *
-   * @param series the sizes of the value groups; a chunk never spans two groups
-   * @param most the maximum number of values per chunk
-   * @param atOnce how many chunks run concurrently
+   * @param groupSizes the sizes of the value groups; a chunk never spans two groups
+   * @param chunkSizeMax the maximum number of values per chunk
+   * @param parallelism how many chunks run concurrently
    */
-  static List<Integer> sizes(List<Integer> series, int most, int atOnce) {
+  static List<Integer> sizes(List<Integer> groupSizes, int chunkSizeMax, int parallelism) {
     List<Integer> sizes = new ArrayList<>();
-    int left = series.stream().mapToInt(Integer::intValue).sum();
-    for (int each : series) {
-      for (int rest = each; rest > 0; rest -= sizes.getLast()) {
-        int share = Math.ceilDiv(left, Math.max(1, atOnce));
-        sizes.add(Math.min(rest, Math.min(most, share)));
-        left -= sizes.getLast();
+    int totalRemaining = groupSizes.stream().mapToInt(Integer::intValue).sum();
+    for (int groupSize : groupSizes) {
+      for (int groupRemaining = groupSize; groupRemaining > 0; groupRemaining -= sizes.getLast()) {
+        int share = Math.ceilDiv(totalRemaining, Math.max(1, parallelism));
+        sizes.add(Math.min(groupRemaining, Math.min(chunkSizeMax, share)));
+        totalRemaining -= sizes.getLast();
       }
     }
     return sizes;

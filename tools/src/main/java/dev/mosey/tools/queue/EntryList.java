@@ -20,20 +20,21 @@ import java.util.regex.Pattern;
  */
 final class EntryList {
   /** Matches a quoted CSV cell, in which embedded quotes are doubled. */
-  private static final Pattern CELL = Pattern.compile("\"(?:[^\"]++|\"\")*+\"?");
+  private static final Pattern QUOTED_CELL = Pattern.compile("\"(?:[^\"]++|\"\")*+\"?");
 
   private static final Pattern EMPTY_CELLS = Pattern.compile("(?:\t+|,+|;+)$");
 
-  private static final Pattern SPACE_AROUND = Pattern.compile("^[\\h\\s]++|[\\h\\s]++$");
+  private static final Pattern SURROUNDING_WHITESPACE = Pattern.compile("^[\\h\\s]++|[\\h\\s]++$");
 
-  private final CommandContext run;
+  private final CommandContext context;
   private final FileArgument file;
   private final Path directory;
 
-  EntryList(CommandContext run, String named) {
-    this.run = run;
-    this.file = new FileArgument(run.caller(), named);
-    this.directory = new SubmitFiles(run).directory(run.in().text(SubmitOptions.CWD));
+  EntryList(CommandContext context, String fileName) {
+    this.context = context;
+    this.file = new FileArgument(context.caller(), fileName);
+    this.directory =
+        new SubmitFiles(context).directory(context.arguments().text(SubmitOptions.CWD));
   }
 
   /** Reads all entries, which are lines or, with {@code --null}, NUL-terminated strings. */
@@ -44,106 +45,112 @@ final class EntryList {
   }
 
   /** Passes the entries to the consumer one at a time, because they may not all fit in memory. */
-  void read(Consumer<String> reader) {
+  void read(Consumer<String> consumer) {
     int[] count = {0};
-    Consumer<String> counting =
+    Consumer<String> countingConsumer =
         entry -> {
           count[0]++;
-          reader.accept(entry);
+          consumer.accept(entry);
         };
-    if (run.in().has(SubmitOptions.NULL)) {
-      betweenZeros(counting);
+    if (context.arguments().has(SubmitOptions.NULL)) {
+      readNulSeparated(countingConsumer);
     } else {
-      new Lines(counting).read();
+      new LineReader(countingConsumer).read();
     }
     if (count[0] == 0) {
-      throw Failure.refused("'" + file.named() + "' is empty: no tasks to run", null);
+      throw Failure.refused("'" + file.name() + "' is empty: no tasks to run", null);
     }
   }
 
   /** Reads line-separated entries and warns about likely mistakes. */
-  private final class Lines {
-    private final Consumer<String> reader;
+  private final class LineReader {
+    private final Consumer<String> consumer;
 
     /** False if the entries are shell commands, which may contain any quoting. */
-    private final boolean names = !new CommandTemplate(run.in().operands()).runsEntries();
+    private final boolean checksEntries =
+        !new CommandTemplate(context.arguments().operands()).runsEntries();
 
-    private int number;
-    private int empty;
-    private int gaps;
-    private int spaced;
-    private String spacedFirst;
-    private String first;
-    private boolean othersAreFiles = true;
-    private boolean hasOthers;
+    private int lineNumber;
+    private int pendingEmptyLines;
+    private int skippedLines;
+    private int paddedLines;
+    private String firstPaddedLine;
+    private String firstLine;
+    private boolean laterLinesAreFiles = true;
+    private boolean hasLaterLines;
 
-    Lines(Consumer<String> reader) {
-      this.reader = reader;
+    LineReader(Consumer<String> consumer) {
+      this.consumer = consumer;
     }
 
     void read() {
-      file.lines("use --null for a list written by find -print0", some -> some.forEach(this::take));
-      if (gaps > 0) {
-        note(gaps == 1 ? "skipped 1 empty line" : "skipped " + gaps + " empty lines");
+      file.readLines(
+          "use --null for a list written by find -print0",
+          batch -> batch.forEach(this::acceptLine));
+      if (skippedLines > 0) {
+        warn(
+            skippedLines == 1
+                ? "skipped 1 empty line"
+                : "skipped " + skippedLines + " empty lines");
       }
       // A column exported from a spreadsheet often starts with a header.
-      if (hasOthers && othersAreFiles && !isThere(first)) {
-        note(
+      if (hasLaterLines && laterLinesAreFiles && !fileExists(firstLine)) {
+        warn(
             "the first line, '"
-                + first
+                + firstLine
                 + "', may be a header: unlike the other lines it is not a file name; it still runs"
                 + " as a task");
       }
       // Surrounding whitespace is invisible, but it may be part of a file name.
-      if (spaced > 0) {
-        String others = spaced == 1 ? "" : " (and in " + (spaced - 1) + " more)";
-        note("keeping leading or trailing whitespace in " + spacedFirst + others);
+      if (paddedLines > 0) {
+        String suffix = paddedLines == 1 ? "" : " (and in " + (paddedLines - 1) + " more)";
+        warn("keeping leading or trailing whitespace in " + firstPaddedLine + suffix);
       }
     }
 
-    private void take(String line) {
-      number++;
-      String bare = bare(line);
-      if (bare.isEmpty()) {
-        empty++;
+    private void acceptLine(String line) {
+      lineNumber++;
+      String stripped = strip(line);
+      if (stripped.isEmpty()) {
+        pendingEmptyLines++;
         return;
       }
-      gaps += empty;
-      empty = 0;
-      if (names) {
-        look(line, bare);
+      skippedLines += pendingEmptyLines;
+      pendingEmptyLines = 0;
+      if (checksEntries) {
+        checkLine(line, stripped);
       }
-      reader.accept(line);
+      consumer.accept(line);
     }
 
-    private void look(String line, String bare) {
-      refuseCell(number, line);
-      if (first == null) {
-        first = line;
+    private void checkLine(String line, String stripped) {
+      rejectCsvRow(lineNumber, line);
+      if (firstLine == null) {
+        firstLine = line;
       } else {
-        hasOthers = true;
-        othersAreFiles = othersAreFiles && isThere(line);
+        hasLaterLines = true;
+        laterLinesAreFiles = laterLinesAreFiles && fileExists(line);
       }
-      if (!bare.equals(line) && spaced++ == 0) {
-        spacedFirst = "'" + line + "' on line " + number;
+      if (!stripped.equals(line) && paddedLines++ == 0) {
+        firstPaddedLine = "'" + line + "' on line " + lineNumber;
       }
     }
   }
 
   /** Strips leading and trailing whitespace, including non-breaking spaces. */
-  private static String bare(String line) {
-    return SPACE_AROUND.matcher(line).replaceAll("");
+  private static String strip(String line) {
+    return SURROUNDING_WHITESPACE.matcher(line).replaceAll("");
   }
 
   /** Rejects a line to which a spreadsheet has added quotes or empty trailing cells. */
-  private void refuseCell(int number, String line) {
-    String bare = EMPTY_CELLS.matcher(line).replaceFirst("");
-    boolean empty = !bare.equals(line) && !isThere(line) && isThere(bare);
-    if (empty || line.length() > 1 && CELL.matcher(line).matches()) {
+  private void rejectCsvRow(int lineNumber, String line) {
+    String stripped = EMPTY_CELLS.matcher(line).replaceFirst("");
+    boolean hasEmptyCells = !stripped.equals(line) && !fileExists(line) && fileExists(stripped);
+    if (hasEmptyCells || line.length() > 1 && QUOTED_CELL.matcher(line).matches()) {
       throw Failure.refused(
-          file.called()
+          file.displayName()
               + ":"
-              + number
+              + lineNumber
               + ": "
               + line.strip()
               + " looks like a CSV row or quoted cell",
@@ -152,54 +159,54 @@ final class EntryList {
     }
   }
 
-  private boolean isThere(String name) {
+  private boolean fileExists(String name) {
     try {
       return java.nio.file.Files.exists(directory.resolve(name));
-    } catch (InvalidPathException inThisLocale) {
+    } catch (InvalidPathException e) {
       return false;
     }
   }
 
-  private void note(String what) {
-    if (run.mode().forPeople()) {
-      run.note(file.called() + ": " + what);
+  private void warn(String message) {
+    if (context.format().isHumanReadable()) {
+      context.printNote(file.displayName() + ": " + message);
     }
   }
 
-  private void betweenZeros(Consumer<String> reader) {
+  private void readNulSeparated(Consumer<String> consumer) {
     int[] count = {0};
-    file.parts(
+    file.readChunks(
         '\0',
         content -> {
-          int begin = 0;
+          int start = 0;
           for (int i = 0; i <= content.length; i++) {
             if (i == content.length || content[i] == 0) {
-              if (i > begin) {
-                refuseLines(count[0]++, content, i);
-                reader.accept(text(content, begin, i));
+              if (i > start) {
+                rejectLineSeparated(count[0]++, content, i);
+                consumer.accept(decodeUtf8(content, start, i));
               }
-              begin = i + 1;
+              start = i + 1;
             }
           }
         });
   }
 
-  private void refuseLines(int before, byte[] content, int end) {
-    if (before == 0 && end == content.length && content[end - 1] == '\n') {
+  private void rejectLineSeparated(int entryIndex, byte[] content, int end) {
+    if (entryIndex == 0 && end == content.length && content[end - 1] == '\n') {
       throw Failure.refused(
-          file.called() + " contains no NUL bytes, but --null expects one after each entry",
+          file.displayName() + " contains no NUL bytes, but --null expects one after each entry",
           "omit --null to run one task per line");
     }
   }
 
-  private String text(byte[] content, int from, int to) {
+  private String decodeUtf8(byte[] content, int from, int to) {
     try {
       ByteBuffer bytes = ByteBuffer.wrap(content, from, to - from);
       return StandardCharsets.UTF_8.newDecoder().decode(bytes).toString();
-    } catch (CharacterCodingException other) {
-      String shown = new String(content, from, to - from, StandardCharsets.UTF_8);
+    } catch (CharacterCodingException e) {
+      String displayText = new String(content, from, to - from, StandardCharsets.UTF_8);
       throw Failure.refused(
-          file.called() + ": '" + shown + "' is not valid UTF-8",
+          file.displayName() + ": '" + displayText + "' is not valid UTF-8",
           "convert the file names to UTF-8, for example with convmv");
     }
   }

@@ -12,7 +12,7 @@ import java.util.TreeMap;
 /** Builds the environment that a job inherits from its submitter. */
 public final class ExportedEnvironment {
   /** Variables that are set separately for each task, and the token, which jobs must not see. */
-  private static final Set<String> NEVER =
+  private static final Set<String> NEVER_EXPORTED =
       Set.of(
           "MOSEY_TOKEN",
           "MOSEY_ID",
@@ -25,56 +25,59 @@ public final class ExportedEnvironment {
           "MOSEY_CHECKPOINT_DIR",
           "_");
 
-  private final CommandContext run;
+  private final CommandContext context;
 
-  ExportedEnvironment(CommandContext run) {
-    this.run = run;
+  ExportedEnvironment(CommandContext context) {
+    this.context = context;
   }
 
   /** Returns all of the given variables that may be exported to a job. */
-  public static Map<String, String> all(Map<String, String> mine) {
-    Map<String, String> variables = new TreeMap<>(mine);
-    variables.keySet().removeAll(NEVER);
+  public static Map<String, String> exportable(Map<String, String> callerVariables) {
+    Map<String, String> variables = new TreeMap<>(callerVariables);
+    variables.keySet().removeAll(NEVER_EXPORTED);
     return variables;
   }
 
   Map<String, String> variables() {
     Map<String, String> variables = new TreeMap<>();
-    Map<String, String> mine = run.caller().environment();
-    String what = run.in().has(SubmitOptions.EXPORT) ? run.in().text(SubmitOptions.EXPORT) : "all";
-    switch (what) {
-      case "all" -> variables.putAll(all(mine));
+    Map<String, String> callerVariables = context.caller().environment();
+    String exportMode =
+        context.arguments().has(SubmitOptions.EXPORT)
+            ? context.arguments().text(SubmitOptions.EXPORT)
+            : "all";
+    switch (exportMode) {
+      case "all" -> variables.putAll(exportable(callerVariables));
       case "none" -> {}
       default -> {
-        for (String name : what.split(",")) {
-          if (!mine.containsKey(name)) {
+        for (String name : exportMode.split(",")) {
+          if (!callerVariables.containsKey(name)) {
             throw Failure.usage(
                 "--export: environment variable '" + name + "' is not set",
                 "set it with --env " + name + "=VALUE");
           }
-          variables.put(name, mine.get(name));
+          variables.put(name, callerVariables.get(name));
         }
       }
     }
     for (String name : List.of(CallerEnvironment.UMASK, CallerEnvironment.LIMITS)) {
-      if (mine.containsKey(name)) {
-        variables.put(name, mine.get(name));
+      if (callerVariables.containsKey(name)) {
+        variables.put(name, callerVariables.get(name));
       }
     }
-    for (String pair : run.in().all(SubmitOptions.ENV)) {
-      int equals = pair.indexOf('=');
-      if (equals < 1 || pair.substring(0, equals).chars().anyMatch(c -> c <= ' ')) {
-        throw Failure.usage("invalid value '" + pair + "' for --env: expected NAME=VALUE", null);
+    for (String assignment : context.arguments().all(SubmitOptions.ENV)) {
+      int equalsIndex = assignment.indexOf('=');
+      if (equalsIndex < 1 || assignment.substring(0, equalsIndex).chars().anyMatch(c -> c <= ' ')) {
+        throw Failure.usage(
+            "invalid value '" + assignment + "' for --env: expected NAME=VALUE", null);
       }
-      variables.put(pair.substring(0, equals), pair.substring(equals + 1));
+      variables.put(assignment.substring(0, equalsIndex), assignment.substring(equalsIndex + 1));
     }
-    if (run.in().has(SubmitOptions.PROGRESS)) {
-      String progress = run.in().text(SubmitOptions.PROGRESS);
+    if (context.arguments().has(SubmitOptions.PROGRESS)) {
+      String progress = context.arguments().text(SubmitOptions.PROGRESS);
       try {
         ProgressPattern.of(progress);
-      } catch (IllegalArgumentException malformed) {
-        throw Failure.usage(
-            "--progress " + malformed.getMessage(), "for example: '(\\d+)/(\\d+) files'");
+      } catch (IllegalArgumentException e) {
+        throw Failure.usage("--progress " + e.getMessage(), "for example: '(\\d+)/(\\d+) files'");
       }
       variables.put(ProgressPattern.VARIABLE, progress);
     }

@@ -34,9 +34,9 @@ final class HistoryCommand {
           "Print totals grouped by user, month, day, state, home, host or name.");
   static final Option EXPORT = Option.flag("--export", "Print all rows as CSV.");
 
-  private static final List<String> KEYS =
+  private static final List<String> GROUP_KEYS =
       List.of("user", "month", "day", "state", "home", "host", "name");
-  private static final List<String> EXPORTED =
+  private static final List<String> CSV_FIELDS =
       List.of(
           "id",
           "name",
@@ -51,174 +51,180 @@ final class HistoryCommand {
           "restarts",
           "priority");
   private static final long LIMIT_DEFAULT = 100;
-  private static final List<String> COUNTS = List.of("jobs", "tasks", "failed");
+  private static final List<String> COUNT_FIELDS = List.of("jobs", "tasks", "failed");
 
   private HistoryCommand() {}
 
-  static int run(CommandContext run) {
-    checkCombination(run);
-    if (run.in().has(SUM)) {
-      sum(run, keys(run.in().text(SUM)));
+  static int run(CommandContext context) {
+    checkOptionConflicts(context);
+    if (context.arguments().has(SUM)) {
+      printTotals(context, parseGroupKeys(context.arguments().text(SUM)));
       return 0;
     }
-    boolean all = run.in().has(EXPORT);
-    Long limit = run.in().number(ListCommands.LIMIT, 1, Long.MAX_VALUE);
-    long most = limit != null ? limit : all ? Long.MAX_VALUE : LIMIT_DEFAULT;
-    JsonValue page = Pages.all(run.client(), path(run, null), most);
+    boolean isExport = context.arguments().has(EXPORT);
+    Long limit = context.arguments().number(ListCommands.LIMIT, 1, Long.MAX_VALUE);
+    long rowLimit = limit != null ? limit : isExport ? Long.MAX_VALUE : LIMIT_DEFAULT;
+    JsonValue page = Pages.fetchAll(context.client(), requestPath(context, null), rowLimit);
     List<JsonValue> items = page.get("items").items();
-    if (all) {
-      export(run, items);
+    if (isExport) {
+      printCsv(context, items);
     } else {
-      switch (run.mode()) {
-        case JSON -> run.json(page);
-        case QUIET -> items.forEach(item -> run.out().println(item.text("id")));
-        case TABLE, WIDE -> print(run, items);
+      switch (context.format()) {
+        case JSON -> context.printJson(page);
+        case QUIET -> items.forEach(item -> context.out().println(item.text("id")));
+        case TABLE, WIDE -> print(context, items);
       }
     }
-    if (run.mode() != OutputFormat.JSON) {
-      run.notes(page);
+    if (context.format() != OutputFormat.JSON) {
+      context.printNotes(page);
       if (page.has("next") && limit == null) {
-        run.note("showing the newest " + LIMIT_DEFAULT + " jobs; use --limit N for more");
+        context.printNote("showing the newest " + LIMIT_DEFAULT + " jobs; use --limit N for more");
       }
     }
     return 0;
   }
 
-  private static void checkCombination(CommandContext run) {
-    boolean json = run.in().has(Common.JSON) || run.in().has(Common.OUTPUT);
-    if (run.in().has(EXPORT) && (run.in().has(SUM) || json)) {
+  private static void checkOptionConflicts(CommandContext context) {
+    boolean hasFormatOption =
+        context.arguments().has(Common.JSON) || context.arguments().has(Common.OUTPUT);
+    if (context.arguments().has(EXPORT) && (context.arguments().has(SUM) || hasFormatOption)) {
       throw Failure.usage(
-          "--export cannot be combined with " + (run.in().has(SUM) ? "--sum" : "--output"),
+          "--export cannot be combined with "
+              + (context.arguments().has(SUM) ? "--sum" : "--output"),
           "--export always prints every row as CSV");
     }
-    if (run.in().has(SUM) && run.in().has(ListCommands.LIMIT)) {
+    if (context.arguments().has(SUM) && context.arguments().has(ListCommands.LIMIT)) {
       throw Failure.usage(
           "--limit cannot be combined with --sum", "use --since to total fewer jobs");
     }
   }
 
-  private static String path(CommandContext run, String keys) {
+  private static String requestPath(CommandContext context, String keys) {
     StringBuilder query = new StringBuilder("/history?");
-    Pages.add(query, "sum", keys);
-    Pages.add(query, "since", time(run, SINCE));
-    Pages.add(query, "until", time(run, UNTIL));
-    Pages.add(query, "user", run.in().text(ListCommands.USER));
-    if (run.in().has(ListCommands.STATE)) {
-      Pages.add(query, "state", ListCommands.states(run.in().text(ListCommands.STATE)));
+    Pages.addParameter(query, "sum", keys);
+    Pages.addParameter(query, "since", parseTime(context, SINCE));
+    Pages.addParameter(query, "until", parseTime(context, UNTIL));
+    Pages.addParameter(query, "user", context.arguments().text(ListCommands.USER));
+    if (context.arguments().has(ListCommands.STATE)) {
+      Pages.addParameter(
+          query, "state", ListCommands.parseStates(context.arguments().text(ListCommands.STATE)));
     }
     query.setLength(query.length() - 1);
     return query.toString();
   }
 
-  private static String time(CommandContext run, Option option) {
-    String text = run.in().text(option);
+  private static String parseTime(CommandContext context, Option option) {
+    String text = context.arguments().text(option);
     if (text == null) {
       return null;
     }
     if (!text.isEmpty() && "smhd".indexOf(text.charAt(text.length() - 1)) >= 0) {
-      double seconds = Units.seconds(option.name(), text);
+      double seconds = Units.parseSeconds(option.name(), text);
       return Instant.now().minus(Duration.ofMillis((long) (seconds * 1000))).toString();
     }
-    return TimeArgument.past(option.name(), text, Instant.now(), run.caller().zone()).toString();
+    return TimeArgument.parsePast(option.name(), text, Instant.now(), context.caller().zone())
+        .toString();
   }
 
-  private static List<String> keys(String typed) {
-    List<String> keys = List.of(typed.split(","));
+  private static List<String> parseGroupKeys(String argument) {
+    List<String> keys = List.of(argument.split(","));
     for (String key : keys) {
-      if (!KEYS.contains(key)) {
+      if (!GROUP_KEYS.contains(key)) {
         throw Failure.usage(
-            "invalid value '" + key + "' for --sum", "use one of " + String.join(", ", KEYS));
+            "invalid value '" + key + "' for --sum", "use one of " + String.join(", ", GROUP_KEYS));
       }
     }
     return keys;
   }
 
-  private static void print(CommandContext run, List<JsonValue> items) {
-    boolean wide = run.mode() == OutputFormat.WIDE;
+  private static void print(CommandContext context, List<JsonValue> items) {
+    boolean wide = context.format() == OutputFormat.WIDE;
     Table table = new Table().column("PID").column("USER").column("STATE").column("EXIT");
-    table.number("TIME").number("CPU").column("HOST");
+    table.numericColumn("TIME").numericColumn("CPU").column("HOST");
     if (wide) {
       table.column("SUBMITTED").column("ENDED").column("NAME");
     }
-    boolean named = !wide && items.stream().anyMatch(item -> item.has("name"));
-    if (named) {
+    boolean showNames = !wide && items.stream().anyMatch(item -> item.has("name"));
+    if (showNames) {
       table.column("NAME");
     }
     table.column("COMMAND");
     for (JsonValue item : items) {
       JobText job = new JobText(item);
       List<String> cells = new ArrayList<>(List.of(job.id(), item.text("user", "-"), job.state()));
-      cells.add(shortExit(item.get("exit")));
-      cells.add(Units.elapsed(job.ran(Instant.EPOCH)));
-      cells.add(Units.elapsed(item.number("cpu_seconds")));
+      cells.add(formatExit(item.get("exit")));
+      cells.add(Units.formatDuration(job.runSeconds(Instant.EPOCH)));
+      cells.add(Units.formatDuration(item.number("cpu_seconds")));
       cells.add(item.text("host"));
       if (wide) {
         cells.addAll(
             List.of(
-                run.local(item.text("submitted", "-")),
-                run.local(item.text("ended", "-")),
+                context.localizeTimes(item.text("submitted", "-")),
+                context.localizeTimes(item.text("ended", "-")),
                 item.text("name", "-")));
       }
-      if (named) {
+      if (showNames) {
         cells.add(item.text("name"));
       }
       cells.add(job.command());
       table.row(cells);
     }
-    run.table(table);
+    context.printTable(table);
   }
 
-  private static String shortExit(JsonValue exit) {
+  private static String formatExit(JsonValue exit) {
     return exit.has("code")
         ? exit.text("code")
         : exit.has("signal") ? "SIG" + exit.text("signal") : "-";
   }
 
-  private static void sum(CommandContext run, List<String> keys) {
-    JsonValue sums = run.client().ask(Request.get(path(run, String.join(",", keys)))).json();
-    Map<List<String>, JsonValue> sorted = new TreeMap<>(HistoryCommand::compare);
-    for (JsonValue each : sums.get("items").items()) {
-      JsonValue named = each.get("keys");
-      sorted.put(keys.stream().map(key -> named.text(key, "-")).toList(), each);
+  private static void printTotals(CommandContext context, List<String> keys) {
+    JsonValue totals =
+        context.client().execute(Request.get(requestPath(context, String.join(",", keys)))).json();
+    Map<List<String>, JsonValue> totalsByGroup = new TreeMap<>(HistoryCommand::compare);
+    for (JsonValue total : totals.get("items").items()) {
+      JsonValue groupValues = total.get("keys");
+      totalsByGroup.put(keys.stream().map(key -> groupValues.text(key, "-")).toList(), total);
     }
-    switch (run.mode()) {
+    switch (context.format()) {
       case JSON -> {
         List<JsonValue> rows = new ArrayList<>();
-        sorted.forEach((values, each) -> rows.add(row(keys, values, each)));
-        run.json(
+        totalsByGroup.forEach((values, total) -> rows.add(totalToJson(keys, values, total)));
+        context.printJson(
             new JsonValue.Members()
                 .put("items", rows)
-                .put("incomplete", sums.has("incomplete") ? sums.get("incomplete") : null)
-                .put("notes", sums.has("notes") ? sums.get("notes") : null));
+                .put("incomplete", totals.has("incomplete") ? totals.get("incomplete") : null)
+                .put("notes", totals.has("notes") ? totals.get("notes") : null));
       }
-      case QUIET -> sorted.keySet().forEach(key -> run.out().println(String.join(" ", key)));
-      case TABLE, WIDE -> run.table(table(keys, sorted));
+      case QUIET ->
+          totalsByGroup.keySet().forEach(key -> context.out().println(String.join(" ", key)));
+      case TABLE, WIDE -> context.printTable(totalsTable(keys, totalsByGroup));
     }
-    if (run.mode() != OutputFormat.JSON) {
-      run.notes(sums);
+    if (context.format() != OutputFormat.JSON) {
+      context.printNotes(totals);
     }
   }
 
-  private static JsonValue row(List<String> keys, List<String> values, JsonValue sum) {
+  private static JsonValue totalToJson(List<String> keys, List<String> values, JsonValue total) {
     JsonValue.Members row = new JsonValue.Members();
     for (int i = 0; i < keys.size(); i++) {
       row.put(keys.get(i), values.get(i));
     }
-    for (String count : COUNTS) {
-      row.put(count, (long) sum.number(count));
+    for (String field : COUNT_FIELDS) {
+      row.put(field, (long) total.number(field));
     }
-    return row.put("cpu_seconds", sum.number("cpu_seconds"));
+    return row.put("cpu_seconds", total.number("cpu_seconds"));
   }
 
-  private static Table table(List<String> keys, Map<List<String>, JsonValue> sorted) {
+  private static Table totalsTable(List<String> keys, Map<List<String>, JsonValue> totalsByGroup) {
     Table table = new Table();
     keys.forEach(key -> table.column(key.toUpperCase(Locale.ROOT)));
-    table.number("JOBS").number("TASKS").number("FAILED").number("CPU");
-    sorted.forEach(
-        (values, sum) -> {
+    table.numericColumn("JOBS").numericColumn("TASKS").numericColumn("FAILED").numericColumn("CPU");
+    totalsByGroup.forEach(
+        (values, total) -> {
           List<String> cells = new ArrayList<>(values);
-          COUNTS.forEach(count -> cells.add(Long.toString((long) sum.number(count))));
-          cells.add(Units.elapsed(sum.number("cpu_seconds")));
+          COUNT_FIELDS.forEach(field -> cells.add(Long.toString((long) total.number(field))));
+          cells.add(Units.formatDuration(total.number("cpu_seconds")));
           table.row(cells);
         });
     return table;
@@ -228,21 +234,21 @@ final class HistoryCommand {
     return String.join("\0", a).compareTo(String.join("\0", b));
   }
 
-  private static void export(CommandContext run, List<JsonValue> items) {
-    run.out().println(String.join(",", EXPORTED) + ",exit_code,exit_signal,command");
+  private static void printCsv(CommandContext context, List<JsonValue> items) {
+    context.out().println(String.join(",", CSV_FIELDS) + ",exit_code,exit_signal,command");
     for (JsonValue item : items) {
       StringBuilder line = new StringBuilder();
-      for (String field : EXPORTED) {
-        line.append(quoted(item.text(field, ""))).append(',');
+      for (String field : CSV_FIELDS) {
+        line.append(csvQuote(item.text(field, ""))).append(',');
       }
       line.append(item.get("exit").text("code", "")).append(',');
       line.append(item.get("exit").text("signal", "")).append(',');
-      run.out().println(line.append(quoted(new JobText(item).command())));
+      context.out().println(line.append(csvQuote(new JobText(item).command())));
     }
   }
 
-  private static String quoted(String text) {
-    boolean plain = text.chars().noneMatch(c -> ",\"\n\r".indexOf(c) >= 0);
-    return plain ? text : '"' + text.replace("\"", "\"\"") + '"';
+  private static String csvQuote(String text) {
+    boolean needsNoQuotes = text.chars().noneMatch(c -> ",\"\n\r".indexOf(c) >= 0);
+    return needsNoQuotes ? text : '"' + text.replace("\"", "\"\"") + '"';
   }
 }

@@ -25,22 +25,22 @@ import java.util.TreeMap;
  * never held in memory.
  */
 final class InputFiles {
-  private final CommandContext run;
+  private final CommandContext context;
 
-  InputFiles(CommandContext run) {
-    this.run = run;
+  InputFiles(CommandContext context) {
+    this.context = context;
   }
 
   /** Uploads the files unless the node already has them, and returns the blob reference. */
-  JsonValue upload(List<String> typed) {
-    Map<String, Path> named = new TreeMap<>();
+  JsonValue upload(List<String> arguments) {
+    Map<String, Path> filesByName = new TreeMap<>();
     try {
-      for (String each : typed) {
-        add(named, each);
+      for (String argument : arguments) {
+        add(filesByName, argument);
       }
-      return upload(named);
-    } catch (IOException refused) {
-      throw Failure.refused("cannot read the --in files: " + FileTrouble.why(refused), null);
+      return upload(filesByName);
+    } catch (IOException e) {
+      throw Failure.refused("cannot read the --in files: " + FileTrouble.why(e), null);
     }
   }
 
@@ -48,51 +48,52 @@ final class InputFiles {
    * Adds a file under its relative path, or under its last component if the path is absolute. A
    * symbolic link given as the argument is followed.
    */
-  private void add(Map<String, Path> named, String typed) throws IOException {
-    Path given = Path.of(typed).normalize();
-    Path name = given.isAbsolute() ? given.getFileName() : given;
+  private void add(Map<String, Path> filesByName, String argument) throws IOException {
+    Path path = Path.of(argument).normalize();
+    Path name = path.isAbsolute() ? path.getFileName() : path;
     if (name == null || name.startsWith("..")) {
       throw Failure.usage(
-          "--in '" + typed + "' would be outside the job's directory",
+          "--in '" + argument + "' would be outside the job's directory",
           "use an absolute path; the job sees its last component");
     }
     Path file;
     try {
-      file = run.caller().file(typed).toRealPath();
-    } catch (NoSuchFileException missing) {
-      throw Failure.refused("no such file: '" + typed + "'", null);
+      file = context.caller().resolveFile(argument).toRealPath();
+    } catch (NoSuchFileException e) {
+      throw Failure.refused("no such file: '" + argument + "'", null);
     }
-    Path other = named.put(name.toString(), file);
-    if (other != null && !other.equals(file)) {
+    Path previous = filesByName.put(name.toString(), file);
+    if (previous != null && !previous.equals(file)) {
       throw Failure.usage(
           "two --in files would have the same name in the job's directory: " + name,
           "rename one of them");
     }
   }
 
-  private JsonValue upload(Map<String, Path> named) throws IOException {
+  private JsonValue upload(Map<String, Path> filesByName) throws IOException {
     MessageDigest digest = sha256();
     long bytes;
-    try (InputStream image = DirectoryImage.packWithTimes(named, DirectoryImage.Bounds.ANY)) {
+    try (InputStream image = DirectoryImage.packWithTimes(filesByName, DirectoryImage.Bounds.ANY)) {
       bytes = image.transferTo(new DigestOutputStream(OutputStream.nullOutputStream(), digest));
     }
-    String name = HexFormat.of().formatHex(digest.digest());
-    if (!run.client().ask(Request.get("/blobs/" + name).head()).ok()) {
-      try (InputStream image = DirectoryImage.packWithTimes(named, DirectoryImage.Bounds.ANY)) {
-        JsonValue kept = run.client().upload("/blobs", image, bytes).json();
-        if (!name.equals(kept.text("sha256"))) {
+    String hash = HexFormat.of().formatHex(digest.digest());
+    if (!context.client().execute(Request.get("/blobs/" + hash).head()).isOk()) {
+      try (InputStream image =
+          DirectoryImage.packWithTimes(filesByName, DirectoryImage.Bounds.ANY)) {
+        JsonValue storedBlob = context.client().upload("/blobs", image, bytes).json();
+        if (!hash.equals(storedBlob.text("sha256"))) {
           throw new IOException("the files changed during the upload");
         }
       }
     }
-    return new JsonValue.Members().put("sha256", name).put("bytes", bytes);
+    return new JsonValue.Members().put("sha256", hash).put("bytes", bytes);
   }
 
   private static MessageDigest sha256() {
     try {
       return MessageDigest.getInstance("SHA-256");
-    } catch (NoSuchAlgorithmException missing) {
-      throw new IllegalStateException(missing);
+    } catch (NoSuchAlgorithmException e) {
+      throw new IllegalStateException(e);
     }
   }
 }

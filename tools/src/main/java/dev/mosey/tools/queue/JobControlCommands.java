@@ -26,10 +26,10 @@ public final class JobControlCommands {
       Option.flag(
           "--followers", "Also retry jobs that were cancelled because they depended on these.");
 
-  private static final String LIVE = "scope=cluster";
-  private static final int PRIORITY_MOST = 1_000_000;
-  private static final int SIGNAL_MOST = 64;
-  private static final List<String> SIGNALS =
+  private static final String UNFINISHED_QUERY = "scope=cluster";
+  private static final int PRIORITY_MAX = 1_000_000;
+  private static final int SIGNAL_MAX = 64;
+  private static final List<String> SIGNAL_NAMES =
       List.of(
           "", "HUP", "INT", "QUIT", "ILL", "TRAP", "ABRT", "BUS", "FPE", "KILL", "USR1", "SEGV",
           "USR2", "PIPE", "ALRM", "TERM", "STKFLT", "CHLD", "CONT", "STOP", "TSTP", "TTIN", "TTOU",
@@ -37,174 +37,211 @@ public final class JobControlCommands {
 
   private JobControlCommands() {}
 
-  static int cancel(CommandContext run) {
-    String first = run.in().operand();
-    if (first.matches("-\\d+") || isDashedSignal(first)) {
+  static int cancel(CommandContext context) {
+    String firstOperand = context.arguments().operand();
+    if (firstOperand.matches("-\\d+") || isDashedSignal(firstOperand)) {
       throw Failure.usage(
-          "cancel does not take a signal: '" + first + "'",
-          "omit the signal, or run 'mosq signal " + first.substring(1) + " ID'");
+          "cancel does not take a signal: '" + firstOperand + "'",
+          "omit the signal, or run 'mosq signal " + firstOperand.substring(1) + " ID'");
     }
-    return each(run, run.in().operands(), "cancel", null, true, LIVE);
+    return applyToOperands(
+        context, context.arguments().operands(), "cancel", null, true, UNFINISHED_QUERY);
   }
 
-  static int hold(CommandContext run) {
-    return each(run, run.in().operands(), "hold", null, false, LIVE + "&state=waiting");
+  static int hold(CommandContext context) {
+    return applyToOperands(
+        context,
+        context.arguments().operands(),
+        "hold",
+        null,
+        false,
+        UNFINISHED_QUERY + "&state=waiting");
   }
 
-  static int release(CommandContext run) {
-    return each(run, run.in().operands(), "release", null, false, LIVE + "&state=held");
+  static int release(CommandContext context) {
+    return applyToOperands(
+        context,
+        context.arguments().operands(),
+        "release",
+        null,
+        false,
+        UNFINISHED_QUERY + "&state=held");
   }
 
-  static int runNow(CommandContext run) {
-    return each(run, run.in().operands(), "run", null, false, null);
+  static int runNow(CommandContext context) {
+    return applyToOperands(context, context.arguments().operands(), "run", null, false, null);
   }
 
-  static int advance(CommandContext run) {
-    return each(run, run.in().operands(), "advance", null, false, LIVE + "&state=waiting");
+  static int moveToTop(CommandContext context) {
+    return applyToOperands(
+        context,
+        context.arguments().operands(),
+        "advance",
+        null,
+        false,
+        UNFINISHED_QUERY + "&state=waiting");
   }
 
-  static int retard(CommandContext run) {
-    return each(run, run.in().operands(), "retard", null, false, LIVE + "&state=waiting");
+  static int moveToBottom(CommandContext context) {
+    return applyToOperands(
+        context,
+        context.arguments().operands(),
+        "retard",
+        null,
+        false,
+        UNFINISHED_QUERY + "&state=waiting");
   }
 
-  static int retry(CommandContext run) {
-    JsonValue.Members body = new JsonValue.Members().put("failed_only", run.in().has(FAILED));
-    String all = LIVE + "&ended=true&state=failed,lost";
-    if (run.in().has(RUNNING)) {
+  static int retry(CommandContext context) {
+    JsonValue.Members body =
+        new JsonValue.Members().put("failed_only", context.arguments().has(FAILED));
+    String allQuery = UNFINISHED_QUERY + "&ended=true&state=failed,lost";
+    if (context.arguments().has(RUNNING)) {
       body.put("running", true); // sent only when set, because older nodes lack this field
-      all += ",running";
+      allQuery += ",running";
     }
-    List<String> ids = JobIds.resolve(run, run.in().operands(), true, all);
-    if (run.in().operands().contains("all")) {
-      confirm(run, "retry all your jobs?");
+    List<String> ids = JobIds.resolve(context, context.arguments().operands(), true, allQuery);
+    if (context.arguments().operands().contains("all")) {
+      confirm(context, "retry all your jobs?");
     }
-    if (run.in().has(FOLLOWERS)) {
-      ids.addAll(CancelledDependents.of(run, ids));
-      return to(run, ids, "retry", body);
+    if (context.arguments().has(FOLLOWERS)) {
+      ids.addAll(CancelledDependents.find(context, ids));
+      return applyToJobs(context, ids, "retry", body);
     }
-    int status = to(run, ids, "retry", body);
-    if (run.mode().forPeople()) {
-      CancelledDependents.say(run, ids);
+    int status = applyToJobs(context, ids, "retry", body);
+    if (context.format().isHumanReadable()) {
+      CancelledDependents.printHint(context, ids);
     }
     return status;
   }
 
-  static int changePriority(CommandContext run) {
-    String typed = run.in().operand();
+  static int changePriority(CommandContext context) {
+    String argument = context.arguments().operand();
     long priority = -1;
     try {
-      priority = Long.parseLong(typed);
-    } catch (NumberFormatException notANumber) {
+      priority = Long.parseLong(argument);
+    } catch (NumberFormatException e) {
       // Reported below.
     }
-    if (priority < 0 || priority > PRIORITY_MOST) {
-      String error = "invalid priority '" + typed + "'";
-      throw typed.matches("-?\\d+")
+    if (priority < 0 || priority > PRIORITY_MAX) {
+      String error = "invalid priority '" + argument + "'";
+      throw argument.matches("-?\\d+")
           ? Failure.usage(
-              error + ": expected 0 to " + PRIORITY_MOST,
+              error + ": expected 0 to " + PRIORITY_MAX,
               "0 is the most urgent, and 50 is the default")
           : Failure.usage(error, "put the priority first: mosq priority 10 alpha.17");
     }
     JsonValue body = new JsonValue.Members().put("priority", priority);
-    List<String> operands = run.in().operands();
-    return each(run, operands.subList(1, operands.size()), "priority", body, false, LIVE);
+    List<String> operands = context.arguments().operands();
+    return applyToOperands(
+        context, operands.subList(1, operands.size()), "priority", body, false, UNFINISHED_QUERY);
   }
 
-  static int signal(CommandContext run) {
-    JsonValue body = new JsonValue.Members().put("signal", signalNumber(run.in().operand()));
-    List<String> operands = run.in().operands();
-    return each(
-        run, operands.subList(1, operands.size()), "signal", body, false, LIVE + "&state=running");
+  static int signal(CommandContext context) {
+    JsonValue body =
+        new JsonValue.Members().put("signal", parseSignal(context.arguments().operand()));
+    List<String> operands = context.arguments().operands();
+    return applyToOperands(
+        context,
+        operands.subList(1, operands.size()),
+        "signal",
+        body,
+        false,
+        UNFINISHED_QUERY + "&state=running");
   }
 
   /** Returns the signal's name, or its number if it has no name. */
   static String signalName(int number) {
-    return number < SIGNALS.size() ? SIGNALS.get(number) : Integer.toString(number);
+    return number < SIGNAL_NAMES.size() ? SIGNAL_NAMES.get(number) : Integer.toString(number);
   }
 
   /** True for a signal name with a leading dash, such as {@code -KILL} or {@code -sigterm}. */
-  static boolean isDashedSignal(String word) {
-    return word.startsWith("-") && byName(word.substring(1)) > 0;
+  static boolean isDashedSignal(String argument) {
+    return argument.startsWith("-") && signalByName(argument.substring(1)) > 0;
   }
 
-  private static int byName(String word) {
-    String name = word.toUpperCase(Locale.ROOT);
-    return SIGNALS.indexOf(name.startsWith("SIG") ? name.substring(3) : name);
+  private static int signalByName(String text) {
+    String name = text.toUpperCase(Locale.ROOT);
+    return SIGNAL_NAMES.indexOf(name.startsWith("SIG") ? name.substring(3) : name);
   }
 
   /** Parses a signal given as {@code TERM}, {@code SIGTERM}, {@code 15} or {@code -15}. */
-  public static int signalNumber(String typed) {
-    String word = typed.startsWith("-") ? typed.substring(1) : typed;
-    if (byName(word) > 0) {
-      return byName(word);
+  public static int parseSignal(String argument) {
+    String text = argument.startsWith("-") ? argument.substring(1) : argument;
+    if (signalByName(text) > 0) {
+      return signalByName(text);
     }
     try {
-      int number = Integer.parseInt(word);
-      if (number >= 1 && number <= SIGNAL_MOST) {
+      int number = Integer.parseInt(text);
+      if (number >= 1 && number <= SIGNAL_MAX) {
         return number;
       }
-    } catch (NumberFormatException notANumber) {
+    } catch (NumberFormatException e) {
       // Reported below.
     }
     throw Failure.usage(
-        "unknown signal '" + typed + "'", "put the signal first: mosq signal USR1 alpha.17");
+        "unknown signal '" + argument + "'", "put the signal first: mosq signal USR1 alpha.17");
   }
 
-  private static int each(
-      CommandContext run,
-      List<String> typed,
-      String verb,
+  private static int applyToOperands(
+      CommandContext context,
+      List<String> operands,
+      String action,
       JsonValue body,
-      boolean ranges,
-      String all) {
-    if (typed.contains("all")) {
-      confirm(run, "apply '" + run.in().command().name() + "' to all your jobs?");
+      boolean keepTaskRanges,
+      String allQuery) {
+    if (operands.contains("all")) {
+      confirm(context, "apply '" + context.arguments().command().name() + "' to all your jobs?");
     }
-    return to(run, JobIds.resolve(run, typed, ranges, all), verb, body);
+    return applyToJobs(
+        context, JobIds.resolve(context, operands, keepTaskRanges, allQuery), action, body);
   }
 
-  private static int to(CommandContext run, List<String> ids, String verb, JsonValue body) {
-    List<JsonValue> answers = new ArrayList<>();
+  private static int applyToJobs(
+      CommandContext context, List<String> ids, String action, JsonValue body) {
+    List<JsonValue> responses = new ArrayList<>();
     List<Failure> failures = new ArrayList<>();
     for (String id : ids) {
-      Response answer = run.client().ask(Request.send("POST", "/jobs/" + id + "/" + verb, body));
-      if (answer.ok()) {
-        answers.add(answer.json());
-        print(run, id, verb, answer.json());
+      Response response =
+          context.client().execute(Request.json("POST", "/jobs/" + id + "/" + action, body));
+      if (response.isOk()) {
+        responses.add(response.json());
+        printResult(context, id, action, response.json());
       } else {
-        failures.add(answer.failure());
+        failures.add(response.failure());
       }
     }
-    if (run.mode() == OutputFormat.JSON && ids.size() == 1) {
+    if (context.format() == OutputFormat.JSON && ids.size() == 1) {
       if (!failures.isEmpty()) {
         throw failures.getFirst();
       }
-      run.json(answers.getFirst());
+      context.printJson(responses.getFirst());
       return 0;
     }
-    return run.several(answers, failures);
+    return context.reportResults(responses, failures);
   }
 
-  private static void print(CommandContext run, String id, String verb, JsonValue answer) {
-    switch (run.mode()) {
+  private static void printResult(
+      CommandContext context, String id, String action, JsonValue response) {
+    switch (context.format()) {
       case JSON -> {}
-      case QUIET -> run.out().println(id);
-      case TABLE, WIDE -> run.out().println(said(id, verb, answer));
+      case QUIET -> context.out().println(id);
+      case TABLE, WIDE -> context.out().println(describeResult(id, action, response));
     }
   }
 
-  private static String said(String id, String verb, JsonValue answer) {
-    String message = answer.text("message");
+  private static String describeResult(String id, String action, JsonValue response) {
+    String message = response.text("message");
     if (message != null) {
       return message.startsWith(id) ? message : id + ": " + message;
     }
-    String state = answer.text("state", "");
-    if (verb.equals("cancel")) {
+    String state = response.text("state", "");
+    if (action.equals("cancel")) {
       return id + describeCancellation(state);
     }
-    String priority = answer.text("priority");
-    boolean waits = state.equals("waiting") || state.equals("held");
-    return id + " " + state + (waits && priority != null ? ", priority " + priority : "");
+    String priority = response.text("priority");
+    boolean isPending = state.equals("waiting") || state.equals("held");
+    return id + " " + state + (isPending && priority != null ? ", priority " + priority : "");
   }
 
   private static String describeCancellation(String state) {
@@ -219,22 +256,24 @@ public final class JobControlCommands {
   }
 
   /** Asks for confirmation if stdin is a terminal, and throws unless the user answers yes. */
-  static void confirm(CommandContext run, String question) {
-    if (run.in().has(YES) || !run.caller().terminal().in()) {
+  static void confirm(CommandContext context, String question) {
+    if (context.arguments().has(YES) || !context.caller().terminal().in()) {
       return;
     }
-    run.caller().err().print(run.in().tool().name() + ": " + question + " [y/N] ");
-    run.caller().err().flush();
+    context.caller().err().print(context.arguments().tool().name() + ": " + question + " [y/N] ");
+    context.caller().err().flush();
     StringBuilder answer = new StringBuilder();
     try {
-      for (int c = run.caller().in().read(); c >= 0 && c != '\n'; c = run.caller().in().read()) {
+      for (int c = context.caller().in().read();
+          c >= 0 && c != '\n';
+          c = context.caller().in().read()) {
         answer.append((char) c);
       }
-    } catch (IOException closed) {
+    } catch (IOException e) {
       // Treat a missing answer as no.
     }
-    String word = answer.toString().strip().toLowerCase(Locale.ROOT);
-    if (!word.equals("y") && !word.equals("yes")) {
+    String normalizedAnswer = answer.toString().strip().toLowerCase(Locale.ROOT);
+    if (!normalizedAnswer.equals("y") && !normalizedAnswer.equals("yes")) {
       throw Failure.refused("not confirmed; nothing was changed", null);
     }
   }

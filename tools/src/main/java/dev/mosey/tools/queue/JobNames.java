@@ -9,23 +9,23 @@ import java.util.stream.Stream;
 
 /** Looks up the caller's jobs by the name set with {@code --name}. */
 final class JobNames {
-  private static final long ENDED_MOST = 1000;
-  private static final String UNFINISHED = "scope=cluster";
+  private static final long HISTORY_ROWS_MAX = 1000;
+  private static final String UNFINISHED_QUERY = "scope=cluster";
 
-  private final CommandContext run;
-  private final String among;
+  private final CommandContext context;
+  private final String candidateQuery;
   private List<JsonValue> jobs;
-  private List<JsonValue> ended;
+  private List<JsonValue> finishedJobs;
 
   /**
    * Creates a lookup that fetches jobs on first use.
    *
-   * @param among the {@code /jobs} query that selects the candidates, or null for all unfinished
-   *     jobs
+   * @param candidateQuery the {@code /jobs} query that selects the candidates, or null for all
+   *     unfinished jobs
    */
-  JobNames(CommandContext run, String among) {
-    this.run = run;
-    this.among = among == null ? UNFINISHED : among;
+  JobNames(CommandContext context, String candidateQuery) {
+    this.context = context;
+    this.candidateQuery = candidateQuery == null ? UNFINISHED_QUERY : candidateQuery;
   }
 
   /**
@@ -33,37 +33,45 @@ final class JobNames {
    */
   List<String> ids(String name) {
     if (jobs == null) {
-      JsonValue page = Pages.all(run.client(), "/jobs?mine=true&" + among, Long.MAX_VALUE);
-      run.notes(page);
+      JsonValue page =
+          Pages.fetchAll(context.client(), "/jobs?mine=true&" + candidateQuery, Long.MAX_VALUE);
+      context.printNotes(page);
       jobs = page.get("items").items();
     }
-    List<String> found = called(name, jobs).toList();
-    if (!found.isEmpty()) {
-      return found;
+    List<String> matches = idsNamed(name, jobs).toList();
+    if (!matches.isEmpty()) {
+      return matches;
     }
-    if (ended == null) {
-      ended = Pages.all(run.client(), "/history?mine=true", ENDED_MOST).get("items").items();
+    if (finishedJobs == null) {
+      finishedJobs =
+          Pages.fetchAll(context.client(), "/history?mine=true", HISTORY_ROWS_MAX)
+              .get("items")
+              .items();
     }
-    return called(name, ended).limit(1).toList();
+    return idsNamed(name, finishedJobs).limit(1).toList();
   }
 
   /** Fails if {@link #ids} found nothing only because the job is in the wrong state. */
   void rejectIfInOtherState(String name) {
-    if (among.equals(UNFINISHED)) {
+    if (candidateQuery.equals(UNFINISHED_QUERY)) {
       return;
     }
-    JsonValue page = Pages.all(run.client(), "/jobs?mine=true&" + UNFINISHED, Long.MAX_VALUE);
+    JsonValue page =
+        Pages.fetchAll(context.client(), "/jobs?mine=true&" + UNFINISHED_QUERY, Long.MAX_VALUE);
     for (JsonValue job : page.get("items").items()) {
       if (name.equals(job.text("name"))) {
         throw Failure.usage(
             "'%s' does not apply to %s (%s): its state is %s"
-                .formatted(run.in().command().name(), name, job.text("id"), job.text("state")),
+                .formatted(
+                    context.arguments().command().name(), name, job.text("id"), job.text("state")),
             "run 'mosq why " + job.text("id") + "' for details");
       }
     }
   }
 
-  private static Stream<String> called(String name, List<JsonValue> among) {
-    return among.stream().filter(job -> name.equals(job.text("name"))).map(job -> job.text("id"));
+  private static Stream<String> idsNamed(String name, List<JsonValue> candidates) {
+    return candidates.stream()
+        .filter(job -> name.equals(job.text("name")))
+        .map(job -> job.text("id"));
   }
 }

@@ -15,7 +15,7 @@ import java.util.Map;
  * @param json the job or task as returned by the API
  */
 public record JobText(JsonValue json) {
-  private static final int SIGNALLED = 128;
+  private static final int SIGNAL_STATUS_BASE = 128;
 
   public String id() {
     return json.text("id", "-");
@@ -28,24 +28,24 @@ public record JobText(JsonValue json) {
   /**
    * Returns the state or, for an array with mixed states, counts such as {@code running:4,held:6}.
    */
-  public String states() {
+  public String stateSummary() {
     if (!isArray()) {
       return state();
     }
     List<String> states = new ArrayList<>();
-    for (Map.Entry<String, JsonValue> each : json.get("tasks").members().entrySet()) {
-      if (!isEnd(each.getKey())) {
-        states.add(each.getKey() + ":" + (long) each.getValue().asNumber());
+    for (Map.Entry<String, JsonValue> entry : json.get("tasks").members().entrySet()) {
+      if (!isTerminalState(entry.getKey())) {
+        states.add(entry.getKey() + ":" + (long) entry.getValue().asNumber());
       }
     }
     return states.size() < 2 ? state() : String.join(",", states);
   }
 
-  public boolean ended() {
-    return isEnd(state());
+  public boolean isFinished() {
+    return isTerminalState(state());
   }
 
-  public static boolean isEnd(String state) {
+  public static boolean isTerminalState(String state) {
     return switch (state) {
       case "done", "failed", "cancelled", "lost" -> true;
       default -> false;
@@ -53,7 +53,7 @@ public record JobText(JsonValue json) {
   }
 
   /** True if the job, or one of its array tasks, is assigned to a host. */
-  public boolean onHost() {
+  public boolean isOnHost() {
     return switch (state()) {
       case "running", "starting", "moving" -> true;
       case "frozen" -> json.has("host");
@@ -78,36 +78,36 @@ public record JobText(JsonValue json) {
   }
 
   /** Returns the number of tasks, which is 1 unless the job is an array. */
-  public long tasks() {
-    long all = 0;
-    for (JsonValue each : json.get("tasks").members().values()) {
-      all += (long) each.asNumber();
+  public long taskCount() {
+    long total = 0;
+    for (JsonValue count : json.get("tasks").members().values()) {
+      total += (long) count.asNumber();
     }
-    return isArray() ? all : 1;
+    return isArray() ? total : 1;
   }
 
   /**
    * Formats an array's finished and total tasks like {@code 36/100}. Returns "1" for other jobs.
    */
-  public String tasksEnded() {
+  public String taskProgress() {
     if (!isArray()) {
       return "1";
     }
-    return endedTasks() + "/" + tasks();
+    return finishedTaskCount() + "/" + taskCount();
   }
 
-  public long endedTasks() {
-    long ended = 0;
-    for (Map.Entry<String, JsonValue> each : json.get("tasks").members().entrySet()) {
-      ended += isEnd(each.getKey()) ? (long) each.getValue().asNumber() : 0;
+  public long finishedTaskCount() {
+    long finishedCount = 0;
+    for (Map.Entry<String, JsonValue> entry : json.get("tasks").members().entrySet()) {
+      finishedCount += isTerminalState(entry.getKey()) ? (long) entry.getValue().asNumber() : 0;
     }
-    return ended;
+    return finishedCount;
   }
 
   /** Returns the command on one line. */
   public String command() {
-    List<String> words = json.texts("command");
-    String line = String.join(" ", words);
+    List<String> argv = json.texts("command");
+    String line = String.join(" ", argv);
     String main = json.text("class_name");
     return Table.printable(main == null ? line : (main + " " + line).strip());
   }
@@ -124,7 +124,7 @@ public record JobText(JsonValue json) {
   /** Formats the requested memory like {@code 200M}. */
   public String memory() {
     double megabytes = json.get("resources").number("memory_mb");
-    return Double.isNaN(megabytes) || megabytes == 0 ? "-" : Units.size(megabytes);
+    return Double.isNaN(megabytes) || megabytes == 0 ? "-" : Units.formatSize(megabytes);
   }
 
   /**
@@ -133,63 +133,66 @@ public record JobText(JsonValue json) {
    */
   public String lease() {
     double seconds = json.number("lease_seconds");
-    double again = json.number("recovery_seconds");
+    double recoverySeconds = json.number("recovery_seconds");
     if (Double.isNaN(seconds)) {
       return null;
     }
-    return Units.elapsed(seconds)
-        + (Double.isNaN(again)
+    return Units.formatDuration(seconds)
+        + (Double.isNaN(recoverySeconds)
             ? ""
-            : ": requeued within " + Units.elapsed(again) + " if its host is lost");
+            : ": requeued within "
+                + Units.formatDuration(recoverySeconds)
+                + " if its host is lost");
   }
 
   /** Returns the seconds from the start until the exit, or until now if the job is unfinished. */
-  public double ran(Instant now) {
-    Instant ended = Units.instant(json.text("ended"));
-    return Units.since(json.text("started"), ended == null ? now : ended);
+  public double runSeconds(Instant now) {
+    Instant endTime = Units.parseInstant(json.text("ended"));
+    return Units.secondsSince(json.text("started"), endTime == null ? now : endTime);
   }
 
   /** Estimates an array's remaining time from the rate at which its tasks have finished so far. */
-  public String left(Instant now) {
-    double since = Units.since(json.text("submitted"), now);
-    long ended = endedTasks();
-    if (!isArray() || ended == 0 || Double.isNaN(since)) {
+  public String remainingTime(Instant now) {
+    double elapsedSeconds = Units.secondsSince(json.text("submitted"), now);
+    long finishedCount = finishedTaskCount();
+    if (!isArray() || finishedCount == 0 || Double.isNaN(elapsedSeconds)) {
       return "-";
     }
-    return "~" + Units.elapsed(since * (tasks() - ended) / ended);
+    return "~"
+        + Units.formatDuration(elapsedSeconds * (taskCount() - finishedCount) / finishedCount);
   }
 
   /** Formats the estimated time until the job starts, or returns null if unknown. */
   public String startsIn(Instant now) {
-    double since = Units.since(json.text("starts"), now);
-    return Double.isNaN(since) ? null : Units.elapsed(Math.max(1, -since));
+    double elapsedSeconds = Units.secondsSince(json.text("starts"), now);
+    return Double.isNaN(elapsedSeconds) ? null : Units.formatDuration(Math.max(1, -elapsedSeconds));
   }
 
   /**
    * Describes the reported progress and any long gap in output. Returns null if there is neither.
    */
   public String progress() {
-    String said = json.text("progress");
-    double quiet = json.number("quiet_seconds");
-    if (Double.isNaN(quiet)) {
-      return said;
+    String reportedProgress = json.text("progress");
+    double idleSeconds = json.number("quiet_seconds");
+    if (Double.isNaN(idleSeconds)) {
+      return reportedProgress;
     }
-    long minutes = (long) (quiet / 60);
-    String silent = "no output for " + (minutes < 120 ? minutes + " min" : minutes / 60 + " h");
-    return said == null ? silent : said + ", " + silent;
+    long minutes = (long) (idleSeconds / 60);
+    String idleText = "no output for " + (minutes < 120 ? minutes + " min" : minutes / 60 + " h");
+    return reportedProgress == null ? idleText : reportedProgress + ", " + idleText;
   }
 
   /**
    * Returns the exit status as a shell would report it, or -1 if the program did not exit on its
    * own.
    */
-  public int status() {
+  public int exitStatus() {
     JsonValue exit = json.get("exit");
     if (exit.has("code")) {
       return (int) exit.number("code");
     }
     if (exit.has("signal") && !state().equals("cancelled")) {
-      return SIGNALLED + (int) exit.number("signal");
+      return SIGNAL_STATUS_BASE + (int) exit.number("signal");
     }
     return state().equals("done") ? 0 : -1;
   }
@@ -200,28 +203,30 @@ public record JobText(JsonValue json) {
     return code != null ? Cause.of(code) : Cause.resolve(null, json.text("reason"));
   }
 
-  /** Returns the one-line exit note, or null if there is none or it repeats {@link #exit}. */
+  /**
+   * Returns the one-line exit note, or null if there is none or it repeats {@link #describeExit}.
+   */
   public String note() {
     String note = json.text("note");
-    boolean said = note != null && note.equals(json.get("exit").text("why"));
-    return said ? null : note;
+    boolean repeatsExitReason = note != null && note.equals(json.get("exit").text("why"));
+    return repeatsExitReason ? null : note;
   }
 
   /**
    * Formats the exit like {@code exit 2} or {@code signal 9 (time limit)}; null if there is none.
    */
-  public String exit() {
+  public String describeExit() {
     JsonValue exit = json.get("exit");
-    String how = null;
+    String status = null;
     if (exit.has("code")) {
-      how = "exit " + exit.text("code");
+      status = "exit " + exit.text("code");
     } else if (exit.has("signal")) {
-      how = "signal " + exit.text("signal");
+      status = "signal " + exit.text("signal");
     }
-    String why = exit.text("why");
-    if (how == null || why == null) {
-      return how == null ? why : how;
+    String reason = exit.text("why");
+    if (status == null || reason == null) {
+      return status == null ? reason : status;
     }
-    return how + " (" + why + ")";
+    return status + " (" + reason + ")";
   }
 }

@@ -23,7 +23,7 @@ public final class Killall {
   private static final int TERM = 15;
 
   /** HUP, INT, QUIT, ABRT, KILL and TERM, which also cancel pending tasks. */
-  private static final Set<Integer> ENDING = Set.of(1, 2, 3, 6, 9, TERM);
+  private static final Set<Integer> TERMINATING_SIGNALS = Set.of(1, 2, 3, 6, 9, TERM);
 
   private static final Option CLASS =
       Option.value(
@@ -45,7 +45,7 @@ public final class Killall {
         .operands(
             Operand.maybe(
                 "SIGNAL", Values.ANY, "The signal, e.g. -9, -KILL or -SIGKILL (default: -TERM)."))
-        .options(JobGroup.JOB, CLASS, JobControlCommands.YES)
+        .options(JobFilter.JOB, CLASS, JobControlCommands.YES)
         .takesWithDash(JobControlCommands::isDashedSignal)
         .exits(
             "0:every matching job was signalled or cancelled",
@@ -56,122 +56,125 @@ public final class Killall {
         .does(Killall::run);
   }
 
-  private static int run(CommandContext run) {
-    List<String> typed = run.in().operands();
-    if (!typed.isEmpty() && !typed.getFirst().startsWith("-")) {
+  private static int run(CommandContext context) {
+    List<String> operands = context.arguments().operands();
+    if (!operands.isEmpty() && !operands.getFirst().startsWith("-")) {
       throw Failure.usage(
-          "unexpected argument '" + typed.getFirst() + "'",
+          "unexpected argument '" + operands.getFirst() + "'",
           "write a signal as 'moskillall -KILL' and a job as 'moskillall -J alpha.17'");
     }
-    int signal = typed.isEmpty() ? TERM : signal(typed.getFirst());
-    Long clazz = run.in().number(CLASS, 0, Integer.MAX_VALUE);
-    List<JobText> jobs = clazz == null || clazz <= 1 ? jobs(run) : List.of();
+    int signal = operands.isEmpty() ? TERM : signal(operands.getFirst());
+    Long mosixClass = context.arguments().number(CLASS, 0, Integer.MAX_VALUE);
+    List<JobText> jobs = mosixClass == null || mosixClass <= 1 ? matchingJobs(context) : List.of();
     if (jobs.isEmpty()) {
       throw Failure.refused("you have no matching jobs", "run 'mosq ls' to list jobs");
     }
-    String number = jobs.size() == 1 ? "1 job" : jobs.size() + " jobs";
+    String jobCountText = jobs.size() == 1 ? "1 job" : jobs.size() + " jobs";
     JobControlCommands.confirm(
-        run, "send " + JobControlCommands.signalName(signal) + " to " + number + "?");
-    return new Sending(run, signal).to(jobs);
+        context, "send " + JobControlCommands.signalName(signal) + " to " + jobCountText + "?");
+    return new SignalSender(context, signal).sendTo(jobs);
   }
 
-  private static int signal(String word) {
+  private static int signal(String argument) {
     try {
-      return JobControlCommands.signalNumber(word);
+      return JobControlCommands.parseSignal(argument);
     } catch (Failure failure) {
       throw Failure.usage(failure.getMessage(), "for example: moskillall -9 or moskillall -KILL");
     }
   }
 
-  private static List<JobText> jobs(CommandContext run) {
+  private static List<JobText> matchingJobs(CommandContext context) {
     JsonValue.Members page =
-        Pages.all(run.client(), "/jobs?mine=true&scope=cluster", Long.MAX_VALUE);
-    if (run.mode() != OutputFormat.JSON) {
-      run.notes(page);
+        Pages.fetchAll(context.client(), "/jobs?mine=true&scope=cluster", Long.MAX_VALUE);
+    if (context.format() != OutputFormat.JSON) {
+      context.printNotes(page);
     }
-    return JobGroup.only(run, page, Long.MAX_VALUE).get("items").items().stream()
+    return JobFilter.apply(context, page, Long.MAX_VALUE).get("items").items().stream()
         .map(JobText::new)
         .toList();
   }
 
   /** Sends one signal to a list of jobs and collects the results. */
-  private static final class Sending {
-    private final CommandContext run;
+  private static final class SignalSender {
+    private final CommandContext context;
     private final int signal;
-    private final List<JsonValue> answers = new ArrayList<>();
+    private final List<JsonValue> responses = new ArrayList<>();
     private final List<Failure> failures = new ArrayList<>();
 
-    Sending(CommandContext run, int signal) {
-      this.run = run;
+    SignalSender(CommandContext context, int signal) {
+      this.context = context;
       this.signal = signal;
     }
 
-    int to(List<JobText> jobs) {
+    int sendTo(List<JobText> jobs) {
       // Cancel pending tasks first, or they would start in the slots that the signal frees.
-      List<JobText> left = new ArrayList<>();
+      List<JobText> remainingJobs = new ArrayList<>();
       for (JobText job : jobs) {
-        JobText now = ENDING.contains(signal) ? cancelWaiting(job) : job;
-        if (now != null) {
-          left.add(now);
+        JobText updatedJob = TERMINATING_SIGNALS.contains(signal) ? cancelPending(job) : job;
+        if (updatedJob != null) {
+          remainingJobs.add(updatedJob);
         }
       }
-      left.forEach(this::signal);
-      if (answers.isEmpty() && failures.isEmpty()) {
+      remainingJobs.forEach(this::signal);
+      if (responses.isEmpty() && failures.isEmpty()) {
         throw Failure.refused("you have no running jobs", "run 'mosq ls' to list jobs");
       }
-      return run.several(answers, failures);
+      return context.reportResults(responses, failures);
     }
 
     /**
      * Cancels the pending tasks. Returns the updated job, or null if it has finished or the request
      * failed.
      */
-    private JobText cancelWaiting(JobText job) {
-      JsonValue waiting = new JsonValue.Members().put("waiting_only", true);
-      Response answer = ask(job, "cancel", waiting);
-      if (!answer.ok()) {
-        if (!answer.failure().code().equals("ended")) {
-          failures.add(answer.failure());
+    private JobText cancelPending(JobText job) {
+      JsonValue body = new JsonValue.Members().put("waiting_only", true);
+      Response response = post(job, "cancel", body);
+      if (!response.isOk()) {
+        if (!response.failure().code().equals("ended")) {
+          failures.add(response.failure());
         }
         return null;
       }
-      JobText now = new JobText(answer.json());
-      if (!now.ended()) {
-        return now;
+      JobText updatedJob = new JobText(response.json());
+      if (!updatedJob.isFinished()) {
+        return updatedJob;
       }
-      say(job, answer.json(), "cancelled");
+      reportSuccess(job, response.json(), "cancelled");
       return null;
     }
 
     private void signal(JobText job) {
-      Response answer = ask(job, "signal", new JsonValue.Members().put("signal", signal));
-      if (answer.ok()) {
-        say(job, answer.json(), JobControlCommands.signalName(signal));
+      Response response = post(job, "signal", new JsonValue.Members().put("signal", signal));
+      if (response.isOk()) {
+        reportSuccess(job, response.json(), JobControlCommands.signalName(signal));
         return;
       }
-      switch (answer.failure().code()) {
+      switch (response.failure().code()) {
         case "ended" -> {}
         case "not_running" -> {
           // The task was requeued or finished in the meantime.
-          boolean stays = ENDING.contains(signal) && cancelWaiting(job) != null;
-          if (stays) {
-            failures.add(answer.failure());
+          boolean isStillActive =
+              TERMINATING_SIGNALS.contains(signal) && cancelPending(job) != null;
+          if (isStillActive) {
+            failures.add(response.failure());
           }
         }
-        default -> failures.add(answer.failure());
+        default -> failures.add(response.failure());
       }
     }
 
-    private Response ask(JobText job, String verb, JsonValue body) {
-      return run.client().ask(Request.send("POST", "/jobs/" + job.id() + "/" + verb, body));
+    private Response post(JobText job, String action, JsonValue body) {
+      return context
+          .client()
+          .execute(Request.json("POST", "/jobs/" + job.id() + "/" + action, body));
     }
 
-    private void say(JobText job, JsonValue answer, String what) {
-      answers.add(answer);
-      switch (run.mode()) {
+    private void reportSuccess(JobText job, JsonValue response, String outcome) {
+      responses.add(response);
+      switch (context.format()) {
         case JSON -> {}
-        case QUIET -> run.out().println(job.id());
-        case TABLE, WIDE -> run.out().println(job.id() + " " + what);
+        case QUIET -> context.out().println(job.id());
+        case TABLE, WIDE -> context.out().println(job.id() + " " + outcome);
       }
     }
   }

@@ -53,125 +53,142 @@ final class ListCommands {
       Map.of("pending", "waiting", "migrating", "moving", "succeeded", "done", "completed", "done");
 
   /** Bounds the tool's memory use. A longer table would not be readable anyway. */
-  private static final int ROWS_USUAL = 10_000;
+  private static final int ROW_LIMIT_DEFAULT = 10_000;
 
   private ListCommands() {}
 
-  static int waiting(CommandContext run) {
-    return list(run, "waiting,held,frozen", false);
+  static int listPending(CommandContext context) {
+    return list(context, "waiting,held,frozen", false);
   }
 
-  static int all(CommandContext run) {
-    return list(run, null, false);
+  static int listAll(CommandContext context) {
+    return list(context, null, false);
   }
 
-  static int waitingHere(CommandContext run) {
-    return list(run, "waiting,held,frozen", true);
+  static int listLocalPending(CommandContext context) {
+    return list(context, "waiting,held,frozen", true);
   }
 
-  static int allHere(CommandContext run) {
-    return list(run, null, true);
+  static int listLocalAll(CommandContext context) {
+    return list(context, null, true);
   }
 
-  private static int list(CommandContext run, String states, boolean local) {
-    if (!run.in().operands().isEmpty()) {
-      return run.page(named(run), "id", items -> print(run, items));
+  private static int list(CommandContext context, String states, boolean localOnly) {
+    if (!context.arguments().operands().isEmpty()) {
+      return context.printPage(fetchByOperands(context), "id", items -> print(context, items));
     }
-    String query = query(run, states, local);
-    boolean narrowed = run.in().has(LIMIT) || run.in().has(JobGroup.JOB);
-    if (run.mode() == OutputFormat.QUIET && !narrowed) {
-      Pages.each(run.client(), query, Long.MAX_VALUE, page -> run.page(page, "id", items -> {}));
+    String query = buildQuery(context, states, localOnly);
+    boolean hasLimitOrFilter =
+        context.arguments().has(LIMIT) || context.arguments().has(JobFilter.JOB);
+    if (context.format() == OutputFormat.QUIET && !hasLimitOrFilter) {
+      Pages.forEachPage(
+          context.client(),
+          query,
+          Long.MAX_VALUE,
+          page -> context.printPage(page, "id", items -> {}));
       return 0;
     }
-    JsonValue page = queried(run, query);
-    int status = run.page(page, "id", items -> print(run, items));
-    if (!narrowed && page.has("next")) {
-      run.note(
+    JsonValue page = fetchByQuery(context, query);
+    int status = context.printPage(page, "id", items -> print(context, items));
+    if (!hasLimitOrFilter && page.has("next")) {
+      context.printNote(
           "showing the first "
-              + ROWS_USUAL
+              + ROW_LIMIT_DEFAULT
               + " rows; use --limit N for more, or -o quiet for all IDs");
     }
     return status;
   }
 
-  private static String query(CommandContext run, String states, boolean local) {
+  private static String buildQuery(CommandContext context, String states, boolean localOnly) {
     StringBuilder query = new StringBuilder("/jobs?");
-    boolean ended = run.in().has(ALL);
-    Pages.add(
-        query, "state", run.in().has(STATE) ? states(run.in().text(STATE)) : ended ? null : states);
-    Pages.add(query, "user", run.in().text(USER));
-    Pages.add(query, "home", run.in().has(HOME) ? JobIds.node(run.in().text(HOME)) : null);
-    Pages.add(query, "scope", local ? "local" : "cluster");
-    Pages.add(query, "elements", run.in().has(ELEMENTS) ? "true" : null);
-    Pages.add(query, "ended", ended || run.in().has(STATE) ? "true" : null);
+    boolean includeFinished = context.arguments().has(ALL);
+    Pages.addParameter(
+        query,
+        "state",
+        context.arguments().has(STATE)
+            ? parseStates(context.arguments().text(STATE))
+            : includeFinished ? null : states);
+    Pages.addParameter(query, "user", context.arguments().text(USER));
+    Pages.addParameter(
+        query,
+        "home",
+        context.arguments().has(HOME)
+            ? JobIds.parseNodeName(context.arguments().text(HOME))
+            : null);
+    Pages.addParameter(query, "scope", localOnly ? "local" : "cluster");
+    Pages.addParameter(query, "elements", context.arguments().has(ELEMENTS) ? "true" : null);
+    Pages.addParameter(
+        query, "ended", includeFinished || context.arguments().has(STATE) ? "true" : null);
     query.setLength(query.length() - 1);
     return query.toString();
   }
 
-  private static JsonValue queried(CommandContext run, String query) {
-    Long limit = run.in().number(LIMIT, 1, Long.MAX_VALUE);
-    long most = limit == null ? ROWS_USUAL : limit;
+  private static JsonValue fetchByQuery(CommandContext context, String query) {
+    Long limit = context.arguments().number(LIMIT, 1, Long.MAX_VALUE);
+    long rowLimit = limit == null ? ROW_LIMIT_DEFAULT : limit;
     // The limit applies after the -j filter.
-    long read = run.in().has(JobGroup.JOB) ? Long.MAX_VALUE : most;
-    return JobGroup.only(run, Pages.all(run.client(), query, read), most);
+    long fetchLimit = context.arguments().has(JobFilter.JOB) ? Long.MAX_VALUE : rowLimit;
+    return JobFilter.apply(context, Pages.fetchAll(context.client(), query, fetchLimit), rowLimit);
   }
 
-  private static JsonValue named(CommandContext run) {
-    List<String> all = new ArrayList<>();
-    List<List<String>> each = new ArrayList<>();
-    for (String typed : run.in().operands()) {
-      each.add(JobIds.resolve(run, List.of(typed), false, "scope=cluster"));
-      all.addAll(each.getLast());
+  private static JsonValue fetchByOperands(CommandContext context) {
+    List<String> allIds = new ArrayList<>();
+    List<List<String>> idsPerOperand = new ArrayList<>();
+    for (String argument : context.arguments().operands()) {
+      idsPerOperand.add(JobIds.resolve(context, List.of(argument), false, "scope=cluster"));
+      allIds.addAll(idsPerOperand.getLast());
     }
-    JsonValue.Members page = ArrayTasks.named(run, all);
-    Set<String> found = new HashSet<>();
-    page.get("items").items().forEach(item -> found.add(item.text("id")));
-    for (int i = 0; i < each.size(); i++) {
-      if (each.get(i).isEmpty()) {
+    JsonValue.Members page = ArrayTasks.fetchByIds(context, allIds);
+    Set<String> foundIds = new HashSet<>();
+    page.get("items").items().forEach(item -> foundIds.add(item.text("id")));
+    for (int i = 0; i < idsPerOperand.size(); i++) {
+      if (idsPerOperand.get(i).isEmpty()) {
         continue; // "all" matched no jobs
       }
-      String home = each.get(i).getFirst();
+      String home = idsPerOperand.get(i).getFirst();
       home = home.substring(0, home.indexOf('.'));
       // A range may have gaps, and an unreachable home returns no jobs at all.
-      if (Collections.disjoint(each.get(i), found) && !page.texts("incomplete").contains(home)) {
+      if (Collections.disjoint(idsPerOperand.get(i), foundIds)
+          && !page.texts("incomplete").contains(home)) {
         throw new Failure(
             Failure.REFUSED,
             "not_found",
-            "no such job: " + run.in().operands().get(i),
+            "no such job: " + context.arguments().operands().get(i),
             "run 'mosq ls' for current jobs or 'mosq history' for finished ones");
       }
     }
-    return run.in().has(ELEMENTS) ? ArrayTasks.opened(run, page) : page;
+    return context.arguments().has(ELEMENTS) ? ArrayTasks.expandArrays(context, page) : page;
   }
 
   /** Converts the value of {@code --state} to the state names of the HTTP API. */
-  static String states(String typed) {
+  static String parseStates(String argument) {
     Set<String> states = new LinkedHashSet<>();
-    for (String word : typed.split(",")) {
-      String lowerCase = word.toLowerCase(Locale.ROOT);
+    for (String stateName : argument.split(",")) {
+      String lowerCase = stateName.toLowerCase(Locale.ROOT);
       String state = STATE_ALIASES.getOrDefault(lowerCase, lowerCase);
       if (!STATES.contains(state)) {
         throw Failure.usage(
-            "unknown state '" + word + "'", "use one of " + String.join(", ", STATES));
+            "unknown state '" + stateName + "'", "use one of " + String.join(", ", STATES));
       }
       states.add(state);
     }
     return String.join(",", states);
   }
 
-  private static void print(CommandContext run, List<JsonValue> items) {
-    boolean wide = run.mode() == OutputFormat.WIDE;
-    Table table = new Table().column("PID").column("USER").number("MEM").number("TASKS");
-    table.number("PRI").column("FROM").column("STATE");
+  private static void print(CommandContext context, List<JsonValue> items) {
+    boolean wide = context.format() == OutputFormat.WIDE;
+    Table table =
+        new Table().column("PID").column("USER").numericColumn("MEM").numericColumn("TASKS");
+    table.numericColumn("PRI").column("FROM").column("STATE");
     if (wide) {
-      table.column("HOST").column("NAME").number("TIME").column("REASON");
+      table.column("HOST").column("NAME").numericColumn("TIME").column("REASON");
     }
-    boolean named = !wide && items.stream().anyMatch(item -> item.has("name"));
-    if (named) {
+    boolean showNames = !wide && items.stream().anyMatch(item -> item.has("name"));
+    if (showNames) {
       table.column("NAME");
     }
-    boolean measured = items.stream().anyMatch(item -> new JobText(item).progress() != null);
-    if (measured) {
+    boolean showProgress = items.stream().anyMatch(item -> new JobText(item).progress() != null);
+    if (showProgress) {
       table.column("PROGRESS");
     }
     table.column("COMMAND");
@@ -179,27 +196,29 @@ final class ListCommands {
     for (JsonValue item : items) {
       JobText job = new JobText(item);
       List<String> cells = new ArrayList<>(List.of(job.id(), item.text("user", "-"), job.memory()));
-      cells.add(job.tasksEnded());
-      cells.add(job.onHost() ? "RUN" : item.text("priority", "-"));
+      cells.add(job.taskProgress());
+      cells.add(job.isOnHost() ? "RUN" : item.text("priority", "-"));
       cells.add(item.text("home"));
-      cells.add(job.states());
+      cells.add(job.stateSummary());
       if (wide) {
         double seconds =
-            job.onHost() || job.ended() ? job.ran(now) : Units.since(item.text("submitted"), now);
+            job.isOnHost() || job.isFinished()
+                ? job.runSeconds(now)
+                : Units.secondsSince(item.text("submitted"), now);
         cells.add(item.text("host"));
         cells.add(item.text("name"));
-        cells.add(Units.elapsed(seconds));
-        cells.add(run.local(item.text("reason")));
+        cells.add(Units.formatDuration(seconds));
+        cells.add(context.localizeTimes(item.text("reason")));
       }
-      if (named) {
+      if (showNames) {
         cells.add(item.text("name"));
       }
-      if (measured) {
+      if (showProgress) {
         cells.add(job.progress());
       }
       cells.add(job.command());
       table.row(cells);
     }
-    run.table(table);
+    context.printTable(table);
   }
 }

@@ -17,31 +17,33 @@ import java.nio.file.Path;
  * @param size the number of entries
  */
 record ListFile(Path file, int size) {
-  static ListFile of(CommandContext run, EntryList entries) {
+  static ListFile of(CommandContext context, EntryList entries) {
     try {
       Path file = Files.createTempFile("mosq-", ".json");
-      run.deleteInTheEnd(file);
+      context.deleteOnClose(file);
       int[] size = {0};
-      try (BufferedWriter to = Files.newBufferedWriter(file)) {
+      try (BufferedWriter writer = Files.newBufferedWriter(file)) {
         entries.read(
             entry -> {
               try {
-                to.append(size[0]++ == 0 ? '[' : ',').append(new JsonValue.Text(entry).toString());
-              } catch (IOException full) {
-                throw new UncheckedIOException(full);
+                writer
+                    .append(size[0]++ == 0 ? '[' : ',')
+                    .append(new JsonValue.Text(entry).toString());
+              } catch (IOException e) {
+                throw new UncheckedIOException(e);
               }
             });
-        to.append(']');
+        writer.append(']');
       }
       return new ListFile(file, size[0]);
-    } catch (IOException unwritable) {
-      throw unwritten(unwritable);
-    } catch (UncheckedIOException unwritable) {
-      throw unwritten(unwritable.getCause());
+    } catch (IOException e) {
+      throw writeFailure(e);
+    } catch (UncheckedIOException e) {
+      throw writeFailure(e.getCause());
     }
   }
 
-  private static Failure unwritten(IOException failure) {
+  private static Failure writeFailure(IOException failure) {
     return Failure.refused(
         "cannot copy the input list to "
             + System.getProperty("java.io.tmpdir")

@@ -40,179 +40,188 @@ final class LogsCommand {
           .of(Values.DIRECTORY);
 
   /** JSON output is held in memory in several copies. Larger output must be saved to files. */
-  private static final int JSON_BYTES_MOST = 8 << 20;
+  private static final int JSON_BYTES_MAX = 8 << 20;
 
-  private static final int WAIT_SECONDS = 20;
+  private static final int POLL_SECONDS = 20;
 
   /** Generous, because the queried node may first have to fetch the whole blob from the home. */
-  private static final Duration SILENCE = Duration.ofMinutes(10);
+  private static final Duration DOWNLOAD_IDLE_TIMEOUT = Duration.ofMinutes(10);
 
   private LogsCommand() {}
 
-  static int run(CommandContext run) {
-    checkCombination(run);
-    String id = JobIds.one(run, run.in().operand());
-    Long tail = run.in().number(TAIL, 0, Integer.MAX_VALUE);
-    Long attempt = run.in().number(ATTEMPT, 1, Integer.MAX_VALUE);
-    for (String process : processes(run, id)) {
-      if (run.in().has(TO)) {
-        toFiles(run, process);
+  static int run(CommandContext context) {
+    checkOptionConflicts(context);
+    String id = JobIds.resolveOne(context, context.arguments().operand());
+    Long tailLines = context.arguments().number(TAIL, 0, Integer.MAX_VALUE);
+    Long attempt = context.arguments().number(ATTEMPT, 1, Integer.MAX_VALUE);
+    for (String taskId : taskIds(context, id)) {
+      if (context.arguments().has(TO)) {
+        saveToFiles(context, taskId);
         continue;
       }
-      switch (run.mode()) {
-        case JSON -> json(run, process, tail, attempt);
-        case QUIET -> run.out().println(process);
-        case TABLE, WIDE -> print(run, process, tail, attempt);
+      switch (context.format()) {
+        case JSON -> printJson(context, taskId, tailLines, attempt);
+        case QUIET -> context.out().println(taskId);
+        case TABLE, WIDE -> print(context, taskId, tailLines, attempt);
       }
     }
     return 0;
   }
 
-  private static void checkCombination(CommandContext run) {
-    for (Option other : List.of(FOLLOW, STDERR, TAIL, ATTEMPT)) {
-      if (run.in().has(TO) && run.in().has(other)) {
+  private static void checkOptionConflicts(CommandContext context) {
+    for (Option option : List.of(FOLLOW, STDERR, TAIL, ATTEMPT)) {
+      if (context.arguments().has(TO) && context.arguments().has(option)) {
         throw Failure.usage(
-            "--to cannot be combined with " + other.name(),
+            "--to cannot be combined with " + option.name(),
             "--to always saves all stdout and stderr written so far");
       }
     }
   }
 
   /** Returns the tasks whose output to read: those of an array, or else the id itself. */
-  private static List<String> processes(CommandContext run, String id) {
+  private static List<String> taskIds(CommandContext context, String id) {
     // An id with two dots is already an array task, so only job ids need a lookup.
     if (id.indexOf('.') != id.lastIndexOf('.')) {
       return List.of(id);
     }
-    JsonValue job = run.client().ask(Request.get("/jobs/" + id)).json();
+    JsonValue job = context.client().execute(Request.get("/jobs/" + id)).json();
     if (!new JobText(job).isArray()) {
       return List.of(id);
     }
-    if (run.mode() == dev.mosey.tools.output.OutputFormat.JSON) {
+    if (context.format() == dev.mosey.tools.output.OutputFormat.JSON) {
       throw Failure.usage(id + " is an array", "specify one task, e.g. " + id + ".1");
     }
-    return ArrayTasks.ids(job);
+    return ArrayTasks.taskIds(job);
   }
 
   /**
    * Copies the job's stdout and stderr to the matching streams, so that a pipe receives only
    * stdout.
    */
-  private static void print(CommandContext run, String id, Long tail, Long attempt) {
-    if (run.in().has(STDERR)) {
-      OutputFollower errors = reader(run, id, "stderr", tail, attempt, run.out());
-      errors.read();
-      if (run.in().has(FOLLOW)) {
-        errors.patiently();
-        while (errors.poll(WAIT_SECONDS) && !run.out().checkError()) {}
+  private static void print(CommandContext context, String id, Long tailLines, Long attempt) {
+    if (context.arguments().has(STDERR)) {
+      OutputFollower stderr =
+          createFollower(context, id, "stderr", tailLines, attempt, context.out());
+      stderr.read();
+      if (context.arguments().has(FOLLOW)) {
+        stderr.tolerateOutages();
+        while (stderr.poll(POLL_SECONDS) && !context.out().checkError()) {}
       }
       return;
     }
-    OutputFollower output = reader(run, id, "stdout", tail, attempt, run.out());
-    OutputFollower errors = reader(run, id, "stderr", tail, attempt, run.caller().err());
-    output.read();
-    errors.read();
-    if (run.in().has(FOLLOW)) {
-      follow(run, output, errors);
-    } else if (output.isEmpty() && errors.isEmpty()) {
-      sayWhyEmpty(run, id);
+    OutputFollower stdout =
+        createFollower(context, id, "stdout", tailLines, attempt, context.out());
+    OutputFollower stderr =
+        createFollower(context, id, "stderr", tailLines, attempt, context.caller().err());
+    stdout.read();
+    stderr.read();
+    if (context.arguments().has(FOLLOW)) {
+      follow(context, stdout, stderr);
+    } else if (stdout.isEmpty() && stderr.isEmpty()) {
+      explainEmptyOutput(context, id);
     }
   }
 
   /** Explains empty output if the job has not run normally or its output went to mosrun. */
-  private static void sayWhyEmpty(CommandContext run, String id) {
-    Response answer = run.client().ask(Request.get("/jobs/" + id));
-    if (!answer.ok()) {
+  private static void explainEmptyOutput(CommandContext context, String id) {
+    Response response = context.client().execute(Request.get("/jobs/" + id));
+    if (!response.isOk()) {
       return;
     }
-    JobText job = new JobText(answer.json());
+    JobText job = new JobText(response.json());
     if (job.json().has("started") && "attached".equals(job.json().text("cant_move"))) {
-      run.note(
+      context.printNote(
           id + ": the output went to mosrun and was not saved; use 'mosrun --keep' to save it");
     } else if (!job.state().equals("done") && !job.state().equals("running")) {
-      run.note(run.local(WaitCommand.line(job)));
+      context.printNote(context.localizeTimes(WaitCommand.summaryLine(job)));
     }
   }
 
-  private static OutputFollower reader(
-      CommandContext run, String id, String stream, Long tail, Long attempt, OutputStream to) {
-    OutputFollower reader =
-        new OutputFollower(run, id, stream, attempt == null ? null : attempt.toString(), to);
-    if (tail != null) {
-      reader.tail(tail);
+  private static OutputFollower createFollower(
+      CommandContext context,
+      String id,
+      String stream,
+      Long tailLines,
+      Long attempt,
+      OutputStream out) {
+    OutputFollower follower =
+        new OutputFollower(context, id, stream, attempt == null ? null : attempt.toString(), out);
+    if (tailLines != null) {
+      follower.tail(tailLines);
     }
-    return reader;
+    return follower;
   }
 
-  private static void json(CommandContext run, String id, Long tail, Long attempt) {
-    boolean errorsOnly = run.in().has(STDERR);
-    String stream = errorsOnly ? "stderr" : "stdout";
-    run.json(
+  private static void printJson(CommandContext context, String id, Long tailLines, Long attempt) {
+    boolean stderrOnly = context.arguments().has(STDERR);
+    String stream = stderrOnly ? "stderr" : "stdout";
+    context.printJson(
         new JsonValue.Members()
             .put("id", id)
             .put("stream", stream)
-            .put("text", text(run, id, stream, tail, attempt))
-            .put("stderr", errorsOnly ? null : text(run, id, "stderr", tail, attempt)));
+            .put("text", readText(context, id, stream, tailLines, attempt))
+            .put(
+                "stderr", stderrOnly ? null : readText(context, id, "stderr", tailLines, attempt)));
   }
 
-  private static String text(
-      CommandContext run, String id, String stream, Long tail, Long attempt) {
-    Kept bytes = new Kept(id);
-    OutputFollower reader = reader(run, id, stream, tail, attempt, bytes);
-    reader.read();
-    if (run.in().has(FOLLOW)) {
-      reader.patiently();
-      while (reader.poll(WAIT_SECONDS)) {}
+  private static String readText(
+      CommandContext context, String id, String stream, Long tailLines, Long attempt) {
+    JsonOutputBuffer buffer = new JsonOutputBuffer(id);
+    OutputFollower follower = createFollower(context, id, stream, tailLines, attempt, buffer);
+    follower.read();
+    if (context.arguments().has(FOLLOW)) {
+      follower.tolerateOutages();
+      while (follower.poll(POLL_SECONDS)) {}
     }
-    return bytes.toString(StandardCharsets.UTF_8);
+    return buffer.toString(StandardCharsets.UTF_8);
   }
 
   /** Buffers output for the JSON format and discards any part that is rolled back. */
-  private static final class Kept extends ByteArrayOutputStream
+  private static final class JsonOutputBuffer extends ByteArrayOutputStream
       implements OutputFollower.Rewindable {
     private final String id;
 
-    Kept(String id) {
+    JsonOutputBuffer(String id) {
       this.id = id;
     }
 
     @Override
-    public synchronized void write(byte[] part, int from, int length) {
-      if (count + length > JSON_BYTES_MOST) {
+    public synchronized void write(byte[] chunk, int offset, int length) {
+      if (count + length > JSON_BYTES_MAX) {
         throw Failure.refused(
             "the output of " + id + " is too large for JSON: more than 8 MiB",
             "use --tail N, or --to DIR to save all of it");
       }
-      super.write(part, from, length);
+      super.write(chunk, offset, length);
     }
 
     @Override
-    public synchronized void back(long bytes) {
+    public synchronized void rewind(long bytes) {
       count = (int) Math.max(0, count - bytes);
     }
   }
 
-  private static void toFiles(CommandContext run, String id) {
-    Path directory = run.caller().file(run.in().text(TO));
+  private static void saveToFiles(CommandContext context, String id) {
+    Path directory = context.caller().resolveFile(context.arguments().text(TO));
     if (Files.exists(directory) && !Files.isDirectory(directory)) {
-      throw Failure.refused("'" + run.in().text(TO) + "' is not a directory", null);
+      throw Failure.refused("'" + context.arguments().text(TO) + "' is not a directory", null);
     }
     try {
       Files.createDirectories(directory);
       for (String stream : List.of("stdout", "stderr")) {
         Path file = directory.resolve(id + (stream.equals("stdout") ? ".out" : ".err"));
-        try (OutputStream to = Files.newOutputStream(file)) {
-          new OutputFollower(run, id, stream, null, to).read();
+        try (OutputStream out = Files.newOutputStream(file)) {
+          new OutputFollower(context, id, stream, null, out).read();
         }
       }
-      filesTo(run, id, directory);
-    } catch (IOException unwritable) {
+      downloadResultFiles(context, id, directory);
+    } catch (IOException e) {
       throw Failure.refused(
-          "cannot write to '" + run.in().text(TO) + "'",
+          "cannot write to '" + context.arguments().text(TO) + "'",
           "check the directory's permissions and free space");
     }
-    if (run.mode() == dev.mosey.tools.output.OutputFormat.QUIET) {
-      run.out().println(id);
+    if (context.format() == dev.mosey.tools.output.OutputFormat.QUIET) {
+      context.out().println(id);
     }
   }
 
@@ -220,13 +229,14 @@ final class LogsCommand {
    * Downloads the result files that could not be delivered to the submit directory or, for a
    * running job, those that are complete.
    */
-  private static void filesTo(CommandContext run, String id, Path directory) throws IOException {
-    JsonValue job = run.client().ask(Request.get("/jobs/" + id)).json();
+  private static void downloadResultFiles(CommandContext context, String id, Path directory)
+      throws IOException {
+    JsonValue job = context.client().execute(Request.get("/jobs/" + id)).json();
     String node = job.text("home");
-    if (!job.has("files") && !new JobText(job).ended()) {
-      Response finished = run.client().ask(Request.get("/jobs/" + id + "/finished"));
-      if (finished.ok()) { // older nodes lack this route
-        job = finished.json();
+    if (!job.has("files") && !new JobText(job).isFinished()) {
+      Response response = context.client().execute(Request.get("/jobs/" + id + "/finished"));
+      if (response.isOk()) { // older nodes lack this route
+        job = response.json();
         node = job.text("host");
       }
     }
@@ -237,7 +247,7 @@ final class LogsCommand {
     Request request =
         Request.get(
             "/blobs/" + files.text("sha256") + "?home=" + node + "&bytes=" + files.text("bytes"));
-    try (InputStream image = run.client().receive(request, SILENCE)) {
+    try (InputStream image = context.client().openResponseStream(request, DOWNLOAD_IDLE_TIMEOUT)) {
       DirectoryImage.unpackOver(image, directory, id);
     }
   }
@@ -245,22 +255,24 @@ final class LogsCommand {
   /**
    * Prints stdout and stderr of a newly submitted job until it finishes.
    *
-   * @param look called with the job id before each request; may throw to abort
+   * @param beforeRequest called with the job id before each request; may throw to abort
    */
-  static void follow(CommandContext run, String id, Consumer<String> look) {
+  static void follow(CommandContext context, String id, Consumer<String> beforeRequest) {
     follow(
-        run,
-        new OutputFollower(run, id, "stdout", null, run.out()).looking(look),
-        new OutputFollower(run, id, "stderr", null, run.caller().err()).looking(look));
+        context,
+        new OutputFollower(context, id, "stdout", null, context.out())
+            .withBeforeRequest(beforeRequest),
+        new OutputFollower(context, id, "stderr", null, context.caller().err())
+            .withBeforeRequest(beforeRequest));
   }
 
-  private static void follow(CommandContext run, OutputFollower output, OutputFollower errors) {
-    output.patiently();
-    errors.patiently();
-    boolean more = true;
-    while (more && !run.out().checkError()) {
-      more = output.poll(1);
-      errors.read();
+  private static void follow(CommandContext context, OutputFollower stdout, OutputFollower stderr) {
+    stdout.tolerateOutages();
+    stderr.tolerateOutages();
+    boolean hasMore = true;
+    while (hasMore && !context.out().checkError()) {
+      hasMore = stdout.poll(1);
+      stderr.read();
     }
   }
 }

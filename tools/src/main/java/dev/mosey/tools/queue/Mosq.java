@@ -10,7 +10,7 @@ import java.util.List;
 
 /** Defines the subcommands, options and help text of {@code mosq}. */
 public final class Mosq {
-  private static final String[] WAIT_EXITS = {
+  private static final String[] WAIT_EXIT_STATUSES = {
     "0-255:the job's exit status, or 128+N after signal N; the highest if there are several jobs",
     "124:--timeout expired",
     "125:Mosey error, usage error, or no node is reachable",
@@ -18,20 +18,20 @@ public final class Mosq {
     "127:the command was not found on any node"
   };
 
-  private static final String SLURM =
+  private static final String SLURM_HELP =
       "Slurm users can keep using sbatch, srun, squeue, scancel, sacct, scontrol and sinfo: add the"
           + " share/slurm/bin directory of the Mosey installation to PATH.";
 
-  private static final Operand JOBS =
+  private static final Operand JOBS_OPERAND =
       Operand.some("ID", Values.ID, "Jobs, ranges, array tasks, job names, 'last' or 'all'.");
 
-  private static final Option[] LISTS = {
+  private static final Option[] LIST_OPTIONS = {
     ListCommands.ELEMENTS,
     ListCommands.ALL,
     ListCommands.USER,
     ListCommands.STATE,
     ListCommands.HOME,
-    JobGroup.JOB,
+    JobFilter.JOB,
     ListCommands.LIMIT
   };
 
@@ -48,7 +48,7 @@ public final class Mosq {
             "A name set with --name can replace an ID. 'mosq cancel nightly' applies to all your"
                 + " unfinished jobs named nightly, or to the newest one if all have finished. Use"
                 + " -j for a name that contains a dot: 'mosq -j cancel v1.2'.",
-            SLURM)
+            SLURM_HELP)
         .options(JobIds.BY_NAME)
         .verbGroup(
             "Common subcommands",
@@ -57,36 +57,36 @@ public final class Mosq {
                 status(),
                 list("listall", "List pending and running jobs")
                     .alias("ls")
-                    .does(ListCommands::all),
+                    .does(ListCommands::listAll),
                 show(),
                 logs(),
-                waiting(),
+                waitCommand(),
                 cancel(),
-                why(),
+                whyCommand(),
                 history()))
         .verbGroup(
             "Control jobs",
             List.of(
-                ids("hold", "Keep pending jobs from starting")
+                commandWithJobIds("hold", "Keep pending jobs from starting")
                     .options(JobControlCommands.YES)
                     .examples("mosq hold alpha.17-20")
                     .does(JobControlCommands::hold),
-                ids("release", "Allow held jobs to start")
+                commandWithJobIds("release", "Allow held jobs to start")
                     .options(JobControlCommands.YES)
                     .examples("mosq release all")
                     .does(JobControlCommands::release),
                 retry(),
                 signal(),
                 exec()))
-        .verbGroup("Change the queue order", queueOrder())
+        .verbGroup("Change the queue order", queueOrderCommands())
         .verbGroup(
             "Other listings",
             List.of(
-                list("list", "List pending jobs").does(ListCommands::waiting),
+                list("list", "List pending jobs").does(ListCommands::listPending),
                 list("locallist", "List pending jobs submitted on this node")
-                    .does(ListCommands::waitingHere),
+                    .does(ListCommands::listLocalPending),
                 list("locallistall", "List unfinished jobs submitted on this node")
-                    .does(ListCommands::allHere),
+                    .does(ListCommands::listLocalAll),
                 share()))
         .examples(
             "mosq submit -- gzip -9 big.tar       # run a command on the best node",
@@ -97,20 +97,20 @@ public final class Mosq {
         .does(StatusCommand::run);
   }
 
-  private static List<Command<CommandContext>> queueOrder() {
+  private static List<Command<CommandContext>> queueOrderCommands() {
     return List.of(
         priority(),
-        ids("top", "Move jobs to the front of their priority level")
+        commandWithJobIds("top", "Move jobs to the front of their priority level")
             .hiddenAlias("advance")
             .options(JobControlCommands.YES)
             .examples("mosq top alpha.17")
-            .does(JobControlCommands::advance),
-        ids("bottom", "Move jobs to the back of their priority level")
+            .does(JobControlCommands::moveToTop),
+        commandWithJobIds("bottom", "Move jobs to the back of their priority level")
             .hiddenAlias("retard")
             .options(JobControlCommands.YES)
             .examples("mosq bottom alpha.17")
-            .does(JobControlCommands::retard),
-        ids("run", "Start pending jobs now, regardless of load")
+            .does(JobControlCommands::moveToBottom),
+        commandWithJobIds("run", "Start pending jobs now, regardless of load")
             .details(
                 "Sets the priority to 0, releases a hold and overrides --begin. The job still waits"
                     + " for its dependencies and for a node that meets its requirements; see 'mosq"
@@ -154,7 +154,7 @@ public final class Mosq {
                 + " prints the job ID to stderr.",
             "A --notify target is called at least once, with retries on failure. A command receives"
                 + " MOSEY_ID, MOSEY_JOB, MOSEY_STATE and MOSEY_EXIT.",
-            SLURM)
+            SLURM_HELP)
         .operands(
             Operand.maybe("COMMAND", Values.COMMAND, "The program to run."),
             Operand.any("ARG", Values.FILE, "Arguments for the program, passed unchanged."))
@@ -185,7 +185,10 @@ public final class Mosq {
         .options(JobIds.BY_NAME)
         .examples("mosq status", "mosq status alpha.17")
         .does(
-            run -> run.in().operands().isEmpty() ? StatusCommand.run(run) : ShowCommand.show(run));
+            context ->
+                context.arguments().operands().isEmpty()
+                    ? StatusCommand.run(context)
+                    : ShowCommand.show(context));
   }
 
   private static Command<CommandContext> list(String name, String summary) {
@@ -194,7 +197,7 @@ public final class Mosq {
             "The PID column is the job ID. PRI is the priority, or RUN for a running job. An array"
                 + " takes one row unless you add --elements.")
         .operands(Operand.any("ID", Values.ID, "Jobs to list, whatever their state."))
-        .options(LISTS)
+        .options(LIST_OPTIONS)
         .examples(
             "mosq " + name,
             "mosq " + name + " --elements alpha.18",
@@ -202,12 +205,12 @@ public final class Mosq {
             "mosq " + name + " -o json | jq -r '.items[].id'");
   }
 
-  private static Command<CommandContext> ids(String name, String summary) {
-    return CommandContext.command(name, summary).operands(JOBS).options(JobIds.BY_NAME);
+  private static Command<CommandContext> commandWithJobIds(String name, String summary) {
+    return CommandContext.command(name, summary).operands(JOBS_OPERAND).options(JobIds.BY_NAME);
   }
 
   private static Command<CommandContext> cancel() {
-    return ids("cancel", "Cancel pending or running jobs")
+    return commandWithJobIds("cancel", "Cancel pending or running jobs")
         .alias("kill", "delete")
         .takesWithDash(JobControlCommands::isDashedSignal)
         .details(
@@ -219,7 +222,7 @@ public final class Mosq {
   }
 
   private static Command<CommandContext> retry() {
-    return ids("retry", "Run finished jobs again under the same ID")
+    return commandWithJobIds("retry", "Run finished jobs again under the same ID")
         .options(
             JobControlCommands.FAILED,
             JobControlCommands.RUNNING,
@@ -231,7 +234,7 @@ public final class Mosq {
   }
 
   private static Command<CommandContext> show() {
-    return ids("show", "Show the details of jobs")
+    return commandWithJobIds("show", "Show the details of jobs")
         .details(
             "The details include the state, home node, host, lease, times, migrations and exit"
                 + " status.")
@@ -286,10 +289,10 @@ public final class Mosq {
         .does(LogsCommand::run);
   }
 
-  private static Command<CommandContext> waiting() {
-    return ids("wait", "Wait for jobs to finish")
+  private static Command<CommandContext> waitCommand() {
+    return commandWithJobIds("wait", "Wait for jobs to finish")
         .options(WaitCommand.TIMEOUT)
-        .exits(WAIT_EXITS)
+        .exits(WAIT_EXIT_STATUSES)
         .examples("mosq wait last", "mosq wait alpha.17-20 --timeout 1h")
         .does(WaitCommand::run);
   }
@@ -308,7 +311,7 @@ public final class Mosq {
             "mosq exec alpha.17 -- ls -l",
             "mosq exec last -- sh",
             "mosq exec alpha.18.3 -- sh -c 'gdb -p $(pgrep simulate)'")
-        .does(Mosrun::beside);
+        .does(Mosrun::exec);
   }
 
   private static Command<CommandContext> signal() {
@@ -318,7 +321,7 @@ public final class Mosq {
                 "SIG",
                 Values.words("TERM", "USR1", "USR2", "HUP", "INT"),
                 "A signal name or number."),
-            JOBS)
+            JOBS_OPERAND)
         .options(JobControlCommands.YES, JobIds.BY_NAME)
         .examples("mosq signal USR1 alpha.17")
         .does(JobControlCommands::signal);
@@ -327,13 +330,13 @@ public final class Mosq {
   private static Command<CommandContext> priority() {
     return CommandContext.command("priority", "Set the priority of jobs; lower starts sooner")
         .hiddenAlias("cngpri")
-        .operands(Operand.one("PRI", Values.ANY, "The new priority, 0 or higher."), JOBS)
+        .operands(Operand.one("PRI", Values.ANY, "The new priority, 0 or higher."), JOBS_OPERAND)
         .options(JobControlCommands.YES, JobIds.BY_NAME)
         .examples("mosq priority 10 alpha.17")
         .does(JobControlCommands::changePriority);
   }
 
-  private static Command<CommandContext> why() {
+  private static Command<CommandContext> whyCommand() {
     return CommandContext.command("why", "Explain why a job is pending, migrated or failed")
         .details(
             "The answer includes the figures behind the decision. Without an ID, mosq explains why"
@@ -343,6 +346,6 @@ public final class Mosq {
             Operand.maybe("NODE", Values.NODE, "A node, to see why the job is not running there."))
         .options(JobIds.BY_NAME)
         .examples("mosq why", "mosq why alpha.17", "mosq why alpha.17 beta")
-        .does(ShowCommand::why);
+        .does(ShowCommand::explain);
   }
 }

@@ -13,74 +13,75 @@ import java.util.function.Consumer;
 /** Reads one output stream of a task, complete and in order even across migrations. */
 final class OutputFollower {
   /** The largest chunk that a node returns per request. */
-  private static final long PART_BYTES = 32 * 1024;
+  private static final long CHUNK_BYTES = 32 * 1024;
 
   /** A destination that can discard output because it has not been displayed yet. */
   interface Rewindable {
     /** Discards up to the given number of trailing bytes. */
-    void back(long bytes);
+    void rewind(long bytes);
   }
 
-  private final CommandContext run;
+  private final CommandContext context;
   private final String id;
   private final String stream;
   private final String attempt;
-  private final OutputStream to;
+  private final OutputStream out;
   private long offset;
-  private long seen = -1;
-  private final HomeOutage absence;
-  private boolean follows;
-  private boolean begun;
+  private long seenIncarnation = -1;
+  private final HomeOutage outage;
+  private boolean waitsForHome;
+  private boolean hasStarted;
   private boolean truncated;
-  private boolean ended;
-  private Consumer<String> look = id -> {};
+  private boolean isFinished;
+  private Consumer<String> beforeRequest = id -> {};
 
   /**
    * Creates a follower at the start of the stream.
    *
    * @param attempt the attempt whose superseded output to read, or null for the current output
    */
-  OutputFollower(CommandContext run, String id, String stream, String attempt, OutputStream to) {
-    this.run = run;
+  OutputFollower(
+      CommandContext context, String id, String stream, String attempt, OutputStream out) {
+    this.context = context;
     this.id = id;
     this.stream = stream;
     this.attempt = attempt;
-    this.to = to;
-    this.absence = new HomeOutage(run);
+    this.out = out;
+    this.outage = new HomeOutage(context);
   }
 
   /** Makes later requests wait for an unreachable home instead of failing. */
-  OutputFollower patiently() {
-    follows = true;
+  OutputFollower tolerateOutages() {
+    waitsForHome = true;
     return this;
   }
 
   /** Sets a hook that is called with the task id before each request and may throw to abort. */
-  OutputFollower looking(Consumer<String> look) {
-    this.look = look;
+  OutputFollower withBeforeRequest(Consumer<String> beforeRequest) {
+    this.beforeRequest = beforeRequest;
     return this;
   }
 
   /** Seeks to the start of the last lines by scanning backwards from the end. */
   void tail(long lines) {
-    long end = ask("&offset=0&limit=1", 0).number("mosey-size", 0);
-    long from = end;
-    long found = 0;
-    while (from > 0 && lines > 0) {
-      long start = Math.max(0, from - PART_BYTES);
-      byte[] part = ask("&offset=" + start + "&limit=" + (from - start), 0).body();
-      int at = part.length;
-      while (at > 0) {
-        at--;
+    long end = fetch("&offset=0&limit=1", 0).longHeader("mosey-size", 0);
+    long chunkEnd = end;
+    long linesFound = 0;
+    while (chunkEnd > 0 && lines > 0) {
+      long start = Math.max(0, chunkEnd - CHUNK_BYTES);
+      byte[] chunk = fetch("&offset=" + start + "&limit=" + (chunkEnd - start), 0).body();
+      int index = chunk.length;
+      while (index > 0) {
+        index--;
         // A trailing newline does not start another line.
-        boolean begins = part[at] == '\n' && start + at < end - 1;
-        found += begins ? 1 : 0;
-        if (begins && found == lines) {
-          offset = start + at + 1;
+        boolean startsLine = chunk[index] == '\n' && start + index < end - 1;
+        linesFound += startsLine ? 1 : 0;
+        if (startsLine && linesFound == lines) {
+          offset = start + index + 1;
           return;
         }
       }
-      from = start;
+      chunkEnd = start;
     }
     offset = lines == 0 ? end : 0;
   }
@@ -92,60 +93,61 @@ final class OutputFollower {
 
   /** Copies all output that is currently available. */
   void read() {
-    long before;
+    long previousOffset;
     do {
-      before = offset;
-      take(ask("&offset=" + offset, 0));
-    } while (offset > before);
+      previousOffset = offset;
+      onResponse(fetch("&offset=" + offset, 0));
+    } while (offset > previousOffset);
   }
 
   /**
    * Waits for more output and copies it. Returns false once the task has finished and all output
    * has been read.
    */
-  boolean poll(int seconds) {
-    Response answer = ask("&offset=" + offset + "&wait=" + seconds, seconds);
-    take(answer);
-    return !(ended && answer.body().length == 0);
+  boolean poll(int waitSeconds) {
+    Response response = fetch("&offset=" + offset + "&wait=" + waitSeconds, waitSeconds);
+    onResponse(response);
+    return !(isFinished && response.body().length == 0);
   }
 
-  private Response ask(String query, int seconds) {
+  private Response fetch(String query, int waitSeconds) {
     String path = "/jobs/" + id + "/output?stream=" + stream + query;
     // The last seen attempt lets the node detect a log that was rolled back and has grown again.
-    String known = seen < 0 ? "" : "&seen=" + seen;
-    String which = attempt == null ? "" : "&attempt=" + attempt;
-    Request request = Request.get(path + known + which);
-    Response answer;
+    String seenParameter = seenIncarnation < 0 ? "" : "&seen=" + seenIncarnation;
+    String attemptParameter = attempt == null ? "" : "&attempt=" + attempt;
+    Request request = Request.get(path + seenParameter + attemptParameter);
+    Response response;
     do {
-      look.accept(id);
-      answer = run.client().ask(request.patient(Duration.ofSeconds(seconds)));
-    } while (follows && absence.goesOn(answer, () -> {}));
-    answer.orFail();
-    seen = answer.number("mosey-incarnation", seen);
-    return answer;
+      beforeRequest.accept(id);
+      response =
+          context.client().execute(request.withExtraTimeout(Duration.ofSeconds(waitSeconds)));
+    } while (waitsForHome && outage.pauseIfUnreachable(response, () -> {}));
+    response.orFail();
+    seenIncarnation = response.longHeader("mosey-incarnation", seenIncarnation);
+    return response;
   }
 
-  private void take(Response answer) {
-    long starts = answer.number("mosey-offset", offset);
-    if (begun && starts < offset) {
-      run.note(id + " was rolled back: its output repeats from byte " + starts);
-      if (to instanceof Rewindable kept) {
-        kept.back(offset - starts);
+  private void onResponse(Response response) {
+    long startOffset = response.longHeader("mosey-offset", offset);
+    if (hasStarted && startOffset < offset) {
+      context.printNote(id + " was rolled back: its output repeats from byte " + startOffset);
+      if (out instanceof Rewindable rewindable) {
+        rewindable.rewind(offset - startOffset);
       }
     }
     try {
-      to.write(answer.body());
-      to.flush();
-    } catch (IOException closed) {
-      throw new UncheckedIOException(closed);
+      out.write(response.body());
+      out.flush();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
-    begun = true;
-    offset = starts + answer.body().length;
-    String state = answer.header("mosey-state");
-    ended = state != null && JobText.isEnd(state);
-    if (!truncated && "true".equalsIgnoreCase(answer.header("mosey-truncated"))) {
+    hasStarted = true;
+    offset = startOffset + response.body().length;
+    String state = response.header("mosey-state");
+    isFinished = state != null && JobText.isTerminalState(state);
+    if (!truncated && "true".equalsIgnoreCase(response.header("mosey-truncated"))) {
       truncated = true;
-      run.note(id + " exceeded the output limit: its " + stream + " is truncated");
+      context.printNote(id + " exceeded the output limit: its " + stream + " is truncated");
     }
   }
 }

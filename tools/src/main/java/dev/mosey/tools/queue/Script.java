@@ -27,13 +27,13 @@ import java.util.regex.Pattern;
  * Slurm semantics.
  */
 final class Script {
-  private static final String MARK = "#MOSEY";
-  private static final String SLURM_MARK = "#SBATCH";
-  private static final Pattern OPTIONS =
-      Pattern.compile("(" + MARK + "|" + SLURM_MARK + ")([\\s\\p{Z}\\p{Cf}].*)?");
+  private static final String MOSEY_PREFIX = "#MOSEY";
+  private static final String SBATCH_PREFIX = "#SBATCH";
+  private static final Pattern DIRECTIVE =
+      Pattern.compile("(" + MOSEY_PREFIX + "|" + SBATCH_PREFIX + ")([\\s\\p{Z}\\p{Cf}].*)?");
 
   /** Options that control the submitting command rather than the job. */
-  private static final List<Option> TYPED_ONLY =
+  private static final List<Option> COMMAND_LINE_ONLY =
       List.of(
           SubmitOptions.SCRIPT,
           SubmitOptions.WAIT,
@@ -41,22 +41,22 @@ final class Script {
           SubmitOptions.DRY_RUN,
           WaitCommand.TIMEOUT);
 
-  private final String named;
-  private final CommandContext typed;
+  private final String fileName;
+  private final CommandContext context;
   private final byte[] content;
-  private final List<Line> lines = new ArrayList<>();
-  private final List<SlurmLine> slurmLines = new ArrayList<>();
+  private final List<Directive> directives = new ArrayList<>();
+  private final List<SbatchDirective> sbatchDirectives = new ArrayList<>();
 
   /** The merged sbatch options, or null if this is not a Slurm job. */
-  private SbatchOptions slurm;
+  private SbatchOptions sbatchOptions;
 
-  private record Line(int number, Parsed<CommandContext> options) {}
+  private record Directive(int lineNumber, Parsed<CommandContext> options) {}
 
-  private record SlurmLine(int number, SbatchOptions options) {}
+  private record SbatchDirective(int lineNumber, SbatchOptions options) {}
 
-  private Script(String named, CommandContext typed, byte[] content) {
-    this.named = named;
-    this.typed = typed;
+  private Script(String fileName, CommandContext context, byte[] content) {
+    this.fileName = fileName;
+    this.context = context;
     this.content = content;
   }
 
@@ -68,186 +68,190 @@ final class Script {
   /**
    * Reads a script and parses its directives.
    *
-   * @param named the file name as given
-   * @param typed the context of the submit command
+   * @param fileName the file name as given
+   * @param context the context of the submit command
    */
-  static Script read(String named, CommandContext typed) {
-    FileArgument file = new FileArgument(typed.caller(), named);
-    byte[] saved = file.bytes();
+  static Script read(String fileName, CommandContext context) {
+    FileArgument file = new FileArgument(context.caller(), fileName);
+    byte[] rawContent = file.readBytes();
     try {
-      Script script = new Script(named, typed, SavedText.plain(saved));
+      Script script = new Script(fileName, context, SavedText.plain(rawContent));
       String text = new String(script.content, StandardCharsets.UTF_8);
       if (text.isBlank()) {
-        throw Failure.refused("'" + named + "' is empty: nothing to run", null);
+        throw Failure.refused("'" + fileName + "' is empty: nothing to run", null);
       }
-      script.sayMixedEnds(saved);
-      script.readLines(text.split("\n"));
+      script.warnOfMixedLineEndings(rawContent);
+      script.parseDirectives(text.split("\n"));
       return script;
-    } catch (NotText unclear) {
-      throw file.refusal(unclear, "submit a binary without --script: mosq submit -- ./program");
+    } catch (NotText e) {
+      throw file.notTextFailure(e, "submit a binary without --script: mosq submit -- ./program");
     }
   }
 
   /** Warns about mixed line endings, where the removed carriage returns may have been intended. */
-  private void sayMixedEnds(byte[] saved) {
-    String bytes = new String(saved, StandardCharsets.ISO_8859_1);
-    int windows = bytes.indexOf("\r\n");
-    if (windows >= 0 && Pattern.compile("(?<!\r)\n").matcher(bytes).find()) {
-      long line = bytes.substring(0, windows).chars().filter(c -> c == '\n').count() + 1;
-      typed.note(
-          named + ":" + line + ": mixed line endings; converted Windows line endings to Unix");
+  private void warnOfMixedLineEndings(byte[] rawContent) {
+    String bytes = new String(rawContent, StandardCharsets.ISO_8859_1);
+    int firstCrlf = bytes.indexOf("\r\n");
+    if (firstCrlf >= 0 && Pattern.compile("(?<!\r)\n").matcher(bytes).find()) {
+      long line = bytes.substring(0, firstCrlf).chars().filter(c -> c == '\n').count() + 1;
+      context.printNote(
+          fileName + ":" + line + ": mixed line endings; converted Windows line endings to Unix");
     }
   }
 
-  private void readLines(String[] text) {
-    boolean begun = false;
-    for (int i = 0; i < text.length; i++) {
-      String line = text[i];
-      Matcher mark = OPTIONS.matcher(line);
-      boolean marked = mark.matches();
-      if (marked && begun) {
-        typed.note(named + ":" + (i + 1) + ": ignoring options after the first command");
+  private void parseDirectives(String[] lines) {
+    boolean sawCommand = false;
+    for (int i = 0; i < lines.length; i++) {
+      String line = lines[i];
+      Matcher matcher = DIRECTIVE.matcher(line);
+      boolean isDirective = matcher.matches();
+      if (isDirective && sawCommand) {
+        context.printNote(fileName + ":" + (i + 1) + ": ignoring options after the first command");
         return;
       }
-      if (marked) {
-        String options = line.substring(mark.end(1));
-        if (mark.group(1).equals(MARK)) {
+      if (isDirective) {
+        String options = line.substring(matcher.end(1));
+        if (matcher.group(1).equals(MOSEY_PREFIX)) {
           read(i + 1, options);
         } else {
-          readSlurm(i + 1, options);
+          parseSbatchDirective(i + 1, options);
         }
-      } else if (!begun && OPTIONS.matcher(line.strip()).matches()) {
-        String which = line.strip().startsWith(MARK) ? MARK : SLURM_MARK;
-        typed.note(
-            named + ":" + (i + 1) + ": ignoring options because of whitespace before " + which);
+      } else if (!sawCommand && DIRECTIVE.matcher(line.strip()).matches()) {
+        String prefix = line.strip().startsWith(MOSEY_PREFIX) ? MOSEY_PREFIX : SBATCH_PREFIX;
+        context.printNote(
+            fileName + ":" + (i + 1) + ": ignoring options because of whitespace before " + prefix);
       }
-      begun |= !line.isBlank() && !line.strip().startsWith("#");
+      sawCommand |= !line.isBlank() && !line.strip().startsWith("#");
     }
   }
 
-  private void read(int number, String line) {
-    List<String> words = new ArrayList<>(List.of(typed.in().command().name()));
+  private void read(int lineNumber, String line) {
+    List<String> arguments = new ArrayList<>(List.of(context.arguments().command().name()));
     Parsed<CommandContext> options;
     try {
-      words.addAll(words(line));
-      options = Parser.parse(typed.in().tool(), words);
-    } catch (Failure wrong) {
-      throw at(number, wrong);
+      arguments.addAll(splitWords(line));
+      options = Parser.parse(context.arguments().tool(), arguments);
+    } catch (Failure failure) {
+      throw withLocation(lineNumber, failure);
     }
     if (!options.operands().isEmpty()) {
-      throw at(number, Failure.usage("'" + options.operand() + "' is not an option", null));
+      throw withLocation(
+          lineNumber, Failure.usage("'" + options.operand() + "' is not an option", null));
     }
     for (Option option : options.values().keySet()) {
-      if (TYPED_ONLY.contains(option) || Common.ALL.contains(option)) {
-        throw at(
-            number,
+      if (COMMAND_LINE_ONLY.contains(option) || Common.ALL.contains(option)) {
+        throw withLocation(
+            lineNumber,
             Failure.usage(
                 option.name() + " cannot be used in a script", "give it on the command line"));
       }
-      boolean once = !option.repeats() && !option.isFlag();
-      if (once && lines.stream().anyMatch(each -> each.options().has(option))) {
-        throw at(number, Failure.usage(option.name() + " was given more than once", null));
+      boolean isSingleValued = !option.repeats() && !option.isFlag();
+      if (isSingleValued
+          && directives.stream().anyMatch(directive -> directive.options().has(option))) {
+        throw withLocation(
+            lineNumber, Failure.usage(option.name() + " was given more than once", null));
       }
     }
-    lines.add(new Line(number, options));
+    directives.add(new Directive(lineNumber, options));
   }
 
-  private void readSlurm(int number, String line) {
+  private void parseSbatchDirective(int lineNumber, String line) {
     SbatchOptions options = new SbatchOptions();
     try {
-      List<String> rest = options.read(words(line));
-      if (!rest.isEmpty()) {
-        throw Failure.usage("'" + rest.getFirst() + "' is not an option", null);
+      List<String> operands = options.parse(splitWords(line));
+      if (!operands.isEmpty()) {
+        throw Failure.usage("'" + operands.getFirst() + "' is not an option", null);
       }
-    } catch (Failure wrong) {
-      throw at(number, wrong);
+    } catch (Failure failure) {
+      throw withLocation(lineNumber, failure);
     }
-    slurmLines.add(new SlurmLine(number, options));
+    sbatchDirectives.add(new SbatchDirective(lineNumber, options));
   }
 
   /**
    * Merges sbatch's command-line options, which take precedence, with the directives. Pass null if
    * the command is not sbatch.
    */
-  Script typedAtSbatch(SbatchOptions options) {
-    slurm = options;
-    if (slurm == null && !slurmLines.isEmpty()) {
-      slurm = new SbatchOptions();
+  Script withSbatchOptions(SbatchOptions options) {
+    sbatchOptions = options;
+    if (sbatchOptions == null && !sbatchDirectives.isEmpty()) {
+      sbatchOptions = new SbatchOptions();
     }
-    for (SlurmLine line : slurmLines.reversed()) {
-      slurm.readBefore(line.options());
+    for (SbatchDirective directive : sbatchDirectives.reversed()) {
+      sbatchOptions.addDefaults(directive.options());
     }
-    if (slurm != null) {
-      slurm.complete(typed.client());
-      List<String> over = slurm.passedOver();
-      if (!over.isEmpty()) {
-        typed.note("ignoring options that have no effect in Mosey: " + String.join(" ", over));
+    if (sbatchOptions != null) {
+      sbatchOptions.complete(context.client());
+      List<String> ignoredOptions = sbatchOptions.ignoredOptions();
+      if (!ignoredOptions.isEmpty()) {
+        context.printNote(
+            "ignoring options that have no effect in Mosey: " + String.join(" ", ignoredOptions));
       }
     }
     return this;
   }
 
   /** Returns the Slurm settings for the submit request, or null if this is not a Slurm job. */
-  JsonValue slurm() {
-    if (slurm == null) {
+  JsonValue slurmSettings() {
+    if (sbatchOptions == null) {
       return null;
     }
-    JsonValue.Members habits = new JsonValue.Members().put("append", slurm.appends());
-    habits.put("partition", slurm.partition());
-    SbatchOptions.Signal signal = slurm.signal();
+    JsonValue.Members settings = new JsonValue.Members().put("append", sbatchOptions.appends());
+    settings.put("partition", sbatchOptions.partition());
+    SbatchOptions.Signal signal = sbatchOptions.signal();
     if (signal != null) {
-      habits.put("signal", JobControlCommands.signalNumber(signal.name()));
-      habits.put("signal_seconds", signal.seconds()).put("batch", signal.batch());
+      settings.put("signal", JobControlCommands.parseSignal(signal.name()));
+      settings.put("signal_seconds", signal.seconds()).put("batch", signal.batch());
     }
-    return habits;
+    return settings;
   }
 
   /** Translates the sbatch options to {@code mosq submit} options. */
-  private Map<Option, List<String>> translated() {
+  private Map<Option, List<String>> translateSbatchOptions() {
     try {
-      return translated(slurm);
-    } catch (Failure wrong) {
-      for (SlurmLine line : slurmLines) {
+      return translateSbatchOptions(sbatchOptions);
+    } catch (Failure failure) {
+      for (SbatchDirective directive : sbatchDirectives) {
         try {
-          Map<Option, List<String>> unused = translated(line.options());
-        } catch (Failure same) {
-          if (wrong.getMessage().equals(same.getMessage())) {
-            throw at(line.number(), wrong);
+          Map<Option, List<String>> unused = translateSbatchOptions(directive.options());
+        } catch (Failure directiveFailure) {
+          if (failure.getMessage().equals(directiveFailure.getMessage())) {
+            throw withLocation(directive.lineNumber(), failure);
           }
         }
       }
-      throw wrong;
+      throw failure;
     }
   }
 
-  private Map<Option, List<String>> translated(SbatchOptions options) {
-    List<String> words = new ArrayList<>(List.of(typed.in().command().name()));
-    words.addAll(options.submitWords(typed.caller()));
-    return Parser.parse(typed.in().tool(), words).values();
+  private Map<Option, List<String>> translateSbatchOptions(SbatchOptions options) {
+    List<String> arguments = new ArrayList<>(List.of(context.arguments().command().name()));
+    arguments.addAll(options.submitArguments(context.caller()));
+    return Parser.parse(context.arguments().tool(), arguments).values();
   }
 
   /** Splits a line into words as a shell does, honouring quotes, backslashes and # comments. */
-  private static List<String> words(String line) {
+  private static List<String> splitWords(String line) {
     List<String> words = new ArrayList<>();
     StringBuilder word = null;
     char quote = 0;
     for (int i = 0; i < line.length(); i++) {
       char c = line.charAt(i);
-      boolean ends = quote == 0 && Character.isWhitespace(c);
-      if (ends && word != null) {
+      boolean endsWord = quote == 0 && Character.isWhitespace(c);
+      if (endsWord && word != null) {
         words.add(word.toString());
         word = null;
       }
-      if (ends) {
+      if (endsWord) {
         continue;
       }
       if (word == null && c == '#') {
         return words;
       }
-      String sign = quote == 0 ? Typeset.sign(c) : null;
-      if (sign != null && (word == null || Character.isSpaceChar(c))) {
+      String typographicName = quote == 0 ? Typeset.sign(c) : null;
+      if (typographicName != null && (word == null || Character.isSpaceChar(c))) {
         throw Failure.usage(
-            "found " + sign + " at '" + line.substring(i).strip() + "'",
+            "found " + typographicName + " at '" + line.substring(i).strip() + "'",
             "retype it in ASCII, or put it in straight quotes if it is intended");
       }
       word = word == null ? new StringBuilder() : word;
@@ -270,9 +274,12 @@ final class Script {
     return words;
   }
 
-  private Failure at(int number, Failure wrong) {
+  private Failure withLocation(int lineNumber, Failure failure) {
     return new Failure(
-        wrong.exit(), wrong.code(), named + ":" + number + ": " + wrong.getMessage(), wrong.hint());
+        failure.exit(),
+        failure.code(),
+        fileName + ":" + lineNumber + ": " + failure.getMessage(),
+        failure.hint());
   }
 
   /**
@@ -280,60 +287,69 @@ final class Script {
    * the operands.
    */
   Parsed<CommandContext> options() {
-    Map<Option, List<String>> all = new HashMap<>();
-    if (slurm != null) {
-      translated().forEach((option, values) -> all.put(option, new ArrayList<>(values)));
+    Map<Option, List<String>> merged = new HashMap<>();
+    if (sbatchOptions != null) {
+      translateSbatchOptions()
+          .forEach((option, values) -> merged.put(option, new ArrayList<>(values)));
     }
-    for (Line line : lines) {
-      line.options()
+    for (Directive directive : directives) {
+      directive
+          .options()
           .values()
           .forEach(
               (option, values) ->
-                  all.computeIfAbsent(option, o -> new ArrayList<>()).addAll(values));
+                  merged.computeIfAbsent(option, key -> new ArrayList<>()).addAll(values));
     }
-    typed
-        .in()
+    context
+        .arguments()
         .values()
         .forEach(
             (option, values) -> {
-              boolean left = option.equals(SubmitOptions.MOVE) && values.contains("auto");
+              boolean defersToScript = option.equals(SubmitOptions.MOVE) && values.contains("auto");
               if (option.equals(SubmitOptions.ENV)) {
-                all.computeIfAbsent(option, o -> new ArrayList<>())
+                merged
+                    .computeIfAbsent(option, key -> new ArrayList<>())
                     .addAll(values); // overridden per variable
-              } else if (!left || !all.containsKey(option)) {
-                all.put(option, values);
+              } else if (!defersToScript || !merged.containsKey(option)) {
+                merged.put(option, values);
               }
             });
     List<String> command = new ArrayList<>(List.of(name()));
-    command.addAll(typed.in().operands());
-    return new Parsed<>(typed.in().tool(), typed.in().command(), all, command);
+    command.addAll(context.arguments().operands());
+    return new Parsed<>(context.arguments().tool(), context.arguments().command(), merged, command);
   }
 
   private String name() {
-    return named.equals("-") ? "script" : typed.caller().file(named).getFileName().toString();
+    return fileName.equals("-")
+        ? "script"
+        : context.caller().resolveFile(fileName).getFileName().toString();
   }
 
   /**
    * Runs an action on the merged options. If it fails, adds the line number of the directive that
    * causes the same error on its own.
    */
-  <T> T blaming(CommandContext all, Function<CommandContext, T> what) {
+  <T> T withErrorLocation(CommandContext mergedContext, Function<CommandContext, T> action) {
     try {
-      return what.apply(all);
-    } catch (Failure wrong) {
-      for (Line line : lines) {
-        Parsed<CommandContext> alone =
+      return action.apply(mergedContext);
+    } catch (Failure failure) {
+      for (Directive directive : directives) {
+        Parsed<CommandContext> directiveArguments =
             new Parsed<>(
-                all.in().tool(), all.in().command(), line.options().values(), all.in().operands());
-        try (CommandContext one = new CommandContext(alone, all.caller())) {
-          T unused = what.apply(one);
-        } catch (Failure same) {
-          if (wrong.getMessage().equals(same.getMessage())) {
-            throw at(line.number(), wrong);
+                mergedContext.arguments().tool(),
+                mergedContext.arguments().command(),
+                directive.options().values(),
+                mergedContext.arguments().operands());
+        try (CommandContext directiveContext =
+            new CommandContext(directiveArguments, mergedContext.caller())) {
+          T unused = action.apply(directiveContext);
+        } catch (Failure directiveFailure) {
+          if (failure.getMessage().equals(directiveFailure.getMessage())) {
+            throw withLocation(directive.lineNumber(), failure);
           }
         }
       }
-      throw wrong;
+      throw failure;
     }
   }
 }

@@ -12,74 +12,74 @@ import java.util.Locale;
 
 /** Implements {@code mosq share}, which shows each user's fair-share usage and limits. */
 final class ShareCommand {
-  private static final double MB_OF_GB = 1024;
+  private static final double MB_PER_GB = 1024;
 
   private ShareCommand() {}
 
-  static int run(CommandContext run) {
-    JsonValue page = run.client().ask(Request.get("/shares")).json();
+  static int run(CommandContext context) {
+    JsonValue page = context.client().execute(Request.get("/shares")).json();
     List<JsonValue> items = page.get("items").items();
-    switch (run.mode()) {
-      case JSON -> run.json(page);
-      case QUIET -> items.forEach(item -> run.out().println(item.text("user")));
-      case TABLE, WIDE -> run.table(table(items, run.mode() == OutputFormat.WIDE));
+    switch (context.format()) {
+      case JSON -> context.printJson(page);
+      case QUIET -> items.forEach(item -> context.out().println(item.text("user")));
+      case TABLE, WIDE -> context.printTable(table(items, context.format() == OutputFormat.WIDE));
     }
-    if (run.mode() != OutputFormat.JSON) {
-      run.notes(page);
+    if (context.format() != OutputFormat.JSON) {
+      context.printNotes(page);
     }
     return 0;
   }
 
   private static Table table(List<JsonValue> items, boolean wide) {
-    Table table = new Table().column("USER").number("SHARE").number("USED");
-    table.number("RUNNING").number("WAITING");
+    Table table = new Table().column("USER").numericColumn("SHARE").numericColumn("USED");
+    table.numericColumn("RUNNING").numericColumn("WAITING");
     if (wide) {
-      table.number("CORE-SECONDS");
+      table.numericColumn("CORE-SECONDS");
     }
-    boolean limited = items.stream().anyMatch(item -> item.has("limits"));
-    if (limited) {
+    boolean showLimits = items.stream().anyMatch(item -> item.has("limits"));
+    if (showLimits) {
       table.column("LIMITS");
     }
     for (JsonValue item : items) {
-      double used = item.number("used_seconds");
+      double usedSeconds = item.number("used_seconds");
       List<String> cells = new ArrayList<>();
       cells.add(item.text("user"));
       cells.add(String.format(Locale.ROOT, "%.0f%%", 100 * item.number("share")));
-      cells.add(Units.elapsed(used));
-      cells.add(cores(item.number("running")));
+      cells.add(Units.formatDuration(usedSeconds));
+      cells.add(formatAmount(item.number("running")));
       cells.add(item.text("waiting"));
       if (wide) {
-        cells.add(String.format(Locale.ROOT, "%.1f", used));
+        cells.add(String.format(Locale.ROOT, "%.1f", usedSeconds));
       }
-      if (limited) {
-        cells.add(limits(item));
+      if (showLimits) {
+        cells.add(formatLimits(item));
       }
       table.row(cells);
     }
     return table;
   }
 
-  private static String limits(JsonValue item) {
+  private static String formatLimits(JsonValue item) {
     if (!item.has("limits")) {
       return "-";
     }
     JsonValue limits = item.get("limits");
-    List<String> words = new ArrayList<>();
+    List<String> parts = new ArrayList<>();
     if (limits.has("cores")) {
-      words.add(cores(limits.number("cores")) + " cores");
+      parts.add(formatAmount(limits.number("cores")) + " cores");
     }
     if (limits.has("memory_mb")) {
-      words.add(cores(limits.number("memory_mb") / MB_OF_GB) + " GB");
+      parts.add(formatAmount(limits.number("memory_mb") / MB_PER_GB) + " GB");
     }
-    for (String tasks : List.of("running", "waiting")) {
-      if (limits.has(tasks)) {
-        words.add(limits.text(tasks) + " " + tasks);
+    for (String state : List.of("running", "waiting")) {
+      if (limits.has(state)) {
+        parts.add(limits.text(state) + " " + state);
       }
     }
-    return String.join(", ", words);
+    return String.join(", ", parts);
   }
 
-  private static String cores(double number) {
+  private static String formatAmount(double number) {
     return number == Math.rint(number)
         ? Long.toString((long) number)
         : String.format(Locale.ROOT, "%.1f", number);

@@ -14,220 +14,231 @@ import java.util.Objects;
 
 /** Implements {@code mosq show} and {@code mosq why}. */
 final class ShowCommand {
-  private static final int LABEL = 12;
+  private static final int LABEL_WIDTH = 12;
 
   private ShowCommand() {}
 
-  static int show(CommandContext run) {
-    List<String> ids = JobIds.resolve(run, run.in().operands(), false, "scope=cluster");
+  static int show(CommandContext context) {
+    List<String> ids =
+        JobIds.resolve(context, context.arguments().operands(), false, "scope=cluster");
     List<JsonValue> jobs = new ArrayList<>();
     for (String id : ids) {
-      jobs.add(run.client().ask(Request.get("/jobs/" + id)).json());
+      jobs.add(context.client().execute(Request.get("/jobs/" + id)).json());
     }
-    switch (run.mode()) {
+    switch (context.format()) {
       case JSON ->
-          run.json(
+          context.printJson(
               jobs.size() == 1 && ids.size() == 1
                   ? jobs.getFirst()
                   : new JsonValue.Members().put("items", jobs));
-      case QUIET -> ids.forEach(run.out()::println);
+      case QUIET -> ids.forEach(context.out()::println);
       case TABLE, WIDE -> {
         for (int i = 0; i < jobs.size(); i++) {
           if (i > 0) {
-            run.out().println();
+            context.out().println();
           }
-          print(run, new JobText(jobs.get(i)));
+          print(context, new JobText(jobs.get(i)));
         }
       }
     }
     return 0;
   }
 
-  private static void print(CommandContext run, JobText job) {
+  private static void print(CommandContext context, JobText job) {
     JsonValue json = job.json();
     Instant now = Instant.now();
-    line(run, "id", job.id());
-    line(run, "name", json.text("name"));
-    line(run, json.has("class_name") ? "program" : "command", job.command());
-    line(run, "directory", json.text("cwd"));
-    line(run, "exports", json.has("exports") ? String.join(" ", json.texts("exports")) : null);
-    String exit = job.exit();
-    line(run, "state", job.state() + (exit == null ? "" : ", " + exit));
+    printField(context, "id", job.id());
+    printField(context, "name", json.text("name"));
+    printField(context, json.has("class_name") ? "program" : "command", job.command());
+    printField(context, "directory", json.text("cwd"));
+    printField(
+        context, "exports", json.has("exports") ? String.join(" ", json.texts("exports")) : null);
+    String exit = job.describeExit();
+    printField(context, "state", job.state() + (exit == null ? "" : ", " + exit));
     String reason = json.text("reason");
-    line(
-        run,
+    printField(
+        context,
         "reason",
-        Objects.equals(reason, json.get("exit").text("why")) ? null : run.local(reason));
-    line(run, "note", run.local(job.note()));
-    line(run, "notify", json.text("notify"));
-    line(run, "after", String.join(", ", json.texts("after")));
-    line(run, "tasks", tasks(json));
-    line(run, "progress", job.progress());
-    line(run, "user", json.text("user"));
-    line(run, "priority", json.text("priority"));
-    line(run, "resources", resources(json.get("resources")));
-    double expected = json.number("expected_memory_mb");
-    line(
-        run,
-        "expected",
-        Double.isNaN(expected)
+        Objects.equals(reason, json.get("exit").text("why"))
             ? null
-            : "memory " + Units.size(expected) + " per task, based on the array's earlier tasks");
-    line(run, "time limit", duration(json.number("time_limit_seconds")));
-    line(run, "where", String.join(", ", json.texts("where")));
-    line(run, "array", json.text("array"));
-    line(run, "home", json.text("home"));
-    line(run, "host", json.text("host"));
-    line(run, "incarnation", json.text("incarnation"));
-    line(run, "lease", job.lease());
-    line(run, "submitted", run.local(json.text("submitted")));
-    String in = job.startsIn(now);
-    line(run, "starts", in == null ? null : "probably in " + in);
-    line(run, "started", run.local(json.text("started")));
-    line(run, "ended", run.local(json.text("ended")));
-    line(run, "ran", duration(job.ran(now)));
-    line(run, "processor", duration(json.number("cpu_seconds")));
-    double bytes = json.number("rss_bytes");
-    line(run, "memory", Double.isNaN(bytes) ? null : Units.size(bytes / 1024 / 1024));
-    line(run, "restarts", json.text("restarts"));
-    line(run, "move", json.text("move"));
-    line(run, "checkpoint", run.local(json.get("checkpoint").text("taken")));
-    attempts(run, json.get("attempts").items());
-    moves(run, json.get("moves").items());
+            : context.localizeTimes(reason));
+    printField(context, "note", context.localizeTimes(job.note()));
+    printField(context, "notify", json.text("notify"));
+    printField(context, "after", String.join(", ", json.texts("after")));
+    printField(context, "tasks", formatTaskCounts(json));
+    printField(context, "progress", job.progress());
+    printField(context, "user", json.text("user"));
+    printField(context, "priority", json.text("priority"));
+    printField(context, "resources", formatResources(json.get("resources")));
+    double expectedMemoryMb = json.number("expected_memory_mb");
+    printField(
+        context,
+        "expected",
+        Double.isNaN(expectedMemoryMb)
+            ? null
+            : "memory "
+                + Units.formatSize(expectedMemoryMb)
+                + " per task, based on the array's earlier tasks");
+    printField(context, "time limit", formatDuration(json.number("time_limit_seconds")));
+    printField(context, "where", String.join(", ", json.texts("where")));
+    printField(context, "array", json.text("array"));
+    printField(context, "home", json.text("home"));
+    printField(context, "host", json.text("host"));
+    printField(context, "incarnation", json.text("incarnation"));
+    printField(context, "lease", job.lease());
+    printField(context, "submitted", context.localizeTimes(json.text("submitted")));
+    String startsIn = job.startsIn(now);
+    printField(context, "starts", startsIn == null ? null : "probably in " + startsIn);
+    printField(context, "started", context.localizeTimes(json.text("started")));
+    printField(context, "ended", context.localizeTimes(json.text("ended")));
+    printField(context, "ran", formatDuration(job.runSeconds(now)));
+    printField(context, "processor", formatDuration(json.number("cpu_seconds")));
+    double rssBytes = json.number("rss_bytes");
+    printField(
+        context,
+        "memory",
+        Double.isNaN(rssBytes) ? null : Units.formatSize(rssBytes / 1024 / 1024));
+    printField(context, "restarts", json.text("restarts"));
+    printField(context, "move", json.text("move"));
+    printField(context, "checkpoint", context.localizeTimes(json.get("checkpoint").text("taken")));
+    printAttempts(context, json.get("attempts").items());
+    printMigrations(context, json.get("moves").items());
   }
 
-  private static void line(CommandContext run, String label, String value) {
+  private static void printField(CommandContext context, String label, String value) {
     if (value != null && !value.isEmpty()) {
-      String padding = " ".repeat(Math.max(1, LABEL - label.length()));
-      run.out().println(label + padding + Table.printable(value));
+      String padding = " ".repeat(Math.max(1, LABEL_WIDTH - label.length()));
+      context.out().println(label + padding + Table.printable(value));
     }
   }
 
-  private static String duration(double seconds) {
-    return Double.isNaN(seconds) ? null : Units.elapsed(seconds);
+  private static String formatDuration(double seconds) {
+    return Double.isNaN(seconds) ? null : Units.formatDuration(seconds);
   }
 
-  private static String tasks(JsonValue json) {
+  private static String formatTaskCounts(JsonValue json) {
     List<String> parts = new ArrayList<>();
-    for (Map.Entry<String, JsonValue> each : json.get("tasks").members().entrySet()) {
-      parts.add(each.getValue().asText() + " " + each.getKey());
+    for (Map.Entry<String, JsonValue> entry : json.get("tasks").members().entrySet()) {
+      parts.add(entry.getValue().asText() + " " + entry.getKey());
     }
     return String.join(", ", parts);
   }
 
-  private static String resources(JsonValue resources) {
+  private static String formatResources(JsonValue resources) {
     List<String> parts = new ArrayList<>();
-    for (Map.Entry<String, JsonValue> each : resources.members().entrySet()) {
-      double amount = each.getValue().asNumber();
+    for (Map.Entry<String, JsonValue> entry : resources.members().entrySet()) {
+      double amount = entry.getValue().asNumber();
       parts.add(
-          each.getKey().equals("memory_mb")
-              ? "memory " + Units.size(amount)
-              : each.getKey() + " " + JsonValue.of(amount));
+          entry.getKey().equals("memory_mb")
+              ? "memory " + Units.formatSize(amount)
+              : entry.getKey() + " " + JsonValue.of(amount));
     }
     return String.join(", ", parts);
   }
 
   /** Prints the earlier attempts after which the job was requeued. */
-  private static void attempts(CommandContext run, List<JsonValue> attempts) {
+  private static void printAttempts(CommandContext context, List<JsonValue> attempts) {
     if (attempts.isEmpty()) {
       return;
     }
-    run.out().println("earlier attempts");
+    context.out().println("earlier attempts");
     Table table = new Table().column("  STARTED").column("ENDED").column("HOST").column("REASON");
     for (JsonValue attempt : attempts) {
       table.row(
           List.of(
-              "  " + run.local(attempt.text("started", "-")),
-              run.local(attempt.text("ended", "-")),
+              "  " + context.localizeTimes(attempt.text("started", "-")),
+              context.localizeTimes(attempt.text("ended", "-")),
               attempt.text("host", "-"),
-              run.local(attempt.text("reason", "-") + sequel(attempt))));
+              context.localizeTimes(attempt.text("reason", "-") + recoverySuffix(attempt))));
     }
-    run.table(table.whole());
+    context.printTable(table.wrapLastColumn());
   }
 
-  private static String sequel(JsonValue attempt) {
+  private static String recoverySuffix(JsonValue attempt) {
     if (attempt.has("resumed_from")) {
       return "; resumed from the checkpoint of " + attempt.text("resumed_from");
     }
     return attempt.isTrue("restarted") ? "; restarted from the beginning" : "";
   }
 
-  private static void moves(CommandContext run, List<JsonValue> moves) {
-    if (moves.isEmpty()) {
+  private static void printMigrations(CommandContext context, List<JsonValue> migrations) {
+    if (migrations.isEmpty()) {
       return;
     }
-    run.out().println("moves");
-    Table table = new Table().column("  AT").column("FROM").column("TO").number("PAUSE");
-    table.number("GAIN").number("GAINED").column("REASON");
-    for (JsonValue move : moves) {
-      double pause = move.number("pause_seconds");
+    context.out().println("moves");
+    Table table = new Table().column("  AT").column("FROM").column("TO").numericColumn("PAUSE");
+    table.numericColumn("GAIN").numericColumn("GAINED").column("REASON");
+    for (JsonValue migration : migrations) {
+      double pause = migration.number("pause_seconds");
       table.row(
           List.of(
-              "  " + run.local(move.text("at", "-")),
-              move.text("from", "-"),
-              move.text("to", "-"),
+              "  " + context.localizeTimes(migration.text("at", "-")),
+              migration.text("from", "-"),
+              migration.text("to", "-"),
               Double.isNaN(pause) ? "-" : Math.round(pause * 1000) + "ms",
-              Units.elapsed(move.number("predicted_gain_seconds")),
-              Units.elapsed(move.number("realised_gain_seconds")),
-              JobText.migrationReason(move) + outcome(move)));
+              Units.formatDuration(migration.number("predicted_gain_seconds")),
+              Units.formatDuration(migration.number("realised_gain_seconds")),
+              JobText.migrationReason(migration) + outcomeSuffix(migration)));
     }
-    run.table(table);
+    context.printTable(table);
   }
 
-  private static String outcome(JsonValue move) {
-    String outcome = move.text("outcome");
+  private static String outcomeSuffix(JsonValue migration) {
+    String outcome = migration.text("outcome");
     return outcome == null || outcome.equals("moved") ? "" : ": " + outcome;
   }
 
-  static int why(CommandContext run) {
-    List<String> operands = run.in().operands();
+  static int explain(CommandContext context) {
+    List<String> operands = context.arguments().operands();
     String path = "/why";
     if (!operands.isEmpty()) {
-      path = "/jobs/" + JobIds.one(run, operands.getFirst()) + "/why";
+      path = "/jobs/" + JobIds.resolveOne(context, operands.getFirst()) + "/why";
     }
     if (operands.size() > 1) {
-      path += "?node=" + Pages.encode(JobIds.node(operands.get(1)));
+      path += "?node=" + Pages.encode(JobIds.parseNodeName(operands.get(1)));
     }
-    JsonValue why = run.client().ask(Request.get(path)).json();
-    switch (run.mode()) {
-      case JSON -> run.json(why);
-      case QUIET -> run.out().println(why.text("reason", "-"));
-      case TABLE, WIDE -> printWhy(run, why);
+    JsonValue explanation = context.client().execute(Request.get(path)).json();
+    switch (context.format()) {
+      case JSON -> context.printJson(explanation);
+      case QUIET -> context.out().println(explanation.text("reason", "-"));
+      case TABLE, WIDE -> printExplanation(context, explanation);
     }
     return 0;
   }
 
-  private static void printWhy(CommandContext run, JsonValue why) {
-    List<JsonValue> homes = why.get("homes").items();
-    for (JsonValue each : homes.isEmpty() ? List.of(why) : homes) {
-      String reason = each.text("reason", "no information available");
-      run.out().println(Table.printable(run.local(each.text("summary", reason))));
+  private static void printExplanation(CommandContext context, JsonValue explanation) {
+    List<JsonValue> homes = explanation.get("homes").items();
+    for (JsonValue homeExplanation : homes.isEmpty() ? List.of(explanation) : homes) {
+      String reason = homeExplanation.text("reason", "no information available");
+      context
+          .out()
+          .println(Table.printable(context.localizeTimes(homeExplanation.text("summary", reason))));
     }
-    for (String away : why.texts("incomplete")) {
-      run.out().println(Table.printable(away) + " is unreachable");
+    for (String unreachableHome : explanation.texts("incomplete")) {
+      context.out().println(Table.printable(unreachableHome) + " is unreachable");
     }
-    Table table = new Table().column("NODE").column("COULD").column("WHY").whole();
-    for (JsonValue node : why.get("nodes").items()) {
+    Table table = new Table().column("NODE").column("COULD").column("WHY").wrapLastColumn();
+    for (JsonValue node : explanation.get("nodes").items()) {
       table.row(
           List.of(
               node.text("node", "-"),
               node.isTrue("could") ? "yes" : "no",
-              run.local(node.text("why", "-"))));
+              context.localizeTimes(node.text("why", "-"))));
     }
     if (!table.isEmpty()) {
-      run.out().println();
-      run.table(table);
+      context.out().println();
+      context.printTable(table);
     }
-    List<String> figures = new ArrayList<>();
-    for (Map.Entry<String, JsonValue> figure : why.get("figures").members().entrySet()) {
-      double value = figure.getValue().asNumber();
+    List<String> statistics = new ArrayList<>();
+    for (Map.Entry<String, JsonValue> statistic : explanation.get("figures").members().entrySet()) {
+      double value = statistic.getValue().asNumber();
       String number =
-          value == Math.rint(value) ? Long.toString((long) value) : Units.hundredths(value);
-      figures.add(figure.getKey() + " " + number);
+          value == Math.rint(value) ? Long.toString((long) value) : Units.formatHundredths(value);
+      statistics.add(statistic.getKey() + " " + number);
     }
-    if (!figures.isEmpty()) {
-      run.out().println("figures: " + String.join(", ", figures));
+    if (!statistics.isEmpty()) {
+      context.out().println("figures: " + String.join(", ", statistics));
     }
-    moves(run, why.get("moves").items());
+    printMigrations(context, explanation.get("moves").items());
   }
 }

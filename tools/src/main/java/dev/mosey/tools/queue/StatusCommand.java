@@ -21,85 +21,87 @@ import java.util.TreeSet;
  * and failed jobs, with progress and estimated remaining time.
  */
 final class StatusCommand {
-  private static final long LIVE_MOST = 500;
-  private static final int RECENT = 20;
-  private static final int FAILED_MOST = 5;
-  private static final int HOSTS_NAMED_MOST = 5;
+  private static final long ACTIVE_JOBS_MAX = 500;
+  private static final int RECENT_JOBS_MAX = 20;
+  private static final int FAILURES_SHOWN_MAX = 5;
+  private static final int HOST_NAMES_MAX = 5;
 
-  private final CommandContext run;
+  private final CommandContext context;
   private final Instant now = Instant.now();
-  private final List<JobText> live = new ArrayList<>();
-  private final List<JobText> recent = new ArrayList<>();
+  private final List<JobText> activeJobs = new ArrayList<>();
+  private final List<JobText> recentJobs = new ArrayList<>();
 
-  private StatusCommand(CommandContext run) {
-    this.run = run;
+  private StatusCommand(CommandContext context) {
+    this.context = context;
   }
 
-  static int run(CommandContext run) {
-    new StatusCommand(run).show();
+  static int run(CommandContext context) {
+    new StatusCommand(context).show();
     return 0;
   }
 
   private void show() {
-    JsonValue.Members page = Pages.all(run.client(), "/jobs?mine=true&scope=cluster", LIVE_MOST);
-    page.get("items").items().forEach(item -> live.add(new JobText(item)));
-    JsonValue ended = run.client().ask(Request.get("/history?mine=true&limit=" + RECENT)).json();
-    ended.get("items").items().forEach(item -> recent.add(new JobText(item)));
-    switch (run.mode()) {
-      case JSON -> run.json(json(page));
-      case QUIET -> live.forEach(job -> run.out().println(job.id()));
+    JsonValue.Members page =
+        Pages.fetchAll(context.client(), "/jobs?mine=true&scope=cluster", ACTIVE_JOBS_MAX);
+    page.get("items").items().forEach(item -> activeJobs.add(new JobText(item)));
+    JsonValue history =
+        context.client().execute(Request.get("/history?mine=true&limit=" + RECENT_JOBS_MAX)).json();
+    history.get("items").items().forEach(item -> recentJobs.add(new JobText(item)));
+    switch (context.format()) {
+      case JSON -> context.printJson(toJson(page));
+      case QUIET -> activeJobs.forEach(job -> context.out().println(job.id()));
       case TABLE, WIDE -> print(page.has("next"));
     }
-    if (run.mode() != OutputFormat.JSON) {
-      run.notes(page);
+    if (context.format() != OutputFormat.JSON) {
+      context.printNotes(page);
     }
   }
 
-  private long tasks(String state) {
+  private long countTasks(String state) {
     long count = 0;
-    for (JobText job : live) {
+    for (JobText job : activeJobs) {
       count += job.isArray() ? job.count(state) : job.state().equals(state) ? 1 : 0;
     }
     return count;
   }
 
-  private List<JobText> failed() {
-    return recent.stream()
+  private List<JobText> failedJobs() {
+    return recentJobs.stream()
         .filter(job -> job.state().equals("failed") || job.state().equals("lost"))
-        .limit(FAILED_MOST)
+        .limit(FAILURES_SHOWN_MAX)
         .toList();
   }
 
   /** Returns recent jobs that succeeded but have an exit note. */
-  private List<JobText> noted() {
-    return recent.stream()
+  private List<JobText> jobsWithNotes() {
+    return recentJobs.stream()
         .filter(job -> job.state().equals("done") && job.json().has("note"))
-        .limit(FAILED_MOST)
+        .limit(FAILURES_SHOWN_MAX)
         .toList();
   }
 
-  private JsonValue json(JsonValue.Members page) {
+  private JsonValue toJson(JsonValue.Members page) {
     JsonValue.Members result = new JsonValue.Members();
     for (String state : List.of("running", "waiting", "held", "frozen")) {
-      result.put(state, tasks(state));
+      result.put(state, countTasks(state));
     }
     result.put("items", page.get("items"));
     List<JsonValue> failures = new ArrayList<>();
-    for (JobText job : failed()) {
-      JsonValue.Members one = new JsonValue.Members().put("id", job.id());
-      one.put("name", job.json().text("name")).put("exit", job.exit());
-      String speaker = speaker(job);
-      one.put("element", job.isArray() ? speaker : null);
-      failures.add(one.put("stderr", firstLine(speaker)));
+    for (JobText job : failedJobs()) {
+      JsonValue.Members failure = new JsonValue.Members().put("id", job.id());
+      failure.put("name", job.json().text("name")).put("exit", job.describeExit());
+      String failedTaskId = failedTaskId(job);
+      failure.put("element", job.isArray() ? failedTaskId : null);
+      failures.add(failure.put("stderr", firstStderrLine(failedTaskId)));
     }
     result.put("failed", failures);
     List<JsonValue> notes = new ArrayList<>();
-    for (JobText job : noted()) {
+    for (JobText job : jobsWithNotes()) {
       notes.add(new JsonValue.Members().put("id", job.id()).put("note", job.json().text("note")));
     }
     result.put("noted", notes);
     result.put("next", page.text("next"));
-    return result.put("incomplete", page.all().get("incomplete"));
+    return result.put("incomplete", page.entries().get("incomplete"));
   }
 
   /** True if the job is frozen, either in its host's memory or as a checkpoint at its home. */
@@ -107,92 +109,96 @@ final class StatusCommand {
     return job.state().equals("frozen");
   }
 
-  private void print(boolean more) {
-    long running = tasks("running") + tasks("starting") + tasks("moving");
+  private void print(boolean isTruncated) {
+    long runningCount = countTasks("running") + countTasks("starting") + countTasks("moving");
     TreeSet<String> hosts = new TreeSet<>();
-    live.stream()
-        .filter(job -> job.onHost() && !isFrozen(job) && job.json().has("host"))
+    activeJobs.stream()
+        .filter(job -> job.isOnHost() && !isFrozen(job) && job.json().has("host"))
         .forEach(job -> hosts.add(job.json().text("host")));
-    StringBuilder line = new StringBuilder().append(running).append(" running");
-    if (hosts.size() > HOSTS_NAMED_MOST) {
+    StringBuilder line = new StringBuilder().append(runningCount).append(" running");
+    if (hosts.size() > HOST_NAMES_MAX) {
       line.append(" on ").append(hosts.size()).append(" nodes");
     } else if (!hosts.isEmpty()) {
       line.append(" on ").append(String.join(", ", hosts));
     }
-    line.append(", ").append(tasks("waiting")).append(" waiting");
+    line.append(", ").append(countTasks("waiting")).append(" waiting");
     for (String state : List.of("held", "frozen", "unknown")) {
-      if (tasks(state) > 0) {
-        line.append(", ").append(tasks(state)).append(' ').append(state);
+      if (countTasks(state) > 0) {
+        line.append(", ").append(countTasks(state)).append(' ').append(state);
       }
     }
-    if (more) {
+    if (isTruncated) {
       line.append(" (counting the first ")
-          .append(live.size())
+          .append(activeJobs.size())
           .append(" jobs; 'mosq ls' lists more)");
     }
-    long done = recent.stream().filter(job -> job.state().equals("done")).count();
-    long cancelled = recent.stream().filter(job -> job.state().equals("cancelled")).count();
-    long ended = recent.size() - cancelled; // a cancelled job neither succeeded nor failed
-    if (ended == 1) {
-      line.append("; the last finished job ").append(done == 1 ? "succeeded" : "failed");
-    } else if (ended > 0) {
-      line.append("; ").append(done == 0 ? "none" : done);
-      line.append(" of the last ").append(ended).append(" finished jobs succeeded");
+    long succeededCount = recentJobs.stream().filter(job -> job.state().equals("done")).count();
+    long cancelledCount =
+        recentJobs.stream().filter(job -> job.state().equals("cancelled")).count();
+    long finishedCount =
+        recentJobs.size() - cancelledCount; // a cancelled job neither succeeded nor failed
+    if (finishedCount == 1) {
+      line.append("; the last finished job ").append(succeededCount == 1 ? "succeeded" : "failed");
+    } else if (finishedCount > 0) {
+      line.append("; ").append(succeededCount == 0 ? "none" : succeededCount);
+      line.append(" of the last ").append(finishedCount).append(" finished jobs succeeded");
     }
-    run.out().println(line);
-    Table table = new Table().column("PID").column("STATE").column("HOST").number("TIME");
-    table.number("DONE").number("LEFT").column("WHAT");
-    for (JobText job : live) {
-      if (job.onHost() || job.isArray() || isFrozen(job) || job.state().equals("unknown")) {
+    context.out().println(line);
+    Table table = new Table().column("PID").column("STATE").column("HOST").numericColumn("TIME");
+    table.numericColumn("DONE").numericColumn("LEFT").column("WHAT");
+    for (JobText job : activeJobs) {
+      if (job.isOnHost() || job.isArray() || isFrozen(job) || job.state().equals("unknown")) {
         table.row(
             List.of(
                 job.id(),
-                job.onHost() && !isFrozen(job) ? "running" : job.state(),
+                job.isOnHost() && !isFrozen(job) ? "running" : job.state(),
                 job.json().text("host", "-"),
-                Units.elapsed(job.ran(now)),
-                job.isArray() ? job.tasksEnded() : Objects.requireNonNullElse(job.progress(), "-"),
-                job.left(now),
+                Units.formatDuration(job.runSeconds(now)),
+                job.isArray()
+                    ? job.taskProgress()
+                    : Objects.requireNonNullElse(job.progress(), "-"),
+                job.remainingTime(now),
                 job.nameAndCommand()));
       }
     }
     if (!table.isEmpty()) {
-      run.table(table);
+      context.printTable(table);
     }
     printFailed();
-    printNoted();
+    printExitNotes();
   }
 
-  private void printNoted() {
-    for (JobText job : noted()) {
+  private void printExitNotes() {
+    for (JobText job : jobsWithNotes()) {
       String note = Table.printable(job.json().text("note"));
       print(job.id() + " done (" + job.nameAndCommand() + "): " + note);
     }
   }
 
   private void print(String text) {
-    int width = run.caller().width();
-    run.out().println(text.length() <= width ? text : text.substring(0, width - 1) + "~");
+    int width = context.caller().lineWidth();
+    context.out().println(text.length() <= width ? text : text.substring(0, width - 1) + "~");
   }
 
   private void printFailed() {
-    for (JobText job : failed()) {
-      String speaker = speaker(job);
-      String error = firstLine(speaker);
-      String how = job.exit() == null ? "" : ", " + job.exit();
+    for (JobText job : failedJobs()) {
+      String failedTaskId = failedTaskId(job);
+      String error = firstStderrLine(failedTaskId);
+      String detail = job.describeExit() == null ? "" : ", " + job.describeExit();
       if (job.isArray()) {
-        String why = job.json().text("reason");
-        how = ", " + (job.count("failed") + job.count("lost")) + " of " + job.tasks();
-        how += why == null ? "" : " (" + why + ")";
+        String reason = job.json().text("reason");
+        detail = ", " + (job.count("failed") + job.count("lost")) + " of " + job.taskCount();
+        detail += reason == null ? "" : " (" + reason + ")";
       }
       String text =
           job.id()
               + " "
               + job.state()
-              + how
+              + detail
               + " ("
               + job.nameAndCommand()
               + ")"
-              + (error == null ? "" : ": " + (job.isArray() ? speaker + ": " : "") + error);
+              + (error == null ? "" : ": " + (job.isArray() ? failedTaskId + ": " : "") + error);
       print(text);
     }
   }
@@ -201,16 +207,18 @@ final class StatusCommand {
    * Returns the first non-blank line of a task's stderr, or null if there is none or it is
    * unavailable.
    */
-  private String firstLine(String id) {
+  private String firstStderrLine(String id) {
     if (id == null) {
       return null;
     }
-    Response answer =
-        run.client().ask(Request.get("/jobs/" + id + "/output?stream=stderr&offset=0&limit=400"));
-    if (!answer.ok()) {
+    Response response =
+        context
+            .client()
+            .execute(Request.get("/jobs/" + id + "/output?stream=stderr&offset=0&limit=400"));
+    if (!response.isOk()) {
       return null;
     }
-    String text = new String(answer.body(), StandardCharsets.UTF_8);
+    String text = new String(response.body(), StandardCharsets.UTF_8);
     return text.lines()
         .filter(line -> !line.isBlank())
         .findFirst()
@@ -222,21 +230,22 @@ final class StatusCommand {
    * Returns the id whose stderr explains a failure: the job's own, or that of an array's first
    * failed task. Returns null if no such task is found.
    */
-  private String speaker(JobText job) {
+  private String failedTaskId(JobText job) {
     if (!job.isArray()) {
       return job.id();
     }
     StringBuilder query = new StringBuilder("/history?elements=true&");
-    Pages.add(query, "state", "failed,lost");
-    Pages.add(query, "home", job.json().text("home"));
-    Pages.add(query, "since", job.json().text("submitted"));
-    Instant ended = Units.instant(job.json().text("ended"));
-    Pages.add(query, "until", ended == null ? null : ended.plusMillis(1).toString());
-    JsonValue page = run.client().ask(Request.get(query.append("limit=100").toString())).json();
+    Pages.addParameter(query, "state", "failed,lost");
+    Pages.addParameter(query, "home", job.json().text("home"));
+    Pages.addParameter(query, "since", job.json().text("submitted"));
+    Instant endTime = Units.parseInstant(job.json().text("ended"));
+    Pages.addParameter(query, "until", endTime == null ? null : endTime.plusMillis(1).toString());
+    JsonValue page =
+        context.client().execute(Request.get(query.append("limit=100").toString())).json();
     return page.get("items").items().stream()
-        .filter(element -> job.id().equals(element.text("job")))
-        .min(Comparator.comparingDouble(element -> element.number("task")))
-        .map(element -> element.text("id"))
+        .filter(task -> job.id().equals(task.text("job")))
+        .min(Comparator.comparingDouble(task -> task.number("task")))
+        .map(task -> task.text("id"))
         .orElse(null);
   }
 }

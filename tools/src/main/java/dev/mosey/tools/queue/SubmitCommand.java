@@ -27,184 +27,193 @@ import java.util.stream.Stream;
  */
 public final class SubmitCommand {
   private static final int KEY_BYTES = 16;
-  private static final int KEY_MOST = 200;
-  private static final int NAME_MOST = 200;
-  private static final int RETRY_MEMORY_MOST = 100;
-  private static final int PRIORITY_MOST = 1_000_000;
+  private static final int KEY_LENGTH_MAX = 200;
+  private static final int NAME_LENGTH_MAX = 200;
+  private static final int RETRY_MEMORY_FACTOR_MAX = 100;
+  private static final int PRIORITY_MAX = 1_000_000;
 
   /** Extra time for a node to process a long input list. */
-  private static final Duration LIST_PATIENCE = Duration.ofMinutes(5);
+  private static final Duration LIST_EXTRA_TIMEOUT = Duration.ofMinutes(5);
 
-  private final CommandContext run;
-  private final Parsed<CommandContext> in;
+  private final CommandContext context;
+  private final Parsed<CommandContext> arguments;
   private final SubmitFiles files;
-  private Consumer<String> say;
+  private Consumer<String> idPrinter;
 
-  private SubmitCommand(CommandContext run) {
-    this.run = run;
-    this.in = run.in();
-    this.files = new SubmitFiles(run);
+  private SubmitCommand(CommandContext context) {
+    this.context = context;
+    this.arguments = context.arguments();
+    this.files = new SubmitFiles(context);
   }
 
-  static int run(CommandContext run) {
-    if (!run.in().has(SCRIPT)) {
-      Wish wish = wish(run);
-      if (!run.in().has(JAR) && !run.in().has(IN)) {
-        Path directory = new SubmitFiles(run).directory(run.in().text(CWD));
-        ShellSyntaxCheck.check(run, run.in().operands(), directory);
+  static int run(CommandContext context) {
+    if (!context.arguments().has(SCRIPT)) {
+      Submission submission = prepare(context);
+      if (!context.arguments().has(JAR) && !context.arguments().has(IN)) {
+        Path directory = new SubmitFiles(context).directory(context.arguments().text(CWD));
+        ShellSyntaxCheck.check(context, context.arguments().operands(), directory);
       }
-      return new SubmitCommand(run).submit(wish);
+      return new SubmitCommand(context).submit(submission);
     }
-    return script(run, null, null);
+    return submitScript(context, null, null);
   }
 
   /**
    * Submits a batch script.
    *
-   * @param typed the command-line options of sbatch, or null
-   * @param say prints the job id in sbatch's format, or null for the normal output
+   * @param sbatchOptions the command-line options of sbatch, or null
+   * @param idPrinter prints the job id in sbatch's format, or null for the normal output
    */
-  public static int script(CommandContext run, SbatchOptions typed, Consumer<String> say) {
-    SubmitFiles files = new SubmitFiles(run);
-    Script script = Script.read(run.in().text(SCRIPT), run).typedAtSbatch(typed);
-    try (CommandContext all = new CommandContext(script.options(), run.caller())) {
-      Wish wish = script.blaming(all, SubmitCommand::wish);
-      wish.body().put("slurm", script.slurm()).put("script", files.upload(script.content()));
-      SubmitCommand submit = new SubmitCommand(all);
-      submit.say = say;
-      return submit.submit(wish);
+  public static int submitScript(
+      CommandContext context, SbatchOptions sbatchOptions, Consumer<String> idPrinter) {
+    SubmitFiles files = new SubmitFiles(context);
+    Script script =
+        Script.read(context.arguments().text(SCRIPT), context).withSbatchOptions(sbatchOptions);
+    try (CommandContext mergedContext = new CommandContext(script.options(), context.caller())) {
+      Submission submission = script.withErrorLocation(mergedContext, SubmitCommand::prepare);
+      submission
+          .body()
+          .put("slurm", script.slurmSettings())
+          .put("script", files.upload(script.content()));
+      SubmitCommand command = new SubmitCommand(mergedContext);
+      command.idPrinter = idPrinter;
+      return command.submit(submission);
     }
   }
 
   /** A request body and its input list, which is null if the job has none. */
-  private record Wish(JsonValue.Members body, ListFile list) {}
+  private record Submission(JsonValue.Members body, ListFile list) {}
 
-  private static Wish wish(CommandContext run) {
-    SubmitCommand submit = new SubmitCommand(run);
-    submit.checkCombination();
-    SubmittedTasks tasks = SubmittedTasks.of(run);
-    return new Wish(submit.body(tasks), tasks.list());
+  private static Submission prepare(CommandContext context) {
+    SubmitCommand command = new SubmitCommand(context);
+    command.checkOptionConflicts();
+    SubmittedTasks tasks = SubmittedTasks.of(context);
+    return new Submission(command.buildBody(tasks), tasks.list());
   }
 
-  private Response send(Wish wish, String key) {
+  private Response send(Submission submission, String key) {
     Request request =
-        Request.send("POST", in.has(DRY_RUN) ? "/jobs?dry_run=true" : "/jobs", wish.body())
+        Request.json(
+                "POST", arguments.has(DRY_RUN) ? "/jobs?dry_run=true" : "/jobs", submission.body())
             .with("Idempotency-Key", key);
-    if (wish.list() != null) {
-      request = request.with("entries", wish.list().file()).patient(LIST_PATIENCE);
+    if (submission.list() != null) {
+      request =
+          request.with("entries", submission.list().file()).withExtraTimeout(LIST_EXTRA_TIMEOUT);
     }
-    return run.client().submit(request);
+    return context.client().submit(request);
   }
 
-  private int submit(Wish wish) {
-    String key = key();
-    JsonValue result = WorkingDirectory.submit(wish.body(), () -> send(wish, key)).json();
-    if (result.has("warning") && run.mode() != OutputFormat.JSON) {
-      run.note("warning: " + result.text("warning"));
+  private int submit(Submission submission) {
+    String key = idempotencyKey();
+    JsonValue result =
+        WorkingDirectory.submit(submission.body(), () -> send(submission, key)).json();
+    if (result.has("warning") && context.format() != OutputFormat.JSON) {
+      context.printNote("warning: " + result.text("warning"));
     }
-    if (in.has(DRY_RUN)) {
-      return printDry(result);
+    if (arguments.has(DRY_RUN)) {
+      return printDryRun(result);
     }
     String id = result.text("id");
-    boolean waits = in.has(WAIT) || in.has(FOLLOW);
+    boolean waits = arguments.has(WAIT) || arguments.has(FOLLOW);
     if (!waits) {
       print(result, id);
       return 0;
     }
-    if (in.has(FOLLOW)) {
-      run.note(id);
-      sayNote(result);
-      run.caller().err().flush();
+    if (arguments.has(FOLLOW)) {
+      context.printNote(id);
+      printNote(result);
+      context.caller().err().flush();
     } else {
       print(result, id);
-      run.out().flush();
+      context.out().flush();
     }
-    return WaitCommand.forOne(run, id, in.has(FOLLOW));
+    return WaitCommand.awaitSubmitted(context, id, arguments.has(FOLLOW));
   }
 
   private void print(JsonValue result, String id) {
-    if (say != null) {
-      sayNote(result); // before the id: some scripts take the last word of 2>&1
-      say.accept(id);
+    if (idPrinter != null) {
+      printNote(result); // before the id: some scripts take the last word of 2>&1
+      idPrinter.accept(id);
       return;
     }
-    switch (run.mode()) {
-      case JSON -> run.json(result);
-      case QUIET, TABLE, WIDE -> run.out().println(id);
+    switch (context.format()) {
+      case JSON -> context.printJson(result);
+      case QUIET, TABLE, WIDE -> context.out().println(id);
     }
-    if (result.isTrue("repeated") && run.mode().forPeople()) {
-      run.note(id + " was already submitted with this --key");
+    if (result.isTrue("repeated") && context.format().isHumanReadable()) {
+      context.printNote(id + " was already submitted with this --key");
     }
-    sayNote(result);
+    printNote(result);
   }
 
-  private void sayNote(JsonValue result) {
-    if (result.has("note") && run.mode() != OutputFormat.JSON) {
-      run.note(result.text("note"));
+  private void printNote(JsonValue result) {
+    if (result.has("note") && context.format() != OutputFormat.JSON) {
+      context.printNote(result.text("note"));
     }
   }
 
-  private int printDry(JsonValue result) {
-    sayNote(result);
-    switch (run.mode()) {
-      case JSON -> run.json(result);
-      case QUIET -> run.out().println(result.text("node", "-"));
-      case TABLE, WIDE -> run.out().println(result.text("message", result.text("node", "-")));
+  private int printDryRun(JsonValue result) {
+    printNote(result);
+    switch (context.format()) {
+      case JSON -> context.printJson(result);
+      case QUIET -> context.out().println(result.text("node", "-"));
+      case TABLE, WIDE -> context.out().println(result.text("message", result.text("node", "-")));
     }
     return 0;
   }
 
-  private void checkCombination() {
-    if (in.has(JAR) != in.has(CLASS)) {
+  private void checkOptionConflicts() {
+    if (arguments.has(JAR) != arguments.has(CLASS)) {
       throw Failure.usage(
           "--jar and --class must be used together",
           "for example: mosq submit --jar a.jar --class x.Y");
     }
-    if (in.has(JAR) && in.has(SCRIPT)) {
+    if (arguments.has(JAR) && arguments.has(SCRIPT)) {
       throw Failure.usage("--jar cannot be combined with --script", null);
     }
-    if (!in.has(JAR) && (in.operands().isEmpty() || in.operands().getFirst().isEmpty())) {
+    if (!arguments.has(JAR)
+        && (arguments.operands().isEmpty() || arguments.operands().getFirst().isEmpty())) {
       throw Failure.usage(
           "no command given", "put the command last: mosq submit -- gzip -9 file.tar");
     }
-    if (in.has(WaitCommand.TIMEOUT) && !in.has(WAIT) && !in.has(FOLLOW)) {
+    if (arguments.has(WaitCommand.TIMEOUT) && !arguments.has(WAIT) && !arguments.has(FOLLOW)) {
       throw Failure.usage(
           "--timeout requires --wait or --follow", "use --time-limit to limit the job's run time");
     }
-    if (in.has(DRY_RUN) && (in.has(WAIT) || in.has(FOLLOW))) {
+    if (arguments.has(DRY_RUN) && (arguments.has(WAIT) || arguments.has(FOLLOW))) {
       throw Failure.usage(
-          "--dry-run cannot be combined with " + (in.has(WAIT) ? "--wait" : "--follow"),
+          "--dry-run cannot be combined with " + (arguments.has(WAIT) ? "--wait" : "--follow"),
           "a dry run does not submit a job to wait for");
     }
-    for (Option several : List.of(ARRAY, EACH_LINE, EACH)) {
-      if (in.has(FOLLOW) && in.has(several)) {
+    for (Option arrayOption : List.of(ARRAY, EACH_LINE, EACH)) {
+      if (arguments.has(FOLLOW) && arguments.has(arrayOption)) {
         throw Failure.usage(
-            "--follow cannot be combined with " + several.name(),
+            "--follow cannot be combined with " + arrayOption.name(),
             "use --wait, then 'mosq logs ID.N'");
       }
     }
-    if (in.has(NULL) && !in.has(EACH_LINE) && !in.has(EACH)) {
+    if (arguments.has(NULL) && !arguments.has(EACH_LINE) && !arguments.has(EACH)) {
       throw Failure.usage(
           "--null requires --each-line or --each",
           "for example: find . -print0 | mosq submit -0 --each-line - -- gzip {}");
     }
-    List<String> readers =
+    List<String> stdinOptions =
         Stream.concat(
                 Stream.of(STDIN, EACH_LINE, SCRIPT)
-                    .filter(option -> "-".equals(in.text(option)))
+                    .filter(option -> "-".equals(arguments.text(option)))
                     .map(option -> option.name() + " -"),
-                SubmittedTasks.readsInput(in) ? Stream.of(EACH.name()) : Stream.of())
+                SubmittedTasks.readsStdin(arguments) ? Stream.of(EACH.name()) : Stream.of())
             .toList();
-    if (readers.size() > 1) {
-      throw Failure.usage(String.join(" and ", readers) + " cannot both read stdin", null);
+    if (stdinOptions.size() > 1) {
+      throw Failure.usage(String.join(" and ", stdinOptions) + " cannot both read stdin", null);
     }
-    if (in.has(REQUIRE_OUT) && !in.has(OUT)) {
+    if (arguments.has(REQUIRE_OUT) && !arguments.has(OUT)) {
       throw Failure.usage(
           "--require-out requires --out", "name the expected files, e.g. --out 'result*.csv'");
     }
-    if (in.has(JAR) && (in.has(IN) || in.has(OUT))) {
+    if (arguments.has(JAR) && (arguments.has(IN) || arguments.has(OUT))) {
       throw Failure.usage(
-          (in.has(IN) ? "--in" : "--out")
+          (arguments.has(IN) ? "--in" : "--out")
               + " cannot be combined with --jar: a Java job has no working directory",
           "package the input files in the jar");
     }
@@ -212,132 +221,142 @@ public final class SubmitCommand {
   }
 
   private void checkName() {
-    if (in.has(NAME)
-        && (in.text(NAME).length() > NAME_MOST
-            || in.text(NAME).chars().anyMatch(Character::isISOControl))) {
+    if (arguments.has(NAME)
+        && (arguments.text(NAME).length() > NAME_LENGTH_MAX
+            || arguments.text(NAME).chars().anyMatch(Character::isISOControl))) {
       throw Failure.usage(
-          "--name must be one line of at most " + NAME_MOST + " printable characters", null);
+          "--name must be one line of at most " + NAME_LENGTH_MAX + " printable characters", null);
     }
-    if (in.has(JAR) && "checkpoint".equals(in.text(MOVE))) {
+    if (arguments.has(JAR) && "checkpoint".equals(arguments.text(MOVE))) {
       throw Failure.usage(
           "--move checkpoint cannot be combined with --jar: Java jobs migrate live", null);
     }
   }
 
-  private String key() {
-    String given = in.text(KEY);
-    if (given == null) {
+  private String idempotencyKey() {
+    String explicitKey = arguments.text(KEY);
+    if (explicitKey == null) {
       byte[] random = new byte[KEY_BYTES];
       new SecureRandom().nextBytes(random);
       return HexFormat.of().formatHex(random);
     }
-    boolean plain = given.chars().allMatch(c -> c > ' ' && c <= '~');
-    if (given.isEmpty() || given.length() > KEY_MOST || !plain) {
+    boolean isPrintableAscii = explicitKey.chars().allMatch(c -> c > ' ' && c <= '~');
+    if (explicitKey.isEmpty() || explicitKey.length() > KEY_LENGTH_MAX || !isPrintableAscii) {
       throw Failure.usage(
-          "--key must be 1 to " + KEY_MOST + " printable ASCII characters without spaces", null);
+          "--key must be 1 to " + KEY_LENGTH_MAX + " printable ASCII characters without spaces",
+          null);
     }
-    return given;
+    return explicitKey;
   }
 
-  private JsonValue.Members body(SubmittedTasks tasks) {
+  private JsonValue.Members buildBody(SubmittedTasks tasks) {
     JsonValue.Members body = new JsonValue.Members();
-    body.put("command", tasks.command()).put("kind", in.has(JAR) ? "java" : "command");
-    body.put("name", in.text(NAME));
-    body.put("priority", in.number(PRIORITY, 0, PRIORITY_MOST));
+    body.put("command", tasks.command()).put("kind", arguments.has(JAR) ? "java" : "command");
+    body.put("name", arguments.text(NAME));
+    body.put("priority", arguments.number(PRIORITY, 0, PRIORITY_MAX));
     body.put("resources", resources());
     body.put("array", tasks.array());
     body.put("entries", tasks.entries());
     body.put("template", tasks.template()).put("commands", tasks.commands());
-    body.put("env", new ExportedEnvironment(run).variables());
+    body.put("env", new ExportedEnvironment(context).variables());
     describeDirectory(body);
-    body.put("stdout_file", absolute(STDOUT));
-    body.put("stderr_file", absolute(STDERR));
+    body.put("stdout_file", absolutePath(STDOUT));
+    body.put("stderr_file", absolutePath(STDERR));
     body.put("time_limit_seconds", timeLimit());
     body.put("grace_seconds", seconds(GRACE));
-    body.put("lease_seconds", atLeastASecond(LEASE));
+    body.put("lease_seconds", secondsAtLeastOne(LEASE));
     body.put("checkpoint_seconds", seconds(CHECKPOINT));
-    body.put("retries", in.number(RETRIES, 0, 1000));
+    body.put("retries", arguments.number(RETRIES, 0, 1000));
     body.put("retry_memory", retryMemory());
     body.put(
-        "move", in.has(MOVE) || in.has(JAR) ? in.text(MOVE) : run.caller().variable(MOVE_DEFAULT));
-    body.put("node_loss", in.text(NODE_LOSS));
-    body.put("lock", in.has(LOCK) ? true : null);
+        "move",
+        arguments.has(MOVE) || arguments.has(JAR)
+            ? arguments.text(MOVE)
+            : context.caller().variable(MOVE_VARIABLE));
+    body.put("node_loss", arguments.text(NODE_LOSS));
+    body.put("lock", arguments.has(LOCK) ? true : null);
     body.put("on", nodes(ON));
     body.put("not", nodes(NOT));
-    body.put("after", ids(AFTER));
-    body.put("after_any", ids(AFTER_ANY));
-    body.put("after_each", in.has(AFTER_EACH) ? JobIds.one(run, in.text(AFTER_EACH)) : null);
+    body.put("after", jobIds(AFTER));
+    body.put("after_any", jobIds(AFTER_ANY));
     body.put(
-        "begin", in.has(BEGIN) ? TimeArgument.parse(in.text(BEGIN), run.caller().zone()) : null);
-    body.put("hold", in.has(HOLD) ? true : null);
-    body.put("stdin", in.has(STDIN) ? files.upload(in.text(STDIN)) : null);
-    body.put("jar", in.has(JAR) ? files.uploadJar(in.text(JAR)) : null);
-    body.put("class_name", in.text(CLASS));
-    body.put("where", in.has(WHERE) ? commas(WHERE) : null);
-    body.put("idle_limit_seconds", atLeastASecond(IDLE_LIMIT));
-    body.put("in", in.has(IN) ? new InputFiles(run).upload(in.all(IN)) : null);
-    body.put("out", in.has(OUT) ? in.all(OUT) : null);
-    body.put("require_out", in.has(REQUIRE_OUT) ? true : null);
-    body.put("notify", in.text(NOTIFY));
+        "after_each",
+        arguments.has(AFTER_EACH) ? JobIds.resolveOne(context, arguments.text(AFTER_EACH)) : null);
+    body.put(
+        "begin",
+        arguments.has(BEGIN)
+            ? TimeArgument.parse(arguments.text(BEGIN), context.caller().zone())
+            : null);
+    body.put("hold", arguments.has(HOLD) ? true : null);
+    body.put("stdin", arguments.has(STDIN) ? files.upload(arguments.text(STDIN)) : null);
+    body.put("jar", arguments.has(JAR) ? files.uploadJar(arguments.text(JAR)) : null);
+    body.put("class_name", arguments.text(CLASS));
+    body.put("where", arguments.has(WHERE) ? commaSeparated(WHERE) : null);
+    body.put("idle_limit_seconds", secondsAtLeastOne(IDLE_LIMIT));
+    body.put("in", arguments.has(IN) ? new InputFiles(context).upload(arguments.all(IN)) : null);
+    body.put("out", arguments.has(OUT) ? arguments.all(OUT) : null);
+    body.put("require_out", arguments.has(REQUIRE_OUT) ? true : null);
+    body.put("notify", arguments.text(NOTIFY));
     return body;
   }
 
   private void describeDirectory(JsonValue.Members body) {
-    Path directory = files.directory(in.text(CWD));
-    List<String> named = in.all(WorkingDirectory.FILES);
-    if (in.has(IN) || in.has(OUT)) {
-      WorkingDirectory.describeFiles(body.put("cwd", directory.toString()), run.caller(), named);
+    Path directory = files.directory(arguments.text(CWD));
+    List<String> filesValues = arguments.all(WorkingDirectory.FILES);
+    if (arguments.has(IN) || arguments.has(OUT)) {
+      WorkingDirectory.describeFiles(
+          body.put("cwd", directory.toString()), context.caller(), filesValues);
     } else {
-      WorkingDirectory.describe(body, run.caller(), directory, in.has(CWD), named);
+      WorkingDirectory.describe(body, context.caller(), directory, arguments.has(CWD), filesValues);
     }
   }
 
   private Double retryMemory() {
-    if (!in.has(RETRY_MEMORY)) {
+    if (!arguments.has(RETRY_MEMORY)) {
       return null;
     }
-    String typed = in.text(RETRY_MEMORY);
-    double times = number(typed.startsWith("x") ? typed.substring(1) : typed);
-    if (!(times > 1 && times <= RETRY_MEMORY_MOST)) {
+    String argument = arguments.text(RETRY_MEMORY);
+    double factor = parseNumber(argument.startsWith("x") ? argument.substring(1) : argument);
+    if (!(factor > 1 && factor <= RETRY_MEMORY_FACTOR_MAX)) {
       throw Failure.usage(
           "invalid value '"
-              + typed
+              + argument
               + "' for --retry-memory: expected a factor above x1, up to x100",
           "use x2 to double the memory on each retry");
     }
-    if (!in.has(MEMORY) || !in.has(RETRIES)) {
+    if (!arguments.has(MEMORY) || !arguments.has(RETRIES)) {
       throw Failure.usage(
           "--retry-memory requires --memory and --retries",
           "for example: --memory 4G --retries 3 --retry-memory x2");
     }
-    return times;
+    return factor;
   }
 
   private JsonValue.Members resources() {
     JsonValue.Members resources = new JsonValue.Members();
-    if (in.has(CORES)) {
-      double cores = number(in.text(CORES));
+    if (arguments.has(CORES)) {
+      double cores = parseNumber(arguments.text(CORES));
       if (!(cores > 0 && cores <= 1e6)) {
         throw Failure.usage(
             "invalid value '"
-                + in.text(CORES)
+                + arguments.text(CORES)
                 + "' for --cores: expected a number above 0, up to 1000000",
             null);
       }
       resources.put("cores", cores);
     }
-    if (in.has(MEMORY)) {
-      double memory = Units.megabytes("--memory", in.text(MEMORY));
+    if (arguments.has(MEMORY)) {
+      double memory = Units.parseMegabytes("--memory", arguments.text(MEMORY));
       if (memory == 0) {
         throw Failure.usage("--memory must be greater than 0", "omit --memory to run on any node");
       }
       resources.put("memory_mb", memory);
-      run.noteIfAny(Units.doubt("--memory", in.text(MEMORY)));
+      context.printNoteIfAny(Units.smallSizeWarning("--memory", arguments.text(MEMORY)));
     }
-    for (String need : commas(NEED)) {
-      int equals = need.indexOf('=');
-      String name = equals < 0 ? need : need.substring(0, equals);
-      double amount = equals < 0 ? 1 : number(need.substring(equals + 1));
+    for (String need : commaSeparated(NEED)) {
+      int equalsIndex = need.indexOf('=');
+      String name = equalsIndex < 0 ? need : need.substring(0, equalsIndex);
+      double amount = equalsIndex < 0 ? 1 : parseNumber(need.substring(equalsIndex + 1));
       if (name.equals("cores") || name.equals("memory_mb")) {
         throw Failure.usage("--need cannot request " + name, "use --cores or --memory");
       }
@@ -348,24 +367,26 @@ public final class SubmitCommand {
       }
       resources.put(name, amount);
     }
-    return resources.all().isEmpty() ? null : resources;
+    return resources.entries().isEmpty() ? null : resources;
   }
 
   /** Parses a number, returning NaN if the text is invalid. */
-  static double number(String text) {
+  static double parseNumber(String text) {
     try {
       return Double.parseDouble(text);
-    } catch (NumberFormatException none) {
+    } catch (NumberFormatException e) {
       return Double.NaN;
     }
   }
 
-  private String absolute(Option option) {
-    return in.has(option) ? run.caller().file(in.text(option)).toString() : null;
+  private String absolutePath(Option option) {
+    return arguments.has(option)
+        ? context.caller().resolveFile(arguments.text(option)).toString()
+        : null;
   }
 
   private Double seconds(Option option) {
-    return in.has(option) ? Units.seconds(option.name(), in.text(option)) : null;
+    return arguments.has(option) ? Units.parseSeconds(option.name(), arguments.text(option)) : null;
   }
 
   private Double timeLimit() {
@@ -377,38 +398,42 @@ public final class SubmitCommand {
     return limit;
   }
 
-  private Double atLeastASecond(Option option) {
+  private Double secondsAtLeastOne(Option option) {
     Double time = seconds(option);
     if (time != null && time < 1) {
       throw Failure.usage(
-          "invalid value '" + in.text(option) + "' for " + option.name() + ": expected at least 1s",
+          "invalid value '"
+              + arguments.text(option)
+              + "' for "
+              + option.name()
+              + ": expected at least 1s",
           null);
     }
     return time;
   }
 
   private List<String> nodes(Option option) {
-    List<String> nodes = commas(option).stream().map(JobIds::node).toList();
+    List<String> nodes = commaSeparated(option).stream().map(JobIds::parseNodeName).toList();
     return nodes.isEmpty() ? null : nodes;
   }
 
-  private List<String> ids(Option option) {
-    List<String> typed = commas(option);
-    return typed.isEmpty() ? null : JobIds.resolve(run, typed, false, null);
+  private List<String> jobIds(Option option) {
+    List<String> operands = commaSeparated(option);
+    return operands.isEmpty() ? null : JobIds.resolve(context, operands, false, null);
   }
 
-  private List<String> commas(Option option) {
-    List<String> words = new ArrayList<>();
-    for (String value : in.all(option)) {
-      for (String word : value.split(",")) {
-        if (!word.isBlank()) {
-          words.add(word.strip());
+  private List<String> commaSeparated(Option option) {
+    List<String> items = new ArrayList<>();
+    for (String value : arguments.all(option)) {
+      for (String item : value.split(",")) {
+        if (!item.isBlank()) {
+          items.add(item.strip());
         }
       }
     }
-    if (in.has(option) && words.isEmpty()) {
+    if (arguments.has(option) && items.isEmpty()) {
       throw Failure.usage(option.name() + " requires a value: " + option.label(), null);
     }
-    return words;
+    return items;
   }
 }

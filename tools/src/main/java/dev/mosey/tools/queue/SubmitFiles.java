@@ -15,64 +15,64 @@ import java.util.Map;
 
 /** Resolves and uploads the local files that a submission refers to. */
 public final class SubmitFiles {
-  private static final Duration UPLOAD_PATIENCE = Duration.ofMinutes(5);
-  private static final byte[] JAR = {'P', 'K', 3, 4};
+  private static final Duration UPLOAD_EXTRA_TIMEOUT = Duration.ofMinutes(5);
+  private static final byte[] JAR_MAGIC = {'P', 'K', 3, 4};
 
-  private final CommandContext run;
+  private final CommandContext context;
 
-  public SubmitFiles(CommandContext run) {
-    this.run = run;
+  public SubmitFiles(CommandContext context) {
+    this.context = context;
   }
 
   /** Returns the given working directory, which must exist, or the caller's if none is given. */
-  Path directory(String named) {
-    if (named == null) {
-      return run.caller().workingDirectory();
+  Path directory(String path) {
+    if (path == null) {
+      return context.caller().workingDirectory();
     }
-    Path directory = run.caller().folder(named);
+    Path directory = context.caller().resolveDirectory(path);
     if (!java.nio.file.Files.isDirectory(directory)) {
-      throw Failure.refused("no such directory: '" + named + "'", null);
+      throw Failure.refused("no such directory: '" + path + "'", null);
     }
     return directory;
   }
 
   /** Uploads a file unless the node already has it, and returns the blob reference. */
-  public JsonValue upload(String named) {
-    return upload(read(named));
+  public JsonValue upload(String path) {
+    return upload(read(path));
   }
 
   /** Uploads a jar file after checking its magic number. */
-  JsonValue uploadJar(String named) {
-    byte[] content = read(named);
-    if (!Arrays.equals(Arrays.copyOf(content, JAR.length), JAR)) {
+  JsonValue uploadJar(String path) {
+    byte[] content = read(path);
+    if (!Arrays.equals(Arrays.copyOf(content, JAR_MAGIC.length), JAR_MAGIC)) {
       throw Failure.refused(
-          "'" + named + "' is not a jar file", "build one with 'javac' and 'jar --create'");
+          "'" + path + "' is not a jar file", "build one with 'javac' and 'jar --create'");
     }
     return upload(content);
   }
 
   /** Uploads content unless the node already has it, and returns the blob reference. */
   JsonValue upload(byte[] content) {
-    String name = sha256(content);
-    boolean there = run.client().ask(Request.get("/blobs/" + name).head()).ok();
-    if (!there) {
-      Request put =
+    String hash = sha256(content);
+    boolean isStored = context.client().execute(Request.get("/blobs/" + hash).head()).isOk();
+    if (!isStored) {
+      Request request =
           Request.raw("PUT", "/blobs", Map.of("Content-Type", "application/octet-stream"), content);
-      run.client().ask(put.patient(UPLOAD_PATIENCE)).orFail();
+      context.client().execute(request.withExtraTimeout(UPLOAD_EXTRA_TIMEOUT)).orFail();
     }
-    return new JsonValue.Members().put("sha256", name).put("bytes", content.length);
+    return new JsonValue.Members().put("sha256", hash).put("bytes", content.length);
   }
 
   /** Reads a file, or standard input for {@code -}. */
-  byte[] read(String named) {
-    return new FileArgument(run.caller(), named).bytes();
+  byte[] read(String path) {
+    return new FileArgument(context.caller(), path).readBytes();
   }
 
   private static String sha256(byte[] content) {
     try {
       return HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(content));
-    } catch (NoSuchAlgorithmException missing) {
-      throw new IllegalStateException(missing);
+    } catch (NoSuchAlgorithmException e) {
+      throw new IllegalStateException(e);
     }
   }
 }

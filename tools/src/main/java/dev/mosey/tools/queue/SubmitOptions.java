@@ -142,7 +142,7 @@ public final class SubmitOptions {
       Option.value("--where", "LABEL,..", "Run only on nodes that have all these labels.").many();
 
   /** The environment variable that sets the user's default for {@code --move}. */
-  public static final String MOVE_DEFAULT = "MOSEY_MOVE";
+  public static final String MOVE_VARIABLE = "MOSEY_MOVE";
 
   static final Option MOVE =
       Option.value(

@@ -33,57 +33,71 @@ record SubmittedTasks(
     List<String> template,
     List<List<String>> commands) {
 
-  static SubmittedTasks of(CommandContext run) {
-    Parsed<CommandContext> in = run.in();
-    if (in.has(EACH) || in.has(CHUNK)) {
-      return new Own(run).tasks();
+  static SubmittedTasks of(CommandContext context) {
+    Parsed<CommandContext> arguments = context.arguments();
+    if (arguments.has(EACH) || arguments.has(CHUNK)) {
+      return new CommandExpander(context).tasks();
     }
-    if (in.has(EACH_LINE)) {
-      ListFile list = ListFile.of(run, new EntryList(run, in.text(EACH_LINE)));
-      return new SubmittedTasks(in.operands(), array(in, list.size()), null, list, null, null);
+    if (arguments.has(EACH_LINE)) {
+      ListFile list = ListFile.of(context, new EntryList(context, arguments.text(EACH_LINE)));
+      return new SubmittedTasks(
+          arguments.operands(), arrayForLines(arguments, list.size()), null, list, null, null);
     }
-    ArraySpec array = in.has(ARRAY) ? parse(in.text(ARRAY)) : null;
+    ArraySpec array = arguments.has(ARRAY) ? parseArray(arguments.text(ARRAY)) : null;
     String text = array == null ? null : array.toString();
     return new SubmittedTasks(
-        in.operands(), text, array == null ? null : indices(run, array), null, null, null);
+        arguments.operands(),
+        text,
+        array == null ? null : indices(context, array),
+        null,
+        null,
+        null);
   }
 
   /** True if {@code --each} reads its values from standard input. */
-  static boolean readsInput(Parsed<CommandContext> in) {
-    int begin = ArgumentSources.begin(in.operands());
-    boolean others = in.has(EACH_LINE) || hasIndices(in) || begin < in.operands().size();
-    return in.has(EACH)
-        && (!others
-            || ArgumentSources.readInput(in.operands().subList(begin, in.operands().size())));
+  static boolean readsStdin(Parsed<CommandContext> arguments) {
+    int sourcesStart = ArgumentSources.firstSeparatorIndex(arguments.operands());
+    boolean hasOtherSource =
+        arguments.has(EACH_LINE)
+            || hasIndices(arguments)
+            || sourcesStart < arguments.operands().size();
+    return arguments.has(EACH)
+        && (!hasOtherSource
+            || ArgumentSources.readsStdin(
+                arguments.operands().subList(sourcesStart, arguments.operands().size())));
   }
 
-  private static boolean hasIndices(Parsed<CommandContext> in) {
-    return in.has(ARRAY) && !in.text(ARRAY).startsWith("%");
+  private static boolean hasIndices(Parsed<CommandContext> arguments) {
+    return arguments.has(ARRAY) && !arguments.text(ARRAY).startsWith("%");
   }
 
-  private static ArraySpec parse(String text) {
+  private static ArraySpec parseArray(String text) {
     try {
       return ArraySpec.parse(text);
-    } catch (IllegalArgumentException malformed) {
-      throw Failure.usage(malformed.getMessage(), null);
+    } catch (IllegalArgumentException e) {
+      throw Failure.usage(e.getMessage(), null);
     }
   }
 
   /** Returns the array range for an input list, or null to number the tasks from 1. */
-  private static String array(Parsed<CommandContext> in, int lines) {
-    if (!in.has(ARRAY)) {
+  private static String arrayForLines(Parsed<CommandContext> arguments, int lineCount) {
+    if (!arguments.has(ARRAY)) {
       return null;
     }
-    ArraySpec array = parse(hasIndices(in) ? in.text(ARRAY) : "1-" + lines + in.text(ARRAY));
-    if (array.size() != lines) {
+    ArraySpec array =
+        parseArray(
+            hasIndices(arguments)
+                ? arguments.text(ARRAY)
+                : "1-" + lineCount + arguments.text(ARRAY));
+    if (array.size() != lineCount) {
       // The node would reject this too, but its message could not name the file.
       throw Failure.usage(
           "the array has "
               + array.size()
               + " tasks, but '"
-              + in.text(EACH_LINE)
+              + arguments.text(EACH_LINE)
               + "' has "
-              + (lines == 1 ? "1 line" : lines + " lines"),
+              + (lineCount == 1 ? "1 line" : lineCount + " lines"),
           "omit --array to run one task per line");
     }
     return array.toString();
@@ -93,125 +107,132 @@ record SubmittedTasks(
    * Returns the array indices to substitute for {}, or null if the command has no {} or interprets
    * it itself, as find does.
    */
-  private static List<String> indices(CommandContext run, ArraySpec array) {
-    CommandTemplate command = new CommandTemplate(run.in().operands());
+  private static List<String> indices(CommandContext context, ArraySpec array) {
+    CommandTemplate command = new CommandTemplate(context.arguments().operands());
     if (!command.isUsed()) {
       return null;
     }
     if (command.hasOwnUse()) {
-      run.note("{} is passed to the command unchanged; use $MOSEY_TASK for the index");
+      context.printNote("{} is passed to the command unchanged; use $MOSEY_TASK for the index");
       return null;
     }
-    return texts(array);
+    return indexStrings(array);
   }
 
-  private static List<String> texts(ArraySpec array) {
+  private static List<String> indexStrings(ArraySpec array) {
     return IntStream.range(0, array.size())
         .mapToObj(position -> Integer.toString(array.indexAt(position)))
         .toList();
   }
 
   /** Builds per-task commands on the client by expanding GNU parallel placeholders. */
-  private static final class Own {
-    private final CommandContext run;
-    private final Parsed<CommandContext> in;
+  private static final class CommandExpander {
+    private final CommandContext context;
+    private final Parsed<CommandContext> arguments;
     private final List<String> template;
 
     /** The array whose indices are the input values, or null. */
     private final ArraySpec array;
 
-    Own(CommandContext run) {
-      this.run = run;
-      this.in = run.in();
-      int begin = in.has(EACH) ? ArgumentSources.begin(in.operands()) : in.operands().size();
-      this.template = new ArrayList<>(in.operands().subList(0, begin));
-      boolean others = in.has(EACH_LINE) || begin < in.operands().size();
-      this.array = hasIndices(in) && !others ? parse(in.text(ARRAY)) : null;
+    CommandExpander(CommandContext context) {
+      this.context = context;
+      this.arguments = context.arguments();
+      int sourcesStart =
+          arguments.has(EACH)
+              ? ArgumentSources.firstSeparatorIndex(arguments.operands())
+              : arguments.operands().size();
+      this.template = new ArrayList<>(arguments.operands().subList(0, sourcesStart));
+      boolean hasOtherSource =
+          arguments.has(EACH_LINE) || sourcesStart < arguments.operands().size();
+      this.array =
+          hasIndices(arguments) && !hasOtherSource ? parseArray(arguments.text(ARRAY)) : null;
       if (template.isEmpty()) {
         throw Failure.usage(
-            "no command before " + in.operand(),
+            "no command before " + arguments.operand(),
             "for example: mosq submit --each -- gzip {} ::: *.txt");
       }
-      if (hasIndices(in) && others) {
+      if (hasIndices(arguments) && hasOtherSource) {
         throw Failure.usage(
-            "--array indices cannot be combined with the input values of " + name(),
+            "--array indices cannot be combined with the input values of " + optionName(),
             "use --array %4 to run at most four tasks at once");
       }
     }
 
-    private String name() {
-      return (in.has(EACH) ? EACH : CHUNK).name();
+    private String optionName() {
+      return (arguments.has(EACH) ? EACH : CHUNK).name();
     }
 
     SubmittedTasks tasks() {
       List<List<String>> values = values();
       if (!Marks.areIn(template)) {
-        if (array != null && in.has(CHUNK)) {
+        if (array != null && arguments.has(CHUNK)) {
           throw Failure.usage(
               "--chunk requires a placeholder in the command",
               "use {} for all indices of the chunk, {1} for the first or {-1} for the last");
         }
         template.addAll(array == null ? List.of("{}") : List.of());
       }
-      if (in.has(CHUNK)) {
+      if (arguments.has(CHUNK)) {
         values = chunks(values);
       }
       CommandTemplate command = new CommandTemplate(template);
       List<List<String>> commands = new ArrayList<>(values.size());
-      for (List<String> each : values) {
-        List<String> own = command.with(new Marks(commands.size() + 1, each));
-        if (own == null) {
+      for (List<String> taskValues : values) {
+        List<String> taskCommand = command.with(new Marks(commands.size() + 1, taskValues));
+        if (taskCommand == null) {
           throw Failure.refused(
               "a placeholder is inside inline code, where '"
-                  + String.join(" ", each)
+                  + String.join(" ", taskValues)
                   + "' would be parsed as code",
               "pass {} as a separate argument after the code");
         }
-        commands.add(own);
+        commands.add(taskCommand);
       }
-      return new SubmittedTasks(null, numbers(commands.size()), null, null, template, commands);
+      return new SubmittedTasks(null, arrayRange(commands.size()), null, null, template, commands);
     }
 
-    private String numbers(int tasks) {
-      if (array != null && !in.has(CHUNK)) {
+    private String arrayRange(int taskCount) {
+      if (array != null && !arguments.has(CHUNK)) {
         return array.toString();
       }
-      String bound = in.has(ARRAY) ? in.text(ARRAY).replaceFirst("^[^%]*", "") : "";
-      return parse("1-" + tasks + bound).toString();
+      String limitSuffix =
+          arguments.has(ARRAY) ? arguments.text(ARRAY).replaceFirst("^[^%]*", "") : "";
+      return parseArray("1-" + taskCount + limitSuffix).toString();
     }
 
     private List<List<String>> values() {
-      int begin = template.size();
-      if (begin < in.operands().size()) {
-        List<String> behind = in.operands().subList(begin, in.operands().size());
-        return ArgumentSources.combined(ArgumentSources.read(run, behind));
+      int sourcesStart = template.size();
+      if (sourcesStart < arguments.operands().size()) {
+        List<String> sourceArguments =
+            arguments.operands().subList(sourcesStart, arguments.operands().size());
+        return ArgumentSources.combine(ArgumentSources.read(context, sourceArguments));
       }
       if (array != null) {
-        return texts(array).stream().map(List::of).toList();
+        return indexStrings(array).stream().map(List::of).toList();
       }
-      boolean typed = run.caller().terminal().in() && !in.has(EACH_LINE);
-      if (typed || !in.has(EACH) && !in.has(EACH_LINE)) {
+      boolean wouldReadTerminal = context.caller().terminal().in() && !arguments.has(EACH_LINE);
+      if (wouldReadTerminal || !arguments.has(EACH) && !arguments.has(EACH_LINE)) {
         throw Failure.usage(
-            name() + " has no input values",
-            in.has(EACH)
+            optionName() + " has no input values",
+            arguments.has(EACH)
                 ? "put the values after the command: mosq submit --each -- gzip {} ::: *.txt"
                 : "provide values with --array, --each-line or --each");
       }
-      String file = in.has(EACH_LINE) ? in.text(EACH_LINE) : "-";
-      return new EntryList(run, file).read().stream().map(List::of).toList();
+      String file = arguments.has(EACH_LINE) ? arguments.text(EACH_LINE) : "-";
+      return new EntryList(context, file).read().stream().map(List::of).toList();
     }
 
     private List<List<String>> chunks(List<List<String>> values) {
-      int most = Math.toIntExact(in.number(CHUNK, 1, 1_000_000));
-      List<Integer> series =
+      int chunkSizeMax = Math.toIntExact(arguments.number(CHUNK, 1, 1_000_000));
+      List<Integer> groupSizes =
           array == null
               ? List.of(values.size())
               : array.ranges().stream().map(ArraySpec.Range::size).toList();
       List<List<String>> chunks = new ArrayList<>();
-      int at = 0;
-      for (int size : Chunks.sizes(series, most, atOnce())) {
-        chunks.add(values.subList(at, at + size).stream().flatMap(List::stream).toList());
-        at += size;
+      int offset = 0;
+      for (int size : Chunks.sizes(groupSizes, chunkSizeMax, estimateParallelism())) {
+        chunks.add(values.subList(offset, offset + size).stream().flatMap(List::stream).toList());
+        offset += size;
       }
       return chunks;
     }
@@ -220,16 +241,18 @@ record SubmittedTasks(
      * Estimates how many tasks can run concurrently, from the cores of open nodes and the array's
      * limit.
      */
-    private int atOnce() {
+    private int estimateParallelism() {
       double cores = 0;
-      for (JsonValue node : run.client().ask(Request.get("/nodes")).json().get("items").items()) {
-        boolean takes = node.text("state").equals("up") && "open".equals(node.text("mode"));
-        cores += takes ? node.number("cores") : 0;
+      for (JsonValue node :
+          context.client().execute(Request.get("/nodes")).json().get("items").items()) {
+        boolean acceptsJobs = node.text("state").equals("up") && "open".equals(node.text("mode"));
+        cores += acceptsJobs ? node.number("cores") : 0;
       }
-      String each = in.text(CORES);
-      int room = (int) (cores / (each == null ? 1 : SubmitCommand.number(each)));
-      int bound = in.has(ARRAY) ? parse(numbers(1)).atOnce() : 0;
-      return bound == 0 ? room : Math.min(room, bound);
+      String coresPerTask = arguments.text(CORES);
+      int capacity =
+          (int) (cores / (coresPerTask == null ? 1 : SubmitCommand.parseNumber(coresPerTask)));
+      int arrayLimit = arguments.has(ARRAY) ? parseArray(arrayRange(1)).atOnce() : 0;
+      return arrayLimit == 0 ? capacity : Math.min(capacity, arrayLimit);
     }
   }
 }

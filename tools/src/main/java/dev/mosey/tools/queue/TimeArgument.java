@@ -16,9 +16,9 @@ final class TimeArgument {
   /** Converts a {@code --begin} value to the API's format: {@code +SECONDS} or a UTC instant. */
   static String parse(String text, ZoneRules zone) {
     if (text.startsWith("+")) {
-      return "+" + Units.seconds("--begin", text.substring(1));
+      return "+" + Units.parseSeconds("--begin", text.substring(1));
     }
-    return instant("--begin", text, Instant.now(), zone).toString();
+    return parseFuture("--begin", text, Instant.now(), zone).toString();
   }
 
   /**
@@ -26,33 +26,33 @@ final class TimeArgument {
    *
    * @throws Failure a usage error if the text is invalid
    */
-  static Instant instant(String what, String text, Instant now, ZoneRules zone) {
-    return instant(what, text, now, zone, 1);
+  static Instant parseFuture(String optionName, String text, Instant now, ZoneRules zone) {
+    return parseInstant(optionName, text, now, zone, 1);
   }
 
   /** Parses a time, taking {@code HH:MM} as its most recent occurrence. */
-  static Instant past(String what, String text, Instant now, ZoneRules zone) {
-    return instant(what, text, now, zone, -1);
+  static Instant parsePast(String optionName, String text, Instant now, ZoneRules zone) {
+    return parseInstant(optionName, text, now, zone, -1);
   }
 
-  private static Instant instant(
-      String what, String text, Instant now, ZoneRules zone, int direction) {
+  private static Instant parseInstant(
+      String optionName, String text, Instant now, ZoneRules zone, int direction) {
     try {
       if (text.endsWith("Z")) {
         return Instant.parse(text);
       }
       if (text.indexOf('-') < 0) {
-        LocalDateTime local = LocalDateTime.ofInstant(now, zone.getOffset(now));
-        LocalDateTime today = local.with(LocalTime.parse(text));
-        boolean otherDay = direction * at(today, zone).compareTo(now) < 0;
-        return at(otherDay ? today.plusDays(direction) : today, zone);
+        LocalDateTime localTime = LocalDateTime.ofInstant(now, zone.getOffset(now));
+        LocalDateTime today = localTime.with(LocalTime.parse(text));
+        boolean isOtherDay = direction * toInstant(today, zone).compareTo(now) < 0;
+        return toInstant(isOtherDay ? today.plusDays(direction) : today, zone);
       }
-      return at(
+      return toInstant(
           text.indexOf('T') < 0 ? LocalDate.parse(text).atStartOfDay() : LocalDateTime.parse(text),
           zone);
-    } catch (DateTimeException malformed) {
+    } catch (DateTimeException e) {
       throw Failure.usage(
-          "invalid value '" + text + "' for " + what + ": expected a time",
+          "invalid value '" + text + "' for " + optionName + ": expected a time",
           (direction > 0 ? "use +90m" : "use 2d for two days ago")
               + ", 08:30, 2030-01-31, 2030-01-31T08:30 or 2030-01-31T08:30:00Z");
     }
@@ -61,7 +61,7 @@ final class TimeArgument {
   /**
    * A time in a daylight saving gap is shifted forward. An ambiguous time uses the earlier instant.
    */
-  private static Instant at(LocalDateTime local, ZoneRules zone) {
-    return local.toInstant(zone.getOffset(local));
+  private static Instant toInstant(LocalDateTime localTime, ZoneRules zone) {
+    return localTime.toInstant(zone.getOffset(localTime));
   }
 }

@@ -24,107 +24,117 @@ public final class WaitCommand {
 
   private static final long POLL_SECONDS = 30;
   private static final long POLL_ON_TERMINAL_SECONDS = 1;
-  private static final int BAR = 20;
+  private static final int BAR_WIDTH = 20;
 
-  private final CommandContext run;
-  private final long deadline;
-  private final HomeOutage absence;
+  private final CommandContext context;
+  private final long deadlineNanos;
+  private final HomeOutage outage;
 
   /** The position shown before the progress when waiting for several jobs, such as "2/5 ". */
-  private String before = "";
+  private String progressPrefix = "";
 
-  private int progressShown;
+  private int progressLineLength;
 
-  private WaitCommand(CommandContext run) {
-    this.run = run;
-    this.absence = new HomeOutage(run);
-    String timeout = run.in().text(TIMEOUT);
-    this.deadline =
+  private WaitCommand(CommandContext context) {
+    this.context = context;
+    this.outage = new HomeOutage(context);
+    String timeout = context.arguments().text(TIMEOUT);
+    this.deadlineNanos =
         timeout == null
             ? Long.MAX_VALUE
-            : System.nanoTime() + (long) (Units.seconds("--timeout", timeout) * 1e9);
+            : System.nanoTime() + (long) (Units.parseSeconds("--timeout", timeout) * 1e9);
   }
 
-  static int run(CommandContext run) {
-    WaitCommand waiting = new WaitCommand(run);
-    List<String> ids = JobIds.resolve(run, run.in().operands(), false, "scope=cluster");
-    List<JsonValue> ended = new ArrayList<>();
-    int highest = 0;
+  static int run(CommandContext context) {
+    WaitCommand command = new WaitCommand(context);
+    List<String> ids =
+        JobIds.resolve(context, context.arguments().operands(), false, "scope=cluster");
+    List<JsonValue> finishedJobs = new ArrayList<>();
+    int highestStatus = 0;
     for (String id : ids) {
-      waiting.before = ids.size() == 1 ? "" : ended.size() + 1 + "/" + ids.size() + " ";
-      JobText job = waiting.until(id);
-      ended.add(job.json());
-      highest = Math.max(highest, waiting.status(job));
-      if (run.mode().forPeople()) {
-        run.out().println(run.local(line(job)));
+      command.progressPrefix =
+          ids.size() == 1 ? "" : finishedJobs.size() + 1 + "/" + ids.size() + " ";
+      JobText job = command.awaitFinished(id);
+      finishedJobs.add(job.json());
+      highestStatus = Math.max(highestStatus, command.exitStatus(job));
+      if (context.format().isHumanReadable()) {
+        context.out().println(context.localizeTimes(summaryLine(job)));
       }
-      sayNote(run, job);
+      printNote(context, job);
     }
-    switch (run.mode()) {
+    switch (context.format()) {
       case JSON ->
-          run.json(
-              ended.size() == 1 ? ended.getFirst() : new JsonValue.Members().put("items", ended));
-      case QUIET -> ids.forEach(run.out()::println);
+          context.printJson(
+              finishedJobs.size() == 1
+                  ? finishedJobs.getFirst()
+                  : new JsonValue.Members().put("items", finishedJobs));
+      case QUIET -> ids.forEach(context.out()::println);
       case TABLE, WIDE -> {}
     }
-    return highest;
+    return highestStatus;
   }
 
   /**
    * Waits for a newly submitted job and reports a failure on standard error.
    *
-   * @param follows true to print the job's output while waiting
+   * @param followOutput true to print the job's output while waiting
    */
-  static int forOne(CommandContext run, String id, boolean follows) {
-    return follows ? following(run, id, () -> {}) : new WaitCommand(run).end(id);
+  static int awaitSubmitted(CommandContext context, String id, boolean followOutput) {
+    return followOutput
+        ? followUntilExit(context, id, () -> {})
+        : new WaitCommand(context).awaitExitStatus(id);
   }
 
   /**
    * Prints a job's output until it finishes, and returns its exit status.
    *
-   * @param look runs before each request; may throw to abort
+   * @param beforeRequest runs before each request; may throw to abort
    */
-  public static int following(CommandContext run, String id, Runnable look) {
-    WaitCommand waiting = new WaitCommand(run);
+  public static int followUntilExit(CommandContext context, String id, Runnable beforeRequest) {
+    WaitCommand command = new WaitCommand(context);
     LogsCommand.follow(
-        run,
+        context,
         id,
-        same -> {
-          look.run();
-          waiting.checkTime(same);
+        jobId -> {
+          beforeRequest.run();
+          command.checkTimeout(jobId);
         });
-    return waiting.end(id);
+    return command.awaitExitStatus(id);
   }
 
-  private int end(String id) {
-    JobText job = until(id);
-    int status = status(job);
+  private int awaitExitStatus(String id) {
+    JobText job = awaitFinished(id);
+    int status = exitStatus(job);
     if (status != 0) {
-      run.note(run.local(line(job)));
+      context.printNote(context.localizeTimes(summaryLine(job)));
     }
-    sayNote(run, job);
+    printNote(context, job);
     return status;
   }
 
-  private static void sayNote(CommandContext run, JobText job) {
+  private static void printNote(CommandContext context, JobText job) {
     // The summary of a successful job omits the exit reason, so the note is never a duplicate.
     String note = job.state().equals("done") ? job.json().text("note") : job.note();
-    if (note != null && run.mode() != OutputFormat.JSON) {
-      run.note(job.id() + ": " + Table.printable(run.local(note)));
+    if (note != null && context.format() != OutputFormat.JSON) {
+      context.printNote(job.id() + ": " + Table.printable(context.localizeTimes(note)));
     }
   }
 
-  static String line(JobText job) {
-    String exit = job.exit();
+  static String summaryLine(JobText job) {
+    String exit = job.describeExit();
     String line = job.id() + " " + job.state();
     if (job.isArray()) {
-      long failed = job.count("failed") + job.count("lost");
-      long cancelled = job.count("cancelled");
-      String why = job.state().equals("done") ? null : job.json().text("reason");
+      long failedCount = job.count("failed") + job.count("lost");
+      long cancelledCount = job.count("cancelled");
+      String arrayReason = job.state().equals("done") ? null : job.json().text("reason");
       return line
-          + (failed == 0 ? "" : ": " + failed + " of " + job.tasks() + " tasks failed")
-          + (cancelled == 0 ? "" : (failed == 0 ? ": " : ", ") + cancelled + " cancelled")
-          + (why == null ? "" : " (" + why + ")");
+          + (failedCount == 0
+              ? ""
+              : ": " + failedCount + " of " + job.taskCount() + " tasks failed")
+          + (cancelledCount == 0
+              ? ""
+              : (failedCount == 0 ? ": " : ", ") + cancelledCount + " cancelled")
+          + (arrayReason == null ? "" : " (" + arrayReason + ")");
     }
     if (job.state().equals("done")) {
       return line;
@@ -133,87 +143,96 @@ public final class WaitCommand {
     return reason == null ? line : line + ": " + reason;
   }
 
-  private JobText until(String id) {
+  private JobText awaitFinished(String id) {
     while (true) {
-      long left = deadline == Long.MAX_VALUE ? Long.MAX_VALUE : deadline - System.nanoTime();
-      long most = run.caller().terminal().err() ? POLL_ON_TERMINAL_SECONDS : POLL_SECONDS;
+      long remainingNanos =
+          deadlineNanos == Long.MAX_VALUE ? Long.MAX_VALUE : deadlineNanos - System.nanoTime();
+      long pollSecondsMax =
+          context.caller().terminal().err() ? POLL_ON_TERMINAL_SECONDS : POLL_SECONDS;
       // Round up, because polling with a timeout of 0 s until the deadline would be a busy loop.
-      long seconds = Math.clamp(left / 1_000_000_000L + 1, 0, most);
-      checkTime(id);
-      Response answer =
-          run.client()
-              .ask(
+      long seconds = Math.clamp(remainingNanos / 1_000_000_000L + 1, 0, pollSecondsMax);
+      checkTimeout(id);
+      Response response =
+          context
+              .client()
+              .execute(
                   Request.get("/jobs/" + id + "/wait?timeout=" + seconds)
-                      .patient(Duration.ofSeconds(seconds)));
-      if (absence.goesOn(answer, this::clearProgress)) {
+                      .withExtraTimeout(Duration.ofSeconds(seconds)));
+      if (outage.pauseIfUnreachable(response, this::clearProgress)) {
         continue;
       }
-      JobText job = new JobText(answer.json());
-      if (job.ended()) {
+      JobText job = new JobText(response.json());
+      if (job.isFinished()) {
         clearProgress();
         return job;
       }
-      progress(job);
+      drawProgress(job);
     }
   }
 
   /** Throws if the overall timeout has expired. */
-  private void checkTime(String id) {
-    if (deadline != Long.MAX_VALUE && deadline - System.nanoTime() <= 0) {
+  private void checkTimeout(String id) {
+    if (deadlineNanos != Long.MAX_VALUE && deadlineNanos - System.nanoTime() <= 0) {
       clearProgress();
       throw new Failure(Failure.TIMEOUT, "timeout", "timed out waiting for " + id, null);
     }
   }
 
   /** Redraws the progress line if standard error is a terminal. */
-  private void progress(JobText job) {
-    if (!run.caller().terminal().err() || run.mode() == OutputFormat.JSON) {
+  private void drawProgress(JobText job) {
+    if (!context.caller().terminal().err() || context.format() == OutputFormat.JSON) {
       return;
     }
-    StringBuilder line = new StringBuilder(before).append(job.id()).append(' ').append(job.state());
+    StringBuilder line =
+        new StringBuilder(progressPrefix).append(job.id()).append(' ').append(job.state());
     if (job.isArray()) {
-      int full = Math.toIntExact(BAR * job.endedTasks() / Math.max(1, job.tasks()));
-      line.append(" [").append("#".repeat(full)).append("-".repeat(BAR - full)).append("] ");
-      line.append(job.endedTasks()).append(" of ").append(job.tasks());
+      int filledWidth =
+          Math.toIntExact(BAR_WIDTH * job.finishedTaskCount() / Math.max(1, job.taskCount()));
+      line.append(" [")
+          .append("#".repeat(filledWidth))
+          .append("-".repeat(BAR_WIDTH - filledWidth))
+          .append("] ");
+      line.append(job.finishedTaskCount()).append(" of ").append(job.taskCount());
       line.append(" finished, ").append(job.count("running")).append(" running");
       if (job.count("failed") > 0) {
         line.append(", ").append(job.count("failed")).append(" failed");
       }
-      String left = job.left(Instant.now());
-      line.append(left.equals("-") ? "" : ", " + left + " left");
+      String remainingTime = job.remainingTime(Instant.now());
+      line.append(remainingTime.equals("-") ? "" : ", " + remainingTime + " left");
     } else if (job.json().text("progress") != null) {
       line.append(": ").append(job.json().text("progress"));
     }
-    String whole = Table.printable(line.toString());
-    String text = whole.substring(0, Math.min(whole.length(), run.caller().columns() - 1));
-    String rest = " ".repeat(Math.max(0, progressShown - text.length()));
-    run.caller().err().print("\r" + text + rest);
-    run.caller().err().flush();
-    progressShown = text.length();
+    String fullLine = Table.printable(line.toString());
+    String text =
+        fullLine.substring(0, Math.min(fullLine.length(), context.caller().columns() - 1));
+    String padding = " ".repeat(Math.max(0, progressLineLength - text.length()));
+    context.caller().err().print("\r" + text + padding);
+    context.caller().err().flush();
+    progressLineLength = text.length();
   }
 
   private void clearProgress() {
-    if (progressShown > 0) {
-      run.caller().err().print("\r" + " ".repeat(progressShown) + "\r");
-      run.caller().err().flush();
-      progressShown = 0;
+    if (progressLineLength > 0) {
+      context.caller().err().print("\r" + " ".repeat(progressLineLength) + "\r");
+      context.caller().err().flush();
+      progressLineLength = 0;
     }
   }
 
   /** Returns the job's exit status. For an array, this is the highest status of its tasks. */
-  private int status(JobText job) {
+  private int exitStatus(JobText job) {
     if (!job.isArray()) {
-      return job.status() < 0 ? Failure.OWN : job.status();
+      return job.exitStatus() < 0 ? Failure.OWN : job.exitStatus();
     }
     if (job.state().equals("done")) {
       return 0;
     }
-    JsonValue page = ArrayTasks.named(run, ArrayTasks.ids(job.json()));
-    int highest = 0;
-    for (JsonValue element : page.get("items").items()) {
-      int status = new JobText(element).status();
-      highest = Math.max(highest, status < 0 ? Failure.OWN : status);
+    JsonValue page = ArrayTasks.fetchByIds(context, ArrayTasks.taskIds(job.json()));
+    int highestStatus = 0;
+    for (JsonValue task : page.get("items").items()) {
+      int status = new JobText(task).exitStatus();
+      highestStatus = Math.max(highestStatus, status < 0 ? Failure.OWN : status);
     }
-    return highest == 0 ? Failure.OWN : highest;
+    return highestStatus == 0 ? Failure.OWN : highestStatus;
   }
 }

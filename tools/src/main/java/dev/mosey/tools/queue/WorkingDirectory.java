@@ -28,7 +28,7 @@ public final class WorkingDirectory {
   private static final List<String> MODES = List.of("export", "shared", "local");
 
   private static final String FILES_VARIABLE = "MOSEY_FILES";
-  private static final String ID = "cwd_id";
+  private static final String ID_FIELD = "cwd_id";
   private static final int BAD_REQUEST = 400;
   private static final int MARKER_NEEDED = 428;
 
@@ -53,8 +53,10 @@ public final class WorkingDirectory {
         usesVariable
             ? describeFiles(body, caller, List.of(variable.split(":")), FILES_VARIABLE)
             : describeFiles(body, caller, files);
-    boolean isOwn = !isExplicit || "shared".equals(mode) || isInHome(caller, directory);
-    body.put("cwd", directory.toString()).put(ID, isOwn ? DirectoryId.of(directory) : null);
+    boolean requiresSameDirectory =
+        !isExplicit || "shared".equals(mode) || isInHome(caller, directory);
+    body.put("cwd", directory.toString())
+        .put(ID_FIELD, requiresSameDirectory ? DirectoryId.of(directory) : null);
   }
 
   /** Adds the fields for the values of {@link #FILES}, and returns the mode among them or null. */
@@ -73,12 +75,12 @@ public final class WorkingDirectory {
       if (MODES.contains(path)) {
         continue;
       }
-      if (path.isEmpty() || !java.nio.file.Files.exists(caller.folder(path))) {
+      if (path.isEmpty() || !java.nio.file.Files.exists(caller.resolveDirectory(path))) {
         throw Failure.refused(
             source + ": no such directory: '" + path + "'",
             "give a directory, 'shared' or 'local'");
       }
-      paths.add(caller.folder(path).toString());
+      paths.add(caller.resolveDirectory(path).toString());
     }
     String mode = modes.isEmpty() ? null : modes.getFirst();
     body.put("files", mode).put("exports", paths.isEmpty() ? null : paths);
@@ -91,13 +93,13 @@ public final class WorkingDirectory {
    * @param send sends the current content of {@code body}
    */
   public static Response submit(JsonValue.Members body, Supplier<Response> send) {
-    Response answer = send.get();
-    if (answer.status() == BAD_REQUEST && body.all().remove(ID) != null) {
+    Response response = send.get();
+    if (response.status() == BAD_REQUEST && body.entries().remove(ID_FIELD) != null) {
       // An older node rejects the field, and cannot check directories.
       return send.get();
     }
-    if (answer.status() != MARKER_NEEDED) {
-      return answer;
+    if (response.status() != MARKER_NEEDED) {
+      return response;
     }
     Path directory = Path.of(body.text("cwd"));
     String marker = DirectoryMarker.create(directory);
@@ -117,7 +119,7 @@ public final class WorkingDirectory {
       return home != null
           && (directory.startsWith(home)
               || directory.toRealPath().startsWith(Path.of(home).toRealPath()));
-    } catch (IOException missing) {
+    } catch (IOException e) {
       return false;
     }
   }

@@ -32,54 +32,54 @@ import java.util.function.LongSupplier;
  * repeating data.
  */
 final class AttachedSession {
-  private static final Duration SILENCE = Duration.ofSeconds(30);
-  private static final long ALIVE_SECONDS = 5;
+  private static final Duration IDLE_TIMEOUT = Duration.ofSeconds(30);
+  private static final long HEARTBEAT_SECONDS = 5;
 
   /** Fallback nodes are discovered after this delay, so short programs avoid the cost. */
-  private static final long LOOK_SECONDS = 1;
+  private static final long DISCOVERY_DELAY_SECONDS = 1;
 
-  private static final long LOOK_AGAIN_SECONDS = 60;
+  private static final long DISCOVERY_INTERVAL_SECONDS = 60;
 
   /** A program that does not have to wait starts within this time, even on slow nodes. */
-  private static final long LATE_SECONDS = 3;
+  private static final long SLOW_START_SECONDS = 3;
 
-  private static final long PATIENCE_NANOS = Duration.ofSeconds(60).toNanos();
-  private static final long PAUSE_MILLIS = 200;
-  private static final int BY_SIGNAL = 128;
+  private static final long RECONNECT_TIMEOUT_NANOS = Duration.ofSeconds(60).toNanos();
+  private static final long RECONNECT_DELAY_MILLIS = 200;
+  private static final int SIGNAL_STATUS_BASE = 128;
 
   /** Output is acknowledged after this many bytes, which lets the host discard it. */
-  private static final long TELL_BYTES = 256 * 1024;
+  private static final long ACK_INTERVAL_BYTES = 256 * 1024;
 
-  private static final Set<String> PASSING = Set.of("away", "busy", "unreached");
+  private static final Set<String> TRANSIENT_ERRORS = Set.of("away", "busy", "unreached");
 
   private final Client client;
   private final String id;
   private final Caller caller;
-  private final InputSender uplink;
-  private final boolean joins;
+  private final InputSender inputSender;
+  private final boolean isReattach;
   private final Tty terminal;
   private final boolean detached;
   private final LongSupplier nanoTime;
   private InputStream in;
-  private long stdout;
-  private long stderr;
-  private long told;
+  private long stdoutOffset;
+  private long stderrOffset;
+  private long unackedBytes;
 
   /** How many of the program's suspensions this process has mirrored, or -1 if unknown. */
-  private long stops;
+  private long stopCount;
 
   /** When the last frame arrived. A pending job receives heartbeats too. */
-  private volatile long lastHeard;
+  private volatile long lastFrameNanos;
 
   /** The output streams that can no longer be written, identified by their closed-pipe signal. */
-  private final Set<Integer> unread = ConcurrentHashMap.newKeySet();
+  private final Set<Integer> closedOutputs = ConcurrentHashMap.newKeySet();
 
   /** True if stdout failed for a reason other than a closed pipe. */
-  private boolean lost;
+  private boolean isOutputLost;
 
-  private volatile boolean begun;
-  private volatile int signalled;
-  private volatile boolean borrowed;
+  private volatile boolean hasStarted;
+  private volatile int cancelSignal;
+  private volatile boolean usesTerminal;
 
   /**
    * Creates a session without connecting.
@@ -89,7 +89,7 @@ final class AttachedSession {
    * @param in the program's standard input, or null for none
    * @param caller receives the output and supplies the signals
    * @param detached true if the program keeps running after this process exits
-   * @param joins true when reattaching to a program that had another client
+   * @param isReattach true when reattaching to a program that had another client
    * @param terminal the local terminal, used if the program has one too; or null
    * @param nanoTime the clock for the reconnect timeout
    */
@@ -99,79 +99,87 @@ final class AttachedSession {
       InputStream in,
       Caller caller,
       boolean detached,
-      boolean joins,
+      boolean isReattach,
       Tty terminal,
       LongSupplier nanoTime) {
     this.terminal = terminal;
     this.nanoTime = nanoTime;
-    this.lastHeard = nanoTime.getAsLong();
+    this.lastFrameNanos = nanoTime.getAsLong();
     this.client = client;
     this.id = id;
     this.in = in;
     this.caller = caller;
     this.detached = detached;
-    this.joins = joins;
-    this.stdout = joins ? -1 : 0;
-    this.stderr = joins ? -1 : 0;
-    this.stops = joins ? -1 : 0;
-    this.uplink =
+    this.isReattach = isReattach;
+    this.stdoutOffset = isReattach ? -1 : 0;
+    this.stderrOffset = isReattach ? -1 : 0;
+    this.stopCount = isReattach ? -1 : 0;
+    this.inputSender =
         new InputSender(
-            () -> client.send(Request.send("POST", "/jobs/" + id + "/input", "").streamed()),
+            () ->
+                client.openRequestStream(
+                    Request.json("POST", "/jobs/" + id + "/input", "").streamed()),
             detached);
   }
 
   /** The program's exit code or signal, with a reason if Mosey was involved. */
-  record End(Integer code, Integer signal, String why) {}
+  record ProgramExit(Integer code, Integer signal, String reason) {}
 
   /** Relays the streams until the program exits. */
-  End attend() {
-    return attend(() -> {});
+  ProgramExit runUntilExit() {
+    return runUntilExit(() -> {});
   }
 
   /**
    * Relays the streams until the program exits.
    *
-   * @param late runs once, on its own thread, if the program has not started after a few seconds
+   * @param onSlowStart runs once, on its own thread, if the program has not started after a few
+   *     seconds
    */
-  End attend(Runnable late) {
-    ScheduledExecutorService alive =
+  ProgramExit runUntilExit(Runnable onSlowStart) {
+    ScheduledExecutorService scheduler =
         Executors.newSingleThreadScheduledExecutor(
             Thread.ofPlatform().daemon().name("alive").factory());
-    alive.scheduleWithFixedDelay(this::sayAlive, ALIVE_SECONDS, ALIVE_SECONDS, TimeUnit.SECONDS);
-    alive.scheduleWithFixedDelay(this::look, LOOK_SECONDS, LOOK_AGAIN_SECONDS, TimeUnit.SECONDS);
-    alive.schedule(() -> unlessBegun(late), LATE_SECONDS, TimeUnit.SECONDS);
+    scheduler.scheduleWithFixedDelay(
+        this::sendHeartbeat, HEARTBEAT_SECONDS, HEARTBEAT_SECONDS, TimeUnit.SECONDS);
+    scheduler.scheduleWithFixedDelay(
+        this::startDiscovery,
+        DISCOVERY_DELAY_SECONDS,
+        DISCOVERY_INTERVAL_SECONDS,
+        TimeUnit.SECONDS);
+    scheduler.schedule(() -> runUnlessStarted(onSlowStart), SLOW_START_SECONDS, TimeUnit.SECONDS);
     try {
       while (true) {
         try {
-          return follow();
-        } catch (IOException broken) {
-          giveUpInTime(broken.getMessage());
+          return receiveFrames();
+        } catch (IOException e) {
+          checkReconnectTimeout(e.getMessage());
         } catch (Failure failure) {
-          if (!PASSING.contains(failure.code())) {
+          if (!TRANSIENT_ERRORS.contains(failure.code())) {
             throw failure;
           }
-          giveUpInTime(failure.getMessage());
+          checkReconnectTimeout(failure.getMessage());
         }
-        uplink.reset();
-        client.next();
+        inputSender.reset();
+        client.failOver();
         pause();
       }
     } finally {
-      alive.shutdownNow();
-      uplink.close();
+      scheduler.shutdownNow();
+      inputSender.close();
       if (terminal != null) {
-        terminal.giveBack();
+        terminal.restore();
       }
     }
   }
 
-  private void giveUpInTime(String why) {
-    if (nanoTime.getAsLong() - lastHeard > PATIENCE_NANOS) {
-      uplink.reset();
+  private void checkReconnectTimeout(String reason) {
+    if (nanoTime.getAsLong() - lastFrameNanos > RECONNECT_TIMEOUT_NANOS) {
+      inputSender.reset();
       throw new Failure(
           Failure.OWN,
           "unreached",
-          "lost contact with " + id + " and cannot reconnect through any node (" + why + ")",
+          "lost contact with " + id + " and cannot reconnect through any node (" + reason + ")",
           "run 'mosq show "
               + id
               + "' to check the job, or 'mosrun --attach "
@@ -183,104 +191,110 @@ final class AttachedSession {
   private static void pause() {
     try {
       // sleeps because reconnecting to a failed node must not be a busy loop
-      Thread.sleep(PAUSE_MILLIS);
-    } catch (InterruptedException interrupted) {
+      Thread.sleep(RECONNECT_DELAY_MILLIS);
+    } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new Failure(Failure.OWN, "interrupted", "interrupted", null);
     }
   }
 
   /** Uses its own thread so that a slow node cannot delay the heartbeats. */
-  private void look() {
-    Thread.ofPlatform().daemon().name("others").start(client::meetOthers);
+  private void startDiscovery() {
+    Thread.ofPlatform().daemon().name("others").start(client::discoverFallbackNodes);
   }
 
   /** True once the host has reported that the program started. */
-  boolean hasBegun() {
-    return begun;
+  boolean hasStarted() {
+    return hasStarted;
   }
 
-  private void unlessBegun(Runnable late) {
-    if (!begun) {
-      Thread.ofPlatform().daemon().name("late").start(late);
+  private void runUnlessStarted(Runnable onSlowStart) {
+    if (!hasStarted) {
+      Thread.ofPlatform().daemon().name("late").start(onSlowStart);
     }
   }
 
-  private void sayAlive() {
+  private void sendHeartbeat() {
     try {
-      uplink.open();
-      uplink.send(AttachFrame.ALIVE, 0);
-      tellTaken();
-    } catch (IOException notYet) {
+      inputSender.open();
+      inputSender.send(AttachFrame.ALIVE, 0);
+      acknowledgeOutput();
+    } catch (IOException e) {
       // Retried with the next heartbeat, or when the output stream reconnects.
     }
   }
 
-  private End follow() throws IOException {
-    String path = "/jobs/" + id + "/attached?stdout=" + stdout + "&stderr=" + stderr;
-    if (!joins) {
-      uplink.open();
+  private ProgramExit receiveFrames() throws IOException {
+    String path = "/jobs/" + id + "/attached?stdout=" + stdoutOffset + "&stderr=" + stderrOffset;
+    if (!isReattach) {
+      inputSender.open();
     }
-    try (DataInputStream frames = new DataInputStream(client.receive(Request.get(path), SILENCE))) {
+    try (DataInputStream frames =
+        new DataInputStream(client.openResponseStream(Request.get(path), IDLE_TIMEOUT))) {
       while (true) {
         AttachFrame frame = AttachFrame.read(frames);
         if (frame == null) {
           throw new EOFException("the node closed the connection");
         }
-        lastHeard = nanoTime.getAsLong();
+        lastFrameNanos = nanoTime.getAsLong();
         if (frame.kind() == AttachFrame.EXIT) {
-          tellTaken();
-          return end(new String(frame.bytes(), StandardCharsets.UTF_8));
+          acknowledgeOutput();
+          return parseExit(new String(frame.bytes(), StandardCharsets.UTF_8));
         }
-        take(frame);
-        if (told >= TELL_BYTES) {
-          told = 0;
-          tellTaken();
+        onFrame(frame);
+        if (unackedBytes >= ACK_INTERVAL_BYTES) {
+          unackedBytes = 0;
+          acknowledgeOutput();
         }
       }
     }
   }
 
-  private void pumpInput() {
+  private void startInputPump() {
     InputStream source = in;
     in = null;
     if (source != null) {
-      Thread.ofPlatform().daemon().name("stdin").start(() -> uplink.pump(source, this::isLeft));
+      Thread.ofPlatform()
+          .daemon()
+          .name("stdin")
+          .start(() -> inputSender.pump(source, this::shouldKeepInputOpen));
     }
   }
 
   /**
    * End of file on a raw terminal means a hangup, which must not close a detached program's input.
    */
-  private boolean isLeft() {
-    return borrowed && detached;
+  private boolean shouldKeepInputOpen() {
+    return usesTerminal && detached;
   }
 
-  private void take(AttachFrame frame) throws IOException {
+  private void onFrame(AttachFrame frame) throws IOException {
     switch (frame.kind()) {
       case AttachFrame.INPUT_AT -> {
-        begun = true;
-        if (joins && in != null) {
-          uplink.beginsAt(frame.number());
+        hasStarted = true;
+        if (isReattach && in != null) {
+          inputSender.startAt(frame.number());
         }
-        if (joins) {
-          uplink.open();
-          uplink.signal(Signals.CONT);
+        if (isReattach) {
+          inputSender.open();
+          inputSender.sendSignal(Signals.CONT);
         }
         // Do not read stdin earlier: keys typed until now may be meant for the shell.
         if (frame.number() >= 0) {
-          pumpInput();
+          startInputPump();
         }
       }
       case AttachFrame.TERMINAL -> {
-        borrow();
-        stops = stops < 0 ? frame.number() : stops;
+        attachTerminal();
+        stopCount = stopCount < 0 ? frame.number() : stopCount;
         suspend(frame.number());
       }
       case AttachFrame.STOPPED -> suspend(frame.number());
-      case AttachFrame.INPUT_TAKEN -> uplink.taken(frame.number());
-      case AttachFrame.STDOUT -> stdout = write(frame, stdout, caller.out(), Signals.PIPE);
-      case AttachFrame.STDERR -> stderr = write(frame, stderr, caller.err(), Signals.ERROR_PIPE);
+      case AttachFrame.INPUT_TAKEN -> inputSender.onInputAck(frame.number());
+      case AttachFrame.STDOUT ->
+          stdoutOffset = write(frame, stdoutOffset, caller.out(), Signals.PIPE);
+      case AttachFrame.STDERR ->
+          stderrOffset = write(frame, stderrOffset, caller.err(), Signals.STDERR_CLOSED);
       default -> {
         // A heartbeat, or a frame type from a newer version.
       }
@@ -288,39 +302,39 @@ final class AttachedSession {
   }
 
   /** Connects the local terminal to the program's: enters raw mode and sends the window size. */
-  private void borrow() {
+  private void attachTerminal() {
     if (terminal != null) {
-      borrowed = true;
-      terminal.lend();
-      uplink.send(AttachFrame.WINDOW, terminal.size().packed());
+      usesTerminal = true;
+      terminal.enterRawMode();
+      inputSender.send(AttachFrame.WINDOW, terminal.size().encode());
     }
   }
 
   /** Suspends the user's shell job if the program's stop count has increased. */
-  private void suspend(long often) {
-    if (terminal != null && often > stops) {
-      stops = often;
-      stayWithout();
+  private void suspend(long reportedStopCount) {
+    if (terminal != null && reportedStopCount > stopCount) {
+      stopCount = reportedStopCount;
+      detachBeforeStop();
       terminal.suspend();
     }
   }
 
   /** Detaches if this JVM is about to be stopped, because it cannot send heartbeats then. */
-  private void stayWithout() {
-    if (caller.signals().isOwn()) {
-      uplink.send(AttachFrame.DETACH, 0);
+  private void detachBeforeStop() {
+    if (caller.signals().isCurrentProcess()) {
+      inputSender.send(AttachFrame.DETACH, 0);
     }
   }
 
   /**
    * Reconnects, because the host may have dropped the connection while this process was stopped.
    */
-  private void comeBack() {
-    lastHeard = nanoTime.getAsLong();
-    uplink.reset();
+  private void reconnectInput() {
+    lastFrameNanos = nanoTime.getAsLong();
+    inputSender.reset();
     try {
-      uplink.open();
-    } catch (IOException notYet) {
+      inputSender.open();
+    } catch (IOException e) {
       // Retried with the next heartbeat.
     }
   }
@@ -329,100 +343,102 @@ final class AttachedSession {
    * Writes the new part of a frame and returns the next offset. Output for a closed stream is still
    * consumed; the program is notified and determines the exit status.
    */
-  private long write(AttachFrame frame, long have, PrintStream to, int broken) throws IOException {
+  private long write(AttachFrame frame, long knownOffset, PrintStream out, int pipeSignal)
+      throws IOException {
     int length = frame.bytes().length;
-    long at = have < 0 ? frame.number() : have;
-    if (frame.number() > at) {
+    long offset = knownOffset < 0 ? frame.number() : knownOffset;
+    if (frame.number() > offset) {
       throw new EOFException("part of the output is missing");
     }
-    int skip = (int) Math.min(at - frame.number(), length);
-    if (!unread.contains(broken)) {
-      to.write(frame.bytes(), skip, length - skip);
-      to.flush();
-      if (to.checkError()) {
-        leaveUnread(broken);
-        lost |= broken == Signals.PIPE && caller.signals().isOwn() && !isPipe();
+    int duplicateBytes = (int) Math.min(offset - frame.number(), length);
+    if (!closedOutputs.contains(pipeSignal)) {
+      out.write(frame.bytes(), duplicateBytes, length - duplicateBytes);
+      out.flush();
+      if (out.checkError()) {
+        onOutputClosed(pipeSignal);
+        isOutputLost |=
+            pipeSignal == Signals.PIPE && caller.signals().isCurrentProcess() && !isStdoutPipe();
       }
     }
-    told += length - skip;
-    return at + length - skip;
+    unackedBytes += length - duplicateBytes;
+    return offset + length - duplicateBytes;
   }
 
   /** Distinguishes a reader that has exited from a closed descriptor or a full disk. */
-  private static boolean isPipe() {
+  private static boolean isStdoutPipe() {
     try {
-      String what = Files.readSymbolicLink(Path.of("/proc/self/fd/1")).toString();
-      return what.startsWith("pipe:") || what.startsWith("socket:");
-    } catch (IOException closed) {
+      String target = Files.readSymbolicLink(Path.of("/proc/self/fd/1")).toString();
+      return target.startsWith("pipe:") || target.startsWith("socket:");
+    } catch (IOException e) {
       return false;
     }
   }
 
-  private void leaveUnread(int broken) {
-    if (unread.add(broken)) {
-      uplink.leaveUnread(broken == Signals.PIPE ? 1 : 2);
+  private void onOutputClosed(int pipeSignal) {
+    if (closedOutputs.add(pipeSignal)) {
+      inputSender.reportOutputClosed(pipeSignal == Signals.PIPE ? 1 : 2);
     }
   }
 
   /** True if stdout or stderr can no longer be written. */
-  boolean isUnread() {
-    return !unread.isEmpty();
+  boolean hasClosedOutput() {
+    return !closedOutputs.isEmpty();
   }
 
-  private void tellTaken() {
-    uplink.sendTaken(Math.max(stdout, 0), Math.max(stderr, 0));
+  private void acknowledgeOutput() {
+    inputSender.acknowledgeOutput(Math.max(stdoutOffset, 0), Math.max(stderrOffset, 0));
   }
 
-  private End end(String json) {
+  private ProgramExit parseExit(String json) {
     JsonValue exit = JsonText.parse(json);
     Integer code = exit.has("code") ? (int) exit.number("code") : null;
     Integer signal = exit.has("signal") ? (int) exit.number("signal") : null;
-    if (code == null && signal == null && signalled != 0) {
-      signal = signalled;
+    if (code == null && signal == null && cancelSignal != 0) {
+      signal = cancelSignal;
     }
-    return lost && code != null && code == 0
-        ? new End(Failure.OWN, null, "cannot write the program's output to stdout")
-        : new End(code, signal, why(exit));
+    return isOutputLost && code != null && code == 0
+        ? new ProgramExit(Failure.OWN, null, "cannot write the program's output to stdout")
+        : new ProgramExit(code, signal, exitReason(exit));
   }
 
-  private static String why(JsonValue exit) {
+  private static String exitReason(JsonValue exit) {
     return exit.has("ended_with_it")
         ? Exit.wereEndedWithIt((int) exit.number("ended_with_it"))
         : exit.text("why");
   }
 
-  /** Returns a separate client for {@link #signal} that targets the session's current node. */
-  Client another() {
-    return client.another();
+  /** Returns a separate client for {@link #onSignal} that targets the session's current node. */
+  Client copyClient() {
+    return client.copy();
   }
 
   /** Forwards a signal to the program. A terminating signal cancels a job that is still pending. */
-  void signal(int number, Client other) {
-    if (number == Signals.PIPE || number == Signals.ERROR_PIPE) {
-      leaveUnread(number);
+  void onSignal(int signalNumber, Client controlClient) {
+    if (signalNumber == Signals.PIPE || signalNumber == Signals.STDERR_CLOSED) {
+      onOutputClosed(signalNumber);
       return;
     }
-    if (!begun
-        && Signals.ends(number)
-        && other.ask(Request.get("/jobs/" + id)).json().text("host") == null) {
-      signalled = number;
-      other.ask(Request.send("POST", "/jobs/" + id + "/cancel", null));
+    if (!hasStarted
+        && Signals.isTerminating(signalNumber)
+        && controlClient.execute(Request.get("/jobs/" + id)).json().text("host") == null) {
+      cancelSignal = signalNumber;
+      controlClient.execute(Request.json("POST", "/jobs/" + id + "/cancel", null));
       return;
     }
-    switch (number) {
+    switch (signalNumber) {
       case Signals.HUP -> {
         if (detached) {
           // The user hung up, and a detached program must keep running.
-          caller.signals().end(BY_SIGNAL + number);
+          caller.signals().exit(SIGNAL_STATUS_BASE + signalNumber);
           return;
         }
       }
       case Signals.TSTP -> {
         // A program with a terminal may handle the signal. Its host reports if it stops.
-        if (!borrowed) {
-          stayWithout();
-          if (begun) {
-            uplink.signal(number);
+        if (!usesTerminal) {
+          detachBeforeStop();
+          if (hasStarted) {
+            inputSender.sendSignal(signalNumber);
           }
           caller.signals().stop();
           return;
@@ -430,17 +446,17 @@ final class AttachedSession {
       }
       case Signals.CONT -> {
         // Enter raw mode first. Until then, Ctrl-D would close the program's input.
-        if (borrowed) {
-          terminal.lend();
+        if (usesTerminal) {
+          terminal.enterRawMode();
         }
-        comeBack();
-        if (borrowed) {
-          borrow();
+        reconnectInput();
+        if (usesTerminal) {
+          attachTerminal();
         }
       }
       case Signals.WINCH -> {
-        if (borrowed) {
-          uplink.send(AttachFrame.WINDOW, terminal.size().packed());
+        if (usesTerminal) {
+          inputSender.send(AttachFrame.WINDOW, terminal.size().encode());
           return;
         }
       }
@@ -448,6 +464,6 @@ final class AttachedSession {
         // Other signals are only forwarded.
       }
     }
-    uplink.signal(number);
+    inputSender.sendSignal(signalNumber);
   }
 }

@@ -22,16 +22,17 @@ import java.util.regex.Pattern;
  * @param id the job id
  */
 record CheckpointFile(String name, String id) {
-  private static final Pattern ID = Pattern.compile("The checkpoints of (\\S+) are at its home");
-  private static final int BYTES_MOST = 1024;
+  private static final Pattern JOB_ID_PATTERN =
+      Pattern.compile("The checkpoints of (\\S+) are at its home");
+  private static final int FILE_BYTES_MAX = 1024;
 
   /**
    * Creates the first unused of FILE.1, FILE.2, ... and then submits, so that no job lacks a file.
    */
-  static CheckpointFile create(CommandContext run, String stem, Supplier<String> submit) {
+  static CheckpointFile create(CommandContext context, String stem, Supplier<String> submit) {
     for (int number = 1; ; number++) {
       String name = stem + "." + number;
-      Path file = run.caller().file(name);
+      Path file = context.caller().resolveFile(name);
       try {
         Files.createFile(file);
         try {
@@ -39,17 +40,16 @@ record CheckpointFile(String name, String id) {
           Files.writeString(
               file, "The checkpoints of " + id + " are at its home: mosrun -R " + name + "\n");
           return new CheckpointFile(name, id);
-        } catch (Failure refused) {
+        } catch (Failure failure) {
           Files.delete(file);
-          throw refused;
+          throw failure;
         }
-      } catch (FileAlreadyExistsException taken) {
+      } catch (FileAlreadyExistsException e) {
         // The name is in use; try the next number.
-      } catch (IOException failed) {
-        String why =
-            failed instanceof NoSuchFileException ? "no such directory" : FileTrouble.why(failed);
+      } catch (IOException e) {
+        String reason = e instanceof NoSuchFileException ? "no such directory" : FileTrouble.why(e);
         throw Failure.refused(
-            "cannot write '" + name + "': " + why,
+            "cannot write '" + name + "': " + reason,
             "give -C a path in a directory that you can write to");
       }
     }
@@ -59,28 +59,28 @@ record CheckpointFile(String name, String id) {
    * Reads the named file or else the last of FILE.1, FILE.2, ... Returns null if neither is a
    * checkpoint file.
    */
-  static CheckpointFile find(CommandContext run, String typed) {
-    CheckpointFile named = read(run, typed);
-    if (named != null) {
-      return named;
+  static CheckpointFile find(CommandContext context, String argument) {
+    CheckpointFile exactMatch = read(context, argument);
+    if (exactMatch != null) {
+      return exactMatch;
     }
-    int last = 0;
-    while (Files.exists(run.caller().file(typed + "." + (last + 1)))) {
-      last++;
+    int lastNumber = 0;
+    while (Files.exists(context.caller().resolveFile(argument + "." + (lastNumber + 1)))) {
+      lastNumber++;
     }
-    return read(run, typed + "." + last);
+    return read(context, argument + "." + lastNumber);
   }
 
-  private static CheckpointFile read(CommandContext run, String name) {
-    Path file = run.caller().file(name);
+  private static CheckpointFile read(CommandContext context, String name) {
+    Path file = context.caller().resolveFile(name);
     try {
-      if (!Files.isRegularFile(file) || Files.size(file) > BYTES_MOST) {
+      if (!Files.isRegularFile(file) || Files.size(file) > FILE_BYTES_MAX) {
         return null;
       }
-      Matcher id = ID.matcher(Files.readString(file, StandardCharsets.ISO_8859_1));
-      return id.find() ? new CheckpointFile(name, id.group(1)) : null;
-    } catch (IOException failed) {
-      throw Failure.refused("cannot read '" + name + "': " + FileTrouble.why(failed), null);
+      Matcher matcher = JOB_ID_PATTERN.matcher(Files.readString(file, StandardCharsets.ISO_8859_1));
+      return matcher.find() ? new CheckpointFile(name, matcher.group(1)) : null;
+    } catch (IOException e) {
+      throw Failure.refused("cannot read '" + name + "': " + FileTrouble.why(e), null);
     }
   }
 }

@@ -27,95 +27,101 @@ import java.util.stream.Stream;
  * output.
  */
 final class CheckpointedRun {
-  private static final int INPUT_MEGABYTES_MOST = 16;
-  private static final int BY_SIGNAL = 128;
-  private static final Duration FREEZE_PATIENCE = Duration.ofMinutes(10);
+  private static final int STDIN_MEGABYTES_MAX = 16;
+  private static final int SIGNAL_STATUS_BASE = 128;
+  private static final Duration FREEZE_TIMEOUT = Duration.ofMinutes(10);
 
-  private final CommandContext run;
-  private final AtomicInteger signalled = new AtomicInteger();
+  private final CommandContext context;
+  private final AtomicInteger pendingSignal = new AtomicInteger();
 
-  CheckpointedRun(CommandContext run) {
-    this.run = run;
+  CheckpointedRun(CommandContext context) {
+    this.context = context;
   }
 
   /** True if checkpoints are requested and possible. Prints the reason if they are not possible. */
-  boolean applies() {
-    List<String> given =
-        Stream.of(SAVE_EVERY, SAVE_TO).filter(run.in()::has).map(Option::name).toList();
-    if (given.isEmpty()) {
+  boolean isApplicable() {
+    List<String> optionNames =
+        Stream.of(CHECKPOINT_INTERVAL, CHECKPOINT_FILE)
+            .filter(context.arguments()::has)
+            .map(Option::name)
+            .toList();
+    if (optionNames.isEmpty()) {
       return false;
     }
-    String obstacle = obstacle();
-    if (obstacle != null) {
-      run.note(
-          String.join(" and ", given)
-              + (given.size() == 1 ? " has" : " have")
+    String reason = unsupportedReason();
+    if (reason != null) {
+      context.printNote(
+          String.join(" and ", optionNames)
+              + (optionNames.size() == 1 ? " has" : " have")
               + " no effect: "
-              + obstacle);
+              + reason);
     }
-    return obstacle == null;
+    return reason == null;
   }
 
-  private String obstacle() {
-    for (Option other : List.of(LINES, ATTACH, BESIDE)) {
-      if (run.in().has(other)) {
-        return "checkpoints are not supported with " + other.name();
+  private String unsupportedReason() {
+    for (Option option : List.of(COMMAND_FILE, ATTACH, BESIDE)) {
+      if (context.arguments().has(option)) {
+        return "checkpoints are not supported with " + option.name();
       }
     }
-    if ("never".equals(run.in().text(MOVE))) {
+    if ("never".equals(context.arguments().text(MOVE))) {
       return "checkpoints are not supported with --move never";
     }
-    if (isInputAStream()) {
+    if (isStdinStream()) {
       return "stdin is a pipe, which cannot be replayed after a node failure; redirect stdin from a"
           + " file or /dev/null";
     }
-    if (isInputAFile() && input().length() > INPUT_MEGABYTES_MOST << 20) {
+    if (isStdinFile() && stdinFile().length() > STDIN_MEGABYTES_MAX << 20) {
       return "stdin is larger than the limit of "
-          + INPUT_MEGABYTES_MOST
+          + STDIN_MEGABYTES_MAX
           + " MiB; have the program open the file itself";
     }
-    List<JsonValue> nodes = run.client().ask(Request.get("/nodes")).json().get("items").items();
-    List<String> on = new RunRequest(run, false).on();
-    boolean canPack =
+    List<JsonValue> nodes =
+        context.client().execute(Request.get("/nodes")).json().get("items").items();
+    List<String> allowedNodes = new RunRequest(context, false).allowedNodes();
+    boolean canCheckpoint =
         nodes.stream()
-            .filter(node -> on.isEmpty() || on.contains(node.text("name")))
+            .filter(node -> allowedNodes.isEmpty() || allowedNodes.contains(node.text("name")))
             .anyMatch(node -> node.texts("labels").contains(Resources.MOVES_ANY));
-    return canPack
+    return canCheckpoint
         ? null
         : "no eligible node can checkpoint programs; run 'features NODE' to see why";
   }
 
-  private File input() {
-    return new File("/proc/" + run.caller().signals().pid() + "/fd/0");
+  private File stdinFile() {
+    return new File("/proc/" + context.caller().signals().pid() + "/fd/0");
   }
 
-  private boolean isInputAFile() {
-    return !run.in().has(NO_INPUT) && input().isFile();
+  private boolean isStdinFile() {
+    return !context.arguments().has(NO_STDIN) && stdinFile().isFile();
   }
 
-  private boolean isInputAStream() {
+  private boolean isStdinStream() {
     try {
-      String what = java.nio.file.Files.readSymbolicLink(input().toPath()).toString();
-      boolean isNothing = what.equals("/dev/null") || run.caller().terminal().in();
-      return !run.in().has(NO_INPUT) && !isNothing && !input().isFile();
-    } catch (IOException none) {
+      String target = java.nio.file.Files.readSymbolicLink(stdinFile().toPath()).toString();
+      boolean isNullOrTerminal = target.equals("/dev/null") || context.caller().terminal().in();
+      return !context.arguments().has(NO_STDIN) && !isNullOrTerminal && !stdinFile().isFile();
+    } catch (IOException e) {
       return false;
     }
   }
 
   /** Submits the job, follows it until it finishes and returns its exit status. */
-  int start(RunRequest wish) {
-    JsonValue.Members body = wish.checked(run.in().operands());
-    body.all().keySet().removeAll(List.of("attached", "node_loss"));
-    body.put("move", "live").put("checkpoint_seconds", seconds());
-    body.put("stdin", isInputAFile() ? new SubmitFiles(run).upload("-") : null);
-    listen();
-    if (!run.in().has(SAVE_TO)) {
-      return follow(Mosrun.submit(run, run.client(), body), null);
+  int start(RunRequest request) {
+    JsonValue.Members body = request.buildCheckedBody(context.arguments().operands());
+    body.entries().keySet().removeAll(List.of("attached", "node_loss"));
+    body.put("move", "live").put("checkpoint_seconds", intervalSeconds());
+    body.put("stdin", isStdinFile() ? new SubmitFiles(context).upload("-") : null);
+    installSignalHandler();
+    if (!context.arguments().has(CHECKPOINT_FILE)) {
+      return follow(Mosrun.submit(context, context.client(), body), null);
     }
     CheckpointFile file =
         CheckpointFile.create(
-            run, run.in().text(SAVE_TO), () -> Mosrun.submit(run, run.client(), body));
+            context,
+            context.arguments().text(CHECKPOINT_FILE),
+            () -> Mosrun.submit(context, context.client(), body));
     return follow(file.id(), file);
   }
 
@@ -123,8 +129,13 @@ final class CheckpointedRun {
    * Resumes the job of a checkpoint file, follows it until it finishes and returns its exit status.
    */
   int resume(CheckpointFile file) {
-    listen();
-    if (run.client().ask(Request.get("/jobs/" + file.id())).json().text("state").equals("frozen")) {
+    installSignalHandler();
+    if (context
+        .client()
+        .execute(Request.get("/jobs/" + file.id()))
+        .json()
+        .text("state")
+        .equals("frozen")) {
       migrate(file.id(), "continue", false).orFail();
     }
     return follow(file.id(), file);
@@ -134,40 +145,40 @@ final class CheckpointedRun {
    * Returns the checkpoint interval, or null for automatic. A bare number means minutes, as in
    * MOSIX.
    */
-  private Double seconds() {
-    String text = run.in().text(SAVE_EVERY);
+  private Double intervalSeconds() {
+    String text = context.arguments().text(CHECKPOINT_INTERVAL);
     if (text == null) {
       return null;
     }
-    double seconds = Units.seconds("-A", text.matches("[\\d.]+") ? text + "m" : text);
+    double seconds = Units.parseSeconds("-A", text.matches("[\\d.]+") ? text + "m" : text);
     return seconds == 0 ? null : Math.max(1, seconds);
   }
 
   private int follow(String id, CheckpointFile file) {
-    return WaitCommand.following(
-        run,
+    return WaitCommand.followUntilExit(
+        context,
         id,
         () -> {
-          int signal = run.out().checkError() ? Signals.PIPE : signalled.get();
+          int signal = context.out().checkError() ? Signals.PIPE : pendingSignal.get();
           if (signal != 0) {
-            throw file == null ? cancel(id, signal) : stop(file, signal);
+            throw file == null ? cancel(id, signal) : checkpointAndStop(file, signal);
           }
         });
   }
 
   private Failure cancel(String id, int signal) {
-    run.client().ask(Request.send("POST", "/jobs/" + id + "/cancel", null));
-    return new Failure(BY_SIGNAL + signal, "interrupted", id + " was cancelled", null);
+    context.client().execute(Request.json("POST", "/jobs/" + id + "/cancel", null));
+    return new Failure(SIGNAL_STATUS_BASE + signal, "interrupted", id + " was cancelled", null);
   }
 
-  private Failure stop(CheckpointFile file, int signal) {
-    Response answer = migrate(file.id(), "chkstop", true);
-    boolean stands = answer.ok() && answer.json().isTrue("moved");
+  private Failure checkpointAndStop(CheckpointFile file, int signal) {
+    Response response = migrate(file.id(), "chkstop", true);
+    boolean isStopped = response.isOk() && response.json().isTrue("moved");
     return new Failure(
-        BY_SIGNAL + signal,
+        SIGNAL_STATUS_BASE + signal,
         "interrupted",
         file.id()
-            + (stands
+            + (isStopped
                 ? " was checkpointed and stopped"
                 : " could not be checkpointed and was not stopped"),
         "run 'mosrun -R "
@@ -178,24 +189,28 @@ final class CheckpointedRun {
   }
 
   /** The first terminating signal is handled between requests; a second one exits immediately. */
-  private void listen() {
-    run.caller()
+  private void installSignalHandler() {
+    context
+        .caller()
         .signals()
         .listen(
-            number -> {
-              if (number == Signals.TSTP) {
-                run.caller().signals().stop();
-              } else if (number == Signals.PIPE) {
-                signalled.compareAndSet(0, number);
-              } else if (Signals.ends(number) && signalled.getAndSet(number) != 0) {
-                run.caller().signals().end(BY_SIGNAL + number);
+            signal -> {
+              if (signal == Signals.TSTP) {
+                context.caller().signals().stop();
+              } else if (signal == Signals.PIPE) {
+                pendingSignal.compareAndSet(0, signal);
+              } else if (Signals.isTerminating(signal) && pendingSignal.getAndSet(signal) != 0) {
+                context.caller().signals().exit(SIGNAL_STATUS_BASE + signal);
               }
             });
   }
 
   private Response migrate(String id, String target, boolean waits) {
     JsonValue body = new JsonValue.Members().put("target", target).put("wait", waits);
-    return run.client()
-        .ask(Request.send("POST", "/processes/" + id + "/migrate", body).patient(FREEZE_PATIENCE));
+    return context
+        .client()
+        .execute(
+            Request.json("POST", "/processes/" + id + "/migrate", body)
+                .withExtraTimeout(FREEZE_TIMEOUT));
   }
 }

@@ -25,13 +25,13 @@ import java.util.concurrent.atomic.AtomicInteger;
  * Failed lines can be written to a second file for a later retry.
  */
 final class CommandFile {
-  private static final int STATUS_MOST = 255;
+  private static final int EXIT_STATUS_MAX = 255;
 
-  private final CommandContext run;
-  private final RunRequest wish;
+  private final CommandContext context;
+  private final RunRequest request;
   private final Path file;
-  private final Path failures;
-  private final AtomicInteger failed = new AtomicInteger();
+  private final Path failuresFile;
+  private final AtomicInteger failedCount = new AtomicInteger();
   private final Set<AttachedSession> sessions = ConcurrentHashMap.newKeySet();
   private volatile boolean stopped;
 
@@ -40,27 +40,27 @@ final class CommandFile {
    *
    * @param names {@code FILE[,FAILED]}
    */
-  CommandFile(CommandContext run, boolean queued, String names) {
-    this.run = run;
-    this.wish = new RunRequest(run, queued);
+  CommandFile(CommandContext context, boolean queued, String names) {
+    this.context = context;
+    this.request = new RunRequest(context, queued);
     int comma = names.lastIndexOf(',');
-    this.file = run.caller().file(comma < 0 ? names : names.substring(0, comma));
-    this.failures = comma < 0 ? null : run.caller().file(names.substring(comma + 1));
+    this.file = context.caller().resolveFile(comma < 0 ? names : names.substring(0, comma));
+    this.failuresFile = comma < 0 ? null : context.caller().resolveFile(names.substring(comma + 1));
   }
 
   /** Runs all lines and returns the number of failures, capped at 255. */
-  int attend(int atOnce) {
-    List<String> lines = lines();
-    run.caller().signals().listen(this::signal);
-    try (PrintStream failedLines = open()) {
+  int runAll(int parallelism) {
+    List<String> lines = readCommands();
+    context.caller().signals().listen(this::onSignal);
+    try (PrintStream failedLines = openFailuresFile()) {
       ExecutorService pool =
           Executors.newFixedThreadPool(
-              Math.clamp(lines.size(), 1, atOnce), Thread.ofPlatform().daemon().factory());
+              Math.clamp(lines.size(), 1, parallelism), Thread.ofPlatform().daemon().factory());
       for (String line : lines) {
         pool.execute(
             () -> {
-              if (stopped || !succeeds(line)) {
-                failed.incrementAndGet();
+              if (stopped || !tryRun(line)) {
+                failedCount.incrementAndGet();
                 failedLines.println(line);
                 failedLines.flush();
               }
@@ -68,64 +68,65 @@ final class CommandFile {
       }
       pool.shutdown();
       pool.awaitTermination(Long.MAX_VALUE, TimeUnit.NANOSECONDS);
-    } catch (InterruptedException interrupted) {
+    } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new Failure(Failure.OWN, "interrupted", "interrupted", null);
     }
-    return Math.min(failed.get(), STATUS_MOST);
+    return Math.min(failedCount.get(), EXIT_STATUS_MAX);
   }
 
-  private List<String> lines() {
+  private List<String> readCommands() {
     try {
-      return new FileArgument(run.caller(), file.toString())
-          .lines("give a text file with one shell command per line").stream()
+      return new FileArgument(context.caller(), file.toString())
+          .readLines("give a text file with one shell command per line").stream()
               .filter(line -> !line.isBlank() && !line.strip().startsWith("#"))
               .toList();
-    } catch (Failure unreadable) {
+    } catch (Failure failure) {
       throw Failure.usage(
-          unreadable.getMessage(),
-          unreadable.hint() == null
+          failure.getMessage(),
+          failure.hint() == null
               ? "give a text file with one shell command per line"
-              : unreadable.hint());
+              : failure.hint());
     }
   }
 
-  private PrintStream open() {
+  private PrintStream openFailuresFile() {
     try {
-      return failures == null
+      return failuresFile == null
           ? new PrintStream(PrintStream.nullOutputStream(), false, StandardCharsets.UTF_8)
-          : new PrintStream(Files.newOutputStream(failures), false, StandardCharsets.UTF_8);
-    } catch (IOException refused) {
+          : new PrintStream(Files.newOutputStream(failuresFile), false, StandardCharsets.UTF_8);
+    } catch (IOException e) {
       throw Failure.usage(
-          "cannot write '" + failures + "'",
+          "cannot write '" + failuresFile + "'",
           "after the comma, give a writable file for the failed commands");
     }
   }
 
-  private boolean succeeds(String line) {
-    try (Client client = Client.of(run.caller(), run.in().text(Common.NODE), run.keys())) {
-      String id = Mosrun.submit(run, client, wish.body(List.of("/bin/sh", "-c", line)));
+  private boolean tryRun(String line) {
+    try (Client client =
+        Client.of(context.caller(), context.arguments().text(Common.NODE), context.keys())) {
+      String id = Mosrun.submit(context, client, request.buildBody(List.of("/bin/sh", "-c", line)));
       AttachedSession session =
           new AttachedSession(
               client,
               id,
               InputStream.nullInputStream(),
-              run.caller(),
+              context.caller(),
               false,
               false,
               null,
               System::nanoTime);
       sessions.add(session);
       try {
-        return Mosrun.status(run, id, session.attend()) == 0;
+        return Mosrun.exitStatus(context, id, session.runUntilExit()) == 0;
       } finally {
         sessions.remove(session);
-        stopped |= session.isUnread();
+        stopped |= session.hasClosedOutput();
       }
     } catch (Failure failure) {
       synchronized (this) {
-        run.note(failure.getMessage() + ": " + line);
-        run.caller().err().flush();
+        context.printNote(failure.getMessage() + ": " + line);
+        context.caller().err().flush();
       }
       return false;
     }
@@ -134,10 +135,11 @@ final class CommandFile {
   /**
    * Forwards a signal to the running commands. A terminating signal also skips the remaining lines.
    */
-  private void signal(int number) {
-    stopped |= Signals.ends(number);
-    try (Client other = Client.of(run.caller(), run.in().text(Common.NODE), run.keys())) {
-      sessions.forEach(session -> session.signal(number, other));
+  private void onSignal(int signal) {
+    stopped |= Signals.isTerminating(signal);
+    try (Client controlClient =
+        Client.of(context.caller(), context.arguments().text(Common.NODE), context.keys())) {
+      sessions.forEach(session -> session.onSignal(signal, controlClient));
     }
   }
 }

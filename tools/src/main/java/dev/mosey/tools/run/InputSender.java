@@ -24,36 +24,36 @@ import java.util.function.BooleanSupplier;
 final class InputSender {
   /** Opens the stream to the program's host. */
   @FunctionalInterface
-  interface Opening {
+  interface Connector {
     ChunkedOutput open() throws IOException;
   }
 
-  private record Part(long offset, byte[] bytes) {
-    long end() {
+  private record Chunk(long offset, byte[] bytes) {
+    long endOffset() {
       return offset + bytes.length;
     }
   }
 
-  private final Opening opening;
+  private final Connector connector;
   private final boolean detached;
-  private final Deque<Part> kept = new ArrayDeque<>();
-  private final List<Integer> owed = new ArrayList<>();
-  private final Set<Integer> unread = new TreeSet<>();
+  private final Deque<Chunk> unackedChunks = new ArrayDeque<>();
+  private final List<Integer> pendingSignals = new ArrayList<>();
+  private final Set<Integer> closedOutputs = new TreeSet<>();
   private final FrameBatch batch = new FrameBatch();
   private volatile ChunkedOutput out;
 
   /**
    * The newest connection. Set before the first write, so that {@link #reset} can abort that too.
    */
-  private volatile ChunkedOutput latest;
+  private volatile ChunkedOutput latestConnection;
 
-  private long read;
-  private long taken;
-  private boolean ended;
+  private long readOffset;
+  private long ackedOffset;
+  private boolean isAtEof;
   private boolean closed;
 
-  InputSender(Opening opening, boolean detached) {
-    this.opening = opening;
+  InputSender(Connector connector, boolean detached) {
+    this.connector = connector;
     this.detached = detached;
   }
 
@@ -62,28 +62,28 @@ final class InputSender {
     if (out != null || closed) {
       return;
     }
-    ChunkedOutput fresh = opening.open();
-    latest = fresh;
+    ChunkedOutput connection = connector.open();
+    latestConnection = connection;
     try {
-      AttachFrame.of(detached ? AttachFrame.DETACH : AttachFrame.STAY, 0).writeTo(fresh);
-      for (int number : owed) {
-        AttachFrame.of(AttachFrame.SIGNAL, number).writeTo(fresh);
+      AttachFrame.of(detached ? AttachFrame.DETACH : AttachFrame.STAY, 0).writeTo(connection);
+      for (int number : pendingSignals) {
+        AttachFrame.of(AttachFrame.SIGNAL, number).writeTo(connection);
       }
-      owed.clear();
-      for (int stream : unread) {
-        AttachFrame.of(AttachFrame.UNREAD, stream).writeTo(fresh);
+      pendingSignals.clear();
+      for (int stream : closedOutputs) {
+        AttachFrame.of(AttachFrame.UNREAD, stream).writeTo(connection);
       }
-      for (Part part : kept) {
+      for (Chunk chunk : unackedChunks) {
         AttachFrame.write(
-            fresh, AttachFrame.STDIN, part.offset(), part.bytes(), 0, part.bytes().length);
+            connection, AttachFrame.STDIN, chunk.offset(), chunk.bytes(), 0, chunk.bytes().length);
       }
-      if (ended) {
-        AttachFrame.of(AttachFrame.STDIN_END, read).writeTo(fresh);
+      if (isAtEof) {
+        AttachFrame.of(AttachFrame.STDIN_END, readOffset).writeTo(connection);
       }
-      out = fresh;
+      out = connection;
     } finally {
       if (out == null) {
-        fresh.close();
+        connection.close();
       }
     }
   }
@@ -93,14 +93,14 @@ final class InputSender {
    * hold the lock.
    */
   void reset() {
-    ChunkedOutput distrusted = latest;
-    if (distrusted != null) {
-      closeQuietly(distrusted::abort);
+    ChunkedOutput connection = latestConnection;
+    if (connection != null) {
+      closeQuietly(connection::abort);
     }
-    drop();
+    disconnect();
   }
 
-  private synchronized void drop() {
+  private synchronized void disconnect() {
     if (out != null) {
       closeQuietly(out);
       out = null;
@@ -114,103 +114,103 @@ final class InputSender {
   }
 
   /** Acknowledges the program's output up to these offsets. */
-  synchronized void sendTaken(long stdout, long stderr) {
-    batch.add(AttachFrame.of(AttachFrame.STDOUT_TAKEN, stdout));
-    send(AttachFrame.STDERR_TAKEN, stderr);
+  synchronized void acknowledgeOutput(long stdoutOffset, long stderrOffset) {
+    batch.add(AttachFrame.of(AttachFrame.STDOUT_TAKEN, stdoutOffset));
+    send(AttachFrame.STDERR_TAKEN, stderrOffset);
   }
 
   private void sendBatch() {
     try {
       batch.writeTo(out == null ? OutputStream.nullOutputStream() : out);
-    } catch (IOException broken) {
-      drop();
+    } catch (IOException e) {
+      disconnect();
     }
   }
 
   /** Sends a signal, or queues it for the next connection. */
-  synchronized void signal(int number) {
+  synchronized void sendSignal(int number) {
     if (out != null) {
       send(AttachFrame.SIGNAL, number);
     }
     if (out == null) {
-      owed.add(number);
+      pendingSignals.add(number);
     }
   }
 
   /**
    * Reports that an output stream has no reader. Repeated on each connection, in case it was lost.
    */
-  synchronized void leaveUnread(int stream) {
-    unread.add(stream);
+  synchronized void reportOutputClosed(int stream) {
+    closedOutputs.add(stream);
     send(AttachFrame.UNREAD, stream);
   }
 
   /** Discards the input that the program has acknowledged. */
-  synchronized void taken(long upTo) {
-    taken = Math.max(taken, upTo);
-    while (!kept.isEmpty() && kept.peek().end() <= taken) {
-      kept.remove();
+  synchronized void onInputAck(long offset) {
+    ackedOffset = Math.max(ackedOffset, offset);
+    while (!unackedChunks.isEmpty() && unackedChunks.peek().endOffset() <= ackedOffset) {
+      unackedChunks.remove();
     }
     notifyAll();
   }
 
   /** Continues after the input that earlier clients have sent. */
-  synchronized void beginsAt(long offset) {
-    read = offset;
-    taken = offset;
+  synchronized void startAt(long offset) {
+    readOffset = offset;
+    ackedOffset = offset;
   }
 
   /**
    * Forwards the input, blocking until end of file.
    *
-   * @param isLeft returns true if the end of file must not be forwarded to the program
+   * @param keepInputOpen returns true if the end of file must not be forwarded to the program
    */
-  void pump(InputStream in, BooleanSupplier isLeft) {
+  void pump(InputStream in, BooleanSupplier keepInputOpen) {
     byte[] bytes = new byte[FrameBatch.FULL_BYTES];
     try {
       for (int count = in.read(bytes); count >= 0; count = in.read(bytes)) {
-        add(bytes, count);
+        sendInput(bytes, count);
       }
-      end(isLeft);
-    } catch (IOException unreadable) {
-      end(isLeft);
-    } catch (InterruptedException over) {
+      sendEof(keepInputOpen);
+    } catch (IOException e) {
+      sendEof(keepInputOpen);
+    } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
   }
 
-  private synchronized void add(byte[] bytes, int count) throws InterruptedException {
-    while (read - taken >= AttachFrame.INPUT_WINDOW_BYTES && !closed) {
+  private synchronized void sendInput(byte[] bytes, int count) throws InterruptedException {
+    while (readOffset - ackedOffset >= AttachFrame.INPUT_WINDOW_BYTES && !closed) {
       wait();
     }
-    for (int at = 0; at < count; at += AttachFrame.BYTES_MAX) {
-      int length = Math.min(AttachFrame.BYTES_MAX, count - at);
-      kept.add(new Part(read, Arrays.copyOfRange(bytes, at, at + length)));
-      batch.add(AttachFrame.STDIN, read, bytes, at, length);
-      read += length;
+    for (int start = 0; start < count; start += AttachFrame.BYTES_MAX) {
+      int length = Math.min(AttachFrame.BYTES_MAX, count - start);
+      unackedChunks.add(new Chunk(readOffset, Arrays.copyOfRange(bytes, start, start + length)));
+      batch.add(AttachFrame.STDIN, readOffset, bytes, start, length);
+      readOffset += length;
     }
     sendBatch();
   }
 
-  private synchronized void end(BooleanSupplier isLeft) {
-    if (isLeft.getAsBoolean()) {
+  private synchronized void sendEof(BooleanSupplier keepInputOpen) {
+    if (keepInputOpen.getAsBoolean()) {
       return;
     }
-    ended = true;
-    send(AttachFrame.STDIN_END, read);
+    isAtEof = true;
+    send(AttachFrame.STDIN_END, readOffset);
   }
 
   /** Closes the sender permanently when the session is over. */
   synchronized void close() {
     closed = true;
-    drop();
+    disconnect();
     notifyAll();
   }
 
   private static void closeQuietly(Closeable out) {
     try {
       out.close();
-    } catch (IOException broken) {
+    } catch (IOException e) {
       // The connection is being discarded anyway.
     }
   }

@@ -40,14 +40,14 @@ public final class Mosrun {
       Set.of("mosrun", "mosenv", "mosqueue", "native", "mosnative");
 
   private static final int KEY_BYTES = 16;
-  private static final int BY_SIGNAL = 128;
-  private static final int LINES_MOST = 1000;
+  private static final int SIGNAL_STATUS_BASE = 128;
+  private static final int PARALLELISM_MAX = 1000;
 
   private Mosrun() {}
 
   /** Defines the {@code mosrun} command. */
   public static Command<CommandContext> command() {
-    return model("mosrun", "Run a program on the best node as if it were local")
+    return baseCommand("mosrun", "Run a program on the best node as if it were local")
         .details(
             "The program inherits your stdin, environment, umask, soft limits and working"
                 + " directory. Its stdout and stderr are streamed to yours separately, and mosrun"
@@ -82,29 +82,29 @@ public final class Mosrun {
                 + " Use 'native' to run a program locally without these options. Exit status 125"
                 + " means an error in Mosey itself, 126 that the program cannot be executed, and"
                 + " 127 that it was not found on any node.")
-        .does(run -> run(run, false));
+        .does(context -> run(context, false));
   }
 
   /** Defines the {@code mosenv} command. */
-  public static Command<CommandContext> withEnvironment() {
-    return model("mosenv", "Run a program like mosrun (MOSIX alias)")
+  public static Command<CommandContext> mosenvCommand() {
+    return baseCommand("mosenv", "Run a program like mosrun (MOSIX alias)")
         .details(
             "In MOSIX, mosrun was setuid and lost variables such as LD_LIBRARY_PATH, which mosenv"
                 + " preserved. Mosey's mosrun preserves the whole environment, so the two commands"
                 + " are identical.")
-        .does(run -> run(run, false));
+        .does(context -> run(context, false));
   }
 
   /** Defines the {@code mosqueue} command. */
-  public static Command<CommandContext> queued() {
-    return model("mosqueue", "Queue a program and run it like 'mosrun -q'")
+  public static Command<CommandContext> mosqueueCommand() {
+    return baseCommand("mosqueue", "Queue a program and run it like 'mosrun -q'")
         .details(
             "The program waits in the queue until a node has free capacity. Use mosq to list or"
                 + " reorder the queue.")
-        .does(run -> run(run, true));
+        .does(context -> run(context, true));
   }
 
-  private static Command<CommandContext> model(String name, String summary) {
+  private static Command<CommandContext> baseCommand(String name, String summary) {
     return CommandContext.command(name, summary)
         .operands(
             Operand.any(
@@ -129,155 +129,178 @@ public final class Mosrun {
    * Implements MOSIX's {@code -R} and {@code -I}. Mosey identifies a checkpoint by the id of its
    * task.
    */
-  private static int checkpoint(CommandContext run, Option option) {
-    CheckpointFile file = CheckpointFile.find(run, run.in().text(option));
-    String id = file == null ? run.in().text(option) : file.id();
-    if (!run.in().operands().isEmpty()) {
+  private static int resumeOrInspect(CommandContext context, Option option) {
+    CheckpointFile file = CheckpointFile.find(context, context.arguments().text(option));
+    String id = file == null ? context.arguments().text(option) : file.id();
+    if (!context.arguments().operands().isEmpty()) {
       throw Failure.usage(
           option.name() + " cannot be used with a command",
           "remove the command; " + id + " keeps the one it was started with");
     }
-    boolean goesOn = option.equals(CONTINUE);
-    if (goesOn && file != null) {
-      return new CheckpointedRun(run).resume(file);
+    boolean isResume = option.equals(RESUME);
+    if (isResume && file != null) {
+      return new CheckpointedRun(context).resume(file);
     }
-    List<String> words = new ArrayList<>(goesOn ? List.of(id, "continue") : List.of("show", id));
-    for (Option common : List.of(Common.NODE, Common.KEY_DIR, Common.OUTPUT)) {
-      if (run.in().has(common)) {
-        words.add(common.name() + "=" + run.in().text(common));
+    List<String> arguments =
+        new ArrayList<>(isResume ? List.of(id, "continue") : List.of("show", id));
+    for (Option commonOption : List.of(Common.NODE, Common.KEY_DIR, Common.OUTPUT)) {
+      if (context.arguments().has(commonOption)) {
+        arguments.add(commonOption.name() + "=" + context.arguments().text(commonOption));
       }
     }
-    if (run.in().has(Common.JSON)) {
-      words.add(Common.JSON.name());
+    if (context.arguments().has(Common.JSON)) {
+      arguments.add(Common.JSON.name());
     }
-    Parsed<CommandContext> other = Parser.parse(goesOn ? Migrate.command() : Mosq.command(), words);
-    try (CommandContext instead = new CommandContext(other, run.caller())) {
-      return other.command().action().applyAsInt(instead);
-    } catch (Failure failed) {
-      if (file != null || !Set.of("usage", "not_found").contains(failed.code())) {
-        throw failed;
+    Parsed<CommandContext> delegateArguments =
+        Parser.parse(isResume ? Migrate.command() : Mosq.command(), arguments);
+    try (CommandContext delegateContext = new CommandContext(delegateArguments, context.caller())) {
+      return delegateArguments.command().action().applyAsInt(delegateContext);
+    } catch (Failure failure) {
+      if (file != null || !Set.of("usage", "not_found").contains(failure.code())) {
+        throw failure;
       }
       String hint = "give " + option.name() + " a job ID or a file written by 'mosrun -C'";
-      throw new Failure(failed.exit(), failed.code(), failed.getMessage(), hint);
+      throw new Failure(failure.exit(), failure.code(), failure.getMessage(), hint);
     }
   }
 
   /** Implements {@code mosq exec ID -- COMMAND}, which runs a command next to a running task. */
-  public static int beside(CommandContext run) {
-    List<String> words = new ArrayList<>(List.of(BESIDE.name() + "=" + run.in().operand()));
-    for (Option common : List.of(Common.NODE, Common.KEY_DIR)) {
-      if (run.in().has(common)) {
-        words.add(common.name() + "=" + run.in().text(common));
+  public static int exec(CommandContext context) {
+    List<String> arguments =
+        new ArrayList<>(List.of(BESIDE.name() + "=" + context.arguments().operand()));
+    for (Option commonOption : List.of(Common.NODE, Common.KEY_DIR)) {
+      if (context.arguments().has(commonOption)) {
+        arguments.add(commonOption.name() + "=" + context.arguments().text(commonOption));
       }
     }
-    List<String> command = run.in().operands().subList(1, run.in().operands().size());
-    words.add("--");
-    words.addAll(command.getFirst().equals("--") ? command.subList(1, command.size()) : command);
-    try (CommandContext other = new CommandContext(Parser.parse(command(), words), run.caller())) {
-      return run(other, false);
+    List<String> command =
+        context.arguments().operands().subList(1, context.arguments().operands().size());
+    arguments.add("--");
+    arguments.addAll(
+        command.getFirst().equals("--") ? command.subList(1, command.size()) : command);
+    try (CommandContext delegateContext =
+        new CommandContext(Parser.parse(command(), arguments), context.caller())) {
+      return run(delegateContext, false);
     }
   }
 
-  private static int run(CommandContext run, boolean queued) {
-    for (Option option : List.of(CONTINUE, INSPECT)) {
-      if (run.in().has(option)) {
-        return checkpoint(run, option);
+  private static int run(CommandContext context, boolean queued) {
+    for (Option option : List.of(RESUME, INSPECT)) {
+      if (context.arguments().has(option)) {
+        return resumeOrInspect(context, option);
       }
     }
-    CheckpointedRun checkpointed = new CheckpointedRun(run);
-    boolean isCheckpointed = checkpointed.applies();
-    if (run.in().has(LINES)) {
-      if (run.in().operands().size() != 1) {
+    CheckpointedRun checkpointedRun = new CheckpointedRun(context);
+    boolean isCheckpointed = checkpointedRun.isApplicable();
+    if (context.arguments().has(COMMAND_FILE)) {
+      if (context.arguments().operands().size() != 1) {
         throw Failure.usage(
             "-S requires exactly one argument, FILE[,FAILED]",
             "give the file after -S, e.g. 'mosrun -S8 commands,failed'");
       }
-      int atOnce = Math.toIntExact(run.in().number(LINES, 1, LINES_MOST));
-      return new CommandFile(run, queued, run.in().operand()).attend(atOnce);
+      int parallelism =
+          Math.toIntExact(context.arguments().number(COMMAND_FILE, 1, PARALLELISM_MAX));
+      return new CommandFile(context, queued, context.arguments().operand()).runAll(parallelism);
     }
-    boolean joins = run.in().has(ATTACH);
-    if (joins != run.in().operands().isEmpty()) {
+    boolean isReattach = context.arguments().has(ATTACH);
+    if (isReattach != context.arguments().operands().isEmpty()) {
       throw Failure.usage(
-          joins ? "--attach cannot be used with a command" : "no command was given",
-          joins
+          isReattach ? "--attach cannot be used with a command" : "no command was given",
+          isReattach
               ? null
               : "give the command after the options, e.g. '"
-                  + run.in().tool().name()
+                  + context.arguments().tool().name()
                   + " gzip -9 data'");
     }
     if (isCheckpointed) {
-      return checkpointed.start(new RunRequest(run, queued));
+      return checkpointedRun.start(new RunRequest(context, queued));
     }
     // Install the handler before submitting, or a signal could kill this process but not the
     // program.
-    CompletableFuture<AttachedSession> signals = listen(run);
+    CompletableFuture<AttachedSession> sessionFuture = forwardSignals(context);
     String id =
-        joins
-            ? JobIds.one(run, run.in().text(ATTACH))
-            : submit(run, run.client(), new RunRequest(run, queued).checked(run.in().operands()));
+        isReattach
+            ? JobIds.resolveOne(context, context.arguments().text(ATTACH))
+            : submit(
+                context,
+                context.client(),
+                new RunRequest(context, queued).buildCheckedBody(context.arguments().operands()));
     AttachedSession session =
         new AttachedSession(
-            run.client(),
+            context.client(),
             id,
-            input(run),
-            run.caller(),
-            run.in().has(DETACH),
-            joins,
-            terminal(run),
+            input(context),
+            context.caller(),
+            context.arguments().has(DETACH),
+            isReattach,
+            terminal(context),
             System::nanoTime);
-    if (run.in().has(DETACH)) {
-      run.note(id);
-      run.caller().err().flush();
+    if (context.arguments().has(DETACH)) {
+      context.printNote(id);
+      context.caller().err().flush();
     }
-    signals.complete(session);
-    boolean waits = queued || run.in().has(QUEUE) || run.in().has(QUEUE_TOO);
-    return status(run, id, session.attend(() -> sayWhyItWaits(run, id, session, waits)));
+    sessionFuture.complete(session);
+    boolean waitsInQueue =
+        queued || context.arguments().has(QUEUE) || context.arguments().has(QUEUE_ALIAS);
+    return exitStatus(
+        context,
+        id,
+        session.runUntilExit(() -> printPendingReason(context, id, session, waitsInQueue)));
   }
 
   /**
    * Forwards signals to the session once it exists. Until then, a second terminating signal exits
    * immediately.
    */
-  private static CompletableFuture<AttachedSession> listen(CommandContext run) {
-    CompletableFuture<AttachedSession> session = new CompletableFuture<>();
-    AtomicInteger early = new AtomicInteger();
-    run.caller()
+  private static CompletableFuture<AttachedSession> forwardSignals(CommandContext context) {
+    CompletableFuture<AttachedSession> sessionFuture = new CompletableFuture<>();
+    AtomicInteger earlySignalCount = new AtomicInteger();
+    context
+        .caller()
         .signals()
         .listen(
-            number -> {
-              if (!session.isDone() && Signals.ends(number) && early.incrementAndGet() > 1) {
-                run.caller().signals().end(BY_SIGNAL + number);
+            signal -> {
+              if (!sessionFuture.isDone()
+                  && Signals.isTerminating(signal)
+                  && earlySignalCount.incrementAndGet() > 1) {
+                context.caller().signals().exit(SIGNAL_STATUS_BASE + signal);
               }
-              session.thenAccept(
-                  it -> {
-                    try (Client other = it.another()) {
-                      it.signal(number, other);
-                    } catch (Failure unreached) {
-                      run.note(unreached.getMessage());
-                      run.caller().err().flush();
+              sessionFuture.thenAccept(
+                  session -> {
+                    try (Client client = session.copyClient()) {
+                      session.onSignal(signal, client);
+                    } catch (Failure failure) {
+                      context.printNote(failure.getMessage());
+                      context.caller().err().flush();
                     }
                   });
             });
-    return session;
+    return sessionFuture;
   }
 
   /**
    * Returns empty input for a background JVM, which would be stopped if it read from the terminal.
    */
-  private static InputStream input(CommandContext run) {
-    Signals signals = run.caller().signals();
-    boolean stops =
-        signals.isOwn() && run.caller().terminal().in() && !signals.terminal().isInForeground();
-    return stops || run.in().has(NO_INPUT) ? InputStream.nullInputStream() : run.caller().in();
+  private static InputStream input(CommandContext context) {
+    Signals signals = context.caller().signals();
+    boolean wouldBeStopped =
+        signals.isCurrentProcess()
+            && context.caller().terminal().in()
+            && !signals.terminal().isInForeground();
+    return wouldBeStopped || context.arguments().has(NO_STDIN)
+        ? InputStream.nullInputStream()
+        : context.caller().in();
   }
 
-  private static Tty terminal(CommandContext run) {
-    boolean here = run.caller().terminal().in() && run.caller().terminal().out();
-    return here && !run.in().has(NO_TERMINAL) ? run.caller().signals().terminal() : null;
+  private static Tty terminal(CommandContext context) {
+    boolean isInteractive = context.caller().terminal().in() && context.caller().terminal().out();
+    return isInteractive && !context.arguments().has(NO_TERMINAL)
+        ? context.caller().signals().terminal()
+        : null;
   }
 
   /** Submits a program with a random idempotency key and returns the job id. */
-  static String submit(CommandContext run, Client client, JsonValue.Members body) {
+  static String submit(CommandContext context, Client client, JsonValue.Members body) {
     byte[] random = new byte[KEY_BYTES];
     new SecureRandom().nextBytes(random);
     String key = HexFormat.of().formatHex(random);
@@ -285,25 +308,27 @@ public final class Mosrun {
         WorkingDirectory.submit(
                 body,
                 () ->
-                    client.submit(Request.send("POST", "/jobs", body).with("Idempotency-Key", key)))
+                    client.submit(Request.json("POST", "/jobs", body).with("Idempotency-Key", key)))
             .json();
     if (result.has("warning")) {
-      run.note("warning: " + result.text("warning"));
-      run.caller().err().flush();
+      context.printNote("warning: " + result.text("warning"));
+      context.caller().err().flush();
     }
     return result.text("id");
   }
 
   /** Tells the user why the program has not started yet. */
-  private static void sayWhyItWaits(
-      CommandContext run, String id, AttachedSession session, boolean queued) {
-    try (Client other = session.another()) {
-      String why = run.local(delay(other.ask(Request.get("/jobs/" + id + "/why")).json(), queued));
-      if (why != null && !session.hasBegun()) {
-        run.note(why);
-        run.caller().err().flush();
+  private static void printPendingReason(
+      CommandContext context, String id, AttachedSession session, boolean queued) {
+    try (Client client = session.copyClient()) {
+      String reason =
+          context.localizeTimes(
+              pendingReason(client.execute(Request.get("/jobs/" + id + "/why")).json(), queued));
+      if (reason != null && !session.hasStarted()) {
+        context.printNote(reason);
+        context.caller().err().flush();
       }
-    } catch (Failure unknown) {
+    } catch (Failure e) {
       // The explanation is optional; keep waiting.
     }
   }
@@ -311,18 +336,20 @@ public final class Mosrun {
   /**
    * Returns a one-line reason why a program is pending, or null if it is about to start.
    *
-   * @param why the node's explanation
+   * @param explanation the node's explanation
    * @param queued true if the user chose to queue, in which case a reason is returned only if no
    *     node can ever run the program
    */
-  static String delay(JsonValue why, boolean queued) {
-    List<JsonValue> nodes = why.get("nodes").items();
-    boolean never = nodes.stream().allMatch(node -> node.isTrue("lasting"));
-    boolean soon = nodes.stream().anyMatch(node -> node.isTrue("could"));
-    if (!why.text("state", "").equals("waiting") || soon || queued && !never) {
+  static String pendingReason(JsonValue explanation, boolean queued) {
+    List<JsonValue> nodes = explanation.get("nodes").items();
+    boolean canNeverRun = nodes.stream().allMatch(node -> node.isTrue("lasting"));
+    boolean canStartSoon = nodes.stream().anyMatch(node -> node.isTrue("could"));
+    if (!explanation.text("state", "").equals("waiting")
+        || canStartSoon
+        || queued && !canNeverRun) {
       return null;
     }
-    return why.text("summary")
+    return explanation.text("summary")
         + nodes.stream()
             .min(Comparator.comparing(node -> node.isTrue("lasting")))
             .map(node -> " (" + node.text("node") + ": " + node.text("why") + ")")
@@ -330,13 +357,13 @@ public final class Mosrun {
   }
 
   /** Converts an exit to a shell status, and prints Mosey's reason if there is one. */
-  static int status(CommandContext run, String id, AttachedSession.End end) {
-    if (end.why() != null) {
-      run.note(id + ": " + end.why());
+  static int exitStatus(CommandContext context, String id, AttachedSession.ProgramExit exit) {
+    if (exit.reason() != null) {
+      context.printNote(id + ": " + exit.reason());
     }
-    if (end.code() != null) {
-      return end.code();
+    if (exit.code() != null) {
+      return exit.code();
     }
-    return end.signal() == null ? Failure.OWN : BY_SIGNAL + end.signal();
+    return exit.signal() == null ? Failure.OWN : SIGNAL_STATUS_BASE + exit.signal();
   }
 }

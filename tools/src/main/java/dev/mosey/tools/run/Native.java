@@ -18,7 +18,7 @@ public final class Native {
   private static final int NOT_EXECUTABLE = 126;
 
   /** Matches EACCES. The JDK exposes errno only in the exception message. */
-  private static final Pattern DENIED = Pattern.compile("error[=:] ?13\\b");
+  private static final Pattern PERMISSION_DENIED = Pattern.compile("error[=:] ?13\\b");
 
   private Native() {}
 
@@ -41,25 +41,25 @@ public final class Native {
         .does(Native::run);
   }
 
-  private static int run(CommandContext run) {
+  private static int run(CommandContext context) {
     ProcessBuilder builder =
-        new ProcessBuilder(run.in().operands())
-            .directory(run.caller().directory().toFile())
+        new ProcessBuilder(context.arguments().operands())
+            .directory(context.caller().directory().toFile())
             .inheritIO();
     builder.environment().clear();
-    builder.environment().putAll(run.caller().environment());
-    builder.environment().remove(RunRequest.OUTER);
+    builder.environment().putAll(context.caller().environment());
+    builder.environment().remove(RunRequest.INHERITED_OPTIONS_VARIABLE);
     try {
       return builder.start().waitFor();
-    } catch (IOException refused) {
-      boolean denied = DENIED.matcher(String.valueOf(refused.getMessage())).find();
+    } catch (IOException e) {
+      boolean isDenied = PERMISSION_DENIED.matcher(String.valueOf(e.getMessage())).find();
       throw new Failure(
-          denied ? NOT_EXECUTABLE : NOT_FOUND,
+          isDenied ? NOT_EXECUTABLE : NOT_FOUND,
           "not_run",
-          run.in().operand()
-              + (denied ? ": cannot execute: permission denied" : ": command not found"),
+          context.arguments().operand()
+              + (isDenied ? ": cannot execute: permission denied" : ": command not found"),
           null);
-    } catch (InterruptedException interrupted) {
+    } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw Failure.refused("interrupted", null);
     }

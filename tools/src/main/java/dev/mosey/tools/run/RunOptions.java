@@ -30,7 +30,7 @@ final class RunOptions {
           "-q, --queue",
           "PRI",
           "Wait in the queue with priority PRI; lower runs sooner (default: 50).");
-  static final Option QUEUE_TOO = Option.maybe("-Q", "PRI", "Same as -q.");
+  static final Option QUEUE_ALIAS = Option.maybe("-Q", "PRI", "Same as -q.");
   static final Option PARALLEL =
       Option.value(
           "-P, --parallel",
@@ -65,7 +65,7 @@ final class RunOptions {
   static final Option ATTACH =
       Option.value("--attach", "ID", "Reattach to a program started with 'mosrun --detach'.")
           .of(Values.ID);
-  static final Option NO_INPUT =
+  static final Option NO_STDIN =
       Option.flag("--no-stdin", "Do not read stdin; give the program empty input.");
 
   static final Option BESIDE =
@@ -78,7 +78,7 @@ final class RunOptions {
 
   static final Option KEEP = Option.flag("--keep", "Store a copy of the output for 'mosq logs'.");
 
-  static final Option LINES =
+  static final Option COMMAND_FILE =
       Option.value(
           "-S",
           "MAX",
@@ -87,21 +87,21 @@ final class RunOptions {
   static final Option NO_TERMINAL =
       Option.flag("--no-terminal", "Give the program pipes even when run from a terminal.");
 
-  static final Option PURE_CPU =
+  static final Option SHELL_COMMAND =
       Option.flag("-c", "Run a single COMMAND argument with 'sh -c'; otherwise ignored.");
 
-  static final Option UNTIL_FAILURE =
+  static final Option SHELL_ERREXIT =
       Option.flag("-e", "With -c, exit on the first failure, like 'sh -e'; otherwise ignored.");
-  static final Option SET_ONLY =
+  static final Option SHELL_NOUNSET =
       Option.flag(
           "-u", "With -c, treat unset variables as errors, like 'sh -u'; otherwise ignored.");
 
-  static final Option SAVE_EVERY =
+  static final Option CHECKPOINT_INTERVAL =
       Option.value(
           "-A",
           "MIN",
           "Checkpoint every MIN minutes, and resume from the latest checkpoint if the node fails.");
-  static final Option SAVE_TO =
+  static final Option CHECKPOINT_FILE =
       Option.value(
               "-C",
               "FILE",
@@ -110,7 +110,7 @@ final class RunOptions {
           .of(Values.FILE);
 
   /** MOSIX options that are accepted for compatibility but lack their original effect. */
-  static final List<Option> WITHOUT_MEANING =
+  static final List<Option> COMPATIBILITY_OPTIONS =
       List.of(
           Option.maybe(
               "-G", "CLASS", "Ignored: use setcl to choose the clusters where jobs may run."),
@@ -126,17 +126,17 @@ final class RunOptions {
               .many(),
           Option.value(
               "-d", "DECAY", "Ignored: load statistics decay at the same rate for all programs."),
-          PURE_CPU,
+          SHELL_COMMAND,
           Option.flag("-n", "Ignored: in MOSIX, this option undid -c."),
-          UNTIL_FAILURE,
+          SHELL_ERREXIT,
           Option.flag("-w", "Ignored: all system calls are supported."),
-          SET_ONLY,
+          SHELL_NOUNSET,
           Option.flag(
               "-t", "Ignored: the program always uses the clock of the node where it runs."),
           Option.flag("-T", "Ignored: in MOSIX, this option undid -t."),
           Option.flag("-i", "Ignored: the program always has exclusive use of stdin."));
 
-  static final Option CONTINUE =
+  static final Option RESUME =
       Option.value(
               "-R",
               "FILE|ID",
@@ -150,7 +150,7 @@ final class RunOptions {
 
   /** Returns all options in the order in which help lists them. */
   static Option[] all() {
-    List<Option> all =
+    List<Option> options =
         new java.util.ArrayList<>(
             List.of(
                 ON,
@@ -161,10 +161,10 @@ final class RunOptions {
                 LOCK,
                 UNLOCK,
                 QUEUE,
-                QUEUE_TOO,
+                QUEUE_ALIAS,
                 PARALLEL,
                 JOB,
-                LINES,
+                COMMAND_FILE,
                 MEMORY,
                 NATIVE,
                 BATCH,
@@ -172,17 +172,17 @@ final class RunOptions {
                 CWD,
                 WorkingDirectory.FILES,
                 MOVE,
-                NO_INPUT,
+                NO_STDIN,
                 NO_TERMINAL,
                 DETACH,
                 ATTACH,
                 BESIDE,
                 KEEP,
-                SAVE_EVERY,
-                SAVE_TO,
-                CONTINUE,
+                CHECKPOINT_INTERVAL,
+                CHECKPOINT_FILE,
+                RESUME,
                 INSPECT));
-    all.addAll(WITHOUT_MEANING);
-    return all.toArray(Option[]::new);
+    options.addAll(COMPATIBILITY_OPTIONS);
+    return options.toArray(Option[]::new);
   }
 }

@@ -29,96 +29,104 @@ import java.util.regex.Pattern;
  */
 final class RunRequest {
   /** The variable that passes options, one per line, to a nested mosrun. */
-  static final String OUTER = "MOSEY_RUN_OPTIONS";
+  static final String INHERITED_OPTIONS_VARIABLE = "MOSEY_RUN_OPTIONS";
 
-  private static final int PRIORITY_MOST = 1_000_000;
+  private static final int PRIORITY_MAX = 1_000_000;
 
   /**
    * MOSIX node selectors such as {@code -3} and {@code -10.0.0.5}, which are parsed as operands.
    */
-  private static final Pattern NODE_OF_MOSIX = Pattern.compile("-\\d+(\\.\\d+){0,3}");
+  private static final Pattern MOSIX_NODE_SELECTOR = Pattern.compile("-\\d+(\\.\\d+){0,3}");
 
-  private final CommandContext run;
-  private final Parsed<CommandContext> in;
-  private final Parsed<CommandContext> outer;
+  private final CommandContext context;
+  private final Parsed<CommandContext> arguments;
+  private final Parsed<CommandContext> inheritedOptions;
   private final boolean queued;
 
-  RunRequest(CommandContext run, boolean queued) {
-    this.run = run;
-    this.in = run.in();
-    this.queued = queued || in.has(QUEUE) || in.has(QUEUE_TOO);
-    String said = run.caller().variable(OUTER);
-    List<String> words = new ArrayList<>(said == null ? List.of() : List.of(said.split("\n")));
-    words.add("--");
-    words.add("nothing");
-    this.outer = Parser.parse(Mosrun.command(), words);
+  RunRequest(CommandContext context, boolean queued) {
+    this.context = context;
+    this.arguments = context.arguments();
+    this.queued = queued || arguments.has(QUEUE) || arguments.has(QUEUE_ALIAS);
+    String inheritedText = context.caller().variable(INHERITED_OPTIONS_VARIABLE);
+    List<String> inheritedArguments =
+        new ArrayList<>(inheritedText == null ? List.of() : List.of(inheritedText.split("\n")));
+    inheritedArguments.add("--");
+    inheritedArguments.add("nothing");
+    this.inheritedOptions = Parser.parse(Mosrun.command(), inheritedArguments);
   }
 
   /** Builds the request body and checks the command for misplaced shell syntax. */
-  JsonValue.Members checked(List<String> command) {
-    JsonValue.Members body = body(command);
-    if (!in.has(PURE_CPU)) {
-      ShellSyntaxCheck.check(run, command, directory());
+  JsonValue.Members buildCheckedBody(List<String> command) {
+    JsonValue.Members body = buildBody(command);
+    if (!arguments.has(SHELL_COMMAND)) {
+      ShellSyntaxCheck.check(context, command, directory());
     }
     return body;
   }
 
-  JsonValue.Members body(List<String> command) {
+  JsonValue.Members buildBody(List<String> command) {
     JsonValue.Members body = new JsonValue.Members();
-    body.put("command", words(command)).put("kind", "command");
-    body.put("name", kept(JOB));
+    body.put("command", effectiveCommand(command)).put("kind", "command");
+    body.put("name", valueOrInherited(JOB));
     body.put("priority", priority());
     body.put("resources", resources());
-    String beside = in.has(BESIDE) ? JobIds.one(run, in.text(BESIDE)) : null;
-    body.put("env", beside == null ? environment() : ofTerminal());
-    if (beside == null) {
+    String targetTaskId =
+        arguments.has(BESIDE) ? JobIds.resolveOne(context, arguments.text(BESIDE)) : null;
+    body.put("env", targetTaskId == null ? environment() : terminalEnvironment());
+    if (targetTaskId == null) {
       WorkingDirectory.describe(
           body,
-          run.caller(),
+          context.caller(),
           directory(),
-          namedDirectory() != null,
-          in.all(WorkingDirectory.FILES));
+          explicitDirectory() != null,
+          arguments.all(WorkingDirectory.FILES));
     } else {
       body.put("cwd", "/");
     }
     JsonValue.Members terminal = terminal();
-    boolean moves = terminal == null && moves();
-    body.put("move", moves ? "live" : "never");
+    boolean isMigratable = terminal == null && isMigratable();
+    body.put("move", isMigratable ? "live" : "never");
     body.put("node_loss", "fail");
     // srun sets this variable.
-    body.put("slurm", run.caller().variable("MOSEY_SLURM") == null ? null : Map.of());
-    body.put("lock", locked() ? true : null);
-    List<String> on = beside == null ? on() : List.of(hostOf(beside));
-    body.put("on", on.isEmpty() ? null : on);
+    body.put("slurm", context.caller().variable("MOSEY_SLURM") == null ? null : Map.of());
+    body.put("lock", isLocked() ? true : null);
+    List<String> allowedNodes =
+        targetTaskId == null ? allowedNodes() : List.of(hostOf(targetTaskId));
+    body.put("on", allowedNodes.isEmpty() ? null : allowedNodes);
     JsonValue.Members attached = new JsonValue.Members().put("now", !queued);
-    attached.put("terminal", terminal).put("pipes", terminal == null && !moves ? pipes() : null);
-    attached.put("kept", in.has(KEEP) ? true : null).put("beside", beside);
+    attached
+        .put("terminal", terminal)
+        .put("pipes", terminal == null && !isMigratable ? pipes() : null);
+    attached.put("kept", arguments.has(KEEP) ? true : null).put("beside", targetTaskId);
     body.put("attached", attached);
     return body;
   }
 
   private String hostOf(String id) {
-    JsonValue process = run.client().ask(Request.get("/jobs/" + id)).json();
-    if (process.has("array")) {
+    JsonValue task = context.client().execute(Request.get("/jobs/" + id)).json();
+    if (task.has("array")) {
       throw Failure.usage(
           id + " is a job array", "give the ID of one array task, e.g. " + id + ".1");
     }
-    String host = process.text("host");
-    if (host == null || !process.text("state").equals("running")) {
-      throw Failure.refused(id + " is not running: its state is " + process.text("state"), null);
+    String host = task.text("host");
+    if (host == null || !task.text("state").equals("running")) {
+      throw Failure.refused(id + " is not running: its state is " + task.text("state"), null);
     }
     return host;
   }
 
   /** Passes only TERM. With --beside, the rest of the environment comes from the target task. */
-  private Map<String, String> ofTerminal() {
-    String terminal = run.caller().variable("TERM");
+  private Map<String, String> terminalEnvironment() {
+    String terminal = context.caller().variable("TERM");
     return terminal == null ? Map.of() : Map.of("TERM", terminal);
   }
 
-  private boolean moves() {
-    String how = in.has(MOVE) ? in.text(MOVE) : run.caller().variable(SubmitOptions.MOVE_DEFAULT);
-    return "live".equals(how) && !locked();
+  private boolean isMigratable() {
+    String mode =
+        arguments.has(MOVE)
+            ? arguments.text(MOVE)
+            : context.caller().variable(SubmitOptions.MOVE_VARIABLE);
+    return "live".equals(mode) && !isLocked();
   }
 
   /**
@@ -126,17 +134,21 @@ final class RunRequest {
    * pipes, because make runs several shells at once.
    */
   private JsonValue.Members terminal() {
-    boolean here = run.caller().terminal().in() && run.caller().terminal().out();
-    boolean unwanted = in.has(NO_TERMINAL) || in.has(NO_INPUT) || in.has(PURE_CPU) || in.has(LINES);
-    Tty tty = run.caller().signals().terminal();
-    if (!here || unwanted || !tty.isInForeground()) {
+    boolean isInteractive = context.caller().terminal().in() && context.caller().terminal().out();
+    boolean forcesPipes =
+        arguments.has(NO_TERMINAL)
+            || arguments.has(NO_STDIN)
+            || arguments.has(SHELL_COMMAND)
+            || arguments.has(COMMAND_FILE);
+    Tty tty = context.caller().signals().terminal();
+    if (!isInteractive || forcesPipes || !tty.isInForeground()) {
       return null;
     }
     Tty.Size size = tty.size();
     return new JsonValue.Members()
         .put("rows", size.rows())
         .put("columns", size.columns())
-        .put("stderr_apart", !run.caller().terminal().err());
+        .put("stderr_apart", !context.caller().terminal().err());
   }
 
   /**
@@ -144,53 +156,54 @@ final class RunRequest {
    * streams.
    */
   private JsonValue.Members pipes() {
-    Pipes mine = Pipes.of(run.caller().signals().pid());
+    Pipes pipes = Pipes.of(context.caller().signals().pid());
     // A client that reattaches to a detached program could not use the first client's pipes.
-    if (mine == null || in.has(DETACH) || in.has(LINES)) {
+    if (pipes == null || arguments.has(DETACH) || arguments.has(COMMAND_FILE)) {
       return null;
     }
     return new JsonValue.Members()
-        .put("machine", mine.machine())
-        .put("pid", mine.pid())
-        .put("in", in.has(NO_INPUT) ? null : mine.in())
-        .put("out", mine.out())
-        .put("err", mine.err());
+        .put("machine", pipes.machine())
+        .put("pid", pipes.pid())
+        .put("in", arguments.has(NO_STDIN) ? null : pipes.in())
+        .put("out", pipes.out())
+        .put("err", pipes.err());
   }
 
-  private List<String> words(List<String> words) {
-    if (words.getFirst().isEmpty()) {
+  private List<String> effectiveCommand(List<String> command) {
+    if (command.getFirst().isEmpty()) {
       throw Failure.usage("the command name is empty", "give the name of a program to run");
     }
-    if (NODE_OF_MOSIX.matcher(words.getFirst()).matches()) {
+    if (MOSIX_NODE_SELECTOR.matcher(command.getFirst()).matches()) {
       throw Failure.usage(
-          "cannot select a node by number or address: '" + words.getFirst() + "'",
+          "cannot select a node by number or address: '" + command.getFirst() + "'",
           "use 'mosrun -r NAME'; run 'mosctl whois' to list node names");
     }
-    if (in.has(PURE_CPU) && words.size() == 1) {
-      String flags = (in.has(UNTIL_FAILURE) ? "e" : "") + (in.has(SET_ONLY) ? "u" : "");
-      return List.of("/bin/sh", "-" + flags + "c", words.getFirst());
+    if (arguments.has(SHELL_COMMAND) && command.size() == 1) {
+      String flags =
+          (arguments.has(SHELL_ERREXIT) ? "e" : "") + (arguments.has(SHELL_NOUNSET) ? "u" : "");
+      return List.of("/bin/sh", "-" + flags + "c", command.getFirst());
     }
-    if (!in.has(ARGUMENT_0) || words.size() < 2) {
-      return words;
+    if (!arguments.has(ARGUMENT_0) || command.size() < 2) {
+      return command;
     }
-    List<String> without = new ArrayList<>(words);
-    without.remove(1);
-    return without;
+    List<String> withoutArgv0 = new ArrayList<>(command);
+    withoutArgv0.remove(1);
+    return withoutArgv0;
   }
 
-  private String kept(Option option) {
-    return in.has(option) ? in.text(option) : outer.text(option);
+  private String valueOrInherited(Option option) {
+    return arguments.has(option) ? arguments.text(option) : inheritedOptions.text(option);
   }
 
-  private boolean locked() {
-    return in.has(LOCK) || outer.has(LOCK) && !in.has(UNLOCK);
+  private boolean isLocked() {
+    return arguments.has(LOCK) || inheritedOptions.has(LOCK) && !arguments.has(UNLOCK);
   }
 
   private Integer priority() {
-    for (Option option : List.of(QUEUE, QUEUE_TOO)) {
-      String text = in.text(option);
+    for (Option option : List.of(QUEUE, QUEUE_ALIAS)) {
+      String text = arguments.text(option);
       if (text != null && !text.isEmpty()) {
-        return Math.toIntExact(in.number(option, 0, PRIORITY_MOST));
+        return Math.toIntExact(arguments.number(option, 0, PRIORITY_MAX));
       }
     }
     return null;
@@ -198,46 +211,48 @@ final class RunRequest {
 
   private JsonValue.Members resources() {
     JsonValue.Members resources = new JsonValue.Members();
-    Long cores = in.number(PARALLEL, 1, 1_000_000);
+    Long cores = arguments.number(PARALLEL, 1, 1_000_000);
     resources.put("cores", cores);
-    String memory = kept(MEMORY);
-    resources.put("memory_mb", memory == null ? null : megabytes(memory));
-    run.noteIfAny(memory == null ? null : Units.doubt("-m", memory));
-    return resources.all().isEmpty() ? null : resources;
+    String memory = valueOrInherited(MEMORY);
+    resources.put("memory_mb", memory == null ? null : parseMegabytes(memory));
+    context.printNoteIfAny(memory == null ? null : Units.smallSizeWarning("-m", memory));
+    return resources.entries().isEmpty() ? null : resources;
   }
 
   /** A bare number means megabytes, as in MOSIX. */
-  private static double megabytes(String text) {
-    boolean plain = !text.isEmpty() && text.chars().allMatch(Character::isDigit);
-    return Units.megabytes("-m", plain ? text + "M" : text);
+  private static double parseMegabytes(String text) {
+    boolean hasNoUnit = !text.isEmpty() && text.chars().allMatch(Character::isDigit);
+    return Units.parseMegabytes("-m", hasNoUnit ? text + "M" : text);
   }
 
   private Map<String, String> environment() {
-    Map<String, String> variables = ExportedEnvironment.all(run.caller().environment());
-    List<String> keep = new ArrayList<>();
+    Map<String, String> variables = ExportedEnvironment.exportable(context.caller().environment());
+    List<String> optionsToPass = new ArrayList<>();
     for (Option option : List.of(JOB, MEMORY)) {
-      if (kept(option) != null) {
-        keep.add(option.name() + "=" + kept(option));
+      if (valueOrInherited(option) != null) {
+        optionsToPass.add(option.name() + "=" + valueOrInherited(option));
       }
     }
-    if (locked()) {
-      keep.add(LOCK.name());
+    if (isLocked()) {
+      optionsToPass.add(LOCK.name());
     }
-    variables.put(OUTER, String.join("\n", keep));
-    if (keep.isEmpty()) {
-      variables.remove(OUTER);
+    variables.put(INHERITED_OPTIONS_VARIABLE, String.join("\n", optionsToPass));
+    if (optionsToPass.isEmpty()) {
+      variables.remove(INHERITED_OPTIONS_VARIABLE);
     }
     return variables;
   }
 
   private Path directory() {
-    String named = namedDirectory();
-    return named == null ? run.caller().workingDirectory() : run.caller().folder(named);
+    String path = explicitDirectory();
+    return path == null
+        ? context.caller().workingDirectory()
+        : context.caller().resolveDirectory(path);
   }
 
-  private String namedDirectory() {
+  private String explicitDirectory() {
     for (Option option : List.of(CWD, NATIVE, BATCH)) {
-      String text = in.text(option);
+      String text = arguments.text(option);
       if (text != null && !text.isEmpty()) {
         return text;
       }
@@ -246,34 +261,36 @@ final class RunRequest {
   }
 
   /** Returns the nodes that the program may run on, or an empty list for any node. */
-  List<String> on() {
-    List<String> named = new ArrayList<>();
-    if (in.has(ON)) {
-      named.add(in.text(ON));
+  List<String> allowedNodes() {
+    List<String> requestedNodes = new ArrayList<>();
+    if (arguments.has(ON)) {
+      requestedNodes.add(arguments.text(ON));
     }
-    if (in.has(AMONG)) {
-      named.addAll(List.of(in.text(AMONG).split(",")));
+    if (arguments.has(AMONG)) {
+      requestedNodes.addAll(List.of(arguments.text(AMONG).split(",")));
     }
-    if (in.has(HOME)) {
-      named.add(run.client().ask(Request.at("/health")).json().text("node"));
+    if (arguments.has(HOME)) {
+      requestedNodes.add(
+          context.client().execute(Request.getAbsolute("/health")).json().text("node"));
     }
-    if (named.isEmpty()) {
-      return named;
+    if (requestedNodes.isEmpty()) {
+      return requestedNodes;
     }
-    List<String> up = new ArrayList<>();
-    for (JsonValue node : run.client().ask(Request.get("/nodes")).json().get("items").items()) {
+    List<String> upNodes = new ArrayList<>();
+    for (JsonValue node :
+        context.client().execute(Request.get("/nodes")).json().get("items").items()) {
       if (node.text("state").equals("up")) {
-        up.add(node.text("name"));
+        upNodes.add(node.text("name"));
       }
     }
-    if (named.stream().anyMatch(up::contains)) {
-      return named;
+    if (requestedNodes.stream().anyMatch(upNodes::contains)) {
+      return requestedNodes;
     }
-    if (in.has(ANYWHERE)) {
+    if (arguments.has(ANYWHERE)) {
       return List.of();
     }
     throw Failure.refused(
-        "no requested node is up: " + String.join(", ", named),
+        "no requested node is up: " + String.join(", ", requestedNodes),
         "run 'mosctl status' to list nodes, or add -F to run on any node");
   }
 }

@@ -32,86 +32,89 @@ import java.util.function.IntConsumer;
  * {@code front.c}.
  */
 final class FrontConnection {
-  private static final int REQUEST_MOST = 1 << 20;
-  private static final int PART = 1 << 16;
-  private static final int HEAD = 5;
-  private static final int BY_SIGNAL = 128;
-  private static final int SIZE_MOST = 0xfff;
-  private static final int SIGNAL_MOST = 0x7f;
+  private static final int REQUEST_BYTES_MAX = 1 << 20;
+  private static final int PAYLOAD_BYTES_MAX = 1 << 16;
+  private static final int FRAME_HEADER_BYTES = 5;
+  private static final int SIGNAL_STATUS_BASE = 128;
+  private static final int DIMENSION_MAX = 0xfff;
+  private static final int SIGNAL_MASK = 0x7f;
 
   /** Bounds the memory used for stream buffers. Further attached commands start their own JVM. */
-  private static final int ATTACHED_MOST = 64;
+  private static final int ATTACHED_MAX = 64;
 
-  private static final AtomicInteger ATTACHED = new AtomicInteger();
+  private static final AtomicInteger ATTACHED_COUNT = new AtomicInteger();
 
-  private final String place;
+  private final String namespaceId;
   private final DataInputStream in;
   private final DataOutputStream out;
-  private final LinkedBlockingQueue<byte[]> input = new LinkedBlockingQueue<>();
-  private final Heard signals = new Heard();
-  private final Lent tty = new Lent();
+  private final LinkedBlockingQueue<byte[]> stdinChunks = new LinkedBlockingQueue<>();
+  private final FrontSignals signals = new FrontSignals();
+  private final FrontTerminal tty = new FrontTerminal();
   private final Thread worker = Thread.currentThread();
-  private volatile boolean over;
+  private volatile boolean isFinished;
 
   /**
    * Wraps an accepted connection.
    *
-   * @param place the namespaces and root directory of this process; a front end with different ones
-   *     must fall back to the launcher
+   * @param namespaceId the namespaces and root directory of this process; a front end with
+   *     different ones must fall back to the launcher
    */
-  FrontConnection(SocketChannel channel, String place) {
-    this.place = place;
+  FrontConnection(SocketChannel channel, String namespaceId) {
+    this.namespaceId = namespaceId;
     this.in = new DataInputStream(Channels.newInputStream(channel));
     this.out =
         new DataOutputStream(
-            new BufferedOutputStream(Channels.newOutputStream(channel), HEAD + PART));
+            new BufferedOutputStream(
+                Channels.newOutputStream(channel), FRAME_HEADER_BYTES + PAYLOAD_BYTES_MAX));
   }
 
   /** Reads the request and runs the command to completion. */
   void run() throws IOException {
     int length = in.readInt();
-    if (length < 0 || length > REQUEST_MOST) {
+    if (length < 0 || length > REQUEST_BYTES_MAX) {
       throw new EOFException("invalid request from the command-line client");
     }
-    Strings words = new Strings(in.readNBytes(length));
-    boolean ours = words.next().equals("MOSEY2");
-    String tool = words.next();
-    if (!ours || !words.next().equals(place)) {
+    RequestReader request = new RequestReader(in.readNBytes(length));
+    boolean hasValidMagic = request.readString().equals("MOSEY2");
+    String tool = request.readString();
+    if (!hasValidMagic || !request.readString().equals(namespaceId)) {
       send('f', new byte[0], 0, 0);
       return;
     }
-    Path physical = Path.of(words.next());
-    String[] facts = words.next().split(" ");
-    Caller.Terminal terminal = terminal(facts);
-    tty.size = new Tty.Size(Integer.parseInt(facts[2]), Integer.parseInt(facts[1]));
-    tty.isInForeground = facts[3].equals("1");
-    signals.pid = Long.parseLong(facts[4]);
-    List<String> arguments = words.list();
-    Map<String, String> environment = CallerEnvironment.of(words.bytes());
-    if (RawArguments.areDoubtful(arguments)) {
+    Path physicalDirectory = Path.of(request.readString());
+    String[] terminalFields = request.readString().split(" ");
+    Caller.Terminal terminal = parseTerminal(terminalFields);
+    tty.size =
+        new Tty.Size(Integer.parseInt(terminalFields[2]), Integer.parseInt(terminalFields[1]));
+    tty.isInForeground = terminalFields[3].equals("1");
+    signals.pid = Long.parseLong(terminalFields[4]);
+    List<String> arguments = request.readStrings();
+    Map<String, String> environment = CallerEnvironment.of(request.readByteStrings());
+    if (RawArguments.mayBeGarbled(arguments)) {
       // The launcher's JVM can read the raw arguments and reject invalid UTF-8.
       send('f', new byte[0], 0, 0);
       return;
     }
-    boolean attached = Mosrun.NAMES.contains(tool);
-    if (attached && ATTACHED.incrementAndGet() > ATTACHED_MOST) {
-      ATTACHED.decrementAndGet();
+    boolean isAttached = Mosrun.NAMES.contains(tool);
+    if (isAttached && ATTACHED_COUNT.incrementAndGet() > ATTACHED_MAX) {
+      ATTACHED_COUNT.decrementAndGet();
       send('f', new byte[0], 0, 0);
       return;
     }
     try {
       send('a', new byte[0], 0, 0);
-      Thread.ofVirtual().start(this::listen);
-      Path directory = CallerEnvironment.directory(signals.pid, physical, environment);
-      obey(tool, arguments, environment, directory, terminal);
+      Thread.ofVirtual().start(this::receiveLoop);
+      Path directory =
+          CallerEnvironment.logicalDirectory(signals.pid, physicalDirectory, environment);
+      runTool(tool, arguments, environment, directory, terminal);
     } finally {
-      if (attached) {
-        ATTACHED.decrementAndGet();
+      if (isAttached) {
+        ATTACHED_COUNT.decrementAndGet();
       }
     }
   }
 
-  private void obey(
+  private void runTool(
       String tool,
       List<String> arguments,
       Map<String, String> environment,
@@ -120,58 +123,65 @@ final class FrontConnection {
       throws IOException {
     Caller caller =
         new Caller(
-            environment, directory, new Input(), stream('o'), stream('e'), terminal, signals);
+            environment,
+            directory,
+            new FrontStdin(),
+            frameStream('o'),
+            frameStream('e'),
+            terminal,
+            signals);
     int status = Main.run(tool, arguments, caller);
-    end(status);
-    input.add(new byte[0]); // unblocks a thread that is still reading stdin
+    exit(status);
+    stdinChunks.add(new byte[0]); // unblocks a thread that is still reading stdin
   }
 
-  private void end(int status) throws IOException {
-    over = true;
+  private void exit(int status) throws IOException {
+    isFinished = true;
     send('x', new byte[] {(byte) status}, 0, 1);
   }
 
-  private static Caller.Terminal terminal(String[] facts) {
+  private static Caller.Terminal parseTerminal(String[] terminalFields) {
     return new Caller.Terminal(
-        facts[0].charAt(0) == '1',
-        facts[0].charAt(1) == '1',
-        facts[0].charAt(2) == '1',
-        Integer.parseInt(facts[1]));
+        terminalFields[0].charAt(0) == '1',
+        terminalFields[0].charAt(1) == '1',
+        terminalFields[0].charAt(2) == '1',
+        Integer.parseInt(terminalFields[1]));
   }
 
   /** Receives stdin data and signals until the front end disconnects. */
-  private void listen() {
+  private void receiveLoop() {
     try {
       while (true) {
         int length = in.readInt();
         if (length < 0) {
-          tty.size = new Tty.Size(length >> 19 & SIZE_MOST, length >> 7 & SIZE_MOST);
-          signals.heard(length & SIGNAL_MOST);
+          tty.size = new Tty.Size(length >> 19 & DIMENSION_MAX, length >> 7 & DIMENSION_MAX);
+          signals.onSignal(length & SIGNAL_MASK);
           continue;
         }
-        if (length > REQUEST_MOST) {
+        if (length > REQUEST_BYTES_MAX) {
           throw new EOFException("invalid request from the command-line client");
         }
-        byte[] part = new byte[length];
-        in.readFully(part);
-        input.add(part);
+        byte[] chunk = new byte[length];
+        in.readFully(chunk);
+        stdinChunks.add(chunk);
       }
-    } catch (IOException gone) {
-      input.add(new byte[0]);
-      if (!over) {
+    } catch (IOException e) {
+      stdinChunks.add(new byte[0]);
+      if (!isFinished) {
         worker.interrupt();
       }
     }
   }
 
-  private synchronized void send(char type, byte[] bytes, int from, int count) throws IOException {
+  private synchronized void send(char type, byte[] bytes, int offset, int count)
+      throws IOException {
     out.writeByte(type);
     out.writeInt(count);
-    out.write(bytes, from, count);
+    out.write(bytes, offset, count);
     out.flush();
   }
 
-  private PrintStream stream(char type) {
+  private PrintStream frameStream(char type) {
     OutputStream frames =
         new OutputStream() {
           @Override
@@ -180,62 +190,63 @@ final class FrontConnection {
           }
 
           @Override
-          public void write(byte[] bytes, int from, int count) throws IOException {
-            for (int at = 0; at < count; at += PART) {
-              send(type, bytes, from + at, Math.min(PART, count - at));
+          public void write(byte[] bytes, int offset, int count) throws IOException {
+            for (int position = 0; position < count; position += PAYLOAD_BYTES_MAX) {
+              send(type, bytes, offset + position, Math.min(PAYLOAD_BYTES_MAX, count - position));
             }
           }
         };
-    boolean atOnce = type == 'e';
-    return new PrintStream(new BufferedOutputStream(frames, PART), atOnce, StandardCharsets.UTF_8);
+    boolean autoFlush = type == 'e';
+    return new PrintStream(
+        new BufferedOutputStream(frames, PAYLOAD_BYTES_MAX), autoFlush, StandardCharsets.UTF_8);
   }
 
   /** The front end's standard input, requested only when the tool reads from it. */
-  private final class Input extends InputStream {
-    private byte[] part = new byte[0];
-    private int at;
-    private boolean ended;
+  private final class FrontStdin extends InputStream {
+    private byte[] chunk = new byte[0];
+    private int position;
+    private boolean isAtEof;
 
     @Override
     public int read() throws IOException {
-      byte[] one = new byte[1];
-      return read(one, 0, 1) < 0 ? -1 : one[0] & 0xff;
+      byte[] singleByte = new byte[1];
+      return read(singleByte, 0, 1) < 0 ? -1 : singleByte[0] & 0xff;
     }
 
     @Override
-    public int read(byte[] bytes, int from, int count) throws IOException {
-      if (at == part.length && !ended) {
+    public int read(byte[] bytes, int offset, int count) throws IOException {
+      if (position == chunk.length && !isAtEof) {
         send('r', new byte[0], 0, 0);
         try {
-          part = input.take();
-        } catch (InterruptedException gone) {
+          chunk = stdinChunks.take();
+        } catch (InterruptedException e) {
           Thread.currentThread().interrupt();
-          throw new IOException("the client disconnected", gone);
+          throw new IOException("the client disconnected", e);
         }
-        at = 0;
-        ended = part.length == 0;
+        position = 0;
+        isAtEof = chunk.length == 0;
       }
-      if (ended) {
+      if (isAtEof) {
         return -1;
       }
-      int taken = Math.min(count, part.length - at);
-      System.arraycopy(part, at, bytes, from, taken);
-      at += taken;
-      return taken;
+      int bytesRead = Math.min(count, chunk.length - position);
+      System.arraycopy(chunk, position, bytes, offset, bytesRead);
+      position += bytesRead;
+      return bytesRead;
     }
   }
 
   /** Sends a frame without payload, ignoring a disconnected front end. */
-  private void ask(char type) {
+  private void sendControl(char type) {
     try {
       send(type, new byte[0], 0, 0);
-    } catch (IOException gone) {
+    } catch (IOException e) {
       // The receiving thread handles the disconnect.
     }
   }
 
   /** The front end's terminal. The front end itself checks whether it may change the settings. */
-  private final class Lent implements Tty {
+  private final class FrontTerminal implements Tty {
     private volatile Size size = new Size(0, 0);
     private volatile boolean isInForeground;
 
@@ -250,37 +261,37 @@ final class FrontConnection {
     }
 
     @Override
-    public void lend() {
-      ask('l');
+    public void enterRawMode() {
+      sendControl('l');
     }
 
     @Override
-    public void giveBack() {
-      ask('g');
+    public void restore() {
+      sendControl('g');
     }
 
     @Override
     public void suspend() {
-      ask('z');
+      sendControl('z');
     }
   }
 
   /** The signals that the front end forwards. */
-  private final class Heard implements Signals {
+  private final class FrontSignals implements Signals {
     private volatile IntConsumer listener;
     private volatile long pid;
 
     @Override
-    public void listen(IntConsumer to) {
-      listener = to;
+    public void listen(IntConsumer newListener) {
+      listener = newListener;
     }
 
-    void heard(int number) {
+    void onSignal(int signal) {
       if (listener != null) {
-        listener.accept(number);
-      } else if (Signals.ends(number)) {
-        end(BY_SIGNAL + number);
-      } else if (number == TSTP) {
+        listener.accept(signal);
+      } else if (Signals.isTerminating(signal)) {
+        exit(SIGNAL_STATUS_BASE + signal);
+      } else if (signal == TSTP) {
         stop();
       }
     }
@@ -297,14 +308,14 @@ final class FrontConnection {
 
     @Override
     public void stop() {
-      ask('s');
+      sendControl('s');
     }
 
     @Override
-    public void end(int status) {
+    public void exit(int status) {
       try {
-        FrontConnection.this.end(status);
-      } catch (IOException gone) {
+        FrontConnection.this.exit(status);
+      } catch (IOException e) {
         // The front end has already exited.
       }
       worker.interrupt();
@@ -312,37 +323,39 @@ final class FrontConnection {
   }
 
   /** Reads the length-prefixed strings of a request. */
-  private static final class Strings {
-    private final DataInputStream from;
+  private static final class RequestReader {
+    private final DataInputStream data;
 
-    Strings(byte[] request) {
-      from = new DataInputStream(new java.io.ByteArrayInputStream(request));
+    RequestReader(byte[] request) {
+      data = new DataInputStream(new java.io.ByteArrayInputStream(request));
     }
 
-    String next() throws IOException {
-      return new String(string(), StandardCharsets.UTF_8);
+    String readString() throws IOException {
+      return new String(readBytes(), StandardCharsets.UTF_8);
     }
 
-    private byte[] string() throws IOException {
-      int length = from.readInt();
-      byte[] bytes = from.readNBytes(Math.max(0, length));
+    private byte[] readBytes() throws IOException {
+      int length = data.readInt();
+      byte[] bytes = data.readNBytes(Math.max(0, length));
       if (bytes.length != length) {
         throw new EOFException("the request was truncated");
       }
       return bytes;
     }
 
-    List<byte[]> bytes() throws IOException {
-      int count = from.readInt();
-      List<byte[]> all = new ArrayList<>();
+    List<byte[]> readByteStrings() throws IOException {
+      int count = data.readInt();
+      List<byte[]> strings = new ArrayList<>();
       for (int i = 0; i < count; i++) {
-        all.add(string());
+        strings.add(readBytes());
       }
-      return all;
+      return strings;
     }
 
-    List<String> list() throws IOException {
-      return bytes().stream().map(string -> new String(string, StandardCharsets.UTF_8)).toList();
+    List<String> readStrings() throws IOException {
+      return readByteStrings().stream()
+          .map(string -> new String(string, StandardCharsets.UTF_8))
+          .toList();
     }
   }
 }

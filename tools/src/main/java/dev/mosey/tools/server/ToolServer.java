@@ -18,15 +18,15 @@ import jdk.net.ExtendedSocketOptions;
  * commands arrive in quick succession, and it exits after an idle period.
  */
 public final class ToolServer implements AutoCloseable {
-  private static final Duration IDLE = Duration.ofMinutes(5);
-  private static final long LOOK_MILLIS = 10_000;
+  private static final Duration IDLE_TIMEOUT = Duration.ofMinutes(5);
+  private static final long IDLE_CHECK_MILLIS = 10_000;
 
   private final Path path;
   private final ServerSocketChannel server;
   private final String owner;
-  private final String place;
-  private final AtomicInteger active = new AtomicInteger();
-  private final AtomicLong lastNanos = new AtomicLong(System.nanoTime());
+  private final String namespaceId;
+  private final AtomicInteger activeCount = new AtomicInteger();
+  private final AtomicLong lastActivityNanos = new AtomicLong(System.nanoTime());
 
   /**
    * Binds the server socket.
@@ -36,7 +36,7 @@ public final class ToolServer implements AutoCloseable {
    */
   ToolServer(Path path) throws IOException {
     this.path = path;
-    this.place = place();
+    this.namespaceId = namespaceId();
     Files.deleteIfExists(path);
     server = ServerSocketChannel.open(StandardProtocolFamily.UNIX);
     server.bind(UnixDomainSocketAddress.of(path));
@@ -47,7 +47,7 @@ public final class ToolServer implements AutoCloseable {
   /** Serves until idle; the argument is the socket's path. */
   public static void main(String[] arguments) throws IOException {
     ToolServer server = new ToolServer(Path.of(arguments[0]));
-    Thread.ofPlatform().daemon().start(server::endWhenIdle);
+    Thread.ofPlatform().daemon().start(server::exitWhenIdle);
     server.serve();
   }
 
@@ -55,17 +55,19 @@ public final class ToolServer implements AutoCloseable {
    * Identifies this process's namespaces and root directory, in the format that the front end
    * sends.
    */
-  private static String place() throws IOException {
-    StringBuilder place = new StringBuilder();
-    for (String space : new String[] {"mnt", "net", "user", "pid"}) {
-      place.append(Files.readSymbolicLink(Path.of("/proc/self/ns", space))).append(' ');
+  private static String namespaceId() throws IOException {
+    StringBuilder namespaceId = new StringBuilder();
+    for (String namespace : new String[] {"mnt", "net", "user", "pid"}) {
+      namespaceId.append(Files.readSymbolicLink(Path.of("/proc/self/ns", namespace))).append(' ');
     }
-    return place.append(Files.getAttribute(Path.of("/proc/self/root/"), "unix:ino")).toString();
+    return namespaceId
+        .append(Files.getAttribute(Path.of("/proc/self/root/"), "unix:ino"))
+        .toString();
   }
 
   /** Returns the number of running commands. */
-  int active() {
-    return active.get();
+  int activeCount() {
+    return activeCount.get();
   }
 
   /** Accepts connections until the server is closed. */
@@ -73,40 +75,40 @@ public final class ToolServer implements AutoCloseable {
     while (true) {
       try {
         SocketChannel channel = server.accept();
-        active.incrementAndGet();
-        Thread.ofVirtual().start(() -> talk(channel));
-      } catch (IOException closed) {
+        activeCount.incrementAndGet();
+        Thread.ofVirtual().start(() -> handleConnection(channel));
+      } catch (IOException e) {
         return;
       }
     }
   }
 
-  private void talk(SocketChannel channel) {
+  private void handleConnection(SocketChannel channel) {
     try (channel) {
       if (channel.getOption(ExtendedSocketOptions.SO_PEERCRED).user().getName().equals(owner)) {
-        new FrontConnection(channel, place).run();
+        new FrontConnection(channel, namespaceId).run();
       }
-    } catch (IOException | RuntimeException gone) {
+    } catch (IOException | RuntimeException e) {
       // The front end has disconnected or will fall back, so the error cannot be reported.
     } finally {
-      lastNanos.set(System.nanoTime());
-      active.decrementAndGet();
+      lastActivityNanos.set(System.nanoTime());
+      activeCount.decrementAndGet();
     }
   }
 
-  private void endWhenIdle() {
+  private void exitWhenIdle() {
     while (true) {
       try {
         // sleeps because no event signals that the server is idle
-        Thread.sleep(LOOK_MILLIS);
-      } catch (InterruptedException nobodyDoesThat) {
+        Thread.sleep(IDLE_CHECK_MILLIS);
+      } catch (InterruptedException e) {
         return;
       }
-      boolean idle = System.nanoTime() - lastNanos.get() > IDLE.toNanos();
-      if (active.get() == 0 && (idle || !Files.exists(path))) {
+      boolean isIdle = System.nanoTime() - lastActivityNanos.get() > IDLE_TIMEOUT.toNanos();
+      if (activeCount.get() == 0 && (isIdle || !Files.exists(path))) {
         try {
           close();
-        } catch (IOException ended) {
+        } catch (IOException e) {
           // The process exits regardless.
         }
         Runtime.getRuntime().halt(0);

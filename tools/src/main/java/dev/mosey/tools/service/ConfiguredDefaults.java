@@ -19,17 +19,17 @@ import java.util.Locale;
  */
 final class ConfiguredDefaults {
   private static final String AUTO = "auto";
-  private static final int PORT_MOST = 65_535;
+  private static final int PORT_MAX = 65_535;
 
   private static final List<String> KEYS =
       List.of("mosd.name", "mosd.host", "mosd.port", "mosd.http-port", "mosd.data");
 
   private final Caller caller;
-  private final Configuration read;
+  private final Configuration configuration;
 
-  private ConfiguredDefaults(Caller caller, Configuration read) {
+  private ConfiguredDefaults(Caller caller, Configuration configuration) {
     this.caller = caller;
-    this.read = read;
+    this.configuration = configuration;
   }
 
   /**
@@ -38,26 +38,26 @@ final class ConfiguredDefaults {
    * @throws dev.mosey.protocol.option.Failure if the file is invalid, since no node could start
    *     with it
    */
-  static ConfiguredDefaults of(CommandContext run) {
-    String variable = run.caller().variable("MOSD_CONFIG");
+  static ConfiguredDefaults of(CommandContext context) {
+    String configPath = context.caller().variable("MOSD_CONFIG");
     Path file =
-        variable == null
-            ? run.keys().directory().path().resolve("mosd.conf")
-            : run.caller().file(variable);
+        configPath == null
+            ? context.keys().directory().path().resolve("mosd.conf")
+            : context.caller().resolveFile(configPath);
     return new ConfiguredDefaults(
-        run.caller(), Files.exists(file) ? Configuration.read(run, file, KEYS) : null);
+        context.caller(), Files.exists(file) ? Configuration.read(context, file, KEYS) : null);
   }
 
   /** Returns the configured node name, or else the short host name. */
   String name() {
-    String set = set("mosd.name");
-    return set == null || set.equals(AUTO) ? hostName() : set;
+    String value = configuredValue("mosd.name");
+    return value == null || value.equals(AUTO) ? hostName() : value;
   }
 
   /** Returns the configured address, or else the fallback. */
-  String host(String other) {
-    String set = set("mosd.host");
-    return set == null ? other : set;
+  String host(String fallback) {
+    String value = configuredValue("mosd.host");
+    return value == null ? fallback : value;
   }
 
   /**
@@ -65,36 +65,36 @@ final class ConfiguredDefaults {
    *
    * @throws Failure if the environment variable is not a valid port
    */
-  int port(String key, int other) {
-    String set = set("mosd." + key);
-    if (set == null || set.equals("0")) {
-      return other;
+  int port(String key, int fallback) {
+    String value = configuredValue("mosd." + key);
+    if (value == null || value.equals("0")) {
+      return fallback;
     }
-    if (!set.matches("[0-9]{1,5}") || Integer.parseInt(set) > PORT_MOST) {
+    if (!value.matches("[0-9]{1,5}") || Integer.parseInt(value) > PORT_MAX) {
       throw Failure.usage(
           "invalid value '%s' for %s: expected a port from 0 to %d"
-              .formatted(set, variable("mosd." + key), PORT_MOST),
+              .formatted(value, variableName("mosd." + key), PORT_MAX),
           null);
     }
-    return Integer.parseInt(set);
+    return Integer.parseInt(value);
   }
 
   /** Returns the configured data directory, or null for the default location. */
-  String data() {
-    String set = set("mosd.data");
-    return set == null || set.equals(AUTO) ? null : set;
+  String dataDirectory() {
+    String value = configuredValue("mosd.data");
+    return value == null || value.equals(AUTO) ? null : value;
   }
 
-  private static String variable(String key) {
+  private static String variableName(String key) {
     return key.toUpperCase(Locale.ROOT).replaceAll("[.-]", "_");
   }
 
-  private String set(String key) {
-    String variable = caller.variable(variable(key));
-    if (variable != null && !variable.isBlank()) {
-      return variable.strip();
+  private String configuredValue(String key) {
+    String environmentValue = caller.variable(variableName(key));
+    if (environmentValue != null && !environmentValue.isBlank()) {
+      return environmentValue.strip();
     }
-    return read != null && read.sets(key) ? read.text(key) : null;
+    return configuration != null && configuration.isSet(key) ? configuration.text(key) : null;
   }
 
   /** Derives a node name from the short host name, as mosd does. */
@@ -105,9 +105,10 @@ final class ConfiguredDefaults {
     } catch (IOException notLinux) {
       // Keep the default name.
     }
-    String tidy = name.split("\\.")[0].toLowerCase(Locale.ROOT).replaceAll("[^a-z0-9_-]", "-");
+    String sanitizedName =
+        name.split("\\.")[0].toLowerCase(Locale.ROOT).replaceAll("[^a-z0-9_-]", "-");
     try {
-      return NodeName.of(tidy).value();
+      return NodeName.of(sanitizedName).value();
     } catch (IllegalArgumentException reserved) {
       return "node";
     }

@@ -24,31 +24,31 @@ import java.util.List;
 /** Starts, awaits and stops mosd processes. */
 final class Daemons {
 
-  private static final long LOG_BYTES_MOST = 10L << 20;
-  private static final long LOOK_AGAIN_MILLIS = 50;
-  private static final long END_NANOS = 15_000_000_000L;
-  private static final long LEAVES_NANOS = 3_000_000_000L;
+  private static final long LOG_BYTES_MAX = 10L << 20;
+  private static final long POLL_INTERVAL_MILLIS = 50;
+  private static final long EXIT_TIMEOUT_NANOS = 15_000_000_000L;
+  private static final long PORT_RELEASE_TIMEOUT_NANOS = 3_000_000_000L;
 
-  private final CommandContext run;
+  private final CommandContext context;
   private final LocalNodeSettings nodes;
-  private final boolean joins;
+  private final boolean isJoinCommand;
 
-  Daemons(CommandContext run, LocalNodeSettings nodes) {
-    this.run = run;
-    this.joins = run.in().command().name().equals("join");
+  Daemons(CommandContext context, LocalNodeSettings nodes) {
+    this.context = context;
+    this.isJoinCommand = context.arguments().command().name().equals("join");
     this.nodes = nodes;
   }
 
   /** A daemon that this or an earlier command has started, and that may not be ready yet. */
-  record Started(String name, ProcessHandle process) {}
+  record StartedDaemon(String name, ProcessHandle process) {}
 
   /**
    * Returns the running node with this name, or null if there is none or its daemon is restarting.
    */
-  RunNote running(String name) {
-    for (RunNote note : run.keys().running()) {
-      if (note.name().equals(name) && note.alive() && !isBeingReplaced(note)) {
-        return note;
+  RunNote findRunning(String name) {
+    for (RunNote daemonInfo : context.keys().runningNodes()) {
+      if (daemonInfo.name().equals(name) && daemonInfo.alive() && !isRestarting(daemonInfo)) {
+        return daemonInfo;
       }
     }
     return null;
@@ -58,11 +58,11 @@ final class Daemons {
    * Returns the modification time of a node's run file, which distinguishes successive daemons; ""
    * if there is no file.
    */
-  String noteOf(String name) {
+  String runFileVersion(String name) {
     try {
-      Path note = run.keys().directory().run().resolve(name + ".json");
-      return Files.getLastModifiedTime(note).toString();
-    } catch (IOException none) {
+      Path runFile = context.keys().directory().run().resolve(name + ".json");
+      return Files.getLastModifiedTime(runFile).toString();
+    } catch (IOException e) {
       return "";
     }
   }
@@ -71,10 +71,10 @@ final class Daemons {
    * Returns the process that was last started under this name, or null if it has exited. It may not
    * be ready yet.
    */
-  RunNote starting(String name) {
+  RunNote findStarted(String name) {
     try {
-      RunNote note = CallerKeys.note(Files.readString(nodes.started(name)));
-      return note != null && note.alive() ? note : null;
+      RunNote daemonInfo = CallerKeys.parseRunNote(Files.readString(nodes.startFile(name)));
+      return daemonInfo != null && daemonInfo.alive() ? daemonInfo : null;
     } catch (IOException neverStarted) {
       return null;
     }
@@ -84,89 +84,96 @@ final class Daemons {
    * Starts a daemon in the background, in its own session so that closing the terminal does not
    * kill it.
    */
-  Started start(LocalNodeSettings.Recorded node) {
-    Path log = nodes.log(node.name());
+  StartedDaemon start(LocalNodeSettings.StartOptions node) {
+    Path log = nodes.logFile(node.name());
     List<String> command = new ArrayList<>();
-    Path setsid = onPath("setsid", run.caller().variable("PATH"), null);
+    Path setsid = findOnPath("setsid", context.caller().variable("PATH"), null);
     if (setsid != null) {
       command.add(setsid.toString());
     }
-    command.add(mosd().toString());
+    command.add(findMosd().toString());
     command.addAll(node.arguments());
-    command.addAll(List.of("--key-dir", run.keys().directory().path().toString()));
+    command.addAll(List.of("--key-dir", context.keys().directory().path().toString()));
     try {
       Files.createDirectories(log.getParent());
-      if (Files.exists(log) && Files.size(log) > LOG_BYTES_MOST) {
+      if (Files.exists(log) && Files.size(log) > LOG_BYTES_MAX) {
         Files.move(
             log, log.resolveSibling(log.getFileName() + ".1"), StandardCopyOption.REPLACE_EXISTING);
       }
       ProcessBuilder builder = new ProcessBuilder(command);
       builder.environment().clear();
-      builder.environment().putAll(run.caller().environment());
+      builder.environment().putAll(context.caller().environment());
       // The daemon's working directory differs from the caller's.
       builder
           .environment()
           .computeIfPresent(
               "MOSD_CONFIG",
-              (name, file) -> file.isEmpty() ? file : run.caller().file(file).toString());
+              (name, file) ->
+                  file.isEmpty() ? file : context.caller().resolveFile(file).toString());
       builder.directory(log.getParent().toFile());
       builder.redirectInput(ProcessBuilder.Redirect.from(new File("/dev/null")));
       builder.redirectErrorStream(true);
       builder.redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()));
-      long logFrom = Files.exists(log) ? Files.size(log) : 0;
+      long logOffset = Files.exists(log) ? Files.size(log) : 0;
       Process process = builder.start();
-      remember(node.name(), process.toHandle(), logFrom);
-      return new Started(node.name(), process.toHandle());
-    } catch (IOException failed) {
-      throw Failure.refused("cannot start " + node.name() + ": " + failed.getMessage(), null);
+      writeStartFile(node.name(), process.toHandle(), logOffset);
+      return new StartedDaemon(node.name(), process.toHandle());
+    } catch (IOException e) {
+      throw Failure.refused("cannot start " + node.name() + ": " + e.getMessage(), null);
     }
   }
 
-  private void remember(String name, ProcessHandle process, long logFrom) throws IOException {
+  private void writeStartFile(String name, ProcessHandle process, long logOffset)
+      throws IOException {
     long startedAt = process.info().startInstant().map(Instant::toEpochMilli).orElse(0L);
-    JsonValue.Members note = new JsonValue.Members().put("name", name).put("pid", process.pid());
-    note.put("started_at_millis", startedAt).put("boot_id", CallerKeys.bootId()).put("url", "");
-    note.put("log_from", logFrom);
-    Files.writeString(nodes.started(name), note + "\n");
+    JsonValue.Members json = new JsonValue.Members().put("name", name).put("pid", process.pid());
+    json.put("started_at_millis", startedAt).put("boot_id", CallerKeys.bootId()).put("url", "");
+    json.put("log_from", logOffset);
+    Files.writeString(nodes.startFile(name), json + "\n");
   }
 
-  private Path mosd() {
+  private Path findMosd() {
     String home = System.getProperty("mosey.home");
-    String named = run.caller().variable("MOSEY_MOSD");
-    Path own = home == null ? null : Path.of(home, "bin", "mosd");
-    Path called = onPath("mosd", run.caller().variable("PATH"), own);
-    Path found = named != null ? Path.of(named) : called != null ? called : own;
-    if (found == null || !Files.isExecutable(found)) {
+    String override = context.caller().variable("MOSEY_MOSD");
+    Path installedProgram = home == null ? null : Path.of(home, "bin", "mosd");
+    Path programOnPath = findOnPath("mosd", context.caller().variable("PATH"), installedProgram);
+    Path program =
+        override != null
+            ? Path.of(override)
+            : programOnPath != null ? programOnPath : installedProgram;
+    if (program == null || !Files.isExecutable(program)) {
       throw Failure.refused(
-          "cannot find mosd" + (found == null ? " on the PATH" : " at " + found),
+          "cannot find mosd" + (program == null ? " on the PATH" : " at " + program),
           "set MOSEY_MOSD to the path of mosd");
     }
-    return found;
+    return program;
   }
 
   /**
    * Finds a program on a search path. Symbolic links are not resolved, so that a restart picks up
    * an upgraded version.
    *
-   * @param path colon-separated directories; relative ones are skipped because the daemon has a
-   *     different working directory
-   * @param own the file that the result must refer to, or null for any
+   * @param searchPath colon-separated directories; relative ones are skipped because the daemon has
+   *     a different working directory
+   * @param expectedFile the file that the result must refer to, or null for any
    * @return null if the program is not found
    */
-  static Path onPath(String program, String path, Path own) {
-    for (String folder : path == null ? new String[0] : path.split(":")) {
-      Path file = Path.of(folder, program);
-      if (file.isAbsolute() && Files.isExecutable(file) && (own == null || isSame(file, own))) {
+  static Path findOnPath(String program, String searchPath, Path expectedFile) {
+    for (String directory : searchPath == null ? new String[0] : searchPath.split(":")) {
+      Path file = Path.of(directory, program);
+      if (file.isAbsolute()
+          && Files.isExecutable(file)
+          && (expectedFile == null || isSameFile(file, expectedFile))) {
         return file;
       }
     }
     return null;
   }
 
-  private static boolean isSame(Path file, Path other) {
+  private static boolean isSameFile(Path file, Path other) {
     try {
       return Files.isSameFile(file, other);
-    } catch (IOException gone) {
+    } catch (IOException e) {
       return false;
     }
   }
@@ -174,22 +181,22 @@ final class Daemons {
   /**
    * Waits until the daemon is ready.
    *
-   * @param deadline a {@link System#nanoTime} value
+   * @param deadlineNanos a {@link System#nanoTime} value
    */
-  RunNote awaitReady(Started started, long deadline) {
+  RunNote awaitReady(StartedDaemon daemon, long deadlineNanos) {
     while (true) {
-      RunNote note = running(started.name());
-      if (note != null && ready(note)) {
-        return note;
+      RunNote daemonInfo = findRunning(daemon.name());
+      if (daemonInfo != null && isReady(daemonInfo)) {
+        return daemonInfo;
       }
-      if (!started.process().isAlive()) {
-        DaemonError error = lastError(started.name());
+      if (!daemon.process().isAlive()) {
+        DaemonError error = lastError(daemon.name());
         throw Failure.refused(
-            started.name() + " did not start" + (error == null ? "" : ": " + error.message()),
-            hint(started.name(), error));
+            daemon.name() + " did not start" + (error == null ? "" : ": " + error.message()),
+            hint(daemon.name(), error));
       }
-      if (System.nanoTime() > deadline || joins && isRejected(started.name())) {
-        throw late(started.name());
+      if (System.nanoTime() > deadlineNanos || isJoinCommand && isRejected(daemon.name())) {
+        throw notReadyFailure(daemon.name());
       }
       pause();
     }
@@ -199,25 +206,25 @@ final class Daemons {
    * Explains why a node is not ready. To prevent split brain, a former cluster member waits for a
    * quorum. If most local nodes are running, the daemon's log may give another reason.
    */
-  private Failure late(String name) {
-    DaemonError obstacle = joinObstacle(name);
-    List<String> down =
+  private Failure notReadyFailure(String name) {
+    DaemonError joinError = joinError(name);
+    List<String> downNodes =
         nodes.all().stream()
-            .map(LocalNodeSettings.Recorded::name)
-            .filter(other -> running(other) == null && starting(other) == null)
+            .map(LocalNodeSettings.StartOptions::name)
+            .filter(other -> findRunning(other) == null && findStarted(other) == null)
             .toList();
-    if (2 * down.size() < nodes.all().size()) {
-      return obstacle == null
+    if (2 * downNodes.size() < nodes.all().size()) {
+      return joinError == null
           ? Failure.refused(
               name + " is not ready yet",
-              "the node is still starting; see the log at " + nodes.log(name))
-          : Failure.refused(obstacle.message(), hint(name, obstacle));
+              "the node is still starting; see the log at " + nodes.logFile(name))
+          : Failure.refused(joinError.message(), hint(name, joinError));
     }
     return Failure.refused(
         name
             + " is not ready yet: waiting for a cluster quorum, but "
-            + String.join(" and ", down)
-            + (down.size() == 1 ? " is" : " are")
+            + String.join(" and ", downNodes)
+            + (downNodes.size() == 1 ? " is" : " are")
             + " down",
         "run 'mosixd start' to start all your nodes");
   }
@@ -227,21 +234,21 @@ final class Daemons {
    * different key is the wrong key, and a blocked port stays blocked until it is reported.
    */
   private boolean isRejected(String name) {
-    DaemonError obstacle = joinObstacle(name);
-    return obstacle != null
-        && (obstacle.cause() == Cause.WRONG_KEY || obstacle.cause() == Cause.PORT_BLOCKED);
+    DaemonError joinError = joinError(name);
+    return joinError != null
+        && (joinError.cause() == Cause.WRONG_KEY || joinError.cause() == Cause.PORT_BLOCKED);
   }
 
   /** Returns why a running daemon has not joined its cluster, or null if it has not reported it. */
-  DaemonError joinObstacle(String name) {
+  DaemonError joinError(String name) {
     DaemonError error = lastError(name);
     return error == null || error.cause() == null ? null : error;
   }
 
   /** Returns the last error since the daemon was started, or null. */
   DaemonError lastError(String name) {
-    try (InputStream log = Files.newInputStream(nodes.log(name))) {
-      log.skipNBytes(logFrom(name));
+    try (InputStream log = Files.newInputStream(nodes.logFile(name))) {
+      log.skipNBytes(logOffset(name));
       return DaemonError.last(new String(log.readAllBytes(), StandardCharsets.UTF_8));
     } catch (IOException noLog) {
       return null;
@@ -250,45 +257,45 @@ final class Daemons {
 
   private String hint(String name, DaemonError error) {
     return error == null || error.hint() == null
-        ? "see the log at " + nodes.log(name)
+        ? "see the log at " + nodes.logFile(name)
         : error.hint();
   }
 
-  private boolean ready(RunNote note) {
-    try (Client client = Client.of(run.caller(), note.nearest(), run.keys())) {
-      return client.askHere(Request.at("/ready")).ok();
-    } catch (Failure notYet) {
+  private boolean isReady(RunNote daemonInfo) {
+    try (Client client = Client.of(context.caller(), daemonInfo.nearest(), context.keys())) {
+      return client.executeOnCurrent(Request.getAbsolute("/ready")).isOk();
+    } catch (Failure e) {
       return false;
     }
   }
 
   /** Returns the offset in the log at which the node's latest start begins. */
-  private long logFrom(String name) {
+  private long logOffset(String name) {
     try {
-      return (long) JsonText.parse(Files.readString(nodes.started(name))).number("log_from");
-    } catch (IOException | IllegalArgumentException unknown) {
+      return (long) JsonText.parse(Files.readString(nodes.startFile(name))).number("log_from");
+    } catch (IOException | IllegalArgumentException e) {
       return 0;
     }
   }
 
   /** Returns whether a node sees all of the given nodes as up. */
-  boolean knows(RunNote note, List<RunNote> others) {
-    try (Client client = Client.of(run.caller(), note.nearest(), run.keys())) {
-      JsonValue nodes = client.askHere(Request.get("/nodes?limit=500")).json();
-      List<String> up =
+  boolean seesAllUp(RunNote daemonInfo, List<RunNote> peers) {
+    try (Client client = Client.of(context.caller(), daemonInfo.nearest(), context.keys())) {
+      JsonValue nodes = client.executeOnCurrent(Request.get("/nodes?limit=500")).json();
+      List<String> upNodes =
           nodes.get("items").items().stream()
               .filter(node -> node.text("state", "").equals("up"))
               .map(node -> node.text("name"))
               .toList();
-      return others.stream().map(RunNote::name).allMatch(up::contains);
-    } catch (Failure notYet) {
-      return notYet.exit() != Failure.UNREACHED;
+      return peers.stream().map(RunNote::name).allMatch(upNodes::contains);
+    } catch (Failure e) {
+      return e.exit() != Failure.UNREACHED;
     }
   }
 
   /** Sends SIGTERM, on which the node drains and exits. */
-  void stop(RunNote note) {
-    ProcessHandle.of(note.pid()).ifPresent(ProcessHandle::destroy);
+  void stop(RunNote daemonInfo) {
+    ProcessHandle.of(daemonInfo.pid()).ifPresent(ProcessHandle::destroy);
   }
 
   /**
@@ -299,20 +306,20 @@ final class Daemons {
    * @return whether the daemon has verified that its successor will accept the settings
    * @throws Failure if the request is rejected
    */
-  boolean restart(RunNote note, String host) {
-    try (Client client = Client.of(run.caller(), note.nearest(), run.keys())) {
-      JsonValue.Members wish = new JsonValue.Members();
+  boolean restart(RunNote daemonInfo, String host) {
+    try (Client client = Client.of(context.caller(), daemonInfo.nearest(), context.keys())) {
+      JsonValue.Members body = new JsonValue.Members();
       if (host != null) {
-        wish.put("host", host);
+        body.put("host", host);
       }
       return client
-          .askHere(Request.send("POST", "/nodes/" + note.name() + "/restart", wish))
+          .executeOnCurrent(Request.json("POST", "/nodes/" + daemonInfo.name() + "/restart", body))
           .json()
           .isTrue("checked");
-    } catch (Failure unreached) {
-      boolean answered = unreached.exit() != Failure.UNREACHED;
-      if (answered || host != null || !comesToBeReplaced(note)) {
-        throw unreached;
+    } catch (Failure e) {
+      boolean hasResponded = e.exit() != Failure.UNREACHED;
+      if (hasResponded || host != null || !awaitRestarting(daemonInfo)) {
+        throw e;
       }
       return false;
     }
@@ -322,10 +329,10 @@ final class Daemons {
    * Waits briefly for signs of a restart, because a stopping daemon closes its connections just
    * before its port.
    */
-  private static boolean comesToBeReplaced(RunNote note) {
-    long deadline = System.nanoTime() + LEAVES_NANOS;
-    while (!isBeingReplaced(note)) {
-      if (!note.alive() || System.nanoTime() > deadline) {
+  private static boolean awaitRestarting(RunNote daemonInfo) {
+    long deadlineNanos = System.nanoTime() + PORT_RELEASE_TIMEOUT_NANOS;
+    while (!isRestarting(daemonInfo)) {
+      if (!daemonInfo.alive() || System.nanoTime() > deadlineNanos) {
         return false;
       }
       pause();
@@ -334,15 +341,15 @@ final class Daemons {
   }
 
   /** True if the process is alive but no longer listening. */
-  private static boolean isBeingReplaced(RunNote note) {
-    URI url = URI.create(note.nearest());
-    return note.alive() && Ports.isFree(url.getPort(), url.getHost());
+  private static boolean isRestarting(RunNote daemonInfo) {
+    URI url = URI.create(daemonInfo.nearest());
+    return daemonInfo.alive() && Ports.isFree(url.getPort(), url.getHost());
   }
 
   /** Waits for the daemon to exit. Returns false if the deadline passes first. */
-  boolean awaitEnd(RunNote note, long deadline) {
-    while (note.alive()) {
-      if (System.nanoTime() > deadline) {
+  boolean awaitExit(RunNote daemonInfo, long deadlineNanos) {
+    while (daemonInfo.alive()) {
+      if (System.nanoTime() > deadlineNanos) {
         return false;
       }
       pause();
@@ -351,19 +358,19 @@ final class Daemons {
   }
 
   /** Stops a daemon gracefully, and kills it if it does not exit in time. */
-  void end(RunNote note) {
-    stop(note);
-    if (!awaitEnd(note, System.nanoTime() + END_NANOS)) {
-      ProcessHandle.of(note.pid()).ifPresent(ProcessHandle::destroyForcibly);
-      awaitEnd(note, System.nanoTime() + END_NANOS);
+  void terminate(RunNote daemonInfo) {
+    stop(daemonInfo);
+    if (!awaitExit(daemonInfo, System.nanoTime() + EXIT_TIMEOUT_NANOS)) {
+      ProcessHandle.of(daemonInfo.pid()).ifPresent(ProcessHandle::destroyForcibly);
+      awaitExit(daemonInfo, System.nanoTime() + EXIT_TIMEOUT_NANOS);
     }
   }
 
   static void pause() {
     try {
       // sleeps because the daemon is a separate process whose state must be polled
-      Thread.sleep(LOOK_AGAIN_MILLIS);
-    } catch (InterruptedException callerLeft) {
+      Thread.sleep(POLL_INTERVAL_MILLIS);
+    } catch (InterruptedException e) {
       throw Failure.refused("interrupted", null);
     }
   }

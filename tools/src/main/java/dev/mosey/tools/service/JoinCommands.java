@@ -26,20 +26,20 @@ import java.util.Optional;
  * and {@code add}.
  */
 public final class JoinCommands {
-  private static final double PATIENCE_SECONDS = 150;
-  private static final int CONNECT_MILLIS = 5_000;
+  private static final double RESTART_TIMEOUT_SECONDS = 150;
+  private static final int CONNECT_TIMEOUT_MILLIS = 5_000;
 
   /** Addresses reserved for documentation, used to look up the default route. */
-  private static final List<String> ANYWHERE = List.of("192.0.2.1", "2001:db8::1");
+  private static final List<String> ROUTE_PROBE_ADDRESSES = List.of("192.0.2.1", "2001:db8::1");
 
   /** Keeps the invitation short enough to paste. */
-  private static final int SEEDS_MOST = 5;
+  private static final int SEEDS_MAX = 5;
 
   private JoinCommands() {}
 
   /** Returns the path of a program on the caller's PATH, or null. */
-  public static Path program(CommandContext run, String name) {
-    return Daemons.onPath(name, run.caller().variable("PATH"), null);
+  public static Path findProgram(CommandContext context, String name) {
+    return Daemons.findOnPath(name, context.caller().variable("PATH"), null);
   }
 
   /**
@@ -50,166 +50,179 @@ public final class JoinCommands {
    * @param host the address at which other machines reach this one, or null to detect it
    * @throws Failure if no suitable node is up
    */
-  public static List<String> seeds(CommandContext run, String host) {
+  public static List<String> prepareSeeds(CommandContext context, String host) {
     List<String> seeds = new ArrayList<>();
-    boolean any = false;
-    for (JsonValue node : Pages.all(run.client(), "/nodes", Long.MAX_VALUE).get("items").items()) {
+    boolean isAnyNodeUp = false;
+    for (JsonValue node :
+        Pages.fetchAll(context.client(), "/nodes", Long.MAX_VALUE).get("items").items()) {
       String address = node.text("address", "");
       address = address.substring(address.lastIndexOf('@') + 1);
       address = address.substring(address.lastIndexOf('/') + 1);
       if (address.isEmpty() || !"up".equals(node.text("state"))) {
         continue;
       }
-      any = true;
-      boolean loopback =
+      isAnyNodeUp = true;
+      boolean isLoopback =
           address.startsWith("127.")
               || address.startsWith("localhost:")
               || address.startsWith("[::1]");
-      if (!loopback && seeds.size() < SEEDS_MOST) {
+      if (!isLoopback && seeds.size() < SEEDS_MAX) {
         seeds.add(address);
       }
     }
-    if (!any) {
-      throw noneIsUp();
+    if (!isAnyNodeUp) {
+      throw noNodeUpFailure();
     }
-    return seeds.isEmpty() ? opened(run, host) : seeds;
+    return seeds.isEmpty() ? exposeLocalNodes(context, host) : seeds;
   }
 
   /** Returns the error for when there is no running node to join. */
-  public static Failure noneIsUp() {
+  public static Failure noNodeUpFailure() {
     return Failure.refused(
         "no node is up, so other machines have no cluster to join", "run 'mosixd start' first");
   }
 
-  private static List<String> opened(CommandContext run, String typed) {
-    List<RunNote> closed = closed(run);
-    if (closed.isEmpty()) {
+  private static List<String> exposeLocalNodes(CommandContext context, String requestedHost) {
+    List<RunNote> loopbackNodes = loopbackOnlyNodes(context);
+    if (loopbackNodes.isEmpty()) {
       throw Failure.refused(
           "all nodes listen on loopback only, and you did not start any of them on this machine",
           "start the nodes with --host ADDR, using an address that other machines can reach; for"
               + " the mosd service, set MOSD_HOST in /etc/default/mosd");
     }
     String host =
-        typed != null
-            ? typed
-            : ownAddress()
+        requestedHost != null
+            ? requestedHost
+            : detectExternalAddress()
                 .orElseThrow(
                     () ->
                         Failure.refused(
                             "this machine has no address that other machines can reach",
                             "connect to a network, or give an address with --host ADDR"));
-    String names = String.join(", ", closed.stream().map(RunNote::name).toList());
-    boolean one = closed.size() == 1;
-    run.note(
+    String names = String.join(", ", loopbackNodes.stream().map(RunNote::name).toList());
+    boolean isSingleNode = loopbackNodes.size() == 1;
+    context.printNote(
         names
-            + (one ? " listens" : " listen")
+            + (isSingleNode ? " listens" : " listen")
             + " on loopback only; restarting to listen on "
             + host);
-    List<String> seeds = open(run, closed, host);
-    return seeds.subList(0, Math.min(seeds.size(), SEEDS_MOST));
+    List<String> seeds = restartOnAddress(context, loopbackNodes, host);
+    return seeds.subList(0, Math.min(seeds.size(), SEEDS_MAX));
   }
 
   /**
    * Starts a node that joins a cluster, as the last step of {@code moskey join}. The changes are
    * rolled back if the node is not admitted.
    *
-   * @param typed the node name, or null for the configured name or the host name
+   * @param requestedName the node name, or null for the configured name or the host name
    * @param host the address at which other nodes reach the node
    * @param seeds the nodes to contact
-   * @param patience how long to wait for the join
+   * @param timeoutSeconds how long to wait for the join
    */
   public static int join(
-      CommandContext run, String typed, String host, List<String> seeds, double patience) {
-    ServiceCommands service = new ServiceCommands(run, List.of());
-    String name = typed == null ? service.preset().name() : name(typed);
-    if (service.any(name) != null) {
+      CommandContext context,
+      String requestedName,
+      String host,
+      List<String> seeds,
+      double timeoutSeconds) {
+    ServiceCommands service = new ServiceCommands(context, List.of());
+    String name = requestedName == null ? service.defaults().name() : parseNodeName(requestedName);
+    if (service.findDaemon(name) != null) {
       throw Failure.refused(
           "your node " + name + " is already running on this machine",
           "run 'mosixd stop', then join again");
     }
-    Optional<String> silence = silence(seeds);
-    if (silence.isPresent()) {
+    Optional<String> connectError = probeSeeds(seeds);
+    if (connectError.isPresent()) {
       throw Failure.refused(
-          silence.get(),
+          connectError.get(),
           "check that the node at that address is up and that its firewall allows the port, then"
               + " join again");
     }
     LocalNodeSettings nodes = service.nodes();
-    LocalNodeSettings.Recorded before = nodes.get(name);
+    LocalNodeSettings.StartOptions previousOptions = nodes.get(name);
     boolean hadData = nodes.hasData(name);
-    Path log = nodes.log(name);
+    Path log = nodes.logFile(name);
     boolean hadLog = Files.exists(log);
-    LocalNodeSettings.Recorded joining =
-        service.fresh(name, host, true, seeds, before == null ? List.of() : before.more());
-    nodes.put(joining);
+    LocalNodeSettings.StartOptions newOptions =
+        service.createOptions(
+            name,
+            host,
+            true,
+            seeds,
+            previousOptions == null ? List.of() : previousOptions.extraArguments());
+    nodes.put(newOptions);
     nodes.write();
     try {
-      return service.startAll(List.of(name), patience);
-    } catch (Failure failed) {
-      Daemons daemons = new Daemons(run, nodes);
-      RunNote waits = service.any(name);
-      if (waits != null) {
+      return service.startAll(List.of(name), timeoutSeconds);
+    } catch (Failure failure) {
+      Daemons daemons = new Daemons(context, nodes);
+      RunNote waitingDaemon = service.findDaemon(name);
+      if (waitingDaemon != null) {
         // Stop the daemon now, so that it is not rejected later, unnoticed.
-        daemons.end(waits);
+        daemons.terminate(waitingDaemon);
       }
-      DaemonError obstacle = daemons.joinObstacle(name);
-      boolean saidWhy = waits != null || daemons.lastError(name) != null;
+      DaemonError joinError = daemons.joinError(name);
+      boolean hasExplanation = waitingDaemon != null || daemons.lastError(name) != null;
       if (!hadData) {
-        nodes.forget(name);
+        nodes.deleteNode(name);
       }
-      nodes.restore(name, before);
+      nodes.restore(name, previousOptions);
       nodes.write();
-      if (!hadLog && saidWhy) {
+      if (!hadLog && hasExplanation) {
         log.toFile().delete();
       }
-      if (waits != null) {
-        throw obstacle == null
-            ? notLetIn(name, joining.address(), seeds)
-            : Failure.refused(obstacle.message(), obstacle.hint());
+      if (waitingDaemon != null) {
+        throw joinError == null
+            ? joinTimeoutFailure(name, newOptions.address(), seeds)
+            : Failure.refused(joinError.message(), joinError.hint());
       }
-      boolean names = failed.hint() != null && failed.hint().contains(log.toString());
-      throw names && saidWhy ? Failure.refused(failed.getMessage(), null) : failed;
+      boolean hintMentionsLog = failure.hint() != null && failure.hint().contains(log.toString());
+      throw hintMentionsLog && hasExplanation
+          ? Failure.refused(failure.getMessage(), null)
+          : failure;
     }
   }
 
-  private static Failure notLetIn(String name, String address, List<String> seeds) {
+  private static Failure joinTimeoutFailure(String name, String address, List<String> seeds) {
     return Failure.refused(
         name
             + " could not join the cluster: "
-            + silence(seeds).orElse("no response to the join request from " + seeds.getFirst()),
+            + probeSeeds(seeds).orElse("no response to the join request from " + seeds.getFirst()),
         "check that the other nodes can connect to "
             + address
             + " and that this machine's firewall allows the port");
   }
 
   /** Returns a connection error if no seed accepts a connection, and otherwise empty. */
-  private static Optional<String> silence(List<String> seeds) {
-    String why = null;
+  private static Optional<String> probeSeeds(List<String> seeds) {
+    String lastError = null;
     for (String seed : seeds) {
-      NodeAddress at = NodeAddress.parse(seed);
+      NodeAddress address = NodeAddress.parse(seed);
       try (Socket socket = new Socket()) {
-        socket.connect(new InetSocketAddress(at.host(), at.port()), CONNECT_MILLIS);
+        socket.connect(
+            new InetSocketAddress(address.host(), address.port()), CONNECT_TIMEOUT_MILLIS);
         return Optional.empty();
-      } catch (IOException failed) {
-        why = "cannot connect to " + seed + ": " + failed.getMessage();
+      } catch (IOException failure) {
+        lastError = "cannot connect to " + seed + ": " + failure.getMessage();
       }
     }
-    return Optional.ofNullable(why);
+    return Optional.ofNullable(lastError);
   }
 
-  private static String name(String typed) {
+  private static String parseNodeName(String requestedName) {
     try {
-      return NodeName.of(typed).value();
-    } catch (IllegalArgumentException malformed) {
-      throw Failure.usage(malformed.getMessage(), null);
+      return NodeName.of(requestedName).value();
+    } catch (IllegalArgumentException e) {
+      throw Failure.usage(e.getMessage(), null);
     }
   }
 
   /** Returns the user's running local nodes that listen on loopback only. */
-  private static List<RunNote> closed(CommandContext run) {
-    return run.keys().running().stream()
+  private static List<RunNote> loopbackOnlyNodes(CommandContext context) {
+    return context.keys().runningNodes().stream()
         .filter(RunNote::alive)
-        .filter(note -> note.url().startsWith("http://"))
+        .filter(daemonInfo -> daemonInfo.url().startsWith("http://"))
         .toList();
   }
 
@@ -220,14 +233,15 @@ public final class JoinCommands {
    * @param host an address of this machine
    * @return the new {@code HOST:PORT} of each node
    */
-  private static List<String> open(CommandContext run, List<RunNote> closed, String host) {
-    LocalNodeSettings nodes = LocalNodeSettings.of(run.caller());
-    Daemons daemons = new Daemons(run, nodes);
-    for (RunNote note : closed) {
-      LocalNodeSettings.Recorded known = nodes.get(note.name());
-      if (known == null) {
+  private static List<String> restartOnAddress(
+      CommandContext context, List<RunNote> loopbackNodes, String host) {
+    LocalNodeSettings nodes = LocalNodeSettings.load(context.caller());
+    Daemons daemons = new Daemons(context, nodes);
+    for (RunNote daemonInfo : loopbackNodes) {
+      LocalNodeSettings.StartOptions savedOptions = nodes.get(daemonInfo.name());
+      if (savedOptions == null) {
         throw Failure.refused(
-            note.name()
+            daemonInfo.name()
                 + " listens on loopback only and cannot be reconfigured because mosixd did not"
                 + " start it",
             "restart the node with --host "
@@ -236,72 +250,78 @@ public final class JoinCommands {
                 + host
                 + "' before restarting");
       }
-      for (int port : List.of(known.port(), known.httpPort())) {
+      for (int port : List.of(savedOptions.port(), savedOptions.httpPort())) {
         if (!Ports.isFree(port, host)) {
           throw Failure.refused(
-              "cannot bind port " + port + " on " + host + " for node " + note.name(),
+              "cannot bind port " + port + " on " + host + " for node " + daemonInfo.name(),
               "stop the program that uses the port, or choose another address with --host");
         }
       }
     }
     List<String> addresses = new ArrayList<>();
     // Restart one node at a time, so that the others keep the cluster alive.
-    for (RunNote note : closed) {
-      long deadline = System.nanoTime() + (long) (PATIENCE_SECONDS * 1e9);
-      String before = daemons.noteOf(note.name());
-      daemons.restart(note, host);
+    for (RunNote daemonInfo : loopbackNodes) {
+      long deadlineNanos = System.nanoTime() + (long) (RESTART_TIMEOUT_SECONDS * 1e9);
+      String previousVersion = daemons.runFileVersion(daemonInfo.name());
+      daemons.restart(daemonInfo, host);
       // Save the address immediately, because the node restarts on it even if this command is
       // interrupted.
-      LocalNodeSettings.Recorded known = nodes.get(note.name());
-      LocalNodeSettings.Recorded opened = known.at(host, true);
-      nodes.put(opened);
-      nodes.all().forEach(each -> nodes.put(each.withSeed(known.address(), opened.address())));
+      LocalNodeSettings.StartOptions savedOptions = nodes.get(daemonInfo.name());
+      LocalNodeSettings.StartOptions newOptions = savedOptions.withEndpoint(host, true);
+      nodes.put(newOptions);
+      nodes
+          .all()
+          .forEach(
+              options ->
+                  nodes.put(
+                      options.withSeedReplaced(savedOptions.address(), newOptions.address())));
       nodes.write();
-      while (before.equals(daemons.noteOf(note.name())) || daemons.noteOf(note.name()).isEmpty()) {
-        if (System.nanoTime() > deadline || !note.alive()) {
+      while (previousVersion.equals(daemons.runFileVersion(daemonInfo.name()))
+          || daemons.runFileVersion(daemonInfo.name()).isEmpty()) {
+        if (System.nanoTime() > deadlineNanos || !daemonInfo.alive()) {
           throw Failure.refused(
-              note.name() + " did not come back up on " + host,
+              daemonInfo.name() + " did not come back up on " + host,
               "run 'mosixd start' to start the node");
         }
         Daemons.pause();
       }
-      ProcessHandle process = ProcessHandle.of(note.pid()).orElseThrow();
-      daemons.awaitReady(new Daemons.Started(note.name(), process), deadline);
-      addresses.add(opened.address());
+      ProcessHandle process = ProcessHandle.of(daemonInfo.pid()).orElseThrow();
+      daemons.awaitReady(new Daemons.StartedDaemon(daemonInfo.name(), process), deadlineNanos);
+      addresses.add(newOptions.address());
     }
     return addresses;
   }
 
   /** Returns the address at which other machines most likely reach this one, if there is any. */
-  private static Optional<String> ownAddress() {
-    for (String far : ANYWHERE) {
+  private static Optional<String> detectExternalAddress() {
+    for (String probeAddress : ROUTE_PROBE_ADDRESSES) {
       try {
-        InetAddress own = towards(new InetSocketAddress(far, 9));
-        if (reachable(own)) {
-          return Optional.of(text(own));
+        InetAddress localAddress = sourceAddressFor(new InetSocketAddress(probeAddress, 9));
+        if (isExternal(localAddress)) {
+          return Optional.of(formatAddress(localAddress));
         }
-      } catch (IOException | UncheckedIOException noWayOut) {
+      } catch (IOException | UncheckedIOException noRoute) {
         // Fall back to the addresses of the network interfaces.
       }
     }
     try {
       return NetworkInterface.networkInterfaces()
-          .filter(each -> !each.isVirtual())
+          .filter(networkInterface -> !networkInterface.isVirtual())
           .flatMap(NetworkInterface::inetAddresses)
-          .filter(JoinCommands::reachable)
-          .map(JoinCommands::text)
+          .filter(JoinCommands::isExternal)
+          .map(JoinCommands::formatAddress)
           .findFirst();
-    } catch (SocketException unknown) {
+    } catch (SocketException e) {
       return Optional.empty();
     }
   }
 
   /** Formats an address for display and for command lines. */
-  public static String text(InetAddress address) {
+  public static String formatAddress(InetAddress address) {
     return NodeAddress.hostOf(address.getHostAddress());
   }
 
-  private static boolean reachable(InetAddress address) {
+  private static boolean isExternal(InetAddress address) {
     return !address.isLoopbackAddress()
         && !address.isAnyLocalAddress()
         && !address.isLinkLocalAddress();
@@ -312,9 +332,9 @@ public final class JoinCommands {
    *
    * @throws IOException if there is no route
    */
-  public static InetAddress towards(InetSocketAddress other) throws IOException {
+  public static InetAddress sourceAddressFor(InetSocketAddress destination) throws IOException {
     try (DatagramSocket probe = new DatagramSocket()) {
-      probe.connect(other);
+      probe.connect(destination);
       return probe.getLocalAddress();
     }
   }

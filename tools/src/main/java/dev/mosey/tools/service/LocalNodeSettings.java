@@ -22,29 +22,29 @@ import java.util.stream.Stream;
  * later starts. Each machine has its own file, because home directories are often shared.
  */
 public final class LocalNodeSettings {
-  private final Path state;
-  private final Map<String, Recorded> nodes = new LinkedHashMap<>();
+  private final Path stateDirectory;
+  private final Map<String, StartOptions> nodes = new LinkedHashMap<>();
 
   /**
    * The start options of one node.
    *
    * @param name the node name
    * @param host the node's address
-   * @param hostGiven whether the address was given on the command line, rather than by the
+   * @param isHostExplicit whether the address was given on the command line, rather than by the
    *     configuration or the default
    * @param port the node-to-node port
    * @param httpPort the port of the HTTP API
    * @param seeds the nodes to join
-   * @param more additional arguments for mosd
+   * @param extraArguments additional arguments for mosd
    */
-  public record Recorded(
+  public record StartOptions(
       String name,
       String host,
-      boolean hostGiven,
+      boolean isHostExplicit,
       int port,
       int httpPort,
       List<String> seeds,
-      List<String> more) {
+      List<String> extraArguments) {
     List<String> arguments() {
       List<String> arguments = new ArrayList<>(List.of("--name", name, "--host", host));
       arguments.addAll(List.of("--port", Integer.toString(port)));
@@ -52,63 +52,72 @@ public final class LocalNodeSettings {
       for (String seed : seeds) {
         arguments.addAll(List.of("--seed", seed));
       }
-      arguments.addAll(more);
+      arguments.addAll(extraArguments);
       return arguments;
     }
 
     /** Returns a copy in which one seed address is replaced. */
-    Recorded withSeed(String before, String after) {
-      List<String> changed =
-          seeds.stream().map(seed -> seed.equals(before) ? after : seed).toList();
-      return new Recorded(name, host, hostGiven, port, httpPort, changed, more);
+    StartOptions withSeedReplaced(String oldAddress, String newAddress) {
+      List<String> newSeeds =
+          seeds.stream().map(seed -> seed.equals(oldAddress) ? newAddress : seed).toList();
+      return new StartOptions(name, host, isHostExplicit, port, httpPort, newSeeds, extraArguments);
     }
 
     /** Returns a copy with the given seeds. An empty list keeps the current seeds. */
-    Recorded joining(List<String> others) {
-      return new Recorded(
-          name, host, hostGiven, port, httpPort, others.isEmpty() ? seeds : others, more);
+    StartOptions withSeeds(List<String> newSeeds) {
+      return new StartOptions(
+          name,
+          host,
+          isHostExplicit,
+          port,
+          httpPort,
+          newSeeds.isEmpty() ? seeds : newSeeds,
+          extraArguments);
     }
 
-    Recorded at(String other, boolean given) {
-      return new Recorded(name, other, given, port, httpPort, seeds, more);
+    StartOptions withEndpoint(String newHost, boolean isExplicit) {
+      return new StartOptions(name, newHost, isExplicit, port, httpPort, seeds, extraArguments);
     }
 
-    Recorded at(int otherPort, int otherHttpPort) {
-      return new Recorded(name, host, hostGiven, otherPort, otherHttpPort, seeds, more);
+    StartOptions withEndpoint(int newPort, int newHttpPort) {
+      return new StartOptions(
+          name, host, isHostExplicit, newPort, newHttpPort, seeds, extraArguments);
     }
 
     /**
      * Returns a copy with the given mosd arguments merged in. An option replaces the saved option
      * of the same name, and an empty value, as in {@code --label=}, removes it.
      */
-    Recorded with(List<String> words) {
-      Map<String, List<String>> options = byName(more);
-      options.putAll(byName(words));
-      List<String> now = new ArrayList<>();
+    StartOptions withArguments(List<String> arguments) {
+      Map<String, List<String>> options = groupByOption(extraArguments);
+      options.putAll(groupByOption(arguments));
+      List<String> mergedArguments = new ArrayList<>();
       options.forEach(
-          (option, typed) -> {
-            if (!typed.equals(List.of(option + "="))) {
-              now.addAll(typed);
+          (option, optionArguments) -> {
+            if (!optionArguments.equals(List.of(option + "="))) {
+              mergedArguments.addAll(optionArguments);
             }
           });
-      return new Recorded(name, host, hostGiven, port, httpPort, seeds, now);
+      return new StartOptions(name, host, isHostExplicit, port, httpPort, seeds, mergedArguments);
     }
 
-    /** True if merging these arguments with {@link #with} would change the saved options. */
-    boolean isChangedBy(List<String> words) {
-      return !with(words).equals(with(List.of()));
+    /**
+     * True if merging these arguments with {@link #withArguments} would change the saved options.
+     */
+    boolean isChangedBy(List<String> arguments) {
+      return !withArguments(arguments).equals(withArguments(List.of()));
     }
 
     /** Groups arguments by option name. Repeated options share one entry. */
-    private static Map<String, List<String>> byName(List<String> words) {
+    private static Map<String, List<String>> groupByOption(List<String> arguments) {
       Map<String, List<String>> options = new LinkedHashMap<>();
       String option = "";
-      for (String word : words) {
-        if (word.startsWith("--")) {
-          int equals = word.indexOf('=');
-          option = equals < 0 ? word : word.substring(0, equals);
+      for (String argument : arguments) {
+        if (argument.startsWith("--")) {
+          int equalsIndex = argument.indexOf('=');
+          option = equalsIndex < 0 ? argument : argument.substring(0, equalsIndex);
         }
-        options.computeIfAbsent(option, none -> new ArrayList<>()).add(word);
+        options.computeIfAbsent(option, key -> new ArrayList<>()).add(argument);
       }
       return options;
     }
@@ -119,44 +128,46 @@ public final class LocalNodeSettings {
     }
   }
 
-  private LocalNodeSettings(Path state) {
-    this.state = state;
+  private LocalNodeSettings(Path stateDirectory) {
+    this.stateDirectory = stateDirectory;
   }
 
   /** Loads the saved options, which are empty if no node has been started yet. */
-  public static LocalNodeSettings of(Caller caller) {
-    String set = caller.variable("XDG_STATE_HOME");
+  public static LocalNodeSettings load(Caller caller) {
+    String stateHome = caller.variable("XDG_STATE_HOME");
     Path base =
-        set != null && set.startsWith("/") ? Path.of(set) : caller.home().resolve(".local/state");
-    LocalNodeSettings nodes = new LocalNodeSettings(base.resolve("mosey"));
-    nodes.read();
-    return nodes;
+        stateHome != null && stateHome.startsWith("/")
+            ? Path.of(stateHome)
+            : caller.home().resolve(".local/state");
+    LocalNodeSettings settings = new LocalNodeSettings(base.resolve("mosey"));
+    settings.read();
+    return settings;
   }
 
   private Path file() {
-    return file(state);
+    return file(stateDirectory);
   }
 
   /** Returns this machine's file in a state directory. */
-  public static Path file(Path state) {
+  public static Path file(Path stateDirectory) {
     try {
-      byte[] machine = Files.readAllBytes(Path.of("/etc/machine-id"));
-      if (machine.length == 0) {
-        return state.resolve("nodes.json");
+      byte[] machineId = Files.readAllBytes(Path.of("/etc/machine-id"));
+      if (machineId.length == 0) {
+        return stateDirectory.resolve("nodes.json");
       }
       // The machine id is confidential, so the file name uses a digest.
-      long digest = UUID.nameUUIDFromBytes(machine).getMostSignificantBits();
-      return state.resolve("nodes-%016x.json".formatted(digest));
-    } catch (IOException none) {
-      return state.resolve("nodes.json");
+      long digest = UUID.nameUUIDFromBytes(machineId).getMostSignificantBits();
+      return stateDirectory.resolve("nodes-%016x.json".formatted(digest));
+    } catch (IOException e) {
+      return stateDirectory.resolve("nodes.json");
     }
   }
 
   private void read() {
     try {
       for (JsonValue node : JsonText.parse(Files.readString(file())).get("nodes").items()) {
-        Recorded recorded =
-            new Recorded(
+        StartOptions options =
+            new StartOptions(
                 node.text("name", ""),
                 node.text("host", "127.0.0.1"),
                 // Files from older versions lack this field. In those, any non-default address was
@@ -169,77 +180,78 @@ public final class LocalNodeSettings {
                 node.texts("seeds"),
                 node.texts("more"));
         // A restore applies to one start only. Repeating it would undo all later changes.
-        put(recorded.with(List.of("--restore-from=")));
+        put(options.withArguments(List.of("--restore-from=")));
       }
-    } catch (NoSuchFileException none) {
+    } catch (NoSuchFileException e) {
       // No node has been started yet.
-    } catch (IOException | IllegalArgumentException damaged) {
+    } catch (IOException | IllegalArgumentException e) {
       throw Failure.refused(
-          "cannot read '" + file() + "': " + damaged.getMessage(),
+          "cannot read '" + file() + "': " + e.getMessage(),
           "delete the file and run 'mosixd start' to recreate it; the nodes' data is not affected");
     }
   }
 
   /** Saves the options of all nodes atomically. */
   public void write() {
-    List<JsonValue> all = new ArrayList<>();
-    for (Recorded node : nodes.values()) {
-      all.add(
+    List<JsonValue> entries = new ArrayList<>();
+    for (StartOptions node : nodes.values()) {
+      entries.add(
           new JsonValue.Members()
               .put("name", node.name)
               .put("host", node.host)
-              .put("host_given", node.hostGiven)
+              .put("host_given", node.isHostExplicit)
               .put("port", node.port)
               .put("http_port", node.httpPort)
               .put("seeds", node.seeds)
-              .put("more", node.more));
+              .put("more", node.extraArguments));
     }
     try {
-      Files.createDirectories(state);
-      Path written = Files.createTempFile(state, "nodes", ".new");
-      Files.writeString(written, new JsonValue.Members().put("nodes", all) + "\n");
+      Files.createDirectories(stateDirectory);
+      Path tempFile = Files.createTempFile(stateDirectory, "nodes", ".new");
+      Files.writeString(tempFile, new JsonValue.Members().put("nodes", entries) + "\n");
       Files.move(
-          written, file(), StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
-    } catch (IOException unwritable) {
+          tempFile, file(), StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+    } catch (IOException e) {
       throw Failure.refused(
-          "cannot write to '" + state + "'", "set XDG_STATE_HOME or HOME to a writable directory");
+          "cannot write to '" + stateDirectory + "'",
+          "set XDG_STATE_HOME or HOME to a writable directory");
     }
   }
 
   /** Returns a node's options, or null if the node is unknown. */
-  public Recorded get(String name) {
+  public StartOptions get(String name) {
     return nodes.get(name);
   }
 
   /** Returns all nodes in the order in which they were first started. */
-  public List<Recorded> all() {
+  public List<StartOptions> all() {
     return List.copyOf(nodes.values());
   }
 
   /** Adds or replaces a node's options, in memory only. */
-  public void put(Recorded node) {
+  public void put(StartOptions node) {
     nodes.put(node.name, node);
   }
 
   /** Reverts a node to its previous options. Null removes the node. */
-  void restore(String name, Recorded before) {
-    if (before == null) {
+  void restore(String name, StartOptions previousOptions) {
+    if (previousOptions == null) {
       nodes.remove(name);
     } else {
-      put(before);
+      put(previousOptions);
     }
   }
 
-  Path log(String name) {
-    return state.resolve(name + ".log");
+  Path logFile(String name) {
+    return stateDirectory.resolve(name + ".log");
   }
 
   /**
    * Returns the file that identifies the node's last started process. It has the format of mosd's
    * run file, but is written before the daemon is ready.
    */
-  Path started(String name) {
-    return state.resolve(name + ".started");
+  Path startFile(String name) {
+    return stateDirectory.resolve(name + ".started");
   }
 
   /**
@@ -247,34 +259,34 @@ public final class LocalNodeSettings {
    *
    * @throws Failure if the text is malformed
    */
-  public static String seed(String typed) {
+  public static String parseSeed(String text) {
     try {
-      return NodeAddress.parse(typed).toString();
-    } catch (IllegalArgumentException malformed) {
-      throw Failure.usage(malformed.getMessage(), NodeAddress.example(typed));
+      return NodeAddress.parse(text).toString();
+    } catch (IllegalArgumentException e) {
+      throw Failure.usage(e.getMessage(), NodeAddress.example(text));
     }
   }
 
   /** True if the node has a data directory in the state directory. */
   boolean hasData(String name) {
-    return Files.isDirectory(state.resolve(name));
+    return Files.isDirectory(stateDirectory.resolve(name));
   }
 
   /** Removes a node's options and deletes its data directory. */
-  void forget(String name) {
+  void deleteNode(String name) {
     nodes.remove(name);
-    Path data = state.resolve(name);
+    Path dataDirectory = stateDirectory.resolve(name);
     try {
-      Files.deleteIfExists(started(name));
-      if (Files.isDirectory(data)) {
-        deleteAll(data);
+      Files.deleteIfExists(startFile(name));
+      if (Files.isDirectory(dataDirectory)) {
+        deleteRecursively(dataDirectory);
       }
-    } catch (IOException kept) {
-      throw Failure.refused("cannot delete '" + data + "': " + kept.getMessage(), null);
+    } catch (IOException e) {
+      throw Failure.refused("cannot delete '" + dataDirectory + "': " + e.getMessage(), null);
     }
   }
 
-  private static void deleteAll(Path directory) throws IOException {
+  private static void deleteRecursively(Path directory) throws IOException {
     try (Stream<Path> files = Files.walk(directory)) {
       for (Path file : files.sorted(java.util.Comparator.reverseOrder()).toList()) {
         Files.deleteIfExists(file);

@@ -28,7 +28,7 @@ public final class Mosixd {
           .many();
   static final Option SLOTS =
       Option.value("--slots", "N", "Run at most N tasks at once (default: one per core).");
-  static final Option PATIENCE =
+  static final Option TIMEOUT =
       Option.value(
           "--patience",
           "D",
@@ -40,8 +40,8 @@ public final class Mosixd {
   private Mosixd() {}
 
   /** Returns {@code qmd}, which starts a node that queues jobs but runs none. */
-  public static Command<CommandContext> queuer() {
-    return role(
+  public static Command<CommandContext> qmdCommand() {
+    return roleCommand(
         "qmd",
         "home",
         "Start a node that queues jobs but runs none",
@@ -51,8 +51,8 @@ public final class Mosixd {
   }
 
   /** Returns {@code remoted}, which starts a node that only runs guests. */
-  public static Command<CommandContext> guestHost() {
-    return role(
+  public static Command<CommandContext> remotedCommand() {
+    return roleCommand(
         "remoted",
         "host",
         "Start a node that runs jobs but queues none",
@@ -61,7 +61,7 @@ public final class Mosixd {
             + " becomes unavailable when it leaves.");
   }
 
-  private static Command<CommandContext> role(
+  private static Command<CommandContext> roleCommand(
       String name, String role, String summary, String details) {
     return CommandContext.command(name, summary)
         .verbs(
@@ -77,9 +77,9 @@ public final class Mosixd {
                             + " new node.")
                     .operands(
                         Operand.any("OPTION", Values.ANY, "An option to pass to mosd, after --."))
-                    .options(FRESH, NAME, HOST, SEED, SLOTS, PATIENCE)
+                    .options(FRESH, NAME, HOST, SEED, SLOTS, TIMEOUT)
                     .examples(name + " start", name + " start --seed 10.0.0.5:17355")
-                    .does(run -> ServiceCommands.startAs(run, role))))
+                    .does(context -> ServiceCommands.startWithRole(context, role))))
         .examples(name + " start", "mosixd status");
   }
 
@@ -102,7 +102,7 @@ public final class Mosixd {
                             Values.NODE,
                             "One of your nodes on this machine (default: all). Options for mosd may"
                                 + " follow after --."))
-                    .options(LOCAL, FRESH, NAME, HOST, SEED, SLOTS, PATIENCE)
+                    .options(LOCAL, FRESH, NAME, HOST, SEED, SLOTS, TIMEOUT)
                     .examples(
                         "mosixd start",
                         "mosixd start --local 3",
@@ -122,12 +122,12 @@ public final class Mosixd {
                         "Running tasks are migrated, checkpointed or terminated before the daemon"
                             + " exits.")
                     .operands(NODES)
-                    .options(PATIENCE)
+                    .options(TIMEOUT)
                     .examples("mosixd stop", "mosixd stop gamma")
                     .does(ServiceCommands::stop),
                 CommandContext.command("restart", "Restart your nodes; running commands continue")
                     .operands(NODES)
-                    .options(PATIENCE)
+                    .options(TIMEOUT)
                     .examples("mosixd restart beta")
                     .does(RestartCommand::run)))
         .examples("mosixd start --local 3", "mosixd status", "mosixd stop");

@@ -9,7 +9,7 @@ import java.util.Set;
 
 /** Finds free TCP ports on this machine. */
 public final class Ports {
-  private static final int PORTS_TRIED = 500;
+  private static final int SEARCH_RANGE = 500;
 
   private Ports() {}
 
@@ -28,19 +28,24 @@ public final class Ports {
    *
    * @throws Failure if the address cannot be resolved or no port can be bound on it
    */
-  public static int free(int from, String host, Set<Integer> taken) {
+  public static int findFree(int firstPort, String host, Set<Integer> reservedPorts) {
     try {
       InetAddress.getByName(host);
-    } catch (java.net.UnknownHostException unknown) {
+    } catch (java.net.UnknownHostException e) {
       throw Failure.usage("cannot resolve '" + host + "' (--host)", null);
     }
-    for (int port = from; port < from + PORTS_TRIED; port++) {
-      if (!taken.contains(port) && isFree(port, host)) {
+    for (int port = firstPort; port < firstPort + SEARCH_RANGE; port++) {
+      if (!reservedPorts.contains(port) && isFree(port, host)) {
         return port;
       }
     }
     throw Failure.refused(
-        "cannot bind any port from " + from + " to " + (from + PORTS_TRIED - 1) + " on " + host,
+        "cannot bind any port from "
+            + firstPort
+            + " to "
+            + (firstPort + SEARCH_RANGE - 1)
+            + " on "
+            + host,
         "check that the address belongs to this machine");
   }
 }

@@ -17,99 +17,107 @@ import java.util.Set;
  * first node then restarts alone, and the others are left running if it does not come back.
  */
 final class RestartCommand {
-  private static final int AT_ONCE = Runtime.getRuntime().availableProcessors() + 1;
+  private static final int PARALLELISM = Runtime.getRuntime().availableProcessors() + 1;
 
-  private static final long MEET_NANOS = 10_000_000_000L;
+  private static final long MEMBERSHIP_TIMEOUT_NANOS = 10_000_000_000L;
 
   private final ServiceCommands service;
   private final Daemons daemons;
-  private final long patienceNanos;
+  private final long timeoutNanos;
 
   private RestartCommand(ServiceCommands service) {
     this.service = service;
     this.daemons = service.daemons();
     double seconds =
-        service.patience(
-            ServiceCommands.PATIENCE_SECONDS + ServiceCommands.PATIENCE_TO_STOP_SECONDS);
-    this.patienceNanos = (long) (seconds * 1e9);
+        service.timeoutSeconds(
+            ServiceCommands.START_TIMEOUT_SECONDS + ServiceCommands.STOP_TIMEOUT_SECONDS);
+    this.timeoutNanos = (long) (seconds * 1e9);
   }
 
   /**
    * A node that has been asked to restart.
    *
-   * @param before the version of the old daemon's run file
-   * @param checked whether the new daemon is known to accept the settings
-   * @param deadline a {@link System#nanoTime} value
+   * @param previousVersion the version of the old daemon's run file
+   * @param isConfigVerified whether the new daemon is known to accept the settings
+   * @param deadlineNanos a {@link System#nanoTime} value
    */
-  private record Asked(RunNote note, String before, boolean checked, long deadline) {}
+  private record PendingRestart(
+      RunNote daemonInfo, String previousVersion, boolean isConfigVerified, long deadlineNanos) {}
 
-  static int run(CommandContext run) {
-    ServiceCommands service = new ServiceCommands(run);
-    RestartCommand restart = new RestartCommand(service);
-    List<RunNote> running = service.runningOnes();
-    List<RunNote> restarted = new ArrayList<>();
-    Deque<Asked> away = new ArrayDeque<>();
-    for (RunNote note : running) {
-      if (away.size() == AT_ONCE) {
-        restarted.add(restart.awaitSuccessor(away.remove()));
+  static int run(CommandContext context) {
+    ServiceCommands service = new ServiceCommands(context);
+    RestartCommand command = new RestartCommand(service);
+    List<RunNote> runningNodes = service.selectRunningNodes();
+    List<RunNote> restartedNodes = new ArrayList<>();
+    Deque<PendingRestart> pendingRestarts = new ArrayDeque<>();
+    for (RunNote daemonInfo : runningNodes) {
+      if (pendingRestarts.size() == PARALLELISM) {
+        restartedNodes.add(command.awaitSuccessor(pendingRestarts.remove()));
       }
-      Asked asked = restart.ask(note);
-      away.add(asked);
-      if (!asked.checked() && restarted.isEmpty() && away.size() == 1) {
-        restarted.add(restart.awaitSuccessor(away.remove()));
+      PendingRestart pendingRestart = command.requestRestart(daemonInfo);
+      pendingRestarts.add(pendingRestart);
+      if (!pendingRestart.isConfigVerified()
+          && restartedNodes.isEmpty()
+          && pendingRestarts.size() == 1) {
+        restartedNodes.add(command.awaitSuccessor(pendingRestarts.remove()));
       }
     }
-    while (!away.isEmpty()) {
-      restarted.add(restart.awaitSuccessor(away.remove()));
+    while (!pendingRestarts.isEmpty()) {
+      restartedNodes.add(command.awaitSuccessor(pendingRestarts.remove()));
     }
-    if (restarted.isEmpty() && run.mode() != OutputFormat.JSON) {
-      run.note("you have no running nodes on this machine");
+    if (restartedNodes.isEmpty() && context.format() != OutputFormat.JSON) {
+      context.printNote("you have no running nodes on this machine");
     }
-    restart.awaitEachOther(restarted);
-    service.print(restarted, Set.of(), " was restarted: ");
+    command.awaitMembership(restartedNodes);
+    service.print(restartedNodes, Set.of(), " was restarted: ");
     return 0;
   }
 
-  private Asked ask(RunNote note) {
-    long deadline = System.nanoTime() + patienceNanos;
-    RunNote ready = note.url().isEmpty() ? awaitReady(note, deadline) : note;
-    String before = daemons.noteOf(ready.name());
-    return new Asked(ready, before, daemons.restart(ready, null), deadline);
+  private PendingRestart requestRestart(RunNote daemonInfo) {
+    long deadlineNanos = System.nanoTime() + timeoutNanos;
+    RunNote readyDaemon =
+        daemonInfo.url().isEmpty() ? awaitReady(daemonInfo, deadlineNanos) : daemonInfo;
+    String previousVersion = daemons.runFileVersion(readyDaemon.name());
+    return new PendingRestart(
+        readyDaemon, previousVersion, daemons.restart(readyDaemon, null), deadlineNanos);
   }
 
   /**
    * Waits until the restarted nodes see each other, so that any of them can serve requests about
    * the others once the command returns.
    */
-  private void awaitEachOther(List<RunNote> restarted) {
-    long deadline = System.nanoTime() + MEET_NANOS;
-    for (RunNote note : restarted) {
-      while (!daemons.knows(note, restarted) && System.nanoTime() < deadline) {
+  private void awaitMembership(List<RunNote> restartedNodes) {
+    long deadlineNanos = System.nanoTime() + MEMBERSHIP_TIMEOUT_NANOS;
+    for (RunNote daemonInfo : restartedNodes) {
+      while (!daemons.seesAllUp(daemonInfo, restartedNodes) && System.nanoTime() < deadlineNanos) {
         Daemons.pause();
       }
     }
   }
 
-  private RunNote awaitSuccessor(Asked asked) {
-    RunNote note = asked.note();
-    while (asked.before().equals(daemons.noteOf(note.name())) && note.alive()) {
-      if (System.nanoTime() > asked.deadline()) {
+  private RunNote awaitSuccessor(PendingRestart pendingRestart) {
+    RunNote daemonInfo = pendingRestart.daemonInfo();
+    while (pendingRestart.previousVersion().equals(daemons.runFileVersion(daemonInfo.name()))
+        && daemonInfo.alive()) {
+      if (System.nanoTime() > pendingRestart.deadlineNanos()) {
         throw Failure.refused(
-            "timed out waiting for " + note.name() + " to restart", "check the node's log");
+            "timed out waiting for " + daemonInfo.name() + " to restart", "check the node's log");
       }
       Daemons.pause();
     }
-    return awaitReady(note, asked.deadline());
+    return awaitReady(daemonInfo, pendingRestart.deadlineNanos());
   }
 
   /**
    * Waits for the daemon in the node's existing process, or starts a new process if that one has
    * exited.
    */
-  private RunNote awaitReady(RunNote note, long deadline) {
-    ProcessHandle process = ProcessHandle.of(note.pid()).orElse(null);
-    Daemons.Started started =
-        process == null ? service.begin(note.name()) : new Daemons.Started(note.name(), process);
-    return service.awaitReady(started, deadline, 1);
+  private RunNote awaitReady(RunNote daemonInfo, long deadlineNanos) {
+    ProcessHandle process = ProcessHandle.of(daemonInfo.pid()).orElse(null);
+    Daemons.StartedDaemon daemon =
+        process == null
+            ? service.launch(daemonInfo.name())
+            : new Daemons.StartedDaemon(daemonInfo.name(), process);
+    return service.awaitReady(daemon, deadlineNanos, 1);
   }
 }

@@ -25,92 +25,92 @@ public final class ServiceCommands {
           "lambda", "mu", "nu", "xi", "omicron", "pi", "rho", "sigma", "tau", "upsilon", "phi",
           "chi", "psi", "omega");
   private static final String LOOPBACK = "127.0.0.1";
-  private static final int PORT = 17_355;
-  private static final int HTTP_PORT = 7_626;
-  private static final int STARTS_MOST = 4;
-  static final double PATIENCE_SECONDS = 60;
+  private static final int DEFAULT_PORT = 17_355;
+  private static final int DEFAULT_HTTP_PORT = 7_626;
+  private static final int START_ATTEMPTS_MAX = 4;
+  static final double START_TIMEOUT_SECONDS = 60;
 
   /** mosd takes up to 60 s to drain and 10 s to leave the cluster. */
-  static final double PATIENCE_TO_STOP_SECONDS = 90;
+  static final double STOP_TIMEOUT_SECONDS = 90;
 
-  private final CommandContext run;
+  private final CommandContext context;
   private final LocalNodeSettings nodes;
   private final Daemons daemons;
-  private final Map<String, LocalNodeSettings.Recorded> begun = new HashMap<>();
-  private ConfiguredDefaults preset;
+  private final Map<String, LocalNodeSettings.StartOptions> launchOptions = new HashMap<>();
+  private ConfiguredDefaults defaults;
 
   /** Arguments for mosd that the command's name implies, such as the role for {@code qmd}. */
-  private final List<String> implied;
+  private final List<String> impliedArguments;
 
-  ServiceCommands(CommandContext run) {
-    this(run, List.of());
+  ServiceCommands(CommandContext context) {
+    this(context, List.of());
   }
 
-  ServiceCommands(CommandContext run, List<String> implied) {
-    this.run = run;
-    this.implied = implied;
-    this.nodes = LocalNodeSettings.of(run.caller());
-    this.daemons = new Daemons(run, nodes);
+  ServiceCommands(CommandContext context, List<String> impliedArguments) {
+    this.context = context;
+    this.impliedArguments = impliedArguments;
+    this.nodes = LocalNodeSettings.load(context.caller());
+    this.daemons = new Daemons(context, nodes);
   }
 
-  static int start(CommandContext run) {
-    return new ServiceCommands(run).start();
+  static int start(CommandContext context) {
+    return new ServiceCommands(context).start();
   }
 
   /** Starts a node that has this role only. */
-  static int startAs(CommandContext run, String role) {
-    return new ServiceCommands(run, List.of("--role", role)).start();
+  static int startWithRole(CommandContext context, String role) {
+    return new ServiceCommands(context, List.of("--role", role)).start();
   }
 
-  static int status(CommandContext run) {
-    return new ServiceCommands(run).status();
+  static int status(CommandContext context) {
+    return new ServiceCommands(context).status();
   }
 
-  static int stop(CommandContext run) {
-    ServiceCommands service = new ServiceCommands(run);
-    return service.stop(service.runningOnes());
+  static int stop(CommandContext context) {
+    ServiceCommands service = new ServiceCommands(context);
+    return service.stop(service.selectRunningNodes());
   }
 
   private int start() {
-    for (String word : named()) {
-      if (nodes.get(word) == null) {
-        String near = near(word, null);
+    for (String operand : nodeOperands()) {
+      if (nodes.get(operand) == null) {
+        String suggestion = suggestNodeName(operand, null);
         throw Failure.usage(
-            "you have no node named '" + word + "' on this machine",
-            near == null
+            "you have no node named '" + operand + "' on this machine",
+            suggestion == null
                 ? "run 'mosixd start --name NAME' to create a node; put options for mosd after --"
-                : near);
+                : suggestion);
       }
     }
-    List<String> names = names();
-    boolean fresh = run.in().has(Mosixd.FRESH);
-    if (fresh && preset().data() != null) {
+    List<String> names = nodesToStart();
+    boolean isFresh = context.arguments().has(Mosixd.FRESH);
+    if (isFresh && defaults().dataDirectory() != null) {
       throw Failure.refused(
-          "--fresh does not delete the configured data directory " + preset().data(),
+          "--fresh does not delete the configured data directory " + defaults().dataDirectory(),
           "delete the directory manually, then start without --fresh");
     }
-    for (String name : fresh ? names : List.<String>of()) {
-      if (any(name) != null) {
+    for (String name : isFresh ? names : List.<String>of()) {
+      if (findDaemon(name) != null) {
         throw Failure.refused(
             "cannot use --fresh while " + name + " is running", "run 'mosixd stop' first");
       }
-      nodes.forget(name);
+      nodes.deleteNode(name);
     }
-    Map<String, LocalNodeSettings.Recorded> before = new HashMap<>();
+    Map<String, LocalNodeSettings.StartOptions> previousOptions = new HashMap<>();
     for (String name : names) {
-      if (any(name) == null) {
-        before.put(name, nodes.get(name));
-        record(name);
-      } else if (givesMore(name)) {
-        run.note(name + " is already running; the new options were ignored");
+      if (findDaemon(name) == null) {
+        previousOptions.put(name, nodes.get(name));
+        updateOptions(name);
+      } else if (hasNewOptions(name)) {
+        context.printNote(name + " is already running; the new options were ignored");
       }
     }
     nodes.write();
     try {
-      return startAll(names, PATIENCE_SECONDS);
-    } catch (Failure failed) {
-      takeBack(before);
-      throw failed;
+      return startAll(names, START_TIMEOUT_SECONDS);
+    } catch (Failure failure) {
+      revertOptions(previousOptions);
+      throw failure;
     }
   }
 
@@ -118,40 +118,45 @@ public final class ServiceCommands {
    * Reverts the saved options of nodes that failed to start, so that bad options do not break later
    * starts.
    */
-  private void takeBack(Map<String, LocalNodeSettings.Recorded> before) {
-    before.forEach(
-        (name, recorded) -> {
-          if (any(name) == null) {
-            nodes.restore(name, recorded);
+  private void revertOptions(Map<String, LocalNodeSettings.StartOptions> previousOptions) {
+    previousOptions.forEach(
+        (name, options) -> {
+          if (findDaemon(name) == null) {
+            nodes.restore(name, options);
           }
         });
     nodes.write();
   }
 
-  private boolean givesMore(String name) {
-    LocalNodeSettings.Recorded known = nodes.get(name);
-    return run.in().has(Mosixd.HOST)
-        || run.in().has(Mosixd.SEED)
-        || (known == null ? !words().isEmpty() : known.isChangedBy(words()));
+  private boolean hasNewOptions(String name) {
+    LocalNodeSettings.StartOptions savedOptions = nodes.get(name);
+    return context.arguments().has(Mosixd.HOST)
+        || context.arguments().has(Mosixd.SEED)
+        || (savedOptions == null
+            ? !daemonArguments().isEmpty()
+            : savedOptions.isChangedBy(daemonArguments()));
   }
 
   /** Returns the arguments that are passed through to mosd. */
-  private List<String> words() {
-    List<String> all = run.in().operands();
-    List<String> words = new ArrayList<>(all.subList(named().size(), all.size()));
-    words.addAll(implied);
-    if (run.in().has(Mosixd.SLOTS)) {
-      words.addAll(List.of("--slots", run.in().text(Mosixd.SLOTS)));
+  private List<String> daemonArguments() {
+    List<String> operands = context.arguments().operands();
+    List<String> arguments =
+        new ArrayList<>(operands.subList(nodeOperands().size(), operands.size()));
+    arguments.addAll(impliedArguments);
+    if (context.arguments().has(Mosixd.SLOTS)) {
+      arguments.addAll(List.of("--slots", context.arguments().text(Mosixd.SLOTS)));
     }
-    return words;
+    return arguments;
   }
 
   /**
    * Returns the node names among the operands. They end at the first option, because later operands
    * may be option values.
    */
-  private List<String> named() {
-    return run.in().operands().stream().takeWhile(word -> !word.startsWith("-")).toList();
+  private List<String> nodeOperands() {
+    return context.arguments().operands().stream()
+        .takeWhile(operand -> !operand.startsWith("-"))
+        .toList();
   }
 
   LocalNodeSettings nodes() {
@@ -162,328 +167,361 @@ public final class ServiceCommands {
     return daemons;
   }
 
-  ConfiguredDefaults preset() {
-    if (preset == null) {
-      preset = ConfiguredDefaults.of(run);
+  ConfiguredDefaults defaults() {
+    if (defaults == null) {
+      defaults = ConfiguredDefaults.of(context);
     }
-    return preset;
+    return defaults;
   }
 
-  private List<String> names() {
-    Long local = run.in().number(Mosixd.LOCAL, 1, LOCAL_NAMES.size());
-    String name = run.in().text(Mosixd.NAME);
-    if (local != null && name != null) {
+  private List<String> nodesToStart() {
+    Long localCount = context.arguments().number(Mosixd.LOCAL, 1, LOCAL_NAMES.size());
+    String name = context.arguments().text(Mosixd.NAME);
+    if (localCount != null && name != null) {
       throw Failure.usage(
           "cannot combine --name with --local, which names the nodes automatically", null);
     }
-    if (!named().isEmpty()) {
-      return named();
+    if (!nodeOperands().isEmpty()) {
+      return nodeOperands();
     }
-    if (local != null) {
-      return LOCAL_NAMES.subList(0, Math.toIntExact(local));
+    if (localCount != null) {
+      return LOCAL_NAMES.subList(0, Math.toIntExact(localCount));
     }
     if (name != null) {
       try {
         return List.of(NodeName.of(name).value());
-      } catch (IllegalArgumentException malformed) {
-        throw Failure.usage(malformed.getMessage(), null);
+      } catch (IllegalArgumentException e) {
+        throw Failure.usage(e.getMessage(), null);
       }
     }
-    List<String> recorded = nodes.all().stream().map(LocalNodeSettings.Recorded::name).toList();
-    refuseToChangeRoles();
-    return recorded.isEmpty() ? List.of(preset().name()) : recorded;
+    List<String> savedNames =
+        nodes.all().stream().map(LocalNodeSettings.StartOptions::name).toList();
+    checkRolesUnchanged();
+    return savedNames.isEmpty() ? List.of(defaults().name()) : savedNames;
   }
 
   /**
    * Changing the role of all nodes at once could leave no node that queues jobs, or none that runs
    * them.
    */
-  private void refuseToChangeRoles() {
-    List<String> changed =
+  private void checkRolesUnchanged() {
+    List<String> affectedNodes =
         nodes.all().stream()
-            .filter(known -> known.isChangedBy(implied))
-            .map(LocalNodeSettings.Recorded::name)
+            .filter(savedOptions -> savedOptions.isChangedBy(impliedArguments))
+            .map(LocalNodeSettings.StartOptions::name)
             .toList();
-    if (!changed.isEmpty()) {
+    if (!affectedNodes.isEmpty()) {
       throw Failure.refused(
-          "refusing to change the role of " + String.join(", ", changed),
+          "refusing to change the role of " + String.join(", ", affectedNodes),
           "run '"
-              + run.in().tool().name()
+              + context.arguments().tool().name()
               + " start --name NAME' to change one node's role or to create a new node");
     }
   }
 
   /** Merges the command line's options into a node's saved options. */
-  private void record(String name) {
-    LocalNodeSettings.Recorded known = nodes.get(name);
-    String host = run.in().text(Mosixd.HOST);
-    List<String> seeds = run.in().all(Mosixd.SEED).stream().map(LocalNodeSettings::seed).toList();
-    if (known != null) {
-      LocalNodeSettings.Recorded now = placed(known, host).joining(seeds).with(words());
-      nodes.put(now);
-      tellOthers(known, now);
+  private void updateOptions(String name) {
+    LocalNodeSettings.StartOptions savedOptions = nodes.get(name);
+    String host = context.arguments().text(Mosixd.HOST);
+    List<String> seeds =
+        context.arguments().all(Mosixd.SEED).stream().map(LocalNodeSettings::parseSeed).toList();
+    if (savedOptions != null) {
+      LocalNodeSettings.StartOptions newOptions =
+          resolveEndpoint(savedOptions, host).withSeeds(seeds).withArguments(daemonArguments());
+      nodes.put(newOptions);
+      updateSeedReferences(savedOptions, newOptions);
       return;
     }
     if (seeds.isEmpty() && !nodes.all().isEmpty()) {
       seeds = List.of(nodes.all().getFirst().address());
     }
-    String address = host == null ? preset().host(LOOPBACK) : host;
-    nodes.put(fresh(name, address, host != null, seeds, List.of()).with(words()));
+    String address = host == null ? defaults().host(LOOPBACK) : host;
+    nodes.put(
+        createOptions(name, address, host != null, seeds, List.of())
+            .withArguments(daemonArguments()));
   }
 
   /**
    * Determines a node's address and ports. An explicit address, given now or earlier, overrides the
    * current configuration.
    */
-  private LocalNodeSettings.Recorded placed(LocalNodeSettings.Recorded known, String typed) {
-    if (any(known.name()) != null) {
-      return known.at(typed == null ? known.host() : typed, known.hostGiven() || typed != null);
+  private LocalNodeSettings.StartOptions resolveEndpoint(
+      LocalNodeSettings.StartOptions savedOptions, String requestedHost) {
+    if (findDaemon(savedOptions.name()) != null) {
+      return savedOptions.withEndpoint(
+          requestedHost == null ? savedOptions.host() : requestedHost,
+          savedOptions.isHostExplicit() || requestedHost != null);
     }
-    boolean given = known.hostGiven() || typed != null;
-    String host = typed != null ? typed : given ? known.host() : preset().host(LOOPBACK);
-    LocalNodeSettings.Recorded placed = known.at(host, given);
+    boolean isHostExplicit = savedOptions.isHostExplicit() || requestedHost != null;
+    String host =
+        requestedHost != null
+            ? requestedHost
+            : isHostExplicit ? savedOptions.host() : defaults().host(LOOPBACK);
+    LocalNodeSettings.StartOptions options = savedOptions.withEndpoint(host, isHostExplicit);
     return nodes.all().size() > 1
-        ? placed
-        : placed.at(
-            preset().port("port", known.port()), preset().port("http-port", known.httpPort()));
+        ? options
+        : options.withEndpoint(
+            defaults().port("port", savedOptions.port()),
+            defaults().port("http-port", savedOptions.httpPort()));
   }
 
-  private void tellOthers(LocalNodeSettings.Recorded before, LocalNodeSettings.Recorded now) {
-    for (LocalNodeSettings.Recorded other : nodes.all()) {
-      nodes.put(other.withSeed(before.address(), now.address()));
+  private void updateSeedReferences(
+      LocalNodeSettings.StartOptions previousOptions, LocalNodeSettings.StartOptions newOptions) {
+    for (LocalNodeSettings.StartOptions peer : nodes.all()) {
+      nodes.put(peer.withSeedReplaced(previousOptions.address(), newOptions.address()));
     }
   }
 
-  LocalNodeSettings.Recorded fresh(
-      String name, String host, boolean given, List<String> seeds, List<String> more) {
-    Set<Integer> taken = new TreeSet<>();
-    nodes.all().forEach(node -> taken.addAll(List.of(node.port(), node.httpPort())));
-    int port = Ports.free(preset().port("port", PORT), host, taken);
-    taken.add(port);
-    int httpPort = Ports.free(preset().port("http-port", HTTP_PORT), host, taken);
-    return new LocalNodeSettings.Recorded(name, host, given, port, httpPort, seeds, more);
+  LocalNodeSettings.StartOptions createOptions(
+      String name,
+      String host,
+      boolean isHostExplicit,
+      List<String> seeds,
+      List<String> extraArguments) {
+    Set<Integer> reservedPorts = new TreeSet<>();
+    nodes.all().forEach(node -> reservedPorts.addAll(List.of(node.port(), node.httpPort())));
+    int port = Ports.findFree(defaults().port("port", DEFAULT_PORT), host, reservedPorts);
+    reservedPorts.add(port);
+    int httpPort =
+        Ports.findFree(defaults().port("http-port", DEFAULT_HTTP_PORT), host, reservedPorts);
+    return new LocalNodeSettings.StartOptions(
+        name, host, isHostExplicit, port, httpPort, seeds, extraArguments);
   }
 
   /** Assigns new ports if one of the node's ports cannot be bound. Returns whether it did. */
-  private boolean movedFromTakenPorts(String name) {
-    LocalNodeSettings.Recorded node = nodes.get(name);
+  private boolean reassignPortsIfBusy(String name) {
+    LocalNodeSettings.StartOptions node = nodes.get(name);
     if (Ports.isFree(node.port(), node.host()) && Ports.isFree(node.httpPort(), node.host())) {
       return false;
     }
-    LocalNodeSettings.Recorded moved =
-        fresh(name, node.host(), node.hostGiven(), node.seeds(), node.more());
-    nodes.put(moved);
-    tellOthers(node, moved);
+    LocalNodeSettings.StartOptions newOptions =
+        createOptions(
+            name, node.host(), node.isHostExplicit(), node.seeds(), node.extraArguments());
+    nodes.put(newOptions);
+    updateSeedReferences(node, newOptions);
     nodes.write();
     return true;
   }
 
-  int startAll(List<String> names, double usualPatience) {
-    long deadline = System.nanoTime() + (long) (patience(usualPatience) * 1e9);
-    List<Daemons.Started> started = new ArrayList<>();
-    Set<String> before = new LinkedHashSet<>();
+  int startAll(List<String> names, double defaultTimeoutSeconds) {
+    long deadlineNanos = System.nanoTime() + (long) (timeoutSeconds(defaultTimeoutSeconds) * 1e9);
+    List<Daemons.StartedDaemon> startedDaemons = new ArrayList<>();
+    Set<String> alreadyRunning = new LinkedHashSet<>();
     for (String name : names) {
-      RunNote starting = daemons.starting(name);
-      if (daemons.running(name) != null) {
-        before.add(name);
-      } else if (starting != null) {
-        ProcessHandle.of(starting.pid())
-            .ifPresent(process -> started.add(new Daemons.Started(name, process)));
+      RunNote startingDaemon = daemons.findStarted(name);
+      if (daemons.findRunning(name) != null) {
+        alreadyRunning.add(name);
+      } else if (startingDaemon != null) {
+        ProcessHandle.of(startingDaemon.pid())
+            .ifPresent(process -> startedDaemons.add(new Daemons.StartedDaemon(name, process)));
       } else {
-        movedFromTakenPorts(name);
-        started.add(begin(name));
+        reassignPortsIfBusy(name);
+        startedDaemons.add(launch(name));
       }
     }
-    List<RunNote> notes = new ArrayList<>();
-    for (Daemons.Started each : started) {
-      notes.add(awaitReady(knowing(each), deadline, STARTS_MOST));
+    List<RunNote> readyNodes = new ArrayList<>();
+    for (Daemons.StartedDaemon daemon : startedDaemons) {
+      readyNodes.add(awaitReady(relaunchIfSeedsChanged(daemon), deadlineNanos, START_ATTEMPTS_MAX));
     }
-    before.forEach(name -> notes.add(daemons.running(name)));
-    notes.sort(java.util.Comparator.comparing(RunNote::name));
-    print(notes, before, " is up: ");
+    alreadyRunning.forEach(name -> readyNodes.add(daemons.findRunning(name)));
+    readyNodes.sort(java.util.Comparator.comparing(RunNote::name));
+    print(readyNodes, alreadyRunning, " is up: ");
     return 0;
   }
 
-  Daemons.Started begin(String name) {
-    begun.put(name, nodes.get(name));
+  Daemons.StartedDaemon launch(String name) {
+    launchOptions.put(name, nodes.get(name));
     return daemons.start(nodes.get(name));
   }
 
   /** Restarts a daemon if one of its seeds has been given a different port since it was started. */
-  private Daemons.Started knowing(Daemons.Started started) {
-    LocalNodeSettings.Recorded asBegun = begun.get(started.name());
-    if (asBegun == null || asBegun.equals(nodes.get(started.name()))) {
-      return started;
+  private Daemons.StartedDaemon relaunchIfSeedsChanged(Daemons.StartedDaemon daemon) {
+    LocalNodeSettings.StartOptions optionsAtLaunch = launchOptions.get(daemon.name());
+    if (optionsAtLaunch == null || optionsAtLaunch.equals(nodes.get(daemon.name()))) {
+      return daemon;
     }
-    started.process().destroy();
-    started.process().onExit().join();
-    return begin(started.name());
+    daemon.process().destroy();
+    daemon.process().onExit().join();
+    return launch(daemon.name());
   }
 
   /**
    * Retries with new ports if another process took a port between the check and the daemon's bind.
    */
-  RunNote awaitReady(Daemons.Started started, long deadline, int left) {
+  RunNote awaitReady(Daemons.StartedDaemon daemon, long deadlineNanos, int attemptsLeft) {
     try {
-      return daemons.awaitReady(started, deadline);
-    } catch (Failure failed) {
-      boolean again = left > 1 && !started.process().isAlive();
-      if (again && movedFromTakenPorts(started.name())) {
-        return awaitReady(begin(started.name()), deadline, left - 1);
+      return daemons.awaitReady(daemon, deadlineNanos);
+    } catch (Failure failure) {
+      boolean canRetry = attemptsLeft > 1 && !daemon.process().isAlive();
+      if (canRetry && reassignPortsIfBusy(daemon.name())) {
+        return awaitReady(launch(daemon.name()), deadlineNanos, attemptsLeft - 1);
       }
-      throw failed;
+      throw failure;
     }
   }
 
-  void print(List<RunNote> notes, Set<String> before, String done) {
-    switch (run.mode()) {
+  void print(List<RunNote> readyNodes, Set<String> alreadyRunning, String successText) {
+    switch (context.format()) {
       case JSON -> {
         List<JsonValue> items = new ArrayList<>();
-        notes.forEach(note -> items.add(json(note.name(), note)));
-        run.json(new JsonValue.Members().put("items", items));
+        readyNodes.forEach(daemonInfo -> items.add(toJson(daemonInfo.name(), daemonInfo)));
+        context.printJson(new JsonValue.Members().put("items", items));
       }
-      case QUIET -> notes.forEach(note -> run.out().println(note.name()));
+      case QUIET -> readyNodes.forEach(daemonInfo -> context.out().println(daemonInfo.name()));
       case TABLE, WIDE -> {
-        for (RunNote note : notes) {
-          String how = before.contains(note.name()) ? " is already up: " : done;
-          run.out().println(note.name() + how + note.url());
+        for (RunNote daemonInfo : readyNodes) {
+          String statusText =
+              alreadyRunning.contains(daemonInfo.name()) ? " is already up: " : successText;
+          context.out().println(daemonInfo.name() + statusText + daemonInfo.url());
         }
       }
     }
   }
 
   /** Returns the running node with this name, whether ready or not, or null. */
-  RunNote any(String name) {
-    RunNote ready = daemons.running(name);
-    return ready != null ? ready : daemons.starting(name);
+  RunNote findDaemon(String name) {
+    RunNote runningDaemon = daemons.findRunning(name);
+    return runningDaemon != null ? runningDaemon : daemons.findStarted(name);
   }
 
-  private static String state(RunNote note) {
-    return note == null ? "down" : note.url().isEmpty() ? "starting" : "up";
+  private static String state(RunNote daemonInfo) {
+    return daemonInfo == null ? "down" : daemonInfo.url().isEmpty() ? "starting" : "up";
   }
 
-  private static JsonValue json(String name, RunNote note) {
-    JsonValue.Members node = new JsonValue.Members().put("name", name).put("state", state(note));
-    return note == null ? node : node.put("pid", note.pid()).put("url", note.url());
+  private static JsonValue toJson(String name, RunNote daemonInfo) {
+    JsonValue.Members node =
+        new JsonValue.Members().put("name", name).put("state", state(daemonInfo));
+    return daemonInfo == null
+        ? node
+        : node.put("pid", daemonInfo.pid()).put("url", daemonInfo.url());
   }
 
   private int status() {
     Set<String> names = new LinkedHashSet<>();
-    if (run.in().operands().isEmpty()) {
+    if (context.arguments().operands().isEmpty()) {
       nodes.all().forEach(node -> names.add(node.name()));
-      run.keys().running().stream().filter(RunNote::alive).forEach(n -> names.add(n.name()));
+      context.keys().runningNodes().stream()
+          .filter(RunNote::alive)
+          .forEach(runningNode -> names.add(runningNode.name()));
     } else {
-      names.addAll(run.in().operands());
+      names.addAll(context.arguments().operands());
     }
-    for (String name : run.in().operands()) {
-      if (nodes.get(name) == null && any(name) == null) {
-        throw unknown(name);
+    for (String name : context.arguments().operands()) {
+      if (nodes.get(name) == null && findDaemon(name) == null) {
+        throw notRunningFailure(name);
       }
     }
     boolean allUp = !names.isEmpty();
     List<JsonValue> items = new ArrayList<>();
-    Table table = new Table().column("NODE").column("STATE").number("PID").number("UP");
+    Table table =
+        new Table().column("NODE").column("STATE").numericColumn("PID").numericColumn("UP");
     table.column("URL");
     for (String name : names) {
-      RunNote note = any(name);
-      allUp &= state(note).equals("up");
-      items.add(json(name, note));
-      double up =
-          note == null
+      RunNote daemonInfo = findDaemon(name);
+      allUp &= state(daemonInfo).equals("up");
+      items.add(toJson(name, daemonInfo));
+      double uptimeSeconds =
+          daemonInfo == null
               ? Double.NaN
-              : (System.currentTimeMillis() - note.startedAtMillis()) / 1000.0;
+              : (System.currentTimeMillis() - daemonInfo.startedAtMillis()) / 1000.0;
       table.row(
           List.of(
               name,
-              state(note),
-              note == null ? "-" : Long.toString(note.pid()),
-              Units.elapsed(up),
-              note == null || note.url().isEmpty() ? "-" : note.url()));
+              state(daemonInfo),
+              daemonInfo == null ? "-" : Long.toString(daemonInfo.pid()),
+              Units.formatDuration(uptimeSeconds),
+              daemonInfo == null || daemonInfo.url().isEmpty() ? "-" : daemonInfo.url()));
     }
-    switch (run.mode()) {
-      case JSON -> run.json(new JsonValue.Members().put("items", items));
-      case QUIET -> names.forEach(run.out()::println);
+    switch (context.format()) {
+      case JSON -> context.printJson(new JsonValue.Members().put("items", items));
+      case QUIET -> names.forEach(context.out()::println);
       case TABLE, WIDE -> {
         if (table.isEmpty()) {
-          run.note("you have not started any nodes on this machine");
+          context.printNote("you have not started any nodes on this machine");
         } else {
-          run.table(table);
+          context.printTable(table);
         }
       }
     }
     return allUp ? 0 : Failure.REFUSED;
   }
 
-  List<RunNote> runningOnes() {
-    List<String> named = run.in().operands();
-    List<RunNote> running = new ArrayList<>();
-    for (String name : named) {
-      RunNote note = any(name);
-      if (note == null) {
-        throw unknown(name);
+  List<RunNote> selectRunningNodes() {
+    List<String> requestedNames = context.arguments().operands();
+    List<RunNote> runningNodes = new ArrayList<>();
+    for (String name : requestedNames) {
+      RunNote daemonInfo = findDaemon(name);
+      if (daemonInfo == null) {
+        throw notRunningFailure(name);
       }
-      running.add(note);
+      runningNodes.add(daemonInfo);
     }
-    if (named.isEmpty()) {
+    if (requestedNames.isEmpty()) {
       Set<String> names = new LinkedHashSet<>();
       nodes.all().forEach(node -> names.add(node.name()));
-      run.keys().running().forEach(note -> names.add(note.name()));
-      names.stream().map(this::any).filter(java.util.Objects::nonNull).forEach(running::add);
+      context.keys().runningNodes().forEach(daemonInfo -> names.add(daemonInfo.name()));
+      names.stream()
+          .map(this::findDaemon)
+          .filter(java.util.Objects::nonNull)
+          .forEach(runningNodes::add);
     }
-    return running;
+    return runningNodes;
   }
 
-  private Failure unknown(String name) {
+  private Failure notRunningFailure(String name) {
     String hint =
         nodes.get(name) == null
-            ? near(name, "run 'mosixd status' to list your nodes")
+            ? suggestNodeName(name, "run 'mosixd status' to list your nodes")
             : "run 'mosixd start " + name + "' to start the node";
-    String what = "you have no running node named '" + name + "' on this machine";
-    return new Failure(Failure.REFUSED, "not_found", what, hint);
+    String message = "you have no running node named '" + name + "' on this machine";
+    return new Failure(Failure.REFUSED, "not_found", message, hint);
   }
 
-  private String near(String word, String otherwise) {
-    String near =
-        Nearest.to(word, nodes.all().stream().map(LocalNodeSettings.Recorded::name).toList());
-    return near == null ? otherwise : "did you mean " + near + "?";
+  private String suggestNodeName(String operand, String fallback) {
+    String suggestion =
+        Nearest.to(
+            operand, nodes.all().stream().map(LocalNodeSettings.StartOptions::name).toList());
+    return suggestion == null ? fallback : "did you mean " + suggestion + "?";
   }
 
-  private int stop(List<RunNote> running) {
-    long deadline = System.nanoTime() + (long) (patience(PATIENCE_TO_STOP_SECONDS) * 1e9);
-    running.forEach(daemons::stop);
-    List<String> left = new ArrayList<>();
+  private int stop(List<RunNote> runningNodes) {
+    long deadlineNanos = System.nanoTime() + (long) (timeoutSeconds(STOP_TIMEOUT_SECONDS) * 1e9);
+    runningNodes.forEach(daemons::stop);
+    List<String> stillRunning = new ArrayList<>();
     List<JsonValue> items = new ArrayList<>();
-    for (RunNote note : running) {
-      boolean ended = daemons.awaitEnd(note, deadline);
-      if (!ended) {
-        left.add(note.name());
+    for (RunNote daemonInfo : runningNodes) {
+      boolean hasExited = daemons.awaitExit(daemonInfo, deadlineNanos);
+      if (!hasExited) {
+        stillRunning.add(daemonInfo.name());
       }
-      items.add(json(note.name(), ended ? null : note));
-      if (ended && run.mode().forPeople() && run.in().command().name().equals("stop")) {
-        run.out().println(note.name() + " has stopped");
+      items.add(toJson(daemonInfo.name(), hasExited ? null : daemonInfo));
+      if (hasExited
+          && context.format().isHumanReadable()
+          && context.arguments().command().name().equals("stop")) {
+        context.out().println(daemonInfo.name() + " has stopped");
       }
     }
-    if (!left.isEmpty()) {
+    if (!stillRunning.isEmpty()) {
       throw Failure.refused(
-          "timed out waiting for " + String.join(", ", left) + " to drain and stop",
+          "timed out waiting for " + String.join(", ", stillRunning) + " to drain and stop",
           "check again with 'mosixd status'; a node stops once its tasks have migrated,"
               + " checkpointed or exited");
     }
-    if (run.in().command().name().equals("stop")) {
-      switch (run.mode()) {
-        case JSON -> run.json(new JsonValue.Members().put("items", items));
-        case QUIET -> running.forEach(note -> run.out().println(note.name()));
+    if (context.arguments().command().name().equals("stop")) {
+      switch (context.format()) {
+        case JSON -> context.printJson(new JsonValue.Members().put("items", items));
+        case QUIET -> runningNodes.forEach(daemonInfo -> context.out().println(daemonInfo.name()));
         case TABLE, WIDE -> {}
       }
-      if (running.isEmpty() && run.mode() != OutputFormat.JSON) {
-        run.note("you have no running nodes on this machine");
+      if (runningNodes.isEmpty() && context.format() != OutputFormat.JSON) {
+        context.printNote("you have no running nodes on this machine");
       }
     }
     return 0;
   }
 
-  double patience(double usual) {
-    String typed = run.in().text(Mosixd.PATIENCE);
-    return typed == null ? usual : Units.seconds("--patience", typed);
+  double timeoutSeconds(double defaultSeconds) {
+    String text = context.arguments().text(Mosixd.TIMEOUT);
+    return text == null ? defaultSeconds : Units.parseSeconds("--patience", text);
   }
 }

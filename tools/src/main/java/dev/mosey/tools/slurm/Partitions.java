@@ -17,19 +17,20 @@ import java.util.stream.Stream;
  */
 record Partitions(Map<String, List<JsonValue>> nodes) {
   /** The default partition, which contains all nodes. */
-  static final String ALL = "mosey";
+  static final String DEFAULT = "mosey";
 
-  static Partitions read(Client client) {
-    List<JsonValue> all = client.ask(Request.get("/nodes")).json().get("items").items();
-    Map<String, List<JsonValue>> nodes = new LinkedHashMap<>(Map.of(ALL, all));
-    for (String label : new TreeSet<>(all.stream().flatMap(Partitions::labels).toList())) {
-      nodes.put(label, all.stream().filter(n -> labels(n).anyMatch(label::equals)).toList());
+  static Partitions fetch(Client client) {
+    List<JsonValue> allNodes = client.execute(Request.get("/nodes")).json().get("items").items();
+    Map<String, List<JsonValue>> nodes = new LinkedHashMap<>(Map.of(DEFAULT, allNodes));
+    for (String label : new TreeSet<>(allNodes.stream().flatMap(Partitions::labels).toList())) {
+      nodes.put(
+          label, allNodes.stream().filter(node -> labels(node).anyMatch(label::equals)).toList());
     }
     return new Partitions(nodes);
   }
 
   static List<String> ofNode(JsonValue node) {
-    return Stream.concat(Stream.of(ALL), labels(node)).toList();
+    return Stream.concat(Stream.of(DEFAULT), labels(node)).toList();
   }
 
   private static Stream<String> labels(JsonValue node) {
@@ -37,13 +38,13 @@ record Partitions(Map<String, List<JsonValue>> nodes) {
   }
 
   /** Keeps only the partitions in a comma-separated list. A null list keeps all. */
-  Partitions only(String typed) {
-    if (typed == null) {
+  Partitions filter(String partitionList) {
+    if (partitionList == null) {
       return this;
     }
-    Map<String, List<JsonValue>> named = new LinkedHashMap<>(nodes);
-    named.keySet().retainAll(List.of(typed.split(",")));
-    return new Partitions(named);
+    Map<String, List<JsonValue>> selected = new LinkedHashMap<>(nodes);
+    selected.keySet().retainAll(List.of(partitionList.split(",")));
+    return new Partitions(selected);
   }
 
   /** Returns the names of the nodes in any of these partitions. */
@@ -56,13 +57,13 @@ record Partitions(Map<String, List<JsonValue>> nodes) {
   }
 
   /** Returns the partition that a job was submitted to, whether or not it exists. */
-  static String of(JsonValue job) {
-    return job.text("partition", ALL);
+  static String ofJob(JsonValue job) {
+    return job.text("partition", DEFAULT);
   }
 
   /** True if the job is in a partition of the comma-separated list, or if the list is null. */
-  static boolean has(String typed, JsonValue job) {
-    return typed == null
-        || Stream.of(of(job).split(",")).anyMatch(List.of(typed.split(","))::contains);
+  static boolean matches(String partitionList, JsonValue job) {
+    return partitionList == null
+        || Stream.of(ofJob(job).split(",")).anyMatch(List.of(partitionList.split(","))::contains);
   }
 }

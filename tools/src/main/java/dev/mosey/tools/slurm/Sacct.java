@@ -21,7 +21,7 @@ import java.util.regex.Pattern;
 
 /** Implements the Slurm-compatible {@code sacct} command, which shows job accounting data. */
 public final class Sacct {
-  private static final SlurmArguments WORDS =
+  private static final SlurmArguments PARSER =
       new SlurmArguments(
           "sacct",
           false,
@@ -30,20 +30,21 @@ public final class Sacct {
               + " A,accounts: r,partition: q,qos: D,duplicates l,long b,brief T,truncate"
               + " N,nodelist: v,verbose units: noconvert completion h,help usage V,version");
 
-  private static final String USUAL = "JobID,JobName,Partition,Account,AllocCPUS,State,ExitCode";
-  private static final String BRIEF = "JobID,State,ExitCode";
+  private static final String DEFAULT_FORMAT =
+      "JobID,JobName,Partition,Account,AllocCPUS,State,ExitCode";
+  private static final String BRIEF_FORMAT = "JobID,State,ExitCode";
   private static final Pattern FIELD = Pattern.compile("(\\w+)(?:%(-?)(\\d+))?");
 
   /** Column widths that differ from the default. */
   private static final Map<String, Integer> WIDTHS =
       Map.of("jobid", 12, "jobidraw", 12, "exitcode", 8, "submit", 19, "start", 19, "end", 19);
 
-  private static final int WIDTH = 10;
+  private static final int DEFAULT_WIDTH = 10;
 
   private Sacct() {}
 
   public static Command<CommandContext> command() {
-    return SlurmTool.of("sacct", "Show job accounting data (Slurm-compatible)", WORDS, Sacct::run)
+    return SlurmTool.of("sacct", "Show job accounting data (Slurm-compatible)", PARSER, Sacct::run)
         .details(
             "sacct lists current and finished jobs, by default your own since midnight. Finished"
                 + " jobs are available for as long as the job history keeps them. Mosey has no job"
@@ -92,54 +93,74 @@ public final class Sacct {
     };
   }
 
-  private static int run(CommandContext run, SlurmArguments.Read read) {
-    boolean parsable = read.has("parsable") || read.has("parsable2");
-    List<Column> columns = columns(read, parsable);
+  private static int run(CommandContext context, SlurmArguments.Result arguments) {
+    boolean parsable = arguments.has("parsable") || arguments.has("parsable2");
+    List<Column> columns = columns(arguments, parsable);
     List<String> names = columns.stream().map(Column::name).toList();
-    String delimiter = read.has("delimiter") ? read.text("delimiter") : "|";
-    if (!read.has("noheader")) {
-      print(run, read, columns.stream().map(c -> c.fit(c.head(), "")).toList(), delimiter);
+    String delimiter = arguments.has("delimiter") ? arguments.text("delimiter") : "|";
+    if (!arguments.has("noheader")) {
+      printRow(
+          context,
+          arguments,
+          columns.stream().map(column -> column.fit(column.header(), "")).toList(),
+          delimiter);
       if (!parsable) {
-        print(run, read, columns.stream().map(c -> "-".repeat(c.width())).toList(), delimiter);
+        printRow(
+            context,
+            arguments,
+            columns.stream().map(column -> "-".repeat(column.width())).toList(),
+            delimiter);
       }
     }
-    SlurmJobs jobs = new SlurmJobs(run, SlurmFields.needDetails(names) || names.contains("state"));
-    Set<State> states = Squeue.states(read.has("state") ? read.text("state") : "all");
-    SlurmFields fields = new SlurmFields(run.caller().zone(), true);
-    List<SlurmJob> found =
-        read.has("jobs") ? jobs.named(List.of(read.text("jobs"))) : jobs.listed(query(run, read));
-    for (SlurmJob job : found) {
-      boolean named =
-          !read.has("name") || List.of(read.text("name").split(",")).contains(job.name());
-      boolean meant = named && Partitions.has(read.text("partition"), job.json());
-      if (meant && states.contains(job.state())) {
+    SlurmJobs jobs =
+        new SlurmJobs(context, SlurmFields.needsTaskDetails(names) || names.contains("state"));
+    Set<State> states =
+        Squeue.parseStates(arguments.has("state") ? arguments.text("state") : "all");
+    SlurmFields fields = new SlurmFields(context.caller().zone(), true);
+    List<SlurmJob> candidates =
+        arguments.has("jobs")
+            ? jobs.fetchByIds(List.of(arguments.text("jobs")))
+            : jobs.fetchByQuery(query(context, arguments));
+    for (SlurmJob job : candidates) {
+      boolean matchesName =
+          !arguments.has("name") || List.of(arguments.text("name").split(",")).contains(job.name());
+      boolean matchesFilters =
+          matchesName && Partitions.matches(arguments.text("partition"), job.json());
+      if (matchesFilters && states.contains(job.state())) {
         List<String> cells =
-            columns.stream().map(c -> c.fit(fields.of(job, c.name()), "+")).toList();
-        print(run, read, cells, delimiter);
+            columns.stream()
+                .map(column -> column.fit(fields.format(job, column.name()), "+"))
+                .toList();
+        printRow(context, arguments, cells, delimiter);
       }
     }
     return 0;
   }
 
-  private static void print(
-      CommandContext run, SlurmArguments.Read read, List<String> cells, String delimiter) {
-    boolean parsable = read.has("parsable") || read.has("parsable2");
+  private static void printRow(
+      CommandContext context,
+      SlurmArguments.Result arguments,
+      List<String> cells,
+      String delimiter) {
+    boolean parsable = arguments.has("parsable") || arguments.has("parsable2");
     String line = String.join(parsable ? delimiter : " ", cells);
-    run.out().println(line + (read.has("parsable") ? delimiter : parsable ? "" : " "));
+    context.out().println(line + (arguments.has("parsable") ? delimiter : parsable ? "" : " "));
   }
 
-  private static String query(CommandContext run, SlurmArguments.Read read) {
+  private static String query(CommandContext context, SlurmArguments.Result arguments) {
     StringBuilder query = new StringBuilder("&");
-    String user = read.has("user") ? read.text("user") : read.text("uid");
-    boolean all = read.has("allusers") || user != null && user.isEmpty();
-    Pages.add(query, "user", all ? null : user == null ? run.caller().variable("USER") : user);
-    Pages.add(query, "ended", "true");
-    ZoneRules zone = run.caller().zone();
+    String user = arguments.has("user") ? arguments.text("user") : arguments.text("uid");
+    boolean allUsers = arguments.has("allusers") || user != null && user.isEmpty();
+    Pages.addParameter(
+        query, "user", allUsers ? null : user == null ? context.caller().variable("USER") : user);
+    Pages.addParameter(query, "ended", "true");
+    ZoneRules zone = context.caller().zone();
     Instant now = Instant.now();
-    String since = read.has("starttime") ? read.text("starttime") : "00:00";
-    Pages.add(query, "since", time("--starttime", since, now, zone).toString());
-    if (read.has("endtime") && !read.text("endtime").equals("now")) {
-      Pages.add(query, "until", time("--endtime", read.text("endtime"), now, zone).toString());
+    String since = arguments.has("starttime") ? arguments.text("starttime") : "00:00";
+    Pages.addParameter(query, "since", parseTime("--starttime", since, now, zone).toString());
+    if (arguments.has("endtime") && !arguments.text("endtime").equals("now")) {
+      Pages.addParameter(
+          query, "until", parseTime("--endtime", arguments.text("endtime"), now, zone).toString());
     }
     return query.substring(0, query.length() - 1);
   }
@@ -147,68 +168,72 @@ public final class Sacct {
   /**
    * Parses a time such as {@code now-2days}, {@code 08:30} (today) or {@code 2030-01-31[T08:30]}.
    */
-  static Instant time(String option, String text, Instant now, ZoneRules zone) {
+  static Instant parseTime(String option, String text, Instant now, ZoneRules zone) {
     try {
-      LocalDateTime local = LocalDateTime.ofInstant(now, zone.getOffset(now));
-      Matcher ago = Pattern.compile("now(?:-(\\d+)(\\w*?)s?)?").matcher(text);
-      if (ago.matches()) {
-        long count = ago.group(1) == null ? 0 : Long.parseLong(ago.group(1));
-        long unit =
-            switch (ago.group(2) == null ? "" : ago.group(2)) {
+      LocalDateTime localNow = LocalDateTime.ofInstant(now, zone.getOffset(now));
+      Matcher relativeTime = Pattern.compile("now(?:-(\\d+)(\\w*?)s?)?").matcher(text);
+      if (relativeTime.matches()) {
+        long count = relativeTime.group(1) == null ? 0 : Long.parseLong(relativeTime.group(1));
+        long unitSeconds =
+            switch (relativeTime.group(2) == null ? "" : relativeTime.group(2)) {
               case "minute" -> 60;
               case "hour" -> 3600;
               case "day" -> 86_400;
               case "week" -> 604_800;
               default -> 1;
             };
-        return now.minusSeconds(count * unit);
+        return now.minusSeconds(count * unitSeconds);
       }
-      LocalDateTime at =
+      LocalDateTime dateTime =
           text.equals("midnight") || text.equals("today")
-              ? local.toLocalDate().atStartOfDay()
+              ? localNow.toLocalDate().atStartOfDay()
               : text.indexOf('-') < 0
-                  ? LocalDateTime.parse(local.toLocalDate() + "T" + text)
+                  ? LocalDateTime.parse(localNow.toLocalDate() + "T" + text)
                   : text.indexOf('T') < 0
                       ? LocalDate.parse(text).atStartOfDay()
                       : LocalDateTime.parse(text);
-      return at.toInstant(zone.getOffset(at));
-    } catch (DateTimeException malformed) {
+      return dateTime.toInstant(zone.getOffset(dateTime));
+    } catch (DateTimeException e) {
       throw Failure.usage(
           "invalid time '" + text + "' for " + option,
           "use a time such as now-2days, 08:30 or 2030-01-31T08:30");
     }
   }
 
-  private static List<Column> columns(SlurmArguments.Read read, boolean parsable) {
-    String format = read.has("format") ? read.text("format") : read.has("brief") ? BRIEF : USUAL;
+  private static List<Column> columns(SlurmArguments.Result arguments, boolean parsable) {
+    String format =
+        arguments.has("format")
+            ? arguments.text("format")
+            : arguments.has("brief") ? BRIEF_FORMAT : DEFAULT_FORMAT;
     List<Column> columns = new ArrayList<>();
-    for (String each : format.split(",")) {
-      Matcher field = FIELD.matcher(each.strip());
+    for (String fieldSpec : format.split(",")) {
+      Matcher field = FIELD.matcher(fieldSpec.strip());
       if (!field.matches()) {
         throw Failure.usage(
-            "invalid field '" + each + "' in --format",
+            "invalid field '" + fieldSpec + "' in --format",
             "use field names such as JobID,State,ExitCode");
       }
-      String name = SlurmFields.lower(field.group(1));
+      String name = SlurmFields.normalizeName(field.group(1));
       int width =
           field.group(3) == null
-              ? WIDTHS.getOrDefault(name, WIDTH)
+              ? WIDTHS.getOrDefault(name, DEFAULT_WIDTH)
               : Integer.parseInt(field.group(3));
-      boolean right = !"-".equals(field.group(2)) && !name.startsWith("jobid");
-      columns.add(new Column(name, head(name, field.group(1)), parsable ? 0 : width, right, ""));
+      boolean rightAligned = !"-".equals(field.group(2)) && !name.startsWith("jobid");
+      columns.add(
+          new Column(name, header(name, field.group(1)), parsable ? 0 : width, rightAligned, ""));
     }
     return columns;
   }
 
   /** Returns a column header with Slurm's capitalization. */
-  private static String head(String name, String typed) {
+  private static String header(String name, String originalName) {
     return switch (name) {
       case "jobid" -> "JobID";
       case "jobidraw" -> "JobIDRaw";
       case "state" -> "State";
       case "exitcode" -> "ExitCode";
       case "jobname" -> "JobName";
-      default -> typed;
+      default -> originalName;
     };
   }
 }

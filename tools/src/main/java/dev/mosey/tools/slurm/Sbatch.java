@@ -29,7 +29,7 @@ public final class Sbatch {
   private Sbatch() {}
 
   public static Command<CommandContext> command() {
-    return SlurmTool.model(NAME, "Submit a batch script (Slurm-compatible)")
+    return SlurmTool.baseCommand(NAME, "Submit a batch script (Slurm-compatible)")
         .details(
             "sbatch submits SCRIPT as a Mosey job and prints its numeric job ID, which all Mosey"
                 + " commands accept. Options can also be given in #SBATCH lines before the script's"
@@ -155,24 +155,27 @@ public final class Sbatch {
     };
   }
 
-  private static int run(CommandContext run) {
+  private static int run(CommandContext context) {
     SbatchOptions options = new SbatchOptions();
-    List<String> operands = options.read(run.in().operands());
-    if (SlurmTool.answersItself(run, options.all())) {
+    List<String> operands = options.parse(context.arguments().operands());
+    if (SlurmTool.handleHelpOrVersion(context, options.toResult())) {
       return 0;
     }
-    boolean wraps = options.has("wrap");
-    String script = wraps || operands.isEmpty() ? "-" : operands.getFirst();
-    options.isFor(
-        wraps ? "wrap" : script.equals("-") ? NAME : Path.of(script).getFileName().toString());
-    List<String> words = new ArrayList<>(List.of("submit", "--script", script, "--"));
-    words.addAll(operands.isEmpty() || wraps ? operands : operands.subList(1, operands.size()));
+    boolean hasWrap = options.has("wrap");
+    String script = hasWrap || operands.isEmpty() ? "-" : operands.getFirst();
+    options.setScriptName(
+        hasWrap ? "wrap" : script.equals("-") ? NAME : Path.of(script).getFileName().toString());
+    List<String> submitArguments = new ArrayList<>(List.of("submit", "--script", script, "--"));
+    submitArguments.addAll(
+        operands.isEmpty() || hasWrap ? operands : operands.subList(1, operands.size()));
     Command<CommandContext> tool =
         CommandContext.command(NAME, "")
             .verbs(Mosq.command().verbs().subList(0, 1)); // so that messages start with "sbatch"
-    try (CommandContext submit =
-        new CommandContext(Parser.parse(tool, words), caller(run.caller(), options))) {
-      return SubmitCommand.script(submit, options, id -> say(run, options, id));
+    try (CommandContext submitContext =
+        new CommandContext(
+            Parser.parse(tool, submitArguments), callerForSubmit(context.caller(), options))) {
+      return SubmitCommand.submitScript(
+          submitContext, options, id -> printJobId(context, options, id));
     }
   }
 
@@ -180,31 +183,31 @@ public final class Sbatch {
    * Returns a caller without the SLURM variables of an enclosing job. With --wrap, its stdin is the
    * generated script.
    */
-  private static Caller caller(Caller typed, SbatchOptions options) {
-    Map<String, String> environment = new TreeMap<>(typed.environment());
+  private static Caller callerForSubmit(Caller original, SbatchOptions options) {
+    Map<String, String> environment = new TreeMap<>(original.environment());
     environment.keySet().removeIf(name -> name.startsWith("SLURM_") || name.startsWith("SLURMD_"));
     environment.remove("MOSEY_FORMAT");
     InputStream in =
         options.has("wrap")
             ? new ByteArrayInputStream(
                 ("#!/bin/sh\n" + options.text("wrap") + "\n").getBytes(StandardCharsets.UTF_8))
-            : typed.in();
+            : original.in();
     return new Caller(
         environment,
-        typed.directory(),
+        original.directory(),
         in,
-        typed.out(),
-        typed.err(),
-        typed.terminal(),
-        typed.signals());
+        original.out(),
+        original.err(),
+        original.terminal(),
+        original.signals());
   }
 
-  private static void say(CommandContext run, SbatchOptions options, String id) {
+  private static void printJobId(CommandContext context, SbatchOptions options, String id) {
     if (options.has("quiet")) {
       return;
     }
     long number = JobNumber.of(ProcessId.parse(id));
-    run.out().println(options.has("parsable") ? "" + number : "Submitted batch job " + number);
-    run.out().flush();
+    context.out().println(options.has("parsable") ? "" + number : "Submitted batch job " + number);
+    context.out().flush();
   }
 }

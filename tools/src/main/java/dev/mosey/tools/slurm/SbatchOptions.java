@@ -21,7 +21,7 @@ import java.util.stream.Stream;
  * job's result; others, such as accounting options, are ignored with one warning.
  */
 public final class SbatchOptions {
-  private static final SlurmArguments WORDS =
+  private static final SlurmArguments PARSER =
       new SlurmArguments(
           "sbatch",
           true,
@@ -42,24 +42,24 @@ public final class SbatchOptions {
           "cpus-per-gpu: mem-per-gpu: bb: bbf: container: export-file: cluster-constraint:");
 
   /**
-   * The options accepted without a warning. The others in {@link #WORDS} are reported as ignored.
+   * The options accepted without a warning. The others in {@link #PARSER} are reported as ignored.
    */
-  private static final String USED =
+  private static final String SUPPORTED_OPTIONS =
       " job-name output error input ntasks nodes cpus-per-task mem mem-per-cpu time array"
           + " dependency chdir workdir hold begin nodelist exclude constraint gpus gpus-per-node"
           + " gpus-per-task gres wait quiet wrap export signal parsable requeue no-requeue nice"
           + " mail-type mail-user ntasks-per-node test-only comment verbose wckey open-mode ";
 
-  private static final List<String> REFUSED =
+  private static final List<String> REJECTED_OPTIONS =
       List.of("bb", "bbf", "container", "export-file", "cluster-constraint");
 
   private static final Pattern MEMORY = Pattern.compile("(\\d+(?:\\.\\d+)?)([kKmMgGtT]?)[bB]?");
   private static final Pattern SIGNAL = Pattern.compile("(?:([BR]+):)?(\\w+)(?:@(\\d+))?");
   private static final Pattern COUNT = Pattern.compile("\\d{1,9}");
-  private static final int NICE = 80;
-  private static final int SECONDS_OF_DAY = 86_400;
+  private static final int NICE_PRIORITY = 80;
+  private static final int SECONDS_PER_DAY = 86_400;
 
-  private final Map<String, String> given = new LinkedHashMap<>();
+  private final Map<String, String> values = new LinkedHashMap<>();
 
   /** The requested partitions that exist. */
   private Partitions partitions = new Partitions(Map.of());
@@ -73,21 +73,21 @@ public final class SbatchOptions {
    * @return the operands: the script and its arguments
    * @throws Failure a usage error if an option is invalid or unsupported
    */
-  public List<String> read(List<String> words) {
-    SlurmArguments.Read read = WORDS.read(words);
-    for (String name : read.options().keySet()) {
-      if (REFUSED.contains(name)) {
+  public List<String> parse(List<String> arguments) {
+    SlurmArguments.Result result = PARSER.parse(arguments);
+    for (String name : result.options().keySet()) {
+      if (REJECTED_OPTIONS.contains(name)) {
         throw Failure.usage(
             "--" + name + " is not supported", "remove the option if the job can run without it");
       }
     }
-    given.putAll(read.options());
-    return read.operands();
+    values.putAll(result.options());
+    return result.operands();
   }
 
   /** Copies the options that are not already set. */
-  public void readBefore(SbatchOptions others) {
-    others.given.forEach(given::putIfAbsent);
+  public void addDefaults(SbatchOptions defaults) {
+    defaults.values.forEach(values::putIfAbsent);
   }
 
   /**
@@ -95,95 +95,95 @@ public final class SbatchOptions {
    */
   public void complete(Client client) {
     if (has("partition")) {
-      partitions = Partitions.read(client).only(text("partition"));
+      partitions = Partitions.fetch(client).filter(text("partition"));
     }
     if (script != null) {
-      given.putIfAbsent("job-name", script);
-      given.putIfAbsent("output", has("array") ? "slurm-%A_%a.out" : "slurm-%j.out");
+      values.putIfAbsent("job-name", script);
+      values.putIfAbsent("output", has("array") ? "slurm-%A_%a.out" : "slurm-%j.out");
     }
   }
 
   boolean has(String name) {
-    return given.containsKey(name);
+    return values.containsKey(name);
   }
 
   String text(String name) {
-    return given.get(name);
+    return values.get(name);
   }
 
   /** Returns the given options that have no effect in Mosey. */
-  public List<String> passedOver() {
-    return given.keySet().stream()
-        .filter(name -> !USED.contains(" " + name + " "))
+  public List<String> ignoredOptions() {
+    return values.keySet().stream()
+        .filter(name -> !SUPPORTED_OPTIONS.contains(" " + name + " "))
         .filter(name -> !name.equals("partition") || partitions.nodes().isEmpty())
         .map(name -> "--" + name)
         .toList();
   }
 
   /** Returns the equivalent arguments for {@code mosq submit}. */
-  public List<String> submitWords(Caller caller) {
-    List<String> words = new ArrayList<>();
-    long tasks = tasks();
+  public List<String> submitArguments(Caller caller) {
+    List<String> arguments = new ArrayList<>();
+    long tasks = taskCount();
     long cores = tasks * count("cpus-per-task", 1);
-    put(words, "--name", text("job-name"));
-    put(words, "--stdout", file("output"));
-    put(words, "--stderr", file("error"));
-    put(words, "--stdin", "/dev/null".equals(text("input")) ? null : text("input"));
-    put(words, "--cores", cores == 1 ? null : Long.toString(cores));
-    put(words, "--memory", memory(cores));
-    put(words, "--time-limit", has("time") ? timeLimit(text("time")) : null);
-    put(words, "--array", array());
-    put(words, "--cwd", has("chdir") ? text("chdir") : text("workdir"));
-    put(words, "--begin", has("begin") ? begin(text("begin")) : null);
-    put(words, "--on", has("nodelist") ? text("nodelist") : anyOfSeveral());
-    put(words, "--not", text("exclude"));
-    put(words, "--where", labels());
-    put(words, "--need", devices(tasks));
-    put(words, "--priority", nice());
-    put(words, "--node-loss", has("no-requeue") ? "fail" : null);
-    put(words, "--notify", mail());
-    flag(words, "--hold", "hold");
-    flag(words, "--wait", "wait");
-    flag(words, "--dry-run", "test-only");
-    dependencies(words);
-    environment(words, caller);
-    variables(caller, tasks, cores)
-        .forEach((name, value) -> put(words, "--env", name + "=" + value));
-    return words;
+    addOption(arguments, "--name", text("job-name"));
+    addOption(arguments, "--stdout", file("output"));
+    addOption(arguments, "--stderr", file("error"));
+    addOption(arguments, "--stdin", "/dev/null".equals(text("input")) ? null : text("input"));
+    addOption(arguments, "--cores", cores == 1 ? null : Long.toString(cores));
+    addOption(arguments, "--memory", memory(cores));
+    addOption(arguments, "--time-limit", has("time") ? timeLimit(text("time")) : null);
+    addOption(arguments, "--array", array());
+    addOption(arguments, "--cwd", has("chdir") ? text("chdir") : text("workdir"));
+    addOption(arguments, "--begin", has("begin") ? begin(text("begin")) : null);
+    addOption(arguments, "--on", has("nodelist") ? text("nodelist") : multiPartitionNodes());
+    addOption(arguments, "--not", text("exclude"));
+    addOption(arguments, "--where", labels());
+    addOption(arguments, "--need", resourceRequests(tasks));
+    addOption(arguments, "--priority", nice());
+    addOption(arguments, "--node-loss", has("no-requeue") ? "fail" : null);
+    addOption(arguments, "--notify", mailCommand());
+    addFlag(arguments, "--hold", "hold");
+    addFlag(arguments, "--wait", "wait");
+    addFlag(arguments, "--dry-run", "test-only");
+    addDependencies(arguments);
+    addExports(arguments, caller);
+    slurmVariables(caller, tasks, cores)
+        .forEach((name, value) -> addOption(arguments, "--env", name + "=" + value));
+    return arguments;
   }
 
-  SlurmArguments.Read all() {
-    return new SlurmArguments.Read(given, List.of());
+  SlurmArguments.Result toResult() {
+    return new SlurmArguments.Result(values, List.of());
   }
 
   /** Enables sbatch's defaults for the job name and the output file. */
-  void isFor(String scriptName) {
+  void setScriptName(String scriptName) {
     script = scriptName;
   }
 
   /** Returns a file option, resolved against --chdir. */
   private String file(String name) {
     String text = text(name);
-    boolean elsewhere = text != null && has("chdir") && !text.startsWith("/");
-    return elsewhere ? text("chdir") + "/" + text : text;
+    boolean isRelativeToChdir = text != null && has("chdir") && !text.startsWith("/");
+    return isRelativeToChdir ? text("chdir") + "/" + text : text;
   }
 
-  private void flag(List<String> words, String option, String name) {
+  private void addFlag(List<String> arguments, String option, String name) {
     if (has(name)) {
-      words.add(option);
+      arguments.add(option);
     }
   }
 
-  private static void put(List<String> words, String option, String value) {
+  private static void addOption(List<String> arguments, String option, String value) {
     if (value != null && !value.isEmpty()) {
-      words.add(option + "=" + value);
+      arguments.add(option + "=" + value);
     }
   }
 
-  private long count(String name, long absent) {
+  private long count(String name, long defaultValue) {
     String text = text(name);
     if (text == null) {
-      return absent;
+      return defaultValue;
     }
     if (!COUNT.matcher(text).matches() || Long.parseLong(text) == 0) {
       throw Failure.usage(
@@ -193,13 +193,15 @@ public final class SbatchOptions {
   }
 
   /** Returns the number of Slurm tasks, which must all run on a single node. */
-  private long tasks() {
+  private long taskCount() {
     String nodes = text("nodes");
-    String least = nodes == null ? "1" : nodes.split("-", 2)[0];
-    if (!least.equals("1")) {
+    String minNodes = nodes == null ? "1" : nodes.split("-", 2)[0];
+    if (!minNodes.equals("1")) {
       throw Failure.usage(
           "--nodes=" + nodes + " is not supported: a task runs on a single node",
-          "to run independent tasks on several nodes, submit an array with '-a 1-" + least + "'");
+          "to run independent tasks on several nodes, submit an array with '-a 1-"
+              + minNodes
+              + "'");
     }
     long tasks = has("ntasks") ? count("ntasks", 1) : count("ntasks-per-node", 1);
     if (tasks > 1 && nodes == null) {
@@ -213,8 +215,8 @@ public final class SbatchOptions {
   }
 
   private String memory(long cores) {
-    boolean each = !has("mem") && has("mem-per-cpu");
-    String text = each ? text("mem-per-cpu") : text("mem");
+    boolean isPerCpu = !has("mem") && has("mem-per-cpu");
+    String text = isPerCpu ? text("mem-per-cpu") : text("mem");
     if (text == null) {
       return null;
     }
@@ -224,7 +226,7 @@ public final class SbatchOptions {
           "invalid value '"
               + text
               + "' for "
-              + (each ? "--mem-per-cpu" : "--mem")
+              + (isPerCpu ? "--mem-per-cpu" : "--mem")
               + ": expected a size such as 4000 (MB) or 4G",
           null);
     }
@@ -236,8 +238,10 @@ public final class SbatchOptions {
               case "T" -> 1024 * 1024;
               default -> 1;
             };
-    long all = (long) Math.ceil(megabytes * (each ? cores : 1));
-    return all == 0 ? null : all + "M"; // in Slurm, 0 means all of a node's memory
+    long totalMegabytes = (long) Math.ceil(megabytes * (isPerCpu ? cores : 1));
+    return totalMegabytes == 0
+        ? null
+        : totalMegabytes + "M"; // in Slurm, 0 means all of a node's memory
   }
 
   /** Converts minutes, MM:SS, HH:MM:SS or D-HH[:MM[:SS]] to seconds. Returns null for no limit. */
@@ -247,8 +251,11 @@ public final class SbatchOptions {
     }
     int dash = text.indexOf('-');
     String[] parts = text.substring(dash + 1).split(":", -1);
-    boolean fits = parts.length <= 3 && Stream.of(parts).allMatch(p -> COUNT.matcher(p).matches());
-    if (!fits || dash == 0 || dash > 0 && !COUNT.matcher(text.substring(0, dash)).matches()) {
+    boolean isWellFormed =
+        parts.length <= 3 && Stream.of(parts).allMatch(field -> COUNT.matcher(field).matches());
+    if (!isWellFormed
+        || dash == 0
+        || dash > 0 && !COUNT.matcher(text.substring(0, dash)).matches()) {
       throw Failure.usage(
           "invalid value '"
               + text
@@ -257,12 +264,12 @@ public final class SbatchOptions {
     }
     long seconds = 0;
     // The first field is hours if it follows days or is one of three; otherwise it is minutes.
-    int unit = dash > 0 || parts.length == 3 ? 3600 : 60;
+    int unitSeconds = dash > 0 || parts.length == 3 ? 3600 : 60;
     for (String part : parts) {
-      seconds += Long.parseLong(part) * unit;
-      unit /= 60;
+      seconds += Long.parseLong(part) * unitSeconds;
+      unitSeconds /= 60;
     }
-    seconds += dash > 0 ? Long.parseLong(text.substring(0, dash)) * SECONDS_OF_DAY : 0;
+    seconds += dash > 0 ? Long.parseLong(text.substring(0, dash)) * SECONDS_PER_DAY : 0;
     return seconds == 0 ? null : seconds + "s";
   }
 
@@ -273,48 +280,49 @@ public final class SbatchOptions {
     }
     int percent = text.indexOf('%');
     String range = percent < 0 ? text : text.substring(0, percent);
-    String most = percent < 0 ? "" : text.substring(percent);
-    return (COUNT.matcher(range).matches() ? range + "-" + range : range) + most;
+    String limitSuffix = percent < 0 ? "" : text.substring(percent);
+    return (COUNT.matcher(range).matches() ? range + "-" + range : range) + limitSuffix;
   }
 
   private static String begin(String text) {
     if (!text.startsWith("now")) {
       return text;
     }
-    Matcher later =
+    Matcher relativeTime =
         Pattern.compile("now(?:\\+(\\d+)(second|minute|hour|day|week)?s?)?").matcher(text);
-    if (!later.matches()) {
+    if (!relativeTime.matches()) {
       throw Failure.usage(
           "invalid value '" + text + "' for --begin: expected a time such as 22:30 or now+1hour",
           null);
     }
-    if (later.group(1) == null) {
+    if (relativeTime.group(1) == null) {
       return null;
     }
-    long unit =
-        switch (later.group(2) == null ? "second" : later.group(2)) {
+    long unitSeconds =
+        switch (relativeTime.group(2) == null ? "second" : relativeTime.group(2)) {
           case "minute" -> 60;
           case "hour" -> 3600;
-          case "day" -> SECONDS_OF_DAY;
-          case "week" -> 7 * SECONDS_OF_DAY;
+          case "day" -> SECONDS_PER_DAY;
+          case "week" -> 7 * SECONDS_PER_DAY;
           default -> 1;
         };
-    return "+" + Long.parseLong(later.group(1)) * unit + "s";
+    return "+" + Long.parseLong(relativeTime.group(1)) * unitSeconds + "s";
   }
 
   /**
    * Expands several partitions to a node list, because --where would require all of their labels.
    */
-  private String anyOfSeveral() {
-    return partitions.nodes().size() > 1 && !partitions.nodes().containsKey(Partitions.ALL)
+  private String multiPartitionNodes() {
+    return partitions.nodes().size() > 1 && !partitions.nodes().containsKey(Partitions.DEFAULT)
         ? String.join(",", partitions.nodeNames())
         : null;
   }
 
   private String labels() {
-    Set<String> one = partitions.nodes().size() == 1 ? partitions.nodes().keySet() : Set.of();
-    return Stream.concat(one.stream(), Stream.ofNullable(constraint()))
-        .filter(label -> !label.equals(Partitions.ALL))
+    Set<String> partitionLabels =
+        partitions.nodes().size() == 1 ? partitions.nodes().keySet() : Set.of();
+    return Stream.concat(partitionLabels.stream(), Stream.ofNullable(constraint()))
+        .filter(label -> !label.equals(Partitions.DEFAULT))
         .collect(Collectors.joining(","));
   }
 
@@ -328,17 +336,17 @@ public final class SbatchOptions {
   }
 
   /** Converts requests such as {@code gpu:a100:2} to {@code gpu=2}, dropping the type. */
-  private String devices(long tasks) {
+  private String resourceRequests(long tasks) {
     List<String> needs = new ArrayList<>();
     for (String name : List.of("gpus", "gpus-per-node", "gpus-per-task", "gres")) {
       String text = text(name);
-      for (String each : text == null || text.equals("none") ? new String[0] : text.split(",")) {
-        String bare = each.startsWith("gres:") ? each.substring("gres:".length()) : each;
-        String[] parts = bare.split(":");
-        String last = parts[parts.length - 1];
-        boolean counted = COUNT.matcher(last).matches();
+      for (String request : text == null || text.equals("none") ? new String[0] : text.split(",")) {
+        String spec = request.startsWith("gres:") ? request.substring("gres:".length()) : request;
+        String[] parts = spec.split(":");
+        String lastPart = parts[parts.length - 1];
+        boolean hasCount = COUNT.matcher(lastPart).matches();
         long amount =
-            (counted ? Long.parseLong(last) : 1) * (name.equals("gpus-per-task") ? tasks : 1);
+            (hasCount ? Long.parseLong(lastPart) : 1) * (name.equals("gpus-per-task") ? tasks : 1);
         needs.add((name.equals("gres") ? parts[0] : "gpu") + "=" + amount);
       }
     }
@@ -347,29 +355,31 @@ public final class SbatchOptions {
 
   private String nice() {
     String text = text("nice");
-    return text == null || text.startsWith("-") || text.equals("0") ? null : Integer.toString(NICE);
+    return text == null || text.startsWith("-") || text.equals("0")
+        ? null
+        : Integer.toString(NICE_PRIORITY);
   }
 
   /** Builds the --notify command, which does nothing if the job's home has no mail program. */
-  private String mail() {
+  private String mailCommand() {
     String types = has("mail-type") ? text("mail-type").toUpperCase(Locale.ROOT) : "NONE";
-    boolean always = types.contains("END") || types.contains("ALL");
-    if (!always && !types.contains("FAIL")) {
+    boolean mailsOnAnyExit = types.contains("END") || types.contains("ALL");
+    if (!mailsOnAnyExit && !types.contains("FAIL")) {
       return null;
     }
-    String to = has("mail-user") ? text("mail-user") : "\"$(id -un)\"";
-    if (has("mail-user") && !to.matches("[\\w.@+%,-]+")) {
+    String recipient = has("mail-user") ? text("mail-user") : "\"$(id -un)\"";
+    if (has("mail-user") && !recipient.matches("[\\w.@+%,-]+")) {
       throw Failure.usage(
-          "invalid value '" + to + "' for --mail-user: expected an email address", null);
+          "invalid value '" + recipient + "' for --mail-user: expected an email address", null);
     }
     return "command -v mail >/dev/null || exit 0; "
-        + (always ? "" : "[ \"$MOSEY_STATE\" = done ] || ")
+        + (mailsOnAnyExit ? "" : "[ \"$MOSEY_STATE\" = done ] || ")
         + "mail -s \"$MOSEY_ID $MOSEY_STATE\" "
-        + to
+        + recipient
         + " </dev/null";
   }
 
-  private void dependencies(List<String> words) {
+  private void addDependencies(List<String> arguments) {
     String text = text("dependency");
     if (text == null || text.isEmpty()) {
       return;
@@ -379,9 +389,9 @@ public final class SbatchOptions {
           "--dependency=" + text + " is not supported: dependencies cannot be combined with '?'",
           "separate dependencies with ',' to wait for all of them");
     }
-    for (String each : text.split(",")) {
-      int colon = each.indexOf(':');
-      String kind = colon < 0 ? each : each.substring(0, colon);
+    for (String dependency : text.split(",")) {
+      int colon = dependency.indexOf(':');
+      String kind = colon < 0 ? dependency : dependency.substring(0, colon);
       String option =
           switch (kind) {
             case "afterok" -> "--after=";
@@ -389,60 +399,60 @@ public final class SbatchOptions {
             case "aftercorr" -> "--after-each=";
             default ->
                 throw Failure.usage(
-                    "--dependency=" + each + " is not supported",
+                    "--dependency=" + dependency + " is not supported",
                     "use afterok:ID, afterany:ID or aftercorr:ID");
           };
-      String ids = colon < 0 ? "" : each.substring(colon + 1).replace(':', ',');
+      String ids = colon < 0 ? "" : dependency.substring(colon + 1).replace(':', ',');
       if (ids.isEmpty()) {
-        throw Failure.usage("--dependency=" + each + " has no job ID", null);
+        throw Failure.usage("--dependency=" + dependency + " has no job ID", null);
       }
-      words.add(option + ids);
+      arguments.add(option + ids);
     }
   }
 
-  private void environment(List<String> words, Caller caller) {
+  private void addExports(List<String> arguments, Caller caller) {
     String export = text("export");
     if (export == null) {
       return;
     }
     List<String> names = new ArrayList<>();
-    boolean all = false;
-    for (String each : export.split(",")) {
-      if (each.indexOf('=') > 0) {
-        words.add("--env=" + each);
-      } else if (each.equals("ALL")) {
-        all = true;
-      } else if (!each.equals("NONE") && !each.equals("NIL") && caller.variable(each) != null) {
-        names.add(each);
+    boolean exportsAll = false;
+    for (String entry : export.split(",")) {
+      if (entry.indexOf('=') > 0) {
+        arguments.add("--env=" + entry);
+      } else if (entry.equals("ALL")) {
+        exportsAll = true;
+      } else if (!entry.equals("NONE") && !entry.equals("NIL") && caller.variable(entry) != null) {
+        names.add(entry);
       }
     }
-    if (!all) {
+    if (!exportsAll) {
       // Approximate a login environment.
       Stream.of("PATH", "HOME", "USER", "SHELL", "LANG")
           .filter(name -> caller.variable(name) != null && !names.contains(name))
           .forEach(names::add);
-      words.add("--export=" + (names.isEmpty() ? "none" : String.join(",", names)));
+      arguments.add("--export=" + (names.isEmpty() ? "none" : String.join(",", names)));
     }
   }
 
   /** Returns the SLURM variables that are known at submission. The host adds the rest. */
-  private Map<String, String> variables(Caller caller, long tasks, long cores) {
+  private Map<String, String> slurmVariables(Caller caller, long tasks, long cores) {
     Map<String, String> variables = new LinkedHashMap<>();
     variables.put("SLURM_CLUSTER_NAME", "mosey");
     variables.put("SLURM_SUBMIT_DIR", caller.directory().toString());
-    variables.put("SLURM_JOB_PARTITION", has("partition") ? text("partition") : Partitions.ALL);
+    variables.put("SLURM_JOB_PARTITION", has("partition") ? text("partition") : Partitions.DEFAULT);
     variables.put("SLURM_JOB_NAME", has("job-name") ? text("job-name") : "sbatch");
     if (caller.variable("USER") != null) {
       variables.put("SLURM_JOB_USER", caller.variable("USER"));
     }
-    for (String one : List.of("SLURM_JOB_NUM_NODES", "SLURM_NNODES")) {
-      variables.put(one, "1");
+    for (String name : List.of("SLURM_JOB_NUM_NODES", "SLURM_NNODES")) {
+      variables.put(name, "1");
     }
-    for (String first : List.of("SLURM_PROCID", "SLURM_LOCALID", "SLURM_NODEID", "SLURM_GTIDS")) {
-      variables.put(first, "0");
+    for (String name : List.of("SLURM_PROCID", "SLURM_LOCALID", "SLURM_NODEID", "SLURM_GTIDS")) {
+      variables.put(name, "0");
     }
-    for (String all : List.of("SLURM_NTASKS", "SLURM_NPROCS", "SLURM_TASKS_PER_NODE")) {
-      variables.put(all, Long.toString(tasks));
+    for (String name : List.of("SLURM_NTASKS", "SLURM_NPROCS", "SLURM_TASKS_PER_NODE")) {
+      variables.put(name, Long.toString(tasks));
     }
     variables.put("SLURM_CPUS_ON_NODE", Long.toString(cores));
     variables.put("SLURM_JOB_CPUS_PER_NODE", Long.toString(cores));
@@ -457,12 +467,12 @@ public final class SbatchOptions {
       variables.put("SLURM_MEM_PER_NODE", memory.replace("M", ""));
     }
     if (has("array")) {
-      array(variables);
+      addArrayVariables(variables);
     }
     return variables;
   }
 
-  private void array(Map<String, String> variables) {
+  private void addArrayVariables(Map<String, String> variables) {
     try {
       ArraySpec array = ArraySpec.parse(array());
       int step = array.size() == 1 ? 1 : array.indexAt(1) - array.indexAt(0);
@@ -470,8 +480,8 @@ public final class SbatchOptions {
       variables.put("SLURM_ARRAY_TASK_MIN", Integer.toString(array.indexAt(0)));
       variables.put("SLURM_ARRAY_TASK_MAX", Integer.toString(array.indexAt(array.size() - 1)));
       variables.put("SLURM_ARRAY_TASK_STEP", Integer.toString(step));
-    } catch (IllegalArgumentException malformed) {
-      throw Failure.usage("invalid --array: " + malformed.getMessage(), null);
+    } catch (IllegalArgumentException e) {
+      throw Failure.usage("invalid --array: " + e.getMessage(), null);
     }
   }
 
@@ -495,8 +505,8 @@ public final class SbatchOptions {
     if (!has("signal")) {
       return null;
     }
-    Matcher wish = SIGNAL.matcher(text("signal"));
-    if (!wish.matches()) {
+    Matcher matcher = SIGNAL.matcher(text("signal"));
+    if (!matcher.matches()) {
       throw Failure.usage(
           "invalid value '"
               + text("signal")
@@ -504,10 +514,12 @@ public final class SbatchOptions {
           null);
     }
     // Validated here so that the hint shows sbatch's syntax.
-    SlurmTool.signalNumber(wish.group(2), "--signal B:USR2@30");
-    boolean batch = wish.group(1) != null && wish.group(1).contains("B");
+    SlurmTool.parseSignal(matcher.group(2), "--signal B:USR2@30");
+    boolean batch = matcher.group(1) != null && matcher.group(1).contains("B");
     return new Signal(
-        wish.group(2), wish.group(3) == null ? 60 : Integer.parseInt(wish.group(3)), batch);
+        matcher.group(2),
+        matcher.group(3) == null ? 60 : Integer.parseInt(matcher.group(3)),
+        batch);
   }
 
   /** A parsed {@code --signal} option. If {@code batch} is true, the script itself is signalled. */

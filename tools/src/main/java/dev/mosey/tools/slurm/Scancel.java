@@ -16,7 +16,7 @@ import java.util.stream.Stream;
 
 /** Implements the Slurm-compatible {@code scancel} command, which cancels or signals jobs. */
 public final class Scancel {
-  private static final SlurmArguments WORDS =
+  private static final SlurmArguments PARSER =
       new SlurmArguments(
           "scancel",
           false,
@@ -27,7 +27,7 @@ public final class Scancel {
   private Scancel() {}
 
   public static Command<CommandContext> command() {
-    return SlurmTool.of("scancel", "Cancel or signal jobs (Slurm-compatible)", WORDS, Scancel::run)
+    return SlurmTool.of("scancel", "Cancel or signal jobs (Slurm-compatible)", PARSER, Scancel::run)
         .details(
             "scancel cancels the given jobs, or sends them a signal with --signal. A job that has"
                 + " already finished is not an error.",
@@ -65,53 +65,57 @@ public final class Scancel {
     };
   }
 
-  private static int run(CommandContext run, SlurmArguments.Read read) {
-    List<String> ids = SlurmJobs.ids(read.operands());
-    boolean chosen =
-        Stream.of("user", "me", "name", "jobname", "state", "partition").anyMatch(read::has);
-    if (ids.isEmpty() && !chosen) {
+  private static int run(CommandContext context, SlurmArguments.Result arguments) {
+    List<String> ids = SlurmJobs.toApiIds(arguments.operands());
+    boolean hasFilter =
+        Stream.of("user", "me", "name", "jobname", "state", "partition").anyMatch(arguments::has);
+    if (ids.isEmpty() && !hasFilter) {
       throw Failure.usage(
           "No job identification provided",
           "give a job ID, or a filter such as --me or --name NAME");
     }
     if (ids.isEmpty()) {
-      ids = listed(run, read);
+      ids = matchingJobIds(context, arguments);
     }
-    String verb = read.has("signal") ? "signal" : "cancel";
+    String action = arguments.has("signal") ? "signal" : "cancel";
     JsonValue body =
-        read.has("signal")
+        arguments.has("signal")
             ? new JsonValue.Members()
-                .put("signal", SlurmTool.signalNumber(read.text("signal"), "--signal USR1"))
+                .put("signal", SlurmTool.parseSignal(arguments.text("signal"), "--signal USR1"))
             : null;
     int status = 0;
     for (String id : ids) {
-      Response answer = run.client().ask(Request.send("POST", "/jobs/" + id + "/" + verb, body));
-      boolean over = !answer.ok() && answer.failure().code().equals("ended");
-      if (!answer.ok() && !over) {
+      Response response =
+          context.client().execute(Request.json("POST", "/jobs/" + id + "/" + action, body));
+      boolean isAlreadyFinished = !response.isOk() && response.failure().code().equals("ended");
+      if (!response.isOk() && !isAlreadyFinished) {
         status = Failure.REFUSED;
-        run.note("error: Kill job error on job id " + id + ": " + answer.failure().getMessage());
+        context.printNote(
+            "error: Kill job error on job id " + id + ": " + response.failure().getMessage());
       }
     }
     return status;
   }
 
-  private static List<String> listed(CommandContext run, SlurmArguments.Read read) {
+  private static List<String> matchingJobIds(
+      CommandContext context, SlurmArguments.Result arguments) {
     StringBuilder query = new StringBuilder("/jobs?scope=cluster&");
-    if (read.has("user")) {
-      Pages.add(query, "user", read.text("user"));
+    if (arguments.has("user")) {
+      Pages.addParameter(query, "user", arguments.text("user"));
     } else {
-      Pages.add(query, "mine", "true");
+      Pages.addParameter(query, "mine", "true");
     }
     query.setLength(query.length() - 1);
-    String name = read.has("name") ? read.text("name") : read.text("jobname");
+    String name = arguments.has("name") ? arguments.text("name") : arguments.text("jobname");
     List<String> ids = new ArrayList<>();
-    JsonValue page = Pages.all(run.client(), query.toString(), Long.MAX_VALUE);
+    JsonValue page = Pages.fetchAll(context.client(), query.toString(), Long.MAX_VALUE);
     for (JsonValue job : page.get("items").items()) {
-      SlurmJob known = new SlurmJob(job, null, job.text("state", "unknown"));
-      boolean inState =
-          !read.has("state") || Squeue.states(read.text("state")).contains(known.state());
-      boolean meant = inState && Partitions.has(read.text("partition"), job);
-      if (meant && (name == null || List.of(name.split(",")).contains(known.name()))) {
+      SlurmJob slurmJob = new SlurmJob(job, null, job.text("state", "unknown"));
+      boolean matchesState =
+          !arguments.has("state")
+              || Squeue.parseStates(arguments.text("state")).contains(slurmJob.state());
+      boolean matchesFilters = matchesState && Partitions.matches(arguments.text("partition"), job);
+      if (matchesFilters && (name == null || List.of(name.split(",")).contains(slurmJob.name()))) {
         ids.add(job.text("id"));
       }
     }

@@ -18,19 +18,19 @@ import java.util.stream.Stream;
  * Mosey equivalent.
  */
 public final class Scontrol {
-  private static final SlurmArguments WORDS =
+  private static final SlurmArguments PARSER =
       new SlurmArguments(
           "scontrol",
           false,
           "o,oneliner d,details dd a,all M,clusters: Q,quiet v,verbose h,help usage V,version");
 
-  private static final Pattern NAMES = Pattern.compile("([^,\\[]+)(?:\\[([^]]*)])?,?");
+  private static final Pattern HOST_LIST_ENTRY = Pattern.compile("([^,\\[]+)(?:\\[([^]]*)])?,?");
 
   private Scontrol() {}
 
   public static Command<CommandContext> command() {
     return SlurmTool.of(
-            "scontrol", "Show and control jobs (Slurm-compatible)", WORDS, Scontrol::run)
+            "scontrol", "Show and control jobs (Slurm-compatible)", PARSER, Scontrol::run)
         .details(
             "'show job [ID...]' prints the details of the given jobs, or of all unfinished jobs."
                 + " 'show node [NAME...]' and 'show partition [NAME]' do the same for nodes and"
@@ -60,69 +60,80 @@ public final class Scontrol {
             "scontrol show hostnames 'n[1-3]'");
   }
 
-  private static int run(CommandContext run, SlurmArguments.Read read) {
-    List<String> words = read.operands();
-    String verb = words.isEmpty() ? "" : words.getFirst();
-    List<String> rest = words.isEmpty() ? words : words.subList(1, words.size());
-    return switch (verb) {
-      case "show" -> show(run, read, rest);
-      case "hold", "uhold" -> steer(run, "hold", null, rest);
-      case "release" -> steer(run, "release", null, rest);
-      case "requeue" -> steer(run, "retry", new JsonValue.Members().put("running", true), rest);
-      case "top" -> steer(run, "advance", null, rest);
+  private static int run(CommandContext context, SlurmArguments.Result arguments) {
+    List<String> operands = arguments.operands();
+    String subcommand = operands.isEmpty() ? "" : operands.getFirst();
+    List<String> rest = operands.isEmpty() ? operands : operands.subList(1, operands.size());
+    return switch (subcommand) {
+      case "show" -> show(context, arguments, rest);
+      case "hold", "uhold" -> applyToJobs(context, "hold", null, rest);
+      case "release" -> applyToJobs(context, "release", null, rest);
+      case "requeue" ->
+          applyToJobs(context, "retry", new JsonValue.Members().put("running", true), rest);
+      case "top" -> applyToJobs(context, "advance", null, rest);
       case "ping" -> {
-        run.client().ask(Request.get("/nodes")).orFail();
-        run.out().println("Slurmctld(primary) at mosey is UP");
+        context.client().execute(Request.get("/nodes")).orFail();
+        context.out().println("Slurmctld(primary) at mosey is UP");
         yield 0;
       }
       default ->
           throw Failure.usage(
-              verb.isEmpty() ? "no subcommand given" : "subcommand '" + verb + "' is not supported",
+              subcommand.isEmpty()
+                  ? "no subcommand given"
+                  : "subcommand '" + subcommand + "' is not supported",
               "use show, hold, release, requeue, top or ping; see 'scontrol --help'");
     };
   }
 
-  private static int steer(CommandContext run, String verb, JsonValue body, List<String> typed) {
-    List<String> ids = SlurmJobs.ids(typed);
+  private static int applyToJobs(
+      CommandContext context, String action, JsonValue body, List<String> operands) {
+    List<String> ids = SlurmJobs.toApiIds(operands);
     if (ids.isEmpty()) {
       throw Failure.usage("no job ID given", "run 'squeue' to see job IDs");
     }
     ids.forEach(
-        id -> run.client().ask(Request.send("POST", "/jobs/" + id + "/" + verb, body)).orFail());
+        id ->
+            context
+                .client()
+                .execute(Request.json("POST", "/jobs/" + id + "/" + action, body))
+                .orFail());
     return 0;
   }
 
-  private static int show(CommandContext run, SlurmArguments.Read read, List<String> what) {
-    String kind = what.isEmpty() ? "" : what.getFirst();
-    List<String> rest = what.isEmpty() ? what : what.subList(1, what.size());
+  private static int show(
+      CommandContext context, SlurmArguments.Result arguments, List<String> operands) {
+    String kind = operands.isEmpty() ? "" : operands.getFirst();
+    List<String> rest = operands.isEmpty() ? operands : operands.subList(1, operands.size());
     switch (kind) {
-      case "job", "jobs", "jobid" -> showJobs(run, read, rest);
+      case "job", "jobs", "jobid" -> showJobs(context, arguments, rest);
       case "hostnames", "hostname" -> {
-        String list =
-            rest.isEmpty() ? run.caller().variable("SLURM_JOB_NODELIST") : rest.getFirst();
-        hostNames(list == null ? "" : list).forEach(run.out()::println);
+        String hostList =
+            rest.isEmpty() ? context.caller().variable("SLURM_JOB_NODELIST") : rest.getFirst();
+        expandHostList(hostList == null ? "" : hostList).forEach(context.out()::println);
       }
-      case "hostlist" -> run.out().println(rest.isEmpty() ? "" : rest.getFirst());
+      case "hostlist" -> context.out().println(rest.isEmpty() ? "" : rest.getFirst());
       case "config" ->
-          run.out()
+          context
+              .out()
               .println(
                   "ClusterName             = mosey\nMinJobAge               = "
-                      + Squeue.ENDED_SHOWN.toSeconds()
+                      + Squeue.MIN_JOB_AGE.toSeconds()
                       + " sec\n"
                       + "MaxArraySize            = 100001\n"
                       + "SLURM_VERSION           = 22.05.8");
       case "node", "nodes" -> {
-        for (JsonValue node : run.client().ask(Request.get("/nodes")).json().get("items").items()) {
+        for (JsonValue node :
+            context.client().execute(Request.get("/nodes")).json().get("items").items()) {
           if (rest.isEmpty() || rest.contains(node.text("name"))) {
-            run.out().println(Sinfo.node(node));
+            context.out().println(Sinfo.formatNode(node));
           }
         }
       }
       case "partition", "partitions" ->
-          Partitions.read(run.client())
-              .only(rest.isEmpty() ? null : rest.getFirst())
+          Partitions.fetch(context.client())
+              .filter(rest.isEmpty() ? null : rest.getFirst())
               .nodes()
-              .forEach((name, nodes) -> run.out().println(Sinfo.partition(name, nodes)));
+              .forEach((name, nodes) -> context.out().println(Sinfo.formatPartition(name, nodes)));
       default ->
           throw Failure.usage(
               kind.isEmpty() ? "'show' needs an argument" : "'show " + kind + "' is not supported",
@@ -131,14 +142,16 @@ public final class Scontrol {
     return 0;
   }
 
-  private static void showJobs(CommandContext run, SlurmArguments.Read read, List<String> typed) {
-    SlurmJobs jobs = new SlurmJobs(run, true);
-    List<SlurmJob> found = typed.isEmpty() ? jobs.listed("") : jobs.named(typed);
-    if (found.isEmpty() && !typed.isEmpty()) {
+  private static void showJobs(
+      CommandContext context, SlurmArguments.Result arguments, List<String> operands) {
+    SlurmJobs jobs = new SlurmJobs(context, true);
+    List<SlurmJob> matchingJobs =
+        operands.isEmpty() ? jobs.fetchByQuery("") : jobs.fetchByIds(operands);
+    if (matchingJobs.isEmpty() && !operands.isEmpty()) {
       throw Failure.refused("slurm_load_jobs error: Invalid job id specified", null);
     }
-    SlurmFields fields = new SlurmFields(run.caller().zone(), false);
-    for (SlurmJob job : found) {
+    SlurmFields fields = new SlurmFields(context.caller().zone(), false);
+    for (SlurmJob job : matchingJobs) {
       String array =
           job.tasks() == null
               ? ""
@@ -149,60 +162,61 @@ public final class Scontrol {
                   "UserId="
                       + job.json().text("user", "")
                       + " Priority="
-                      + fields.of(job, "priority"),
+                      + fields.format(job, "priority"),
                   "JobState="
-                      + job.state().word()
+                      + job.state().longName()
                       + " Reason="
                       + job.reason()
                       + " Dependency=(null)",
                   "Restarts="
                       + job.json().text("restarts", "0")
                       + " BatchFlag=1 ExitCode="
-                      + job.exit(),
+                      + job.formatExit(),
                   "RunTime="
-                      + SlurmJob.duration(job.seconds(), true)
+                      + SlurmJob.formatDuration(job.elapsedSeconds(), true)
                       + " TimeLimit="
-                      + fields.of(job, "timelimit"),
-                  "SubmitTime=" + fields.of(job, "submittime"),
+                      + fields.format(job, "timelimit"),
+                  "SubmitTime=" + fields.format(job, "submittime"),
                   "StartTime="
-                      + fields.of(job, "starttime")
+                      + fields.format(job, "starttime")
                       + " EndTime="
-                      + fields.of(job, "endtime"),
-                  "Partition=" + fields.of(job, "partition"),
+                      + fields.format(job, "endtime"),
+                  "Partition=" + fields.format(job, "partition"),
                   "NodeList=" + job.host() + " BatchHost=" + job.host(),
                   "NumNodes=1 NumCPUs=" + job.cores() + " NumTasks=1 MinMemoryNode=" + job.memory(),
-                  "Command=" + fields.of(job, "command"),
-                  "WorkDir=" + fields.of(job, "workdir"))
-              .reduce((one, next) -> one + (read.has("oneliner") ? " " : "\n   ") + next)
+                  "Command=" + fields.format(job, "command"),
+                  "WorkDir=" + fields.format(job, "workdir"))
+              .reduce((joined, line) -> joined + (arguments.has("oneliner") ? " " : "\n   ") + line)
               .orElseThrow();
-      run.out().println(text + (read.has("oneliner") ? "" : "\n"));
+      context.out().println(text + (arguments.has("oneliner") ? "" : "\n"));
     }
   }
 
   /** Expands a host list such as {@code n[1-3,07],login} to individual names. */
-  static List<String> hostNames(String list) {
-    return NAMES
-        .matcher(list)
+  static List<String> expandHostList(String hostList) {
+    return HOST_LIST_ENTRY
+        .matcher(hostList)
         .results()
         .flatMap(
             name ->
                 name.group(2) == null
                     ? Stream.of(name.group(1))
-                    : Stream.of(name.group(2).split(",")).flatMap(r -> range(name.group(1), r)))
+                    : Stream.of(name.group(2).split(","))
+                        .flatMap(range -> expandRange(name.group(1), range)))
         .toList();
   }
 
-  private static Stream<String> range(String prefix, String range) {
-    Matcher ends = Pattern.compile("(\\d{1,9})-(\\d{1,9})").matcher(range);
-    if (!ends.matches()) {
+  private static Stream<String> expandRange(String prefix, String range) {
+    Matcher bounds = Pattern.compile("(\\d{1,9})-(\\d{1,9})").matcher(range);
+    if (!bounds.matches()) {
       return Stream.of(prefix + range);
     }
-    int last = Integer.parseInt(ends.group(2));
-    return Stream.iterate(Integer.parseInt(ends.group(1)), i -> i <= last, i -> i + 1)
+    int last = Integer.parseInt(bounds.group(2));
+    return Stream.iterate(Integer.parseInt(bounds.group(1)), i -> i <= last, i -> i + 1)
         .map(
             i ->
                 prefix
-                    + "0".repeat(Math.max(0, ends.group(1).length() - i.toString().length()))
+                    + "0".repeat(Math.max(0, bounds.group(1).length() - i.toString().length()))
                     + i);
   }
 }

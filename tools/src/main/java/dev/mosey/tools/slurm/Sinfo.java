@@ -15,7 +15,7 @@ import java.util.regex.Pattern;
 
 /** Implements the Slurm-compatible {@code sinfo} command, which lists partitions and nodes. */
 public final class Sinfo {
-  private static final SlurmArguments WORDS =
+  private static final SlurmArguments PARSER =
       new SlurmArguments(
           "sinfo",
           false,
@@ -23,14 +23,14 @@ public final class Sinfo {
               + " a,all e,exact r,responding d,dead R,list-reasons M,clusters: S,sort: v,verbose"
               + " i,iterate: help usage V,version");
 
-  private static final String USUAL = "%9P %5a %10l %6D %6t %N";
-  private static final String BY_NODE = "%10N %6D %9P %6t";
-  private static final Pattern SIGN = Pattern.compile("%(\\.?)(\\d*)([a-zA-Z])([^%]*)");
+  private static final String DEFAULT_FORMAT = "%9P %5a %10l %6D %6t %N";
+  private static final String NODE_FORMAT = "%10N %6D %9P %6t";
+  private static final Pattern FORMAT_SPECIFIER = Pattern.compile("%(\\.?)(\\d*)([a-zA-Z])([^%]*)");
 
   private Sinfo() {}
 
   public static Command<CommandContext> command() {
-    return SlurmTool.of("sinfo", "List partitions and nodes (Slurm-compatible)", WORDS, Sinfo::run)
+    return SlurmTool.of("sinfo", "List partitions and nodes (Slurm-compatible)", PARSER, Sinfo::run)
         .details(
             "sinfo prints one row for each partition and node state. The default partition 'mosey'"
                 + " contains all nodes, and each node label is a partition of the nodes that have"
@@ -64,56 +64,73 @@ public final class Sinfo {
     };
   }
 
-  private static int run(CommandContext run, SlurmArguments.Read read) {
-    Partitions partitions = Partitions.read(run.client());
-    String format = read.has("format") ? read.text("format") : read.has("Node") ? BY_NODE : USUAL;
+  private static int run(CommandContext context, SlurmArguments.Result arguments) {
+    Partitions partitions = Partitions.fetch(context.client());
+    String format =
+        arguments.has("format")
+            ? arguments.text("format")
+            : arguments.has("Node") ? NODE_FORMAT : DEFAULT_FORMAT;
     List<Column> columns = new ArrayList<>();
-    Matcher sign = SIGN.matcher(format);
-    while (sign.find()) {
-      int width = sign.group(2).isEmpty() ? 0 : Integer.parseInt(sign.group(2));
-      String letter = sign.group(3);
-      columns.add(new Column(letter, head(letter), width, !sign.group(1).isEmpty(), sign.group(4)));
+    Matcher specifier = FORMAT_SPECIFIER.matcher(format);
+    while (specifier.find()) {
+      int width = specifier.group(2).isEmpty() ? 0 : Integer.parseInt(specifier.group(2));
+      String letter = specifier.group(3);
+      columns.add(
+          new Column(
+              letter, header(letter), width, !specifier.group(1).isEmpty(), specifier.group(4)));
     }
-    if (!read.has("noheader")) {
-      print(run, columns.stream().map(column -> column.fit(column.head(), "")).toList());
+    if (!arguments.has("noheader")) {
+      printRow(context, columns.stream().map(column -> column.fit(column.header(), "")).toList());
     }
     List<String> letters = columns.stream().map(Column::name).toList();
-    boolean apart = letters.contains("P") || letters.contains("R");
-    String wanted = read.has("partition") || apart ? read.text("partition") : Partitions.ALL;
-    boolean whole = List.of("P", "R", "a", "l").containsAll(letters); // no per-node fields
+    boolean showsPartition = letters.contains("P") || letters.contains("R");
+    String partitionList =
+        arguments.has("partition") || showsPartition
+            ? arguments.text("partition")
+            : Partitions.DEFAULT;
+    boolean oneRowPerPartition =
+        List.of("P", "R", "a", "l").containsAll(letters); // no per-node fields
     partitions
-        .only(wanted)
+        .filter(partitionList)
         .nodes()
         .forEach(
             (partition, nodes) -> {
               Map<String, List<JsonValue>> rows = new TreeMap<>();
               for (JsonValue node : nodes) {
-                if (isMeant(read, node)) {
-                  String key = read.has("Node") ? node.text("name") : whole ? "" : state(node);
-                  rows.computeIfAbsent(key, any -> new ArrayList<>()).add(node);
+                if (matchesFilters(arguments, node)) {
+                  String key =
+                      arguments.has("Node")
+                          ? node.text("name")
+                          : oneRowPerPartition ? "" : state(node);
+                  rows.computeIfAbsent(key, rowKey -> new ArrayList<>()).add(node);
                 }
               }
               for (List<JsonValue> row : rows.values()) {
-                print(
-                    run,
-                    columns.stream().map(c -> c.fit(value(c.name(), partition, row), "")).toList());
+                printRow(
+                    context,
+                    columns.stream()
+                        .map(column -> column.fit(value(column.name(), partition, row), ""))
+                        .toList());
               }
             });
     return 0;
   }
 
-  private static boolean isMeant(SlurmArguments.Read read, JsonValue node) {
-    boolean named =
-        !read.has("nodes") || Scontrol.hostNames(read.text("nodes")).contains(node.text("name"));
-    String states = read.has("states") ? read.text("states").toLowerCase(Locale.ROOT) : "all";
-    return named && (states.equals("all") || List.of(states.split(",")).contains(state(node)));
+  private static boolean matchesFilters(SlurmArguments.Result arguments, JsonValue node) {
+    boolean matchesName =
+        !arguments.has("nodes")
+            || Scontrol.expandHostList(arguments.text("nodes")).contains(node.text("name"));
+    String states =
+        arguments.has("states") ? arguments.text("states").toLowerCase(Locale.ROOT) : "all";
+    return matchesName
+        && (states.equals("all") || List.of(states.split(",")).contains(state(node)));
   }
 
-  private static void print(CommandContext run, List<String> cells) {
-    run.out().println(String.join("", cells).stripTrailing());
+  private static void printRow(CommandContext context, List<String> cells) {
+    context.out().println(String.join("", cells).stripTrailing());
   }
 
-  private static String head(String letter) {
+  private static String header(String letter) {
     return switch (letter) {
       case "P", "R" -> "PARTITION";
       case "a" -> "AVAIL";
@@ -133,26 +150,26 @@ public final class Sinfo {
   }
 
   private static String value(String letter, String partition, List<JsonValue> nodes) {
-    JsonValue first = nodes.getFirst();
+    JsonValue firstNode = nodes.getFirst();
     return switch (letter) {
-      case "P" -> partition.equals(Partitions.ALL) ? partition + "*" : partition;
+      case "P" -> partition.equals(Partitions.DEFAULT) ? partition + "*" : partition;
       case "R" -> partition;
       case "a" -> "up";
       case "l" -> "infinite";
       case "D" -> Integer.toString(nodes.size());
-      case "t", "T" -> state(first);
+      case "t", "T" -> state(firstNode);
       case "N", "n" -> String.join(",", nodes.stream().map(node -> node.text("name")).toList());
-      case "c" -> whole(first, "slots");
-      case "m" -> whole(first, "memory_total_mb");
-      case "O" -> first.text("load", "N/A");
-      case "e" -> whole(first, "memory_free_mb");
+      case "c" -> integerField(firstNode, "slots");
+      case "m" -> integerField(firstNode, "memory_total_mb");
+      case "O" -> firstNode.text("load", "N/A");
+      case "e" -> integerField(firstNode, "memory_free_mb");
       case "G" -> "(null)";
       case "p" -> "1";
       default -> "N/A";
     };
   }
 
-  private static String whole(JsonValue node, String field) {
+  private static String integerField(JsonValue node, String field) {
     double value = node.number(field);
     return Double.isNaN(value) ? "N/A" : Long.toString((long) value);
   }
@@ -171,11 +188,11 @@ public final class Sinfo {
   }
 
   /** Formats a partition for {@code scontrol show partition}. */
-  static String partition(String name, List<JsonValue> nodes) {
+  static String formatPartition(String name, List<JsonValue> nodes) {
     return "PartitionName="
         + name
         + " Default="
-        + (name.equals(Partitions.ALL) ? "YES" : "NO")
+        + (name.equals(Partitions.DEFAULT) ? "YES" : "NO")
         + " MaxTime=UNLIMITED State=UP TotalNodes="
         + nodes.size()
         + " Nodes="
@@ -183,15 +200,15 @@ public final class Sinfo {
   }
 
   /** Formats a node for {@code scontrol show node}. */
-  static String node(JsonValue node) {
+  static String formatNode(JsonValue node) {
     return "NodeName="
         + node.text("name")
         + " CPUTot="
-        + whole(node, "slots")
+        + integerField(node, "slots")
         + "\n   RealMemory="
-        + whole(node, "memory_total_mb")
+        + integerField(node, "memory_total_mb")
         + " FreeMem="
-        + whole(node, "memory_free_mb")
+        + integerField(node, "memory_free_mb")
         + "\n   State="
         + state(node).toUpperCase(Locale.ROOT)
         + " Partitions="

@@ -12,42 +12,42 @@ import java.util.Map;
  */
 final class SlurmArguments {
   /** Whether an option takes a value. The ordinal is the number of colons in its specification. */
-  private enum Takes {
+  private enum Arity {
     NONE,
-    ONE,
+    REQUIRED,
     /** An optional value, which must be part of the same argument. */
-    MAYBE
+    OPTIONAL
   }
 
   private final String command;
-  private final Map<String, Takes> options = new LinkedHashMap<>();
-  private final Map<Character, String> letters = new LinkedHashMap<>();
-  private final boolean stops;
+  private final Map<String, Arity> arityByName = new LinkedHashMap<>();
+  private final Map<Character, String> namesByLetter = new LinkedHashMap<>();
+  private final boolean stopsAtOperand;
 
   /**
    * Creates a parser from getopt-style specifications such as {@code n,name:}. The letter may be
    * omitted. One colon means a required value, and two mean an optional value.
    *
-   * @param stops true if the first operand ends option parsing
+   * @param stopsAtOperand true if the first operand ends option parsing
    */
-  SlurmArguments(String command, boolean stops, String... known) {
+  SlurmArguments(String command, boolean stopsAtOperand, String... specifications) {
     this.command = command;
-    this.stops = stops;
-    for (String text : known) {
+    this.stopsAtOperand = stopsAtOperand;
+    for (String text : specifications) {
       for (String option : text.split(" ")) {
-        String plain = option.replace(":", "");
-        int colons = option.length() - plain.length();
-        String name = plain.substring(plain.indexOf(',') + 1);
-        options.put(name, Takes.values()[colons]);
-        if (plain.indexOf(',') == 1) {
-          letters.put(plain.charAt(0), name);
+        String names = option.replace(":", "");
+        int colons = option.length() - names.length();
+        String name = names.substring(names.indexOf(',') + 1);
+        arityByName.put(name, Arity.values()[colons]);
+        if (names.indexOf(',') == 1) {
+          namesByLetter.put(names.charAt(0), name);
         }
       }
     }
   }
 
   /** The option values, keyed by long name, and the operands. */
-  record Read(Map<String, String> options, List<String> operands) {
+  record Result(Map<String, String> options, List<String> operands) {
     boolean has(String name) {
       return options.containsKey(name);
     }
@@ -62,89 +62,102 @@ final class SlurmArguments {
    *
    * @throws Failure a usage error for an unknown option or a missing or unexpected value
    */
-  Read read(List<String> words) {
-    Map<String, String> found = new LinkedHashMap<>();
+  Result parse(List<String> arguments) {
+    Map<String, String> values = new LinkedHashMap<>();
     List<String> operands = new ArrayList<>();
-    int next = 0;
-    while (next < words.size()) {
-      String word = words.get(next++);
-      if (word.equals("--")) {
-        operands.addAll(words.subList(next, words.size()));
+    int nextIndex = 0;
+    while (nextIndex < arguments.size()) {
+      String argument = arguments.get(nextIndex++);
+      if (argument.equals("--")) {
+        operands.addAll(arguments.subList(nextIndex, arguments.size()));
         break;
       }
-      if (word.length() < 2 || word.charAt(0) != '-') {
-        operands.add(word);
-        if (stops) {
-          operands.addAll(words.subList(next, words.size()));
+      if (argument.length() < 2 || argument.charAt(0) != '-') {
+        operands.add(argument);
+        if (stopsAtOperand) {
+          operands.addAll(arguments.subList(nextIndex, arguments.size()));
           break;
         }
         continue;
       }
-      next =
-          word.startsWith("--")
-              ? name(word, words, next, found)
-              : letters(word, words, next, found);
+      nextIndex =
+          argument.startsWith("--")
+              ? parseLongOption(argument, arguments, nextIndex, values)
+              : parseShortOptions(argument, arguments, nextIndex, values);
     }
-    return new Read(found, operands);
+    return new Result(values, operands);
   }
 
-  private int name(String word, List<String> words, int next, Map<String, String> found) {
-    int equals = word.indexOf('=');
-    String name = whole(word.substring(2, equals < 0 ? word.length() : equals));
-    Takes takes = options.get(name);
-    if (equals >= 0 && takes == Takes.NONE) {
+  private int parseLongOption(
+      String argument, List<String> arguments, int nextIndex, Map<String, String> values) {
+    int equalsIndex = argument.indexOf('=');
+    String name =
+        expandAbbreviation(
+            argument.substring(2, equalsIndex < 0 ? argument.length() : equalsIndex));
+    Arity arity = arityByName.get(name);
+    if (equalsIndex >= 0 && arity == Arity.NONE) {
       throw Failure.usage("option --" + name + " does not take a value", null);
     }
-    if (equals < 0 && takes == Takes.ONE) {
-      put(found, name, value("--" + name, words, next));
-      return next + 1;
+    if (equalsIndex < 0 && arity == Arity.REQUIRED) {
+      put(values, name, requireValue("--" + name, arguments, nextIndex));
+      return nextIndex + 1;
     }
-    put(found, name, equals < 0 ? "" : word.substring(equals + 1));
-    return next;
+    put(values, name, equalsIndex < 0 ? "" : argument.substring(equalsIndex + 1));
+    return nextIndex;
   }
 
-  private int letters(String word, List<String> words, int next, Map<String, String> found) {
-    for (int i = 1; i < word.length(); i++) {
-      String name = letters.get(word.charAt(i));
+  private int parseShortOptions(
+      String argument, List<String> arguments, int nextIndex, Map<String, String> values) {
+    for (int i = 1; i < argument.length(); i++) {
+      String name = namesByLetter.get(argument.charAt(i));
       if (name == null) {
-        throw unknown("-" + word.charAt(i));
+        throw unknownOption("-" + argument.charAt(i));
       }
-      String rest = word.substring(i + 1);
-      if (options.get(name) == Takes.NONE) {
-        found.put(name, "");
+      String rest = argument.substring(i + 1);
+      if (arityByName.get(name) == Arity.NONE) {
+        values.put(name, "");
         continue;
       }
-      boolean inNext = rest.isEmpty() && options.get(name) == Takes.ONE;
-      put(found, name, inNext ? value("-" + word.charAt(i), words, next) : rest);
-      return inNext ? next + 1 : next;
+      boolean isValueInNextArgument = rest.isEmpty() && arityByName.get(name) == Arity.REQUIRED;
+      put(
+          values,
+          name,
+          isValueInNextArgument
+              ? requireValue("-" + argument.charAt(i), arguments, nextIndex)
+              : rest);
+      return isValueInNextArgument ? nextIndex + 1 : nextIndex;
     }
-    return next;
+    return nextIndex;
   }
 
   /** Stores a value. Repeated --jobs values accumulate; for other options the last one wins. */
-  private static void put(Map<String, String> found, String name, String value) {
-    found.merge(name, value, (old, last) -> name.equals("jobs") ? old + "," + last : last);
+  private static void put(Map<String, String> values, String name, String value) {
+    values.merge(
+        name,
+        value,
+        (oldValue, newValue) -> name.equals("jobs") ? oldValue + "," + newValue : newValue);
   }
 
-  private static String value(String option, List<String> words, int next) {
-    if (next == words.size()) {
+  private static String requireValue(String option, List<String> arguments, int nextIndex) {
+    if (nextIndex == arguments.size()) {
       throw Failure.usage("option " + option + " requires a value", null);
     }
-    return words.get(next);
+    return arguments.get(nextIndex);
   }
 
-  private String whole(String typed) {
-    if (options.containsKey(typed)) {
-      return typed;
+  private String expandAbbreviation(String prefix) {
+    if (arityByName.containsKey(prefix)) {
+      return prefix;
     }
-    List<String> meant = options.keySet().stream().filter(name -> name.startsWith(typed)).toList();
-    if (meant.size() != 1 || typed.isEmpty()) {
-      throw unknown("--" + typed);
+    List<String> candidates =
+        arityByName.keySet().stream().filter(name -> name.startsWith(prefix)).toList();
+    if (candidates.size() != 1 || prefix.isEmpty()) {
+      throw unknownOption("--" + prefix);
     }
-    return meant.getFirst();
+    return candidates.getFirst();
   }
 
-  private Failure unknown(String option) {
+  private Failure unknownOption(String option) {
     return Failure.usage(
         "unknown or unsupported option " + option,
         "run '" + command + " --help' to see the supported options");

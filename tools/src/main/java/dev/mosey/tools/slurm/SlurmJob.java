@@ -18,9 +18,9 @@ import java.util.Locale;
  *
  * @param json the job or task as returned by the API; for pending tasks, their array
  * @param tasks the array indices, such as {@code 3} or {@code 4-9,12}; null if not an array
- * @param word the name of the state in Mosey
+ * @param moseyState the name of the state in Mosey
  */
-record SlurmJob(JsonValue json, String tasks, String word) {
+record SlurmJob(JsonValue json, String tasks, String moseyState) {
   /** Slurm's states by their short names. */
   enum State {
     PD("PENDING"),
@@ -34,23 +34,23 @@ record SlurmJob(JsonValue json, String tasks, String word) {
     OOM("OUT_OF_MEMORY"),
     NF("NODE_FAIL");
 
-    private final String word;
+    private final String longName;
 
-    State(String word) {
-      this.word = word;
+    State(String longName) {
+      this.longName = longName;
     }
 
-    String word() {
-      return word;
+    String longName() {
+      return longName;
     }
 
-    boolean isEnd() {
+    boolean isTerminal() {
       return compareTo(CD) >= 0;
     }
   }
 
   State state() {
-    return switch (word) {
+    return switch (moseyState) {
       case "waiting", "held" -> State.PD;
       case "frozen" -> State.S;
       case "done" -> State.CD;
@@ -75,11 +75,11 @@ record SlurmJob(JsonValue json, String tasks, String word) {
     String job = arrayNumber();
     return tasks == null
         ? job
-        : job + "_" + (tasks.matches("\\d+") && !isGroup() ? tasks : "[" + tasks + "]");
+        : job + "_" + (tasks.matches("\\d+") && !isPendingGroup() ? tasks : "[" + tasks + "]");
   }
 
-  private boolean isGroup() {
-    return word.equals("waiting") || word.equals("held");
+  private boolean isPendingGroup() {
+    return moseyState.equals("waiting") || moseyState.equals("held");
   }
 
   /** Returns the numeric id of the whole job or array. */
@@ -89,10 +89,11 @@ record SlurmJob(JsonValue json, String tasks, String word) {
 
   /** Returns the numeric id. A group of pending tasks uses the id of its array. */
   String number() {
-    boolean one = tasks != null && tasks.matches("\\d+") && !isGroup();
+    boolean isSingleTask = tasks != null && tasks.matches("\\d+") && !isPendingGroup();
     ProcessId job = ProcessId.parse(json.text("job"));
     return Long.toString(
-        JobNumber.of(job.jobId().process(one ? Integer.parseInt(tasks) : ProcessId.SINGLE)));
+        JobNumber.of(
+            job.jobId().process(isSingleTask ? Integer.parseInt(tasks) : ProcessId.SINGLE)));
   }
 
   String name() {
@@ -107,7 +108,7 @@ record SlurmJob(JsonValue json, String tasks, String word) {
   String reason() {
     return switch (state()) {
       case PD ->
-          word.equals("held")
+          moseyState.equals("held")
               ? "JobHeldUser"
               : json.texts("after").isEmpty() ? "Resources" : "Dependency";
       case TO -> "TimeLimit";
@@ -118,32 +119,37 @@ record SlurmJob(JsonValue json, String tasks, String word) {
     };
   }
 
-  long seconds() {
-    double ran = json.has("started") ? new JobText(json).ran(Instant.now()) : 0;
-    return Double.isNaN(ran) ? 0 : (long) ran;
+  long elapsedSeconds() {
+    double runSeconds = json.has("started") ? new JobText(json).runSeconds(Instant.now()) : 0;
+    return Double.isNaN(runSeconds) ? 0 : (long) runSeconds;
   }
 
   /** Formats a duration as {@code [D-][H:]MM:SS}, or always with hours as sacct does. */
-  static String duration(long seconds, boolean full) {
+  static String formatDuration(long seconds, boolean alwaysShowHours) {
     long days = seconds / 86_400;
     long hours = seconds / 3600 % 24;
-    String clock = String.format(Locale.ROOT, "%02d:%02d", seconds / 60 % 60, seconds % 60);
-    if (full || days > 0) {
-      return (days > 0 ? days + "-" : "") + String.format(Locale.ROOT, "%02d:", hours) + clock;
+    String minutesAndSeconds =
+        String.format(Locale.ROOT, "%02d:%02d", seconds / 60 % 60, seconds % 60);
+    if (alwaysShowHours || days > 0) {
+      return (days > 0 ? days + "-" : "")
+          + String.format(Locale.ROOT, "%02d:", hours)
+          + minutesAndSeconds;
     }
-    return hours > 0 ? hours + ":" + clock : clock.replaceFirst("^0", "");
+    return hours > 0 ? hours + ":" + minutesAndSeconds : minutesAndSeconds.replaceFirst("^0", "");
   }
 
   /**
    * Formats a timestamp field in the caller's time zone, or returns the placeholder if it is
    * missing.
    */
-  String time(String field, ZoneRules zone, String absent) {
-    Instant at = Units.instant(json.text(field));
-    return at == null
-        ? absent
-        : LocalDateTime.ofInstant(at, zone.getOffset(at)).truncatedTo(ChronoUnit.SECONDS).toString()
-            + (at.getEpochSecond() % 60 == 0 ? ":00" : "");
+  String formatTime(String field, ZoneRules zone, String placeholder) {
+    Instant instant = Units.parseInstant(json.text(field));
+    return instant == null
+        ? placeholder
+        : LocalDateTime.ofInstant(instant, zone.getOffset(instant))
+                .truncatedTo(ChronoUnit.SECONDS)
+                .toString()
+            + (instant.getEpochSecond() % 60 == 0 ? ":00" : "");
   }
 
   long cores() {
@@ -157,7 +163,7 @@ record SlurmJob(JsonValue json, String tasks, String word) {
   }
 
   /** Formats the exit code and signal like {@code 1:0}. */
-  String exit() {
+  String formatExit() {
     JsonValue exit = json.get("exit");
     return exit.text("code", "0") + ":" + exit.text("signal", "0");
   }

@@ -15,37 +15,39 @@ import java.util.stream.Stream;
 
 /** Fetches jobs for the Slurm-compatible commands and expands arrays into rows as Slurm does. */
 public final class SlurmJobs {
-  private static final int AT_ONCE = 100;
+  private static final int IDS_PER_REQUEST = 100;
 
   /**
    * Matches a job id with an optional array suffix such as {@code _3} or {@code _[1,4-9%2]}. A step
    * suffix is ignored.
    */
-  private static final Pattern ID =
+  private static final Pattern SLURM_ID =
       Pattern.compile("([^_\\[\\]]+?)(?:_\\[?([\\d,:-]+)(?:%\\d+)?]?)?(?:\\.(?:batch|extern))?");
 
-  private final CommandContext run;
-  private final boolean wantsDetails;
+  private final CommandContext context;
+  private final boolean needsTaskDetails;
 
   /**
-   * Creates a lookup. If {@code wantsDetails} is false, only the state of array tasks is fetched.
+   * Creates a lookup. If {@code needsTaskDetails} is false, only the state of array tasks is
+   * fetched.
    */
-  SlurmJobs(CommandContext run, boolean wantsDetails) {
-    this.run = run;
-    this.wantsDetails = wantsDetails;
+  SlurmJobs(CommandContext context, boolean needsTaskDetails) {
+    this.context = context;
+    this.needsTaskDetails = needsTaskDetails;
   }
 
   /** Converts Slurm-style ids to the API's form, such as {@code 17384729102.4-9}. */
-  public static List<String> ids(List<String> typed) {
+  public static List<String> toApiIds(List<String> arguments) {
     List<String> ids = new ArrayList<>();
-    for (String word : typed) {
+    for (String argument : arguments) {
       // Split at commas between ids, but not at those inside brackets.
-      for (String each : word.split(",(?![^\\[]*])")) {
-        Matcher id = ID.matcher(each.strip());
-        if (!id.matches() || id.group(2) == null) {
-          ids.add(id.matches() ? id.group(1) : each);
+      for (String slurmId : argument.split(",(?![^\\[]*])")) {
+        Matcher matcher = SLURM_ID.matcher(slurmId.strip());
+        if (!matcher.matches() || matcher.group(2) == null) {
+          ids.add(matcher.matches() ? matcher.group(1) : slurmId);
         } else {
-          Stream.of(id.group(2).split(",")).forEach(part -> ids.add(id.group(1) + "." + part));
+          Stream.of(matcher.group(2).split(","))
+              .forEach(range -> ids.add(matcher.group(1) + "." + range));
         }
       }
     }
@@ -54,17 +56,18 @@ public final class SlurmJobs {
   }
 
   /** Returns the jobs that match a {@code /jobs} query. */
-  List<SlurmJob> listed(String query) {
-    JsonValue page = Pages.all(run.client(), "/jobs?scope=cluster" + query, Long.MAX_VALUE);
-    run.notes(page);
-    return opened(page.get("items").items());
+  List<SlurmJob> fetchByQuery(String query) {
+    JsonValue page =
+        Pages.fetchAll(context.client(), "/jobs?scope=cluster" + query, Long.MAX_VALUE);
+    context.printNotes(page);
+    return toRows(page.get("items").items());
   }
 
   /** Returns the jobs with these Slurm-style ids, omitting unknown ones. */
-  List<SlurmJob> named(List<String> typed) {
+  List<SlurmJob> fetchByIds(List<String> arguments) {
     List<JsonValue> items = new ArrayList<>();
     List<String> ids = new ArrayList<>();
-    for (String id : ids(typed)) {
+    for (String id : toApiIds(arguments)) {
       int dash = id.indexOf('.') < 0 ? -1 : id.indexOf('-', id.lastIndexOf('.'));
       if (dash < 0) {
         ids.add(id);
@@ -76,21 +79,25 @@ public final class SlurmJobs {
         }
       }
     }
-    for (int from = 0; from < ids.size(); from += AT_ONCE) {
-      String part = String.join(",", ids.subList(from, Math.min(ids.size(), from + AT_ONCE)));
-      JsonValue page = Pages.all(run.client(), "/jobs?ids=" + Pages.encode(part), Long.MAX_VALUE);
+    for (int start = 0; start < ids.size(); start += IDS_PER_REQUEST) {
+      String batch =
+          String.join(",", ids.subList(start, Math.min(ids.size(), start + IDS_PER_REQUEST)));
+      JsonValue page =
+          Pages.fetchAll(context.client(), "/jobs?ids=" + Pages.encode(batch), Long.MAX_VALUE);
       items.addAll(page.get("items").items());
       page.texts("incomplete")
-          .forEach(home -> run.note("node " + home + " is unreachable; its jobs are not shown"));
+          .forEach(
+              home ->
+                  context.printNote("node " + home + " is unreachable; its jobs are not shown"));
     }
-    return opened(items);
+    return toRows(items);
   }
 
-  private List<SlurmJob> opened(List<JsonValue> items) {
+  private List<SlurmJob> toRows(List<JsonValue> items) {
     List<SlurmJob> jobs = new ArrayList<>();
     for (JsonValue job : items) {
       if (job.has("tasks")) {
-        open(job, jobs);
+        addArrayRows(job, jobs);
       } else {
         jobs.add(new SlurmJob(job, job.text("task"), job.text("state", "unknown")));
       }
@@ -98,32 +105,36 @@ public final class SlurmJobs {
     return jobs;
   }
 
-  private void open(JsonValue array, List<SlurmJob> to) {
+  private void addArrayRows(JsonValue array, List<SlurmJob> rows) {
     Map<Integer, String> states = new TreeMap<>();
-    List<String> waiting = new ArrayList<>();
-    String word = "waiting";
-    String next = "";
+    List<String> pendingRanges = new ArrayList<>();
+    String pendingState = "waiting";
+    String nextPageQuery = "";
     do {
       JsonValue page =
-          run.client().ask(Request.get("/jobs/" + array.text("id") + "/elements" + next)).json();
-      for (JsonValue part : page.get("items").items()) {
-        String state = part.text("state");
+          context
+              .client()
+              .execute(Request.get("/jobs/" + array.text("id") + "/elements" + nextPageQuery))
+              .json();
+      for (JsonValue taskRange : page.get("items").items()) {
+        String state = taskRange.text("state");
         if (state.equals("waiting") || state.equals("held")) {
-          waiting.add(part.text("tasks"));
-          word = state;
+          pendingRanges.add(taskRange.text("tasks"));
+          pendingState = state;
         } else {
-          indices(part.text("tasks")).forEach(index -> states.put(index, state));
+          indices(taskRange.text("tasks")).forEach(index -> states.put(index, state));
         }
       }
-      next = page.has("next") ? "?after=" + page.text("next") : null;
-    } while (next != null);
-    if (!waiting.isEmpty()) {
-      to.add(new SlurmJob(array, String.join(",", waiting), word));
+      nextPageQuery = page.has("next") ? "?after=" + page.text("next") : null;
+    } while (nextPageQuery != null);
+    if (!pendingRanges.isEmpty()) {
+      rows.add(new SlurmJob(array, String.join(",", pendingRanges), pendingState));
     }
-    if (wantsDetails) {
-      to.addAll(named(states.keySet().stream().map(i -> array.text("id") + "." + i).toList()));
+    if (needsTaskDetails) {
+      rows.addAll(
+          fetchByIds(states.keySet().stream().map(i -> array.text("id") + "." + i).toList()));
     } else {
-      states.forEach((i, state) -> to.add(new SlurmJob(array, Integer.toString(i), state)));
+      states.forEach((i, state) -> rows.add(new SlurmJob(array, Integer.toString(i), state)));
     }
   }
 

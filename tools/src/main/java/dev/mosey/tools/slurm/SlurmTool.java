@@ -27,55 +27,56 @@ final class SlurmTool {
   static Command<CommandContext> of(
       String name,
       String summary,
-      SlurmArguments words,
-      ToIntBiFunction<CommandContext, SlurmArguments.Read> does) {
-    return model(name, summary).does(run -> run(run, words, does));
+      SlurmArguments parser,
+      ToIntBiFunction<CommandContext, SlurmArguments.Result> action) {
+    return baseCommand(name, summary).does(context -> run(context, parser, action));
   }
 
   /**
    * Defines a command that parses its own arguments. Every argument reaches the action as an
    * operand, so options and operands that are added to the command only appear in the help.
    */
-  static Command<CommandContext> model(String name, String summary) {
+  static Command<CommandContext> baseCommand(String name, String summary) {
     return CommandContext.command(name, summary)
         .common(List.of(Common.HELP, Common.VERSION))
         .operands(Operand.any("ARG", Values.ANY, "Accepted and ignored."))
-        .takesWithDash(word -> true);
+        .takesWithDash(argument -> true);
   }
 
   /** Parses a signal name or number; {@code example} shows valid usage in the error's hint. */
-  static int signalNumber(String typed, String example) {
+  static int parseSignal(String text, String example) {
     try {
-      return JobControlCommands.signalNumber(typed);
-    } catch (Failure invalid) {
+      return JobControlCommands.parseSignal(text);
+    } catch (Failure e) {
       throw Failure.usage(
-          "invalid signal '" + typed + "' for --signal",
+          "invalid signal '" + text + "' for --signal",
           "use a signal name or number, e.g. '" + example + "'");
     }
   }
 
   private static int run(
-      CommandContext run,
-      SlurmArguments words,
-      ToIntBiFunction<CommandContext, SlurmArguments.Read> does) {
-    SlurmArguments.Read read = words.read(run.in().operands());
-    return answersItself(run, read) ? 0 : does.applyAsInt(run, read);
+      CommandContext context,
+      SlurmArguments parser,
+      ToIntBiFunction<CommandContext, SlurmArguments.Result> action) {
+    SlurmArguments.Result arguments = parser.parse(context.arguments().operands());
+    return handleHelpOrVersion(context, arguments) ? 0 : action.applyAsInt(context, arguments);
   }
 
   /** Prints the help or the version if requested, and returns true in that case. */
-  static boolean answersItself(CommandContext run, SlurmArguments.Read read) {
-    if (!read.has("help") && !read.has("usage") && !read.has("version")) {
+  static boolean handleHelpOrVersion(CommandContext context, SlurmArguments.Result arguments) {
+    if (!arguments.has("help") && !arguments.has("usage") && !arguments.has("version")) {
       return false;
     }
-    Command<CommandContext> tool = run.in().tool();
+    Command<CommandContext> tool = context.arguments().tool();
     // Workflow tools look for "slurm" in the version output.
-    run.out()
+    context
+        .out()
         .print(
-            read.has("version")
+            arguments.has("version")
                 ? "slurm 22.05.8 (Mosey)\n"
                 : Help.asked(
                     new Parsed<>(tool, tool, Map.of(Common.HELP, List.of("")), List.of()),
-                    run.caller().columns()));
+                    context.caller().columns()));
     return true;
   }
 }

@@ -24,9 +24,9 @@ import java.util.stream.Collectors;
 /** Implements the Slurm-compatible {@code squeue} command, which lists the queue. */
 public final class Squeue {
   /** How long finished jobs remain listed when {@code --states} selects them. */
-  static final Duration ENDED_SHOWN = Duration.ofHours(1);
+  static final Duration MIN_JOB_AGE = Duration.ofHours(1);
 
-  private static final SlurmArguments WORDS =
+  private static final SlurmArguments PARSER =
       new SlurmArguments(
           "squeue",
           false,
@@ -34,14 +34,15 @@ public final class Squeue {
               + " w,nodelist: p,partition: A,account: q,qos: M,clusters: S,sort: a,all v,verbose"
               + " i,iterate: help usage V,version noconvert hide federation local sibling");
 
-  private static final String USUAL = "%.18i %.9P %.8j %.8u %.2t %.10M %.6D %R";
-  private static final String LONG = "%.18i %.9P %.8j %.8u %.8T %.10M %.9l %.6D %R";
-  private static final Pattern SIGN = Pattern.compile("%(\\.?)(\\d*)([a-zA-Z])([^%]*)");
-  private static final Pattern NAMED = Pattern.compile("([A-Za-z_]+)(?::([-.]?)(\\d*)([^,]*))?,?");
-  private static final int NAMED_WIDTH = 20;
+  private static final String DEFAULT_FORMAT = "%.18i %.9P %.8j %.8u %.2t %.10M %.6D %R";
+  private static final String LONG_FORMAT = "%.18i %.9P %.8j %.8u %.8T %.10M %.9l %.6D %R";
+  private static final Pattern FORMAT_SPECIFIER = Pattern.compile("%(\\.?)(\\d*)([a-zA-Z])([^%]*)");
+  private static final Pattern NAMED_FIELD =
+      Pattern.compile("([A-Za-z_]+)(?::([-.]?)(\\d*)([^,]*))?,?");
+  private static final int NAMED_FIELD_WIDTH = 20;
 
   /** Maps each {@code -o} letter to its field name and column header. */
-  private static final Map<Character, String> LETTERS =
+  private static final Map<Character, String> FIELDS_BY_LETTER =
       Map.ofEntries(
           Map.entry('i', "jobarrayid JOBID"),
           Map.entry('A', "jobid JOBID"),
@@ -76,7 +77,7 @@ public final class Squeue {
   private Squeue() {}
 
   public static Command<CommandContext> command() {
-    return SlurmTool.of("squeue", "List jobs in the queue (Slurm-compatible)", WORDS, Squeue::run)
+    return SlurmTool.of("squeue", "List jobs in the queue (Slurm-compatible)", PARSER, Squeue::run)
         .details(
             "squeue lists the pending, running and suspended jobs of all users in the cluster."
                 + " Finished jobs are listed for one hour if --states selects them; use sacct for"
@@ -119,72 +120,81 @@ public final class Squeue {
     };
   }
 
-  private static int run(CommandContext run, SlurmArguments.Read read) {
-    List<Column> columns = columns(read);
+  private static int run(CommandContext context, SlurmArguments.Result arguments) {
+    List<Column> columns = columns(arguments);
     List<String> names = columns.stream().map(Column::name).toList();
-    Set<State> states = states(read.text("states"));
-    SlurmJobs jobs = new SlurmJobs(run, SlurmFields.needDetails(names));
+    Set<State> states = parseStates(arguments.text("states"));
+    SlurmJobs jobs = new SlurmJobs(context, SlurmFields.needsTaskDetails(names));
     // The value of --jobs is optional, so ids in a separate argument arrive as operands.
-    List<String> ids = read.has("jobs") ? new ArrayList<>(read.operands()) : new ArrayList<>();
-    ids.add(read.has("jobs") ? read.text("jobs") : "");
+    List<String> ids =
+        arguments.has("jobs") ? new ArrayList<>(arguments.operands()) : new ArrayList<>();
+    ids.add(arguments.has("jobs") ? arguments.text("jobs") : "");
     boolean byId = !String.join("", ids).isEmpty();
-    List<SlurmJob> found = byId ? jobs.named(ids) : jobs.listed(query(run, read, states));
-    if (byId && found.isEmpty()) {
+    List<SlurmJob> candidates =
+        byId ? jobs.fetchByIds(ids) : jobs.fetchByQuery(query(context, arguments, states));
+    if (byId && candidates.isEmpty()) {
       throw Failure.refused("Invalid job id specified", null);
     }
-    if (!read.has("noheader")) {
-      print(run, columns.stream().map(column -> column.fit(column.head(), "")).toList());
+    if (!arguments.has("noheader")) {
+      printRow(context, columns.stream().map(column -> column.fit(column.header(), "")).toList());
     }
-    SlurmFields fields = new SlurmFields(run.caller().zone(), false);
-    for (SlurmJob job : found) {
-      if (states.contains(job.state()) && isMeant(read, job, run)) {
-        print(run, columns.stream().map(c -> c.fit(fields.of(job, c.name()), "")).toList());
+    SlurmFields fields = new SlurmFields(context.caller().zone(), false);
+    for (SlurmJob job : candidates) {
+      if (states.contains(job.state()) && matchesFilters(arguments, job, context)) {
+        printRow(
+            context,
+            columns.stream()
+                .map(column -> column.fit(fields.format(job, column.name()), ""))
+                .toList());
       }
     }
     return 0;
   }
 
-  private static void print(CommandContext run, List<String> cells) {
-    run.out().println(String.join("", cells).stripTrailing());
+  private static void printRow(CommandContext context, List<String> cells) {
+    context.out().println(String.join("", cells).stripTrailing());
   }
 
-  private static String query(CommandContext run, SlurmArguments.Read read, Set<State> states) {
+  private static String query(
+      CommandContext context, SlurmArguments.Result arguments, Set<State> states) {
     StringBuilder query = new StringBuilder("&");
-    String user = user(run, read);
-    Pages.add(query, "user", user == null || user.contains(",") ? null : user);
-    if (states.stream().anyMatch(State::isEnd)) {
-      Pages.add(query, "ended", "true");
-      Pages.add(query, "since", Instant.now().minus(ENDED_SHOWN).toString());
+    String user = user(context, arguments);
+    Pages.addParameter(query, "user", user == null || user.contains(",") ? null : user);
+    if (states.stream().anyMatch(State::isTerminal)) {
+      Pages.addParameter(query, "ended", "true");
+      Pages.addParameter(query, "since", Instant.now().minus(MIN_JOB_AGE).toString());
     }
     return query.substring(0, query.length() - 1);
   }
 
-  private static String user(CommandContext run, SlurmArguments.Read read) {
-    return read.has("me") ? run.caller().variable("USER") : read.text("user");
+  private static String user(CommandContext context, SlurmArguments.Result arguments) {
+    return arguments.has("me") ? context.caller().variable("USER") : arguments.text("user");
   }
 
-  private static boolean isMeant(SlurmArguments.Read read, SlurmJob job, CommandContext run) {
-    String user = user(run, read);
-    boolean named = !read.has("name") || List.of(read.text("name").split(",")).contains(job.name());
-    return named
-        && Partitions.has(read.text("partition"), job.json())
+  private static boolean matchesFilters(
+      SlurmArguments.Result arguments, SlurmJob job, CommandContext context) {
+    String user = user(context, arguments);
+    boolean matchesName =
+        !arguments.has("name") || List.of(arguments.text("name").split(",")).contains(job.name());
+    return matchesName
+        && Partitions.matches(arguments.text("partition"), job.json())
         && (user == null || List.of(user.split(",")).contains(job.json().text("user")));
   }
 
   /**
    * Parses a state list such as {@code PD,running} or {@code all}. Null selects unfinished jobs.
    */
-  static Set<State> states(String typed) {
-    if (typed == null) {
+  static Set<State> parseStates(String stateList) {
+    if (stateList == null) {
       return EnumSet.range(State.PD, State.CG);
     }
-    if (typed.equalsIgnoreCase("all")) {
+    if (stateList.equalsIgnoreCase("all")) {
       return EnumSet.allOf(State.class);
     }
     Set<State> states = EnumSet.noneOf(State.class);
-    for (String word : typed.toUpperCase(Locale.ROOT).split(",")) {
+    for (String stateName : stateList.toUpperCase(Locale.ROOT).split(",")) {
       for (State state : State.values()) {
-        if (state.name().equals(word) || state.word().equals(word)) {
+        if (state.name().equals(stateName) || state.longName().equals(stateName)) {
           states.add(state);
         }
       }
@@ -192,35 +202,42 @@ public final class Squeue {
     return states;
   }
 
-  private static List<Column> columns(SlurmArguments.Read read) {
+  private static List<Column> columns(SlurmArguments.Result arguments) {
     List<Column> columns = new ArrayList<>();
-    if (read.has("Format")) {
-      Matcher named = NAMED.matcher(read.text("Format"));
-      while (named.find()) {
-        String name = SlurmFields.lower(named.group(1));
-        boolean sized = named.group(3) != null && !named.group(3).isEmpty();
+    if (arguments.has("Format")) {
+      Matcher namedField = NAMED_FIELD.matcher(arguments.text("Format"));
+      while (namedField.find()) {
+        String name = SlurmFields.normalizeName(namedField.group(1));
+        boolean hasWidth = namedField.group(3) != null && !namedField.group(3).isEmpty();
         columns.add(
             new Column(
                 name,
-                named.group(1).toUpperCase(Locale.ROOT),
-                sized ? Integer.parseInt(named.group(3)) : named.group(2) == null ? NAMED_WIDTH : 0,
-                ".".equals(named.group(2)),
-                named.group(4) == null ? "" : named.group(4)));
+                namedField.group(1).toUpperCase(Locale.ROOT),
+                hasWidth
+                    ? Integer.parseInt(namedField.group(3))
+                    : namedField.group(2) == null ? NAMED_FIELD_WIDTH : 0,
+                ".".equals(namedField.group(2)),
+                namedField.group(4) == null ? "" : namedField.group(4)));
       }
       return columns;
     }
-    String format = read.has("format") ? read.text("format") : read.has("long") ? LONG : USUAL;
-    Matcher sign = SIGN.matcher(format);
-    while (sign.find()) {
-      String[] field = LETTERS.getOrDefault(sign.group(3).charAt(0), "none N/A").split(" ");
-      int width = sign.group(2).isEmpty() ? 0 : Integer.parseInt(sign.group(2));
-      columns.add(new Column(field[0], field[1], width, !sign.group(1).isEmpty(), sign.group(4)));
+    String format =
+        arguments.has("format")
+            ? arguments.text("format")
+            : arguments.has("long") ? LONG_FORMAT : DEFAULT_FORMAT;
+    Matcher specifier = FORMAT_SPECIFIER.matcher(format);
+    while (specifier.find()) {
+      String[] field =
+          FIELDS_BY_LETTER.getOrDefault(specifier.group(3).charAt(0), "none N/A").split(" ");
+      int width = specifier.group(2).isEmpty() ? 0 : Integer.parseInt(specifier.group(2));
+      columns.add(
+          new Column(field[0], field[1], width, !specifier.group(1).isEmpty(), specifier.group(4)));
     }
     if (columns.isEmpty()) {
       throw Failure.usage(
           "invalid value '" + format + "' for --format: no fields found",
           "write each field as % and one of these letters: "
-              + LETTERS.keySet().stream()
+              + FIELDS_BY_LETTER.keySet().stream()
                   .sorted()
                   .map(String::valueOf)
                   .collect(Collectors.joining(" ")));

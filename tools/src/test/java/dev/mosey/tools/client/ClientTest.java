@@ -12,11 +12,11 @@ import dev.mosey.protocol.key.KeyMaterial;
 import dev.mosey.protocol.key.RunNote;
 import dev.mosey.protocol.option.Failure;
 import dev.mosey.tools.Caller;
+import dev.mosey.tools.CliRunner;
+import dev.mosey.tools.CliRunner.CliResult;
 import dev.mosey.tools.FakeNode;
 import dev.mosey.tools.Signals;
 import dev.mosey.tools.TestKeys;
-import dev.mosey.tools.Typist;
-import dev.mosey.tools.Typist.Seen;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -33,19 +33,20 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class ClientTest {
-  private static final String TAKEN = "{\"id\":\"alpha.1\",\"home\":\"alpha\"}";
+  private static final String ACCEPTED = "{\"id\":\"alpha.1\",\"home\":\"alpha\"}";
   private static final String TUNES = "{\"items\":[{\"name\":\"differential\",\"value\":\"1\"}]}";
 
   @TempDir Path directory;
 
-  private static HttpsServer secure(KeyStore key) throws IOException, GeneralSecurityException {
+  private static HttpsServer startHttpsServer(KeyStore key)
+      throws IOException, GeneralSecurityException {
     KeyManagerFactory keys = KeyManagerFactory.getInstance("PKIX");
     keys.init(key, TestKeys.PASSWORD);
     SSLContext context = SSLContext.getInstance("TLS");
     context.init(keys.getKeyManagers(), null, null);
     HttpsServer server = HttpsServer.create(loopback(), 0);
     server.setHttpsConfigurator(new HttpsConfigurator(context));
-    answerInChunks(server);
+    serveChunkedResponse(server);
     return server;
   }
 
@@ -54,7 +55,7 @@ class ClientTest {
   }
 
   /** A length of 0 makes the JDK's server send chunks. */
-  private static void answerInChunks(HttpServer server) {
+  private static void serveChunkedResponse(HttpServer server) {
     server.createContext(
         "/",
         exchange -> {
@@ -69,67 +70,72 @@ class ClientTest {
     server.start();
   }
 
-  private Seen tunesOver(HttpServer server, String scheme) {
+  private CliResult runTuneAgainst(HttpServer server, String scheme) {
     int port = server.getAddress().getPort();
-    return new Typist(directory)
-        .with("MOSEY_NODE", scheme + "://127.0.0.1:" + port)
-        .types("tune -o quiet");
+    return new CliRunner(directory)
+        .withEnv("MOSEY_NODE", scheme + "://127.0.0.1:" + port)
+        .run("tune -o quiet");
   }
 
   @Test
-  void speaksTlsWithANodeThatHasTheClustersKey() throws Exception {
+  void usesTlsWithNodeThatHasClusterKey() throws Exception {
     KeyStore key = TestKeys.store();
     new KeyDirectory(directory.resolve(".config/mosey")).write(TestKeys.material(key));
-    HttpsServer server = secure(key);
+    HttpsServer server = startHttpsServer(key);
     try {
-      assertThat(tunesOver(server, "https")).isEqualTo(new Seen(0, "differential=1\n", ""));
+      assertThat(runTuneAgainst(server, "https"))
+          .isEqualTo(new CliResult(0, "differential=1\n", ""));
     } finally {
       server.stop(0);
     }
   }
 
   @Test
-  void whoGoesOnAskingGoesByAKeyThatIsChangedMeanwhile() throws Exception {
-    KeyStore old = TestKeys.store();
-    KeyStore changed = TestKeys.store();
-    KeyMaterial next = TestKeys.material(changed);
+  void longLivedClientPicksUpRotatedKey() throws Exception {
+    KeyStore oldKey = TestKeys.store();
+    KeyStore newKey = TestKeys.store();
+    KeyMaterial newMaterial = TestKeys.material(newKey);
     KeyDirectory keys = new KeyDirectory(directory.resolve(".config/mosey"));
-    keys.write(TestKeys.material(old));
-    HttpsServer before = secure(old);
-    HttpsServer after = secure(changed);
-    Map<String, String> home = Map.of("HOME", directory.toString());
+    keys.write(TestKeys.material(oldKey));
+    HttpsServer oldServer = startHttpsServer(oldKey);
+    HttpsServer newServer = startHttpsServer(newKey);
+    Map<String, String> environment = Map.of("HOME", directory.toString());
     Caller caller =
-        new Caller(home, directory, null, null, null, Caller.Terminal.NONE, Signals.NONE);
-    String secure = "https://127.0.0.1:";
+        new Caller(environment, directory, null, null, null, Caller.Terminal.NONE, Signals.NONE);
+    String urlPrefix = "https://127.0.0.1:";
     String urls =
-        secure + before.getAddress().getPort() + "," + secure + after.getAddress().getPort();
+        urlPrefix
+            + oldServer.getAddress().getPort()
+            + ","
+            + urlPrefix
+            + newServer.getAddress().getPort();
     try (FakeNode node = new FakeNode();
-        Client plain = Client.of(caller, node.url(), CallerKeys.of(caller, null));
+        Client httpClient = Client.of(caller, node.url(), CallerKeys.of(caller, null));
         Client client = Client.of(caller, urls, CallerKeys.of(caller, null))) {
       node.on("GET /tunes", TUNES);
-      plain.ask(Request.get("/tunes"));
-      assertThat(client.ask(Request.get("/tunes")).ok()).isTrue();
-      keys.write(new KeyMaterial(next.privateKey(), next.certificate(), "changed"));
-      before.stop(0);
-      assertThat(client.ask(Request.get("/tunes")).ok()).isTrue();
-      plain.ask(Request.get("/tunes"));
-      assertThat(node.asked().stream().map(asked -> asked.headers().get("Authorization")))
+      httpClient.execute(Request.get("/tunes"));
+      assertThat(client.execute(Request.get("/tunes")).isOk()).isTrue();
+      keys.write(new KeyMaterial(newMaterial.privateKey(), newMaterial.certificate(), "changed"));
+      oldServer.stop(0);
+      assertThat(client.execute(Request.get("/tunes")).isOk()).isTrue();
+      httpClient.execute(Request.get("/tunes"));
+      assertThat(node.requests().stream().map(request -> request.headers().get("Authorization")))
           .containsExactly("Bearer tok", "Bearer changed");
     } finally {
-      before.stop(0);
-      after.stop(0);
+      oldServer.stop(0);
+      newServer.stop(0);
     }
   }
 
   @Test
-  void doesNotTrustANodeWithAnotherKeyAndSendsItNothing() throws Exception {
+  void rejectsNodeWithDifferentKey() throws Exception {
     new KeyDirectory(directory.resolve(".config/mosey")).write(TestKeys.material());
-    HttpsServer server = secure(TestKeys.store());
+    HttpsServer server = startHttpsServer(TestKeys.store());
     try {
-      Seen seen = tunesOver(server, "https");
-      assertThat(seen.status()).isEqualTo(3);
-      assertThat(seen.out()).isEmpty();
-      assertThat(seen.err())
+      CliResult result = runTuneAgainst(server, "https");
+      assertThat(result.status()).isEqualTo(3);
+      assertThat(result.out()).isEmpty();
+      assertThat(result.err())
           .contains(
               "belongs to another cluster: its key differs from the one in ",
               "hint: run 'moskey invite' on that node")
@@ -141,72 +147,73 @@ class ClientTest {
   }
 
   @Test
-  void saysThatAnAddressSpeaksNoHttps() throws Exception {
+  void reportsTlsHandshakeFailureOnPlainPort() throws Exception {
     new KeyDirectory(directory.resolve(".config/mosey")).write(TestKeys.material());
-    try (ServerSocket plain = new ServerSocket()) {
-      plain.bind(loopback());
+    try (ServerSocket plainServer = new ServerSocket()) {
+      plainServer.bind(loopback());
       Thread.ofVirtual()
           .start(
               () -> {
-                try (Socket socket = plain.accept()) {
-                  byte[] refusal = "HTTP/1.1 400 Bad Request\r\n\r\n".getBytes(US_ASCII);
-                  socket.getOutputStream().write(refusal);
+                try (Socket socket = plainServer.accept()) {
+                  byte[] badRequest = "HTTP/1.1 400 Bad Request\r\n\r\n".getBytes(US_ASCII);
+                  socket.getOutputStream().write(badRequest);
                   socket.getInputStream().readAllBytes();
-                } catch (IOException closed) {
+                } catch (IOException e) {
                   // The client has disconnected.
                 }
               });
-      String url = "https://127.0.0.1:" + plain.getLocalPort();
-      assertThat(new Typist(directory).with("MOSEY_NODE", url).types("tune").err())
+      String url = "https://127.0.0.1:" + plainServer.getLocalPort();
+      assertThat(new CliRunner(directory).withEnv("MOSEY_NODE", url).run("tune").err())
           .contains(": TLS handshake failed)\n")
           .doesNotContain("SSL");
     }
   }
 
   @Test
-  void readsAnAnswerInChunks() throws IOException {
+  void readsChunkedResponse() throws IOException {
     HttpServer server = HttpServer.create(loopback(), 0);
-    answerInChunks(server);
+    serveChunkedResponse(server);
     try {
-      assertThat(tunesOver(server, "http")).isEqualTo(new Seen(0, "differential=1\n", ""));
+      assertThat(runTuneAgainst(server, "http"))
+          .isEqualTo(new CliResult(0, "differential=1\n", ""));
     } finally {
       server.stop(0);
     }
   }
 
   @Test
-  void asksABusyNodeAgain() {
+  void retriesBusyNode() {
     try (FakeNode node = new FakeNode()) {
       node.on("GET /tunes", 503, Map.of("Retry-After", "0"), "{}").on("GET /tunes", TUNES);
-      assertThat(new Typist(directory).at(node).types("tune -o quiet").status()).isZero();
-      assertThat(node.asked()).hasSize(2);
+      assertThat(new CliRunner(directory).withNode(node).run("tune -o quiet").status()).isZero();
+      assertThat(node.requests()).hasSize(2);
     }
   }
 
   @Test
-  void waitsForTheDaemonThatTakesThePlaceOfAnother() throws IOException {
+  void waitsForRestartingDaemon() throws IOException {
     try (FakeNode node = new FakeNode()) {
-      node.dies("GET /tunes").on("GET /tunes", TUNES);
+      node.disconnectOn("GET /tunes").on("GET /tunes", TUNES);
       KeyDirectory keys = new KeyDirectory(directory.resolve(".config/mosey"));
       RunNote.ofThisProcess("alpha", node.url(), node.url()).leave(keys);
-      assertThat(new Typist(directory).types("tune -o quiet"))
-          .isEqualTo(new Seen(0, "differential=1\n", ""));
+      assertThat(new CliRunner(directory).run("tune -o quiet"))
+          .isEqualTo(new CliResult(0, "differential=1\n", ""));
     }
   }
 
   @Test
-  void thatAHomeIsAwayIsAnAnswerToAQuestion() {
+  void doesNotRetryQueryWhenHomeIsUnreachable() {
     try (FakeNode node = new FakeNode()) {
-      away(node, "GET /jobs/alpha.45");
-      assertThat(new Typist(directory).at(node).types("mosq show alpha.45"))
+      stubHomeUnreachable(node, "GET /jobs/alpha.45");
+      assertThat(new CliRunner(directory).withNode(node).run("mosq show alpha.45"))
           .isEqualTo(
-              new Seen(
+              new CliResult(
                   1, "", "mosq: alpha does not answer\nhint: mosctl status tells which are up\n"));
-      assertThat(node.asked()).hasSize(1);
+      assertThat(node.requests()).hasSize(1);
     }
   }
 
-  private static FakeNode away(FakeNode node, String request) {
+  private static FakeNode stubHomeUnreachable(FakeNode node, String request) {
     String problem =
         "{\"title\":\"alpha does not answer\",\"code\":\"away\",\"status\":503,"
             + "\"hint\":\"mosctl status tells which are up\"}";
@@ -214,32 +221,34 @@ class ClientTest {
   }
 
   @Test
-  void whoFollowsOrSteersIsPatientWithAHomeThatIsAway() {
+  void holdAndFollowRetryWhenHomeIsUnreachable() {
     try (FakeNode node = new FakeNode()) {
-      Typist typist = new Typist(directory).at(node);
-      away(node, "POST /jobs/alpha.45/hold")
+      CliRunner cli = new CliRunner(directory).withNode(node);
+      stubHomeUnreachable(node, "POST /jobs/alpha.45/hold")
           .on("POST /jobs/alpha.45/hold", "{\"id\":\"alpha.45\"}");
-      assertThat(typist.types("mosq hold alpha.45").status()).isZero();
+      assertThat(cli.run("mosq hold alpha.45").status()).isZero();
 
-      String log = "GET /jobs/alpha.45.1/output?stream=stderr&offset=";
-      node.on(log + "0", 200, Map.of(), "");
-      Map<String, String> done = Map.of("Mosey-State", "done");
-      away(node, log + "0&wait=20").on(log + "0&wait=20", 200, done, "late\n");
-      node.on(log + "5&wait=20", 200, done, "");
-      assertThat(typist.types("mosq logs -f --stderr alpha.45.1"))
-          .isEqualTo(new Seen(0, "late\n", "mosq: alpha does not answer; waiting and retrying\n"));
+      String outputRequest = "GET /jobs/alpha.45.1/output?stream=stderr&offset=";
+      node.on(outputRequest + "0", 200, Map.of(), "");
+      Map<String, String> doneHeaders = Map.of("Mosey-State", "done");
+      stubHomeUnreachable(node, outputRequest + "0&wait=20")
+          .on(outputRequest + "0&wait=20", 200, doneHeaders, "late\n");
+      node.on(outputRequest + "5&wait=20", 200, doneHeaders, "");
+      assertThat(cli.run("mosq logs -f --stderr alpha.45.1"))
+          .isEqualTo(
+              new CliResult(0, "late\n", "mosq: alpha does not answer; waiting and retrying\n"));
     }
   }
 
   @Test
-  void aStrangersNodeAtTheUsualPlaceIsNotTakenForOnesOwn() {
+  void reportsForeignNodeAtDefaultAddress() {
     try (FakeNode node = new FakeNode()) {
       node.on("GET /tunes", 401, "{\"title\":\"not the key\",\"code\":\"unauthorised\"}");
-      Map<String, String> home = Map.of("HOME", directory.toString());
+      Map<String, String> environment = Map.of("HOME", directory.toString());
       Caller caller =
-          new Caller(home, directory, null, null, null, Caller.Terminal.NONE, Signals.NONE);
+          new Caller(environment, directory, null, null, null, Caller.Terminal.NONE, Signals.NONE);
       try (Client client = Client.of(caller, null, CallerKeys.of(caller, null), node.url())) {
-        assertThatThrownBy(() -> client.ask(Request.get("/tunes")))
+        assertThatThrownBy(() -> client.execute(Request.get("/tunes")))
             .isInstanceOf(Failure.class)
             .hasMessage(
                 "you have no node running here, and the node at "
@@ -247,51 +256,53 @@ class ClientTest {
                     + " has a different cluster key");
       }
       try (Client client = Client.of(caller, node.url(), CallerKeys.of(caller, null), "nowhere")) {
-        assertThat(client.ask(Request.get("/tunes")).failure()).hasMessage("not the key");
+        assertThat(client.execute(Request.get("/tunes")).failure()).hasMessage("not the key");
       }
     }
   }
 
   @Test
-  void doesNotRepeatWhatMayHaveBeenDone() {
+  void doesNotRetryNonIdempotentRequest() {
     try (FakeNode node = new FakeNode()) {
-      node.dies("POST /jobs/alpha.1/retry");
-      assertThat(new Typist(directory).at(node).types("mosq retry alpha.1"))
+      node.disconnectOn("POST /jobs/alpha.1/retry");
+      assertThat(new CliRunner(directory).withNode(node).run("mosq retry alpha.1"))
           .isEqualTo(
-              new Seen(
+              new CliResult(
                   3,
                   "",
                   "mosq: "
                       + node.url()
                       + " did not respond: the request may or may not have been carried out\n"
                       + "hint: check with 'mosq show ID' before retrying\n"));
-      assertThat(node.asked()).hasSize(1);
+      assertThat(node.requests()).hasSize(1);
     }
   }
 
   @Test
-  void goesOnWithTheNextNodeWhenOneDiesWhileReading() {
-    try (FakeNode dying = new FakeNode();
-        FakeNode other = new FakeNode()) {
-      dying.dies("GET /tunes");
-      other.on("GET /tunes", TUNES);
-      Typist typist = new Typist(directory).with("MOSEY_NODE", dying.url() + "," + other.url());
-      assertThat(typist.types("tune -o quiet")).isEqualTo(new Seen(0, "differential=1\n", ""));
+  void failsOverWhenNodeDisconnectsDuringRead() {
+    try (FakeNode failingNode = new FakeNode();
+        FakeNode fallbackNode = new FakeNode()) {
+      failingNode.disconnectOn("GET /tunes");
+      fallbackNode.on("GET /tunes", TUNES);
+      CliRunner cli =
+          new CliRunner(directory)
+              .withEnv("MOSEY_NODE", failingNode.url() + "," + fallbackNode.url());
+      assertThat(cli.run("tune -o quiet")).isEqualTo(new CliResult(0, "differential=1\n", ""));
     }
   }
 
   @Test
-  void anUnknownOutcomeEndsWithTheKeyToRepeatItWith() {
+  void printsIdempotencyKeyWhenSubmitOutcomeIsUnknown() {
     try (FakeNode node = new FakeNode()) {
-      node.dies("POST /jobs");
-      Seen seen =
-          new Typist(directory)
-              .at(node)
-              .with("MOSEY_TIMEOUT", "2")
-              .types("mosq submit --key k1 true");
-      assertThat(seen)
+      node.disconnectOn("POST /jobs");
+      CliResult result =
+          new CliRunner(directory)
+              .withNode(node)
+              .withEnv("MOSEY_TIMEOUT", "2")
+              .run("mosq submit --key k1 true");
+      assertThat(result)
           .isEqualTo(
-              new Seen(
+              new CliResult(
                   3,
                   "",
                   "mosq: "
@@ -299,70 +310,71 @@ class ClientTest {
                       + " did not respond: the job may or may not have been accepted\n"
                       + "hint: submit again with --key k1 to the same node; the key prevents a"
                       + " duplicate job\n"));
-      assertThat(node.asked().size()).isGreaterThan(2);
+      assertThat(node.requests().size()).isGreaterThan(2);
     }
   }
 
   @Test
-  void whatANodeMayHaveTakenBeforeItWentAwayIsSubmittedToNoOther() {
-    try (FakeNode first = new FakeNode();
-        FakeNode other = new FakeNode()) {
-      first.on("POST /jobs", 201, TAKEN);
-      other.on("POST /jobs", 201, TAKEN);
-      Typist typist = between(first, other);
-      assertThat(typist.types("mosq submit true").status()).isZero();
-      first.doing("POST /jobs", first::leave);
-      Seen seen = typist.with("MOSEY_TIMEOUT", "1").types("mosq submit true");
-      assertThat(seen.err())
+  void doesNotFailOverWhenSubmitMayHaveBeenAccepted() {
+    try (FakeNode firstNode = new FakeNode();
+        FakeNode fallbackNode = new FakeNode()) {
+      firstNode.on("POST /jobs", 201, ACCEPTED);
+      fallbackNode.on("POST /jobs", 201, ACCEPTED);
+      CliRunner cli = cliWithFallback(firstNode, fallbackNode);
+      assertThat(cli.run("mosq submit true").status()).isZero();
+      firstNode.beforeResponse("POST /jobs", firstNode::stop);
+      CliResult result = cli.withEnv("MOSEY_TIMEOUT", "1").run("mosq submit true");
+      assertThat(result.err())
           .contains(" did not respond: the job may or may not have been accepted\n");
-      assertThat(first.asked()).hasSizeGreaterThan(1);
-      assertThat(other.asked()).isEmpty();
+      assertThat(firstNode.requests()).hasSizeGreaterThan(1);
+      assertThat(fallbackNode.requests()).isEmpty();
     }
   }
 
   @Test
-  void whatANodeWasNotSentSinceItHadGoneBeforeGoesToTheNextAtOnce() {
-    try (FakeNode first = new FakeNode();
-        FakeNode other = new FakeNode()) {
-      first.on("POST /jobs", 201, TAKEN);
-      other.on("POST /jobs", 201, TAKEN);
-      Typist typist = between(first, other);
-      assertThat(typist.types("mosq submit true").status()).isZero();
-      first.leave();
-      assertThat(typist.types("mosq submit true")).isEqualTo(new Seen(0, "alpha.1\n", ""));
-      assertThat(other.asked()).hasSize(1);
+  void failsOverWhenSubmitWasNeverSent() {
+    try (FakeNode firstNode = new FakeNode();
+        FakeNode fallbackNode = new FakeNode()) {
+      firstNode.on("POST /jobs", 201, ACCEPTED);
+      fallbackNode.on("POST /jobs", 201, ACCEPTED);
+      CliRunner cli = cliWithFallback(firstNode, fallbackNode);
+      assertThat(cli.run("mosq submit true").status()).isZero();
+      firstNode.stop();
+      assertThat(cli.run("mosq submit true")).isEqualTo(new CliResult(0, "alpha.1\n", ""));
+      assertThat(fallbackNode.requests()).hasSize(1);
     }
   }
 
-  private Typist between(FakeNode first, FakeNode other) {
-    return new Typist(directory).with("MOSEY_NODE", first.url() + "," + other.url());
+  private CliRunner cliWithFallback(FakeNode firstNode, FakeNode fallbackNode) {
+    return new CliRunner(directory)
+        .withEnv("MOSEY_NODE", firstNode.url() + "," + fallbackNode.url());
   }
 
   @Test
-  void whatANodeWithoutJobsSendsToAHomeIsRepeatedToThatHomeAlone() {
+  void retriesRedirectedSubmitOnlyAtSameHome() {
     try (FakeNode host = new FakeNode()) {
       host.on("POST /jobs", 307, "{\"home\":\"alpha\"}")
           .on("POST /jobs", 307, "{\"home\":\"gamma\"}");
-      host.dies("POST /jobs?home=alpha").on("POST /jobs?home=alpha", 201, TAKEN);
-      Typist typist = new Typist(directory).at(host);
-      assertThat(typist.types("mosq submit true")).isEqualTo(new Seen(0, "alpha.1\n", ""));
-      assertThat(host.lines())
+      host.disconnectOn("POST /jobs?home=alpha").on("POST /jobs?home=alpha", 201, ACCEPTED);
+      CliRunner cli = new CliRunner(directory).withNode(host);
+      assertThat(cli.run("mosq submit true")).isEqualTo(new CliResult(0, "alpha.1\n", ""));
+      assertThat(host.requestLines())
           .containsExactly("POST /jobs", "POST /jobs?home=alpha", "POST /jobs?home=alpha");
-      assertThat(host.asked())
-          .extracting(asked -> asked.headers().get("Idempotency-key"))
-          .containsOnly(host.asked().getFirst().headers().get("Idempotency-key"));
+      assertThat(host.requests())
+          .extracting(request -> request.headers().get("Idempotency-key"))
+          .containsOnly(host.requests().getFirst().headers().get("Idempotency-key"));
     }
   }
 
   @Test
-  void aHomeThatIsSilentAfterItWasSentAJobMayHaveTakenIt() {
+  void reportsUnknownOutcomeWhenRedirectedHomeIsUnreachable() {
     try (FakeNode host = new FakeNode()) {
       host.on("POST /jobs", 307, "{\"home\":\"alpha\"}");
       host.on(
           "POST /jobs?home=alpha", 503, "{\"title\":\"alpha does not answer\",\"code\":\"away\"}");
-      Seen seen = new Typist(directory).at(host).types("mosq submit --key k1 true");
-      assertThat(seen.status()).isEqualTo(3);
-      assertThat(seen.err())
+      CliResult result = new CliRunner(directory).withNode(host).run("mosq submit --key k1 true");
+      assertThat(result.status()).isEqualTo(3);
+      assertThat(result.err())
           .startsWith("mosq: alpha did not respond: the job may or may not have been accepted\n")
           .contains("--key k1 to alpha directly once it is reachable; ");
     }

@@ -14,7 +14,7 @@ class FallbackNodesTest {
             .formatted(name, state, address, http));
   }
 
-  private static List<String> others(String asked) {
+  private static List<String> fallbackUrls(String currentUrl) {
     List<JsonValue> nodes =
         List.of(
             node("alpha", "up", "10.0.0.1:17355", "http://127.0.0.1:7626"),
@@ -23,17 +23,17 @@ class FallbackNodesTest {
             node("delta", "up", "10.0.0.3:17355", "http://10.0.0.3:7626"),
             node("omega", "up", "10.0.0.4:17355", "https://10.0.0.4:7626"),
             node("away", "away", "10.0.0.5:17355", "https://10.0.0.5:7626"));
-    return FallbackNodes.of("alpha", nodes, Endpoint.parse(asked, null)).stream()
+    return FallbackNodes.select("alpha", nodes, Endpoint.parse(currentUrl, null)).stream()
         .map(Endpoint::toString)
         .toList();
   }
 
   @Test
-  void theTokenGoesToNodesThatProveThemselvesAndToThoseOfThisMachineOnly() {
-    assertThat(others("http://127.0.0.1:7626"))
+  void fallsBackOnlyToHttpsOrLocalNodes() {
+    assertThat(fallbackUrls("http://127.0.0.1:7626"))
         .containsExactly("http://127.0.0.1:7627", "https://10.0.0.4:7626");
-    assertThat(others("https://10.0.0.1:7626")).containsExactly("https://10.0.0.4:7626");
-    assertThat(FallbackNodes.of(null, List.of(), Endpoint.parse("http://127.0.0.1:1", null)))
+    assertThat(fallbackUrls("https://10.0.0.1:7626")).containsExactly("https://10.0.0.4:7626");
+    assertThat(FallbackNodes.select(null, List.of(), Endpoint.parse("http://127.0.0.1:1", null)))
         .isEmpty();
   }
 }

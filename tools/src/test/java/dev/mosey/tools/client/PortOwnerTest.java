@@ -16,7 +16,7 @@ class PortOwnerTest {
 
   @TempDir Path directory;
 
-  private boolean isSomebodyElses(long user, long own) throws IOException {
+  private boolean isOwnedByOtherUser(long listenerUid, long callerUid) throws IOException {
     Path table =
         Files.writeString(
             directory.resolve("tcp"),
@@ -25,27 +25,27 @@ class PortOwnerTest {
                0: 0100007F:1DCA 0100007F:9C40 01 00000000:00000000 00:00000000 00000000  1234 0 1
                1: 0100007F:1DCA 00000000:0000 0A 00000000:00000000 00:00000000 00000000  %d 0 1
             """
-                .formatted(user));
-    return isSomebodyElses(own, table);
+                .formatted(listenerUid));
+    return isOwnedByOtherUser(callerUid, table);
   }
 
-  private static boolean isSomebodyElses(long own, Path table) throws IOException {
-    return PortOwner.isSomebodyElses(PORT, own, List.of(table));
-  }
-
-  @Test
-  void aPortOfAnotherPersonIsNotTakenForTheNodes() throws IOException {
-    assertThat(isSomebodyElses(1001, 1002)).isTrue();
-    assertThat(isSomebodyElses(1001, 1001)).isFalse();
-    assertThat(isSomebodyElses(0, 1002)).as("root").isFalse();
-    assertThat(isSomebodyElses(997, 1002)).as("a service").isFalse();
-    assertThat(isSomebodyElses(1002, directory.resolve("none"))).isFalse();
+  private static boolean isOwnedByOtherUser(long callerUid, Path table) throws IOException {
+    return PortOwner.isOwnedByOtherUser(PORT, callerUid, List.of(table));
   }
 
   @Test
-  void onesOwnIsKnownByTheKernel() throws IOException {
-    try (ServerSocket own = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      assertThat(PortOwner.isSomebodyElses(own.getLocalPort())).isFalse();
+  void detectsPortOfAnotherRegularUser() throws IOException {
+    assertThat(isOwnedByOtherUser(1001, 1002)).isTrue();
+    assertThat(isOwnedByOtherUser(1001, 1001)).isFalse();
+    assertThat(isOwnedByOtherUser(0, 1002)).as("root").isFalse();
+    assertThat(isOwnedByOtherUser(997, 1002)).as("a service").isFalse();
+    assertThat(isOwnedByOtherUser(1002, directory.resolve("none"))).isFalse();
+  }
+
+  @Test
+  void acceptsPortOfCurrentUser() throws IOException {
+    try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+      assertThat(PortOwner.isOwnedByOtherUser(socket.getLocalPort())).isFalse();
     }
   }
 }

@@ -2,8 +2,8 @@ package dev.mosey.tools.conf;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mosey.tools.Typist;
-import dev.mosey.tools.Typist.Seen;
+import dev.mosey.tools.CliRunner;
+import dev.mosey.tools.CliRunner.CliResult;
 import dev.mosey.tools.json.JsonText;
 import dev.mosey.tools.json.JsonValue;
 import java.io.IOException;
@@ -16,13 +16,13 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests {@code mosconf} with a fake configuration helper that records all requests. */
 class MosconfTest {
-  private static final String QUESTIONS = "\n".repeat(11);
+  private static final String DEFAULT_ANSWERS = "\n".repeat(11);
 
   @TempDir Path directory;
-  private Typist typist;
+  private CliRunner cli;
 
   @BeforeEach
-  void sitDown() throws IOException {
+  void setUp() throws IOException {
     Path script = directory.resolve("configure");
     Files.writeString(
         script,
@@ -34,19 +34,19 @@ class MosconfTest {
         """
             .formatted(directory));
     Files.setPosixFilePermissions(script, PosixFilePermissions.fromString("rwxr-xr-x"));
-    typist =
-        new Typist(directory)
-            .with("PATH", System.getenv("PATH"))
-            .with("MOSEY_CONFIGURE", script.toString());
+    cli =
+        new CliRunner(directory)
+            .withEnv("PATH", System.getenv("PATH"))
+            .withEnv("MOSEY_CONFIGURE", script.toString());
     JsonValue.Members values = new JsonValue.Members();
-    for (Mosconf.Setting each : Mosconf.SETTINGS) {
-      Object value = each.list() ? java.util.List.of("x") : "auto";
-      values.put(each.key(), new JsonValue.Members().put("value", value).put("set", false));
+    for (Mosconf.Setting setting : Mosconf.SETTINGS) {
+      Object value = setting.isList() ? java.util.List.of("x") : "auto";
+      values.put(setting.key(), new JsonValue.Members().put("value", value).put("set", false));
     }
-    JsonValue.Members answer =
+    JsonValue.Members response =
         new JsonValue.Members().put("file", "/c/mosd.conf").put("exists", true);
-    answer.put("changed", true).put("values", values);
-    Files.writeString(directory.resolve("answer"), answer + "\n");
+    response.put("changed", true).put("values", values);
+    Files.writeString(directory.resolve("answer"), response + "\n");
     Files.writeString(
         directory.resolve("faults"),
         """
@@ -54,33 +54,32 @@ class MosconfTest {
         """);
   }
 
-  private JsonValue lastSet() throws IOException {
+  private JsonValue lastSetValues() throws IOException {
     return JsonText.parse(Files.readAllLines(directory.resolve("asked")).getLast()).get("set");
   }
 
   @Test
-  void flagsSetWithoutAQuestionAndNothingElse() throws IOException {
-    Seen seen =
-        typist
-            .onTerminal()
-            .types(
+  void flagsSetOnlyGivenValuesWithoutPrompting() throws IOException {
+    CliResult result =
+        cli.onTerminal()
+            .run(
                 "mosconf --slots 4 --label fast --label ssd --seed - --data d --set"
                     + " shutdown.drain=90s");
-    assertThat(seen.status()).as(seen.err()).isZero();
-    assertThat(lastSet().toString())
+    assertThat(result.status()).as(result.err()).isZero();
+    assertThat(lastSetValues().toString())
         .isEqualTo(
             "{\"mosd.seed\":[],\"mosd.slots\":\"4\","
                 + "\"mosd.label\":[\"fast\",\"ssd\"],\"mosd.data\":\""
                 + directory.resolve("d")
                 + "\",\"mosd.shutdown.drain\":\"90s\"}");
-    assertThat(seen.err()).doesNotContain("[").contains("mosconf: wrote /c/mosd.conf\n");
+    assertThat(result.err()).doesNotContain("[").contains("mosconf: wrote /c/mosd.conf\n");
   }
 
   @Test
-  void allFaultsAreSaidAndTheStatusIsOne() {
-    assertThat(typist.types("mosconf --slots many"))
+  void printsAllErrorsAndExitsWithOne() {
+    assertThat(cli.run("mosconf --slots many"))
         .isEqualTo(
-            new Seen(
+            new CliResult(
                 1,
                 "",
                 """
@@ -91,82 +90,84 @@ class MosconfTest {
   }
 
   @Test
-  void withoutATerminalNothingIsAskedAndWhatIsNowIsShown() throws IOException {
-    Seen seen = typist.input("alpha\n").types("mosconf");
-    assertThat(seen.status()).isZero();
-    assertThat(seen.out()).startsWith("SETTING").contains("mosd.slots").contains("default");
-    assertThat(lastSet().isNull()).isTrue();
+  void showsSettingsWithoutPromptingWhenNotOnTerminal() throws IOException {
+    CliResult result = cli.withStdin("alpha\n").run("mosconf");
+    assertThat(result.status()).isZero();
+    assertThat(result.out()).startsWith("SETTING").contains("mosd.slots").contains("default");
+    assertThat(lastSetValues().isNull()).isTrue();
   }
 
   @Test
-  void anEmptyLineKeepsWhatIsThere() throws IOException {
-    Seen seen = typist.onTerminal().input(QUESTIONS).types("mosconf");
-    assertThat(seen.status()).isZero();
-    assertThat(seen.err())
+  void emptyAnswerKeepsCurrentValue() throws IOException {
+    CliResult result = cli.onTerminal().withStdin(DEFAULT_ANSWERS).run("mosconf");
+    assertThat(result.status()).isZero();
+    assertThat(result.err())
         .contains("name [auto] ")
         .contains("seed [x] ")
         .endsWith("mosconf: nothing to set: /c/mosd.conf is unchanged\n");
-    assertThat(lastSet().isNull()).isTrue();
+    assertThat(lastSetValues().isNull()).isTrue();
   }
 
   @Test
-  void whatIsAnsweredIsShownAndWrittenAfterAYes() throws IOException {
+  void showsChangesAndSavesAfterConfirmation() throws IOException {
     String answers = "beta\n\n\n\n-\n4\n\nfast, ssd\n\n\n\n";
-    Seen seen = typist.onTerminal().input(answers + "\n").types("mosconf");
-    assertThat(seen.status()).as(seen.err()).isZero();
-    assertThat(seen.err())
+    CliResult result = cli.onTerminal().withStdin(answers + "\n").run("mosconf");
+    assertThat(result.status()).as(result.err()).isZero();
+    assertThat(result.err())
         .contains("mosd.name: auto -> beta\n")
         .contains("mosd.seed: x -> none\n")
         .contains("Save these changes? [Y/n] ");
-    assertThat(lastSet().toString())
+    assertThat(lastSetValues().toString())
         .isEqualTo(
             "{\"mosd.name\":\"beta\",\"mosd.seed\":[],\"mosd.slots\":\"4\","
                 + "\"mosd.label\":[\"fast\",\"ssd\"]}");
-    Seen no = typist.onTerminal().input(answers + "n\n").types("mosconf");
-    assertThat(no.status()).isEqualTo(1);
-    assertThat(no.err()).endsWith("mosconf: cancelled: nothing was saved\n");
-    assertThat(lastSet().isNull()).isTrue();
+    CliResult declinedResult = cli.onTerminal().withStdin(answers + "n\n").run("mosconf");
+    assertThat(declinedResult.status()).isEqualTo(1);
+    assertThat(declinedResult.err()).endsWith("mosconf: cancelled: nothing was saved\n");
+    assertThat(lastSetValues().isNull()).isTrue();
   }
 
   @Test
-  void aFaultIsSaidAndWhatWasAnsweredIsOfferedAgain() throws IOException {
-    String wrong = "beta\n\n\n\n\nmany\n\n\n\n\n\ny\n";
-    String mended = "\n\n\n\n\n4\n\n\n\n\n\ny\n";
-    Seen seen = typist.onTerminal().input(wrong + mended).types("mosconf");
-    assertThat(seen.status()).as(seen.err()).isZero();
-    assertThat(seen.err())
+  void promptsAgainWithPreviousAnswersAfterError() throws IOException {
+    String invalidAnswers = "beta\n\n\n\n\nmany\n\n\n\n\n\ny\n";
+    String correctedAnswers = "\n\n\n\n\n4\n\n\n\n\n\ny\n";
+    CliResult result = cli.onTerminal().withStdin(invalidAnswers + correctedAnswers).run("mosconf");
+    assertThat(result.status()).as(result.err()).isZero();
+    assertThat(result.err())
         .contains("mosconf: no slots\nhint: mend\nmosconf: no name\n\nNothing was saved")
         .contains("slots [many] ");
-    assertThat(lastSet().toString()).isEqualTo("{\"mosd.name\":\"beta\",\"mosd.slots\":\"4\"}");
+    assertThat(lastSetValues().toString())
+        .isEqualTo("{\"mosd.name\":\"beta\",\"mosd.slots\":\"4\"}");
   }
 
   @Test
-  void whoLeavesBeforeTheEndHasChangedNothing() throws IOException {
-    Seen seen = typist.onTerminal().input("beta\n").types("mosconf");
-    assertThat(seen.status()).isEqualTo(1);
-    assertThat(seen.err())
+  void savesNothingWhenInputEndsEarly() throws IOException {
+    CliResult result = cli.onTerminal().withStdin("beta\n").run("mosconf");
+    assertThat(result.status()).isEqualTo(1);
+    assertThat(result.err())
         .endsWith("mosconf: input ended before the last answer: nothing was saved\n");
-    assertThat(lastSet().isNull()).isTrue();
+    assertThat(lastSetValues().isNull()).isTrue();
   }
 
   @Test
-  void whatComesOfMosixsFilesIsSetAndTheRestListed() throws IOException {
+  void importsMosixFilesAndListsIgnoredLines() throws IOException {
     Files.writeString(directory.resolve("queue.conf"), "X 1\nC mos1\n");
     Files.writeString(directory.resolve("freeze.conf"), "0 1 6 4\n");
-    Seen seen =
-        typist.types("mosconf --import-queue queue.conf --import-freeze freeze.conf --slots 3");
-    assertThat(seen.status()).as(seen.err()).isZero();
-    assertThat(lastSet().toString())
+    CliResult result =
+        cli.run("mosconf --import-queue queue.conf --import-freeze freeze.conf --slots 3");
+    assertThat(result.status()).as(result.err()).isZero();
+    assertThat(lastSetValues().toString())
         .isEqualTo(
             "{\"mosd.slots\":\"3\",\"mosd.schedule.freeze.above-load\":\"6\","
                 + "\"mosd.schedule.freeze.below-load\":\"4\"}");
-    assertThat(seen.err())
+    assertThat(result.err())
         .contains("mosconf: queue.conf:1: imported X 1 as mosd.slots")
         .contains("mosconf: ignored: queue.conf:2: C ");
     Files.writeString(directory.resolve("queue.conf"), "C mos1\n");
-    Seen none = typist.types("mosconf --import-queue queue.conf");
-    assertThat(none.status()).isZero();
-    assertThat(none.err()).endsWith("mosconf: nothing to set: /c/mosd.conf is unchanged\n");
-    assertThat(lastSet().isNull()).isTrue();
+    CliResult unchangedResult = cli.run("mosconf --import-queue queue.conf");
+    assertThat(unchangedResult.status()).isZero();
+    assertThat(unchangedResult.err())
+        .endsWith("mosconf: nothing to set: /c/mosd.conf is unchanged\n");
+    assertThat(lastSetValues().isNull()).isTrue();
   }
 }

@@ -10,23 +10,23 @@ class PartnerFileTest {
     return new PartnerFile("p").read(text.lines().toList());
   }
 
-  private static String wish(String text) {
+  private static String parseRequest(String text) {
     PartnerFile file = read(text);
-    assertThat(file.faults()).isEmpty();
-    return file.wish().all().toString().replace("\"", "");
+    assertThat(file.errors()).isEmpty();
+    return file.toRequestBody().entries().toString().replace("\"", "");
   }
 
   @Test
-  void mosixsRuleAndItsRowsOfHostsBecomePriorityAndRanges() {
-    assertThat(wish("Biology\n45 1 1 1\nmos1 38 1 1 1\nNode07.lab.edu 4 0 1 1\ngpu 1\n"))
+  void importsPriorityAndHostRanges() {
+    assertThat(parseRequest("Biology\n45 1 1 1\nmos1 38 1 1 1\nNode07.lab.edu 4 0 1 1\ngpu 1\n"))
         .isEqualTo(
             "{nodes=mos1..mos38,node07..node10,gpu, priority=45, may_go=true, may_come=true}");
-    assertThat(wish("Theirs\n\n# rule\n50 1 0 1\n\nx9 2 1 1 0 # two\n"))
+    assertThat(parseRequest("Theirs\n\n# rule\n50 1 0 1\n\nx9 2 1 1 0 # two\n"))
         .isEqualTo("{nodes=x9..x10, priority=50, may_go=true, may_come=false}");
   }
 
   @Test
-  void whatHasNoEqualIsSaidWithItsLine() {
+  void reportsIgnoredSettingsWithLineNumber() {
     assertThat(read("text\n45 1 1 1\nb1 3 1 0 1\nb4 3 1 1 1\n").notes())
         .hasSize(2)
         .first()
@@ -37,8 +37,8 @@ class PartnerFileTest {
   }
 
   @Test
-  void eachFaultIsSaidWithItsLine() {
-    assertThat(read("text\n45 1 2\n10.0.0.5 3\ngpu 3\nb1\nb1 0\nb_é 1\n").faults())
+  void reportsEachErrorWithLineNumber() {
+    assertThat(read("text\n45 1 2\n10.0.0.5 3\ngpu 3\nb1\nb1 0\nb_é 1\n").errors())
         .extracting(Failure::getMessage)
         .containsExactly(
             "p:2: invalid line: expected PRIORITY CANGO CANTAKE CANEXPAND, e.g. '45 1 1 1'",
@@ -50,11 +50,11 @@ class PartnerFileTest {
   }
 
   @Test
-  void aFileWithoutARuleOrWithoutHostsIsAFault() {
-    assertThat(read("").faults()).extracting(Failure::getMessage).containsExactly("p is empty");
-    assertThat(read("only a text\n").faults().getFirst().getMessage())
+  void rejectsFileWithoutRuleOrHosts() {
+    assertThat(read("").errors()).extracting(Failure::getMessage).containsExactly("p is empty");
+    assertThat(read("only a text\n").errors().getFirst().getMessage())
         .contains("missing second line");
-    assertThat(read("text\n45 1 1\n").faults().getFirst().getMessage())
+    assertThat(read("text\n45 1 1\n").errors().getFirst().getMessage())
         .contains("lists no participating hosts");
   }
 }

@@ -27,12 +27,12 @@ class SeedFileTest {
     return file;
   }
 
-  private static List<String> faults(String text) {
-    return read(text).faults().stream().map(Failure::getMessage).toList();
+  private static List<String> errors(String text) {
+    return read(text).errors().stream().map(Failure::getMessage).toList();
   }
 
   @Test
-  void aMapOfMosixIsReadRowByRow() {
+  void parsesMosixMap() {
     SeedFile map =
         read(
             """
@@ -42,7 +42,7 @@ class SeedFileTest {
             other.site.org 1 o
             10.0.0.5 1
             """);
-    assertThat(map.faults()).isEmpty();
+    assertThat(map.errors()).isEmpty();
     assertThat(map.seeds())
         .containsExactly(
             "10.0.0.5:17355",
@@ -57,9 +57,9 @@ class SeedFileTest {
   }
 
   @Test
-  void theOlderMapWithNodeNumbersIsUnderstood() {
+  void parsesLegacyMapWithNodeNumbers() {
     SeedFile map = read("1 10.0.0.1 2\n3 10.0.0.9 ALIAS\n4 10.0.0.4 1\n");
-    assertThat(map.faults()).isEmpty();
+    assertThat(map.errors()).isEmpty();
     assertThat(map.seeds()).containsExactly("10.0.0.1:17355", "10.0.0.2:17355", "10.0.0.4:17355");
     assertThat(map.notes())
         .singleElement()
@@ -68,15 +68,15 @@ class SeedFileTest {
   }
 
   @Test
-  void seedsStandOnLinesOfTheirOwn() {
+  void parsesOneSeedPerLine() {
     assertThat(read("a:1\nb\n\n[::1]:2 # here\n").seeds())
         .containsExactly("a:1", "b:17355", "[::1]:2");
   }
 
   @Test
-  void allThatIsWrongIsSaidWithItsLine() {
+  void reportsAllErrorsWithLineNumbers() {
     assertThat(
-            faults(
+            errors(
                 """
                 10.0.0.5 0
                 mos7 4
@@ -90,15 +90,15 @@ class SeedFileTest {
         .hasSize(8)
         .element(0)
         .isEqualTo("map:1: invalid host count 0: expected 1 to 1000");
-    assertThat(faults("mos7 4"))
+    assertThat(errors("mos7 4"))
         .containsExactly("map:1: cannot resolve 'mos7', the first of a range of 4 hosts");
-    assertThat(faults("10.0.0.5 2 x"))
+    assertThat(errors("10.0.0.5 2 x"))
         .containsExactly("map:1: invalid MOSIX map flags 'x': expected o, p or both");
-    assertThat(faults("255.255.255.254 3"))
+    assertThat(errors("255.255.255.254 3"))
         .containsExactly(
             "map:1: a range of 3 hosts from 255.255.255.254 runs past the last IP address");
-    assertThat(faults("# nothing\n")).containsExactly("no seeds found in map");
-    assertThat(faults("10.0.0.1 1000\n10.1.0.1 1"))
+    assertThat(errors("# nothing\n")).containsExactly("no seeds found in map");
+    assertThat(errors("10.0.0.1 1000\n10.1.0.1 1"))
         .containsExactly("map lists more than 1000 hosts");
   }
 }

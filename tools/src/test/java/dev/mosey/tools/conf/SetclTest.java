@@ -2,9 +2,9 @@ package dev.mosey.tools.conf;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mosey.tools.CliRunner;
+import dev.mosey.tools.CliRunner.CliResult;
 import dev.mosey.tools.FakeNode;
-import dev.mosey.tools.Typist;
-import dev.mosey.tools.Typist.Seen;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -24,12 +24,12 @@ class SetclTest {
 
   @TempDir Path folder;
   private FakeNode node;
-  private Typist typist;
+  private CliRunner cli;
 
   @BeforeEach
   void start() {
     node = new FakeNode();
-    typist = new Typist(folder).at(node);
+    cli = new CliRunner(folder).withNode(node);
   }
 
   @AfterEach
@@ -42,58 +42,58 @@ class SetclTest {
   }
 
   @Test
-  void showsEachClusterAndMarksItsOwn() {
+  void listsClustersAndMarksLocalCluster() {
     node.on("GET /partners", page(MAIN, BIO));
-    Seen seen = typist.types("setcl");
-    assertThat(seen.status()).isZero();
-    assertThat(seen.out().lines().map(line -> line.strip().split("  +")))
+    CliResult result = cli.run("setcl");
+    assertThat(result.status()).isZero();
+    assertThat(result.out().lines().map(line -> line.strip().split("  +")))
         .containsExactly(
             "CLUSTER,NODES,PRIORITY,MAY-GO,MAY-COME,GOES,COMES,THEIR-PRIORITY".split(","),
             "main *,all others,-,-,-,-,-,-".split(","),
             "bio,bio1..bio38,45,yes,no,yes,no,7".split(","));
-    assertThat(typist.types("setcl -o quiet").out()).isEqualTo("main\nbio\n");
-    assertThat(typist.types("setcl -o json").out()).contains("\"their_priority\":7");
+    assertThat(cli.run("setcl -o quiet").out()).isEqualTo("main\nbio\n");
+    assertThat(cli.run("setcl -o json").out()).contains("\"their_priority\":7");
   }
 
   @Test
-  void saysOnlyWhatWasTyped() {
+  void sendsOnlySpecifiedFields() {
     node.on("PUT /partners/bio", page(MAIN, BIO));
-    assertThat(typist.types("setcl bio --nodes bio1..bio38 -p 45 --no-come").status()).isZero();
-    assertThat(node.asked().getLast().body())
+    assertThat(cli.run("setcl bio --nodes bio1..bio38 -p 45 --no-come").status()).isZero();
+    assertThat(node.requests().getLast().body())
         .isEqualTo("{\"nodes\":\"bio1..bio38\",\"priority\":45,\"may_come\":false}");
-    assertThat(typist.types("setcl bio --go").status()).isZero();
-    assertThat(node.asked().getLast().body()).isEqualTo("{\"may_go\":true}");
+    assertThat(cli.run("setcl bio --go").status()).isZero();
+    assertThat(node.requests().getLast().body()).isEqualTo("{\"may_go\":true}");
   }
 
   @Test
-  void takesBackWithMosixsWordToo() {
+  void removesPartnerWithEitherOffSpelling() {
     node.on("DELETE /partners/bio", page(MAIN));
-    assertThat(typist.types("setcl bio -off").status()).isZero();
-    assertThat(typist.types("setcl bio --off").status()).isZero();
-    assertThat(node.lines()).containsExactly("DELETE /partners/bio", "DELETE /partners/bio");
+    assertThat(cli.run("setcl bio -off").status()).isZero();
+    assertThat(cli.run("setcl bio --off").status()).isZero();
+    assertThat(node.requestLines()).containsExactly("DELETE /partners/bio", "DELETE /partners/bio");
   }
 
   @Test
-  void readsAllFilesBeforeItSaysAnything() throws IOException {
+  void validatesAllFilesBeforeSendingRequests() throws IOException {
     Files.writeString(folder.resolve("bio"), "Biology\n45 1 1 1\nmos1 38 1 1 1\n");
     Files.writeString(folder.resolve("chem"), "Chemistry\n45 1 x\n");
-    Seen wrong = typist.types("setcl -f bio -f chem");
-    assertThat(wrong.status()).isEqualTo(1);
-    assertThat(wrong.err()).contains("chem:2: ").doesNotContain("Exception");
-    assertThat(node.asked()).isEmpty();
+    CliResult result = cli.run("setcl -f bio -f chem");
+    assertThat(result.status()).isEqualTo(1);
+    assertThat(result.err()).contains("chem:2: ").doesNotContain("Exception");
+    assertThat(node.requests()).isEmpty();
 
     Files.writeString(folder.resolve("chem"), "Chemistry\n50 1 0 1\nx1 2\n");
     node.on("PUT /partners/bio", page(MAIN)).on("PUT /partners/chem", page(MAIN, BIO));
-    assertThat(typist.types("setcl -f bio -f chem").status()).isZero();
-    assertThat(node.asked())
-        .extracting(FakeNode.Asked::body)
+    assertThat(cli.run("setcl -f bio -f chem").status()).isZero();
+    assertThat(node.requests())
+        .extracting(FakeNode.RecordedRequest::body)
         .containsExactly(
             "{\"nodes\":\"mos1..mos38\",\"priority\":45,\"may_go\":true,\"may_come\":true}",
             "{\"nodes\":\"x1..x2\",\"priority\":50,\"may_go\":true,\"may_come\":false}");
   }
 
   @Test
-  void contradictionsAndOmissionsAreWrongUsage() {
+  void rejectsConflictingOrMissingArguments() {
     for (String line :
         List.of(
             "setcl --priority 3",
@@ -105,10 +105,10 @@ class SetclTest {
             "setcl -off",
             "setcl bio -p 0",
             "setcl bio -f x --go")) {
-      Seen seen = typist.types(line);
-      assertThat(seen.status()).as(line).isEqualTo(2);
-      assertThat(seen.err().lines().findFirst()).as(line).get().asString().startsWith("setcl: ");
+      CliResult result = cli.run(line);
+      assertThat(result.status()).as(line).isEqualTo(2);
+      assertThat(result.err().lines().findFirst()).as(line).get().asString().startsWith("setcl: ");
     }
-    assertThat(node.asked()).isEmpty();
+    assertThat(node.requests()).isEmpty();
   }
 }

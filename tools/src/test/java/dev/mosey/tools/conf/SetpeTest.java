@@ -2,8 +2,8 @@ package dev.mosey.tools.conf;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mosey.tools.Typist;
-import dev.mosey.tools.Typist.Seen;
+import dev.mosey.tools.CliRunner;
+import dev.mosey.tools.CliRunner.CliResult;
 import dev.mosey.tools.service.LocalNodeSettings;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -15,93 +15,93 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests {@code setpe} with a fake configuration helper that records the last request. */
 class SetpeTest {
-  private static final String HAS_TWO =
+  private static final String TWO_SEEDS =
       """
       {"file":"/c/mosd.conf","exists":true,"changed":true,"faults":[],"warnings":[],
        "values":{"mosd.seed":{"value":["a:1","b:2"],"set":true}}}
       """;
 
   @TempDir Path directory;
-  private Typist typist;
+  private CliRunner cli;
 
   @BeforeEach
-  void sitDown() throws IOException {
+  void setUp() throws IOException {
     Path script = directory.resolve("configure");
     Files.writeString(
         script, "#!/bin/sh\ncat > %1$s/asked\ncat %1$s/answer\n".formatted(directory));
     Files.setPosixFilePermissions(script, PosixFilePermissions.fromString("rwxr-xr-x"));
-    typist =
-        new Typist(directory)
-            .with("PATH", System.getenv("PATH"))
-            .with("MOSEY_CONFIGURE", script.toString());
-    answers(HAS_TWO);
+    cli =
+        new CliRunner(directory)
+            .withEnv("PATH", System.getenv("PATH"))
+            .withEnv("MOSEY_CONFIGURE", script.toString());
+    stubResponse(TWO_SEEDS);
   }
 
-  private void answers(String json) throws IOException {
+  private void stubResponse(String json) throws IOException {
     Files.writeString(directory.resolve("answer"), json);
   }
 
-  private String asked() throws IOException {
+  private String lastRequest() throws IOException {
     return Files.readString(directory.resolve("asked"));
   }
 
   @Test
-  void showsTheListOneOnALine() throws IOException {
-    Seen shown = new Seen(0, "a:1\nb:2\n", "setpe: 2 seeds in /c/mosd.conf\n");
-    assertThat(typist.types("setpe")).isEqualTo(shown);
-    assertThat(asked())
+  void printsOneSeedPerLine() throws IOException {
+    CliResult expected = new CliResult(0, "a:1\nb:2\n", "setpe: 2 seeds in /c/mosd.conf\n");
+    assertThat(cli.run("setpe")).isEqualTo(expected);
+    assertThat(lastRequest())
         .isEqualTo(
             "{\"get\":[\"mosd.seed\"],\"key_dir\":\"" + directory.resolve(".config/mosey") + "\"}");
-    assertThat(typist.types("setpe -r")).isEqualTo(shown);
-    assertThat(typist.types("setpe -o quiet")).isEqualTo(new Seen(0, "a:1\nb:2\n", ""));
-    assertThat(typist.types("setpe --json").out())
+    assertThat(cli.run("setpe -r")).isEqualTo(expected);
+    assertThat(cli.run("setpe -o quiet")).isEqualTo(new CliResult(0, "a:1\nb:2\n", ""));
+    assertThat(cli.run("setpe --json").out())
         .isEqualTo("{\"file\":\"/c/mosd.conf\",\"seeds\":[\"a:1\",\"b:2\"]}\n");
   }
 
   @Test
-  void setsWhatIsTypedAndWhatAFileHasEachOnce() throws IOException {
+  void mergesArgumentsAndFileWithoutDuplicates() throws IOException {
     Files.writeString(directory.resolve("map"), "10.0.0.1 2\n");
-    assertThat(typist.types("setpe -w b:2 -f map --port 99 b:2").status()).isZero();
-    assertThat(asked())
+    assertThat(cli.run("setpe -w b:2 -f map --port 99 b:2").status()).isZero();
+    assertThat(lastRequest())
         .startsWith("{\"set\":{\"mosd.seed\":[\"b:2\",\"10.0.0.1:99\",\"10.0.0.2:99\"]}");
-    assertThat(typist.input("c:3\n").types("setpe -W -f -").status()).isZero();
-    assertThat(asked()).startsWith("{\"set\":{\"mosd.seed\":[\"c:3\"]}");
+    assertThat(cli.withStdin("c:3\n").run("setpe -W -f -").status()).isZero();
+    assertThat(lastRequest()).startsWith("{\"set\":{\"mosd.seed\":[\"c:3\"]}");
   }
 
   @Test
-  void offEmptiesTheListInEitherSpelling() throws IOException {
-    answers(HAS_TWO.replace("\"a:1\",\"b:2\"", ""));
-    for (String off : new String[] {"setpe -off", "setpe --off"}) {
-      assertThat(typist.types(off))
+  void clearsSeedsWithEitherOffSpelling() throws IOException {
+    stubResponse(TWO_SEEDS.replace("\"a:1\",\"b:2\"", ""));
+    for (String commandLine : new String[] {"setpe -off", "setpe --off"}) {
+      assertThat(cli.run(commandLine))
           .isEqualTo(
-              new Seen(
+              new CliResult(
                   0,
                   "",
                   "setpe: no seeds are set: the first node creates a cluster, and the others join"
                       + " through members they already know\n"));
-      assertThat(asked()).startsWith("{\"set\":{\"mosd.seed\":[]}");
+      assertThat(lastRequest()).startsWith("{\"set\":{\"mosd.seed\":[]}");
     }
   }
 
   @Test
-  void aFaultInTheMapChangesNothing() throws IOException {
+  void invalidMapChangesNothing() throws IOException {
     Files.writeString(directory.resolve("map"), "10.0.0.1 0\nx y z w\n");
-    Seen seen = typist.types("setpe -w -f map");
-    assertThat(seen.status()).isEqualTo(1);
-    assertThat(seen.err()).contains("setpe: map:1: ").contains("setpe: map:2: ");
+    CliResult result = cli.run("setpe -w -f map");
+    assertThat(result.status()).isEqualTo(1);
+    assertThat(result.err()).contains("setpe: map:1: ").contains("setpe: map:2: ");
     assertThat(directory.resolve("asked")).doesNotExist();
   }
 
   @Test
-  void saysAllFaultsThatTheNodesReaderFound() throws IOException {
-    answers(
+  void printsAllErrorsFromHelper() throws IOException {
+    stubResponse(
         """
         {"file":"f","values":{},"warnings":[{"what":"odd"}],
          "faults":[{"what":"f:1: bad","hint":"mend it"},{"what":"f:2: worse"}]}
         """);
-    assertThat(typist.types("setpe -w a:1"))
+    assertThat(cli.run("setpe -w a:1"))
         .isEqualTo(
-            new Seen(
+            new CliResult(
                 1,
                 "",
                 """
@@ -110,30 +110,30 @@ class SetpeTest {
                 hint: mend it
                 setpe: f:2: worse
                 """));
-    assertThat(typist.types("setpe -w a:1 --json").out())
+    assertThat(cli.run("setpe -w a:1 --json").out())
         .contains("\"message\":\"f:1: bad; f:2: worse\"");
   }
 
   @Test
-  void saysWhatWinsOverTheList() throws IOException {
-    answers(HAS_TWO.replace("\"set\":true", "\"set\":true,\"variable\":\"MOSD_SEED\""));
+  void warnsWhenSeedListIsOverridden() throws IOException {
+    stubResponse(TWO_SEEDS.replace("\"set\":true", "\"set\":true,\"variable\":\"MOSD_SEED\""));
     Path state = Files.createDirectories(directory.resolve(".local/state/mosey"));
     Files.writeString(
         LocalNodeSettings.file(state),
         "{\"nodes\":[{\"name\":\"alpha\",\"port\":1,\"http_port\":2,\"seeds\":[],\"more\":[]},"
             + "{\"name\":\"beta\",\"port\":3,\"http_port\":4,\"seeds\":[\"x:1\"],\"more\":[]}]}");
-    assertThat(typist.types("setpe -w a:1 b:2").err())
+    assertThat(cli.run("setpe -w a:1 b:2").err())
         .contains("setpe: MOSD_SEED is set and overrides this list\n")
         .contains("setpe: seeds recorded by 'mosixd start' override this list for beta\n");
   }
 
   @Test
-  void aReaderThatFailsIsOneLine() throws IOException {
+  void reportsHelperFailure() throws IOException {
     Files.writeString(
         directory.resolve("configure"), "#!/bin/sh\ncat >/dev/null\necho 'no JDK' >&2\nexit 1\n");
-    assertThat(typist.types("setpe"))
-        .isEqualTo(new Seen(1, "", "setpe: cannot read the configuration: no JDK\n"));
-    assertThat(typist.with("MOSEY_CONFIGURE", "/nonexistent").types("setpe").err())
+    assertThat(cli.run("setpe"))
+        .isEqualTo(new CliResult(1, "", "setpe: cannot read the configuration: no JDK\n"));
+    assertThat(cli.withEnv("MOSEY_CONFIGURE", "/nonexistent").run("setpe").err())
         .isEqualTo(
             """
             setpe: cannot find the configuration helper at /nonexistent

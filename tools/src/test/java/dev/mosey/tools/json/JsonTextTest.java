@@ -21,7 +21,7 @@ class JsonTextTest {
         "\"\\\"\\\\\\n\\r\\t\\u0001\"",
         "\"Gr\u00fc\u00df \ud83d\ude00\""
       })
-  void writesWhatItRead(String json) {
+  void roundTripsJson(String json) {
     assertThat(JsonText.parse(json)).hasToString(json);
   }
 
@@ -32,10 +32,10 @@ class JsonTextTest {
   }
 
   @Property(seed = "1")
-  void anyTextComesBackAndJacksonReadsItAlike(@ForAll String text) {
-    String written = JsonValue.of(text).toString();
-    assertThat(JsonText.parse(written).asText()).isEqualTo(text);
-    byte[] bytes = ("{\"title\":" + written + ",\"status\":1}").getBytes(StandardCharsets.UTF_8);
+  void anyStringRoundTripsAndMatchesJackson(@ForAll String text) {
+    String json = JsonValue.of(text).toString();
+    assertThat(JsonText.parse(json).asText()).isEqualTo(text);
+    byte[] bytes = ("{\"title\":" + json + ",\"status\":1}").getBytes(StandardCharsets.UTF_8);
     String expected = new String(text.getBytes(StandardCharsets.UTF_8), StandardCharsets.UTF_8);
     assertThat(Json.parse(bytes, dev.mosey.protocol.api.Problem.class).title()).isEqualTo(expected);
   }
@@ -59,20 +59,20 @@ class JsonTextTest {
         "-",
         "<html>"
       })
-  void refusesWhatIsNotJson(String text) {
+  void rejectsInvalidJson(String text) {
     assertThatThrownBy(() -> JsonText.parse(text))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageStartingWith("invalid JSON: ");
   }
 
   @Test
-  void refusesWhatIsNestedWithoutEnd() {
+  void rejectsExcessiveNesting() {
     assertThatThrownBy(() -> JsonText.parse("[".repeat(100_000)))
         .hasMessageContaining("nesting is too deep");
   }
 
   @Test
-  void absentMembersAreNoMistake() {
+  void missingMembersReturnDefaults() {
     JsonValue value = JsonText.parse("{\"a\":1}");
     assertThat(value.text("b")).isNull();
     assertThat(value.number("b")).isNaN();

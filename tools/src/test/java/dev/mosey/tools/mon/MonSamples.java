@@ -8,10 +8,10 @@ import java.util.List;
 
 /** Sample API responses for the monitor tests. */
 final class MonSamples {
-  static final Instant AT = Instant.parse("2030-01-01T12:00:00Z");
+  static final Instant SNAPSHOT_TIME = Instant.parse("2030-01-01T12:00:00Z");
 
   /** The rendering time, shortly after the snapshot was taken. */
-  static final Instant NOW = AT.plusMillis(500);
+  static final Instant NOW = SNAPSHOT_TIME.plusMillis(500);
 
   private MonSamples() {}
 
@@ -51,7 +51,7 @@ final class MonSamples {
                 String.join(",", java.util.Collections.nCopies(moves, "{}"))));
   }
 
-  static JsonValue waiting(String id) {
+  static JsonValue waitingJob(String id) {
     return json(
         """
         {'id':'%s','state':'waiting','home':'alpha','priority':50,'command':['later'],
@@ -69,23 +69,23 @@ final class MonSamples {
           """);
 
   /** Returns three nodes: one loaded, one blocked with a frozen task, and one unreachable. */
-  static ClusterSnapshot three() {
-    JsonValue blocked =
+  static ClusterSnapshot threeNodes() {
+    JsonValue blockedNode =
         json(
             node("beta", 0.5, 1.3, 1, 7800)
                 .toString()
                 .replace("\"mode\":\"open\"", "\"mode\":\"blocked\""));
-    JsonValue away =
+    JsonValue unreachableNode =
         json("{'name':'gamma','state':'away','away':'2030-01-01T11:30:00Z','age_seconds':1800}");
     return new ClusterSnapshot(
-        AT,
+        SNAPSHOT_TIME,
         "alpha",
-        List.of(node("alpha", 2.25, 1, 4, 2048), blocked, away),
+        List.of(node("alpha", 2.25, 1, 4, 2048), blockedNode, unreachableNode),
         List.of(
             process("alpha.1", "running", "beta", 1),
             process("alpha.2", "running", "alpha", 0),
             process("alpha.3.7", "frozen", "beta", 0)),
-        List.of(waiting("alpha.4")),
+        List.of(waitingJob("alpha.4")),
         List.of(MOVE),
         List.of());
   }
@@ -99,6 +99,7 @@ final class MonSamples {
       nodes.add(node(name, i % 7 * 0.35, 1 + i % 3 * 0.5, i % 5, 1000 + i % 11 * 600));
       processes.add(process("n001." + i, "running", name, 0));
     }
-    return new ClusterSnapshot(AT, "n001", nodes, processes, List.of(), List.of(MOVE), List.of());
+    return new ClusterSnapshot(
+        SNAPSHOT_TIME, "n001", nodes, processes, List.of(), List.of(MOVE), List.of());
   }
 }

@@ -3,7 +3,7 @@ package dev.mosey.tools.mon;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mosey.tools.client.Request;
-import dev.mosey.tools.mon.MonitorKeys.Step;
+import dev.mosey.tools.mon.MonitorKeys.KeyResult;
 import dev.mosey.tools.mon.ViewState.Action;
 import dev.mosey.tools.mon.ViewState.Page;
 import java.io.IOException;
@@ -16,194 +16,208 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class MonitorKeysTest {
-  private final ClusterSnapshot cluster = MonSamples.three();
+  private final ClusterSnapshot cluster = MonSamples.threeNodes();
   private final ClusterSnapshot fleet = MonSamples.fleet(500);
 
-  private Step press(ClusterSnapshot on, String keys) {
-    Step step = new Step(ViewState.first(BarMetric.ALL), null, false);
+  private KeyResult press(ClusterSnapshot snapshot, String keys) {
+    KeyResult step = new KeyResult(ViewState.initial(BarMetric.ALL), null, false);
     for (String key : keys.split(",")) {
-      assertThat(step.quits()).as("before %s", key).isFalse();
-      step = MonitorKeys.press(step.view(), key, on, 24);
+      assertThat(step.shouldQuit()).as("before %s", key).isFalse();
+      step = MonitorKeys.press(step.view(), key, snapshot, 24);
     }
     return step;
   }
 
-  private ViewState after(String keys) {
+  private ViewState viewAfter(String keys) {
     return press(cluster, keys).view();
   }
 
-  private String chosen(ClusterSnapshot on, String keys) {
-    ViewState view = press(on, keys).view();
-    return view.rows(on).get(view.top().at(view.rows(on)));
+  private String selectedRow(ClusterSnapshot snapshot, String keys) {
+    ViewState view = press(snapshot, keys).view();
+    return view.rowIds(snapshot).get(view.currentFrame().selectedIndex(view.rowIds(snapshot)));
   }
 
   @Test
-  void arrowsAndPagesChooseARowAndStopAtTheEnds() {
-    assertThat(chosen(cluster, "up")).isEqualTo("alpha");
-    assertThat(chosen(cluster, "down")).isEqualTo("beta");
-    assertThat(chosen(cluster, "down,down,down,down")).isEqualTo("gamma");
-    assertThat(chosen(fleet, "pagedown")).isEqualTo("n020");
-    assertThat(chosen(fleet, "pagedown,pageup")).isEqualTo("n001");
-    assertThat(chosen(fleet, "end")).isEqualTo("n500");
-    assertThat(chosen(fleet, "end,k,j,home")).isEqualTo("n001");
+  void navigationKeysMoveSelectionWithinBounds() {
+    assertThat(selectedRow(cluster, "up")).isEqualTo("alpha");
+    assertThat(selectedRow(cluster, "down")).isEqualTo("beta");
+    assertThat(selectedRow(cluster, "down,down,down,down")).isEqualTo("gamma");
+    assertThat(selectedRow(fleet, "pagedown")).isEqualTo("n020");
+    assertThat(selectedRow(fleet, "pagedown,pageup")).isEqualTo("n001");
+    assertThat(selectedRow(fleet, "end")).isEqualTo("n500");
+    assertThat(selectedRow(fleet, "end,k,j,home")).isEqualTo("n001");
   }
 
   @Test
-  void theChosenRowStaysChosenWhenOthersComeAndGo() {
+  void selectionFollowsRowWhenListChanges() {
     ViewState view = press(fleet, "pagedown").view();
-    ClusterSnapshot fewer =
+    ClusterSnapshot smallerCluster =
         new ClusterSnapshot(
-            fleet.at(),
+            fleet.fetchedAt(),
             "n001",
             fleet.nodes().subList(10, 400),
             List.of(),
             List.of(),
             List.of(),
             List.of());
-    assertThat(view.rows(fewer).get(view.top().at(view.rows(fewer)))).isEqualTo("n020");
-    ClusterSnapshot without =
+    assertThat(
+            view.rowIds(smallerCluster)
+                .get(view.currentFrame().selectedIndex(view.rowIds(smallerCluster))))
+        .isEqualTo("n020");
+    ClusterSnapshot withoutSelectedNode =
         new ClusterSnapshot(
-            fleet.at(),
+            fleet.fetchedAt(),
             "n001",
             fleet.nodes().subList(0, 5),
             List.of(),
             List.of(),
             List.of(),
             List.of());
-    assertThat(view.rows(without).get(view.top().at(view.rows(without)))).isEqualTo("n005");
+    assertThat(
+            view.rowIds(withoutSelectedNode)
+                .get(view.currentFrame().selectedIndex(view.rowIds(withoutSelectedNode))))
+        .isEqualTo("n005");
   }
 
   @Test
-  void tabAndNumbersGoThroughTheLists() {
-    assertThat(after("tab").top().page()).isEqualTo(Page.PROCESSES);
-    assertThat(after("tab,tab").top().page()).isEqualTo(Page.QUEUE);
-    assertThat(after("tab,tab,tab").top().page()).isEqualTo(Page.MOVES);
-    assertThat(after("tab,tab,tab,tab").top().page()).isEqualTo(Page.ENDED);
-    assertThat(after("5,tab").top().page()).isEqualTo(Page.NODES);
-    assertThat(after("4").top().page()).isEqualTo(Page.MOVES);
+  void tabAndDigitsSwitchPages() {
+    assertThat(viewAfter("tab").currentFrame().page()).isEqualTo(Page.TASKS);
+    assertThat(viewAfter("tab,tab").currentFrame().page()).isEqualTo(Page.QUEUE);
+    assertThat(viewAfter("tab,tab,tab").currentFrame().page()).isEqualTo(Page.MIGRATIONS);
+    assertThat(viewAfter("tab,tab,tab,tab").currentFrame().page()).isEqualTo(Page.FINISHED);
+    assertThat(viewAfter("5,tab").currentFrame().page()).isEqualTo(Page.NODES);
+    assertThat(viewAfter("4").currentFrame().page()).isEqualTo(Page.MIGRATIONS);
   }
 
   @Test
-  void lettersAreMosixsAndAgainShowTheVariants() {
-    assertThat(after("l").display()).isEqualTo(BarMetric.BOTH);
-    assertThat(after("l,l").display()).isEqualTo(BarMetric.LOAD);
-    assertThat(after("l,l,l").display()).isEqualTo(BarMetric.FROZEN);
-    assertThat(after("l,l,l,l").display()).isEqualTo(BarMetric.BOTH);
-    assertThat(after("m,m").display()).isEqualTo(BarMetric.SWAP);
-    assertThat(after("u").display()).isEqualTo(BarMetric.SLOTS);
-    assertThat(after("s").display()).isEqualTo(BarMetric.SPEED);
-    assertThat(after("s,a").display()).isEqualTo(BarMetric.ALL);
+  void mosixKeysSelectAndCycleMetrics() {
+    assertThat(viewAfter("l").metric()).isEqualTo(BarMetric.BOTH);
+    assertThat(viewAfter("l,l").metric()).isEqualTo(BarMetric.LOAD);
+    assertThat(viewAfter("l,l,l").metric()).isEqualTo(BarMetric.FROZEN);
+    assertThat(viewAfter("l,l,l,l").metric()).isEqualTo(BarMetric.BOTH);
+    assertThat(viewAfter("m,m").metric()).isEqualTo(BarMetric.SWAP);
+    assertThat(viewAfter("u").metric()).isEqualTo(BarMetric.SLOTS);
+    assertThat(viewAfter("s").metric()).isEqualTo(BarMetric.SPEED);
+    assertThat(viewAfter("s,a").metric()).isEqualTo(BarMetric.ALL);
   }
 
   @Test
-  void textScrollsAndStopsAtItsEnds() {
-    ViewState view = ViewState.first(BarMetric.ALL).into(ViewState.Frame.of(Page.HELP));
+  void textScrollsWithinBounds() {
+    ViewState view = ViewState.initial(BarMetric.ALL).push(ViewState.Frame.of(Page.HELP));
     for (int i = 0; i < 30; i++) {
       view = MonitorKeys.press(view, "down", cluster, 12).view();
     }
-    assertThat(view.top().index()).isEqualTo(11);
-    assertThat(MonitorKeys.press(view, "up", cluster, 12).view().top().index()).isEqualTo(10);
-    assertThat(MonitorKeys.press(view, "pageup", cluster, 12).view().top().index()).isEqualTo(4);
-    assertThat(MonitorKeys.press(view, "home", cluster, 12).view().top().index()).isZero();
-    assertThat(MonitorKeys.press(view, "end", cluster, 22).view().top().index()).isEqualTo(1);
-    ViewState process =
-        view.to(Page.PROCESSES).into(new ViewState.Frame(Page.PROCESS, "alpha.1", null, 0));
-    assertThat(MonitorKeys.press(process, "end", cluster, 12).view().top().index()).isEqualTo(5);
-    assertThat(MonitorKeys.press(process, "end", cluster, 24).view().top().index()).isZero();
+    assertThat(view.currentFrame().index()).isEqualTo(11);
+    assertThat(MonitorKeys.press(view, "up", cluster, 12).view().currentFrame().index())
+        .isEqualTo(10);
+    assertThat(MonitorKeys.press(view, "pageup", cluster, 12).view().currentFrame().index())
+        .isEqualTo(4);
+    assertThat(MonitorKeys.press(view, "home", cluster, 12).view().currentFrame().index()).isZero();
+    assertThat(MonitorKeys.press(view, "end", cluster, 22).view().currentFrame().index())
+        .isEqualTo(1);
+    ViewState processView =
+        view.switchTo(Page.TASKS).push(new ViewState.Frame(Page.TASK, "alpha.1", null, 0));
+    assertThat(MonitorKeys.press(processView, "end", cluster, 12).view().currentFrame().index())
+        .isEqualTo(5);
+    assertThat(MonitorKeys.press(processView, "end", cluster, 24).view().currentFrame().index())
+        .isZero();
   }
 
   @Test
-  void aTextFiltersRowsWhileItIsTypedAndEscapeShowsAllAgain() {
-    assertThat(press(fleet, "/,0,4,2").view().rows(fleet)).containsExactly("n042");
-    ViewState kept = press(fleet, "/,N,4,9,enter").view();
-    assertThat(kept.prompt()).isNull();
-    assertThat(kept.rows(fleet)).hasSize(10).startsWith("n490");
-    assertThat(press(fleet, "/,4,9,enter,escape").view().rows(fleet)).hasSize(500);
-    assertThat(press(fleet, "/,4,9,escape").view().rows(fleet)).hasSize(500);
-    assertThat(press(fleet, "/,4,x,backspace,9").view().rows(fleet)).hasSize(15);
-    assertThat(after("2,/,f,r,o,z").rows(cluster)).containsExactly("alpha.3.7");
-    assertThat(after("2,/,b,e,t,a,enter").rows(cluster)).containsExactly("alpha.1", "alpha.3.7");
+  void filtersIncrementallyAndEscapeClearsFilter() {
+    assertThat(press(fleet, "/,0,4,2").view().rowIds(fleet)).containsExactly("n042");
+    ViewState filteredView = press(fleet, "/,N,4,9,enter").view();
+    assertThat(filteredView.prompt()).isNull();
+    assertThat(filteredView.rowIds(fleet)).hasSize(10).startsWith("n490");
+    assertThat(press(fleet, "/,4,9,enter,escape").view().rowIds(fleet)).hasSize(500);
+    assertThat(press(fleet, "/,4,9,escape").view().rowIds(fleet)).hasSize(500);
+    assertThat(press(fleet, "/,4,x,backspace,9").view().rowIds(fleet)).hasSize(15);
+    assertThat(viewAfter("2,/,f,r,o,z").rowIds(cluster)).containsExactly("alpha.3.7");
+    assertThat(viewAfter("2,/,b,e,t,a,enter").rowIds(cluster))
+        .containsExactly("alpha.1", "alpha.3.7");
     assertThat(press(cluster, "2,/,7,enter,F,y").action().subject()).isEqualTo("alpha.3.7");
-    assertThat(after("/,z,z,z").rows(cluster)).isEmpty();
-    assertThat(after("h,/").message()).startsWith("this page has no rows to search");
-    assertThat(after("/,q").prompt().typed()).isEqualTo("q");
+    assertThat(viewAfter("/,z,z,z").rowIds(cluster)).isEmpty();
+    assertThat(viewAfter("h,/").message()).startsWith("this page has no rows to search");
+    assertThat(viewAfter("/,q").prompt().input()).isEqualTo("q");
   }
 
   @Test
-  void aNameLeadsToItsRowAndWhatLeadsNowhereIsNotTaken() {
-    assertThat(chosen(fleet, "g,n,3,7,7,enter")).isEqualTo("n377");
-    assertThat(chosen(fleet, "g,3,7,7")).isEqualTo("n377");
-    assertThat(chosen(fleet, "g,n,3,x,7,7,enter,down")).isEqualTo("n378");
-    assertThat(chosen(cluster, "g,G,enter")).isEqualTo("gamma");
-    assertThat(press(fleet, "g,n,9,9").view().prompt().typed()).isEqualTo("n");
-    assertThat(chosen(cluster, "2,g,a,l,p,h,a,.,3,enter")).isEqualTo("alpha.3.7");
+  void goToSelectsRowAndIgnoresNonMatchingKeys() {
+    assertThat(selectedRow(fleet, "g,n,3,7,7,enter")).isEqualTo("n377");
+    assertThat(selectedRow(fleet, "g,3,7,7")).isEqualTo("n377");
+    assertThat(selectedRow(fleet, "g,n,3,x,7,7,enter,down")).isEqualTo("n378");
+    assertThat(selectedRow(cluster, "g,G,enter")).isEqualTo("gamma");
+    assertThat(press(fleet, "g,n,9,9").view().prompt().input()).isEqualTo("n");
+    assertThat(selectedRow(cluster, "2,g,a,l,p,h,a,.,3,enter")).isEqualTo("alpha.3.7");
   }
 
   @Test
-  void processesAndNodesHaveOrdersThatGoRound() {
-    assertThat(chosen(fleet, "home")).isEqualTo("n001");
-    assertThat(after("o").look().nodes()).isEqualTo(SortOrder.LOAD);
-    assertThat(press(fleet, "o").view().rows(fleet)).startsWith("n006", "n013").endsWith("n497");
-    assertThat(press(fleet, "o,O").view().rows(fleet)).endsWith("n496");
-    assertThat(after("o,o,o,o,o,o").look().nodes()).isEqualTo(SortOrder.GIVEN);
-    assertThat(after("2,O").rows(cluster)).containsExactly("alpha.3.7", "alpha.2", "alpha.1");
-    assertThat(after("2,o,o,o,o,o").rows(cluster))
+  void cyclesThroughSortOrders() {
+    assertThat(selectedRow(fleet, "home")).isEqualTo("n001");
+    assertThat(viewAfter("o").options().nodeOrder()).isEqualTo(SortOrder.LOAD);
+    assertThat(press(fleet, "o").view().rowIds(fleet)).startsWith("n006", "n013").endsWith("n497");
+    assertThat(press(fleet, "o,O").view().rowIds(fleet)).endsWith("n496");
+    assertThat(viewAfter("o,o,o,o,o,o").options().nodeOrder()).isEqualTo(SortOrder.DEFAULT);
+    assertThat(viewAfter("2,O").rowIds(cluster)).containsExactly("alpha.3.7", "alpha.2", "alpha.1");
+    assertThat(viewAfter("2,o,o,o,o,o").rowIds(cluster))
         .containsExactly("alpha.2", "alpha.1", "alpha.3.7");
-    assertThat(after("2,o,o,o,o").rows(cluster)).startsWith("alpha.1");
-    assertThat(after("2,o,o,1,2").look().processes()).isEqualTo(SortOrder.MEMORY);
-    assertThat(after("3,o").message()).isEqualTo("this page cannot be sorted");
+    assertThat(viewAfter("2,o,o,o,o").rowIds(cluster)).startsWith("alpha.1");
+    assertThat(viewAfter("2,o,o,1,2").options().taskOrder()).isEqualTo(SortOrder.MEMORY);
+    assertThat(viewAfter("3,o").message()).isEqualTo("this page cannot be sorted");
   }
 
   @Test
-  void whatIsNotKnownComesLastInAnOrder() {
-    assertThat(after("o").rows(cluster)).containsExactly("alpha", "beta", "gamma");
-    assertThat(after("o,o").rows(cluster)).containsExactly("beta", "alpha", "gamma");
+  void sortsUnknownValuesLast() {
+    assertThat(viewAfter("o").rowIds(cluster)).containsExactly("alpha", "beta", "gamma");
+    assertThat(viewAfter("o,o").rowIds(cluster)).containsExactly("beta", "alpha", "gamma");
   }
 
   @Test
-  void aScreenIsSplitAsFarAsItIsTallAndLettersChangeTheLastPanel() {
-    assertThat(after("z").look().panels()).containsExactly(BarMetric.ALL, BarMetric.BOTH);
-    assertThat(after("z,m").look().panels()).containsExactly(BarMetric.ALL, BarMetric.MEMORY);
-    assertThat(after("z,z").look().panels()).hasSize(3);
-    assertThat(after("z,z,z").message()).startsWith("cannot fit another panel");
-    assertThat(after("z,e,e").look().panels()).containsExactly(BarMetric.ALL);
-    ViewState small = MonitorKeys.press(ViewState.first(BarMetric.ALL), "z", cluster, 12).view();
-    assertThat(small.look().panels()).hasSize(1);
-    assertThat(after("2,z").message())
+  void splitsScreenUpToHeightAndKeysChangeLastPanel() {
+    assertThat(viewAfter("z").options().panels()).containsExactly(BarMetric.ALL, BarMetric.BOTH);
+    assertThat(viewAfter("z,m").options().panels())
+        .containsExactly(BarMetric.ALL, BarMetric.MEMORY);
+    assertThat(viewAfter("z,z").options().panels()).hasSize(3);
+    assertThat(viewAfter("z,z,z").message()).startsWith("cannot fit another panel");
+    assertThat(viewAfter("z,e,e").options().panels()).containsExactly(BarMetric.ALL);
+    ViewState smallView =
+        MonitorKeys.press(ViewState.initial(BarMetric.ALL), "z", cluster, 12).view();
+    assertThat(smallView.options().panels()).hasSize(1);
+    assertThat(viewAfter("2,z").message())
         .isEqualTo("only the node list can be split; press 1 to open it");
   }
 
   @Test
-  void nodesThatDoNotAnswerCanBeHidden() {
-    assertThat(after("d").rows(cluster)).containsExactly("alpha", "beta");
-    assertThat(after("d,d").rows(cluster)).hasSize(3);
+  void togglesUnreachableNodes() {
+    assertThat(viewAfter("d").rowIds(cluster)).containsExactly("alpha", "beta");
+    assertThat(viewAfter("d,d").rowIds(cluster)).hasSize(3);
   }
 
   @Test
-  void enterGoesIntoANodeAndThenAProcessAndEscapeComesBack() {
-    ViewState node = after("down,enter");
-    assertThat(node.top().page()).isEqualTo(Page.NODE);
-    assertThat(node.top().subject()).isEqualTo("beta");
-    ViewState process = after("down,enter,down,enter");
-    assertThat(process.top().page()).isEqualTo(Page.PROCESS);
-    assertThat(process.top().subject()).isEqualTo("alpha.3.7");
-    ViewState back = after("down,enter,down,enter,escape,escape,escape");
-    assertThat(back.top().page()).isEqualTo(Page.NODES);
-    assertThat(back.top().selected()).isEqualTo("beta");
-    assertThat(after("4,enter").top().subject()).isEqualTo("alpha.1");
-    assertThat(after("h").top().page()).isEqualTo(Page.HELP);
-    assertThat(after("h,h").top().page()).isEqualTo(Page.NODES);
+  void enterOpensDetailsAndEscapeGoesBack() {
+    ViewState nodeView = viewAfter("down,enter");
+    assertThat(nodeView.currentFrame().page()).isEqualTo(Page.NODE);
+    assertThat(nodeView.currentFrame().subject()).isEqualTo("beta");
+    ViewState processView = viewAfter("down,enter,down,enter");
+    assertThat(processView.currentFrame().page()).isEqualTo(Page.TASK);
+    assertThat(processView.currentFrame().subject()).isEqualTo("alpha.3.7");
+    ViewState listView = viewAfter("down,enter,down,enter,escape,escape,escape");
+    assertThat(listView.currentFrame().page()).isEqualTo(Page.NODES);
+    assertThat(listView.currentFrame().selectedId()).isEqualTo("beta");
+    assertThat(viewAfter("4,enter").currentFrame().subject()).isEqualTo("alpha.1");
+    assertThat(viewAfter("h").currentFrame().page()).isEqualTo(Page.HELP);
+    assertThat(viewAfter("h,h").currentFrame().page()).isEqualTo(Page.NODES);
   }
 
   @Test
-  void onlyYesDoesWhatWasAsked() {
+  void actionsRequireConfirmation() {
     assertThat(press(cluster, "down,B").view().prompt().line()).isEqualTo("block beta? [y/n]");
     assertThat(press(cluster, "down,B,y").action()).isEqualTo(new Action("block", "beta", null));
-    for (String other : List.of("n", "escape", "enter", "q", "Y", "B")) {
-      Step step = press(cluster, "down,B," + other);
-      assertThat(step.action()).as(other).isNull();
-      assertThat(step.quits()).as(other).isFalse();
-      assertThat(step.view().message()).as(other).isEqualTo("nothing was done");
+    for (String key : List.of("n", "escape", "enter", "q", "Y", "B")) {
+      KeyResult step = press(cluster, "down,B," + key);
+      assertThat(step.action()).as(key).isNull();
+      assertThat(step.shouldQuit()).as(key).isFalse();
+      assertThat(step.view().message()).as(key).isEqualTo("nothing was done");
     }
     assertThat(press(cluster, "E,y").action()).isEqualTo(new Action("expel", "alpha", null));
     assertThat(press(cluster, "enter,N,y").action())
@@ -215,33 +229,34 @@ class MonitorKeysTest {
   }
 
   @Test
-  void migratingAsksWhereToAndThenWhether() {
-    ViewState asks = after("2,M,b,e,x,backspace,t,a,!,B");
-    assertThat(asks.prompt().line())
+  void migratePromptsForTargetThenConfirmation() {
+    ViewState targetPrompt = viewAfter("2,M,b,e,x,backspace,t,a,!,B");
+    assertThat(targetPrompt.prompt().line())
         .isEqualTo(
             "migrate alpha.1 to (node name, 'home', or 'out' for the best other node): beta_");
-    assertThat(after("2,M,enter").prompt().asks()).isEqualTo(Prompt.Asks.TARGET);
-    ViewState sure = after("2,M,o,u,t,enter");
-    assertThat(sure.prompt().line()).isEqualTo("migrate alpha.1 to the best other node? [y/n]");
+    assertThat(viewAfter("2,M,enter").prompt().kind()).isEqualTo(Prompt.Kind.TARGET);
+    ViewState confirmPrompt = viewAfter("2,M,o,u,t,enter");
+    assertThat(confirmPrompt.prompt().line())
+        .isEqualTo("migrate alpha.1 to the best other node? [y/n]");
     assertThat(press(cluster, "2,M,o,u,t,enter,y").action())
         .isEqualTo(new Action("migrate", "alpha.1", "out"));
-    assertThat(after("2,M,o,escape").message()).isEqualTo("nothing was done");
+    assertThat(viewAfter("2,M,o,escape").message()).isEqualTo("nothing was done");
   }
 
   @Test
-  void whatNeedsARowSaysSoWithoutOne() {
-    assertThat(after("M").message()).startsWith("select a process first");
-    assertThat(after("2,E").message()).startsWith("select a node first");
-    assertThat(after("2,E,down").message()).isNull();
-    Step nothing = press(ClusterSnapshot.UNKNOWN, "down,enter,E");
-    assertThat(nothing.view().prompt()).isNull();
+  void actionsRequireSelectedRow() {
+    assertThat(viewAfter("M").message()).startsWith("select a process first");
+    assertThat(viewAfter("2,E").message()).startsWith("select a node first");
+    assertThat(viewAfter("2,E,down").message()).isNull();
+    KeyResult step = press(ClusterSnapshot.UNKNOWN, "down,enter,E");
+    assertThat(step.view().prompt()).isNull();
   }
 
   @Test
-  void actionsAreWhatTheOtherToolsAsk() {
-    Request block = ActionRunner.request(new Action("block", "beta", null));
+  void mapsActionsToApiRequests() {
+    Request block = ActionRunner.toRequest(new Action("block", "beta", null));
     assertThat(block.target()).isEqualTo("/mosey/v1/nodes/beta/block");
-    Request migrate = ActionRunner.request(new Action("migrate", "alpha.1", "out"));
+    Request migrate = ActionRunner.toRequest(new Action("migrate", "alpha.1", "out"));
     assertThat(migrate.target()).isEqualTo("/mosey/v1/processes/alpha.1/migrate");
     assertThat(new String(migrate.body(), StandardCharsets.UTF_8))
         .isEqualTo("{\"target\":\"out\",\"wait\":true}");
@@ -249,14 +264,15 @@ class MonitorKeysTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"q", "Q", "ctrl-c", "h,q", "2,enter,q", "2,M,ctrl-c"})
-  void theseQuit(String keys) {
-    assertThat(press(cluster, keys).quits()).isTrue();
+  void quitKeysExit(String keys) {
+    assertThat(press(cluster, keys).shouldQuit()).isTrue();
   }
 
-  private static List<String> decoded(int... sent) throws IOException {
-    int[] at = {0};
+  private static List<String> decodeKeys(int... input) throws IOException {
+    int[] position = {0};
     KeyReader reader =
-        new KeyReader(millis -> at[0] < sent.length ? sent[at[0]++] : millis > 0 ? -2 : -1);
+        new KeyReader(
+            millis -> position[0] < input.length ? input[position[0]++] : millis > 0 ? -2 : -1);
     List<String> keys = new ArrayList<>();
     for (String key = reader.next(); key != null; key = reader.next()) {
       keys.add(key);
@@ -265,14 +281,14 @@ class MonitorKeysTest {
   }
 
   @Test
-  void whatATerminalSendsBecomesKeys() throws IOException {
-    assertThat(decoded('q', 27, '[', 'A', 27, 'O', 'B', 27, '[', '5', '~', 13, 9, 127, 3))
+  void decodesTerminalEscapeSequences() throws IOException {
+    assertThat(decodeKeys('q', 27, '[', 'A', 27, 'O', 'B', 27, '[', '5', '~', 13, 9, 127, 3))
         .isEqualTo(
             Arrays.asList("q", "up", "down", "pageup", "enter", "tab", "backspace", "ctrl-c"));
-    assertThat(decoded(27)).containsExactly("escape");
-    assertThat(decoded(27, 27)).containsExactly("escape", "escape");
-    assertThat(decoded(27, '1', 27, -2, 'j')).containsExactly("escape", "1", "escape", "j");
-    assertThat(decoded(27, '[', '1', ';', '5', 'C', 'x')).containsExactly("none", "x");
-    assertThat(decoded(27, '[')).containsExactly("none");
+    assertThat(decodeKeys(27)).containsExactly("escape");
+    assertThat(decodeKeys(27, 27)).containsExactly("escape", "escape");
+    assertThat(decodeKeys(27, '1', 27, -2, 'j')).containsExactly("escape", "1", "escape", "j");
+    assertThat(decodeKeys(27, '[', '1', ';', '5', 'C', 'x')).containsExactly("none", "x");
+    assertThat(decodeKeys(27, '[')).containsExactly("none");
   }
 }

@@ -6,10 +6,10 @@ import dev.mosey.protocol.key.InvitationLine;
 import dev.mosey.protocol.key.KeyDirectory;
 import dev.mosey.protocol.key.KeyMaterial;
 import dev.mosey.protocol.key.RunNote;
+import dev.mosey.tools.CliRunner;
+import dev.mosey.tools.CliRunner.CliResult;
 import dev.mosey.tools.TestKeys;
 import dev.mosey.tools.ToolTestBase;
-import dev.mosey.tools.Typist;
-import dev.mosey.tools.Typist.Seen;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -23,70 +23,68 @@ class NodeToolsTest extends ToolTestBase {
           + "\"memory_total_mb\":8192,\"memory_free_mb\":1024,\"age_seconds\":0.4,"
           + "\"address\":\"10.0.0.5:17355\",\"http\":\"https://10.0.0.5:7626\",\"labels\":[\"live\"]},"
           + "{\"name\":\"beta\",\"state\":\"away\",\"away\":\"2030-01-01T00:00:00Z\"}]}";
-  private static final String RUNS =
+  private static final String RUNNING_TASKS =
       "{\"items\":[{\"id\":\"alpha.18.3\",\"job\":\"alpha.18\",\"user\":\"ann\",\"host\":\"beta\","
           + "\"state\":\"running\",\"cpu_seconds\":75.0,\"rss_bytes\":104857600,"
           + "\"home\":\"alpha\",\"incarnation\":2,\"lease_seconds\":10.0,\"move\":\"never\","
           + "\"cant_move\":\"attached\",\"moves\":[{}],\"command\":[\"sim\",\"--seed\",\"3\"]}]}";
 
   @Test
-  void mospsShowsWhatRunsWhere() {
-    node.on("GET /processes?mine=true&limit=500", RUNS);
-    assertThat(typist.types("mosps"))
+  void mospsListsTasksWithHosts() {
+    node.on("GET /processes?mine=true&limit=500", RUNNING_TASKS);
+    assertThat(cli.run("mosps"))
         .isEqualTo(
-            new Seen(
+            new CliResult(
                 0,
                 """
                 PID         USER  HOST  STATE    CPU   MEM   TIME  COMMAND
                 alpha.18.3  ann   beta  running    -  100M  1m15s  sim --seed 3
                 """,
                 ""));
-    assertThat(typist.types("mosps -o wide").out())
+    assertThat(cli.run("mosps -o wide").out())
         .contains("HOME   INC  NMIGS  LEASE  JOB       CANTMOVE  FRZ  COMMAND")
         .contains(
             "alpha    2      1  10s    alpha.18  attached  N/A  sim".replace("10s    ", "  10s  "));
-    assertThat(typist.types("mosps --json").out()).isEqualTo(RUNS + "\n");
-    assertThat(typist.types("mosps -o quiet").out()).isEqualTo("alpha.18.3\n");
-    node.on("GET /processes?user=ann&node=beta&limit=500", RUNS);
-    assertThat(typist.types("mosps -a --user ann --host beta -o quiet").out())
-        .isEqualTo("alpha.18.3\n");
+    assertThat(cli.run("mosps --json").out()).isEqualTo(RUNNING_TASKS + "\n");
+    assertThat(cli.run("mosps -o quiet").out()).isEqualTo("alpha.18.3\n");
+    node.on("GET /processes?user=ann&node=beta&limit=500", RUNNING_TASKS);
+    assertThat(cli.run("mosps -a --user ann --host beta -o quiet").out()).isEqualTo("alpha.18.3\n");
   }
 
   @Test
-  void mospsTellsWhatRunsAtItsHomeFromGuests() {
+  void mospsFiltersLocalTasksAndGuests() {
     node.on(
         "GET /processes?mine=true&limit=500",
         "{\"items\":[{\"id\":\"alpha.1\",\"home\":\"alpha\",\"host\":\"alpha\"},"
             + "{\"id\":\"alpha.2\",\"home\":\"alpha\",\"host\":\"beta\"}]}");
-    assertThat(typist.types("mosps -L -o quiet").out()).isEqualTo("alpha.1\n");
-    assertThat(typist.types("mosps -O -o quiet").out()).isEqualTo("alpha.2\n");
-    assertThat(typist.types("mosps -V -o quiet").out()).isEqualTo("alpha.2\n");
-    assertThat(typist.types("mosps -L -O -o quiet").out()).isEqualTo("alpha.1\nalpha.2\n");
+    assertThat(cli.run("mosps -L -o quiet").out()).isEqualTo("alpha.1\n");
+    assertThat(cli.run("mosps -O -o quiet").out()).isEqualTo("alpha.2\n");
+    assertThat(cli.run("mosps -V -o quiet").out()).isEqualTo("alpha.2\n");
+    assertThat(cli.run("mosps -L -O -o quiet").out()).isEqualTo("alpha.1\nalpha.2\n");
   }
 
   @Test
-  void mospsShowsWhatBelongsToOneJobByIdOrName() {
+  void mospsFiltersByJobIdOrName() {
     node.on(
         "GET /processes?mine=true&limit=500",
         "{\"items\":[{\"id\":\"alpha.18.3\",\"job\":\"alpha.18\",\"name\":\"sim\"},"
             + "{\"id\":\"alpha.19\",\"job\":\"alpha.19\",\"name\":\"nightly\"},"
             + "{\"id\":\"beta.4\",\"job\":\"beta.4\",\"name\":\"nightly\"}]}");
-    assertThat(typist.types("mosps -J nightly -o quiet").out()).isEqualTo("alpha.19\nbeta.4\n");
-    assertThat(typist.types("mosps -J alpha.18 -o quiet").out()).isEqualTo("alpha.18.3\n");
-    assertThat(typist.types("mosps -J none -o quiet")).isEqualTo(new Seen(0, "", ""));
+    assertThat(cli.run("mosps -J nightly -o quiet").out()).isEqualTo("alpha.19\nbeta.4\n");
+    assertThat(cli.run("mosps -J alpha.18 -o quiet").out()).isEqualTo("alpha.18.3\n");
+    assertThat(cli.run("mosps -J none -o quiet")).isEqualTo(new CliResult(0, "", ""));
   }
 
   @Test
-  void aTableThatIsTooWideForTheTerminalIsFolded() {
-    node.on("GET /processes?mine=true&limit=500", RUNS);
-    String folded =
-        typist
-            .onTerminal()
-            .with("NO_COLOR", "1")
-            .with("COLUMNS", "80")
-            .types("mosps -o wide")
+  void wrapsTableWiderThanTerminal() {
+    node.on("GET /processes?mine=true&limit=500", RUNNING_TASKS);
+    String output =
+        cli.onTerminal()
+            .withEnv("NO_COLOR", "1")
+            .withEnv("COLUMNS", "80")
+            .run("mosps -o wide")
             .out();
-    assertThat(folded)
+    assertThat(output)
         .isEqualTo(
             """
             PID        USER HOST STATE   CPU  MEM  TIME HOME  INC NMIGS LEASE JOB
@@ -97,33 +95,33 @@ class NodeToolsTest extends ToolTestBase {
   }
 
   @Test
-  void migrateSaysWhatCameOfIt() {
-    String result =
+  void migrateReportsOutcome() {
+    String movedResponse =
         "{\"id\":\"alpha.3\",\"from\":\"alpha\",\"to\":\"beta\",\"moved\":true,"
             + "\"message\":\"alpha.3 moved from alpha to beta in 34 ms\"}";
-    node.on("POST /processes/alpha.3/migrate", result);
-    assertThat(typist.types("migrate alpha.3 beta"))
-        .isEqualTo(new Seen(0, "alpha.3 moved from alpha to beta in 34 ms\n", ""));
-    assertThat(node.asked().getLast().body()).isEqualTo("{\"target\":\"beta\",\"wait\":true}");
-    typist.types("migrate alpha.3 home --no-wait");
-    assertThat(node.asked().getLast().body()).isEqualTo("{\"target\":\"home\",\"wait\":false}");
-    String stayed = "{\"moved\":false,\"message\":\"beta has no room\"}";
-    node.on("POST /processes/alpha.4/migrate", stayed);
-    assertThat(typist.types("migrate alpha.4 beta"))
+    node.on("POST /processes/alpha.3/migrate", movedResponse);
+    assertThat(cli.run("migrate alpha.3 beta"))
+        .isEqualTo(new CliResult(0, "alpha.3 moved from alpha to beta in 34 ms\n", ""));
+    assertThat(node.requests().getLast().body()).isEqualTo("{\"target\":\"beta\",\"wait\":true}");
+    cli.run("migrate alpha.3 home --no-wait");
+    assertThat(node.requests().getLast().body()).isEqualTo("{\"target\":\"home\",\"wait\":false}");
+    String refusedResponse = "{\"moved\":false,\"message\":\"beta has no room\"}";
+    node.on("POST /processes/alpha.4/migrate", refusedResponse);
+    assertThat(cli.run("migrate alpha.4 beta"))
         .isEqualTo(
-            new Seen(
+            new CliResult(
                 1,
                 "",
                 """
                 migrate: beta has no room
                 hint: run 'mosq why alpha.4' to see which nodes can accept the process
                 """));
-    assertThat(typist.types("migrate alpha.4 beta --json"))
-        .isEqualTo(new Seen(1, stayed + "\n", ""));
+    assertThat(cli.run("migrate alpha.4 beta --json"))
+        .isEqualTo(new CliResult(1, refusedResponse + "\n", ""));
   }
 
   @Test
-  void migrateOfAJobSaysWhatCameOfEachAndHelpsWithWhatStayed() {
+  void migrateJobReportsEachTaskWithHintOnRefusal() {
     node.on(
         "GET /jobs?mine=true&scope=cluster&limit=500",
         "{\"items\":[{\"id\":\"alpha.3\",\"name\":\"sim\"}]}");
@@ -135,48 +133,48 @@ class NodeToolsTest extends ToolTestBase {
     node.on(
         "POST /processes/alpha.3.0/migrate", "{\"moved\":true,\"message\":\"alpha.3.0 moved\"}");
     node.on("POST /processes/alpha.3.1/migrate", "{\"moved\":false,\"message\":\"beta is full\"}");
-    assertThat(typist.types("migrate -j sim beta"))
+    assertThat(cli.run("migrate -j sim beta"))
         .isEqualTo(
-            new Seen(
+            new CliResult(
                 1,
                 "alpha.3.0 moved\n",
                 "migrate: beta is full\n"
                     + "hint: run 'mosq why alpha.3.1' to see which nodes can accept the"
                     + " process\n"));
-    String full =
+    String errorJson =
         "{\"code\":\"refused\",\"message\":\"beta is full\","
             + "\"hint\":\"run 'mosq why alpha.3.1' to see which nodes can accept the process\"}";
-    assertThat(typist.types("migrate -j sim beta -o json").out())
+    assertThat(cli.run("migrate -j sim beta -o json").out())
         .isEqualTo(
             "{\"items\":[{\"moved\":true,\"message\":\"alpha.3.0 moved\"}],\"error\":"
-                + full
+                + errorJson
                 + ",\"errors\":["
-                + full
+                + errorJson
                 + "]}\n");
   }
 
   @Test
-  void migrateFreezesAndSaysWhatWasPacked() {
+  void migrateFreezeReportsCheckpointSize() {
     node.on(
         "POST /processes/alpha.3/migrate",
         "{\"id\":\"alpha.3\",\"moved\":true,\"bytes\":12,"
             + "\"message\":\"alpha.3 is frozen: 12 bytes at its home, in 40 ms\"}");
-    assertThat(typist.types("migrate alpha.3 freeze"))
-        .isEqualTo(new Seen(0, "alpha.3 is frozen: 12 bytes at its home, in 40 ms\n", ""));
-    assertThat(node.asked().getLast().body()).isEqualTo("{\"target\":\"freeze\",\"wait\":true}");
+    assertThat(cli.run("migrate alpha.3 freeze"))
+        .isEqualTo(new CliResult(0, "alpha.3 is frozen: 12 bytes at its home, in 40 ms\n", ""));
+    assertThat(node.requests().getLast().body()).isEqualTo("{\"target\":\"freeze\",\"wait\":true}");
   }
 
   @Test
-  void mospsSaysWhoFrozeWhat() {
+  void mospsDistinguishesManualAndAutomaticFreeze() {
     node.on(
         "GET /processes?mine=true&limit=500",
         "{\"items\":["
             + "{\"id\":\"alpha.1\",\"state\":\"frozen\",\"frozen\":\"hand\",\"move\":\"live\"},"
             + "{\"id\":\"alpha.2\",\"state\":\"frozen\",\"frozen\":\"load\",\"move\":\"live\"},"
             + "{\"id\":\"alpha.3\",\"state\":\"running\",\"move\":\"checkpoint\"}]}");
-    assertThat(typist.types("mosps -o wide").out().lines())
+    assertThat(cli.run("mosps -o wide").out().lines())
         .satisfiesExactly(
-            head -> assertThat(head).contains("FRZ"),
+            header -> assertThat(header).contains("FRZ"),
             first -> assertThat(first).contains("  M  "),
             second -> assertThat(second).contains("  A  "),
             third -> assertThat(third).doesNotContain("  M  ", "  A  ", "N/A"));
@@ -185,9 +183,9 @@ class NodeToolsTest extends ToolTestBase {
   @Test
   void mosctlShowsNodes() {
     node.on("GET /nodes?limit=500", NODES);
-    assertThat(typist.types("mosctl status"))
+    assertThat(cli.run("mosctl status"))
         .isEqualTo(
-            new Seen(
+            new CliResult(
                 0,
                 """
                 NODE   STATE  MODE  LOAD  SPEED  CORES  RUN  WAIT  FREE   MEM   AGE  NOTE
@@ -197,58 +195,59 @@ class NodeToolsTest extends ToolTestBase {
                     .formatted("unreachable since 2030-01-01T00:00:00"),
                 "mosctl: live migration is available; submit jobs with 'mosq submit --move live' to"
                     + " use it\n"));
-    assertThat(typist.onTerminal().with("COLUMNS", "80").types("mosctl status").err())
+    assertThat(cli.onTerminal().withEnv("COLUMNS", "80").run("mosctl status").err())
         .as("notes that do not fit in the table")
         .startsWith("mosctl: beta: unreachable since 2030-01-01T00:00:00\n");
-    assertThat(typist.types("mosctl status --json").out()).isEqualTo(NODES + "\n");
-    assertThat(typist.types("mosctl whois 10.0.0.5"))
+    assertThat(cli.run("mosctl status --json").out()).isEqualTo(NODES + "\n");
+    assertThat(cli.run("mosctl whois 10.0.0.5"))
         .isEqualTo(
-            new Seen(
+            new CliResult(
                 0,
                 "NODE   ADDRESS         HTTP\nalpha  10.0.0.5:17355  https://10.0.0.5:7626\n",
                 ""));
-    assertThat(typist.types("mosctl whois 10.9.9.9").status()).isEqualTo(1);
+    assertThat(cli.run("mosctl whois 10.9.9.9").status()).isEqualTo(1);
   }
 
   @Test
-  void statusOfAnUnreachableNodeSaysNothingAboutLiveMigration() {
+  void statusOfUnreachableNodeOmitsLiveMigrationNote() {
     node.on("GET /nodes/beta", "{\"name\":\"beta\",\"state\":\"away\"}");
-    Seen seen = typist.types("mosctl status beta");
-    assertThat(seen.status()).isZero();
-    assertThat(seen.err()).isEmpty();
+    CliResult result = cli.run("mosctl status beta");
+    assertThat(result.status()).isZero();
+    assertThat(result.err()).isEmpty();
   }
 
   @Test
-  void theAgesOfTwoNodesAreShownWithoutTheFormula() {
+  void showsExpectedGossipAgeOnlyWhenReported() {
     String ages = "{\"items\":[{\"name\":\"alpha\",\"moves_pay\":\"moves pay\",\"ages\":{%s}}]}";
     node.on("GET /nodes?limit=500", ages.formatted("\"average\":0.5,\"maximal\":1"));
-    assertThat(typist.types("mosctl status -o wide").out())
+    assertThat(cli.run("mosctl status -o wide").out())
         .endsWith("0.50 s old on average, 1.00 s at most; moves pay\n");
     node.on("GET /nodes?limit=500", ages.formatted("\"average\":1,\"maximal\":1,\"expected\":2"));
-    typist.types("mosctl status -o quiet");
-    assertThat(typist.types("mosctl status -o wide").out())
+    cli.run("mosctl status -o quiet");
+    assertThat(cli.run("mosctl status -o wide").out())
         .endsWith("1.00 s at most (expected average: 2.00 s); moves pay\n");
   }
 
   @Test
-  void mosctlNamesTheNodeAndSaysWhatIsLeft() {
+  void mosctlSendsNodeActionsAndListsRemainingTasks() {
     node.on(
         "POST /nodes/beta/drain",
         "{\"node\":\"beta\",\"message\":\"drained but for 1\",\"left\":[\"alpha.3\"]}");
-    assertThat(typist.types("mosctl drain beta --deadline 2m"))
-        .isEqualTo(new Seen(1, "beta: drained but for 1\n", "mosctl: still on beta: alpha.3\n"));
-    assertThat(node.asked().getLast().body()).isEqualTo("{\"deadline_seconds\":120}");
+    assertThat(cli.run("mosctl drain beta --deadline 2m"))
+        .isEqualTo(
+            new CliResult(1, "beta: drained but for 1\n", "mosctl: still on beta: alpha.3\n"));
+    assertThat(node.requests().getLast().body()).isEqualTo("{\"deadline_seconds\":120}");
     node.on("POST /nodes/beta/shutdown", "{\"node\":\"beta\",\"message\":\"shuts down\"}");
-    typist.types("mosctl shutdown beta");
-    assertThat(node.asked().getLast().body())
+    cli.run("mosctl shutdown beta");
+    assertThat(node.requests().getLast().body())
         .as("the node uses its configured drain timeout")
         .isEqualTo("{}");
     node.on("POST /nodes/beta/setspeed", "{\"node\":\"beta\",\"message\":\"speed 1.5\"}");
-    assertThat(typist.types("mosctl setspeed 1.5 beta").out()).isEqualTo("beta: speed 1.5\n");
-    assertThat(node.asked().getLast().body()).isEqualTo("{\"speed\":1.5}");
+    assertThat(cli.run("mosctl setspeed 1.5 beta").out()).isEqualTo("beta: speed 1.5\n");
+    assertThat(node.requests().getLast().body()).isEqualTo("{\"speed\":1.5}");
   }
 
-  private static final String ELSEWHERE =
+  private static final String TASKS_ACROSS_NODES =
       """
       {"items":[
       {"id":"beta.1","home":"beta","host":"alpha","state":"running"},
@@ -259,204 +258,210 @@ class NodeToolsTest extends ToolTestBase {
       """;
 
   @Test
-  void bringAsksForEachThatRunsAwayFromHomeAndNamesWhatDidNotCome() {
-    node.on("GET /processes?limit=500", ELSEWHERE);
+  void bringMigratesRemoteTasksHomeAndListsFailures() {
+    node.on("GET /processes?limit=500", TASKS_ACROSS_NODES);
     node.on("POST /processes/beta.1/migrate", "{\"moved\":true,\"message\":\"came\"}");
     node.on("POST /processes/beta.3/migrate", 409, "{\"code\":\"refused\",\"title\":\"no room\"}");
     node.on("POST /processes/beta.3/migrate", "{\"moved\":true,\"message\":\"came\"}");
-    assertThat(typist.types("mosctl bring beta"))
+    assertThat(cli.run("mosctl bring beta"))
         .isEqualTo(
-            new Seen(
+            new CliResult(
                 1,
                 "beta: brought back 1 of its own processes\n",
                 "mosctl: no room\nmosctl: not brought back to beta: beta.3\n"));
-    assertThat(node.lines().stream().filter(line -> line.startsWith("POST")))
+    assertThat(node.requestLines().stream().filter(line -> line.startsWith("POST")))
         .containsExactly("POST /processes/beta.1/migrate", "POST /processes/beta.3/migrate");
     node.on("POST /nodes/beta/isolate", "{\"node\":\"beta\",\"message\":\"beta gave 2 away\"}");
-    assertThat(typist.types("mosctl isolate beta -o json").out())
+    assertThat(cli.run("mosctl isolate beta -o json").out())
         .contains("\"away\":[]", "beta gave 2 away; brought back 2 of its own processes");
   }
 
   @Test
-  void retireShutsDownOnlyWhatHasNothingLeft() {
+  void retireShutsDownOnlyWhenNoJobsRemain() {
     node.on("POST /nodes/beta/drain", "{\"node\":\"beta\",\"message\":\"drained\",\"left\":[]}");
     node.on("GET /jobs?scope=cluster&home=beta&limit=500", "{\"items\":[{\"id\":\"beta.7\"}]}");
     node.on("GET /jobs/beta.7/wait?timeout=1", "{\"id\":\"beta.7\",\"state\":\"waiting\"}");
-    Seen seen = typist.types("mosctl retire beta --deadline 0.5s");
-    assertThat(seen.status()).isEqualTo(1);
-    assertThat(seen.err()).isEqualTo("mosctl: still on beta: beta.7\n");
-    assertThat(node.lines()).doesNotContain("POST /nodes/beta/shutdown");
+    CliResult result = cli.run("mosctl retire beta --deadline 0.5s");
+    assertThat(result.status()).isEqualTo(1);
+    assertThat(result.err()).isEqualTo("mosctl: still on beta: beta.7\n");
+    assertThat(node.requestLines()).doesNotContain("POST /nodes/beta/shutdown");
     node.on(
         "GET /jobs/beta.7/wait?timeout=1",
         "{\"id\":\"beta.7\",\"state\":\"done\",\"ended\":\"2030-01-01T00:00:00Z\"}");
     node.on("POST /nodes/beta/shutdown", "{\"node\":\"beta\",\"message\":\"shuts down\"}");
-    assertThat(typist.types("mosctl retire beta --deadline 0.5s").status()).isZero();
-    assertThat(node.lines()).contains("POST /nodes/beta/shutdown");
+    assertThat(cli.run("mosctl retire beta --deadline 0.5s").status()).isZero();
+    assertThat(node.requestLines()).contains("POST /nodes/beta/shutdown");
   }
 
   @Test
-  void aVerbAboutTheNodeThatIsAskedNeverGoesToAnother() {
+  void subcommandWithImplicitNodeDoesNotFailOver() {
     node.on("GET /status", "{\"node\":\"alpha\"}");
     node.on("POST /nodes/alpha/block", "{\"node\":\"alpha\",\"message\":\"takes no guests\"}");
-    assertThat(typist.types("mosctl block").out()).isEqualTo("alpha: takes no guests\n");
-    typist.with("MOSEY_NODE", "http://127.0.0.1:1," + node.url());
-    assertThat(typist.types("mosctl block").status()).isEqualTo(3);
-    assertThat(node.asked()).hasSize(2);
+    assertThat(cli.run("mosctl block").out()).isEqualTo("alpha: takes no guests\n");
+    cli.withEnv("MOSEY_NODE", "http://127.0.0.1:1," + node.url());
+    assertThat(cli.run("mosctl block").status()).isEqualTo(3);
+    assertThat(node.requests()).hasSize(2);
   }
 
   @Test
-  void ofSeveralOwnNodesOneMustBeNamed() throws IOException {
+  void requiresNodeNameWhenSeveralRunLocally() throws IOException {
     KeyDirectory keys = new KeyDirectory(directory.resolve(".config/mosey"));
     Files.createDirectories(keys.run());
     RunNote.ofThisProcess("alpha", node.url(), null).leave(keys);
     RunNote.ofThisProcess("beta", "http://127.0.0.1:1", null).leave(keys);
-    typist.without("MOSEY_NODE");
-    assertThat(typist.types("mosctl block"))
+    cli.withoutEnv("MOSEY_NODE");
+    assertThat(cli.run("mosctl block"))
         .isEqualTo(
-            new Seen(
+            new CliResult(
                 2,
                 "",
                 """
                 mosctl: no node given, and several of your nodes run on this machine: alpha, beta
                 hint: name the node, e.g. 'mosctl block alpha'
                 """));
-    assertThat(typist.types("mosctl backup /backup").err())
+    assertThat(cli.run("mosctl backup /backup").err())
         .endsWith("hint: name the node, e.g. 'mosctl backup /backup alpha'\n");
     node.on("POST /nodes/beta/block", "{\"node\":\"beta\",\"message\":\"takes no guests\"}");
-    assertThat(typist.types("mosctl block beta").status()).isZero();
+    assertThat(cli.run("mosctl block beta").status()).isZero();
   }
 
   @Test
-  void forgettingAsksFirst() {
+  void forgetRequiresConfirmation() {
     node.on("POST /nodes/beta/forget", "{\"node\":\"beta\",\"message\":\"forgotten\"}");
-    assertThat(typist.onTerminal().input("n\n").types("mosctl forget beta").status()).isEqualTo(1);
-    assertThat(node.asked()).isEmpty();
-    assertThat(typist.input("y\n").types("mosctl forget beta").status()).isZero();
+    assertThat(cli.onTerminal().withStdin("n\n").run("mosctl forget beta").status()).isEqualTo(1);
+    assertThat(node.requests()).isEmpty();
+    assertThat(cli.withStdin("y\n").run("mosctl forget beta").status()).isZero();
   }
 
   @Test
-  void bestnodeNamesNodes() {
+  void bestnodePrintsBestNodes() {
     node.on(
         "GET /nodes/best?memory_mb=2048&count=2",
         "{\"nodes\":[{\"node\":\"beta\",\"load_after\":0.5,\"why\":\"least loaded\"},"
             + "{\"node\":\"alpha\",\"load_after\":1.0,\"why\":\"next\"}]}");
-    assertThat(typist.types("bestnode -m 2G -p 2")).isEqualTo(new Seen(0, "beta\nalpha\n", ""));
-    assertThat(typist.types("mosbestnode -v -m2G -p2").out())
+    assertThat(cli.run("bestnode -m 2G -p 2")).isEqualTo(new CliResult(0, "beta\nalpha\n", ""));
+    assertThat(cli.run("mosbestnode -v -m2G -p2").out())
         .isEqualTo("NODE   LOAD  WHY\nbeta   0.50  least loaded\nalpha  1.00  next\n");
     node.on("GET /nodes/best?count=1", "{\"nodes\":[]}");
     node.on("GET /nodes/best?count=1", "{\"nodes\":[{\"node\":\"beta\"}]}");
-    assertThat(typist.types("bestnode"))
+    assertThat(cli.run("bestnode"))
         .isEqualTo(
-            new Seen(
+            new CliResult(
                 1,
                 "",
                 """
                 bestnode: no node can accept the process right now
                 hint: add -w to wait until a node is available
                 """));
-    assertThat(typist.types("bestnode -w -G -u -n").out()).isEqualTo("beta\n");
+    assertThat(cli.run("bestnode -w -G -u -n").out()).isEqualTo("beta\n");
   }
 
   @Test
-  void bestnodeSaysItsReasonsWholeOnANarrowTerminal() {
+  void bestnodeWrapsReasonsOnNarrowTerminal() {
     String reason = "load 1.00, 1.50 after it; speed 1.30; 2 of 2 slots free; 23163 MiB free";
     node.on(
         "GET /nodes/best?count=1",
         "{\"nodes\":[{\"node\":\"beta\",\"load_after\":0.5,\"why\":\"" + reason + "\"}]}");
     assertThat(
-            typist
-                .onTerminal()
-                .with("COLUMNS", "60")
-                .types("bestnode -v")
+            cli.onTerminal()
+                .withEnv("COLUMNS", "60")
+                .run("bestnode -v")
                 .out()
                 .replaceAll("\\s+", " "))
         .endsWith(reason + " ");
   }
 
   @Test
-  void tunesAreShownAndSet() {
+  void showsAndSetsTunes() {
     String page =
         "{\"items\":[{\"name\":\"differential\",\"value\":\"0.3\",\"unit\":\"load\","
             + "\"default_value\":\"0.25\",\"range\":\"0 to 10\",\"meaning\":\"how much less\"}]}";
     node.on("GET /tunes", page).on("PATCH /tunes", page);
-    assertThat(typist.types("tune").out())
+    assertThat(cli.run("tune").out())
         .isEqualTo(
             """
             TUNE          VALUE  UNIT  DEFAULT  MEANING
             differential  0.3    load  0.25     how much less
             """);
-    assertThat(typist.types("mostune --set differential=0.3 -o quiet").out())
+    assertThat(cli.run("mostune --set differential=0.3 -o quiet").out())
         .isEqualTo("differential=0.3\n");
-    assertThat(node.asked().getLast().body()).isEqualTo("{\"differential\":\"0.3\"}");
+    assertThat(node.requests().getLast().body()).isEqualTo("{\"differential\":\"0.3\"}");
   }
 
   @Test
-  void rotateSaysWhichKeyItIsNowAndWhoHasTheOldOne() throws IOException {
-    String whole = "{\"fingerprint\":\"ab12\",\"nodes\":[\"alpha\",\"beta\"],\"away\":[]}";
-    String forced = "{\"fingerprint\":\"cd34\",\"nodes\":[\"alpha\"],\"away\":[\"beta\"]}";
-    node.on("POST /key/rotate", whole).on("POST /key/rotate", forced);
-    assertThat(typist.types("moskey rotate"))
+  void rotateReportsNewKeyAndHoldersOfOldKey() throws IOException {
+    String completeResponse =
+        "{\"fingerprint\":\"ab12\",\"nodes\":[\"alpha\",\"beta\"],\"away\":[]}";
+    String forcedResponse = "{\"fingerprint\":\"cd34\",\"nodes\":[\"alpha\"],\"away\":[\"beta\"]}";
+    node.on("POST /key/rotate", completeResponse).on("POST /key/rotate", forcedResponse);
+    assertThat(cli.run("moskey rotate"))
         .isEqualTo(
-            new Seen(
+            new CliResult(
                 0,
                 "the cluster key is now ab12 on 2 nodes; earlier invitations are no longer valid\n",
                 ""));
-    assertThat(node.asked().getLast().body()).isEqualTo("{\"force\":false}");
-    assertThat(typist.types("moskey rotate -o quiet").out()).isEqualTo("cd34\n");
+    assertThat(node.requests().getLast().body()).isEqualTo("{\"force\":false}");
+    assertThat(cli.run("moskey rotate -o quiet").out()).isEqualTo("cd34\n");
 
     Path keys = directory.resolve(".config/mosey");
     new KeyDirectory(keys).write(TestKeys.material());
-    Seen seen = typist.types("moskey rotate --force");
-    assertThat(seen.out()).startsWith("the cluster key is now cd34 on 1 node;");
-    assertThat(seen.err().lines())
+    CliResult result = cli.run("moskey rotate --force");
+    assertThat(result.out()).startsWith("the cluster key is now cd34 on 1 node;");
+    assertThat(result.err().lines())
         .satisfiesExactly(
-            away ->
-                assertThat(away)
+            remoteWarning ->
+                assertThat(remoteWarning)
                     .startsWith(
                         "moskey: beta still has the old key; on that machine, run 'moskey join "),
-            here -> assertThat(here).startsWith("moskey: " + keys + " still has the old key; "));
-    assertThat(node.asked().getLast().body()).isEqualTo("{\"force\":true}");
+            localWarning ->
+                assertThat(localWarning)
+                    .startsWith("moskey: " + keys + " still has the old key; "));
+    assertThat(node.requests().getLast().body()).isEqualTo("{\"force\":true}");
   }
 
   @Test
-  void anInvitationCarriesTheKeyToAnotherMachine() throws IOException {
+  void invitationTransfersKeyToAnotherMachine() throws IOException {
     KeyMaterial key = TestKeys.material();
     new KeyDirectory(directory.resolve(".config/mosey")).write(key);
     node.on("GET /nodes?limit=500", NODES);
-    String command = typist.types("moskey invite").out();
+    String command = cli.run("moskey invite").out();
     assertThat(command).startsWith("moskey join mosey1-").endsWith("\n");
     String line = command.strip().substring("moskey join ".length());
     assertThat(InvitationLine.parse(line).seeds()).containsExactly("10.0.0.5:17355");
 
-    Path other = directory.resolve("other");
-    Typist elsewhere = new Typist(directory).with("MOSEY_KEY_DIR", other.toString());
-    assertThat(elsewhere.runs(List.of("moskey", "join", "--no-start", line)))
+    Path otherKeyDirectory = directory.resolve("other");
+    CliRunner remoteCli =
+        new CliRunner(directory).withEnv("MOSEY_KEY_DIR", otherKeyDirectory.toString());
+    assertThat(remoteCli.runArgs(List.of("moskey", "join", "--no-start", line)))
         .isEqualTo(
-            new Seen(0, "saved cluster key " + key.fingerprint() + " in " + other + "\n", ""));
-    assertThat(new KeyDirectory(other).read()).contains(key);
-    assertThat(elsewhere.types("moskey show --token").out()).isEqualTo("secret\n");
-    assertThat(elsewhere.without("MOSEY_TOKEN").types("moskey show --token").out())
+            new CliResult(
+                0,
+                "saved cluster key " + key.fingerprint() + " in " + otherKeyDirectory + "\n",
+                ""));
+    assertThat(new KeyDirectory(otherKeyDirectory).read()).contains(key);
+    assertThat(remoteCli.run("moskey show --token").out()).isEqualTo("secret\n");
+    assertThat(remoteCli.withoutEnv("MOSEY_TOKEN").run("moskey show --token").out())
         .isEqualTo("tok\n");
-    assertThat(elsewhere.types("moskey show -o quiet").out()).isEqualTo(key.fingerprint() + "\n");
-    new KeyDirectory(other).write(TestKeys.material());
-    assertThat(elsewhere.runs(List.of("moskey", "join", "--no-start", line)))
+    assertThat(remoteCli.run("moskey show -o quiet").out()).isEqualTo(key.fingerprint() + "\n");
+    new KeyDirectory(otherKeyDirectory).write(TestKeys.material());
+    assertThat(remoteCli.runArgs(List.of("moskey", "join", "--no-start", line)))
         .isEqualTo(
-            new Seen(
+            new CliResult(
                 1,
                 "",
                 "moskey: a key for another cluster already exists in "
-                    + other
+                    + otherKeyDirectory
                     + "\n"
                     + "hint: stop the nodes that use that key, then add --replace to overwrite"
                     + " it\n"));
   }
 
   @Test
-  void aClusterThatOnlyThisMachineReachesCantInvite() throws IOException {
+  void inviteRequiresNonLoopbackSeed() throws IOException {
     new KeyDirectory(directory.resolve(".config/mosey")).write(TestKeys.material());
     node.on("GET /nodes?limit=500", NODES.replace("10.0.0.5", "127.0.0.1"));
-    assertThat(typist.types("moskey invite").err())
+    assertThat(cli.run("moskey invite").err())
         .startsWith("moskey: all nodes listen on loopback only");
-    assertThat(typist.types("moskey invite --seed 10.1.1.1:17355").status()).isZero();
+    assertThat(cli.run("moskey invite --seed 10.1.1.1:17355").status()).isZero();
   }
 }

@@ -36,14 +36,14 @@ class TableTest {
         .print(caller);
   }
 
-  private String printed() {
+  private String output() {
     return out.toString(StandardCharsets.UTF_8);
   }
 
   @Test
-  void theLastColumnIsCutToTheTerminalAndThatIsTold() {
+  void truncatesLastColumnAndReportsTruncation() {
     assertThat(print(new Table())).isTrue();
-    assertThat(printed())
+    assertThat(output())
         .isEqualTo(
             """
             NODE  WHY
@@ -54,9 +54,9 @@ class TableTest {
   }
 
   @Test
-  void whatIsToBeReadWholeGoesOnBelow() {
-    assertThat(print(new Table().whole())).isFalse();
-    assertThat(printed())
+  void wrapsLastColumnWhenTruncationIsDisabled() {
+    assertThat(print(new Table().wrapLastColumn())).isFalse();
+    assertThat(output())
         .isEqualTo(
             """
             NODE  WHY

@@ -10,18 +10,20 @@ class TimestampsTest {
   private static final ZoneRules BERLIN = ZoneId.of("Europe/Berlin").getRules();
 
   @Test
-  void timesAreThoseOfTheCallersClockInSummerAndInWinter() {
-    assertThat(Timestamps.local("2030-01-31T23:30:59.999Z", BERLIN))
+  void convertsToLocalTimeWithDaylightSaving() {
+    assertThat(Timestamps.localize("2030-01-31T23:30:59.999Z", BERLIN))
         .isEqualTo("2030-02-01T00:30:59");
-    assertThat(Timestamps.local("2030-07-01T10:00:00Z", BERLIN)).isEqualTo("2030-07-01T12:00:00");
+    assertThat(Timestamps.localize("2030-07-01T10:00:00Z", BERLIN))
+        .isEqualTo("2030-07-01T12:00:00");
   }
 
   @Test
-  void sentencesKeepTheRest() {
-    assertThat(Timestamps.local("a.2 begins at 2030-01-01T00:00:00Z, or never", BERLIN))
+  void leavesOtherTextUnchanged() {
+    assertThat(Timestamps.localize("a.2 begins at 2030-01-01T00:00:00Z, or never", BERLIN))
         .isEqualTo("a.2 begins at 2030-01-01T01:00:00, or never");
-    assertThat(Timestamps.local("2030-99-01T00:00:00Z", BERLIN)).isEqualTo("2030-99-01T00:00:00Z");
-    assertThat(Timestamps.local("-", BERLIN)).isEqualTo("-");
-    assertThat(Timestamps.local(null, BERLIN)).isNull();
+    assertThat(Timestamps.localize("2030-99-01T00:00:00Z", BERLIN))
+        .isEqualTo("2030-99-01T00:00:00Z");
+    assertThat(Timestamps.localize("-", BERLIN)).isEqualTo("-");
+    assertThat(Timestamps.localize(null, BERLIN)).isNull();
   }
 }

@@ -11,10 +11,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class UnitsTest {
   @Test
-  void aSizeThatNoProgramFitsIntoIsDoubted() {
-    assertThat(Units.doubt("-m", "4")).isEqualTo("-m 4 means 4 MiB; write 4G for GiB");
-    assertThat(Units.doubt("-m", "4M")).isNull();
-    assertThat(Units.doubt("-m", "200")).isNull();
+  void warnsAboutImplausiblySmallSizeWithoutUnit() {
+    assertThat(Units.smallSizeWarning("-m", "4")).isEqualTo("-m 4 means 4 MiB; write 4G for GiB");
+    assertThat(Units.smallSizeWarning("-m", "4M")).isNull();
+    assertThat(Units.smallSizeWarning("-m", "200")).isNull();
   }
 
   @ParameterizedTest
@@ -28,26 +28,26 @@ class UnitsTest {
     "500ms,0.5",
     "1.5h,5400"
   })
-  void readsDurations(String text, double seconds) {
-    assertThat(Units.seconds("x", text)).isEqualTo(seconds);
+  void parsesDurations(String text, double seconds) {
+    assertThat(Units.parseSeconds("x", text)).isEqualTo(seconds);
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"", "s", "5y", "-5s", "5 s", "1..5s", "99999d", "m5"})
-  void refusesWhatIsNoDuration(String text) {
-    assertThatThrownBy(() -> Units.seconds("x", text)).isInstanceOf(Failure.class);
+  void rejectsInvalidDuration(String text) {
+    assertThatThrownBy(() -> Units.parseSeconds("x", text)).isInstanceOf(Failure.class);
   }
 
   @ParameterizedTest
   @CsvSource({"200,200", "200M,200", "2G,2048", "2g,2048", "1.5G,1536", "512K,0.5", "1T,1048576"})
-  void readsSizes(String text, double megabytes) {
-    assertThat(Units.megabytes("x", text)).isEqualTo(megabytes);
+  void parsesSizes(String text, double megabytes) {
+    assertThat(Units.parseMegabytes("x", text)).isEqualTo(megabytes);
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"", "G", "-1M", "2X", "NaN", "1e99"})
-  void refusesWhatIsNoSize(String text) {
-    assertThatThrownBy(() -> Units.megabytes("x", text)).isInstanceOf(Failure.class);
+  void rejectsInvalidSize(String text) {
+    assertThatThrownBy(() -> Units.parseMegabytes("x", text)).isInstanceOf(Failure.class);
   }
 
   @ParameterizedTest
@@ -62,19 +62,19 @@ class UnitsTest {
     "NaN,-",
     "-1,-"
   })
-  void writesDurations(double seconds, String text) {
-    assertThat(Units.elapsed(seconds)).isEqualTo(text);
+  void formatsDurations(double seconds, String text) {
+    assertThat(Units.formatDuration(seconds)).isEqualTo(text);
   }
 
   @ParameterizedTest
   @CsvSource({"0.004,0.00", "0.005,0.01", "1.5,1.50", "-0.25,-0.25", "NaN,-"})
-  void writesHundredths(double value, String text) {
-    assertThat(Units.hundredths(value)).isEqualTo(text);
+  void formatsTwoDecimals(double value, String text) {
+    assertThat(Units.formatHundredths(value)).isEqualTo(text);
   }
 
   @ParameterizedTest
   @CsvSource({"200,200M", "1536,1.5G", "2097152,2.0T", "NaN,-"})
-  void writesSizes(double megabytes, String text) {
-    assertThat(Units.size(megabytes)).isEqualTo(text);
+  void formatsSizes(double megabytes, String text) {
+    assertThat(Units.formatSize(megabytes)).isEqualTo(text);
   }
 }

@@ -2,8 +2,8 @@ package dev.mosey.tools.queue;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mosey.tools.CliRunner.CliResult;
 import dev.mosey.tools.ToolTestBase;
-import dev.mosey.tools.Typist.Seen;
 import dev.mosey.tools.json.JsonText;
 import dev.mosey.tools.json.JsonValue;
 import java.io.IOException;
@@ -18,33 +18,34 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class EntryListTest extends ToolTestBase {
   @BeforeEach
-  void prepareAnswers() {
+  void stubResponses() {
     node.on("POST /jobs", 201, "{\"id\":\"alpha.19\"}");
   }
 
-  private Seen submit(byte[] list, String... more) throws IOException {
+  private CliResult submit(byte[] list, String... extraOptions) throws IOException {
     Files.write(directory.resolve("names"), list);
-    String options = String.join(" ", more);
-    return typist.types("mosq submit --each-line names" + options + " -- ls -d data/{}");
+    String options = String.join(" ", extraOptions);
+    return cli.run("mosq submit --each-line names" + options + " -- ls -d data/{}");
   }
 
-  private List<String> sent() {
-    return JsonText.parse(node.asked().getLast().body()).texts("entries");
+  private List<String> sentEntries() {
+    return JsonText.parse(node.requests().getLast().body()).texts("entries");
   }
 
   @Test
-  void anEmptyLineIsNoTask() throws IOException {
-    Seen seen = submit("a\n\n \nb\n\n".getBytes(StandardCharsets.UTF_8));
-    assertThat(seen).isEqualTo(new Seen(0, "alpha.19\n", "mosq: names: skipped 2 empty lines\n"));
-    assertThat(sent()).containsExactly("a", "b");
+  void skipsEmptyLines() throws IOException {
+    CliResult result = submit("a\n\n \nb\n\n".getBytes(StandardCharsets.UTF_8));
+    assertThat(result)
+        .isEqualTo(new CliResult(0, "alpha.19\n", "mosq: names: skipped 2 empty lines\n"));
+    assertThat(sentEntries()).containsExactly("a", "b");
     assertThat(submit("\n\r\n".getBytes(StandardCharsets.UTF_8)).err()).contains("no tasks to run");
   }
 
   @Test
-  void spaceAroundANameStaysAndIsSaid() throws IOException {
-    Seen seen = submit("a\nb c \n\u00a0\n\td\u00a0\n".getBytes(StandardCharsets.UTF_8));
-    assertThat(sent()).containsExactly("a", "b c ", "\td\u00a0");
-    assertThat(seen.err())
+  void preservesSurroundingWhitespaceWithWarning() throws IOException {
+    CliResult result = submit("a\nb c \n\u00a0\n\td\u00a0\n".getBytes(StandardCharsets.UTF_8));
+    assertThat(sentEntries()).containsExactly("a", "b c ", "\td\u00a0");
+    assertThat(result.err())
         .isEqualTo(
             """
             mosq: names: skipped 1 empty line
@@ -53,38 +54,39 @@ class EntryListTest extends ToolTestBase {
   }
 
   @Test
-  void aListOfWindowsHasTheSameNames() throws IOException {
+  void decodesWindowsTextFile() throws IOException {
     submit("\ufeffGröße 1.txt\r\nb\r\n".getBytes(StandardCharsets.UTF_16LE));
-    assertThat(sent()).containsExactly("Größe 1.txt", "b");
+    assertThat(sentEntries()).containsExactly("Größe 1.txt", "b");
   }
 
   @Test
-  void aListThatIsReadInPartsComesWhole() throws IOException {
+  void readsLargeListCompletely() throws IOException {
     List<String> names = IntStream.range(0, 200_000).mapToObj(i -> "Größe " + i).toList();
     submit(String.join("\r\n", names).getBytes(StandardCharsets.UTF_8));
-    assertThat(sent()).isEqualTo(names);
+    assertThat(sentEntries()).isEqualTo(names);
     submit((String.join("\0", names) + "\0").getBytes(StandardCharsets.UTF_8), " --null");
-    assertThat(sent()).isEqualTo(names);
-    String broken = String.join("\n", names) + "\n";
-    byte[] latin = (broken + "Größe").getBytes(StandardCharsets.ISO_8859_1);
-    System.arraycopy(broken.getBytes(StandardCharsets.US_ASCII), 0, latin, 0, broken.length());
-    assertThat(submit(latin).err()).startsWith("mosq: names:200001: ");
+    assertThat(sentEntries()).isEqualTo(names);
+    String validLines = String.join("\n", names) + "\n";
+    byte[] latin1Bytes = (validLines + "Größe").getBytes(StandardCharsets.ISO_8859_1);
+    System.arraycopy(
+        validLines.getBytes(StandardCharsets.US_ASCII), 0, latin1Bytes, 0, validLines.length());
+    assertThat(submit(latin1Bytes).err()).startsWith("mosq: names:200001: ");
   }
 
   /** Splitting at the newline would run two tasks on nonexistent or unrelated files. */
   @Test
-  void aSingleNameOfFindWithALineEndIsNotTakenForTwo() throws IOException {
+  void rejectsNulTerminatedNameWithoutNullOption() throws IOException {
     Files.writeString(directory.resolve("list"), "./a\nb\0");
-    Seen seen = typist.types("mosq submit --each-line list -- rm {}");
-    assertThat(seen.status()).isEqualTo(1);
-    assertThat(seen.err()).contains("list: not a text file: the last byte is NUL", "--null");
+    CliResult result = cli.run("mosq submit --each-line list -- rm {}");
+    assertThat(result.status()).isEqualTo(1);
+    assertThat(result.err()).contains("list: not a text file: the last byte is NUL", "--null");
   }
 
   @Test
-  void betweenZerosANameMayHaveAnyLetter() throws IOException {
+  void nulSeparatedEntriesMayContainAnyCharacter() throws IOException {
     for (String option : List.of(" --null", " -0")) {
       submit("\ufeffa\n\0 \0\0\"q\"\0last\r".getBytes(StandardCharsets.UTF_8), option);
-      assertThat(sent()).containsExactly("\ufeffa\n", " ", "\"q\"", "last\r");
+      assertThat(sentEntries()).containsExactly("\ufeffa\n", " ", "\"q\"", "last\r");
     }
     assertThat(submit("a\nb\n".getBytes(StandardCharsets.UTF_8), " -0").err())
         .contains("contains no NUL bytes");
@@ -94,7 +96,7 @@ class EntryListTest extends ToolTestBase {
 
   @ParameterizedTest
   @ValueSource(strings = {"a\n\"b, c\"\n", "a\n\"b\"\"c\"\n", "a\n\"b\nc\"\n", "a\nx.txt;;\n"})
-  void whatASpreadsheetPutsAroundNamesIsRefused(String list) throws IOException {
+  void rejectsCsvQuotingAndSeparators(String list) throws IOException {
     Files.createFile(directory.resolve("x.txt"));
     assertThat(submit(list.getBytes(StandardCharsets.UTF_8)).err())
         .startsWith("mosq: names:2: ")
@@ -103,26 +105,26 @@ class EntryListTest extends ToolTestBase {
   }
 
   @Test
-  void quotesOfCommandsAndOfParametersStay() throws IOException {
-    typist.input("\"/opt/a b/run\"\n").types("mosq submit --each-line - -- sh -c {}");
-    assertThat(sent()).containsExactly("\"/opt/a b/run\"");
-    typist.input("\"a b\" \"c\"\nselect 1;\n").types("mosq submit --each-line - -- run {}");
-    assertThat(sent()).containsExactly("\"a b\" \"c\"", "select 1;");
+  void preservesQuotesInCommandsAndParameters() throws IOException {
+    cli.withStdin("\"/opt/a b/run\"\n").run("mosq submit --each-line - -- sh -c {}");
+    assertThat(sentEntries()).containsExactly("\"/opt/a b/run\"");
+    cli.withStdin("\"a b\" \"c\"\nselect 1;\n").run("mosq submit --each-line - -- run {}");
+    assertThat(sentEntries()).containsExactly("\"a b\" \"c\"", "select 1;");
   }
 
   @Test
-  void ofAnArrayTheIndexIsPutIn() {
-    assertThat(typist.types("mosq submit --array 2-6:2 -- echo frame {}").err()).isEmpty();
-    assertThat(sent()).containsExactly("2", "4", "6");
-    assertThat(typist.types("mosq submit --array 1-3 -- find . -exec ls {} +").err())
+  void substitutesArrayIndex() {
+    assertThat(cli.run("mosq submit --array 2-6:2 -- echo frame {}").err()).isEmpty();
+    assertThat(sentEntries()).containsExactly("2", "4", "6");
+    assertThat(cli.run("mosq submit --array 1-3 -- find . -exec ls {} +").err())
         .isEqualTo("mosq: {} is passed to the command unchanged; use $MOSEY_TASK for the index\n");
-    assertThat(sent()).isEmpty();
-    typist.types("mosq submit --array 1-3 -- echo frame");
-    assertThat(sent()).isEmpty();
+    assertThat(sentEntries()).isEmpty();
+    cli.run("mosq submit --array 1-3 -- echo frame");
+    assertThat(sentEntries()).isEmpty();
   }
 
   @Test
-  void aHeadingIsSaidToBeATask() throws IOException {
+  void warnsAboutPossibleHeaderLine() throws IOException {
     Files.createFile(directory.resolve("x.txt"));
     assertThat(submit("Name\nx.txt\nx.txt\n".getBytes(StandardCharsets.UTF_8)).err())
         .isEqualTo(
@@ -130,48 +132,48 @@ class EntryListTest extends ToolTestBase {
                 + " a file name; it still runs as a task\n");
   }
 
-  private List<String> commands() {
-    return JsonText.parse(node.asked().getLast().body()).get("commands").items().stream()
+  private List<String> sentCommands() {
+    return JsonText.parse(node.requests().getLast().body()).get("commands").items().stream()
         .map(Object::toString)
         .toList();
   }
 
   /** The expected lists are what GNU parallel 20221122 runs. */
   @Test
-  void valuesBehindTheCommandAreCombinedAsGnuParallelDoes() throws IOException {
+  void combinesInputSourcesLikeGnuParallel() throws IOException {
     Files.writeString(directory.resolve("list"), "x\ny z\n");
-    assertThat(typist.types("mosq submit --each -- echo {3}{1.} ::: a.b c ::: d :::: list").err())
+    assertThat(cli.run("mosq submit --each -- echo {3}{1.} ::: a.b c ::: d :::: list").err())
         .isEmpty();
-    assertThat(commands())
+    assertThat(sentCommands())
         .containsExactly(
             "[\"echo\",\"xa\"]", "[\"echo\",\"y za\"]", "[\"echo\",\"xc\"]", "[\"echo\",\"y zc\"]");
-    typist.types("mosq submit --each echo ::: a b c :::+ 1 2 ::: x");
-    assertThat(commands())
+    cli.run("mosq submit --each echo ::: a b c :::+ 1 2 ::: x");
+    assertThat(sentCommands())
         .containsExactly("[\"echo\",\"a\",\"1\",\"x\"]", "[\"echo\",\"b\",\"2\",\"x\"]");
-    typist.input("p q\nr\n").types("mosq submit --each -a %1 echo {#}");
-    assertThat(commands()).containsExactly("[\"echo\",\"1\"]", "[\"echo\",\"2\"]");
-    JsonValue sent = JsonText.parse(node.asked().getLast().body());
-    assertThat(sent.text("array")).isEqualTo("1-2%1");
-    assertThat(sent.texts("template")).containsExactly("echo", "{#}");
-    assertThat(sent.has("command")).isFalse();
+    cli.withStdin("p q\nr\n").run("mosq submit --each -a %1 echo {#}");
+    assertThat(sentCommands()).containsExactly("[\"echo\",\"1\"]", "[\"echo\",\"2\"]");
+    JsonValue body = JsonText.parse(node.requests().getLast().body());
+    assertThat(body.text("array")).isEqualTo("1-2%1");
+    assertThat(body.texts("template")).containsExactly("echo", "{#}");
+    assertThat(body.has("command")).isFalse();
   }
 
   @Test
-  void withoutASwitchTheseWordsAreTheProgramsOwn() {
-    typist.types("mosq submit -- parallel echo {.} ::: a b");
-    assertThat(JsonText.parse(node.asked().getLast().body()).texts("command"))
+  void passesParallelSyntaxThroughWithoutEachOption() {
+    cli.run("mosq submit -- parallel echo {.} ::: a b");
+    assertThat(JsonText.parse(node.requests().getLast().body()).texts("command"))
         .containsExactly("parallel", "echo", "{.}", ":::", "a", "b");
   }
 
   @Test
-  void aChunkHasNeighboursOnly() {
+  void chunksContainOnlyConsecutiveIndices() {
     node.on("GET /nodes", "{\"items\":[{\"state\":\"up\",\"mode\":\"open\",\"cores\":2}]}");
-    typist.types("mosq submit --array 1-5,9%3 --chunk 3 -- render -s {1} -e {-1}");
-    assertThat(commands())
+    cli.run("mosq submit --array 1-5,9%3 --chunk 3 -- render -s {1} -e {-1}");
+    assertThat(sentCommands())
         .containsExactly(
             "[\"render\",\"-s\",\"1\",\"-e\",\"3\"]",
             "[\"render\",\"-s\",\"4\",\"-e\",\"5\"]",
             "[\"render\",\"-s\",\"9\",\"-e\",\"9\"]");
-    assertThat(JsonText.parse(node.asked().getLast().body()).text("array")).isEqualTo("1-3%3");
+    assertThat(JsonText.parse(node.requests().getLast().body()).text("array")).isEqualTo("1-3%3");
   }
 }

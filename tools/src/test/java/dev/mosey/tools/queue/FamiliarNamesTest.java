@@ -1,11 +1,11 @@
 package dev.mosey.tools.queue;
 
-import static dev.mosey.tools.queue.QueueToolTest.PAGE;
-import static dev.mosey.tools.queue.QueueToolTest.WAITS;
+import static dev.mosey.tools.queue.QueueToolTest.JOBS_PAGE;
+import static dev.mosey.tools.queue.QueueToolTest.PENDING_JOB;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mosey.tools.CliRunner.CliResult;
 import dev.mosey.tools.ToolTestBase;
-import dev.mosey.tools.Typist.Seen;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -26,71 +26,68 @@ class FamiliarNamesTest extends ToolTestBase {
     "priority 10, priority",
     "cngpri 10, priority"
   })
-  void eachNameSendsItsRequest(String typed, String action) {
-    node.on("POST /jobs/alpha.17/" + action, WAITS);
-    assertThat(typist.types("mosq " + typed + " alpha.17").status()).isZero();
-    assertThat(node.lines()).containsExactly("POST /jobs/alpha.17/" + action);
+  void aliasesSendExpectedRequest(String subcommand, String action) {
+    node.on("POST /jobs/alpha.17/" + action, PENDING_JOB);
+    assertThat(cli.run("mosq " + subcommand + " alpha.17").status()).isZero();
+    assertThat(node.requestLines()).containsExactly("POST /jobs/alpha.17/" + action);
   }
 
   @Test
   void lsListsPendingAndRunningJobs() {
-    node.on("GET /jobs?scope=cluster&limit=500", PAGE);
-    assertThat(typist.types("mosq ls -o quiet")).isEqualTo(new Seen(0, "alpha.18\nalpha.17\n", ""));
+    node.on("GET /jobs?scope=cluster&limit=500", JOBS_PAGE);
+    assertThat(cli.run("mosq ls -o quiet")).isEqualTo(new CliResult(0, "alpha.18\nalpha.17\n", ""));
   }
 
   @Test
   void stateFiltersAcceptTheTermsOfHelpAndSlurm() {
-    node.on("GET /jobs?state=waiting%2Cmoving&scope=cluster&ended=true&limit=500", PAGE);
+    node.on("GET /jobs?state=waiting%2Cmoving&scope=cluster&ended=true&limit=500", JOBS_PAGE);
     node.on("GET /history?sum=user&state=done%2Cfailed", "{\"items\":[]}");
-    assertThat(typist.types("mosq ls --state PENDING,migrating -o quiet"))
-        .isEqualTo(new Seen(0, "alpha.18\nalpha.17\n", ""));
-    assertThat(typist.types("mosq history --sum user --state succeeded,COMPLETED,failed").status())
+    assertThat(cli.run("mosq ls --state PENDING,migrating -o quiet"))
+        .isEqualTo(new CliResult(0, "alpha.18\nalpha.17\n", ""));
+    assertThat(cli.run("mosq history --sum user --state succeeded,COMPLETED,failed").status())
         .isZero();
   }
 
   @Test
   void statusPrintsTheSummaryOrTheDetailsOfAJob() {
-    node.on("GET /jobs?mine=true&scope=cluster&limit=500", PAGE);
+    node.on("GET /jobs?mine=true&scope=cluster&limit=500", JOBS_PAGE);
     node.on("GET /history?mine=true&limit=20", "{\"items\":[]}");
-    node.on("GET /jobs/alpha.17", WAITS);
-    assertThat(typist.types("mosq status").out())
-        .contains("4 running")
-        .isEqualTo(typist.types("mosq").out());
-    assertThat(typist.types("mosq status alpha.17").out())
+    node.on("GET /jobs/alpha.17", PENDING_JOB);
+    assertThat(cli.run("mosq status").out()).contains("4 running").isEqualTo(cli.run("mosq").out());
+    assertThat(cli.run("mosq status alpha.17").out())
         .contains("gzip")
-        .isEqualTo(typist.types("mosq show alpha.17").out());
+        .isEqualTo(cli.run("mosq show alpha.17").out());
   }
 
   @Test
-  void killWithASignalCancelsNothingAndPointsToSignal() {
+  void killWithSignalSuggestsSignalSubcommand() {
     for (String signal : List.of("9", "USR1")) {
-      Seen seen = typist.types("mosq kill -" + signal + " alpha.17");
-      assertThat(seen.status()).isEqualTo(2);
-      assertThat(seen.err()).contains("mosq signal " + signal + " ID");
+      CliResult result = cli.run("mosq kill -" + signal + " alpha.17");
+      assertThat(result.status()).isEqualTo(2);
+      assertThat(result.err()).contains("mosq signal " + signal + " ID");
     }
-    assertThat(node.asked()).isEmpty();
+    assertThat(node.requests()).isEmpty();
   }
 
   @Test
-  void typosGetTheNearestVisibleName() {
-    assertThat(typist.types("mosq stauts").err()).endsWith("did you mean mosq status?\n");
-    assertThat(typist.types("mosq kil").err()).endsWith("did you mean mosq kill?\n");
-    assertThat(typist.types("mosq restart").err()).doesNotContain("retard");
-    assertThat(typist.types("mosq --help").out()).doesNotContain("retard", "cngpri");
+  void suggestsNearestVisibleNameForTypo() {
+    assertThat(cli.run("mosq stauts").err()).endsWith("did you mean mosq status?\n");
+    assertThat(cli.run("mosq kil").err()).endsWith("did you mean mosq kill?\n");
+    assertThat(cli.run("mosq restart").err()).doesNotContain("retard");
+    assertThat(cli.run("mosq --help").out()).doesNotContain("retard", "cngpri");
   }
 
   @Test
-  void abbreviatedOptionsGetTheFullName() {
-    assertThat(typist.types("mosq submit --mem 1G true").err())
-        .endsWith("did you mean --memory?\n");
-    assertThat(typist.types("mosq submit --time 1h true").err())
+  void suggestsFullNameForAbbreviatedOption() {
+    assertThat(cli.run("mosq submit --mem 1G true").err()).endsWith("did you mean --memory?\n");
+    assertThat(cli.run("mosq submit --time 1h true").err())
         .endsWith("did you mean --time-limit or --timeout?\n");
   }
 
   @Test
   void helpWorksAsASubcommand() {
-    assertThat(typist.types("mosq help")).isEqualTo(typist.types("mosq --help"));
-    assertThat(typist.types("mosq help submit")).isEqualTo(typist.types("mosq submit --help"));
+    assertThat(cli.run("mosq help")).isEqualTo(cli.run("mosq --help"));
+    assertThat(cli.run("mosq help submit")).isEqualTo(cli.run("mosq submit --help"));
   }
 
   @Test
@@ -102,7 +99,7 @@ class FamiliarNamesTest extends ToolTestBase {
   }
 
   private String firstScreen(String command) {
-    List<String> lines = typist.types(command).out().lines().limit(SCREEN_LINES).toList();
+    List<String> lines = cli.run(command).out().lines().limit(SCREEN_LINES).toList();
     assertThat(lines).allSatisfy(line -> assertThat(line).hasSizeLessThanOrEqualTo(80));
     return String.join("\n", lines);
   }

@@ -2,8 +2,8 @@ package dev.mosey.tools.queue;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mosey.tools.CliRunner.CliResult;
 import dev.mosey.tools.ToolTestBase;
-import dev.mosey.tools.Typist.Seen;
 import dev.mosey.tools.json.JsonText;
 import dev.mosey.tools.json.JsonValue;
 import java.io.IOException;
@@ -20,19 +20,19 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class ScriptTest extends ToolTestBase {
   @BeforeEach
-  void prepareAnswers() {
+  void stubResponses() {
     node.on("POST /jobs", 201, "{\"id\":\"alpha.19\"}");
   }
 
-  private Seen submit(String script, String typed) throws IOException {
+  private CliResult submit(String script, String options) throws IOException {
     Files.writeString(directory.resolve("job.sh"), script);
     node.on("HEAD /blobs/" + sha256(script), 200, "");
-    return typist.types("mosq submit --export none " + typed);
+    return cli.run("mosq submit --export none " + options);
   }
 
-  private JsonValue taken(String script, String typed) throws IOException {
-    assertThat(submit(script, typed)).isEqualTo(new Seen(0, "alpha.19\n", ""));
-    return JsonText.parse(node.asked().getLast().body());
+  private JsonValue submitAndReadBody(String script, String options) throws IOException {
+    assertThat(submit(script, options)).isEqualTo(new CliResult(0, "alpha.19\n", ""));
+    return JsonText.parse(node.requests().getLast().body());
   }
 
   private static String sha256(String text) {
@@ -45,7 +45,7 @@ class ScriptTest extends ToolTestBase {
   }
 
   @Test
-  void itsLinesAreOptionsAndWhatIsTypedTakesTheirPlace() throws IOException {
+  void commandLineOverridesScriptDirectives() throws IOException {
     String script =
         """
         #!/bin/sh
@@ -56,7 +56,7 @@ class ScriptTest extends ToolTestBase {
 
         echo "$1"
         """;
-    JsonValue body = taken(script, "--on beta --env A=3 --script job.sh -- first --on");
+    JsonValue body = submitAndReadBody(script, "--on beta --env A=3 --script job.sh -- first --on");
     assertThat(body.texts("command")).containsExactly("job.sh", "first", "--on");
     assertThat(body.get("script"))
         .hasToString("{\"sha256\":\"" + sha256(script) + "\",\"bytes\":" + script.length() + "}");
@@ -71,17 +71,18 @@ class ScriptTest extends ToolTestBase {
 
   @ParameterizedTest
   @CsvSource({"--move auto, checkpoint", "--hold, checkpoint", "--move never, never"})
-  void moveAutoIsWhatTheScriptSays(String typed, String moves) throws IOException {
+  void moveAutoDefersToScriptDirective(String options, String expectedMode) throws IOException {
     String script = "#MOSEY --move checkpoint\ntrue\n";
-    assertThat(taken(script, typed + " --script job.sh").text("move")).isEqualTo(moves);
+    assertThat(submitAndReadBody(script, options + " --script job.sh").text("move"))
+        .isEqualTo(expectedMode);
   }
 
   @Test
-  void standardInputCanBeTheScript() throws IOException {
-    JsonValue body = taken("echo $1\n", "--hold --script job.sh");
+  void readsScriptFromStdin() throws IOException {
+    JsonValue body = submitAndReadBody("echo $1\n", "--hold --script job.sh");
     assertThat(body.texts("command")).containsExactly("job.sh");
-    typist.input("echo $1\n").types("mosq submit --script - -- x");
-    body = JsonText.parse(node.asked().getLast().body());
+    cli.withStdin("echo $1\n").run("mosq submit --script - -- x");
+    body = JsonText.parse(node.requests().getLast().body());
     assertThat(body.texts("command")).containsExactly("script", "x");
     assertThat(body.get("script").text("sha256")).isEqualTo(sha256("echo $1\n"));
   }
@@ -102,41 +103,42 @@ class ScriptTest extends ToolTestBase {
         "-o json | 2 | --output cannot be used in a script",
         "echo | 2 | 'echo' is not an option"
       })
-  void whatIsWrongInItIsNamedWithFileAndLine(String line, int status, String message)
+  void reportsInvalidDirectiveWithFileAndLine(String line, int status, String message)
       throws IOException {
-    Seen seen = submit("#!/bin/sh\n#MOSEY --name a\n#MOSEY " + line + "\n", "--script job.sh");
-    assertThat(seen.err()).startsWith("mosq: job.sh:3: " + message);
-    assertThat(seen.status()).isEqualTo(status);
-    assertThat(node.lines()).doesNotContain("POST /jobs");
+    CliResult result =
+        submit("#!/bin/sh\n#MOSEY --name a\n#MOSEY " + line + "\n", "--script job.sh");
+    assertThat(result.err()).startsWith("mosq: job.sh:3: " + message);
+    assertThat(result.status()).isEqualTo(status);
+    assertThat(node.requestLines()).doesNotContain("POST /jobs");
   }
 
   @Test
-  void aLineBehindTheFirstCommandIsNoOptionAndThatIsSaid() throws IOException {
-    Seen seen = submit("true\n#MOSEY --name a\n", "--script job.sh");
-    assertThat(seen)
+  void warnsAboutDirectiveAfterFirstCommand() throws IOException {
+    CliResult result = submit("true\n#MOSEY --name a\n", "--script job.sh");
+    assertThat(result)
         .isEqualTo(
-            new Seen(
+            new CliResult(
                 0, "alpha.19\n", "mosq: job.sh:2: ignoring options after the first command\n"));
-    assertThat(JsonText.parse(node.asked().getLast().body()).has("name")).isFalse();
+    assertThat(JsonText.parse(node.requests().getLast().body()).has("name")).isFalse();
   }
 
   /** The interpreter receives UTF-8 with LF line endings and no BOM. */
   @ParameterizedTest
   @CsvSource({"UTF-8, false", "UTF-8, true", "UTF-16LE, true", "UTF-16BE, true", "UTF-16LE, false"})
-  void aScriptOfWindowsIsKeptAsOneOfUnix(String encoding, boolean marked) throws IOException {
+  void convertsWindowsScriptToUnixFormat(String encoding, boolean hasBom) throws IOException {
     String script = "#!/usr/bin/python3\n#MOSEY --name Größe\nprint('Größe')\n";
-    String saved = (marked ? "\ufeff" : "") + script.replace("\n", "\r\n");
-    Files.write(directory.resolve("job.py"), saved.getBytes(Charset.forName(encoding)));
+    String windowsText = (hasBom ? "\ufeff" : "") + script.replace("\n", "\r\n");
+    Files.write(directory.resolve("job.py"), windowsText.getBytes(Charset.forName(encoding)));
     node.on("HEAD /blobs/" + sha256(script), 200, "");
-    assertThat(typist.types("mosq submit --script job.py"))
-        .isEqualTo(new Seen(0, "alpha.19\n", ""));
-    JsonValue body = JsonText.parse(node.asked().getLast().body());
+    assertThat(cli.run("mosq submit --script job.py"))
+        .isEqualTo(new CliResult(0, "alpha.19\n", ""));
+    JsonValue body = JsonText.parse(node.requests().getLast().body());
     assertThat(body.get("script").text("sha256")).isEqualTo(sha256(script));
     assertThat(body.text("name")).isEqualTo("Größe");
   }
 
   @Test
-  void oneLineThatEndsAsInWindowsIsMendedAndSaid() throws IOException {
+  void convertsMixedLineEndingsWithWarning() throws IOException {
     String script = "#!/bin/sh\ncd data\ntrue\n";
     node.on("HEAD /blobs/" + sha256(script), 200, "");
     assertThat(submit("#!/bin/sh\ncd data\r\ntrue\n", "--script job.sh").err())
@@ -154,15 +156,17 @@ class ScriptTest extends ToolTestBase {
         "#MOSEY\u00a0-c 4 | a typographic space (U+00A0) at",
         "#MOSEY -c\u00a04 | a typographic space (U+00A0) at"
       })
-  void whatAWordProcessorMadeOfAnOptionIsRefused(String line, String message) throws IOException {
-    Seen seen = submit("#!/bin/sh\n" + line.translateEscapes() + "\n", "--script job.sh");
-    assertThat(seen.err()).startsWith("mosq: job.sh:2: found " + message).contains("type it");
-    assertThat(seen.status()).isEqualTo(2);
+  void rejectsTypographicCharactersInDirective(String line, String message) throws IOException {
+    CliResult result = submit("#!/bin/sh\n" + line.translateEscapes() + "\n", "--script job.sh");
+    assertThat(result.err()).startsWith("mosq: job.sh:2: found " + message).contains("type it");
+    assertThat(result.status()).isEqualTo(2);
   }
 
   @Test
-  void withinQuotesAnySignIsMeant() throws IOException {
-    assertThat(taken("#MOSEY --name \"Anna’s – “x”\"\ntrue\n", "--script job.sh").text("name"))
+  void allowsTypographicCharactersInsideQuotes() throws IOException {
+    assertThat(
+            submitAndReadBody("#MOSEY --name \"Anna’s – “x”\"\ntrue\n", "--script job.sh")
+                .text("name"))
         .isEqualTo("Anna’s – “x”");
   }
 }

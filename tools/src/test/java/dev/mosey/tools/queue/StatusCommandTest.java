@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 
 class StatusCommandTest extends ToolTestBase {
   @Test
-  void saysWhyTheQueuesOfAllHomesStand() {
+  void whyExplainsQueuesOfAllHomes() {
     String alpha = "{\"home\":\"alpha\",\"summary\":\"2 tasks wait at alpha: alpha.7 is next\"}";
     String beta = "{\"home\":\"beta\",\"summary\":\"1 task waits at beta: beta.4 is held\"}";
     node.on(
@@ -21,7 +21,7 @@ class StatusCommandTest extends ToolTestBase {
             + ","
             + beta
             + "],\"incomplete\":[\"gamma\"],\"figures\":{\"waiting\":3}}");
-    assertThat(typist.types("mosq why").out())
+    assertThat(cli.run("mosq why").out())
         .isEqualTo(
             """
             2 tasks wait at alpha: alpha.7 is next
@@ -32,7 +32,7 @@ class StatusCommandTest extends ToolTestBase {
   }
 
   @Test
-  void ofAFailedArrayItsFirstFailedElementSaysWhy() {
+  void showsErrorOfFirstFailedArrayTask() {
     node.on("GET /jobs?mine=true&scope=cluster&limit=500", "{\"items\":[]}");
     node.on(
         "GET /history?mine=true&limit=20",
@@ -51,20 +51,20 @@ class StatusCommandTest extends ToolTestBase {
         200,
         Map.of(),
         "no such file\n");
-    assertThat(typist.types("mosq").out())
+    assertThat(cli.run("mosq").out())
         .isEqualTo(
             """
             0 running, 0 waiting; 1 of the last 2 finished jobs succeeded
             alpha.18 failed, 3 of 100 (sim): alpha.18.7: no such file
             """);
-    assertThat(typist.types("mosq --json").out())
+    assertThat(cli.run("mosq --json").out())
         .contains("\"element\":\"alpha.18.7\",\"stderr\":\"no such file\"");
   }
 
   @Test
-  void whatWentWrongIsCutToATerminalAndWholeInAPipe() {
+  void truncatesErrorOnTerminalButNotInPipe() {
     String error = "no such file: " + "x".repeat(100);
-    for (int time = 0; time < 2; time++) {
+    for (int i = 0; i < 2; i++) {
       node.on("GET /jobs?mine=true&scope=cluster&limit=500", "{\"items\":[]}");
       node.on(
           "GET /history?mine=true&limit=20",
@@ -72,8 +72,8 @@ class StatusCommandTest extends ToolTestBase {
       node.on(
           "GET /jobs/alpha.3/output?stream=stderr&offset=0&limit=400", 200, Map.of(), error + "\n");
     }
-    assertThat(typist.types("mosq").out()).endsWith(error + "\n");
-    assertThat(typist.onTerminal().types("mosq").out().lines().toList().getLast())
+    assertThat(cli.run("mosq").out()).endsWith(error + "\n");
+    assertThat(cli.onTerminal().run("mosq").out().lines().toList().getLast())
         .hasSize(80)
         .endsWith("x~");
   }
@@ -86,29 +86,33 @@ class StatusCommandTest extends ToolTestBase {
         """
         {"items":[{"id":"alpha.3","state":"unknown","host":"gamma","command":["sim"]}]}
         """);
-    assertThat(typist.types("mosq status").out())
+    assertThat(cli.run("mosq status").out())
         .startsWith("0 running, 0 waiting, 1 unknown\n")
         .containsPattern("alpha.3 +unknown +gamma");
   }
 
   @Test
-  void manyHostsAreCountedAndNotNamed() {
+  void printsHostCountInsteadOfNamesAboveFiveHosts() {
     node.on("GET /history?mine=true&limit=20", "{\"items\":[]}");
-    for (int hosts : List.of(5, 6)) {
+    for (int hostCount : List.of(5, 6)) {
       String items =
-          IntStream.rangeClosed(1, hosts)
+          IntStream.rangeClosed(1, hostCount)
               .mapToObj(
-                  n -> "{\"id\":\"a." + n + "\",\"state\":\"running\",\"host\":\"h" + n + "\"}")
+                  index ->
+                      "{\"id\":\"a."
+                          + index
+                          + "\",\"state\":\"running\",\"host\":\"h"
+                          + index
+                          + "\"}")
               .collect(Collectors.joining(","));
       node.on("GET /jobs?mine=true&scope=cluster&limit=500", "{\"items\":[" + items + "]}");
     }
-    assertThat(typist.types("mosq").out())
-        .startsWith("5 running on h1, h2, h3, h4, h5, 0 waiting\n");
-    assertThat(typist.types("mosq").out()).startsWith("6 running on 6 nodes, 0 waiting\n");
+    assertThat(cli.run("mosq").out()).startsWith("5 running on h1, h2, h3, h4, h5, 0 waiting\n");
+    assertThat(cli.run("mosq").out()).startsWith("6 running on 6 nodes, 0 waiting\n");
   }
 
   @Test
-  void whatIsFrozenIsNotShownAsRunning() {
+  void countsFrozenJobsSeparately() {
     node.on("GET /history?mine=true&limit=20", "{\"items\":[]}");
     node.on(
         "GET /jobs?mine=true&scope=cluster&limit=500",
@@ -116,7 +120,7 @@ class StatusCommandTest extends ToolTestBase {
             + "{\"id\":\"alpha.1\",\"state\":\"frozen\",\"host\":\"beta\",\"name\":\"still\"},"
             + "{\"id\":\"alpha.2\",\"state\":\"frozen\",\"name\":\"packed\"},"
             + "{\"id\":\"alpha.3\",\"state\":\"running\",\"host\":\"alpha\",\"name\":\"sim\"}]}");
-    assertThat(typist.types("mosq").out().replaceAll(" +", " "))
+    assertThat(cli.run("mosq").out().replaceAll(" +", " "))
         .isEqualTo(
             """
             1 running on alpha, 0 waiting, 2 frozen
@@ -125,20 +129,20 @@ class StatusCommandTest extends ToolTestBase {
             alpha.2 frozen - - - - packed
             alpha.3 running alpha - - - sim
             """);
-    assertThat(typist.types("mosq --json").out()).contains("\"held\":0,\"frozen\":2,");
+    assertThat(cli.run("mosq --json").out()).contains("\"held\":0,\"frozen\":2,");
   }
 
   @Test
-  void whereThereIsMoreThanItCountsItSaysSo() {
+  void notesWhenCountsCoverOnlyFirstPage() {
     node.on("GET /history?mine=true&limit=20", "{\"items\":[]}");
-    String waiting =
+    String pendingJobs =
         IntStream.rangeClosed(1, 500)
-            .mapToObj(n -> "{\"id\":\"a." + n + "\",\"state\":\"waiting\"}")
+            .mapToObj(index -> "{\"id\":\"a." + index + "\",\"state\":\"waiting\"}")
             .collect(Collectors.joining(","));
     node.on(
         "GET /jobs?mine=true&scope=cluster&limit=500",
-        "{\"items\":[" + waiting + "],\"next\":\"a.500\"}");
-    assertThat(typist.types("mosq").out())
+        "{\"items\":[" + pendingJobs + "],\"next\":\"a.500\"}");
+    assertThat(cli.run("mosq").out())
         .isEqualTo("0 running, 500 waiting (counting the first 500 jobs; 'mosq ls' lists more)\n");
   }
 }

@@ -3,9 +3,9 @@ package dev.mosey.tools.queue;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mosey.protocol.image.DirectoryImage;
+import dev.mosey.tools.CliRunner;
+import dev.mosey.tools.CliRunner.CliResult;
 import dev.mosey.tools.FakeNode;
-import dev.mosey.tools.Typist;
-import dev.mosey.tools.Typist.Seen;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -26,11 +26,11 @@ import org.junit.jupiter.api.io.TempDir;
 class SubmitInputsTest {
   @TempDir Path directory;
   private final FakeNode node = new FakeNode();
-  private Typist typist;
+  private CliRunner cli;
 
   @BeforeEach
-  void sitDown() throws IOException {
-    typist = new Typist(Files.createDirectory(directory.resolve("here"))).at(node);
+  void setUp() throws IOException {
+    cli = new CliRunner(Files.createDirectory(directory.resolve("here"))).withNode(node);
     Files.createDirectories(directory.resolve("here/data/deep"));
     Files.writeString(directory.resolve("here/data/deep/a"), "one");
     Files.writeString(directory.resolve("there"), "two");
@@ -51,8 +51,8 @@ class SubmitInputsTest {
     }
   }
 
-  private Seen submits() {
-    return typist.runs(
+  private CliResult submit() {
+    return cli.runArgs(
         List.of(
             "mosq",
             "submit",
@@ -73,44 +73,45 @@ class SubmitInputsTest {
   }
 
   @Test
-  void relativeNamesKeepTheirPathAbsoluteOnesTheirLastPartAndAllIsSentOnce() throws IOException {
-    Path here = directory.resolve("here");
+  void uploadsInputsOnceUnderRelativePathOrBaseName() throws IOException {
+    Path workingDirectory = directory.resolve("here");
     byte[] image;
-    try (InputStream packed =
+    try (InputStream imageStream =
         DirectoryImage.packWithTimes(
             Map.of(
-                "data/deep", here.resolve("data/deep"),
+                "data/deep", workingDirectory.resolve("data/deep"),
                 "link", directory.resolve("there"),
                 "there", directory.resolve("there")),
             DirectoryImage.Bounds.ANY)) {
-      image = packed.readAllBytes();
+      image = imageStream.readAllBytes();
     }
-    String name = sha256(image);
-    node.on("PUT /blobs", 201, "{\"sha256\":\"" + name + "\",\"bytes\":" + image.length + "}");
-    assertThat(submits()).isEqualTo(new Seen(0, "alpha.19\n", ""));
-    assertThat(node.lines()).containsExactly("HEAD /blobs/" + name, "PUT /blobs", "POST /jobs");
-    assertThat(node.asked().get(1).body()).isEqualTo(new String(image, StandardCharsets.UTF_8));
-    assertThat(node.asked().getLast().body())
+    String hash = sha256(image);
+    node.on("PUT /blobs", 201, "{\"sha256\":\"" + hash + "\",\"bytes\":" + image.length + "}");
+    assertThat(submit()).isEqualTo(new CliResult(0, "alpha.19\n", ""));
+    assertThat(node.requestLines())
+        .containsExactly("HEAD /blobs/" + hash, "PUT /blobs", "POST /jobs");
+    assertThat(node.requests().get(1).body()).isEqualTo(new String(image, StandardCharsets.UTF_8));
+    assertThat(node.requests().getLast().body())
         .endsWith(
             ",\"in\":{\"sha256\":\""
-                + name
+                + hash
                 + "\",\"bytes\":"
                 + image.length
                 + "},\"out\":[\"*.csv\",\"plots\"],\"notify\":\"echo ended\"}");
-    Path to = Files.createDirectory(directory.resolve("to"));
-    DirectoryImage.unpack(new ByteArrayInputStream(image), to, DirectoryImage.Bounds.ANY);
-    assertThat(to.resolve("data/deep/a")).hasContent("one");
-    assertThat(to.resolve("link")).hasContent("two").isRegularFile();
+    Path destination = Files.createDirectory(directory.resolve("to"));
+    DirectoryImage.unpack(new ByteArrayInputStream(image), destination, DirectoryImage.Bounds.ANY);
+    assertThat(destination.resolve("data/deep/a")).hasContent("one");
+    assertThat(destination.resolve("link")).hasContent("two").isRegularFile();
 
-    node.on("HEAD /blobs/" + name, "");
-    submits();
-    assertThat(node.lines()).endsWith("HEAD /blobs/" + name, "POST /jobs");
+    node.on("HEAD /blobs/" + hash, "");
+    submit();
+    assertThat(node.requestLines()).endsWith("HEAD /blobs/" + hash, "POST /jobs");
   }
 
   @Test
-  void whatTheNodeDoesNotTakeIsSaidAsItSaysIt() {
+  void printsUploadErrorFromNode() {
     node.on("PUT /blobs", 507, "{\"title\":\"the blob store is full\",\"hint\":\"make room\"}");
-    assertThat(submits())
-        .isEqualTo(new Seen(1, "", "mosq: the blob store is full\nhint: make room\n"));
+    assertThat(submit())
+        .isEqualTo(new CliResult(1, "", "mosq: the blob store is full\nhint: make room\n"));
   }
 }

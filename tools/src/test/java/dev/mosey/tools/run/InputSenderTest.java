@@ -23,40 +23,41 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 class InputSenderTest {
-  private static final Duration PATIENCE = Duration.ofSeconds(20);
+  private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
   @TempDir Path directory;
 
   /** Simulates a node that lost power: the node stops reading but never closes the connection. */
   @Test
   @Timeout(120)
-  void aNodeThatTakesNoMoreInputDoesNotHoldUpItsSuccessor() throws Exception {
-    try (ServerSocket deaf = new ServerSocket()) {
-      deaf.setReceiveBufferSize(4096);
-      deaf.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
-      Client client = client("http://127.0.0.1:" + deaf.getLocalPort());
-      InputSender uplink =
-          new InputSender(() -> client.send(Request.send("POST", "/x", "").streamed()), false);
-      uplink.open();
+  void resetAbortsWriteToStalledNode() throws Exception {
+    try (ServerSocket stalledServer = new ServerSocket()) {
+      stalledServer.setReceiveBufferSize(4096);
+      stalledServer.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
+      Client client = client("http://127.0.0.1:" + stalledServer.getLocalPort());
+      InputSender sender =
+          new InputSender(
+              () -> client.openRequestStream(Request.json("POST", "/x", "").streamed()), false);
+      sender.open();
       // Otherwise the sender would block on flow control instead of the socket.
-      uplink.taken(Long.MAX_VALUE);
-      InputStream much = new ByteArrayInputStream(new byte[32 << 20]);
-      Thread.ofPlatform().daemon().start(() -> uplink.pump(much, () -> false));
-      Thread waits = asks(uplink);
-      while (waits.join(Duration.ofMillis(300))) {
-        waits = asks(uplink);
+      sender.onInputAck(Long.MAX_VALUE);
+      InputStream largeInput = new ByteArrayInputStream(new byte[32 << 20]);
+      Thread.ofPlatform().daemon().start(() -> sender.pump(largeInput, () -> false));
+      Thread probe = startWriteProbe(sender);
+      while (probe.join(Duration.ofMillis(300))) {
+        probe = startWriteProbe(sender);
       }
 
-      Thread reset = Thread.ofPlatform().daemon().start(uplink::reset);
-      assertThat(reset.join(PATIENCE)).as("reset closes the stalled connection").isTrue();
-      assertThat(waits.join(PATIENCE)).isTrue();
-      uplink.close();
+      Thread resetThread = Thread.ofPlatform().daemon().start(sender::reset);
+      assertThat(resetThread.join(TIMEOUT)).as("reset closes the stalled connection").isTrue();
+      assertThat(probe.join(TIMEOUT)).isTrue();
+      sender.close();
     }
   }
 
   /** Starts a thread that exits immediately unless a write is in progress. */
-  private static Thread asks(InputSender uplink) {
-    return Thread.ofPlatform().daemon().start(() -> uplink.taken(0));
+  private static Thread startWriteProbe(InputSender sender) {
+    return Thread.ofPlatform().daemon().start(() -> sender.onInputAck(0));
   }
 
   private Client client(String url) {

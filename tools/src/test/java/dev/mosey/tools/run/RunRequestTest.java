@@ -3,8 +3,8 @@ package dev.mosey.tools.run;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mosey.protocol.job.DirectoryId;
+import dev.mosey.tools.CliRunner.CliResult;
 import dev.mosey.tools.ToolTestBase;
-import dev.mosey.tools.Typist.Seen;
 import dev.mosey.tools.json.JsonText;
 import dev.mosey.tools.json.JsonValue;
 import org.junit.jupiter.api.BeforeEach;
@@ -19,34 +19,35 @@ class RunRequestTest extends ToolTestBase {
           + "{\"name\":\"gamma\",\"state\":\"away\"}]}";
 
   @BeforeEach
-  void prepareAnswers() {
+  void stubResponses() {
     node.on("GET /health", "{\"node\":\"alpha\"}").on("GET /nodes", NODES);
     // Rejecting the submit records the request without running anything.
     node.on("POST /jobs", 422, "{\"title\":\"not today\"}");
   }
 
-  private JsonValue asked(String options) {
-    int before = node.asked().size();
-    Seen seen = typist.types(("mosrun " + options).strip() + " ./sim name");
-    assertThat(seen).isEqualTo(new Seen(125, "", "mosrun: not today\n"));
-    assertThat(node.asked().size()).isGreaterThan(before);
-    return JsonText.parse(node.asked().getLast().body());
+  private JsonValue requestFor(String options) {
+    int previousCount = node.requests().size();
+    CliResult result = cli.run(("mosrun " + options).strip() + " ./sim name");
+    assertThat(result).isEqualTo(new CliResult(125, "", "mosrun: not today\n"));
+    assertThat(node.requests().size()).isGreaterThan(previousCount);
+    return JsonText.parse(node.requests().getLast().body());
   }
 
   /** Returns the fields that differ from the request of {@code mosrun} without options. */
-  private String difference(JsonValue plain, String options) {
+  private String difference(JsonValue defaultRequest, String options) {
     JsonValue.Members difference = new JsonValue.Members();
-    JsonValue asked = asked(options);
-    plain.members().keySet().stream()
+    JsonValue request = requestFor(options);
+    defaultRequest.members().keySet().stream()
         .filter(name -> !name.equals("cwd_id"))
-        .forEach(name -> assertThat(asked.has(name)).as("%s of %s", name, asked).isTrue());
+        .forEach(name -> assertThat(request.has(name)).as("%s of %s", name, request).isTrue());
     // The id belongs to the submitter's own directory, and is left out for a path on the node.
-    assertThat(asked.has("cwd_id")).isEqualTo(asked.get("cwd").equals(plain.get("cwd")));
-    asked
+    assertThat(request.has("cwd_id"))
+        .isEqualTo(request.get("cwd").equals(defaultRequest.get("cwd")));
+    request
         .members()
         .forEach(
             (name, value) -> {
-              if (!name.equals("env") && !value.equals(plain.get(name))) {
+              if (!name.equals("env") && !value.equals(defaultRequest.get(name))) {
                 difference.put(name, value);
               }
             });
@@ -82,14 +83,14 @@ class RunRequestTest extends ToolTestBase {
           -M/data               | {"cwd":"/data"}
           -z                    | {"command":["./sim"]}
           """)
-  void eachLetterChangesWhatIsAskedFor(String options, String difference) {
-    assertThat(difference(asked(""), options)).isEqualTo(difference);
+  void mapsOptionsToRequestFields(String options, String difference) {
+    assertThat(difference(requestFor(""), options)).isEqualTo(difference);
   }
 
   @Test
-  void withoutALetterItStartsAtOnceOnTheBestNodeAndNeverTwice() {
-    JsonValue plain = asked("");
-    assertThat(((JsonValue.Members) plain).put("env", "-"))
+  void defaultsToImmediateStartWithoutMigrationOrRestart() {
+    JsonValue defaultRequest = requestFor("");
+    assertThat(((JsonValue.Members) defaultRequest).put("env", "-"))
         .hasToString(
             "{\"command\":[\"./sim\",\"name\"],\"kind\":\"command\",\"env\":\"-\",\"cwd\":\""
                 + directory
@@ -99,51 +100,55 @@ class RunRequestTest extends ToolTestBase {
   }
 
   @Test
-  void aNodeThatIsNotUpIsRefusedUnlessItMayRunAnywhere() {
-    assertThat(typist.types("mosrun -r gamma ./sim"))
+  void rejectsRequestedNodeThatIsDown() {
+    assertThat(cli.run("mosrun -r gamma ./sim"))
         .isEqualTo(
-            new Seen(
+            new CliResult(
                 125,
                 "",
                 """
                 mosrun: no requested node is up: gamma
                 hint: run 'mosctl status' to list nodes, or add -F to run on any node
                 """));
-    assertThat(node.lines()).doesNotContain("POST /jobs");
+    assertThat(node.requestLines()).doesNotContain("POST /jobs");
   }
 
   @Test
-  void aMosrunInsideOfAnotherKeepsItsNameLockAndMemory() {
-    JsonValue plain = asked("");
-    String kept = asked("-L -m 500 -J nightly -q7 -h").get("env").text(RunRequest.OUTER);
-    typist.with(RunRequest.OUTER, kept);
-    assertThat(difference(plain, ""))
+  void nestedMosrunInheritsNameLockAndMemory() {
+    JsonValue defaultRequest = requestFor("");
+    String inheritedOptions =
+        requestFor("-L -m 500 -J nightly -q7 -h")
+            .get("env")
+            .text(RunRequest.INHERITED_OPTIONS_VARIABLE);
+    cli.withEnv(RunRequest.INHERITED_OPTIONS_VARIABLE, inheritedOptions);
+    assertThat(difference(defaultRequest, ""))
         .isEqualTo("{\"name\":\"nightly\",\"resources\":{\"memory_mb\":500},\"lock\":true}");
-    assertThat(difference(plain, "-l -m 1G -J own"))
+    assertThat(difference(defaultRequest, "-l -m 1G -J own"))
         .isEqualTo("{\"name\":\"own\",\"resources\":{\"memory_mb\":1024}}");
     // The inherited options are also passed to the next nested mosrun.
-    assertThat(asked("").get("env").text(RunRequest.OUTER)).isEqualTo(kept);
-    assertThat(asked("-l").get("env").text(RunRequest.OUTER))
-        .isEqualTo(kept.replace("\n--lock", ""));
+    assertThat(requestFor("").get("env").text(RunRequest.INHERITED_OPTIONS_VARIABLE))
+        .isEqualTo(inheritedOptions);
+    assertThat(requestFor("-l").get("env").text(RunRequest.INHERITED_OPTIONS_VARIABLE))
+        .isEqualTo(inheritedOptions.replace("\n--lock", ""));
   }
 
   @ParameterizedTest
   @CsvSource({"-3", "-10.0.0.5"})
-  void whoNamesANodeAsInMosixIsToldHow(String named) {
-    assertThat(typist.types("mosrun " + named + " ./sim"))
+  void rejectsMosixNodeNumberOrAddressWithHint(String nodeOption) {
+    assertThat(cli.run("mosrun " + nodeOption + " ./sim"))
         .isEqualTo(
-            new Seen(
+            new CliResult(
                 125,
                 "",
                 "mosrun: cannot select a node by number or address: '"
-                    + named
+                    + nodeOption
                     + "'\nhint: use 'mosrun -r NAME'; run 'mosctl whois' to list node names\n"));
-    assertThat(node.asked()).isEmpty();
+    assertThat(node.requests()).isEmpty();
   }
 
   @Test
-  void whoReliesOnCheckpointsIsToldWhereThereAreNone() {
-    assertThat(typist.types("mosrun -A 10 -C file ./sim").err())
+  void warnsWhenNoNodeSupportsCheckpoints() {
+    assertThat(cli.run("mosrun -A 10 -C file ./sim").err())
         .isEqualTo(
             """
             mosrun: -A and -C have no effect: no eligible node can checkpoint programs;\
@@ -153,22 +158,22 @@ class RunRequestTest extends ToolTestBase {
   }
 
   @Test
-  void whatMustRunWhereNothingCanBePackedRunsThereWithoutCheckpoints() {
+  void disablesCheckpointsWhenRequestedNodeLacksSupport() {
     node.on("GET /nodes", NODES.replace("\"alpha\",", "\"alpha\",\"labels\":[\"live\"],"));
-    asked("-r beta"); // Consumes the stubbed response without labels.
-    assertThat(typist.types("mosrun -A 10 -r beta ./sim").err()).contains("-A has no effect");
-    assertThat(JsonText.parse(node.asked().getLast().body()).text("move")).isEqualTo("never");
+    requestFor("-r beta"); // Consumes the stubbed response without labels.
+    assertThat(cli.run("mosrun -A 10 -r beta ./sim").err()).contains("-A has no effect");
+    assertThat(JsonText.parse(node.requests().getLast().body()).text("move")).isEqualTo("never");
   }
 
   @ParameterizedTest
   @CsvSource({"10, 600", "0.5, 30", "90s, 90"})
-  void whatIsCheckpointedIsAJobThatMovesLiveAndOutlivesItsHost(String every, int seconds) {
+  void checkpointedRunUsesLiveMigrationAndSurvivesHostLoss(String interval, int seconds) {
     node.on("GET /nodes", NODES.replace("\"up\"", "\"up\",\"labels\":[\"live\"]"));
-    asked("-r beta"); // Consumes the stubbed response without labels.
-    JsonValue asked = asked("-A " + every + " -C state");
-    assertThat(asked.text("move")).isEqualTo("live");
-    assertThat(asked.number("checkpoint_seconds")).isEqualTo(seconds);
-    assertThat(asked.members()).doesNotContainKeys("attached", "node_loss");
+    requestFor("-r beta"); // Consumes the stubbed response without labels.
+    JsonValue request = requestFor("-A " + interval + " -C state");
+    assertThat(request.text("move")).isEqualTo("live");
+    assertThat(request.number("checkpoint_seconds")).isEqualTo(seconds);
+    assertThat(request.members()).doesNotContainKeys("attached", "node_loss");
     assertThat(directory.resolve("state.1"))
         .as("checkpoint file of the rejected job")
         .doesNotExist();

@@ -6,9 +6,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.mosey.tools.CallerEnvironment;
+import dev.mosey.tools.CliRunner.CliResult;
 import dev.mosey.tools.FakeNode;
 import dev.mosey.tools.Signals;
-import dev.mosey.tools.Typist.Seen;
 import dev.mosey.tools.json.JsonText;
 import dev.mosey.tools.json.JsonValue;
 import java.io.DataInputStream;
@@ -65,12 +65,12 @@ class FrontTest {
     Files.copy(FRONT, home.resolve("bin/mosey-front"));
     for (String tool : List.of("mosq", "mosixd", "mosrun")) {
       Files.createSymbolicLink(home.resolve("bin").resolve(tool), Path.of("mosey-front"));
-      script(tool, "echo \"java $(basename $0) $*\"; exit 7\n");
+      writeScript(tool, "echo \"java $(basename $0) $*\"; exit 7\n");
     }
-    script("tool-server", "echo $1 > %1$s/new; mv %1$s/new %1$s/path\n".formatted(directory));
+    writeScript("tool-server", "echo $1 > %1$s/new; mv %1$s/new %1$s/path\n".formatted(directory));
   }
 
-  private void script(String name, String body) throws IOException {
+  private void writeScript(String name, String body) throws IOException {
     Path file = home.resolve("libexec").resolve(name);
     Files.createDirectories(file.getParent());
     Files.writeString(file, "#!/bin/sh\n" + body);
@@ -85,9 +85,9 @@ class FrontTest {
     }
   }
 
-  private Process start(String input, String... words) throws IOException {
-    List<String> command = new ArrayList<>(List.of(home.resolve("bin/" + words[0]).toString()));
-    command.addAll(Arrays.asList(words).subList(1, words.length));
+  private Process start(String input, String... arguments) throws IOException {
+    List<String> command = new ArrayList<>(List.of(home.resolve("bin/" + arguments[0]).toString()));
+    command.addAll(Arrays.asList(arguments).subList(1, arguments.length));
     ProcessBuilder builder = new ProcessBuilder(command).directory(directory.toFile());
     builder.environment().keySet().removeAll(List.of("XDG_RUNTIME_DIR", "MOSEY_FORMAT"));
     builder.environment().put("XDG_CONFIG_HOME", config.toString());
@@ -99,46 +99,46 @@ class FrontTest {
     return process;
   }
 
-  private Seen types(String input, String... words) throws Exception {
-    Process process = start(input, words);
+  private CliResult run(String input, String... arguments) throws Exception {
+    Process process = start(input, arguments);
     String out = new String(process.getInputStream().readAllBytes(), UTF_8);
     String err = new String(process.getErrorStream().readAllBytes(), UTF_8);
-    return new Seen(process.waitFor(), out, err);
+    return new CliResult(process.waitFor(), out, err);
   }
 
   /**
    * Returns the server's socket path, which the front end passes to the stub server launcher on the
    * second invocation.
    */
-  private Path socket() throws Exception {
-    types("", "mosq", "list");
-    types("", "mosq", "list");
+  private Path socketPath() throws Exception {
+    run("", "mosq", "list");
+    run("", "mosq", "list");
     while (!Files.exists(directory.resolve("path"))) {
       LockSupport.parkNanos(1_000_000);
     }
     return Path.of(Files.readString(directory.resolve("path")).strip());
   }
 
-  private void serve() throws Exception {
-    server = new ToolServer(socket());
+  private void startServer() throws Exception {
+    server = new ToolServer(socketPath());
     Thread.ofPlatform().daemon().start(server::serve);
   }
 
   @Test
-  void withoutAServerTheLauncherRunsTheCommand() throws Exception {
-    assertThat(types("", "mosq", "list", "-o", "wide"))
-        .isEqualTo(new Seen(7, "java mosq list -o wide\n", ""));
+  void usesLauncherWithoutServer() throws Exception {
+    assertThat(run("", "mosq", "list", "-o", "wide"))
+        .isEqualTo(new CliResult(7, "java mosq list -o wide\n", ""));
     assertThat(directory.resolve("path")).as("one call needs no server").doesNotExist();
-    assertThat(types("", "mosixd", "status").out()).isEqualTo("java mosixd status\n");
+    assertThat(run("", "mosixd", "status").out()).isEqualTo("java mosixd status\n");
   }
 
   /** Otherwise the server would hold a caller's file lock until the server exits. */
   @Test
-  void theServerHasNothingOpenThatItsFirstCallerHad() throws Exception {
-    script("tool-server", "cd %s; ls -l /proc/$$/fd >fds; mv fds path\n".formatted(directory));
-    script("holding", "exec 7>%s/held; exec %s/bin/mosq list\n".formatted(directory, home));
-    types("", "../libexec/holding");
-    types("", "../libexec/holding");
+  void serverDoesNotInheritCallerDescriptors() throws Exception {
+    writeScript("tool-server", "cd %s; ls -l /proc/$$/fd >fds; mv fds path\n".formatted(directory));
+    writeScript("holding", "exec 7>%s/held; exec %s/bin/mosq list\n".formatted(directory, home));
+    run("", "../libexec/holding");
+    run("", "../libexec/holding");
     while (!Files.exists(directory.resolve("path"))) {
       LockSupport.parkNanos(1_000_000);
     }
@@ -146,36 +146,38 @@ class FrontTest {
   }
 
   @Test
-  void aServerRunsTheCommandAsIfHere() throws Exception {
-    serve();
+  void serverUsesCallerStreamsDirectoryAndEnvironment() throws Exception {
+    startServer();
     node.on("POST /jobs", 201, "{\"id\":\"alpha.1\"}");
-    assertThat(types("one\ntwo\n", "mosq", "submit", "--each-line", "-", "--", "echo", "{}"))
-        .isEqualTo(new Seen(0, "alpha.1\n", ""));
-    assertThat(node.asked().getFirst().body())
+    assertThat(run("one\ntwo\n", "mosq", "submit", "--each-line", "-", "--", "echo", "{}"))
+        .isEqualTo(new CliResult(0, "alpha.1\n", ""));
+    assertThat(node.requests().getFirst().body())
         .contains("\"entries\":[\"one\",\"two\"]")
         .contains("\"cwd\":\"" + directory + "\"")
         .contains("\"XDG_CONFIG_HOME\":\"" + config + "\"");
-    assertThat(types("", "mosq", "lsit"))
+    assertThat(run("", "mosq", "lsit"))
         .isEqualTo(
-            new Seen(2, "", "mosq: unknown subcommand 'lsit'\nhint: did you mean mosq list?\n"));
+            new CliResult(
+                2, "", "mosq: unknown subcommand 'lsit'\nhint: did you mean mosq list?\n"));
     node.on(
         "GET /jobs/alpha.3/wait?timeout=30",
         "{\"id\":\"alpha.3\",\"state\":\"failed\",\"exit\":{\"code\":9}}");
-    assertThat(types("", "mosq", "wait", "alpha.3").status()).isEqualTo(9);
+    assertThat(run("", "mosq", "wait", "alpha.3").status()).isEqualTo(9);
   }
 
   @Test
-  void withAndWithoutAServerAJobGetsWhatItsSubmitterHas() throws Exception {
-    script("mosq", "cat /proc/self/fd/$MOSEY_CALLER\n");
-    script(
+  void capturesSameEnvironmentWithAndWithoutServer() throws Exception {
+    writeScript("mosq", "cat /proc/self/fd/$MOSEY_CALLER\n");
+    writeScript(
         "calling",
         "ulimit -S -c 0; ulimit -S -s 1234; ulimit -S -n 77; umask 027; export home=mine; LC_ALL=C"
             + " _JAVA_OPTIONS=-Xmx3g LATIN=$(printf 'caf\\351') exec env MOSEY_UMASK=other"
             + " 'BASH_FUNC_f%%=() { :; }' "
             + home
             + "/bin/mosq submit -- true\n");
-    Map<String, String> alone = CallerEnvironment.read(types("", "../libexec/calling").out());
-    assertThat(alone)
+    Map<String, String> launcherEnvironment =
+        CallerEnvironment.decodeHex(run("", "../libexec/calling").out());
+    assertThat(launcherEnvironment)
         .containsEntry("LATIN", "caf\udce9")
         .containsEntry("BASH_FUNC_f%%", "() { :; }")
         .containsEntry("_JAVA_OPTIONS", "-Xmx3g")
@@ -183,83 +185,85 @@ class FrontTest {
         .containsEntry("LC_ALL", "C")
         .containsEntry("MOSEY_UMASK", "0027")
         .doesNotContainKey("MOSEY_CALLER");
-    assertThat(alone.get("MOSEY_LIMITS")).contains("stack=1263616 core=0 nofile=77");
-    serve();
+    assertThat(launcherEnvironment.get("MOSEY_LIMITS")).contains("stack=1263616 core=0 nofile=77");
+    startServer();
     node.on("POST /jobs", 201, "{\"id\":\"alpha.1\"}");
-    assertThat(types("", "../libexec/calling").out()).isEqualTo("alpha.1\n");
-    Map<String, String> served = new HashMap<>();
-    JsonValue env = JsonText.parse(node.asked().getFirst().body()).get("env");
-    ((JsonValue.Members) env).all().forEach((name, value) -> served.put(name, env.text(name)));
-    alone.keySet().removeAll(List.of("MOSEY_TOKEN", "_"));
-    assertThat(served).isEqualTo(alone);
+    assertThat(run("", "../libexec/calling").out()).isEqualTo("alpha.1\n");
+    Map<String, String> serverEnvironment = new HashMap<>();
+    JsonValue env = JsonText.parse(node.requests().getFirst().body()).get("env");
+    ((JsonValue.Members) env)
+        .entries()
+        .forEach((name, value) -> serverEnvironment.put(name, env.text(name)));
+    launcherEnvironment.keySet().removeAll(List.of("MOSEY_TOKEN", "_"));
+    assertThat(serverEnvironment).isEqualTo(launcherEnvironment);
   }
 
   @Test
-  void largeOutputComesWhole() throws Exception {
-    serve();
+  void forwardsLargeOutputCompletely() throws Exception {
+    startServer();
     String text = "0123456789".repeat(300_000) + "\n";
     String prefix = "GET /jobs/alpha.1.1/output?stream=stderr&offset=";
     node.on(prefix + "0", 200, Map.of("Mosey-Offset", "0"), text);
     node.on(prefix + text.length(), 200, Map.of(), "");
-    assertThat(types("", "mosq", "logs", "alpha.1.1", "--stderr").out()).isEqualTo(text);
+    assertThat(run("", "mosq", "logs", "alpha.1.1", "--stderr").out()).isEqualTo(text);
   }
 
   @Test
-  void onlyTheOwnerCanConnect() throws Exception {
-    Path path = socket();
+  void onlyOwnerCanConnect() throws Exception {
+    Path path = socketPath();
     server = new ToolServer(path);
     assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(path)))
         .isEqualTo("rw-------");
     Files.setPosixFilePermissions(
         config.resolve("mosey"), PosixFilePermissions.fromString("rwxrwxrwx"));
-    assertThat(types("", "mosq", "list").out()).isEqualTo("java mosq list\n");
+    assertThat(run("", "mosq", "list").out()).isEqualTo("java mosq list\n");
   }
 
   @Test
   void someToolsAndOptionsAreNotForwarded() throws Exception {
-    serve();
-    assertThat(types("", "mosixd", "status").out()).isEqualTo("java mosixd status\n");
-    assertThat(types("", "mosq", "logs", "alpha.1", "--to", "d").out())
+    startServer();
+    assertThat(run("", "mosixd", "status").out()).isEqualTo("java mosixd status\n");
+    assertThat(run("", "mosq", "logs", "alpha.1", "--to", "d").out())
         .isEqualTo("java mosq logs alpha.1 --to d\n");
   }
 
   /** In the server, these paths would refer to the server's own descriptors. */
   @ParameterizedTest
   @ValueSource(strings = {"/dev/stdin", "/dev/fd/63", "--in=/dev/fd/63", "/proc/self/fd/0"})
-  void whatOnlyTheCallersProcessCanOpenIsNotForwarded(String word) throws Exception {
-    serve();
-    assertThat(types("", "mosq", "submit", "--stdin", word, "cat").out())
-        .isEqualTo("java mosq submit --stdin " + word + " cat\n");
+  void doesNotForwardCommandWithProcessLocalPath(String argument) throws Exception {
+    startServer();
+    assertThat(run("", "mosq", "submit", "--stdin", argument, "cat").out())
+        .isEqualTo("java mosq submit --stdin " + argument + " cat\n");
   }
 
   @Test
-  void aWordThatIsNoTextIsLeftToTheLauncher() throws Exception {
-    serve();
-    script("typing", "exec %s/bin/mosrun \"$(printf 'a\\351')\"\n".formatted(home));
-    assertThat(types("", "../libexec/typing").out()).startsWith("java mosrun a");
+  void usesLauncherForInvalidUtf8Argument() throws Exception {
+    startServer();
+    writeScript("typing", "exec %s/bin/mosrun \"$(printf 'a\\351')\"\n".formatted(home));
+    assertThat(run("", "../libexec/typing").out()).startsWith("java mosrun a");
   }
 
   @ParameterizedTest
   @CsvSource({"mosq, 1", "mosrun, 125"})
-  void aDirectoryThatIsGoneIsSaidInOneLine(String tool, int status) throws Exception {
-    script(
+  void reportsDeletedWorkingDirectory(String tool, int status) throws Exception {
+    writeScript(
         "leaving",
         "mkdir gone; cd gone; rmdir ../gone; exec %s/bin/%s true\n".formatted(home, tool));
     String message =
         ": the current directory no longer exists\nhint: change to an existing directory\n";
-    assertThat(types("", "../libexec/leaving")).isEqualTo(new Seen(status, "", tool + message));
+    assertThat(run("", "../libexec/leaving")).isEqualTo(new CliResult(status, "", tool + message));
   }
 
   /** Starts a server that sends one frame and disconnects. */
   private void serveOnce(byte[] frame) throws Exception {
-    Path path = socket();
-    ServerSocketChannel broken = ServerSocketChannel.open(StandardProtocolFamily.UNIX);
-    broken.bind(UnixDomainSocketAddress.of(path));
+    Path path = socketPath();
+    ServerSocketChannel listener = ServerSocketChannel.open(StandardProtocolFamily.UNIX);
+    listener.bind(UnixDomainSocketAddress.of(path));
     Thread.ofVirtual()
         .start(
             () -> {
-              try (broken;
-                  SocketChannel front = broken.accept()) {
+              try (listener;
+                  SocketChannel front = listener.accept()) {
                 front.read(ByteBuffer.allocate(1 << 20));
                 front.write(ByteBuffer.wrap(frame));
               } catch (IOException e) {
@@ -269,66 +273,67 @@ class FrontTest {
   }
 
   @Test
-  void fallsBackWhenTheServerEndsBeforeItObeyed() throws Exception {
+  void fallsBackWhenServerDisconnectsBeforeAccepting() throws Exception {
     serveOnce(new byte[0]);
-    assertThat(types("", "mosq", "list").out()).isEqualTo("java mosq list\n");
+    assertThat(run("", "mosq", "list").out()).isEqualTo("java mosq list\n");
   }
 
   @Test
-  void fallsBackWhenTheServerLivesElsewhere() throws Exception {
+  void fallsBackWhenServerDeclines() throws Exception {
     serveOnce(new byte[] {'f', 0, 0, 0, 0});
-    assertThat(types("", "mosq", "list").out()).isEqualTo("java mosq list\n");
+    assertThat(run("", "mosq", "list").out()).isEqualTo("java mosq list\n");
   }
 
   @Test
-  void doesNotDoTwiceWhatTheServerHasBegun() throws Exception {
+  void doesNotRepeatCommandAcceptedByServer() throws Exception {
     serveOnce(new byte[] {'a', 0, 0, 0, 0});
-    Seen seen = types("", "mosq", "submit", "true");
-    assertThat(seen.status()).isEqualTo(1);
-    assertThat(seen.out()).isEmpty();
-    assertThat(seen.err())
+    CliResult result = run("", "mosq", "submit", "true");
+    assertThat(result.status()).isEqualTo(1);
+    assertThat(result.out()).isEmpty();
+    assertThat(result.err())
         .startsWith(
             "mosq: lost the connection to the background tool server; the command may or may not");
   }
 
   @Test
-  void aCommandWhoseFrontIsKilledEnds() throws Exception {
-    serve();
-    try (ServerSocket silent = new ServerSocket(0, 5, InetAddress.getLoopbackAddress())) {
+  void abortsCommandWhenFrontEndIsKilled() throws Exception {
+    startServer();
+    try (ServerSocket unresponsiveNode = new ServerSocket(0, 5, InetAddress.getLoopbackAddress())) {
       Process front =
-          start("", "mosq", "--node", "http://127.0.0.1:" + silent.getLocalPort(), "list");
-      try (Socket asked = silent.accept()) {
-        asked.getInputStream().read();
+          start(
+              "", "mosq", "--node", "http://127.0.0.1:" + unresponsiveNode.getLocalPort(), "list");
+      try (Socket connection = unresponsiveNode.accept()) {
+        connection.getInputStream().read();
         front.destroyForcibly();
-        asked.getInputStream().readAllBytes();
+        connection.getInputStream().readAllBytes();
       }
     }
-    while (server.active() > 0) {
+    while (server.activeCount() > 0) {
       LockSupport.parkNanos(1_000_000);
     }
   }
 
   /** A fake tool server through which a test exchanges frames with the front end. */
-  private final class Scripted implements AutoCloseable {
-    private final ServerSocketChannel listening;
+  private final class ScriptedServer implements AutoCloseable {
+    private final ServerSocketChannel listener;
     private SocketChannel front;
-    private DataInputStream from;
+    private DataInputStream in;
 
-    Scripted() throws Exception {
-      Path path = socket();
-      listening = ServerSocketChannel.open(StandardProtocolFamily.UNIX);
-      listening.bind(UnixDomainSocketAddress.of(path));
+    ScriptedServer() throws Exception {
+      Path path = socketPath();
+      listener = ServerSocketChannel.open(StandardProtocolFamily.UNIX);
+      listener.bind(UnixDomainSocketAddress.of(path));
     }
 
     /** Accepts the connection, then reads and acknowledges the request. */
-    void obey() throws IOException {
-      front = listening.accept();
-      from = new DataInputStream(Channels.newInputStream(front));
-      from.readFully(new byte[from.readInt()]);
-      says('a', "");
+    void acceptRequest() throws IOException {
+      front = listener.accept();
+      in = new DataInputStream(Channels.newInputStream(front));
+      in.readFully(new byte[in.readInt()]);
+      sendFrame('a', "");
     }
 
-    void says(char type, String text) throws IOException {
+    void sendFrame(char type, String text) throws IOException {
       byte[] bytes = text.getBytes(ISO_8859_1);
       ByteBuffer frame = ByteBuffer.allocate(5 + bytes.length);
       frame.put((byte) type).putInt(bytes.length).put(bytes).flip();
@@ -338,32 +343,32 @@ class FrontTest {
     }
 
     /** Reads the number of the next forwarded signal. */
-    int signal() throws IOException {
-      int told = from.readInt();
-      assertThat(told).isNegative();
-      return told & 0x7f;
+    int readSignal() throws IOException {
+      int header = in.readInt();
+      assertThat(header).isNegative();
+      return header & 0x7f;
     }
 
-    String input() throws IOException {
-      byte[] part = new byte[from.readInt()];
-      from.readFully(part);
-      return new String(part, UTF_8);
+    String readInput() throws IOException {
+      byte[] bytes = new byte[in.readInt()];
+      in.readFully(bytes);
+      return new String(bytes, UTF_8);
     }
 
     @Override
     public void close() throws IOException {
-      listening.close();
+      listener.close();
       if (front != null) {
         front.close();
       }
     }
   }
 
-  private Process attached() throws IOException {
-    return attached(home + "/bin/mosrun", "cat");
+  private Process startAttached() throws IOException {
+    return startAttached(home + "/bin/mosrun", "cat");
   }
 
-  private Process attached(String... command) throws IOException {
+  private Process startAttached(String... command) throws IOException {
     // Reset signal dispositions: the front end would inherit the signals that a background build
     // ignores.
     ProcessBuilder builder = new ProcessBuilder("env", "--default-signal");
@@ -383,129 +388,129 @@ class FrontTest {
   }
 
   /** True if the process is blocked on a pipe. Some kernels always report a wait channel of 0. */
-  private static boolean isStuck(Process process) throws IOException {
-    Path facts = Path.of("/proc/" + process.pid());
-    String where = Files.readString(facts.resolve("wchan"));
-    return Files.readString(facts.resolve("stat")).contains(") S ")
-        && (where.contains("pipe") || where.equals("0"));
+  private static boolean isBlockedOnPipe(Process process) throws IOException {
+    Path procDirectory = Path.of("/proc/" + process.pid());
+    String waitChannel = Files.readString(procDirectory.resolve("wchan"));
+    return Files.readString(procDirectory.resolve("stat")).contains(") S ")
+        && (waitChannel.contains("pipe") || waitChannel.equals("0"));
   }
 
   @Test
-  void theSignalsOfAProgramAreToldAndDoNotEndItsFront() throws Exception {
-    try (Scripted tools = new Scripted()) {
-      Process front = attached();
-      tools.obey();
-      tools.says('o', "ready");
+  void forwardsSignalsWithoutExiting() throws Exception {
+    try (ScriptedServer fakeServer = new ScriptedServer()) {
+      Process front = startAttached();
+      fakeServer.acceptRequest();
+      fakeServer.sendFrame('o', "ready");
       assertThat(read(front, 5)).isEqualTo("ready");
       kill("INT", front);
-      assertThat(tools.signal()).isEqualTo(Signals.INT);
+      assertThat(fakeServer.readSignal()).isEqualTo(Signals.INT);
       kill("TERM", front);
-      assertThat(tools.signal()).isEqualTo(Signals.TERM);
-      tools.says('x', "\u008f");
+      assertThat(fakeServer.readSignal()).isEqualTo(Signals.TERM);
+      fakeServer.sendFrame('x', "\u008f");
       assertThat(front.waitFor()).isEqualTo(128 + Signals.TERM);
     }
   }
 
   @Test
-  void aProgramIsToldOfASignalWhileNobodyReadsItsOutput() throws Exception {
-    try (Scripted tools = new Scripted()) {
-      Process front = attached();
-      tools.obey();
-      tools.says('o', "ready");
+  void forwardsSignalWhileOutputIsBlocked() throws Exception {
+    try (ScriptedServer fakeServer = new ScriptedServer()) {
+      Process front = startAttached();
+      fakeServer.acceptRequest();
+      fakeServer.sendFrame('o', "ready");
       assertThat(read(front, 5)).isEqualTo("ready");
-      tools.says('o', "y".repeat(600_000)); // Exceeds the pipe's capacity.
-      while (!isStuck(front)) {
+      fakeServer.sendFrame('o', "y".repeat(600_000)); // Exceeds the pipe's capacity.
+      while (!isBlockedOnPipe(front)) {
         LockSupport.parkNanos(1_000_000);
       }
       kill("TERM", front);
-      assertThat(tools.signal()).isEqualTo(Signals.TERM);
+      assertThat(fakeServer.readSignal()).isEqualTo(Signals.TERM);
       front.destroyForcibly();
     }
   }
 
   @Test
-  void itsFrontStopsWhenItIsToldAndTellsThatItGoesOn() throws Exception {
-    try (Scripted tools = new Scripted()) {
-      Process front = attached();
-      tools.obey();
-      tools.says('o', "ready");
+  void suspendsOnRequestAndForwardsSigcont() throws Exception {
+    try (ScriptedServer fakeServer = new ScriptedServer()) {
+      Process front = startAttached();
+      fakeServer.acceptRequest();
+      fakeServer.sendFrame('o', "ready");
       assertThat(read(front, 5)).isEqualTo("ready");
       kill("TSTP", front);
-      assertThat(tools.signal()).isEqualTo(Signals.TSTP);
-      tools.says('s', "");
+      assertThat(fakeServer.readSignal()).isEqualTo(Signals.TSTP);
+      fakeServer.sendFrame('s', "");
       Path stat = Path.of("/proc/" + front.pid() + "/stat");
       while (!Files.readString(stat).contains(") T ")) {
         LockSupport.parkNanos(1_000_000);
       }
       kill("CONT", front);
-      assertThat(tools.signal()).isEqualTo(Signals.CONT);
-      tools.says('x', "\u0000");
+      assertThat(fakeServer.readSignal()).isEqualTo(Signals.CONT);
+      fakeServer.sendFrame('x', "\u0000");
       assertThat(front.waitFor()).isZero();
     }
   }
 
   /** Without a job-control shell, the front end resumes immediately after suspending. */
   @Test
-  void aKeyTypedRightAfterItGoesOnIsTheProgramsBeforeTheServerHasSaidSo() throws Exception {
+  void forwardsRawInputImmediatelyAfterResume() throws Exception {
     assumeTrue(
         Files.isExecutable(Path.of("/usr/bin/script")),
         "script(1) is required to create a terminal");
-    try (Scripted tools = new Scripted()) {
-      Process terminal = attached("script", "-qec", home + "/bin/mosrun cat", "/dev/null");
-      tools.obey();
-      tools.says('l', "");
-      tools.says('r', "");
-      tools.says('z', "");
-      while (tools.signal() != Signals.CONT) {
+    try (ScriptedServer fakeServer = new ScriptedServer()) {
+      Process terminal = startAttached("script", "-qec", home + "/bin/mosrun cat", "/dev/null");
+      fakeServer.acceptRequest();
+      fakeServer.sendFrame('l', "");
+      fakeServer.sendFrame('r', "");
+      fakeServer.sendFrame('z', "");
+      while (fakeServer.readSignal() != Signals.CONT) {
         // Skip any window size signals.
       }
       terminal.getOutputStream().write(CTRL_D);
       terminal.getOutputStream().flush();
-      assertThat(tools.input()).isEqualTo(Character.toString(CTRL_D));
-      tools.says('x', "\u0000");
+      assertThat(fakeServer.readInput()).isEqualTo(Character.toString(CTRL_D));
+      fakeServer.sendFrame('x', "\u0000");
       assertThat(terminal.waitFor()).isZero();
     }
   }
 
   @Test
-  void outputComesWhileInputIsWaitedFor() throws Exception {
-    try (Scripted tools = new Scripted()) {
-      Process front = attached();
-      tools.obey();
-      tools.says('r', "");
-      tools.says('o', "your name? ");
+  void printsOutputWhileWaitingForInput() throws Exception {
+    try (ScriptedServer fakeServer = new ScriptedServer()) {
+      Process front = startAttached();
+      fakeServer.acceptRequest();
+      fakeServer.sendFrame('r', "");
+      fakeServer.sendFrame('o', "your name? ");
       assertThat(read(front, 11)).isEqualTo("your name? ");
       front.getOutputStream().write("Ann\n".getBytes(UTF_8));
       front.getOutputStream().flush();
-      assertThat(tools.input()).isEqualTo("Ann\n");
-      tools.says('r', "");
+      assertThat(fakeServer.readInput()).isEqualTo("Ann\n");
+      fakeServer.sendFrame('r', "");
       front.getOutputStream().close();
-      assertThat(tools.input()).isEmpty();
-      tools.says('x', "\u0003");
+      assertThat(fakeServer.readInput()).isEmpty();
+      fakeServer.sendFrame('x', "\u0003");
       assertThat(front.waitFor()).isEqualTo(3);
     }
   }
 
   @Test
-  void whoseOutputNobodyReadsAnyMoreIsTold() throws Exception {
-    try (Scripted tools = new Scripted()) {
-      Process front = attached();
-      tools.obey();
+  void reportsBrokenPipesToServer() throws Exception {
+    try (ScriptedServer fakeServer = new ScriptedServer()) {
+      Process front = startAttached();
+      fakeServer.acceptRequest();
       front.getInputStream().close();
-      tools.says('o', "in vain");
-      assertThat(tools.signal()).isEqualTo(Signals.PIPE);
+      fakeServer.sendFrame('o', "in vain");
+      assertThat(fakeServer.readSignal()).isEqualTo(Signals.PIPE);
       front.getErrorStream().close();
-      tools.says('e', "in vain");
-      assertThat(tools.signal()).isEqualTo(Signals.ERROR_PIPE);
-      tools.says('o', "once more");
-      tools.says('x', "\u0003");
+      fakeServer.sendFrame('e', "in vain");
+      assertThat(fakeServer.readSignal()).isEqualTo(Signals.STDERR_CLOSED);
+      fakeServer.sendFrame('o', "once more");
+      fakeServer.sendFrame('x', "\u0003");
       assertThat(front.waitFor()).isEqualTo(3);
     }
   }
 
   @Test
-  void whatTheServerBeganAndDidNotEndIsNoProgramsStatus() throws Exception {
+  void mosrunReturns125WhenServerIsLost() throws Exception {
     serveOnce(new byte[] {'a', 0, 0, 0, 0});
-    assertThat(types("", "mosrun", "true").status()).isEqualTo(125);
+    assertThat(run("", "mosrun", "true").status()).isEqualTo(125);
   }
 }

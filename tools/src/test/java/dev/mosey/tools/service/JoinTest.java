@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.mosey.protocol.key.InvitationLine;
 import dev.mosey.protocol.key.KeyDirectory;
 import dev.mosey.protocol.key.KeyMaterial;
+import dev.mosey.tools.CliRunner;
+import dev.mosey.tools.CliRunner.CliResult;
 import dev.mosey.tools.TestKeys;
-import dev.mosey.tools.Typist;
-import dev.mosey.tools.Typist.Seen;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -25,78 +25,79 @@ import org.junit.jupiter.api.io.TempDir;
 class JoinTest {
   @TempDir Path directory;
   private final KeyMaterial key = TestKeys.material();
-  private Typist typist;
+  private CliRunner cli;
 
   @BeforeEach
-  void sitDown() {
-    typist =
-        new Typist(directory)
-            .with("PATH", System.getenv("PATH"))
-            .with("MOSEY_MOSD", directory.resolve("mosd").toString())
-            .with("XDG_STATE_HOME", directory.resolve("state").toString());
+  void setUp() {
+    cli =
+        new CliRunner(directory)
+            .withEnv("PATH", System.getenv("PATH"))
+            .withEnv("MOSEY_MOSD", directory.resolve("mosd").toString())
+            .withEnv("XDG_STATE_HOME", directory.resolve("state").toString());
   }
 
-  private void mosd(String end) throws IOException {
+  private void writeFakeMosd(String scriptTail) throws IOException {
     Path script = directory.resolve("mosd");
-    String keepsData =
+    String scriptHead =
         """
         #!/bin/sh
         mkdir -p %1$s/state/mosey/$2
         echo 17 > %1$s/state/mosey/$2/store
         """
             .formatted(directory);
-    Files.writeString(script, keepsData + end);
+    Files.writeString(script, scriptHead + scriptTail);
     Files.setPosixFilePermissions(script, PosixFilePermissions.fromString("rwxr-xr-x"));
   }
 
   /** Joins through a seed that accepts connections but never responds. */
-  private Seen join(String... options) throws IOException {
+  private CliResult join(String... options) throws IOException {
     try (ServerSocket seed = new ServerSocket(0, 10, InetAddress.getLoopbackAddress())) {
       return join(seed.getLocalPort(), options);
     }
   }
 
-  private Seen join(int port, String... options) {
+  private CliResult join(int port, String... options) {
     String line = new InvitationLine(key, List.of("127.0.0.1:" + port)).line();
-    return typist.runs(
+    return cli.runArgs(
         Stream.concat(Stream.of("moskey", "join", line), Stream.of(options)).toList());
   }
 
-  private void nothingStays() throws IOException {
+  private void assertNoStateRemains() throws IOException {
     assertThat(new KeyDirectory(directory.resolve(".config/mosey")).read()).isEmpty();
-    try (Stream<Path> kept = Files.walk(directory.resolve("state"))) {
-      assertThat(kept.filter(Files::isRegularFile).toList())
+    try (Stream<Path> files = Files.walk(directory.resolve("state"))) {
+      assertThat(files.filter(Files::isRegularFile).toList())
           .allSatisfy(file -> assertThat(file).hasContent("{\"nodes\":[]}"));
     }
   }
 
   @Test
-  void whoIsRefusedKeepsNothing() throws IOException {
-    mosd("echo 'mosd: beta is not let in: it is called beta'; exit 1\n");
+  void rejectedJoinLeavesNoState() throws IOException {
+    writeFakeMosd("echo 'mosd: beta is not let in: it is called beta'; exit 1\n");
     assertThat(join("--name", "beta").err())
         .startsWith("moskey: beta did not start: beta is not let in: it is called beta\n");
-    nothingStays();
+    assertNoStateRemains();
   }
 
   /** A daemon left running could be rejected later without the user noticing. */
   @Test
-  void whoGetsNoAnswerInTimeIsEndedAndKeepsNothing() throws IOException {
-    mosd("exec sleep 100\n");
-    List<ProcessHandle> before = ProcessHandle.current().children().toList();
-    Seen seen = join("--name", "beta", "--patience", "200ms");
-    assertThat(seen.status()).isEqualTo(1);
-    assertThat(seen.err())
+  void timeoutStopsDaemonAndLeavesNoState() throws IOException {
+    writeFakeMosd("exec sleep 100\n");
+    List<ProcessHandle> existingChildren = ProcessHandle.current().children().toList();
+    CliResult result = join("--name", "beta", "--patience", "200ms");
+    assertThat(result.status()).isEqualTo(1);
+    assertThat(result.err())
         .startsWith("moskey: beta could not join the cluster: ")
         .contains("hint: check that the other nodes can connect to 127.0.0.1:");
-    nothingStays();
-    assertThat(ProcessHandle.current().children().filter(child -> !before.contains(child)))
+    assertNoStateRemains();
+    assertThat(
+            ProcessHandle.current().children().filter(child -> !existingChildren.contains(child)))
         .allSatisfy(child -> assertThat(child.onExit()).succeedsWithin(Duration.ofSeconds(30)));
   }
 
   /** A daemon that remembers cluster members keeps running after this error. */
   @Test
-  void whoFindsAnotherKeyThereIsToldAtOnce() throws IOException {
-    mosd(
+  void failsFastOnWrongKey() throws IOException {
+    writeFakeMosd(
         """
         echo 'mosd: beta has a problem with c:1'
         echo 'hint: invite'
@@ -109,12 +110,12 @@ class JoinTest {
             moskey: beta has a problem with c:1
             hint: invite
             """);
-    nothingStays();
+    assertNoStateRemains();
   }
 
   @Test
-  void whoseOwnFirewallIsInTheWayIsToldAtOnce() throws IOException {
-    mosd(
+  void failsFastOnBlockedLocalPort() throws IOException {
+    writeFakeMosd(
         """
         echo 'mosd: beta has a problem with its port'
         echo 'cause: port_blocked'
@@ -122,30 +123,30 @@ class JoinTest {
         """);
     assertThat(join("--name", "beta", "--patience", "100s").err())
         .isEqualTo("moskey: beta has a problem with its port\n");
-    nothingStays();
+    assertNoStateRemains();
   }
 
   @Test
-  void aMistypedNameKeepsNothing() throws IOException {
+  void invalidNameLeavesNoState() throws IOException {
     Files.createDirectories(directory.resolve("state"));
-    Seen seen = join("--name", "no name");
-    assertThat(seen.status()).isEqualTo(2);
-    assertThat(seen.out()).isEmpty();
-    nothingStays();
+    CliResult result = join("--name", "no name");
+    assertThat(result.status()).isEqualTo(2);
+    assertThat(result.out()).isEmpty();
+    assertNoStateRemains();
   }
 
   @Test
-  void whoCantBeReachedIsNamedAndTheKeyBeforeStays() throws IOException {
+  void reportsUnreachableSeedAndKeepsPreviousKey() throws IOException {
     KeyDirectory keys = new KeyDirectory(directory.resolve(".config/mosey"));
-    KeyMaterial before = TestKeys.material();
-    keys.write(before);
-    int closed;
+    KeyMaterial previousKey = TestKeys.material();
+    keys.write(previousKey);
+    int closedPort;
     try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      closed = socket.getLocalPort();
+      closedPort = socket.getLocalPort();
     }
-    assertThat(join(closed, "--replace", "--name", "beta").err())
-        .startsWith("moskey: cannot connect to 127.0.0.1:" + closed + ": ")
+    assertThat(join(closedPort, "--replace", "--name", "beta").err())
+        .startsWith("moskey: cannot connect to 127.0.0.1:" + closedPort + ": ")
         .contains("firewall");
-    assertThat(keys.read()).contains(before);
+    assertThat(keys.read()).contains(previousKey);
   }
 }

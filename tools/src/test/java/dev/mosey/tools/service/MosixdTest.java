@@ -3,10 +3,10 @@ package dev.mosey.tools.service;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mosey.protocol.key.KeyDirectory;
+import dev.mosey.tools.CliRunner;
+import dev.mosey.tools.CliRunner.CliResult;
 import dev.mosey.tools.FakeNode;
 import dev.mosey.tools.TestKeys;
-import dev.mosey.tools.Typist;
-import dev.mosey.tools.Typist.Seen;
 import dev.mosey.tools.json.JsonText;
 import dev.mosey.tools.json.JsonValue;
 import java.io.IOException;
@@ -52,48 +52,48 @@ class MosixdTest {
 
   @TempDir Path directory;
   private final FakeNode node = new FakeNode();
-  private Typist typist;
+  private CliRunner cli;
 
   @BeforeEach
-  void sitDown() throws IOException {
+  void setUp() throws IOException {
     node.on("GET /ready", "OK");
     Path script = directory.resolve("mosd");
     Files.writeString(script, SCRIPT.formatted(directory, node.url()));
     Files.setPosixFilePermissions(script, PosixFilePermissions.fromString("rwxr-xr-x"));
-    typist =
-        new Typist(directory)
-            .with("PATH", System.getenv("PATH"))
-            .with("MOSEY_MOSD", script.toString())
-            .with("XDG_STATE_HOME", directory.resolve("state").toString());
+    cli =
+        new CliRunner(directory)
+            .withEnv("PATH", System.getenv("PATH"))
+            .withEnv("MOSEY_MOSD", script.toString())
+            .withEnv("XDG_STATE_HOME", directory.resolve("state").toString());
   }
 
   @AfterEach
   void stop() {
-    typist.types("mosixd stop");
+    cli.run("mosixd stop");
     node.close();
   }
 
-  private List<String> started() throws IOException {
+  private List<String> daemonInvocations() throws IOException {
     return Files.readAllLines(directory.resolve("started"));
   }
 
   @Test
-  void startsTheDaemonByTheLinkThatItsUserCallsItByAndNoOther() throws IOException {
-    Path own = Files.createDirectories(directory.resolve("version-1")).resolve("mosd");
-    Files.createLink(own, directory.resolve("mosd"));
-    Path other = Files.createDirectories(directory.resolve("version-2"));
-    Files.copy(own, other.resolve("mosd"), StandardCopyOption.COPY_ATTRIBUTES);
-    Path link = Files.createSymbolicLink(directory.resolve("now"), own.getParent());
-    String path = "bin:" + other + ":" + link;
-    assertThat(Daemons.onPath("mosd", path, own)).isEqualTo(link.resolve("mosd"));
-    assertThat(Daemons.onPath("mosd", other.toString(), own)).isNull();
+  void findsOnlyPathEntryThatLinksToSameExecutable() throws IOException {
+    Path executable = Files.createDirectories(directory.resolve("version-1")).resolve("mosd");
+    Files.createLink(executable, directory.resolve("mosd"));
+    Path otherVersion = Files.createDirectories(directory.resolve("version-2"));
+    Files.copy(executable, otherVersion.resolve("mosd"), StandardCopyOption.COPY_ATTRIBUTES);
+    Path link = Files.createSymbolicLink(directory.resolve("now"), executable.getParent());
+    String path = "bin:" + otherVersion + ":" + link;
+    assertThat(Daemons.findOnPath("mosd", path, executable)).isEqualTo(link.resolve("mosd"));
+    assertThat(Daemons.findOnPath("mosd", otherVersion.toString(), executable)).isNull();
   }
 
   @Test
-  void startsThreeNodesOfWhichTheFirstFoundsTheCluster() throws IOException {
-    Seen seen = typist.types("mosixd start --local 3");
-    assertThat(seen.err()).isEmpty();
-    assertThat(seen.out())
+  void startsThreeNodesWithFirstAsSeed() throws IOException {
+    CliResult result = cli.run("mosixd start --local 3");
+    assertThat(result.err()).isEmpty();
+    assertThat(result.out())
         .isEqualTo(
             """
             alpha is up: %1$s
@@ -108,92 +108,106 @@ class MosixdTest {
     String founder = "127.0.0.1:" + nodes.items().getFirst().text("port");
     assertThat(nodes.items().getFirst().texts("seeds")).isEmpty();
     assertThat(nodes.items().getLast().texts("seeds")).containsExactly(founder);
-    assertThat(nodes.items().stream().map(n -> n.text("port")).distinct()).hasSize(3);
-    assertThat(started())
+    assertThat(nodes.items().stream().map(entry -> entry.text("port")).distinct()).hasSize(3);
+    assertThat(daemonInvocations())
         .hasSize(3)
         .allMatch(line -> line.contains("--key-dir " + directory.resolve(".config/mosey")));
   }
 
   @Test
-  void resumesWhatWasStartedBefore() throws IOException {
-    typist.types("mosixd start --local 2 -- --label fast");
-    assertThat(typist.types("mosixd stop"))
-        .isEqualTo(new Seen(0, "alpha has stopped\nbeta has stopped\n", ""));
-    assertThat(typist.types("mosixd stop"))
-        .isEqualTo(new Seen(0, "", "mosixd: you have no running nodes on this machine\n"));
-    assertThat(typist.types("mosixd stop beta").err())
+  void startsStoppedNodesWithSavedOptions() throws IOException {
+    cli.run("mosixd start --local 2 -- --label fast");
+    assertThat(cli.run("mosixd stop"))
+        .isEqualTo(new CliResult(0, "alpha has stopped\nbeta has stopped\n", ""));
+    assertThat(cli.run("mosixd stop"))
+        .isEqualTo(new CliResult(0, "", "mosixd: you have no running nodes on this machine\n"));
+    assertThat(cli.run("mosixd stop beta").err())
         .endsWith("run 'mosixd start beta' to start the node\n");
-    assertThat(typist.types("mosixd start").status()).isZero();
-    List<String> lines = started();
+    assertThat(cli.run("mosixd start").status()).isZero();
+    List<String> lines = daemonInvocations();
     assertThat(lines).hasSize(4);
     assertThat(lines.subList(2, 4)).containsExactlyInAnyOrderElementsOf(lines.subList(0, 2));
     assertThat(lines).allMatch(line -> line.contains("--label fast"));
   }
 
   @Test
-  void takesOtherPortsWhenItsOwnWereTakenInTheMeantime() throws IOException {
-    typist.types("mosixd start --local 1");
-    typist.types("mosixd stop");
-    Matcher recorded = Pattern.compile("--http-port (\\d+)").matcher(started().getFirst());
-    assertThat(recorded.find()).isTrue();
-    int port = Integer.parseInt(recorded.group(1));
-    try (ServerSocket other = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
-      assertThat(other.isBound()).isTrue();
-      assertThat(typist.types("mosixd start").status()).isZero();
+  void picksNewPortWhenSavedPortIsInUse() throws IOException {
+    cli.run("mosixd start --local 1");
+    cli.run("mosixd stop");
+    Matcher portMatcher =
+        Pattern.compile("--http-port (\\d+)").matcher(daemonInvocations().getFirst());
+    assertThat(portMatcher.find()).isTrue();
+    int port = Integer.parseInt(portMatcher.group(1));
+    try (ServerSocket portHolder = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
+      assertThat(portHolder.isBound()).isTrue();
+      assertThat(cli.run("mosixd start").status()).isZero();
     }
-    assertThat(started().getLast()).doesNotContain("--http-port " + port);
+    assertThat(daemonInvocations().getLast()).doesNotContain("--http-port " + port);
   }
 
-  private void preset(String values) throws IOException {
+  private void stubConfiguration(String values) throws IOException {
     Path keys = Files.createDirectories(directory.resolve(".config/mosey"));
     Files.writeString(keys.resolve("mosd.conf"), "");
     Path script = directory.resolve("configure");
     Files.writeString(
         script, "#!/bin/sh\ncat >/dev/null\necho '{\"file\":\"f\",\"values\":{" + values + "}}'\n");
     Files.setPosixFilePermissions(script, PosixFilePermissions.fromString("rwxr-xr-x"));
-    typist.with("MOSEY_CONFIGURE", script.toString());
+    cli.withEnv("MOSEY_CONFIGURE", script.toString());
   }
 
-  private static String set(String key, String value) {
+  private static String settingJson(String key, String value) {
     return "\"mosd." + key + "\":{\"set\":true,\"value\":\"" + value + "\"}";
   }
 
   @Test
-  void nameAddressAndPortAreThoseOfTheConfigurationWhereNoneWereTyped() throws IOException {
-    preset(set("name", "omega") + "," + set("host", "127.0.0.2") + "," + set("port", "21355"));
-    assertThat(typist.types("mosixd start").err()).isEmpty();
-    assertThat(started().getLast()).startsWith("--name omega --host 127.0.0.2 --port 21355 ");
-    typist.types("mosixd stop");
-    preset(set("name", "omega") + "," + set("host", "127.0.0.3") + "," + set("port", "22355"));
-    assertThat(typist.types("mosixd start").err()).isEmpty();
-    assertThat(started().getLast()).startsWith("--name omega --host 127.0.0.3 --port 22355 ");
-    typist.types("mosixd stop");
-    assertThat(typist.types("mosixd start --host 127.0.0.4").err()).isEmpty();
-    typist.types("mosixd stop");
-    assertThat(typist.types("mosixd start").err()).isEmpty();
-    assertThat(started().getLast()).startsWith("--name omega --host 127.0.0.4 --port 22355 ");
+  void defaultsToConfiguredNameAddressAndPort() throws IOException {
+    stubConfiguration(
+        settingJson("name", "omega")
+            + ","
+            + settingJson("host", "127.0.0.2")
+            + ","
+            + settingJson("port", "21355"));
+    assertThat(cli.run("mosixd start").err()).isEmpty();
+    assertThat(daemonInvocations().getLast())
+        .startsWith("--name omega --host 127.0.0.2 --port 21355 ");
+    cli.run("mosixd stop");
+    stubConfiguration(
+        settingJson("name", "omega")
+            + ","
+            + settingJson("host", "127.0.0.3")
+            + ","
+            + settingJson("port", "22355"));
+    assertThat(cli.run("mosixd start").err()).isEmpty();
+    assertThat(daemonInvocations().getLast())
+        .startsWith("--name omega --host 127.0.0.3 --port 22355 ");
+    cli.run("mosixd stop");
+    assertThat(cli.run("mosixd start --host 127.0.0.4").err()).isEmpty();
+    cli.run("mosixd stop");
+    assertThat(cli.run("mosixd start").err()).isEmpty();
+    assertThat(daemonInvocations().getLast())
+        .startsWith("--name omega --host 127.0.0.4 --port 22355 ");
   }
 
   @Test
-  void variablesOfTheEnvironmentWinOverTheConfiguration() throws IOException {
-    preset(set("name", "omega") + "," + set("port", "21355"));
-    typist.with("MOSD_PORT", "23355").with("MOSD_HTTP_PORT", "23626");
-    assertThat(typist.types("mosixd start").err()).isEmpty();
-    assertThat(started().getLast())
+  void environmentOverridesConfiguration() throws IOException {
+    stubConfiguration(settingJson("name", "omega") + "," + settingJson("port", "21355"));
+    cli.withEnv("MOSD_PORT", "23355").withEnv("MOSD_HTTP_PORT", "23626");
+    assertThat(cli.run("mosixd start").err()).isEmpty();
+    assertThat(daemonInvocations().getLast())
         .startsWith("--name omega ")
         .contains("--port 23355 ", "--http-port 23626 ");
-    typist.types("mosixd stop");
-    typist.with("MOSD_PORT", "many");
-    assertThat(typist.types("mosixd start --name other"))
+    cli.run("mosixd stop");
+    cli.withEnv("MOSD_PORT", "many");
+    assertThat(cli.run("mosixd start --name other"))
         .isEqualTo(
-            new Seen(
+            new CliResult(
                 2,
                 "",
                 "mosixd: invalid value 'many' for MOSD_PORT: expected a port from 0 to 65535\n"));
   }
 
   @Test
-  void aConfigurationNamedFromWhereTheCallerIsIsFoundByTheDaemonToo() throws IOException {
+  void passesAbsoluteConfigPathToDaemon() throws IOException {
     Path script = directory.resolve("mosd");
     String text = Files.readString(script);
     Files.writeString(
@@ -201,17 +215,17 @@ class MosixdTest {
         text.replace(
             "#!/bin/bash\n",
             "#!/bin/bash\necho \"$MOSD_CONFIG\" > " + directory + "/configured\n"));
-    typist.with("MOSD_CONFIG", "near.conf").types("mosixd start --local 1");
+    cli.withEnv("MOSD_CONFIG", "near.conf").run("mosixd start --local 1");
     assertThat(Files.readString(directory.resolve("configured")))
         .isEqualTo(directory.resolve("near.conf") + "\n");
   }
 
   @Test
-  void freshDoesNotPretendToForgetDataThatIsElsewhere() throws IOException {
-    preset(set("data", "/somewhere"));
-    assertThat(typist.types("mosixd start --local 1 --fresh"))
+  void freshRejectsConfiguredDataDirectory() throws IOException {
+    stubConfiguration(settingJson("data", "/somewhere"));
+    assertThat(cli.run("mosixd start --local 1 --fresh"))
         .isEqualTo(
-            new Seen(
+            new CliResult(
                 1,
                 "",
                 """
@@ -221,38 +235,47 @@ class MosixdTest {
   }
 
   @Test
-  void theOthersAreToldWhereTheFirstOneHasGone() throws IOException {
-    typist.types("mosixd start --local 2");
-    typist.types("mosixd stop");
-    Matcher port = Pattern.compile("--port (\\d+)").matcher(started().getFirst());
-    assertThat(port.find()).isTrue();
-    int taken = Integer.parseInt(port.group(1));
-    try (ServerSocket other = new ServerSocket(taken, 1, InetAddress.getLoopbackAddress())) {
-      assertThat(typist.types("mosixd start").err()).isEmpty();
-      List<String> again = started().subList(2, 4);
-      String beta = again.stream().filter(l -> l.contains("--name beta")).findFirst().orElseThrow();
-      String alpha = again.stream().filter(l -> !l.equals(beta)).findFirst().orElseThrow();
-      Matcher moved = Pattern.compile("--port (\\d+)").matcher(alpha);
-      assertThat(moved.find()).isTrue();
-      assertThat(moved.group(1)).isNotEqualTo(Integer.toString(other.getLocalPort()));
-      assertThat(beta).contains("--seed 127.0.0.1:" + moved.group(1) + " ");
+  void updatesSeedsWhenFirstNodeChangesPort() throws IOException {
+    cli.run("mosixd start --local 2");
+    cli.run("mosixd stop");
+    Matcher portMatcher = Pattern.compile("--port (\\d+)").matcher(daemonInvocations().getFirst());
+    assertThat(portMatcher.find()).isTrue();
+    int occupiedPort = Integer.parseInt(portMatcher.group(1));
+    try (ServerSocket portHolder =
+        new ServerSocket(occupiedPort, 1, InetAddress.getLoopbackAddress())) {
+      assertThat(cli.run("mosixd start").err()).isEmpty();
+      List<String> invocations = daemonInvocations().subList(2, 4);
+      String betaArguments =
+          invocations.stream()
+              .filter(line -> line.contains("--name beta"))
+              .findFirst()
+              .orElseThrow();
+      String alphaArguments =
+          invocations.stream()
+              .filter(line -> !line.equals(betaArguments))
+              .findFirst()
+              .orElseThrow();
+      Matcher newPortMatcher = Pattern.compile("--port (\\d+)").matcher(alphaArguments);
+      assertThat(newPortMatcher.find()).isTrue();
+      assertThat(newPortMatcher.group(1)).isNotEqualTo(Integer.toString(portHolder.getLocalPort()));
+      assertThat(betaArguments).contains("--seed 127.0.0.1:" + newPortMatcher.group(1) + " ");
     }
   }
 
   @Test
-  void startsTheOnesThatAreNamedAsStopStopsThem() {
-    typist.types("mosixd start --local 3");
-    typist.types("mosixd stop");
-    assertThat(typist.types("mosixd start beta gamma -o quiet").out()).isEqualTo("beta\ngamma\n");
-    assertThat(typist.types("mosixd status alpha").status()).isEqualTo(1);
+  void startsOnlyNamedNodes() {
+    cli.run("mosixd start --local 3");
+    cli.run("mosixd stop");
+    assertThat(cli.run("mosixd start beta gamma -o quiet").out()).isEqualTo("beta\ngamma\n");
+    assertThat(cli.run("mosixd status alpha").status()).isEqualTo(1);
   }
 
   @Test
-  void aMistypedNodeIsAnsweredWithTheOneThatIsMeant() {
-    typist.types("mosixd start --local 3");
-    for (String verb : List.of("start", "stop", "status")) {
-      assertThat(typist.types("mosixd " + verb + " gama").err())
-          .as(verb)
+  void suggestsNameForMistypedNode() {
+    cli.run("mosixd start --local 3");
+    for (String subcommand : List.of("start", "stop", "status")) {
+      assertThat(cli.run("mosixd " + subcommand + " gama").err())
+          .as(subcommand)
           .startsWith("mosixd: ")
           .contains(" node named 'gama' on this machine")
           .endsWith("\nhint: did you mean gamma?\n");
@@ -260,108 +283,112 @@ class MosixdTest {
   }
 
   @Test
-  void aWordThatIsNoOptionIsRefusedAndNotRemembered() throws IOException {
-    Seen wrong = typist.types("mosixd start foo");
-    assertThat(wrong.status()).isEqualTo(2);
-    assertThat(wrong.err()).startsWith("mosixd: you have no node named 'foo'");
-    assertThat(typist.types("mosixd start --local 1").status()).isZero();
-    assertThat(started().getFirst()).doesNotContain("foo");
+  void rejectsUnknownNodeNameWithoutSaving() throws IOException {
+    CliResult result = cli.run("mosixd start foo");
+    assertThat(result.status()).isEqualTo(2);
+    assertThat(result.err()).startsWith("mosixd: you have no node named 'foo'");
+    assertThat(cli.run("mosixd start --local 1").status()).isZero();
+    assertThat(daemonInvocations().getFirst()).doesNotContain("foo");
   }
 
   @Test
-  void whatDidNotComeUpIsNotRememberedSoThatALaterStartWorks() throws IOException {
-    Path broken = Files.writeString(directory.resolve("broken"), "");
-    assertThat(typist.types("mosixd start --name q -- --bogus 1").status()).isEqualTo(1);
-    assertThat(typist.types("mosixd status q").err())
+  void doesNotSaveOptionsOfFailedStart() throws IOException {
+    Path failureMarker = Files.writeString(directory.resolve("broken"), "");
+    assertThat(cli.run("mosixd start --name q -- --bogus 1").status()).isEqualTo(1);
+    assertThat(cli.run("mosixd status q").err())
         .startsWith("mosixd: you have no running node named 'q'");
-    Files.delete(broken);
-    assertThat(typist.types("mosixd start --name q").status()).isZero();
-    typist.types("mosixd stop");
-    Files.writeString(broken, "");
-    assertThat(typist.types("mosixd start --name q -- --bogus 2").status()).isEqualTo(1);
-    Files.delete(broken);
-    assertThat(typist.types("mosixd start").status()).isZero();
-    assertThat(started().getLast()).doesNotContain("--bogus");
+    Files.delete(failureMarker);
+    assertThat(cli.run("mosixd start --name q").status()).isZero();
+    cli.run("mosixd stop");
+    Files.writeString(failureMarker, "");
+    assertThat(cli.run("mosixd start --name q -- --bogus 2").status()).isEqualTo(1);
+    Files.delete(failureMarker);
+    assertThat(cli.run("mosixd start").status()).isZero();
+    assertThat(daemonInvocations().getLast()).doesNotContain("--bogus");
   }
 
   @Test
-  void whatRunsKeepsWhatItWasStartedWith() throws IOException {
-    typist.types("mosixd start --local 1");
-    Seen again = typist.types("mosixd start -- --bogus");
-    assertThat(again.err())
+  void ignoresNewOptionsForRunningNode() throws IOException {
+    cli.run("mosixd start --local 1");
+    CliResult result = cli.run("mosixd start -- --bogus");
+    assertThat(result.err())
         .isEqualTo("mosixd: alpha is already running; the new options were ignored\n");
     assertThat(Files.readString(LocalNodeSettings.file(directory.resolve("state/mosey"))))
         .doesNotContain("bogus");
   }
 
   @Test
-  void aRoleIsForTheNodeThatIsNamedAndNotForAllThatAreKnown() throws IOException {
-    typist.types("mosixd start --local 2");
-    Seen refused =
-        new Seen(
+  void changesRoleOnlyOfNamedNode() throws IOException {
+    cli.run("mosixd start --local 2");
+    CliResult refusal =
+        new CliResult(
             1,
             "",
             """
             remoted: refusing to change the role of alpha, beta
             hint: run 'remoted start --name NAME' to change one node's role or to create a new node
             """);
-    assertThat(typist.types("remoted start")).isEqualTo(refused);
-    assertThat(typist.types("remoted start --name beta").err())
+    assertThat(cli.run("remoted start")).isEqualTo(refusal);
+    assertThat(cli.run("remoted start --name beta").err())
         .isEqualTo("remoted: beta is already running; the new options were ignored\n");
-    typist.types("mosixd stop");
-    assertThat(typist.types("remoted start")).isEqualTo(refused);
-    assertThat(started()).hasSize(2);
-    assertThat(typist.types("remoted start --name beta").err()).isEmpty();
-    assertThat(started().getLast()).contains("--name beta ", " --role host");
-    assertThat(typist.types("mosixd start").err()).isEmpty();
-    assertThat(started().getLast()).contains("--name alpha ").doesNotContain("--role");
+    cli.run("mosixd stop");
+    assertThat(cli.run("remoted start")).isEqualTo(refusal);
+    assertThat(daemonInvocations()).hasSize(2);
+    assertThat(cli.run("remoted start --name beta").err()).isEmpty();
+    assertThat(daemonInvocations().getLast()).contains("--name beta ", " --role host");
+    assertThat(cli.run("mosixd start").err()).isEmpty();
+    assertThat(daemonInvocations().getLast()).contains("--name alpha ").doesNotContain("--role");
   }
 
   @Test
-  void aNodeThatHasTheRoleAlreadyIsResumedWithoutItsName() throws IOException {
-    typist.types("qmd start --name q -- --label steady");
-    typist.types("mosixd stop");
-    assertThat(typist.types("qmd start").err()).isEmpty();
-    assertThat(typist.types("qmd start").err()).isEmpty();
-    assertThat(started()).hasSize(2);
-    assertThat(started().getLast()).isEqualTo(started().getFirst()).contains(" --role home");
+  void startsNodeWithMatchingRoleWithoutName() throws IOException {
+    cli.run("qmd start --name q -- --label steady");
+    cli.run("mosixd stop");
+    assertThat(cli.run("qmd start").err()).isEmpty();
+    assertThat(cli.run("qmd start").err()).isEmpty();
+    assertThat(daemonInvocations()).hasSize(2);
+    assertThat(daemonInvocations().getLast())
+        .isEqualTo(daemonInvocations().getFirst())
+        .contains(" --role home");
   }
 
   @Test
-  void anOptionThatIsGivenAgainReplacesItsLikeAndNothingElse() throws IOException {
-    typist.types("remoted start --name q --slots 4 -- --label fast --resource gpu=2 --label big");
-    typist.types("mosixd stop");
-    assertThat(typist.types("mosixd start --slots 8").err()).isEmpty();
-    assertThat(started().getLast())
+  void newOptionReplacesOnlySameSavedOption() throws IOException {
+    cli.run("remoted start --name q --slots 4 -- --label fast --resource gpu=2 --label big");
+    cli.run("mosixd stop");
+    assertThat(cli.run("mosixd start --slots 8").err()).isEmpty();
+    assertThat(daemonInvocations().getLast())
         .contains(" --label fast --label big --resource gpu=2 --role host --slots 8");
-    typist.types("mosixd stop");
-    assertThat(typist.types("mosixd start -- --label= --resource=gpu=1").err()).isEmpty();
-    assertThat(started().getLast())
+    cli.run("mosixd stop");
+    assertThat(cli.run("mosixd start -- --label= --resource=gpu=1").err()).isEmpty();
+    assertThat(daemonInvocations().getLast())
         .contains(" --resource=gpu=1 --role host --slots 8")
         .doesNotContain("--label");
   }
 
   @Test
-  void aBackupIsBroughtBackOnceAndNotByEachLaterStart() throws IOException {
-    typist.types("mosixd start --name alpha -- --label fast --restore-from /backup");
-    typist.types("mosixd stop");
-    typist.types("mosixd start");
-    assertThat(started().getFirst()).contains("--label fast --restore-from /backup");
-    assertThat(started().getLast()).contains("--label fast").doesNotContain("restore-from");
+  void restoresBackupOnlyOnFirstStart() throws IOException {
+    cli.run("mosixd start --name alpha -- --label fast --restore-from /backup");
+    cli.run("mosixd stop");
+    cli.run("mosixd start");
+    assertThat(daemonInvocations().getFirst()).contains("--label fast --restore-from /backup");
+    assertThat(daemonInvocations().getLast())
+        .contains("--label fast")
+        .doesNotContain("restore-from");
   }
 
   @Test
-  void doesNotStartWhatRuns() throws IOException {
-    typist.types("mosixd start --local 1");
-    assertThat(typist.types("mosixd start --local 2").out())
+  void doesNotStartRunningNodeAgain() throws IOException {
+    cli.run("mosixd start --local 1");
+    assertThat(cli.run("mosixd start --local 2").out())
         .isEqualTo(
             """
             alpha is already up: %1$s
             beta is up: %1$s
             """
                 .formatted(node.url()));
-    assertThat(started()).hasSize(2);
-    assertThat(typist.types("mosixd start --local 2 --fresh").err())
+    assertThat(daemonInvocations()).hasSize(2);
+    assertThat(cli.run("mosixd start --local 2 --fresh").err())
         .isEqualTo(
             """
             mosixd: cannot use --fresh while alpha is running
@@ -370,62 +397,63 @@ class MosixdTest {
   }
 
   @Test
-  void freshForgetsTheData() throws IOException {
-    typist.types("mosixd start --local 1");
-    typist.types("mosixd stop");
-    Path kept = directory.resolve("state/mosey/alpha/journal");
-    Files.createDirectories(kept.getParent());
-    Files.writeString(kept, "x");
-    assertThat(typist.types("mosixd start --local 1").status()).isZero();
-    assertThat(kept).exists();
-    typist.types("mosixd stop");
-    assertThat(typist.types("mosixd start --local 1 --fresh").status()).isZero();
-    assertThat(kept).doesNotExist();
+  void freshDeletesData() throws IOException {
+    cli.run("mosixd start --local 1");
+    cli.run("mosixd stop");
+    Path journal = directory.resolve("state/mosey/alpha/journal");
+    Files.createDirectories(journal.getParent());
+    Files.writeString(journal, "x");
+    assertThat(cli.run("mosixd start --local 1").status()).isZero();
+    assertThat(journal).exists();
+    cli.run("mosixd stop");
+    assertThat(cli.run("mosixd start --local 1 --fresh").status()).isZero();
+    assertThat(journal).doesNotExist();
   }
 
   @Test
-  void statusFailsWhenOneIsDown() {
-    assertThat(typist.types("mosixd status"))
-        .isEqualTo(new Seen(1, "", "mosixd: you have not started any nodes on this machine\n"));
-    typist.types("mosixd start --local 2");
-    assertThat(typist.types("mosixd status").status()).isZero();
-    typist.types("mosixd stop beta");
-    Seen status = typist.types("mosixd status");
-    assertThat(status.status()).isEqualTo(1);
-    assertThat(status.out()).contains("alpha  up").contains("beta   down");
-    assertThat(typist.types("mosixd status --json").out())
+  void statusFailsWhenAnyNodeIsDown() {
+    assertThat(cli.run("mosixd status"))
+        .isEqualTo(
+            new CliResult(1, "", "mosixd: you have not started any nodes on this machine\n"));
+    cli.run("mosixd start --local 2");
+    assertThat(cli.run("mosixd status").status()).isZero();
+    cli.run("mosixd stop beta");
+    CliResult result = cli.run("mosixd status");
+    assertThat(result.status()).isEqualTo(1);
+    assertThat(result.out()).contains("alpha  up").contains("beta   down");
+    assertThat(cli.run("mosixd status --json").out())
         .contains("{\"name\":\"beta\",\"state\":\"down\"}");
   }
 
   @Test
-  void restartWaitsForOneThatIsBeingReplacedAlready() throws IOException {
-    typist.types("mosixd start --name beta");
-    long before = pid("beta");
+  void restartWaitsForRestartInProgress() throws IOException {
+    cli.run("mosixd start --name beta");
+    long originalPid = pid("beta");
     Path note = directory.resolve(".config/mosey/run/beta.json");
-    try (FakeNode old = new FakeNode()) {
-      Files.writeString(note, Files.readString(note).replace(node.url(), old.url()));
-      old.doing(
+    try (FakeNode oldDaemon = new FakeNode()) {
+      Files.writeString(note, Files.readString(note).replace(node.url(), oldDaemon.url()));
+      oldDaemon.beforeResponse(
           "POST /nodes/beta/restart",
           () -> {
-            old.leave();
-            signal("USR1", before);
+            oldDaemon.stop();
+            signal("USR1", originalPid);
           });
-      assertThat(typist.types("mosixd restart beta"))
-          .isEqualTo(new Seen(0, "beta was restarted: " + node.url() + "\n", ""));
+      assertThat(cli.run("mosixd restart beta"))
+          .isEqualTo(new CliResult(0, "beta was restarted: " + node.url() + "\n", ""));
     }
   }
 
   @Test
-  void restartHasTheDaemonReplaceItself() throws IOException {
-    typist.types("mosixd start --local 2");
-    long before = pid("beta");
+  void restartKeepsDaemonPid() throws IOException {
+    cli.run("mosixd start --local 2");
+    long originalPid = pid("beta");
     node.on("POST /nodes/beta/restart", "{\"node\":\"beta\",\"message\":\"beta restarts\"}");
-    node.doing("POST /nodes/beta/restart", () -> signal("USR1", before));
-    assertThat(typist.types("mosixd restart beta"))
-        .isEqualTo(new Seen(0, "beta was restarted: " + node.url() + "\n", ""));
-    assertThat(started()).hasSize(3);
-    assertThat(started().getLast()).contains("--name beta");
-    assertThat(pid("beta")).isEqualTo(before);
+    node.beforeResponse("POST /nodes/beta/restart", () -> signal("USR1", originalPid));
+    assertThat(cli.run("mosixd restart beta"))
+        .isEqualTo(new CliResult(0, "beta was restarted: " + node.url() + "\n", ""));
+    assertThat(daemonInvocations()).hasSize(3);
+    assertThat(daemonInvocations().getLast()).contains("--name beta");
+    assertThat(pid("beta")).isEqualTo(originalPid);
   }
 
   /**
@@ -433,68 +461,67 @@ class MosixdTest {
    * time out.
    */
   @Test
-  void nodesThatKnowTheirNextSettingsAreRestartedSideBySide() throws IOException {
-    typist.types("mosixd start --local 2");
-    long alpha = pid("alpha");
-    long beta = pid("beta");
+  void restartsNodesInParallelWhenSettingsWereChecked() throws IOException {
+    cli.run("mosixd start --local 2");
+    long alphaPid = pid("alpha");
+    long betaPid = pid("beta");
     for (String name : List.of("alpha", "beta")) {
       node.on(
           "POST /nodes/" + name + "/restart",
           "{\"node\":\"%1$s\",\"message\":\"%1$s restarts\",\"checked\":true}".formatted(name));
     }
-    node.doing(
+    node.beforeResponse(
         "POST /nodes/beta/restart",
         () -> {
-          signal("USR1", beta);
-          signal("USR1", alpha);
+          signal("USR1", betaPid);
+          signal("USR1", alphaPid);
         });
-    assertThat(typist.types("mosixd restart --patience 20s").out())
+    assertThat(cli.run("mosixd restart --patience 20s").out())
         .isEqualTo("alpha was restarted: %1$s\nbeta was restarted: %1$s\n".formatted(node.url()));
   }
 
   @Test
-  void theFirstGoesAloneWhereTheNextIsOfAnotherVersion() throws IOException {
-    typist.types("mosixd start --local 2");
-    long alpha = pid("alpha");
+  void uncheckedRestartStopsWhenFirstNodeFails() throws IOException {
+    cli.run("mosixd start --local 2");
+    long alphaPid = pid("alpha");
     node.on("POST /nodes/alpha/restart", "{\"node\":\"alpha\",\"message\":\"alpha restarts\"}");
-    node.doing("POST /nodes/alpha/restart", () -> signal("TERM", alpha));
+    node.beforeResponse("POST /nodes/alpha/restart", () -> signal("TERM", alphaPid));
     Files.writeString(directory.resolve("broken"), "");
-    assertThat(typist.types("mosixd restart").status()).isEqualTo(1);
-    assertThat(node.lines()).noneMatch(line -> line.contains("beta/restart"));
+    assertThat(cli.run("mosixd restart").status()).isEqualTo(1);
+    assertThat(node.requestLines()).noneMatch(line -> line.contains("beta/restart"));
   }
 
   @Test
-  void aRestartOfNothingSaysSo() {
-    assertThat(typist.types("mosixd restart"))
-        .isEqualTo(new Seen(0, "", "mosixd: you have no running nodes on this machine\n"));
+  void restartReportsNoRunningNodes() {
+    assertThat(cli.run("mosixd restart"))
+        .isEqualTo(new CliResult(0, "", "mosixd: you have no running nodes on this machine\n"));
   }
 
   @Test
-  void aRestartThatIsRefusedSaysSoAtOnce() {
-    typist.types("mosixd start --local 1");
+  void reportsRejectedRestart() {
+    cli.run("mosixd start --local 1");
     node.on("POST /nodes/alpha/restart", 422, "{\"title\":\"not now\",\"hint\":\"later\"}");
-    Seen seen = typist.types("mosixd restart");
-    assertThat(seen.status()).isEqualTo(1);
-    assertThat(seen.err()).contains("not now").contains("hint: later");
+    CliResult result = cli.run("mosixd restart");
+    assertThat(result.status()).isEqualTo(1);
+    assertThat(result.err()).contains("not now").contains("hint: later");
   }
 
   /**
    * Otherwise invited nodes would connect to the new address while the node listens on the old one.
    */
   @Test
-  void whoWasOpenedToOthersStaysSoAlsoWhenNobodyHasSeenItComeBack() throws IOException {
+  void inviteSavesNewAddressEvenIfRestartFails() throws IOException {
     new KeyDirectory(directory.resolve(".config/mosey")).write(TestKeys.material());
-    typist.types("mosixd start --local 1");
-    long alpha = pid("alpha");
+    cli.run("mosixd start --local 1");
+    long alphaPid = pid("alpha");
     node.on(
         "GET /nodes?limit=500",
         "{\"items\":[{\"name\":\"alpha\",\"state\":\"up\",\"address\":\"127.0.0.1:1\"}]}");
     node.on("POST /nodes/alpha/restart", "{\"node\":\"alpha\",\"message\":\"alpha restarts\"}");
-    node.doing("POST /nodes/alpha/restart", () -> signal("KILL", alpha));
-    assertThat(typist.types("moskey invite --host 127.0.0.2").err())
-        .contains("did not come back up");
-    typist.types("mosixd start");
-    assertThat(started().getLast()).contains("--host 127.0.0.2");
+    node.beforeResponse("POST /nodes/alpha/restart", () -> signal("KILL", alphaPid));
+    assertThat(cli.run("moskey invite --host 127.0.0.2").err()).contains("did not come back up");
+    cli.run("mosixd start");
+    assertThat(daemonInvocations().getLast()).contains("--host 127.0.0.2");
   }
 
   private long pid(String name) throws IOException {
@@ -511,11 +538,11 @@ class MosixdTest {
   }
 
   @Test
-  void saysWhatTheDaemonSaid() throws IOException {
+  void printsDaemonStartupError() throws IOException {
     Files.writeString(directory.resolve("broken"), "");
-    assertThat(typist.types("mosixd start --local 1"))
+    assertThat(cli.run("mosixd start --local 1"))
         .isEqualTo(
-            new Seen(
+            new CliResult(
                 1,
                 "",
                 """
@@ -525,53 +552,53 @@ class MosixdTest {
   }
 
   @Test
-  void doesNotWaitForEver() {
+  void startTimesOutWhenNodeIsNeverReady() {
     node.on("GET /ready", 503, "{}").on("GET /ready", 503, "{}");
-    try (FakeNode never = new FakeNode()) {
-      never.on("GET /ready", 503, "{}");
+    try (FakeNode unreadyNode = new FakeNode()) {
+      unreadyNode.on("GET /ready", 503, "{}");
       Path script = directory.resolve("mosd");
       try {
-        Files.writeString(script, SCRIPT.formatted(directory, never.url()));
+        Files.writeString(script, SCRIPT.formatted(directory, unreadyNode.url()));
       } catch (IOException e) {
         throw new java.io.UncheckedIOException(e);
       }
-      assertThat(typist.types("mosixd start --local 1 --patience 1s").err())
+      assertThat(cli.run("mosixd start --local 1 --patience 1s").err())
           .startsWith("mosixd: alpha is not ready yet\n");
     }
   }
 
   @Test
-  void knowsWhatIsStartingAndStopsIt() throws IOException {
+  void reportsAndStopsStartingNode() throws IOException {
     Files.writeString(directory.resolve("mosd"), "#!/bin/sh\nexec sleep 100\n");
-    assertThat(typist.types("mosixd start --local 1 --patience 100ms").status()).isEqualTo(1);
-    assertThat(typist.types("mosixd status --json").out()).contains("\"state\":\"starting\"");
-    assertThat(typist.types("mosixd start --patience 100ms").err())
+    assertThat(cli.run("mosixd start --local 1 --patience 100ms").status()).isEqualTo(1);
+    assertThat(cli.run("mosixd status --json").out()).contains("\"state\":\"starting\"");
+    assertThat(cli.run("mosixd start --patience 100ms").err())
         .startsWith("mosixd: alpha is not ready yet\n");
-    assertThat(typist.types("mosixd stop")).isEqualTo(new Seen(0, "alpha has stopped\n", ""));
-    assertThat(typist.types("mosixd status --json").out()).contains("\"state\":\"down\"");
+    assertThat(cli.run("mosixd stop")).isEqualTo(new CliResult(0, "alpha has stopped\n", ""));
+    assertThat(cli.run("mosixd status --json").out()).contains("\"state\":\"down\"");
   }
 
   @Test
-  void saysForWhomANodeWaitsThatIsStartedWithoutTheOthers() throws IOException {
+  void namesNodesMissingForQuorum() throws IOException {
     Files.writeString(directory.resolve("mosd"), "#!/bin/sh\nexec sleep 100\n");
-    assertThat(typist.types("mosixd start --local 2 --patience 100ms").status()).isEqualTo(1);
-    assertThat(typist.types("mosixd stop").status()).isZero();
-    assertThat(typist.types("mosixd start beta --patience 100ms"))
+    assertThat(cli.run("mosixd start --local 2 --patience 100ms").status()).isEqualTo(1);
+    assertThat(cli.run("mosixd stop").status()).isZero();
+    assertThat(cli.run("mosixd start beta --patience 100ms"))
         .isEqualTo(
-            new Seen(
+            new CliResult(
                 1,
                 "",
                 """
                 mosixd: beta is not ready yet: waiting for a cluster quorum, but alpha is down
                 hint: run 'mosixd start' to start all your nodes
                 """));
-    assertThat(typist.types("mosixd stop").status()).isZero();
+    assertThat(cli.run("mosixd stop").status()).isZero();
     // Two of three nodes form a quorum, so beta is only reported as still starting.
-    assertThat(typist.types("mosixd start --local 3 --patience 100ms").status()).isEqualTo(1);
-    assertThat(typist.types("mosixd stop gamma").status()).isZero();
-    assertThat(typist.types("mosixd start beta --patience 100ms").err())
+    assertThat(cli.run("mosixd start --local 3 --patience 100ms").status()).isEqualTo(1);
+    assertThat(cli.run("mosixd stop gamma").status()).isZero();
+    assertThat(cli.run("mosixd start beta --patience 100ms").err())
         .startsWith(
             "mosixd: beta is not ready yet\nhint: the node is still starting; see the log at ");
-    assertThat(typist.types("mosixd stop").status()).isZero();
+    assertThat(cli.run("mosixd stop").status()).isZero();
   }
 }

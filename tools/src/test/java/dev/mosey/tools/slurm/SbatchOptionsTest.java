@@ -2,8 +2,8 @@ package dev.mosey.tools.slurm;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mosey.tools.CliRunner.CliResult;
 import dev.mosey.tools.ToolTestBase;
-import dev.mosey.tools.Typist.Seen;
 import dev.mosey.tools.json.JsonText;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -13,14 +13,14 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class SbatchOptionsTest extends ToolTestBase {
-  private Seen submit(String options) throws IOException {
+  private CliResult submit(String options) throws IOException {
     Files.writeString(directory.resolve("job.sh"), "#!/bin/sh\n#SBATCH -c 2\ntrue\n");
     node.on("HEAD /blobs/*", "").on("POST /jobs", 201, "{\"id\":\"alpha.17\"}");
     node.on(
         "GET /nodes",
         "{\"items\":[{\"name\":\"alpha\"},{\"name\":\"beta\",\"labels\":[\"gpu\",\"ssd\"]},"
             + "{\"name\":\"gamma\",\"labels\":[\"gpu\"]}]}");
-    return typist.types("sbatch " + options + " job.sh");
+    return cli.run("sbatch " + options + " job.sh");
   }
 
   @ParameterizedTest
@@ -48,11 +48,11 @@ class SbatchOptionsTest extends ToolTestBase {
         "-D / -o x.out | stdout_file | /x.out",
         "-H | hold | true"
       })
-  void eachOptionSaysWhatMosqSubmitSays(String typed, String field, String value)
-      throws IOException {
-    assertThat(submit(typed)).isEqualTo(new Seen(0, "Submitted batch job 17804355691\n", ""));
-    var said = JsonText.parse(node.asked().getLast().body()).get(field);
-    assertThat(said.asText() == null && !said.isNull() ? said.toString() : said.asText())
+  void mapsOptionsToSubmitFields(String options, String field, String value) throws IOException {
+    assertThat(submit(options))
+        .isEqualTo(new CliResult(0, "Submitted batch job 17804355691\n", ""));
+    var actual = JsonText.parse(node.requests().getLast().body()).get(field);
+    assertThat(actual.asText() == null && !actual.isNull() ? actual.toString() : actual.asText())
         .isEqualTo(value);
   }
 
@@ -71,37 +71,37 @@ class SbatchOptionsTest extends ToolTestBase {
         "--signal=USR3 | invalid signal 'USR3' for --signal",
         "--frob | unknown or unsupported option --frob"
       })
-  void whatWouldChangeTheResultIsRefusedInOneLine(String typed, String message) throws IOException {
-    Seen seen = submit(typed);
-    assertThat(seen.status()).isEqualTo(2);
-    assertThat(seen.err()).startsWith("sbatch: ").contains(message);
-    assertThat(node.lines()).doesNotContain("POST /jobs");
+  void rejectsInvalidAndUnsupportedOptions(String options, String message) throws IOException {
+    CliResult result = submit(options);
+    assertThat(result.status()).isEqualTo(2);
+    assertThat(result.err()).startsWith("sbatch: ").contains(message);
+    assertThat(node.requestLines()).doesNotContain("POST /jobs");
   }
 
   @Test
-  void aPartitionThatIsNotThereIsPassedOver() throws IOException {
+  void ignoresUnknownPartition() throws IOException {
     assertThat(submit("-p long").err())
         .isEqualTo("sbatch: ignoring options that have no effect in Mosey: --partition\n");
-    assertThat(JsonText.parse(node.asked().getLast().body()).has("where")).isFalse();
+    assertThat(JsonText.parse(node.requests().getLast().body()).has("where")).isFalse();
   }
 
   @Test
-  void aFaultInAScriptIsNamedWithItsLine() throws IOException {
+  void reportsScriptErrorWithLineNumber() throws IOException {
     Files.writeString(directory.resolve("job.sh"), "#!/bin/sh\n#SBATCH -c 2\n#SBATCH -N 2\ntrue\n");
-    assertThat(typist.types("sbatch job.sh").err())
+    assertThat(cli.run("sbatch job.sh").err())
         .startsWith("sbatch: job.sh:3: --nodes=2 is not supported");
-    assertThat(typist.types("mosq submit --script job.sh").err())
+    assertThat(cli.run("mosq submit --script job.sh").err())
         .startsWith("mosq: job.sh:3: --nodes=2 is not supported");
   }
 
   @Test
-  void mosqSubmitUnderstandsTheLinesOfAScriptForSlurm() throws IOException {
+  void mosqSubmitReadsSbatchDirectives() throws IOException {
     node.on("HEAD /blobs/*", "").on("POST /jobs", 201, "{\"id\":\"alpha.17\"}");
     Files.writeString(
         directory.resolve("job.sh"),
         "#!/bin/sh\r\n#SBATCH -J theirs -c 4\r\n#SBATCH -A lab\r\ntrue\r\n");
-    assertThat(typist.types("mosq submit -J mine --script job.sh").out()).isEqualTo("alpha.17\n");
-    var body = JsonText.parse(node.asked().getLast().body());
+    assertThat(cli.run("mosq submit -J mine --script job.sh").out()).isEqualTo("alpha.17\n");
+    var body = JsonText.parse(node.requests().getLast().body());
     assertThat(body.text("name")).isEqualTo("mine");
     assertThat(body.get("resources")).hasToString("{\"cores\":4}");
     assertThat(body.has("slurm")).isTrue();
@@ -109,26 +109,26 @@ class SbatchOptionsTest extends ToolTestBase {
   }
 
   @Test
-  void whatADependencyNamesByNumberIsAskedFor() throws IOException {
+  void resolvesJobNumbersInDependencies() throws IOException {
     node.on("GET /jobs/16804355691", "{\"id\":\"alpha.16\"}");
     node.on("GET /jobs/15804355691", "{\"id\":\"alpha.15\"}");
     submit("-d afterok:16804355691:15804355691");
-    assertThat(JsonText.parse(node.asked().getLast().body()).texts("after"))
+    assertThat(JsonText.parse(node.requests().getLast().body()).texts("after"))
         .containsExactly("alpha.16", "alpha.15");
   }
 
   @Test
-  void allToolsTakeNumbers() {
+  void mosqCancelAcceptsSlurmJobNumbers() {
     node.on("GET /jobs/17804355691", "{\"id\":\"alpha.17\"}");
     node.on("POST /jobs/alpha.17/cancel", "{\"id\":\"alpha.17\",\"state\":\"cancelled\"}");
     node.on("POST /jobs/alpha.17.4-9/cancel", "{\"state\":\"cancelled\"}");
-    assertThat(typist.types("mosq cancel 17804355691").out()).isEqualTo("alpha.17 cancelled\n");
-    assertThat(typist.types("mosq cancel 17804355691_[4-9]").status()).isZero();
+    assertThat(cli.run("mosq cancel 17804355691").out()).isEqualTo("alpha.17 cancelled\n");
+    assertThat(cli.run("mosq cancel 17804355691_[4-9]").status()).isZero();
   }
 
   @Test
-  void hostNamesAreOpened() {
-    assertThat(Scontrol.hostNames("n[08-10,3],login"))
+  void expandsHostList() {
+    assertThat(Scontrol.expandHostList("n[08-10,3],login"))
         .isEqualTo(List.of("n08", "n09", "n10", "n3", "login"));
   }
 }

@@ -2,8 +2,8 @@ package dev.mosey.tools.slurm;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mosey.tools.CliRunner.CliResult;
 import dev.mosey.tools.ToolTestBase;
-import dev.mosey.tools.Typist.Seen;
 import dev.mosey.tools.json.JsonText;
 import dev.mosey.tools.json.JsonValue;
 import java.io.IOException;
@@ -21,7 +21,7 @@ class SlurmClientsTest extends ToolTestBase {
       "{\"id\":\"alpha.18\",\"job\":\"alpha.18\",\"name\":\"sweep\",\"state\":\"running\","
           + "\"user\":\"ann\",\"array\":\"0-9\","
           + "\"tasks\":{\"waiting\":6,\"running\":1,\"done\":3}}";
-  private static final String ELEMENTS =
+  private static final String ARRAY_TASKS =
       "{\"items\":[{\"tasks\":\"0-2\",\"state\":\"done\"},{\"tasks\":\"3\",\"state\":\"running\"},"
           + "{\"tasks\":\"4-9\",\"state\":\"waiting\"}]}";
 
@@ -32,9 +32,9 @@ class SlurmClientsTest extends ToolTestBase {
 
   @BeforeEach
   void prepare() {
-    typist.with("USER", "ann");
+    cli.withEnv("USER", "ann");
     node.on("HEAD /blobs/*", "").on("POST /jobs", 201, "{\"id\":\"alpha.17\"}");
-    node.on("GET /jobs/alpha.18/elements", ELEMENTS).on("GET /nodes", NODES);
+    node.on("GET /jobs/alpha.18/elements", ARRAY_TASKS).on("GET /nodes", NODES);
   }
 
   private static String job(int number, String name, String state) {
@@ -47,16 +47,16 @@ class SlurmClientsTest extends ToolTestBase {
     return "{\"items\":[" + String.join(",", jobs) + "]}";
   }
 
-  private JsonValue submitted() {
-    return JsonText.parse(node.asked().getLast().body());
+  private JsonValue lastRequestBody() {
+    return JsonText.parse(node.requests().getLast().body());
   }
 
-  private Seen runs(String... words) {
-    return typist.runs(List.of(words));
+  private CliResult run(String... arguments) {
+    return cli.runArgs(List.of(arguments));
   }
 
   @Test
-  void nextflow() throws IOException {
+  void supportsNextflow() throws IOException {
     Files.writeString(
         directory.resolve(".command.run"),
         """
@@ -72,9 +72,9 @@ class SlurmClientsTest extends ToolTestBase {
         # NEXTFLOW TASK: align
         set -e
         """);
-    assertThat(runs("sbatch", ".command.run"))
-        .isEqualTo(new Seen(0, "Submitted batch job 17804355691\n", ""));
-    JsonValue body = submitted();
+    assertThat(run("sbatch", ".command.run"))
+        .isEqualTo(new CliResult(0, "Submitted batch job 17804355691\n", ""));
+    JsonValue body = lastRequestBody();
     assertThat(body.text("name")).isEqualTo("nf-align");
     assertThat(body.text("stdout_file")).isEqualTo("/data/ab/.command.log");
     assertThat(body.text("node_loss")).isEqualTo("fail");
@@ -83,10 +83,10 @@ class SlurmClientsTest extends ToolTestBase {
     assertThat(body.get("resources")).hasToString("{\"cores\":2,\"memory_mb\":2048}");
     assertThat(body.get("slurm"))
         .hasToString("{\"partition\":\"main\",\"signal\":12,\"signal_seconds\":30,\"batch\":true}");
-    String queued = job(17, "nf-a", "waiting").replace("}", ",\"partition\":\"main\"}");
-    String list = page(queued, job(16, "nf-b", "failed"), ARRAY);
+    String pendingJob = job(17, "nf-a", "waiting").replace("}", ",\"partition\":\"main\"}");
+    String list = page(pendingJob, job(16, "nf-b", "failed"), ARRAY);
     node.on("GET /jobs?scope=cluster&user=ann&ended=true&since=*", list);
-    assertThat(runs("squeue", "--noheader", "-o", "%i %t", "-t", "all", "-u", "ann").out())
+    assertThat(run("squeue", "--noheader", "-o", "%i %t", "-t", "all", "-u", "ann").out())
         .isEqualTo(
             """
             17804355691 PD
@@ -99,21 +99,20 @@ class SlurmClientsTest extends ToolTestBase {
             """);
     // With a queue configured, Nextflow queries only that partition.
     assertThat(
-            runs("squeue", "--noheader", "-o", "%i %t", "-t", "all", "-p", "main", "-u", "ann")
+            run("squeue", "--noheader", "-o", "%i %t", "-t", "all", "-p", "main", "-u", "ann")
                 .out())
         .isEqualTo("17804355691 PD\n");
     node.on("POST /jobs/17804355691/cancel", job(17, "nf-a", "cancelled"));
     node.on(
         "POST /jobs/16804355691/cancel", 409, "{\"code\":\"ended\",\"title\":\"it has ended\"}");
-    assertThat(runs("scancel", "17804355691", "16804355691")).isEqualTo(new Seen(0, "", ""));
+    assertThat(run("scancel", "17804355691", "16804355691")).isEqualTo(new CliResult(0, "", ""));
   }
 
   @Test
-  void snakemake() {
-    Seen seen =
-        typist
-            .with("SLURM_ARRAY_TASK_ID", "of an outer job")
-            .runs(
+  void supportsSnakemake() {
+    CliResult result =
+        cli.withEnv("SLURM_ARRAY_TASK_ID", "of an outer job")
+            .runArgs(
                 List.of(
                     "sbatch",
                     "--parsable",
@@ -138,8 +137,8 @@ class SlurmClientsTest extends ToolTestBase {
                     directory.toString(),
                     "--wrap=echo \"{}\""));
     String note = "sbatch: ignoring options that have no effect in Mosey: --account\n";
-    assertThat(seen).isEqualTo(new Seen(0, "17804355691\n", note));
-    JsonValue body = submitted();
+    assertThat(result).isEqualTo(new CliResult(0, "17804355691\n", note));
+    JsonValue body = lastRequestBody();
     assertThat(body.text("stdout_file")).isEqualTo("/logs/%j.log");
     assertThat(body.text("time_limit_seconds")).isEqualTo("600");
     assertThat(body.get("slurm")).hasToString("{\"partition\":\"main\"}");
@@ -149,20 +148,19 @@ class SlurmClientsTest extends ToolTestBase {
     String list = page(job(17, "3f1c", "done"), job(16, "other", "running"));
     node.on("GET /jobs?scope=cluster&user=ann&ended=true&since=*", list);
     assertThat(
-            typist
-                .types(
+            cli.run(
                     "sacct -X --parsable2 --clusters all --noheader --format=JobIdRaw,State"
                         + " --starttime 2030-01-01T10:00 --endtime now --name 3f1c")
                 .out())
         .isEqualTo("17804355691|COMPLETED\n");
     node.on("GET /jobs?scope=cluster&ended=true&since=*", list);
-    assertThat(typist.types("squeue --format=%i|%T --states=all --noheader --name 3f1c").out())
+    assertThat(cli.run("squeue --format=%i|%T --states=all --noheader --name 3f1c").out())
         .isEqualTo("17804355691|COMPLETED\n");
-    assertThat(typist.types("scontrol show config").out()).contains("MinJobAge", "= 3600 sec");
+    assertThat(cli.run("scontrol show config").out()).contains("MinJobAge", "= 3600 sec");
   }
 
   @Test
-  void submitit() throws IOException {
+  void supportsSubmitit() throws IOException {
     Files.writeString(
         directory.resolve("submission.sh"),
         """
@@ -181,8 +179,8 @@ class SlurmClientsTest extends ToolTestBase {
         srun --unbuffered python -m submitit.core._submit log
         """);
     node.on("POST /jobs", 201, "{\"id\":\"alpha.17\"}");
-    assertThat(runs("sbatch", "submission.sh").out()).containsPattern("job ([0-9]+)");
-    JsonValue body = submitted();
+    assertThat(run("sbatch", "submission.sh").out()).containsPattern("job ([0-9]+)");
+    JsonValue body = lastRequestBody();
     assertThat(body.text("array")).isEqualTo("0-9%4");
     assertThat(body.text("stderr_file")).isEqualTo(directory + "/log/%A_%a_0_log.err");
     assertThat(body.get("env").text("SLURM_ARRAY_TASK_COUNT")).isEqualTo("10");
@@ -190,7 +188,7 @@ class SlurmClientsTest extends ToolTestBase {
     node.on(
         "GET /jobs?ids=alpha.18.0*",
         page("{\"id\":\"alpha.18.3\",\"job\":\"alpha.18\",\"task\":3,\"state\":\"running\"}"));
-    Seen seen = typist.types("sacct -o JobID,State --parsable2 -j 18804355691 -j 16804355691");
+    CliResult result = cli.run("sacct -o JobID,State --parsable2 -j 18804355691 -j 16804355691");
     String states =
         """
         JobID|State
@@ -198,20 +196,20 @@ class SlurmClientsTest extends ToolTestBase {
         18804355691_3|RUNNING
         16804355691|NODE_FAIL
         """;
-    assertThat(seen).isEqualTo(new Seen(0, states, ""));
+    assertThat(result).isEqualTo(new CliResult(0, states, ""));
     node.on("POST /jobs/18804355691.3/cancel", "{}").on("POST /jobs/18804355691.4-9/signal", "{}");
     assertThat(body.get("slurm").isTrue("append")).isTrue();
     node.on("POST /jobs/18804355691.3/retry", "{}");
-    assertThat(typist.types("scontrol requeue 18804355691_3")).isEqualTo(new Seen(0, "", ""));
-    assertThat(node.asked().getLast().body()).isEqualTo("{\"running\":true}");
-    assertThat(runs("scancel", "18804355691_3").status()).isZero();
-    assertThat(runs("scancel", "--signal", "USR1", "18804355691_[4-9]").status()).isZero();
-    assertThat(node.asked().getLast().body()).isEqualTo("{\"signal\":10}");
+    assertThat(cli.run("scontrol requeue 18804355691_3")).isEqualTo(new CliResult(0, "", ""));
+    assertThat(node.requests().getLast().body()).isEqualTo("{\"running\":true}");
+    assertThat(run("scancel", "18804355691_3").status()).isZero();
+    assertThat(run("scancel", "--signal", "USR1", "18804355691_[4-9]").status()).isZero();
+    assertThat(node.requests().getLast().body()).isEqualTo("{\"signal\":10}");
   }
 
   @Test
-  void aLabelIsAPartition() {
-    assertThat(typist.types("sinfo").out())
+  void exposesLabelsAsPartitions() {
+    assertThat(cli.run("sinfo").out())
         .isEqualTo(
             """
             PARTITION AVAIL TIMELIMIT  NODES  STATE  NODELIST
@@ -219,39 +217,38 @@ class SlurmClientsTest extends ToolTestBase {
             mosey*    up    infinite   1      mix    beta
             main      up    infinite   1      mix    beta
             """);
-    assertThat(typist.types("sinfo -h -p main -o %R:%D").out()).isEqualTo("main:1\n");
+    assertThat(cli.run("sinfo -h -p main -o %R:%D").out()).isEqualTo("main:1\n");
     // Toil selects a partition by these columns.
-    assertThat(runs("sinfo", "-a", "-o", "%P %G %l %p %c %m").out())
+    assertThat(run("sinfo", "-a", "-o", "%P %G %l %p %c %m").out())
         .endsWith("\nmain (null) infinite 1 4 N/A\n");
-    assertThat(typist.types("sinfo -h -n alpha -o %n:%c").out()).isEqualTo("alpha:4\n");
-    assertThat(typist.types("scontrol show partition main").out())
+    assertThat(cli.run("sinfo -h -n alpha -o %n:%c").out()).isEqualTo("alpha:4\n");
+    assertThat(cli.run("scontrol show partition main").out())
         .isEqualTo(
             "PartitionName=main Default=NO MaxTime=UNLIMITED State=UP TotalNodes=1 Nodes=beta\n");
-    String there = job(17, "a", "running").replace("}", ",\"partition\":\"main\"}");
-    node.on("GET /jobs?scope=cluster*", page(there, job(16, "b", "running")));
-    assertThat(typist.types("squeue -h -o %i:%P").out())
+    String jobInPartition = job(17, "a", "running").replace("}", ",\"partition\":\"main\"}");
+    node.on("GET /jobs?scope=cluster*", page(jobInPartition, job(16, "b", "running")));
+    assertThat(cli.run("squeue -h -o %i:%P").out())
         .isEqualTo("17804355691:main\n16804355691:mosey\n");
-    assertThat(typist.types("squeue -h -p main -o %j").out()).isEqualTo("a\n");
+    assertThat(cli.run("squeue -h -p main -o %j").out()).isEqualTo("a\n");
   }
 
   @Test
-  void howLongAJobMayTakeIsShown() {
-    String limited = job(17, "a", "waiting").replace("}", ",\"time_limit_seconds\":93784.0}");
-    node.on("GET /jobs?*", page(limited, job(16, "b", "waiting")));
-    assertThat(typist.types("squeue -h -o %l:%L").out())
+  void showsTimeLimit() {
+    String jobWithLimit = job(17, "a", "waiting").replace("}", ",\"time_limit_seconds\":93784.0}");
+    node.on("GET /jobs?*", page(jobWithLimit, job(16, "b", "waiting")));
+    assertThat(cli.run("squeue -h -o %l:%L").out())
         .isEqualTo("1-02:03:04:1-02:03:04\nUNLIMITED:UNLIMITED\n");
-    assertThat(typist.types("sacct -n -P -o TimeLimit -s PD").out())
+    assertThat(cli.run("sacct -n -P -o TimeLimit -s PD").out())
         .isEqualTo("1-02:03:04\nUNLIMITED\n");
   }
 
   @Test
-  void parslAndDask() {
+  void supportsParslAndDask() {
     node.on("GET /jobs?ids=17804355691%2C16804355691&*", page(job(17, "block", "running")));
     assertThat(
-            runs("squeue", "--noheader", "--format=%i %t", "--job", "17804355691,16804355691")
-                .out())
+            run("squeue", "--noheader", "--format=%i %t", "--job", "17804355691,16804355691").out())
         .isEqualTo("17804355691 R\n");
-    typist.input(
+    cli.withStdin(
         """
         #!/usr/bin/env bash
         #SBATCH -J dask-worker
@@ -261,8 +258,8 @@ class SlurmClientsTest extends ToolTestBase {
         #SBATCH -t 00:30:00
         python -m distributed.cli.dask_worker
         """);
-    assertThat(runs("sbatch").out()).isEqualTo("Submitted batch job 17804355691\n");
-    assertThat(submitted().get("resources")).hasToString("{\"cores\":4,\"memory_mb\":15360}");
-    assertThat(submitted().text("stdout_file")).isEqualTo(directory + "/slurm-%j.out");
+    assertThat(run("sbatch").out()).isEqualTo("Submitted batch job 17804355691\n");
+    assertThat(lastRequestBody().get("resources")).hasToString("{\"cores\":4,\"memory_mb\":15360}");
+    assertThat(lastRequestBody().text("stdout_file")).isEqualTo(directory + "/slurm-%j.out");
   }
 }

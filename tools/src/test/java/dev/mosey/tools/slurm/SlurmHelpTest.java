@@ -3,9 +3,9 @@ package dev.mosey.tools.slurm;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mosey.protocol.option.Option;
+import dev.mosey.tools.CliRunner.CliResult;
 import dev.mosey.tools.ToolTestBase;
 import dev.mosey.tools.Tools;
-import dev.mosey.tools.Typist.Seen;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -19,13 +19,13 @@ class SlurmHelpTest extends ToolTestBase {
     assertThat(Tools.find(tool).options()).isNotEmpty();
     for (Option option : Tools.find(tool).options()) {
       for (String name : option.names()) {
-        List<String> words = new ArrayList<>(List.of(tool, "--version", name));
+        List<String> arguments = new ArrayList<>(List.of(tool, "--version", name));
         if (!option.isFlag()) {
-          words.add("1");
+          arguments.add("1");
         }
-        assertThat(typist.runs(words))
-            .as("%s", words)
-            .isEqualTo(new Seen(0, "slurm 22.05.8 (Mosey)\n", ""));
+        assertThat(cli.runArgs(arguments))
+            .as("%s", arguments)
+            .isEqualTo(new CliResult(0, "slurm 22.05.8 (Mosey)\n", ""));
       }
     }
   }

@@ -23,7 +23,7 @@ class SlurmJobTest {
     ",                  used 200 MB of 30 MB,              OOM",
     ",                  time limit: not found on any host, F",
   })
-  void stateOfAFailedJobFollowsItsCause(String cause, String reason, SlurmJob.State state) {
+  void derivesStateOfFailedJobFromCause(String cause, String reason, SlurmJob.State state) {
     JsonValue job = new JsonValue.Members().put("cause", cause).put("reason", reason);
     assertThat(new SlurmJob(job, null, "failed").state()).isEqualTo(state);
   }

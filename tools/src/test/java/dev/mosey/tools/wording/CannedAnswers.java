@@ -51,25 +51,25 @@ final class CannedAnswers {
         continue;
       }
       String json = resolveReferences(entry.getValue().toString());
-      JsonValue answer = JsonText.parse(json);
-      if (answer.has("$log")) {
-        serveLog(request, answer.text("$log"), answer.text("state"));
-      } else if (answer.has("$exit")) {
+      JsonValue response = JsonText.parse(json);
+      if (response.has("$log")) {
+        serveLog(request, response.text("$log"), response.text("state"));
+      } else if (response.has("$exit")) {
         servedRequests.add(request);
-        node.streams(request, attachedStream(answer));
+        node.streamOn(request, attachedStream(response));
       } else {
-        boolean isProblem = answer.has("title") && answer.has("status");
-        serve(request, isProblem ? (int) answer.number("status") : OK, Map.of(), json);
+        boolean isProblem = response.has("title") && response.has("status");
+        serve(request, isProblem ? (int) response.number("status") : OK, Map.of(), json);
       }
     }
   }
 
   private void serve(String request, int status, Map<String, String> headers, String body) {
-    Map<String, String> all = new HashMap<>(headers);
+    Map<String, String> responseHeaders = new HashMap<>(headers);
     // The tools pool connections per JVM, and a later command's node may get the same port.
-    all.put("Connection", "close");
+    responseHeaders.put("Connection", "close");
     servedRequests.add(request);
-    node.on(request, status, all, body);
+    node.on(request, status, responseHeaders, body);
   }
 
   /** Answers reads of an ASCII log from the start of any line and from its end. */
@@ -84,11 +84,11 @@ final class CannedAnswers {
     }
   }
 
-  private static byte[] attachedStream(JsonValue answer) throws IOException {
+  private static byte[] attachedStream(JsonValue response) throws IOException {
     ByteArrayOutputStream stream = new ByteArrayOutputStream();
-    frame(AttachFrame.STDOUT, answer.text("stdout", "")).writeTo(stream);
-    frame(AttachFrame.STDERR, answer.text("stderr", "")).writeTo(stream);
-    frame(AttachFrame.EXIT, answer.get("$exit").toString()).writeTo(stream);
+    frame(AttachFrame.STDOUT, response.text("stdout", "")).writeTo(stream);
+    frame(AttachFrame.STDERR, response.text("stderr", "")).writeTo(stream);
+    frame(AttachFrame.EXIT, response.get("$exit").toString()).writeTo(stream);
     return stream.toByteArray();
   }
 
@@ -109,7 +109,7 @@ final class CannedAnswers {
 
   /** Returns the requests that the node received and that have no answer, or an ambiguous one. */
   List<String> unansweredRequests() {
-    return node.lines().stream().filter(line -> !hasOneAnswer(line)).toList();
+    return node.requestLines().stream().filter(line -> !hasOneAnswer(line)).toList();
   }
 
   private boolean hasOneAnswer(String line) {

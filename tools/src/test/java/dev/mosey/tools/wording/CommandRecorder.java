@@ -2,9 +2,9 @@ package dev.mosey.tools.wording;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mosey.tools.CliRunner;
+import dev.mosey.tools.CliRunner.CliResult;
 import dev.mosey.tools.FakeNode;
-import dev.mosey.tools.Typist;
-import dev.mosey.tools.Typist.Seen;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -38,7 +38,7 @@ final class CommandRecorder implements AutoCloseable {
   private final Path configureStub;
 
   /** Bound but not listening, so connections are refused and no other process gets the port. */
-  private final Socket unreachable = new Socket();
+  private final Socket unreachableSocket = new Socket();
 
   /** Prepares the empty directory {@code home} as the home and working directory of the tools. */
   CommandRecorder(Path resources, Path home) throws IOException {
@@ -51,7 +51,7 @@ final class CommandRecorder implements AutoCloseable {
     }
     configureStub = Files.writeString(this.home.resolve(".configure"), CONFIGURE_STUB);
     Files.setPosixFilePermissions(configureStub, PosixFilePermissions.fromString("rwx------"));
-    unreachable.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
+    unreachableSocket.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
   }
 
   /** Runs a line that starts with the prompt, and returns the line followed by its result. */
@@ -77,38 +77,38 @@ final class CommandRecorder implements AutoCloseable {
       answers.serve();
       String url =
           invocation.isUnreachable()
-              ? "http://127.0.0.1:" + unreachable.getLocalPort()
+              ? "http://127.0.0.1:" + unreachableSocket.getLocalPort()
               : node.url();
-      Seen seen = typist(invocation, url, answers).runs(invocation.words());
+      CliResult result = createCli(invocation, url, answers).runArgs(invocation.arguments());
       if (!clock.isWithinFirstSecond()) {
         return Optional.empty();
       }
       assertThat(answers.unansweredRequests())
-          .as("Requests of %s need exactly one answer in wording/answers", invocation.words())
+          .as("Requests of %s need exactly one answer in wording/answers", invocation.arguments())
           .isEmpty();
       UnaryOperator<String> normalize =
           text -> clock.restore(text.replace(url, SHOWN_URL).replace(home.toString(), SHOWN_HOME));
       return Optional.of(
-          render("out|", normalize.apply(seen.out()))
-              + render("err|", normalize.apply(seen.err()))
+          render("out|", normalize.apply(result.out()))
+              + render("err|", normalize.apply(result.err()))
               + "exit "
-              + seen.status()
+              + result.status()
               + "\n");
     }
   }
 
-  private Typist typist(Invocation invocation, String url, CannedAnswers answers) {
-    Typist typist =
-        new Typist(home)
-            .with("USER", "ann")
-            .with("NO_COLOR", "1")
-            .with("MOSEY_NODE", url)
+  private CliRunner createCli(Invocation invocation, String url, CannedAnswers answers) {
+    CliRunner cli =
+        new CliRunner(home)
+            .withEnv("USER", "ann")
+            .withEnv("NO_COLOR", "1")
+            .withEnv("MOSEY_NODE", url)
             // The default is the login socket of a real node on this machine.
-            .with("MOSEY_LOGIN", home.resolve("no-login-socket").toString())
-            .with("MOSEY_CONFIGURE", configureStub.toString())
-            .with("CANNED_CONFIGURATION", answers.configuration())
-            .input(invocation.input());
-    return invocation.isTerminal() ? typist.onTerminal() : typist;
+            .withEnv("MOSEY_LOGIN", home.resolve("no-login-socket").toString())
+            .withEnv("MOSEY_CONFIGURE", configureStub.toString())
+            .withEnv("CANNED_CONFIGURATION", answers.configuration())
+            .withStdin(invocation.input());
+    return invocation.isTerminal() ? cli.onTerminal() : cli;
   }
 
   /** Prefixes each line, and marks line endings that an editor would otherwise change. */
@@ -126,6 +126,6 @@ final class CommandRecorder implements AutoCloseable {
 
   @Override
   public void close() throws IOException {
-    unreachable.close();
+    unreachableSocket.close();
   }
 }

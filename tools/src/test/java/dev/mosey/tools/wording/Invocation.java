@@ -8,14 +8,14 @@ import java.util.regex.Pattern;
 /**
  * A parsed command line of a transcript, such as {@code $ mosq list # answers=empty}.
  *
- * @param words the tool's name and its arguments
+ * @param arguments the tool's name and its arguments
  * @param answers names of the answer files to load; later files override earlier ones
  * @param input the tool's standard input
  * @param isTerminal whether the standard streams are terminals
  * @param isUnreachable whether the node refuses connections
  */
 record Invocation(
-    List<String> words,
+    List<String> arguments,
     List<String> answers,
     String input,
     boolean isTerminal,
@@ -42,8 +42,8 @@ record Invocation(
         default -> throw new IllegalArgumentException("unknown setting " + token + " in " + line);
       }
     }
-    List<String> words = tokens.subList(0, end).stream().map(Invocation::unquote).toList();
-    return new Invocation(words, answers, input, isTerminal, isUnreachable);
+    List<String> arguments = tokens.subList(0, end).stream().map(Invocation::unquote).toList();
+    return new Invocation(arguments, answers, input, isTerminal, isUnreachable);
   }
 
   private static String unquote(String token) {

@@ -16,8 +16,9 @@ import java.util.regex.Pattern;
 final class ShiftedClock {
   private static final Instant TRANSCRIPT_TIME = Instant.parse("2025-03-10T12:00:00Z");
   private static final String TO_THE_SECOND = "\\d{4}-\\d\\d-\\d\\dT\\d\\d:\\d\\d:\\d\\d";
-  private static final Pattern CANNED = Pattern.compile("(" + TO_THE_SECOND + ")Z");
-  private static final Pattern PRINTED = Pattern.compile("(" + TO_THE_SECOND + ")(?:\\.\\d+)?");
+  private static final Pattern RESPONSE_TIMESTAMP = Pattern.compile("(" + TO_THE_SECOND + ")Z");
+  private static final Pattern OUTPUT_TIMESTAMP =
+      Pattern.compile("(" + TO_THE_SECOND + ")(?:\\.\\d+)?");
 
   /** A duration under a second, such as the age of the data that mon has just fetched. */
   private static final Pattern LATENCY = Pattern.compile("\\b0\\.\\d(?= ?s\\b)");
@@ -28,12 +29,12 @@ final class ShiftedClock {
   /** Moves each timestamp forward by the time that has passed since {@link #TRANSCRIPT_TIME}. */
   String shift(String json) {
     Duration offset = Duration.between(TRANSCRIPT_TIME, start);
-    return CANNED
+    return RESPONSE_TIMESTAMP
         .matcher(json)
         .replaceAll(
-            canned -> {
-              String shifted = Instant.parse(canned.group()).plus(offset).toString();
-              originals.put(shifted.substring(0, canned.group(1).length()), canned.group(1));
+            match -> {
+              String shifted = Instant.parse(match.group()).plus(offset).toString();
+              originals.put(shifted.substring(0, match.group(1).length()), match.group(1));
               return shifted;
             });
   }
@@ -43,9 +44,9 @@ final class ShiftedClock {
    * examples in help text, are not changed.
    */
   String restore(String output) {
-    return PRINTED
+    return OUTPUT_TIMESTAMP
         .matcher(LATENCY.matcher(output).replaceAll("0.0"))
-        .replaceAll(printed -> originals.getOrDefault(printed.group(1), printed.group()));
+        .replaceAll(match -> originals.getOrDefault(match.group(1), match.group()));
   }
 
   /** True while durations in whole seconds still have their values of {@link #TRANSCRIPT_TIME}. */

@@ -51,7 +51,7 @@ class WordingTest {
 
   @ParameterizedTest(name = "{0}")
   @MethodSource("tools")
-  void toolMatchesItsTranscript(String tool) throws IOException {
+  void toolMatchesTranscript(String tool) throws IOException {
     Path file = WORDING.resolve(tool + ".txt");
     if (Boolean.getBoolean(WRITE)) {
       List<String> cases = Files.exists(file) ? readCases(file) : List.of();
@@ -72,7 +72,10 @@ class WordingTest {
   @Test
   void everyTranscriptBelongsToATool() throws IOException {
     try (Stream<Path> files = Files.list(WORDING)) {
-      assertThat(files.map(file -> file.getFileName().toString()).filter(n -> n.endsWith(".txt")))
+      assertThat(
+              files
+                  .map(file -> file.getFileName().toString())
+                  .filter(name -> name.endsWith(".txt")))
           .as("Delete the transcript of a tool that was removed.")
           .isSubsetOf(tools().stream().map(tool -> tool + ".txt").toList());
     }
@@ -80,7 +83,7 @@ class WordingTest {
 
   /** Reads the source because the switch in {@link Tools#find} is the only complete list. */
   @Test
-  void everyToolThatCanBeRunIsCovered() throws IOException {
+  void coversEveryRunnableTool() throws IOException {
     String source = Files.readString(MODULE.resolve("src/main/java/dev/mosey/tools/Tools.java"));
     List<String> runnable =
         Pattern.compile("\"([\\w-]+)\"")
@@ -105,7 +108,8 @@ class WordingTest {
 
   private static List<String> generatedCases(String tool) {
     Command<CommandContext> model = Tools.find(tool);
-    Stream<String> subcommandHelp = model.verbs().stream().map(sub -> sub.name() + " --help");
+    Stream<String> subcommandHelp =
+        model.verbs().stream().map(subcommand -> subcommand.name() + " --help");
     return Stream.of(Stream.of("--help"), subcommandHelp, Stream.of("--no-such-option"))
         .flatMap(arguments -> arguments)
         .map(arguments -> Invocation.PROMPT + tool + " " + arguments)

@@ -27,7 +27,7 @@ public record BalanceDecision(List<Departure> departures, Map<ProcessId, Stay> s
    *     drain}
    * @param gainSeconds the predicted reduction of the task's remaining run time
    * @param costSeconds the predicted cost of the migration
-   * @param figures the values on which the decision was based, by name
+   * @param factors the values on which the decision was based, by name
    */
   public record Departure(
       ProcessId id,
@@ -36,7 +36,7 @@ public record BalanceDecision(List<Departure> departures, Map<ProcessId, Stay> s
       String reason,
       double gainSeconds,
       double costSeconds,
-      Map<String, Double> figures) {
+      Map<String, Double> factors) {
     /** The reason for a migration that is expected to speed up the task. */
     public static final String BALANCE = "balance";
 
@@ -47,7 +47,7 @@ public record BalanceDecision(List<Departure> departures, Map<ProcessId, Stay> s
     public static final String FILES = "files";
 
     /** True if the reason denotes an automatic migration rather than a requested one. */
-    public static boolean isBalancers(String reason) {
+    public static boolean isAutomatic(String reason) {
       return BALANCE.equals(reason) || MEMORY.equals(reason) || FILES.equals(reason);
     }
   }
@@ -55,19 +55,20 @@ public record BalanceDecision(List<Departure> departures, Map<ProcessId, Stay> s
   /**
    * A decision not to migrate a task.
    *
-   * @param best the target that came closest to qualifying, or null
-   * @param figures the values on which the decision was based, by name
-   * @param text a specific message that replaces the reason's default message, or null
+   * @param bestTarget the target that came closest to qualifying, or null
+   * @param factors the values on which the decision was based, by name
+   * @param detail a specific message that replaces the reason's default message, or null
    */
-  public record Stay(StayReason reason, NodeName best, Map<String, Double> figures, String text) {
+  public record Stay(
+      StayReason reason, NodeName bestTarget, Map<String, Double> factors, String detail) {
     /** Creates a decision that uses the reason's default message. */
-    public Stay(StayReason reason, NodeName best, Map<String, Double> figures) {
-      this(reason, best, figures, null);
+    public Stay(StayReason reason, NodeName bestTarget, Map<String, Double> factors) {
+      this(reason, bestTarget, factors, null);
     }
 
     /** Returns the explanation shown to users. */
-    public String sentence() {
-      return text == null ? reason.sentence() : text;
+    public String message() {
+      return detail == null ? reason.message() : detail;
     }
 
     /** Creates a decision with only a reason. */

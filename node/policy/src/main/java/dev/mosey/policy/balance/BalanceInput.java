@@ -11,10 +11,11 @@ import java.util.Set;
  * @param peers the other reachable members, including their in-flight arrivals
  * @param candidates the tasks that run on this node
  * @param costs the migration cost model
- * @param movesFree the number of additional concurrent migrations that this node may start, 0 or
- *     more
- * @param stay true if migration away from this node is turned off
- * @param caution the multiplier for the required gain, at least 1; see {@link MoveAudit#caution}
+ * @param migrationBudget the number of additional concurrent migrations that this node may start, 0
+ *     or more
+ * @param migrationDisabled true if migration away from this node is turned off
+ * @param marginFactor the multiplier for the required gain, at least 1; see {@link
+ *     MoveAudit#marginFactor}
  * @param waitingForFiles the candidates that mostly wait for their home's files
  */
 public record BalanceInput(
@@ -22,16 +23,17 @@ public record BalanceInput(
     List<NodeState> peers,
     List<Candidate> candidates,
     MoveCosts costs,
-    int movesFree,
-    boolean stay,
-    double caution,
+    int migrationBudget,
+    boolean migrationDisabled,
+    double marginFactor,
     Set<ProcessId> waitingForFiles) {
   /** Copies the lists. */
   public BalanceInput {
     peers = List.copyOf(peers);
     candidates = List.copyOf(candidates);
-    if (!(caution >= 1)) {
-      throw new IllegalArgumentException("the margin factor must be at least 1, was " + caution);
+    if (!(marginFactor >= 1)) {
+      throw new IllegalArgumentException(
+          "the margin factor must be at least 1, was " + marginFactor);
     }
   }
 
@@ -41,10 +43,11 @@ public record BalanceInput(
       List<NodeState> peers,
       List<Candidate> candidates,
       MoveCosts costs,
-      int movesFree,
-      boolean stay,
-      double caution) {
-    this(self, peers, candidates, costs, movesFree, stay, caution, Set.of());
+      int migrationBudget,
+      boolean migrationDisabled,
+      double marginFactor) {
+    this(
+        self, peers, candidates, costs, migrationBudget, migrationDisabled, marginFactor, Set.of());
   }
 
   /** Creates an input that does not raise the required gain. */
@@ -53,8 +56,8 @@ public record BalanceInput(
       List<NodeState> peers,
       List<Candidate> candidates,
       MoveCosts costs,
-      int movesFree,
-      boolean stay) {
-    this(self, peers, candidates, costs, movesFree, stay, 1);
+      int migrationBudget,
+      boolean migrationDisabled) {
+    this(self, peers, candidates, costs, migrationBudget, migrationDisabled, 1);
   }
 }

@@ -19,31 +19,31 @@ public interface BalancePolicy {
    * Returns the cost of adding a task with this request to the node. Lower is better, and only
    * order and ratios are meaningful. Also used by placement, evacuation and {@code bestnode}.
    *
-   * @param market a summary of the nodes that compete for the request
+   * @param pricing a summary of the nodes that compete for the request
    */
-  double price(NodeState node, Resources request, PricingContext market);
+  double price(NodeState node, Resources request, PricingContext pricing);
 
   /**
    * Returns this policy updated with the current load of all nodes. Called every round. Only
    * policies whose prices depend on load history keep any state.
    */
-  default BalancePolicy seeing(Collection<NodeState> nodes, long nowMillis) {
+  default BalancePolicy observe(Collection<NodeState> nodes, long nowMillis) {
     return this;
   }
 
   /** Returns how the host of a new task is selected. Evacuation always selects by price. */
-  default HostSelection placing() {
+  default HostSelection hostSelection() {
     return HostSelection.PRICE;
   }
 
   /** Runs one balancing round. The result has either a departure or a stay for each candidate. */
-  BalanceDecision decide(BalanceInput situation, RandomGenerator random);
+  BalanceDecision decide(BalanceInput input, RandomGenerator random);
 
   /**
    * Estimates the gain and cost of migrating the input's single candidate to each node with a fresh
    * load report. Returns an empty list if the policy never migrates tasks.
    */
-  default List<MoveEstimate> prospects(BalanceInput situation) {
+  default List<MoveEstimate> estimateMoves(BalanceInput input) {
     return List.of();
   }
 
@@ -53,10 +53,10 @@ public interface BalancePolicy {
    * task stays.
    *
    * @param self this node with its internal load
-   * @param known the load reports of the other nodes, excluding in-flight arrivals
+   * @param loadTable the load reports of the other nodes, excluding in-flight arrivals
    * @param demand the smallest CPU demand of any task on this node, in cores
    */
-  default boolean quiet(NodeState self, LoadTable known, double demand) {
+  default boolean canSkipRound(NodeState self, LoadTable loadTable, double demand) {
     return false;
   }
 
@@ -67,8 +67,8 @@ public interface BalancePolicy {
       case "opportunity-cost" -> new OpportunityCostPolicy(tunes);
       case "threshold" -> new ThresholdPolicy(tunes);
       case "static" -> new StaticPolicy(HostSelection.PRICE);
-      case "random" -> new StaticPolicy(HostSelection.CHANCE);
-      case "round-robin" -> new StaticPolicy(HostSelection.TURN);
+      case "random" -> new StaticPolicy(HostSelection.RANDOM);
+      case "round-robin" -> new StaticPolicy(HostSelection.ROUND_ROBIN);
       default -> throw new IllegalArgumentException("unknown balancing policy: " + name);
     };
   }

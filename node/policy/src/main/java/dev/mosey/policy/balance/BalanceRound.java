@@ -32,44 +32,44 @@ final class BalanceRound {
   private static final long SETTLE_MILLIS = 2_000;
 
   /** A node known for less than this time counts as new and may receive a batch of migrations. */
-  private static final long JOINED_MILLIS = 15_000;
+  private static final long NEW_NODE_MILLIS = 15_000;
 
   /** The tolerance for floating-point error when comparing loads. */
-  private static final double EQUAL = 1e-9;
+  private static final double EPSILON = 1e-9;
 
   /** Serving the task's files is itself a part of its home's load, and ends when it returns. */
-  private static final double SERVING_CORES = 0.5;
+  private static final double FILE_SERVING_CORES = 0.5;
 
   private final Tunes tunes;
-  private final Worth worth;
-  private final BalanceInput situation;
+  private final GainFunction gainFunction;
+  private final BalanceInput input;
   private final RandomGenerator random;
   private final double differential;
   private final double margin;
-  private final MemoryThresholds memory;
-  private final PricingContext market;
+  private final MemoryThresholds memoryThresholds;
+  private final PricingContext pricing;
 
   private NodeState self;
-  private double busiest;
+  private double busyCoresMax;
   private final List<NodeState> targets;
-  private final List<Candidate> movable = new ArrayList<>();
+  private final List<Candidate> movableTasks = new ArrayList<>();
   private final List<Departure> departures = new ArrayList<>();
   private final Map<ProcessId, Stay> stays = new HashMap<>();
-  private final Map<NodeName, Boolean> roomy = new HashMap<>();
+  private final Map<NodeName, Boolean> acceptsBatch = new HashMap<>();
 
-  BalanceRound(Tunes tunes, Worth worth, BalanceInput situation, RandomGenerator random) {
+  BalanceRound(Tunes tunes, GainFunction gainFunction, BalanceInput input, RandomGenerator random) {
     this.tunes = tunes;
-    this.worth = worth;
-    this.situation = situation;
+    this.gainFunction = gainFunction;
+    this.input = input;
     this.random = random;
     this.differential = tunes.number(Tune.DIFFERENTIAL);
-    this.margin = tunes.number(Tune.COST_MARGIN) * situation.caution();
-    this.memory = MemoryThresholds.of(tunes);
-    this.self = situation.self();
+    this.margin = tunes.number(Tune.COST_MARGIN) * input.marginFactor();
+    this.memoryThresholds = MemoryThresholds.of(tunes);
+    this.self = input.self();
     this.targets = new ArrayList<>(freshPeers());
-    this.market = new PricingContext(situation.peers().size() + 1);
+    this.pricing = new PricingContext(input.peers().size() + 1);
     for (NodeState peer : targets) {
-      roomy.put(peer.name(), peer.running() == 0 || peer.knownMillis() < JOINED_MILLIS);
+      acceptsBatch.put(peer.name(), peer.running() == 0 || peer.knownMillis() < NEW_NODE_MILLIS);
     }
   }
 
@@ -77,15 +77,15 @@ final class BalanceRound {
    * True if no migration is possible: this node has enough memory, and no known node can be less
    * loaded by the differential.
    */
-  static boolean quiet(Tunes tunes, NodeState self, LoadTable known, double demand) {
-    boolean roomy = !MemoryThresholds.of(tunes).isShort(self);
+  static boolean canSkipRound(Tunes tunes, NodeState self, LoadTable loadTable, double demand) {
+    boolean hasEnoughMemory = !MemoryThresholds.of(tunes).isShort(self);
     double differential = tunes.number(Tune.DIFFERENTIAL);
-    return roomy
-        && self.load() < known.leastLoadAfter(self.name(), demand + differential) - 2 * EQUAL;
+    return hasEnoughMemory
+        && self.load() < loadTable.minLoadAfter(self.name(), demand + differential) - 2 * EPSILON;
   }
 
   /** The policy-specific estimate of a migration's benefit. */
-  interface Worth {
+  interface GainFunction {
     /**
      * Returns the fraction of its remaining time that the task would save, or 0 or less if the task
      * must not migrate.
@@ -93,38 +93,39 @@ final class BalanceRound {
      * @param self the source node, including the task's load and memory
      * @param target the target node, not yet including the task
      */
-    double gain(NodeState self, Candidate candidate, NodeState target, PricingContext market);
+    double gain(NodeState self, Candidate candidate, NodeState target, PricingContext pricing);
   }
 
   /** A possible migration, with its gain and cost in seconds. */
-  private record Option(Candidate candidate, NodeState target, double gain, double cost) {
-    double net() {
+  private record MoveOption(Candidate candidate, NodeState target, double gain, double cost) {
+    double netGain() {
       return gain - cost;
     }
 
-    double costOfEachMb(double wantedMb) {
-      return cost / Math.min(candidate.rssMb(), wantedMb);
+    double costPerMb(double shortfallMb) {
+      return cost / Math.min(candidate.rssMb(), shortfallMb);
     }
 
-    double misfit(double wantedMb) {
-      return Math.abs(candidate.rssMb() - wantedMb);
+    double sizeMismatchMb(double shortfallMb) {
+      return Math.abs(candidate.rssMb() - shortfallMb);
     }
   }
 
   /** Estimates the first candidate's migration to each target. Uses no randomness. */
-  static List<MoveEstimate> prospects(Tunes tunes, Worth worth, BalanceInput situation) {
-    BalanceRound round = new BalanceRound(tunes, worth, situation, new SplittableRandom(0));
+  static List<MoveEstimate> estimateMoves(
+      Tunes tunes, GainFunction gainFunction, BalanceInput input) {
+    BalanceRound round = new BalanceRound(tunes, gainFunction, input, new SplittableRandom(0));
     return round.targets.stream()
-        .map(target -> round.option(situation.candidates().getFirst(), target))
+        .map(target -> round.evaluate(input.candidates().getFirst(), target))
         .map(option -> new MoveEstimate(option.target().name(), option.gain(), option.cost()))
         .toList();
   }
 
   BalanceDecision decide() {
-    for (Candidate candidate : situation.candidates()) {
-      StayReason reason = mustStay(candidate);
+    for (Candidate candidate : input.candidates()) {
+      StayReason reason = findStayReason(candidate);
       if (reason == null) {
-        movable.add(candidate);
+        movableTasks.add(candidate);
       } else if (reason == StayReason.RESIDENT_TOO_SHORT) {
         String text = "arrived less than " + tunes.text(Tune.RESIDENCY) + " s ago (residency)";
         stays.put(candidate.id(), new Stay(reason, null, Map.of(), text));
@@ -132,30 +133,30 @@ final class BalanceRound {
         stays.put(candidate.id(), Stay.because(reason));
       }
     }
-    busiest = movable.stream().mapToDouble(Candidate::busyCores).max().orElse(0);
+    busyCoresMax = movableTasks.stream().mapToDouble(Candidate::busyCores).max().orElse(0);
     relieveMemory();
-    returnToFiles();
+    sendFileBoundTasksHome();
     balanceLoad();
-    for (Candidate candidate : movable) {
-      stays.computeIfAbsent(candidate.id(), id -> explain(candidate));
+    for (Candidate candidate : movableTasks) {
+      stays.computeIfAbsent(candidate.id(), id -> explainStay(candidate));
     }
     return new BalanceDecision(departures, stays);
   }
 
-  private StayReason mustStay(Candidate candidate) {
-    if (!candidate.move().moves()) {
+  private StayReason findStayReason(Candidate candidate) {
+    if (!candidate.moveMode().moves()) {
       return StayReason.CANNOT_MOVE;
     }
     if (!candidate.settled()) {
       return StayReason.NOT_SETTLED;
     }
-    if (situation.stay()) {
+    if (input.migrationDisabled()) {
       return StayReason.NODE_STAYS;
     }
     if (candidate.locked()) {
       return StayReason.LOCKED;
     }
-    if (!candidate.first() && candidate.residentMillis() < tunes.millis(Tune.RESIDENCY)) {
+    if (!candidate.onFirstHost() && candidate.residentMillis() < tunes.millis(Tune.RESIDENCY)) {
       return StayReason.RESIDENT_TOO_SHORT;
     }
     if (candidate.imageBytes() > tunes.bytes(Tune.COST_IMAGE_MAX)) {
@@ -168,62 +169,65 @@ final class BalanceRound {
   }
 
   private List<NodeState> freshPeers() {
-    long ageMax = tunes.millis(Tune.REPORT_AGE_MAX);
-    long newestSettled =
-        situation.peers().stream()
+    long ageMaxMillis = tunes.millis(Tune.REPORT_AGE_MAX);
+    long newestSettledMillis =
+        input.peers().stream()
             .mapToLong(NodeState::knownMillis)
-            .filter(known -> known >= SETTLE_MILLIS)
+            .filter(knownMillis -> knownMillis >= SETTLE_MILLIS)
             .min()
             .orElse(Long.MAX_VALUE);
-    return situation.peers().stream()
-        .filter(peer -> peer.open() && peer.ageMillis() <= ageMax)
-        .filter(peer -> peer.knownMillis() > newestSettled - SETTLE_MILLIS)
+    return input.peers().stream()
+        .filter(peer -> peer.open() && peer.ageMillis() <= ageMaxMillis)
+        .filter(peer -> peer.knownMillis() > newestSettledMillis - SETTLE_MILLIS)
         .sorted(
-            Comparator.comparingDouble((NodeState peer) -> peer.load() + peer.unit())
+            Comparator.comparingDouble((NodeState peer) -> peer.load() + peer.loadPerTask())
                 .thenComparing(NodeState::name))
         .toList();
   }
 
   /** A task that mostly waits for files gains at least half of its time on a free core at home. */
-  private void returnToFiles() {
-    for (Candidate candidate : List.copyOf(movable)) {
-      if (!situation.waitingForFiles().contains(candidate.id()) || !candidate.move().saves()) {
+  private void sendFileBoundTasksHome() {
+    for (Candidate candidate : List.copyOf(movableTasks)) {
+      if (!input.waitingForFiles().contains(candidate.id()) || !candidate.moveMode().saves()) {
         continue;
       }
       targets.stream()
-          .filter(target -> target.name().equals(candidate.id().home()) && takes(target, candidate))
+          .filter(
+              target -> target.name().equals(candidate.id().home()) && canAccept(target, candidate))
           .filter(
               home ->
                   home.loadAfter(candidate.request()) * home.speed()
-                      <= 1 + SERVING_CORES / home.cores())
+                      <= 1 + FILE_SERVING_CORES / home.cores())
           .map(
               home ->
-                  new Option(
+                  new MoveOption(
                       candidate, home, candidate.remainingSeconds() / 2, cost(candidate, home)))
-          .filter(option -> pays(option, margin) && departures.size() < budget(false))
+          .filter(option -> isWorthwhile(option, margin) && departures.size() < budget(false))
           .findAny()
           .ifPresent(
-              option -> depart(option, Departure.FILES, figures(option.target(), candidate)));
+              option ->
+                  addDeparture(
+                      option, Departure.FILES, decisionFactors(option.target(), candidate)));
     }
   }
 
   private void relieveMemory() {
-    if (!memory.isShort(self)) {
+    if (!memoryThresholds.isShort(self)) {
       return;
     }
-    boolean runsOut = memory.runsOut(self);
-    double missing = memory.missingMb(self);
-    while (missing > 0 && departures.size() < budget(false)) {
-      Option option = victim(missing, runsOut);
+    boolean isNearlyExhausted = memoryThresholds.isNearlyExhausted(self);
+    double shortfallMb = memoryThresholds.shortfallMb(self);
+    while (shortfallMb > 0 && departures.size() < budget(false)) {
+      MoveOption option = selectMemoryVictim(shortfallMb, isNearlyExhausted);
       if (option == null) {
         return;
       }
-      Map<String, Double> figures = figures(option.target(), option.candidate());
-      figures.put("memory_free_mb", (double) self.memoryFreeMb());
-      figures.put("memory_wanted_mb", missing);
-      figures.put("memory_pressure", self.memoryPressure());
-      depart(option, Departure.MEMORY, figures);
-      missing -= option.candidate().rssMb();
+      Map<String, Double> factors = decisionFactors(option.target(), option.candidate());
+      factors.put("memory_free_mb", (double) self.memoryFreeMb());
+      factors.put("memory_wanted_mb", shortfallMb);
+      factors.put("memory_pressure", self.memoryPressure());
+      addDeparture(option, Departure.MEMORY, factors);
+      shortfallMb -= option.candidate().rssMb();
     }
   }
 
@@ -232,106 +236,108 @@ final class BalanceRound {
    * that restart, then the lowest cost per freed MiB, then the closest size. Tasks are restarted
    * only if memory is nearly exhausted, because a slow machine costs less than hours of lost work.
    */
-  private Option victim(double wantedMb, boolean runsOut) {
-    return movable.stream()
-        .filter(candidate -> candidate.move().saves() || runsOut)
+  private MoveOption selectMemoryVictim(double shortfallMb, boolean isNearlyExhausted) {
+    return movableTasks.stream()
+        .filter(candidate -> candidate.moveMode().saves() || isNearlyExhausted)
         .filter(candidate -> candidate.rssBytes() > 0)
-        .map(this::forMemory)
+        .map(this::memoryReliefOption)
         .filter(Objects::nonNull)
         .min(
-            Comparator.comparing((Option option) -> !option.candidate().move().saves())
-                .thenComparingDouble(option -> option.costOfEachMb(wantedMb))
-                .thenComparingDouble(option -> option.misfit(wantedMb))
+            Comparator.comparing((MoveOption option) -> !option.candidate().moveMode().saves())
+                .thenComparingDouble(option -> option.costPerMb(shortfallMb))
+                .thenComparingDouble(option -> option.sizeMismatchMb(shortfallMb))
                 .thenComparing(option -> option.candidate().id()))
         .orElse(null);
   }
 
   /** Returns the migration to the node with the most free memory, or null if no node has enough. */
-  private Option forMemory(Candidate candidate) {
+  private MoveOption memoryReliefOption(Candidate candidate) {
     return targets.stream()
-        .filter(target -> target.memoryTotalMb() > 0 && takes(target, candidate))
+        .filter(target -> target.memoryTotalMb() > 0 && canAccept(target, candidate))
         .max(
             Comparator.comparingLong(NodeState::memoryFreeMb)
                 .thenComparing(NodeState::name, Comparator.reverseOrder()))
-        .map(target -> new Option(candidate, target, 0, cost(candidate, target)))
+        .map(target -> new MoveOption(candidate, target, 0, cost(candidate, target)))
         .orElse(null);
   }
 
   private double cost(Candidate candidate, NodeState target) {
-    return situation.costs().seconds(candidate, target.name());
+    return input.costs().estimateSeconds(candidate, target.name());
   }
 
-  private boolean takes(NodeState target, Candidate candidate) {
-    return candidate.mayGoTo(target)
+  private boolean canAccept(NodeState target, Candidate candidate) {
+    return candidate.canMigrateTo(target)
         && target.fits(candidate.request())
-        && memory.suffices(target, candidate.rssMb());
+        && memoryThresholds.canFit(target, candidate.rssMb());
   }
 
   private void balanceLoad() {
-    HerdAvoidance rivals =
-        HerdAvoidance.of(self, situation.peers(), targets, differential, tunes.millis(Tune.ROUND));
-    int share = rivals.share(random);
-    int sent = 0;
-    while (sent < share && !movable.isEmpty()) {
+    HerdAvoidance herdAvoidance =
+        HerdAvoidance.of(self, input.peers(), targets, differential, tunes.millis(Tune.ROUND));
+    int quota = herdAvoidance.roundedQuota(random);
+    int departureCount = 0;
+    while (departureCount < quota && !movableTasks.isEmpty()) {
       boolean batchOnly = departures.size() >= budget(false);
       if (departures.size() >= budget(true)) {
-        stayAll(StayReason.ROUND_FULL);
+        keepRemainingTasks(StayReason.ROUND_FULL);
         return;
       }
-      Option best = bestOption(rivals, batchOnly);
+      MoveOption best = bestOption(herdAvoidance, batchOnly);
       if (best == null) {
         if (batchOnly) {
-          stayAll(StayReason.ROUND_FULL);
+          keepRemainingTasks(StayReason.ROUND_FULL);
         }
         return;
       }
-      Map<String, Double> figures = figures(best.target(), best.candidate());
-      figures.put("rivals", (double) rivals.count());
-      depart(best, Departure.BALANCE, figures);
-      sent++;
+      Map<String, Double> factors = decisionFactors(best.target(), best.candidate());
+      factors.put("rivals", (double) herdAvoidance.competitorCount());
+      addDeparture(best, Departure.BALANCE, factors);
+      departureCount++;
     }
-    if (sent >= share && rivals.count() > 0) {
-      stayAll(StayReason.LEFT_TO_OTHERS);
+    if (departureCount >= quota && herdAvoidance.competitorCount() > 0) {
+      keepRemainingTasks(StayReason.LEFT_TO_OTHERS);
     }
   }
 
   /** Returns the total number of departures allowed in this round. */
   private int budget(boolean batch) {
-    double usual = tunes.number(Tune.MOVES_PER_ROUND);
-    double most = batch ? Math.max(usual, tunes.number(Tune.BATCH_PER_ROUND)) : usual;
-    return (int) Math.min(most, situation.movesFree());
+    double normalLimit = tunes.number(Tune.MOVES_PER_ROUND);
+    double limit = batch ? Math.max(normalLimit, tunes.number(Tune.BATCH_PER_ROUND)) : normalLimit;
+    return (int) Math.min(limit, input.migrationBudget());
   }
 
   /**
    * Keeps all remaining tasks here. Those that would otherwise have migrated get the given reason.
    */
-  private void stayAll(StayReason reason) {
-    for (Candidate candidate : movable) {
-      Stay stay = explain(candidate);
-      boolean willing = stay.reason() == StayReason.ROUND_FULL;
-      stays.put(candidate.id(), willing ? new Stay(reason, stay.best(), stay.figures()) : stay);
+  private void keepRemainingTasks(StayReason reason) {
+    for (Candidate candidate : movableTasks) {
+      Stay stay = explainStay(candidate);
+      boolean wouldMigrate = stay.reason() == StayReason.ROUND_FULL;
+      stays.put(
+          candidate.id(),
+          wouldMigrate ? new Stay(reason, stay.bestTarget(), stay.factors()) : stay);
     }
   }
 
-  private Option bestOption(HerdAvoidance rivals, boolean batchOnly) {
-    NodeName drawn = rivals.draw(targets, self, random);
-    Option best = null;
-    for (Candidate candidate : movable) {
-      Option option = paying(candidate, batchOnly, drawn);
-      if (option != null && better(option, best)) {
+  private MoveOption bestOption(HerdAvoidance herdAvoidance, boolean batchOnly) {
+    NodeName drawnTarget = herdAvoidance.drawTarget(targets, self, random);
+    MoveOption best = null;
+    for (Candidate candidate : movableTasks) {
+      MoveOption option = bestWorthwhileOption(candidate, batchOnly, drawnTarget);
+      if (option != null && isBetter(option, best)) {
         best = option;
       }
     }
-    return best == null && drawn != null ? bestOption(HerdAvoidance.NONE, batchOnly) : best;
+    return best == null && drawnTarget != null ? bestOption(HerdAvoidance.NONE, batchOnly) : best;
   }
 
   /** The largest net gain wins, which favors long-running, CPU-bound tasks with small images. */
-  private boolean better(Option option, Option best) {
+  private boolean isBetter(MoveOption option, MoveOption best) {
     if (best == null) {
       return true;
     }
-    double difference = weighed(option) - weighed(best);
-    if (Math.abs(difference) > EQUAL) {
+    double difference = weightedNetGain(option) - weightedNetGain(best);
+    if (Math.abs(difference) > EPSILON) {
       return difference > 0;
     }
     return option.candidate().id().compareTo(best.candidate().id()) < 0;
@@ -342,47 +348,55 @@ final class BalanceRound {
    * benefits from a faster node nor frees capacity. Usage is relative to the busiest local task,
    * because no task gets a full core on an overloaded node. Unknown usage counts as CPU-bound.
    */
-  private double weighed(Option option) {
-    double busy = option.candidate().busyCores();
-    double part = busy < 0 || busiest <= 0 ? 1 : Math.min(1, busy / busiest);
-    return part * option.gain() - option.cost();
+  private double weightedNetGain(MoveOption option) {
+    double busyCores = option.candidate().busyCores();
+    double busyFraction =
+        busyCores < 0 || busyCoresMax <= 0 ? 1 : Math.min(1, busyCores / busyCoresMax);
+    return busyFraction * option.gain() - option.cost();
   }
 
-  private Option paying(Candidate candidate, boolean batchOnly, NodeName only) {
-    Option best = null;
+  private MoveOption bestWorthwhileOption(
+      Candidate candidate, boolean batchOnly, NodeName requiredTarget) {
+    MoveOption best = null;
     for (NodeState target : targetsOf(candidate)) {
-      if (only != null && !only.equals(target.name())
-          || batchOnly && !roomy.get(target.name())
+      if (requiredTarget != null && !requiredTarget.equals(target.name())
+          || batchOnly && !acceptsBatch.get(target.name())
           || !crossesDifferential(candidate, target)) {
         continue;
       }
-      Option option = option(candidate, target);
-      if (pays(option, margin) && (best == null || option.net() > best.net() + EQUAL)) {
+      MoveOption option = evaluate(candidate, target);
+      if (isWorthwhile(option, margin)
+          && (best == null || option.netGain() > best.netGain() + EPSILON)) {
         best = option;
       }
     }
     return best;
   }
 
-  private static boolean pays(Option option, double times) {
-    return option.gain() > 0 && option.gain() >= times * option.cost();
+  private static boolean isWorthwhile(MoveOption option, double requiredRatio) {
+    return option.gain() > 0 && option.gain() >= requiredRatio * option.cost();
   }
 
   private List<NodeState> targetsOf(Candidate candidate) {
-    return targets.stream().filter(target -> takes(target, candidate)).limit(TARGETS_MAX).toList();
+    return targets.stream()
+        .filter(target -> canAccept(target, candidate))
+        .limit(TARGETS_MAX)
+        .toList();
   }
 
   private boolean crossesDifferential(Candidate candidate, NodeState target) {
-    double after = target.loadAfter(candidate.request());
-    return self.load() - after >= differential * target.unit() - EQUAL && self.load() > after;
+    double loadAfter = target.loadAfter(candidate.request());
+    return self.load() - loadAfter >= differential * target.loadPerTask() - EPSILON
+        && self.load() > loadAfter;
   }
 
-  private Option option(Candidate candidate, NodeState target) {
-    double gain = candidate.remainingSeconds() * worth.gain(self, candidate, target, market);
-    return new Option(candidate, target, gain, cost(candidate, target));
+  private MoveOption evaluate(Candidate candidate, NodeState target) {
+    double gain =
+        candidate.remainingSeconds() * gainFunction.gain(self, candidate, target, pricing);
+    return new MoveOption(candidate, target, gain, cost(candidate, target));
   }
 
-  private void depart(Option option, String reason, Map<String, Double> figures) {
+  private void addDeparture(MoveOption option, String reason, Map<String, Double> factors) {
     Candidate candidate = option.candidate();
     departures.add(
         new Departure(
@@ -392,8 +406,8 @@ final class BalanceRound {
             reason,
             option.gain(),
             option.cost(),
-            Map.copyOf(figures)));
-    movable.remove(candidate);
+            Map.copyOf(factors)));
+    movableTasks.remove(candidate);
     self = self.withDeparture(candidate.request());
     targets.replaceAll(
         target ->
@@ -401,53 +415,53 @@ final class BalanceRound {
                 ? target.withArrival(candidate.request())
                 : target);
     targets.sort(
-        Comparator.comparingDouble((NodeState peer) -> peer.load() + peer.unit())
+        Comparator.comparingDouble((NodeState peer) -> peer.load() + peer.loadPerTask())
             .thenComparing(NodeState::name));
   }
 
-  private Stay explain(Candidate candidate) {
-    List<NodeState> allowed = targetsOf(candidate);
-    if (allowed.isEmpty()) {
-      return candidate.nowhere(targets);
+  private Stay explainStay(Candidate candidate) {
+    List<NodeState> eligibleTargets = targetsOf(candidate);
+    if (eligibleTargets.isEmpty()) {
+      return candidate.explainNoTarget(targets);
     }
-    NodeState least = allowed.getFirst();
-    Option best = null;
-    for (NodeState target : allowed) {
+    NodeState leastLoaded = eligibleTargets.getFirst();
+    MoveOption best = null;
+    for (NodeState target : eligibleTargets) {
       if (crossesDifferential(candidate, target)) {
-        Option option = option(candidate, target);
-        best = best == null || option.net() > best.net() ? option : best;
+        MoveOption option = evaluate(candidate, target);
+        best = best == null || option.netGain() > best.netGain() ? option : best;
       }
     }
     if (best == null) {
-      return stay(StayReason.BELOW_DIFFERENTIAL, candidate, least);
+      return createStay(StayReason.BELOW_DIFFERENTIAL, candidate, leastLoaded);
     }
     StayReason reason =
-        pays(best, margin)
+        isWorthwhile(best, margin)
             ? StayReason.ROUND_FULL
-            : pays(best, tunes.number(Tune.COST_MARGIN))
+            : isWorthwhile(best, tunes.number(Tune.COST_MARGIN))
                 ? StayReason.CAUTIOUS
                 : StayReason.GAIN_TOO_SMALL;
-    return stay(reason, candidate, best.target());
+    return createStay(reason, candidate, best.target());
   }
 
-  private Stay stay(StayReason reason, Candidate candidate, NodeState target) {
-    return new Stay(reason, target.name(), Map.copyOf(figures(target, candidate)));
+  private Stay createStay(StayReason reason, Candidate candidate, NodeState target) {
+    return new Stay(reason, target.name(), Map.copyOf(decisionFactors(target, candidate)));
   }
 
-  private Map<String, Double> figures(NodeState target, Candidate candidate) {
-    Option option = option(candidate, target);
-    Map<String, Double> figures = new HashMap<>();
-    figures.put("load_here", self.load());
-    figures.put("load_there", target.load());
-    figures.put("load_there_after", target.loadAfter(candidate.request()));
-    figures.put("age_there_seconds", target.ageMillis() / 1_000.0);
-    figures.put("differential", differential * target.unit());
-    figures.put("gain_seconds", option.gain());
-    figures.put("cost_seconds", option.cost());
-    figures.put("margin", margin);
-    figures.put("image_mb", candidate.imageMb());
-    figures.put("dirty_mb", candidate.dirtyMb());
-    figures.put("resident_seconds", candidate.remainingSeconds());
-    return figures;
+  private Map<String, Double> decisionFactors(NodeState target, Candidate candidate) {
+    MoveOption option = evaluate(candidate, target);
+    Map<String, Double> factors = new HashMap<>();
+    factors.put("load_here", self.load());
+    factors.put("load_there", target.load());
+    factors.put("load_there_after", target.loadAfter(candidate.request()));
+    factors.put("age_there_seconds", target.ageMillis() / 1_000.0);
+    factors.put("differential", differential * target.loadPerTask());
+    factors.put("gain_seconds", option.gain());
+    factors.put("cost_seconds", option.cost());
+    factors.put("margin", margin);
+    factors.put("image_mb", candidate.imageMb());
+    factors.put("dirty_mb", candidate.dirtyMb());
+    factors.put("resident_seconds", candidate.remainingSeconds());
+    return factors;
   }
 }

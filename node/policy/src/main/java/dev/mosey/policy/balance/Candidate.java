@@ -14,45 +14,46 @@ import java.util.stream.Collectors;
  *
  * @param request the requested resources
  * @param residentMillis the time since the task started or arrived on this node
- * @param first true if the task has never run elsewhere, which exempts it from {@code residency}
+ * @param onFirstHost true if the task has never run elsewhere, which exempts it from {@code
+ *     residency}
  * @param rssBytes the resident memory
  * @param imageBytes the actual or estimated image size
- * @param move how the task can migrate
+ * @param moveMode how the task can migrate
  * @param locked true if the owner has locked the task to this node
  * @param settled true if the task is running, rather than starting or migrating
  * @param backingOff true if the task's last migration failed recently
- * @param on the allowed nodes; empty allows all
- * @param not the excluded nodes
+ * @param allowedNodes the allowed nodes; empty allows all
+ * @param excludedNodes the excluded nodes
  * @param busyCores the average CPU usage on this node in cores, or {@link #UNKNOWN}
  * @param dirtyBytes the bytes that differ from the previous image, which can be pre-copied; the
  *     full image size if unknown
- * @param needs the requirements for a machine to restore the task, or null if there are none
+ * @param requirements the requirements for a machine to restore the task, or null if there are none
  */
 public record Candidate(
     ProcessId id,
     Resources request,
     long residentMillis,
-    boolean first,
+    boolean onFirstHost,
     long rssBytes,
     long imageBytes,
-    MoveMode move,
+    MoveMode moveMode,
     boolean locked,
     boolean settled,
     boolean backingOff,
-    List<NodeName> on,
-    List<NodeName> not,
+    List<NodeName> allowedNodes,
+    List<NodeName> excludedNodes,
     double busyCores,
     long dirtyBytes,
-    MachineCompatibility needs) {
+    MachineCompatibility requirements) {
   /** The CPU usage of a task that does not report any. */
   public static final double UNKNOWN = -1;
 
-  private static final int NAMED_MOST = 4;
+  private static final int LISTED_NODES_MAX = 4;
 
   /** Copies the lists and caps the dirty size at the image size. */
   public Candidate {
-    on = List.copyOf(on);
-    not = List.copyOf(not);
+    allowedNodes = List.copyOf(allowedNodes);
+    excludedNodes = List.copyOf(excludedNodes);
     dirtyBytes = Math.min(dirtyBytes, imageBytes);
   }
 
@@ -61,53 +62,59 @@ public record Candidate(
       ProcessId id,
       Resources request,
       long residentMillis,
-      boolean first,
+      boolean onFirstHost,
       long rssBytes,
       long imageBytes,
-      MoveMode move,
+      MoveMode moveMode,
       boolean locked,
       boolean settled,
       boolean backingOff,
-      List<NodeName> on,
-      List<NodeName> not) {
+      List<NodeName> allowedNodes,
+      List<NodeName> excludedNodes) {
     this(
         id,
         request,
         residentMillis,
-        first,
+        onFirstHost,
         rssBytes,
         imageBytes,
-        move,
+        moveMode,
         locked,
         settled,
         backingOff,
-        on,
-        not,
+        allowedNodes,
+        excludedNodes,
         UNKNOWN,
         imageBytes,
         null);
   }
 
   /** True if the job allows the node and the node can restore the task. */
-  boolean mayGoTo(NodeState node) {
-    return allows(node.name()) && (needs == null || needs.obstacle(node) == null);
+  boolean canMigrateTo(NodeState node) {
+    return allows(node.name())
+        && (requirements == null || requirements.findIncompatibility(node) == null);
   }
 
   private boolean allows(NodeName node) {
-    return (on.isEmpty() || on.contains(node)) && !not.contains(node);
+    return (allowedNodes.isEmpty() || allowedNodes.contains(node)) && !excludedNodes.contains(node);
   }
 
   /** Explains why none of the nodes can accept the task. */
-  Stay nowhere(List<NodeState> nodes) {
-    List<NodeState> allowed = nodes.stream().filter(node -> allows(node.name())).toList();
-    if (needs == null || allowed.isEmpty() || allowed.stream().anyMatch(this::mayGoTo)) {
+  Stay explainNoTarget(List<NodeState> nodes) {
+    List<NodeState> eligibleNodes = nodes.stream().filter(node -> allows(node.name())).toList();
+    if (requirements == null
+        || eligibleNodes.isEmpty()
+        || eligibleNodes.stream().anyMatch(this::canMigrateTo)) {
       return Stay.because(StayReason.NO_ROOM);
     }
-    String why =
-        allowed.stream().limit(NAMED_MOST).map(needs::obstacle).collect(Collectors.joining(", "));
-    String more = allowed.size() > NAMED_MOST ? ", and more" : "";
+    String obstacles =
+        eligibleNodes.stream()
+            .limit(LISTED_NODES_MAX)
+            .map(requirements::findIncompatibility)
+            .collect(Collectors.joining(", "));
+    String suffix = eligibleNodes.size() > LISTED_NODES_MAX ? ", and more" : "";
     StayReason reason = StayReason.OTHER_MACHINES;
-    return new Stay(reason, null, Map.of(), reason.sentence() + ": " + why + more);
+    return new Stay(reason, null, Map.of(), reason.message() + ": " + obstacles + suffix);
   }
 
   /** Resident memory in MiB. */

@@ -36,22 +36,25 @@ public final class Evacuation {
             peers.stream()
                 .filter(peer -> peer.open() && peer.ageMillis() <= reportAgeMaxMillis)
                 .toList());
-    PricingContext market = PricingContext.of(peers);
+    PricingContext pricing = PricingContext.of(peers);
     List<Departure> departures = new ArrayList<>();
     Map<ProcessId, Stay> stays = new HashMap<>();
     // Place the largest tasks first, because they fit on the fewest nodes.
-    List<Candidate> ordered =
+    List<Candidate> largestFirst =
         candidates.stream()
             .sorted(
-                Comparator.<Candidate>comparingDouble(c -> -c.request().memoryMb())
-                    .thenComparing(c -> -c.request().cores())
+                Comparator.<Candidate>comparingDouble(task -> -task.request().memoryMb())
+                    .thenComparing(task -> -task.request().cores())
                     .thenComparing(Candidate::id))
             .toList();
-    for (Candidate candidate : ordered) {
-      StayReason stay = mustStay(candidate, targets);
-      NodeState target = stay == null ? best(policy, market, targets, candidate) : null;
+    for (Candidate candidate : largestFirst) {
+      StayReason stayReason = findStayReason(candidate, targets);
+      NodeState target =
+          stayReason == null ? bestTarget(policy, pricing, targets, candidate) : null;
       if (target == null) {
-        stays.put(candidate.id(), stay == null ? candidate.nowhere(targets) : Stay.because(stay));
+        stays.put(
+            candidate.id(),
+            stayReason == null ? candidate.explainNoTarget(targets) : Stay.because(stayReason));
         continue;
       }
       departures.add(
@@ -61,7 +64,7 @@ public final class Evacuation {
               candidate.request(),
               reason,
               0,
-              costs.seconds(candidate, target.name()),
+              costs.estimateSeconds(candidate, target.name()),
               Map.of(
                   "load_there", target.load(),
                   "load_there_after", target.loadAfter(candidate.request()),
@@ -73,8 +76,8 @@ public final class Evacuation {
     return new BalanceDecision(departures, stays);
   }
 
-  private static StayReason mustStay(Candidate candidate, List<NodeState> targets) {
-    if (!candidate.move().moves()) {
+  private static StayReason findStayReason(Candidate candidate, List<NodeState> targets) {
+    if (!candidate.moveMode().moves()) {
       return StayReason.CANNOT_MOVE;
     }
     if (!candidate.settled()) {
@@ -83,13 +86,14 @@ public final class Evacuation {
     return targets.isEmpty() ? StayReason.NO_FRESH_PEER : null;
   }
 
-  private static NodeState best(
-      BalancePolicy policy, PricingContext market, List<NodeState> targets, Candidate candidate) {
+  private static NodeState bestTarget(
+      BalancePolicy policy, PricingContext pricing, List<NodeState> targets, Candidate candidate) {
     return targets.stream()
-        .filter(t -> candidate.mayGoTo(t) && t.fits(candidate.request()))
+        .filter(target -> candidate.canMigrateTo(target) && target.fits(candidate.request()))
         .min(
-            Comparator.<NodeState>comparingDouble(t -> policy.price(t, candidate.request(), market))
-                .thenComparingDouble(t -> t.loadAfter(candidate.request()))
+            Comparator.<NodeState>comparingDouble(
+                    target -> policy.price(target, candidate.request(), pricing))
+                .thenComparingDouble(target -> target.loadAfter(candidate.request()))
                 .thenComparing(NodeState::name))
         .orElse(null);
   }

@@ -9,18 +9,19 @@ package dev.mosey.policy.balance;
  * @param belowLoad the load below which the host accepts work again, including frozen tasks; lower
  *     than {@code aboveLoad}, so that one freeze or thaw does not cross both thresholds
  * @param keepRunning the number of guests that keep running regardless of load
- * @param leastPriority only guests with this or a higher (less urgent) priority number are frozen
- * @param pauseMillis the minimum time between two freezes, so that the load can reflect the first
- * @param memoryMillis how long a memory shortage must last before a guest is frozen, which gives
- *     tasks time to migrate; 0 disables
+ * @param priorityMin only guests with this or a higher (less urgent) priority number are frozen
+ * @param cooldownMillis the minimum time between two freezes, so that the load can reflect the
+ *     first
+ * @param memoryGraceMillis how long a memory shortage must last before a guest is frozen, which
+ *     gives tasks time to migrate; 0 disables
  */
 public record FreezeRules(
     double aboveLoad,
     double belowLoad,
     int keepRunning,
-    int leastPriority,
-    long pauseMillis,
-    long memoryMillis) {
+    int priorityMin,
+    long cooldownMillis,
+    long memoryGraceMillis) {
   /** Rules that disable automatic freezing. */
   public static final FreezeRules NEVER = new FreezeRules(0, 0, 0, 0, 0, 0);
 
@@ -36,12 +37,12 @@ public record FreezeRules(
   }
 
   /** True if high load triggers freezing. */
-  public boolean byLoad() {
+  public boolean freezesOnLoad() {
     return aboveLoad > 0;
   }
 
   /** True if a memory shortage triggers freezing. */
-  public boolean byMemory() {
-    return memoryMillis > 0;
+  public boolean freezesOnMemory() {
+    return memoryGraceMillis > 0;
   }
 }

@@ -9,12 +9,12 @@ import java.util.random.RandomGenerator;
  * independently from nearly identical load tables, so ten busy nodes would otherwise all send tasks
  * to the one idle node.
  *
- * @param count the number of other nodes that would send tasks to the best target
- * @param part the number of typical tasks that this node may send in this round. The targets'
+ * @param competitorCount the number of other nodes that would send tasks to the best target
+ * @param quota the number of typical tasks that this node may send in this round. The targets'
  *     headroom below the average load is divided among the senders in proportion to their surplus.
- * @param level the average load of the cluster
+ * @param averageLoad the average load of the cluster
  */
-record HerdAvoidance(int count, double part, double level) {
+record HerdAvoidance(int competitorCount, double quota, double averageLoad) {
   static final HerdAvoidance NONE = new HerdAvoidance(0, Double.MAX_VALUE, 0);
 
   /**
@@ -33,56 +33,59 @@ record HerdAvoidance(int count, double part, double level) {
       return NONE;
     }
     NodeState best = targets.getFirst();
-    double wanted = best.load() + best.unit() * (1 + differential);
-    List<NodeState> rivals =
+    double senderLoadMin = best.load() + best.loadPerTask() * (1 + differential);
+    List<NodeState> competitors =
         peers.stream()
-            .filter(peer -> !peer.name().equals(best.name()) && peer.load() >= wanted)
+            .filter(peer -> !peer.name().equals(best.name()) && peer.load() >= senderLoadMin)
             .toList();
-    if (rivals.isEmpty()) {
+    if (competitors.isEmpty()) {
       return NONE;
     }
-    double work = self.load() / self.unit();
-    double capacity = 1 / self.unit();
+    double work = self.load() / self.loadPerTask();
+    double capacity = 1 / self.loadPerTask();
     for (NodeState peer : peers) {
-      work += peer.load() / peer.unit();
-      capacity += 1 / peer.unit();
+      work += peer.load() / peer.loadPerTask();
+      capacity += 1 / peer.loadPerTask();
     }
-    double level = work / capacity;
-    double room = 0;
+    double averageLoad = work / capacity;
+    double totalHeadroom = 0;
     for (NodeState target : targets) {
-      if (self.load() >= target.load() + target.unit() * (1 + differential)) {
-        room += roomOf(target, level);
+      if (self.load() >= target.load() + target.loadPerTask() * (1 + differential)) {
+        totalHeadroom += headroom(target, averageLoad);
       }
     }
-    double own = surplus(self, level);
-    double all = own;
-    for (NodeState rival : rivals) {
-      all += surplus(rival, level);
+    double localSurplus = surplus(self, averageLoad);
+    double totalSurplus = localSurplus;
+    for (NodeState competitor : competitors) {
+      totalSurplus += surplus(competitor, averageLoad);
     }
     // Migrations since the best target's last report are not visible yet, so divide the headroom
     // among the rounds since that report.
     double rounds = 1 + best.ageMillis() / (double) roundMillis;
-    return new HerdAvoidance(rivals.size(), Math.min(own, room * own / all) / rounds, level);
+    return new HerdAvoidance(
+        competitors.size(),
+        Math.min(localSurplus, totalHeadroom * localSurplus / totalSurplus) / rounds,
+        averageLoad);
   }
 
-  private static double surplus(NodeState node, double level) {
-    return Math.max(SURPLUS_MIN, (node.load() - level) / node.unit());
+  private static double surplus(NodeState node, double averageLoad) {
+    return Math.max(SURPLUS_MIN, (node.load() - averageLoad) / node.loadPerTask());
   }
 
-  private static double roomOf(NodeState target, double level) {
-    return Math.max(1, Math.floor((level - target.load()) / target.unit() + 1e-9));
+  private static double headroom(NodeState target, double averageLoad) {
+    return Math.max(1, Math.floor((averageLoad - target.load()) / target.loadPerTask() + 1e-9));
   }
 
   /**
    * Returns the number of tasks that this node may send, rounded randomly to keep the total over
    * all senders unbiased.
    */
-  int share(RandomGenerator random) {
-    if (count == 0) {
+  int roundedQuota(RandomGenerator random) {
+    if (competitorCount == 0) {
       return Integer.MAX_VALUE;
     }
-    int whole = (int) Math.min(part, Integer.MAX_VALUE / 2.0);
-    return whole + (random.nextDouble() < part - whole ? 1 : 0);
+    int floor = (int) Math.min(quota, Integer.MAX_VALUE / 2.0);
+    return floor + (random.nextDouble() < quota - floor ? 1 : 0);
   }
 
   /**
@@ -90,31 +93,35 @@ record HerdAvoidance(int count, double part, double level) {
    * Draws two targets weighted by headroom and takes the less loaded one: randomness spreads the
    * competitors, and the comparison keeps the targets balanced.
    */
-  NodeName draw(List<NodeState> targets, NodeState self, RandomGenerator random) {
-    if (count == 0) {
+  NodeName drawTarget(List<NodeState> targets, NodeState self, RandomGenerator random) {
+    if (competitorCount == 0) {
       return null;
     }
-    List<NodeState> under =
-        targets.stream().filter(target -> target.load() + target.unit() <= self.load()).toList();
-    NodeState one = drawOne(under, random);
-    NodeState other = drawOne(under, random);
-    if (one == null) {
+    List<NodeState> lessLoadedTargets =
+        targets.stream()
+            .filter(target -> target.load() + target.loadPerTask() <= self.load())
+            .toList();
+    NodeState first = drawByHeadroom(lessLoadedTargets, random);
+    NodeState second = drawByHeadroom(lessLoadedTargets, random);
+    if (first == null) {
       return null;
     }
-    return one.load() + one.unit() <= other.load() + other.unit() ? one.name() : other.name();
+    return first.load() + first.loadPerTask() <= second.load() + second.loadPerTask()
+        ? first.name()
+        : second.name();
   }
 
-  private NodeState drawOne(List<NodeState> targets, RandomGenerator random) {
-    double sum = 0;
+  private NodeState drawByHeadroom(List<NodeState> targets, RandomGenerator random) {
+    double totalWeight = 0;
     for (NodeState target : targets) {
-      sum += roomOf(target, level);
+      totalWeight += headroom(target, averageLoad);
     }
-    double drawn = random.nextDouble() * sum;
+    double remainingWeight = random.nextDouble() * totalWeight;
     NodeState last = null;
     for (NodeState target : targets) {
       last = target;
-      drawn -= roomOf(target, level);
-      if (drawn <= 0) {
+      remainingWeight -= headroom(target, averageLoad);
+      if (remainingWeight <= 0) {
         break;
       }
     }

@@ -5,7 +5,7 @@ public enum HostSelection {
   /** Selects the lowest price, and breaks near ties by load. */
   PRICE,
   /** Selects a host at random. */
-  CHANCE,
+  RANDOM,
   /** Rotates through the hosts by job number. */
-  TURN
+  ROUND_ROBIN
 }

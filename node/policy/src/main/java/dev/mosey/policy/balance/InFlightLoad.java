@@ -18,27 +18,27 @@ import java.util.Map;
  * @param <K> the key that identifies an in-flight task
  */
 public final class InFlightLoad<K> {
-  private final long visibleMillis;
-  private final long lapseMillis;
-  private final int most;
+  private final long reportDelayMillis;
+  private final long expiryMillis;
+  private final int entriesMax;
   private final Map<K, Entry> entries = new LinkedHashMap<>();
 
   /** The entries indexed by target, so that a query for a few nodes needs no full scan. */
   private final Map<NodeName, Map<K, Entry>> byTarget = new HashMap<>();
 
-  private record Entry(NodeName target, Resources request, long sinceMillis) {}
+  private record Entry(NodeName target, Resources request, long sentAtMillis) {}
 
   /**
    * Creates an empty tracker.
    *
-   * @param visibleMillis the maximum delay until an arrival appears in the target's report
-   * @param lapseMillis the age at which an entry expires unconditionally
-   * @param most the maximum number of entries; the oldest are evicted
+   * @param reportDelayMillis the maximum delay until an arrival appears in the target's report
+   * @param expiryMillis the age at which an entry expires unconditionally
+   * @param entriesMax the maximum number of entries; the oldest are evicted
    */
-  public InFlightLoad(long visibleMillis, long lapseMillis, int most) {
-    this.visibleMillis = visibleMillis;
-    this.lapseMillis = lapseMillis;
-    this.most = most;
+  public InFlightLoad(long reportDelayMillis, long expiryMillis, int entriesMax) {
+    this.reportDelayMillis = reportDelayMillis;
+    this.expiryMillis = expiryMillis;
+    this.entriesMax = entriesMax;
   }
 
   /** Records that a task was sent to a node. Timestamps must not decrease. */
@@ -46,27 +46,28 @@ public final class InFlightLoad<K> {
     remove(key);
     Entry entry = new Entry(target, request, nowMillis);
     entries.put(key, entry);
-    byTarget.computeIfAbsent(target, any -> new LinkedHashMap<>()).put(key, entry);
+    byTarget.computeIfAbsent(target, unused -> new LinkedHashMap<>()).put(key, entry);
     trim(nowMillis);
   }
 
   /** Evicts excess and expired entries, oldest first. */
   private void trim(long nowMillis) {
-    Iterator<Map.Entry<K, Entry>> oldest = entries.entrySet().iterator();
-    while (oldest.hasNext()) {
-      Map.Entry<K, Entry> entry = oldest.next();
-      if (entries.size() <= most && nowMillis - entry.getValue().sinceMillis() <= lapseMillis) {
+    Iterator<Map.Entry<K, Entry>> iterator = entries.entrySet().iterator();
+    while (iterator.hasNext()) {
+      Map.Entry<K, Entry> entry = iterator.next();
+      if (entries.size() <= entriesMax
+          && nowMillis - entry.getValue().sentAtMillis() <= expiryMillis) {
         return;
       }
-      oldest.remove();
-      forget(entry.getKey(), entry.getValue().target());
+      iterator.remove();
+      removeFromIndex(entry.getKey(), entry.getValue().target());
     }
   }
 
-  private void forget(K key, NodeName target) {
-    Map<K, Entry> there = byTarget.get(target);
-    there.remove(key);
-    if (there.isEmpty()) {
+  private void removeFromIndex(K key, NodeName target) {
+    Map<K, Entry> targetEntries = byTarget.get(target);
+    targetEntries.remove(key);
+    if (targetEntries.isEmpty()) {
       byTarget.remove(target);
     }
   }
@@ -75,7 +76,7 @@ public final class InFlightLoad<K> {
   public void remove(K key) {
     Entry entry = entries.remove(key);
     if (entry != null) {
-      forget(key, entry.target());
+      removeFromIndex(key, entry.target());
     }
   }
 
@@ -88,37 +89,37 @@ public final class InFlightLoad<K> {
    * Returns the node states with in-flight tasks added. Drops entries that have expired or that a
    * report already includes.
    */
-  public Map<NodeName, NodeState> over(Map<NodeName, NodeState> states, long nowMillis) {
+  public Map<NodeName, NodeState> applyTo(Map<NodeName, NodeState> states, long nowMillis) {
     trim(nowMillis);
     if (entries.isEmpty()) {
       return states;
     }
     Map<NodeName, NodeState> result = new HashMap<>(states);
     for (Map.Entry<NodeName, NodeState> state : result.entrySet()) {
-      Map<K, Entry> there = byTarget.get(state.getKey());
-      if (there != null) {
-        state.setValue(over(state.getValue(), there, nowMillis));
+      Map<K, Entry> targetEntries = byTarget.get(state.getKey());
+      if (targetEntries != null) {
+        state.setValue(applyTo(state.getValue(), targetEntries, nowMillis));
       }
     }
     return result;
   }
 
-  private NodeState over(NodeState state, Map<K, Entry> there, long nowMillis) {
-    long sampled = nowMillis - state.ageMillis();
-    Map<Resources, Integer> kinds = new LinkedHashMap<>();
-    List<K> shown = new ArrayList<>();
-    there.forEach(
+  private NodeState applyTo(NodeState state, Map<K, Entry> targetEntries, long nowMillis) {
+    long sampledAtMillis = nowMillis - state.ageMillis();
+    Map<Resources, Integer> countsByRequest = new LinkedHashMap<>();
+    List<K> reportedKeys = new ArrayList<>();
+    targetEntries.forEach(
         (key, entry) -> {
-          if (sampled >= entry.sinceMillis() + visibleMillis) {
-            shown.add(key);
+          if (sampledAtMillis >= entry.sentAtMillis() + reportDelayMillis) {
+            reportedKeys.add(key);
           } else {
-            kinds.merge(entry.request(), 1, Integer::sum);
+            countsByRequest.merge(entry.request(), 1, Integer::sum);
           }
         });
-    shown.forEach(this::remove);
+    reportedKeys.forEach(this::remove);
     NodeState result = state;
-    for (Map.Entry<Resources, Integer> kind : kinds.entrySet()) {
-      result = result.withArrivals(kind.getKey(), kind.getValue());
+    for (Map.Entry<Resources, Integer> requestCount : countsByRequest.entrySet()) {
+      result = result.withArrivals(requestCount.getKey(), requestCount.getValue());
     }
     return result;
   }

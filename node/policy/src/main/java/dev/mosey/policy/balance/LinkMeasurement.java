@@ -40,11 +40,11 @@ public record LinkMeasurement(
    * Returns the time needed to write, transfer and read an image in sequence.
    *
    * @param imageBytes the full image size, which the source writes and the target reads
-   * @param carriedBytes the bytes that the target does not have yet
+   * @param transferBytes the bytes that the target does not have yet
    */
-  public double travelSeconds(long imageBytes, double carriedBytes) {
+  public double transferSeconds(long imageBytes, double transferBytes) {
     return imageBytes / writeBytesPerSecond
-        + carriedBytes / carryBytesPerSecond
+        + transferBytes / carryBytesPerSecond
         + imageBytes / readBytesPerSecond;
   }
 }

@@ -16,37 +16,37 @@ public final class LinkRefresh {
   /**
    * Returns the peer with the oldest measurement, if that measurement is due for a refresh.
    *
-   * @param measuredMillis the time of the last measurement by node; absent if never measured
-   * @param others the other reachable members
-   * @param everyMillis the refresh period; 0 disables refreshing
+   * @param measuredAtMillis the time of the last measurement by node; absent if never measured
+   * @param peers the other reachable members
+   * @param periodMillis the refresh period; 0 disables refreshing
    */
-  public static Optional<NodeName> due(
-      Map<NodeName, Long> measuredMillis,
-      Collection<NodeName> others,
+  public static Optional<NodeName> nextDue(
+      Map<NodeName, Long> measuredAtMillis,
+      Collection<NodeName> peers,
       long nowMillis,
-      long everyMillis) {
-    if (everyMillis <= 0) {
+      long periodMillis) {
+    if (periodMillis <= 0) {
       return Optional.empty();
     }
-    return others.stream()
+    return peers.stream()
         .filter(
             node -> {
-              Long measured = measuredMillis.get(node);
-              return measured == null || nowMillis - measured >= everyMillis;
+              Long lastMillis = measuredAtMillis.get(node);
+              return lastMillis == null || nowMillis - lastMillis >= periodMillis;
             })
         .min(
             Comparator.<NodeName>comparingLong(
-                    node -> measuredMillis.getOrDefault(node, Long.MIN_VALUE))
+                    node -> measuredAtMillis.getOrDefault(node, Long.MIN_VALUE))
                 .thenComparing(Comparator.naturalOrder()));
   }
 
   /**
    * Returns a polling interval that is short enough to measure all links within the period.
    *
-   * @param others the number of peers
-   * @param leastMillis the minimum interval
+   * @param peerCount the number of peers
+   * @param minMillis the minimum interval
    */
-  public static long pauseMillis(int others, long everyMillis, long leastMillis) {
-    return Math.max(leastMillis, everyMillis / (2L * Math.max(1, others)));
+  public static long pollIntervalMillis(int peerCount, long periodMillis, long minMillis) {
+    return Math.max(minMillis, periodMillis / (2L * Math.max(1, peerCount)));
   }
 }

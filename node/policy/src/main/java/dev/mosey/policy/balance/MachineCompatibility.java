@@ -20,17 +20,17 @@ import java.util.regex.Pattern;
  * @param features a bit mask of the {@link #FEATURES} that the CPU supports
  * @param library the C library's distribution and version, such as {@code debian-glibc-2.36}; empty
  *     in images of the first release
- * @param build identifies the build of the C library and related libraries; {@link #ANY} for an
- *     image that bundles its libraries
- * @param criu the CRIU version (4002 means 4.2), or 0 if unknown. CRIU cannot restore the dumps of
- *     a newer version.
+ * @param build identifies the build of the C library and related libraries; {@link #ANY_BUILD} for
+ *     an image that bundles its libraries
+ * @param criuVersion the CRIU version (4002 means 4.2), or 0 if unknown. CRIU cannot restore the
+ *     dumps of a newer version.
  * @param xsaveBytes the size of the CPU's register save area; 0 for nodes and images of versions
  *     that do not report it. Such nodes cannot restore the images of this version.
  */
 public record MachineCompatibility(
-    long features, String library, String build, int criu, int xsaveBytes) {
+    long features, String library, String build, int criuVersion, int xsaveBytes) {
   /** Matches any build of the C library. */
-  public static final String ANY = "any";
+  public static final String ANY_BUILD = "any";
 
   /**
    * The Linux names of CPU features that programs use when available. The index is the bit
@@ -48,34 +48,34 @@ public record MachineCompatibility(
           """
               .split(" "));
 
-  private static final String FORMAT = "live/2 ";
-  private static final String FIRST_FORMAT = "live/1 ";
-  private static final String RESOURCE = "machine:";
+  private static final String FORMAT_PREFIX = "live/2 ";
+  private static final String V1_FORMAT_PREFIX = "live/1 ";
+  private static final String RESOURCE_PREFIX = "machine:";
 
   /** Sorts after the main entry, which is the only one that older nodes read. */
-  private static final String XSAVE_RESOURCE = RESOURCE + "xsave:";
+  private static final String XSAVE_RESOURCE = RESOURCE_PREFIX + "xsave:";
 
-  private static final Pattern PUBLISHED =
-      Pattern.compile(RESOURCE + "([0-9a-f]+):([^:]+):([^:]+)(?::([0-9]+))?");
+  private static final Pattern RESOURCE_PATTERN =
+      Pattern.compile(RESOURCE_PREFIX + "([0-9a-f]+):([^:]+):([^:]+)(?::([0-9]+))?");
 
   /**
    * The features that each x86-64 level adds to the previous one, as defined by the first release.
    */
-  private static final List<Set<String>> LEVELS =
+  private static final List<Set<String>> X86_64_LEVELS =
       List.of(
           Set.of("sse4_2", "popcnt"),
           Set.of("avx2", "bmi2", "fma"),
           Set.of("avx512f", "avx512bw", "avx512vl"));
 
   private static final Pattern VERSION = Pattern.compile("([0-9]{1,3})\\.([0-9]{1,3})");
-  private static final int MAJOR = 1_000;
+  private static final int MAJOR_VERSION_FACTOR = 1_000;
 
   /** The maximum number of missing CPU features to list in a message. */
-  private static final int NAMED_MOST = 3;
+  private static final int LISTED_FEATURES_MAX = 3;
 
   /** Creates the properties that an older version reports, which lack the XSAVE size. */
-  public MachineCompatibility(long features, String library, String build, int criu) {
-    this(features, library, build, criu, 0);
+  public MachineCompatibility(long features, String library, String build, int criuVersion) {
+    this(features, library, build, criuVersion, 0);
   }
 
   /** Creates the properties of a machine with the given CPU flags. Unknown flags are ignored. */
@@ -89,17 +89,18 @@ public record MachineCompatibility(
 
   /** Returns a copy with the given CRIU version, such as {@code 4.1.1}; null means unknown. */
   public MachineCompatibility withCriu(String version) {
-    Matcher numbers = VERSION.matcher(version == null ? "" : version);
-    int number =
-        numbers.lookingAt()
-            ? Integer.parseInt(numbers.group(1)) * MAJOR + Integer.parseInt(numbers.group(2))
+    Matcher matcher = VERSION.matcher(version == null ? "" : version);
+    int encodedVersion =
+        matcher.lookingAt()
+            ? Integer.parseInt(matcher.group(1)) * MAJOR_VERSION_FACTOR
+                + Integer.parseInt(matcher.group(2))
             : 0;
-    return new MachineCompatibility(features, library, build, number, xsaveBytes);
+    return new MachineCompatibility(features, library, build, encodedVersion, xsaveBytes);
   }
 
   /** Returns a copy with this size of the register save area. */
   public MachineCompatibility withXsaveBytes(int bytes) {
-    return new MachineCompatibility(features, library, build, criu, bytes);
+    return new MachineCompatibility(features, library, build, criuVersion, bytes);
   }
 
   /**
@@ -107,47 +108,47 @@ public record MachineCompatibility(
    */
   public static MachineCompatibility ofImage(String imageFormat) {
     String format = imageFormat == null ? null : Image.withoutOlder(imageFormat);
-    if (format != null && format.startsWith(FORMAT)) {
-      String[] words = format.substring(FORMAT.length()).split(" ");
-      int criu = words.length > 3 ? Integer.parseInt(words[3]) : 0;
-      int xsaveBytes = words.length > 4 ? Integer.parseInt(words[4]) : 0;
+    if (format != null && format.startsWith(FORMAT_PREFIX)) {
+      String[] fields = format.substring(FORMAT_PREFIX.length()).split(" ");
+      int criuVersion = fields.length > 3 ? Integer.parseInt(fields[3]) : 0;
+      int xsaveBytes = fields.length > 4 ? Integer.parseInt(fields[4]) : 0;
       return new MachineCompatibility(
-          Long.parseUnsignedLong(words[0], 16), words[1], words[2], criu, xsaveBytes);
+          Long.parseUnsignedLong(fields[0], 16), fields[1], fields[2], criuVersion, xsaveBytes);
     }
-    if (format == null || !format.startsWith(FIRST_FORMAT)) {
+    if (format == null || !format.startsWith(V1_FORMAT_PREFIX)) {
       return null;
     }
-    String[] words = format.substring(FIRST_FORMAT.length()).split(" ", 2);
+    String[] fields = format.substring(V1_FORMAT_PREFIX.length()).split(" ", 2);
     Set<String> flags = new LinkedHashSet<>();
-    LEVELS.subList(0, Integer.parseInt(words[0]) - 1).forEach(flags::addAll);
-    return of(flags, "", words[1]);
+    X86_64_LEVELS.subList(0, Integer.parseInt(fields[0]) - 1).forEach(flags::addAll);
+    return of(flags, "", fields[1]);
   }
 
   /** Parses the properties from a node's resources. Returns null if the node publishes none. */
-  public static MachineCompatibility in(Resources has) {
-    for (String name : has.amounts().tailMap(RESOURCE).keySet()) {
-      Matcher published = PUBLISHED.matcher(name);
-      if (!published.matches()) {
+  public static MachineCompatibility fromResources(Resources resources) {
+    for (String name : resources.amounts().tailMap(RESOURCE_PREFIX).keySet()) {
+      Matcher matcher = RESOURCE_PATTERN.matcher(name);
+      if (!matcher.matches()) {
         return null;
       }
-      long features = Long.parseUnsignedLong(published.group(1), 16);
-      int criu = published.group(4) == null ? 0 : Integer.parseInt(published.group(4));
+      long features = Long.parseUnsignedLong(matcher.group(1), 16);
+      int criuVersion = matcher.group(4) == null ? 0 : Integer.parseInt(matcher.group(4));
       return new MachineCompatibility(
-          features, published.group(2), published.group(3), criu, xsaveBytesIn(has));
+          features, matcher.group(2), matcher.group(3), criuVersion, xsaveBytesIn(resources));
     }
     return null;
   }
 
-  private static int xsaveBytesIn(Resources has) {
-    SortedMap<String, Double> after = has.amounts().tailMap(XSAVE_RESOURCE);
-    return !after.isEmpty() && after.firstKey().startsWith(XSAVE_RESOURCE)
-        ? Integer.parseInt(after.firstKey().substring(XSAVE_RESOURCE.length()))
+  private static int xsaveBytesIn(Resources resources) {
+    SortedMap<String, Double> tail = resources.amounts().tailMap(XSAVE_RESOURCE);
+    return !tail.isEmpty() && tail.firstKey().startsWith(XSAVE_RESOURCE)
+        ? Integer.parseInt(tail.firstKey().substring(XSAVE_RESOURCE.length()))
         : 0;
   }
 
   /** Encodes the properties as entries that a node publishes with its resources. */
-  public Map<String, Double> published() {
-    String main = RESOURCE + text(":");
+  public Map<String, Double> toResources() {
+    String main = RESOURCE_PREFIX + joinFields(":");
     return xsaveBytes == 0
         ? Map.of(main, Resources.PLENTY)
         : Map.of(main, Resources.PLENTY, XSAVE_RESOURCE + xsaveBytes, Resources.PLENTY);
@@ -155,16 +156,17 @@ public record MachineCompatibility(
 
   /** Returns the format string for images created on this machine. */
   public String format() {
-    return FORMAT + text(" ") + (xsaveBytes == 0 ? "" : " " + xsaveBytes);
+    return FORMAT_PREFIX + joinFields(" ") + (xsaveBytes == 0 ? "" : " " + xsaveBytes);
   }
 
-  private String text(String between) {
-    return String.join(between, Long.toHexString(features), library, build, Integer.toString(criu));
+  private String joinFields(String separator) {
+    return String.join(
+        separator, Long.toHexString(features), library, build, Integer.toString(criuVersion));
   }
 
   /** Returns the requirements of an image that bundles its libraries. */
-  public MachineCompatibility carried() {
-    return new MachineCompatibility(features, library, ANY, criu, xsaveBytes);
+  public MachineCompatibility withBundledLibraries() {
+    return new MachineCompatibility(features, library, ANY_BUILD, criuVersion, xsaveBytes);
   }
 
   /**
@@ -178,9 +180,9 @@ public record MachineCompatibility(
    * Returns why the node cannot restore a program with these requirements, or null if the node is
    * compatible or its properties are unknown.
    */
-  public String obstacle(NodeState node) {
-    MachineCompatibility there = in(node.has());
-    return there == null ? null : obstacle(node.name().value(), there);
+  public String findIncompatibility(NodeState node) {
+    MachineCompatibility target = fromResources(node.totalResources());
+    return target == null ? null : findIncompatibility(node.name().value(), target);
   }
 
   /**
@@ -188,27 +190,32 @@ public record MachineCompatibility(
    *
    * @param node the target's name, for the message
    */
-  public String obstacle(String node, MachineCompatibility there) {
-    long missing = features & ~there.features;
-    if (missing != 0) {
-      return node + "'s CPU lacks " + names(missing);
+  public String findIncompatibility(String node, MachineCompatibility target) {
+    long missingFeatures = features & ~target.features;
+    if (missingFeatures != 0) {
+      return node + "'s CPU lacks " + describeFeatures(missingFeatures);
     }
-    if (!library.isEmpty() && !library.equals(there.library)) {
-      return node + " has a different C library (" + there.library + ")";
+    if (!library.isEmpty() && !library.equals(target.library)) {
+      return node + " has a different C library (" + target.library + ")";
     }
-    if (there.criu > 0 && there.criu < criu) {
-      return node + " has an older CRIU (" + there.criu / MAJOR + "." + there.criu % MAJOR + ")";
+    if (target.criuVersion > 0 && target.criuVersion < criuVersion) {
+      return node
+          + " has an older CRIU ("
+          + target.criuVersion / MAJOR_VERSION_FACTOR
+          + "."
+          + target.criuVersion % MAJOR_VERSION_FACTOR
+          + ")";
     }
-    if (xsaveBytes > 0 && there.xsaveBytes == 0) {
+    if (xsaveBytes > 0 && target.xsaveBytes == 0) {
       return node + " runs an older Mosey, which cannot restore this version's checkpoints";
     }
-    if (mayOverflowSaveArea(there)) {
+    if (mayOverflowSaveArea(target)) {
       return node + "'s CPU has a larger or different register save area (XSAVE)";
     }
     // The restore compares the exact libraries that the job uses. Images of the first release do
     // not name their C library, so they require an identical build.
-    boolean fits = !library.isEmpty() || build.equals(there.build);
-    return fits ? null : node + " has different builds of the system libraries";
+    boolean librariesMatch = !library.isEmpty() || build.equals(target.build);
+    return librariesMatch ? null : node + " has different builds of the system libraries";
   }
 
   /**
@@ -216,26 +223,29 @@ public record MachineCompatibility(
    * started on. Such a program must not reach a CPU with XSAVEC either: its next image would no
    * longer show the restriction.
    */
-  private boolean mayOverflowSaveArea(MachineCompatibility there) {
-    boolean isLarger = xsaveBytes > 0 && there.xsaveBytes > xsaveBytes;
-    boolean hasMoreRegisters = isLarger || there.has("avx512f") && !has("avx512f");
-    return has("xsave") && !has("xsavec") && (hasMoreRegisters || there.has("xsavec"));
+  private boolean mayOverflowSaveArea(MachineCompatibility target) {
+    boolean isLarger = xsaveBytes > 0 && target.xsaveBytes > xsaveBytes;
+    boolean hasMoreRegisters = isLarger || target.hasFeature("avx512f") && !hasFeature("avx512f");
+    return hasFeature("xsave")
+        && !hasFeature("xsavec")
+        && (hasMoreRegisters || target.hasFeature("xsavec"));
   }
 
-  private boolean has(String feature) {
+  private boolean hasFeature(String feature) {
     return (features & 1L << FEATURES.indexOf(feature)) != 0;
   }
 
-  private static String names(long missing) {
+  private static String describeFeatures(long missingFeatures) {
     Set<String> names = new LinkedHashSet<>();
-    boolean none512 = (missing & 1L << FEATURES.indexOf("avx512f")) != 0;
+    boolean lacksAvx512 = (missingFeatures & 1L << FEATURES.indexOf("avx512f")) != 0;
     for (int bit = 0; bit < FEATURES.size(); bit++) {
-      if ((missing & 1L << bit) != 0) {
+      if ((missingFeatures & 1L << bit) != 0) {
         String name = FEATURES.get(bit);
-        names.add(none512 && name.startsWith("avx512") ? "avx512" : name);
+        names.add(lacksAvx512 && name.startsWith("avx512") ? "avx512" : name);
       }
     }
-    List<String> first = new ArrayList<>(names).subList(0, Math.min(NAMED_MOST, names.size()));
-    return String.join(", ", first) + (names.size() > NAMED_MOST ? " and more" : "");
+    List<String> listedNames =
+        new ArrayList<>(names).subList(0, Math.min(LISTED_FEATURES_MAX, names.size()));
+    return String.join(", ", listedNames) + (names.size() > LISTED_FEATURES_MAX ? " and more" : "");
   }
 }

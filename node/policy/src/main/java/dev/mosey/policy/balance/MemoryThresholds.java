@@ -7,11 +7,11 @@ import dev.mosey.policy.tune.Tunes;
  * Defines when a node is short of memory: either little memory is free, or processes stall on
  * memory, which usually happens earlier.
  *
- * @param low the fraction of free memory below which tasks migrate away
- * @param high the fraction of free memory that these migrations aim to restore
- * @param pressure the {@link NodeState#memoryPressure} in percent above which tasks migrate away
+ * @param lowWatermark the fraction of free memory below which tasks migrate away
+ * @param highWatermark the fraction of free memory that these migrations aim to restore
+ * @param pressureMax the {@link NodeState#memoryPressure} in percent above which tasks migrate away
  */
-public record MemoryThresholds(double low, double high, double pressure) {
+public record MemoryThresholds(double lowWatermark, double highWatermark, double pressureMax) {
   /** Reads the thresholds from the tunes. */
   public static MemoryThresholds of(Tunes tunes) {
     return new MemoryThresholds(
@@ -22,19 +22,20 @@ public record MemoryThresholds(double low, double high, double pressure) {
 
   /** True if tasks should migrate away from the node to free memory. */
   public boolean isShort(NodeState node) {
-    return runsOut(node) || node.memoryPressure() > pressure;
+    return isNearlyExhausted(node) || node.memoryPressure() > pressureMax;
   }
 
   /** True if free memory is at or above the high watermark and pressure is within the limit. */
-  public boolean isPlenty(NodeState node) {
-    return node.memoryPressure() <= pressure && node.memoryFreeMb() >= high * node.memoryTotalMb();
+  public boolean hasRecovered(NodeState node) {
+    return node.memoryPressure() <= pressureMax
+        && node.memoryFreeMb() >= highWatermark * node.memoryTotalMb();
   }
 
   /**
    * True if free memory is below the low watermark. False if the node does not report its memory.
    */
-  boolean runsOut(NodeState node) {
-    return node.memoryTotalMb() > 0 && node.memoryFreeMb() < low * node.memoryTotalMb();
+  boolean isNearlyExhausted(NodeState node) {
+    return node.memoryTotalMb() > 0 && node.memoryFreeMb() < lowWatermark * node.memoryTotalMb();
   }
 
   /**
@@ -42,19 +43,21 @@ public record MemoryThresholds(double low, double high, double pressure) {
    * memory is free, the right amount is unknown, so at least the gap between the watermarks is
    * used.
    */
-  double missingMb(NodeState node) {
-    double total = node.memoryTotalMb();
-    double missing = high * total - node.memoryFreeMb();
-    return runsOut(node) ? missing : Math.max(missing, Math.max(1, (high - low) * total));
+  double shortfallMb(NodeState node) {
+    double totalMb = node.memoryTotalMb();
+    double shortfallMb = highWatermark * totalMb - node.memoryFreeMb();
+    return isNearlyExhausted(node)
+        ? shortfallMb
+        : Math.max(shortfallMb, Math.max(1, (highWatermark - lowWatermark) * totalMb));
   }
 
   /**
    * True if the node can take the additional memory without a shortage. Unreported memory is
    * assumed to suffice.
    */
-  boolean suffices(NodeState node, double moreMb) {
-    return node.memoryPressure() <= pressure
+  boolean canFit(NodeState node, double additionalMb) {
+    return node.memoryPressure() <= pressureMax
         && (node.memoryTotalMb() <= 0
-            || node.memoryFreeMb() - moreMb >= low * node.memoryTotalMb());
+            || node.memoryFreeMb() - additionalMb >= lowWatermark * node.memoryTotalMb());
   }
 }

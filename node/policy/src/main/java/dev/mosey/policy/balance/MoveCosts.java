@@ -15,53 +15,57 @@ import java.util.TreeMap;
  *
  * @param setupSeconds the default setup time
  * @param bytesPerSecond the default transfer rate
- * @param measured the setup time observed in actual migrations, by target
+ * @param setupByTarget the setup time observed in actual migrations, by target
  * @param links the link measurements by target
  */
 public record MoveCosts(
     double setupSeconds,
     double bytesPerSecond,
-    Map<NodeName, Double> measured,
+    Map<NodeName, Double> setupByTarget,
     Map<NodeName, LinkMeasurement> links) {
   /** The weight of the newest sample in the moving average. */
-  private static final double NEWEST = 0.25;
+  private static final double SMOOTHING_FACTOR = 0.25;
 
   /**
    * The assumed duration of pre-copy: half the default {@code offer-patience}. Any remainder is
    * transferred with the changed blocks.
    */
-  private static final double AHEAD_SECONDS = 4;
+  private static final double PRE_COPY_SECONDS = 4;
 
   /** The maximum number of nodes for which setup times are stored. */
-  private static final int MEASURED_MAX = 1_024;
+  private static final int TARGETS_MAX = 1_024;
 
   /** Copies the maps. */
   public MoveCosts {
-    measured = Map.copyOf(measured);
+    setupByTarget = Map.copyOf(setupByTarget);
     links = Map.copyOf(links);
   }
 
   /** Creates a cost model without link measurements. */
-  public MoveCosts(double setupSeconds, double bytesPerSecond, Map<NodeName, Double> measured) {
-    this(setupSeconds, bytesPerSecond, measured, Map.of());
+  public MoveCosts(
+      double setupSeconds, double bytesPerSecond, Map<NodeName, Double> setupByTarget) {
+    this(setupSeconds, bytesPerSecond, setupByTarget, Map.of());
   }
 
   /** Creates a cost model from the tunes and the observed setup times. */
-  public static MoveCosts of(Tunes tunes, Map<NodeName, Double> measured) {
-    return of(tunes, measured, Map.of());
+  public static MoveCosts of(Tunes tunes, Map<NodeName, Double> setupByTarget) {
+    return of(tunes, setupByTarget, Map.of());
   }
 
   /** Creates a cost model from the tunes, the observed setup times and link measurements. */
   public static MoveCosts of(
-      Tunes tunes, Map<NodeName, Double> measured, Map<NodeName, LinkMeasurement> links) {
+      Tunes tunes, Map<NodeName, Double> setupByTarget, Map<NodeName, LinkMeasurement> links) {
     return new MoveCosts(
-        tunes.number(Tune.COST_SETUP), tunes.bytes(Tune.COST_BANDWIDTH), measured, links);
+        tunes.number(Tune.COST_SETUP), tunes.bytes(Tune.COST_BANDWIDTH), setupByTarget, links);
   }
 
   /** Returns the cost of migrating the task to the target, in seconds. */
-  public double seconds(Candidate candidate, NodeName target) {
-    double again = candidate.move() == MoveMode.RESTART ? candidate.remainingSeconds() : 0;
-    return setup(target) + travel(target, candidate.imageBytes(), candidate.dirtyBytes()) + again;
+  public double estimateSeconds(Candidate candidate, NodeName target) {
+    double lostWorkSeconds =
+        candidate.moveMode() == MoveMode.RESTART ? candidate.remainingSeconds() : 0;
+    return setupSecondsFor(target)
+        + transferSeconds(target, candidate.imageBytes(), candidate.dirtyBytes())
+        + lostWorkSeconds;
   }
 
   /**
@@ -69,36 +73,39 @@ public record MoveCosts(
    *
    * @param imageBytes the image size
    * @param dirtyBytes the bytes that differed from the previous image
-   * @param pauseSeconds the task's downtime
+   * @param downtimeSeconds the task's downtime
    */
-  public MoveCosts measuredTo(
-      NodeName target, long imageBytes, long dirtyBytes, double pauseSeconds) {
-    double setup = Math.max(0, pauseSeconds - travel(target, imageBytes, dirtyBytes));
-    Map<NodeName, Double> next = new TreeMap<>(measured);
-    if (!next.containsKey(target) && next.size() >= MEASURED_MAX) {
+  public MoveCosts withMeasurement(
+      NodeName target, long imageBytes, long dirtyBytes, double downtimeSeconds) {
+    double setup = Math.max(0, downtimeSeconds - transferSeconds(target, imageBytes, dirtyBytes));
+    Map<NodeName, Double> updatedSetups = new TreeMap<>(setupByTarget);
+    if (!updatedSetups.containsKey(target) && updatedSetups.size() >= TARGETS_MAX) {
       return this;
     }
-    next.merge(target, setup, (old, now) -> old + NEWEST * (now - old));
-    return new MoveCosts(setupSeconds, bytesPerSecond, next, links);
+    updatedSetups.merge(
+        target, setup, (average, sample) -> average + SMOOTHING_FACTOR * (sample - average));
+    return new MoveCosts(setupSeconds, bytesPerSecond, updatedSetups, links);
   }
 
-  private double setup(NodeName target) {
-    Double shown = measured.get(target);
-    if (shown != null) {
-      return shown;
+  private double setupSecondsFor(NodeName target) {
+    Double observedSeconds = setupByTarget.get(target);
+    if (observedSeconds != null) {
+      return observedSeconds;
     }
     LinkMeasurement link = links.get(target);
     return link == null ? setupSeconds : Math.max(setupSeconds, link.setupSeconds());
   }
 
-  private double travel(NodeName target, long imageBytes, long dirtyBytes) {
+  private double transferSeconds(NodeName target, long imageBytes, long dirtyBytes) {
     if (imageBytes <= 0) {
       return 0;
     }
     LinkMeasurement link = links.get(target);
-    double carry = link == null ? bytesPerSecond : link.carryBytesPerSecond();
-    double ahead = Math.min((double) imageBytes, AHEAD_SECONDS * carry);
-    double carried = imageBytes - ahead * (1 - dirtyBytes / (double) imageBytes);
-    return link == null ? carried / carry : link.travelSeconds(imageBytes, carried);
+    double transferRate = link == null ? bytesPerSecond : link.carryBytesPerSecond();
+    double preCopiedBytes = Math.min((double) imageBytes, PRE_COPY_SECONDS * transferRate);
+    double transferBytes = imageBytes - preCopiedBytes * (1 - dirtyBytes / (double) imageBytes);
+    return link == null
+        ? transferBytes / transferRate
+        : link.transferSeconds(imageBytes, transferBytes);
   }
 }

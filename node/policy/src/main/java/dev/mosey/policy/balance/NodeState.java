@@ -25,10 +25,11 @@ import java.util.Map;
  * @param open true if the node accepts guests
  * @param ageMillis the age of the report
  * @param knownMillis how long the node has been known in this session
- * @param foreign the part of the load not caused by the tasks counted in {@code running}
+ * @param externalLoad the part of the load not caused by the tasks counted in {@code running}
  * @param memoryPressure the percentage of the last ten seconds in which a process stalled on memory
  *     (PSI), or 0 if unknown
- * @param has the node's labels and total resources other than cores and memory, reserved or not
+ * @param totalResources the node's labels and total resources other than cores and memory, reserved
+ *     or not
  */
 public record NodeState(
     HostId host,
@@ -43,16 +44,16 @@ public record NodeState(
     boolean open,
     long ageMillis,
     long knownMillis,
-    double foreign,
+    double externalLoad,
     double memoryPressure,
-    Resources has) {
+    Resources totalResources) {
 
   /** Replaces invalid values with safe defaults, because reports come from other machines. */
   public NodeState {
     cores = Math.max(1, cores);
     speed = speed > 0 && Double.isFinite(speed) ? speed : 1;
     load = load >= 0 && Double.isFinite(load) ? load : 0;
-    foreign = foreign >= 0 && Double.isFinite(foreign) ? foreign : 0;
+    externalLoad = externalLoad >= 0 && Double.isFinite(externalLoad) ? externalLoad : 0;
     memoryPressure = memoryPressure >= 0 && Double.isFinite(memoryPressure) ? memoryPressure : 0;
   }
 
@@ -113,18 +114,18 @@ public record NodeState(
    * different times. To remove that noise, they all get the external load of the first one listed.
    *
    * @param reports the reports, starting with the local node's
-   * @param known how long each node has been known, in the same order
+   * @param knownMillis how long each node has been known, in the same order
    */
-  public static List<NodeState> comparable(List<LoadReport> reports, List<Long> known) {
-    Map<String, Double> foreign = new HashMap<>();
+  public static List<NodeState> fromReports(List<LoadReport> reports, List<Long> knownMillis) {
+    Map<String, Double> externalLoadByMachine = new HashMap<>();
     List<NodeState> states = new ArrayList<>(reports.size());
     for (int i = 0; i < reports.size(); i++) {
       LoadReport report = reports.get(i);
-      NodeState state = of(report, known.get(i));
+      NodeState state = of(report, knownMillis.get(i));
       if (report.machine() != null) {
-        Double same = foreign.putIfAbsent(report.machine(), report.foreign());
-        if (same != null) {
-          state = state.withForeign(same);
+        Double machineLoad = externalLoadByMachine.putIfAbsent(report.machine(), report.foreign());
+        if (machineLoad != null) {
+          state = state.withExternalLoad(machineLoad);
         }
       }
       states.add(state);
@@ -138,14 +139,14 @@ public record NodeState(
   }
 
   /** Returns the load that one typical task adds to this node. */
-  public double unit() {
-    return Loads.load(Loads.USUAL_DEMAND, cores, speed);
+  public double loadPerTask() {
+    return Loads.load(Loads.DEFAULT_DEMAND, cores, speed);
   }
 
   /**
    * True if the node never runs guests. A closed node also reports no slots, but only temporarily.
    */
-  public boolean hostsNothing() {
+  public boolean isSubmitOnly() {
     return slots == 0 && open;
   }
 
@@ -164,9 +165,9 @@ public record NodeState(
    * would make placement avoid a node that is already free. The task count has no such lag, so the
    * lower of the two estimates is used.
    */
-  public double presentLoad() {
-    double reserved = Math.max(running, cores - free.cores());
-    return Math.min(load, foreign + Loads.load(reserved, cores, speed));
+  public double instantLoad() {
+    double reservedCores = Math.max(running, cores - free.cores());
+    return Math.min(load, externalLoad + Loads.load(reservedCores, cores, speed));
   }
 
   /** True if the node has a free slot and enough resources for the request. */
@@ -184,41 +185,41 @@ public record NodeState(
 
   /** Returns the unreserved amount of a resource. Memory is capped at the measured free memory. */
   public double available(String resource) {
-    return really(resource, free);
+    return availableFrom(resource, free);
   }
 
   /**
    * Returns the available amount of a resource, given the caller's view of unreserved resources.
    */
-  public double really(String resource, Resources unreserved) {
+  public double availableFrom(String resource, Resources unreserved) {
     if (Resources.labelIn(resource) != null) {
-      return has.get(resource); // Labels are never consumed or reserved.
+      return totalResources.get(resource); // Labels are never consumed or reserved.
     }
-    double left = unreserved.get(resource);
-    boolean measured = resource.equals(Resources.MEMORY_MB) && memoryTotalMb > 0;
-    return measured ? Math.min(left, (double) memoryFreeMb) : left;
+    double amount = unreserved.get(resource);
+    boolean isMeasuredMemory = resource.equals(Resources.MEMORY_MB) && memoryTotalMb > 0;
+    return isMeasuredMemory ? Math.min(amount, (double) memoryFreeMb) : amount;
   }
 
   /** Returns a copy with the given load. */
-  public NodeState withLoad(double other) {
-    return with(other, foreign);
+  public NodeState withLoad(double newLoad) {
+    return copyWith(newLoad, externalLoad);
   }
 
   /** Returns a copy with the given external load, and the total load adjusted to match. */
-  private NodeState withForeign(double other) {
-    return with(Math.max(0, load - foreign + other), other);
+  private NodeState withExternalLoad(double newExternalLoad) {
+    return copyWith(Math.max(0, load - externalLoad + newExternalLoad), newExternalLoad);
   }
 
   /** Returns a copy with the given labels and total resources. */
-  public NodeState having(Resources all) {
-    return with(load, foreign, all);
+  public NodeState withTotalResources(Resources resources) {
+    return copyWith(load, externalLoad, resources);
   }
 
-  private NodeState with(double load, double foreign) {
-    return with(load, foreign, has);
+  private NodeState copyWith(double load, double externalLoad) {
+    return copyWith(load, externalLoad, totalResources);
   }
 
-  private NodeState with(double load, double foreign, Resources has) {
+  private NodeState copyWith(double load, double externalLoad, Resources totalResources) {
     return new NodeState(
         host,
         load,
@@ -232,9 +233,9 @@ public record NodeState(
         open,
         ageMillis,
         knownMillis,
-        foreign,
+        externalLoad,
         memoryPressure,
-        has);
+        totalResources);
   }
 
   /** Returns the state after a task with this request arrives. */
@@ -244,30 +245,30 @@ public record NodeState(
 
   /** Returns the state after {@code count} tasks with this request arrive. */
   public NodeState withArrivals(Resources request, int count) {
-    double added = Loads.load(count * Loads.demand(request), cores, speed);
-    return changed(load + added, running + count, request.times(count), -1);
+    double addedLoad = Loads.load(count * Loads.demand(request), cores, speed);
+    return withTaskChange(load + addedLoad, running + count, request.times(count), -1);
   }
 
   /** Returns the state after a task with this request leaves. */
   public NodeState withDeparture(Resources request) {
-    double without = load - Loads.load(Loads.demand(request), cores, speed);
-    return changed(Math.max(0, without), Math.max(0, running - 1), request, 1);
+    double remainingLoad = load - Loads.load(Loads.demand(request), cores, speed);
+    return withTaskChange(Math.max(0, remainingLoad), Math.max(0, running - 1), request, 1);
   }
 
   /** Returns a copy with the given load and memory usage removed. Only for comparing costs. */
-  NodeState without(double lessLoad, long memoryMb) {
-    return withMemory(Math.max(0, load - lessLoad), memoryFreeMb + memoryMb, memoryPressure);
+  NodeState minusUsage(double removedLoad, long memoryMb) {
+    return withMemory(Math.max(0, load - removedLoad), memoryFreeMb + memoryMb, memoryPressure);
   }
 
   /**
    * Returns a copy in which departing tasks have already released their memory.
    *
    * @param memoryMb the memory that the tasks release
-   * @param pressureTells false to ignore memory pressure, a trailing average that does not reflect
-   *     the departures yet
+   * @param isPressureCurrent false to ignore memory pressure, a trailing average that does not
+   *     reflect the departures yet
    */
-  public NodeState relieved(long memoryMb, boolean pressureTells) {
-    return withMemory(load, memoryFreeMb + memoryMb, pressureTells ? memoryPressure : 0);
+  public NodeState withMemoryFreed(long memoryMb, boolean isPressureCurrent) {
+    return withMemory(load, memoryFreeMb + memoryMb, isPressureCurrent ? memoryPressure : 0);
   }
 
   private NodeState withMemory(double load, long memoryFreeMb, double memoryPressure) {
@@ -284,12 +285,12 @@ public record NodeState(
         open,
         ageMillis,
         knownMillis,
-        foreign,
+        externalLoad,
         memoryPressure,
-        has);
+        totalResources);
   }
 
-  private NodeState changed(double load, int running, Resources request, int sign) {
+  private NodeState withTaskChange(double load, int running, Resources request, int sign) {
     return new NodeState(
         host,
         load,
@@ -303,8 +304,8 @@ public record NodeState(
         open,
         ageMillis,
         knownMillis,
-        foreign,
+        externalLoad,
         memoryPressure,
-        has);
+        totalResources);
   }
 }

@@ -25,23 +25,24 @@ import java.util.random.RandomGenerator;
  * the authors' greedy rule with a cost per migration.
  *
  * @param tunes the current tunes
- * @param load the load history; the longer load has persisted, the more a new task pays for slowing
- *     down others
+ * @param sustainedLoad the load history; the longer load has persisted, the more a new task pays
+ *     for slowing down others
  */
-public record OpportunityCostPolicy(Tunes tunes, SustainedLoad load) implements BalancePolicy {
+public record OpportunityCostPolicy(Tunes tunes, SustainedLoad sustainedLoad)
+    implements BalancePolicy {
   /**
    * Shapes the memory cost: negligible below 7/8 utilization, 1 at that point, and n when memory is
    * full. Unused memory has no value, but overcommitting slows down all tasks at once.
    */
-  private static final double STEEPNESS = 8;
+  private static final double MEMORY_COST_STEEPNESS = 8;
 
   /** The assumed slowdown factor of a machine that is out of memory. */
-  private static final double SLOW_WITHOUT_MEMORY = 10;
+  private static final double THRASHING_SLOWDOWN = 10;
 
   /**
    * Caps the exponent so that sums of costs stay finite. Differences beyond the cap are irrelevant.
    */
-  private static final double USED_MOST = 32;
+  private static final double EXPONENT_MAX = 32;
 
   /** Creates a policy that treats all load as sustained. */
   public OpportunityCostPolicy(Tunes tunes) {
@@ -49,16 +50,16 @@ public record OpportunityCostPolicy(Tunes tunes, SustainedLoad load) implements 
   }
 
   @Override
-  public BalancePolicy seeing(Collection<NodeState> nodes, long nowMillis) {
-    return new OpportunityCostPolicy(tunes, load.seen(nodes, nowMillis));
+  public BalancePolicy observe(Collection<NodeState> nodes, long nowMillis) {
+    return new OpportunityCostPolicy(tunes, sustainedLoad.withSample(nodes, nowMillis));
   }
 
   @Override
-  public double price(NodeState node, Resources request, PricingContext market) {
+  public double price(NodeState node, Resources request, PricingContext pricing) {
     double memoryMb = request.memoryMb();
-    return processor(node, Loads.demand(request), load.replaced())
-        + memory(node, memoryMb, market)
-        + (memoryMb > 0 ? 0 : risk(node, market));
+    return cpuCost(node, Loads.demand(request), sustainedLoad.replacementRate())
+        + memoryCost(node, memoryMb, pricing)
+        + (memoryMb > 0 ? 0 : unknownMemoryCost(node, pricing));
   }
 
   /**
@@ -67,77 +68,77 @@ public record OpportunityCostPolicy(Tunes tunes, SustainedLoad load) implements 
    * free. The typical size is the average usage per task, capped at one slot's share because that
    * average includes the operating system's memory.
    */
-  private static double risk(NodeState node, PricingContext market) {
+  private static double unknownMemoryCost(NodeState node, PricingContext pricing) {
     if (node.memoryTotalMb() <= 0) {
       return 0;
     }
-    double share = node.memoryTotalMb() / (double) Math.max(1, node.slots());
-    double usual = Math.min(market.usualMemoryMb(), share);
-    return SLOW_WITHOUT_MEMORY * Math.min(1, usual / Math.max(1, node.memoryFreeMb()));
+    double slotShareMb = node.memoryTotalMb() / (double) Math.max(1, node.slots());
+    double typicalMb = Math.min(pricing.averageMemoryMb(), slotShareMb);
+    return THRASHING_SLOWDOWN * Math.min(1, typicalMb / Math.max(1, node.memoryFreeMb()));
   }
 
   @Override
-  public boolean quiet(NodeState self, LoadTable known, double demand) {
-    return BalanceRound.quiet(tunes, self, known, demand);
+  public boolean canSkipRound(NodeState self, LoadTable loadTable, double demand) {
+    return BalanceRound.canSkipRound(tunes, self, loadTable, demand);
   }
 
   @Override
-  public BalanceDecision decide(BalanceInput situation, RandomGenerator random) {
-    return new BalanceRound(tunes, OpportunityCostPolicy::gain, situation, random).decide();
+  public BalanceDecision decide(BalanceInput input, RandomGenerator random) {
+    return new BalanceRound(tunes, OpportunityCostPolicy::gain, input, random).decide();
   }
 
   @Override
-  public List<MoveEstimate> prospects(BalanceInput situation) {
-    return BalanceRound.prospects(tunes, OpportunityCostPolicy::gain, situation);
+  public List<MoveEstimate> estimateMoves(BalanceInput input) {
+    return BalanceRound.estimateMoves(tunes, OpportunityCostPolicy::gain, input);
   }
 
   /**
    * Returns how much one more task adds to the sum of slowdowns on the node, including its own.
    *
-   * @param replaced the fraction of the other tasks that are replaced when they finish; the new
-   *     task slows down the others only until one leaves without a replacement
+   * @param replacementRate the fraction of the other tasks that are replaced when they finish; the
+   *     new task slows down the others only until one leaves without a replacement
    */
-  private static double processor(NodeState node, double demand, double replaced) {
+  private static double cpuCost(NodeState node, double demand, double replacementRate) {
     double capacity = node.cores() * node.speed();
     double work = node.load() * capacity;
-    double before = Loads.slowness(node.load(), node.speed());
-    double after = Loads.slowness((work + demand) / capacity, node.speed());
-    return demand * after + replaced * work * (after - before);
+    double slowdownBefore = Loads.slowdown(node.load(), node.speed());
+    double slowdownAfter = Loads.slowdown((work + demand) / capacity, node.speed());
+    return demand * slowdownAfter + replacementRate * work * (slowdownAfter - slowdownBefore);
   }
 
   /** Returns the marginal cost of using the given amount of memory on the node. */
-  private static double memory(NodeState node, double memoryMb, PricingContext market) {
-    double total = node.memoryTotalMb();
-    if (total <= 0) {
+  private static double memoryCost(NodeState node, double memoryMb, PricingContext pricing) {
+    double totalMb = node.memoryTotalMb();
+    if (totalMb <= 0) {
       return 0;
     }
-    double base = Math.max(2, market.nodes());
-    double used = total - node.memoryFreeMb();
-    return power(base, 1 + STEEPNESS * ((used + memoryMb) / total - 1))
-        - power(base, 1 + STEEPNESS * (used / total - 1));
+    double base = Math.max(2, pricing.nodeCount());
+    double usedMb = totalMb - node.memoryFreeMb();
+    return cappedPower(base, 1 + MEMORY_COST_STEEPNESS * ((usedMb + memoryMb) / totalMb - 1))
+        - cappedPower(base, 1 + MEMORY_COST_STEEPNESS * (usedMb / totalMb - 1));
   }
 
-  private static double power(double base, double used) {
-    return Math.pow(base, Math.min(used, USED_MOST));
+  private static double cappedPower(double base, double exponent) {
+    return Math.pow(base, Math.min(exponent, EXPONENT_MAX));
   }
 
   private static double gain(
-      NodeState self, Candidate candidate, NodeState target, PricingContext market) {
+      NodeState self, Candidate candidate, NodeState target, PricingContext pricing) {
     double demand = Loads.demand(candidate.request());
     double memoryMb = Math.max(candidate.request().memoryMb(), candidate.rssMb());
-    NodeState without =
-        self.without(Loads.load(demand, self.cores(), self.speed()), Math.round(memoryMb));
-    double keptMemory = memory(without, memoryMb, market);
-    double takenMemory = memory(target, memoryMb, market);
-    double here = processor(without, demand, 1) + keptMemory;
-    double there = processor(target, demand, 1) + takenMemory;
-    if (there >= here) {
+    NodeState sourceWithoutTask =
+        self.minusUsage(Loads.load(demand, self.cores(), self.speed()), Math.round(memoryMb));
+    double sourceMemoryCost = memoryCost(sourceWithoutTask, memoryMb, pricing);
+    double targetMemoryCost = memoryCost(target, memoryMb, pricing);
+    double sourceCost = cpuCost(sourceWithoutTask, demand, 1) + sourceMemoryCost;
+    double targetCost = cpuCost(target, demand, 1) + targetMemoryCost;
+    if (targetCost >= sourceCost) {
       return 0;
     }
-    double slowHere = Loads.slowness(self.load(), self.speed()) + keptMemory;
-    double slowThere =
-        Loads.slowness(target.loadAfter(candidate.request()), target.speed()) + takenMemory;
+    double sourceSlowdown = Loads.slowdown(self.load(), self.speed()) + sourceMemoryCost;
+    double targetSlowdown =
+        Loads.slowdown(target.loadAfter(candidate.request()), target.speed()) + targetMemoryCost;
     // The memory cost stands in for the slowdown from a memory shortage, which cannot be predicted.
-    return 1 - slowThere / slowHere;
+    return 1 - targetSlowdown / sourceSlowdown;
   }
 }

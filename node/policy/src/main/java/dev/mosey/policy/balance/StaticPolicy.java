@@ -15,23 +15,23 @@ import java.util.stream.Collectors;
  * Places tasks but never migrates them. Implements the baseline policies {@code static} (by price),
  * {@code random} and {@code round-robin}.
  *
- * @param placing how the host of a new task is selected
+ * @param hostSelection how the host of a new task is selected
  */
-public record StaticPolicy(HostSelection placing) implements BalancePolicy {
+public record StaticPolicy(HostSelection hostSelection) implements BalancePolicy {
   @Override
-  public double price(NodeState node, Resources request, PricingContext market) {
-    return Loads.slowness(node.loadAfter(request), node.speed());
+  public double price(NodeState node, Resources request, PricingContext pricing) {
+    return Loads.slowdown(node.loadAfter(request), node.speed());
   }
 
   @Override
-  public boolean quiet(NodeState self, LoadTable known, double demand) {
+  public boolean canSkipRound(NodeState self, LoadTable loadTable, double demand) {
     return true;
   }
 
   @Override
-  public BalanceDecision decide(BalanceInput situation, RandomGenerator random) {
+  public BalanceDecision decide(BalanceInput input, RandomGenerator random) {
     Map<ProcessId, Stay> stays =
-        situation.candidates().stream()
+        input.candidates().stream()
             .map(Candidate::id)
             .collect(
                 Collectors.toMap(

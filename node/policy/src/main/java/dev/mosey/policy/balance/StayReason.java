@@ -36,19 +36,19 @@ public enum StayReason {
   /** The tune {@code policy} selects a policy that only places tasks. */
   POLICY_STATIC("the current balancing policy does not migrate tasks automatically");
 
-  private final String sentence;
+  private final String message;
 
-  StayReason(String sentence) {
-    this.sentence = sentence;
+  StayReason(String message) {
+    this.message = message;
   }
 
   /** Returns the stable, lower-case code of the reason. */
-  public String word() {
+  public String code() {
     return name().toLowerCase(Locale.ROOT);
   }
 
   /** Returns the explanation shown to users. */
-  public String sentence() {
-    return sentence;
+  public String message() {
+    return message;
   }
 }

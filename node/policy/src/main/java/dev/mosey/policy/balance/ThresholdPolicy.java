@@ -29,29 +29,30 @@ import java.util.random.RandomGenerator;
  */
 public record ThresholdPolicy(Tunes tunes) implements BalancePolicy {
   @Override
-  public double price(NodeState node, Resources request, PricingContext market) {
-    return Loads.slowness(node.loadAfter(request), node.speed());
+  public double price(NodeState node, Resources request, PricingContext pricing) {
+    return Loads.slowdown(node.loadAfter(request), node.speed());
   }
 
   @Override
-  public boolean quiet(NodeState self, LoadTable known, double demand) {
-    return BalanceRound.quiet(tunes, self, known, demand);
+  public boolean canSkipRound(NodeState self, LoadTable loadTable, double demand) {
+    return BalanceRound.canSkipRound(tunes, self, loadTable, demand);
   }
 
   @Override
-  public BalanceDecision decide(BalanceInput situation, RandomGenerator random) {
-    return new BalanceRound(tunes, ThresholdPolicy::gain, situation, random).decide();
+  public BalanceDecision decide(BalanceInput input, RandomGenerator random) {
+    return new BalanceRound(tunes, ThresholdPolicy::gain, input, random).decide();
   }
 
   @Override
-  public List<MoveEstimate> prospects(BalanceInput situation) {
-    return BalanceRound.prospects(tunes, ThresholdPolicy::gain, situation);
+  public List<MoveEstimate> estimateMoves(BalanceInput input) {
+    return BalanceRound.estimateMoves(tunes, ThresholdPolicy::gain, input);
   }
 
   /** Returns the fraction of its remaining time that the task would save on the target. */
-  static double gain(NodeState self, Candidate candidate, NodeState target, PricingContext market) {
-    double here = Loads.slowness(self.load(), self.speed());
-    double there = Loads.slowness(target.loadAfter(candidate.request()), target.speed());
-    return 1 - there / here;
+  static double gain(
+      NodeState self, Candidate candidate, NodeState target, PricingContext pricing) {
+    double sourceSlowdown = Loads.slowdown(self.load(), self.speed());
+    double targetSlowdown = Loads.slowdown(target.loadAfter(candidate.request()), target.speed());
+    return 1 - targetSlowdown / sourceSlowdown;
   }
 }

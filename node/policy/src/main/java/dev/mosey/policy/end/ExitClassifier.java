@@ -17,14 +17,14 @@ import java.util.List;
  */
 public enum ExitClassifier {
   /** The program exited on its own with status 0. */
-  GOOD,
+  SUCCESS,
   /** The program failed or was terminated. */
-  BAD,
+  FAILURE,
   /**
    * The program ran out of memory or exited instead of checkpointing. A retry from the last
    * checkpoint may succeed, possibly on another node.
    */
-  UNLUCKY;
+  TRANSIENT_FAILURE;
 
   private static final int SIGTERM = 15;
 
@@ -32,53 +32,56 @@ public enum ExitClassifier {
    * The exit code that Mosey reports when the program succeeded but required result files are
    * missing.
    */
-  private static final int OWN_FAILURE = 125;
+  private static final int MISSING_FILES_EXIT_CODE = 125;
 
   /** Classifies an exit as reported by a host. */
   public static ExitClassifier of(Exit exit) {
     if (exit.cause() == Cause.OUT_OF_MEMORY || exit.cause() == Cause.NOT_SAVED) {
-      return UNLUCKY;
+      return TRANSIENT_FAILURE;
     }
-    return exit.shellStatus() == 0 && !byNode(exit) ? GOOD : BAD;
+    return exit.shellStatus() == 0 && !isTerminatedByNode(exit) ? SUCCESS : FAILURE;
   }
 
   /**
    * Returns the exit that a host reports for a finished workload.
    *
    * @param exit the status from the kernel
-   * @param itself true if the workload is known to have exited before the host asked it to stop
-   * @param asked why the host asked the workload to stop, or null if it did not
+   * @param exitedBeforeStop true if the workload is known to have exited before the host asked it
+   *     to stop
+   * @param stopReason why the host asked the workload to stop, or null if it did not
    */
-  public static Exit said(Exit exit, boolean itself, Reason asked) {
-    return asked == null || itself
+  public static Exit forReport(Exit exit, boolean exitedBeforeStop, Reason stopReason) {
+    return stopReason == null || exitedBeforeStop
         ? exit
-        : shown(new Exit(exit.code(), exit.signal(), null).withReason(asked));
+        : forDisplay(new Exit(exit.code(), exit.signal(), null).withReason(stopReason));
   }
 
   /**
    * Returns the exit as shown to users, with status 0 only on success. Older hosts report the
    * program's own status even when they terminated it.
    */
-  public static Exit shown(Exit exit) {
-    boolean untrue = exit.shellStatus() == 0 && of(exit) != GOOD;
-    if (untrue) {
+  public static Exit forDisplay(Exit exit) {
+    boolean isFalseSuccess = exit.shellStatus() == 0 && of(exit) != SUCCESS;
+    if (isFalseSuccess) {
       return Exit.signal(SIGTERM).withReason(exit.reason());
     }
-    List<String> unmatched = exit.unmatchedPatterns();
-    return unmatched.isEmpty() ? exit : exit.withReason(ExitReasons.outputMissing(unmatched));
+    List<String> unmatchedPatterns = exit.unmatchedPatterns();
+    return unmatchedPatterns.isEmpty()
+        ? exit
+        : exit.withReason(ExitReasons.outputMissing(unmatchedPatterns));
   }
 
   /**
    * Turns a successful exit into a failure if result files are missing. Used for jobs that require
    * those files.
    */
-  public static Exit withFiles(Exit exit) {
-    return of(exit) == GOOD && exit.lacksFiles()
-        ? Exit.code(OWN_FAILURE).withReason(exit.reason())
+  public static Exit requireFiles(Exit exit) {
+    return of(exit) == SUCCESS && exit.lacksFiles()
+        ? Exit.code(MISSING_FILES_EXIT_CODE).withReason(exit.reason())
         : exit;
   }
 
-  private static boolean byNode(Exit exit) {
+  private static boolean isTerminatedByNode(Exit exit) {
     return exit.cause() != null && !exit.lacksFiles();
   }
 }

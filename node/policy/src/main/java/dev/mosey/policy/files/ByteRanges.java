@@ -25,16 +25,18 @@ public final class ByteRanges {
 
   /** Unlocks a range. */
   public void unlock(long first, long last) {
-    List<Range> kept = new ArrayList<>();
+    List<Range> remaining = new ArrayList<>();
     for (Range range : ranges) {
       if (range.first() < first) {
-        kept.add(new Range(range.first(), Math.min(range.last(), first - 1), range.isExclusive()));
+        remaining.add(
+            new Range(range.first(), Math.min(range.last(), first - 1), range.isExclusive()));
       }
       if (range.last() > last) {
-        kept.add(new Range(Math.max(range.first(), last + 1), range.last(), range.isExclusive()));
+        remaining.add(
+            new Range(Math.max(range.first(), last + 1), range.last(), range.isExclusive()));
       }
     }
-    ranges = kept;
+    ranges = remaining;
   }
 
   /** Returns the ranges that are held. */

@@ -16,7 +16,7 @@ public final class CachePolicy {
   private CachePolicy() {}
 
   /** The ways in which a mount involves the home when a task opens a file. */
-  public enum Opening {
+  public enum OpenStrategy {
     /** Wait for the home, which checks the file and sends its first chunk. */
     ASK,
     /** Have the home hold the file open, but do not wait. */
@@ -31,11 +31,12 @@ public final class CachePolicy {
    * @param isCurrent whether the file is watched and unchanged since it was last opened
    * @param isFullyCached whether the kernel has been given all of its data
    */
-  public static Opening opening(boolean writes, boolean isCurrent, boolean isFullyCached) {
+  public static OpenStrategy openStrategy(
+      boolean writes, boolean isCurrent, boolean isFullyCached) {
     if (writes || !isCurrent) {
-      return Opening.ASK;
+      return OpenStrategy.ASK;
     }
-    return isFullyCached ? Opening.DEFER : Opening.NOTIFY;
+    return isFullyCached ? OpenStrategy.DEFER : OpenStrategy.NOTIFY;
   }
 
   /**

@@ -59,37 +59,39 @@ public final class DirectoryRules {
       Map<NodeName, Verdict> verdicts,
       Exports exports,
       Function<NodeName, String> cannotMount) {
-    DirectoryOrigin bare = new DirectoryOrigin(node, path, id, null, null, exports, 0);
+    DirectoryOrigin baseOrigin = new DirectoryOrigin(node, path, id, null, null, exports, 0);
     List<NodeName> sharedWith = new ArrayList<>();
     List<Exclusion> excluded = new ArrayList<>();
-    int mounting = 0;
+    int mountingNodes = 0;
     for (Map.Entry<NodeName, Verdict> entry : new TreeMap<>(verdicts).entrySet()) {
       Verdict verdict = entry.getValue();
       if (verdict == Verdict.UNKNOWN || entry.getKey().equals(node)) {
         continue;
       }
-      boolean mounts = !ExportRules.toMount(exports, verdict == Verdict.SAME).isEmpty();
-      String reason = mounts ? cannotMount.apply(entry.getKey()) : null;
-      if (obstacle(verdict, bare, reason) != null) {
+      boolean needsMount = !ExportRules.toMount(exports, verdict == Verdict.SAME).isEmpty();
+      String reason = needsMount ? cannotMount.apply(entry.getKey()) : null;
+      if (obstacle(verdict, baseOrigin, reason) != null) {
         excluded.add(new Exclusion(entry.getKey(), verdict, reason));
       } else if (verdict == Verdict.SAME) {
         sharedWith.add(entry.getKey());
       } else {
-        mounting++;
+        mountingNodes++;
       }
     }
     return new DirectoryOrigin(
-        node, path, id, bounded(sharedWith), bounded(excluded), exports, mounting);
+        node, path, id, truncate(sharedWith), truncate(excluded), exports, mountingNodes);
   }
 
-  private static <T> List<T> bounded(List<T> nodes) {
+  private static <T> List<T> truncate(List<T> nodes) {
     return nodes.subList(0, Math.min(nodes.size(), RECORDED_NODES_MAX));
   }
 
   /** Explains why the check at submission has excluded a node; null if it has not. */
   public static String exclusion(DirectoryOrigin origin, NodeName node) {
-    Exclusion found = origin == null ? null : origin.exclusionOf(node);
-    return found == null ? null : obstacle(found.verdict(), origin, found.cannotMount());
+    Exclusion exclusion = origin == null ? null : origin.exclusionOf(node);
+    return exclusion == null
+        ? null
+        : obstacle(exclusion.verdict(), origin, exclusion.cannotMount());
   }
 
   /** Formats the reason why a node cannot mount a job's exports. */
@@ -118,23 +120,25 @@ public final class DirectoryRules {
   }
 
   /** Returns a notice for the user if the working directory restricts the job to one node. */
-  public static Optional<String> confinement(JobSpec spec) {
+  public static Optional<String> singleNodeNotice(JobSpec spec) {
     DirectoryOrigin origin = spec.origin();
     if (origin == null || !origin.sharedWith().isEmpty() || origin.mountingNodes() > 0) {
       return Optional.empty();
     }
-    List<Exclusion> lost =
-        origin.excluded().stream().filter(each -> !spec.not().contains(each.node())).toList();
-    if (lost.isEmpty()) {
+    List<Exclusion> excludedNodes =
+        origin.excluded().stream()
+            .filter(exclusion -> !spec.not().contains(exclusion.node()))
+            .toList();
+    if (excludedNodes.isEmpty()) {
       return Optional.empty();
     }
-    Exclusion first = lost.getFirst();
+    Exclusion first = excludedNodes.getFirst();
     if (first.cannotMount() != null && (origin.isExported() || first.verdict() == Verdict.SAME)) {
       return Optional.of(
           "only "
               + origin.node()
               + " has this job's files, and "
-              + names(lost)
+              + formatNames(excludedNodes)
               + " cannot mount them ("
               + first.node()
               + ": "
@@ -145,7 +149,7 @@ public final class DirectoryRules {
         "only "
             + origin.node()
             + " has this job's files: "
-            + notShared(origin.path(), lost)
+            + notSharedMessage(origin.path(), excludedNodes)
             + "; to use other nodes, export the directory with "
             + filesOption(spec, ".")
             + ", send the files with --in and --out of 'mosq submit', or use each node's own files"
@@ -161,29 +165,31 @@ public final class DirectoryRules {
    */
   public static Optional<String> namedNodesWarning(
       JobSpec spec, String path, Map<NodeName, Verdict> verdicts, DirectoryOrigin origin) {
-    List<Exclusion> others =
+    List<Exclusion> unsharedNodes =
         spec.on().stream()
             .filter(spec::mayRunOn)
             .map(node -> new Exclusion(node, verdicts.getOrDefault(node, Verdict.UNKNOWN), null))
-            .filter(each -> each.verdict() != Verdict.SAME)
+            .filter(exclusion -> exclusion.verdict() != Verdict.SAME)
             .toList();
     List<Exclusion> missing =
-        others.stream().filter(each -> each.verdict() == Verdict.MISSING).toList();
-    List<Exclusion> different = others.stream().filter(each -> !missing.contains(each)).toList();
+        unsharedNodes.stream().filter(exclusion -> exclusion.verdict() == Verdict.MISSING).toList();
+    List<Exclusion> different =
+        unsharedNodes.stream().filter(exclusion -> !missing.contains(exclusion)).toList();
     List<String> warnings = new ArrayList<>();
     if (!missing.isEmpty()) {
-      warnings.add("the job cannot run on " + names(missing) + " until " + path + " exists there");
+      warnings.add(
+          "the job cannot run on " + formatNames(missing) + " until " + path + " exists there");
     }
     if (!different.isEmpty()) {
       boolean mayChangeNodes = spec.movesBy().moves() && spec.on().size() - missing.size() > 1;
       warnings.add(
-          notShared(path, different)
+          notSharedMessage(path, different)
               + ", so the job uses the files that it finds there"
               + (mayChangeNodes ? ", and sees different files after a migration; " : "; ")
               + filesOption(spec, "local")
               + " turns this warning off");
     }
-    if (!others.isEmpty() && origin != null) {
+    if (!unsharedNodes.isEmpty() && origin != null) {
       warnings.add(exportAdvice(spec, origin));
     }
     return warnings.stream().reduce((first, second) -> first + "; " + second);
@@ -192,9 +198,11 @@ public final class DirectoryRules {
   private static String exportAdvice(JobSpec spec, DirectoryOrigin origin) {
     return spec.on().stream()
         .map(origin::exclusionOf)
-        .filter(each -> origin.isExported() && each != null && each.cannotMount() != null)
+        .filter(
+            exclusion ->
+                origin.isExported() && exclusion != null && exclusion.cannotMount() != null)
         .findFirst()
-        .map(each -> each.node() + " cannot mount your files: " + each.cannotMount())
+        .map(exclusion -> exclusion.node() + " cannot mount your files: " + exclusion.cannotMount())
         .orElse("to use your own files, export the directory with " + filesOption(spec, "."));
   }
 
@@ -203,23 +211,23 @@ public final class DirectoryRules {
     return (spec.slurm() == null ? "--files " : "MOSEY_FILES=") + value;
   }
 
-  private static String notShared(String cwd, List<Exclusion> nodes) {
+  private static String notSharedMessage(String cwd, List<Exclusion> nodes) {
     boolean isCertain =
         nodes.stream()
             .map(Exclusion::verdict)
             .allMatch(verdict -> verdict == Verdict.DIFFERENT || verdict == Verdict.MISSING);
     return cwd
         + (isCertain ? " is not shared with " : " is not known to be shared with ")
-        + names(nodes);
+        + formatNames(nodes);
   }
 
-  private static String names(List<Exclusion> nodes) {
+  private static String formatNames(List<Exclusion> nodes) {
     String names =
         nodes.stream()
             .limit(NAMED_NODES_MAX)
-            .map(each -> each.node().value())
+            .map(exclusion -> exclusion.node().value())
             .collect(Collectors.joining(", "));
-    int more = nodes.size() - NAMED_NODES_MAX;
-    return names + (more > 0 ? " and " + more + " more" : "");
+    int omittedCount = nodes.size() - NAMED_NODES_MAX;
+    return names + (omittedCount > 0 ? " and " + omittedCount + " more" : "");
   }
 }

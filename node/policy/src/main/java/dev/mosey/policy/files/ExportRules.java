@@ -9,7 +9,7 @@ import java.util.stream.Stream;
 /** Decides what a job exports, and which hosts mount it. */
 public final class ExportRules {
   /** The maximum number of directories that one job can export explicitly. */
-  public static final int NAMED_MAX = 16;
+  public static final int NAMED_DIRECTORIES_MAX = 16;
 
   /** These trees are never exported, so a task always uses the host's copies. */
   private static final List<String> SYSTEM_TREES =
@@ -25,7 +25,7 @@ public final class ExportRules {
    * @param protocol the version of its file protocol
    * @param obstacle why it cannot mount anything, with the fix if one is known; or null
    */
-  public record Ability(int protocol, Exports.Platform platform, String obstacle) {}
+  public record MountCapability(int protocol, Exports.Platform platform, String obstacle) {}
 
   private ExportRules() {}
 
@@ -44,7 +44,7 @@ public final class ExportRules {
    *
    * @param setting absolute paths, and paths relative to the home directory
    */
-  public static List<String> hidden(
+  public static List<String> hiddenPaths(
       List<String> setting, List<String> revealed, List<String> homes) {
     return setting.stream()
         .flatMap(
@@ -71,7 +71,8 @@ public final class ExportRules {
    * @param host null for a node of a version without this feature
    * @param protocol the home's version of the file protocol
    */
-  public static String obstacle(Exports exports, Ability host, int protocol, boolean isPartner) {
+  public static String obstacle(
+      Exports exports, MountCapability host, int protocol, boolean isPartner) {
     if (host == null || host.protocol() != protocol) {
       return "the node runs a different version of Mosey; upgrade both nodes";
     }
@@ -96,10 +97,10 @@ public final class ExportRules {
   }
 
   private static boolean isOlder(String version, String other) {
-    return version == null || Arrays.compare(numbers(version), numbers(other)) < 0;
+    return version == null || Arrays.compare(parseVersion(version), parseVersion(other)) < 0;
   }
 
-  private static int[] numbers(String version) {
+  private static int[] parseVersion(String version) {
     return Arrays.stream(version.split("\\.")).mapToInt(Integer::parseInt).toArray();
   }
 }

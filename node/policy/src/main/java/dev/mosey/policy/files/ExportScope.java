@@ -44,8 +44,8 @@ public final class ExportScope {
 
   /** Returns whether renaming the path would move a hidden path into view, or replace one. */
   public boolean containsHidden(String path) {
-    for (String each : hidden) {
-      if (isWithin(each, path)) {
+    for (String hiddenPath : hidden) {
+      if (isWithin(hiddenPath, path)) {
         return true;
       }
     }

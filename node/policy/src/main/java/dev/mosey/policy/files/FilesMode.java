@@ -14,14 +14,14 @@ public enum FilesMode {
    *
    * @throws IllegalArgumentException if the value is not a known mode
    */
-  public static FilesMode parse(String word) {
-    return switch (word) {
+  public static FilesMode parse(String value) {
+    return switch (value) {
       case "export" -> EXPORT;
       case "shared" -> SHARED;
       case "local" -> LOCAL;
       default ->
           throw new IllegalArgumentException(
-              "invalid files mode '" + word + "': expected export, shared or local");
+              "invalid files mode '" + value + "': expected export, shared or local");
     };
   }
 }

@@ -18,10 +18,10 @@ public final class WaitShare {
    * @param blockedMillis the age of the oldest outstanding request
    */
   public void add(long waitedMillis, long blockedMillis, long nowMillis) {
-    boolean isVoid = startMillis == Long.MIN_VALUE || blockedMillis >= OUTAGE_MILLIS;
-    if (isVoid || nowMillis - startMillis >= WINDOW_MILLIS) {
+    boolean isWindowInvalid = startMillis == Long.MIN_VALUE || blockedMillis >= OUTAGE_MILLIS;
+    if (isWindowInvalid || nowMillis - startMillis >= WINDOW_MILLIS) {
       isMostlyWaiting =
-          !isVoid && 2 * (waitedMillis - waitedAtStartMillis) > nowMillis - startMillis;
+          !isWindowInvalid && 2 * (waitedMillis - waitedAtStartMillis) > nowMillis - startMillis;
       startMillis = blockedMillis >= OUTAGE_MILLIS ? Long.MIN_VALUE : nowMillis;
       waitedAtStartMillis = waitedMillis;
     }

@@ -11,25 +11,25 @@ import java.util.Set;
 /**
  * A node's snapshot of the fair-share usage at all homes.
  *
- * @param users the decayed core-seconds by user, summed over all homes
- * @param homes the latest usage report of each home
+ * @param usageByUser the decayed core-seconds by user, summed over all homes
+ * @param usageByHome the latest usage report of each home
  */
-public record ClusterUsage(Map<String, Double> users, Map<NodeName, HomeUse> homes) {
+public record ClusterUsage(Map<String, Double> usageByUser, Map<NodeName, HomeUse> usageByHome) {
   /** The run time charged as soon as a task starts, so that the next slot goes to another user. */
-  public static final double BEGUN_SECONDS = 2;
+  public static final double START_CHARGE_SECONDS = 2;
 
   /** An empty snapshot. */
   public static final ClusterUsage NONE = new ClusterUsage(Map.of(), Map.of());
 
   /** Copies the maps. */
   public ClusterUsage {
-    users = Map.copyOf(users);
-    homes = Map.copyOf(homes);
+    usageByUser = Map.copyOf(usageByUser);
+    usageByHome = Map.copyOf(usageByHome);
   }
 
   /** Returns the user's usage in core-seconds, or 0 if the user is null or unknown. */
-  public double of(String user) {
-    return user == null ? 0 : users.getOrDefault(user, 0.0);
+  public double usageOf(String user) {
+    return user == null ? 0 : usageByUser.getOrDefault(user, 0.0);
   }
 
   /**
@@ -37,16 +37,17 @@ public record ClusterUsage(Map<String, Double> users, Map<NodeName, HomeUse> hom
    * eligible. A home that has not published its next job is assumed to serve its user with the
    * lowest usage.
    */
-  public NextJob next(LoadReport report) {
+  public NextJob nextJob(LoadReport report) {
     if (report.waiting() == 0 || report.headAgeMillis() == 0) {
       return null;
     }
-    HomeUse told = homes.get(report.host().node());
-    if (told != null && told.next() != null) {
-      return told.next();
+    HomeUse homeUsage = usageByHome.get(report.host().node());
+    if (homeUsage != null && homeUsage.next() != null) {
+      return homeUsage.next();
     }
-    Set<String> there = told == null ? Set.of() : told.users().keySet();
-    String least = there.stream().min(Comparator.comparingDouble(this::of)).orElse(null);
-    return new NextJob(least, report.headPriority());
+    Set<String> homeUsers = homeUsage == null ? Set.of() : homeUsage.users().keySet();
+    String lightestUser =
+        homeUsers.stream().min(Comparator.comparingDouble(this::usageOf)).orElse(null);
+    return new NextJob(lightestUser, report.headPriority());
   }
 }

@@ -14,27 +14,29 @@ public final class GossipFormulas {
   /**
    * X(T): the average number of a node's reports that are at most T steps old (the window size).
    */
-  public static double entriesUpTo(double steps, int nodes) {
-    double e = Math.exp(nodes * steps / (nodes - 1));
+  public static double entriesUpTo(double steps, int nodeCount) {
+    double exponential = Math.exp(nodeCount * steps / (nodeCount - 1));
     // The fraction is reduced by the exponential term, which overflows for large step counts.
-    return nodes / ((nodes - 1) / e + 1);
+    return nodeCount / ((nodeCount - 1) / exponential + 1);
   }
 
   /** T(W): the age bound that corresponds to a window of W reports, 0 &lt; W &lt; N. */
-  public static double ageBound(double window, int nodes) {
-    return Math.log(window * (nodes - 1) / (nodes - window)) * (nodes - 1) / nodes;
+  public static double ageBound(double window, int nodeCount) {
+    return Math.log(window * (nodeCount - 1) / (nodeCount - window)) * (nodeCount - 1) / nodeCount;
   }
 
   /** A_w: the average age inside the window. */
-  public static double averageAgeInWindow(double window, int nodes) {
-    double steps = ageBound(window, nodes);
-    double e = Math.exp(nodes * steps / (nodes - 1));
-    return steps - (nodes - 1) / window * (Math.log(nodes - 1 + e) - Math.log(nodes));
+  public static double averageAgeInWindow(double window, int nodeCount) {
+    double steps = ageBound(window, nodeCount);
+    double exponential = Math.exp(nodeCount * steps / (nodeCount - 1));
+    return steps
+        - (nodeCount - 1) / window * (Math.log(nodeCount - 1 + exponential) - Math.log(nodeCount));
   }
 
   /** A_avg: the average age of all reports that a node holds. */
-  public static double averageAge(double window, int nodes) {
-    return 1 / (1 - Math.pow(notOne(nodes), window)) + averageAgeInWindow(window, nodes);
+  public static double averageAge(double window, int nodeCount) {
+    return 1 / (1 - Math.pow(missProbability(nodeCount), window))
+        + averageAgeInWindow(window, nodeCount);
   }
 
   /**
@@ -43,8 +45,9 @@ public final class GossipFormulas {
    * #entriesUpTo(double, double, int)}) includes it. With a window of N / 2, the difference is a
    * quarter.
    */
-  public static double maximalAgePublished(double window, int nodes) {
-    return -(Math.log(nodes) + EULER_MASCHERONI) / (window * Math.log(notOne(nodes)));
+  public static double maximalAgePublished(double window, int nodeCount) {
+    return -(Math.log(nodeCount) + EULER_MASCHERONI)
+        / (window * Math.log(missProbability(nodeCount)));
   }
 
   /**
@@ -52,32 +55,32 @@ public final class GossipFormulas {
    * the window, the distribution is exponential and shifted by A_w, which shifts the published
    * maximum by the same amount.
    */
-  public static double maximalAge(double window, int nodes) {
-    return maximalAgePublished(window, nodes) + averageAgeInWindow(window, nodes);
+  public static double maximalAge(double window, int nodeCount) {
+    return maximalAgePublished(window, nodeCount) + averageAgeInWindow(window, nodeCount);
   }
 
   /**
    * Returns the average number of a node's reports that are at most {@code steps} old, including
    * those outside the window.
    */
-  public static double entriesUpTo(double steps, double window, int nodes) {
-    if (steps <= ageBound(window, nodes)) {
-      return entriesUpTo(steps, nodes);
+  public static double entriesUpTo(double steps, double window, int nodeCount) {
+    if (steps <= ageBound(window, nodeCount)) {
+      return entriesUpTo(steps, nodeCount);
     }
-    double outside = window * (steps - averageAgeInWindow(window, nodes));
-    return nodes * (1 - Math.pow(notOne(nodes), outside));
+    double exponent = window * (steps - averageAgeInWindow(window, nodeCount));
+    return nodeCount * (1 - Math.pow(missProbability(nodeCount), exponent));
   }
 
   /** Returns the smallest window that achieves the given average age, or N - 1 if none does. */
-  public static int windowFor(double averageAgeSteps, int nodes) {
-    if (nodes <= 2) {
-      return nodes;
+  public static int windowFor(double averageAgeSteps, int nodeCount) {
+    if (nodeCount <= 2) {
+      return nodeCount;
     }
     int low = 1;
-    int high = nodes - 1;
+    int high = nodeCount - 1;
     while (low < high) {
       int middle = (low + high) >>> 1;
-      if (averageAge(middle, nodes) <= averageAgeSteps) {
+      if (averageAge(middle, nodeCount) <= averageAgeSteps) {
         high = middle;
       } else {
         low = middle + 1;
@@ -87,7 +90,7 @@ public final class GossipFormulas {
   }
 
   /** Returns the probability that one peer's message in one step misses a given node. */
-  private static double notOne(int nodes) {
-    return 1 - 1.0 / (nodes - 1);
+  private static double missProbability(int nodeCount) {
+    return 1 - 1.0 / (nodeCount - 1);
   }
 }

@@ -17,13 +17,13 @@ import java.util.random.RandomGenerator;
  */
 public record GossipPolicy(double averageAgeSteps, int windowMin, int windowMax) {
   /** Even in a small cluster, suspects are considered only once in this many steps on average. */
-  private static final int SUSPECT_SHARE_MIN = 5;
+  private static final int SUSPECT_INTERVAL_MIN = 5;
 
   /**
    * With up to this many live peers, no peer is selected twice in a row, so that updates reach all
    * of them quickly.
    */
-  private static final int FEW = 4;
+  private static final int NO_REPEAT_PEERS_MAX = 4;
 
   /** Checks the ranges. */
   public GossipPolicy {
@@ -43,48 +43,56 @@ public record GossipPolicy(double averageAgeSteps, int windowMin, int windowMax)
    * N live peers, and includes suspects in one of N steps. Suspects thus cost the whole cluster
    * about one message per step, and are rediscovered when they return.
    *
-   * @param last the previous recipient, or null
-   * @param alive the reachable peers
+   * @param lastRecipient the previous recipient, or null
+   * @param livePeers the reachable peers
    * @param suspects the unreachable members
    */
-  public NodeName next(
-      NodeName last, List<NodeName> alive, List<NodeName> suspects, RandomGenerator random) {
-    if (alive.isEmpty() && suspects.isEmpty()) {
+  public NodeName nextRecipient(
+      NodeName lastRecipient,
+      List<NodeName> livePeers,
+      List<NodeName> suspects,
+      RandomGenerator random) {
+    if (livePeers.isEmpty() && suspects.isEmpty()) {
       return null;
     }
-    boolean any =
+    boolean includeSuspects =
         !suspects.isEmpty()
-            && (alive.isEmpty() || random.nextInt(Math.max(SUSPECT_SHARE_MIN, alive.size())) == 0);
-    if (!any) {
-      boolean skip = alive.size() > 1 && alive.size() <= FEW && alive.contains(last);
-      int drawn = random.nextInt(skip ? alive.size() - 1 : alive.size());
-      return alive.get(skip && drawn >= alive.indexOf(last) ? drawn + 1 : drawn);
+            && (livePeers.isEmpty()
+                || random.nextInt(Math.max(SUSPECT_INTERVAL_MIN, livePeers.size())) == 0);
+    if (!includeSuspects) {
+      boolean skipLast =
+          livePeers.size() > 1
+              && livePeers.size() <= NO_REPEAT_PEERS_MAX
+              && livePeers.contains(lastRecipient);
+      int index = random.nextInt(skipLast ? livePeers.size() - 1 : livePeers.size());
+      return livePeers.get(
+          skipLast && index >= livePeers.indexOf(lastRecipient) ? index + 1 : index);
     }
-    int drawn = random.nextInt(alive.size() + suspects.size());
-    return drawn < alive.size() ? alive.get(drawn) : suspects.get(drawn - alive.size());
+    int index = random.nextInt(livePeers.size() + suspects.size());
+    return index < livePeers.size() ? livePeers.get(index) : suspects.get(index - livePeers.size());
   }
 
   /** Returns the number of reports per message for the given cluster size, including this node. */
-  public int windowSize(int nodes) {
-    int wanted = GossipFormulas.windowFor(averageAgeSteps, Math.max(1, nodes));
-    return Math.clamp(wanted, windowMin, windowMax);
+  public int windowSize(int nodeCount) {
+    int idealSize = GossipFormulas.windowFor(averageAgeSteps, Math.max(1, nodeCount));
+    return Math.clamp(idealSize, windowMin, windowMax);
   }
 
   /** Returns the reports to send: this node's report, then urgent reports, then the freshest. */
-  public List<LoadReport> window(LoadTable table, NodeName self, int nodes, long nowMillis) {
-    return windowOf(table, self, nowMillis, windowSize(nodes));
+  public List<LoadReport> window(LoadTable table, NodeName self, int nodeCount, long nowMillis) {
+    return windowOf(table, self, nowMillis, windowSize(nodeCount));
   }
 
   /** Returns the reports to send for a precomputed {@link #windowSize}. */
   public static List<LoadReport> windowOf(
-      LoadTable table, NodeName self, long nowMillis, int most) {
-    LoadReport own = table.get(self, nowMillis);
-    List<LoadReport> window = new ArrayList<>(most);
-    if (own != null) {
-      window.add(own);
+      LoadTable table, NodeName self, long nowMillis, int sizeMax) {
+    LoadReport localReport = table.get(self, nowMillis);
+    List<LoadReport> window = new ArrayList<>(sizeMax);
+    if (localReport != null) {
+      window.add(localReport);
     }
-    for (LoadReport report : table.window(most, nowMillis)) {
-      if (window.size() < most && !report.host().node().equals(self)) {
+    for (LoadReport report : table.window(sizeMax, nowMillis)) {
+      if (window.size() < sizeMax && !report.host().node().equals(self)) {
         window.add(report);
       }
     }

@@ -29,82 +29,87 @@ public final class UsageTable {
   private static final int LOAD_BYTES = 96;
 
   private final HostId self;
-  private final Map<NodeName, HomeUse> known = new HashMap<>();
+  private final Map<NodeName, HomeUse> usageByHome = new HashMap<>();
   private boolean changed;
 
   /** The cached totals, or null if they must be recomputed. */
-  private ClusterUsage all;
+  private ClusterUsage snapshot;
 
   /** Creates an empty table. */
   public UsageTable(HostId self) {
     this.self = self;
-    known.put(self.node(), new HomeUse(self, 0, Map.of(), Map.of()));
+    usageByHome.put(self.node(), new HomeUse(self, 0, Map.of(), Map.of()));
   }
 
   /** Updates the usage and per-user loads of the local home. */
-  public void own(Map<String, Double> users, Map<String, UserLoad> loads) {
-    HomeUse last = known.get(self.node());
-    if (!last.users().equals(users) || !last.loads().equals(loads)) {
-      known.put(self.node(), new HomeUse(self, last.seq() + 1, users, loads, last.next()));
-      all = null;
+  public void updateLocalUsage(Map<String, Double> usageByUser, Map<String, UserLoad> loads) {
+    HomeUse previous = usageByHome.get(self.node());
+    if (!previous.users().equals(usageByUser) || !previous.loads().equals(loads)) {
+      usageByHome.put(
+          self.node(), new HomeUse(self, previous.seq() + 1, usageByUser, loads, previous.next()));
+      snapshot = null;
     }
   }
 
   /** Sets the job that the local home would start next; null means none. */
-  public void own(NextJob next) {
-    HomeUse last = known.get(self.node());
-    known.put(self.node(), new HomeUse(self, last.seq() + 1, last.users(), last.loads(), next));
-    all = null;
+  public void updateLocalNextJob(NextJob nextJob) {
+    HomeUse previous = usageByHome.get(self.node());
+    usageByHome.put(
+        self.node(),
+        new HomeUse(self, previous.seq() + 1, previous.users(), previous.loads(), nextJob));
+    snapshot = null;
   }
 
   /** Merges an entry received by gossip, unless the stored entry is at least as new. */
-  public void merge(HomeUse heard) {
-    NodeName home = heard.home().node();
-    HomeUse last = known.get(home);
-    boolean newer =
-        last == null
-            || heard.home().session() > last.home().session()
-            || heard.home().session() == last.home().session() && heard.seq() > last.seq();
-    if (newer && !home.equals(self.node())) {
-      known.put(home, heard);
+  public void merge(HomeUse update) {
+    NodeName home = update.home().node();
+    HomeUse previous = usageByHome.get(home);
+    boolean isNewer =
+        previous == null
+            || update.home().session() > previous.home().session()
+            || update.home().session() == previous.home().session()
+                && update.seq() > previous.seq();
+    if (isNewer && !home.equals(self.node())) {
+      usageByHome.put(home, update);
       changed = true;
-      all = null;
+      snapshot = null;
     }
   }
 
   /** Removes the remote homes that do not match the predicate. */
-  public void retain(Predicate<NodeName> wanted) {
-    changed |= known.keySet().removeIf(home -> !home.equals(self.node()) && !wanted.test(home));
-    all = null;
+  public void retain(Predicate<NodeName> filter) {
+    changed |=
+        usageByHome.keySet().removeIf(home -> !home.equals(self.node()) && !filter.test(home));
+    snapshot = null;
   }
 
   /** Returns the entries for one message: the local entry, then a random sample of the others. */
   public List<HomeUse> window(RandomGenerator random) {
-    List<HomeUse> others = new ArrayList<>(known.values());
-    HomeUse own = known.get(self.node());
-    others.remove(own);
-    Collections.shuffle(others, random);
-    others.addFirst(own);
+    List<HomeUse> entries = new ArrayList<>(usageByHome.values());
+    HomeUse localUsage = usageByHome.get(self.node());
+    entries.remove(localUsage);
+    Collections.shuffle(entries, random);
+    entries.addFirst(localUsage);
     List<HomeUse> window = new ArrayList<>();
     int bytes = 0;
-    for (HomeUse use : others) {
-      bytes += bytes(use);
-      if (use.seq() > 0 && bytes <= BYTES_MAX) {
-        window.add(use);
+    for (HomeUse usage : entries) {
+      bytes += estimateBytes(usage);
+      if (usage.seq() > 0 && bytes <= BYTES_MAX) {
+        window.add(usage);
       }
     }
     return window;
   }
 
-  private static int bytes(HomeUse use) {
+  private static int estimateBytes(HomeUse usage) {
     int bytes = 4 * ENTRY_BYTES;
-    if (use.next() != null) {
-      bytes += 2 * ENTRY_BYTES + use.next().user().getBytes(StandardCharsets.UTF_8).length;
+    if (usage.next() != null) {
+      bytes += 2 * ENTRY_BYTES + usage.next().user().getBytes(StandardCharsets.UTF_8).length;
     }
-    for (String user : use.users().keySet()) {
+    for (String user : usage.users().keySet()) {
       bytes += ENTRY_BYTES + user.getBytes(StandardCharsets.UTF_8).length;
     }
-    for (String user : use.loads().keySet()) {
+    for (String user : usage.loads().keySet()) {
       bytes += LOAD_BYTES + user.getBytes(StandardCharsets.UTF_8).length;
     }
     return bytes;
@@ -112,40 +117,43 @@ public final class UsageTable {
 
   /** Returns whether any remote entry has changed since the last call. */
   public boolean takeChanged() {
-    boolean was = changed;
+    boolean wasChanged = changed;
     changed = false;
-    return was;
+    return wasChanged;
   }
 
   /** Returns each user's running and pending work, summed over all other homes. */
-  public Map<String, UserLoad> loadsElsewhere() {
-    Map<String, UserLoad> sum = new TreeMap<>();
-    for (HomeUse use : known.values()) {
-      if (!use.home().node().equals(self.node())) {
-        use.loads().forEach((user, load) -> sum.merge(user, load, UserLoad::plus));
+  public Map<String, UserLoad> remoteLoads() {
+    Map<String, UserLoad> totals = new TreeMap<>();
+    for (HomeUse usage : usageByHome.values()) {
+      if (!usage.home().node().equals(self.node())) {
+        usage.loads().forEach((user, load) -> totals.merge(user, load, UserLoad::plus));
       }
     }
-    return sum;
+    return totals;
   }
 
   /** Returns each user's usage, summed over all other homes. */
-  public Map<String, Double> elsewhere() {
-    Map<String, Double> sum = new TreeMap<>();
-    for (HomeUse use : known.values()) {
-      if (!use.home().node().equals(self.node())) {
-        use.users().forEach((user, used) -> sum.merge(user, used, Double::sum));
+  public Map<String, Double> remoteUsage() {
+    Map<String, Double> totals = new TreeMap<>();
+    for (HomeUse usage : usageByHome.values()) {
+      if (!usage.home().node().equals(self.node())) {
+        usage.users().forEach((user, coreSeconds) -> totals.merge(user, coreSeconds, Double::sum));
       }
     }
-    return sum;
+    return totals;
   }
 
   /** Returns the usage at all homes, including the local one. */
-  public ClusterUsage all() {
-    if (all == null) {
-      Map<String, Double> sum = elsewhere();
-      known.get(self.node()).users().forEach((user, used) -> sum.merge(user, used, Double::sum));
-      all = new ClusterUsage(sum, known);
+  public ClusterUsage snapshot() {
+    if (snapshot == null) {
+      Map<String, Double> totals = remoteUsage();
+      usageByHome
+          .get(self.node())
+          .users()
+          .forEach((user, coreSeconds) -> totals.merge(user, coreSeconds, Double::sum));
+      snapshot = new ClusterUsage(totals, usageByHome);
     }
-    return all;
+    return snapshot;
   }
 }

@@ -14,7 +14,7 @@ package dev.mosey.policy.home;
 public record BackupRecovery(long jobsBelow, long jobsFrom, int leastIncarnation) {
 
   /** The value for job records that were never restored from a backup. */
-  public static final BackupRecovery NOTHING = new BackupRecovery(0, 0, 0);
+  public static final BackupRecovery NONE = new BackupRecovery(0, 0, 0);
 
   /** True if the job records were restored from a backup. */
   boolean exists() {
@@ -22,12 +22,12 @@ public record BackupRecovery(long jobsBelow, long jobsFrom, int leastIncarnation
   }
 
   /** True if the job number lies in the gap that the restore skipped. */
-  boolean skipped(long job) {
+  boolean wasSkipped(long job) {
     return job >= jobsBelow && job < jobsFrom;
   }
 
   /** True if the job was in the backup. */
-  boolean has(long job) {
+  boolean contains(long job) {
     return job < jobsBelow;
   }
 
@@ -35,12 +35,12 @@ public record BackupRecovery(long jobsBelow, long jobsFrom, int leastIncarnation
    * True if the attempt is known only from the backup, so the lost records may have started later
    * attempts.
    */
-  boolean has(long job, int incarnation) {
-    return has(job) && incarnation < leastIncarnation;
+  boolean contains(long job, int incarnation) {
+    return contains(job) && incarnation < leastIncarnation;
   }
 
   /** Returns the attempt number that follows the given one. */
-  int next(long job, int incarnation) {
-    return has(job) ? Math.max(leastIncarnation, incarnation + 1) : incarnation + 1;
+  int nextIncarnation(long job, int incarnation) {
+    return contains(job) ? Math.max(leastIncarnation, incarnation + 1) : incarnation + 1;
   }
 }

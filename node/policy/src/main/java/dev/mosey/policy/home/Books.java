@@ -25,7 +25,7 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
- * The durable job records of a home: all unfinished jobs, plus the {@value #ENDED_KEPT} most
+ * The durable job records of a home: all unfinished jobs, plus the {@value #FINISHED_JOBS_MAX} most
  * recently finished ones for retries and dependencies. Only {@link #apply} changes the records. The
  * queue and the indexes of dependencies and placements are derived from them.
  *
@@ -36,26 +36,26 @@ public final class Books {
    * The number of finished jobs to retain. Not configurable, because replaying a journal must
    * produce the same state under any configuration.
    */
-  public static final int ENDED_KEPT = 1_000;
+  public static final int FINISHED_JOBS_MAX = 1_000;
 
   private final NodeName home;
   private final BooksLimits limits;
-  private Consumer<BooksEvent> witness = event -> {};
+  private Consumer<BooksEvent> eventListener = event -> {};
   private String storeId;
   private long epoch;
-  private long opening;
+  private long openCount;
   private HostId openedBy;
   private long nextJob = 1;
   private long newestJob;
-  private BackupRecovery fromBackup = BackupRecovery.NOTHING;
+  private BackupRecovery backupRecovery = BackupRecovery.NONE;
   private long firstRank;
   private long lastRank = Long.MAX_VALUE / 2;
   private final TreeMap<Long, Job> jobs = new TreeMap<>();
-  private final LinkedHashSet<Long> ended = new LinkedHashSet<>();
-  private final LinkedHashMap<String, Long> keys = new LinkedHashMap<>();
+  private final LinkedHashSet<Long> finishedJobs = new LinkedHashSet<>();
+  private final LinkedHashMap<String, Long> jobsByKey = new LinkedHashMap<>();
 
   private final BooksIndex index;
-  private LostNodes lost = new LostNodes();
+  private LostNodes lostNodes = new LostNodes();
 
   /** Creates empty job records that have not been opened yet. */
   public Books(NodeName home, BooksLimits limits) {
@@ -69,16 +69,16 @@ public final class Books {
     Books books = new Books(snapshot.home(), limits);
     books.storeId = snapshot.storeId();
     books.epoch = snapshot.epoch();
-    books.opening = snapshot.opening();
+    books.openCount = snapshot.opening();
     books.nextJob = snapshot.nextJob();
     books.newestJob = snapshot.nextJob() - 1;
-    books.fromBackup = snapshot.fromBackup();
+    books.backupRecovery = snapshot.fromBackup();
     books.firstRank = snapshot.firstRank();
     books.lastRank = snapshot.lastRank();
-    snapshot.jobs().forEach(part -> books.enter(Job.restore(part)));
-    books.ended.addAll(snapshot.ended());
-    snapshot.keys().forEach(part -> books.keys.put(part.key(), part.job()));
-    books.lost = new LostNodes(snapshot.lost());
+    snapshot.jobs().forEach(part -> books.addJob(Job.restore(part)));
+    books.finishedJobs.addAll(snapshot.ended());
+    snapshot.keys().forEach(part -> books.jobsByKey.put(part.key(), part.job()));
+    books.lostNodes = new LostNodes(snapshot.lost());
     return books;
   }
 
@@ -88,26 +88,26 @@ public final class Books {
         home,
         storeId,
         epoch,
-        opening,
+        openCount,
         nextJob,
         firstRank,
         lastRank,
         jobs.values().stream().map(Job::snapshot).toList(),
-        List.copyOf(ended),
-        keys.entrySet().stream()
+        List.copyOf(finishedJobs),
+        jobsByKey.entrySet().stream()
             .map(e -> new BooksSnapshot.KeyPart(e.getKey(), e.getValue()))
             .toList(),
-        lost.snapshot(),
-        fromBackup);
+        lostNodes.snapshot(),
+        backupRecovery);
   }
 
   /** Returns the fair-share usage of each user, which is stored alongside the snapshot. */
-  public List<BooksSnapshot.UsedPart> used() {
-    return index.usage().parts();
+  public List<BooksSnapshot.UsagePart> usageSnapshot() {
+    return index.usage().snapshot();
   }
 
   /** Restores the fair-share usage. Call this after {@link #restore}. */
-  public void restoreUsed(List<BooksSnapshot.UsedPart> parts) {
+  public void restoreUsage(List<BooksSnapshot.UsagePart> parts) {
     index.usage().restore(parts);
   }
 
@@ -116,18 +116,18 @@ public final class Books {
     Books copy = new Books(home, limits);
     copy.storeId = storeId;
     copy.epoch = epoch;
-    copy.opening = opening;
+    copy.openCount = openCount;
     copy.openedBy = openedBy;
     copy.nextJob = nextJob;
     copy.newestJob = newestJob;
-    copy.fromBackup = fromBackup;
+    copy.backupRecovery = backupRecovery;
     copy.firstRank = firstRank;
     copy.lastRank = lastRank;
-    jobs.values().forEach(job -> copy.enter(job.copy()));
-    copy.ended.addAll(ended);
-    copy.keys.putAll(keys);
-    copy.lost = new LostNodes(lost.snapshot());
-    copy.index.same(index);
+    jobs.values().forEach(job -> copy.addJob(job.copy()));
+    copy.finishedJobs.addAll(finishedJobs);
+    copy.jobsByKey.putAll(jobsByKey);
+    copy.lostNodes = new LostNodes(lostNodes.snapshot());
+    copy.index.copyStateFrom(index);
     return copy;
   }
 
@@ -144,241 +144,243 @@ public final class Books {
    * Sets a listener that sees each event before it is applied, while any data that the event
    * removes is still present. The listener must not modify the job records.
    */
-  public void witness(Consumer<BooksEvent> witness) {
-    this.witness = witness;
+  public void setEventListener(Consumer<BooksEvent> eventListener) {
+    this.eventListener = eventListener;
   }
 
   /** Makes tasks eligible whose begin time or retry delay has passed. No event records this. */
-  public void timeIs(long epochMillis) {
-    index.timeIs(epochMillis);
+  public void advanceTime(long epochMillis) {
+    index.advanceTime(epochMillis);
   }
 
   /** Applies a new event, or one that is replayed from the journal. */
   public void apply(BooksEvent event) {
-    witness.accept(event);
-    index.at(event);
+    eventListener.accept(event);
+    index.setEventTime(event);
     switch (event) {
       case BooksEvent.Opened e -> {
-        if (opening > 0) {
+        if (openCount > 0) {
           // The home's own node may have crashed. Recording a loss after a clean restart does
           // little harm.
-          lost.note(home, e.at());
+          lostNodes.recordLoss(home, e.at());
         }
         storeId = e.storeId();
         epoch = e.epoch();
-        opening = e.opening();
+        openCount = e.opening();
         openedBy = e.by();
         if (e.nextJob() > 0) {
-          fromBackup = new BackupRecovery(nextJob, e.nextJob(), e.leastIncarnation());
+          backupRecovery = new BackupRecovery(nextJob, e.nextJob(), e.leastIncarnation());
           nextJob = Math.max(nextJob, e.nextJob());
         }
       }
-      case BooksEvent.Submitted e -> submitted(e);
+      case BooksEvent.Submitted e -> applySubmitted(e);
       case BooksEvent.Held e ->
-          onElements(
-              e.job(), e.tasks(), job -> job.hold(e.why()), part -> part.held(e.why(), e.frozen()));
+          updateTasks(
+              e.job(), e.tasks(), job -> job.hold(e.why()), task -> task.held(e.why(), e.frozen()));
       case BooksEvent.Released e ->
-          onElements(e.job(), e.tasks(), Job::release, TaskState::released);
+          updateTasks(e.job(), e.tasks(), Job::release, TaskState::released);
       case BooksEvent.Ordered e -> {
         firstRank = Math.min(firstRank, e.rank());
         lastRank = Math.max(lastRank, e.rank());
-        onJob(e.job(), job -> job.order(e.priority(), e.rank()));
+        updateJob(e.job(), job -> job.reorder(e.priority(), e.rank()));
       }
-      case BooksEvent.Placed e -> onJob(e.job(), job -> placed(job, e));
-      case BooksEvent.Moved e -> onJob(e.job(), job -> moved(job, e));
+      case BooksEvent.Placed e -> updateJob(e.job(), job -> applyPlaced(job, e));
+      case BooksEvent.Moved e -> updateJob(e.job(), job -> applyMoved(job, e));
       case BooksEvent.MoveAborted e ->
-          onElement(e.job(), e.task(), element -> element.moveAborted(e.move(), e.why()));
-      case BooksEvent.Requeued e -> requeued(e);
+          updateTask(e.job(), e.task(), task -> task.moveAborted(e.move(), e.why()));
+      case BooksEvent.Requeued e -> applyRequeued(e);
       case BooksEvent.Cleared e ->
-          onElement(e.job(), e.task(), element -> element.cleared(e.incarnation()));
+          updateTask(e.job(), e.task(), task -> task.withoutLoss(e.incarnation()));
       case BooksEvent.Checkpointed e ->
-          onElement(e.job(), e.task(), element -> element.checkpointed(e.image(), e.incarnation()));
+          updateTask(e.job(), e.task(), task -> task.checkpointed(e.image(), e.incarnation()));
       case BooksEvent.ImageLost e ->
-          onElement(e.job(), e.task(), element -> element.imageLost(e.image(), e.why()));
+          updateTask(e.job(), e.task(), task -> task.imageLost(e.image(), e.why()));
       case BooksEvent.CancelAsked e ->
-          onElements(e.job(), e.tasks(), job -> {}, TaskState::cancelAsked);
-      case BooksEvent.Ended e -> onJob(e.job(), job -> ended(job, e));
+          updateTasks(e.job(), e.tasks(), job -> {}, TaskState::withCancelRequested);
+      case BooksEvent.Ended e -> updateJob(e.job(), job -> applyEnded(job, e));
       case BooksEvent.DependencyMet e ->
-          onJob(e.job(), job -> job.dependencyMet(e.dependency(), e.tasks()));
-      case BooksEvent.Retried e -> onJob(e.job(), job -> retried(job, e));
+          updateJob(e.job(), job -> job.markDependencyMet(e.dependency(), e.tasks()));
+      case BooksEvent.Retried e -> updateJob(e.job(), job -> applyRetried(job, e));
     }
   }
 
-  private void submitted(BooksEvent.Submitted e) {
+  private void applySubmitted(BooksEvent.Submitted e) {
     Job job = new Job(e.job(), e.spec(), e.key(), e.held(), e.at());
     nextJob = Math.max(nextJob, e.job() + 1);
     if (e.spec().attached() == null || e.spec().attached().beside() == null) {
       newestJob = Math.max(newestJob, e.job());
     }
-    enter(job);
+    addJob(job);
     if (e.key() != null) {
-      keys.put(e.key(), e.job());
-      while (keys.size() > limits.keysKept()) {
-        keys.pollFirstEntry();
+      jobsByKey.put(e.key(), e.job());
+      while (jobsByKey.size() > limits.idempotencyKeysMax()) {
+        jobsByKey.pollFirstEntry();
       }
     }
   }
 
-  private void placed(Job job, BooksEvent.Placed e) {
-    for (Run run : e.tasks()) {
-      for (int position = run.from(); position <= run.to(); position++) {
-        TaskState old = job.element(position);
-        TaskState base = old == null ? TaskState.waiting(position, 0, e.at()) : old;
-        replace(job, base.placed(e.host(), e.incarnation(), e.at()));
+  private void applyPlaced(Job job, BooksEvent.Placed e) {
+    for (Run range : e.tasks()) {
+      for (int position = range.from(); position <= range.to(); position++) {
+        TaskState previous = job.taskState(position);
+        TaskState base = previous == null ? TaskState.waiting(position, 0, e.at()) : previous;
+        replaceTask(job, base.placed(e.host(), e.incarnation(), e.at()));
       }
     }
   }
 
-  private void moved(Job job, BooksEvent.Moved e) {
-    TaskState old = job.element(e.task());
-    if (old != null) {
-      MoveRecord line =
+  private void applyMoved(Job job, BooksEvent.Moved e) {
+    TaskState previous = job.taskState(e.task());
+    if (previous != null) {
+      MoveRecord moveRecord =
           new MoveRecord(
               e.from(), e.to(), e.reason(), e.predictedGainSeconds(), e.pausedAt(), e.at());
-      replace(job, old.moved(line, e.incarnation(), e.move(), e.image()));
+      replaceTask(job, previous.moved(moveRecord, e.incarnation(), e.move(), e.image()));
     }
   }
 
-  private void requeued(BooksEvent.Requeued e) {
-    onElement(
+  private void applyRequeued(BooksEvent.Requeued e) {
+    updateTask(
         e.job(),
         e.task(),
-        element -> {
-          if (e.hostLostAt() > 0 && element.host() != null) {
-            lost.note(element.host().node(), e.hostLostAt(), e.job());
+        task -> {
+          if (e.hostLostAt() > 0 && task.host() != null) {
+            lostNodes.recordLoss(task.host().node(), e.hostLostAt(), e.job());
           }
-          return element.requeued(e);
+          return task.requeued(e);
         });
   }
 
   /**
    * Updates the given tasks that have individual state. If {@code tasks} is null, applies {@code
-   * whole} to the job instead.
+   * jobChange} to the job instead.
    */
-  private void onElements(long number, List<Run> tasks, JobChange whole, ElementChange part) {
-    onJob(
-        number,
+  private void updateTasks(
+      long jobNumber, List<Run> tasks, JobChange jobChange, TaskChange taskChange) {
+    updateJob(
+        jobNumber,
         job -> {
           if (tasks == null) {
-            whole.on(job);
+            jobChange.apply(job);
             return;
           }
-          for (Run run : tasks) {
-            job.deviating(run).forEach(element -> replace(job, part.of(element)));
+          for (Run range : tasks) {
+            job.taskStatesIn(range).forEach(task -> replaceTask(job, taskChange.apply(task)));
           }
         });
   }
 
-  private void ended(Job job, BooksEvent.Ended e) {
-    RecordedExit ending = new RecordedExit(e.outcome(), e.exit(), e.incarnation());
-    boolean unremarkable = e.exit() == null || e.exit().cause() == null;
-    for (Run run : e.tasks()) {
-      Collection<TaskState> deviating = job.deviating(run);
-      deviating.forEach(element -> index.unplace(job, element));
-      if (unremarkable && deviating.stream().allMatch(element -> element.movesCount() == 0)) {
-        job.dissolve(run, ending);
+  private void applyEnded(Job job, BooksEvent.Ended e) {
+    RecordedExit exit = new RecordedExit(e.outcome(), e.exit(), e.incarnation());
+    boolean isPlainExit = e.exit() == null || e.exit().cause() == null;
+    for (Run range : e.tasks()) {
+      Collection<TaskState> taskStates = job.taskStatesIn(range);
+      taskStates.forEach(task -> index.removeTask(job, task));
+      if (isPlainExit && taskStates.stream().allMatch(task -> task.movesCount() == 0)) {
+        job.finishRange(range, exit);
         continue;
       }
-      for (int position = run.from(); position <= run.to(); position++) {
-        TaskState old = job.element(position);
-        TaskState base = old == null ? TaskState.waiting(position, e.incarnation(), e.at()) : old;
-        job.put(base.ended(ending, e.host(), e.at()));
+      for (int position = range.from(); position <= range.to(); position++) {
+        TaskState previous = job.taskState(position);
+        TaskState base =
+            previous == null ? TaskState.waiting(position, e.incarnation(), e.at()) : previous;
+        job.put(base.ended(exit, e.host(), e.at()));
       }
     }
-    index.stir(new JobId(home, job.number()));
+    index.recheckDependents(new JobId(home, job.number()));
     if (job.isEnded()) {
-      job.endedAt(e.at());
-      ended.add(job.number());
-      dropOldest();
+      job.setEndedAt(e.at());
+      finishedJobs.add(job.number());
+      evictFinishedJobs();
     }
   }
 
-  private void retried(Job job, BooksEvent.Retried e) {
-    ended.remove(job.number());
-    job.endedAt(0);
-    for (Run run : e.tasks()) {
-      for (int position = run.from(); position <= run.to(); position++) {
-        RecordedExit ending = job.ending(position);
-        TaskState element = job.element(position);
-        if (ending != null) {
-          replace(job, TaskState.waiting(position, ending.incarnation(), e.at()));
-        } else if (e.running() != null && element != null && element.isPlaced()) {
-          replace(job, element.againAsked());
+  private void applyRetried(Job job, BooksEvent.Retried e) {
+    finishedJobs.remove(job.number());
+    job.setEndedAt(0);
+    for (Run range : e.tasks()) {
+      for (int position = range.from(); position <= range.to(); position++) {
+        RecordedExit exit = job.exitOf(position);
+        TaskState task = job.taskState(position);
+        if (exit != null) {
+          replaceTask(job, TaskState.waiting(position, exit.incarnation(), e.at()));
+        } else if (e.running() != null && task != null && task.isPlaced()) {
+          replaceTask(job, task.withRestartRequested());
         }
       }
     }
-    index.hangOn(job);
+    index.registerDependencies(job);
   }
 
   // Evicts the oldest finished jobs beyond the limit, except those that still have unresolved
   // dependents.
-  private void dropOldest() {
-    int tooMany = ended.size() - ENDED_KEPT;
-    Iterator<Long> oldest = ended.iterator();
-    while (tooMany > 0 && oldest.hasNext()) {
-      long number = oldest.next();
-      if (!index.hasDependents(number)) {
+  private void evictFinishedJobs() {
+    int excess = finishedJobs.size() - FINISHED_JOBS_MAX;
+    Iterator<Long> oldest = finishedJobs.iterator();
+    while (excess > 0 && oldest.hasNext()) {
+      long jobNumber = oldest.next();
+      if (!index.hasDependents(jobNumber)) {
         oldest.remove();
-        jobs.remove(number);
-        tooMany--;
+        jobs.remove(jobNumber);
+        excess--;
       }
     }
   }
 
   private interface JobChange {
-    void on(Job job);
+    void apply(Job job);
   }
 
-  private interface ElementChange {
-    TaskState of(TaskState element);
+  private interface TaskChange {
+    TaskState apply(TaskState task);
   }
 
   /** Updates a job and its index entries. Does nothing if the job is no longer known. */
-  private void onJob(long number, JobChange change) {
-    Job job = jobs.get(number);
+  private void updateJob(long jobNumber, JobChange change) {
+    Job job = jobs.get(jobNumber);
     if (job == null) {
       return;
     }
-    index.before(job);
-    change.on(job);
-    index.after(job);
+    index.beforeChange(job);
+    change.apply(job);
+    index.afterChange(job);
   }
 
-  private void onElement(long number, int position, ElementChange change) {
-    onJob(
-        number,
+  private void updateTask(long jobNumber, int position, TaskChange change) {
+    updateJob(
+        jobNumber,
         job -> {
-          TaskState old = job.element(position);
-          if (old != null) {
-            replace(job, change.of(old));
+          TaskState previous = job.taskState(position);
+          if (previous != null) {
+            replaceTask(job, change.apply(previous));
           }
         });
   }
 
-  private void replace(Job job, TaskState element) {
-    index.unplace(job, job.element(element.position()));
-    job.put(element);
-    index.place(job, element);
+  private void replaceTask(Job job, TaskState task) {
+    index.removeTask(job, job.taskState(task.position()));
+    job.put(task);
+    index.addTask(job, task);
   }
 
-  private void enter(Job job) {
+  private void addJob(Job job) {
     jobs.put(job.number(), job);
-    index.enter(job);
+    index.addJob(job);
   }
 
   /** Marks the dependencies of these jobs as checked until they next change. */
-  void looked(Collection<Long> numbers) {
-    index.unsettled().removeAll(numbers);
+  void markDependenciesChecked(Collection<Long> jobNumbers) {
+    index.jobsToRecheck().removeAll(jobNumbers);
   }
 
   /** Schedules a dependency check for the jobs that depend on this one. */
-  void stir(JobId job) {
-    index.stir(job);
+  void recheckDependents(JobId job) {
+    index.recheckDependents(job);
   }
 
   /** Returns the jobs whose dependencies must be checked. Callers must not modify the set. */
-  Set<Long> unsettled() {
-    return index.unsettled();
+  Set<Long> jobsToRecheck() {
+    return index.jobsToRecheck();
   }
 
   BooksIndex index() {
@@ -410,7 +412,7 @@ public final class Books {
 
   /** Returns the ID under which the job records were last opened. */
   public BooksId id() {
-    return new BooksId(home, storeId, epoch, opening);
+    return new BooksId(home, storeId, epoch, openCount);
   }
 
   /** Returns the store's random ID, or null if the job records have never been opened. */
@@ -439,9 +441,10 @@ public final class Books {
    *
    * @param after the exclusive starting point, or null to start at the beginning
    */
-  public Stream<Job> listed(ListSortKey after) {
-    NavigableSet<ListSortKey> all = index.listed(jobs.values());
-    return (after == null ? all : all.tailSet(after, false)).stream().map(Job.class::cast);
+  public Stream<Job> jobsInListOrder(ListSortKey after) {
+    NavigableSet<ListSortKey> sortedJobs = index.sortedJobs(jobs.values());
+    return (after == null ? sortedJobs : sortedJobs.tailSet(after, false))
+        .stream().map(Job.class::cast);
   }
 
   /**
@@ -449,24 +452,24 @@ public final class Books {
    *
    * @param before the exclusive upper bound on job numbers
    */
-  public Stream<Job> newest(long before) {
+  public Stream<Job> newestFirst(long before) {
     return jobs.headMap(before, false).descendingMap().values().stream()
         .filter(job -> !job.isEnded());
   }
 
   /** Returns the job, or null if it never existed or has been evicted. */
-  public Job job(long number) {
-    return jobs.get(number);
+  public Job job(long jobNumber) {
+    return jobs.get(jobNumber);
   }
 
   /** Returns the job that was submitted with this idempotency key, or null. */
   public JobId jobOfKey(String key) {
-    Long number = key == null ? null : keys.get(key);
-    return number == null ? null : new JobId(home, number);
+    Long jobNumber = key == null ? null : jobsByKey.get(key);
+    return jobNumber == null ? null : new JobId(home, jobNumber);
   }
 
-  BackupRecovery fromBackup() {
-    return fromBackup;
+  BackupRecovery backupRecovery() {
+    return backupRecovery;
   }
 
   /**
@@ -494,7 +497,7 @@ public final class Books {
 
   /** Returns the number of jobs with at least one unfinished task. */
   public int liveJobs() {
-    return jobs.size() - ended.size();
+    return jobs.size() - finishedJobs.size();
   }
 
   /**
@@ -512,26 +515,25 @@ public final class Books {
   }
 
   /** Returns the task's individual state, or null if it has none. */
-  public TaskState elementOf(TaskKey task) {
+  public TaskState taskState(TaskKey task) {
     Job job = jobs.get(task.job());
-    return job == null ? null : job.element(task.position());
+    return job == null ? null : job.taskState(task.position());
   }
 
-  LostNodes lost() {
-    return lost;
+  LostNodes lostNodes() {
+    return lostNodes;
   }
 
   /**
    * Returns the blobs that known jobs and their images refer to. These blobs must not be deleted.
    */
-  public Set<Blob> blobsNeeded() {
+  public Set<Blob> referencedBlobs() {
     Set<Blob> result = new HashSet<>();
     for (Job job : jobs.values()) {
       result.addAll(job.spec().blobs());
       result.add(job.spec().entries());
-      for (TaskState element : job.elements()) {
-        for (Image image :
-            Arrays.asList(element.image(), element.checkpoint(), element.earlier())) {
+      for (TaskState task : job.taskStates()) {
+        for (Image image : Arrays.asList(task.image(), task.checkpoint(), task.earlier())) {
           result.add(image == null ? null : image.blob());
         }
       }

@@ -21,18 +21,18 @@ public sealed interface BooksCommand {
   /**
    * Opens the job records. Must be the first command after recovery.
    *
-   * @param by the opening node and its session; tasks on that node normally need no lease
+   * @param openedBy the opening node and its session; tasks on that node normally need no lease
    * @param storeId generated with the data directory; a changed ID increments the epoch
    * @param newEpoch true after a restore, replacement or takeover. The epoch is then raised to at
    *     least the current time in seconds, so that two restores of one backup get different epochs
    * @param fromBackup true if the records are out of date, so job and attempt numbers must skip
    *     ahead
    */
-  record Open(HostId by, String storeId, boolean newEpoch, boolean fromBackup)
+  record Open(HostId openedBy, String storeId, boolean newEpoch, boolean fromBackup)
       implements BooksCommand {
     /** Opens job records that are up to date. */
-    public Open(HostId by, String storeId, boolean newEpoch) {
-      this(by, storeId, newEpoch, false);
+    public Open(HostId openedBy, String storeId, boolean newEpoch) {
+      this(openedBy, storeId, newEpoch, false);
     }
   }
 
@@ -67,10 +67,10 @@ public sealed interface BooksCommand {
   record Prioritise(long job, int priority) implements BooksCommand {}
 
   /** Moves a job ahead of all others with the same priority. */
-  record Advance(long job) implements BooksCommand {}
+  record MoveToFront(long job) implements BooksCommand {}
 
   /** Moves a job behind all others with the same priority. */
-  record Retard(long job) implements BooksCommand {}
+  record MoveToBack(long job) implements BooksCommand {}
 
   /** Starts a job immediately, regardless of load, holds and begin time. */
   record RunNow(long job) implements BooksCommand {}
@@ -79,9 +79,9 @@ public sealed interface BooksCommand {
    * Requeues finished tasks.
    *
    * @param failedOnly true to requeue only failed and lost tasks
-   * @param running true to also terminate and requeue running tasks
+   * @param includeRunning true to also terminate and requeue running tasks
    */
-  record Retry(long job, List<Run> tasks, boolean failedOnly, boolean running)
+  record Retry(long job, List<Run> tasks, boolean failedOnly, boolean includeRunning)
       implements BooksCommand {
     /** Creates a retry that leaves running tasks alone. */
     public Retry(long job, List<Run> tasks, boolean failedOnly) {
@@ -92,9 +92,9 @@ public sealed interface BooksCommand {
   /**
    * Sends a signal to running tasks.
    *
-   * @param request a unique ID with which hosts deduplicate repeated orders
+   * @param requestId a unique ID with which hosts deduplicate repeated orders
    */
-  record Signal(long job, List<Run> tasks, int signal, String request) implements BooksCommand {}
+  record Signal(long job, List<Run> tasks, int signal, String requestId) implements BooksCommand {}
 
   /**
    * Checkpoints running tasks and keeps them frozen until {@link Thaw}. Tasks that cannot be
@@ -108,9 +108,9 @@ public sealed interface BooksCommand {
   /**
    * Requests an immediate checkpoint of running tasks.
    *
-   * @param request a unique ID with which hosts deduplicate repeated orders
+   * @param requestId a unique ID with which hosts deduplicate repeated orders
    */
-  record Save(long job, List<Run> tasks, String request) implements BooksCommand {}
+  record Checkpoint(long job, List<Run> tasks, String requestId) implements BooksCommand {}
 
   /** Places pending tasks on hosts. The reply is {@link BooksReply.Placed}. */
   record Place(List<Assignment> assignments) implements BooksCommand {
@@ -124,7 +124,7 @@ public sealed interface BooksCommand {
    * Reports that no node has a CPU and C library that can restore the images of these pending
    * tasks. The images are discarded once the tasks have waited for an hour.
    */
-  record NoHostFitsImage(long job, List<Run> tasks, String why) implements BooksCommand {}
+  record NoHostFitsImage(long job, List<Run> tasks, String reason) implements BooksCommand {}
 
   /**
    * Lists all nodes that are eligible for a job. If every one has refused the command, the pending
@@ -146,17 +146,18 @@ public sealed interface BooksCommand {
    * @param incarnation the attempt that created the image
    * @param image the local copy, whose {@code at} is this home
    */
-  record ImageKept(ProcessId process, int incarnation, Image image) implements BooksCommand {}
+  record ImageStored(ProcessId process, int incarnation, Image image) implements BooksCommand {}
 
   /** Reports that fetching an image failed. The fetch may be retried. */
-  record ImageNotKept(ProcessId process, int incarnation, String why) implements BooksCommand {}
+  record ImageFetchFailed(ProcessId process, int incarnation, String reason)
+      implements BooksCommand {}
 
   /**
    * Reports that an image stored at this home was unreadable and has been deleted.
    *
-   * @param why a one-line description of the error
+   * @param reason a one-line description of the error
    */
-  record ImageDamaged(ProcessId process, Blob image, String why) implements BooksCommand {}
+  record ImageDamaged(ProcessId process, Blob image, String reason) implements BooksCommand {}
 
   /**
    * Reports that a blob which the job needs to start was unreadable at this home and has been
@@ -168,16 +169,16 @@ public sealed interface BooksCommand {
    * Reports that the delivery of a task's output and result files has finished.
    *
    * @param failure a one-line description of the error, or null on success
-   * @param files whether the result files were delivered
+   * @param filesDelivered whether the result files were delivered
    */
-  record Delivered(ProcessId process, int incarnation, String failure, boolean files)
+  record Delivered(ProcessId process, int incarnation, String failure, boolean filesDelivered)
       implements BooksCommand {}
 
   /** Declares that nothing runs on the node any more ({@code mosctl forget}). */
-  record Forget(NodeName node) implements BooksCommand {}
+  record ForgetNode(NodeName node) implements BooksCommand {}
 
   /** Resets a host's circuit breaker at the operator's request. */
-  record Trust(NodeName node) implements BooksCommand {}
+  record TrustHost(NodeName node) implements BooksCommand {}
 
   /**
    * Reports the outcome of a dependency, obtained from another home or from the local history. Sent
@@ -185,15 +186,15 @@ public sealed interface BooksCommand {
    * dependents that require its success are cancelled.
    *
    * @param array the job's array indices, or null for a single task
-   * @param ok the positions of the successful tasks
-   * @param bad the positions of the tasks that finished unsuccessfully
+   * @param succeeded the positions of the successful tasks
+   * @param failed the positions of the tasks that finished unsuccessfully
    */
-  record DependencyEnded(JobId job, ArraySpec array, List<Run> ok, List<Run> bad)
+  record DependencyEnded(JobId job, ArraySpec array, List<Run> succeeded, List<Run> failed)
       implements BooksCommand {
     /** Copies the lists. */
     public DependencyEnded {
-      ok = List.copyOf(ok);
-      bad = List.copyOf(bad);
+      succeeded = List.copyOf(succeeded);
+      failed = List.copyOf(failed);
     }
   }
 

@@ -24,44 +24,44 @@ import java.util.function.Predicate;
 final class BooksIndex {
   private final NodeName home;
   private final QueueOrder queue = new QueueOrder();
-  private final Map<NodeName, Set<TaskKey>> placedAt = new TreeMap<>();
+  private final Map<NodeName, Set<TaskKey>> tasksByHost = new TreeMap<>();
   private final Map<JobId, Set<Long>> dependents = new HashMap<>();
-  private final TreeSet<Long> unsettled = new TreeSet<>();
-  private final TreeSet<Rest> rests =
+  private final TreeSet<Long> jobsToRecheck = new TreeSet<>();
+  private final TreeSet<Backoff> backoffs =
       new TreeSet<>(
-          Comparator.comparingLong(Rest::untilMillis)
-              .thenComparingLong(rest -> rest.job().number())
-              .thenComparingInt(Rest::position));
-  private final ImmediateStarts firstStarts;
+          Comparator.comparingLong(Backoff::untilMillis)
+              .thenComparingLong(backoff -> backoff.job().number())
+              .thenComparingInt(Backoff::position));
+  private final ImmediateStarts immediateStarts;
   private final FairShareUsage usage;
   private final UserLoads userLoads;
-  private TreeSet<ListSortKey> listed; // Built lazily, because only readers list jobs.
-  private long atMillis;
+  private TreeSet<ListSortKey> sortedJobs; // Built lazily, because only readers list jobs.
+  private long eventTimeMillis;
   private long waitingTasks;
   private long liveTasks;
 
   /** A task that must not start before {@code untilMillis}. */
-  private record Rest(long untilMillis, Job job, int position) {}
+  private record Backoff(long untilMillis, Job job, int position) {}
 
   BooksIndex(NodeName home, BooksLimits limits) {
     this.home = home;
-    this.firstStarts = new ImmediateStarts(limits.startNow());
+    this.immediateStarts = new ImmediateStarts(limits.startNow());
     this.usage = new FairShareUsage(limits.shareHalfLifeMillis());
     this.userLoads = new UserLoads(limits.users());
   }
 
   /** Sets the time used for usage accounting to that of the event being applied. */
-  void at(BooksEvent event) {
+  void setEventTime(BooksEvent event) {
     if (event instanceof BooksEvent.Placed placed) {
-      atMillis = placed.at();
+      eventTimeMillis = placed.at();
     } else if (event instanceof BooksEvent.Moved moved) {
-      atMillis = moved.at();
+      eventTimeMillis = moved.at();
     } else if (event instanceof BooksEvent.Requeued requeued) {
-      atMillis = requeued.at();
+      eventTimeMillis = requeued.at();
     } else if (event instanceof BooksEvent.Ended ended) {
-      atMillis = ended.at();
+      eventTimeMillis = ended.at();
     } else if (event instanceof BooksEvent.Opened opened) {
-      atMillis = opened.at();
+      eventTimeMillis = opened.at();
     }
   }
 
@@ -75,91 +75,92 @@ final class BooksIndex {
     return userLoads;
   }
 
-  private void use(Job job, int sign) {
-    usage.change(job.spec().user(), sign * Loads.demand(job.spec().resources()), atMillis);
+  private void updateUsage(Job job, int sign) {
+    usage.adjustCores(
+        job.spec().user(), sign * Loads.demand(job.spec().resources()), eventTimeMillis);
   }
 
   /** Adds a job to all indexes. */
-  void enter(Job job) {
-    count(job, 1);
+  void addJob(Job job) {
+    updateTotals(job, 1);
     queue.update(job);
-    list(job);
-    job.elements().forEach(element -> place(job, element));
-    hangOn(job);
+    addToSortedJobs(job);
+    job.taskStates().forEach(task -> addTask(job, task));
+    registerDependencies(job);
   }
 
   /** Must be called before a job is modified. */
-  void before(Job job) {
-    count(job, -1);
-    if (listed != null) {
-      listed.remove(job);
+  void beforeChange(Job job) {
+    updateTotals(job, -1);
+    if (sortedJobs != null) {
+      sortedJobs.remove(job);
     }
   }
 
   /** Must be called after a job is modified. */
-  void after(Job job) {
-    count(job, 1);
+  void afterChange(Job job) {
+    updateTotals(job, 1);
     queue.update(job);
-    list(job);
-    if (!job.spec().after().isEmpty() && isSettled(job)) {
-      letGo(job);
+    addToSortedJobs(job);
+    if (!job.spec().after().isEmpty() && areDependenciesResolved(job)) {
+      unregisterDependencies(job);
     }
   }
 
-  private void list(Job job) {
-    if (listed != null && !job.isEnded()) {
-      listed.add(job);
+  private void addToSortedJobs(Job job) {
+    if (sortedJobs != null && !job.isEnded()) {
+      sortedJobs.add(job);
     }
   }
 
   /** Returns the unfinished jobs in list order, building the index on first use. */
-  NavigableSet<ListSortKey> listed(Collection<Job> all) {
-    if (listed == null) {
-      listed = new TreeSet<>(ListSortKey.ORDER);
-      all.forEach(this::list);
+  NavigableSet<ListSortKey> sortedJobs(Collection<Job> allJobs) {
+    if (sortedJobs == null) {
+      sortedJobs = new TreeSet<>(ListSortKey.ORDER);
+      allJobs.forEach(this::addToSortedJobs);
     }
-    return listed;
+    return sortedJobs;
   }
 
-  private void count(Job job, int sign) {
+  private void updateTotals(Job job, int sign) {
     waitingTasks += (long) sign * job.waiting().size();
     liveTasks += (long) sign * (job.size() - job.endedCount());
-    firstStarts.count(job, sign);
-    userLoads.count(job, sign);
+    immediateStarts.updateTotals(job, sign);
+    userLoads.updateTotals(job, sign);
   }
 
-  void place(Job job, TaskState element) {
-    if (element.rests()) {
-      rests.add(new Rest(element.notBeforeMillis(), job, element.position()));
+  void addTask(Job job, TaskState task) {
+    if (task.hasRetryDelay()) {
+      backoffs.add(new Backoff(task.notBeforeMillis(), job, task.position()));
     }
-    if (element.isPlaced()) {
-      use(job, 1);
-      placedAt
-          .computeIfAbsent(element.host().node(), n -> new TreeSet<>())
-          .add(new TaskKey(job.number(), element.position()));
+    if (task.isPlaced()) {
+      updateUsage(job, 1);
+      tasksByHost
+          .computeIfAbsent(task.host().node(), node -> new TreeSet<>())
+          .add(new TaskKey(job.number(), task.position()));
     }
   }
 
-  void unplace(Job job, TaskState old) {
-    if (old != null && old.rests()) {
-      rests.remove(new Rest(old.notBeforeMillis(), job, old.position()));
+  void removeTask(Job job, TaskState task) {
+    if (task != null && task.hasRetryDelay()) {
+      backoffs.remove(new Backoff(task.notBeforeMillis(), job, task.position()));
     }
-    if (old != null && old.isPlaced()) {
-      use(job, -1);
-      Set<TaskKey> there = placedAt.get(old.host().node());
-      there.remove(new TaskKey(job.number(), old.position()));
-      if (there.isEmpty()) {
-        placedAt.remove(old.host().node());
+    if (task != null && task.isPlaced()) {
+      updateUsage(job, -1);
+      Set<TaskKey> hostTasks = tasksByHost.get(task.host().node());
+      hostTasks.remove(new TaskKey(job.number(), task.position()));
+      if (hostTasks.isEmpty()) {
+        tasksByHost.remove(task.host().node());
       }
     }
   }
 
-  private static boolean isSettled(Job job) {
+  private static boolean areDependenciesResolved(Job job) {
     if (job.isEnded()) {
       return true;
     }
-    for (int i = 0; i < job.met().size(); i++) {
-      if (!job.isMet(i)) {
+    for (int i = 0; i < job.satisfiedByDependency().size(); i++) {
+      if (!job.isDependencyMet(i)) {
         return false;
       }
     }
@@ -167,21 +168,21 @@ final class BooksIndex {
   }
 
   /** Registers the job as a dependent of the jobs that it waits for. */
-  void hangOn(Job job) {
-    if (!isSettled(job)) {
-      for (After after : job.spec().after()) {
-        dependents.computeIfAbsent(after.job(), j -> new TreeSet<>()).add(job.number());
+  void registerDependencies(Job job) {
+    if (!areDependenciesResolved(job)) {
+      for (After dependency : job.spec().after()) {
+        dependents.computeIfAbsent(dependency.job(), jobId -> new TreeSet<>()).add(job.number());
       }
-      unsettled.add(job.number());
+      jobsToRecheck.add(job.number());
     }
   }
 
-  private void letGo(Job job) {
-    unsettled.remove(job.number());
-    for (After after : job.spec().after()) {
-      Set<Long> others = dependents.get(after.job());
-      if (others != null && others.remove(job.number()) && others.isEmpty()) {
-        dependents.remove(after.job());
+  private void unregisterDependencies(Job job) {
+    jobsToRecheck.remove(job.number());
+    for (After dependency : job.spec().after()) {
+      Set<Long> dependentJobs = dependents.get(dependency.job());
+      if (dependentJobs != null && dependentJobs.remove(job.number()) && dependentJobs.isEmpty()) {
+        dependents.remove(dependency.job());
       }
     }
   }
@@ -191,39 +192,39 @@ final class BooksIndex {
   }
 
   /** Schedules a dependency check for the jobs that depend on this one. */
-  void stir(JobId job) {
-    unsettled.addAll(dependents.getOrDefault(job, Set.of()));
+  void recheckDependents(JobId job) {
+    jobsToRecheck.addAll(dependents.getOrDefault(job, Set.of()));
   }
 
-  Set<Long> unsettled() {
-    return unsettled;
+  Set<Long> jobsToRecheck() {
+    return jobsToRecheck;
   }
 
   /**
    * Copies the state that cannot be derived from the jobs. Call this after adding the same jobs.
    */
-  void same(BooksIndex other) {
-    usage.restore(other.usage.parts());
-    atMillis = other.atMillis;
-    unsettled.clear();
-    unsettled.addAll(other.unsettled);
+  void copyStateFrom(BooksIndex other) {
+    usage.restore(other.usage.snapshot());
+    eventTimeMillis = other.eventTimeMillis;
+    jobsToRecheck.clear();
+    jobsToRecheck.addAll(other.jobsToRecheck);
   }
 
   /** Makes tasks eligible whose begin time or retry delay has passed. */
-  void timeIs(long epochMillis) {
-    queue.timeIs(epochMillis);
-    while (!rests.isEmpty() && rests.first().untilMillis() <= epochMillis) {
-      Rest rest = rests.pollFirst();
-      rest.job().wake(rest.position());
-      queue.update(rest.job());
+  void advanceTime(long epochMillis) {
+    queue.advanceTime(epochMillis);
+    while (!backoffs.isEmpty() && backoffs.first().untilMillis() <= epochMillis) {
+      Backoff backoff = backoffs.pollFirst();
+      backoff.job().endRetryDelay(backoff.position());
+      queue.update(backoff.job());
     }
   }
 
   /**
    * Returns the next job that qualifies automatically for an immediate start and passes the filter.
    */
-  Optional<Job> firstToStart(Predicate<Job> mayStart) {
-    return firstStarts.next(queue, mayStart);
+  Optional<Job> nextImmediateStart(Predicate<Job> mayStart) {
+    return immediateStarts.next(queue, mayStart);
   }
 
   QueueOrder queue() {
@@ -231,11 +232,11 @@ final class BooksIndex {
   }
 
   Set<TaskKey> placedAt(NodeName node) {
-    return placedAt.getOrDefault(node, Set.of());
+    return tasksByHost.getOrDefault(node, Set.of());
   }
 
   Set<NodeName> hosts() {
-    return Collections.unmodifiableSet(placedAt.keySet());
+    return Collections.unmodifiableSet(tasksByHost.keySet());
   }
 
   long waitingTasks() {

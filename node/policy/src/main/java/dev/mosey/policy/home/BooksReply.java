@@ -9,9 +9,9 @@ public sealed interface BooksReply {
    * The job was accepted.
    *
    * @param id the new job, or the existing job with the same idempotency key
-   * @param repeated true if the key was already known
+   * @param isDuplicate true if the key was already known
    */
-  record Accepted(JobId id, boolean repeated) implements BooksReply {}
+  record Accepted(JobId id, boolean isDuplicate) implements BooksReply {}
 
   /**
    * The command succeeded or had already taken effect.
@@ -24,12 +24,12 @@ public sealed interface BooksReply {
    * The assignments that were committed. Omitted tasks were no longer pending or could not run on
    * the proposed host.
    *
-   * @param taken the committed assignments, in request order
+   * @param assignments the committed assignments, in request order
    */
-  record Placed(List<Assignment> taken) implements BooksReply {
+  record Placed(List<Assignment> assignments) implements BooksReply {
     /** Copies the list. */
     public Placed {
-      taken = List.copyOf(taken);
+      assignments = List.copyOf(assignments);
     }
   }
 

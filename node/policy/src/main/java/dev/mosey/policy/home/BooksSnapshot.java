@@ -33,11 +33,11 @@ public record BooksSnapshot(
     List<JobPart> jobs,
     List<Long> ended,
     List<KeyPart> keys,
-    List<LostPart> lost,
+    List<LostNodePart> lost,
     BackupRecovery fromBackup) {
   /** Supplies defaults for fields that older snapshots lack. */
   public BooksSnapshot {
-    fromBackup = fromBackup == null ? BackupRecovery.NOTHING : fromBackup;
+    fromBackup = fromBackup == null ? BackupRecovery.NONE : fromBackup;
     lost = lost == null ? List.of() : List.copyOf(lost);
   }
 
@@ -56,7 +56,7 @@ public record BooksSnapshot(
       long submittedAt,
       long endedAt,
       List<Run> waiting,
-      List<EndingPart> endings,
+      List<ExitPart> endings,
       List<TaskState> elements,
       List<List<Run>> met,
       String heldFor) {
@@ -70,9 +70,9 @@ public record BooksSnapshot(
   }
 
   /** Tasks that finished with the same exit. */
-  public record EndingPart(RecordedExit ending, List<Run> tasks) {
+  public record ExitPart(RecordedExit ending, List<Run> tasks) {
     /** Orders by the position of the first task. */
-    static final Comparator<EndingPart> ORDER =
+    static final Comparator<ExitPart> ORDER =
         Comparator.comparingInt(part -> part.tasks.get(0).from());
   }
 
@@ -80,12 +80,12 @@ public record BooksSnapshot(
   public record KeyPart(String key, long job) {}
 
   /** A user's fair-share usage in core-seconds, as of {@code atMillis}. */
-  public record UsedPart(String user, double seconds, long atMillis) {}
+  public record UsagePart(String user, double seconds, long atMillis) {}
 
   /** A node that was lost, and the jobs of this home that ran there. */
-  public record LostPart(NodeName node, long atMillis, List<Long> jobs) {
+  public record LostNodePart(NodeName node, long atMillis, List<Long> jobs) {
     /** Copies the list. */
-    public LostPart {
+    public LostNodePart {
       jobs = List.copyOf(jobs);
     }
   }

@@ -34,11 +34,11 @@ final class CommandBatch {
   private final List<BooksEvent> events = new ArrayList<>();
   private final List<BooksReply> replies = new ArrayList<>();
   private final List<HomeEffect> effects = new ArrayList<>();
-  private final Set<NodeName> answering = new LinkedHashSet<>();
-  private final Map<HostId, Set<ProcessId>> touched = new LinkedHashMap<>();
-  private final Set<TaskKey> suspects = new LinkedHashSet<>();
+  private final Set<NodeName> reportingNodes = new LinkedHashSet<>();
+  private final Map<HostId, Set<ProcessId>> changedTasksByHost = new LinkedHashMap<>();
+  private final Set<TaskKey> poisonSuspects = new LinkedHashSet<>();
   private boolean queueChanged;
-  private final Set<NodeName> silent = new TreeSet<>();
+  private final Set<NodeName> unreachableHosts = new TreeSet<>();
 
   CommandBatch(Books books, HomeLinks links, ClockReading now) {
     this.books = books;
@@ -47,157 +47,163 @@ final class CommandBatch {
     this.fetches = new ImageFetches(books, links);
   }
 
-  void take(BooksCommand given) {
-    BooksCommand command = given;
-    if (given instanceof BooksCommand.HostReport(Report whole)) {
-      Report report = books.openedBy() == null ? null : links.heard(whole, books.id(), now);
+  void process(BooksCommand originalCommand) {
+    BooksCommand command = originalCommand;
+    if (originalCommand instanceof BooksCommand.HostReport(Report rawReport)) {
+      Report report =
+          books.openedBy() == null ? null : links.recordReport(rawReport, books.id(), now);
       if (report == null) {
         replies.add(null);
         return;
       }
       command = new BooksCommand.HostReport(report);
-      effects.addAll(new HostObservations(books, links, now).note(report));
-      answering.add(report.host().node());
+      effects.addAll(new HostObservations(books, links, now).record(report));
+      reportingNodes.add(report.host().node());
     }
     Decision decision = books.decide(command, links, now);
     replies.add(decision.reply());
     decision.events().forEach(this::apply);
     if (!(decision.reply() instanceof BooksReply.Refused)) {
-      afterwards(command);
+      updateTransientState(command);
     }
   }
 
-  BatchResult end() {
+  BatchResult finish() {
     if (books.openedBy() != null) {
-      judge();
-      links.lostInputs().ends(books, now).forEach(this::apply);
-      settle();
-      startFirst();
-      answering.forEach(node -> effects.addAll(fetches.of(links.host(node))));
+      holdPoisonTasks();
+      links.lostInputs().failPendingTasks(books, now).forEach(this::apply);
+      resolveDependencies();
+      promoteImmediateStarts();
+      reportingNodes.forEach(node -> effects.addAll(fetches.startFetches(links.host(node))));
       OrdersWriter writer = new OrdersWriter(books, links, now);
-      answering.forEach(node -> effects.addAll(writer.answer(node)));
-      touched.forEach(
+      reportingNodes.forEach(node -> effects.addAll(writer.replyTo(node)));
+      changedTasksByHost.forEach(
           (host, processes) -> {
-            if (!answering.contains(host.node())) {
+            if (!reportingNodes.contains(host.node())) {
               effects.addAll(writer.push(host, processes));
             }
           });
     }
-    if (links.trust().hasChanged(now.bootMillis())) {
+    if (links.circuitBreaker().hasChanged(now.bootMillis())) {
       queueChanged = true;
-      effects.add(new HomeEffect.TrustChanged(links.trust().excluded()));
+      effects.add(new HomeEffect.TrustChanged(links.circuitBreaker().excludedHosts()));
     }
     if (queueChanged) {
-      effects.add(new HomeEffect.QueueChanged(silent));
+      effects.add(new HomeEffect.QueueChanged(unreachableHosts));
     }
     return new BatchResult(events, replies, effects);
   }
 
   /** Applies the changes of an accepted command that are not written to the journal. */
-  private void afterwards(BooksCommand command) {
+  private void updateTransientState(BooksCommand command) {
     switch (command) {
       case BooksCommand.Signal signal ->
-          wish(
+          enqueueOrders(
               signal.job(),
               signal.tasks(),
-              (id, element) ->
-                  new Order.Signal(id, element.incarnation(), signal.signal(), signal.request()));
-      case BooksCommand.Save save ->
-          wish(
-              save.job(),
-              save.tasks(),
-              (id, element) -> new Order.Save(id, element.incarnation(), save.request()));
+              (id, taskState) ->
+                  new Order.Signal(
+                      id, taskState.incarnation(), signal.signal(), signal.requestId()));
+      case BooksCommand.Checkpoint checkpoint ->
+          enqueueOrders(
+              checkpoint.job(),
+              checkpoint.tasks(),
+              (id, taskState) ->
+                  new Order.Save(id, taskState.incarnation(), checkpoint.requestId()));
       case BooksCommand.DependencyEnded ended -> {
-        links.news(ended);
-        books.stir(ended.job());
+        links.recordDependencyOutcome(ended);
+        books.recheckDependents(ended.job());
       }
-      case BooksCommand.ImageKept kept -> fetches.ended(kept.process(), kept.incarnation(), true);
-      case BooksCommand.ImageNotKept not -> fetches.ended(not.process(), not.incarnation(), false);
-      case BooksCommand.InputLost lost -> {
-        Job job = books.job(lost.job());
-        if (job != null && !job.isEnded() && !links.lostInputs().has(job.number())) {
-          Reason why = ExitReasons.inputLost(job.spec(), lost.blob(), books.home());
-          links.lostInput(job.number(), why);
-          touchHosts(job.number(), null);
+      case BooksCommand.ImageStored stored ->
+          fetches.onFetchFinished(stored.process(), stored.incarnation(), true);
+      case BooksCommand.ImageFetchFailed fetchFailed ->
+          fetches.onFetchFinished(fetchFailed.process(), fetchFailed.incarnation(), false);
+      case BooksCommand.InputLost inputLost -> {
+        Job job = books.job(inputLost.job());
+        if (job != null && !job.isEnded() && !links.lostInputs().contains(job.number())) {
+          Reason reason = ExitReasons.inputLost(job.spec(), inputLost.blob(), books.home());
+          links.onInputLost(job.number(), reason);
+          markTasksChanged(job.number(), null);
         }
       }
       case BooksCommand.Tick() -> {
-        books.timeIs(now.epochMillis());
+        books.advanceTime(now.epochMillis());
         // Node eligibility changes over time, and an earlier notification may have been lost.
         queueChanged |= !books.index().queue().isEmpty();
       }
-      case BooksCommand.Trust trust -> links.trust().trust(trust.node());
+      case BooksCommand.TrustHost trust -> links.circuitBreaker().reset(trust.node());
       case BooksCommand.Open open -> queueChanged = true;
       case BooksCommand other -> {}
     }
   }
 
-  private interface ToOrder {
-    Order of(ProcessId id, TaskState element);
+  private interface OrderFactory {
+    Order create(ProcessId id, TaskState taskState);
   }
 
-  private void wish(long number, List<Run> tasks, ToOrder order) {
-    Job job = books.job(number);
+  private void enqueueOrders(long jobNumber, List<Run> tasks, OrderFactory orderFactory) {
+    Job job = books.job(jobNumber);
     if (job == null) {
       return;
     }
-    long until = now.bootMillis() + books.limits().wishMillis();
-    for (TaskState element : HomeCommands.placed(job, tasks)) {
-      TaskKey task = new TaskKey(number, element.position());
+    long untilMillis = now.bootMillis() + books.limits().orderResendMillis();
+    for (TaskState taskState : HomeCommands.placedTasks(job, tasks)) {
+      TaskKey task = new TaskKey(jobNumber, taskState.position());
       ProcessId id = books.processOf(task);
-      links.wish(new HomeLinks.Wish(task, order.of(id, element), until));
-      touch(element.host(), id);
+      links.addPendingOrder(
+          new HomeLinks.PendingOrder(task, orderFactory.create(id, taskState), untilMillis));
+      markChanged(taskState.host(), id);
     }
   }
 
-  private void touch(HostId host, ProcessId id) {
-    touched.computeIfAbsent(host, h -> new LinkedHashSet<>()).add(id);
+  private void markChanged(HostId host, ProcessId id) {
+    changedTasksByHost.computeIfAbsent(host, key -> new LinkedHashSet<>()).add(id);
   }
 
   private void apply(BooksEvent event) {
-    if (links.deliveries().holdsUp(event, books, effects)) {
+    if (links.deliveries().intercept(event, books, effects)) {
       return;
     }
     events.add(event);
     books.apply(event);
     switch (event) {
-      case BooksEvent.Placed e -> placed(e);
+      case BooksEvent.Placed e -> onPlaced(e);
       case BooksEvent.Moved e -> {
         TaskKey task = new TaskKey(e.job(), e.task());
-        links.left(task);
-        links.trust().left(task, now.bootMillis());
-        links.leases().placed(task, e.incarnation(), now.bootMillis());
-        touch(e.from(), books.processOf(task));
-        touch(e.to(), books.processOf(task));
+        links.onTaskLeftHost(task);
+        links.circuitBreaker().onTaskLeftHost(task, now.bootMillis());
+        links.leases().recordPlacement(task, e.incarnation(), now.bootMillis());
+        markChanged(e.from(), books.processOf(task));
+        markChanged(e.to(), books.processOf(task));
       }
-      case BooksEvent.MoveAborted e -> touchHost(e.job(), e.task());
-      case BooksEvent.CancelAsked e -> touchHosts(e.job(), e.tasks());
+      case BooksEvent.MoveAborted e -> markTaskChanged(e.job(), e.task());
+      case BooksEvent.CancelAsked e -> markTasksChanged(e.job(), e.tasks());
       case BooksEvent.Requeued e -> {
         TaskKey task = new TaskKey(e.job(), e.task());
-        links.left(task);
-        links.trust().left(task, now.bootMillis());
+        links.onTaskLeftHost(task);
+        links.circuitBreaker().onTaskLeftHost(task, now.bootMillis());
         queueChanged = true;
         if (e.hostLostAt() > 0) {
-          suspects.add(task);
+          poisonSuspects.add(task);
         }
         if (e.proof() == Proof.LEASE_LAPSED) {
-          lapsed(books.elementOf(task).host());
+          onLeaseExpired(books.taskState(task).host());
         }
       }
       case BooksEvent.Cleared e -> {
         queueChanged = true;
-        suspects.add(new TaskKey(e.job(), e.task()));
+        poisonSuspects.add(new TaskKey(e.job(), e.task()));
       }
       case BooksEvent.Ended e -> {
-        ended(e);
+        onEnded(e);
         queueChanged = true;
         if (e.outcome() == Outcome.LOST) {
-          lapsed(e.host());
+          onLeaseExpired(e.host());
         }
       }
       case BooksEvent.Checkpointed e -> {}
       case BooksEvent.ImageLost e -> {
-        links.lostImage(new TaskKey(e.job(), e.task()), e.image());
+        links.onImageLost(new TaskKey(e.job(), e.task()), e.image());
         queueChanged = true;
       }
       case BooksEvent.Opened e -> {}
@@ -205,66 +211,66 @@ final class CommandBatch {
       case BooksEvent.Held e -> {
         queueChanged = true;
         if (e.frozen() != null) {
-          touchHosts(e.job(), e.tasks());
+          markTasksChanged(e.job(), e.tasks());
         }
       }
       case BooksEvent.Released e -> {
         queueChanged = true;
-        touchHosts(e.job(), e.tasks());
+        markTasksChanged(e.job(), e.tasks());
       }
       case BooksEvent.Ordered e -> queueChanged = true;
       case BooksEvent.DependencyMet e -> queueChanged = true;
       case BooksEvent.Retried e -> {
-        links.lostInputs().forget(e.job());
+        links.lostInputs().remove(e.job());
         queueChanged = true;
-        touchHosts(e.job(), e.tasks());
+        markTasksChanged(e.job(), e.tasks());
       }
     }
   }
 
-  private void lapsed(HostId last) {
-    if (last != null && !links.speaks(last.node(), books.limits(), now)) {
-      silent.add(last.node());
+  private void onLeaseExpired(HostId lastHost) {
+    if (lastHost != null && !links.hasReportedRecently(lastHost.node(), books.limits(), now)) {
+      unreachableHosts.add(lastHost.node());
     }
   }
 
-  private void placed(BooksEvent.Placed e) {
+  private void onPlaced(BooksEvent.Placed e) {
     queueChanged = true;
-    for (Run run : e.tasks()) {
-      for (int position = run.from(); position <= run.to(); position++) {
+    for (Run range : e.tasks()) {
+      for (int position = range.from(); position <= range.to(); position++) {
         TaskKey task = new TaskKey(e.job(), position);
-        links.left(task);
-        links.leases().placed(task, e.incarnation(), now.bootMillis());
-        links.trust().placed(e.host().node(), task, now.bootMillis());
-        touch(e.host(), books.processOf(task));
+        links.onTaskLeftHost(task);
+        links.leases().recordPlacement(task, e.incarnation(), now.bootMillis());
+        links.circuitBreaker().onTaskPlaced(e.host().node(), task, now.bootMillis());
+        markChanged(e.host(), books.processOf(task));
       }
     }
   }
 
-  private void ended(BooksEvent.Ended e) {
-    for (Run run : e.tasks()) {
-      for (int position = run.from(); position <= run.to(); position++) {
+  private void onEnded(BooksEvent.Ended e) {
+    for (Run range : e.tasks()) {
+      for (int position = range.from(); position <= range.to(); position++) {
         TaskKey task = new TaskKey(e.job(), position);
-        links.ended(task);
-        links.trust().left(task, now.bootMillis());
+        links.onTaskFinished(task);
+        links.circuitBreaker().onTaskLeftHost(task, now.bootMillis());
       }
     }
     Job job = books.job(e.job());
     if (job == null || job.isEnded()) {
-      links.endedJob(e.job());
+      links.onJobFinished(e.job());
     }
   }
 
-  private void touchHosts(long number, List<Run> tasks) {
-    HomeCommands.placed(books.job(number), tasks)
-        .forEach(element -> touchHost(number, element.position()));
+  private void markTasksChanged(long jobNumber, List<Run> tasks) {
+    HomeCommands.placedTasks(books.job(jobNumber), tasks)
+        .forEach(taskState -> markTaskChanged(jobNumber, taskState.position()));
   }
 
-  private void touchHost(long job, int position) {
+  private void markTaskChanged(long job, int position) {
     TaskKey task = new TaskKey(job, position);
-    TaskState element = books.elementOf(task);
-    if (element != null && element.isPlaced()) {
-      touch(element.host(), books.processOf(task));
+    TaskState taskState = books.taskState(task);
+    if (taskState != null && taskState.isPlaced()) {
+      markChanged(taskState.host(), books.processOf(task));
     }
   }
 
@@ -272,34 +278,34 @@ final class CommandBatch {
    * Holds tasks that appear to crash their nodes. Runs at the end of the batch, so that
    * simultaneous node losses are evaluated together.
    */
-  private void judge() {
-    PoisonTaskDetector suspicion = new PoisonTaskDetector(books.lost(), books.limits(), now);
-    for (TaskKey task : suspects) {
-      TaskState element = books.elementOf(task);
-      Reason why = element == null ? null : suspicion.against(task.job(), element);
-      if (why != null) {
-        List<Run> alone = List.of(Run.of(task.position()));
-        apply(new BooksEvent.Held(task.job(), now.epochMillis(), alone, why.text()));
+  private void holdPoisonTasks() {
+    PoisonTaskDetector detector = new PoisonTaskDetector(books.lostNodes(), books.limits(), now);
+    for (TaskKey task : poisonSuspects) {
+      TaskState taskState = books.taskState(task);
+      Reason reason = taskState == null ? null : detector.holdReason(task.job(), taskState);
+      if (reason != null) {
+        List<Run> singleTask = List.of(Run.of(task.position()));
+        apply(new BooksEvent.Held(task.job(), now.epochMillis(), singleTask, reason.text()));
       }
     }
   }
 
-  private void settle() {
-    DependencyResolver settler = new DependencyResolver(books, links, now);
-    while (!books.unsettled().isEmpty()) {
-      List<Long> numbers = List.copyOf(books.unsettled());
-      books.looked(numbers);
-      for (long number : numbers) {
-        Job job = books.job(number);
+  private void resolveDependencies() {
+    DependencyResolver resolver = new DependencyResolver(books, links, now);
+    while (!books.jobsToRecheck().isEmpty()) {
+      List<Long> jobNumbers = List.copyOf(books.jobsToRecheck());
+      books.markDependenciesChecked(jobNumbers);
+      for (long jobNumber : jobNumbers) {
+        Job job = books.job(jobNumber);
         if (job != null) {
-          DependencyResolver.Settlement settlement = settler.settle(job);
-          settlement.events().forEach(this::apply);
-          settlement
-              .ask()
+          DependencyResolver.Resolution resolution = resolver.resolve(job);
+          resolution.events().forEach(this::apply);
+          resolution
+              .dependenciesToQuery()
               .forEach(
-                  after -> {
-                    if (links.ask(after.job())) {
-                      effects.add(new HomeEffect.AskDependency(after.job()));
+                  dependency -> {
+                    if (links.markQueried(dependency.job())) {
+                      effects.add(new HomeEffect.AskDependency(dependency.job()));
                     }
                   });
         }
@@ -311,13 +317,13 @@ final class CommandBatch {
    * Promotes the jobs that qualify for an immediate start. Each promotion counts against the quota
    * before the next job is chosen.
    */
-  private void startFirst() {
+  private void promoteImmediateStarts() {
     if (queueChanged) {
-      UserQuota room = new UserQuota(books, links);
-      Predicate<Job> mayStart = job -> room.of(job) > 0;
-      for (Optional<Job> next = books.index().firstToStart(mayStart);
+      UserQuota userQuota = new UserQuota(books, links);
+      Predicate<Job> mayStart = job -> userQuota.allowedTasks(job) > 0;
+      for (Optional<Job> next = books.index().nextImmediateStart(mayStart);
           next.isPresent();
-          next = books.index().firstToStart(mayStart)) {
+          next = books.index().nextImmediateStart(mayStart)) {
         apply(HomeCommands.startNow(books, next.get().number()));
       }
     }

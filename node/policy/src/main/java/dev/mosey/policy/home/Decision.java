@@ -11,7 +11,7 @@ import java.util.List;
  */
 public record Decision(List<BooksEvent> events, BooksReply reply) {
   /** No events and no reply. */
-  public static final Decision NOTHING = new Decision(List.of(), null);
+  public static final Decision EMPTY = new Decision(List.of(), null);
 
   /** Copies the list. */
   public Decision {

@@ -33,107 +33,124 @@ final class DependencyResolver {
 
   /**
    * The known task outcomes of a job that others depend on. The size is 0 if the job does not
-   * exist. {@code why} describes one of its failures, or is null.
+   * exist. {@code failureReason} describes one of its failures, or is null.
    */
-  private record Known(ArraySpec array, int size, TaskRangeSet ok, TaskRangeSet bad, String why) {
-    boolean isOver() {
-      return ok.size() + bad.size() >= size;
+  private record DependencyStatus(
+      ArraySpec array,
+      int size,
+      TaskRangeSet succeeded,
+      TaskRangeSet failed,
+      String failureReason) {
+    boolean isFinished() {
+      return succeeded.size() + failed.size() >= size;
     }
   }
 
   /** The events for the dependent job, and the dependencies whose outcome must be queried. */
-  record Settlement(List<BooksEvent> events, List<After> ask) {}
+  record Resolution(List<BooksEvent> events, List<After> dependenciesToQuery) {}
 
-  Settlement settle(Job job) {
+  Resolution resolve(Job job) {
     List<BooksEvent> events = new ArrayList<>();
-    List<After> ask = new ArrayList<>();
+    List<After> dependenciesToQuery = new ArrayList<>();
     TaskRangeSet cancelled = new TaskRangeSet();
-    Exit because = null;
+    Exit cancelExit = null;
     for (int i = 0; i < job.spec().after().size() && !job.isEnded(); i++) {
-      After after = job.dependency(i);
-      if (job.isMet(i)) {
+      After dependency = job.dependency(i);
+      if (job.isDependencyMet(i)) {
         continue;
       }
-      Known known = known(after);
-      if (known == null) {
-        ask.add(after);
+      DependencyStatus status = statusOf(dependency);
+      if (status == null) {
+        dependenciesToQuery.add(dependency);
         continue;
       }
-      TaskRangeSet fail =
-          after.kind() == After.Kind.EACH
-              ? each(job, i, known, events)
-              : whole(job, i, after, known, events);
-      if (!fail.isEmpty()) {
-        fail.runs().forEach(cancelled::add);
-        because = Exit.withoutStatus(reason(after, known));
+      TaskRangeSet tasksToCancel =
+          dependency.kind() == After.Kind.EACH
+              ? resolvePerTask(job, i, status, events)
+              : resolveWholeJob(job, i, dependency, status, events);
+      if (!tasksToCancel.isEmpty()) {
+        tasksToCancel.ranges().forEach(cancelled::add);
+        cancelExit = Exit.withoutStatus(cancelReason(dependency, status));
       }
     }
-    cancelled = cancelled.and(job.waiting());
+    cancelled = cancelled.intersect(job.waiting());
     if (!cancelled.isEmpty()) {
-      events.addAll(HomeCommands.endWaiting(job, cancelled, Outcome.CANCELLED, because, now));
+      events.addAll(
+          HomeCommands.finishPendingTasks(job, cancelled, Outcome.CANCELLED, cancelExit, now));
     }
-    return new Settlement(events, ask);
+    return new Resolution(events, dependenciesToQuery);
   }
 
-  private static Reason reason(After after, Known known) {
-    return known.size == 0
-        ? ExitReasons.dependencyUnknown(after.job())
-        : ExitReasons.dependencyFailed(after.job(), known.why);
+  private static Reason cancelReason(After dependency, DependencyStatus status) {
+    return status.size == 0
+        ? ExitReasons.dependencyUnknown(dependency.job())
+        : ExitReasons.dependencyFailed(dependency.job(), status.failureReason);
   }
 
-  private Known known(After after) {
-    Job local = after.job().home().equals(books.home()) ? books.job(after.job().number()) : null;
-    if (local != null) {
-      return new Known(
-          local.spec().array(),
-          local.size(),
-          endedWith(local, true),
-          endedWith(local, false),
-          why(local));
+  private DependencyStatus statusOf(After dependency) {
+    Job localJob =
+        dependency.job().home().equals(books.home()) ? books.job(dependency.job().number()) : null;
+    if (localJob != null) {
+      return new DependencyStatus(
+          localJob.spec().array(),
+          localJob.size(),
+          finishedTasks(localJob, true),
+          finishedTasks(localJob, false),
+          firstFailureReason(localJob));
     }
-    BooksCommand.DependencyEnded news = links.news(after.job());
-    if (news == null) {
+    BooksCommand.DependencyEnded queryResult = links.dependencyOutcome(dependency.job());
+    if (queryResult == null) {
       return null;
     }
-    boolean unknown = news.ok().isEmpty() && news.bad().isEmpty();
-    int size = unknown ? 0 : news.array() == null ? 1 : news.array().size();
-    return new Known(
-        news.array(), size, TaskRangeSet.of(news.ok()), TaskRangeSet.of(news.bad()), null);
+    boolean isUnknown = queryResult.succeeded().isEmpty() && queryResult.failed().isEmpty();
+    int size = isUnknown ? 0 : queryResult.array() == null ? 1 : queryResult.array().size();
+    return new DependencyStatus(
+        queryResult.array(),
+        size,
+        TaskRangeSet.of(queryResult.succeeded()),
+        TaskRangeSet.of(queryResult.failed()),
+        null);
   }
 
-  private static String why(Job job) {
+  private static String firstFailureReason(Job job) {
     return Stream.concat(
-            job.endings().keySet().stream(), job.elements().stream().map(TaskState::ending))
-        .filter(ending -> ending != null && ending.outcome() == Outcome.FAILED)
-        .map(ending -> ending.exit().why())
+            job.tasksByExit().keySet().stream(), job.taskStates().stream().map(TaskState::ending))
+        .filter(recordedExit -> recordedExit != null && recordedExit.outcome() == Outcome.FAILED)
+        .map(recordedExit -> recordedExit.exit().why())
         .filter(Objects::nonNull)
         .findFirst()
         .orElse(null);
   }
 
-  private static TaskRangeSet endedWith(Job job, boolean ok) {
+  private static TaskRangeSet finishedTasks(Job job, boolean isSuccess) {
     TaskRangeSet result = new TaskRangeSet();
-    for (Map.Entry<RecordedExit, TaskRangeSet> entry : job.endings().entrySet()) {
-      if ((entry.getKey().outcome() == Outcome.DONE) == ok) {
-        entry.getValue().runs().forEach(result::add);
+    for (Map.Entry<RecordedExit, TaskRangeSet> entry : job.tasksByExit().entrySet()) {
+      if ((entry.getKey().outcome() == Outcome.DONE) == isSuccess) {
+        entry.getValue().ranges().forEach(result::add);
       }
     }
-    for (TaskState element : job.elements()) {
-      if (element.ending() != null && (element.ending().outcome() == Outcome.DONE) == ok) {
-        result.add(element.position());
+    for (TaskState task : job.taskStates()) {
+      if (task.ending() != null && (task.ending().outcome() == Outcome.DONE) == isSuccess) {
+        result.add(task.position());
       }
     }
     return result;
   }
 
-  private static TaskRangeSet whole(
-      Job job, int place, After after, Known known, List<BooksEvent> events) {
-    boolean failed = after.kind() != After.Kind.ANY && (!known.bad.isEmpty() || known.size == 0);
-    if (failed) {
+  private static TaskRangeSet resolveWholeJob(
+      Job job,
+      int dependencyIndex,
+      After dependency,
+      DependencyStatus status,
+      List<BooksEvent> events) {
+    boolean hasFailed =
+        dependency.kind() != After.Kind.ANY && (!status.failed.isEmpty() || status.size == 0);
+    if (hasFailed) {
       return TaskRangeSet.all(job.size());
     }
-    if (known.isOver()) {
-      events.add(new BooksEvent.DependencyMet(job.number(), place, List.of(job.whole())));
+    if (status.isFinished()) {
+      events.add(
+          new BooksEvent.DependencyMet(job.number(), dependencyIndex, List.of(job.allTasks())));
     }
     return new TaskRangeSet();
   }
@@ -142,50 +159,55 @@ final class DependencyResolver {
    * Resolves a dependency in which each task waits for the other job's task with the same array
    * index. Returns the tasks to cancel.
    */
-  private static TaskRangeSet each(Job job, int place, Known known, List<BooksEvent> events) {
-    TaskRangeSet open = TaskRangeSet.all(job.size()).minus(job.met().get(place));
-    ArraySpec mine = job.spec().array();
-    TaskRangeSet ok;
-    TaskRangeSet bad;
-    if (known.size > 0 && sameIndices(mine, known.array)) {
-      ok = open.and(known.ok);
-      bad = open.and(known.bad);
+  private static TaskRangeSet resolvePerTask(
+      Job job, int dependencyIndex, DependencyStatus status, List<BooksEvent> events) {
+    TaskRangeSet unresolved =
+        TaskRangeSet.all(job.size()).minus(job.satisfiedByDependency().get(dependencyIndex));
+    ArraySpec array = job.spec().array();
+    TaskRangeSet succeeded;
+    TaskRangeSet failed;
+    if (status.size > 0 && haveSameIndices(array, status.array)) {
+      succeeded = unresolved.intersect(status.succeeded);
+      failed = unresolved.intersect(status.failed);
       // A task without a counterpart in the other array can never start.
-      TaskRangeSet.all(job.size()).minus(TaskRangeSet.all(known.size)).runs().forEach(bad::add);
+      TaskRangeSet.all(job.size())
+          .minus(TaskRangeSet.all(status.size))
+          .ranges()
+          .forEach(failed::add);
     } else {
-      ok = new TaskRangeSet();
-      bad = new TaskRangeSet();
-      for (Run run : open.runs()) {
-        for (int position = run.from(); position <= run.to(); position++) {
-          int other = position(known, mine == null ? 0 : mine.indexAt(position));
-          if (other < 0 || known.bad.contains(other)) {
-            bad.add(position);
-          } else if (known.ok.contains(other)) {
-            ok.add(position);
+      succeeded = new TaskRangeSet();
+      failed = new TaskRangeSet();
+      for (Run range : unresolved.ranges()) {
+        for (int position = range.from(); position <= range.to(); position++) {
+          int otherPosition = position(status, array == null ? 0 : array.indexAt(position));
+          if (otherPosition < 0 || status.failed.contains(otherPosition)) {
+            failed.add(position);
+          } else if (status.succeeded.contains(otherPosition)) {
+            succeeded.add(position);
           }
         }
       }
     }
-    if (!ok.isEmpty()) {
-      events.add(new BooksEvent.DependencyMet(job.number(), place, ok.runs()));
+    if (!succeeded.isEmpty()) {
+      events.add(new BooksEvent.DependencyMet(job.number(), dependencyIndex, succeeded.ranges()));
     }
-    return bad;
+    return failed;
   }
 
-  private static boolean sameIndices(ArraySpec mine, ArraySpec other) {
-    if (mine == null || other == null) {
-      return mine == null && other == null;
+  private static boolean haveSameIndices(ArraySpec array, ArraySpec otherArray) {
+    if (array == null || otherArray == null) {
+      return array == null && otherArray == null;
     }
-    Range first = mine.ranges().getFirst();
-    Range second = other.ranges().getFirst();
-    boolean alike = first.first() == second.first() && first.step() == second.step();
-    return alike && mine.ranges().size() == 1 && other.ranges().size() == 1;
+    Range first = array.ranges().getFirst();
+    Range second = otherArray.ranges().getFirst();
+    boolean isAligned = first.first() == second.first() && first.step() == second.step();
+    return isAligned && array.ranges().size() == 1 && otherArray.ranges().size() == 1;
   }
 
-  private static int position(Known known, int index) {
-    if (known.size == 0) {
+  private static int position(DependencyStatus status, int index) {
+    if (status.size == 0) {
       return -1;
     }
-    return known.array == null ? (index == 0 ? 0 : -1) : known.array.positionOf(index);
+    return status.array == null ? (index == 0 ? 0 : -1) : status.array.positionOf(index);
   }
 }

@@ -18,42 +18,44 @@ import java.util.function.ToDoubleFunction;
  * few chunks can fill many slots.
  */
 final class FairShareInterleaver {
-  private static final int RUNS_MAX = 32;
+  private static final int RANGES_MAX = 32;
 
   private FairShareInterleaver() {}
 
   /** One user's queue heads at one priority. */
-  private static final class Line implements Comparable<Line> {
+  private static final class UserQueue implements Comparable<UserQueue> {
     private final Deque<QueueHead> heads = new ArrayDeque<>();
-    private final int place;
-    private double used;
-    private int helping = 1;
+    private final int order;
+    private double weight;
+    private int chunkSize = 1;
 
-    private Line(int place, double used) {
-      this.place = place;
-      this.used = used;
+    private UserQueue(int order, double weight) {
+      this.order = order;
+      this.weight = weight;
     }
 
     /** Removes and returns the next chunk. */
-    private QueueHead take() {
+    private QueueHead nextChunk() {
       QueueHead head = heads.removeFirst();
-      int tasks = Math.min(helping, head.count());
-      helping = Math.min(Integer.MAX_VALUE / 2, 2 * helping);
-      used += ClusterUsage.BEGUN_SECONDS * tasks * Loads.demand(head.spec().resources());
-      TaskRangeSet listed = TaskRangeSet.of(head.tasks());
-      if (tasks >= listed.size()) {
+      int taskCount = Math.min(chunkSize, head.count());
+      chunkSize = Math.min(Integer.MAX_VALUE / 2, 2 * chunkSize);
+      weight +=
+          ClusterUsage.START_CHARGE_SECONDS * taskCount * Loads.demand(head.spec().resources());
+      TaskRangeSet headTasks = TaskRangeSet.of(head.tasks());
+      if (taskCount >= headTasks.size()) {
         return head;
       }
-      List<Run> first = listed.first(tasks, RUNS_MAX);
-      TaskRangeSet rest = listed.minus(TaskRangeSet.of(first));
-      heads.addFirst(head.with(rest.runs(), head.count() - TaskRangeSet.of(first).size()));
-      return head.with(first, TaskRangeSet.of(first).size());
+      List<Run> chunk = headTasks.first(taskCount, RANGES_MAX);
+      TaskRangeSet remaining = headTasks.minus(TaskRangeSet.of(chunk));
+      heads.addFirst(
+          head.withTasks(remaining.ranges(), head.count() - TaskRangeSet.of(chunk).size()));
+      return head.withTasks(chunk, TaskRangeSet.of(chunk).size());
     }
 
     @Override
-    public int compareTo(Line other) {
-      int result = Double.compare(used, other.used);
-      return result != 0 ? result : Integer.compare(place, other.place);
+    public int compareTo(UserQueue other) {
+      int result = Double.compare(weight, other.weight);
+      return result != 0 ? result : Integer.compare(order, other.order);
     }
 
     @Override
@@ -63,7 +65,7 @@ final class FairShareInterleaver {
 
     @Override
     public int hashCode() {
-      return place;
+      return order;
     }
   }
 
@@ -72,38 +74,41 @@ final class FairShareInterleaver {
    *
    * @param heads the queue heads, in order
    * @param max limits the size of the result when splitting adds heads
-   * @param used each user's fair-share weight; lower values go first
+   * @param userWeights each user's fair-share weight; lower values go first
    */
-  static List<QueueHead> of(List<QueueHead> heads, int max, ToDoubleFunction<String> used) {
+  static List<QueueHead> interleave(
+      List<QueueHead> heads, int max, ToDoubleFunction<String> userWeights) {
     List<QueueHead> result = new ArrayList<>();
     int from = 0;
     while (from < heads.size()) {
       int to = from;
-      Map<String, Line> lines = new HashMap<>();
+      Map<String, UserQueue> userQueues = new HashMap<>();
       while (to < heads.size() && heads.get(to).priority() == heads.get(from).priority()) {
         QueueHead head = heads.get(to++);
         String user = head.spec().user();
-        lines
-            .computeIfAbsent(user, any -> new Line(lines.size(), used.applyAsDouble(user)))
+        userQueues
+            .computeIfAbsent(
+                user, key -> new UserQueue(userQueues.size(), userWeights.applyAsDouble(user)))
             .heads
             .add(head);
       }
-      if (lines.size() == 1) {
+      if (userQueues.size() == 1) {
         result.addAll(heads.subList(from, to));
       } else {
-        serve(new PriorityQueue<>(lines.values()), Math.max(max, heads.size()), result);
+        drainInto(new PriorityQueue<>(userQueues.values()), Math.max(max, heads.size()), result);
       }
       from = to;
     }
     return result;
   }
 
-  private static void serve(PriorityQueue<Line> lines, int max, List<QueueHead> result) {
-    while (!lines.isEmpty() && result.size() < max) {
-      Line next = lines.remove();
-      result.add(next.take());
-      if (!next.heads.isEmpty()) {
-        lines.add(next);
+  private static void drainInto(
+      PriorityQueue<UserQueue> userQueues, int max, List<QueueHead> result) {
+    while (!userQueues.isEmpty() && result.size() < max) {
+      UserQueue userQueue = userQueues.remove();
+      result.add(userQueue.nextChunk());
+      if (!userQueue.heads.isEmpty()) {
+        userQueues.add(userQueue);
       }
     }
   }

@@ -1,7 +1,7 @@
 package dev.mosey.policy.home;
 
 import dev.mosey.policy.gossip.ClusterUsage;
-import dev.mosey.policy.home.BooksSnapshot.UsedPart;
+import dev.mosey.policy.home.BooksSnapshot.UsagePart;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -19,15 +19,15 @@ final class FairShareUsage {
   /** The maximum number of users tracked. The idle user with the least usage is evicted first. */
   private static final int USERS_MAX = 1_000;
 
-  private static final double MILLIS = 1_000;
+  private static final double MILLIS_PER_UNIT = 1_000;
 
   private final double halfLifeMillis;
   private final Map<String, Account> accounts = new TreeMap<>();
 
   /** One user's usage. Cores are counted in millicores to avoid rounding errors. */
   private static final class Account {
-    private double seconds;
-    private long atMillis;
+    private double coreSeconds;
+    private long updatedAtMillis;
     private long milliCores;
   }
 
@@ -36,15 +36,15 @@ final class FairShareUsage {
   }
 
   /** Adds cores to a user's allocation. A negative value releases cores. */
-  void change(String user, double cores, long nowMillis) {
-    Account account = accounts.computeIfAbsent(user, any -> new Account());
-    account.seconds = seconds(account, nowMillis);
-    account.atMillis = Math.max(account.atMillis, nowMillis);
-    account.milliCores += Math.round(cores * MILLIS);
+  void adjustCores(String user, double cores, long nowMillis) {
+    Account account = accounts.computeIfAbsent(user, key -> new Account());
+    account.coreSeconds = coreSeconds(account, nowMillis);
+    account.updatedAtMillis = Math.max(account.updatedAtMillis, nowMillis);
+    account.milliCores += Math.round(cores * MILLIS_PER_UNIT);
     if (accounts.size() > USERS_MAX) {
       accounts.entrySet().stream()
           .filter(entry -> entry.getValue().milliCores == 0 && entry.getValue() != account)
-          .min(Comparator.comparingDouble(entry -> seconds(entry.getValue(), nowMillis)))
+          .min(Comparator.comparingDouble(entry -> coreSeconds(entry.getValue(), nowMillis)))
           .map(Map.Entry::getKey)
           .ifPresent(accounts::remove);
     }
@@ -54,28 +54,30 @@ final class FairShareUsage {
    * Returns the decayed usage at the given time. An account without a timestamp has accrued nothing
    * yet.
    */
-  private double seconds(Account account, long nowMillis) {
-    long passed = account.atMillis == 0 ? 0 : Math.max(0, nowMillis - account.atMillis);
-    double left = Math.pow(0.5, passed / halfLifeMillis);
-    double lately = (1 - left) * halfLifeMillis / Math.log(2) / MILLIS;
-    return account.seconds * left + account.milliCores / MILLIS * lately;
+  private double coreSeconds(Account account, long nowMillis) {
+    long elapsedMillis =
+        account.updatedAtMillis == 0 ? 0 : Math.max(0, nowMillis - account.updatedAtMillis);
+    double decayFactor = Math.pow(0.5, elapsedMillis / halfLifeMillis);
+    double accruedSeconds = (1 - decayFactor) * halfLifeMillis / Math.log(2) / MILLIS_PER_UNIT;
+    return account.coreSeconds * decayFactor
+        + account.milliCores / MILLIS_PER_UNIT * accruedSeconds;
   }
 
   /** Returns a user's decayed usage in core-seconds. */
-  double seconds(String user, long nowMillis) {
+  double coreSeconds(String user, long nowMillis) {
     Account account = accounts.get(user);
-    return account == null ? 0 : seconds(account, nowMillis);
+    return account == null ? 0 : coreSeconds(account, nowMillis);
   }
 
   /** Returns the number of cores currently allocated to a user. */
   double cores(String user) {
     Account account = accounts.get(user);
-    return account == null ? 0 : account.milliCores / MILLIS;
+    return account == null ? 0 : account.milliCores / MILLIS_PER_UNIT;
   }
 
   /** Returns a user's fair-share weight. The user with the lowest weight is scheduled next. */
   double weight(String user, long nowMillis) {
-    return seconds(user, nowMillis) + ClusterUsage.BEGUN_SECONDS * cores(user);
+    return coreSeconds(user, nowMillis) + ClusterUsage.START_CHARGE_SECONDS * cores(user);
   }
 
   /** Returns all tracked users. */
@@ -83,10 +85,11 @@ final class FairShareUsage {
     return accounts.keySet();
   }
 
-  List<UsedPart> parts() {
-    List<UsedPart> parts = new ArrayList<>();
+  List<UsagePart> snapshot() {
+    List<UsagePart> parts = new ArrayList<>();
     accounts.forEach(
-        (user, account) -> parts.add(new UsedPart(user, account.seconds, account.atMillis)));
+        (user, account) ->
+            parts.add(new UsagePart(user, account.coreSeconds, account.updatedAtMillis)));
     return parts;
   }
 
@@ -94,11 +97,11 @@ final class FairShareUsage {
    * Restores the usage from a snapshot. The allocated cores come from the jobs, which were restored
    * earlier.
    */
-  void restore(List<UsedPart> parts) {
-    for (UsedPart part : parts) {
-      Account account = accounts.computeIfAbsent(part.user(), any -> new Account());
-      account.seconds = part.seconds();
-      account.atMillis = part.atMillis();
+  void restore(List<UsagePart> parts) {
+    for (UsagePart part : parts) {
+      Account account = accounts.computeIfAbsent(part.user(), key -> new Account());
+      account.coreSeconds = part.seconds();
+      account.updatedAtMillis = part.atMillis();
     }
   }
 }

@@ -24,80 +24,87 @@ final class FreezeOrders {
   }
 
   /** True if a user has requested a freeze, whether or not it has completed. */
-  static boolean isWished(TaskState element) {
-    return element.frozen() == FrozenBy.HAND;
+  static boolean isFreezeRequested(TaskState task) {
+    return task.frozen() == FrozenBy.HAND;
   }
 
   /**
    * Returns the initiator of the freeze for a task that has left its host, or null if the task is
    * not frozen.
    */
-  static FrozenBy whoFroze(TaskState element, FrozenBy host) {
+  static FrozenBy frozenBy(TaskState task, FrozenBy reportedInitiator) {
     // The user may have thawed the task in the meantime.
-    return host == FrozenBy.HAND && !isWished(element) ? null : host;
+    return reportedInitiator == FrozenBy.HAND && !isFreezeRequested(task)
+        ? null
+        : reportedInitiator;
   }
 
-  Decision freeze(long number, List<BooksEvent.Run> tasks) {
-    Job job = books.job(number);
+  Decision freeze(long jobNumber, List<BooksEvent.Run> tasks) {
+    Job job = books.job(jobNumber);
     if (job == null || job.isEnded()) {
-      return job == null ? HomeCommands.notFound(books, number) : HomeCommands.ended(books, number);
+      return job == null
+          ? HomeCommands.notFound(books, jobNumber)
+          : HomeCommands.alreadyFinished(books, jobNumber);
     }
-    TaskRangeSet running = new TaskRangeSet();
-    int already = 0;
-    for (TaskState element : selected(job, tasks)) {
-      boolean can = element.isPlaced() && !element.cancelled() || isFrozen(element);
-      already += isWished(element) ? 1 : 0;
-      if (can && !isWished(element)) {
-        running.add(element.position());
+    TaskRangeSet tasksToFreeze = new TaskRangeSet();
+    int alreadyRequested = 0;
+    for (TaskState task : selectTasks(job, tasks)) {
+      boolean canFreeze = task.isPlaced() && !task.cancelled() || isFrozen(task);
+      alreadyRequested += isFreezeRequested(task) ? 1 : 0;
+      if (canFreeze && !isFreezeRequested(task)) {
+        tasksToFreeze.add(task.position());
       }
     }
-    if (running.isEmpty() && already == 0) {
-      String id = books.home() + "." + number;
+    if (tasksToFreeze.isEmpty() && alreadyRequested == 0) {
+      String id = books.home() + "." + jobNumber;
       return Decision.refused(
           "not-running",
           id + " has no running tasks",
           "run 'mosq hold " + id + "' to keep pending tasks from starting");
     }
-    if (running.isEmpty()) {
-      return Decision.done(already, List.of());
+    if (tasksToFreeze.isEmpty()) {
+      return Decision.done(alreadyRequested, List.of());
     }
     return Decision.done(
-        running.size(),
+        tasksToFreeze.size(),
         List.of(
             new BooksEvent.Held(
-                number,
+                jobNumber,
                 now.epochMillis(),
-                running.runs(),
+                tasksToFreeze.ranges(),
                 PendingReasons.FROZEN.text(),
                 FrozenBy.HAND)));
   }
 
-  Decision thaw(long number, List<BooksEvent.Run> tasks) {
-    Job job = books.job(number);
+  Decision thaw(long jobNumber, List<BooksEvent.Run> tasks) {
+    Job job = books.job(jobNumber);
     if (job == null || job.isEnded()) {
-      return job == null ? HomeCommands.notFound(books, number) : HomeCommands.ended(books, number);
+      return job == null
+          ? HomeCommands.notFound(books, jobNumber)
+          : HomeCommands.alreadyFinished(books, jobNumber);
     }
-    TaskRangeSet frozen = new TaskRangeSet();
-    selected(job, tasks).stream()
-        .filter(element -> element.frozen() != null)
-        .forEach(element -> frozen.add(element.position()));
-    if (frozen.isEmpty()) {
+    TaskRangeSet frozenTasks = new TaskRangeSet();
+    selectTasks(job, tasks).stream()
+        .filter(task -> task.frozen() != null)
+        .forEach(task -> frozenTasks.add(task.position()));
+    if (frozenTasks.isEmpty()) {
       return Decision.refused(
           "not-frozen",
-          books.home() + "." + number + " has no frozen tasks",
+          books.home() + "." + jobNumber + " has no frozen tasks",
           "run 'mosq listall --state frozen' to see frozen jobs; tasks suspended for a node's owner"
               + " resume automatically");
     }
     return Decision.done(
-        frozen.size(), List.of(new BooksEvent.Released(number, now.epochMillis(), frozen.runs())));
+        frozenTasks.size(),
+        List.of(new BooksEvent.Released(jobNumber, now.epochMillis(), frozenTasks.ranges())));
   }
 
-  Decision save(BooksCommand.Save save) {
-    Job job = books.job(save.job());
+  Decision checkpoint(BooksCommand.Checkpoint command) {
+    Job job = books.job(command.job());
     if (job == null || job.isEnded()) {
       return job == null
-          ? HomeCommands.notFound(books, save.job())
-          : HomeCommands.ended(books, save.job());
+          ? HomeCommands.notFound(books, command.job())
+          : HomeCommands.alreadyFinished(books, command.job());
     }
     if (!job.spec().move().saves()) {
       return Decision.refused(
@@ -105,28 +112,30 @@ final class FreezeOrders {
           "cannot checkpoint "
               + books.home()
               + "."
-              + save.job()
+              + command.job()
               + ": its --move mode has no checkpoints",
           "submit the job with '--move live', or with '--move checkpoint' if the program saves its"
               + " own state");
     }
-    int count = HomeCommands.placed(job, save.tasks()).size();
+    int count = HomeCommands.placedTasks(job, command.tasks()).size();
     return count == 0
         ? Decision.refused(
             "not-running",
-            books.home() + "." + save.job() + " has no running tasks",
+            books.home() + "." + command.job() + " has no running tasks",
             "run 'mosps' to see running tasks")
         : Decision.done(count, List.of());
   }
 
-  private static boolean isFrozen(TaskState element) {
-    return element.phase() == TaskState.Phase.WAITING && element.frozen() != null;
+  private static boolean isFrozen(TaskState task) {
+    return task.phase() == TaskState.Phase.WAITING && task.frozen() != null;
   }
 
-  private static List<TaskState> selected(Job job, List<BooksEvent.Run> tasks) {
+  private static List<TaskState> selectTasks(Job job, List<BooksEvent.Run> tasks) {
     List<BooksEvent.Run> selection = HomeCommands.selection(job, tasks);
-    return job.elements().stream()
-        .filter(e -> selection.stream().anyMatch(run -> HomeCommands.contains(run, e.position())))
+    return job.taskStates().stream()
+        .filter(
+            task ->
+                selection.stream().anyMatch(range -> HomeCommands.contains(range, task.position())))
         .toList();
   }
 }

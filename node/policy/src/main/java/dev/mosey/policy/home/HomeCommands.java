@@ -48,153 +48,165 @@ final class HomeCommands {
       case BooksCommand.Open open -> open(open);
       case BooksCommand.Submit submit -> new SubmitAdmission(books, links, now).decide(submit);
       case BooksCommand.Cancel cancel -> cancel(cancel);
-      case BooksCommand.Hold(long number) -> hold(number, true);
-      case BooksCommand.Release(long number) -> hold(number, false);
-      case BooksCommand.Prioritise(long number, int priority) ->
-          order(number, job -> new BooksEvent.Ordered(number, priority, job.number()));
-      case BooksCommand.Advance(long number) ->
-          order(number, job -> new BooksEvent.Ordered(number, job.priority(), firstRank(books)));
-      case BooksCommand.Retard(long number) ->
-          order(
-              number, job -> new BooksEvent.Ordered(number, job.priority(), books.lastRank() + 1));
-      case BooksCommand.RunNow(long number) -> runNow(number);
+      case BooksCommand.Hold(long jobNumber) -> setHeld(jobNumber, true);
+      case BooksCommand.Release(long jobNumber) -> setHeld(jobNumber, false);
+      case BooksCommand.Prioritise(long jobNumber, int priority) ->
+          reorder(jobNumber, job -> new BooksEvent.Ordered(jobNumber, priority, job.number()));
+      case BooksCommand.MoveToFront(long jobNumber) ->
+          reorder(
+              jobNumber,
+              job -> new BooksEvent.Ordered(jobNumber, job.priority(), firstRank(books)));
+      case BooksCommand.MoveToBack(long jobNumber) ->
+          reorder(
+              jobNumber,
+              job -> new BooksEvent.Ordered(jobNumber, job.priority(), books.lastRank() + 1));
+      case BooksCommand.RunNow(long jobNumber) -> runNow(jobNumber);
       case BooksCommand.Retry retry -> retry(retry);
-      case BooksCommand.Signal signal -> running(signal.job(), signal.tasks());
-      case BooksCommand.Freeze(long number, var tasks) -> freezing().freeze(number, tasks);
-      case BooksCommand.Thaw(long number, var tasks) -> freezing().thaw(number, tasks);
-      case BooksCommand.Save save -> freezing().save(save);
+      case BooksCommand.Signal signal -> requireRunning(signal.job(), signal.tasks());
+      case BooksCommand.Freeze(long jobNumber, var tasks) ->
+          freezeOrders().freeze(jobNumber, tasks);
+      case BooksCommand.Thaw(long jobNumber, var tasks) -> freezeOrders().thaw(jobNumber, tasks);
+      case BooksCommand.Checkpoint checkpoint -> freezeOrders().checkpoint(checkpoint);
       case BooksCommand.Place place -> new PlacementCheck(books, links, now).decide(place);
-      case BooksCommand.NoHostLeft none -> noHostLeft(none);
-      case BooksCommand.NoHostFitsImage none -> noHostFitsImage(none);
+      case BooksCommand.NoHostLeft noHost -> onNoHostLeft(noHost);
+      case BooksCommand.NoHostFitsImage noHost -> onNoHostFitsImage(noHost);
       case BooksCommand.HostReport(var report) ->
           new ReportReconciler(books, links, now).decide(report);
-      case BooksCommand.ImageKept kept -> imageKept(kept);
-      case BooksCommand.ImageNotKept notKept -> Decision.NOTHING;
-      case BooksCommand.ImageDamaged damaged -> imageDamaged(damaged);
-      case BooksCommand.InputLost lost -> Decision.NOTHING;
-      case BooksCommand.Delivered told -> links.deliveries().decide(told, books, now.epochMillis());
-      case BooksCommand.Forget(var node) -> new LeaseExpiry(books, links, now).forget(node);
-      case BooksCommand.Trust trust -> Decision.done(0, List.of());
-      case BooksCommand.DependencyEnded ended -> Decision.NOTHING;
+      case BooksCommand.ImageStored stored -> onImageStored(stored);
+      case BooksCommand.ImageFetchFailed fetchFailed -> Decision.EMPTY;
+      case BooksCommand.ImageDamaged damaged -> onImageDamaged(damaged);
+      case BooksCommand.InputLost inputLost -> Decision.EMPTY;
+      case BooksCommand.Delivered delivered ->
+          links.deliveries().decide(delivered, books, now.epochMillis());
+      case BooksCommand.ForgetNode(var node) -> new LeaseExpiry(books, links, now).forget(node);
+      case BooksCommand.TrustHost trust -> Decision.done(0, List.of());
+      case BooksCommand.DependencyEnded ended -> Decision.EMPTY;
       case BooksCommand.Tick() -> new LeaseExpiry(books, links, now).tick();
     };
   }
 
   private Decision open(BooksCommand.Open open) {
-    boolean first = books.storeId() == null;
-    boolean raise = !first && (open.newEpoch() || !open.storeId().equals(books.id().storeId()));
-    long epoch = first ? 1 : books.id().epoch() + (raise ? 1 : 0);
-    if (raise && open.newEpoch()) {
+    boolean isFirstOpen = books.storeId() == null;
+    boolean needsNewEpoch =
+        !isFirstOpen && (open.newEpoch() || !open.storeId().equals(books.id().storeId()));
+    long epoch = isFirstOpen ? 1 : books.id().epoch() + (needsNewEpoch ? 1 : 0);
+    if (needsNewEpoch && open.newEpoch()) {
       // Two independent restores of one backup must not get the same epoch.
       epoch = Math.max(epoch, now.epochMillis() / 1000);
     }
-    long opening = first ? 1 : books.id().opening() + 1;
-    long at = now.epochMillis();
+    long openCount = isFirstOpen ? 1 : books.id().opening() + 1;
+    long nowMillis = now.epochMillis();
     // After a failed write the same session reopens the records, and must not skip ahead a second
     // time.
-    boolean again = open.by().equals(books.openedBy());
-    if (!raise || !open.fromBackup() || again) {
+    boolean isReopen = open.openedBy().equals(books.openedBy());
+    if (!needsNewEpoch || !open.fromBackup() || isReopen) {
       return Decision.done(
-          0, List.of(new BooksEvent.Opened(epoch, opening, open.storeId(), open.by(), at)));
+          0,
+          List.of(
+              new BooksEvent.Opened(epoch, openCount, open.storeId(), open.openedBy(), nowMillis)));
     }
-    BooksLimits.Backup jump = books.limits().backup();
+    BooksLimits.BackupGap gap = books.limits().backupGap();
     List<BooksEvent> events = new ArrayList<>();
     events.add(
         new BooksEvent.Opened(
             epoch,
-            opening,
+            openCount,
             open.storeId(),
-            open.by(),
-            at,
-            books.nextJob() + jump.jobs(),
-            highestIncarnation() + jump.attempts()));
+            open.openedBy(),
+            nowMillis,
+            books.nextJob() + gap.jobs(),
+            highestIncarnation() + gap.attempts()));
     for (Job job : books.jobs()) {
       if (job.waiting().isEmpty()) {
         continue;
       }
       if (job.spec().attached() != null) {
-        Exit why = Exit.withoutStatus(ExitReasons.CLIENT_GONE_AFTER_BACKUP);
-        events.addAll(endWaiting(job, job.waiting(), Outcome.LOST, why, now));
+        Exit exit = Exit.withoutStatus(ExitReasons.CLIENT_GONE_AFTER_BACKUP);
+        events.addAll(finishPendingTasks(job, job.waiting(), Outcome.LOST, exit, now));
       } else if (!job.spec().restartsWhenLost()) {
         // The job may already have run to completion after the backup was taken.
-        events.add(new BooksEvent.Held(job.number(), at, null, PendingReasons.MAY_HAVE_RUN.text()));
+        events.add(
+            new BooksEvent.Held(job.number(), nowMillis, null, PendingReasons.MAY_HAVE_RUN.text()));
       }
     }
     return Decision.done(0, events);
   }
 
   private int highestIncarnation() {
-    int highest = books.fromBackup().leastIncarnation();
+    int highest = books.backupRecovery().leastIncarnation();
     for (Job job : books.jobs()) {
-      for (TaskState element : job.elements()) {
-        highest = Math.max(highest, element.incarnation());
+      for (TaskState taskState : job.taskStates()) {
+        highest = Math.max(highest, taskState.incarnation());
       }
-      for (RecordedExit ending : job.endings().keySet()) {
-        highest = Math.max(highest, ending.incarnation());
+      for (RecordedExit exit : job.tasksByExit().keySet()) {
+        highest = Math.max(highest, exit.incarnation());
       }
     }
     return highest;
   }
 
-  private interface ToEvent {
-    BooksEvent of(Job job);
+  private interface EventFactory {
+    BooksEvent create(Job job);
   }
 
-  private Decision order(long number, ToEvent event) {
-    Job job = books.job(number);
+  private Decision reorder(long jobNumber, EventFactory eventFactory) {
+    Job job = books.job(jobNumber);
     if (job == null) {
-      return notFound(number);
+      return notFound(jobNumber);
     }
     if (job.isEnded()) {
-      return ended(number);
+      return alreadyFinished(jobNumber);
     }
-    if (event.of(job) instanceof BooksEvent.Ordered o && (o.priority() < 0)) {
-      return Decision.refused("bad-request", "invalid priority: " + o.priority(), "use 0 or more");
+    if (eventFactory.create(job) instanceof BooksEvent.Ordered ordered
+        && (ordered.priority() < 0)) {
+      return Decision.refused(
+          "bad-request", "invalid priority: " + ordered.priority(), "use 0 or more");
     }
-    return Decision.done(job.size(), List.of(event.of(job)));
+    return Decision.done(job.size(), List.of(eventFactory.create(job)));
   }
 
   private static long firstRank(Books books) {
     return Math.min(books.firstRank(), 0) - 1;
   }
 
-  private Decision hold(long number, boolean hold) {
-    Job job = books.job(number);
+  private Decision setHeld(long jobNumber, boolean shouldHold) {
+    Job job = books.job(jobNumber);
     if (job == null) {
-      return notFound(number);
+      return notFound(jobNumber);
     }
     if (job.isEnded()) {
-      return ended(number);
+      return alreadyFinished(jobNumber);
     }
-    if (hold ? job.isHeld() : !isHeldAtAll(job)) {
+    if (shouldHold ? job.isHeld() : !hasAnyHold(job)) {
       return Decision.done(job.waiting().size(), List.of());
     }
     BooksEvent event =
-        hold
-            ? new BooksEvent.Held(number, now.epochMillis())
-            : new BooksEvent.Released(number, now.epochMillis());
+        shouldHold
+            ? new BooksEvent.Held(jobNumber, now.epochMillis())
+            : new BooksEvent.Released(jobNumber, now.epochMillis());
     return Decision.done(job.waiting().size(), List.of(event));
   }
 
   /** True if releasing the job would change anything. */
-  private static boolean isHeldAtAll(Job job) {
+  private static boolean hasAnyHold(Job job) {
     return job.isHeld()
-        || job.elements().stream().anyMatch(e -> !e.losses().isEmpty() || e.frozen() != null);
+        || job.taskStates().stream()
+            .anyMatch(taskState -> !taskState.losses().isEmpty() || taskState.frozen() != null);
   }
 
-  private Decision runNow(long number) {
-    Job job = books.job(number);
+  private Decision runNow(long jobNumber) {
+    Job job = books.job(jobNumber);
     if (job == null) {
-      return notFound(number);
+      return notFound(jobNumber);
     }
     if (job.isEnded()) {
-      return ended(number);
+      return alreadyFinished(jobNumber);
     }
     List<BooksEvent> events = new ArrayList<>();
-    if (job.isHeld() || !job.heldBack().isEmpty() || !job.resting().isEmpty()) {
-      events.add(new BooksEvent.Released(number, now.epochMillis()));
+    if (job.isHeld() || !job.heldTasks().isEmpty() || !job.delayedTasks().isEmpty()) {
+      events.add(new BooksEvent.Released(jobNumber, now.epochMillis()));
     }
-    events.add(startNow(books, number));
+    events.add(startNow(books, jobNumber));
     return Decision.done(job.waiting().size(), events);
   }
 
@@ -202,8 +214,8 @@ final class HomeCommands {
    * Returns the event that starts a job immediately, encoded as priority 0 and a negative rank; see
    * {@link Job#runsNow}.
    */
-  static BooksEvent startNow(Books books, long number) {
-    return new BooksEvent.Ordered(number, 0, firstRank(books));
+  static BooksEvent startNow(Books books, long jobNumber) {
+    return new BooksEvent.Ordered(jobNumber, 0, firstRank(books));
   }
 
   private Decision cancel(BooksCommand.Cancel cancel) {
@@ -212,53 +224,55 @@ final class HomeCommands {
       return notFound(cancel.job());
     }
     List<Run> selection = selection(job, cancel.tasks());
-    TaskRangeSet toEnd = new TaskRangeSet();
-    TaskRangeSet toAsk = new TaskRangeSet();
-    for (Run run : selection) {
-      job.waiting().within(run).forEach(toEnd::add);
-      job.waiting().within(run).forEach(toAsk::add);
+    TaskRangeSet pendingTasks = new TaskRangeSet();
+    TaskRangeSet tasksToCancel = new TaskRangeSet();
+    for (Run range : selection) {
+      job.waiting().within(range).forEach(pendingTasks::add);
+      job.waiting().within(range).forEach(tasksToCancel::add);
     }
-    for (TaskState element : job.elements()) {
-      boolean asked = selection.stream().anyMatch(run -> contains(run, element.position()));
-      boolean ends = element.cancelled() && !element.again();
-      if (asked && element.isPlaced() && !ends && !cancel.waitingOnly()) {
-        toAsk.add(element.position());
+    for (TaskState taskState : job.taskStates()) {
+      boolean isSelected =
+          selection.stream().anyMatch(range -> contains(range, taskState.position()));
+      boolean isAlreadyCancelled = taskState.cancelled() && !taskState.again();
+      if (isSelected && taskState.isPlaced() && !isAlreadyCancelled && !cancel.waitingOnly()) {
+        tasksToCancel.add(taskState.position());
       }
     }
-    if (toAsk.isEmpty()) {
+    if (tasksToCancel.isEmpty()) {
       return Decision.done(0, List.of());
     }
     List<BooksEvent> events = new ArrayList<>();
     events.add(
-        new BooksEvent.CancelAsked(job.number(), toAsk.runs(), cancel.user(), now.epochMillis()));
-    events.addAll(endWaiting(job, toEnd, Outcome.CANCELLED, null, now));
-    return Decision.done(toAsk.size(), events);
+        new BooksEvent.CancelAsked(
+            job.number(), tasksToCancel.ranges(), cancel.user(), now.epochMillis()));
+    events.addAll(finishPendingTasks(job, pendingTasks, Outcome.CANCELLED, null, now));
+    return Decision.done(tasksToCancel.size(), events);
   }
 
   /** Returns the events that finish pending tasks, one per distinct attempt number. */
-  static List<BooksEvent> endWaiting(
+  static List<BooksEvent> finishPendingTasks(
       Job job, TaskRangeSet tasks, Outcome outcome, Exit exit, ClockReading now) {
-    TaskRangeSet untouched = tasks.copy();
+    TaskRangeSet neverPlaced = tasks.copy();
     Map<Integer, TaskRangeSet> byIncarnation = new TreeMap<>();
-    for (TaskState element : job.elements()) {
-      if (tasks.contains(element.position())) {
-        untouched.remove(element.position());
+    for (TaskState taskState : job.taskStates()) {
+      if (tasks.contains(taskState.position())) {
+        neverPlaced.remove(taskState.position());
         byIncarnation
-            .computeIfAbsent(element.incarnation(), i -> new TaskRangeSet())
-            .add(element.position());
+            .computeIfAbsent(taskState.incarnation(), i -> new TaskRangeSet())
+            .add(taskState.position());
       }
     }
-    if (!untouched.isEmpty()) {
+    if (!neverPlaced.isEmpty()) {
       byIncarnation.computeIfAbsent(0, i -> new TaskRangeSet());
-      untouched.runs().forEach(byIncarnation.get(0)::add);
+      neverPlaced.ranges().forEach(byIncarnation.get(0)::add);
     }
     List<BooksEvent> events = new ArrayList<>();
     byIncarnation.forEach(
-        (incarnation, runs) ->
+        (incarnation, ranges) ->
             events.add(
                 new BooksEvent.Ended(
                     job.number(),
-                    runs.runs(),
+                    ranges.ranges(),
                     outcome,
                     exit,
                     incarnation,
@@ -280,94 +294,103 @@ final class HomeCommands {
           "cannot retry " + books.home() + "." + job.number() + ": the job was started by mosrun",
           "run the mosrun command again");
     }
-    Predicate<Outcome> wanted =
+    Predicate<Outcome> shouldRetry =
         outcome -> !retry.failedOnly() || outcome == Outcome.FAILED || outcome == Outcome.LOST;
     List<Run> selection = selection(job, retry.tasks());
-    TaskRangeSet again = new TaskRangeSet();
-    job.endings()
+    TaskRangeSet tasksToRetry = new TaskRangeSet();
+    job.tasksByExit()
         .forEach(
-            (ending, runs) -> {
-              if (wanted.test(ending.outcome())) {
-                selection.forEach(run -> runs.within(run).forEach(again::add));
+            (exit, ranges) -> {
+              if (shouldRetry.test(exit.outcome())) {
+                selection.forEach(range -> ranges.within(range).forEach(tasksToRetry::add));
               }
             });
-    for (TaskState element : job.elements()) {
-      boolean asked = selection.stream().anyMatch(run -> contains(run, element.position()));
-      boolean ended = element.ending() != null && wanted.test(element.ending().outcome());
-      if (asked && (ended || retry.running() && element.isPlaced() && !element.again())) {
-        again.add(element.position());
+    for (TaskState taskState : job.taskStates()) {
+      boolean isSelected =
+          selection.stream().anyMatch(range -> contains(range, taskState.position()));
+      boolean isRetryable =
+          taskState.ending() != null && shouldRetry.test(taskState.ending().outcome());
+      if (isSelected
+          && (isRetryable
+              || retry.includeRunning() && taskState.isPlaced() && !taskState.again())) {
+        tasksToRetry.add(taskState.position());
       }
     }
-    if (again.isEmpty()) {
+    if (tasksToRetry.isEmpty()) {
       return Decision.done(0, List.of());
     }
-    if (books.liveTasks() + again.size() > books.limits().tasksMax()) {
+    if (books.liveTasks() + tasksToRetry.size() > books.limits().tasksMax()) {
       return Decision.refused(
           "too-many",
           "the queue of " + books.home() + " is full: " + books.liveTasks() + " tasks",
           "wait until some tasks have finished");
     }
     return Decision.done(
-        again.size(),
+        tasksToRetry.size(),
         List.of(
             new BooksEvent.Retried(
-                job.number(), again.runs(), now.epochMillis(), retry.running() ? true : null)));
+                job.number(),
+                tasksToRetry.ranges(),
+                now.epochMillis(),
+                retry.includeRunning() ? true : null)));
   }
 
-  private Decision running(long number, List<Run> tasks) {
-    Job job = books.job(number);
+  private Decision requireRunning(long jobNumber, List<Run> tasks) {
+    Job job = books.job(jobNumber);
     if (job == null) {
-      return notFound(number);
+      return notFound(jobNumber);
     }
-    int count = placed(job, tasks).size();
+    int count = placedTasks(job, tasks).size();
     if (count == 0) {
       return Decision.refused(
-          "not-running", books.home() + "." + number + " has no running tasks", null);
+          "not-running", books.home() + "." + jobNumber + " has no running tasks", null);
     }
     return Decision.done(count, List.of());
   }
 
-  private FreezeOrders freezing() {
+  private FreezeOrders freezeOrders() {
     return new FreezeOrders(books, now);
   }
 
   /** Returns the selected tasks that are placed on a host. */
-  static List<TaskState> placed(Job job, List<Run> tasks) {
+  static List<TaskState> placedTasks(Job job, List<Run> tasks) {
     List<Run> selection = selection(job, tasks);
-    return job.elements().stream()
+    return job.taskStates().stream()
         .filter(TaskState::isPlaced)
-        .filter(e -> selection.stream().anyMatch(run -> contains(run, e.position())))
+        .filter(
+            taskState ->
+                selection.stream().anyMatch(range -> contains(range, taskState.position())))
         .toList();
   }
 
-  private Decision noHostFitsImage(BooksCommand.NoHostFitsImage none) {
-    Job job = books.job(none.job());
+  private Decision onNoHostFitsImage(BooksCommand.NoHostFitsImage command) {
+    Job job = books.job(command.job());
     if (job == null || now.bootMillis() - links.openedMillis() < SUITABLE_HOST_TIMEOUT_MILLIS) {
-      return Decision.NOTHING;
+      return Decision.EMPTY;
     }
     List<BooksEvent> events = new ArrayList<>();
-    for (Run run : none.tasks()) {
-      for (int position = run.from(); position <= run.to(); position++) {
-        TaskState task = job.waiting().contains(position) ? job.element(position) : null;
+    for (Run range : command.tasks()) {
+      for (int position = range.from(); position <= range.to(); position++) {
+        TaskState task = job.waiting().contains(position) ? job.taskState(position) : null;
         boolean isOverdue =
             task != null
-                && task.needs() != null
+                && task.requiredMachine() != null
                 && now.epochMillis() - task.sinceMillis() >= SUITABLE_HOST_TIMEOUT_MILLIS;
         if (!isOverdue) {
           continue;
         }
-        Reason why = InterruptionReasons.noHostForCheckpoint(none.why());
+        Reason reason = InterruptionReasons.noHostForCheckpoint(command.reason());
         if (job.spec().restartsWhenLost()) {
           events.add(
               new BooksEvent.ImageLost(
-                  job.number(), position, task.image().blob(), why.text(), now.epochMillis()));
+                  job.number(), position, task.image().blob(), reason.text(), now.epochMillis()));
         } else {
           events.addAll(
-              endWaiting(
+              finishPendingTasks(
                   job,
                   TaskRangeSet.of(List.of(Run.of(position))),
                   Outcome.LOST,
-                  Exit.withoutStatus(why),
+                  Exit.withoutStatus(reason),
                   now));
         }
       }
@@ -375,66 +398,70 @@ final class HomeCommands {
     return new Decision(events, null);
   }
 
-  private Decision noHostLeft(BooksCommand.NoHostLeft none) {
-    Job job = books.job(none.job());
-    if (job == null || job.waiting().isEmpty() || none.candidates().isEmpty()) {
-      return Decision.NOTHING;
+  private Decision onNoHostLeft(BooksCommand.NoHostLeft noHostLeft) {
+    Job job = books.job(noHostLeft.job());
+    if (job == null || job.waiting().isEmpty() || noHostLeft.candidates().isEmpty()) {
+      return Decision.EMPTY;
     }
     Map<NodeName, HomeLinks.Refusal> refusals = links.refusals(job, now);
-    boolean missing = true;
-    for (NodeName node : none.candidates()) {
+    boolean isMissingEverywhere = true;
+    for (NodeName node : noHostLeft.candidates()) {
       HomeLinks.Refusal refusal = refusals.get(node);
       RefusalCode code = refusal == null ? RefusalCode.UNKNOWN : refusal.code();
       if (code != RefusalCode.NO_COMMAND && code != RefusalCode.NOT_EXECUTABLE) {
-        return Decision.NOTHING;
+        return Decision.EMPTY;
       }
-      missing &= code == RefusalCode.NO_COMMAND;
+      isMissingEverywhere &= code == RefusalCode.NO_COMMAND;
     }
     String command = job.spec().command().isEmpty() ? "" : job.spec().command().get(0);
     Exit exit =
-        missing
+        isMissingEverywhere
             ? Exit.code(127).withReason(ExitReasons.commandNotFound(command))
             : Exit.code(126).withReason(ExitReasons.notExecutable(command));
-    return new Decision(endWaiting(job, job.waiting(), Outcome.FAILED, exit, now), null);
+    return new Decision(finishPendingTasks(job, job.waiting(), Outcome.FAILED, exit, now), null);
   }
 
-  private Decision imageKept(BooksCommand.ImageKept kept) {
-    TaskKey task = books.taskOf(kept.process());
-    TaskState element = task == null ? null : books.elementOf(task);
-    boolean wanted =
-        element != null
-            && element.phase() != TaskState.Phase.ENDED
-            && element.incarnation() >= kept.incarnation()
-            && needs(element, kept.incarnation(), kept.image());
-    if (!wanted) {
-      return Decision.NOTHING;
+  private Decision onImageStored(BooksCommand.ImageStored stored) {
+    TaskKey task = books.taskOf(stored.process());
+    TaskState taskState = task == null ? null : books.taskState(task);
+    boolean isNeeded =
+        taskState != null
+            && taskState.phase() != TaskState.Phase.ENDED
+            && taskState.incarnation() >= stored.incarnation()
+            && needsImage(taskState, stored.incarnation(), stored.image());
+    if (!isNeeded) {
+      return Decision.EMPTY;
     }
     return new Decision(
         List.of(
             new BooksEvent.Checkpointed(
-                task.job(), task.position(), kept.incarnation(), kept.image(), now.epochMillis())),
+                task.job(),
+                task.position(),
+                stored.incarnation(),
+                stored.image(),
+                now.epochMillis())),
         null);
   }
 
-  private Decision imageDamaged(BooksCommand.ImageDamaged damaged) {
+  private Decision onImageDamaged(BooksCommand.ImageDamaged damaged) {
     TaskKey task = books.taskOf(damaged.process());
-    TaskState element = task == null ? null : books.elementOf(task);
-    boolean kept = element != null && (is(element.checkpoint(), damaged.image()));
-    boolean earlier = element != null && is(element.earlier(), damaged.image());
-    if (!kept && !earlier) {
-      return Decision.NOTHING;
+    TaskState taskState = task == null ? null : books.taskState(task);
+    boolean isLatest = taskState != null && (hasBlob(taskState.checkpoint(), damaged.image()));
+    boolean isPrevious = taskState != null && hasBlob(taskState.earlier(), damaged.image());
+    if (!isLatest && !isPrevious) {
+      return Decision.EMPTY;
     }
-    Reason unreadable = InterruptionReasons.checkpointUnreadable(damaged.why());
-    Reason why =
-        kept ? InterruptionReasons.withFallback(unreadable, element.earlier()) : unreadable;
+    Reason unreadable = InterruptionReasons.checkpointUnreadable(damaged.reason());
+    Reason reason =
+        isLatest ? InterruptionReasons.withFallback(unreadable, taskState.earlier()) : unreadable;
     return new Decision(
         List.of(
             new BooksEvent.ImageLost(
-                task.job(), task.position(), damaged.image(), why.text(), now.epochMillis())),
+                task.job(), task.position(), damaged.image(), reason.text(), now.epochMillis())),
         null);
   }
 
-  private static boolean is(Image image, Blob blob) {
+  private static boolean hasBlob(Image image, Blob blob) {
     return image != null && image.blob().equals(blob);
   }
 
@@ -442,53 +469,58 @@ final class HomeCommands {
    * True if the image is newer than the checkpoint stored at the home, and the task can still
    * resume from it.
    */
-  static boolean needs(TaskState element, int incarnation, Image image) {
-    if (image == null || !element.leadsOn(incarnation, image)) {
+  static boolean needsImage(TaskState taskState, int incarnation, Image image) {
+    if (image == null || !taskState.canResumeFrom(incarnation, image)) {
       return false;
     }
-    Image kept = element.checkpoint();
-    if (kept == null) {
+    Image checkpoint = taskState.checkpoint();
+    if (checkpoint == null) {
       return true;
     }
-    if (kept.blob().equals(image.blob()) || element.checkpointOf() > incarnation) {
+    if (checkpoint.blob().equals(image.blob()) || taskState.checkpointOf() > incarnation) {
       return false;
     }
-    return element.checkpointOf() < incarnation || kept.takenAtMillis() < image.takenAtMillis();
+    return taskState.checkpointOf() < incarnation
+        || checkpoint.takenAtMillis() < image.takenAtMillis();
   }
 
   static List<Run> selection(Job job, List<Run> tasks) {
     if (tasks == null) {
-      return List.of(job.whole());
+      return List.of(job.allTasks());
     }
     return tasks.stream()
-        .filter(run -> run.from() < job.size())
-        .map(run -> new Run(run.from(), Math.min(run.to(), job.size() - 1)))
+        .filter(range -> range.from() < job.size())
+        .map(range -> new Run(range.from(), Math.min(range.to(), job.size() - 1)))
         .toList();
   }
 
-  static boolean contains(Run run, int position) {
-    return position >= run.from() && position <= run.to();
+  static boolean contains(Run range, int position) {
+    return position >= range.from() && position <= range.to();
   }
 
-  private Decision notFound(long number) {
-    return notFound(books, number);
+  private Decision notFound(long jobNumber) {
+    return notFound(books, jobNumber);
   }
 
-  static Decision notFound(Books books, long number) {
-    String id = books.home() + "." + number;
+  static Decision notFound(Books books, long jobNumber) {
+    String id = books.home() + "." + jobNumber;
     // It is unknown whether numbers that a backup restore skipped were ever issued.
-    boolean was = number > 0 && number < books.nextJob() && !books.fromBackup().skipped(number);
+    boolean hasExisted =
+        jobNumber > 0
+            && jobNumber < books.nextJob()
+            && !books.backupRecovery().wasSkipped(jobNumber);
     return Decision.refused(
-        was ? "ended" : "not-found",
-        was ? id + " has finished and is no longer in the queue" : "no such job: " + id,
-        was ? "submit the job again" : "run 'mosq listall' to see job IDs");
+        hasExisted ? "ended" : "not-found",
+        hasExisted ? id + " has finished and is no longer in the queue" : "no such job: " + id,
+        hasExisted ? "submit the job again" : "run 'mosq listall' to see job IDs");
   }
 
-  private Decision ended(long number) {
-    return ended(books, number);
+  private Decision alreadyFinished(long jobNumber) {
+    return alreadyFinished(books, jobNumber);
   }
 
-  static Decision ended(Books books, long number) {
-    return Decision.refused("ended", books.home() + "." + number + " has already finished", null);
+  static Decision alreadyFinished(Books books, long jobNumber) {
+    return Decision.refused(
+        "ended", books.home() + "." + jobNumber + " has already finished", null);
   }
 }

@@ -17,11 +17,11 @@ public sealed interface HomeEffect {
    * Sends orders to a host. For a job with {@code entries}, the sender must fill in the {@code
    * entry} of each {@code Start} order.
    */
-  record SendOrders(NodeName to, Orders orders) implements HomeEffect {}
+  record SendOrders(NodeName host, Orders orders) implements HomeEffect {}
 
   /**
    * Fetches an image from {@code image.at()} into this home's store and syncs it. The result is
-   * reported as {@link BooksCommand.ImageKept} or {@link BooksCommand.ImageNotKept}.
+   * reported as {@link BooksCommand.ImageStored} or {@link BooksCommand.ImageFetchFailed}.
    *
    * @param incarnation the attempt that created the image
    */
@@ -74,13 +74,13 @@ public sealed interface HomeEffect {
   /**
    * Sends the scheduler the new queue heads.
    *
-   * @param silent hosts whose lease has just expired for lack of reports. They may be down before
-   *     the cluster detects it, so their capacity offers are no longer valid
+   * @param unreachableHosts hosts whose lease has just expired for lack of reports. They may be
+   *     down before the cluster detects it, so their capacity offers are no longer valid
    */
-  record QueueChanged(Set<NodeName> silent) implements HomeEffect {
+  record QueueChanged(Set<NodeName> unreachableHosts) implements HomeEffect {
     /** Copies the set. */
     public QueueChanged {
-      silent = Set.copyOf(silent);
+      unreachableHosts = Set.copyOf(unreachableHosts);
     }
 
     /** Creates a notification with no unreachable hosts. */

@@ -22,19 +22,19 @@ import java.util.List;
 public final class HomeMachine {
   private final Books books;
   private final HomeLinks links;
-  private BooksId written;
+  private BooksId durableId;
 
   /**
    * Creates a state machine for recovered job records. The first command must be {@link
    * BooksCommand.Open}.
    *
    * @param books the state recovered from the snapshot and the journal
-   * @param lease the lease timing rules
+   * @param leaseRules the lease timing rules
    * @param rules {@link SafetyRules#SAFE}, except in tests
    * @param now the recovery time, at which the wait for earlier leases starts
    */
-  public HomeMachine(Books books, LeaseRules lease, SafetyRules rules, ClockReading now) {
-    this(books, new HomeLinks(lease, rules, books.limits().trust(), now));
+  public HomeMachine(Books books, LeaseRules leaseRules, SafetyRules rules, ClockReading now) {
+    this(books, new HomeLinks(leaseRules, rules, books.limits().circuitBreaker(), now));
   }
 
   private HomeMachine(Books books, HomeLinks links) {
@@ -45,7 +45,7 @@ public final class HomeMachine {
   /** Returns a deep copy. */
   public HomeMachine copy() {
     HomeMachine copy = new HomeMachine(books.copy(), links.copy());
-    copy.written = written;
+    copy.durableId = durableId;
     return copy;
   }
 
@@ -73,11 +73,11 @@ public final class HomeMachine {
   public List<HomeEffect> renew(Report report, ClockReading now) {
     // Hosts must not see an ID that is not durable yet, because a crash could cause it to be
     // reused.
-    boolean opened = written != null && written.equals(books.id());
-    if (!opened || !links.isNews(report, books.id())) {
+    boolean isOpenDurable = durableId != null && durableId.equals(books.id());
+    if (!isOpenDurable || !links.isNewReport(report, books.id())) {
       return List.of();
     }
-    links.spoke(report.host(), now);
+    links.recordHeartbeat(report.host(), now);
     return new OrdersWriter(books, links, now).renew(report);
   }
 
@@ -85,10 +85,10 @@ public final class HomeMachine {
    * Processes a batch of commands. The previous batch must already be durable. An empty batch
    * completes any work left over from recovery.
    */
-  public BatchResult turn(List<BooksCommand> commands, ClockReading now) {
-    written = books.openedBy() == null ? null : books.id();
-    CommandBatch turn = new CommandBatch(books, links, now);
-    commands.forEach(turn::take);
-    return turn.end();
+  public BatchResult processBatch(List<BooksCommand> commands, ClockReading now) {
+    durableId = books.openedBy() == null ? null : books.id();
+    CommandBatch batch = new CommandBatch(books, links, now);
+    commands.forEach(batch::process);
+    return batch.finish();
   }
 }

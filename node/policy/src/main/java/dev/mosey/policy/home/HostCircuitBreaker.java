@@ -23,219 +23,229 @@ import java.util.function.Predicate;
  * readmitted when a task succeeds. Times are in boot-time milliseconds. The state is not durable.
  */
 public final class HostCircuitBreaker {
-  private static final int FAILURES_KEPT = 100;
-  private static final int JOBS_KEPT = 1_000;
+  private static final int FAILURES_MAX = 100;
+  private static final int TRACKED_JOBS_MAX = 1_000;
   private static final int DOUBLINGS_MAX = 20;
 
   /**
    * The settings of the circuit breaker.
    *
-   * @param after the number of consecutive failures that excludes a host; 0 disables the breaker
-   * @param atOnceMillis a task that runs longer than this shows that the host works, even if it
-   *     then fails
-   * @param memoryMillis failures and successes older than this are ignored
-   * @param pauseMillis the delay before the first probe; doubles with each failed probe
-   * @param pauseMaxMillis the maximum delay between probes
+   * @param failureThreshold the number of consecutive failures that excludes a host; 0 disables the
+   *     breaker
+   * @param immediateFailureMillis a task that runs longer than this shows that the host works, even
+   *     if it then fails
+   * @param windowMillis failures and successes older than this are ignored
+   * @param backoffMillis the delay before the first probe; doubles with each failed probe
+   * @param backoffMaxMillis the maximum delay between probes
    */
-  public record Rules(
-      int after, long atOnceMillis, long memoryMillis, long pauseMillis, long pauseMaxMillis) {}
+  public record Settings(
+      int failureThreshold,
+      long immediateFailureMillis,
+      long windowMillis,
+      long backoffMillis,
+      long backoffMaxMillis) {}
 
-  private record Failure(TaskKey task, long atMillis, String why) {}
+  private record Failure(TaskKey task, long atMillis, String reason) {}
 
   /** The recent failures and probe state of one host. */
-  private static final class Track {
+  private static final class HostHealth {
     private final List<Failure> failures = new ArrayList<>();
-    private long wentWellMillis = Long.MIN_VALUE;
-    private String excluded;
-    private int probes;
-    private long probeAtMillis;
-    private TaskKey probe;
-    private long probeSinceMillis;
+    private long lastSuccessMillis = Long.MIN_VALUE;
+    private String exclusionReason;
+    private int probeCount;
+    private long nextProbeMillis;
+    private TaskKey probeTask;
+    private long probeStartMillis;
 
-    private Track copy() {
-      Track copy = new Track();
+    private HostHealth copy() {
+      HostHealth copy = new HostHealth();
       copy.failures.addAll(failures);
-      copy.wentWellMillis = wentWellMillis;
-      copy.excluded = excluded;
-      copy.probes = probes;
-      copy.probeAtMillis = probeAtMillis;
-      copy.probe = probe;
-      copy.probeSinceMillis = probeSinceMillis;
+      copy.lastSuccessMillis = lastSuccessMillis;
+      copy.exclusionReason = exclusionReason;
+      copy.probeCount = probeCount;
+      copy.nextProbeMillis = nextProbeMillis;
+      copy.probeTask = probeTask;
+      copy.probeStartMillis = probeStartMillis;
       return copy;
     }
   }
 
-  private final Rules rules;
-  private final Map<NodeName, Track> tracks = new TreeMap<>();
-  private final Map<Long, Map<NodeName, Long>> wentWell = new LinkedHashMap<>();
-  private final Map<NodeName, String> strangers = new TreeMap<>();
-  private Set<NodeName> toldClosed = Set.of();
+  private final Settings settings;
+  private final Map<NodeName, HostHealth> healthByHost = new TreeMap<>();
+  private final Map<Long, Map<NodeName, Long>> successesByJob = new LinkedHashMap<>();
+  private final Map<NodeName, String> foreignHosts = new TreeMap<>();
+  private Set<NodeName> lastBlockedHosts = Set.of();
 
   /** Creates a circuit breaker with no recorded failures. */
-  public HostCircuitBreaker(Rules rules) {
-    this.rules = rules;
+  public HostCircuitBreaker(Settings settings) {
+    this.settings = settings;
   }
 
   HostCircuitBreaker copy() {
-    HostCircuitBreaker copy = new HostCircuitBreaker(rules);
-    tracks.forEach((node, track) -> copy.tracks.put(node, track.copy()));
-    copy.strangers.putAll(strangers);
-    copy.toldClosed = toldClosed;
-    wentWell.forEach((job, nodes) -> copy.wentWell.put(job, new HashMap<>(nodes)));
+    HostCircuitBreaker copy = new HostCircuitBreaker(settings);
+    healthByHost.forEach((node, health) -> copy.healthByHost.put(node, health.copy()));
+    copy.foreignHosts.putAll(foreignHosts);
+    copy.lastBlockedHosts = lastBlockedHosts;
+    successesByJob.forEach((job, nodes) -> copy.successesByJob.put(job, new HashMap<>(nodes)));
     return copy;
   }
 
   /** True if a failure after this run time counts as immediate. */
-  boolean isAtOnce(long ranMillis) {
-    return ranMillis <= rules.atOnceMillis();
+  boolean isImmediateFailure(long runTimeMillis) {
+    return runTimeMillis <= settings.immediateFailureMillis();
   }
 
   /**
    * Records that a task failed to start, or failed immediately, on a host.
    *
-   * @param why a one-line description of the failure
+   * @param reason a one-line description of the failure
    */
-  void failed(NodeName node, TaskKey task, String why, long nowMillis) {
-    if (rules.after() == 0) {
+  void recordFailure(NodeName node, TaskKey task, String reason, long nowMillis) {
+    if (settings.failureThreshold() == 0) {
       return;
     }
-    Track track = track(node);
-    track.failures.removeIf(old -> old.task().equals(task));
-    if (isItsOwnFault(node, task.job())) {
+    HostHealth health = healthOf(node);
+    health.failures.removeIf(failure -> failure.task().equals(task));
+    if (clearIfFailedElsewhere(node, task.job())) {
       return;
     }
-    track.failures.add(new Failure(task, nowMillis, why));
-    if (track.failures.size() > FAILURES_KEPT) {
-      track.failures.removeFirst();
+    health.failures.add(new Failure(task, nowMillis, reason));
+    if (health.failures.size() > FAILURES_MAX) {
+      health.failures.removeFirst();
     }
-    if (track.excluded != null && task.equals(track.probe)) {
-      track.probe = null;
-      pause(track, nowMillis);
+    if (health.exclusionReason != null && task.equals(health.probeTask)) {
+      health.probeTask = null;
+      scheduleProbe(health, nowMillis);
     }
-    judge(nowMillis);
+    updateExclusions(nowMillis);
   }
 
   /**
    * If the job has also failed on another host, clears its failures on all hosts and returns true.
    */
-  private boolean isItsOwnFault(NodeName node, long job) {
-    boolean elsewhere = false;
-    for (Map.Entry<NodeName, Track> entry : tracks.entrySet()) {
+  private boolean clearIfFailedElsewhere(NodeName node, long job) {
+    boolean hasFailedElsewhere = false;
+    for (Map.Entry<NodeName, HostHealth> entry : healthByHost.entrySet()) {
       if (!entry.getKey().equals(node)) {
-        elsewhere |= entry.getValue().failures.removeIf(failure -> failure.task().job() == job);
+        hasFailedElsewhere |=
+            entry.getValue().failures.removeIf(failure -> failure.task().job() == job);
       }
     }
-    if (elsewhere) {
-      track(node).failures.removeIf(failure -> failure.task().job() == job);
-      letInTheInnocent();
+    if (hasFailedElsewhere) {
+      healthOf(node).failures.removeIf(failure -> failure.task().job() == job);
+      readmitClearedHosts();
     }
-    return elsewhere;
+    return hasFailedElsewhere;
   }
 
   /** Clears the failures of the matching tasks, which their hosts did not cause. */
-  void forgive(Predicate<TaskKey> tasks) {
-    tracks.values().forEach(track -> track.failures.removeIf(old -> tasks.test(old.task())));
-    letInTheInnocent();
+  void clearFailures(Predicate<TaskKey> taskFilter) {
+    healthByHost
+        .values()
+        .forEach(health -> health.failures.removeIf(failure -> taskFilter.test(failure.task())));
+    readmitClearedHosts();
   }
 
-  private void letInTheInnocent() {
-    for (Track track : tracks.values()) {
-      if (track.excluded != null && track.failures.isEmpty()) {
-        letIn(track);
+  private void readmitClearedHosts() {
+    for (HostHealth health : healthByHost.values()) {
+      if (health.exclusionReason != null && health.failures.isEmpty()) {
+        readmit(health);
       }
     }
   }
 
   /** Records that a task succeeded on a host, or ran long enough to show that the host works. */
-  void wentWell(NodeName node, TaskKey task, long nowMillis) {
-    if (rules.after() == 0) {
+  void recordSuccess(NodeName node, TaskKey task, long nowMillis) {
+    if (settings.failureThreshold() == 0) {
       return;
     }
-    Track track = track(node);
-    track.wentWellMillis = nowMillis;
-    track.failures.clear();
-    wentWell.computeIfAbsent(task.job(), job -> new HashMap<>()).put(node, nowMillis);
-    if (wentWell.size() > JOBS_KEPT) {
-      Iterator<Long> oldest = wentWell.keySet().iterator();
+    HostHealth health = healthOf(node);
+    health.lastSuccessMillis = nowMillis;
+    health.failures.clear();
+    successesByJob.computeIfAbsent(task.job(), job -> new HashMap<>()).put(node, nowMillis);
+    if (successesByJob.size() > TRACKED_JOBS_MAX) {
+      Iterator<Long> oldest = successesByJob.keySet().iterator();
       oldest.next();
       oldest.remove();
     }
-    if (track.excluded != null) {
-      letIn(track);
+    if (health.exclusionReason != null) {
+      readmit(health);
     }
-    judge(nowMillis);
+    updateExclusions(nowMillis);
   }
 
   /** Clears a host's failures and readmits it at the operator's request. */
-  void trust(NodeName node) {
-    Track track = tracks.get(node);
-    if (track != null) {
-      track.failures.clear();
-      if (track.excluded != null) {
-        letIn(track);
+  void reset(NodeName node) {
+    HostHealth health = healthByHost.get(node);
+    if (health != null) {
+      health.failures.clear();
+      if (health.exclusionReason != null) {
+        readmit(health);
       }
     }
   }
 
-  private Track track(NodeName node) {
-    return tracks.computeIfAbsent(node, name -> new Track());
+  private HostHealth healthOf(NodeName node) {
+    return healthByHost.computeIfAbsent(node, name -> new HostHealth());
   }
 
-  private void letIn(Track track) {
-    track.excluded = null;
-    track.probe = null;
-    track.probes = 0;
+  private void readmit(HostHealth health) {
+    health.exclusionReason = null;
+    health.probeTask = null;
+    health.probeCount = 0;
   }
 
-  private void judge(long nowMillis) {
-    for (Map.Entry<NodeName, Track> entry : tracks.entrySet()) {
-      Track track = entry.getValue();
-      track.failures.removeIf(old -> nowMillis - old.atMillis() > rules.memoryMillis());
-      int count = track.excluded == null ? count(entry.getKey(), track, nowMillis) : 0;
-      if (count >= rules.after()) {
-        track.excluded =
+  private void updateExclusions(long nowMillis) {
+    for (Map.Entry<NodeName, HostHealth> entry : healthByHost.entrySet()) {
+      HostHealth health = entry.getValue();
+      health.failures.removeIf(failure -> nowMillis - failure.atMillis() > settings.windowMillis());
+      int count =
+          health.exclusionReason == null ? countFailures(entry.getKey(), health, nowMillis) : 0;
+      if (count >= settings.failureThreshold()) {
+        health.exclusionReason =
             count
                 + " tasks in a row failed immediately on this node, while other nodes work; last"
                 + " failure: "
-                + track.failures.getLast().why();
-        pause(track, nowMillis);
+                + health.failures.getLast().reason();
+        scheduleProbe(health, nowMillis);
       }
     }
   }
 
-  private int count(NodeName node, Track track, long nowMillis) {
-    int proven = 0;
-    Set<Long> others = new LinkedHashSet<>();
-    for (Failure failure : track.failures) {
-      if (wentWellElsewhere(node, failure.task().job(), nowMillis)) {
-        proven++;
+  private int countFailures(NodeName node, HostHealth health, long nowMillis) {
+    int confirmedFailures = 0;
+    Set<Long> otherJobs = new LinkedHashSet<>();
+    for (Failure failure : health.failures) {
+      if (hasSucceededElsewhere(node, failure.task().job(), nowMillis)) {
+        confirmedFailures++;
       } else {
-        others.add(failure.task().job());
+        otherJobs.add(failure.task().job());
       }
     }
-    return proven + (anythingGoesWellElsewhere(node, nowMillis) ? others.size() : 0);
+    return confirmedFailures + (hasAnySuccessElsewhere(node, nowMillis) ? otherJobs.size() : 0);
   }
 
-  private boolean wentWellElsewhere(NodeName node, long job, long nowMillis) {
-    return wentWell.getOrDefault(job, Map.of()).entrySet().stream()
+  private boolean hasSucceededElsewhere(NodeName node, long job, long nowMillis) {
+    return successesByJob.getOrDefault(job, Map.of()).entrySet().stream()
         .anyMatch(
-            good ->
-                !good.getKey().equals(node) && nowMillis - good.getValue() <= rules.memoryMillis());
+            success ->
+                !success.getKey().equals(node)
+                    && nowMillis - success.getValue() <= settings.windowMillis());
   }
 
-  private boolean anythingGoesWellElsewhere(NodeName node, long nowMillis) {
-    return tracks.entrySet().stream()
+  private boolean hasAnySuccessElsewhere(NodeName node, long nowMillis) {
+    return healthByHost.entrySet().stream()
         .anyMatch(
             other ->
                 !other.getKey().equals(node)
-                    && other.getValue().excluded == null
-                    && other.getValue().wentWellMillis >= nowMillis - rules.memoryMillis());
+                    && other.getValue().exclusionReason == null
+                    && other.getValue().lastSuccessMillis >= nowMillis - settings.windowMillis());
   }
 
-  private void pause(Track track, long nowMillis) {
-    long pause = rules.pauseMillis() << Math.min(track.probes, DOUBLINGS_MAX);
-    track.probes++;
-    track.probeAtMillis = nowMillis + Math.min(pause, rules.pauseMaxMillis());
+  private void scheduleProbe(HostHealth health, long nowMillis) {
+    long delayMillis = settings.backoffMillis() << Math.min(health.probeCount, DOUBLINGS_MAX);
+    health.probeCount++;
+    health.nextProbeMillis = nowMillis + Math.min(delayMillis, settings.backoffMaxMillis());
   }
 
   /**
@@ -243,11 +253,11 @@ public final class HostCircuitBreaker {
    *
    * @param home the home's name, or null if the host accepts this home's orders
    */
-  void obeysOthers(NodeName node, NodeName home) {
+  void setForeignBinding(NodeName node, NodeName home) {
     if (home == null) {
-      strangers.remove(node);
+      foreignHosts.remove(node);
     } else {
-      strangers.put(
+      foreignHosts.put(
           node,
           "this node is still bound to earlier job records of "
               + home
@@ -261,77 +271,78 @@ public final class HostCircuitBreaker {
    * Returns how many tasks may be placed on the host: 0, 1 for a probe, or {@code
    * Integer.MAX_VALUE}.
    */
-  int room(NodeName node, long nowMillis) {
-    if (strangers.containsKey(node)) {
+  int placementLimit(NodeName node, long nowMillis) {
+    if (foreignHosts.containsKey(node)) {
       return 0;
     }
-    Track track = tracks.get(node);
-    if (track == null || track.excluded == null) {
+    HostHealth health = healthByHost.get(node);
+    if (health == null || health.exclusionReason == null) {
       return Integer.MAX_VALUE;
     }
-    return track.probe == null && nowMillis >= track.probeAtMillis ? 1 : 0;
+    return health.probeTask == null && nowMillis >= health.nextProbeMillis ? 1 : 0;
   }
 
   /** Records a placement. On an excluded host, the task becomes the probe. */
-  void placed(NodeName node, TaskKey task, long nowMillis) {
-    Track track = tracks.get(node);
-    if (track != null && track.excluded != null) {
-      track.probe = task;
-      track.probeSinceMillis = nowMillis;
+  void onTaskPlaced(NodeName node, TaskKey task, long nowMillis) {
+    HostHealth health = healthByHost.get(node);
+    if (health != null && health.exclusionReason != null) {
+      health.probeTask = task;
+      health.probeStartMillis = nowMillis;
     }
   }
 
   /** Records that a task has left its host. If the task was a probe, schedules the next one. */
-  void left(TaskKey task, long nowMillis) {
-    for (Track track : tracks.values()) {
-      if (task.equals(track.probe)) {
-        track.probe = null;
-        track.probeAtMillis = Math.max(track.probeAtMillis, nowMillis + rules.pauseMillis());
+  void onTaskLeftHost(TaskKey task, long nowMillis) {
+    for (HostHealth health : healthByHost.values()) {
+      if (task.equals(health.probeTask)) {
+        health.probeTask = null;
+        health.nextProbeMillis =
+            Math.max(health.nextProbeMillis, nowMillis + settings.backoffMillis());
       }
     }
   }
 
   /** Records that a task is running. A probe that runs long enough readmits its host. */
-  void runs(NodeName node, TaskKey task, long nowMillis) {
-    Track track = tracks.get(node);
-    if (track != null
-        && task.equals(track.probe)
-        && nowMillis - track.probeSinceMillis > rules.atOnceMillis()) {
-      wentWell(node, task, nowMillis);
+  void onTaskRunning(NodeName node, TaskKey task, long nowMillis) {
+    HostHealth health = healthByHost.get(node);
+    if (health != null
+        && task.equals(health.probeTask)
+        && nowMillis - health.probeStartMillis > settings.immediateFailureMillis()) {
+      recordSuccess(node, task, nowMillis);
     }
   }
 
   /** True if the set of hosts that accept no tasks has changed since the last call. */
   boolean hasChanged(long nowMillis) {
-    Set<NodeName> now = closed(nowMillis).keySet();
-    boolean changed = !now.equals(toldClosed);
-    toldClosed = Set.copyOf(now);
+    Set<NodeName> blockedHosts = blockedHosts(nowMillis).keySet();
+    boolean changed = !blockedHosts.equals(lastBlockedHosts);
+    lastBlockedHosts = Set.copyOf(blockedHosts);
     return changed;
   }
 
   /** Returns the excluded hosts that are not due for a probe, with the reasons. */
-  public Map<NodeName, String> closed(long nowMillis) {
+  public Map<NodeName, String> blockedHosts(long nowMillis) {
     Map<NodeName, String> result = new TreeMap<>();
-    excluded()
+    excludedHosts()
         .forEach(
-            (node, why) -> {
-              if (room(node, nowMillis) == 0) {
-                result.put(node, why);
+            (node, reason) -> {
+              if (placementLimit(node, nowMillis) == 0) {
+                result.put(node, reason);
               }
             });
     return result;
   }
 
   /** Returns all excluded hosts, including those due for a probe, with the reasons. */
-  public Map<NodeName, String> excluded() {
+  public Map<NodeName, String> excludedHosts() {
     Map<NodeName, String> result = new TreeMap<>();
-    tracks.forEach(
-        (node, track) -> {
-          if (track.excluded != null) {
-            result.put(node, track.excluded);
+    healthByHost.forEach(
+        (node, health) -> {
+          if (health.exclusionReason != null) {
+            result.put(node, health.exclusionReason);
           }
         });
-    result.putAll(strangers);
+    result.putAll(foreignHosts);
     return result;
   }
 }

@@ -15,26 +15,26 @@ import java.util.Map;
 public final class HostLink {
   private HostId host;
   private long reportSeq;
-  private long continues;
-  private String machine;
-  private long answersSince;
+  private long oldestGuestSession;
+  private String machineId;
+  private long firstSessionOnMachine;
   private long receivedMillis;
-  private boolean partial;
+  private boolean isPartial;
   private Map<ProcessId, List<Report.Guest>> guests = Map.of();
 
   HostLink(HostId host) {
     this.host = host;
-    this.continues = host.session();
+    this.oldestGuestSession = host.session();
   }
 
   HostLink copy() {
     HostLink copy = new HostLink(host);
     copy.reportSeq = reportSeq;
-    copy.continues = continues;
-    copy.machine = machine;
-    copy.answersSince = answersSince;
+    copy.oldestGuestSession = oldestGuestSession;
+    copy.machineId = machineId;
+    copy.firstSessionOnMachine = firstSessionOnMachine;
     copy.receivedMillis = receivedMillis;
-    copy.partial = partial;
+    copy.isPartial = isPartial;
     copy.guests = guests;
     return copy;
   }
@@ -48,10 +48,10 @@ public final class HostLink {
    * True if the given session is the current one, or an earlier one that handed its guests over to
    * the current one.
    */
-  public boolean holds(HostId given) {
-    return given.node().equals(host.node())
-        && given.session() >= continues
-        && given.session() <= host.session();
+  public boolean coversSession(HostId assignedHost) {
+    return assignedHost.node().equals(host.node())
+        && assignedHost.session() >= oldestGuestSession
+        && assignedHost.session() <= host.session();
   }
 
   /**
@@ -59,18 +59,18 @@ public final class HostLink {
    * all sessions. Earlier sessions belong to another machine with the same name, which may only be
    * partitioned and still hold leases.
    */
-  public long answersSince() {
-    return answersSince;
+  public long firstSessionOnMachine() {
+    return firstSessionOnMachine;
   }
 
   /** True if the report comes from a different machine than the previous one. */
-  boolean isFromAnother(Report report) {
-    return machine != null && report.machine() != null && !machine.equals(report.machine());
+  boolean isFromOtherMachine(Report report) {
+    return machineId != null && report.machine() != null && !machineId.equals(report.machine());
   }
 
   /** Returns the oldest session whose guests may still be on the host. */
-  public long continues() {
-    return continues;
+  public long oldestGuestSession() {
+    return oldestGuestSession;
   }
 
   /**
@@ -86,7 +86,7 @@ public final class HostLink {
   }
 
   /** True if a report from this session has been processed. */
-  public boolean isHeard() {
+  public boolean hasReported() {
     return reportSeq > 0;
   }
 
@@ -101,8 +101,8 @@ public final class HostLink {
   }
 
   /** True if the latest report is complete and does not list this attempt. */
-  boolean lacks(ProcessId id, int incarnation) {
-    return isHeard() && !partial && guest(id, incarnation) == null;
+  boolean isMissing(ProcessId id, int incarnation) {
+    return hasReported() && !isPartial && guest(id, incarnation) == null;
   }
 
   /** Returns the latest report's entry for an attempt, or null. */
@@ -115,36 +115,36 @@ public final class HostLink {
     return null;
   }
 
-  void session(HostId newer) {
-    host = newer;
-    continues = newer.session();
+  void startSession(HostId newHost) {
+    host = newHost;
+    oldestGuestSession = newHost.session();
     reportSeq = 0;
     guests = Map.of();
   }
 
-  void heard(Report report, long bootMillis) {
-    if (isFromAnother(report)) {
-      answersSince = host.session();
+  void recordReport(Report report, long bootMillis) {
+    if (isFromOtherMachine(report)) {
+      firstSessionOnMachine = host.session();
     }
-    machine = report.machine() == null ? machine : report.machine();
+    machineId = report.machine() == null ? machineId : report.machine();
     reportSeq = report.seq();
-    continues = report.continues() == 0 ? host.session() : report.continues();
+    oldestGuestSession = report.continues() == 0 ? host.session() : report.continues();
     receivedMillis = bootMillis;
-    partial = report.partial();
+    isPartial = report.partial();
     Map<ProcessId, List<Report.Guest>> byProcess = new LinkedHashMap<>();
     for (Report.Guest guest : report.guests()) {
       byProcess.merge(
           guest.id(),
           List.of(guest),
-          (a, b) ->
-              a.get(0).incarnation() < guest.incarnation()
-                  ? List.of(a.get(0), guest)
-                  : List.of(guest, a.get(0)));
+          (existing, added) ->
+              existing.get(0).incarnation() < guest.incarnation()
+                  ? List.of(existing.get(0), guest)
+                  : List.of(guest, existing.get(0)));
     }
     guests = byProcess;
   }
 
-  void spoke(long bootMillis) {
+  void recordHeartbeat(long bootMillis) {
     receivedMillis = bootMillis;
   }
 }

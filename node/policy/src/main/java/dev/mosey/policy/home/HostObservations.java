@@ -32,126 +32,138 @@ final class HostObservations {
   /**
    * Records a report in {@link HomeLinks}, and returns the image and input checks that it triggers.
    */
-  List<HomeEffect> note(Report report) {
+  List<HomeEffect> record(Report report) {
     NodeName node = report.host().node();
     for (Report.Guest guest : report.guests()) {
       TaskKey task = books.taskOf(guest.id());
-      TaskState element = task == null ? null : books.elementOf(task);
-      if (element == null || element.incarnation() != guest.incarnation()) {
+      TaskState taskState = task == null ? null : books.taskState(task);
+      if (taskState == null || taskState.incarnation() != guest.incarnation()) {
         continue;
       }
       switch (guest.state()) {
         case GuestState.Running running -> {
-          links.ran(task, guest.incarnation());
-          links.trust().runs(node, task, now.bootMillis());
+          links.recordStarted(task, guest.incarnation());
+          links.circuitBreaker().onTaskRunning(node, task, now.bootMillis());
         }
-        case GuestState.AsksToMove asks -> links.ran(task, guest.incarnation());
+        case GuestState.AsksToMove moveRequest -> links.recordStarted(task, guest.incarnation());
         case GuestState.Ended ended -> {
-          links.ran(task, guest.incarnation());
-          ended(task, element, node, ended);
+          links.recordStarted(task, guest.incarnation());
+          onEnded(task, taskState, node, ended);
         }
-        case GuestState.Refused refused -> refused(task, element, node, refused);
+        case GuestState.Refused refused -> onRefused(task, taskState, node, refused);
         case GuestState.Preparing() -> {}
         case GuestState.Left left -> {}
       }
     }
     for (TaskKey task : books.placedAt(node)) {
-      if (links.isGivenUp(books, task, now)) {
-        String why = "the node did not acknowledge " + books.processOf(task);
-        long until = now.bootMillis() + books.limits().retry().elsewhereMillis();
-        links.refused(task.job(), node, new HomeLinks.Refusal(RefusalCode.UNKNOWN, why, until));
+      if (links.isPlacementExpired(books, task, now)) {
+        String reason = "the node did not acknowledge " + books.processOf(task);
+        long untilMillis = now.bootMillis() + books.limits().retry().avoidNodeMillis();
+        links.recordRefusal(
+            task.job(), node, new HomeLinks.Refusal(RefusalCode.UNKNOWN, reason, untilMillis));
       }
     }
     return effects;
   }
 
-  private void refused(TaskKey task, TaskState element, NodeName node, GuestState.Refused refused) {
-    if (!element.isPlaced()) {
+  private void onRefused(
+      TaskKey task, TaskState taskState, NodeName node, GuestState.Refused refused) {
+    if (!taskState.isPlaced()) {
       return;
     }
     switch (refused.code()) {
       case NO_DIRECTORY, NO_COMMAND, NOT_EXECUTABLE, NOT_ABLE, NO_SPACE -> {
         if (refused.code() == RefusalCode.NOT_ABLE) {
-          failedToStart(task, node, refused);
+          recordStartFailure(task, node, refused);
         }
         // Retry these cases sooner. A host whose disk stays full stops accepting tasks by itself. A
         // task that has run before lacks something that once existed and may return at any time.
-        boolean soon = refused.code() == RefusalCode.NO_SPACE || element.image() != null;
-        long millis =
-            soon ? books.limits().retry().elsewhereMillis() : books.limits().refusalMillis();
-        rests(task, node, refused, millis);
+        boolean shouldRetrySoon =
+            refused.code() == RefusalCode.NO_SPACE || taskState.image() != null;
+        long durationMillis =
+            shouldRetrySoon
+                ? books.limits().retry().avoidNodeMillis()
+                : books.limits().refusalMillis();
+        avoidHost(task, node, refused, durationMillis);
       }
       case NO_USER -> {
         String user = books.job(task.job()).spec().user();
-        long until = now.bootMillis() + books.limits().refusalMillis();
-        links.lacksUser(user, node, new HomeLinks.Refusal(refused.code(), refused.why(), until));
+        long untilMillis = now.bootMillis() + books.limits().refusalMillis();
+        links.recordUserRefusal(
+            user, node, new HomeLinks.Refusal(refused.code(), refused.why(), untilMillis));
       }
-      case NO_IMAGE -> noImage(task, element, node, refused);
-      case RESTORE_FAILED -> restoreFailed(task, element, node, refused);
+      case NO_IMAGE -> onImageUnavailable(task, taskState, node, refused);
+      case RESTORE_FAILED -> onRestoreFailed(task, taskState, node, refused);
       case IMAGE_STALE, FULL, BLOCKED, STALE, STOPPED, UNKNOWN -> {}
     }
   }
 
   /** The cause lies with the task's image, so it does not count against the host. */
-  private void restoreFailed(
-      TaskKey task, TaskState element, NodeName node, GuestState.Refused refused) {
-    if (element.resumeFrom() == null) {
+  private void onRestoreFailed(
+      TaskKey task, TaskState taskState, NodeName node, GuestState.Refused refused) {
+    if (taskState.resumeFrom() == null) {
       return;
     }
-    int failures = links.restoreFailed(task, element.resumeFrom().blob(), node).of(node);
-    if (!ReportReconciler.givesUpImage(books, links, task, element, now)) {
-      long pause =
-          books.limits().retry().elsewhereMillis()
+    int failures =
+        links.recordRestoreFailure(task, taskState.resumeFrom().blob(), node).countFor(node);
+    if (!ReportReconciler.shouldAbandonImage(books, links, task, taskState, now)) {
+      long backoffMillis =
+          books.limits().retry().avoidNodeMillis()
               << Math.min(failures - 1, RestoreFailures.TRIES_WHILE_WAITING_FOR_SOURCE);
-      rests(task, node, refused, Math.min(pause, books.limits().refusalMillis()));
+      avoidHost(task, node, refused, Math.min(backoffMillis, books.limits().refusalMillis()));
     }
   }
 
   /** Stops offering the job to the host for the given time. */
-  private void rests(TaskKey task, NodeName node, GuestState.Refused refused, long millis) {
-    long until = now.bootMillis() + millis;
-    links.refused(task.job(), node, new HomeLinks.Refusal(refused.code(), refused.why(), until));
+  private void avoidHost(
+      TaskKey task, NodeName node, GuestState.Refused refused, long durationMillis) {
+    long untilMillis = now.bootMillis() + durationMillis;
+    links.recordRefusal(
+        task.job(), node, new HomeLinks.Refusal(refused.code(), refused.why(), untilMillis));
   }
 
-  private void noImage(TaskKey task, TaskState element, NodeName node, GuestState.Refused refused) {
-    Image image = element.image();
-    boolean atHome = image != null && image.at().equals(books.home());
-    if (atHome && !element.keeps(image) || links.lostInputs().has(task.job())) {
+  private void onImageUnavailable(
+      TaskKey task, TaskState taskState, NodeName node, GuestState.Refused refused) {
+    Image image = taskState.image();
+    boolean isStoredAtHome = image != null && image.at().equals(books.home());
+    if (isStoredAtHome && !taskState.hasCheckpoint(image)
+        || links.lostInputs().contains(task.job())) {
       return; // The home's copy has since proved corrupt, so the host is not at fault.
     }
-    failedToStart(task, node, refused);
-    links.lackedImage(task, image, node);
-    if (atHome) {
+    recordStartFailure(task, node, refused);
+    links.recordMissingImage(task, image, node);
+    if (isStoredAtHome) {
       effects.add(new HomeEffect.CheckImage(books.processOf(task), image));
     }
-    List<Blob> named = books.job(task.job()).spec().blobs();
-    HomeEffect check = new HomeEffect.CheckInputs(task.job(), named);
-    if (!named.isEmpty() && !effects.contains(check)) {
+    List<Blob> inputBlobs = books.job(task.job()).spec().blobs();
+    HomeEffect check = new HomeEffect.CheckInputs(task.job(), inputBlobs);
+    if (!inputBlobs.isEmpty() && !effects.contains(check)) {
       effects.add(check);
     }
-    if (Collections.frequency(links.noImage(task), node) > 1) {
-      rests(task, node, refused, books.limits().retry().elsewhereMillis());
+    if (Collections.frequency(links.hostsMissingImage(task), node) > 1) {
+      avoidHost(task, node, refused, books.limits().retry().avoidNodeMillis());
     }
   }
 
   /** Reports a task's exit to the circuit breaker. */
-  private void ended(TaskKey task, TaskState element, NodeName node, GuestState.Ended ended) {
+  private void onEnded(TaskKey task, TaskState taskState, NodeName node, GuestState.Ended ended) {
     Exit exit = ended.exit();
     // A task that was cancelled or hit a limit says nothing about the host's health.
-    if (!element.isPlaced() || element.cancelled() || exit.cause() != null) {
+    if (!taskState.isPlaced() || taskState.cancelled() || exit.cause() != null) {
       return;
     }
-    long ran = ended.endedAtMillis() - ended.startedAtMillis();
-    if (ExitClassifier.of(exit) == ExitClassifier.GOOD || !links.trust().isAtOnce(ran)) {
-      links.trust().wentWell(node, task, now.bootMillis());
+    long runTimeMillis = ended.endedAtMillis() - ended.startedAtMillis();
+    if (ExitClassifier.of(exit) == ExitClassifier.SUCCESS
+        || !links.circuitBreaker().isImmediateFailure(runTimeMillis)) {
+      links.circuitBreaker().recordSuccess(node, task, now.bootMillis());
     } else {
-      String why = books.processOf(task) + " exited with status " + exit.shellStatus();
-      links.trust().failed(node, task, why, now.bootMillis());
+      String reason = books.processOf(task) + " exited with status " + exit.shellStatus();
+      links.circuitBreaker().recordFailure(node, task, reason, now.bootMillis());
     }
   }
 
-  private void failedToStart(TaskKey task, NodeName node, GuestState.Refused refused) {
-    String why = books.processOf(task) + ": " + refused.why();
-    links.trust().failed(node, task, why, now.bootMillis());
+  private void recordStartFailure(TaskKey task, NodeName node, GuestState.Refused refused) {
+    String reason = books.processOf(task) + ": " + refused.why();
+    links.circuitBreaker().recordFailure(node, task, reason, now.bootMillis());
   }
 }

@@ -18,19 +18,21 @@ final class ImageFetches {
   }
 
   /** Returns the fetches to start for the images in the host's latest report. */
-  List<HomeEffect> of(HostLink host) {
+  List<HomeEffect> startFetches(HostLink host) {
     List<HomeEffect> fetches = new ArrayList<>();
     for (ProcessId id : host.processes()) {
       TaskKey task = books.taskOf(id);
-      TaskState element = task == null ? null : books.elementOf(task);
-      if (element == null || element.cancelled() || element.phase() == TaskState.Phase.ENDED) {
+      TaskState taskState = task == null ? null : books.taskState(task);
+      if (taskState == null
+          || taskState.cancelled()
+          || taskState.phase() == TaskState.Phase.ENDED) {
         continue;
       }
       for (Report.Guest guest : host.guests(id)) {
-        Image image = image(guest.state());
-        if (HomeCommands.needs(element, guest.incarnation(), image)
-            && element.incarnation() >= guest.incarnation()
-            && begins(task, guest.incarnation(), image)) {
+        Image image = imageOf(guest.state());
+        if (HomeCommands.needsImage(taskState, guest.incarnation(), image)
+            && taskState.incarnation() >= guest.incarnation()
+            && tryStart(task, guest.incarnation(), image)) {
           fetches.add(new HomeEffect.FetchImage(id, guest.incarnation(), image));
         }
       }
@@ -38,11 +40,11 @@ final class ImageFetches {
     return fetches;
   }
 
-  private static Image image(GuestState state) {
+  private static Image imageOf(GuestState state) {
     return switch (state) {
       case GuestState.Running running -> running.checkpoint();
       case GuestState.Left left -> left.image();
-      case GuestState.AsksToMove asks -> null;
+      case GuestState.AsksToMove moveRequest -> null;
       case GuestState.Preparing() -> null;
       case GuestState.Refused refused -> null;
       case GuestState.Ended ended -> null;
@@ -53,24 +55,24 @@ final class ImageFetches {
    * Marks a fetch as started. Returns false if the task has a fetch in progress or this image has
    * failed too often.
    */
-  private boolean begins(TaskKey task, int incarnation, Image image) {
-    HomeLinks.Fetch last = links.fetch(task);
-    boolean same = last != null && last.image().equals(image);
-    int failures = same ? last.failures() : 0;
-    if (last != null && last.underWay() || failures >= books.limits().fetchAttempts()) {
+  private boolean tryStart(TaskKey task, int incarnation, Image image) {
+    HomeLinks.Fetch previous = links.fetchState(task);
+    boolean isSameImage = previous != null && previous.image().equals(image);
+    int failures = isSameImage ? previous.failures() : 0;
+    if (previous != null && previous.inProgress() || failures >= books.limits().fetchAttempts()) {
       return false;
     }
-    links.fetch(task, new HomeLinks.Fetch(incarnation, image, failures, true));
+    links.putFetch(task, new HomeLinks.Fetch(incarnation, image, failures, true));
     return true;
   }
 
   /** Records the success or failure of a fetch. */
-  void ended(ProcessId id, int incarnation, boolean kept) {
+  void onFetchFinished(ProcessId id, int incarnation, boolean succeeded) {
     TaskKey task = books.taskOf(id);
-    HomeLinks.Fetch fetch = task == null ? null : links.fetch(task);
+    HomeLinks.Fetch fetch = task == null ? null : links.fetchState(task);
     if (fetch != null && fetch.incarnation() == incarnation) {
-      int failures = kept ? 0 : fetch.failures() + 1;
-      links.fetch(task, new HomeLinks.Fetch(incarnation, fetch.image(), failures, false));
+      int failures = succeeded ? 0 : fetch.failures() + 1;
+      links.putFetch(task, new HomeLinks.Fetch(incarnation, fetch.image(), failures, false));
     }
   }
 }

@@ -16,45 +16,45 @@ final class ImmediateStarts {
    * The number of jobs examined per user and priority, so that a large array does not block the
    * jobs after it.
    */
-  private static final int LOOK = 8;
+  private static final int LOOKAHEAD_JOBS = 8;
 
-  private static final Tally NONE = new Tally(0, 0);
+  private static final TaskCounts NONE = new TaskCounts(0, 0);
 
-  private final BooksLimits.StartNow rules;
-  private final Map<String, Tally> users = new HashMap<>();
+  private final BooksLimits.StartNow quotas;
+  private final Map<String, TaskCounts> countsByUser = new HashMap<>();
 
   /**
    * Counts a user's tasks that are running or about to start, and how many of those are immediate
    * starts.
    */
-  private record Tally(int all, int now) {
-    Tally plus(int more, boolean areNow) {
-      return new Tally(all + more, areNow ? now + more : now);
+  private record TaskCounts(int total, int immediate) {
+    TaskCounts plus(int delta, boolean areImmediate) {
+      return new TaskCounts(total + delta, areImmediate ? immediate + delta : immediate);
     }
 
     /** Returns the number of immediate starts above the per-user quota. */
-    int beyond(int eachUser) {
-      return Math.max(0, now - eachUser);
+    int excess(int perUserQuota) {
+      return Math.max(0, immediate - perUserQuota);
     }
   }
 
-  ImmediateStarts(BooksLimits.StartNow rules) {
-    this.rules = rules;
+  ImmediateStarts(BooksLimits.StartNow quotas) {
+    this.quotas = quotas;
   }
 
   /**
    * Adds the job to the totals, or removes it if {@code sign} is -1. Call this before and after
    * each change.
    */
-  void count(Job job, int sign) {
-    int tasks = rules.isOff() ? 0 : job.runsNow() ? wanted(job) : job.placedCount();
+  void updateTotals(Job job, int sign) {
+    int tasks = quotas.isDisabled() ? 0 : job.runsNow() ? maxConcurrency(job) : job.placedCount();
     if (tasks > 0) {
       // Attached programs bypass the queue, so they do not count as immediate starts.
-      boolean now = job.runsNow() && !job.spec().startsNow();
-      users.compute(
+      boolean isImmediate = job.runsNow() && !job.spec().startsNow();
+      countsByUser.compute(
           job.spec().user(),
-          (user, old) -> {
-            Tally sum = (old == null ? NONE : old).plus(sign * tasks, now);
+          (user, previous) -> {
+            TaskCounts sum = (previous == null ? NONE : previous).plus(sign * tasks, isImmediate);
             return sum.equals(NONE) ? null : sum;
           });
     }
@@ -63,21 +63,24 @@ final class ImmediateStarts {
   /**
    * Returns how many of the job's tasks would run at once, given unlimited capacity and no holds.
    */
-  private static int wanted(Job job) {
-    int live = job.size() - job.endedCount();
-    int bound = job.spec().array() == null ? 0 : job.spec().array().atOnce();
-    return bound == 0 ? live : Math.min(live, Math.max(bound, job.placedCount()));
+  private static int maxConcurrency(Job job) {
+    int unfinishedTasks = job.size() - job.endedCount();
+    int arrayLimit = job.spec().array() == null ? 0 : job.spec().array().atOnce();
+    return arrayLimit == 0
+        ? unfinishedTasks
+        : Math.min(unfinishedTasks, Math.max(arrayLimit, job.placedCount()));
   }
 
   /** Returns the next job to start immediately. Call this again after promoting that job. */
   Optional<Job> next(QueueOrder queue, Predicate<Job> mayStart) {
-    if (rules.isOff()) {
+    if (quotas.isDisabled()) {
       return Optional.empty();
     }
-    int beyond = users.values().stream().mapToInt(user -> user.beyond(rules.eachUser())).sum();
+    int totalExcess =
+        countsByUser.values().stream().mapToInt(counts -> counts.excess(quotas.perUser())).sum();
     return queue
-        .firsts(LOOK)
-        .filter(job -> !job.runsNow() && (isFirstOfUser(job) || isFirstUrgent(job, beyond)))
+        .firstJobsPerUser(LOOKAHEAD_JOBS)
+        .filter(job -> !job.runsNow() && (fitsUserQuota(job) || fitsUrgentQuota(job, totalExcess)))
         .filter(mayStart)
         .min(
             Comparator.comparingInt(Job::priority)
@@ -85,19 +88,19 @@ final class ImmediateStarts {
                 .thenComparingLong(Job::number));
   }
 
-  private boolean isFirstOfUser(Job job) {
-    int others = user(job).all() - job.placedCount();
-    return others + wanted(job) <= rules.eachUser();
+  private boolean fitsUserQuota(Job job) {
+    int otherTasks = userCounts(job).total() - job.placedCount();
+    return otherTasks + maxConcurrency(job) <= quotas.perUser();
   }
 
-  private boolean isFirstUrgent(Job job, int beyond) {
-    Tally before = user(job);
-    Tally after = before.plus(wanted(job), true);
-    int more = after.beyond(rules.eachUser()) - before.beyond(rules.eachUser());
-    return rules.urgent() > 0 && job.priority() == 0 && beyond + more <= rules.urgent();
+  private boolean fitsUrgentQuota(Job job, int totalExcess) {
+    TaskCounts before = userCounts(job);
+    TaskCounts after = before.plus(maxConcurrency(job), true);
+    int delta = after.excess(quotas.perUser()) - before.excess(quotas.perUser());
+    return quotas.urgent() > 0 && job.priority() == 0 && totalExcess + delta <= quotas.urgent();
   }
 
-  private Tally user(Job job) {
-    return users.getOrDefault(job.spec().user(), NONE);
+  private TaskCounts userCounts(Job job) {
+    return countsByUser.getOrDefault(job.spec().user(), NONE);
   }
 }

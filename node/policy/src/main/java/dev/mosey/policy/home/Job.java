@@ -24,11 +24,11 @@ import java.util.TreeMap;
 public final class Job implements ListSortKey {
   private final long number;
   private final JobSpec spec;
-  private final String key;
+  private final String idempotencyKey;
   private final long submittedAt;
-  private final List<TaskRangeSet> met;
+  private final List<TaskRangeSet> satisfiedByDependency;
   private boolean held;
-  private String heldFor;
+  private String holdMessage;
   private int priority;
   private long rank;
   private long endedAt;
@@ -36,24 +36,24 @@ public final class Job implements ListSortKey {
   private int endedCount;
   private final TaskRangeSet waiting;
   // Pending tasks that are held individually. Each has a task state with the reason.
-  private final TaskRangeSet heldBack = new TaskRangeSet();
+  private final TaskRangeSet heldTasks = new TaskRangeSet();
   // Pending tasks that are waiting for their retry delay.
-  private final TaskRangeSet resting = new TaskRangeSet();
-  private final TaskRangeSet triedAgain = new TaskRangeSet();
-  private Map<RecordedExit, TaskRangeSet> endings;
-  private Map<Integer, TaskState> elements;
+  private final TaskRangeSet delayedTasks = new TaskRangeSet();
+  private final TaskRangeSet constrainedTasks = new TaskRangeSet();
+  private Map<RecordedExit, TaskRangeSet> tasksByExit;
+  private Map<Integer, TaskState> taskStates;
   // Pending tasks that are not held, delayed or blocked by a dependency. Null if all pending tasks
   // are ready.
-  private TaskRangeSet narrowed;
+  private TaskRangeSet readyTasks;
 
   // The job's queue entry, kept so that it can be removed after the priority or rank has changed.
-  QueueOrder.Place place;
+  QueueOrder.QueueEntry queueEntry;
 
-  Job(long number, JobSpec spec, String key, boolean held, long submittedAt) {
+  Job(long number, JobSpec spec, String idempotencyKey, boolean held, long submittedAt) {
     this(
         number,
         spec,
-        key,
+        idempotencyKey,
         submittedAt,
         TaskRangeSet.all(spec.tasks()),
         Map.of(),
@@ -63,53 +63,53 @@ public final class Job implements ListSortKey {
     this.priority = spec.priority();
     // Immediate jobs rank ahead of all queued jobs, in submission order; see runsNow.
     this.rank = spec.startsNow() ? number + Long.MIN_VALUE / 2 : number;
-    spec.after().forEach(dependency -> met.add(new TaskRangeSet()));
+    spec.after().forEach(dependency -> satisfiedByDependency.add(new TaskRangeSet()));
     refreshReady();
   }
 
   private Job(
       long number,
       JobSpec spec,
-      String key,
+      String idempotencyKey,
       long submittedAt,
       TaskRangeSet waiting,
-      Map<RecordedExit, TaskRangeSet> endings,
-      Map<Integer, TaskState> elements,
-      List<TaskRangeSet> met) {
+      Map<RecordedExit, TaskRangeSet> tasksByExit,
+      Map<Integer, TaskState> taskStates,
+      List<TaskRangeSet> satisfiedByDependency) {
     this.number = number;
     this.spec = spec;
-    this.key = key;
+    this.idempotencyKey = idempotencyKey;
     this.submittedAt = submittedAt;
     this.waiting = waiting;
-    this.endings = endings;
-    this.elements = elements;
-    this.met = met;
+    this.tasksByExit = tasksByExit;
+    this.taskStates = taskStates;
+    this.satisfiedByDependency = satisfiedByDependency;
   }
 
   Job copy() {
-    List<TaskRangeSet> metCopy = new ArrayList<>(met.size());
-    met.forEach(runs -> metCopy.add(runs.copy()));
+    List<TaskRangeSet> satisfiedCopy = new ArrayList<>(satisfiedByDependency.size());
+    satisfiedByDependency.forEach(ranges -> satisfiedCopy.add(ranges.copy()));
     Job copy =
         new Job(
             number,
             spec,
-            key,
+            idempotencyKey,
             submittedAt,
             waiting.copy(),
             Map.of(),
-            elements.isEmpty() ? Map.of() : new HashMap<>(elements),
-            metCopy);
-    endings.forEach((ending, runs) -> copy.ownEndings().put(ending, runs.copy()));
+            taskStates.isEmpty() ? Map.of() : new HashMap<>(taskStates),
+            satisfiedCopy);
+    tasksByExit.forEach((exit, ranges) -> copy.mutableTasksByExit().put(exit, ranges.copy()));
     copy.held = held;
-    copy.heldFor = heldFor;
+    copy.holdMessage = holdMessage;
     copy.priority = priority;
     copy.rank = rank;
     copy.endedAt = endedAt;
     copy.placedCount = placedCount;
     copy.endedCount = endedCount;
-    heldBack.runs().forEach(copy.heldBack::add);
-    resting.runs().forEach(copy.resting::add);
-    triedAgain.runs().forEach(copy.triedAgain::add);
+    heldTasks.ranges().forEach(copy.heldTasks::add);
+    delayedTasks.ranges().forEach(copy.delayedTasks::add);
+    constrainedTasks.ranges().forEach(copy.constrainedTasks::add);
     copy.refreshReady();
     return copy;
   }
@@ -126,19 +126,20 @@ public final class Job implements ListSortKey {
             Map.of(),
             new ArrayList<>());
     job.held = part.held();
-    job.heldFor = part.heldFor();
+    job.holdMessage = part.heldFor();
     job.priority = part.priority();
     job.rank = part.rank();
     job.endedAt = part.endedAt();
-    part.endings().forEach(e -> job.ownEndings().put(e.ending(), TaskRangeSet.of(e.tasks())));
-    part.elements().forEach(e -> job.ownElements().put(e.position(), e));
-    part.met().forEach(runs -> job.met.add(TaskRangeSet.of(runs)));
-    job.endings.values().forEach(runs -> job.endedCount += runs.size());
-    for (TaskState element : job.elements.values()) {
-      switch (element.phase()) {
+    part.endings()
+        .forEach(e -> job.mutableTasksByExit().put(e.ending(), TaskRangeSet.of(e.tasks())));
+    part.elements().forEach(e -> job.mutableTaskStates().put(e.position(), e));
+    part.met().forEach(ranges -> job.satisfiedByDependency.add(TaskRangeSet.of(ranges)));
+    job.tasksByExit.values().forEach(ranges -> job.endedCount += ranges.size());
+    for (TaskState task : job.taskStates.values()) {
+      switch (task.phase()) {
         case PLACED -> job.placedCount++;
         case ENDED -> job.endedCount++;
-        case WAITING -> job.noteBack(element);
+        case WAITING -> job.indexPendingTask(task);
       }
     }
     job.refreshReady();
@@ -149,20 +150,20 @@ public final class Job implements ListSortKey {
     return new BooksSnapshot.JobPart(
         number,
         spec,
-        key,
+        idempotencyKey,
         held,
         priority,
         rank,
         submittedAt,
         endedAt,
-        waiting.runs(),
-        endings.entrySet().stream()
-            .map(e -> new BooksSnapshot.EndingPart(e.getKey(), e.getValue().runs()))
-            .sorted(BooksSnapshot.EndingPart.ORDER)
+        waiting.ranges(),
+        tasksByExit.entrySet().stream()
+            .map(e -> new BooksSnapshot.ExitPart(e.getKey(), e.getValue().ranges()))
+            .sorted(BooksSnapshot.ExitPart.ORDER)
             .toList(),
-        new TreeMap<>(elements).values().stream().toList(),
-        met.stream().map(TaskRangeSet::runs).toList(),
-        heldFor);
+        new TreeMap<>(taskStates).values().stream().toList(),
+        satisfiedByDependency.stream().map(TaskRangeSet::ranges).toList(),
+        holdMessage);
   }
 
   @Override
@@ -176,15 +177,15 @@ public final class Job implements ListSortKey {
   }
 
   /** Returns the individual task states within a range. */
-  Collection<TaskState> deviating(Run run) {
-    if (run.size() == 1) {
-      TaskState element = element(run.from());
-      return element == null ? List.of() : List.of(element);
+  Collection<TaskState> taskStatesIn(Run range) {
+    if (range.size() == 1) {
+      TaskState task = taskState(range.from());
+      return task == null ? List.of() : List.of(task);
     }
     List<TaskState> result = new ArrayList<>();
-    for (TaskState element : elements()) {
-      if (element.position() >= run.from() && element.position() <= run.to()) {
-        result.add(element);
+    for (TaskState task : taskStates()) {
+      if (task.position() >= range.from() && task.position() <= range.to()) {
+        result.add(task);
       }
     }
     return result;
@@ -208,13 +209,13 @@ public final class Job implements ListSortKey {
   /** Returns why the whole job is held, or null if it is not. */
   public Reason holdReason() {
     // Only the restore of a backup holds a whole job without being asked to.
-    Reason automatic = Reason.of(Cause.FROM_BACKUP, heldFor);
-    return held && automatic == null ? PendingReasons.HELD : automatic;
+    Reason automaticReason = Reason.of(Cause.FROM_BACKUP, holdMessage);
+    return held && automaticReason == null ? PendingReasons.HELD : automaticReason;
   }
 
   /** Returns the pending tasks that are held individually. Callers must not modify the set. */
-  public TaskRangeSet heldBack() {
-    return heldBack;
+  public TaskRangeSet heldTasks() {
+    return heldTasks;
   }
 
   @Override
@@ -266,22 +267,22 @@ public final class Job implements ListSortKey {
    * Returns the pending tasks that are waiting for their retry delay. Callers must not modify the
    * set.
    */
-  public TaskRangeSet resting() {
-    return resting;
+  public TaskRangeSet delayedTasks() {
+    return delayedTasks;
   }
 
   /**
    * Returns the pending tasks whose placement is constrained by earlier failures or by an image.
    * Callers must not modify the set.
    */
-  TaskRangeSet triedAgain() {
-    return triedAgain;
+  TaskRangeSet constrainedTasks() {
+    return constrainedTasks;
   }
 
   /** Ends a task's retry delay. */
-  void wake(int position) {
-    if (resting.contains(position)) {
-      resting.remove(position);
+  void endRetryDelay(int position) {
+    if (delayedTasks.contains(position)) {
+      delayedTasks.remove(position);
       refreshReady();
     }
   }
@@ -291,34 +292,34 @@ public final class Job implements ListSortKey {
    * not modify the set.
    */
   public TaskRangeSet ready() {
-    return narrowed == null ? waiting : narrowed;
+    return readyTasks == null ? waiting : readyTasks;
   }
 
   /**
    * Returns the finished tasks that have no individual state, grouped by exit. Callers must not
    * modify the sets.
    */
-  public Map<RecordedExit, TaskRangeSet> endings() {
-    return Collections.unmodifiableMap(endings);
+  public Map<RecordedExit, TaskRangeSet> tasksByExit() {
+    return Collections.unmodifiableMap(tasksByExit);
   }
 
   /** Returns the individual task states, in no particular order. */
-  public Collection<TaskState> elements() {
-    return Collections.unmodifiableCollection(elements.values());
+  public Collection<TaskState> taskStates() {
+    return Collections.unmodifiableCollection(taskStates.values());
   }
 
   /** Returns the task's individual state, or null if it has none. */
-  public TaskState element(int position) {
-    return elements.get(position);
+  public TaskState taskState(int position) {
+    return taskStates.get(position);
   }
 
   /** Returns the task's exit, or null if the task has not finished. */
-  public RecordedExit ending(int position) {
-    TaskState element = elements.get(position);
-    if (element != null) {
-      return element.ending();
+  public RecordedExit exitOf(int position) {
+    TaskState task = taskStates.get(position);
+    if (task != null) {
+      return task.ending();
     }
-    for (Map.Entry<RecordedExit, TaskRangeSet> entry : endings.entrySet()) {
+    for (Map.Entry<RecordedExit, TaskRangeSet> entry : tasksByExit.entrySet()) {
       if (entry.getValue().contains(position)) {
         return entry.getKey();
       }
@@ -330,8 +331,8 @@ public final class Job implements ListSortKey {
    * Returns, for each dependency, the tasks for which it is satisfied. Callers must not modify the
    * sets.
    */
-  public List<TaskRangeSet> met() {
-    return Collections.unmodifiableList(met);
+  public List<TaskRangeSet> satisfiedByDependency() {
+    return Collections.unmodifiableList(satisfiedByDependency);
   }
 
   /**
@@ -357,92 +358,92 @@ public final class Job implements ListSortKey {
    * Returns how many ready tasks can start within the array's concurrency limit. Ignores the job's
    * begin time and hold.
    */
-  public int startable() {
-    int bound = spec.array() == null ? 0 : spec.array().atOnce();
+  public int startableCount() {
+    int arrayLimit = spec.array() == null ? 0 : spec.array().atOnce();
     int size = ready().size();
-    return bound == 0 ? size : Math.max(0, Math.min(size, bound - placedCount));
+    return arrayLimit == 0 ? size : Math.max(0, Math.min(size, arrayLimit - placedCount));
   }
 
   /** Returns the range of all task positions. */
-  Run whole() {
+  Run allTasks() {
     return new Run(0, size() - 1);
   }
 
-  void hold(String why) {
+  void hold(String reason) {
     held = true;
-    heldFor = why;
+    holdMessage = reason;
   }
 
   /** Releases the job, and clears the holds, retry delays and node losses of all its tasks. */
   void release() {
     held = false;
-    heldFor = null;
-    ownElements().replaceAll((position, element) -> element.released());
-    heldBack.clear();
-    resting.clear();
+    holdMessage = null;
+    mutableTaskStates().replaceAll((position, task) -> task.released());
+    heldTasks.clear();
+    delayedTasks.clear();
     refreshReady();
   }
 
-  void order(int newPriority, long newRank) {
+  void reorder(int newPriority, long newRank) {
     priority = newPriority;
     rank = newRank;
   }
 
-  void dependencyMet(int dependency, List<Run> tasks) {
-    tasks.forEach(met.get(dependency)::add);
+  void markDependencyMet(int dependency, List<Run> tasks) {
+    tasks.forEach(satisfiedByDependency.get(dependency)::add);
     refreshReady();
   }
 
   /** Replaces the state of a task. */
-  void put(TaskState element) {
-    int position = element.position();
-    leave(position);
-    ownElements().put(position, element);
-    switch (element.phase()) {
-      case WAITING -> enqueue(element);
+  void put(TaskState task) {
+    int position = task.position();
+    removeFromIndexes(position);
+    mutableTaskStates().put(position, task);
+    switch (task.phase()) {
+      case WAITING -> enqueue(task);
       case PLACED -> placedCount++;
       case ENDED -> endedCount++;
     }
   }
 
   /** Marks a range of tasks as finished, and discards their individual states. */
-  void dissolve(Run tasks, RecordedExit ending) {
-    for (int position = tasks.from(); position <= tasks.to() && !elements.isEmpty(); position++) {
-      leave(position);
-      elements.remove(position);
+  void finishRange(Run tasks, RecordedExit exit) {
+    for (int position = tasks.from(); position <= tasks.to() && !taskStates.isEmpty(); position++) {
+      removeFromIndexes(position);
+      taskStates.remove(position);
     }
     waiting.remove(tasks);
-    if (narrowed != null) {
-      narrowed.remove(tasks);
+    if (readyTasks != null) {
+      readyTasks.remove(tasks);
     }
-    TaskRangeSet runs = ownEndings().computeIfAbsent(ending, e -> new TaskRangeSet());
-    int before = runs.size();
-    runs.add(tasks);
-    endedCount += runs.size() - before;
+    TaskRangeSet ranges = mutableTasksByExit().computeIfAbsent(exit, e -> new TaskRangeSet());
+    int previousSize = ranges.size();
+    ranges.add(tasks);
+    endedCount += ranges.size() - previousSize;
   }
 
-  void endedAt(long at) {
-    endedAt = at;
+  void setEndedAt(long epochMillis) {
+    endedAt = epochMillis;
   }
 
-  private void leave(int position) {
-    TaskState old = elements.get(position);
-    if (old == null) {
+  private void removeFromIndexes(int position) {
+    TaskState previous = taskStates.get(position);
+    if (previous == null) {
       waiting.remove(position);
-      if (narrowed != null) {
-        narrowed.remove(position);
+      if (readyTasks != null) {
+        readyTasks.remove(position);
       }
-      leaveEndings(position);
+      removeExit(position);
       return;
     }
-    switch (old.phase()) {
+    switch (previous.phase()) {
       case WAITING -> {
         waiting.remove(position);
-        heldBack.remove(position);
-        resting.remove(position);
-        triedAgain.remove(position);
-        if (narrowed != null) {
-          narrowed.remove(position);
+        heldTasks.remove(position);
+        delayedTasks.remove(position);
+        constrainedTasks.remove(position);
+        if (readyTasks != null) {
+          readyTasks.remove(position);
         }
       }
       case PLACED -> placedCount--;
@@ -451,74 +452,75 @@ public final class Job implements ListSortKey {
   }
 
   /** Allocates the map on first use, because most jobs have no finished tasks. */
-  private Map<RecordedExit, TaskRangeSet> ownEndings() {
-    endings = endings.isEmpty() ? new LinkedHashMap<>() : endings;
-    return endings;
+  private Map<RecordedExit, TaskRangeSet> mutableTasksByExit() {
+    tasksByExit = tasksByExit.isEmpty() ? new LinkedHashMap<>() : tasksByExit;
+    return tasksByExit;
   }
 
-  private Map<Integer, TaskState> ownElements() {
-    elements = elements.isEmpty() ? new HashMap<>() : elements;
-    return elements;
+  private Map<Integer, TaskState> mutableTaskStates() {
+    taskStates = taskStates.isEmpty() ? new HashMap<>() : taskStates;
+    return taskStates;
   }
 
-  private void leaveEndings(int position) {
-    if (endings.isEmpty()) {
+  private void removeExit(int position) {
+    if (tasksByExit.isEmpty()) {
       return;
     }
-    for (TaskRangeSet runs : endings.values()) {
-      if (runs.contains(position)) {
-        runs.remove(position);
+    for (TaskRangeSet ranges : tasksByExit.values()) {
+      if (ranges.contains(position)) {
+        ranges.remove(position);
         endedCount--;
       }
     }
-    endings.values().removeIf(TaskRangeSet::isEmpty);
+    tasksByExit.values().removeIf(TaskRangeSet::isEmpty);
   }
 
-  private void enqueue(TaskState element) {
-    int position = element.position();
+  private void enqueue(TaskState task) {
+    int position = task.position();
     waiting.add(position);
-    noteBack(element);
-    boolean back = element.held() != null || element.rests();
-    if (narrowed == null && back) {
+    indexPendingTask(task);
+    boolean isBlocked = task.held() != null || task.hasRetryDelay();
+    if (readyTasks == null && isBlocked) {
       refreshReady();
-    } else if (narrowed != null
-        && !back
-        && met.stream().allMatch(runs -> runs.contains(position))) {
-      narrowed.add(position);
+    } else if (readyTasks != null
+        && !isBlocked
+        && satisfiedByDependency.stream().allMatch(ranges -> ranges.contains(position))) {
+      readyTasks.add(position);
     }
   }
 
-  private void noteBack(TaskState element) {
-    if (element.held() != null) {
-      heldBack.add(element.position());
+  private void indexPendingTask(TaskState task) {
+    if (task.held() != null) {
+      heldTasks.add(task.position());
     }
-    if (element.rests()) {
-      resting.add(element.position());
+    if (task.hasRetryDelay()) {
+      delayedTasks.add(task.position());
     }
-    if (element.isTriedAgain()) {
-      triedAgain.add(element.position());
+    if (task.hasPlacementConstraints()) {
+      constrainedTasks.add(task.position());
     }
   }
 
   private void refreshReady() {
-    boolean all = met.stream().allMatch(runs -> runs.size() == size());
-    if (all && heldBack.isEmpty() && resting.isEmpty()) {
-      narrowed = null;
+    boolean areDependenciesMet =
+        satisfiedByDependency.stream().allMatch(ranges -> ranges.size() == size());
+    if (areDependenciesMet && heldTasks.isEmpty() && delayedTasks.isEmpty()) {
+      readyTasks = null;
       return;
     }
-    narrowed = waiting.minus(heldBack).minus(resting);
-    for (TaskRangeSet runs : met) {
-      narrowed = narrowed.and(runs);
+    readyTasks = waiting.minus(heldTasks).minus(delayedTasks);
+    for (TaskRangeSet ranges : satisfiedByDependency) {
+      readyTasks = readyTasks.intersect(ranges);
     }
   }
 
   /** True if the dependency is satisfied for every task. */
-  boolean isMet(int dependency) {
-    return met.get(dependency).size() == size();
+  boolean isDependencyMet(int dependency) {
+    return satisfiedByDependency.get(dependency).size() == size();
   }
 
   /** Returns the dependency with the given index. */
-  After dependency(int place) {
-    return spec.after().get(place);
+  After dependency(int index) {
+    return spec.after().get(index);
   }
 }

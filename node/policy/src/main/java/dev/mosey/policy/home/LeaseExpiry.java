@@ -27,52 +27,58 @@ final class LeaseExpiry {
   Decision tick() {
     // Hosts may hold checkpoints taken while the home was down. Restarting the tasks now would lose
     // them.
-    if (!links.couldHaveHeard(now)) {
-      return Decision.NOTHING;
+    if (!links.isStartupGraceOver(now)) {
+      return Decision.EMPTY;
     }
-    ReportReconciler reader = new ReportReconciler(books, links, now);
+    ReportReconciler reconciler = new ReportReconciler(books, links, now);
     for (NodeName node : books.hosts()) {
-      boolean own = node.equals(books.openedBy().node()) && !links.leaseRules().ownToo();
-      boolean speaks = own || links.speaks(node, books.limits(), now);
+      boolean isLocal =
+          node.equals(books.openedBy().node()) && !links.leaseRules().requiresLocalLeases();
+      boolean isAlive = isLocal || links.hasReportedRecently(node, books.limits(), now);
       HostLink link = links.host(node);
-      long since = own || link == null ? 0 : link.answersSince();
-      if (speaks && since == 0 && !books.fromBackup().exists()) {
+      long firstSession = isLocal || link == null ? 0 : link.firstSessionOnMachine();
+      if (isAlive && firstSession == 0 && !books.backupRecovery().exists()) {
         continue;
       }
       for (TaskKey task : books.placedAt(node)) {
-        TaskState element = books.elementOf(task);
-        boolean heard = speaks && element.host().session() >= since;
-        if (heard && !isGone(node, task, element)) {
+        TaskState taskState = books.taskState(task);
+        boolean hasReported = isAlive && taskState.host().session() >= firstSession;
+        if (hasReported && !isMissingAfterRestore(node, task, taskState)) {
           continue;
         }
-        long lease = HomeLinks.leaseOf(books.job(task.job()).spec(), books.limits());
-        if (now.bootMillis() >= links.lapsesAt(task, element, lease)) {
-          Reason why =
-              heard
+        long leaseMillis = HomeLinks.leaseMillis(books.job(task.job()).spec(), books.limits());
+        if (now.bootMillis() >= links.leaseExpiryMillis(task, taskState, leaseMillis)) {
+          Reason reason =
+              hasReported
                   ? InterruptionReasons.missingOnHost(node)
-                  : InterruptionReasons.leaseExpired(node, lease);
-          reader.lost(task, element, Proof.LEASE_LAPSED, why, heard ? 0 : lastWord(node));
+                  : InterruptionReasons.leaseExpired(node, leaseMillis);
+          reconciler.onAttemptLost(
+              task,
+              taskState,
+              Proof.LEASE_LAPSED,
+              reason,
+              hasReported ? 0 : lastReportMillis(node));
         }
       }
     }
-    return new Decision(reader.events(), null);
+    return new Decision(reconciler.events(), null);
   }
 
   /** True if the placement is known only from a backup and the host does not report the task. */
-  private boolean isGone(NodeName node, TaskKey task, TaskState element) {
+  private boolean isMissingAfterRestore(NodeName node, TaskKey task, TaskState taskState) {
     HostLink link = links.host(node);
-    return books.fromBackup().has(task.job(), element.incarnation())
-        && (link == null || link.guest(books.processOf(task), element.incarnation()) == null);
+    return books.backupRecovery().contains(task.job(), taskState.incarnation())
+        && (link == null || link.guest(books.processOf(task), taskState.incarnation()) == null);
   }
 
   /**
    * Returns when the node last reported, in epoch milliseconds, or the current time if it has not
    * reported since the job records were opened.
    */
-  private long lastWord(NodeName node) {
+  private long lastReportMillis(NodeName node) {
     HostLink link = links.host(node);
-    boolean heard = link != null && link.isHeard();
-    return heard
+    boolean hasReported = link != null && link.hasReported();
+    return hasReported
         ? now.epochMillis() - (now.bootMillis() - link.receivedMillis())
         : now.epochMillis();
   }
@@ -84,12 +90,13 @@ final class LeaseExpiry {
           "cannot forget " + node + ": that node holds these job records",
           "run 'mosq cancel' to stop jobs that should not run");
     }
-    ReportReconciler reader = new ReportReconciler(books, links, now);
+    ReportReconciler reconciler = new ReportReconciler(books, links, now);
     for (TaskKey task : books.placedAt(node)) {
-      Reason why = InterruptionReasons.hostForgotten(node);
-      reader.lost(task, books.elementOf(task), Proof.FORGOTTEN, why, lastWord(node));
+      Reason reason = InterruptionReasons.hostForgotten(node);
+      reconciler.onAttemptLost(
+          task, books.taskState(task), Proof.FORGOTTEN, reason, lastReportMillis(node));
     }
     return new Decision(
-        reader.events(), new BooksReply.Done(List.copyOf(books.placedAt(node)).size()));
+        reconciler.events(), new BooksReply.Done(List.copyOf(books.placedAt(node)).size()));
   }
 }

@@ -9,16 +9,16 @@ import java.util.Comparator;
 public interface ListSortKey {
   /** The order in which jobs are listed. */
   Comparator<ListSortKey> ORDER =
-      (one, other) -> {
-        if (one.isRunning() != other.isRunning()) {
-          return one.isRunning() ? -1 : 1;
+      (first, second) -> {
+        if (first.isRunning() != second.isRunning()) {
+          return first.isRunning() ? -1 : 1;
         }
         int result = 0;
-        if (!one.isRunning()) {
-          result = Integer.compare(one.priority(), other.priority());
-          result = result != 0 ? result : Long.compare(one.rank(), other.rank());
+        if (!first.isRunning()) {
+          result = Integer.compare(first.priority(), second.priority());
+          result = result != 0 ? result : Long.compare(first.rank(), second.rank());
         }
-        return result != 0 ? result : Long.compare(one.number(), other.number());
+        return result != 0 ? result : Long.compare(first.number(), second.number());
       };
 
   /** True if any task of the job is placed on a host. */

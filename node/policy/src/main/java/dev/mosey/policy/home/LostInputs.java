@@ -23,27 +23,28 @@ final class LostInputs {
     return copy;
   }
 
-  void lost(long job, Reason why) {
-    reasons.put(job, why);
+  void add(long job, Reason reason) {
+    reasons.put(job, reason);
   }
 
-  boolean has(long job) {
+  boolean contains(long job) {
     return reasons.containsKey(job);
   }
 
-  void forget(long job) {
+  void remove(long job) {
     reasons.remove(job);
   }
 
   /** Returns the events that fail the pending tasks of these jobs. */
-  List<BooksEvent> ends(Books books, ClockReading now) {
+  List<BooksEvent> failPendingTasks(Books books, ClockReading now) {
     List<BooksEvent> events = new ArrayList<>();
     reasons.forEach(
-        (number, why) -> {
-          Job job = books.job(number);
+        (jobNumber, reason) -> {
+          Job job = books.job(jobNumber);
           if (job != null && !job.waiting().isEmpty()) {
-            Exit exit = Exit.code(PendingDeliveries.OWN_FAILURE).withReason(why);
-            events.addAll(HomeCommands.endWaiting(job, job.waiting(), Outcome.FAILED, exit, now));
+            Exit exit = Exit.code(PendingDeliveries.FILE_ERROR_EXIT_CODE).withReason(reason);
+            events.addAll(
+                HomeCommands.finishPendingTasks(job, job.waiting(), Outcome.FAILED, exit, now));
           }
         });
     return events;

@@ -11,52 +11,52 @@ import java.util.List;
  */
 final class LostNodes {
   /** The number of recent losses to retain. Not configurable, because it affects journal replay. */
-  private static final int KEPT = 200;
+  private static final int LOSSES_MAX = 200;
 
   /**
    * Timestamps this close together refer to the same loss. They vary because they are computed from
    * two clocks.
    */
-  private static final long SAME_MILLIS = 1_000;
+  private static final long TOLERANCE_MILLIS = 1_000;
 
-  private final List<BooksSnapshot.LostPart> newest = new ArrayList<>();
+  private final List<BooksSnapshot.LostNodePart> losses = new ArrayList<>();
 
   LostNodes() {}
 
-  LostNodes(List<BooksSnapshot.LostPart> parts) {
-    newest.addAll(parts);
+  LostNodes(List<BooksSnapshot.LostNodePart> parts) {
+    losses.addAll(parts);
   }
 
-  List<BooksSnapshot.LostPart> snapshot() {
-    return List.copyOf(newest);
+  List<BooksSnapshot.LostNodePart> snapshot() {
+    return List.copyOf(losses);
   }
 
   /** Records the loss of a node. */
-  void note(NodeName node, long atMillis) {
-    if (find(node, atMillis) < 0) {
-      newest.add(new BooksSnapshot.LostPart(node, atMillis, List.of()));
-      if (newest.size() > KEPT) {
-        newest.removeFirst();
+  void recordLoss(NodeName node, long atMillis) {
+    if (indexOf(node, atMillis) < 0) {
+      losses.add(new BooksSnapshot.LostNodePart(node, atMillis, List.of()));
+      if (losses.size() > LOSSES_MAX) {
+        losses.removeFirst();
       }
     }
   }
 
   /** Records the loss of a node that was running a task of the job. */
-  void note(NodeName node, long atMillis, long job) {
-    note(node, atMillis);
-    int at = find(node, atMillis);
-    BooksSnapshot.LostPart part = newest.get(at);
-    if (!part.jobs().contains(job)) {
-      List<Long> jobs = new ArrayList<>(part.jobs());
+  void recordLoss(NodeName node, long atMillis, long job) {
+    recordLoss(node, atMillis);
+    int index = indexOf(node, atMillis);
+    BooksSnapshot.LostNodePart loss = losses.get(index);
+    if (!loss.jobs().contains(job)) {
+      List<Long> jobs = new ArrayList<>(loss.jobs());
       jobs.add(job);
-      newest.set(at, new BooksSnapshot.LostPart(node, part.atMillis(), jobs));
+      losses.set(index, new BooksSnapshot.LostNodePart(node, loss.atMillis(), jobs));
     }
   }
 
-  private int find(NodeName node, long atMillis) {
-    for (int i = newest.size() - 1; i >= 0; i--) {
-      BooksSnapshot.LostPart part = newest.get(i);
-      if (part.node().equals(node) && Math.abs(part.atMillis() - atMillis) <= SAME_MILLIS) {
+  private int indexOf(NodeName node, long atMillis) {
+    for (int i = losses.size() - 1; i >= 0; i--) {
+      BooksSnapshot.LostNodePart loss = losses.get(i);
+      if (loss.node().equals(node) && Math.abs(loss.atMillis() - atMillis) <= TOLERANCE_MILLIS) {
         return i;
       }
     }
@@ -69,8 +69,8 @@ final class LostNodes {
    *
    * @param withinMillis the maximum time between the two losses
    */
-  boolean hasOtherCause(long job, TaskState.Loss loss, long withinMillis) {
-    return newest.stream()
+  boolean hasOtherCause(long job, TaskState.NodeLoss loss, long withinMillis) {
+    return losses.stream()
         .anyMatch(
             other ->
                 !other.node().equals(loss.node())

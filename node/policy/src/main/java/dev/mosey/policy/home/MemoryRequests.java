@@ -6,7 +6,7 @@ import dev.mosey.protocol.job.Kind;
 /** Adjusts a task's memory request after failures or from observed usage. */
 final class MemoryRequests {
   /** Caps the growth of a request, far above the memory of any node. */
-  private static final double MOST_MB = 1e9;
+  private static final double MEMORY_MB_MAX = 1e9;
 
   private MemoryRequests() {}
 
@@ -16,16 +16,16 @@ final class MemoryRequests {
    *
    * @return the same object if nothing changes
    */
-  static JobSpec after(JobSpec spec, int failures) {
+  static JobSpec afterFailures(JobSpec spec, int failures) {
     if (spec.retryMemory() == null || failures == 0) {
       return spec;
     }
-    double times = Math.pow(spec.retryMemory(), failures);
-    return spec.withMemory(Math.min(MOST_MB, spec.resources().memoryMb() * times));
+    double factor = Math.pow(spec.retryMemory(), failures);
+    return spec.withMemory(Math.min(MEMORY_MB_MAX, spec.resources().memoryMb() * factor));
   }
 
   /** True if the memory needs of the job's later tasks are estimated from its earlier ones. */
-  static boolean isLearnt(JobSpec spec) {
+  static boolean usesEstimate(JobSpec spec) {
     return spec.array() != null && spec.kind() == Kind.COMMAND && spec.resources().memoryMb() == 0;
   }
 
@@ -33,7 +33,7 @@ final class MemoryRequests {
    * Returns the spec with a memory estimate, for placement only. The estimate is neither enforced
    * nor reserved.
    */
-  static JobSpec expecting(JobSpec spec, long bytes) {
-    return bytes == 0 || !isLearnt(spec) ? spec : spec.withMemory(Math.ceil(bytes / 1048576.0));
+  static JobSpec withEstimate(JobSpec spec, long bytes) {
+    return bytes == 0 || !usesEstimate(spec) ? spec : spec.withMemory(Math.ceil(bytes / 1048576.0));
   }
 }

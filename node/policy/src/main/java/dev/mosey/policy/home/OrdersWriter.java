@@ -41,18 +41,18 @@ final class OrdersWriter {
   /**
    * Builds the reply to a node's report, covering all tasks that the node reported or was assigned.
    */
-  List<HomeEffect> answer(NodeName node) {
+  List<HomeEffect> replyTo(NodeName node) {
     HostLink link = links.host(node);
-    Set<ProcessId> all = new LinkedHashSet<>(link.processes());
+    Set<ProcessId> processIds = new LinkedHashSet<>(link.processes());
     for (TaskKey task : books.placedAt(node)) {
-      all.add(books.processOf(task));
+      processIds.add(books.processOf(task));
     }
-    return write(link, all);
+    return buildOrders(link, processIds);
   }
 
   /** Builds unsolicited orders for tasks whose records have just changed. */
   List<HomeEffect> push(HostId host, Collection<ProcessId> processes) {
-    return write(links.link(host), processes);
+    return buildOrders(links.link(host), processes);
   }
 
   /**
@@ -63,141 +63,147 @@ final class OrdersWriter {
     List<Order> orders = new ArrayList<>();
     for (Report.Guest guest : report.guests()) {
       TaskKey task = books.taskOf(guest.id());
-      TaskState element = task == null ? null : books.elementOf(task);
-      if (element == null || element.host() == null || !isWith(element, guest, report)) {
+      TaskState taskState = task == null ? null : books.taskState(task);
+      if (taskState == null
+          || taskState.host() == null
+          || !isPlacedOnReporter(taskState, guest, report)) {
         continue;
       }
-      long lease = links.leaseOf(books, task);
-      if (lease > 0 && mayRun(element, guest) && isDue(task, element, lease, now.bootMillis())) {
-        orders.add(new Order.Renew(guest.id(), guest.incarnation(), lease));
-        grant(task, element, lease, now.bootMillis());
+      long leaseMillis = links.leaseMillis(books, task);
+      if (leaseMillis > 0
+          && mayRun(taskState, guest)
+          && isRenewalDue(task, taskState, leaseMillis, now.bootMillis())) {
+        orders.add(new Order.Renew(guest.id(), guest.incarnation(), leaseMillis));
+        recordGrant(task, taskState, leaseMillis, now.bootMillis());
       }
     }
-    return send(report.host(), report.seq(), orders, Map.of());
+    return toEffects(report.host(), report.seq(), orders, Map.of());
   }
 
   /**
    * False for a cancelled task that has not started, because a lease would start it. A running task
    * needs its lease for the grace period.
    */
-  private static boolean mayRun(TaskState element, Report.Guest guest) {
-    return !element.cancelled() || !(guest.state() instanceof GuestState.Preparing);
+  private static boolean mayRun(TaskState taskState, Report.Guest guest) {
+    return !taskState.cancelled() || !(guest.state() instanceof GuestState.Preparing);
   }
 
-  private boolean isWith(TaskState element, Report.Guest guest, Report report) {
-    if (!links.rules().renewsAsDecided()) {
+  private boolean isPlacedOnReporter(TaskState taskState, Report.Guest guest, Report report) {
+    if (!links.rules().validatesRenewals()) {
       return true;
     }
     HostId host = report.host();
-    long since = report.continues() == 0 ? host.session() : report.continues();
-    return element.isPlaced()
-        && element.incarnation() == guest.incarnation()
-        && element.host().node().equals(host.node())
-        && element.host().session() >= since
-        && element.host().session() <= host.session();
+    long oldestSession = report.continues() == 0 ? host.session() : report.continues();
+    return taskState.isPlaced()
+        && taskState.incarnation() == guest.incarnation()
+        && taskState.host().node().equals(host.node())
+        && taskState.host().session() >= oldestSession
+        && taskState.host().session() <= host.session();
   }
 
-  private List<HomeEffect> write(HostLink link, Collection<ProcessId> processes) {
+  private List<HomeEffect> buildOrders(HostLink link, Collection<ProcessId> processes) {
     List<Order> orders = new ArrayList<>();
     for (ProcessId id : processes) {
-      orders.addAll(about(link, id));
+      orders.addAll(ordersForTask(link, id));
     }
     Map<Long, JobSpec> specs = new HashMap<>();
-    List<Order> together = new ArrayList<>(orders.size());
-    List<HomeEffect> apart = new ArrayList<>();
+    List<Order> batchedOrders = new ArrayList<>(orders.size());
+    List<HomeEffect> separateMessages = new ArrayList<>();
     for (Order order : orders) {
       long job = order.id().job();
       JobSpec spec = order instanceof Order.Start ? books.job(job).spec() : null;
-      JobSpec own = spec == null ? null : ofTask(spec, order.id());
-      if (!Objects.equals(own, spec)) {
-        apart.addAll(send(link.host(), link.reportSeq(), List.of(order), Map.of(job, own)));
+      JobSpec taskSpec = spec == null ? null : specForTask(spec, order.id());
+      if (!Objects.equals(taskSpec, spec)) {
+        separateMessages.addAll(
+            toEffects(link.host(), link.reportSeq(), List.of(order), Map.of(job, taskSpec)));
         continue;
       }
       if (spec != null) {
         specs.put(job, spec);
       }
-      together.add(order);
+      batchedOrders.add(order);
     }
     List<HomeEffect> effects =
-        new ArrayList<>(send(link.host(), link.reportSeq(), together, specs));
-    effects.addAll(apart);
+        new ArrayList<>(toEffects(link.host(), link.reportSeq(), batchedOrders, specs));
+    effects.addAll(separateMessages);
     return effects;
   }
 
-  private JobSpec ofTask(JobSpec spec, ProcessId id) {
+  private JobSpec specForTask(JobSpec spec, ProcessId id) {
     return spec.retryMemory() == null
         ? spec
-        : MemoryRequests.after(spec, books.elementOf(books.taskOf(id)).failures());
+        : MemoryRequests.afterFailures(spec, books.taskState(books.taskOf(id)).failures());
   }
 
   /**
    * Wraps the orders in one unnumbered message. The sender splits the message into pages and
    * numbers them.
    */
-  private List<HomeEffect> send(
-      HostId host, long answers, List<Order> orders, Map<Long, JobSpec> specs) {
+  private List<HomeEffect> toEffects(
+      HostId host, long reportSeq, List<Order> orders, Map<Long, JobSpec> specs) {
     return orders.isEmpty()
         ? List.of()
         : List.of(
             new HomeEffect.SendOrders(
-                host.node(), new Orders(books.id(), 0, host, answers, orders, specs)));
+                host.node(), new Orders(books.id(), 0, host, reportSeq, orders, specs)));
   }
 
-  private List<Order> about(HostLink link, ProcessId id) {
+  private List<Order> ordersForTask(HostLink link, ProcessId id) {
     List<Order> orders = new ArrayList<>();
     TaskKey task = books.taskOf(id);
-    TaskState element = task == null ? null : books.elementOf(task);
-    boolean reported = false;
+    TaskState taskState = task == null ? null : books.taskState(task);
+    boolean isReported = false;
     for (Report.Guest guest : link.guests(id)) {
-      boolean present = element != null && isPresent(element, guest, link);
-      reported |= present;
-      if (present) {
-        present(task, element, guest, link, orders);
+      boolean isCurrent = taskState != null && isCurrentAttempt(taskState, guest, link);
+      isReported |= isCurrent;
+      if (isCurrent) {
+        addCurrentAttemptOrders(task, taskState, guest, link, orders);
       } else {
-        past(task, element, guest, orders);
+        addObsoleteAttemptOrders(task, taskState, guest, orders);
       }
     }
-    boolean here = element != null && element.isPlaced() && link.holds(element.host());
+    boolean isAssigned =
+        taskState != null && taskState.isPlaced() && link.coversSession(taskState.host());
     // Do not start a task assigned to an earlier session: it either is on the host or never will
     // be. A task whose placement is known only from a backup may have migrated since.
-    boolean mine =
-        here
-            && element.host().equals(link.host())
-            && !books.fromBackup().has(task.job(), element.incarnation());
-    if (mine && !reported) {
-      if (element.cancelled()) {
-        orders.add(stop(task, element, id));
-      } else if (!links.isNotTaken(books, task, now)) {
-        orders.add(start(task, element, id, link));
+    boolean isAssignedToSession =
+        isAssigned
+            && taskState.host().equals(link.host())
+            && !books.backupRecovery().contains(task.job(), taskState.incarnation());
+    if (isAssignedToSession && !isReported) {
+      if (taskState.cancelled()) {
+        orders.add(stopOrder(task, taskState, id));
+      } else if (!links.isUnacknowledged(books, task, now)) {
+        orders.add(startOrder(task, taskState, id, link));
       }
     }
-    if (here) {
-      for (HomeLinks.Wish wish : links.wishes(id, now)) {
-        if (wish.order().incarnation() == element.incarnation()) {
-          orders.add(wish.order());
+    if (isAssigned) {
+      for (HomeLinks.PendingOrder pendingOrder : links.pendingOrders(id, now)) {
+        if (pendingOrder.order().incarnation() == taskState.incarnation()) {
+          orders.add(pendingOrder.order());
         }
       }
     }
     return orders;
   }
 
-  private static boolean isPresent(TaskState element, Report.Guest guest, HostLink link) {
-    return element.isPlaced()
-        && link.holds(element.host())
-        && element.incarnation() == guest.incarnation();
+  private static boolean isCurrentAttempt(TaskState taskState, Report.Guest guest, HostLink link) {
+    return taskState.isPlaced()
+        && link.coversSession(taskState.host())
+        && taskState.incarnation() == guest.incarnation();
   }
 
-  private void present(
-      TaskKey task, TaskState element, Report.Guest guest, HostLink link, List<Order> orders) {
-    boolean runs =
+  private void addCurrentAttemptOrders(
+      TaskKey task, TaskState taskState, Report.Guest guest, HostLink link, List<Order> orders) {
+    boolean hasStarted =
         switch (guest.state()) {
           case GuestState.Preparing() -> false;
           case GuestState.Running running -> true;
-          case GuestState.AsksToMove asks -> {
-            if (asks.move() <= element.move()) {
+          case GuestState.AsksToMove moveRequest -> {
+            if (moveRequest.move() <= taskState.move()) {
               orders.add(
                   new Order.MoveAborted(
-                      guest.id(), guest.incarnation(), asks.move(), element.why()));
+                      guest.id(), guest.incarnation(), moveRequest.move(), taskState.why()));
             }
             yield true;
           }
@@ -207,47 +213,52 @@ final class OrdersWriter {
           case GuestState.Refused refused -> true;
           case GuestState.Ended ended -> true;
         };
-    if (element.cancelled()) {
-      orders.add(stop(task, element, guest.id()));
+    if (taskState.cancelled()) {
+      orders.add(stopOrder(task, taskState, guest.id()));
     }
-    if (!mayRun(element, guest)) {
+    if (!mayRun(taskState, guest)) {
       return;
     }
-    freeze(element, guest, orders);
-    if (!runs && books.job(task.job()).runsNow()) {
+    addFreezeOrder(taskState, guest, orders);
+    if (!hasStarted && books.job(task.job()).runsNow()) {
       // The task may have been queued on the host before its job was told to run now.
-      orders.add(start(task, element, guest.id(), link));
+      orders.add(startOrder(task, taskState, guest.id(), link));
       return;
     }
-    long lease = links.leaseOf(books, task);
-    if (!runs || isDue(task, element, lease, link.receivedMillis())) {
-      orders.add(new Order.Renew(guest.id(), guest.incarnation(), lease));
-      grant(task, element, lease, link.receivedMillis());
+    long leaseMillis = links.leaseMillis(books, task);
+    if (!hasStarted || isRenewalDue(task, taskState, leaseMillis, link.receivedMillis())) {
+      orders.add(new Order.Renew(guest.id(), guest.incarnation(), leaseMillis));
+      recordGrant(task, taskState, leaseMillis, link.receivedMillis());
     }
   }
 
-  private static void freeze(TaskState element, Report.Guest guest, List<Order> orders) {
-    boolean wished = FreezeOrders.isWished(element);
+  private static void addFreezeOrder(TaskState taskState, Report.Guest guest, List<Order> orders) {
+    boolean isFreezeRequested = FreezeOrders.isFreezeRequested(taskState);
     // A suspension for the machine's owner is independent of the home's freeze requests.
-    boolean agrees =
-        guest.state() instanceof GuestState.Running is
-            && (is.frozen() && is.by() == null) == wished;
-    boolean asks = guest.state() instanceof GuestState.AsksToMove;
-    if (!agrees && !asks && !element.cancelled() && (wished || runs(guest))) {
-      orders.add(new Order.Freeze(guest.id(), guest.incarnation(), wished));
+    boolean isInDesiredState =
+        guest.state() instanceof GuestState.Running running
+            && (running.frozen() && running.by() == null) == isFreezeRequested;
+    boolean isMigrating = guest.state() instanceof GuestState.AsksToMove;
+    if (!isInDesiredState
+        && !isMigrating
+        && !taskState.cancelled()
+        && (isFreezeRequested || isRunning(guest))) {
+      orders.add(new Order.Freeze(guest.id(), guest.incarnation(), isFreezeRequested));
     }
   }
 
-  private static boolean runs(Report.Guest guest) {
+  private static boolean isRunning(Report.Guest guest) {
     return guest.state() instanceof GuestState.Running;
   }
 
   /** Adds the orders for an obsolete attempt, or for a finished or unknown task. */
-  private void past(TaskKey task, TaskState element, Report.Guest guest, List<Order> orders) {
+  private void addObsoleteAttemptOrders(
+      TaskKey task, TaskState taskState, Report.Guest guest, List<Order> orders) {
     ProcessId id = guest.id();
     int incarnation = guest.incarnation();
     switch (guest.state()) {
-      case GuestState.AsksToMove asks -> orders.add(new Order.Moved(id, incarnation, asks.move()));
+      case GuestState.AsksToMove moveRequest ->
+          orders.add(new Order.Moved(id, incarnation, moveRequest.move()));
       case GuestState.Preparing() ->
           orders.add(Order.Stop.of(id, incarnation, 0, InterruptionReasons.NOT_ASSIGNED));
       case GuestState.Running running ->
@@ -255,7 +266,7 @@ final class OrdersWriter {
       case GuestState.Refused refused -> orders.add(new Order.Drop(id, incarnation));
       case GuestState.Ended ended -> orders.add(new Order.Drop(id, incarnation));
       case GuestState.Left left -> {
-        if (!isNeeded(task, element, guest, left.image())) {
+        if (!isImageNeeded(task, taskState, guest, left.image())) {
           orders.add(new Order.Drop(id, incarnation));
         }
       }
@@ -266,55 +277,62 @@ final class OrdersWriter {
    * True if the host must keep the image, because neither it nor a newer one has reached the home
    * yet.
    */
-  private boolean isNeeded(TaskKey task, TaskState element, Report.Guest guest, Image image) {
+  private boolean isImageNeeded(
+      TaskKey task, TaskState taskState, Report.Guest guest, Image image) {
     if (image == null
-        || element == null
-        || element.phase() == TaskState.Phase.ENDED
-        || element.cancelled()
-        || element.incarnation() < guest.incarnation()) {
+        || taskState == null
+        || taskState.phase() == TaskState.Phase.ENDED
+        || taskState.cancelled()
+        || taskState.incarnation() < guest.incarnation()) {
       return false;
     }
-    boolean goesOnFromIt = element.image() != null && element.image().blob().equals(image.blob());
-    if (!goesOnFromIt || !HomeCommands.needs(element, guest.incarnation(), image)) {
+    boolean resumesFromImage =
+        taskState.image() != null && taskState.image().blob().equals(image.blob());
+    if (!resumesFromImage || !HomeCommands.needsImage(taskState, guest.incarnation(), image)) {
       return false;
     }
-    HomeLinks.Fetch fetch = links.fetch(task);
-    boolean givenUp = fetch != null && fetch.failures() >= books.limits().fetchAttempts();
-    return !givenUp || !links.hasRun(task, element.incarnation());
+    HomeLinks.Fetch fetch = links.fetchState(task);
+    boolean isFetchAbandoned = fetch != null && fetch.failures() >= books.limits().fetchAttempts();
+    return !isFetchAbandoned || !links.hasRun(task, taskState.incarnation());
   }
 
-  private Order stop(TaskKey task, TaskState element, ProcessId id) {
-    long grace = books.job(task.job()).spec().graceMillis();
-    return Order.Stop.of(id, element.incarnation(), grace, ExitReasons.CANCELLED);
+  private Order stopOrder(TaskKey task, TaskState taskState, ProcessId id) {
+    long graceMillis = books.job(task.job()).spec().graceMillis();
+    return Order.Stop.of(id, taskState.incarnation(), graceMillis, ExitReasons.CANCELLED);
   }
 
-  private Order start(TaskKey task, TaskState element, ProcessId id, HostLink link) {
-    long lease = links.leaseOf(books, task);
-    if (link.isHeard()) {
-      grant(task, element, lease, link.receivedMillis());
+  private Order startOrder(TaskKey task, TaskState taskState, ProcessId id, HostLink link) {
+    long leaseMillis = links.leaseMillis(books, task);
+    if (link.hasReported()) {
+      recordGrant(task, taskState, leaseMillis, link.receivedMillis());
     }
     return new Order.Start(
         id,
-        element.incarnation(),
-        element.image(),
-        element.move(),
-        lease,
+        taskState.incarnation(),
+        taskState.image(),
+        taskState.move(),
+        leaseMillis,
         null,
         books.job(task.job()).runsNow());
   }
 
-  private boolean isDue(TaskKey task, TaskState element, long lease, long receivedMillis) {
-    GrantedLeases.Grant last = links.leases().of(task, element.incarnation());
-    if (last == null || last.untilMillis() == Long.MIN_VALUE) {
+  private boolean isRenewalDue(
+      TaskKey task, TaskState taskState, long leaseMillis, long receivedMillis) {
+    GrantedLeases.Grant lastGrant = links.leases().latestGrant(task, taskState.incarnation());
+    if (lastGrant == null || lastGrant.untilMillis() == Long.MIN_VALUE) {
       return true;
     }
-    long until = receivedMillis + links.leaseRules().homeWaits(lease);
-    return until - last.untilMillis() >= Math.min(books.limits().renewMillis(), lease / 8);
+    long untilMillis = receivedMillis + links.leaseRules().homeWaitMillis(leaseMillis);
+    return untilMillis - lastGrant.untilMillis()
+        >= Math.min(books.limits().renewMillis(), leaseMillis / 8);
   }
 
-  private void grant(TaskKey task, TaskState element, long lease, long receivedMillis) {
-    if (lease > 0) {
-      links.leases().grant(task, element.incarnation(), lease, receivedMillis, links.leaseRules());
+  private void recordGrant(
+      TaskKey task, TaskState taskState, long leaseMillis, long receivedMillis) {
+    if (leaseMillis > 0) {
+      links
+          .leases()
+          .grant(task, taskState.incarnation(), leaseMillis, receivedMillis, links.leaseRules());
     }
   }
 }

@@ -18,13 +18,13 @@ import java.util.Map;
  */
 final class PendingDeliveries {
   /** The exit code that Mosey reports when a job's input or result files cannot be transferred. */
-  static final int OWN_FAILURE = 125;
+  static final int FILE_ERROR_EXIT_CODE = 125;
 
-  private final Map<TaskKey, Ended> waiting = new HashMap<>();
+  private final Map<TaskKey, Ended> deferredExits = new HashMap<>();
 
   PendingDeliveries copy() {
     PendingDeliveries copy = new PendingDeliveries();
-    copy.waiting.putAll(waiting);
+    copy.deferredExits.putAll(deferredExits);
     return copy;
   }
 
@@ -34,85 +34,85 @@ final class PendingDeliveries {
    *
    * @param effects receives the delivery to start, if any
    */
-  boolean holdsUp(BooksEvent event, Books books, List<HomeEffect> effects) {
+  boolean intercept(BooksEvent event, Books books, List<HomeEffect> effects) {
     return switch (event) {
-      case Ended ended -> holdsUp(ended, books, effects);
-      case BooksEvent.Requeued again ->
-          isWaiting(new TaskKey(again.job(), again.task()), again.incarnation());
+      case Ended ended -> intercept(ended, books, effects);
+      case BooksEvent.Requeued requeued ->
+          isDeferred(new TaskKey(requeued.job(), requeued.task()), requeued.incarnation());
       case BooksEvent other -> false;
     };
   }
 
-  private boolean holdsUp(Ended ended, Books books, List<HomeEffect> effects) {
+  private boolean intercept(Ended ended, Books books, List<HomeEffect> effects) {
     JobSpec spec = books.job(ended.job()).spec();
-    boolean leavesNothing =
+    boolean hasNothingToDeliver =
         ended.files() == null && spec.stdoutFile() == null && spec.stderrFile() == null;
     // An event without output offsets is for tasks that finish without having run.
-    if (ended.delivery() != null || ended.ends() == null || leavesNothing) {
+    if (ended.delivery() != null || ended.ends() == null || hasNothingToDeliver) {
       return false;
     }
     TaskKey task = new TaskKey(ended.job(), ended.tasks().getFirst().from());
-    if (!isWaiting(task, ended.incarnation())) {
-      waiting.put(task, ended);
+    if (!isDeferred(task, ended.incarnation())) {
+      deferredExits.put(task, ended);
       effects.add(
           new HomeEffect.Deliver(books.processOf(task), ended.incarnation(), spec, ended.files()));
     }
     return true;
   }
 
-  private boolean isWaiting(TaskKey task, int incarnation) {
-    Ended end = waiting.get(task);
-    return end != null && end.incarnation() == incarnation;
+  private boolean isDeferred(TaskKey task, int incarnation) {
+    Ended exitEvent = deferredExits.get(task);
+    return exitEvent != null && exitEvent.incarnation() == incarnation;
   }
 
   /**
    * Returns the final exit event after a delivery. A successful task fails if its files could not
    * be delivered.
    */
-  Decision decide(BooksCommand.Delivered told, Books books, long atMillis) {
-    TaskKey task = books.taskOf(told.process());
+  Decision decide(BooksCommand.Delivered delivered, Books books, long atMillis) {
+    TaskKey task = books.taskOf(delivered.process());
     // If the lease expired before the host reported the exit, the task may have been placed again.
-    boolean counts =
+    boolean isCurrent =
         task != null
-            && isWaiting(task, told.incarnation())
-            && books.elementOf(task) != null
-            && books.elementOf(task).incarnation() == told.incarnation();
-    if (!counts) {
-      return Decision.NOTHING;
+            && isDeferred(task, delivered.incarnation())
+            && books.taskState(task) != null
+            && books.taskState(task).incarnation() == delivered.incarnation();
+    if (!isCurrent) {
+      return Decision.EMPTY;
     }
     // The user may have cancelled or restarted the task while its files were delivered.
-    TaskState state = books.elementOf(task);
+    TaskState state = books.taskState(task);
     if (state.again()) {
-      waiting.remove(task);
+      deferredExits.remove(task);
       return new Decision(
           List.of(
               ReportReconciler.restartedByUser(task, state, BooksEvent.Proof.HOST_WORD, atMillis)),
           null);
     }
-    Ended end = waiting.get(task);
-    Outcome outcome = state.cancelled() ? Outcome.CANCELLED : end.outcome();
-    boolean spoilt = told.failure() != null && outcome == Outcome.DONE;
+    Ended exitEvent = deferredExits.get(task);
+    Outcome outcome = state.cancelled() ? Outcome.CANCELLED : exitEvent.outcome();
+    boolean failsOnDelivery = delivered.failure() != null && outcome == Outcome.DONE;
     return new Decision(
         List.of(
             new Ended(
-                end.job(),
-                end.tasks(),
-                spoilt ? Outcome.FAILED : outcome,
-                spoilt
-                    ? Exit.code(OWN_FAILURE)
-                        .withReason(ExitReasons.resultsNotDelivered(told.failure()))
-                    : end.exit(),
-                end.incarnation(),
-                end.host(),
-                end.ends(),
-                end.startedAt(),
+                exitEvent.job(),
+                exitEvent.tasks(),
+                failsOnDelivery ? Outcome.FAILED : outcome,
+                failsOnDelivery
+                    ? Exit.code(FILE_ERROR_EXIT_CODE)
+                        .withReason(ExitReasons.resultsNotDelivered(delivered.failure()))
+                    : exitEvent.exit(),
+                exitEvent.incarnation(),
+                exitEvent.host(),
+                exitEvent.ends(),
+                exitEvent.startedAt(),
                 atMillis,
-                told.files() ? null : end.files(),
-                new Delivery(told.failure()))),
+                delivered.filesDelivered() ? null : exitEvent.files(),
+                new Delivery(delivered.failure()))),
         null);
   }
 
-  void ended(TaskKey task) {
-    waiting.remove(task);
+  void remove(TaskKey task) {
+    deferredExits.remove(task);
   }
 }

@@ -13,23 +13,24 @@ import java.util.Map;
  * @param retryAtMillis for a queued task, when the first node that refused it is tried again, in
  *     epoch milliseconds; otherwise 0
  * @param running how many tasks of the job are running
- * @param bound how many may run at once; 0 if there is no limit
- * @param ahead for a queued task, the jobs before it in the queue, counted up to 10,000
- * @param refused the nodes that cannot run the task
- * @param needs the kind of machine that can restore the task's checkpoint, or null for any
+ * @param arrayLimit how many may run at once; 0 if there is no limit
+ * @param jobsAhead for a queued task, the jobs before it in the queue, counted up to 10,000
+ * @param refusals the nodes that cannot run the task
+ * @param requiredMachine the kind of machine that can restore the task's checkpoint, or null for
+ *     any
  */
 public record PendingReason(
     Reason reason,
     long retryAtMillis,
     int running,
-    int bound,
-    int ahead,
-    Map<NodeName, Reason> refused,
-    MachineCompatibility needs) {
+    int arrayLimit,
+    int jobsAhead,
+    Map<NodeName, Reason> refusals,
+    MachineCompatibility requiredMachine) {
 
   /** Copies the map. */
   public PendingReason {
-    refused = Map.copyOf(refused);
+    refusals = Map.copyOf(refusals);
   }
 
   /** Returns the code of the reason. */

@@ -24,69 +24,74 @@ final class PlacementCheck {
   private final HomeLinks links;
   private final ClockReading now;
   private final List<BooksEvent> events = new ArrayList<>();
-  private final Map<Long, TaskRangeSet> taken = new HashMap<>();
-  private final Map<NodeName, Integer> probes = new HashMap<>();
-  private final UserQuota users;
-  private final Map<String, UserLoad> starting = new HashMap<>();
+  private final Map<Long, TaskRangeSet> placedByJob = new HashMap<>();
+  private final Map<NodeName, Integer> placedCountByNode = new HashMap<>();
+  private final UserQuota userQuota;
+  private final Map<String, UserLoad> addedLoadByUser = new HashMap<>();
 
   PlacementCheck(Books books, HomeLinks links, ClockReading now) {
     this.books = books;
     this.links = links;
     this.now = now;
-    this.users = new UserQuota(books, links);
+    this.userQuota = new UserQuota(books, links);
   }
 
   Decision decide(BooksCommand.Place place) {
-    List<Assignment> done = new ArrayList<>();
+    List<Assignment> accepted = new ArrayList<>();
     for (Assignment assignment : place.assignments()) {
       Job job = books.job(assignment.job());
-      boolean settled = job != null && links.settlesAt(books, job) <= now.bootMillis();
-      if (settled && mayStart(job) && mayGo(job, assignment)) {
-        List<Run> runs = startable(job, assignment);
-        if (!runs.isEmpty()) {
-          done.add(new Assignment(job.number(), runs, assignment.host()));
-          place(job, runs, assignment);
+      boolean isRecoveryOver =
+          job != null && links.backupRecoveryDeadline(books, job) <= now.bootMillis();
+      if (isRecoveryOver && mayStart(job) && isHostEligible(job, assignment)) {
+        List<Run> ranges = claimStartableTasks(job, assignment);
+        if (!ranges.isEmpty()) {
+          accepted.add(new Assignment(job.number(), ranges, assignment.host()));
+          place(job, ranges, assignment);
         }
       }
     }
-    return new Decision(events, new BooksReply.Placed(done));
+    return new Decision(events, new BooksReply.Placed(accepted));
   }
 
   private boolean mayStart(Job job) {
-    boolean timeHasCome =
-        !QueueOrder.waitsForItsTime(job) || job.spec().beginMillis() <= now.epochMillis();
-    return !job.isHeld() && timeHasCome;
+    boolean isBeginTimeReached =
+        !QueueOrder.hasBeginTime(job) || job.spec().beginMillis() <= now.epochMillis();
+    return !job.isHeld() && isBeginTimeReached;
   }
 
-  private boolean mayGo(Job job, Assignment assignment) {
+  private boolean isHostEligible(Job job, Assignment assignment) {
     NodeName node = assignment.host().node();
     HostLink link = links.host(node);
-    boolean stale = link != null && link.host().session() > assignment.host().session();
-    return !stale && job.spec().mayRunOn(node);
+    boolean isStaleSession = link != null && link.host().session() > assignment.host().session();
+    return !isStaleSession && job.spec().mayRunOn(node);
   }
 
-  private List<Run> startable(Job job, Assignment assignment) {
-    List<Run> asked = assignment.tasks();
-    TaskRangeSet open = open(job, assignment);
-    TaskRangeSet before = taken.computeIfAbsent(job.number(), n -> new TaskRangeSet());
+  private List<Run> claimStartableTasks(Job job, Assignment assignment) {
+    List<Run> requestedTasks = assignment.tasks();
+    TaskRangeSet awaitingReport = tasksAwaitingReport(job, assignment);
+    TaskRangeSet alreadyPlaced =
+        placedByJob.computeIfAbsent(job.number(), key -> new TaskRangeSet());
     NodeName node = assignment.host().node();
-    int trusted = links.trust().room(node, now.bootMillis());
-    if (trusted != Integer.MAX_VALUE) {
-      trusted = Math.max(0, trusted - probes.getOrDefault(node, 0));
+    int hostLimit = links.circuitBreaker().placementLimit(node, now.bootMillis());
+    if (hostLimit != Integer.MAX_VALUE) {
+      hostLimit = Math.max(0, hostLimit - placedCountByNode.getOrDefault(node, 0));
     }
     String user = job.spec().user();
-    int room = users.of(job, starting.getOrDefault(user, UserLoad.NONE));
-    int left = Math.min(Math.min(trusted, room), job.startable() - before.size());
+    int userLimit = userQuota.allowedTasks(job, addedLoadByUser.getOrDefault(user, UserLoad.NONE));
+    int remaining =
+        Math.min(Math.min(hostLimit, userLimit), job.startableCount() - alreadyPlaced.size());
     List<Run> result = new ArrayList<>();
-    for (Run run : asked) {
-      for (Run ready : job.ready().within(run)) {
-        TaskRangeSet free = TaskRangeSet.of(List.of(ready)).minus(before).minus(open);
-        for (Run part : free.first(left, Integer.MAX_VALUE)) {
-          result.add(part);
-          before.add(part);
-          left -= part.size();
-          probes.merge(node, part.size(), Integer::sum);
-          starting.merge(user, UserLoads.running(job.spec(), part.size()), UserLoad::plus);
+    for (Run range : requestedTasks) {
+      for (Run readyRange : job.ready().within(range)) {
+        TaskRangeSet available =
+            TaskRangeSet.of(List.of(readyRange)).minus(alreadyPlaced).minus(awaitingReport);
+        for (Run claimedRange : available.first(remaining, Integer.MAX_VALUE)) {
+          result.add(claimedRange);
+          alreadyPlaced.add(claimedRange);
+          remaining -= claimedRange.size();
+          placedCountByNode.merge(node, claimedRange.size(), Integer::sum);
+          addedLoadByUser.merge(
+              user, UserLoads.runningLoad(job.spec(), claimedRange.size()), UserLoad::plus);
         }
       }
     }
@@ -94,21 +99,21 @@ final class PlacementCheck {
   }
 
   /** Returns the tasks whose previous host may still report an exit or a newer image. */
-  private TaskRangeSet open(Job job, Assignment assignment) {
-    TaskRangeSet open = new TaskRangeSet();
-    if (job.elements().isEmpty()) {
-      return open;
+  private TaskRangeSet tasksAwaitingReport(Job job, Assignment assignment) {
+    TaskRangeSet awaitingReport = new TaskRangeSet();
+    if (job.taskStates().isEmpty()) {
+      return awaitingReport;
     }
-    for (Run run : assignment.tasks()) {
-      for (int position = run.from(); position <= run.to(); position++) {
-        TaskState element = job.element(position);
-        boolean lapsed = element != null && element.lapsed() && element.host() != null;
-        if (lapsed && isOpen(job, element, assignment.host())) {
-          open.add(position);
+    for (Run range : assignment.tasks()) {
+      for (int position = range.from(); position <= range.to(); position++) {
+        TaskState task = job.taskState(position);
+        boolean isLeaseExpired = task != null && task.lapsed() && task.host() != null;
+        if (isLeaseExpired && isAwaitingReport(job, task, assignment.host())) {
+          awaitingReport.add(position);
         }
       }
     }
-    return open;
+    return awaitingReport;
   }
 
   /**
@@ -116,32 +121,33 @@ final class PlacementCheck {
    * checkpoint. This applies if the host recently reported the task as running, or if it is the new
    * target and has not reported since the job records were opened.
    */
-  private boolean isOpen(Job job, TaskState element, HostId target) {
-    HostLink link = links.host(element.host().node());
-    if (link == null || !link.isHeard()) {
-      long patience = links.leaseRules().homeWaits(HomeLinks.leaseOf(job.spec(), books.limits()));
-      return element.host().equals(target) && now.bootMillis() < links.openedMillis() + patience;
+  private boolean isAwaitingReport(Job job, TaskState task, HostId target) {
+    HostLink link = links.host(task.host().node());
+    if (link == null || !link.hasReported()) {
+      long timeoutMillis =
+          links.leaseRules().homeWaitMillis(HomeLinks.leaseMillis(job.spec(), books.limits()));
+      return task.host().equals(target) && now.bootMillis() < links.openedMillis() + timeoutMillis;
     }
-    ProcessId id = TaskKey.process(books.home(), job, element.position());
-    Report.Guest last = link.guest(id, element.incarnation());
-    boolean held = last != null && last.state() instanceof GuestState.Running;
-    boolean speaks = links.speaks(element.host().node(), books.limits(), now);
-    return held && speaks;
+    ProcessId id = TaskKey.processId(books.home(), job, task.position());
+    Report.Guest guest = link.guest(id, task.incarnation());
+    boolean wasRunning = guest != null && guest.state() instanceof GuestState.Running;
+    boolean isHostAlive = links.hasReportedRecently(task.host().node(), books.limits(), now);
+    return wasRunning && isHostAlive;
   }
 
-  private void place(Job job, List<Run> runs, Assignment assignment) {
+  private void place(Job job, List<Run> ranges, Assignment assignment) {
     Map<Integer, TaskRangeSet> byIncarnation = new TreeMap<>();
-    for (Run run : runs) {
-      if (job.elements().isEmpty()) {
-        int first = books.fromBackup().next(job.number(), 0);
-        byIncarnation.computeIfAbsent(first, i -> new TaskRangeSet()).add(run);
+    for (Run range : ranges) {
+      if (job.taskStates().isEmpty()) {
+        int firstIncarnation = books.backupRecovery().nextIncarnation(job.number(), 0);
+        byIncarnation.computeIfAbsent(firstIncarnation, i -> new TaskRangeSet()).add(range);
         continue;
       }
-      for (int position = run.from(); position <= run.to(); position++) {
-        TaskState element = job.element(position);
-        int last = element == null ? 0 : element.incarnation();
-        int next = books.fromBackup().next(job.number(), last);
-        byIncarnation.computeIfAbsent(next, i -> new TaskRangeSet()).add(position);
+      for (int position = range.from(); position <= range.to(); position++) {
+        TaskState task = job.taskState(position);
+        int lastIncarnation = task == null ? 0 : task.incarnation();
+        int nextIncarnation = books.backupRecovery().nextIncarnation(job.number(), lastIncarnation);
+        byIncarnation.computeIfAbsent(nextIncarnation, i -> new TaskRangeSet()).add(position);
       }
     }
     byIncarnation.forEach(
@@ -149,7 +155,7 @@ final class PlacementCheck {
             events.add(
                 new BooksEvent.Placed(
                     job.number(),
-                    tasks.runs(),
+                    tasks.ranges(),
                     assignment.host(),
                     incarnation,
                     now.epochMillis())));

@@ -18,42 +18,44 @@ import java.util.TreeSet;
  */
 final class PoisonTaskDetector {
 
-  private final LostNodes lost;
+  private final LostNodes lostNodes;
   private final BooksLimits limits;
   private final ClockReading now;
 
-  PoisonTaskDetector(LostNodes lost, BooksLimits limits, ClockReading now) {
-    this.lost = lost;
+  PoisonTaskDetector(LostNodes lostNodes, BooksLimits limits, ClockReading now) {
+    this.lostNodes = lostNodes;
     this.limits = limits;
     this.now = now;
   }
 
   /** Returns the reason to hold the task, or null if it should not be held. */
-  Reason against(long job, TaskState element) {
-    if (limits.poisonAfter() == 0 || element.phase() != TaskState.Phase.WAITING) {
+  Reason holdReason(long job, TaskState task) {
+    if (limits.poisonAfter() == 0 || task.phase() != TaskState.Phase.WAITING) {
       return null;
     }
-    Set<NodeName> all = new TreeSet<>();
-    Set<NodeName> alone = new TreeSet<>();
-    for (TaskState.Loss loss : element.losses()) {
-      if (now.epochMillis() - loss.atMillis() <= limits.poisonMemoryMillis()) {
-        all.add(loss.node());
-        if (!lost.hasOtherCause(job, loss, limits.poisonTogetherMillis())) {
-          alone.add(loss.node());
+    Set<NodeName> recentLosses = new TreeSet<>();
+    Set<NodeName> unexplainedLosses = new TreeSet<>();
+    for (TaskState.NodeLoss loss : task.losses()) {
+      if (now.epochMillis() - loss.atMillis() <= limits.poisonWindowMillis()) {
+        recentLosses.add(loss.node());
+        if (!lostNodes.hasOtherCause(job, loss, limits.poisonCorrelationMillis())) {
+          unexplainedLosses.add(loss.node());
         }
       }
     }
-    boolean held = alone.size() >= limits.poisonAfter() || all.size() >= 2L * limits.poisonAfter();
-    return held ? words(all, element) : null;
+    boolean shouldHold =
+        unexplainedLosses.size() >= limits.poisonAfter()
+            || recentLosses.size() >= 2L * limits.poisonAfter();
+    return shouldHold ? describeLosses(recentLosses, task) : null;
   }
 
-  private static Reason words(Set<NodeName> nodes, TaskState element) {
-    List<NodeName> inOrder = new ArrayList<>();
-    for (TaskState.Loss loss : element.losses()) {
-      if (nodes.contains(loss.node()) && !inOrder.contains(loss.node())) {
-        inOrder.add(loss.node());
+  private static Reason describeLosses(Set<NodeName> nodes, TaskState task) {
+    List<NodeName> orderedNodes = new ArrayList<>();
+    for (TaskState.NodeLoss loss : task.losses()) {
+      if (nodes.contains(loss.node()) && !orderedNodes.contains(loss.node())) {
+        orderedNodes.add(loss.node());
       }
     }
-    return PendingReasons.hostsDied(inOrder);
+    return PendingReasons.hostsDied(orderedNodes);
   }
 }

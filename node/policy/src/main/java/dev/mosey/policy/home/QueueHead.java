@@ -20,9 +20,10 @@ import java.util.Set;
  * @param priority lower values start sooner; 0 is urgent
  * @param rank the order within one priority and user; lower values start sooner
  * @param sinceMillis when the tasks were queued, in epoch milliseconds
- * @param avoid nodes that have refused the job or are excluded by the circuit breaker
- * @param shun nodes on which the task has failed; used only if no other node could ever run it
- * @param needs the kind of machine that can restore the task's image, or null for any
+ * @param excludedNodes nodes that have refused the job or are excluded by the circuit breaker
+ * @param failedNodes nodes on which the task has failed; used only if no other node could ever run
+ *     it
+ * @param requiredMachine the kind of machine that can restore the task's image, or null for any
  */
 public record QueueHead(
     JobId id,
@@ -32,14 +33,14 @@ public record QueueHead(
     int priority,
     long rank,
     long sinceMillis,
-    Set<NodeName> avoid,
-    Set<NodeName> shun,
-    MachineCompatibility needs) {
+    Set<NodeName> excludedNodes,
+    Set<NodeName> failedNodes,
+    MachineCompatibility requiredMachine) {
   /** Copies the collections. */
   public QueueHead {
     tasks = List.copyOf(tasks);
-    avoid = Set.copyOf(avoid);
-    shun = Set.copyOf(shun);
+    excludedNodes = Set.copyOf(excludedNodes);
+    failedNodes = Set.copyOf(failedNodes);
   }
 
   /** Creates a head for tasks with no earlier failures and no image. */
@@ -51,23 +52,33 @@ public record QueueHead(
       int priority,
       long rank,
       long sinceMillis,
-      Set<NodeName> avoid) {
-    this(id, spec, tasks, count, priority, rank, sinceMillis, avoid, Set.of(), null);
+      Set<NodeName> excludedNodes) {
+    this(id, spec, tasks, count, priority, rank, sinceMillis, excludedNodes, Set.of(), null);
   }
 
   /** True if the node is excluded for this job or cannot restore the task's image. */
-  public boolean avoids(NodeState node) {
-    return avoid.contains(node.name()) || needs != null && needs.obstacle(node) != null;
+  public boolean excludes(NodeState node) {
+    return excludedNodes.contains(node.name())
+        || requiredMachine != null && requiredMachine.findIncompatibility(node) != null;
   }
 
   /** Returns a copy with different tasks. */
-  public QueueHead with(List<Run> otherTasks, int otherCount) {
+  public QueueHead withTasks(List<Run> newTasks, int newCount) {
     return new QueueHead(
-        id, spec, otherTasks, otherCount, priority, rank, sinceMillis, avoid, shun, needs);
+        id,
+        spec,
+        newTasks,
+        newCount,
+        priority,
+        rank,
+        sinceMillis,
+        excludedNodes,
+        failedNodes,
+        requiredMachine);
   }
 
   /** True if the job starts immediately, regardless of load. */
-  public boolean now() {
+  public boolean runsNow() {
     return priority == 0 && rank < 0;
   }
 }

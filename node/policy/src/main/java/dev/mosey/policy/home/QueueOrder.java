@@ -18,34 +18,34 @@ import java.util.stream.Stream;
  * stored. Jobs with a future begin time are kept separately, so that queue scans skip them.
  */
 final class QueueOrder {
-  private final TreeMap<Integer, Map<String, TreeSet<Place>>> byPriority = new TreeMap<>();
-  private final TreeSet<Place> timed =
+  private final TreeMap<Integer, Map<String, TreeSet<QueueEntry>>> byPriority = new TreeMap<>();
+  private final TreeSet<QueueEntry> deferredEntries =
       new TreeSet<>(
-          Comparator.comparingLong((Place place) -> place.job.spec().beginMillis())
-              .thenComparingLong(place -> place.job.number()));
+          Comparator.comparingLong((QueueEntry entry) -> entry.job.spec().beginMillis())
+              .thenComparingLong(entry -> entry.job.number()));
 
   /** A queued job, with the priority and rank that it had when inserted. */
-  static final class Place implements Comparable<Place> {
+  static final class QueueEntry implements Comparable<QueueEntry> {
     private final Job job;
     private final int priority;
     private final long rank;
-    private boolean isTimed;
+    private boolean isDeferred;
 
-    private Place(Job job) {
+    private QueueEntry(Job job) {
       this.job = job;
       this.priority = job.priority();
       this.rank = job.rank();
     }
 
     @Override
-    public int compareTo(Place other) {
+    public int compareTo(QueueEntry other) {
       int byRank = Long.compare(rank, other.rank);
       return byRank != 0 ? byRank : Long.compare(job.number(), other.job.number());
     }
 
     @Override
     public boolean equals(Object other) {
-      return other instanceof Place that && compareTo(that) == 0;
+      return other instanceof QueueEntry that && compareTo(that) == 0;
     }
 
     @Override
@@ -55,57 +55,58 @@ final class QueueOrder {
   }
 
   /** True if the job has a begin time and has not been told to run now. */
-  static boolean waitsForItsTime(Job job) {
+  static boolean hasBeginTime(Job job) {
     return job.spec().beginMillis() > 0 && !job.runsNow();
   }
 
   /** Inserts, repositions or removes the job to match its current state. */
   void update(Job job) {
-    boolean wanted = !job.isHeld() && job.startable() > 0;
-    Place old = job.place;
-    boolean same = old != null && old.priority == job.priority() && old.rank == job.rank();
-    if (wanted && same) {
+    boolean isEligible = !job.isHeld() && job.startableCount() > 0;
+    QueueEntry previous = job.queueEntry;
+    boolean isOrderUnchanged =
+        previous != null && previous.priority == job.priority() && previous.rank == job.rank();
+    if (isEligible && isOrderUnchanged) {
       return;
     }
     remove(job);
-    if (wanted) {
-      Place place = new Place(job);
-      job.place = place;
-      if (waitsForItsTime(job)) {
-        place.isTimed = true;
-        timed.add(place);
+    if (isEligible) {
+      QueueEntry entry = new QueueEntry(job);
+      job.queueEntry = entry;
+      if (hasBeginTime(job)) {
+        entry.isDeferred = true;
+        deferredEntries.add(entry);
       } else {
-        enter(place);
+        enqueue(entry);
       }
     }
   }
 
   void remove(Job job) {
-    Place place = job.place;
-    if (place == null) {
+    QueueEntry entry = job.queueEntry;
+    if (entry == null) {
       return;
     }
-    job.place = null;
-    if (place.isTimed) {
-      timed.remove(place);
+    job.queueEntry = null;
+    if (entry.isDeferred) {
+      deferredEntries.remove(entry);
       return;
     }
-    Map<String, TreeSet<Place>> users = byPriority.get(place.priority);
-    TreeSet<Place> places = users.get(job.spec().user());
-    places.remove(place);
-    if (places.isEmpty()) {
-      users.remove(job.spec().user());
-      if (users.isEmpty()) {
-        byPriority.remove(place.priority);
+    Map<String, TreeSet<QueueEntry>> entriesByUser = byPriority.get(entry.priority);
+    TreeSet<QueueEntry> entries = entriesByUser.get(job.spec().user());
+    entries.remove(entry);
+    if (entries.isEmpty()) {
+      entriesByUser.remove(job.spec().user());
+      if (entriesByUser.isEmpty()) {
+        byPriority.remove(entry.priority);
       }
     }
   }
 
-  private void enter(Place place) {
+  private void enqueue(QueueEntry entry) {
     byPriority
-        .computeIfAbsent(place.priority, p -> new TreeMap<>())
-        .computeIfAbsent(place.job.spec().user(), u -> new TreeSet<>())
-        .add(place);
+        .computeIfAbsent(entry.priority, priority -> new TreeMap<>())
+        .computeIfAbsent(entry.job.spec().user(), user -> new TreeSet<>())
+        .add(entry);
   }
 
   /** True if no job can start a task now. */
@@ -114,39 +115,43 @@ final class QueueOrder {
   }
 
   /** Enqueues the jobs whose begin time has been reached. */
-  void timeIs(long epochMillis) {
-    while (!timed.isEmpty() && timed.first().job.spec().beginMillis() <= epochMillis) {
-      Place place = timed.pollFirst();
-      place.isTimed = false;
-      enter(place);
+  void advanceTime(long epochMillis) {
+    while (!deferredEntries.isEmpty()
+        && deferredEntries.first().job.spec().beginMillis() <= epochMillis) {
+      QueueEntry entry = deferredEntries.pollFirst();
+      entry.isDeferred = false;
+      enqueue(entry);
     }
   }
 
   /** A cursor over the jobs of one user at one priority. */
-  private static final class Line implements Comparable<Line> {
+  private static final class UserCursor implements Comparable<UserCursor> {
     private final String user;
-    private final Iterator<Place> places;
-    private Place next;
-    private double used;
+    private final Iterator<QueueEntry> entries;
+    private QueueEntry next;
+    private double weight;
 
-    private Line(String user, Set<Place> places, double used) {
+    private UserCursor(String user, Set<QueueEntry> entries, double weight) {
       this.user = user;
-      this.places = places.iterator();
-      this.next = this.places.next();
-      this.used = used;
+      this.entries = entries.iterator();
+      this.next = this.entries.next();
+      this.weight = weight;
     }
 
     /** Returns the next job, and adds its demand to the user's fair-share weight. */
-    private Job take() {
+    private Job nextJob() {
       Job job = next.job;
-      used += ClusterUsage.BEGUN_SECONDS * job.startable() * Loads.demand(job.spec().resources());
-      next = places.hasNext() ? places.next() : null;
+      weight +=
+          ClusterUsage.START_CHARGE_SECONDS
+              * job.startableCount()
+              * Loads.demand(job.spec().resources());
+      next = entries.hasNext() ? entries.next() : null;
       return job;
     }
 
     @Override
-    public int compareTo(Line other) {
-      int result = Double.compare(used, other.used);
+    public int compareTo(UserCursor other) {
+      int result = Double.compare(weight, other.weight);
       return result != 0 ? result : next.compareTo(other.next);
     }
 
@@ -165,41 +170,44 @@ final class QueueOrder {
    * Visits jobs in scheduling order until the visitor returns false. Within a priority, the user
    * with the lowest weight goes next, counting the jobs already visited. Rank breaks ties.
    *
-   * @param used each user's fair-share weight
+   * @param userWeights each user's fair-share weight
    */
-  void walk(ToDoubleFunction<String> used, Predicate<Job> visitor) {
-    walk(used, user -> true, visitor);
+  void walk(ToDoubleFunction<String> userWeights, Predicate<Job> visitor) {
+    walk(userWeights, user -> true, visitor);
   }
 
   /**
    * Visits the jobs of selected users in scheduling order.
    *
-   * @param wanted returns false to skip a user's remaining jobs
+   * @param userFilter returns false to skip a user's remaining jobs
    */
-  void walk(ToDoubleFunction<String> used, Predicate<String> wanted, Predicate<Job> visitor) {
-    for (Map<String, TreeSet<Place>> users : byPriority.values()) {
-      PriorityQueue<Line> lines = new PriorityQueue<>();
-      users.forEach((user, places) -> lines.add(new Line(user, places, used.applyAsDouble(user))));
-      while (!lines.isEmpty()) {
-        Line line = lines.remove();
-        if (!wanted.test(line.user)) {
+  void walk(
+      ToDoubleFunction<String> userWeights, Predicate<String> userFilter, Predicate<Job> visitor) {
+    for (Map<String, TreeSet<QueueEntry>> entriesByUser : byPriority.values()) {
+      PriorityQueue<UserCursor> cursors = new PriorityQueue<>();
+      entriesByUser.forEach(
+          (user, entries) ->
+              cursors.add(new UserCursor(user, entries, userWeights.applyAsDouble(user))));
+      while (!cursors.isEmpty()) {
+        UserCursor cursor = cursors.remove();
+        if (!userFilter.test(cursor.user)) {
           continue;
         }
-        if (!visitor.test(line.take())) {
+        if (!visitor.test(cursor.nextJob())) {
           return;
         }
-        if (line.next != null) {
-          lines.add(line);
+        if (cursor.next != null) {
+          cursors.add(cursor);
         }
       }
     }
   }
 
   /** Returns the first jobs of each user at each priority. */
-  Stream<Job> firsts(int most) {
+  Stream<Job> firstJobsPerUser(int limit) {
     return byPriority.values().stream()
-        .flatMap(users -> users.values().stream())
-        .flatMap(places -> places.stream().limit(most))
-        .map(place -> place.job);
+        .flatMap(entriesByUser -> entriesByUser.values().stream())
+        .flatMap(entries -> entries.stream().limit(limit))
+        .map(entry -> entry.job);
   }
 }

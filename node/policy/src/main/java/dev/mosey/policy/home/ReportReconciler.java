@@ -33,7 +33,7 @@ import java.util.Set;
  */
 final class ReportReconciler {
   /** The number of retries for a task that exits instead of checkpointing. */
-  static final int UNSAVED_MAX = 8;
+  static final int CHECKPOINT_RETRIES_MAX = 8;
 
   private final Books books;
   private final HomeLinks links;
@@ -48,30 +48,34 @@ final class ReportReconciler {
 
   Decision decide(Report report) {
     HostId host = report.host();
-    Set<TaskKey> spokenOf = new HashSet<>();
+    Set<TaskKey> reconciledTasks = new HashSet<>();
     for (Report.Guest guest : report.guests()) {
       TaskKey task = books.taskOf(guest.id());
-      TaskState element = task == null ? null : books.elementOf(task);
-      if (element != null && guest.state() instanceof GuestState.Left left && left.cutOff()) {
-        clear(task, element, guest.incarnation(), host);
+      TaskState taskState = task == null ? null : books.taskState(task);
+      if (taskState != null && guest.state() instanceof GuestState.Left left && left.cutOff()) {
+        clearNodeLoss(task, taskState, guest.incarnation(), host);
       }
-      if (element != null && concerns(element, guest, host) && read(task, element, guest, host)) {
-        spokenOf.add(task);
+      if (taskState != null
+          && isCurrentAttempt(taskState, guest, host)
+          && reconcileGuest(task, taskState, guest, host)) {
+        reconciledTasks.add(task);
       }
     }
     if (!report.partial()) {
       HostLink link = links.host(host.node());
       for (TaskKey task : books.placedAt(host.node())) {
-        TaskState element = books.elementOf(task);
+        TaskState taskState = books.taskState(task);
         // A task whose placement is known only from a backup may have migrated since.
-        boolean known =
-            !books.fromBackup().has(task.job(), element.incarnation())
-                && (link == null || element.host().session() >= link.answersSince());
-        if (known && element.host().session() < host.session() && !spokenOf.contains(task)) {
-          Reason why = InterruptionReasons.hostRestarted(host.node());
-          lost(task, element, Proof.HOST_WORD, why, now.epochMillis());
-        } else if (known && links.isGivenUp(books, task, now)) {
-          notTaken(task, element, InterruptionReasons.notAcknowledged(host.node()));
+        boolean isAuthoritative =
+            !books.backupRecovery().contains(task.job(), taskState.incarnation())
+                && (link == null || taskState.host().session() >= link.firstSessionOnMachine());
+        if (isAuthoritative
+            && taskState.host().session() < host.session()
+            && !reconciledTasks.contains(task)) {
+          Reason reason = InterruptionReasons.hostRestarted(host.node());
+          onAttemptLost(task, taskState, Proof.HOST_WORD, reason, now.epochMillis());
+        } else if (isAuthoritative && links.isPlacementExpired(books, task, now)) {
+          onUnacknowledged(task, taskState, InterruptionReasons.notAcknowledged(host.node()));
         }
       }
     }
@@ -82,84 +86,87 @@ final class ReportReconciler {
    * True if the guest is the task's current attempt, and the task is on this host or was until its
    * lease expired.
    */
-  private static boolean concerns(TaskState element, Report.Guest guest, HostId host) {
-    return element.incarnation() == guest.incarnation()
-        && element.host() != null
-        && element.host().node().equals(host.node())
-        && element.host().session() <= host.session()
-        && (element.isPlaced() || element.phase() == TaskState.Phase.WAITING && element.lapsed());
+  private static boolean isCurrentAttempt(TaskState taskState, Report.Guest guest, HostId host) {
+    return taskState.incarnation() == guest.incarnation()
+        && taskState.host() != null
+        && taskState.host().node().equals(host.node())
+        && taskState.host().session() <= host.session()
+        && (taskState.isPlaced()
+            || taskState.phase() == TaskState.Phase.WAITING && taskState.lapsed());
   }
 
   /**
    * Reconciles one guest. Returns true if that produced an event or the guest was carried over from
    * an earlier session.
    */
-  private boolean read(TaskKey task, TaskState element, Report.Guest guest, HostId host) {
-    int before = events.size();
+  private boolean reconcileGuest(
+      TaskKey task, TaskState taskState, Report.Guest guest, HostId host) {
+    int previousEventCount = events.size();
     switch (guest.state()) {
       case GuestState.Preparing() -> {}
       case GuestState.Running running -> {
         // The guest was handed over to a newer session, or has exited and is still sending its
         // output.
-        return element.host().session() < host.session();
+        return taskState.host().session() < host.session();
       }
-      case GuestState.AsksToMove asks -> {
-        if (element.isPlaced() && holds(element, host)) {
-          asksToMove(task, element, asks);
+      case GuestState.AsksToMove moveRequest -> {
+        if (taskState.isPlaced() && isAssignedTo(taskState, host)) {
+          onMoveRequested(task, taskState, moveRequest);
         }
       }
-      case GuestState.Left left -> left(task, element, left, host);
-      case GuestState.Refused refused -> refused(task, element, refused);
+      case GuestState.Left left -> onLeft(task, taskState, left, host);
+      case GuestState.Refused refused -> onRefused(task, taskState, refused);
       case GuestState.Ended ended -> {
-        if (MemoryRequests.isLearnt(books.job(task.job()).spec())) {
-          links.used(task.job(), guest.rssBytes());
+        if (MemoryRequests.usesEstimate(books.job(task.job()).spec())) {
+          links.recordMemoryUsage(task.job(), guest.rssBytes());
         }
-        ended(task, element, ended, host);
+        onEnded(task, taskState, ended, host);
       }
     }
-    return events.size() > before;
+    return events.size() > previousEventCount;
   }
 
-  private boolean holds(TaskState element, HostId host) {
+  private boolean isAssignedTo(TaskState taskState, HostId host) {
     HostLink link = links.host(host.node());
-    return link == null ? element.host().equals(host) : link.holds(element.host());
+    return link == null ? taskState.host().equals(host) : link.coversSession(taskState.host());
   }
 
-  private void asksToMove(TaskKey task, TaskState element, GuestState.AsksToMove asks) {
-    if (asks.move() <= element.move()) {
+  private void onMoveRequested(
+      TaskKey task, TaskState taskState, GuestState.AsksToMove moveRequest) {
+    if (moveRequest.move() <= taskState.move()) {
       return;
     }
-    String obstacle = obstacle(element, asks.target());
+    String obstacle = migrationObstacle(taskState, moveRequest.target());
     if (obstacle != null) {
       events.add(
           new BooksEvent.MoveAborted(
-              task.job(), task.position(), asks.move(), obstacle, now.epochMillis()));
+              task.job(), task.position(), moveRequest.move(), obstacle, now.epochMillis()));
       return;
     }
     events.add(
         new BooksEvent.Moved(
             task.job(),
             task.position(),
-            element.host(),
-            asks.target(),
-            books.fromBackup().next(task.job(), element.incarnation()),
-            asks.move(),
-            asks.image(),
-            asks.reason(),
-            asks.predictedGainSeconds(),
-            asks.pausedAtMillis(),
+            taskState.host(),
+            moveRequest.target(),
+            books.backupRecovery().nextIncarnation(task.job(), taskState.incarnation()),
+            moveRequest.move(),
+            moveRequest.image(),
+            moveRequest.reason(),
+            moveRequest.predictedGainSeconds(),
+            moveRequest.pausedAtMillis(),
             now.epochMillis()));
   }
 
-  private String obstacle(TaskState element, HostId target) {
+  private String migrationObstacle(TaskState taskState, HostId target) {
     HostLink link = links.host(target.node());
-    if (element.cancelled()) {
+    if (taskState.cancelled()) {
       return "the task was cancelled";
     }
-    if (FreezeOrders.isWished(element)) {
+    if (FreezeOrders.isFreezeRequested(taskState)) {
       return "the task is being frozen";
     }
-    if (target.node().equals(element.host().node())) {
+    if (target.node().equals(taskState.host().node())) {
       return "the task is already on that node";
     }
     return link != null && link.host().session() > target.session()
@@ -167,85 +174,110 @@ final class ReportReconciler {
         : null;
   }
 
-  private void left(TaskKey task, TaskState element, GuestState.Left left, HostId host) {
-    if (element.cancelled()) {
-      cancelled(task, element, Proof.HOST_WORD, unseen(left.ends(), null), host);
+  private void onLeft(TaskKey task, TaskState taskState, GuestState.Left left, HostId host) {
+    if (taskState.cancelled()) {
+      onCancelled(task, taskState, Proof.HOST_WORD, endedWithoutStatus(left.ends(), null), host);
       return;
     }
-    if (!element.isPlaced()) {
+    if (!taskState.isPlaced()) {
       // The task was requeued when its lease expired, and the host may now have a newer image.
       if (left.image() != null
-          && HomeCommands.needs(element, element.incarnation(), left.image())) {
-        leave(task, element, left.image(), left);
+          && HomeCommands.needsImage(taskState, taskState.incarnation(), left.image())) {
+        requeueAfterLeaving(task, taskState, left.image(), left);
       }
       return;
     }
     if (left.image() == null && !books.job(task.job()).spec().restartsWhenLost()) {
-      end(task, element, Outcome.LOST, unseen(left.ends(), left.reason()), host);
+      finishTask(
+          task, taskState, Outcome.LOST, endedWithoutStatus(left.ends(), left.reason()), host);
       return;
     }
-    Image from = left.image() != null ? left.image() : element.resumeFrom();
-    leave(task, element, from, left);
+    Image resumeImage = left.image() != null ? left.image() : taskState.resumeFrom();
+    requeueAfterLeaving(task, taskState, resumeImage, left);
   }
 
-  private void leave(TaskKey task, TaskState element, Image from, GuestState.Left left) {
-    FrozenBy frozen = FreezeOrders.whoFroze(element, left.frozen());
+  private void requeueAfterLeaving(
+      TaskKey task, TaskState taskState, Image resumeImage, GuestState.Left left) {
+    FrozenBy frozenBy = FreezeOrders.frozenBy(taskState, left.frozen());
     // Back off exponentially, so that the task does not oscillate around the hosts' freeze
     // thresholds.
-    boolean byHost = frozen != null && frozen != FrozenBy.HAND && !FreezeOrders.isWished(element);
-    long rest = byHost ? books.limits().retry().restMillis(element.freezes()) : 0;
-    long notBefore = rest == 0 ? 0 : now.epochMillis() + rest;
-    requeue(task, element, Proof.HOST_WORD, from, left.reason(), false, 0, notBefore, frozen);
+    boolean isFrozenByHost =
+        frozenBy != null && frozenBy != FrozenBy.HAND && !FreezeOrders.isFreezeRequested(taskState);
+    long backoffMillis =
+        isFrozenByHost ? books.limits().retry().delayMillis(taskState.freezes()) : 0;
+    long notBefore = backoffMillis == 0 ? 0 : now.epochMillis() + backoffMillis;
+    requeue(
+        task,
+        taskState,
+        Proof.HOST_WORD,
+        resumeImage,
+        left.reason(),
+        false,
+        0,
+        notBefore,
+        frozenBy);
   }
 
-  private void refused(TaskKey task, TaskState element, GuestState.Refused refused) {
-    if (element.cancelled()) {
-      cancelled(task, element, Proof.REFUSED, unseen(OutputEnds.NONE, null), element.host());
+  private void onRefused(TaskKey task, TaskState taskState, GuestState.Refused refused) {
+    if (taskState.cancelled()) {
+      onCancelled(
+          task,
+          taskState,
+          Proof.REFUSED,
+          endedWithoutStatus(OutputEnds.NONE, null),
+          taskState.host());
       return;
     }
-    if (!element.isPlaced()) {
+    if (!taskState.isPlaced()) {
       return;
     }
     boolean isUnusable =
         refused.code() == RefusalCode.IMAGE_STALE
             || refused.code() == RefusalCode.RESTORE_FAILED
-                && givesUpImage(books, links, task, element, now);
+                && shouldAbandonImage(books, links, task, taskState, now);
     if (isUnusable) {
-      restartWithoutImage(task, element, refused);
+      restartWithoutImage(task, taskState, refused);
       return;
     }
-    boolean lacksImage = refused.code() == RefusalCode.NO_IMAGE && element.image() != null;
-    Image from = lacksImage ? afterNoImage(task, element) : element.resumeFrom();
-    Reason why =
+    boolean lacksImage = refused.code() == RefusalCode.NO_IMAGE && taskState.image() != null;
+    Image resumeImage = lacksImage ? fallbackImage(task, taskState) : taskState.resumeFrom();
+    Reason reason =
         NodeReasons.named(
-            element.host().node(), NodeReasons.refused(refused.code(), refused.why()));
-    if (!Objects.equals(from, element.image())) {
-      why = InterruptionReasons.withFallback(why, from);
+            taskState.host().node(), NodeReasons.refused(refused.code(), refused.why()));
+    if (!Objects.equals(resumeImage, taskState.image())) {
+      reason = InterruptionReasons.withFallback(reason, resumeImage);
     }
-    requeue(task, element, Proof.REFUSED, from, why, false);
+    requeue(task, taskState, Proof.REFUSED, resumeImage, reason, false);
   }
 
   /** True if restoring the task's image has failed too often to try again. */
-  static boolean givesUpImage(
-      Books books, HomeLinks links, TaskKey task, TaskState element, ClockReading now) {
+  static boolean shouldAbandonImage(
+      Books books, HomeLinks links, TaskKey task, TaskState taskState, ClockReading now) {
     RestoreFailures failures = links.restoreFailures(task);
-    NodeName host = element.host().node();
-    NodeName source = element.lastRanOn();
+    NodeName host = taskState.host().node();
+    NodeName source = taskState.lastRanOn();
     boolean waitsForSource =
-        source != null && !source.equals(host) && links.speaks(source, books.limits(), now);
-    return failures != null && failures.isHopeless(host, waitsForSource);
+        source != null
+            && !source.equals(host)
+            && links.hasReportedRecently(source, books.limits(), now);
+    return failures != null && failures.isExhausted(host, waitsForSource);
   }
 
   /**
    * Does not fall back to an earlier checkpoint, because the task's files have changed even more
    * since then.
    */
-  private void restartWithoutImage(TaskKey task, TaskState element, GuestState.Refused refused) {
-    Reason why = InterruptionReasons.restoreFailed(element.host().node(), refused.why());
+  private void restartWithoutImage(TaskKey task, TaskState taskState, GuestState.Refused refused) {
+    Reason reason = InterruptionReasons.restoreFailed(taskState.host().node(), refused.why());
     if (books.job(task.job()).spec().restartsWhenLost()) {
-      requeue(task, element, Proof.REFUSED, null, why, false);
+      requeue(task, taskState, Proof.REFUSED, null, reason, false);
     } else {
-      end(task, element, Outcome.LOST, unseen(OutputEnds.NONE, why), element.host());
+      finishTask(
+          task,
+          taskState,
+          Outcome.LOST,
+          endedWithoutStatus(OutputEnds.NONE, reason),
+          taskState.host());
     }
   }
 
@@ -253,36 +285,44 @@ final class ReportReconciler {
    * Chooses the image to use after a host could not fetch one. The fallbacks are the home's
    * checkpoint, then after repeated failures the previous checkpoint, then null for a restart.
    */
-  private Image afterNoImage(TaskKey task, TaskState element) {
-    Image kept = element.checkpoint();
-    boolean wasKept = kept != null && kept.equals(element.image());
-    if (!wasKept) {
-      return kept;
+  private Image fallbackImage(TaskKey task, TaskState taskState) {
+    Image checkpoint = taskState.checkpoint();
+    boolean usedHomeCheckpoint = checkpoint != null && checkpoint.equals(taskState.image());
+    if (!usedHomeCheckpoint) {
+      return checkpoint;
     }
-    return links.noImage(task).size() < HomeLinks.NO_IMAGE_MAX ? kept : element.earlier();
+    return links.hostsMissingImage(task).size() < HomeLinks.IMAGE_REFUSALS_MAX
+        ? checkpoint
+        : taskState.earlier();
   }
 
-  private void ended(TaskKey task, TaskState element, GuestState.Ended told, HostId host) {
+  private void onEnded(
+      TaskKey task, TaskState taskState, GuestState.Ended reportedState, HostId host) {
     JobSpec spec = books.job(task.job()).spec();
     boolean needsFiles = spec.staging() != null && spec.staging().required() != null;
-    Exit exit = needsFiles ? ExitClassifier.withFiles(told.exit()) : told.exit();
+    Exit exit =
+        needsFiles ? ExitClassifier.requireFiles(reportedState.exit()) : reportedState.exit();
     GuestState.Ended ended =
         new GuestState.Ended(
-            exit, told.ends(), told.startedAtMillis(), told.endedAtMillis(), told.files());
-    ExitClassifier verdict = ExitClassifier.of(exit);
-    if (element.cancelled()) {
-      cancelled(task, element, Proof.HOST_WORD, ended, host);
-    } else if (verdict == ExitClassifier.GOOD) {
-      end(task, element, Outcome.DONE, ended, host);
-    } else if (element.failures() < tries(spec, exit)) {
-      boolean unlucky = verdict == ExitClassifier.UNLUCKY;
-      Reason why = InterruptionReasons.failed(host.node(), ExitClassifier.shown(exit));
-      Image from = unlucky ? element.resumeFrom() : null;
-      long rest = books.limits().retry().restMillis(element.failures());
-      long notBefore = rest == 0 ? 0 : now.epochMillis() + rest;
-      requeue(task, element, Proof.HOST_WORD, from, why, true, 0, notBefore, null);
+            exit,
+            reportedState.ends(),
+            reportedState.startedAtMillis(),
+            reportedState.endedAtMillis(),
+            reportedState.files());
+    ExitClassifier classification = ExitClassifier.of(exit);
+    if (taskState.cancelled()) {
+      onCancelled(task, taskState, Proof.HOST_WORD, ended, host);
+    } else if (classification == ExitClassifier.SUCCESS) {
+      finishTask(task, taskState, Outcome.DONE, ended, host);
+    } else if (taskState.failures() < retryLimit(spec, exit)) {
+      boolean isTransient = classification == ExitClassifier.TRANSIENT_FAILURE;
+      Reason reason = InterruptionReasons.failed(host.node(), ExitClassifier.forDisplay(exit));
+      Image resumeImage = isTransient ? taskState.resumeFrom() : null;
+      long backoffMillis = books.limits().retry().delayMillis(taskState.failures());
+      long notBefore = backoffMillis == 0 ? 0 : now.epochMillis() + backoffMillis;
+      requeue(task, taskState, Proof.HOST_WORD, resumeImage, reason, true, 0, notBefore, null);
     } else {
-      end(task, element, Outcome.FAILED, ended, host);
+      finishTask(task, taskState, Outcome.FAILED, ended, host);
     }
   }
 
@@ -291,19 +331,20 @@ final class ReportReconciler {
    * is limited like a poison task so that it cannot exhaust host after host. A task that was asked
    * to checkpoint before it was ready also gets a few retries.
    */
-  private int tries(JobSpec spec, Exit exit) {
-    boolean elsewhere =
-        ExitClassifier.of(exit) == ExitClassifier.UNLUCKY && spec.restartsWhenLost();
-    int least = exit.cause() == Cause.NOT_SAVED ? UNSAVED_MAX : books.limits().poisonAfter() - 1;
-    return elsewhere ? Math.max(spec.retries(), least) : spec.retries();
+  private int retryLimit(JobSpec spec, Exit exit) {
+    boolean isRetryable =
+        ExitClassifier.of(exit) == ExitClassifier.TRANSIENT_FAILURE && spec.restartsWhenLost();
+    int retriesMin =
+        exit.cause() == Cause.NOT_SAVED ? CHECKPOINT_RETRIES_MAX : books.limits().poisonAfter() - 1;
+    return isRetryable ? Math.max(spec.retries(), retriesMin) : spec.retries();
   }
 
   /** Clears a node loss counted against the task, because the host was only partitioned. */
-  private void clear(TaskKey task, TaskState element, int incarnation, HostId host) {
-    boolean charged =
-        element.losses().stream()
-            .anyMatch(l -> l.incarnation() == incarnation && l.node().equals(host.node()));
-    if (charged) {
+  private void clearNodeLoss(TaskKey task, TaskState taskState, int incarnation, HostId host) {
+    boolean hasLoss =
+        taskState.losses().stream()
+            .anyMatch(loss -> loss.incarnation() == incarnation && loss.node().equals(host.node()));
+    if (hasLoss) {
       events.add(
           new BooksEvent.Cleared(task.job(), task.position(), incarnation, now.epochMillis()));
     }
@@ -315,14 +356,22 @@ final class ReportReconciler {
    *
    * @param hostLostAt when the host was lost, in epoch milliseconds; 0 if it was not
    */
-  void lost(TaskKey task, TaskState element, Proof proof, Reason why, long hostLostAt) {
-    if (element.cancelled()) {
-      cancelled(task, element, proof, unseen(OutputEnds.NONE, null), element.host());
+  void onAttemptLost(
+      TaskKey task, TaskState taskState, Proof proof, Reason reason, long hostLostAt) {
+    if (taskState.cancelled()) {
+      onCancelled(
+          task, taskState, proof, endedWithoutStatus(OutputEnds.NONE, null), taskState.host());
     } else if (books.job(task.job()).spec().restartsWhenLost()) {
-      long charged = mayHaveRun(task, element) && books.limits().poisonAfter() > 0 ? hostLostAt : 0;
-      requeue(task, element, proof, element.resumeFrom(), why, false, charged, 0, null);
+      long lossAtMillis =
+          mayHaveRun(task, taskState) && books.limits().poisonAfter() > 0 ? hostLostAt : 0;
+      requeue(task, taskState, proof, taskState.resumeFrom(), reason, false, lossAtMillis, 0, null);
     } else {
-      end(task, element, Outcome.LOST, unseen(OutputEnds.NONE, why), element.host());
+      finishTask(
+          task,
+          taskState,
+          Outcome.LOST,
+          endedWithoutStatus(OutputEnds.NONE, reason),
+          taskState.host());
     }
   }
 
@@ -330,11 +379,11 @@ final class ReportReconciler {
    * Handles a placement that the host never acknowledged. A task that never ran is requeued even if
    * its job forbids restarts.
    */
-  private void notTaken(TaskKey task, TaskState element, Reason why) {
-    if (element.cancelled() || mayHaveRun(task, element)) {
-      lost(task, element, Proof.LEASE_LAPSED, why, 0);
+  private void onUnacknowledged(TaskKey task, TaskState taskState, Reason reason) {
+    if (taskState.cancelled() || mayHaveRun(task, taskState)) {
+      onAttemptLost(task, taskState, Proof.LEASE_LAPSED, reason, 0);
     } else {
-      requeue(task, element, Proof.LEASE_LAPSED, element.resumeFrom(), why, false);
+      requeue(task, taskState, Proof.LEASE_LAPSED, taskState.resumeFrom(), reason, false);
     }
   }
 
@@ -342,10 +391,10 @@ final class ReportReconciler {
    * True if the host reported that the attempt started, or could have done so before the job
    * records were reopened.
    */
-  private boolean mayHaveRun(TaskKey task, TaskState element) {
-    GrantedLeases.Grant grant = links.leases().of(task, element.incarnation());
-    boolean placedByThisOpening = grant != null && grant.placedMillis() != Long.MIN_VALUE;
-    return !placedByThisOpening || links.hasRun(task, element.incarnation());
+  private boolean mayHaveRun(TaskKey task, TaskState taskState) {
+    GrantedLeases.Grant grant = links.leases().latestGrant(task, taskState.incarnation());
+    boolean isPlacedSinceOpen = grant != null && grant.placedMillis() != Long.MIN_VALUE;
+    return !isPlacedSinceOpen || links.hasRun(task, taskState.incarnation());
   }
 
   List<BooksEvent> events() {
@@ -353,59 +402,65 @@ final class ReportReconciler {
   }
 
   private void requeue(
-      TaskKey task, TaskState element, Proof proof, Image from, Reason why, boolean failure) {
-    requeue(task, element, proof, from, why, failure, 0, 0, null);
+      TaskKey task,
+      TaskState taskState,
+      Proof proof,
+      Image resumeImage,
+      Reason reason,
+      boolean countsAsFailure) {
+    requeue(task, taskState, proof, resumeImage, reason, countsAsFailure, 0, 0, null);
   }
 
   private void requeue(
       TaskKey task,
-      TaskState element,
+      TaskState taskState,
       Proof proof,
-      Image from,
-      Reason why,
-      boolean failure,
+      Image resumeImage,
+      Reason reason,
+      boolean countsAsFailure,
       long hostLostAt,
       long notBefore,
-      FrozenBy frozen) {
+      FrozenBy frozenBy) {
     events.add(
         new BooksEvent.Requeued(
             task.job(),
             task.position(),
-            element.incarnation(),
+            taskState.incarnation(),
             proof,
-            from,
-            Reason.textOf(why),
-            failure,
+            resumeImage,
+            Reason.textOf(reason),
+            countsAsFailure,
             now.epochMillis(),
             hostLostAt,
             notBefore,
-            frozen,
-            Reason.causeOf(why)));
+            frozenBy,
+            Reason.causeOf(reason)));
   }
 
   /**
    * Converts the start time to the home's clock, because the host's may be minutes off. Returns 0
    * if the task never started.
    */
-  private long startOf(GuestState.Ended ended) {
-    long ran = ended.endedAtMillis() - ended.startedAtMillis();
-    return ended.startedAtMillis() == 0 ? 0 : now.epochMillis() - Math.max(0, ran);
+  private long localStartMillis(GuestState.Ended ended) {
+    long runTimeMillis = ended.endedAtMillis() - ended.startedAtMillis();
+    return ended.startedAtMillis() == 0 ? 0 : now.epochMillis() - Math.max(0, runTimeMillis);
   }
 
   /**
    * Builds the final state of an attempt for which only the output offsets and a reason are known.
    */
-  private static GuestState.Ended unseen(OutputEnds ends, Reason why) {
-    return new GuestState.Ended(why == null ? null : Exit.withoutStatus(why), ends, 0, 0);
+  private static GuestState.Ended endedWithoutStatus(OutputEnds outputEnds, Reason reason) {
+    return new GuestState.Ended(
+        reason == null ? null : Exit.withoutStatus(reason), outputEnds, 0, 0);
   }
 
   /** Finishes a task that the user cancelled, or requeues it if the user requested a restart. */
-  private void cancelled(
-      TaskKey task, TaskState element, Proof proof, GuestState.Ended ended, HostId host) {
-    if (element.again()) {
-      events.add(restartedByUser(task, element, proof, now.epochMillis()));
+  private void onCancelled(
+      TaskKey task, TaskState taskState, Proof proof, GuestState.Ended ended, HostId host) {
+    if (taskState.again()) {
+      events.add(restartedByUser(task, taskState, proof, now.epochMillis()));
     } else {
-      end(task, element, Outcome.CANCELLED, ended, host);
+      finishTask(task, taskState, Outcome.CANCELLED, ended, host);
     }
   }
 
@@ -425,21 +480,22 @@ final class ReportReconciler {
         InterruptionReasons.RESTART_REQUESTED.cause());
   }
 
-  private void end(
-      TaskKey task, TaskState element, Outcome outcome, GuestState.Ended ended, HostId host) {
-    boolean left = ended.files() != null && books.job(task.job()).spec().staging() != null;
+  private void finishTask(
+      TaskKey task, TaskState taskState, Outcome outcome, GuestState.Ended ended, HostId host) {
+    boolean hasResultFiles =
+        ended.files() != null && books.job(task.job()).spec().staging() != null;
     events.add(
         new BooksEvent.Ended(
             task.job(),
             List.of(Run.of(task.position())),
             outcome,
-            ended.exit() == null ? null : ExitClassifier.shown(ended.exit()),
-            element.incarnation(),
+            ended.exit() == null ? null : ExitClassifier.forDisplay(ended.exit()),
+            taskState.incarnation(),
             host,
             ended.ends(),
             // After a migration, use the start time on the first host.
-            element.movesCount() > 0 ? element.sinceMillis() : startOf(ended),
+            taskState.movesCount() > 0 ? taskState.sinceMillis() : localStartMillis(ended),
             now.epochMillis(),
-            left ? ended.files().blob() : null));
+            hasResultFiles ? ended.files().blob() : null));
   }
 }

@@ -15,25 +15,26 @@ import java.util.Map;
  */
 record RestoreFailures(Blob image, Map<NodeName, Integer> byHost) {
   /** The second try follows a backoff, during which other hosts can take the task. */
-  static final int TRIES = 2;
+  static final int TRIES_MAX = 2;
 
   /** The backoff doubles, so with the default settings these tries take about an hour. */
   static final int TRIES_WHILE_WAITING_FOR_SOURCE = 10;
 
   /** Returns the counts with one more failure. The counts of another image are dropped. */
-  static RestoreFailures add(RestoreFailures before, Blob image, NodeName host) {
+  static RestoreFailures add(RestoreFailures previous, Blob image, NodeName host) {
     Map<NodeName, Integer> counts =
-        new HashMap<>(before != null && before.image.equals(image) ? before.byHost : Map.of());
+        new HashMap<>(
+            previous != null && previous.image.equals(image) ? previous.byHost : Map.of());
     counts.merge(host, 1, Integer::sum);
     return new RestoreFailures(image, Map.copyOf(counts));
   }
 
-  int of(NodeName host) {
+  int countFor(NodeName host) {
     return byHost.getOrDefault(host, 0);
   }
 
   /** True if the host has no tries left. */
-  boolean isHopeless(NodeName host, boolean waitsForSource) {
-    return of(host) >= (waitsForSource ? TRIES_WHILE_WAITING_FOR_SOURCE : TRIES);
+  boolean isExhausted(NodeName host, boolean waitsForSource) {
+    return countFor(host) >= (waitsForSource ? TRIES_WHILE_WAITING_FOR_SOURCE : TRIES_MAX);
   }
 }

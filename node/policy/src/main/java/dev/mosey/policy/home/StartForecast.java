@@ -9,36 +9,36 @@ import java.util.PriorityQueue;
  * the next task, which is assumed to run for the median duration.
  */
 final class StartForecast {
-  private final PriorityQueue<Long> ends = new PriorityQueue<>();
-  private final long usualMillis;
+  private final PriorityQueue<Long> finishTimes = new PriorityQueue<>();
+  private final long medianMillis;
 
   /**
    * A running task.
    *
    * @param limitMillis the time limit, or 0 for none
    */
-  record Running(long ranMillis, long limitMillis) {
-    private long restMillis() {
+  record RunningTask(long elapsedMillis, long limitMillis) {
+    private long remainingMillis() {
       return limitMillis == 0
-          ? ranMillis
-          : Math.clamp(limitMillis - ranMillis, 0, Math.max(0, ranMillis));
+          ? elapsedMillis
+          : Math.clamp(limitMillis - elapsedMillis, 0, Math.max(0, elapsedMillis));
     }
   }
 
-  StartForecast(List<Running> running) {
-    running.forEach(one -> ends.add(one.restMillis()));
-    usualMillis =
-        running.stream()
-            .mapToLong(one -> one.ranMillis() + one.restMillis())
+  StartForecast(List<RunningTask> runningTasks) {
+    runningTasks.forEach(task -> finishTimes.add(task.remainingMillis()));
+    medianMillis =
+        runningTasks.stream()
+            .mapToLong(task -> task.elapsedMillis() + task.remainingMillis())
             .sorted()
-            .skip(running.size() / 2)
+            .skip(runningTasks.size() / 2)
             .findFirst()
             .orElse(0);
   }
 
   /** True if no task is running, so no estimate is possible. */
-  boolean isBlind() {
-    return ends.isEmpty();
+  boolean isEmpty() {
+    return finishTimes.isEmpty();
   }
 
   /**
@@ -47,12 +47,12 @@ final class StartForecast {
    *
    * @param limitMillis the time limit of each task, or 0 for none
    */
-  long next(int tasks, long limitMillis) {
-    long first = ends.element();
-    long lasts = limitMillis == 0 ? usualMillis : Math.min(limitMillis, usualMillis);
+  long schedule(int tasks, long limitMillis) {
+    long firstStartMillis = finishTimes.element();
+    long durationMillis = limitMillis == 0 ? medianMillis : Math.min(limitMillis, medianMillis);
     for (int i = 0; i < tasks; i++) {
-      ends.add(ends.remove() + lasts);
+      finishTimes.add(finishTimes.remove() + durationMillis);
     }
-    return first;
+    return firstStartMillis;
   }
 }

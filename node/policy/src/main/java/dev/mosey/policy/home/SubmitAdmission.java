@@ -22,37 +22,37 @@ final class SubmitAdmission {
   }
 
   Decision decide(BooksCommand.Submit submit) {
-    JobId known = books.jobOfKey(submit.key());
-    if (known != null) {
-      Job taken = books.job(known.number());
-      if (taken != null && !taken.spec().asksTheSameAs(submit.spec())) {
+    JobId existingId = books.jobOfKey(submit.key());
+    if (existingId != null) {
+      Job existingJob = books.job(existingId.number());
+      if (existingJob != null && !existingJob.spec().asksTheSameAs(submit.spec())) {
         return Decision.refused(
             "key-used",
-            "this idempotency key was already used for a different job: " + known,
+            "this idempotency key was already used for a different job: " + existingId,
             "use a different --key for each job");
       }
-      return new Decision(List.of(), new BooksReply.Accepted(known, true));
+      return new Decision(List.of(), new BooksReply.Accepted(existingId, true));
     }
-    Decision refusal = refusal(submit.spec());
+    Decision refusal = validate(submit.spec());
     if (refusal == null) {
-      refusal = new UserQuota(books, links).refusal(submit.spec());
+      refusal = new UserQuota(books, links).checkSubmission(submit.spec());
     }
     if (refusal != null) {
       return refusal;
     }
-    long number = books.nextJob();
+    long jobNumber = books.nextJob();
     return new Decision(
         List.of(
             new BooksEvent.Submitted(
-                number, submit.spec(), submit.key(), submit.held(), now.epochMillis())),
-        new BooksReply.Accepted(new JobId(books.home(), number), false));
+                jobNumber, submit.spec(), submit.key(), submit.held(), now.epochMillis())),
+        new BooksReply.Accepted(new JobId(books.home(), jobNumber), false));
   }
 
-  private Decision refusal(JobSpec spec) {
+  private Decision validate(JobSpec spec) {
     BooksLimits limits = books.limits();
     long commandBytes =
         spec.command().stream()
-            .mapToLong(part -> part.getBytes(StandardCharsets.UTF_8).length + 1)
+            .mapToLong(argument -> argument.getBytes(StandardCharsets.UTF_8).length + 1)
             .sum();
     if (spec.kind() == null || spec.kind() == Kind.UNKNOWN) {
       return Decision.refused("bad-request", "this node does not support this kind of job", null);
@@ -102,20 +102,25 @@ final class SubmitAdmission {
           "the queue of " + books.home() + " is full: " + books.liveTasks() + " tasks",
           "wait until some tasks have finished, or submit on another node");
     }
-    return spec.after().stream().map(this::refusal).filter(r -> r != null).findFirst().orElse(null);
+    return spec.after().stream()
+        .map(this::validate)
+        .filter(refusal -> refusal != null)
+        .findFirst()
+        .orElse(null);
   }
 
   private static Decision tooMany(String message, String hint) {
     return Decision.refused("too-many", message, hint);
   }
 
-  private Decision refusal(After after) {
-    if (after.kind() == null || after.kind() == After.Kind.UNKNOWN) {
+  private Decision validate(After dependency) {
+    if (dependency.kind() == null || dependency.kind() == After.Kind.UNKNOWN) {
       return Decision.refused(
           "bad-request", "this node does not support this kind of dependency", null);
     }
-    if (after.job().home().equals(books.home()) && after.job().number() >= books.nextJob()) {
-      return Decision.refused("not-found", "no such job to wait for: " + after.job(), null);
+    if (dependency.job().home().equals(books.home())
+        && dependency.job().number() >= books.nextJob()) {
+      return Decision.refused("not-found", "no such job to wait for: " + dependency.job(), null);
     }
     return null;
   }

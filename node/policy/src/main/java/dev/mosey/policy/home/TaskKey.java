@@ -17,7 +17,7 @@ public record TaskKey(long job, int position) implements Comparable<TaskKey> {
   }
 
   /** Returns the process ID of the task at a position in {@code job}. */
-  static ProcessId process(NodeName home, Job job, int position) {
+  static ProcessId processId(NodeName home, Job job, int position) {
     return new ProcessId(home, job.number(), job.indexOf(position));
   }
 }

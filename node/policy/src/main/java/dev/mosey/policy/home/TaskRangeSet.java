@@ -15,25 +15,25 @@ public final class TaskRangeSet {
    * Shared by all empty sets to save memory, because there may be hundreds of thousands of jobs.
    * Never modified.
    */
-  private static final TreeMap<Integer, Integer> NONE = new TreeMap<>();
+  private static final TreeMap<Integer, Integer> NO_RANGES = new TreeMap<>();
 
-  private TreeMap<Integer, Integer> runs;
+  private TreeMap<Integer, Integer> ranges;
   private int size;
 
   /** Creates an empty set. */
   public TaskRangeSet() {
-    runs = NONE;
+    ranges = NO_RANGES;
   }
 
-  private TaskRangeSet(Map<Integer, Integer> runs, int size) {
-    this.runs = runs.isEmpty() ? NONE : new TreeMap<>(runs);
+  private TaskRangeSet(Map<Integer, Integer> ranges, int size) {
+    this.ranges = ranges.isEmpty() ? NO_RANGES : new TreeMap<>(ranges);
     this.size = size;
   }
 
   /** Creates a set from ranges, which may overlap and be in any order. */
-  public static TaskRangeSet of(List<Run> runs) {
+  public static TaskRangeSet of(List<Run> ranges) {
     TaskRangeSet result = new TaskRangeSet();
-    runs.forEach(result::add);
+    ranges.forEach(result::add);
     return result;
   }
 
@@ -48,29 +48,29 @@ public final class TaskRangeSet {
 
   /** Returns an independent copy. */
   public TaskRangeSet copy() {
-    return new TaskRangeSet(runs, size);
+    return new TaskRangeSet(ranges, size);
   }
 
   /** Adds all positions in the range. */
-  public void add(Run run) {
-    int from = run.from();
-    int to = run.to();
-    Map.Entry<Integer, Integer> left = runs.floorEntry(from);
-    if (left != null && left.getValue() >= from - 1) {
-      from = left.getKey();
+  public void add(Run range) {
+    int from = range.from();
+    int to = range.to();
+    Map.Entry<Integer, Integer> preceding = ranges.floorEntry(from);
+    if (preceding != null && preceding.getValue() >= from - 1) {
+      from = preceding.getKey();
     }
     // Merge every range that starts at or before to + 1, since it overlaps or is adjacent.
-    Map.Entry<Integer, Integer> next = runs.ceilingEntry(from);
+    Map.Entry<Integer, Integer> next = ranges.ceilingEntry(from);
     while (next != null && next.getKey() <= (long) to + 1) {
       to = Math.max(to, next.getValue());
       size -= next.getValue() - next.getKey() + 1;
-      runs.remove(next.getKey());
-      next = runs.ceilingEntry(from);
+      ranges.remove(next.getKey());
+      next = ranges.ceilingEntry(from);
     }
-    if (runs.isEmpty()) {
-      runs = new TreeMap<>();
+    if (ranges.isEmpty()) {
+      ranges = new TreeMap<>();
     }
-    runs.put(from, to);
+    ranges.put(from, to);
     size += to - from + 1;
   }
 
@@ -80,25 +80,25 @@ public final class TaskRangeSet {
   }
 
   /** Removes all positions in the range. */
-  public void remove(Run run) {
-    Map.Entry<Integer, Integer> entry = runs.floorEntry(run.to());
-    while (entry != null && entry.getValue() >= run.from()) {
+  public void remove(Run range) {
+    Map.Entry<Integer, Integer> entry = ranges.floorEntry(range.to());
+    while (entry != null && entry.getValue() >= range.from()) {
       int from = entry.getKey();
       int to = entry.getValue();
-      runs.remove(from);
+      ranges.remove(from);
       size -= to - from + 1;
-      if (from < run.from()) {
-        runs.put(from, run.from() - 1);
-        size += run.from() - from;
+      if (from < range.from()) {
+        ranges.put(from, range.from() - 1);
+        size += range.from() - from;
       }
-      if (to > run.to()) {
-        runs.put(run.to() + 1, to);
-        size += to - run.to();
+      if (to > range.to()) {
+        ranges.put(range.to() + 1, to);
+        size += to - range.to();
       }
-      entry = runs.lowerEntry(from);
+      entry = ranges.lowerEntry(from);
     }
     if (size == 0) {
-      runs = NONE;
+      ranges = NO_RANGES;
     }
   }
 
@@ -108,13 +108,13 @@ public final class TaskRangeSet {
   }
 
   void clear() {
-    runs = NONE;
+    ranges = NO_RANGES;
     size = 0;
   }
 
   /** True if the set contains the position. */
   public boolean contains(int position) {
-    Map.Entry<Integer, Integer> entry = runs.floorEntry(position);
+    Map.Entry<Integer, Integer> entry = ranges.floorEntry(position);
     return entry != null && entry.getValue() >= position;
   }
 
@@ -129,9 +129,9 @@ public final class TaskRangeSet {
   }
 
   /** Returns the merged ranges in ascending order. */
-  public List<Run> runs() {
-    List<Run> result = new ArrayList<>(runs.size());
-    runs.forEach((from, to) -> result.add(new Run(from, to)));
+  public List<Run> ranges() {
+    List<Run> result = new ArrayList<>(ranges.size());
+    ranges.forEach((from, to) -> result.add(new Run(from, to)));
     return result;
   }
 
@@ -139,33 +139,33 @@ public final class TaskRangeSet {
    * Returns the lowest positions as ranges.
    *
    * @param positionsMax the maximum total number of positions
-   * @param runsMax the maximum number of ranges
+   * @param rangesMax the maximum number of ranges
    */
-  public List<Run> first(int positionsMax, int runsMax) {
+  public List<Run> first(int positionsMax, int rangesMax) {
     List<Run> result = new ArrayList<>();
-    int left = positionsMax;
-    for (Map.Entry<Integer, Integer> entry : runs.entrySet()) {
-      if (left <= 0 || result.size() == runsMax) {
+    int remaining = positionsMax;
+    for (Map.Entry<Integer, Integer> entry : ranges.entrySet()) {
+      if (remaining <= 0 || result.size() == rangesMax) {
         break;
       }
-      int length = Math.min(left, entry.getValue() - entry.getKey() + 1);
+      int length = Math.min(remaining, entry.getValue() - entry.getKey() + 1);
       result.add(new Run(entry.getKey(), entry.getKey() + length - 1));
-      left -= length;
+      remaining -= length;
     }
     return result;
   }
 
   /** Returns the parts of a range that are in this set. */
-  public List<Run> within(Run run) {
+  public List<Run> within(Run range) {
     List<Run> result = new ArrayList<>();
-    Integer start = runs.floorKey(run.from());
-    Map<Integer, Integer> tail = start == null ? runs : runs.tailMap(start, true);
+    Integer start = ranges.floorKey(range.from());
+    Map<Integer, Integer> tail = start == null ? ranges : ranges.tailMap(start, true);
     for (Map.Entry<Integer, Integer> entry : tail.entrySet()) {
-      if (entry.getKey() > run.to()) {
+      if (entry.getKey() > range.to()) {
         break;
       }
-      int from = Math.max(entry.getKey(), run.from());
-      int to = Math.min(entry.getValue(), run.to());
+      int from = Math.max(entry.getKey(), range.from());
+      int to = Math.min(entry.getValue(), range.to());
       if (from <= to) {
         result.add(new Run(from, to));
       }
@@ -174,10 +174,10 @@ public final class TaskRangeSet {
   }
 
   /** Returns the intersection of the two sets. */
-  public TaskRangeSet and(TaskRangeSet other) {
+  public TaskRangeSet intersect(TaskRangeSet other) {
     TaskRangeSet result = new TaskRangeSet();
-    for (Run run : other.runs()) {
-      within(run).forEach(result::add);
+    for (Run range : other.ranges()) {
+      within(range).forEach(result::add);
     }
     return result;
   }
@@ -185,22 +185,22 @@ public final class TaskRangeSet {
   /** Returns the positions that are in this set but not in the other. */
   public TaskRangeSet minus(TaskRangeSet other) {
     TaskRangeSet result = copy();
-    other.runs.forEach((from, to) -> result.remove(new Run(from, to)));
+    other.ranges.forEach((from, to) -> result.remove(new Run(from, to)));
     return result;
   }
 
   @Override
   public boolean equals(Object other) {
-    return other instanceof TaskRangeSet that && runs.equals(that.runs);
+    return other instanceof TaskRangeSet that && ranges.equals(that.ranges);
   }
 
   @Override
   public int hashCode() {
-    return runs.hashCode();
+    return ranges.hashCode();
   }
 
   @Override
   public String toString() {
-    return runs().toString();
+    return ranges().toString();
   }
 }

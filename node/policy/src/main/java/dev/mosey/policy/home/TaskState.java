@@ -30,7 +30,7 @@ import java.util.function.UnaryOperator;
  * @param checkpointOf the attempt that created {@code checkpoint}, or 0
  * @param move the number of the last migration that was committed or aborted
  * @param movesCount the number of migrations
- * @param moves the latest migrations, at most {@link #MOVES_KEPT}
+ * @param moves the latest migrations, at most {@link #MOVE_HISTORY_MAX}
  * @param failures how often the task failed and was retried
  * @param restarts how often the task was requeued after a host had accepted it
  * @param cancelled whether termination has been requested
@@ -39,19 +39,20 @@ import java.util.function.UnaryOperator;
  * @param sinceMillis when the task entered this phase, in epoch milliseconds
  * @param ending the exit, if {@code ENDED}
  * @param why why the task was requeued or its last migration was aborted, or null
- * @param losses the nodes lost while running the task, oldest first, at most {@link #LOSSES_KEPT};
- *     cleared on release
+ * @param losses the nodes lost while running the task, oldest first, at most {@link
+ *     #LOSS_HISTORY_MAX}; cleared on release
  * @param held why the task is held individually, or null
  * @param earlier the previous checkpoint at the home, used if {@code checkpoint} is unreadable; or
  *     null
  * @param earlierOf the attempt that created {@code earlier}, or 0
- * @param failedOn the nodes on which the task failed, oldest first, at most {@link #FAILED_ON_KEPT}
+ * @param failedOn the nodes on which the task failed, oldest first, at most {@link
+ *     #FAILED_NODES_MAX}
  * @param notBeforeMillis the earliest restart time in epoch milliseconds, or 0 for no delay
  * @param frozen the initiator of a freeze, or null; {@code HAND} on a placed task is a manual
  *     request
  * @param freezes how often hosts have frozen the task
  * @param again whether the task restarts after the requested termination
- * @param attempts the earlier attempts, oldest first, at most {@link #ATTEMPTS_KEPT}
+ * @param attempts the earlier attempts, oldest first, at most {@link #ATTEMPT_HISTORY_MAX}
  * @param cause the code for {@code why}
  */
 public record TaskState(
@@ -72,7 +73,7 @@ public record TaskState(
     long sinceMillis,
     RecordedExit ending,
     String why,
-    List<Loss> losses,
+    List<NodeLoss> losses,
     String held,
     Image earlier,
     int earlierOf,
@@ -84,16 +85,16 @@ public record TaskState(
     List<Attempt> attempts,
     Cause cause) {
   /** The number of migrations retained per task. Older ones are only in the move ledger. */
-  public static final int MOVES_KEPT = 32;
+  public static final int MOVE_HISTORY_MAX = 32;
 
   /** The number of recent node losses retained per task. */
-  public static final int LOSSES_KEPT = 16;
+  public static final int LOSS_HISTORY_MAX = 16;
 
   /** The maximum length of the list of nodes on which a task has failed. */
-  public static final int FAILED_ON_KEPT = 16;
+  public static final int FAILED_NODES_MAX = 16;
 
   /** The number of earlier attempts retained per task. */
-  public static final int ATTEMPTS_KEPT = 16;
+  public static final int ATTEMPT_HISTORY_MAX = 16;
 
   /**
    * An earlier run of the task, after which it was requeued.
@@ -123,13 +124,13 @@ public record TaskState(
       cause = Cause.resolve(cause, why);
     }
 
-    Attempt followedBy(String newWhy, Long newResumedFromMillis) {
+    Attempt withResumption(String newReason, Long newResumedFromMillis) {
       return new Attempt(
           host,
           incarnation,
           startedAtMillis,
           endedAtMillis,
-          newWhy,
+          newReason,
           interruption,
           newResumedFromMillis,
           cause);
@@ -151,7 +152,7 @@ public record TaskState(
    * @param incarnation the attempt that ran on the node
    * @param atMillis when the node last reported or its restart was detected, in epoch milliseconds
    */
-  public record Loss(NodeName node, int incarnation, long atMillis) {}
+  public record NodeLoss(NodeName node, int incarnation, long atMillis) {}
 
   /** The lifecycle phase of a task. */
   public enum Phase {
@@ -179,20 +180,20 @@ public record TaskState(
 
   /** Returns why this task alone is held, or null. */
   public Reason holdReason() {
-    return Reason.of(FreezeOrders.isWished(this) ? Cause.FROZEN : Cause.HOSTS_DIED, held);
+    return Reason.of(FreezeOrders.isFreezeRequested(this) ? Cause.FROZEN : Cause.HOSTS_DIED, held);
   }
 
   /** Creates the state of a pending task whose last attempt number was {@code incarnation}. */
-  static TaskState waiting(int position, int incarnation, long at) {
-    Draft draft = new Draft(position);
-    draft.phase = Phase.WAITING;
-    draft.incarnation = incarnation;
-    draft.sinceMillis = at;
-    return draft.done();
+  static TaskState waiting(int position, int incarnation, long atMillis) {
+    Builder builder = new Builder(position);
+    builder.phase = Phase.WAITING;
+    builder.incarnation = incarnation;
+    builder.sinceMillis = atMillis;
+    return builder.build();
   }
 
   /** True if the task is pending with a retry delay. */
-  boolean rests() {
+  boolean hasRetryDelay() {
     return phase == Phase.WAITING && notBeforeMillis > 0;
   }
 
@@ -200,12 +201,12 @@ public record TaskState(
    * True if the task is pending and its placement is constrained by earlier failures or by its
    * image.
    */
-  boolean isTriedAgain() {
-    return phase == Phase.WAITING && (!failedOn.isEmpty() || needs() != null);
+  boolean hasPlacementConstraints() {
+    return phase == Phase.WAITING && (!failedOn.isEmpty() || requiredMachine() != null);
   }
 
   /** Returns the kind of machine that can restore the task's image, or null for any. */
-  MachineCompatibility needs() {
+  MachineCompatibility requiredMachine() {
     return image == null ? null : MachineCompatibility.ofImage(image.format());
   }
 
@@ -214,22 +215,24 @@ public record TaskState(
     return phase == Phase.PLACED;
   }
 
-  TaskState placed(HostId to, int newIncarnation, long at) {
-    Draft draft = new Draft(this);
-    draft.phase = Phase.PLACED;
-    draft.incarnation = newIncarnation;
-    draft.host = to;
-    draft.lapsed = false;
-    draft.notBeforeMillis = 0;
-    draft.frozen = null;
-    draft.sinceMillis = at;
-    draft.changeLastAttempt(
-        last -> last.followedBy(last.why(), image == null ? 0 : image.takenAtMillis()));
-    return draft.done();
+  TaskState placed(HostId newHost, int newIncarnation, long atMillis) {
+    Builder builder = new Builder(this);
+    builder.phase = Phase.PLACED;
+    builder.incarnation = newIncarnation;
+    builder.host = newHost;
+    builder.leaseExpired = false;
+    builder.notBeforeMillis = 0;
+    builder.frozenBy = null;
+    builder.sinceMillis = atMillis;
+    builder.changeLastAttempt(
+        lastAttempt ->
+            lastAttempt.withResumption(
+                lastAttempt.why(), image == null ? 0 : image.takenAtMillis()));
+    return builder.build();
   }
 
   /** True if the current attempt arrived by migration rather than from the queue. */
-  public boolean cameByMove() {
+  public boolean arrivedByMigration() {
     return phase == Phase.PLACED
         && !moves.isEmpty()
         && moves.getLast().atMillis() >= sinceMillis
@@ -238,29 +241,29 @@ public record TaskState(
 
   /** Returns the node on which the task ran before its current attempt, or null. */
   NodeName lastRanOn() {
-    if (cameByMove()) {
+    if (arrivedByMigration()) {
       return moves.getLast().from().node();
     }
     return attempts.isEmpty() ? null : attempts.getLast().host();
   }
 
-  TaskState moved(MoveRecord line, int newIncarnation, int attempt, Image from) {
-    Draft draft = new Draft(this);
-    draft.phase = Phase.PLACED;
-    draft.incarnation = newIncarnation;
-    draft.host = line.to();
-    draft.image = from;
-    draft.move = attempt;
-    draft.movesCount++;
-    draft.moves = newest(moves, line, MOVES_KEPT);
-    draft.lapsed = false;
-    return draft.done();
+  TaskState moved(MoveRecord moveRecord, int newIncarnation, int moveNumber, Image resumeImage) {
+    Builder builder = new Builder(this);
+    builder.phase = Phase.PLACED;
+    builder.incarnation = newIncarnation;
+    builder.host = moveRecord.to();
+    builder.image = resumeImage;
+    builder.moveNumber = moveNumber;
+    builder.movesCount++;
+    builder.moves = appendBounded(moves, moveRecord, MOVE_HISTORY_MAX);
+    builder.leaseExpired = false;
+    return builder.build();
   }
 
-  private static <T> List<T> newest(List<T> old, T one, int most) {
-    List<T> result = new ArrayList<>(old);
-    result.add(one);
-    return result.subList(Math.max(0, result.size() - most), result.size());
+  private static <T> List<T> appendBounded(List<T> items, T item, int limit) {
+    List<T> result = new ArrayList<>(items);
+    result.add(item);
+    return result.subList(Math.max(0, result.size() - limit), result.size());
   }
 
   /** Returns when the task was assigned to its current host, in epoch milliseconds. */
@@ -268,27 +271,27 @@ public record TaskState(
     return moves.isEmpty() ? sinceMillis : Math.max(sinceMillis, moves.getLast().atMillis());
   }
 
-  TaskState moveAborted(int attempt, String reason) {
-    Draft draft = new Draft(this);
-    draft.move = Math.max(move, attempt);
-    draft.why = reason;
-    draft.cause = Cause.MIGRATION_FAILED;
-    return draft.done();
+  TaskState moveAborted(int moveNumber, String reason) {
+    Builder builder = new Builder(this);
+    builder.moveNumber = Math.max(move, moveNumber);
+    builder.reason = reason;
+    builder.cause = Cause.MIGRATION_FAILED;
+    return builder.build();
   }
 
   TaskState requeued(BooksEvent.Requeued e) {
-    Draft draft = new Draft(this);
-    boolean ran = phase == Phase.PLACED && e.proof() != Proof.REFUSED;
-    draft.phase = Phase.WAITING;
-    draft.image = e.image();
+    Builder builder = new Builder(this);
+    boolean hasRun = phase == Phase.PLACED && e.proof() != Proof.REFUSED;
+    builder.phase = Phase.WAITING;
+    builder.image = e.image();
     if (e.image() == null) {
-      draft.forgetCheckpoints();
+      builder.clearCheckpoints();
     } else if (e.image().equals(earlier) && !e.image().equals(checkpoint)) {
-      draft.fallBack();
+      builder.revertToPreviousCheckpoint();
     }
-    draft.failures += e.countsAsFailure() ? 1 : 0;
-    draft.restarts += ran && e.frozen() == null ? 1 : 0;
-    if (ran && host != null) {
+    builder.failures += e.countsAsFailure() ? 1 : 0;
+    builder.restarts += hasRun && e.frozen() == null ? 1 : 0;
+    if (hasRun && host != null) {
       Attempt attempt =
           new Attempt(
               host.node(),
@@ -299,8 +302,8 @@ public record TaskState(
               interruption(e),
               null,
               e.cause());
-      draft.attempts = newest(attempts, attempt, ATTEMPTS_KEPT);
-    } else if (cameByMove()) {
+      builder.attempts = appendBounded(attempts, attempt, ATTEMPT_HISTORY_MAX);
+    } else if (arrivedByMigration()) {
       // The target never ran the task, so the migration is listed as an interruption, not as a
       // move.
       Reason failure = InterruptionReasons.migrationFailed(e.why());
@@ -314,31 +317,34 @@ public record TaskState(
               Interruption.SAVED,
               null,
               failure.cause());
-      draft.attempts = newest(attempts, attempt, ATTEMPTS_KEPT);
-      draft.moves = moves.subList(0, moves.size() - 1);
-      draft.movesCount--;
+      builder.attempts = appendBounded(attempts, attempt, ATTEMPT_HISTORY_MAX);
+      builder.moves = moves.subList(0, moves.size() - 1);
+      builder.movesCount--;
     } else if (phase == Phase.PLACED && image != null && e.image() == null) {
-      draft.changeLastAttempt(last -> last.followedBy(last.why() + "; " + e.why(), null));
+      builder.changeLastAttempt(
+          lastAttempt -> lastAttempt.withResumption(lastAttempt.why() + "; " + e.why(), null));
     }
-    draft.frozen = FreezeOrders.isWished(this) ? frozen : e.frozen();
-    draft.freezes += draft.frozen == null || FreezeOrders.isWished(this) ? 0 : 1;
+    builder.frozenBy = FreezeOrders.isFreezeRequested(this) ? frozen : e.frozen();
+    builder.freezes += builder.frozenBy == null || FreezeOrders.isFreezeRequested(this) ? 0 : 1;
     // Ignore any late result of an attempt that the user has restarted.
-    draft.lapsed = !again && (e.proof() == Proof.LEASE_LAPSED || e.proof() == Proof.FORGOTTEN);
-    draft.cancelled &= !again;
-    draft.again = false;
-    draft.sinceMillis = e.at();
-    draft.why = e.why();
-    draft.cause = e.cause();
-    draft.notBeforeMillis = e.notBefore();
+    builder.leaseExpired =
+        !again && (e.proof() == Proof.LEASE_LAPSED || e.proof() == Proof.FORGOTTEN);
+    builder.cancelled &= !again;
+    builder.restartRequested = false;
+    builder.sinceMillis = e.at();
+    builder.reason = e.why();
+    builder.cause = e.cause();
+    builder.notBeforeMillis = e.notBefore();
     if (e.countsAsFailure() && host != null) {
-      List<NodeName> others = failedOn.stream().filter(n -> !n.equals(host.node())).toList();
-      draft.failedOn = newest(others, host.node(), FAILED_ON_KEPT);
+      List<NodeName> otherNodes =
+          failedOn.stream().filter(node -> !node.equals(host.node())).toList();
+      builder.failedNodes = appendBounded(otherNodes, host.node(), FAILED_NODES_MAX);
     }
     if (e.hostLostAt() > 0 && host != null) {
-      Loss loss = new Loss(host.node(), incarnation, e.hostLostAt());
-      draft.losses = newest(losses, loss, LOSSES_KEPT);
+      NodeLoss loss = new NodeLoss(host.node(), incarnation, e.hostLostAt());
+      builder.losses = appendBounded(losses, loss, LOSS_HISTORY_MAX);
     }
-    return draft.done();
+    return builder.build();
   }
 
   private Interruption interruption(BooksEvent.Requeued e) {
@@ -350,27 +356,28 @@ public record TaskState(
         : Interruption.LOST;
   }
 
-  TaskState checkpointed(Image kept, int of) {
-    boolean newer =
+  TaskState checkpointed(Image newCheckpoint, int imageIncarnation) {
+    boolean isNewer =
         checkpoint == null
-            || of > checkpointOf
-            || of == checkpointOf && kept.takenAtMillis() >= checkpoint.takenAtMillis();
-    if (!newer) {
+            || imageIncarnation > checkpointOf
+            || imageIncarnation == checkpointOf
+                && newCheckpoint.takenAtMillis() >= checkpoint.takenAtMillis();
+    if (!isNewer) {
       return this;
     }
-    Draft draft = new Draft(this);
+    Builder builder = new Builder(this);
     // Prefer the home's copy of the same image, because the host may fail. Also prefer a checkpoint
     // that arrived after the lease expired, because it is newer.
-    boolean same = image != null && image.blob().equals(kept.blob());
-    boolean further = phase == Phase.WAITING && lapsed && of == incarnation;
-    draft.image = same || further ? kept : image;
-    if (checkpoint != null && !checkpoint.blob().equals(kept.blob())) {
-      draft.earlier = checkpoint;
-      draft.earlierOf = checkpointOf;
+    boolean isSameBlob = image != null && image.blob().equals(newCheckpoint.blob());
+    boolean isLateCheckpoint = phase == Phase.WAITING && lapsed && imageIncarnation == incarnation;
+    builder.image = isSameBlob || isLateCheckpoint ? newCheckpoint : image;
+    if (checkpoint != null && !checkpoint.blob().equals(newCheckpoint.blob())) {
+      builder.previousCheckpoint = checkpoint;
+      builder.previousCheckpointIncarnation = checkpointOf;
     }
-    draft.checkpoint = kept;
-    draft.checkpointOf = of;
-    return draft.done();
+    builder.checkpoint = newCheckpoint;
+    builder.checkpointIncarnation = imageIncarnation;
+    return builder.build();
   }
 
   /**
@@ -378,86 +385,88 @@ public record TaskState(
    * is one.
    */
   TaskState imageLost(Blob blob, String reason) {
-    Draft draft = new Draft(this);
+    Builder builder = new Builder(this);
     if (earlier != null && earlier.blob().equals(blob)) {
-      draft.earlier = null;
-      draft.earlierOf = 0;
+      builder.previousCheckpoint = null;
+      builder.previousCheckpointIncarnation = 0;
     }
     if (checkpoint != null && checkpoint.blob().equals(blob)) {
-      draft.fallBack();
+      builder.revertToPreviousCheckpoint();
     }
     if (phase == Phase.WAITING && image != null && image.blob().equals(blob)) {
-      draft.image = draft.checkpoint;
-      if (draft.image == null) {
-        draft.changeLastAttempt(last -> last.followedBy(last.why() + "; " + reason, null));
+      builder.image = builder.checkpoint;
+      if (builder.image == null) {
+        builder.changeLastAttempt(
+            lastAttempt -> lastAttempt.withResumption(lastAttempt.why() + "; " + reason, null));
       }
     }
-    draft.why = reason;
-    draft.cause = Cause.CHECKPOINT_LOST;
-    return draft.done();
+    builder.reason = reason;
+    builder.cause = Cause.CHECKPOINT_LOST;
+    return builder.build();
   }
 
-  TaskState cancelAsked() {
-    Draft draft = new Draft(this);
-    draft.cancelled = true;
-    draft.again = false;
-    return draft.done();
+  TaskState withCancelRequested() {
+    Builder builder = new Builder(this);
+    builder.cancelled = true;
+    builder.restartRequested = false;
+    return builder.build();
   }
 
   /** Returns the state after a request to terminate and restart the task. */
-  TaskState againAsked() {
-    Draft draft = new Draft(this);
-    draft.cancelled = true;
-    draft.again = true;
-    draft.frozen = null;
-    draft.held = null;
-    return draft.done();
+  TaskState withRestartRequested() {
+    Builder builder = new Builder(this);
+    builder.cancelled = true;
+    builder.restartRequested = true;
+    builder.frozenBy = null;
+    builder.holdReason = null;
+    return builder.build();
   }
 
-  TaskState ended(RecordedExit how, HostId by, long at) {
-    Draft draft = new Draft(this);
-    draft.phase = Phase.ENDED;
-    draft.incarnation = how.incarnation();
-    draft.host = by;
-    draft.image = null;
-    draft.forgetCheckpoints();
-    draft.lapsed = false;
-    draft.sinceMillis = at;
-    draft.ending = how;
-    draft.losses = List.of();
-    draft.held = null;
-    draft.failedOn = List.of();
-    draft.notBeforeMillis = 0;
-    draft.frozen = null;
-    return draft.done();
+  TaskState ended(RecordedExit exit, HostId lastHost, long atMillis) {
+    Builder builder = new Builder(this);
+    builder.phase = Phase.ENDED;
+    builder.incarnation = exit.incarnation();
+    builder.host = lastHost;
+    builder.image = null;
+    builder.clearCheckpoints();
+    builder.leaseExpired = false;
+    builder.sinceMillis = atMillis;
+    builder.exit = exit;
+    builder.losses = List.of();
+    builder.holdReason = null;
+    builder.failedNodes = List.of();
+    builder.notBeforeMillis = 0;
+    builder.frozenBy = null;
+    return builder.build();
   }
 
-  TaskState held(String reason, FrozenBy by) {
-    Draft draft = new Draft(this);
-    draft.held = reason;
-    draft.frozen = by == null ? frozen : by;
-    return draft.done();
+  TaskState held(String reason, FrozenBy frozenBy) {
+    Builder builder = new Builder(this);
+    builder.holdReason = reason;
+    builder.frozenBy = frozenBy == null ? frozen : frozenBy;
+    return builder.build();
   }
 
   /** Returns the state without any hold, freeze, retry delay or node losses. */
   TaskState released() {
-    Draft draft = new Draft(this);
-    draft.losses = List.of();
-    draft.held = null;
-    draft.notBeforeMillis = 0;
-    draft.frozen = null;
-    return draft.done();
+    Builder builder = new Builder(this);
+    builder.losses = List.of();
+    builder.holdReason = null;
+    builder.notBeforeMillis = 0;
+    builder.frozenBy = null;
+    return builder.build();
   }
 
   /**
    * Returns the state without an attempt's node loss, after the host has reported that it was only
    * partitioned.
    */
-  TaskState cleared(int of) {
-    Draft draft = new Draft(this);
-    draft.losses = losses.stream().filter(loss -> loss.incarnation() != of).toList();
-    draft.held = FreezeOrders.isWished(this) ? PendingReasons.FROZEN.text() : null;
-    return draft.done();
+  TaskState withoutLoss(int clearedIncarnation) {
+    Builder builder = new Builder(this);
+    builder.losses =
+        losses.stream().filter(loss -> loss.incarnation() != clearedIncarnation).toList();
+    builder.holdReason = FreezeOrders.isFreezeRequested(this) ? PendingReasons.FROZEN.text() : null;
+    return builder.build();
   }
 
   /**
@@ -466,16 +475,17 @@ public record TaskState(
    * point. The only valid images are those of the latest attempt and the one from which that
    * attempt resumes.
    *
-   * @param of the attempt that created the image
+   * @param imageIncarnation the attempt that created the image
    */
-  boolean leadsOn(int of, Image packed) {
-    boolean asLast = of == incarnation && (phase == Phase.PLACED || lapsed);
-    return asLast || image != null && image.blob().equals(packed.blob());
+  boolean canResumeFrom(int imageIncarnation, Image candidate) {
+    boolean isFromLatestAttempt =
+        imageIncarnation == incarnation && (phase == Phase.PLACED || lapsed);
+    return isFromLatestAttempt || image != null && image.blob().equals(candidate.blob());
   }
 
   /** True if the image is one of the two checkpoints stored at the home. */
-  boolean keeps(Image one) {
-    return one.equals(checkpoint) || one.equals(earlier);
+  boolean hasCheckpoint(Image candidate) {
+    return candidate.equals(checkpoint) || candidate.equals(earlier);
   }
 
   /**
@@ -490,69 +500,69 @@ public record TaskState(
   }
 
   /** A mutable copy of a task state, used to build the next state. */
-  private static final class Draft {
+  private static final class Builder {
     private final int position;
     private Phase phase;
     private int incarnation;
     private HostId host;
     private Image image;
     private Image checkpoint;
-    private int checkpointOf;
-    private int move;
+    private int checkpointIncarnation;
+    private int moveNumber;
     private int movesCount;
     private List<MoveRecord> moves = List.of();
     private int failures;
     private int restarts;
     private boolean cancelled;
-    private boolean lapsed;
+    private boolean leaseExpired;
     private long sinceMillis;
-    private RecordedExit ending;
-    private String why;
+    private RecordedExit exit;
+    private String reason;
     private Cause cause;
-    private List<Loss> losses = List.of();
-    private String held;
-    private Image earlier;
-    private int earlierOf;
-    private List<NodeName> failedOn = List.of();
+    private List<NodeLoss> losses = List.of();
+    private String holdReason;
+    private Image previousCheckpoint;
+    private int previousCheckpointIncarnation;
+    private List<NodeName> failedNodes = List.of();
     private long notBeforeMillis;
-    private FrozenBy frozen;
+    private FrozenBy frozenBy;
     private int freezes;
-    private boolean again;
+    private boolean restartRequested;
     private List<Attempt> attempts = List.of();
 
-    Draft(int position) {
+    Builder(int position) {
       this.position = position;
     }
 
-    Draft(TaskState of) {
-      this(of.position);
-      phase = of.phase;
-      incarnation = of.incarnation;
-      host = of.host;
-      image = of.image;
-      checkpoint = of.checkpoint;
-      checkpointOf = of.checkpointOf;
-      move = of.move;
-      movesCount = of.movesCount;
-      moves = of.moves;
-      failures = of.failures;
-      restarts = of.restarts;
-      cancelled = of.cancelled;
-      lapsed = of.lapsed;
-      sinceMillis = of.sinceMillis;
-      ending = of.ending;
-      why = of.why;
-      cause = of.cause;
-      losses = of.losses;
-      held = of.held;
-      earlier = of.earlier;
-      earlierOf = of.earlierOf;
-      failedOn = of.failedOn;
-      notBeforeMillis = of.notBeforeMillis;
-      frozen = of.frozen;
-      freezes = of.freezes;
-      again = of.again;
-      attempts = of.attempts;
+    Builder(TaskState state) {
+      this(state.position);
+      phase = state.phase;
+      incarnation = state.incarnation;
+      host = state.host;
+      image = state.image;
+      checkpoint = state.checkpoint;
+      checkpointIncarnation = state.checkpointOf;
+      moveNumber = state.move;
+      movesCount = state.movesCount;
+      moves = state.moves;
+      failures = state.failures;
+      restarts = state.restarts;
+      cancelled = state.cancelled;
+      leaseExpired = state.lapsed;
+      sinceMillis = state.sinceMillis;
+      exit = state.ending;
+      reason = state.why;
+      cause = state.cause;
+      losses = state.losses;
+      holdReason = state.held;
+      previousCheckpoint = state.earlier;
+      previousCheckpointIncarnation = state.earlierOf;
+      failedNodes = state.failedOn;
+      notBeforeMillis = state.notBeforeMillis;
+      frozenBy = state.frozen;
+      freezes = state.freezes;
+      restartRequested = state.again;
+      attempts = state.attempts;
     }
 
     void changeLastAttempt(UnaryOperator<Attempt> change) {
@@ -562,21 +572,21 @@ public record TaskState(
       }
     }
 
-    void forgetCheckpoints() {
+    void clearCheckpoints() {
       checkpoint = null;
-      checkpointOf = 0;
-      earlier = null;
-      earlierOf = 0;
+      checkpointIncarnation = 0;
+      previousCheckpoint = null;
+      previousCheckpointIncarnation = 0;
     }
 
-    void fallBack() {
-      checkpoint = earlier;
-      checkpointOf = earlierOf;
-      earlier = null;
-      earlierOf = 0;
+    void revertToPreviousCheckpoint() {
+      checkpoint = previousCheckpoint;
+      checkpointIncarnation = previousCheckpointIncarnation;
+      previousCheckpoint = null;
+      previousCheckpointIncarnation = 0;
     }
 
-    TaskState done() {
+    TaskState build() {
       return new TaskState(
           position,
           phase,
@@ -584,26 +594,26 @@ public record TaskState(
           host,
           image,
           checkpoint,
-          checkpointOf,
-          move,
+          checkpointIncarnation,
+          moveNumber,
           movesCount,
           moves,
           failures,
           restarts,
           cancelled,
-          lapsed,
+          leaseExpired,
           sinceMillis,
-          ending,
-          why,
+          exit,
+          reason,
           losses,
-          held,
-          earlier,
-          earlierOf,
-          failedOn,
+          holdReason,
+          previousCheckpoint,
+          previousCheckpointIncarnation,
+          failedNodes,
           notBeforeMillis,
-          frozen,
+          frozenBy,
           freezes,
-          again,
+          restartRequested,
           attempts,
           cause);
     }

@@ -9,15 +9,15 @@ import java.util.Map;
 /**
  * Limits on each user's concurrent usage across all homes.
  *
- * @param eachUser the limit for users who have no entry in {@code users}
+ * @param defaultLimit the limit for users who have no entry in {@code users}
  * @param users individual limits, by user name
  */
-public record UserLimits(Limit eachUser, Map<String, Limit> users) {
+public record UserLimits(Limit defaultLimit, Map<String, Limit> users) {
   /** No limits for any user. */
   public static final UserLimits NONE = new UserLimits(Limit.NONE, Map.of());
 
   /** The tolerance for rounding errors in sums of fractional cores. */
-  private static final double ROUNDING = 1e-6;
+  private static final double EPSILON = 1e-6;
 
   /** Copies the map. */
   public UserLimits {
@@ -37,15 +37,15 @@ public record UserLimits(Limit eachUser, Map<String, Limit> users) {
     public static final Limit NONE = new Limit(0, 0, 0, 0);
 
     /** Returns how many more tasks of this size may start, given the user's current load. */
-    int room(Resources task, UserLoad has) {
-      double room = running == 0 ? Integer.MAX_VALUE : running - has.running();
+    int allowedTasks(Resources request, UserLoad load) {
+      double allowed = running == 0 ? Integer.MAX_VALUE : running - load.running();
       if (cores > 0) {
-        room = Math.min(room, fitting(cores - has.cores(), Loads.demand(task)));
+        allowed = Math.min(allowed, tasksThatFit(cores - load.cores(), Loads.demand(request)));
       }
-      if (memoryMb > 0 && task.memoryMb() > 0) {
-        room = Math.min(room, fitting(memoryMb - has.memoryMb(), task.memoryMb()));
+      if (memoryMb > 0 && request.memoryMb() > 0) {
+        allowed = Math.min(allowed, tasksThatFit(memoryMb - load.memoryMb(), request.memoryMb()));
       }
-      return (int) Math.max(0, room);
+      return (int) Math.max(0, allowed);
     }
 
     /** Returns the limits for display, or null if there are none. */
@@ -59,18 +59,18 @@ public record UserLimits(Limit eachUser, Map<String, Limit> users) {
               memoryMb == 0 ? null : memoryMb);
     }
 
-    private static double fitting(double free, double each) {
-      return Math.floor(free / each + ROUNDING);
+    private static double tasksThatFit(double free, double perTask) {
+      return Math.floor(free / perTask + EPSILON);
     }
   }
 
   /** True if no user has a limit, so loads need not be tracked. */
-  boolean isOff() {
-    return eachUser.equals(Limit.NONE) && users.values().stream().allMatch(Limit.NONE::equals);
+  boolean isDisabled() {
+    return defaultLimit.equals(Limit.NONE) && users.values().stream().allMatch(Limit.NONE::equals);
   }
 
   /** Returns the limit that applies to a user. */
-  Limit of(String user) {
-    return users.getOrDefault(user, eachUser);
+  Limit limitFor(String user) {
+    return users.getOrDefault(user, defaultLimit);
   }
 }

@@ -13,53 +13,53 @@ import java.util.TreeMap;
  * scans all jobs. Does nothing if no user has a limit.
  */
 final class UserLoads {
-  private final boolean isOff;
-  private final Map<String, UserLoad> users = new HashMap<>();
+  private final boolean isDisabled;
+  private final Map<String, UserLoad> loadsByUser = new HashMap<>();
 
   UserLoads(UserLimits limits) {
-    this.isOff = limits.isOff();
+    this.isDisabled = limits.isDisabled();
   }
 
   /**
    * Adds the job to the totals, or removes it if {@code sign} is -1. Call this before and after
    * each change.
    */
-  void count(Job job, int sign) {
-    if (isOff) {
+  void updateTotals(Job job, int sign) {
+    if (isDisabled) {
       return;
     }
-    UserLoad waiting = new UserLoad(0, job.waiting().size(), 0, 0);
-    UserLoad load = running(job.spec(), job.placedCount()).plus(waiting);
-    users.compute(
+    UserLoad pendingLoad = new UserLoad(0, job.waiting().size(), 0, 0);
+    UserLoad load = runningLoad(job.spec(), job.placedCount()).plus(pendingLoad);
+    loadsByUser.compute(
         job.spec().user(),
-        (user, old) -> {
-          UserLoad before = old == null ? UserLoad.NONE : old;
-          UserLoad sum = sign > 0 ? before.plus(load) : before.minus(load);
+        (user, existing) -> {
+          UserLoad previous = existing == null ? UserLoad.NONE : existing;
+          UserLoad sum = sign > 0 ? previous.plus(load) : previous.minus(load);
           return sum.running() == 0 && sum.waiting() == 0 ? null : sum;
         });
   }
 
   /** Returns the load of this many running tasks of a job. */
-  static UserLoad running(JobSpec spec, int tasks) {
+  static UserLoad runningLoad(JobSpec spec, int tasks) {
     double cores = Loads.demand(spec.resources());
     return new UserLoad(tasks, 0, tasks * cores, tasks * spec.resources().memoryMb());
   }
 
-  UserLoad of(String user) {
-    return users.getOrDefault(user, UserLoad.NONE);
+  UserLoad loadOf(String user) {
+    return loadsByUser.getOrDefault(user, UserLoad.NONE);
   }
 
   /** Returns the loads of the users with the most running tasks. */
-  Map<String, UserLoad> most(int count) {
+  Map<String, UserLoad> topUsers(int count) {
     Map<String, UserLoad> result = new TreeMap<>();
-    users.entrySet().stream()
+    loadsByUser.entrySet().stream()
         .sorted(
             Comparator.comparingLong(
-                    (Map.Entry<String, UserLoad> user) -> -user.getValue().running())
-                .thenComparing(user -> -user.getValue().waiting())
+                    (Map.Entry<String, UserLoad> entry) -> -entry.getValue().running())
+                .thenComparing(entry -> -entry.getValue().waiting())
                 .thenComparing(Map.Entry::getKey))
         .limit(count)
-        .forEach(user -> result.put(user.getKey(), user.getValue()));
+        .forEach(entry -> result.put(entry.getKey(), entry.getValue()));
     return result;
   }
 }

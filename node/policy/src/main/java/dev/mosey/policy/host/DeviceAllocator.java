@@ -14,7 +14,7 @@ import java.util.TreeMap;
  */
 final class DeviceAllocator {
   /** Half of the resolution of resource amounts, which is 0.001. */
-  private static final double HALF_OF_THE_LEAST = 0.0005;
+  private static final double EPSILON = 0.0005;
 
   private DeviceAllocator() {}
 
@@ -22,40 +22,40 @@ final class DeviceAllocator {
    * Returns the device IDs for a guest by resource, or null if too few are free. Fractional
    * requests share a device.
    *
-   * @param all the machine's device IDs, by resource
+   * @param devices the machine's device IDs, by resource
    * @param guests all guests on this machine
    */
-  static Map<String, List<String>> choose(
-      Map<String, List<String>> all, Resources wanted, Collection<Guest> guests) {
-    Map<String, List<String>> chosen = new TreeMap<>();
-    for (Map.Entry<String, List<String>> kind : all.entrySet()) {
-      double amount = wanted.get(kind.getKey());
+  static Map<String, List<String>> allocate(
+      Map<String, List<String>> devices, Resources request, Collection<Guest> guests) {
+    Map<String, List<String>> allocation = new TreeMap<>();
+    for (Map.Entry<String, List<String>> entry : devices.entrySet()) {
+      double amount = request.get(entry.getKey());
       if (amount > 0) {
-        Map<String, Double> taken = taken(kind.getKey(), guests);
-        double most = 1 - Math.min(1, amount) + HALF_OF_THE_LEAST;
-        List<String> free =
-            kind.getValue().stream()
-                .filter(id -> taken.getOrDefault(id, 0.0) <= most)
-                .sorted(Comparator.comparing((String id) -> -taken.getOrDefault(id, 0.0)))
+        Map<String, Double> usageByDevice = usageByDevice(entry.getKey(), guests);
+        double usageMax = 1 - Math.min(1, amount) + EPSILON;
+        List<String> freeDevices =
+            entry.getValue().stream()
+                .filter(id -> usageByDevice.getOrDefault(id, 0.0) <= usageMax)
+                .sorted(Comparator.comparing((String id) -> -usageByDevice.getOrDefault(id, 0.0)))
                 .limit((long) Math.ceil(amount))
                 .toList();
-        if (free.size() < amount) {
+        if (freeDevices.size() < amount) {
           return null;
         }
-        chosen.put(kind.getKey(), free);
+        allocation.put(entry.getKey(), freeDevices);
       }
     }
-    return chosen;
+    return allocation;
   }
 
-  private static Map<String, Double> taken(String resource, Collection<Guest> guests) {
-    Map<String, Double> taken = new HashMap<>();
+  private static Map<String, Double> usageByDevice(String resource, Collection<Guest> guests) {
+    Map<String, Double> usageByDevice = new HashMap<>();
     for (Guest guest : guests) {
       if (guest.bodyThere() && guest.devices().containsKey(resource)) {
-        double each = Math.min(1, guest.spec().resources().get(resource));
-        guest.devices().get(resource).forEach(id -> taken.merge(id, each, Double::sum));
+        double share = Math.min(1, guest.spec().resources().get(resource));
+        guest.devices().get(resource).forEach(id -> usageByDevice.merge(id, share, Double::sum));
       }
     }
-    return taken;
+    return usageByDevice;
   }
 }

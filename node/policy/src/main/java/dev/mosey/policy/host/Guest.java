@@ -115,7 +115,9 @@ public record Guest(
     PAUSING,
     /** Paused and checkpointed while the migration target fetches the image. */
     PACKED,
-    /** Paused until the home commits or aborts the migration; see {@link Guest#asks}. */
+    /**
+     * Paused until the home commits or aborts the migration; see {@link Guest#isRequestingCommit}.
+     */
     ASKING,
     /** Paused because the lease is about to expire. */
     PARKED,
@@ -136,7 +138,7 @@ public record Guest(
     REFUSED;
 
     /** True if the attempt will not run on this host again. */
-    public boolean isOver() {
+    public boolean isTerminal() {
       return this == ENDED || this == LEFT || this == REFUSED;
     }
 
@@ -146,8 +148,8 @@ public record Guest(
     }
 
     /** True if a guest in this phase occupies a slot and resources. */
-    public boolean takesRoom() {
-      return !isOver() && this != DRAINING && this != QUEUED;
+    public boolean usesCapacity() {
+      return !isTerminal() && this != DRAINING && this != QUEUED;
     }
   }
 
@@ -155,7 +157,7 @@ public record Guest(
    * True if reports ask the home to commit the guest's migration. A workload that will restart on
    * the target must exit first, because it holds locks, ports and files even while paused.
    */
-  boolean asks() {
+  boolean isRequestingCommit() {
     return phase == Phase.ASKING && !(bodyThere && image == null);
   }
 
@@ -179,12 +181,12 @@ public record Guest(
       double gainSeconds,
       long until,
       long pausedAtMillis) {
-    Move answeredBy(HostId host, long newUntil) {
-      return new Move(number, node, host, reason, gainSeconds, newUntil, pausedAtMillis);
+    Move withTarget(HostId host, long deadlineMillis) {
+      return new Move(number, node, host, reason, gainSeconds, deadlineMillis, pausedAtMillis);
     }
 
-    Move pausedAt(long epochMillis, long newUntil) {
-      return new Move(number, node, target, reason, gainSeconds, newUntil, epochMillis);
+    Move withPauseTime(long epochMillis, long deadlineMillis) {
+      return new Move(number, node, target, reason, gainSeconds, deadlineMillis, epochMillis);
     }
   }
 }

@@ -21,29 +21,29 @@ final class GuestBuilder {
   final String entry;
   final long arrivedAtMillis;
   Guest.Phase phase;
-  boolean bodyThere;
+  boolean hasWorkload;
   Lease lease;
   Image startImage;
   boolean imageReady;
   int lastMove;
   Guest.Move move;
   Image image;
-  OutputEnds ends;
+  OutputEnds outputEnds;
   Exit exit;
-  boolean outputTaken;
+  boolean outputAcknowledged;
   RefusalCode refusal;
-  Reason why;
-  Reason leaving;
+  Reason reason;
+  Reason evictionReason;
   long startedAtMillis;
   long endedAtMillis;
   long cpuMillis;
   long rssBytes;
   String progress;
-  long savedAtMillis;
-  boolean cutOff;
-  FrozenBy frozen;
+  long lastCheckpointMillis;
+  boolean wasPartitioned;
+  FrozenBy frozenBy;
   Map<String, List<String>> devices = Map.of();
-  long wroteAtMillis;
+  long lastOutputMillis;
   Report.CheckpointFailure checkpointFailure;
 
   GuestBuilder(ProcessId id, int incarnation, JobSpec spec, String entry, long arrivedAtMillis) {
@@ -54,48 +54,48 @@ final class GuestBuilder {
     this.arrivedAtMillis = arrivedAtMillis;
     this.phase = Guest.Phase.PREPARING;
     this.lease = Lease.NONE;
-    this.ends = OutputEnds.NONE;
+    this.outputEnds = OutputEnds.NONE;
   }
 
   static GuestBuilder of(Guest guest) {
-    GuestBuilder draft =
+    GuestBuilder builder =
         new GuestBuilder(
             guest.id(), guest.incarnation(), guest.spec(), guest.entry(), guest.arrivedAtMillis());
-    draft.phase = guest.phase();
-    draft.bodyThere = guest.bodyThere();
-    draft.lease = guest.lease();
-    draft.startImage = guest.startImage();
-    draft.imageReady = guest.imageReady();
-    draft.lastMove = guest.lastMove();
-    draft.move = guest.move();
-    draft.image = guest.image();
-    draft.ends = guest.ends();
-    draft.exit = guest.exit();
-    draft.outputTaken = guest.outputTaken();
-    draft.refusal = guest.refusal();
-    draft.why = guest.why();
-    draft.leaving = guest.leaving();
-    draft.startedAtMillis = guest.startedAtMillis();
-    draft.endedAtMillis = guest.endedAtMillis();
-    draft.cpuMillis = guest.cpuMillis();
-    draft.rssBytes = guest.rssBytes();
-    draft.progress = guest.progress();
-    draft.savedAtMillis = guest.savedAtMillis();
-    draft.cutOff = guest.cutOff();
-    draft.frozen = guest.frozen();
-    draft.devices = guest.devices();
-    draft.wroteAtMillis = guest.wroteAtMillis();
-    draft.checkpointFailure = guest.checkpointFailure();
-    return draft;
+    builder.phase = guest.phase();
+    builder.hasWorkload = guest.bodyThere();
+    builder.lease = guest.lease();
+    builder.startImage = guest.startImage();
+    builder.imageReady = guest.imageReady();
+    builder.lastMove = guest.lastMove();
+    builder.move = guest.move();
+    builder.image = guest.image();
+    builder.outputEnds = guest.ends();
+    builder.exit = guest.exit();
+    builder.outputAcknowledged = guest.outputTaken();
+    builder.refusal = guest.refusal();
+    builder.reason = guest.why();
+    builder.evictionReason = guest.leaving();
+    builder.startedAtMillis = guest.startedAtMillis();
+    builder.endedAtMillis = guest.endedAtMillis();
+    builder.cpuMillis = guest.cpuMillis();
+    builder.rssBytes = guest.rssBytes();
+    builder.progress = guest.progress();
+    builder.lastCheckpointMillis = guest.savedAtMillis();
+    builder.wasPartitioned = guest.cutOff();
+    builder.frozenBy = guest.frozen();
+    builder.devices = guest.devices();
+    builder.lastOutputMillis = guest.wroteAtMillis();
+    builder.checkpointFailure = guest.checkpointFailure();
+    return builder;
   }
 
-  Guest done() {
+  Guest build() {
     return new Guest(
         id,
         incarnation,
         spec,
         phase,
-        bodyThere,
+        hasWorkload,
         lease,
         startImage,
         imageReady,
@@ -103,23 +103,23 @@ final class GuestBuilder {
         lastMove,
         move,
         image,
-        ends,
+        outputEnds,
         exit,
-        outputTaken,
+        outputAcknowledged,
         refusal,
-        why,
-        leaving,
+        reason,
+        evictionReason,
         arrivedAtMillis,
         startedAtMillis,
         endedAtMillis,
         cpuMillis,
         rssBytes,
         progress,
-        savedAtMillis,
-        cutOff,
-        frozen,
+        lastCheckpointMillis,
+        wasPartitioned,
+        frozenBy,
         devices,
-        wroteAtMillis,
+        lastOutputMillis,
         checkpointFailure);
   }
 }

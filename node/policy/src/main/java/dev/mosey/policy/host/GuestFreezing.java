@@ -10,36 +10,36 @@ import dev.mosey.protocol.wire.Report.RefusalCode;
  * cannot be checkpointed is suspended in place.
  */
 final class GuestFreezing {
-  private final HostTransition handling;
+  private final HostTransition transition;
 
-  GuestFreezing(HostTransition handling) {
-    this.handling = handling;
+  GuestFreezing(HostTransition transition) {
+    this.transition = transition;
   }
 
   /**
    * Freezes a guest on the host's initiative, if it is running, unlocked and supports checkpoints.
    */
-  void byHost(Guest guest, FrozenBy by) {
-    boolean can =
+  void freezeByHost(Guest guest, FrozenBy frozenBy) {
+    boolean canFreeze =
         guest != null
             && guest.phase() == Guest.Phase.RUNNING
             && guest.spec().move().saves()
             && !guest.spec().lock()
-            && !handling.table.handsOver;
-    if (can) {
-      freeze(guest, by);
+            && !transition.table.isHandingOver;
+    if (canFreeze) {
+      freeze(guest, frozenBy);
     }
   }
 
   /** Applies a freeze or thaw order. The home repeats the order until a report confirms it. */
-  void byHome(Guest guest, boolean frozen) {
+  void onFreezeOrder(Guest guest, boolean shouldFreeze) {
     if (guest == null) {
       return;
     }
-    if (frozen) {
+    if (shouldFreeze) {
       freeze(guest, FrozenBy.HAND);
     } else {
-      goOn(guest);
+      thaw(guest);
     }
   }
 
@@ -47,40 +47,42 @@ final class GuestFreezing {
    * Suspends the guests of other homes while the machine's owner is active, and resumes them
    * afterwards. Guests that have not started are refused, so that they can start elsewhere at once.
    */
-  void ownerNeeds(boolean all) {
-    handling.table.ownerNeeds = all;
-    for (Guest guest : handling.table.all()) {
-      boolean own = guest.id().home().equals(handling.table.self.node());
-      boolean standsAnyway = guest.phase() == Guest.Phase.FROZEN;
-      if (own || standsAnyway || guest.phase().isOver()) {
+  void setOwnerActive(boolean isOwnerActive) {
+    transition.table.isOwnerActive = isOwnerActive;
+    for (Guest guest : transition.table.allGuests()) {
+      boolean isLocal = guest.id().home().equals(transition.table.self.node());
+      boolean isAlreadyFrozen = guest.phase() == Guest.Phase.FROZEN;
+      if (isLocal || isAlreadyFrozen || guest.phase().isTerminal()) {
         continue;
       }
       if (guest.bodyThere()) {
-        handling.add(new HostEffect.RestBody(guest.id(), guest.incarnation(), all));
-        handling.reportSoon(guest.id().home());
-      } else if (all && guest.phase().awaitsStart() && guest.startImage() == null) {
-        String why = handling.table.self.node() + " is needed by its owner";
-        handling.refuse(GuestBuilder.of(guest), RefusalCode.BLOCKED, why);
+        transition.addEffect(
+            new HostEffect.SuspendWorkload(guest.id(), guest.incarnation(), isOwnerActive));
+        transition.scheduleReport(guest.id().home());
+      } else if (isOwnerActive && guest.phase().awaitsStart() && guest.startImage() == null) {
+        String reason = transition.table.self.node() + " is needed by its owner";
+        transition.refuse(GuestBuilder.of(guest), RefusalCode.BLOCKED, reason);
       }
     }
-    handling.changed();
+    transition.markChanged();
   }
 
-  private void freeze(Guest guest, FrozenBy by) {
+  private void freeze(Guest guest, FrozenBy frozenBy) {
     switch (guest.phase()) {
       case QUEUED, PREPARING ->
-          handling.refuse(GuestBuilder.of(guest), RefusalCode.STOPPED, "the task is being frozen");
+          transition.refuse(
+              GuestBuilder.of(guest), RefusalCode.STOPPED, "the task is being frozen");
       case RUNNING, OFFERING -> {
-        pausing(guest, by);
-        handling.add(new HostEffect.PauseBody(guest.id(), guest.incarnation()));
+        markPausing(guest, frozenBy);
+        transition.addEffect(new HostEffect.PauseWorkload(guest.id(), guest.incarnation()));
       }
-      case PAUSING -> pausing(guest, by);
+      case PAUSING -> markPausing(guest, frozenBy);
       case PACKED, PARKED -> {
-        handling.moveOff(guest, "the task is being frozen");
-        GuestBuilder draft = GuestBuilder.of(guest);
-        draft.move = null;
-        draft.frozen = by;
-        stands(draft);
+        transition.abandonMigration(guest, "the task is being frozen");
+        GuestBuilder builder = GuestBuilder.of(guest);
+        builder.move = null;
+        builder.frozenBy = frozenBy;
+        completeFreeze(builder);
       }
       // A starting workload cannot pause, and only the home resolves a commit request. The order
       // will be repeated.
@@ -89,40 +91,42 @@ final class GuestFreezing {
     }
   }
 
-  private void pausing(Guest guest, FrozenBy by) {
-    handling.moveOff(guest, "the task is being frozen");
-    GuestBuilder draft = GuestBuilder.of(guest);
-    draft.phase = Guest.Phase.PAUSING;
-    draft.move = null;
-    draft.frozen = by;
-    handling.put(draft);
+  private void markPausing(Guest guest, FrozenBy frozenBy) {
+    transition.abandonMigration(guest, "the task is being frozen");
+    GuestBuilder builder = GuestBuilder.of(guest);
+    builder.phase = Guest.Phase.PAUSING;
+    builder.move = null;
+    builder.frozenBy = frozenBy;
+    transition.put(builder);
   }
 
   /**
    * Completes the freeze of a paused guest. With an image, the guest leaves the host. Without one,
    * it stays suspended if the freeze was manual, and resumes otherwise.
    */
-  void stands(GuestBuilder draft) {
-    if (draft.image != null) {
-      handling.leave(
-          draft.done(), InterruptionReasons.frozen(draft.frozen, handling.table.self.node()));
-    } else if (draft.frozen == FrozenBy.HAND) {
-      draft.phase = Guest.Phase.FROZEN;
-      handling.put(draft);
+  void completeFreeze(GuestBuilder builder) {
+    if (builder.image != null) {
+      transition.evict(
+          builder.build(),
+          InterruptionReasons.frozen(builder.frozenBy, transition.table.self.node()));
+    } else if (builder.frozenBy == FrozenBy.HAND) {
+      builder.phase = Guest.Phase.FROZEN;
+      transition.put(builder);
     } else {
-      handling.resume(draft.done());
+      transition.resume(builder.build());
     }
   }
 
-  private void goOn(Guest guest) {
-    GuestBuilder draft = GuestBuilder.of(guest);
-    draft.frozen = null;
+  private void thaw(Guest guest) {
+    GuestBuilder builder = GuestBuilder.of(guest);
+    builder.frozenBy = null;
     if (guest.phase() == Guest.Phase.FROZEN) {
-      boolean rests = handling.table.rests(guest);
-      handling.add(new HostEffect.RestBody(guest.id(), guest.incarnation(), rests));
-      handling.resume(draft.done());
+      boolean isSuspended = transition.table.isSuspendedForOwner(guest);
+      transition.addEffect(
+          new HostEffect.SuspendWorkload(guest.id(), guest.incarnation(), isSuspended));
+      transition.resume(builder.build());
     } else if (guest.phase() == Guest.Phase.PAUSING && guest.frozen() == FrozenBy.HAND) {
-      handling.put(draft);
+      transition.put(builder);
     }
   }
 }

@@ -16,43 +16,46 @@ import dev.mosey.protocol.wire.TakeImage;
 
 /** Implements the host's side of the migration protocol, as source and as target. */
 final class GuestMigrations {
-  private final HostTransition handling;
+  private final HostTransition transition;
   private final GuestTable table;
 
-  GuestMigrations(HostTransition handling) {
-    this.handling = handling;
-    this.table = handling.table;
+  GuestMigrations(HostTransition transition) {
+    this.transition = transition;
+    this.table = transition.table;
   }
 
   // Source side.
 
-  void out(HostInput.MoveOut out) {
-    Guest guest = table.newest(out.id());
-    String obstacle = obstacle(guest, out.target());
+  void startMigration(HostInput.MoveOut request) {
+    Guest guest = table.latestAttempt(request.id());
+    String obstacle = migrationObstacle(guest, request.target());
     if (obstacle != null) {
-      handling.add(new HostEffect.MoveOver(out.id(), null, obstacle, 0, 0, false));
+      transition.addEffect(
+          new HostEffect.MigrationFinished(request.id(), null, obstacle, 0, 0, false));
       return;
     }
-    int number = guest.lastMove() + 1;
-    GuestBuilder draft = GuestBuilder.of(guest);
-    draft.phase = Guest.Phase.OFFERING;
-    draft.lastMove = number;
-    draft.move =
+    int moveNumber = guest.lastMove() + 1;
+    GuestBuilder builder = GuestBuilder.of(guest);
+    builder.phase = Guest.Phase.OFFERING;
+    builder.lastMove = moveNumber;
+    builder.move =
         new Guest.Move(
-            number,
-            out.target(),
+            moveNumber,
+            request.target(),
             null,
-            out.reason(),
-            out.predictedGainSeconds(),
-            handling.now.bootMillis() + packingMillis(guest) + table.settings.offerMillis(),
+            request.reason(),
+            request.predictedGainSeconds(),
+            transition.now.bootMillis()
+                + preCopyWaitMillis(guest)
+                + table.settings.offerTimeoutMillis(),
             0);
-    table.put(draft.done());
-    handling.changed();
-    if (isToBeSaved(guest)) {
+    table.put(builder.build());
+    transition.markChanged();
+    if (needsPreCopyCheckpoint(guest)) {
       // The offer is sent after the checkpoint, or without one when the wait times out.
-      handling.add(new HostEffect.SaveBody(guest.id(), guest.incarnation()));
+      transition.addEffect(new HostEffect.CheckpointWorkload(guest.id(), guest.incarnation()));
     } else {
-      sendOffer(draft.done());
+      sendOffer(builder.build());
     }
   }
 
@@ -60,47 +63,49 @@ final class GuestMigrations {
    * True if a live migration needs a fresh checkpoint for pre-copy, because the last one is missing
    * or too old.
    */
-  private boolean isToBeSaved(Guest guest) {
-    Image last = guest.lastImage();
-    long age =
-        last == null ? Long.MAX_VALUE - 1 : handling.now.epochMillis() - last.wholeAtMillis();
-    return guest.spec().move() == MoveMode.LIVE && age >= table.settings.baseAgeMillis();
+  private boolean needsPreCopyCheckpoint(Guest guest) {
+    Image lastImage = guest.lastImage();
+    long ageMillis =
+        lastImage == null
+            ? Long.MAX_VALUE - 1
+            : transition.now.epochMillis() - lastImage.wholeAtMillis();
+    return guest.spec().move() == MoveMode.LIVE && ageMillis >= table.settings.baseAgeMillis();
   }
 
   /**
    * Returns how long the offer waits for the pre-copy checkpoint. A command can be dumped at any
    * time but may be large, while a Java program must first finish its current step.
    */
-  private long packingMillis(Guest guest) {
-    if (!isToBeSaved(guest)) {
+  private long preCopyWaitMillis(Guest guest) {
+    if (!needsPreCopyCheckpoint(guest)) {
       return 0;
     }
     return guest.spec().kind() == Kind.COMMAND
-        ? table.settings.offerMillis()
-        : table.settings.reportMillis();
+        ? table.settings.offerTimeoutMillis()
+        : table.settings.reportIntervalMillis();
   }
 
   /** Sends the offer if it was waiting for this checkpoint. */
-  void saved(Guest guest) {
+  void onCheckpointed(Guest guest) {
     if (guest.phase() == Guest.Phase.OFFERING) {
       sendOffer(guest);
     }
   }
 
   /** Sends the offer at once, because the pre-copy checkpoint has failed. */
-  void notSaved(Guest guest) {
-    if (isToBeSaved(guest)) {
-      GuestBuilder draft = GuestBuilder.of(guest);
-      long until = handling.now.bootMillis() + table.settings.offerMillis();
-      draft.move = guest.move().pausedAt(guest.move().pausedAtMillis(), until);
-      sendOffer(handling.put(draft));
+  void onCheckpointFailed(Guest guest) {
+    if (needsPreCopyCheckpoint(guest)) {
+      GuestBuilder builder = GuestBuilder.of(guest);
+      long deadlineMillis = transition.now.bootMillis() + table.settings.offerTimeoutMillis();
+      builder.move = guest.move().withPauseTime(guest.move().pausedAtMillis(), deadlineMillis);
+      sendOffer(transition.put(builder));
     }
   }
 
   private void sendOffer(Guest guest) {
-    Image last = guest.lastImage();
-    long bytes = last == null ? 0 : last.blob().bytes();
-    handling.send(
+    Image lastImage = guest.lastImage();
+    long bytes = lastImage == null ? 0 : lastImage.blob().bytes();
+    transition.send(
         guest.move().node(),
         new Offer(
             guest.id(),
@@ -108,13 +113,13 @@ final class GuestMigrations {
             guest.move().number(),
             guest.spec(),
             bytes,
-            last == null ? null : last.blob(),
-            Departure.isBalancers(guest.move().reason()),
+            lastImage == null ? null : lastImage.blob(),
+            Departure.isAutomatic(guest.move().reason()),
             Departure.FILES.equals(guest.move().reason())));
   }
 
   private void sendImage(Guest guest, Image image) {
-    handling.send(
+    transition.send(
         guest.move().node(),
         new TakeImage(guest.id(), guest.incarnation(), guest.move().number(), image, null));
   }
@@ -123,20 +128,20 @@ final class GuestMigrations {
    * Lets the target start fetching the image while it is being synced here. The request is repeated
    * after the sync.
    */
-  void packing(HostInput.BodyPacked e) {
-    Guest guest = table.guest(e.id(), e.incarnation());
+  void onImageWritten(HostInput.WorkloadDumped event) {
+    Guest guest = table.guest(event.id(), event.incarnation());
     if (guest != null && guest.phase() == Guest.Phase.PAUSING && guest.move() != null) {
-      sendImage(guest, e.image());
+      sendImage(guest, event.image());
     }
   }
 
   /** Resends an unanswered request, because the request or its reply may have been lost. */
-  void repeat(Guest guest) {
+  void resend(Guest guest) {
     if (guest.phase() == Guest.Phase.OFFERING) {
       // Keep waiting while the pre-copy checkpoint may still arrive.
-      boolean waits =
-          handling.now.bootMillis() < guest.move().until() - table.settings.offerMillis();
-      if (!waits || !isToBeSaved(guest)) {
+      boolean isWaiting =
+          transition.now.bootMillis() < guest.move().until() - table.settings.offerTimeoutMillis();
+      if (!isWaiting || !needsPreCopyCheckpoint(guest)) {
         sendOffer(guest);
       }
     } else if (guest.phase() == Guest.Phase.PACKED) {
@@ -144,11 +149,11 @@ final class GuestMigrations {
     }
   }
 
-  private String obstacle(Guest guest, NodeName target) {
-    if (guest == null || guest.phase().isOver()) {
+  private String migrationObstacle(Guest guest, NodeName target) {
+    if (guest == null || guest.phase().isTerminal()) {
       return "the task is not running on this node";
     }
-    if (table.handsOver) {
+    if (table.isHandingOver) {
       return "the host's daemon is restarting";
     }
     if (guest.phase() != Guest.Phase.RUNNING) {
@@ -162,68 +167,69 @@ final class GuestMigrations {
     return target.equals(table.self.node()) ? "the task is already on that node" : null;
   }
 
-  void answered(OfferAnswer answer) {
-    Guest guest = table.guest(answer.id(), answer.incarnation());
-    if (!isAttempt(guest, Guest.Phase.OFFERING, answer.move(), answer.target().node())) {
+  void onOfferAnswer(OfferAnswer reply) {
+    Guest guest = table.guest(reply.id(), reply.incarnation());
+    if (!isCurrentMigration(guest, Guest.Phase.OFFERING, reply.move(), reply.target().node())) {
       return;
     }
-    GuestBuilder draft = GuestBuilder.of(guest);
-    draft.move = guest.move().answeredBy(answer.target(), Long.MAX_VALUE);
-    if (answer.declined() != null) {
-      handling.moveOver(guest, draft.move, answer.declined());
-      handling.runOn(guest);
+    GuestBuilder builder = GuestBuilder.of(guest);
+    builder.move = guest.move().withTarget(reply.target(), Long.MAX_VALUE);
+    if (reply.declined() != null) {
+      transition.reportMigrationResult(guest, builder.move, reply.declined());
+      transition.markRunning(guest);
       return;
     }
-    draft.phase = Guest.Phase.PAUSING;
-    table.put(draft.done());
-    handling.changed();
-    handling.add(new HostEffect.PauseBody(guest.id(), guest.incarnation()));
+    builder.phase = Guest.Phase.PAUSING;
+    table.put(builder.build());
+    transition.markChanged();
+    transition.addEffect(new HostEffect.PauseWorkload(guest.id(), guest.incarnation()));
   }
 
-  void taken(ImageTaken taken) {
-    Guest guest = table.guest(taken.id(), taken.incarnation());
-    if (!isAttempt(guest, Guest.Phase.PACKED, taken.move(), taken.target().node())) {
+  void onImageTaken(ImageTaken reply) {
+    Guest guest = table.guest(reply.id(), reply.incarnation());
+    if (!isCurrentMigration(guest, Guest.Phase.PACKED, reply.move(), reply.target().node())) {
       return;
     }
-    boolean sameSession = taken.target().equals(guest.move().target());
-    if (taken.failed() != null || !sameSession) {
-      handling.moveOff(
-          guest, sameSession ? taken.failed() : taken.target().node() + " was restarted");
-      handling.resume(guest);
+    boolean sameSession = reply.target().equals(guest.move().target());
+    if (reply.failed() != null || !sameSession) {
+      transition.abandonMigration(
+          guest, sameSession ? reply.failed() : reply.target().node() + " was restarted");
+      transition.resume(guest);
       return;
     }
-    GuestBuilder draft = GuestBuilder.of(guest);
-    draft.phase = Guest.Phase.ASKING;
+    GuestBuilder builder = GuestBuilder.of(guest);
+    builder.phase = Guest.Phase.ASKING;
     // From here on, only the home can end the migration. No timeout applies.
-    long until =
-        table.rules.sourceWaits()
+    long deadlineMillis =
+        table.rules.sourceAwaitsCommit()
             ? Long.MAX_VALUE
-            : handling.now.bootMillis() + table.settings.takeMillis();
-    draft.move = guest.move().pausedAt(guest.move().pausedAtMillis(), until);
-    if (!handling.put(draft).asks()) {
-      Reason why = InterruptionReasons.migrated(guest.move().node());
-      handling.add(new HostEffect.KillBody(guest.id(), guest.incarnation(), why));
+            : transition.now.bootMillis() + table.settings.transferTimeoutMillis();
+    builder.move = guest.move().withPauseTime(guest.move().pausedAtMillis(), deadlineMillis);
+    if (!transition.put(builder).isRequestingCommit()) {
+      Reason reason = InterruptionReasons.migrated(guest.move().node());
+      transition.addEffect(new HostEffect.KillWorkload(guest.id(), guest.incarnation(), reason));
     }
   }
 
   /** Asks the target to fetch the image of a guest that is now paused and checkpointed. */
-  void packed(Guest guest, long epochMillis) {
-    GuestBuilder draft = GuestBuilder.of(guest);
-    draft.phase = Guest.Phase.PACKED;
-    draft.move =
+  void onPaused(Guest guest, long epochMillis) {
+    GuestBuilder builder = GuestBuilder.of(guest);
+    builder.phase = Guest.Phase.PACKED;
+    builder.move =
         guest
             .move()
-            .pausedAt(
-                epochMillis, handling.now.bootMillis() + table.settings.takeMillis(draft.image));
-    table.put(draft.done());
-    handling.changed();
-    sendImage(draft.done(), draft.image);
+            .withPauseTime(
+                epochMillis,
+                transition.now.bootMillis() + table.settings.transferTimeoutMillis(builder.image));
+    table.put(builder.build());
+    transition.markChanged();
+    sendImage(builder.build(), builder.image);
   }
 
-  void away(NodeName node) {
-    for (Guest guest : table.all()) {
+  void onNodeUnreachable(NodeName node) {
+    for (Guest guest : table.allGuests()) {
       if (guest.move() != null && guest.move().node().equals(node)) {
-        giveUp(guest, node + " is unreachable");
+        abort(guest, node + " is unreachable");
       }
     }
   }
@@ -232,174 +238,199 @@ final class GuestMigrations {
    * Aborts a migration in the offer or transfer phase. Has no effect once the commit has been
    * requested.
    */
-  void giveUp(Guest guest, String why) {
+  void abort(Guest guest, String reason) {
     if (guest.phase() == Guest.Phase.OFFERING) {
-      handling.moveOff(guest, why);
-      handling.runOn(guest);
+      transition.abandonMigration(guest, reason);
+      transition.markRunning(guest);
     } else if (guest.phase() == Guest.Phase.PACKED) {
-      handling.moveOff(guest, why);
-      handling.resume(guest);
+      transition.abandonMigration(guest, reason);
+      transition.resume(guest);
     }
   }
 
-  private static boolean isAttempt(Guest guest, Guest.Phase phase, int move, NodeName node) {
+  private static boolean isCurrentMigration(
+      Guest guest, Guest.Phase phase, int moveNumber, NodeName node) {
     return guest != null
         && guest.phase() == phase
-        && guest.move().number() == move
+        && guest.move().number() == moveNumber
         && guest.move().node().equals(node);
   }
 
   // Target side.
 
-  void offer(HostInput.OfferIn in) {
-    Offer offer = in.offer();
-    IncomingMigration known = table.arrival(offer.id());
-    boolean repeated = isFor(known, offer.incarnation(), offer.move());
-    String declined = repeated ? null : declined(in, known);
-    if (declined == null && !repeated) {
-      if (known != null) {
-        table.remove(known);
+  void onOffer(HostInput.OfferReceived input) {
+    Offer offer = input.offer();
+    IncomingMigration existing = table.incomingMigration(offer.id());
+    boolean isDuplicate = matches(existing, offer.incarnation(), offer.move());
+    String declineReason = isDuplicate ? null : declineReason(input, existing);
+    if (declineReason == null && !isDuplicate) {
+      if (existing != null) {
+        table.remove(existing);
       }
       table.put(
           new IncomingMigration(
               offer.id(),
               offer.incarnation(),
               offer.move(),
-              in.source(),
+              input.source(),
               offer.spec(),
               null,
               null,
               false,
-              handling.now.bootMillis() + table.settings.reservationMillis()));
-      handling.changed();
+              transition.now.bootMillis() + table.settings.reservationMillis()));
+      transition.markChanged();
     }
-    handling.send(
-        in.source(),
-        new OfferAnswer(offer.id(), offer.incarnation(), offer.move(), table.self, declined));
+    transition.send(
+        input.source(),
+        new OfferAnswer(offer.id(), offer.incarnation(), offer.move(), table.self, declineReason));
   }
 
-  private String declined(HostInput.OfferIn in, IncomingMigration known) {
-    Offer offer = in.offer();
-    Guest here = table.newest(offer.id());
-    boolean newerHere = here != null && here.incarnation() >= offer.incarnation();
-    boolean newerKnown =
-        known != null && (known.incarnation() > offer.incarnation() || known.move() > offer.move());
-    if (newerHere || newerKnown) {
+  private String declineReason(HostInput.OfferReceived input, IncomingMigration existing) {
+    Offer offer = input.offer();
+    Guest localGuest = table.latestAttempt(offer.id());
+    boolean hasNewerGuest = localGuest != null && localGuest.incarnation() >= offer.incarnation();
+    boolean hasNewerOffer =
+        existing != null
+            && (existing.incarnation() > offer.incarnation()
+                || existing.moveNumber() > offer.move());
+    if (hasNewerGuest || hasNewerOffer) {
       return "the migration request is out of date";
     }
     if (!table.admits(offer.id().home())) {
       return table.self.node() + " is not accepting guests";
     }
-    if (in.unable() != null) {
-      return in.unable();
+    if (input.unsuitableReason() != null) {
+      return input.unsuitableReason();
     }
-    if (table.unable(offer.spec()) != null) {
-      return table.unable(offer.spec());
+    if (table.unsuitableReason(offer.spec()) != null) {
+      return table.unsuitableReason(offer.spec());
     }
-    if (known != null) {
+    if (existing != null) {
       return null;
     }
-    if (!table.hasRoom(offer.spec())) {
+    if (!table.hasCapacity(offer.spec())) {
       return table.self.node() + " has no free capacity";
     }
-    return offer.byBalancer() && !table.sparesKept(offer.spec(), handling.now.epochMillis())
-        ? table.self.node() + " has reserved its capacity for " + table.kept.job()
+    return offer.byBalancer() && !table.canBackfill(offer.spec(), transition.now.epochMillis())
+        ? table.self.node() + " has reserved its capacity for " + table.reservation.job()
         : null;
   }
 
-  private static boolean isFor(IncomingMigration arrival, int incarnation, int move) {
-    return arrival != null && arrival.incarnation() == incarnation && arrival.move() == move;
+  private static boolean matches(IncomingMigration incoming, int incarnation, int moveNumber) {
+    return incoming != null
+        && incoming.incarnation() == incarnation
+        && incoming.moveNumber() == moveNumber;
   }
 
-  void takeImage(HostInput.TakeImageIn in) {
-    TakeImage take = in.take();
-    IncomingMigration arrival = table.arrival(take.id());
-    if (!isFor(arrival, take.incarnation(), take.move())) {
-      answer(
-          in.source(),
-          take.id(),
-          take.incarnation(),
-          take.move(),
+  void onTakeImage(HostInput.TakeImageReceived input) {
+    TakeImage request = input.request();
+    IncomingMigration incoming = table.incomingMigration(request.id());
+    if (!matches(incoming, request.incarnation(), request.move())) {
+      sendImageTaken(
+          input.source(),
+          request.id(),
+          request.incarnation(),
+          request.move(),
           "the target node no longer has capacity reserved for the task");
       return;
     }
-    boolean here =
-        take.image() == null
-            || arrival.image() != null && arrival.image().blob().equals(take.image().blob());
-    boolean underWay = !here && take.image().equals(arrival.taking());
-    if (underWay) {
+    boolean hasImage =
+        request.image() == null
+            || incoming.image() != null && incoming.image().blob().equals(request.image().blob());
+    boolean isFetching = !hasImage && request.image().equals(incoming.sourceImage());
+    if (isFetching) {
       return;
     }
-    long until = handling.now.bootMillis() + table.settings.reservationMillis(take.image());
-    put(arrival, take.image(), here ? arrival.image() : null, here, until);
-    if (here) {
-      answer(in.source(), take.id(), take.incarnation(), take.move(), null);
+    long deadlineMillis =
+        transition.now.bootMillis() + table.settings.reservationMillis(request.image());
+    updateIncoming(
+        incoming, request.image(), hasImage ? incoming.image() : null, hasImage, deadlineMillis);
+    if (hasImage) {
+      sendImageTaken(input.source(), request.id(), request.incarnation(), request.move(), null);
     } else {
-      handling.add(
+      transition.addEffect(
           new HostEffect.FetchImage(
-              take.id(), take.incarnation(), take.image(), in.source(), take.inline()));
+              request.id(),
+              request.incarnation(),
+              request.image(),
+              input.source(),
+              request.inline()));
     }
   }
 
-  void fetched(HostInput.ImageFetched fetched) {
-    Guest guest = table.guest(fetched.id(), fetched.incarnation());
+  void onImageFetched(HostInput.ImageFetched event) {
+    Guest guest = table.guest(event.id(), event.incarnation());
     if (guest != null && guest.phase().awaitsStart() && !guest.imageReady()) {
-      GuestBuilder draft = GuestBuilder.of(guest);
-      draft.startImage = fetched.image();
-      draft.imageReady = true;
-      handling.tryStart(handling.put(draft));
+      GuestBuilder builder = GuestBuilder.of(guest);
+      builder.startImage = event.image();
+      builder.imageReady = true;
+      transition.tryStart(transition.put(builder));
       return;
     }
-    IncomingMigration arrival = table.arrival(fetched.id());
-    boolean wanted =
-        arrival != null
-            && arrival.incarnation() == fetched.incarnation()
-            && arrival.taking() != null
-            && arrival.taking().blob().equals(fetched.image().blob());
-    if (wanted) {
-      put(arrival, arrival.taking(), fetched.image(), true, arrival.until());
-      answer(arrival.source(), arrival.id(), arrival.incarnation(), arrival.move(), null);
+    IncomingMigration incoming = table.incomingMigration(event.id());
+    boolean isExpected =
+        incoming != null
+            && incoming.incarnation() == event.incarnation()
+            && incoming.sourceImage() != null
+            && incoming.sourceImage().blob().equals(event.image().blob());
+    if (isExpected) {
+      updateIncoming(
+          incoming, incoming.sourceImage(), event.image(), true, incoming.expiresAtMillis());
+      sendImageTaken(
+          incoming.source(), incoming.id(), incoming.incarnation(), incoming.moveNumber(), null);
     }
   }
 
-  void fetchFailed(HostInput.ImageFetchFailed failed) {
-    Guest guest = table.guest(failed.id(), failed.incarnation());
+  void onImageFetchFailed(HostInput.ImageFetchFailed failure) {
+    Guest guest = table.guest(failure.id(), failure.incarnation());
     if (guest != null && guest.phase().awaitsStart() && !guest.imageReady()) {
-      handling.refuse(GuestBuilder.of(guest), failed.code(), failed.why());
+      transition.refuse(GuestBuilder.of(guest), failure.code(), failure.reason());
       return;
     }
-    IncomingMigration arrival = table.arrival(failed.id());
-    if (arrival != null && arrival.incarnation() == failed.incarnation() && !arrival.taken()) {
-      table.remove(arrival);
-      handling.changed();
-      answer(arrival.source(), arrival.id(), arrival.incarnation(), arrival.move(), failed.why());
+    IncomingMigration incoming = table.incomingMigration(failure.id());
+    if (incoming != null
+        && incoming.incarnation() == failure.incarnation()
+        && !incoming.isAcknowledged()) {
+      table.remove(incoming);
+      transition.markChanged();
+      sendImageTaken(
+          incoming.source(),
+          incoming.id(),
+          incoming.incarnation(),
+          incoming.moveNumber(),
+          failure.reason());
     }
   }
 
-  void withdrawn(OfferWithdrawn withdrawn) {
-    IncomingMigration arrival = table.arrival(withdrawn.id());
-    if (isFor(arrival, withdrawn.incarnation(), withdrawn.move())) {
-      table.remove(arrival);
-      handling.changed();
+  void onOfferWithdrawn(OfferWithdrawn withdrawal) {
+    IncomingMigration incoming = table.incomingMigration(withdrawal.id());
+    if (matches(incoming, withdrawal.incarnation(), withdrawal.move())) {
+      table.remove(incoming);
+      transition.markChanged();
     }
   }
 
-  private void put(
-      IncomingMigration arrival, Image taking, Image image, boolean taken, long until) {
+  private void updateIncoming(
+      IncomingMigration incoming,
+      Image sourceImage,
+      Image image,
+      boolean isAcknowledged,
+      long deadlineMillis) {
     table.put(
         new IncomingMigration(
-            arrival.id(),
-            arrival.incarnation(),
-            arrival.move(),
-            arrival.source(),
-            arrival.spec(),
-            taking,
+            incoming.id(),
+            incoming.incarnation(),
+            incoming.moveNumber(),
+            incoming.source(),
+            incoming.spec(),
+            sourceImage,
             image,
-            taken,
-            until));
+            isAcknowledged,
+            deadlineMillis));
   }
 
-  private void answer(NodeName to, ProcessId id, int incarnation, int move, String failed) {
-    handling.send(to, new ImageTaken(id, incarnation, move, table.self, failed));
+  private void sendImageTaken(
+      NodeName source, ProcessId id, int incarnation, int moveNumber, String failure) {
+    transition.send(source, new ImageTaken(id, incarnation, moveNumber, table.self, failure));
   }
 }

@@ -2,7 +2,7 @@ package dev.mosey.policy.host;
 
 import dev.mosey.policy.lease.SafetyRules;
 import dev.mosey.policy.place.BackfillReservation;
-import dev.mosey.policy.place.BackfillReservation.Running;
+import dev.mosey.policy.place.BackfillReservation.RunningTask;
 import dev.mosey.protocol.id.BooksId;
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.NodeName;
@@ -23,107 +23,109 @@ import java.util.TreeMap;
  * capacity.
  */
 final class GuestTable {
-  private static final int SIGNALS_KEPT = 1_000;
+  private static final int REQUEST_IDS_MAX = 1_000;
 
   /**
    * Ticks arrive about once per report interval. A gap of this many intervals means that the daemon
    * was stalled.
    */
-  private static final int STILL_REPORTS = 5;
+  private static final int STALL_INTERVALS = 5;
 
   final HostId self;
-  final GuestsSettings settings;
+  final HostPolicySettings settings;
   final SafetyRules rules;
   Capacity capacity = new Capacity(Resources.NONE, 0);
   HostInput.Mode mode = HostInput.Mode.BLOCKED;
 
   /** True while the machine's owner is active, which suspends the guests of other homes. */
-  boolean ownerNeeds;
+  boolean isOwnerActive;
 
   /** The job for which capacity is reserved, or null. */
-  RoomWish kept;
+  RoomWish reservation;
 
   /** Guests that were accepted before a slot was free. */
-  final PrefetchQueue ahead;
+  final PrefetchQueue prefetchQueue;
 
   /** The oldest session whose guests may still be on this host. */
-  long continues;
+  long oldestGuestSession;
 
   /** True while this daemon is handing over to its successor. */
-  boolean handsOver;
+  boolean isHandingOver;
 
   /** When the last input was handled, in boot-time milliseconds. */
-  long handledAtMillis = Long.MIN_VALUE;
+  long lastInputMillis = Long.MIN_VALUE;
 
   /** When this daemon started or last recovered from a stall, in boot-time milliseconds. */
   long awakeSinceMillis = Long.MAX_VALUE;
 
   /** When unanswered migration messages were last resent, in boot-time milliseconds. */
-  long repeatedAtMillis;
+  long lastResendMillis;
 
   private final TreeMap<ProcessId, NavigableMap<Integer, Guest>> guests = new TreeMap<>();
-  private final TreeMap<ProcessId, IncomingMigration> arrivals = new TreeMap<>();
-  private final TreeMap<NodeName, HomeConnection> contacts = new TreeMap<>();
-  private final TreeMap<NodeName, Long> accepted = new TreeMap<>();
-  private final LinkedHashSet<String> signals = new LinkedHashSet<>();
-  private Resources reserved = Resources.NONE;
-  private int slotsTaken;
+  private final TreeMap<ProcessId, IncomingMigration> incomingMigrations = new TreeMap<>();
+  private final TreeMap<NodeName, HomeConnection> connections = new TreeMap<>();
+  private final TreeMap<NodeName, Long> acceptedByHome = new TreeMap<>();
+  private final LinkedHashSet<String> seenRequestIds = new LinkedHashSet<>();
+  private Resources allocatedResources = Resources.NONE;
+  private int usedSlots;
 
   /** True if the host accepts at least its own node's tasks. */
-  boolean open() {
-    return mode.admitsOwn();
+  boolean isOpen() {
+    return mode.admitsLocalTasks();
   }
 
   /** True if the host accepts tasks from this home. */
   boolean admits(NodeName home) {
-    return open() && (mode == HostInput.Mode.OPEN || home.equals(self.node()));
+    return isOpen() && (mode == HostInput.Mode.OPEN || home.equals(self.node()));
   }
 
   /** True if the guest must be suspended because the machine's owner is active. */
-  boolean rests(Guest guest) {
-    return ownerNeeds && !guest.id().home().equals(self.node());
+  boolean isSuspendedForOwner(Guest guest) {
+    return isOwnerActive && !guest.id().home().equals(self.node());
   }
 
-  GuestTable(HostId self, GuestsSettings settings, SafetyRules rules) {
+  GuestTable(HostId self, HostPolicySettings settings, SafetyRules rules) {
     this(self, settings, rules, new PrefetchQueue());
   }
 
-  private GuestTable(HostId self, GuestsSettings settings, SafetyRules rules, PrefetchQueue ahead) {
+  private GuestTable(
+      HostId self, HostPolicySettings settings, SafetyRules rules, PrefetchQueue prefetchQueue) {
     this.self = self;
     this.settings = settings;
     this.rules = rules;
-    this.ahead = ahead;
-    this.continues = self.session();
+    this.prefetchQueue = prefetchQueue;
+    this.oldestGuestSession = self.session();
   }
 
   GuestTable copy() {
-    GuestTable copy = new GuestTable(self, settings, rules, ahead.copy());
+    GuestTable copy = new GuestTable(self, settings, rules, prefetchQueue.copy());
     copy.capacity = capacity;
     copy.mode = mode;
-    copy.ownerNeeds = ownerNeeds;
-    copy.kept = kept;
-    copy.continues = continues;
-    copy.handsOver = handsOver;
-    copy.repeatedAtMillis = repeatedAtMillis;
-    copy.handledAtMillis = handledAtMillis;
+    copy.isOwnerActive = isOwnerActive;
+    copy.reservation = reservation;
+    copy.oldestGuestSession = oldestGuestSession;
+    copy.isHandingOver = isHandingOver;
+    copy.lastResendMillis = lastResendMillis;
+    copy.lastInputMillis = lastInputMillis;
     copy.awakeSinceMillis = awakeSinceMillis;
     guests.forEach((id, byIncarnation) -> copy.guests.put(id, new TreeMap<>(byIncarnation)));
-    copy.arrivals.putAll(arrivals);
-    contacts.forEach((home, contact) -> copy.contacts.put(home, contact.copy()));
-    copy.accepted.putAll(accepted);
-    copy.signals.addAll(signals);
-    copy.reserved = reserved;
-    copy.slotsTaken = slotsTaken;
+    copy.incomingMigrations.putAll(incomingMigrations);
+    connections.forEach((home, connection) -> copy.connections.put(home, connection.copy()));
+    copy.acceptedByHome.putAll(acceptedByHome);
+    copy.seenRequestIds.addAll(seenRequestIds);
+    copy.allocatedResources = allocatedResources;
+    copy.usedSlots = usedSlots;
     return copy;
   }
 
   /** Records the time of an input. A long gap since the previous input counts as a stall. */
-  void awakeAt(long bootMillis) {
-    boolean first = awakeSinceMillis == Long.MAX_VALUE;
-    if (first || bootMillis - handledAtMillis > STILL_REPORTS * settings.reportMillis()) {
+  void recordInput(long bootMillis) {
+    boolean isFirstInput = awakeSinceMillis == Long.MAX_VALUE;
+    if (isFirstInput
+        || bootMillis - lastInputMillis > STALL_INTERVALS * settings.reportIntervalMillis()) {
       awakeSinceMillis = bootMillis;
     }
-    handledAtMillis = bootMillis;
+    lastInputMillis = bootMillis;
   }
 
   Guest guest(ProcessId id, int incarnation) {
@@ -138,28 +140,28 @@ final class GuestTable {
   }
 
   /** Returns the task's latest attempt on this host, or null. */
-  Guest newest(ProcessId id) {
+  Guest latestAttempt(ProcessId id) {
     NavigableMap<Integer, Guest> byIncarnation = guests.get(id);
     return byIncarnation == null ? null : byIncarnation.lastEntry().getValue();
   }
 
   /** Selects devices for a request. Returns null if too few are free. */
-  Map<String, List<String>> freeDevices(Resources wanted) {
+  Map<String, List<String>> freeDevices(Resources request) {
     return capacity.devices().isEmpty()
         ? Map.of()
-        : DeviceAllocator.choose(capacity.devices(), wanted, all());
+        : DeviceAllocator.allocate(capacity.devices(), request, allGuests());
   }
 
-  List<Guest> all() {
+  List<Guest> allGuests() {
     List<Guest> result = new ArrayList<>();
     guests.values().forEach(byIncarnation -> result.addAll(byIncarnation.values()));
     return result;
   }
 
-  List<Guest> of(NodeName home) {
-    ProcessId first = new ProcessId(home, 1, ProcessId.SINGLE);
+  List<Guest> guestsOf(NodeName home) {
+    ProcessId firstId = new ProcessId(home, 1, ProcessId.SINGLE);
     List<Guest> result = new ArrayList<>();
-    for (var entry : guests.tailMap(first, true).entrySet()) {
+    for (var entry : guests.tailMap(firstId, true).entrySet()) {
       if (!entry.getKey().home().equals(home)) {
         break;
       }
@@ -171,117 +173,123 @@ final class GuestTable {
   void put(Guest guest) {
     NavigableMap<Integer, Guest> byIncarnation =
         guests.computeIfAbsent(guest.id(), id -> new TreeMap<>());
-    Guest old = byIncarnation.put(guest.incarnation(), guest);
-    count(old != null && old.phase().takesRoom(), old == null ? null : old.spec(), -1);
-    count(guest.phase().takesRoom(), guest.spec(), 1);
+    Guest previous = byIncarnation.put(guest.incarnation(), guest);
+    updateAllocation(
+        previous != null && previous.phase().usesCapacity(),
+        previous == null ? null : previous.spec(),
+        -1);
+    updateAllocation(guest.phase().usesCapacity(), guest.spec(), 1);
   }
 
   void remove(Guest guest) {
     NavigableMap<Integer, Guest> byIncarnation = guests.get(guest.id());
-    Guest old = byIncarnation.remove(guest.incarnation());
+    Guest previous = byIncarnation.remove(guest.incarnation());
     if (byIncarnation.isEmpty()) {
       guests.remove(guest.id());
     }
-    count(old.phase().takesRoom(), old.spec(), -1);
+    updateAllocation(previous.phase().usesCapacity(), previous.spec(), -1);
   }
 
-  IncomingMigration arrival(ProcessId id) {
-    return arrivals.get(id);
+  IncomingMigration incomingMigration(ProcessId id) {
+    return incomingMigrations.get(id);
   }
 
-  List<IncomingMigration> arrivals() {
-    return List.copyOf(arrivals.values());
+  List<IncomingMigration> incomingMigrations() {
+    return List.copyOf(incomingMigrations.values());
   }
 
-  void put(IncomingMigration arrival) {
-    IncomingMigration old = arrivals.put(arrival.id(), arrival);
-    count(old != null, old == null ? null : old.spec(), -1);
-    count(true, arrival.spec(), 1);
+  void put(IncomingMigration incoming) {
+    IncomingMigration previous = incomingMigrations.put(incoming.id(), incoming);
+    updateAllocation(previous != null, previous == null ? null : previous.spec(), -1);
+    updateAllocation(true, incoming.spec(), 1);
   }
 
-  void remove(IncomingMigration arrival) {
-    if (arrivals.remove(arrival.id()) != null) {
-      count(true, arrival.spec(), -1);
+  void remove(IncomingMigration incoming) {
+    if (incomingMigrations.remove(incoming.id()) != null) {
+      updateAllocation(true, incoming.spec(), -1);
     }
   }
 
-  private void count(boolean counts, JobSpec spec, int sign) {
-    if (counts) {
-      slotsTaken += sign;
-      Resources asked = spec == null ? Resources.NONE : spec.resources();
-      reserved = sign > 0 ? reserved.plus(asked) : reserved.minus(asked);
+  private void updateAllocation(boolean usesCapacity, JobSpec spec, int sign) {
+    if (usesCapacity) {
+      usedSlots += sign;
+      Resources request = spec == null ? Resources.NONE : spec.resources();
+      allocatedResources =
+          sign > 0 ? allocatedResources.plus(request) : allocatedResources.minus(request);
     }
   }
 
-  Resources free() {
-    return capacity.resources().minus(reserved);
+  Resources freeResources() {
+    return capacity.resources().minus(allocatedResources);
   }
 
   int freeSlots() {
-    return Math.max(0, capacity.slots() - slotsTaken);
+    return Math.max(0, capacity.slots() - usedSlots);
   }
 
-  boolean hasRoom(JobSpec spec) {
-    return slotsTaken < capacity.slots() && spec.resources().fits(free());
+  boolean hasCapacity(JobSpec spec) {
+    return usedSlots < capacity.slots() && spec.resources().fits(freeResources());
   }
 
   /** True if the task fits without delaying the job for which capacity is reserved. */
-  boolean sparesKept(JobSpec spec, long epochMillis) {
-    if (kept == null) {
+  boolean canBackfill(JobSpec spec, long epochMillis) {
+    if (reservation == null) {
       return true;
     }
-    List<Running> running = new ArrayList<>();
-    for (Guest guest : all()) {
-      if (guest.phase().takesRoom()) {
-        running.add(Running.of(guest.spec(), guest.arrivedAtMillis(), epochMillis));
+    List<RunningTask> running = new ArrayList<>();
+    for (Guest guest : allGuests()) {
+      if (guest.phase().usesCapacity()) {
+        running.add(RunningTask.of(guest.spec(), guest.arrivedAtMillis(), epochMillis));
       }
     }
-    arrivals
+    incomingMigrations
         .values()
-        .forEach(each -> running.add(Running.of(each.spec(), epochMillis, epochMillis)));
-    return BackfillReservation.offer(kept, free(), freeSlots(), running).leaves(spec);
+        .forEach(
+            incoming -> running.add(RunningTask.of(incoming.spec(), epochMillis, epochMillis)));
+    return BackfillReservation.backfillOffer(reservation, freeResources(), freeSlots(), running)
+        .canBackfill(spec);
   }
 
   /**
    * Returns why this host can never run the job (no slots, or a missing named resource), or null if
    * it can.
    */
-  String unable(JobSpec spec) {
+  String unsuitableReason(JobSpec spec) {
     if (capacity.slots() == 0) {
       return self.node() + " does not run tasks";
     }
-    String lacked = spec.resources().lackedBy(capacity.resources());
-    return lacked == null ? null : self.node() + " lacks " + lacked;
+    String missingResource = spec.resources().lackedBy(capacity.resources());
+    return missingResource == null ? null : self.node() + " lacks " + missingResource;
   }
 
-  HomeConnection contact(NodeName home) {
-    return contacts.computeIfAbsent(home, h -> new HomeConnection(null));
+  HomeConnection connection(NodeName home) {
+    return connections.computeIfAbsent(home, key -> new HomeConnection(null));
   }
 
-  Map<NodeName, HomeConnection> contacts() {
-    return contacts;
+  Map<NodeName, HomeConnection> connections() {
+    return connections;
   }
 
-  void remember(BooksId books) {
-    contacts.put(books.home(), new HomeConnection(books));
+  void restoreConnection(BooksId booksId) {
+    connections.put(booksId.home(), new HomeConnection(booksId));
   }
 
-  void accept(NodeName home) {
-    accepted.merge(home, 1L, Long::sum);
+  void recordAccepted(NodeName home) {
+    acceptedByHome.merge(home, 1L, Long::sum);
   }
 
-  Map<NodeName, Long> accepted() {
-    return accepted;
+  Map<NodeName, Long> acceptedByHome() {
+    return acceptedByHome;
   }
 
   /**
    * Records the ID of a signal or checkpoint request. Returns false if it is among the recently
    * seen IDs.
    */
-  boolean isNewSignal(String request) {
-    boolean isNew = signals.add(request);
-    if (signals.size() > SIGNALS_KEPT) {
-      signals.removeFirst();
+  boolean markRequestSeen(String requestId) {
+    boolean isNew = seenRequestIds.add(requestId);
+    if (seenRequestIds.size() > REQUEST_IDS_MAX) {
+      seenRequestIds.removeFirst();
     }
     return isNew;
   }

@@ -9,31 +9,31 @@ import java.util.TreeMap;
  * the send times of recent reports.
  */
 final class HomeConnection {
-  private BooksId books;
+  private BooksId booksId;
   private long ordersSeq;
   private long reportSeq;
-  private boolean reported;
-  private long reportedAt;
-  private long lastGuestAt;
-  private final TreeMap<Long, Long> sends = new TreeMap<>();
+  private boolean hasReported;
+  private long lastReportMillis;
+  private long lastGuestMillis;
+  private final TreeMap<Long, Long> reportSendTimes = new TreeMap<>();
 
-  HomeConnection(BooksId books) {
-    this.books = books;
+  HomeConnection(BooksId booksId) {
+    this.booksId = booksId;
   }
 
   HomeConnection copy() {
-    HomeConnection copy = new HomeConnection(books);
+    HomeConnection copy = new HomeConnection(booksId);
     copy.ordersSeq = ordersSeq;
     copy.reportSeq = reportSeq;
-    copy.reported = reported;
-    copy.reportedAt = reportedAt;
-    copy.lastGuestAt = lastGuestAt;
-    copy.sends.putAll(sends);
+    copy.hasReported = hasReported;
+    copy.lastReportMillis = lastReportMillis;
+    copy.lastGuestMillis = lastGuestMillis;
+    copy.reportSendTimes.putAll(reportSendTimes);
     return copy;
   }
 
-  BooksId books() {
-    return books;
+  BooksId booksId() {
+    return booksId;
   }
 
   long ordersSeq() {
@@ -44,29 +44,32 @@ final class HomeConnection {
     return reportSeq;
   }
 
-  Map<Long, Long> sends() {
-    return sends;
+  Map<Long, Long> reportSendTimes() {
+    return reportSendTimes;
   }
 
   /** True if these orders are newer than all orders accepted so far. */
-  boolean mayObey(BooksId from, long seq) {
-    if (books == null) {
+  boolean canAcceptOrders(BooksId sender, long seq) {
+    if (booksId == null) {
       return true;
     }
-    if (!from.succeeds(books)) {
+    if (!sender.succeeds(booksId)) {
       return false;
     }
-    boolean sameOpening = from.epoch() == books.epoch() && from.opening() == books.opening();
-    return !sameOpening || seq > ordersSeq;
+    boolean isSameGeneration =
+        sender.epoch() == booksId.epoch() && sender.opening() == booksId.opening();
+    return !isSameGeneration || seq > ordersSeq;
   }
 
   /** Records accepted orders. Returns true if their epoch or store is new to this host. */
-  boolean obey(BooksId from, long seq) {
-    boolean unknown =
-        books == null || books.epoch() != from.epoch() || !books.storeId().equals(from.storeId());
-    books = from;
+  boolean acceptOrders(BooksId sender, long seq) {
+    boolean isNewSender =
+        booksId == null
+            || booksId.epoch() != sender.epoch()
+            || !booksId.storeId().equals(sender.storeId());
+    booksId = sender;
     ordersSeq = seq;
-    return unknown;
+    return isNewSender;
   }
 
   /**
@@ -75,39 +78,39 @@ final class HomeConnection {
    * ignore lower numbers as stale.
    */
   BooksId forget() {
-    books = books.forgotten();
-    return books;
+    booksId = booksId.forgotten();
+    return booksId;
   }
 
   /** Returns when a report was sent, in boot-time milliseconds, or -1 if unknown. */
   long sentAt(long seq) {
-    return sends.getOrDefault(seq, -1L);
+    return reportSendTimes.getOrDefault(seq, -1L);
   }
 
   /** Records that a report is being sent, and returns its sequence number. */
-  long send(long bootMillis, int remembered) {
+  long recordReportSent(long bootMillis, int sendTimesMax) {
     reportSeq++;
-    sends.put(reportSeq, bootMillis);
-    while (sends.size() > remembered) {
-      sends.pollFirstEntry();
+    reportSendTimes.put(reportSeq, bootMillis);
+    while (reportSendTimes.size() > sendTimesMax) {
+      reportSendTimes.pollFirstEntry();
     }
-    reported = true;
-    reportedAt = bootMillis;
+    hasReported = true;
+    lastReportMillis = bootMillis;
     return reportSeq;
   }
 
-  void hasGuests(long bootMillis) {
-    lastGuestAt = bootMillis;
+  void recordGuestActivity(long bootMillis) {
+    lastGuestMillis = bootMillis;
   }
 
   /**
    * True if a periodic report is due. A new session always sends one report, even without guests.
    */
-  boolean isDue(boolean guests, long bootMillis, GuestsSettings settings) {
-    if (!reported) {
+  boolean isReportDue(boolean hasGuests, long bootMillis, HostPolicySettings settings) {
+    if (!hasReported) {
       return true;
     }
-    boolean wanted = guests || bootMillis - lastGuestAt <= settings.lingerMillis();
-    return wanted && bootMillis - reportedAt >= settings.reportMillis();
+    boolean shouldReport = hasGuests || bootMillis - lastGuestMillis <= settings.lingerMillis();
+    return shouldReport && bootMillis - lastReportMillis >= settings.reportIntervalMillis();
   }
 }

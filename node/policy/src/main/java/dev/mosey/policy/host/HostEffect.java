@@ -31,7 +31,7 @@ public sealed interface HostEffect {
    *     Long#MAX_VALUE} for none
    * @param devices the assigned device IDs, by resource
    */
-  record StartBody(
+  record StartWorkload(
       ProcessId id,
       int incarnation,
       JobSpec spec,
@@ -41,8 +41,8 @@ public sealed interface HostEffect {
       Map<String, List<String>> devices)
       implements HostEffect {
     /** Returns the start effect for a guest. */
-    public static StartBody of(Guest guest) {
-      return new StartBody(
+    public static StartWorkload of(Guest guest) {
+      return new StartWorkload(
           guest.id(),
           guest.incarnation(),
           guest.spec(),
@@ -53,39 +53,40 @@ public sealed interface HostEffect {
     }
   }
 
-  /** Pauses the workload at a safe point. The result is {@link HostInput.BodyPaused}. */
-  record PauseBody(ProcessId id, int incarnation) implements HostEffect {}
+  /** Pauses the workload at a safe point. The result is {@link HostInput.WorkloadPaused}. */
+  record PauseWorkload(ProcessId id, int incarnation) implements HostEffect {}
 
   /**
-   * Checkpoints the workload and lets it keep running. {@link HostInput.BodyCheckpointed} may
+   * Checkpoints the workload and lets it keep running. {@link HostInput.WorkloadCheckpointed} may
    * follow.
    */
-  record SaveBody(ProcessId id, int incarnation) implements HostEffect {}
+  record CheckpointWorkload(ProcessId id, int incarnation) implements HostEffect {}
 
   /**
    * Suspends the workload in place, or lifts the suspension. A suspended workload can still be
    * paused, checkpointed and stopped, and is suspended again if it is resumed from a pause.
    */
-  record RestBody(ProcessId id, int incarnation, boolean rests) implements HostEffect {}
+  record SuspendWorkload(ProcessId id, int incarnation, boolean isSuspended)
+      implements HostEffect {}
 
   /** Resumes a paused workload. */
-  record ResumeBody(ProcessId id, int incarnation) implements HostEffect {}
+  record ResumeWorkload(ProcessId id, int incarnation) implements HostEffect {}
 
   /**
    * Sends SIGTERM to the workload, and SIGKILL after the grace period. Also works while it is
    * paused.
    */
-  record StopBody(ProcessId id, int incarnation, long graceMillis, Reason why)
+  record StopWorkload(ProcessId id, int incarnation, long graceMillis, Reason reason)
       implements HostEffect {}
 
   /** Kills the workload immediately. Its remaining output is not needed. */
-  record KillBody(ProcessId id, int incarnation, Reason why) implements HostEffect {}
+  record KillWorkload(ProcessId id, int incarnation, Reason reason) implements HostEffect {}
 
   /** Sets the boot-time deadline at which the keeper kills the workload. */
   record SetLease(ProcessId id, int incarnation, long deadlineBootMillis) implements HostEffect {}
 
   /** Sends a signal to the workload. */
-  record SignalBody(ProcessId id, int incarnation, int signal) implements HostEffect {}
+  record SignalWorkload(ProcessId id, int incarnation, int signal) implements HostEffect {}
 
   /**
    * Fetches an image into this node's store, then verifies and syncs it. The result is {@code
@@ -118,16 +119,16 @@ public sealed interface HostEffect {
    * Reports the outcome of a migration requested by {@code MoveOut}.
    *
    * @param target the target, or null if it never replied
-   * @param failed a one-line error, or null if the home committed the migration
+   * @param failure a one-line error, or null if the home committed the migration
    * @param pauseMillis how long the task was paused here until the home's decision
    * @param imageBytes the image size, or 0 if the task restarts on the target
    * @param isCheckpointFailure true if the migration failed at the source, so the target is not at
    *     fault
    */
-  record MoveOver(
+  record MigrationFinished(
       ProcessId id,
       HostId target,
-      String failed,
+      String failure,
       long pauseMillis,
       long imageBytes,
       boolean isCheckpointFailure)

@@ -20,115 +20,117 @@ import java.util.Locale;
 /** An input to a {@link HostMachine}. Workloads are identified by task and attempt number. */
 public sealed interface HostInput {
   /** Orders from a home. */
-  record OrdersIn(Orders orders) implements HostInput {}
+  record OrdersReceived(Orders orders) implements HostInput {}
 
   /**
    * A migration source asks this host to reserve capacity.
    *
    * @param source the requesting node
-   * @param unable why this host cannot run the task (job kind, directory or command), as checked by
-   *     the caller; null if it can
+   * @param unsuitableReason why this host cannot run the task (job kind, directory or command), as
+   *     checked by the caller; null if it can
    */
-  record OfferIn(NodeName source, Offer offer, String unable) implements HostInput {}
+  record OfferReceived(NodeName source, Offer offer, String unsuitableReason)
+      implements HostInput {}
 
   /** A migration target has replied to this host's offer. */
-  record OfferAnswerIn(OfferAnswer answer) implements HostInput {}
+  record OfferAnswerReceived(OfferAnswer answer) implements HostInput {}
 
   /** A migration source has checkpointed the task and asks this host to fetch the image. */
-  record TakeImageIn(NodeName source, TakeImage take) implements HostInput {}
+  record TakeImageReceived(NodeName source, TakeImage request) implements HostInput {}
 
   /** A migration target reports whether it has fetched this host's image. */
-  record ImageTakenIn(ImageTaken taken) implements HostInput {}
+  record ImageTakenReceived(ImageTaken reply) implements HostInput {}
 
   /** A migration source has withdrawn its offer. */
-  record OfferWithdrawnIn(OfferWithdrawn withdrawn) implements HostInput {}
+  record OfferWithdrawnReceived(OfferWithdrawn withdrawal) implements HostInput {}
 
   /** The workload has started. */
-  record BodyStarted(ProcessId id, int incarnation, long epochMillis) implements HostInput {}
+  record WorkloadStarted(ProcessId id, int incarnation, long epochMillis) implements HostInput {}
 
   /** The workload failed to start and left no processes behind. */
-  record BodyFailedToStart(ProcessId id, int incarnation, RefusalCode code, String why)
+  record WorkloadStartFailed(ProcessId id, int incarnation, RefusalCode code, String reason)
       implements HostInput {}
 
   /**
    * The workload is paused at a safe point until resumed.
    *
    * @param image the checkpoint, synced locally; null if the task would have to restart
-   * @param ends the output offsets at the pause
+   * @param outputEnds the output offsets at the pause
    */
-  record BodyPaused(ProcessId id, int incarnation, Image image, OutputEnds ends, long epochMillis)
+  record WorkloadPaused(
+      ProcessId id, int incarnation, Image image, OutputEnds outputEnds, long epochMillis)
       implements HostInput {}
 
   /**
-   * The workload is paused and its image is written, but not yet durable. {@link BodyPaused} or
-   * {@link BodyPauseFailed} follows. This input is optional, and is sent only for large images.
+   * The workload is paused and its image is written, but not yet durable. {@link WorkloadPaused} or
+   * {@link WorkloadPauseFailed} follows. This input is optional, and is sent only for large images.
    *
    * @param image readable on this node, but may not survive a crash
    */
-  record BodyPacked(ProcessId id, int incarnation, Image image) implements HostInput {}
+  record WorkloadDumped(ProcessId id, int incarnation, Image image) implements HostInput {}
 
   /** The workload could not be paused and is still running. */
-  record BodyPauseFailed(ProcessId id, int incarnation, String why) implements HostInput {}
+  record WorkloadPauseFailed(ProcessId id, int incarnation, String reason) implements HostInput {}
 
   /** A checkpoint failed, and the workload is still running. */
-  record CheckpointFailed(ProcessId id, int incarnation, String why) implements HostInput {}
+  record CheckpointFailed(ProcessId id, int incarnation, String reason) implements HostInput {}
 
   /** The workload has committed a checkpoint and is still running. The image is synced locally. */
-  record BodyCheckpointed(ProcessId id, int incarnation, Image image) implements HostInput {}
+  record WorkloadCheckpointed(ProcessId id, int incarnation, Image image) implements HostInput {}
 
   /**
    * The workload and all its child processes have exited. Sent exactly once per started workload,
    * even if the host or the keeper killed it.
    *
-   * @param outputTaken true if the home already has all output; otherwise {@link OutputTakenAll}
-   *     follows
+   * @param outputAcknowledged true if the home already has all output; otherwise {@link
+   *     OutputAcknowledged} follows
    * @param files the archive of result files, synced locally, or null
    */
-  record BodyEnded(
+  record WorkloadExited(
       ProcessId id,
       int incarnation,
       Exit exit,
-      OutputEnds ends,
+      OutputEnds outputEnds,
       long epochMillis,
-      boolean outputTaken,
+      boolean outputAcknowledged,
       Image files)
       implements HostInput {
     /** Creates an exit without result files. */
-    public BodyEnded(
+    public WorkloadExited(
         ProcessId id,
         int incarnation,
         Exit exit,
-        OutputEnds ends,
+        OutputEnds outputEnds,
         long epochMillis,
-        boolean outputTaken) {
-      this(id, incarnation, exit, ends, epochMillis, outputTaken, null);
+        boolean outputAcknowledged) {
+      this(id, incarnation, exit, outputEnds, epochMillis, outputAcknowledged, null);
     }
   }
 
   /**
-   * The workload was lost, for example because its keeper died. Sent instead of {@link BodyEnded}.
-   * The guest leaves the host with its last checkpoint.
+   * The workload was lost, for example because its keeper died. Sent instead of {@link
+   * WorkloadExited}. The guest leaves the host with its last checkpoint.
    *
-   * @param ends the final output offsets
+   * @param outputEnds the final output offsets
    */
-  record BodyLost(ProcessId id, int incarnation, Reason why, OutputEnds ends)
+  record WorkloadLost(ProcessId id, int incarnation, Reason reason, OutputEnds outputEnds)
       implements HostInput {}
 
   /** The home has acknowledged all output of a workload that has exited. */
-  record OutputTakenAll(ProcessId id, int incarnation) implements HostInput {}
+  record OutputAcknowledged(ProcessId id, int incarnation) implements HostInput {}
 
   /**
    * A sample of the workload's resource usage, for reports and views.
    *
-   * @param wroteAtMillis when the workload last produced output, in epoch milliseconds, or 0
+   * @param lastOutputMillis when the workload last produced output, in epoch milliseconds, or 0
    */
-  record Measured(
+  record UsageSampled(
       ProcessId id,
       int incarnation,
       long cpuMillis,
       long rssBytes,
       String progress,
-      long wroteAtMillis)
+      long lastOutputMillis)
       implements HostInput {}
 
   /**
@@ -139,11 +141,11 @@ public sealed interface HostInput {
   record ImageFetched(ProcessId id, int incarnation, Image image) implements HostInput {}
 
   /** A requested image could not be fetched. */
-  record ImageFetchFailed(ProcessId id, int incarnation, RefusalCode code, String why)
+  record ImageFetchFailed(ProcessId id, int incarnation, RefusalCode code, String reason)
       implements HostInput {}
 
   /**
-   * Requests a migration to another node. {@link HostEffect.MoveOver} reports the outcome.
+   * Requests a migration to another node. {@link HostEffect.MigrationFinished} reports the outcome.
    *
    * @param reason the reason code used in the move ledger
    */
@@ -154,7 +156,7 @@ public sealed interface HostInput {
    * Checkpoints a guest and returns it to its home's queue, on the host's initiative. Ignored if
    * the guest cannot be checkpointed now.
    */
-  record Freeze(ProcessId id, FrozenBy by) implements HostInput {}
+  record Freeze(ProcessId id, FrozenBy frozenBy) implements HostInput {}
 
   /** Sets the host's capacity and admission mode. */
   record CapacityChanged(Capacity capacity, Mode mode) implements HostInput {}
@@ -163,9 +165,9 @@ public sealed interface HostInput {
    * Sets the job for which this host reserves capacity. Incoming load-balancing migrations must not
    * delay that job.
    *
-   * @param wish the reservation request, or null for none
+   * @param reservation the reservation request, or null for none
    */
-  record RoomKept(RoomWish wish) implements HostInput {}
+  record ReservationChanged(RoomWish reservation) implements HostInput {}
 
   /** The operator has declared a home permanently lost, so new job records may use its name. */
   record HomeForgotten(NodeName home) implements HostInput {}
@@ -174,7 +176,7 @@ public sealed interface HostInput {
    * A node is unreachable or has left. Migrations to it are aborted unless their commit has been
    * requested.
    */
-  record NodeAway(NodeName node) implements HostInput {}
+  record NodeUnreachable(NodeName node) implements HostInput {}
 
   /**
    * Sends a report to a home, either after {@link HostEffect.ReportSoon} or to announce this host.
@@ -185,18 +187,18 @@ public sealed interface HostInput {
    * Evicts all guests because the daemon is shutting down. Guests are checkpointed if possible, and
    * terminated otherwise.
    *
-   * @param why the reason reported to the homes
+   * @param reason the reason reported to the homes
    */
-  record LeaveAll(Reason why) implements HostInput {}
+  record EvictAll(Reason reason) implements HostInput {}
 
   /**
    * Prepares a handover to a new daemon. Command workloads keep running, and all other guests are
    * evicted. If {@link HostMachine#isReadyToHandOver} does not become true in time, the caller
-   * should send {@link LeaveAll}.
+   * should send {@link EvictAll}.
    *
-   * @param why the reason reported for evicted guests
+   * @param reason the reason reported for evicted guests
    */
-  record HandOver(Reason why) implements HostInput {}
+  record HandOver(Reason reason) implements HostInput {}
 
   /**
    * The periodic timer. Sent about once per second, and at least four times within the shortest
@@ -208,7 +210,7 @@ public sealed interface HostInput {
    * The machine's owner has become active or inactive. Guests of other homes are suspended while
    * the owner is active.
    */
-  record OwnerNeeds(boolean all) implements HostInput {}
+  record OwnerActivityChanged(boolean isActive) implements HostInput {}
 
   /** Determines which tasks a host accepts. */
   enum Mode {
@@ -228,7 +230,7 @@ public sealed interface HostInput {
     BUSY;
 
     /** True if the host accepts at least its own node's tasks. */
-    public boolean admitsOwn() {
+    public boolean admitsLocalTasks() {
       return this != BLOCKED && this != DRAINING;
     }
 
@@ -236,8 +238,8 @@ public sealed interface HostInput {
      * Explains why a node in the named mode accepts no guests. Returns null if the name is
      * self-explanatory.
      */
-    public static String why(String word) {
-      return switch (word == null ? "" : word) {
+    public static String explain(String modeName) {
+      return switch (modeName == null ? "" : modeName) {
         case "in-use" -> "the owner is at the keyboard";
         case "off-hours" -> "outside the configured guest hours";
         case "busy" -> "the owner's programs are keeping the CPU busy";
@@ -249,7 +251,7 @@ public sealed interface HostInput {
      * Returns the name that is shown to users, sent to other nodes and stored in the node mode
      * file.
      */
-    public String word() {
+    public String externalName() {
       return name().toLowerCase(Locale.ROOT).replace('_', '-');
     }
   }

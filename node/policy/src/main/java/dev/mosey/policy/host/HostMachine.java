@@ -41,42 +41,43 @@ public final class HostMachine {
    *     terminated
    * @param settings the limits and timeouts
    * @param rules {@link SafetyRules#SAFE}, except in tests
-   * @param spooled the guests stored by {@code SpoolPut} and not yet deleted by {@code SpoolDrop}
-   * @param books the latest ID that {@code RememberBooks} stored for each home
+   * @param spooledGuests the guests stored by {@code SpoolPut} and not yet deleted by {@code
+   *     SpoolDrop}
+   * @param booksIds the latest ID that {@code RememberBooks} stored for each home
    */
   public HostMachine(
       HostId self,
-      GuestsSettings settings,
+      HostPolicySettings settings,
       SafetyRules rules,
-      Collection<Guest> spooled,
-      Collection<BooksId> books) {
+      Collection<Guest> spooledGuests,
+      Collection<BooksId> booksIds) {
     table = new GuestTable(self, settings, rules);
-    books.forEach(table::remember);
-    for (Guest guest : spooled) {
-      GuestBuilder draft = GuestBuilder.of(guest);
-      draft.bodyThere = false;
-      table.put(draft.done());
-      table.contact(guest.id().home());
+    booksIds.forEach(table::restoreConnection);
+    for (Guest guest : spooledGuests) {
+      GuestBuilder builder = GuestBuilder.of(guest);
+      builder.hasWorkload = false;
+      table.put(builder.build());
+      table.connection(guest.id().home());
     }
   }
 
   /**
    * Creates a host that takes over the running guests of the previous daemon.
    *
-   * @param carried the state that the previous daemon handed over
+   * @param handoverState the state that the previous daemon handed over
    */
   public HostMachine(
       HostId self,
-      GuestsSettings settings,
+      HostPolicySettings settings,
       SafetyRules rules,
-      Collection<Guest> spooled,
-      Collection<BooksId> books,
-      Carried carried) {
-    this(self, settings, rules, spooled, books);
-    table.continues = carried.since();
-    for (Guest guest : carried.guests()) {
+      Collection<Guest> spooledGuests,
+      Collection<BooksId> booksIds,
+      HandoverState handoverState) {
+    this(self, settings, rules, spooledGuests, booksIds);
+    table.oldestGuestSession = handoverState.oldestSession();
+    for (Guest guest : handoverState.guests()) {
       table.put(guest);
-      table.contact(guest.id().home());
+      table.connection(guest.id().home());
     }
   }
 
@@ -91,66 +92,76 @@ public final class HostMachine {
 
   /** Handles an input, and returns the effects to execute in order. */
   public List<HostEffect> handle(HostInput input, ClockReading now) {
-    table.awakeAt(now.bootMillis());
-    HostTransition handling = new HostTransition(table, now);
+    table.recordInput(now.bootMillis());
+    HostTransition transition = new HostTransition(table, now);
     switch (input) {
-      case HostInput.OrdersIn(var orders) -> new OrdersHandler(handling).take(orders);
-      case HostInput.HomeForgotten(var home) -> new OrdersHandler(handling).forget(home);
-      case HostInput.OfferIn in -> new GuestMigrations(handling).offer(in);
-      case HostInput.TakeImageIn in -> new GuestMigrations(handling).takeImage(in);
-      case HostInput.OfferWithdrawnIn(var withdrawn) ->
-          new GuestMigrations(handling).withdrawn(withdrawn);
-      case HostInput.MoveOut out -> new GuestMigrations(handling).out(out);
-      case HostInput.OfferAnswerIn(var answer) -> new GuestMigrations(handling).answered(answer);
-      case HostInput.ImageTakenIn(var taken) -> new GuestMigrations(handling).taken(taken);
-      case HostInput.ImageFetched fetched -> new GuestMigrations(handling).fetched(fetched);
-      case HostInput.ImageFetchFailed failed -> new GuestMigrations(handling).fetchFailed(failed);
-      case HostInput.Freeze(var id, var by) ->
-          new GuestFreezing(handling).byHost(table.newest(id), by);
-      case HostInput.NodeAway(var node) -> new GuestMigrations(handling).away(node);
-      case HostInput.BodyStarted e -> new WorkloadEventHandler(handling).started(e);
-      case HostInput.BodyFailedToStart e -> new WorkloadEventHandler(handling).failedToStart(e);
-      case HostInput.BodyPacked e -> new GuestMigrations(handling).packing(e);
-      case HostInput.BodyPaused e -> new WorkloadEventHandler(handling).paused(e);
-      case HostInput.BodyPauseFailed e -> new WorkloadEventHandler(handling).pauseFailed(e);
-      case HostInput.CheckpointFailed e -> new WorkloadEventHandler(handling).checkpointFailed(e);
-      case HostInput.BodyCheckpointed e -> new WorkloadEventHandler(handling).checkpointed(e);
-      case HostInput.BodyEnded e -> new WorkloadEventHandler(handling).ended(e);
-      case HostInput.BodyLost e -> new WorkloadEventHandler(handling).lost(e);
-      case HostInput.OutputTakenAll e -> new WorkloadEventHandler(handling).outputTaken(e);
-      case HostInput.Measured e -> new WorkloadEventHandler(handling).measured(e);
+      case HostInput.OrdersReceived(var orders) -> new OrdersHandler(transition).handle(orders);
+      case HostInput.HomeForgotten(var home) -> new OrdersHandler(transition).forgetHome(home);
+      case HostInput.OfferReceived received -> new GuestMigrations(transition).onOffer(received);
+      case HostInput.TakeImageReceived received ->
+          new GuestMigrations(transition).onTakeImage(received);
+      case HostInput.OfferWithdrawnReceived(var withdrawal) ->
+          new GuestMigrations(transition).onOfferWithdrawn(withdrawal);
+      case HostInput.MoveOut request -> new GuestMigrations(transition).startMigration(request);
+      case HostInput.OfferAnswerReceived(var reply) ->
+          new GuestMigrations(transition).onOfferAnswer(reply);
+      case HostInput.ImageTakenReceived(var reply) ->
+          new GuestMigrations(transition).onImageTaken(reply);
+      case HostInput.ImageFetched fetched ->
+          new GuestMigrations(transition).onImageFetched(fetched);
+      case HostInput.ImageFetchFailed failure ->
+          new GuestMigrations(transition).onImageFetchFailed(failure);
+      case HostInput.Freeze(var id, var frozenBy) ->
+          new GuestFreezing(transition).freezeByHost(table.latestAttempt(id), frozenBy);
+      case HostInput.NodeUnreachable(var node) ->
+          new GuestMigrations(transition).onNodeUnreachable(node);
+      case HostInput.WorkloadStarted e -> new WorkloadEventHandler(transition).onStarted(e);
+      case HostInput.WorkloadStartFailed e -> new WorkloadEventHandler(transition).onStartFailed(e);
+      case HostInput.WorkloadDumped e -> new GuestMigrations(transition).onImageWritten(e);
+      case HostInput.WorkloadPaused e -> new WorkloadEventHandler(transition).onPaused(e);
+      case HostInput.WorkloadPauseFailed e -> new WorkloadEventHandler(transition).onPauseFailed(e);
+      case HostInput.CheckpointFailed e ->
+          new WorkloadEventHandler(transition).onCheckpointFailed(e);
+      case HostInput.WorkloadCheckpointed e ->
+          new WorkloadEventHandler(transition).onCheckpointed(e);
+      case HostInput.WorkloadExited e -> new WorkloadEventHandler(transition).onExited(e);
+      case HostInput.WorkloadLost e -> new WorkloadEventHandler(transition).onLost(e);
+      case HostInput.OutputAcknowledged e ->
+          new WorkloadEventHandler(transition).onOutputAcknowledged(e);
+      case HostInput.UsageSampled e -> new WorkloadEventHandler(transition).onUsageSampled(e);
       case HostInput.CapacityChanged(var capacity, var mode) -> {
         table.capacity = capacity;
         table.mode = mode;
-        handling.changed();
+        transition.markChanged();
       }
-      case HostInput.OwnerNeeds(var all) -> new GuestFreezing(handling).ownerNeeds(all);
-      case HostInput.RoomKept(var wish) -> table.kept = wish;
-      case HostInput.LeaveAll(var why) -> new ShutdownDrain(handling).leaveAll(why);
-      case HostInput.HandOver(var why) -> new ShutdownDrain(handling).handOver(why);
-      case HostInput.ReportDue(var home) -> handling.report(home);
-      case HostInput.Tick() -> new HostTimeouts(handling).tick();
+      case HostInput.OwnerActivityChanged(var isActive) ->
+          new GuestFreezing(transition).setOwnerActive(isActive);
+      case HostInput.ReservationChanged(var reservation) -> table.reservation = reservation;
+      case HostInput.EvictAll(var reason) -> new ShutdownDrain(transition).evictAll(reason);
+      case HostInput.HandOver(var reason) -> new ShutdownDrain(transition).handOver(reason);
+      case HostInput.ReportDue(var home) -> transition.sendReport(home);
+      case HostInput.Tick() -> new HostTimeouts(transition).tick();
     }
-    table.ahead.next(handling);
-    return handling.effects();
+    table.prefetchQueue.startQueuedGuests(transition);
+    return transition.finish();
   }
 
   /**
    * The guests that a daemon hands over to its successor.
    *
-   * @param since the oldest session to which any of the guests may belong
+   * @param oldestSession the oldest session to which any of the guests may belong
    * @param guests the guests whose workloads are running, suspended or stopping
    */
-  public record Carried(long since, List<Guest> guests) {
+  public record HandoverState(long oldestSession, List<Guest> guests) {
     /** Copies the list. */
-    public Carried {
+    public HandoverState {
       guests = List.copyOf(guests);
     }
   }
 
   /** True if a handover to another daemon has been requested. */
-  public boolean handsOver() {
-    return table.handsOver;
+  public boolean isHandingOver() {
+    return table.isHandingOver;
   }
 
   /**
@@ -158,23 +169,24 @@ public final class HostMachine {
    * migration awaits its commit.
    */
   public boolean isReadyToHandOver() {
-    return table.handsOver
-        && table.all().stream()
+    return table.isHandingOver
+        && table.allGuests().stream()
             .allMatch(
                 guest ->
-                    ShutdownDrain.isCarried(guest)
+                    ShutdownDrain.isReadyForHandover(guest)
                         || !guest.bodyThere() && guest.phase() != Guest.Phase.ASKING);
   }
 
   /** Returns the state for the next daemon. Valid only if {@link #isReadyToHandOver}. */
-  public Carried carried() {
-    return new Carried(
-        table.continues, table.all().stream().filter(ShutdownDrain::isCarried).toList());
+  public HandoverState handoverState() {
+    return new HandoverState(
+        table.oldestGuestSession,
+        table.allGuests().stream().filter(ShutdownDrain::isReadyForHandover).toList());
   }
 
   /** Returns the oldest session whose guests may still be on this host; see {@code Report}. */
-  public long continues() {
-    return table.continues;
+  public long oldestGuestSession() {
+    return table.oldestGuestSession;
   }
 
   /** Returns this node and its current session. */
@@ -183,8 +195,8 @@ public final class HostMachine {
   }
 
   /** Returns all guests, ordered by task and attempt. */
-  public List<Guest> all() {
-    return table.all();
+  public List<Guest> allGuests() {
+    return table.allGuests();
   }
 
   /** Returns one attempt of a task, or null if it is not on this host. */
@@ -193,33 +205,35 @@ public final class HostMachine {
   }
 
   /** Returns the incoming migrations for which capacity is reserved. */
-  public List<IncomingMigration> arrivals() {
-    return table.arrivals();
+  public List<IncomingMigration> incomingMigrations() {
+    return table.incomingMigrations();
   }
 
   /** True if capacity is reserved for an incoming migration of this task. */
-  public boolean expects(ProcessId id) {
-    return table.arrival(id) != null;
+  public boolean hasIncomingMigration(ProcessId id) {
+    return table.incomingMigration(id) != null;
   }
 
   /** Returns the unallocated resources. Amounts may be negative after the capacity was lowered. */
-  public Resources free() {
-    return table.free();
+  public Resources freeResources() {
+    return table.freeResources();
   }
 
   /** Returns the number of free slots, or 0 if the host accepts no tasks. */
   public int freeSlots() {
-    return table.open() ? table.freeSlots() : 0;
+    return table.isOpen() ? table.freeSlots() : 0;
   }
 
   /** True if prefetched guests are waiting for a slot. */
-  public boolean waitsAhead() {
-    return !table.ahead.isEmpty();
+  public boolean hasPrefetchedGuests() {
+    return !table.prefetchQueue.isEmpty();
   }
 
   /** Returns how many more guests the host will prefetch beyond its slots. */
-  public int ahead() {
-    return table.open() ? table.ahead.free(table.capacity, table.settings) : 0;
+  public int freePrefetchSlots() {
+    return table.isOpen()
+        ? table.prefetchQueue.remainingCapacity(table.capacity, table.settings)
+        : 0;
   }
 
   /**
@@ -227,37 +241,39 @@ public final class HostMachine {
    */
   public Map<NodeName, Long> acceptedByHome() {
     // Copied because the map is passed to other actors.
-    return Map.copyOf(table.accepted());
+    return Map.copyOf(table.acceptedByHome());
   }
 
   /** Returns, for each home, the ID of the job records whose orders this host accepts. */
-  public List<BooksId> obeyed() {
-    return table.contacts().values().stream()
-        .map(HomeConnection::books)
-        .filter(books -> books != null)
+  public List<BooksId> knownBooksIds() {
+    return table.connections().values().stream()
+        .map(HomeConnection::booksId)
+        .filter(booksId -> booksId != null)
         .toList();
   }
 
   /** Returns the entries that a report to this home would contain now. */
-  public List<Report.Guest> reported(NodeName home) {
-    return table.of(home).stream().map(guest -> HostTransition.reported(table, guest)).toList();
+  public List<Report.Guest> reportEntries(NodeName home) {
+    return table.guestsOf(home).stream()
+        .map(guest -> HostTransition.toReportEntry(table, guest))
+        .toList();
   }
 
   /** True if the guest is suspended because the machine's owner is active. */
-  public boolean rests(Guest guest) {
-    return table.rests(guest);
+  public boolean isSuspendedForOwner(Guest guest) {
+    return table.isSuspendedForOwner(guest);
   }
 
   /** Returns the sequence number of the latest orders accepted from this home, or 0. */
   public long ordersSeq(NodeName home) {
-    return table.contact(home).ordersSeq();
+    return table.connection(home).ordersSeq();
   }
 
   /**
    * Returns the send times of recent reports to this home by sequence number, in boot-time
    * milliseconds.
    */
-  public Map<Long, Long> sends(NodeName home) {
-    return Collections.unmodifiableMap(table.contact(home).sends());
+  public Map<Long, Long> reportSendTimes(NodeName home) {
+    return Collections.unmodifiableMap(table.connection(home).reportSendTimes());
   }
 }

@@ -17,77 +17,82 @@ final class HostTimeouts {
    * The time that the keeper is given to kill a workload after its lease expires. Homes use a
    * shorter margin.
    */
-  private static final long KILL_MILLIS = 1_000;
+  private static final long KILL_TIMEOUT_MILLIS = 1_000;
 
-  private final HostTransition handling;
+  private final HostTransition transition;
   private final GuestTable table;
 
-  HostTimeouts(HostTransition handling) {
-    this.handling = handling;
-    this.table = handling.table;
+  HostTimeouts(HostTransition transition) {
+    this.transition = transition;
+    this.table = transition.table;
   }
 
   /** True if the lease is so close to expiry that a checkpoint is due. */
-  static boolean isEnding(Guest guest, HostTransition handling) {
-    long asked = guest.spec().leaseMillis();
-    long usual = handling.table.settings.checkpointMillis();
-    long margin = asked > 0 ? Math.min(usual, asked / 4) : usual;
-    return guest.lease().isBounded() && guest.lease().leftAt(handling.now.bootMillis()) <= margin;
+  static boolean isLeaseExpiring(Guest guest, HostTransition transition) {
+    long requestedLeaseMillis = guest.spec().leaseMillis();
+    long defaultMarginMillis = transition.table.settings.checkpointMarginMillis();
+    long marginMillis =
+        requestedLeaseMillis > 0
+            ? Math.min(defaultMarginMillis, requestedLeaseMillis / 4)
+            : defaultMarginMillis;
+    return guest.lease().isBounded()
+        && guest.lease().remainingMillis(transition.now.bootMillis()) <= marginMillis;
   }
 
   void tick() {
-    table.all().forEach(this::look);
-    if (handling.now.bootMillis() - table.repeatedAtMillis >= table.settings.reportMillis()) {
-      table.repeatedAtMillis = handling.now.bootMillis();
-      table.all().forEach(new GuestMigrations(handling)::repeat);
+    table.allGuests().forEach(this::checkGuest);
+    if (transition.now.bootMillis() - table.lastResendMillis
+        >= table.settings.reportIntervalMillis()) {
+      table.lastResendMillis = transition.now.bootMillis();
+      table.allGuests().forEach(new GuestMigrations(transition)::resend);
     }
-    for (IncomingMigration arrival : table.arrivals()) {
-      if (handling.now.bootMillis() >= arrival.until()) {
-        table.remove(arrival);
-        handling.changed();
+    for (IncomingMigration incoming : table.incomingMigrations()) {
+      if (transition.now.bootMillis() >= incoming.expiresAtMillis()) {
+        table.remove(incoming);
+        transition.markChanged();
       }
     }
-    for (Map.Entry<NodeName, HomeConnection> entry : List.copyOf(table.contacts().entrySet())) {
-      boolean guests = !table.of(entry.getKey()).isEmpty();
-      if (entry.getValue().isDue(guests, handling.now.bootMillis(), table.settings)) {
-        handling.report(entry.getKey());
+    for (Map.Entry<NodeName, HomeConnection> entry : List.copyOf(table.connections().entrySet())) {
+      boolean hasGuests = !table.guestsOf(entry.getKey()).isEmpty();
+      if (entry.getValue().isReportDue(hasGuests, transition.now.bootMillis(), table.settings)) {
+        transition.sendReport(entry.getKey());
       }
     }
   }
 
-  private void look(Guest guest) {
-    boolean covered = guest.lease().coversAt(handling.now.bootMillis());
+  private void checkGuest(Guest guest) {
+    boolean isLeaseValid = guest.lease().isValidAt(transition.now.bootMillis());
     switch (guest.phase()) {
       case QUEUED -> {
-        long waited = handling.now.epochMillis() - guest.arrivedAtMillis();
-        if (waited >= table.settings.aheadPatienceMillis()) {
-          table.ahead.waitedInVain();
-          handling.refuse(
+        long waitedMillis = transition.now.epochMillis() - guest.arrivedAtMillis();
+        if (waitedMillis >= table.settings.prefetchTimeoutMillis()) {
+          table.prefetchQueue.resetEstimate();
+          transition.refuse(
               GuestBuilder.of(guest),
               RefusalCode.FULL,
               table.self.node() + " no longer has free capacity");
         }
       }
       case PREPARING -> {
-        long waited = handling.now.epochMillis() - guest.arrivedAtMillis();
-        if (!covered && waited > table.settings.reservationMillis()) {
-          handling.refuse(
+        long waitedMillis = transition.now.epochMillis() - guest.arrivedAtMillis();
+        if (!isLeaseValid && waitedMillis > table.settings.reservationMillis()) {
+          transition.refuse(
               GuestBuilder.of(guest),
               RefusalCode.STALE,
               "timed out waiting for a lease from the home node");
         } else {
-          handling.tryStart(guest);
+          transition.tryStart(guest);
         }
       }
       case STARTING, RUNNING, OFFERING, PAUSING, PACKED, ASKING, PARKED, FROZEN, STOPPING -> {
-        if (!covered) {
-          handling.moveOff(guest, InterruptionReasons.LEASE_NOT_RENEWED.text());
-          handling.leave(guest, InterruptionReasons.LEASE_NOT_RENEWED);
+        if (!isLeaseValid) {
+          transition.abandonMigration(guest, InterruptionReasons.LEASE_NOT_RENEWED.text());
+          transition.evict(guest, InterruptionReasons.LEASE_NOT_RENEWED);
         } else {
-          running(guest);
+          checkActiveGuest(guest);
         }
       }
-      case LEFT -> giveUpBody(guest);
+      case LEFT -> abandonStuckWorkload(guest);
       case DRAINING, ENDED, REFUSED -> {}
     }
   }
@@ -96,36 +101,38 @@ final class HostTimeouts {
    * Stops waiting for a workload that cannot be killed or whose exit was never reported. The home
    * would also consider it dead once its lease has expired.
    */
-  private void giveUpBody(Guest guest) {
-    long now = handling.now.bootMillis();
-    if (guest.bodyThere() && !guest.lease().coversAt(now - KILL_MILLIS)) {
-      GuestBuilder draft = GuestBuilder.of(guest);
-      draft.bodyThere = false;
-      handling.put(draft);
+  private void abandonStuckWorkload(Guest guest) {
+    long now = transition.now.bootMillis();
+    if (guest.bodyThere() && !guest.lease().isValidAt(now - KILL_TIMEOUT_MILLIS)) {
+      GuestBuilder builder = GuestBuilder.of(guest);
+      builder.hasWorkload = false;
+      transition.put(builder);
     }
   }
 
-  private void running(Guest guest) {
+  private void checkActiveGuest(Guest guest) {
     if (guest.phase() == Guest.Phase.RUNNING
-        && savesItself(guest.spec())
-        && (isEnding(guest, handling) || !table.rests(guest) && isCheckpointDue(guest))) {
-      GuestBuilder draft = GuestBuilder.of(guest);
-      draft.phase = Guest.Phase.PAUSING;
-      draft.savedAtMillis = handling.now.bootMillis();
-      table.put(draft.done());
-      handling.add(new HostEffect.PauseBody(guest.id(), guest.incarnation()));
+        && supportsCheckpoints(guest.spec())
+        && (isLeaseExpiring(guest, transition)
+            || !table.isSuspendedForOwner(guest) && isCheckpointDue(guest))) {
+      GuestBuilder builder = GuestBuilder.of(guest);
+      builder.phase = Guest.Phase.PAUSING;
+      builder.lastCheckpointMillis = transition.now.bootMillis();
+      table.put(builder.build());
+      transition.addEffect(new HostEffect.PauseWorkload(guest.id(), guest.incarnation()));
       return;
     }
-    boolean timeIsUp = guest.move() != null && handling.now.bootMillis() >= guest.move().until();
-    if (!timeIsUp) {
+    boolean isMigrationTimedOut =
+        guest.move() != null && transition.now.bootMillis() >= guest.move().until();
+    if (!isMigrationTimedOut) {
       return;
     }
     if (guest.phase() == Guest.Phase.ASKING) {
       // Reached only if the explorer has disabled the rule that the source waits for the home's
       // decision.
-      handling.resume(guest);
+      transition.resume(guest);
     } else {
-      new GuestMigrations(handling).giveUp(guest, guest.move().node() + " did not answer in time");
+      new GuestMigrations(transition).abort(guest, guest.move().node() + " did not answer in time");
     }
   }
 
@@ -134,13 +141,13 @@ final class HostTimeouts {
    * checkpoints without a restart.
    */
   private boolean isCheckpointDue(Guest guest) {
-    long every = guest.spec().checkpointMillis();
-    return every > 0
+    long intervalMillis = guest.spec().checkpointMillis();
+    return intervalMillis > 0
         && guest.spec().move() == MoveMode.CHECKPOINT
-        && handling.now.bootMillis() - guest.savedAtMillis() >= every;
+        && transition.now.bootMillis() - guest.savedAtMillis() >= intervalMillis;
   }
 
-  static boolean savesItself(JobSpec spec) {
+  static boolean supportsCheckpoints(JobSpec spec) {
     return spec.move().saves();
   }
 }

@@ -27,76 +27,78 @@ final class HostTransition {
   final GuestTable table;
   final ClockReading now;
   private final List<HostEffect> effects = new ArrayList<>();
-  private final Set<NodeName> reportSoon = new LinkedHashSet<>();
-  private boolean changed;
+  private final Set<NodeName> homesToReport = new LinkedHashSet<>();
+  private boolean hasChanged;
 
   HostTransition(GuestTable table, ClockReading now) {
     this.table = table;
     this.now = now;
   }
 
-  List<HostEffect> effects() {
-    reportSoon.forEach(home -> effects.add(new HostEffect.ReportSoon(home)));
-    if (changed) {
+  List<HostEffect> finish() {
+    homesToReport.forEach(home -> effects.add(new HostEffect.ReportSoon(home)));
+    if (hasChanged) {
       effects.add(new HostEffect.GuestsChanged());
     }
     return effects;
   }
 
-  void add(HostEffect effect) {
+  void addEffect(HostEffect effect) {
     effects.add(effect);
   }
 
-  void send(NodeName to, WireMessage message) {
-    effects.add(new HostEffect.Send(to, message));
+  void send(NodeName recipient, WireMessage message) {
+    effects.add(new HostEffect.Send(recipient, message));
   }
 
-  void changed() {
-    changed = true;
+  void markChanged() {
+    hasChanged = true;
   }
 
-  void reportSoon(NodeName home) {
-    reportSoon.add(home);
+  void scheduleReport(NodeName home) {
+    homesToReport.add(home);
   }
 
   /** Stores the guest and schedules a report to its home. */
-  Guest put(GuestBuilder draft) {
-    Guest guest = draft.done();
+  Guest put(GuestBuilder builder) {
+    Guest guest = builder.build();
     table.put(guest);
-    changed = true;
-    reportSoon(guest.id().home());
+    hasChanged = true;
+    scheduleReport(guest.id().home());
     return guest;
   }
 
   /** Marks an attempt as no longer running. The guest is retained until its home drops it. */
-  void over(GuestBuilder draft, Guest.Phase phase, Reason why) {
-    draft.phase = phase;
-    draft.why = why;
-    draft.move = null;
-    long deadline = draft.lease.deadlineMillis();
-    boolean lapsed = draft.lease.isBounded() && !draft.lease.coversAt(now.bootMillis());
-    draft.cutOff = phase == Guest.Phase.LEFT && lapsed && table.awakeSinceMillis < deadline;
-    Guest guest = put(draft);
+  void finishAttempt(GuestBuilder builder, Guest.Phase phase, Reason reason) {
+    builder.phase = phase;
+    builder.reason = reason;
+    builder.move = null;
+    long deadline = builder.lease.deadlineMillis();
+    boolean isLeaseExpired =
+        builder.lease.isBounded() && !builder.lease.isValidAt(now.bootMillis());
+    builder.wasPartitioned =
+        phase == Guest.Phase.LEFT && isLeaseExpired && table.awakeSinceMillis < deadline;
+    Guest guest = put(builder);
     if (phase != Guest.Phase.REFUSED) {
       effects.add(new HostEffect.SpoolPut(guest));
     }
   }
 
-  void refuse(GuestBuilder draft, RefusalCode code, String why) {
-    draft.refusal = code;
-    draft.bodyThere = false;
-    over(draft, Guest.Phase.REFUSED, NodeReasons.refused(code, why));
+  void refuse(GuestBuilder builder, RefusalCode code, String reason) {
+    builder.refusal = code;
+    builder.hasWorkload = false;
+    finishAttempt(builder, Guest.Phase.REFUSED, NodeReasons.refused(code, reason));
   }
 
   /**
    * Kills the workload and marks the guest as having left. Reports show that state only once the
    * workload has exited.
    */
-  void leave(Guest guest, Reason why) {
+  void evict(Guest guest, Reason reason) {
     if (guest.bodyThere()) {
-      effects.add(new HostEffect.KillBody(guest.id(), guest.incarnation(), why));
+      effects.add(new HostEffect.KillWorkload(guest.id(), guest.incarnation(), reason));
     }
-    over(GuestBuilder.of(guest), Guest.Phase.LEFT, why);
+    finishAttempt(GuestBuilder.of(guest), Guest.Phase.LEFT, reason);
   }
 
   /**
@@ -104,26 +106,26 @@ final class HostTransition {
    * would run out before the reply to the next report arrives.
    */
   void tryStart(Guest guest) {
-    boolean another =
+    boolean hasOtherWorkload =
         table.guests(guest.id()).stream()
             .anyMatch(other -> other.incarnation() != guest.incarnation() && other.bodyThere());
     if (guest.phase() != Guest.Phase.PREPARING
         || !guest.imageReady()
-        || HostTimeouts.isEnding(guest, this)
-        || another) {
+        || HostTimeouts.isLeaseExpiring(guest, this)
+        || hasOtherWorkload) {
       return;
     }
     Map<String, List<String>> devices = table.freeDevices(guest.spec().resources());
     if (devices == null) {
       return; // Retried when the workloads that hold the devices have exited.
     }
-    GuestBuilder draft = GuestBuilder.of(guest);
-    draft.phase = Guest.Phase.STARTING;
-    draft.bodyThere = true;
-    draft.devices = devices;
-    effects.add(HostEffect.StartBody.of(put(draft)));
-    if (table.rests(guest)) {
-      effects.add(new HostEffect.RestBody(guest.id(), guest.incarnation(), true));
+    GuestBuilder builder = GuestBuilder.of(guest);
+    builder.phase = Guest.Phase.STARTING;
+    builder.hasWorkload = true;
+    builder.devices = devices;
+    effects.add(HostEffect.StartWorkload.of(put(builder)));
+    if (table.isSuspendedForOwner(guest)) {
+      effects.add(new HostEffect.SuspendWorkload(guest.id(), guest.incarnation(), true));
     }
   }
 
@@ -131,11 +133,11 @@ final class HostTransition {
    * Abandons the migration on this host. If the commit has been requested, the target keeps its
    * reservation, because the home may still commit.
    */
-  void moveOff(Guest guest, String why) {
-    if (guest.asks()) {
-      moveOver(guest, guest.move(), why);
+  void abandonMigration(Guest guest, String reason) {
+    if (guest.isRequestingCommit()) {
+      reportMigrationResult(guest, guest.move(), reason);
     } else {
-      moveRefused(guest, why);
+      abortMigration(guest, reason);
     }
   }
 
@@ -143,29 +145,30 @@ final class HostTransition {
    * Aborts the migration and withdraws the offer. Valid only if the commit was never requested or
    * the home has rejected it.
    */
-  void moveRefused(Guest guest, String why) {
+  void abortMigration(Guest guest, String reason) {
     Guest.Move move = guest.move();
     if (move != null) {
       send(move.node(), new OfferWithdrawn(guest.id(), guest.incarnation(), move.number()));
-      moveOver(guest, move, why);
+      reportMigrationResult(guest, move, reason);
     }
   }
 
   /** Aborts the migration because the guest could not be checkpointed. */
-  void moveUnsaved(Guest guest, String why) {
+  void abortOnCheckpointFailure(Guest guest, String reason) {
     Guest.Move move = guest.move();
     if (move != null) {
       send(move.node(), new OfferWithdrawn(guest.id(), guest.incarnation(), move.number()));
-      effects.add(new HostEffect.MoveOver(guest.id(), move.target(), why, 0, 0, true));
+      effects.add(new HostEffect.MigrationFinished(guest.id(), move.target(), reason, 0, 0, true));
     }
   }
 
-  void moveOver(Guest guest, Guest.Move move, String failed) {
+  void reportMigrationResult(Guest guest, Guest.Move move, String failure) {
     HostId target = move.target();
-    long pause = move.pausedAtMillis() == 0 ? 0 : now.epochMillis() - move.pausedAtMillis();
-    long carried = guest.image() == null ? 0 : guest.image().blob().bytes();
+    long pauseMillis = move.pausedAtMillis() == 0 ? 0 : now.epochMillis() - move.pausedAtMillis();
+    long imageBytes = guest.image() == null ? 0 : guest.image().blob().bytes();
     effects.add(
-        new HostEffect.MoveOver(guest.id(), target, failed, Math.max(0, pause), carried, false));
+        new HostEffect.MigrationFinished(
+            guest.id(), target, failure, Math.max(0, pauseMillis), imageBytes, false));
   }
 
   /**
@@ -173,59 +176,59 @@ final class HostTransition {
    * expired.
    */
   void resume(Guest guest) {
-    if (!guest.bodyThere() || !guest.lease().coversAt(now.bootMillis())) {
-      leave(
+    if (!guest.bodyThere() || !guest.lease().isValidAt(now.bootMillis())) {
+      evict(
           guest,
           guest.bodyThere()
               ? InterruptionReasons.LEASE_NOT_RENEWED
               : InterruptionReasons.PROCESS_GONE);
       return;
     }
-    effects.add(new HostEffect.ResumeBody(guest.id(), guest.incarnation()));
-    runOn(guest);
+    effects.add(new HostEffect.ResumeWorkload(guest.id(), guest.incarnation()));
+    markRunning(guest);
   }
 
-  void runOn(Guest guest) {
-    GuestBuilder draft = GuestBuilder.of(guest);
-    draft.phase = Guest.Phase.RUNNING;
-    draft.move = null;
-    draft.frozen = null;
-    put(draft);
+  void markRunning(Guest guest) {
+    GuestBuilder builder = GuestBuilder.of(guest);
+    builder.phase = Guest.Phase.RUNNING;
+    builder.move = null;
+    builder.frozenBy = null;
+    put(builder);
   }
 
   /** Sends a home a report of its guests on this host. */
-  void report(NodeName home) {
-    HomeConnection contact = table.contact(home);
-    List<Guest> guests = table.of(home);
+  void sendReport(NodeName home) {
+    HomeConnection connection = table.connection(home);
+    List<Guest> guests = table.guestsOf(home);
     if (!guests.isEmpty()) {
-      contact.hasGuests(now.bootMillis());
+      connection.recordGuestActivity(now.bootMillis());
     }
-    boolean partial = guests.size() > table.settings.reportGuestsMax();
-    if (partial) {
+    boolean isPartial = guests.size() > table.settings.reportGuestsMax();
+    if (isPartial) {
       guests =
           guests.stream()
-              .sorted(Comparator.comparing(guest -> guest.phase().isOver()))
+              .sorted(Comparator.comparing(guest -> guest.phase().isTerminal()))
               .limit(table.settings.reportGuestsMax())
               .toList();
     }
-    long seq = contact.send(now.bootMillis(), table.settings.sendsRemembered());
-    reportSoon.remove(home);
+    long seq = connection.recordReportSent(now.bootMillis(), table.settings.sendTimesMax());
+    homesToReport.remove(home);
     send(
         home,
         new Report(
             table.self,
             seq,
-            contact.books(),
-            guests.stream().map(guest -> reported(table, guest)).toList(),
-            partial,
-            table.continues));
+            connection.booksId(),
+            guests.stream().map(guest -> toReportEntry(table, guest)).toList(),
+            isPartial,
+            table.oldestGuestSession));
   }
 
-  static Report.Guest reported(GuestTable table, Guest guest) {
+  static Report.Guest toReportEntry(GuestTable table, Guest guest) {
     return new Report.Guest(
         guest.id(),
         guest.incarnation(),
-        state(table, guest),
+        toReportedState(table, guest),
         guest.cpuMillis(),
         guest.rssBytes(),
         guest.progress(),
@@ -233,14 +236,15 @@ final class HostTransition {
         guest.checkpointFailure());
   }
 
-  private static GuestState state(GuestTable table, Guest guest) {
-    boolean left = guest.phase() == Guest.Phase.LEFT && guest.bodyThere();
-    boolean moves = guest.phase() == Guest.Phase.ASKING && !guest.asks();
-    if (left || moves) {
+  private static GuestState toReportedState(GuestTable table, Guest guest) {
+    boolean isBeingEvicted = guest.phase() == Guest.Phase.LEFT && guest.bodyThere();
+    boolean isStoppingForMigration =
+        guest.phase() == Guest.Phase.ASKING && !guest.isRequestingCommit();
+    if (isBeingEvicted || isStoppingForMigration) {
       // The workload is being killed. No new attempt may start until it has exited.
       return new GuestState.Running(guest.startedAtMillis(), null);
     }
-    if (guest.phase() == Guest.Phase.RUNNING && table.rests(guest)) {
+    if (guest.phase() == Guest.Phase.RUNNING && table.isSuspendedForOwner(guest)) {
       return new GuestState.Running(guest.startedAtMillis(), guest.image(), true, FrozenBy.OWNER);
     }
     return switch (guest.phase()) {

@@ -9,8 +9,8 @@ package dev.mosey.policy.host;
  */
 public final class IdleTracker {
   private final long limitMillis;
-  private long cpuMillis = -1;
-  private long sinceMillis;
+  private long lastCpuMillis = -1;
+  private long idleSinceMillis;
 
   /**
    * Starts tracking at the given time.
@@ -19,25 +19,25 @@ public final class IdleTracker {
    */
   public IdleTracker(long limitMillis, long nowMillis) {
     this.limitMillis = limitMillis;
-    this.sinceMillis = nowMillis;
+    this.idleSinceMillis = nowMillis;
   }
 
   /** Records that the program has produced output. */
-  public void wrote(long nowMillis) {
-    sinceMillis = nowMillis;
+  public void recordOutput(long nowMillis) {
+    idleSinceMillis = nowMillis;
   }
 
   /**
    * Records a sample, and returns true if the idle limit has been reached.
    *
-   * @param cpuMillisNow the program's total CPU time
-   * @param couldWork false if the host was blocking the program
+   * @param totalCpuMillis the program's total CPU time
+   * @param wasRunnable false if the host was blocking the program
    */
-  public boolean isOver(long cpuMillisNow, boolean couldWork, long nowMillis) {
-    if (cpuMillisNow != cpuMillis || !couldWork) {
-      cpuMillis = cpuMillisNow;
-      sinceMillis = nowMillis;
+  public boolean checkIdleLimit(long totalCpuMillis, boolean wasRunnable, long nowMillis) {
+    if (totalCpuMillis != lastCpuMillis || !wasRunnable) {
+      lastCpuMillis = totalCpuMillis;
+      idleSinceMillis = nowMillis;
     }
-    return limitMillis > 0 && nowMillis - sinceMillis >= limitMillis;
+    return limitMillis > 0 && nowMillis - idleSinceMillis >= limitMillis;
   }
 }

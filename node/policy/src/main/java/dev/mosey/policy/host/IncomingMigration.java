@@ -10,21 +10,21 @@ import dev.mosey.protocol.job.JobSpec;
  *
  * @param id the task
  * @param incarnation the attempt number at the source
- * @param move the migration number
+ * @param moveNumber the migration number
  * @param source the source node
  * @param spec the job spec
- * @param taking the image being fetched from the source, or null
+ * @param sourceImage the image being fetched from the source, or null
  * @param image the verified local copy, or null
- * @param taken true once the transfer has been acknowledged to the source
- * @param until when the reservation expires, in boot-time milliseconds
+ * @param isAcknowledged true once the transfer has been acknowledged to the source
+ * @param expiresAtMillis when the reservation expires, in boot-time milliseconds
  */
 public record IncomingMigration(
     ProcessId id,
     int incarnation,
-    int move,
+    int moveNumber,
     NodeName source,
     JobSpec spec,
-    Image taking,
+    Image sourceImage,
     Image image,
-    boolean taken,
-    long until) {}
+    boolean isAcknowledged,
+    long expiresAtMillis) {}

@@ -15,35 +15,37 @@ import java.util.Map;
 final class OrdersHandler {
   private static final int SIGCONT = 18;
 
-  private final HostTransition handling;
+  private final HostTransition transition;
   private final GuestTable table;
 
-  OrdersHandler(HostTransition handling) {
-    this.handling = handling;
-    this.table = handling.table;
+  OrdersHandler(HostTransition transition) {
+    this.transition = transition;
+    this.table = transition.table;
   }
 
-  void take(Orders orders) {
-    HomeConnection contact = table.contact(orders.books().home());
+  void handle(Orders orders) {
+    HomeConnection connection = table.connection(orders.books().home());
     if (!orders.to().equals(table.self)) {
       // The orders are addressed to an earlier session. Report so that the home learns of the
       // restart.
-      handling.reportSoon(orders.books().home());
+      transition.scheduleReport(orders.books().home());
       return;
     }
-    if (!contact.mayObey(orders.books(), orders.seq())) {
+    if (!connection.canAcceptOrders(orders.books(), orders.seq())) {
       return;
     }
-    BooksId before = contact.books();
-    if (before != null && !orders.books().isKnownAs(before) && !isCleared(before.home())) {
+    BooksId previousId = connection.booksId();
+    if (previousId != null
+        && !orders.books().isKnownAs(previousId)
+        && !purgeGuests(previousId.home())) {
       return;
     }
-    if (contact.obey(orders.books(), orders.seq())) {
-      handling.add(new HostEffect.RememberBooks(orders.books()));
+    if (connection.acceptOrders(orders.books(), orders.seq())) {
+      transition.addEffect(new HostEffect.RememberBooks(orders.books()));
     }
-    long sentAt = contact.sentAt(orders.answers());
+    long sentAt = connection.sentAt(orders.answers());
     for (Order order : orders.orders()) {
-      obey(order, sentAt, orders.specs());
+      applyOrder(order, sentAt, orders.specs());
     }
   }
 
@@ -51,11 +53,11 @@ final class OrdersHandler {
    * Forgets a home durably, because its replacement may appear only after this daemon has
    * restarted.
    */
-  void forget(NodeName home) {
-    HomeConnection contact = table.contacts().get(home);
-    if (contact != null && contact.books() != null) {
-      handling.add(new HostEffect.RememberBooks(contact.forget()));
-      handling.reportSoon(home);
+  void forgetHome(NodeName home) {
+    HomeConnection connection = table.connections().get(home);
+    if (connection != null && connection.booksId() != null) {
+      transition.addEffect(new HostEffect.RememberBooks(connection.forget()));
+      transition.scheduleReport(home);
     }
   }
 
@@ -64,49 +66,52 @@ final class OrdersHandler {
    * and would mistake these guests for their own. Returns false while any remain; the home then
    * repeats its orders.
    */
-  private boolean isCleared(NodeName home) {
-    for (Guest guest : table.of(home)) {
-      if (!guest.phase().isOver()) {
-        Reason why = InterruptionReasons.homeReplaced(home);
-        handling.moveRefused(guest, why.text());
-        handling.leave(guest, why);
+  private boolean purgeGuests(NodeName home) {
+    for (Guest guest : table.guestsOf(home)) {
+      if (!guest.phase().isTerminal()) {
+        Reason reason = InterruptionReasons.homeReplaced(home);
+        transition.abortMigration(guest, reason.text());
+        transition.evict(guest, reason);
       }
       drop(table.guest(guest.id(), guest.incarnation()));
     }
-    return table.of(home).isEmpty();
+    return table.guestsOf(home).isEmpty();
   }
 
-  private void obey(Order order, long sentAt, Map<Long, JobSpec> specs) {
+  private void applyOrder(Order order, long sentAt, Map<Long, JobSpec> specs) {
     Guest guest = table.guest(order.id(), order.incarnation());
     switch (order) {
       case Order.Start start -> {
         Lease lease = Lease.granted(sentAt, start.leaseMillis());
         if (guest == null) {
-          start(start, lease, specs.get(start.id().job()));
+          onStart(start, lease, specs.get(start.id().job()));
         } else {
-          renew(guest, lease);
-          now(start);
+          renewLease(guest, lease);
+          startIfImmediate(start);
         }
       }
-      case Order.Renew renew -> renew(guest, Lease.granted(sentAt, renew.leaseMillis()));
-      case Order.Stop stop -> stop(stop, guest);
-      case Order.Moved moved -> moved(guest);
-      case Order.MoveAborted aborted -> aborted(guest, aborted);
+      case Order.Renew renew -> renewLease(guest, Lease.granted(sentAt, renew.leaseMillis()));
+      case Order.Stop stop -> onStop(stop, guest);
+      case Order.Moved moved -> onMoved(guest);
+      case Order.MoveAborted aborted -> onMoveAborted(guest, aborted);
       case Order.Drop drop -> drop(guest);
-      case Order.PleaseMove nobodySaysIt -> {}
+      case Order.PleaseMove ignored -> {}
       case Order.Signal signal -> {
         // A workload cannot receive signals before it starts. The home repeats the order.
-        boolean hears = guest != null && guest.bodyThere() && hears(guest.phase(), signal.signal());
-        if (hears && table.isNewSignal(signal.request())) {
-          handling.add(new HostEffect.SignalBody(guest.id(), guest.incarnation(), signal.signal()));
+        boolean canReceive =
+            guest != null && guest.bodyThere() && canReceiveSignal(guest.phase(), signal.signal());
+        if (canReceive && table.markRequestSeen(signal.request())) {
+          transition.addEffect(
+              new HostEffect.SignalWorkload(guest.id(), guest.incarnation(), signal.signal()));
         }
       }
-      case Order.Freeze freeze -> new GuestFreezing(handling).byHome(guest, freeze.frozen());
-      case Order.Save save -> save(save, guest);
+      case Order.Freeze freeze ->
+          new GuestFreezing(transition).onFreezeOrder(guest, freeze.frozen());
+      case Order.Save save -> onCheckpoint(save, guest);
     }
   }
 
-  private static boolean hears(Guest.Phase phase, int signal) {
+  private static boolean canReceiveSignal(Guest.Phase phase, int signal) {
     return switch (phase) {
       case RUNNING, OFFERING, PAUSING, PACKED, ASKING, PARKED, STOPPING, DRAINING -> true;
       case FROZEN -> signal != SIGCONT;
@@ -115,193 +120,198 @@ final class OrdersHandler {
   }
 
   /** Pauses, checkpoints and resumes the guest, using the same path as for an expiring lease. */
-  private void save(Order.Save save, Guest guest) {
-    boolean can =
+  private void onCheckpoint(Order.Save save, Guest guest) {
+    boolean canCheckpoint =
         guest != null && guest.phase() == Guest.Phase.RUNNING && guest.spec().move().saves();
-    if (can && table.isNewSignal(save.request())) {
-      GuestBuilder draft = GuestBuilder.of(guest);
-      draft.phase = Guest.Phase.PAUSING;
-      draft.savedAtMillis = handling.now.bootMillis();
-      table.put(draft.done());
-      handling.add(new HostEffect.PauseBody(guest.id(), guest.incarnation()));
+    if (canCheckpoint && table.markRequestSeen(save.request())) {
+      GuestBuilder builder = GuestBuilder.of(guest);
+      builder.phase = Guest.Phase.PAUSING;
+      builder.lastCheckpointMillis = transition.now.bootMillis();
+      table.put(builder.build());
+      transition.addEffect(new HostEffect.PauseWorkload(guest.id(), guest.incarnation()));
     }
   }
 
   /** Starts a prefetched guest without waiting for a slot, if the order says to run it now. */
-  private void now(Order.Start start) {
+  private void startIfImmediate(Order.Start start) {
     Guest guest = table.guest(start.id(), start.incarnation());
     if (start.now() && guest != null && guest.phase() == Guest.Phase.QUEUED) {
-      GuestBuilder draft = GuestBuilder.of(guest);
-      draft.phase = Guest.Phase.PREPARING;
-      handling.tryStart(handling.put(draft));
+      GuestBuilder builder = GuestBuilder.of(guest);
+      builder.phase = Guest.Phase.PREPARING;
+      transition.tryStart(transition.put(builder));
     }
   }
 
-  private void start(Order.Start start, Lease lease, JobSpec spec) {
-    Guest newest = table.newest(start.id());
-    if (spec == null || newest != null && newest.incarnation() > start.incarnation()) {
+  private void onStart(Order.Start start, Lease lease, JobSpec spec) {
+    Guest latestAttempt = table.latestAttempt(start.id());
+    if (spec == null
+        || latestAttempt != null && latestAttempt.incarnation() > start.incarnation()) {
       return;
     }
-    GuestBuilder draft =
+    GuestBuilder builder =
         new GuestBuilder(
-            start.id(), start.incarnation(), spec, start.entry(), handling.now.epochMillis());
-    draft.lease = lease;
-    draft.lastMove = start.move();
-    draft.startImage = start.image();
-    IncomingMigration arrival = table.arrival(start.id());
-    boolean expected = arrival != null && arrival.incarnation() < start.incarnation();
-    if (expected) {
-      table.remove(arrival);
+            start.id(), start.incarnation(), spec, start.entry(), transition.now.epochMillis());
+    builder.lease = lease;
+    builder.lastMove = start.move();
+    builder.startImage = start.image();
+    IncomingMigration incoming = table.incomingMigration(start.id());
+    boolean isMigration = incoming != null && incoming.incarnation() < start.incarnation();
+    if (isMigration) {
+      table.remove(incoming);
     } else if (!table.admits(start.id().home())) {
-      handling.refuse(draft, RefusalCode.BLOCKED, table.self.node() + " is not accepting guests");
+      transition.refuse(
+          builder, RefusalCode.BLOCKED, table.self.node() + " is not accepting guests");
       return;
-    } else if (table.unable(spec) != null) {
+    } else if (table.unsuitableReason(spec) != null) {
       // The home used the capacity of an earlier session of this node.
-      handling.refuse(draft, RefusalCode.FULL, table.unable(spec));
+      transition.refuse(builder, RefusalCode.FULL, table.unsuitableReason(spec));
       return;
-    } else if (!start.now() && (!table.hasRoom(spec) || !table.ahead.isEmpty())) {
-      if (table.ahead.free(table.capacity, table.settings) < 1) {
-        handling.refuse(
-            draft, RefusalCode.FULL, table.self.node() + " no longer has free capacity");
+    } else if (!start.now() && (!table.hasCapacity(spec) || !table.prefetchQueue.isEmpty())) {
+      if (table.prefetchQueue.remainingCapacity(table.capacity, table.settings) < 1) {
+        transition.refuse(
+            builder, RefusalCode.FULL, table.self.node() + " no longer has free capacity");
         return;
       }
-      draft.phase = Guest.Phase.QUEUED;
+      builder.phase = Guest.Phase.QUEUED;
     }
-    table.accept(start.id().home());
-    endOlder(start);
-    boolean brought =
-        expected
-            && arrival.image() != null
+    table.recordAccepted(start.id().home());
+    killOlderAttempts(start);
+    boolean hasTransferredImage =
+        isMigration
+            && incoming.image() != null
             && start.image() != null
-            && arrival.image().blob().equals(start.image().blob());
-    draft.imageReady =
-        start.image() == null || brought || start.image().at().equals(table.self.node());
-    if (brought) {
-      draft.startImage = arrival.image();
+            && incoming.image().blob().equals(start.image().blob());
+    builder.imageReady =
+        start.image() == null
+            || hasTransferredImage
+            || start.image().at().equals(table.self.node());
+    if (hasTransferredImage) {
+      builder.startImage = incoming.image();
     }
-    Guest guest = handling.put(draft);
+    Guest guest = transition.put(builder);
     if (guest.phase() == Guest.Phase.QUEUED) {
-      table.ahead.add(guest);
+      table.prefetchQueue.add(guest);
     }
-    if (!draft.imageReady) {
-      handling.add(
+    if (!builder.imageReady) {
+      transition.addEffect(
           new HostEffect.FetchImage(
               guest.id(), guest.incarnation(), start.image(), start.image().at(), null));
     }
-    handling.tryStart(guest);
+    transition.tryStart(guest);
   }
 
   /**
    * Kills older attempts of the task. The home starts a new attempt only once it considers them
    * dead.
    */
-  private void endOlder(Order.Start start) {
-    for (Guest older : java.util.List.copyOf(table.guests(start.id()))) {
-      if (!older.phase().isOver() && older.phase() != Guest.Phase.DRAINING) {
-        Reason why = InterruptionReasons.superseded(start.incarnation());
-        handling.moveRefused(older, why.text());
-        handling.leave(older, why);
+  private void killOlderAttempts(Order.Start start) {
+    for (Guest olderAttempt : java.util.List.copyOf(table.guests(start.id()))) {
+      if (!olderAttempt.phase().isTerminal() && olderAttempt.phase() != Guest.Phase.DRAINING) {
+        Reason reason = InterruptionReasons.superseded(start.incarnation());
+        transition.abortMigration(olderAttempt, reason.text());
+        transition.evict(olderAttempt, reason);
       }
     }
   }
 
-  private void renew(Guest guest, Lease lease) {
-    if (guest == null || guest.phase().isOver()) {
+  private void renewLease(Guest guest, Lease lease) {
+    if (guest == null || guest.phase().isTerminal()) {
       return;
     }
-    Lease longer = guest.lease().orLonger(lease);
-    if (!longer.equals(guest.lease())) {
-      GuestBuilder draft = GuestBuilder.of(guest);
-      draft.lease = longer;
-      guest = draft.done();
+    Lease extendedLease = guest.lease().max(lease);
+    if (!extendedLease.equals(guest.lease())) {
+      GuestBuilder builder = GuestBuilder.of(guest);
+      builder.lease = extendedLease;
+      guest = builder.build();
       table.put(guest);
       if (guest.bodyThere()) {
-        handling.add(
-            new HostEffect.SetLease(guest.id(), guest.incarnation(), longer.deadlineMillis()));
+        transition.addEffect(
+            new HostEffect.SetLease(
+                guest.id(), guest.incarnation(), extendedLease.deadlineMillis()));
       }
     }
-    if (guest.phase() == Guest.Phase.PARKED && !HostTimeouts.isEnding(guest, handling)) {
-      handling.resume(guest);
+    if (guest.phase() == Guest.Phase.PARKED && !HostTimeouts.isLeaseExpiring(guest, transition)) {
+      transition.resume(guest);
     } else {
-      handling.tryStart(guest);
+      transition.tryStart(guest);
     }
   }
 
-  private void stop(Order.Stop stop, Guest guest) {
+  private void onStop(Order.Stop stop, Guest guest) {
     if (guest == null) {
-      GuestBuilder draft =
-          new GuestBuilder(stop.id(), stop.incarnation(), null, null, handling.now.epochMillis());
-      handling.refuse(draft, RefusalCode.STOPPED, stop.why());
+      GuestBuilder builder =
+          new GuestBuilder(stop.id(), stop.incarnation(), null, null, transition.now.epochMillis());
+      transition.refuse(builder, RefusalCode.STOPPED, stop.why());
       return;
     }
     switch (guest.phase()) {
       case QUEUED, PREPARING ->
-          handling.refuse(GuestBuilder.of(guest), RefusalCode.STOPPED, stop.why());
+          transition.refuse(GuestBuilder.of(guest), RefusalCode.STOPPED, stop.why());
       case STARTING, RUNNING, OFFERING, PAUSING, PACKED, ASKING, PARKED, FROZEN -> {
-        handling.moveRefused(guest, stop.why());
+        transition.abortMigration(guest, stop.why());
         if (guest.bodyThere()) {
-          GuestBuilder draft = GuestBuilder.of(guest);
-          draft.phase = Guest.Phase.STOPPING;
-          draft.move = null;
-          handling.put(draft);
-          handling.add(stopping(guest, stop));
+          GuestBuilder builder = GuestBuilder.of(guest);
+          builder.phase = Guest.Phase.STOPPING;
+          builder.move = null;
+          transition.put(builder);
+          transition.addEffect(stopEffect(guest, stop));
         } else {
-          handling.leave(guest, stop.reason());
+          transition.evict(guest, stop.reason());
         }
       }
       case STOPPING -> {
         if (stop.graceMillis() == 0) {
-          handling.add(stopping(guest, stop));
+          transition.addEffect(stopEffect(guest, stop));
         }
       }
       case DRAINING, ENDED, LEFT, REFUSED -> {
         // There is nothing new to report until the killed workload has exited.
         if (!guest.bodyThere()) {
-          handling.reportSoon(stop.id().home());
+          transition.scheduleReport(stop.id().home());
         }
       }
     }
   }
 
-  private static HostEffect stopping(Guest guest, Order.Stop stop) {
+  private static HostEffect stopEffect(Guest guest, Order.Stop stop) {
     return stop.graceMillis() == 0
-        ? new HostEffect.KillBody(guest.id(), guest.incarnation(), stop.reason())
-        : new HostEffect.StopBody(
+        ? new HostEffect.KillWorkload(guest.id(), guest.incarnation(), stop.reason())
+        : new HostEffect.StopWorkload(
             guest.id(), guest.incarnation(), stop.graceMillis(), stop.reason());
   }
 
-  private void moved(Guest guest) {
-    if (guest == null || guest.phase().isOver() || guest.phase() == Guest.Phase.DRAINING) {
+  private void onMoved(Guest guest) {
+    if (guest == null || guest.phase().isTerminal() || guest.phase() == Guest.Phase.DRAINING) {
       return;
     }
     NodeName target = guest.move() == null ? null : guest.move().node();
     if (guest.move() != null) {
-      handling.moveOver(guest, guest.move(), null);
+      transition.reportMigrationResult(guest, guest.move(), null);
     }
-    handling.leave(guest, InterruptionReasons.migrated(target));
+    transition.evict(guest, InterruptionReasons.migrated(target));
   }
 
-  private void aborted(Guest guest, Order.MoveAborted aborted) {
+  private void onMoveAborted(Guest guest, Order.MoveAborted aborted) {
     if (guest != null
         && guest.phase() == Guest.Phase.ASKING
         && guest.move().number() <= aborted.move()) {
-      handling.moveRefused(guest, aborted.why());
+      transition.abortMigration(guest, aborted.why());
       if (guest.bodyThere() || guest.image() != null) {
-        handling.resume(guest);
+        transition.resume(guest);
       } else {
         // The workload was killed for the aborted migration, so the task restarts, as it would have
         // on the target.
-        handling.refuse(GuestBuilder.of(guest), RefusalCode.STOPPED, aborted.why());
+        transition.refuse(GuestBuilder.of(guest), RefusalCode.STOPPED, aborted.why());
       }
     }
   }
 
   private void drop(Guest guest) {
-    if (guest != null && guest.phase().isOver() && !guest.bodyThere()) {
+    if (guest != null && guest.phase().isTerminal() && !guest.bodyThere()) {
       table.remove(guest);
-      handling.changed();
+      transition.markChanged();
       if (guest.phase() != Guest.Phase.REFUSED) {
-        handling.add(new HostEffect.SpoolDrop(guest.id(), guest.incarnation()));
+        transition.addEffect(new HostEffect.SpoolDrop(guest.id(), guest.incarnation()));
       }
     }
   }

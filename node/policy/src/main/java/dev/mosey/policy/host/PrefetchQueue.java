@@ -11,82 +11,86 @@ import java.util.Map;
  * otherwise be idle for most of the time, waiting for the round trip to the home. Prefetched guests
  * start in arrival order, and return to their home if no slot becomes free in time.
  *
- * <p>The queue holds as much work as the slots complete in {@link GuestsSettings#aheadMillis},
- * based on an exponential moving average of run times. A timeout shows that the running tasks take
- * longer than that, and stops prefetching until the next task finishes.
+ * <p>The queue holds as much work as the slots complete in {@link
+ * HostPolicySettings#prefetchMillis}, based on an exponential moving average of run times. A
+ * timeout shows that the running tasks take longer than that, and stops prefetching until the next
+ * task finishes.
  */
 final class PrefetchQueue {
-  private static final double NEWEST = 0.125;
+  private static final double SMOOTHING_FACTOR = 0.125;
 
   /** An unknown run time counts as infinite, which disables prefetching. */
   private static final double UNKNOWN = Double.POSITIVE_INFINITY;
 
-  private final Map<ProcessId, Integer> waiting;
-  private double meanMillis;
+  private final Map<ProcessId, Integer> queuedGuests;
+  private double meanRunTimeMillis;
 
   /** Creates an empty queue with no run time estimate. */
   PrefetchQueue() {
     this(new LinkedHashMap<>(), UNKNOWN);
   }
 
-  private PrefetchQueue(Map<ProcessId, Integer> waiting, double meanMillis) {
-    this.waiting = waiting;
-    this.meanMillis = meanMillis;
+  private PrefetchQueue(Map<ProcessId, Integer> queuedGuests, double meanRunTimeMillis) {
+    this.queuedGuests = queuedGuests;
+    this.meanRunTimeMillis = meanRunTimeMillis;
   }
 
   PrefetchQueue copy() {
-    return new PrefetchQueue(new LinkedHashMap<>(waiting), meanMillis);
+    return new PrefetchQueue(new LinkedHashMap<>(queuedGuests), meanRunTimeMillis);
   }
 
   boolean isEmpty() {
-    return waiting.isEmpty();
+    return queuedGuests.isEmpty();
   }
 
   /** Adds the run time of a finished guest to the average. */
-  void ran(long millis) {
-    double took = Math.max(1, millis);
-    meanMillis = meanMillis == UNKNOWN ? took : meanMillis + NEWEST * (took - meanMillis);
+  void recordRunTime(long millis) {
+    double sampleMillis = Math.max(1, millis);
+    meanRunTimeMillis =
+        meanRunTimeMillis == UNKNOWN
+            ? sampleMillis
+            : meanRunTimeMillis + SMOOTHING_FACTOR * (sampleMillis - meanRunTimeMillis);
   }
 
   /** Discards the run time estimate after a prefetched guest has timed out. */
-  void waitedInVain() {
-    meanMillis = UNKNOWN;
+  void resetEstimate() {
+    meanRunTimeMillis = UNKNOWN;
   }
 
   /** Returns how many more guests can be prefetched. */
-  int free(Capacity capacity, GuestsSettings settings) {
-    double most = capacity.slots() * settings.aheadMillis() / meanMillis;
-    return Math.max(0, (int) Math.min(most, settings.aheadMax()) - waiting.size());
+  int remainingCapacity(Capacity capacity, HostPolicySettings settings) {
+    double targetSize = capacity.slots() * settings.prefetchMillis() / meanRunTimeMillis;
+    return Math.max(0, (int) Math.min(targetSize, settings.prefetchMax()) - queuedGuests.size());
   }
 
   /** Appends a guest that was just added to the table in phase QUEUED. */
   void add(Guest guest) {
-    waiting.put(guest.id(), guest.incarnation());
+    queuedGuests.put(guest.id(), guest.incarnation());
   }
 
   /**
    * Starts queued guests in order while there is capacity, and drops entries that are no longer
    * queued.
    */
-  void next(HostTransition handling) {
-    GuestTable table = handling.table;
-    for (Iterator<Map.Entry<ProcessId, Integer>> each = waiting.entrySet().iterator();
-        each.hasNext(); ) {
-      Map.Entry<ProcessId, Integer> first = each.next();
-      Guest guest = table.guest(first.getKey(), first.getValue());
+  void startQueuedGuests(HostTransition transition) {
+    GuestTable table = transition.table;
+    for (Iterator<Map.Entry<ProcessId, Integer>> iterator = queuedGuests.entrySet().iterator();
+        iterator.hasNext(); ) {
+      Map.Entry<ProcessId, Integer> entry = iterator.next();
+      Guest guest = table.guest(entry.getKey(), entry.getValue());
       if (guest == null || guest.phase() != Guest.Phase.QUEUED) {
-        each.remove();
+        iterator.remove();
       } else if (!table.admits(guest.id().home())) {
-        each.remove();
-        String why = table.self.node() + " is not accepting guests";
-        handling.refuse(GuestBuilder.of(guest), RefusalCode.BLOCKED, why);
-      } else if (!table.hasRoom(guest.spec())) {
+        iterator.remove();
+        String reason = table.self.node() + " is not accepting guests";
+        transition.refuse(GuestBuilder.of(guest), RefusalCode.BLOCKED, reason);
+      } else if (!table.hasCapacity(guest.spec())) {
         return;
       } else {
-        each.remove();
-        GuestBuilder draft = GuestBuilder.of(guest);
-        draft.phase = Guest.Phase.PREPARING;
-        handling.tryStart(handling.put(draft));
+        iterator.remove();
+        GuestBuilder builder = GuestBuilder.of(guest);
+        builder.phase = Guest.Phase.PREPARING;
+        transition.tryStart(transition.put(builder));
       }
     }
   }

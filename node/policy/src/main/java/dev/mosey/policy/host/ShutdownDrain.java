@@ -6,16 +6,16 @@ import dev.mosey.protocol.wire.Report.RefusalCode;
 
 /** Evicts guests when the daemon shuts down or hands over to a successor. */
 final class ShutdownDrain {
-  private final HostTransition handling;
+  private final HostTransition transition;
 
-  ShutdownDrain(HostTransition handling) {
-    this.handling = handling;
+  ShutdownDrain(HostTransition transition) {
+    this.transition = transition;
   }
 
-  void leaveAll(Reason why) {
-    handling.table.mode = HostInput.Mode.BLOCKED;
-    for (Guest guest : handling.table.all()) {
-      leave(guest, why);
+  void evictAll(Reason reason) {
+    transition.table.mode = HostInput.Mode.BLOCKED;
+    for (Guest guest : transition.table.allGuests()) {
+      evict(guest, reason);
     }
   }
 
@@ -23,33 +23,33 @@ final class ShutdownDrain {
    * Prepares a handover. Evicts the guests that the successor cannot adopt, and returns the others
    * to a stable phase. A migration whose commit has been requested is left for the home to decide.
    */
-  void handOver(Reason why) {
-    handling.table.mode = HostInput.Mode.BLOCKED;
-    handling.table.handsOver = true;
-    for (Guest guest : handling.table.all()) {
-      if (guest.phase().awaitsStart() || guest.spec() == null || !canBeCarried(guest)) {
-        leave(guest, why);
+  void handOver(Reason reason) {
+    transition.table.mode = HostInput.Mode.BLOCKED;
+    transition.table.isHandingOver = true;
+    for (Guest guest : transition.table.allGuests()) {
+      if (guest.phase().awaitsStart() || guest.spec() == null || !supportsHandover(guest)) {
+        evict(guest, reason);
       } else {
-        stay(guest, why);
+        prepareForHandover(guest, reason);
       }
     }
   }
 
-  private void stay(Guest guest, Reason why) {
+  private void prepareForHandover(Guest guest, Reason reason) {
     switch (guest.phase()) {
       case OFFERING -> {
-        handling.moveOff(guest, why.text());
-        handling.runOn(guest);
+        transition.abandonMigration(guest, reason.text());
+        transition.markRunning(guest);
       }
       case PAUSING -> {
-        handling.moveOff(guest, why.text());
-        GuestBuilder draft = GuestBuilder.of(guest);
-        draft.move = null;
-        handling.put(draft);
+        transition.abandonMigration(guest, reason.text());
+        GuestBuilder builder = GuestBuilder.of(guest);
+        builder.move = null;
+        transition.put(builder);
       }
       case PACKED -> {
-        handling.moveOff(guest, why.text());
-        handling.resume(guest);
+        transition.abandonMigration(guest, reason.text());
+        transition.resume(guest);
       }
       case QUEUED,
           PREPARING,
@@ -70,12 +70,12 @@ final class ShutdownDrain {
    * True if the workload depends only on the keeper. Workloads that run inside the daemon or are
    * connected to it cannot be handed over.
    */
-  private static boolean canBeCarried(Guest guest) {
+  private static boolean supportsHandover(Guest guest) {
     return guest.spec().kind() == Kind.COMMAND;
   }
 
-  static boolean isCarried(Guest guest) {
-    boolean steady =
+  static boolean isReadyForHandover(Guest guest) {
+    boolean isStable =
         switch (guest.phase()) {
           case RUNNING, FROZEN, STOPPING -> true;
           case QUEUED,
@@ -92,48 +92,49 @@ final class ShutdownDrain {
               REFUSED ->
               false;
         };
-    return steady && guest.bodyThere() && canBeCarried(guest);
+    return isStable && guest.bodyThere() && supportsHandover(guest);
   }
 
-  private void leave(Guest guest, Reason why) {
+  private void evict(Guest guest, Reason reason) {
     switch (guest.phase()) {
       case QUEUED, PREPARING ->
-          handling.refuse(GuestBuilder.of(guest), RefusalCode.BLOCKED, why.text());
+          transition.refuse(GuestBuilder.of(guest), RefusalCode.BLOCKED, reason.text());
       case RUNNING, OFFERING -> {
-        handling.moveOff(guest, why.text());
-        if (HostTimeouts.savesItself(guest.spec())) {
-          handling.put(leaving(guest, Guest.Phase.PAUSING, why));
-          handling.add(new HostEffect.PauseBody(guest.id(), guest.incarnation()));
+        transition.abandonMigration(guest, reason.text());
+        if (HostTimeouts.supportsCheckpoints(guest.spec())) {
+          transition.put(markForEviction(guest, Guest.Phase.PAUSING, reason));
+          transition.addEffect(new HostEffect.PauseWorkload(guest.id(), guest.incarnation()));
         } else {
-          stop(guest, why);
+          stop(guest, reason);
         }
       }
       case PAUSING -> {
-        handling.moveOff(guest, why.text());
-        handling.put(leaving(guest, Guest.Phase.PAUSING, why));
+        transition.abandonMigration(guest, reason.text());
+        transition.put(markForEviction(guest, Guest.Phase.PAUSING, reason));
       }
       // The task is already checkpointed, and resumes from its image whatever the home decides
       // about the migration.
       case PACKED, ASKING, PARKED -> {
-        handling.moveOff(guest, why.text());
-        handling.leave(guest, why);
+        transition.abandonMigration(guest, reason.text());
+        transition.evict(guest, reason);
       }
-      case STARTING, FROZEN -> stop(guest, why);
+      case STARTING, FROZEN -> stop(guest, reason);
       case STOPPING, DRAINING, ENDED, LEFT, REFUSED -> {}
     }
   }
 
-  void stop(Guest guest, Reason why) {
-    handling.put(leaving(guest, Guest.Phase.STOPPING, why));
-    handling.add(
-        new HostEffect.StopBody(guest.id(), guest.incarnation(), guest.spec().graceMillis(), why));
+  void stop(Guest guest, Reason reason) {
+    transition.put(markForEviction(guest, Guest.Phase.STOPPING, reason));
+    transition.addEffect(
+        new HostEffect.StopWorkload(
+            guest.id(), guest.incarnation(), guest.spec().graceMillis(), reason));
   }
 
-  private static GuestBuilder leaving(Guest guest, Guest.Phase phase, Reason why) {
-    GuestBuilder draft = GuestBuilder.of(guest);
-    draft.phase = phase;
-    draft.move = null;
-    draft.leaving = why;
-    return draft;
+  private static GuestBuilder markForEviction(Guest guest, Guest.Phase phase, Reason reason) {
+    GuestBuilder builder = GuestBuilder.of(guest);
+    builder.phase = phase;
+    builder.move = null;
+    builder.evictionReason = reason;
+    return builder;
   }
 }

@@ -10,171 +10,178 @@ import java.util.List;
 
 /** Updates the state of guests in response to events from their workloads. */
 final class WorkloadEventHandler {
-  private final HostTransition handling;
+  private final HostTransition transition;
   private final GuestTable table;
 
-  WorkloadEventHandler(HostTransition handling) {
-    this.handling = handling;
-    this.table = handling.table;
+  WorkloadEventHandler(HostTransition transition) {
+    this.transition = transition;
+    this.table = transition.table;
   }
 
-  void started(HostInput.BodyStarted e) {
-    Guest guest = table.guest(e.id(), e.incarnation());
-    if (guest == null || guest.phase().isOver()) {
+  void onStarted(HostInput.WorkloadStarted event) {
+    Guest guest = table.guest(event.id(), event.incarnation());
+    if (guest == null || guest.phase().isTerminal()) {
       return;
     }
-    GuestBuilder draft = GuestBuilder.of(guest);
-    draft.startedAtMillis = e.epochMillis();
-    draft.savedAtMillis = handling.now.bootMillis();
+    GuestBuilder builder = GuestBuilder.of(guest);
+    builder.startedAtMillis = event.epochMillis();
+    builder.lastCheckpointMillis = transition.now.bootMillis();
     if (guest.phase() == Guest.Phase.STARTING) {
-      draft.phase = Guest.Phase.RUNNING;
+      builder.phase = Guest.Phase.RUNNING;
     }
-    handling.put(draft);
+    transition.put(builder);
   }
 
-  void failedToStart(HostInput.BodyFailedToStart e) {
-    Guest guest = table.guest(e.id(), e.incarnation());
+  void onStartFailed(HostInput.WorkloadStartFailed event) {
+    Guest guest = table.guest(event.id(), event.incarnation());
     if (guest == null) {
       return;
     }
-    if (guest.phase().isOver()) {
-      handling.put(withoutBody(guest));
+    if (guest.phase().isTerminal()) {
+      transition.put(withoutWorkload(guest));
       return;
     }
-    handling.moveOff(guest, e.why());
-    boolean stopped = guest.phase() == Guest.Phase.STOPPING;
-    handling.refuse(
+    transition.abandonMigration(guest, event.reason());
+    boolean wasStopping = guest.phase() == Guest.Phase.STOPPING;
+    transition.refuse(
         GuestBuilder.of(guest),
-        stopped ? RefusalCode.STOPPED : e.code(),
-        stopped ? "the task was stopped before it started" : e.why());
-    startOthers(guest);
+        wasStopping ? RefusalCode.STOPPED : event.code(),
+        wasStopping ? "the task was stopped before it started" : event.reason());
+    startBlockedGuests(guest);
   }
 
-  void paused(HostInput.BodyPaused e) {
-    Guest guest = table.guest(e.id(), e.incarnation());
+  void onPaused(HostInput.WorkloadPaused event) {
+    Guest guest = table.guest(event.id(), event.incarnation());
     if (guest == null || guest.phase() != Guest.Phase.PAUSING) {
       return;
     }
-    GuestBuilder draft = GuestBuilder.of(guest);
-    draft.image = e.image();
-    draft.ends = e.ends();
+    GuestBuilder builder = GuestBuilder.of(guest);
+    builder.image = event.image();
+    builder.outputEnds = event.outputEnds();
     if (guest.move() != null) {
-      new GuestMigrations(handling).packed(draft.done(), e.epochMillis());
+      new GuestMigrations(transition).onPaused(builder.build(), event.epochMillis());
       return;
     }
     if (guest.leaving() != null) {
-      handling.leave(draft.done(), guest.leaving());
+      transition.evict(builder.build(), guest.leaving());
       return;
     }
     if (guest.frozen() != null) {
-      new GuestFreezing(handling).stands(draft);
+      new GuestFreezing(transition).completeFreeze(builder);
       return;
     }
-    draft.phase = Guest.Phase.PARKED;
-    Guest parked = handling.put(draft);
-    if (!HostTimeouts.isEnding(parked, handling)) {
-      handling.resume(parked);
+    builder.phase = Guest.Phase.PARKED;
+    Guest parkedGuest = transition.put(builder);
+    if (!HostTimeouts.isLeaseExpiring(parkedGuest, transition)) {
+      transition.resume(parkedGuest);
     }
   }
 
-  void pauseFailed(HostInput.BodyPauseFailed e) {
-    Guest guest = table.guest(e.id(), e.incarnation());
+  void onPauseFailed(HostInput.WorkloadPauseFailed event) {
+    Guest guest = table.guest(event.id(), event.incarnation());
     if (guest != null && guest.phase() == Guest.Phase.OFFERING) {
-      new GuestMigrations(handling).notSaved(guest);
+      new GuestMigrations(transition).onCheckpointFailed(guest);
     }
     if (guest != null && guest.phase() == Guest.Phase.PAUSING) {
-      handling.moveUnsaved(guest, e.why());
-      handling.runOn(guest);
+      transition.abortOnCheckpointFailure(guest, event.reason());
+      transition.markRunning(guest);
       if (guest.leaving() != null) {
-        new ShutdownDrain(handling).stop(table.guest(e.id(), e.incarnation()), guest.leaving());
+        new ShutdownDrain(transition)
+            .stop(table.guest(event.id(), event.incarnation()), guest.leaving());
       }
     }
   }
 
-  void checkpointFailed(HostInput.CheckpointFailed e) {
-    Guest guest = table.guest(e.id(), e.incarnation());
-    if (guest == null || guest.phase().isOver()) {
+  void onCheckpointFailed(HostInput.CheckpointFailed event) {
+    Guest guest = table.guest(event.id(), event.incarnation());
+    if (guest == null || guest.phase().isTerminal()) {
       return;
     }
     int count = guest.checkpointFailure() == null ? 1 : guest.checkpointFailure().count() + 1;
-    GuestBuilder draft = GuestBuilder.of(guest);
-    draft.checkpointFailure =
-        new Report.CheckpointFailure(count, handling.now.epochMillis(), e.why());
-    handling.put(draft);
+    GuestBuilder builder = GuestBuilder.of(guest);
+    builder.checkpointFailure =
+        new Report.CheckpointFailure(count, transition.now.epochMillis(), event.reason());
+    transition.put(builder);
   }
 
-  void checkpointed(HostInput.BodyCheckpointed e) {
-    Guest guest = table.guest(e.id(), e.incarnation());
+  void onCheckpointed(HostInput.WorkloadCheckpointed event) {
+    Guest guest = table.guest(event.id(), event.incarnation());
     if (guest == null) {
       return;
     }
     switch (guest.phase()) {
       case STARTING, RUNNING, OFFERING, PAUSING, STOPPING -> {
-        GuestBuilder draft = GuestBuilder.of(guest);
-        draft.image = e.image();
-        new GuestMigrations(handling).saved(handling.put(draft));
+        GuestBuilder builder = GuestBuilder.of(guest);
+        builder.image = event.image();
+        new GuestMigrations(transition).onCheckpointed(transition.put(builder));
       }
       // A paused workload already has a newer image, and a finished one needs none.
       case QUEUED, PREPARING, PACKED, ASKING, PARKED, FROZEN, DRAINING, ENDED, LEFT, REFUSED -> {}
     }
   }
 
-  void ended(HostInput.BodyEnded e) {
-    Guest guest = table.guest(e.id(), e.incarnation());
+  void onExited(HostInput.WorkloadExited event) {
+    Guest guest = table.guest(event.id(), event.incarnation());
     if (guest == null) {
       return;
     }
     switch (guest.phase()) {
-      case STARTING, RUNNING, OFFERING, PAUSING, FROZEN, STOPPING -> over(guest, e, e.exit());
+      case STARTING, RUNNING, OFFERING, PAUSING, FROZEN, STOPPING ->
+          recordExit(guest, event, event.exit());
       case PACKED, PARKED -> {
-        if (hadEnded(guest, e.exit())) {
-          over(guest, e, e.exit());
+        if (exitedBeforePause(guest, event.exit())) {
+          recordExit(guest, event, event.exit());
         } else {
-          handling.moveOff(guest, InterruptionReasons.PROCESS_GONE.text());
-          handling.over(withoutBody(guest), Guest.Phase.LEFT, InterruptionReasons.PROCESS_GONE);
+          transition.abandonMigration(guest, InterruptionReasons.PROCESS_GONE.text());
+          transition.finishAttempt(
+              withoutWorkload(guest), Guest.Phase.LEFT, InterruptionReasons.PROCESS_GONE);
         }
       }
       case ASKING -> {
-        if (hadEnded(guest, e.exit())) {
-          over(guest, e, Exit.code(e.exit().code()));
+        if (exitedBeforePause(guest, event.exit())) {
+          recordExit(guest, event, Exit.code(event.exit().code()));
         } else {
           // The migration no longer needs the workload. Keep waiting for the home's decision.
-          handling.put(withoutBody(guest));
+          transition.put(withoutWorkload(guest));
         }
       }
-      case QUEUED, PREPARING, DRAINING, ENDED, LEFT, REFUSED -> handling.put(withoutBody(guest));
+      case QUEUED, PREPARING, DRAINING, ENDED, LEFT, REFUSED ->
+          transition.put(withoutWorkload(guest));
     }
-    startOthers(guest);
+    startBlockedGuests(guest);
   }
 
   /**
    * True if the workload exited on its own before the pause took effect, which an exit code proves:
    * a paused workload can only die from a signal. The commit has not been requested in this case.
    */
-  private static boolean hadEnded(Guest guest, Exit exit) {
+  private static boolean exitedBeforePause(Guest guest, Exit exit) {
     return guest.bodyThere() && guest.image() == null && exit.code() != null;
   }
 
-  private void over(Guest guest, HostInput.BodyEnded e, Exit exit) {
-    handling.moveOff(guest, "the task finished");
-    GuestBuilder draft = withoutBody(guest);
-    boolean lapsed = exit.signal() != null && !guest.lease().coversAt(handling.now.bootMillis());
-    draft.ends = e.ends();
-    if (lapsed) {
-      handling.over(draft, Guest.Phase.LEFT, InterruptionReasons.LEASE_NOT_RENEWED);
-    } else if (leaves(guest, exit)) {
-      handling.over(draft, Guest.Phase.LEFT, guest.leaving());
+  private void recordExit(Guest guest, HostInput.WorkloadExited event, Exit exit) {
+    transition.abandonMigration(guest, "the task finished");
+    GuestBuilder builder = withoutWorkload(guest);
+    boolean isLeaseExpired =
+        exit.signal() != null && !guest.lease().isValidAt(transition.now.bootMillis());
+    builder.outputEnds = event.outputEnds();
+    if (isLeaseExpired) {
+      transition.finishAttempt(builder, Guest.Phase.LEFT, InterruptionReasons.LEASE_NOT_RENEWED);
+    } else if (wasEvicted(guest, exit)) {
+      transition.finishAttempt(builder, Guest.Phase.LEFT, guest.leaving());
     } else {
-      draft.exit = exit;
+      builder.exit = exit;
       // The result files replace the last checkpoint, which is no longer needed.
-      draft.image = e.files();
-      draft.outputTaken = e.outputTaken();
-      draft.endedAtMillis = e.epochMillis();
+      builder.image = event.files();
+      builder.outputAcknowledged = event.outputAcknowledged();
+      builder.endedAtMillis = event.epochMillis();
       if (guest.startedAtMillis() > 0) {
-        table.ahead.ran(e.epochMillis() - guest.startedAtMillis());
+        table.prefetchQueue.recordRunTime(event.epochMillis() - guest.startedAtMillis());
       }
-      handling.over(
-          draft, e.outputTaken() ? Guest.Phase.ENDED : Guest.Phase.DRAINING, exit.reason());
+      transition.finishAttempt(
+          builder,
+          event.outputAcknowledged() ? Guest.Phase.ENDED : Guest.Phase.DRAINING,
+          exit.reason());
     }
   }
 
@@ -182,62 +189,64 @@ final class WorkloadEventHandler {
    * True if the exit was caused by an eviction, so that the task should continue elsewhere. An
    * unexplained signal also counts, because other processes send signals during a system shutdown.
    */
-  private static boolean leaves(Guest guest, Exit exit) {
+  private static boolean wasEvicted(Guest guest, Exit exit) {
     return guest.leaving() != null
         && (guest.leaving().cause() == exit.cause()
             || exit.cause() == Cause.NOT_SAVED
             || exit.cause() == null && exit.signal() != null);
   }
 
-  private static GuestBuilder withoutBody(Guest guest) {
-    GuestBuilder draft = GuestBuilder.of(guest);
-    draft.bodyThere = false;
-    return draft;
+  private static GuestBuilder withoutWorkload(Guest guest) {
+    GuestBuilder builder = GuestBuilder.of(guest);
+    builder.hasWorkload = false;
+    return builder;
   }
 
-  void lost(HostInput.BodyLost e) {
-    Guest guest = table.guest(e.id(), e.incarnation());
+  void onLost(HostInput.WorkloadLost event) {
+    Guest guest = table.guest(event.id(), event.incarnation());
     if (guest == null) {
       return;
     }
     switch (guest.phase()) {
       case STARTING, RUNNING, OFFERING, PAUSING, PACKED, PARKED, FROZEN, STOPPING -> {
-        handling.moveOff(guest, e.why().text());
-        GuestBuilder draft = withoutBody(guest);
-        draft.ends = e.ends();
-        handling.over(draft, Guest.Phase.LEFT, e.why());
+        transition.abandonMigration(guest, event.reason().text());
+        GuestBuilder builder = withoutWorkload(guest);
+        builder.outputEnds = event.outputEnds();
+        transition.finishAttempt(builder, Guest.Phase.LEFT, event.reason());
       }
       case QUEUED, PREPARING, ASKING, DRAINING, ENDED, LEFT, REFUSED ->
-          handling.put(withoutBody(guest));
+          transition.put(withoutWorkload(guest));
     }
-    startOthers(guest);
+    startBlockedGuests(guest);
   }
 
   /** Starts guests that were waiting for this workload to exit or to release its devices. */
-  private void startOthers(Guest gone) {
-    Collection<Guest> others =
-        gone.devices().isEmpty() ? List.copyOf(table.guests(gone.id())) : table.all();
-    others.forEach(handling::tryStart);
+  private void startBlockedGuests(Guest exitedGuest) {
+    Collection<Guest> candidates =
+        exitedGuest.devices().isEmpty()
+            ? List.copyOf(table.guests(exitedGuest.id()))
+            : table.allGuests();
+    candidates.forEach(transition::tryStart);
   }
 
-  void outputTaken(HostInput.OutputTakenAll e) {
-    Guest guest = table.guest(e.id(), e.incarnation());
+  void onOutputAcknowledged(HostInput.OutputAcknowledged event) {
+    Guest guest = table.guest(event.id(), event.incarnation());
     if (guest != null && guest.phase() == Guest.Phase.DRAINING) {
-      GuestBuilder draft = GuestBuilder.of(guest);
-      draft.outputTaken = true;
-      handling.over(draft, Guest.Phase.ENDED, guest.why());
+      GuestBuilder builder = GuestBuilder.of(guest);
+      builder.outputAcknowledged = true;
+      transition.finishAttempt(builder, Guest.Phase.ENDED, guest.why());
     }
   }
 
-  void measured(HostInput.Measured e) {
-    Guest guest = table.guest(e.id(), e.incarnation());
+  void onUsageSampled(HostInput.UsageSampled event) {
+    Guest guest = table.guest(event.id(), event.incarnation());
     if (guest != null) {
-      GuestBuilder draft = GuestBuilder.of(guest);
-      draft.cpuMillis = e.cpuMillis();
-      draft.rssBytes = e.rssBytes();
-      draft.progress = e.progress();
-      draft.wroteAtMillis = e.wroteAtMillis();
-      table.put(draft.done());
+      GuestBuilder builder = GuestBuilder.of(guest);
+      builder.cpuMillis = event.cpuMillis();
+      builder.rssBytes = event.rssBytes();
+      builder.progress = event.progress();
+      builder.lastOutputMillis = event.lastOutputMillis();
+      table.put(builder.build());
     }
   }
 }

@@ -16,10 +16,10 @@ import java.util.TreeSet;
  * the newer key wins.
  *
  * @param <K> the key type
- * @param shown the key that this node presents
- * @param accepted the keys that this node accepts, including {@code shown}
+ * @param presentedKey the key that this node presents
+ * @param acceptedKeys the keys that this node accepts, including {@code presentedKey}
  */
-public record KeyRing<K extends Comparable<K>>(K shown, NavigableSet<K> accepted) {
+public record KeyRing<K extends Comparable<K>>(K presentedKey, NavigableSet<K> acceptedKeys) {
   /** The steps of a key rotation, in order. */
   public enum Step {
     /** Accept the new key in addition to the current one. */
@@ -32,9 +32,9 @@ public record KeyRing<K extends Comparable<K>>(K shown, NavigableSet<K> accepted
 
   /** Copies the set. */
   public KeyRing {
-    NavigableSet<K> all = new TreeSet<>(accepted);
-    all.add(shown);
-    accepted = Collections.unmodifiableNavigableSet(all);
+    NavigableSet<K> keys = new TreeSet<>(acceptedKeys);
+    keys.add(presentedKey);
+    acceptedKeys = Collections.unmodifiableNavigableSet(keys);
   }
 
   /**
@@ -43,29 +43,29 @@ public record KeyRing<K extends Comparable<K>>(K shown, NavigableSet<K> accepted
    * @throws IllegalStateException if the step is {@code ACCEPT} and a newer key is already
    *     presented
    */
-  public KeyRing<K> after(Step step, K key) {
-    boolean isPast = shown.compareTo(key) > 0;
-    if (step == Step.ACCEPT && isPast) {
+  public KeyRing<K> apply(Step step, K key) {
+    boolean isSuperseded = presentedKey.compareTo(key) > 0;
+    if (step == Step.ACCEPT && isSuperseded) {
       throw new IllegalStateException("a newer cluster key is already in use");
     }
-    NavigableSet<K> all = new TreeSet<>(accepted);
-    all.add(key);
+    NavigableSet<K> keys = new TreeSet<>(acceptedKeys);
+    keys.add(key);
     return switch (step) {
-      case ACCEPT -> new KeyRing<>(shown, all);
-      case SHOW -> isPast ? this : new KeyRing<>(key, all);
-      case KEEP -> new KeyRing<>(isPast ? shown : key, all.tailSet(key, true));
+      case ACCEPT -> new KeyRing<>(presentedKey, keys);
+      case SHOW -> isSuperseded ? this : new KeyRing<>(key, keys);
+      case KEEP -> new KeyRing<>(isSuperseded ? presentedKey : key, keys.tailSet(key, true));
     };
   }
 
   /**
    * Returns the new key of an unfinished rotation, if there is one.
    *
-   * @param accepted the keys that each node accepts
+   * @param acceptedKeys the keys that each node accepts
    */
-  public static <K extends Comparable<K>> Optional<K> begun(
-      Collection<? extends Collection<K>> accepted) {
-    NavigableSet<K> all = new TreeSet<>();
-    accepted.forEach(all::addAll);
-    return all.size() > 1 ? Optional.of(all.last()) : Optional.empty();
+  public static <K extends Comparable<K>> Optional<K> pendingRotationKey(
+      Collection<? extends Collection<K>> acceptedKeys) {
+    NavigableSet<K> keys = new TreeSet<>();
+    acceptedKeys.forEach(keys::addAll);
+    return keys.size() > 1 ? Optional.of(keys.last()) : Optional.empty();
   }
 }

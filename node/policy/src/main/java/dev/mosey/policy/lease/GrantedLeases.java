@@ -41,8 +41,8 @@ public final class GrantedLeases<K> {
    * Records a new placement. No earlier lease can exist for this attempt, so its host will not run
    * it before the first grant.
    */
-  public void placed(K process, int incarnation, long bootMillis) {
-    grants.put(process, new Grant(incarnation, bootMillis, Long.MIN_VALUE));
+  public void recordPlacement(K task, int incarnation, long bootMillis) {
+    grants.put(task, new Grant(incarnation, bootMillis, Long.MIN_VALUE));
   }
 
   /**
@@ -52,25 +52,26 @@ public final class GrantedLeases<K> {
    *     clock
    */
   public void grant(
-      K process, int incarnation, long leaseMillis, long receivedMillis, LeaseRules rules) {
-    long until = receivedMillis + rules.homeWaits(leaseMillis);
-    Grant last = of(process, incarnation);
-    long placed = last == null ? Long.MIN_VALUE : last.placedMillis;
-    long longest = last == null ? until : Math.max(until, last.untilMillis);
-    grants.put(process, new Grant(incarnation, placed, longest));
+      K task, int incarnation, long leaseMillis, long receivedMillis, LeaseRules rules) {
+    long expiryMillis = receivedMillis + rules.homeWaitMillis(leaseMillis);
+    Grant previous = latestGrant(task, incarnation);
+    long placedMillis = previous == null ? Long.MIN_VALUE : previous.placedMillis;
+    long latestExpiryMillis =
+        previous == null ? expiryMillis : Math.max(expiryMillis, previous.untilMillis);
+    grants.put(task, new Grant(incarnation, placedMillis, latestExpiryMillis));
   }
 
   /**
    * Returns the attempt's latest grant. Null means that a lease from before the job records were
    * opened may still exist.
    */
-  public Grant of(K process, int incarnation) {
-    Grant grant = grants.get(process);
+  public Grant latestGrant(K task, int incarnation) {
+    Grant grant = grants.get(task);
     return grant != null && grant.incarnation == incarnation ? grant : null;
   }
 
   /** Removes the entry of a task that has finished or was requeued. */
-  public void forget(K process) {
-    grants.remove(process);
+  public void remove(K task) {
+    grants.remove(task);
   }
 }

@@ -28,12 +28,12 @@ public record Lease(long deadlineMillis) {
   }
 
   /** True if the lease is valid at this time on the host's boot-time clock. */
-  public boolean coversAt(long bootMillis) {
+  public boolean isValidAt(long bootMillis) {
     return bootMillis < deadlineMillis;
   }
 
   /** Returns the lease that expires later. A granted lease is never shortened. */
-  public Lease orLonger(Lease other) {
+  public Lease max(Lease other) {
     return other.deadlineMillis > deadlineMillis ? other : this;
   }
 
@@ -43,7 +43,7 @@ public record Lease(long deadlineMillis) {
   }
 
   /** Returns the remaining time, or 0 if the lease has expired. */
-  public long leftAt(long bootMillis) {
-    return coversAt(bootMillis) ? deadlineMillis - bootMillis : 0;
+  public long remainingMillis(long bootMillis) {
+    return isValidAt(bootMillis) ? deadlineMillis - bootMillis : 0;
   }
 }

@@ -7,12 +7,12 @@ package dev.mosey.policy.lease;
  *
  * @param drift the maximum relative difference between two machines' clock rates, from 0 to 0.1
  * @param marginMillis extra time for the keeper's kill to take effect; not negative
- * @param ownToo true if tasks on the home's own node also need leases, because another node can
- *     take over the job records
+ * @param requiresLocalLeases true if tasks on the home's own node also need leases, because another
+ *     node can take over the job records
  */
-public record LeaseRules(double drift, long marginMillis, boolean ownToo) {
+public record LeaseRules(double drift, long marginMillis, boolean requiresLocalLeases) {
   /** The defaults: 1% drift and 250 ms for the kill. */
-  public static final LeaseRules USUAL = new LeaseRules(0.01, 250);
+  public static final LeaseRules DEFAULTS = new LeaseRules(0.01, 250);
 
   /** Creates the rules for a home whose job records no other node can open. */
   public LeaseRules(double drift, long marginMillis) {
@@ -34,7 +34,7 @@ public record LeaseRules(double drift, long marginMillis, boolean ownToo) {
    * Returns how long the home waits on its own clock for a lease of duration L: {@code L (1 +
    * drift) + margin}.
    */
-  public long homeWaits(long leaseMillis) {
+  public long homeWaitMillis(long leaseMillis) {
     return leaseMillis + (long) Math.ceil(leaseMillis * drift) + marginMillis;
   }
 }

@@ -10,7 +10,7 @@ import java.util.List;
  */
 public final class LoadHistory {
   /** Reports older than this are not counted. */
-  private static final long HEARD_WITHIN_MILLIS = 60_000;
+  private static final long REPORT_AGE_MAX_MILLIS = 60_000;
 
   /**
    * The history in columnar form, oldest first.
@@ -32,7 +32,7 @@ public final class LoadHistory {
   public record Point(long atSeconds, double load, long running, long waiting, int nodes) {}
 
   private final Point[] ring;
-  private long taken;
+  private long addedCount;
 
   /** Creates an empty history that holds up to {@code capacity} points. */
   public LoadHistory(int capacity) {
@@ -41,27 +41,27 @@ public final class LoadHistory {
 
   /** Appends a previously recorded point. */
   public void add(Point point) {
-    ring[(int) (taken++ % ring.length)] = point;
+    ring[(int) (addedCount++ % ring.length)] = point;
   }
 
   /** Aggregates the nodes' latest reports into a point, then appends and returns it. */
   public Point add(long atMillis, List<LoadReport> reports) {
-    double busy = 0;
-    double power = 0;
+    double weightedLoad = 0;
+    double totalCapacity = 0;
     long running = 0;
     long waiting = 0;
     int nodes = 0;
     for (LoadReport report : reports) {
-      if (report.ageMillis() <= HEARD_WITHIN_MILLIS) {
-        double strength = report.cores() * report.speed();
-        busy += report.load() * strength;
-        power += strength;
+      if (report.ageMillis() <= REPORT_AGE_MAX_MILLIS) {
+        double nodeCapacity = report.cores() * report.speed();
+        weightedLoad += report.load() * nodeCapacity;
+        totalCapacity += nodeCapacity;
         running += report.running();
         waiting += report.waiting();
         nodes++;
       }
     }
-    double load = power > 0 ? Math.round(busy / power * 1000) / 1000.0 : 0;
+    double load = totalCapacity > 0 ? Math.round(weightedLoad / totalCapacity * 1000) / 1000.0 : 0;
     Point point = new Point(atMillis / 1000, load, running, waiting, nodes);
     add(point);
     return point;
@@ -76,7 +76,7 @@ public final class LoadHistory {
             new ArrayList<>(),
             new ArrayList<>(),
             new ArrayList<>());
-    for (long i = Math.max(0, taken - ring.length); i < taken; i++) {
+    for (long i = Math.max(0, addedCount - ring.length); i < addedCount; i++) {
       Point point = ring[(int) (i % ring.length)];
       columns.at().add(point.atSeconds());
       columns.load().add(point.load());

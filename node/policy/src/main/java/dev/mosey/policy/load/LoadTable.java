@@ -17,7 +17,7 @@ import java.util.function.Predicate;
  * arrival plus the time since then. Not thread-safe.
  */
 public final class LoadTable {
-  private static final int FIRST_ROWS = 16;
+  private static final int INITIAL_ROWS = 16;
 
   private final int capacity;
   private final int urgentRepeats;
@@ -25,31 +25,31 @@ public final class LoadTable {
   private int size;
 
   /** The last pending task count of each removed node. Bounded by the table's capacity. */
-  private final SequencedMap<NodeName, Long> left = new LinkedHashMap<>();
+  private final SequencedMap<NodeName, Long> pendingAtRemovedNodes = new LinkedHashMap<>();
 
-  private HostId[] hosts = new HostId[FIRST_ROWS];
-  private Resources[] free = new Resources[FIRST_ROWS];
-  private String[] modes = new String[FIRST_ROWS];
-  private String[] machines = new String[FIRST_ROWS];
-  private byte[] urgent = new byte[FIRST_ROWS];
+  private HostId[] hosts = new HostId[INITIAL_ROWS];
+  private Resources[] freeResources = new Resources[INITIAL_ROWS];
+  private String[] modes = new String[INITIAL_ROWS];
+  private String[] machines = new String[INITIAL_ROWS];
+  private byte[] urgentSendsLeft = new byte[INITIAL_ROWS];
 
   /** The sample time of each report. A separate array, because every window scans all of them. */
-  private long[] sampled = new long[FIRST_ROWS];
+  private long[] sampledAtMillis = new long[INITIAL_ROWS];
 
   /**
    * Scratch space for {@link #window}. Each key has urgency and age in the high bits and the row in
    * the low bits.
    */
-  private long[] order = new long[FIRST_ROWS];
+  private long[] sortKeys = new long[INITIAL_ROWS];
 
   /** The integer columns, in row-major order. */
-  private long[] longs = new long[FIRST_ROWS * LONGS];
+  private long[] longs = new long[INITIAL_ROWS * LONG_COLUMNS];
 
-  private double[] doubles = new double[FIRST_ROWS * DOUBLES];
+  private double[] doubles = new double[INITIAL_ROWS * DOUBLE_COLUMNS];
 
   private static final int SESSION = 0;
   private static final int SEQ = 1;
-  private static final int KNOWN = 2;
+  private static final int KNOWN_SINCE = 2;
   private static final int CORES_AND_SLOTS = 3;
   private static final int RUNNING_AND_PRIORITY = 4;
   private static final int MEMORY_TOTAL = 5;
@@ -57,15 +57,15 @@ public final class LoadTable {
   private static final int WAITING = 7;
   private static final int HEAD_AGE = 8;
   private static final int SWAP = 9;
-  private static final int LONGS = 10;
+  private static final int LONG_COLUMNS = 10;
 
   private static final int LOAD = 0;
   private static final int SPEED = 1;
   private static final int PRESSURE_CPU = 2;
   private static final int PRESSURE_MEMORY = 3;
   private static final int PRESSURE_IO = 4;
-  private static final int FOREIGN = 5;
-  private static final int DOUBLES = 6;
+  private static final int EXTERNAL_LOAD = 5;
+  private static final int DOUBLE_COLUMNS = 6;
 
   /**
    * Creates an empty table.
@@ -98,31 +98,31 @@ public final class LoadTable {
   public boolean merge(LoadReport report, long nowMillis) {
     int row = index.find(report.host().node());
     if (row < 0) {
-      row = newRow(report, nowMillis);
+      row = allocateRow(report, nowMillis);
       if (row < 0) {
         return false;
       }
-      longs[row * LONGS + KNOWN] = nowMillis;
-      left.remove(report.host().node());
-    } else if (!fresher(report, row)) {
+      longs[row * LONG_COLUMNS + KNOWN_SINCE] = nowMillis;
+      pendingAtRemovedNodes.remove(report.host().node());
+    } else if (!isNewer(report, row)) {
       return false;
     } else {
-      if (report.host().session() != longs[row * LONGS + SESSION]) {
-        longs[row * LONGS + KNOWN] = nowMillis;
+      if (report.host().session() != longs[row * LONG_COLUMNS + SESSION]) {
+        longs[row * LONG_COLUMNS + KNOWN_SINCE] = nowMillis;
       }
       if (!report.mode().equals(modes[row])) {
-        urgent[row] = (byte) urgentRepeats;
+        urgentSendsLeft[row] = (byte) urgentRepeats;
       }
     }
     write(row, report, nowMillis);
     return true;
   }
 
-  private boolean fresher(LoadReport report, int row) {
-    long session = longs[row * LONGS + SESSION];
+  private boolean isNewer(LoadReport report, int row) {
+    long session = longs[row * LONG_COLUMNS + SESSION];
     return report.host().session() != session
         ? report.host().session() > session
-        : report.seq() > longs[row * LONGS + SEQ];
+        : report.seq() > longs[row * LONG_COLUMNS + SEQ];
   }
 
   /** Returns the node's latest report with its current age, or null if the node is unknown. */
@@ -134,30 +134,30 @@ public final class LoadTable {
   /** Returns how long the node has been known in its current session, or 0 if it is unknown. */
   public long knownMillis(NodeName name, long nowMillis) {
     int row = index.find(name);
-    return row < 0 ? 0 : nowMillis - longs[row * LONGS + KNOWN];
+    return row < 0 ? 0 : nowMillis - longs[row * LONG_COLUMNS + KNOWN_SINCE];
   }
 
   /** Returns all reports with their current ages, in no particular order. */
-  public List<LoadReport> all(long nowMillis) {
-    List<LoadReport> all = new ArrayList<>(size);
+  public List<LoadReport> reports(long nowMillis) {
+    List<LoadReport> reports = new ArrayList<>(size);
     for (int row = 0; row < size; row++) {
-      all.add(read(row, nowMillis));
+      reports.add(read(row, nowMillis));
     }
-    return all;
+    return reports;
   }
 
   /** A callback for iterating over the reports. */
   @FunctionalInterface
-  public interface Reader {
+  public interface ReportVisitor {
     /** Receives a report with its current age, and how long the node's session has been known. */
-    void read(LoadReport report, long knownMillis);
+    void visit(LoadReport report, long knownMillis);
   }
 
   /** Visits all reports up to the given age, in no particular order. */
-  public void forEach(long ageMaxMillis, long nowMillis, Reader reader) {
+  public void forEach(long ageMaxMillis, long nowMillis, ReportVisitor visitor) {
     for (int row = 0; row < size; row++) {
-      if (nowMillis - sampled[row] <= ageMaxMillis) {
-        reader.read(read(row, nowMillis), nowMillis - longs[row * LONGS + KNOWN]);
+      if (nowMillis - sampledAtMillis[row] <= ageMaxMillis) {
+        visitor.visit(read(row, nowMillis), nowMillis - longs[row * LONG_COLUMNS + KNOWN_SINCE]);
       }
     }
   }
@@ -166,52 +166,56 @@ public final class LoadTable {
    * Returns the last reported number of pending tasks at a home, even a removed one, or 0 if
    * unknown.
    */
-  public long waitingAt(NodeName home) {
+  public long pendingTasksAt(NodeName home) {
     int row = index.find(home);
-    return row < 0 ? left.getOrDefault(home, 0L) : longs[row * LONGS + WAITING];
+    return row < 0
+        ? pendingAtRemovedNodes.getOrDefault(home, 0L)
+        : longs[row * LONG_COLUMNS + WAITING];
   }
 
   /** Returns the reports up to the given age that show pending tasks, in no particular order. */
-  public List<LoadReport> waiting(long ageMaxMillis, long nowMillis) {
-    List<LoadReport> waiting = new ArrayList<>(0);
+  public List<LoadReport> reportsWithPendingTasks(long ageMaxMillis, long nowMillis) {
+    List<LoadReport> reports = new ArrayList<>(0);
     for (int row = 0; row < size; row++) {
-      if (longs[row * LONGS + WAITING] > 0 && nowMillis - sampled[row] <= ageMaxMillis) {
-        waiting.add(read(row, nowMillis));
+      if (longs[row * LONG_COLUMNS + WAITING] > 0
+          && nowMillis - sampledAtMillis[row] <= ageMaxMillis) {
+        reports.add(read(row, nowMillis));
       }
     }
-    return waiting;
+    return reports;
   }
 
   /**
-   * Returns the lowest load that any node other than {@code except} would have with the additional
-   * demand, or infinity if there is no such node. Ignores report age and allocates nothing.
+   * Returns the lowest load that any node other than {@code excludedNode} would have with the
+   * additional demand, or infinity if there is no such node. Ignores report age and allocates
+   * nothing.
    */
-  public double leastLoadAfter(NodeName except, double demand) {
-    int own = index.find(except);
-    double least = Double.POSITIVE_INFINITY;
+  public double minLoadAfter(NodeName excludedNode, double demand) {
+    int excludedRow = index.find(excludedNode);
+    double minLoad = Double.POSITIVE_INFINITY;
     for (int row = 0; row < size; row++) {
-      double load = doubles[row * DOUBLES + LOAD];
-      double speed = doubles[row * DOUBLES + SPEED];
-      int cores = (int) (longs[row * LONGS + CORES_AND_SLOTS] >> 32);
-      if (row != own) {
-        double after =
+      double load = doubles[row * DOUBLE_COLUMNS + LOAD];
+      double speed = doubles[row * DOUBLE_COLUMNS + SPEED];
+      int cores = (int) (longs[row * LONG_COLUMNS + CORES_AND_SLOTS] >> 32);
+      if (row != excludedRow) {
+        double loadAfter =
             (load > 0 ? load : 0) + demand / (Math.max(1, cores) * (speed > 0 ? speed : 1));
-        least = Math.min(least, after);
+        minLoad = Math.min(minLoad, loadAfter);
       }
     }
-    return least;
+    return minLoad;
   }
 
   /**
    * Removes the nodes that do not match the predicate, such as former members. Their pending task
-   * counts remain available from {@link #waitingAt}.
+   * counts remain available from {@link #pendingTasksAt}.
    */
-  public void retain(Predicate<NodeName> wanted) {
+  public void retain(Predicate<NodeName> filter) {
     for (int row = size - 1; row >= 0; row--) {
-      if (!wanted.test(hosts[row].node())) {
-        left.putLast(hosts[row].node(), longs[row * LONGS + WAITING]);
-        if (left.size() > capacity) {
-          left.pollFirstEntry();
+      if (!filter.test(hosts[row].node())) {
+        pendingAtRemovedNodes.putLast(hosts[row].node(), longs[row * LONG_COLUMNS + WAITING]);
+        if (pendingAtRemovedNodes.size() > capacity) {
+          pendingAtRemovedNodes.pollFirstEntry();
         }
         removeRow(row);
       }
@@ -222,22 +226,22 @@ public final class LoadTable {
    * Returns the next gossip window: urgent reports regardless of age, then the freshest. Uses up
    * one repeat of each urgent report returned.
    *
-   * @param most the maximum number of reports
+   * @param sizeMax the maximum number of reports
    */
-  public List<LoadReport> window(int most, long nowMillis) {
-    if (order.length < size) {
-      order = new long[hosts.length];
+  public List<LoadReport> window(int sizeMax, long nowMillis) {
+    if (sortKeys.length < size) {
+      sortKeys = new long[hosts.length];
     }
     for (int row = 0; row < size; row++) {
-      long age = Math.max(0, nowMillis - sampled[row]);
-      order[row] = (urgent[row] > 0 ? 0 : age + 1) << 20 | row;
+      long age = Math.max(0, nowMillis - sampledAtMillis[row]);
+      sortKeys[row] = (urgentSendsLeft[row] > 0 ? 0 : age + 1) << 20 | row;
     }
-    SmallestValues.first(order, size, Math.min(most, size));
-    List<LoadReport> window = new ArrayList<>(Math.min(most, size));
-    for (int i = 0; i < Math.min(most, size); i++) {
-      int row = (int) (order[i] & 0xFFFFF);
-      if (urgent[row] > 0) {
-        urgent[row]--;
+    SmallestValues.sortToFront(sortKeys, size, Math.min(sizeMax, size));
+    List<LoadReport> window = new ArrayList<>(Math.min(sizeMax, size));
+    for (int i = 0; i < Math.min(sizeMax, size); i++) {
+      int row = (int) (sortKeys[i] & 0xFFFFF);
+      if (urgentSendsLeft[row] > 0) {
+        urgentSendsLeft[row]--;
       }
       window.add(read(row, nowMillis));
     }
@@ -248,134 +252,136 @@ public final class LoadTable {
   public double averageAgeMillis(long nowMillis) {
     double sum = 0;
     for (int row = 0; row < size; row++) {
-      sum += nowMillis - sampled[row];
+      sum += nowMillis - sampledAtMillis[row];
     }
     return size == 0 ? 0 : sum / size;
   }
 
   /** Returns the age of the oldest report, or 0 if the table is empty. */
   public long maximalAgeMillis(long nowMillis) {
-    long greatest = 0;
+    long maxAge = 0;
     for (int row = 0; row < size; row++) {
-      greatest = Math.max(greatest, nowMillis - sampled[row]);
+      maxAge = Math.max(maxAge, nowMillis - sampledAtMillis[row]);
     }
-    return greatest;
+    return maxAge;
   }
 
-  private int newRow(LoadReport report, long nowMillis) {
+  private int allocateRow(LoadReport report, long nowMillis) {
     if (size == capacity) {
-      int oldest = 0;
+      int oldestRow = 0;
       for (int row = 1; row < size; row++) {
-        if (sampled[row] < sampled[oldest]) {
-          oldest = row;
+        if (sampledAtMillis[row] < sampledAtMillis[oldestRow]) {
+          oldestRow = row;
         }
       }
-      if (nowMillis - report.ageMillis() <= sampled[oldest]) {
+      if (nowMillis - report.ageMillis() <= sampledAtMillis[oldestRow]) {
         return -1;
       }
-      index.remove(hosts[oldest].node());
-      index.put(report.host().node(), oldest);
-      urgent[oldest] = 0;
-      return oldest;
+      index.remove(hosts[oldestRow].node());
+      index.put(report.host().node(), oldestRow);
+      urgentSendsLeft[oldestRow] = 0;
+      return oldestRow;
     }
     if (size == hosts.length) {
       grow(Math.min(capacity, size * 2));
     }
     index.put(report.host().node(), size);
-    urgent[size] = 0;
+    urgentSendsLeft[size] = 0;
     return size++;
   }
 
   private void grow(int rows) {
     hosts = Arrays.copyOf(hosts, rows);
-    free = Arrays.copyOf(free, rows);
+    freeResources = Arrays.copyOf(freeResources, rows);
     modes = Arrays.copyOf(modes, rows);
     machines = Arrays.copyOf(machines, rows);
-    urgent = Arrays.copyOf(urgent, rows);
-    sampled = Arrays.copyOf(sampled, rows);
-    longs = Arrays.copyOf(longs, rows * LONGS);
-    doubles = Arrays.copyOf(doubles, rows * DOUBLES);
+    urgentSendsLeft = Arrays.copyOf(urgentSendsLeft, rows);
+    sampledAtMillis = Arrays.copyOf(sampledAtMillis, rows);
+    longs = Arrays.copyOf(longs, rows * LONG_COLUMNS);
+    doubles = Arrays.copyOf(doubles, rows * DOUBLE_COLUMNS);
   }
 
   private void removeRow(int row) {
     index.remove(hosts[row].node());
-    int last = --size;
-    if (row != last) {
-      hosts[row] = hosts[last];
-      free[row] = free[last];
-      modes[row] = modes[last];
-      machines[row] = machines[last];
-      urgent[row] = urgent[last];
-      sampled[row] = sampled[last];
-      System.arraycopy(longs, last * LONGS, longs, row * LONGS, LONGS);
-      System.arraycopy(doubles, last * DOUBLES, doubles, row * DOUBLES, DOUBLES);
+    int lastRow = --size;
+    if (row != lastRow) {
+      hosts[row] = hosts[lastRow];
+      freeResources[row] = freeResources[lastRow];
+      modes[row] = modes[lastRow];
+      machines[row] = machines[lastRow];
+      urgentSendsLeft[row] = urgentSendsLeft[lastRow];
+      sampledAtMillis[row] = sampledAtMillis[lastRow];
+      System.arraycopy(longs, lastRow * LONG_COLUMNS, longs, row * LONG_COLUMNS, LONG_COLUMNS);
+      System.arraycopy(
+          doubles, lastRow * DOUBLE_COLUMNS, doubles, row * DOUBLE_COLUMNS, DOUBLE_COLUMNS);
       index.put(hosts[row].node(), row);
     }
-    hosts[last] = null;
-    free[last] = null;
-    modes[last] = null;
-    machines[last] = null;
+    hosts[lastRow] = null;
+    freeResources[lastRow] = null;
+    modes[lastRow] = null;
+    machines[lastRow] = null;
   }
 
   private void write(int row, LoadReport report, long nowMillis) {
     hosts[row] = report.host();
-    free[row] = report.free();
+    freeResources[row] = report.free();
     modes[row] = report.mode();
     machines[row] = report.machine();
-    int base = row * LONGS;
+    int base = row * LONG_COLUMNS;
     longs[base + SESSION] = report.host().session();
     longs[base + SEQ] = report.seq();
-    sampled[row] = nowMillis - Math.max(0, report.ageMillis());
-    longs[base + CORES_AND_SLOTS] = pair(report.cores(), report.slots());
-    longs[base + RUNNING_AND_PRIORITY] = pair(report.running(), report.headPriority());
+    sampledAtMillis[row] = nowMillis - Math.max(0, report.ageMillis());
+    longs[base + CORES_AND_SLOTS] = packInts(report.cores(), report.slots());
+    longs[base + RUNNING_AND_PRIORITY] = packInts(report.running(), report.headPriority());
     longs[base + MEMORY_TOTAL] = report.memoryTotalMb();
     longs[base + MEMORY_FREE] = report.memoryFreeMb();
     longs[base + WAITING] = report.waiting();
     longs[base + HEAD_AGE] = report.headAgeMillis();
-    longs[base + SWAP] = pair(mebibytes(report.swapTotalMb()), mebibytes(report.swapFreeMb()));
-    base = row * DOUBLES;
+    longs[base + SWAP] =
+        packInts(clampToInt(report.swapTotalMb()), clampToInt(report.swapFreeMb()));
+    base = row * DOUBLE_COLUMNS;
     doubles[base + LOAD] = report.load();
     doubles[base + SPEED] = report.speed();
     doubles[base + PRESSURE_CPU] = report.pressureCpu();
     doubles[base + PRESSURE_MEMORY] = report.pressureMemory();
     doubles[base + PRESSURE_IO] = report.pressureIo();
-    doubles[base + FOREIGN] = report.foreign();
+    doubles[base + EXTERNAL_LOAD] = report.foreign();
   }
 
   private LoadReport read(int row, long nowMillis) {
-    int l = row * LONGS;
-    int d = row * DOUBLES;
-    long age = Math.max(0, nowMillis - sampled[row]);
+    int longBase = row * LONG_COLUMNS;
+    int doubleBase = row * DOUBLE_COLUMNS;
+    long age = Math.max(0, nowMillis - sampledAtMillis[row]);
     return new LoadReport(
         hosts[row],
-        longs[l + SEQ],
+        longs[longBase + SEQ],
         age,
-        doubles[d + LOAD],
-        doubles[d + SPEED],
-        (int) (longs[l + CORES_AND_SLOTS] >> 32),
-        (int) longs[l + CORES_AND_SLOTS],
-        (int) (longs[l + RUNNING_AND_PRIORITY] >> 32),
-        free[row],
-        longs[l + MEMORY_TOTAL],
-        longs[l + MEMORY_FREE],
-        doubles[d + PRESSURE_CPU],
-        doubles[d + PRESSURE_MEMORY],
-        doubles[d + PRESSURE_IO],
+        doubles[doubleBase + LOAD],
+        doubles[doubleBase + SPEED],
+        (int) (longs[longBase + CORES_AND_SLOTS] >> 32),
+        (int) longs[longBase + CORES_AND_SLOTS],
+        (int) (longs[longBase + RUNNING_AND_PRIORITY] >> 32),
+        freeResources[row],
+        longs[longBase + MEMORY_TOTAL],
+        longs[longBase + MEMORY_FREE],
+        doubles[doubleBase + PRESSURE_CPU],
+        doubles[doubleBase + PRESSURE_MEMORY],
+        doubles[doubleBase + PRESSURE_IO],
         modes[row],
-        longs[l + WAITING],
-        (int) longs[l + RUNNING_AND_PRIORITY],
-        longs[l + HEAD_AGE],
+        longs[longBase + WAITING],
+        (int) longs[longBase + RUNNING_AND_PRIORITY],
+        longs[longBase + HEAD_AGE],
         machines[row],
-        doubles[d + FOREIGN],
-        longs[l + SWAP] >> 32,
-        (int) longs[l + SWAP]);
+        doubles[doubleBase + EXTERNAL_LOAD],
+        longs[longBase + SWAP] >> 32,
+        (int) longs[longBase + SWAP]);
   }
 
-  private static int mebibytes(long count) {
-    return Math.clamp(count, 0, Integer.MAX_VALUE);
+  private static int clampToInt(long value) {
+    return Math.clamp(value, 0, Integer.MAX_VALUE);
   }
 
-  private static long pair(int high, int low) {
+  private static long packInts(int high, int low) {
     return (long) high << 32 | low & 0xFFFFFFFFL;
   }
 }

@@ -8,14 +8,14 @@ import dev.mosey.protocol.job.Resources;
  */
 public final class Loads {
   /** The CPU demand, in cores, of a task that requests none. */
-  public static final double USUAL_DEMAND = 1.0;
+  public static final double DEFAULT_DEMAND = 1.0;
 
   private Loads() {}
 
   /** Returns the number of cores that a task with this request keeps busy. */
   public static double demand(Resources request) {
     double cores = request.cores();
-    return cores > 0 ? cores : USUAL_DEMAND;
+    return cores > 0 ? cores : DEFAULT_DEMAND;
   }
 
   /** Converts a demand in cores to load. The core count and speed must be positive. */
@@ -32,7 +32,7 @@ public final class Loads {
    * Returns the seconds needed for work that takes one second on an idle standard core: 1 / speed
    * on a dedicated core, or the load if cores are shared.
    */
-  public static double slowness(double load, double speed) {
+  public static double slowdown(double load, double speed) {
     return Math.max(load, 1 / speed);
   }
 }

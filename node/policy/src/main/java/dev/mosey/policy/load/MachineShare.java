@@ -18,28 +18,28 @@ public final class MachineShare {
    *
    * @param machineCores the machine's total cores
    * @param limitCores the node's CPU quota or cpuset size; 0 or less means no limit
-   * @param nodes the number of nodes on the machine, including this one
+   * @param nodeCount the number of nodes on the machine, including this one
    */
-  public static int cores(int machineCores, double limitCores, int nodes) {
+  public static int cores(int machineCores, double limitCores, int nodeCount) {
     if (limitCores > 0 && limitCores < machineCores) {
       return (int) Math.max(1, Math.round(limitCores));
     }
-    return (int) Math.max(1, Math.round(machineCores / (double) Math.max(1, nodes)));
+    return (int) Math.max(1, Math.round(machineCores / (double) Math.max(1, nodeCount)));
   }
 
   /**
    * Returns the CPU demand of non-Mosey processes in cores, 0 or more.
    *
    * @param runnable the run queue length, including running threads but not the sampling thread
-   * @param own the demand of this node's workloads
-   * @param siblings the demand of the workloads of the other nodes on this machine
+   * @param localDemand the demand of this node's workloads
+   * @param siblingDemand the demand of the workloads of the other nodes on this machine
    */
-  public static double foreign(double runnable, double own, double siblings) {
-    return Math.max(0, runnable - own - siblings);
+  public static double externalDemand(double runnable, double localDemand, double siblingDemand) {
+    return Math.max(0, runnable - localDemand - siblingDemand);
   }
 
   /** Returns the load that the external demand adds to every node on the machine. */
-  public static double foreignLoad(double foreign, int machineCores, double speed) {
-    return Loads.load(foreign, Math.max(1, machineCores), speed);
+  public static double externalLoad(double externalDemand, int machineCores, double speed) {
+    return Loads.load(externalDemand, Math.max(1, machineCores), speed);
   }
 }

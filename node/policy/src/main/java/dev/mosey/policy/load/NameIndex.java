@@ -7,16 +7,16 @@ import dev.mosey.protocol.id.NodeName;
  * row share one long, so a probe takes one memory access and rarely compares the wrong name.
  */
 final class NameIndex {
-  private static final int FIRST_SLOTS = 64;
+  private static final int INITIAL_SLOTS = 64;
   private static final int HASH_SHIFT = 32;
   private static final long EMPTY = 0;
 
-  private NodeName[] keys = new NodeName[FIRST_SLOTS];
+  private NodeName[] keys = new NodeName[INITIAL_SLOTS];
 
   /** Each slot holds the hash in the high 32 bits and row + 1 in the low 32 bits. */
-  private long[] slots = new long[FIRST_SLOTS];
+  private long[] slots = new long[INITIAL_SLOTS];
 
-  private int used;
+  private int size;
 
   int find(NodeName name) {
     return (int) slots[slotOf(name, hash(name))] - 1;
@@ -26,11 +26,11 @@ final class NameIndex {
     int hash = hash(name);
     int slot = slotOf(name, hash);
     if (slots[slot] == EMPTY) {
-      if (2 * (used + 1) > keys.length) {
+      if (2 * (size + 1) > keys.length) {
         rehash();
         slot = slotOf(name, hash);
       }
-      used++;
+      size++;
       keys[slot] = name;
     }
     slots[slot] = (long) hash << HASH_SHIFT | row + 1;
@@ -41,7 +41,7 @@ final class NameIndex {
     if (slots[hole] == EMPTY) {
       return;
     }
-    used--;
+    size--;
     // Shift later entries back into the gap, or probing would no longer find them.
     int mask = keys.length - 1;
     int next = hole;
@@ -50,8 +50,8 @@ final class NameIndex {
       if (slots[next] == EMPTY) {
         break;
       }
-      int ideal = (int) (slots[next] >>> HASH_SHIFT) & mask;
-      if ((next - ideal & mask) >= (next - hole & mask)) {
+      int idealSlot = (int) (slots[next] >>> HASH_SHIFT) & mask;
+      if ((next - idealSlot & mask) >= (next - hole & mask)) {
         keys[hole] = keys[next];
         slots[hole] = slots[next];
         hole = next;
@@ -65,7 +65,7 @@ final class NameIndex {
     int mask = keys.length - 1;
     int slot = hash & mask;
     while (slots[slot] != EMPTY
-        && ((int) (slots[slot] >>> HASH_SHIFT) != hash || !same(keys[slot], name))) {
+        && ((int) (slots[slot] >>> HASH_SHIFT) != hash || !isSameName(keys[slot], name))) {
       slot = slot + 1 & mask;
     }
     return slot;
@@ -75,8 +75,8 @@ final class NameIndex {
    * Compares identity first: equal names are usually the same object, which saves a dereference.
    */
   @SuppressWarnings("ReferenceEquality")
-  private static boolean same(NodeName one, NodeName other) {
-    return one == other || one.equals(other);
+  private static boolean isSameName(NodeName first, NodeName second) {
+    return first == second || first.equals(second);
   }
 
   private static int hash(NodeName name) {

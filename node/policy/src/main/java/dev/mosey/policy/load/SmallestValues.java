@@ -12,22 +12,22 @@ final class SmallestValues {
    * Moves the smallest values to the front in ascending order and leaves the rest unordered.
    *
    * @param values the array, of which only the first {@code size} elements are used
-   * @param most the number of values to select, from 0 to {@code size}
+   * @param count the number of values to select, from 0 to {@code size}
    */
-  static void first(long[] values, int size, int most) {
+  static void sortToFront(long[] values, int size, int count) {
     int low = 0;
     int high = size - 1;
-    while (low < high && most > 0 && most < size) {
+    while (low < high && count > 0 && count < size) {
       int split = partition(values, low, high);
-      if (split < most - 1) {
+      if (split < count - 1) {
         low = split + 1;
-      } else if (split > most - 1) {
+      } else if (split > count - 1) {
         high = split;
       } else {
         break;
       }
     }
-    Arrays.sort(values, 0, most);
+    Arrays.sort(values, 0, count);
   }
 
   /** Hoare partition: no value up to the returned index is greater than any value after it. */
@@ -45,9 +45,9 @@ final class SmallestValues {
       if (left >= right) {
         return right;
       }
-      long swapped = values[left];
+      long temp = values[left];
       values[left] = values[right];
-      values[right] = swapped;
+      values[right] = temp;
     }
   }
 }

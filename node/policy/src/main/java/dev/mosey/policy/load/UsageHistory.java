@@ -8,10 +8,10 @@ import java.util.List;
  * other point is dropped and the sampling rate is halved. Not thread-safe.
  */
 public final class UsageHistory {
-  private static final int POINTS_MOST = 128;
+  private static final int POINTS_MAX = 128;
 
   /** The minimum interval between points, however often clients query the usage. */
-  private static final long CLOSEST_MILLIS = 1_000;
+  private static final long INTERVAL_MIN_MILLIS = 1_000;
 
   /**
    * The history in columnar form, oldest first.
@@ -34,8 +34,8 @@ public final class UsageHistory {
   public record State(int every, List<Point> points) {}
 
   private final List<Point> points;
-  private int taken;
-  private int every;
+  private int sampleCount;
+  private int stride;
 
   /** Creates an empty history. */
   public UsageHistory() {
@@ -43,31 +43,32 @@ public final class UsageHistory {
   }
 
   /** Restores a history from a snapshot. */
-  public UsageHistory(State before) {
-    points = new ArrayList<>(before.points());
-    every = Math.max(1, before.every());
+  public UsageHistory(State state) {
+    points = new ArrayList<>(state.points());
+    stride = Math.max(1, state.every());
   }
 
   /** Returns a snapshot of the history. */
   public State state() {
-    return new State(every, List.copyOf(points));
+    return new State(stride, List.copyOf(points));
   }
 
   /** Records a sample, unless the minimum interval or the sampling stride excludes it. */
   public void add(long atMillis, long cpuMillis, long rssBytes) {
-    boolean soon = !points.isEmpty() && atMillis - points.getLast().atMillis() < CLOSEST_MILLIS;
-    if (soon || taken++ % every != 0) {
+    boolean isTooSoon =
+        !points.isEmpty() && atMillis - points.getLast().atMillis() < INTERVAL_MIN_MILLIS;
+    if (isTooSoon || sampleCount++ % stride != 0) {
       return;
     }
     points.add(new Point(atMillis, cpuMillis, rssBytes));
-    if (points.size() == POINTS_MOST) {
-      List<Point> kept = new ArrayList<>();
-      for (int i = 0; i < POINTS_MOST; i += 2) {
-        kept.add(points.get(i));
+    if (points.size() == POINTS_MAX) {
+      List<Point> retainedPoints = new ArrayList<>();
+      for (int i = 0; i < POINTS_MAX; i += 2) {
+        retainedPoints.add(points.get(i));
       }
       points.clear();
-      points.addAll(kept);
-      every *= 2;
+      points.addAll(retainedPoints);
+      stride *= 2;
     }
   }
 

@@ -22,11 +22,11 @@ public record GuestHours(List<Span> spans) {
   /** The schedule that covers the whole week. */
   public static final GuestHours ALWAYS = new GuestHours(List.of());
 
-  private static final Pattern PART =
+  private static final Pattern SPAN_PATTERN =
       Pattern.compile(
           "(?:([a-z]+)(?:-([a-z]+))?)?\\s*(?:(\\d{1,2}:\\d\\d)\\s*-\\s*(\\d{1,2}:\\d\\d))?");
 
-  private static final int SHORT = 3;
+  private static final int DAY_PREFIX_LENGTH_MIN = 3;
 
   /**
    * A time range that repeats on certain days.
@@ -36,14 +36,14 @@ public record GuestHours(List<Span> spans) {
    * @param to the end time, exclusive; on the next day if not after {@code from}
    */
   public record Span(Set<DayOfWeek> days, LocalTime from, LocalTime to) {
-    boolean contains(LocalDateTime moment) {
-      LocalTime time = moment.toLocalTime();
-      boolean today = days.contains(moment.getDayOfWeek());
+    boolean contains(LocalDateTime dateTime) {
+      LocalTime time = dateTime.toLocalTime();
+      boolean startsToday = days.contains(dateTime.getDayOfWeek());
       if (from.isBefore(to)) {
-        return today && !time.isBefore(from) && time.isBefore(to);
+        return startsToday && !time.isBefore(from) && time.isBefore(to);
       }
-      boolean yesterday = days.contains(moment.getDayOfWeek().minus(1));
-      return today && !time.isBefore(from) || yesterday && time.isBefore(to);
+      boolean startedYesterday = days.contains(dateTime.getDayOfWeek().minus(1));
+      return startsToday && !time.isBefore(from) || startedYesterday && time.isBefore(to);
     }
   }
 
@@ -53,8 +53,8 @@ public record GuestHours(List<Span> spans) {
   }
 
   /** True if the schedule includes the given time. */
-  public boolean contains(LocalDateTime moment) {
-    return spans.isEmpty() || spans.stream().anyMatch(span -> span.contains(moment));
+  public boolean contains(LocalDateTime dateTime) {
+    return spans.isEmpty() || spans.stream().anyMatch(span -> span.contains(dateTime));
   }
 
   /**
@@ -64,24 +64,26 @@ public record GuestHours(List<Span> spans) {
    */
   public static GuestHours parse(String text) {
     List<Span> spans = new ArrayList<>();
-    for (String part : text.isBlank() ? new String[0] : text.split(",", -1)) {
-      Matcher found = PART.matcher(part.strip().toLowerCase(Locale.ROOT));
-      if (part.isBlank() || !found.matches()) {
-        throw unclear(part);
+    for (String spanText : text.isBlank() ? new String[0] : text.split(",", -1)) {
+      Matcher matcher = SPAN_PATTERN.matcher(spanText.strip().toLowerCase(Locale.ROOT));
+      if (spanText.isBlank() || !matcher.matches()) {
+        throw invalidHours(spanText);
       }
-      LocalTime from = found.group(3) == null ? LocalTime.MIN : time(found.group(3), part);
-      LocalTime to = found.group(4) == null ? LocalTime.MIN : time(found.group(4), part);
-      spans.add(new Span(days(found.group(1), found.group(2), part), from, to));
+      LocalTime from =
+          matcher.group(3) == null ? LocalTime.MIN : parseTime(matcher.group(3), spanText);
+      LocalTime to =
+          matcher.group(4) == null ? LocalTime.MIN : parseTime(matcher.group(4), spanText);
+      spans.add(new Span(parseDays(matcher.group(1), matcher.group(2), spanText), from, to));
     }
     return new GuestHours(spans);
   }
 
-  private static Set<DayOfWeek> days(String first, String last, String part) {
+  private static Set<DayOfWeek> parseDays(String first, String last, String spanText) {
     if (first == null) {
       return EnumSet.allOf(DayOfWeek.class);
     }
-    DayOfWeek day = day(first, part);
-    DayOfWeek end = last == null ? day : day(last, part);
+    DayOfWeek day = parseDay(first, spanText);
+    DayOfWeek end = last == null ? day : parseDay(last, spanText);
     Set<DayOfWeek> days = EnumSet.of(day);
     while (day != end) {
       day = day.plus(1);
@@ -90,29 +92,30 @@ public record GuestHours(List<Span> spans) {
     return days;
   }
 
-  private static DayOfWeek day(String word, String part) {
+  private static DayOfWeek parseDay(String name, String spanText) {
     for (DayOfWeek day : DayOfWeek.values()) {
-      if (word.length() >= SHORT && day.name().toLowerCase(Locale.ROOT).startsWith(word)) {
+      if (name.length() >= DAY_PREFIX_LENGTH_MIN
+          && day.name().toLowerCase(Locale.ROOT).startsWith(name)) {
         return day;
       }
     }
-    throw unclear(part);
+    throw invalidHours(spanText);
   }
 
-  private static LocalTime time(String text, String part) {
+  private static LocalTime parseTime(String text, String spanText) {
     try {
       return text.equals("24:00")
           ? LocalTime.MIN
           : LocalTime.parse(text.length() == "7:00".length() ? "0" + text : text);
-    } catch (DateTimeException none) {
-      throw unclear(part);
+    } catch (DateTimeException e) {
+      throw invalidHours(spanText);
     }
   }
 
-  private static IllegalArgumentException unclear(String part) {
+  private static IllegalArgumentException invalidHours(String spanText) {
     return new IllegalArgumentException(
         "invalid hours '"
-            + part.strip()
+            + spanText.strip()
             + "': expected days and times, e.g. mon-fri 19:00-07:00, sat-sun");
   }
 }

@@ -15,29 +15,29 @@ import java.util.regex.Pattern;
  * @param width the width to which numbers are zero-padded
  */
 record NodeRange(String prefix, long from, long to, int width) {
-  private static final Pattern NUMBERED = Pattern.compile("(.*?)(\\d{1,9})");
-  private static final String BETWEEN = "..";
+  private static final Pattern NUMBERED_NAME = Pattern.compile("(.*?)(\\d{1,9})");
+  private static final String SEPARATOR = "..";
 
   /**
    * Parses a list such as {@code lab1..lab38, bigmem}.
    *
    * @throws IllegalArgumentException with a user-facing message if the list is invalid
    */
-  static List<NodeRange> list(String text) {
+  static List<NodeRange> parseList(String text) {
     List<NodeRange> ranges = new ArrayList<>();
     for (String item : text.split(",", -1)) {
-      ranges.add(of(item.strip()));
+      ranges.add(parse(item.strip()));
     }
     return ranges;
   }
 
-  private static NodeRange of(String item) {
-    int between = item.indexOf(BETWEEN);
-    if (between < 0) {
+  private static NodeRange parse(String item) {
+    int separatorIndex = item.indexOf(SEPARATOR);
+    if (separatorIndex < 0) {
       return new NodeRange(NodeName.of(item).value(), -1, -1, 0);
     }
-    Matcher first = numbered(item.substring(0, between));
-    Matcher last = numbered(item.substring(between + BETWEEN.length()));
+    Matcher first = matchNumberedName(item.substring(0, separatorIndex));
+    Matcher last = matchNumberedName(item.substring(separatorIndex + SEPARATOR.length()));
     long from = Long.parseLong(first.group(2));
     long to = Long.parseLong(last.group(2));
     if (!first.group(1).equals(last.group(1)) || to < from) {
@@ -47,8 +47,8 @@ record NodeRange(String prefix, long from, long to, int width) {
     return new NodeRange(first.group(1), from, to, first.group(2).length());
   }
 
-  private static Matcher numbered(String name) {
-    Matcher matcher = NUMBERED.matcher(NodeName.of(name).value());
+  private static Matcher matchNumberedName(String name) {
+    Matcher matcher = NUMBERED_NAME.matcher(NodeName.of(name).value());
     if (!matcher.matches()) {
       throw new IllegalArgumentException(
           "'" + name + "' must end in a number to be part of a range, as in lab1..lab38");
@@ -69,30 +69,30 @@ record NodeRange(String prefix, long from, long to, int width) {
       return false;
     }
     long number = Long.parseLong(digits);
-    return number >= from && number <= to && digits.equals(digits(number));
+    return number >= from && number <= to && digits.equals(zeroPad(number));
   }
 
-  private String digits(long number) {
+  private String zeroPad(long number) {
     String digits = Long.toString(number);
     return "0".repeat(Math.max(0, width - digits.length())) + digits;
   }
 
   /** Returns a node that belongs to both ranges, or null. */
-  NodeName common(NodeRange other) {
+  NodeName findCommonNode(NodeRange other) {
     if (from < 0) {
-      NodeName only = NodeName.of(prefix);
-      return other.contains(only) ? only : null;
+      NodeName node = NodeName.of(prefix);
+      return other.contains(node) ? node : null;
     }
     if (other.from < 0) {
-      return other.common(this);
+      return other.findCommonNode(this);
     }
     long number = Math.max(from, other.from);
-    NodeName candidate = NodeName.of(prefix + digits(number));
+    NodeName candidate = NodeName.of(prefix + zeroPad(number));
     return contains(candidate) && other.contains(candidate) ? candidate : null;
   }
 
   @Override
   public String toString() {
-    return from < 0 ? prefix : prefix + digits(from) + BETWEEN + prefix + digits(to);
+    return from < 0 ? prefix : prefix + zeroPad(from) + SEPARATOR + prefix + zeroPad(to);
   }
 }

@@ -33,10 +33,11 @@ public final class Partners {
   /** A pool without partner clusters. */
   public static final Partners NONE = new Partners(new TreeMap<>(), Map.of());
 
-  private static final String CLUSTER = "cluster.";
-  private static final String PARTNER = "partner.";
-  private static final Pattern NAME = Pattern.compile("[a-z0-9][a-z0-9_-]{0,62}");
-  private static final Pattern RULE = Pattern.compile("(\\d{1,5}) (go|no-go) (come|no-come)");
+  private static final String CLUSTER_PREFIX = "cluster.";
+  private static final String PARTNER_PREFIX = "partner.";
+  private static final Pattern NAME_PATTERN = Pattern.compile("[a-z0-9][a-z0-9_-]{0,62}");
+  private static final Pattern RULE_PATTERN =
+      Pattern.compile("(\\d{1,5}) (go|no-go) (come|no-come)");
 
   private final SortedMap<String, List<NodeRange>> clusters;
   private final Map<String, Rule> rules;
@@ -51,32 +52,34 @@ public final class Partners {
    *
    * @param priority the priority of the partner's jobs on this cluster's nodes, from 1 (best) to
    *     {@link #PRIORITY_MAX}; the cluster's own jobs have 0
-   * @param go true if this cluster's jobs may run on the partner's nodes
-   * @param come true if the partner's jobs may run on this cluster's nodes
+   * @param allowsOutgoing true if this cluster's jobs may run on the partner's nodes
+   * @param allowsIncoming true if the partner's jobs may run on this cluster's nodes
    */
-  public record Rule(int priority, boolean go, boolean come) {
+  public record Rule(int priority, boolean allowsOutgoing, boolean allowsIncoming) {
     /** The rule that applies within a cluster, and to partners without an explicit rule. */
-    public static final Rule OWN = new Rule(0, true, true);
+    public static final Rule UNRESTRICTED = new Rule(0, true, true);
 
     /** Returns the rule as a setting value. */
     public String text() {
-      return priority + (go ? " go" : " no-go") + (come ? " come" : " no-come");
+      return priority
+          + (allowsOutgoing ? " go" : " no-go")
+          + (allowsIncoming ? " come" : " no-come");
     }
   }
 
   /** Returns the key of the setting that lists a cluster's nodes. */
   public static String nodesKey(String cluster) {
-    return CLUSTER + cluster;
+    return CLUSTER_PREFIX + cluster;
   }
 
   /** Returns the key of the setting that holds a cluster's rule for a partner. */
-  public static String ruleKey(String of, String about) {
-    return PARTNER + of + "." + about;
+  public static String ruleKey(String cluster, String partner) {
+    return PARTNER_PREFIX + cluster + "." + partner;
   }
 
   /** True if the name is the key of a cluster or partner setting. */
   public static boolean isKey(String name) {
-    return name.startsWith(CLUSTER) || name.startsWith(PARTNER);
+    return name.startsWith(CLUSTER_PREFIX) || name.startsWith(PARTNER_PREFIX);
   }
 
   /**
@@ -86,45 +89,45 @@ public final class Partners {
    */
   public static String normalise(String key, String value) {
     String text = value.strip();
-    if (key.startsWith(CLUSTER)) {
-      String name = named(key.substring(CLUSTER.length()));
+    if (key.startsWith(CLUSTER_PREFIX)) {
+      String name = requireValidName(key.substring(CLUSTER_PREFIX.length()));
       if (name.equals(MAIN)) {
         throw new IllegalArgumentException(
             "cannot list the nodes of 'main': that cluster consists of all nodes not listed in"
                 + " another");
       }
-      return text.isEmpty() ? "" : text(NodeRange.list(text));
+      return text.isEmpty() ? "" : formatRanges(NodeRange.parseList(text));
     }
-    String[] names = key.substring(PARTNER.length()).split("\\.", -1);
-    if (names.length != 2 || named(names[0]).equals(named(names[1]))) {
+    String[] names = key.substring(PARTNER_PREFIX.length()).split("\\.", -1);
+    if (names.length != 2 || requireValidName(names[0]).equals(requireValidName(names[1]))) {
       throw new IllegalArgumentException(
           "a partner rule must name two different clusters: partner.CLUSTER.PARTNER");
     }
-    return text.isEmpty() ? "" : rule(text).text();
+    return text.isEmpty() ? "" : parseRule(text).text();
   }
 
-  private static String named(String name) {
-    if (!NAME.matcher(name).matches()) {
+  private static String requireValidName(String name) {
+    if (!NAME_PATTERN.matcher(name).matches()) {
       throw new IllegalArgumentException(
           "invalid cluster name '" + name + "': use lower-case letters, digits, - and _");
     }
     return name;
   }
 
-  private static Rule rule(String text) {
-    Matcher parts = RULE.matcher(text);
-    if (!parts.matches()) {
+  private static Rule parseRule(String text) {
+    Matcher matcher = RULE_PATTERN.matcher(text);
+    if (!matcher.matches()) {
       throw new IllegalArgumentException(
           "invalid partner rule '" + text + "': expected PRIORITY go|no-go come|no-come");
     }
-    int priority = Integer.parseInt(parts.group(1));
+    int priority = Integer.parseInt(matcher.group(1));
     if (priority < 1 || priority > PRIORITY_MAX) {
       throw new IllegalArgumentException("the priority must be 1 to " + PRIORITY_MAX);
     }
-    return new Rule(priority, parts.group(2).equals("go"), parts.group(3).equals("come"));
+    return new Rule(priority, matcher.group(2).equals("go"), matcher.group(3).equals("come"));
   }
 
-  private static String text(List<NodeRange> ranges) {
+  private static String formatRanges(List<NodeRange> ranges) {
     return ranges.stream().map(NodeRange::toString).distinct().collect(Collectors.joining(","));
   }
 
@@ -135,16 +138,16 @@ public final class Partners {
     settings.forEach(
         (key, value) -> {
           try {
-            String usual = isKey(key) ? normalise(key, value) : "";
-            if (usual.isEmpty()) {
+            String normalised = isKey(key) ? normalise(key, value) : "";
+            if (normalised.isEmpty()) {
               return;
             }
-            if (key.startsWith(CLUSTER)) {
-              clusters.put(key.substring(CLUSTER.length()), NodeRange.list(usual));
+            if (key.startsWith(CLUSTER_PREFIX)) {
+              clusters.put(key.substring(CLUSTER_PREFIX.length()), NodeRange.parseList(normalised));
             } else {
-              rules.put(key, rule(usual));
+              rules.put(key, parseRule(normalised));
             }
-          } catch (IllegalArgumentException fromANewerVersion) {
+          } catch (IllegalArgumentException e) {
             // Probably written by a newer version; treat the setting as absent.
           }
         });
@@ -152,19 +155,20 @@ public final class Partners {
   }
 
   /** Returns an error message if a node is listed in two clusters, or null otherwise. */
-  public String overlap() {
-    for (Map.Entry<String, List<NodeRange>> one : clusters.entrySet()) {
-      for (Map.Entry<String, List<NodeRange>> other : clusters.headMap(one.getKey()).entrySet()) {
-        for (NodeRange range : one.getValue()) {
-          for (NodeRange with : other.getValue()) {
-            NodeName both = range.common(with);
-            if (both != null) {
+  public String findOverlap() {
+    for (Map.Entry<String, List<NodeRange>> cluster : clusters.entrySet()) {
+      for (Map.Entry<String, List<NodeRange>> otherCluster :
+          clusters.headMap(cluster.getKey()).entrySet()) {
+        for (NodeRange range : cluster.getValue()) {
+          for (NodeRange otherRange : otherCluster.getValue()) {
+            NodeName commonNode = range.findCommonNode(otherRange);
+            if (commonNode != null) {
               return "node "
-                  + both
+                  + commonNode
                   + " cannot be in two clusters: "
-                  + other.getKey()
+                  + otherCluster.getKey()
                   + " and "
-                  + one.getKey();
+                  + cluster.getKey();
             }
           }
         }
@@ -174,7 +178,7 @@ public final class Partners {
   }
 
   /** True if no partner clusters are defined. */
-  public boolean none() {
+  public boolean isEmpty() {
     return clusters.isEmpty();
   }
 
@@ -187,47 +191,57 @@ public final class Partners {
 
   /** Returns the cluster's configured node list; empty for {@link #MAIN} and unknown clusters. */
   public String nodes(String cluster) {
-    return text(clusters.getOrDefault(cluster, List.of()));
+    return formatRanges(clusters.getOrDefault(cluster, List.of()));
   }
 
   /** Returns the cluster that the node belongs to. */
-  public String cluster(NodeName node) {
-    for (Map.Entry<String, List<NodeRange>> each : clusters.entrySet()) {
-      if (each.getValue().stream().anyMatch(range -> range.contains(node))) {
-        return each.getKey();
+  public String clusterOf(NodeName node) {
+    for (Map.Entry<String, List<NodeRange>> entry : clusters.entrySet()) {
+      if (entry.getValue().stream().anyMatch(range -> range.contains(node))) {
+        return entry.getKey();
       }
     }
     return MAIN;
   }
 
   /** Returns a cluster's effective rule for a partner. */
-  public Rule rule(String of, String about) {
-    return of.equals(about) ? Rule.OWN : rules.getOrDefault(ruleKey(of, about), Rule.OWN);
+  public Rule rule(String cluster, String partner) {
+    return cluster.equals(partner)
+        ? Rule.UNRESTRICTED
+        : rules.getOrDefault(ruleKey(cluster, partner), Rule.UNRESTRICTED);
   }
 
   /** True if the cluster has an explicit rule for the partner. */
-  public boolean says(String of, String about) {
-    return rules.containsKey(ruleKey(of, about));
+  public boolean hasRule(String cluster, String partner) {
+    return rules.containsKey(ruleKey(cluster, partner));
   }
 
   /** True if the home's jobs may run on the host, which both clusters must allow. */
-  public boolean allow(NodeName home, NodeName host) {
-    return refusal(home, host) == null;
+  public boolean isAllowed(NodeName home, NodeName host) {
+    return denialReason(home, host) == null;
   }
 
   /** Returns why the home's jobs must not run on the host, or null if they may. */
-  public String refusal(NodeName home, NodeName host) {
-    if (none()) {
+  public String denialReason(NodeName home, NodeName host) {
+    if (isEmpty()) {
       return null;
     }
-    String ours = cluster(home);
-    String theirs = cluster(host);
-    if (!rule(ours, theirs).go()) {
-      return "jobs of cluster " + ours + " may not run in cluster " + theirs + " (see 'setcl')";
+    String homeCluster = clusterOf(home);
+    String hostCluster = clusterOf(host);
+    if (!rule(homeCluster, hostCluster).allowsOutgoing()) {
+      return "jobs of cluster "
+          + homeCluster
+          + " may not run in cluster "
+          + hostCluster
+          + " (see 'setcl')";
     }
-    return rule(theirs, ours).come()
+    return rule(hostCluster, homeCluster).allowsIncoming()
         ? null
-        : "cluster " + theirs + " does not accept jobs from cluster " + ours + " (see 'setcl')";
+        : "cluster "
+            + hostCluster
+            + " does not accept jobs from cluster "
+            + homeCluster
+            + " (see 'setcl')";
   }
 
   /**
@@ -235,6 +249,6 @@ public final class Partners {
    * has 0.
    */
   public int precedence(NodeName home, NodeName host) {
-    return none() ? 0 : rule(cluster(host), cluster(home)).priority();
+    return isEmpty() ? 0 : rule(clusterOf(host), clusterOf(home)).priority();
   }
 }

@@ -20,89 +20,92 @@ import java.util.TreeMap;
  * committed: no job of equal priority displaces it before it starts. Not thread-safe.
  */
 public final class BackfillReservation {
-  private final long lapseMillis;
-  private final Map<NodeName, Wished> wishes = new TreeMap<>();
-  private ClusterUsage use = ClusterUsage.NONE;
-  private FreeCapacity room = FreeCapacity.NONE;
-  private boolean grown;
-  private RoomWish promised;
+  private final long expiryMillis;
+  private final Map<NodeName, RequestEntry> requestsByHome = new TreeMap<>();
+  private ClusterUsage usage = ClusterUsage.NONE;
+  private FreeCapacity capacity = FreeCapacity.NONE;
+  private boolean capacityHasGrown;
+  private RoomWish committedRequest;
 
-  private record Wished(RoomWish wish, long atMillis) {
-    long waitsSinceMillis() {
-      return atMillis - wish.waitedMillis();
+  private record RequestEntry(RoomWish request, long receivedAtMillis) {
+    long pendingSinceMillis() {
+      return receivedAtMillis - request.waitedMillis();
     }
   }
 
   /**
    * Creates an instance without reservation requests.
    *
-   * @param lapseMillis the time after which a request expires unless it is renewed
+   * @param expiryMillis the time after which a request expires unless it is renewed
    */
-  public BackfillReservation(long lapseMillis) {
-    this.lapseMillis = lapseMillis;
+  public BackfillReservation(long expiryMillis) {
+    this.expiryMillis = expiryMillis;
   }
 
   /**
    * Sets or withdraws a home's reservation request.
    *
-   * @param wish the request, or null to withdraw it
+   * @param request the request, or null to withdraw it
    * @return true if the job that holds the reservation has changed
    */
-  public boolean wish(NodeName home, RoomWish wish, long nowMillis) {
-    Optional<RoomWish> before = first(nowMillis);
-    if (wish == null) {
-      wishes.remove(home);
+  public boolean setRequest(NodeName home, RoomWish request, long nowMillis) {
+    Optional<RoomWish> previous = activeRequest(nowMillis);
+    if (request == null) {
+      requestsByHome.remove(home);
     } else {
-      wishes.put(home, new Wished(wish, nowMillis));
+      requestsByHome.put(home, new RequestEntry(request, nowMillis));
     }
-    return !first(nowMillis).map(RoomWish::job).equals(before.map(RoomWish::job));
+    return !activeRequest(nowMillis).map(RoomWish::job).equals(previous.map(RoomWish::job));
   }
 
   /** Returns the request that currently holds the reservation. */
-  public Optional<RoomWish> first(long nowMillis) {
-    wishes.values().removeIf(wished -> nowMillis - wished.atMillis() > lapseMillis);
-    return wishes.values().stream()
+  public Optional<RoomWish> activeRequest(long nowMillis) {
+    requestsByHome.values().removeIf(entry -> nowMillis - entry.receivedAtMillis() > expiryMillis);
+    return requestsByHome.values().stream()
         .min(
-            Comparator.comparingInt((Wished wished) -> wished.wish().priority())
-                .thenComparing(wished -> !isPromised(wished.wish()))
-                .thenComparingDouble(wished -> use.of(wished.wish().user()))
-                .thenComparingLong(Wished::waitsSinceMillis)
-                .thenComparing(wished -> wished.wish().job().toString()))
+            Comparator.comparingInt((RequestEntry entry) -> entry.request().priority())
+                .thenComparing(entry -> !isCommitted(entry.request()))
+                .thenComparingDouble(entry -> usage.usageOf(entry.request().user()))
+                .thenComparingLong(RequestEntry::pendingSinceMillis)
+                .thenComparing(entry -> entry.request().job().toString()))
         .map(
-            wished ->
+            entry ->
                 new RoomWish(
-                    wished.wish().job(),
-                    wished.wish().request(),
-                    wished.wish().priority(),
-                    nowMillis - wished.waitsSinceMillis(),
-                    wished.wish().user()));
+                    entry.request().job(),
+                    entry.request().request(),
+                    entry.request().priority(),
+                    nowMillis - entry.pendingSinceMillis(),
+                    entry.request().user()));
   }
 
   /**
    * Updates free capacity and usage. A commitment ends when the job fitted and capacity was then
    * used.
    */
-  void see(FreeCapacity now, ClusterUsage useNow) {
-    if (promised != null && room.takes(promised.request()) && room.exceeds(now)) {
-      promised = null;
+  void update(FreeCapacity newCapacity, ClusterUsage newUsage) {
+    if (committedRequest != null
+        && capacity.canFit(committedRequest.request())
+        && capacity.exceeds(newCapacity)) {
+      committedRequest = null;
     }
-    grown = now.exceeds(room) || grown && !room.exceeds(now);
-    room = now;
-    use = useNow;
+    capacityHasGrown =
+        newCapacity.exceeds(capacity) || capacityHasGrown && !capacity.exceeds(newCapacity);
+    capacity = newCapacity;
+    usage = newUsage;
   }
 
   /**
    * Called when no home outranks the request. Commits to it if capacity has grown but is still too
    * small.
    */
-  void hasTurn(RoomWish wish) {
-    if (grown && !room.takes(wish.request())) {
-      promised = wish;
+  void commitIfAccumulating(RoomWish request) {
+    if (capacityHasGrown && !capacity.canFit(request.request())) {
+      committedRequest = request;
     }
   }
 
-  boolean isPromised(RoomWish wish) {
-    return promised != null && promised.job().equals(wish.job());
+  boolean isCommitted(RoomWish request) {
+    return committedRequest != null && committedRequest.job().equals(request.job());
   }
 
   /**
@@ -112,15 +115,16 @@ public final class BackfillReservation {
    * @param endsInMillis the time until the task's time limit terminates it, or {@link
    *     KeptRoom#UNKNOWN} if it has no limit
    */
-  public record Running(Resources request, long endsInMillis) {
+  public record RunningTask(Resources request, long endsInMillis) {
     /**
      * Describes a task that arrived at the given time. Both times must come from the same clock.
      */
-    public static Running of(JobSpec spec, long cameAtMillis, long nowMillis) {
-      long limit = spec.timeLimitMillis();
-      long end = cameAtMillis + limit + spec.graceMillis();
-      return new Running(
-          spec.resources(), limit == 0 ? KeptRoom.UNKNOWN : Math.max(0, end - nowMillis));
+    public static RunningTask of(JobSpec spec, long arrivedAtMillis, long nowMillis) {
+      long limitMillis = spec.timeLimitMillis();
+      long endMillis = arrivedAtMillis + limitMillis + spec.graceMillis();
+      return new RunningTask(
+          spec.resources(),
+          limitMillis == 0 ? KeptRoom.UNKNOWN : Math.max(0, endMillis - nowMillis));
     }
   }
 
@@ -129,15 +133,16 @@ public final class BackfillReservation {
    *
    * @param free the offered resources
    * @param slots the offered slots
-   * @param kept the reservation
+   * @param reservation the reservation
    */
-  public record Offer(Resources free, int slots, KeptRoom kept) {
+  public record Offer(Resources free, int slots, KeptRoom reservation) {
     /**
      * True if a task that fits on the host may backfill: it either fits outside the reservation or
      * finishes before the reserved job starts.
      */
-    public boolean leaves(JobSpec spec) {
-      return slots > 0 && spec.resources().fits(free) || OfferedCapacity.isOverBefore(kept, spec);
+    public boolean canBackfill(JobSpec spec) {
+      return slots > 0 && spec.resources().fits(free)
+          || OfferedCapacity.finishesBeforeReservation(reservation, spec);
     }
   }
 
@@ -146,31 +151,32 @@ public final class BackfillReservation {
    * If time limits determine when that job can start, this is the capacity left over at that time.
    * Otherwise, every resource that the job is still short of is reserved entirely.
    */
-  public static Offer offer(RoomWish wish, Resources free, int slots, List<Running> running) {
-    Resources request = wish.request().withoutLabels();
-    Iterator<Running> ends =
-        running.stream()
-            .filter(one -> one.endsInMillis() != KeptRoom.UNKNOWN)
-            .sorted(Comparator.comparingLong(Running::endsInMillis))
+  public static Offer backfillOffer(
+      RoomWish request, Resources free, int slots, List<RunningTask> runningTasks) {
+    Resources requestedResources = request.request().withoutLabels();
+    Iterator<RunningTask> tasksByEndTime =
+        runningTasks.stream()
+            .filter(task -> task.endsInMillis() != KeptRoom.UNKNOWN)
+            .sorted(Comparator.comparingLong(RunningTask::endsInMillis))
             .iterator();
-    Resources then = free;
-    int slotsThen = slots;
-    long startsIn = 0;
-    while (slotsThen < 1 || !request.fits(then)) {
-      if (!ends.hasNext()) {
-        startsIn = KeptRoom.UNKNOWN;
-        then = free;
-        slotsThen = slots;
+    Resources freeAtStart = free;
+    int slotsAtStart = slots;
+    long startsInMillis = 0;
+    while (slotsAtStart < 1 || !requestedResources.fits(freeAtStart)) {
+      if (!tasksByEndTime.hasNext()) {
+        startsInMillis = KeptRoom.UNKNOWN;
+        freeAtStart = free;
+        slotsAtStart = slots;
         break;
       }
-      Running next = ends.next();
-      then = then.plus(next.request());
-      slotsThen++;
-      startsIn = next.endsInMillis();
+      RunningTask nextToFinish = tasksByEndTime.next();
+      freeAtStart = freeAtStart.plus(nextToFinish.request());
+      slotsAtStart++;
+      startsInMillis = nextToFinish.endsInMillis();
     }
     return new Offer(
-        free.least(then.minus(request)),
-        Math.max(0, Math.min(slots, slotsThen - 1)),
-        new KeptRoom(wish.job(), wish.waitedMillis(), free, slots, startsIn));
+        free.least(freeAtStart.minus(requestedResources)),
+        Math.max(0, Math.min(slots, slotsAtStart - 1)),
+        new KeptRoom(request.job(), request.waitedMillis(), free, slots, startsInMillis));
   }
 }

@@ -29,14 +29,15 @@ public final class BestNodes {
   public static List<Choice> choose(
       BalancePolicy policy, List<NodeState> nodes, Resources request, int count) {
     List<NodeState> states = new ArrayList<>(nodes);
-    PricingContext market = PricingContext.of(nodes);
+    PricingContext pricing = PricingContext.of(nodes);
     List<Choice> choices = new ArrayList<>();
     for (int i = 0; i < count; i++) {
       NodeState best =
           states.stream()
               .filter(node -> node.open() && node.fits(request))
               .min(
-                  Comparator.<NodeState>comparingDouble(node -> policy.price(node, request, market))
+                  Comparator.<NodeState>comparingDouble(
+                          node -> policy.price(node, request, pricing))
                       .thenComparingDouble(node -> node.loadAfter(request)))
               .orElse(null);
       if (best == null) {

@@ -7,9 +7,10 @@ import dev.mosey.protocol.job.Resources;
  *
  * @param slots the free slots
  * @param resources the unreserved resources
- * @param ahead the number of additional tasks that may be prefetched to wait on the host for a slot
+ * @param prefetchSlots the number of additional tasks that may be prefetched to wait on the host
+ *     for a slot
  */
-public record FreeCapacity(int slots, Resources resources, int ahead) {
+public record FreeCapacity(int slots, Resources resources, int prefetchSlots) {
   static final FreeCapacity NONE = new FreeCapacity(0, Resources.NONE, 0);
 
   /** True if this capacity has more slots, or more of any resource, than the other. */
@@ -18,7 +19,7 @@ public record FreeCapacity(int slots, Resources resources, int ahead) {
   }
 
   /** True if one task with this request fits. */
-  boolean takes(Resources request) {
+  boolean canFit(Resources request) {
     return slots > 0 && request.withoutLabels().fits(resources);
   }
 }

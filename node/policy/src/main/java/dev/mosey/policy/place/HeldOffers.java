@@ -19,23 +19,24 @@ import java.util.function.Predicate;
  */
 public final class HeldOffers {
   private final long ageMaxMillis;
-  private final long flightMaxMillis;
-  private final Map<NodeName, Standing> standing = new HashMap<>();
+  private final long inFlightTimeoutMillis;
+  private final Map<NodeName, HostEntry> entriesByHost = new HashMap<>();
 
-  private static final class Standing {
+  private static final class HostEntry {
     /** Null if the host became unresponsive before its first offer arrived. */
     Invitation invitation;
 
-    boolean silent;
-    long atMillis;
-    final ArrayDeque<Flight> flights = new ArrayDeque<>();
+    boolean unresponsive;
+    long receivedAtMillis;
+    final ArrayDeque<InFlightPlacement> inFlight = new ArrayDeque<>();
   }
 
   /**
    * A placement that the host has not accepted yet. The job and the backfill flag matter only on a
    * host with a reservation; {@code job} may be null.
    */
-  private record Flight(Resources request, JobId job, boolean soonOver, long sinceMillis) {}
+  private record InFlightPlacement(
+      Resources request, JobId job, boolean canBackfill, long placedAtMillis) {}
 
   /**
    * The remaining capacity that the home may use on a host.
@@ -43,14 +44,15 @@ public final class HeldOffers {
    * @param host the host and its session
    * @param slots the free slots
    * @param free the free resources
-   * @param ahead the number of additional tasks that may be prefetched to wait on the host for a
-   *     slot
-   * @param kept the host's reservation, or null
+   * @param prefetchSlots the number of additional tasks that may be prefetched to wait on the host
+   *     for a slot
+   * @param reservation the host's reservation, or null
    */
-  public record Credit(HostId host, int slots, Resources free, int ahead, KeptRoom kept) {
+  public record Credit(
+      HostId host, int slots, Resources free, int prefetchSlots, KeptRoom reservation) {
     /** Creates the credit of a host without a reservation. */
-    public Credit(HostId host, int slots, Resources free, int ahead) {
-      this(host, slots, free, ahead, null);
+    public Credit(HostId host, int slots, Resources free, int prefetchSlots) {
+      this(host, slots, free, prefetchSlots, null);
     }
   }
 
@@ -58,12 +60,12 @@ public final class HeldOffers {
    * Creates an instance without offers.
    *
    * @param ageMaxMillis the age at which an offer expires
-   * @param flightMaxMillis the time after which an unaccepted placement stops counting, because the
-   *     home may have declined it
+   * @param inFlightTimeoutMillis the time after which an unaccepted placement stops counting,
+   *     because the home may have declined it
    */
-  public HeldOffers(long ageMaxMillis, long flightMaxMillis) {
+  public HeldOffers(long ageMaxMillis, long inFlightTimeoutMillis) {
     this.ageMaxMillis = ageMaxMillis;
-    this.flightMaxMillis = flightMaxMillis;
+    this.inFlightTimeoutMillis = inFlightTimeoutMillis;
   }
 
   /**
@@ -73,131 +75,147 @@ public final class HeldOffers {
    */
   public boolean accept(Invitation invitation, long nowMillis) {
     HostId host = invitation.host();
-    Standing known = standing.computeIfAbsent(host.node(), name -> new Standing());
-    Invitation last = known.invitation;
-    if (last == null || host.session() > last.host().session()) {
-      known.flights.clear();
-    } else if (host.session() < last.host().session() || invitation.seq() <= last.seq()) {
+    HostEntry entry = entriesByHost.computeIfAbsent(host.node(), name -> new HostEntry());
+    Invitation previous = entry.invitation;
+    if (previous == null || host.session() > previous.host().session()) {
+      entry.inFlight.clear();
+    } else if (host.session() < previous.host().session() || invitation.seq() <= previous.seq()) {
       return false;
     } else {
-      long accepted = invitation.placed() - last.placed();
-      while (accepted-- > 0 && !known.flights.isEmpty()) {
-        known.flights.removeFirst();
+      long acceptedCount = invitation.placed() - previous.placed();
+      while (acceptedCount-- > 0 && !entry.inFlight.isEmpty()) {
+        entry.inFlight.removeFirst();
       }
     }
-    known.invitation = invitation;
-    known.silent = false;
-    known.atMillis = nowMillis;
+    entry.invitation = invitation;
+    entry.unresponsive = false;
+    entry.receivedAtMillis = nowMillis;
     return true;
   }
 
   /** Records that tasks of a job were placed on a host. */
-  public void used(NodeName host, JobId job, JobSpec spec, int tasks, long nowMillis) {
-    Standing known = standing.get(host);
-    KeptRoom kept = known == null ? null : kept(known, nowMillis);
-    boolean soonOver = OfferedCapacity.mayTake(kept, job, spec);
-    used(host, new Flight(spec.resources(), job, soonOver, nowMillis), tasks);
+  public void recordPlacement(
+      NodeName host, JobId job, JobSpec spec, int taskCount, long nowMillis) {
+    HostEntry entry = entriesByHost.get(host);
+    KeptRoom reservation = entry == null ? null : currentReservation(entry, nowMillis);
+    boolean canBackfill = OfferedCapacity.canUseReservation(reservation, job, spec);
+    recordPlacement(
+        host, new InFlightPlacement(spec.resources(), job, canBackfill, nowMillis), taskCount);
   }
 
   /** Records placements by resource request alone, without regard to reservations. */
-  void used(NodeName host, Resources request, int tasks, long nowMillis) {
-    used(host, new Flight(request, null, false, nowMillis), tasks);
+  void recordPlacement(NodeName host, Resources request, int taskCount, long nowMillis) {
+    recordPlacement(host, new InFlightPlacement(request, null, false, nowMillis), taskCount);
   }
 
-  private void used(NodeName host, Flight flight, int tasks) {
-    Standing known = standing.get(host);
-    if (known != null) {
-      for (int i = 0; i < tasks; i++) {
-        known.flights.addLast(flight);
+  private void recordPlacement(NodeName host, InFlightPlacement placement, int taskCount) {
+    HostEntry entry = entriesByHost.get(host);
+    if (entry != null) {
+      for (int i = 0; i < taskCount; i++) {
+        entry.inFlight.addLast(placement);
       }
     }
   }
 
   /** Returns the host's reservation with its times advanced to now, or null. */
-  private static KeptRoom kept(Standing known, long nowMillis) {
-    KeptRoom kept = known.invitation == null ? null : known.invitation.kept();
-    if (kept == null || kept.startsInMillis() == KeptRoom.UNKNOWN) {
-      return kept;
+  private static KeptRoom currentReservation(HostEntry entry, long nowMillis) {
+    KeptRoom reservation = entry.invitation == null ? null : entry.invitation.kept();
+    if (reservation == null || reservation.startsInMillis() == KeptRoom.UNKNOWN) {
+      return reservation;
     }
-    long passed = nowMillis - known.atMillis;
+    long elapsedMillis = nowMillis - entry.receivedAtMillis;
     return new KeptRoom(
-        kept.job(),
-        kept.waitedMillis() + passed,
-        kept.free(),
-        kept.slots(),
-        Math.max(0, kept.startsInMillis() - passed));
+        reservation.job(),
+        reservation.waitedMillis() + elapsedMillis,
+        reservation.free(),
+        reservation.slots(),
+        Math.max(0, reservation.startsInMillis() - elapsedMillis));
   }
 
   /** Returns the number of placements that the host has not accepted yet. */
-  public int flights(NodeName host) {
-    Standing known = standing.get(host);
-    return known == null ? 0 : known.flights.size();
+  public int inFlightCount(NodeName host) {
+    HostEntry entry = entriesByHost.get(host);
+    return entry == null ? 0 : entry.inFlight.size();
   }
 
   /** Removes the hosts that do not match the predicate, such as unreachable ones. */
-  public void retain(Predicate<NodeName> wanted) {
-    standing.keySet().removeIf(name -> !wanted.test(name));
+  public void retain(Predicate<NodeName> filter) {
+    entriesByHost.keySet().removeIf(name -> !filter.test(name));
   }
 
   /** Discards all offers. Unresponsive hosts stay marked until their next offer. */
-  public void forget() {
-    standing.values().removeIf(known -> !known.silent);
+  public void clearOffers() {
+    entriesByHost.values().removeIf(entry -> !entry.unresponsive);
   }
 
   /** Marks the host as unresponsive, which invalidates its offer until it sends a new one. */
-  public void fellSilent(NodeName host) {
-    standing.computeIfAbsent(host, name -> new Standing()).silent = true;
+  public void markUnresponsive(NodeName host) {
+    entriesByHost.computeIfAbsent(host, name -> new HostEntry()).unresponsive = true;
   }
 
   /**
    * True if the host has sent no offer since it became unresponsive. Such a host gets no tasks,
    * however urgent.
    */
-  public boolean isSilent(NodeName host) {
-    Standing known = standing.get(host);
-    return known != null && known.silent;
+  public boolean isUnresponsive(NodeName host) {
+    HostEntry entry = entriesByHost.get(host);
+    return entry != null && entry.unresponsive;
   }
 
   /** Returns the remaining credit by host, omitting hosts whose offer has expired. */
-  public Map<NodeName, Credit> now(long nowMillis) {
+  public Map<NodeName, Credit> credits(long nowMillis) {
     Map<NodeName, Credit> credits = new HashMap<>();
-    standing.values().removeIf(known -> !known.silent && nowMillis - known.atMillis > ageMaxMillis);
-    standing.forEach(
-        (name, known) -> {
-          if (known.silent) {
+    entriesByHost
+        .values()
+        .removeIf(
+            entry -> !entry.unresponsive && nowMillis - entry.receivedAtMillis > ageMaxMillis);
+    entriesByHost.forEach(
+        (name, entry) -> {
+          if (entry.unresponsive) {
             return;
           }
-          known.flights.removeIf(flight -> nowMillis - flight.sinceMillis() > flightMaxMillis);
-          credits.put(name, credit(known, nowMillis));
+          entry.inFlight.removeIf(
+              placement -> nowMillis - placement.placedAtMillis() > inFlightTimeoutMillis);
+          credits.put(name, credit(entry, nowMillis));
         });
     return credits;
   }
 
-  private static Credit credit(Standing known, long nowMillis) {
-    Resources free = known.invitation.free();
-    int left = known.invitation.slots();
-    KeptRoom kept = kept(known, nowMillis);
-    Resources all = kept == null ? free : kept.free();
-    boolean taken = false;
-    for (Flight flight : known.flights) {
-      all = all.minus(flight.request());
-      if (kept != null && kept.job().equals(flight.job())) {
-        taken = true;
-      } else if (!flight.soonOver()) {
-        free = free.minus(flight.request());
-        left--;
+  private static Credit credit(HostEntry entry, long nowMillis) {
+    Resources free = entry.invitation.free();
+    int remainingSlots = entry.invitation.slots();
+    KeptRoom reservation = currentReservation(entry, nowMillis);
+    Resources totalFree = reservation == null ? free : reservation.free();
+    boolean isReservedJobPlaced = false;
+    for (InFlightPlacement placement : entry.inFlight) {
+      totalFree = totalFree.minus(placement.request());
+      if (reservation != null && reservation.job().equals(placement.job())) {
+        isReservedJobPlaced = true;
+      } else if (!placement.canBackfill()) {
+        free = free.minus(placement.request());
+        remainingSlots--;
       }
     }
-    HostId host = known.invitation.host();
-    if (kept == null) {
-      int ahead = Math.max(0, known.invitation.ahead() + Math.min(0, left));
-      return new Credit(host, Math.max(0, left), free, ahead);
+    HostId host = entry.invitation.host();
+    if (reservation == null) {
+      int prefetchSlots = Math.max(0, entry.invitation.ahead() + Math.min(0, remainingSlots));
+      return new Credit(host, Math.max(0, remainingSlots), free, prefetchSlots);
     }
-    int allSlots = Math.max(0, kept.slots() - known.flights.size());
-    KeptRoom rest =
-        new KeptRoom(kept.job(), kept.waitedMillis(), all, allSlots, kept.startsInMillis());
-    return taken
-        ? new Credit(host, allSlots, all, 0)
-        : new Credit(host, Math.clamp(left, 0, allSlots), free.least(all), 0, rest);
+    int totalSlots = Math.max(0, reservation.slots() - entry.inFlight.size());
+    KeptRoom remainingReservation =
+        new KeptRoom(
+            reservation.job(),
+            reservation.waitedMillis(),
+            totalFree,
+            totalSlots,
+            reservation.startsInMillis());
+    return isReservedJobPlaced
+        ? new Credit(host, totalSlots, totalFree, 0)
+        : new Credit(
+            host,
+            Math.clamp(remainingSlots, 0, totalSlots),
+            free.least(totalFree),
+            0,
+            remainingReservation);
   }
 }

@@ -26,85 +26,86 @@ import java.util.function.Supplier;
  */
 public final class HomeFairShare {
   /** How long capacity is held for the home that it was allocated to. */
-  public static final long PATIENCE_MILLIS = 500;
+  public static final long HOLD_TIMEOUT_MILLIS = 500;
 
   /** After this time, a home that forfeited its share competes again whenever capacity is freed. */
-  static final long AGAIN_MILLIS = 30_000;
+  static final long RETRY_MILLIS = 30_000;
 
   private final NodeName self;
-  private final BackfillReservation keeping;
-  private Map<NodeName, Standing> standings = Map.of();
-  private FreeCapacity before = FreeCapacity.NONE;
+  private final BackfillReservation backfill;
+  private Map<NodeName, HomeState> statesByHome = Map.of();
+  private FreeCapacity previousCapacity = FreeCapacity.NONE;
 
   /**
    * A home's demand for capacity.
    *
-   * @param next the job that the home would start next
-   * @param tasks the number of pending tasks
-   * @param placed the cumulative number of tasks that this host has accepted from the home
+   * @param nextJob the job that the home would start next
+   * @param pendingTasks the number of pending tasks
+   * @param acceptedCount the cumulative number of tasks that this host has accepted from the home
    */
-  public record Claim(NodeName home, NextJob next, long tasks, long placed) {}
+  public record Claim(NodeName home, NextJob nextJob, long pendingTasks, long acceptedCount) {}
 
   /**
    * The capacity offered to one home.
    *
    * @param slots the free slots
    * @param free the free resources
-   * @param ahead the number of additional tasks that may be prefetched to wait for a slot
-   * @param kept the host's reservation, or null
+   * @param prefetchSlots the number of additional tasks that may be prefetched to wait for a slot
+   * @param reservation the host's reservation, or null
    */
-  public record Share(int slots, Resources free, int ahead, KeptRoom kept) {
-    private static Share of(BackfillReservation.Offer offer, int most) {
-      int slots = Math.min(most, offer.slots());
+  public record Share(int slots, Resources free, int prefetchSlots, KeptRoom reservation) {
+    private static Share of(BackfillReservation.Offer offer, int tasksMax) {
+      int slots = Math.min(tasksMax, offer.slots());
       return new Share(
-          slots, slots > 0 ? offer.free() : Resources.NONE, most - slots, offer.kept());
+          slots, slots > 0 ? offer.free() : Resources.NONE, tasksMax - slots, offer.reservation());
     }
 
     /** True if no capacity is offered outside the reservation. */
     public boolean isEmpty() {
-      return slots + ahead == 0;
+      return slots + prefetchSlots == 0;
     }
 
     /** Returns the empty share that revokes this one. */
     public Share withdrawn() {
-      return new Share(0, Resources.NONE, 0, kept);
+      return new Share(0, Resources.NONE, 0, reservation);
     }
   }
 
   /**
    * The host's capacity, divided among homes.
    *
-   * @param claimed the shares of the homes with pending work, in fair-share order
-   * @param unclaimed the share for any other home, so that its first job starts without a round
+   * @param sharesByHome the shares of the homes with pending work, in fair-share order
+   * @param defaultShare the share for any other home, so that its first job starts without a round
    *     trip
-   * @param held true if capacity is held for a home and must be divided again after the hold
-   *     timeout
+   * @param holdsCapacity true if capacity is held for a home and must be divided again after the
+   *     hold timeout
    */
-  public record Division(SequencedMap<NodeName, Share> claimed, Share unclaimed, boolean held) {
+  public record Allocation(
+      SequencedMap<NodeName, Share> sharesByHome, Share defaultShare, boolean holdsCapacity) {
     /** The allocation of a host that accepts no tasks. */
-    public static final Division CLOSED =
-        new Division(Collections.emptySortedMap(), new Share(0, Resources.NONE, 0, null), false);
+    public static final Allocation CLOSED =
+        new Allocation(Collections.emptySortedMap(), new Share(0, Resources.NONE, 0, null), false);
 
     /** Returns the given home's share. */
-    public Share of(NodeName home) {
-      return claimed.getOrDefault(home, unclaimed);
+    public Share shareOf(NodeName home) {
+      return sharesByHome.getOrDefault(home, defaultShare);
     }
   }
 
   /** The state of a home, tracked while the home has pending work. */
-  private static final class Standing {
+  private static final class HomeState {
     private Claim claim;
-    private long servedMillis;
+    private long servedAtMillis;
 
     /** The host's capacity when the home last got a share; null while the home waits for one. */
-    private FreeCapacity offered;
+    private FreeCapacity capacityAtOffer;
 
-    private long offeredMillis;
-    private double used;
-    private int dealt;
+    private long offeredAtMillis;
+    private double userUsage;
+    private int allocatedSlots;
 
-    private boolean hasPassed(long nowMillis) {
-      return offered != null && nowMillis - offeredMillis >= PATIENCE_MILLIS;
+    private boolean hasForfeited(long nowMillis) {
+      return capacityAtOffer != null && nowMillis - offeredAtMillis >= HOLD_TIMEOUT_MILLIS;
     }
   }
 
@@ -112,114 +113,124 @@ public final class HomeFairShare {
    * Creates an instance that has not served any home yet.
    *
    * @param self the host
-   * @param keeping the host's reservation state
+   * @param backfill the host's reservation state
    */
-  public HomeFairShare(NodeName self, BackfillReservation keeping) {
+  public HomeFairShare(NodeName self, BackfillReservation backfill) {
     this.self = self;
-    this.keeping = keeping;
+    this.backfill = backfill;
   }
 
   /**
    * Divides the free capacity. Homes that outrank the reserved job are served first, and the other
    * homes share the capacity that the reservation leaves.
    *
-   * @param running supplies the host's running tasks; called only if there is a reservation
+   * @param runningTasks supplies the host's running tasks; called only if there is a reservation
    */
-  public Division divide(
-      FreeCapacity room,
-      Supplier<List<BackfillReservation.Running>> running,
+  public Allocation allocate(
+      FreeCapacity capacity,
+      Supplier<List<BackfillReservation.RunningTask>> runningTasks,
       List<Claim> claims,
-      ClusterUsage use,
+      ClusterUsage usage,
       long nowMillis) {
-    keeping.see(room, use);
-    List<Standing> all = standings(claims, room, use, nowMillis);
-    List<Standing> waiting = all.stream().filter(home -> !home.hasPassed(nowMillis)).toList();
+    backfill.update(capacity, usage);
+    List<HomeState> homes = updateStates(claims, capacity, usage, nowMillis);
+    List<HomeState> activeHomes =
+        homes.stream().filter(home -> !home.hasForfeited(nowMillis)).toList();
     SequencedMap<NodeName, Share> shares = new LinkedHashMap<>();
     BackfillReservation.Offer offer =
-        new BackfillReservation.Offer(room.resources(), room.slots(), null);
-    int most = room.slots() + room.ahead();
-    RoomWish wish = keeping.first(nowMillis).orElse(null);
-    if (wish != null) {
-      List<Standing> sooner = waiting.stream().filter(home -> precedes(home, wish, use)).toList();
-      int left = deal(sooner, room.slots());
-      for (Standing home : sooner) {
-        shares.put(home.claim.home(), Share.of(offer, home.dealt));
+        new BackfillReservation.Offer(capacity.resources(), capacity.slots(), null);
+    int tasksMax = capacity.slots() + capacity.prefetchSlots();
+    RoomWish request = backfill.activeRequest(nowMillis).orElse(null);
+    if (request != null) {
+      List<HomeState> precedingHomes =
+          activeHomes.stream().filter(home -> precedes(home, request, usage)).toList();
+      int remainingSlots = distributeSlots(precedingHomes, capacity.slots());
+      for (HomeState home : precedingHomes) {
+        shares.put(home.claim.home(), Share.of(offer, home.allocatedSlots));
       }
-      if (sooner.isEmpty()) {
-        keeping.hasTurn(wish);
+      if (precedingHomes.isEmpty()) {
+        backfill.commitIfAccumulating(request);
       }
-      offer = BackfillReservation.offer(wish, room.resources(), left, running.get());
-      most = offer.slots();
+      offer =
+          BackfillReservation.backfillOffer(
+              request, capacity.resources(), remainingSlots, runningTasks.get());
+      tasksMax = offer.slots();
     }
-    List<Standing> others =
-        waiting.stream().filter(home -> !shares.containsKey(home.claim.home())).toList();
-    int spare = deal(others, most);
-    for (Standing home : others) {
-      shares.put(home.claim.home(), Share.of(offer, home.dealt + spare));
+    List<HomeState> otherHomes =
+        activeHomes.stream().filter(home -> !shares.containsKey(home.claim.home())).toList();
+    int spareSlots = distributeSlots(otherHomes, tasksMax);
+    for (HomeState home : otherHomes) {
+      shares.put(home.claim.home(), Share.of(offer, home.allocatedSlots + spareSlots));
     }
-    for (Standing home : waiting) {
-      home.offeredMillis = home.offered == null ? nowMillis : home.offeredMillis;
-      home.offered = home.dealt > 0 ? room : null;
+    for (HomeState home : activeHomes) {
+      home.offeredAtMillis = home.capacityAtOffer == null ? nowMillis : home.offeredAtMillis;
+      home.capacityAtOffer = home.allocatedSlots > 0 ? capacity : null;
     }
-    Share whole = Share.of(offer, most);
+    Share defaultShare = Share.of(offer, tasksMax);
     // A home that forfeited may use the capacity left by the homes ranked above it.
-    for (Standing home : all) {
-      shares.putIfAbsent(home.claim.home(), Share.of(offer, most));
-      most = Math.max(0, most - home.dealt);
+    for (HomeState home : homes) {
+      shares.putIfAbsent(home.claim.home(), Share.of(offer, tasksMax));
+      tasksMax = Math.max(0, tasksMax - home.allocatedSlots);
     }
-    boolean held = all.size() > 1 && waiting.stream().anyMatch(home -> home.dealt > 0);
-    return new Division(shares, whole, held);
+    boolean holdsCapacity =
+        homes.size() > 1 && activeHomes.stream().anyMatch(home -> home.allocatedSlots > 0);
+    return new Allocation(shares, defaultShare, holdsCapacity);
   }
 
   /** Updates the states of the claiming homes and returns them in fair-share order. */
-  private List<Standing> standings(
-      List<Claim> claims, FreeCapacity room, ClusterUsage use, long nowMillis) {
-    Map<NodeName, Standing> next = new HashMap<>();
+  private List<HomeState> updateStates(
+      List<Claim> claims, FreeCapacity capacity, ClusterUsage usage, long nowMillis) {
+    Map<NodeName, HomeState> newStates = new HashMap<>();
     for (Claim claim : claims) {
-      Standing home = standings.getOrDefault(claim.home(), new Standing());
-      if (home.claim != null && home.claim.placed() != claim.placed()) {
-        home.servedMillis = nowMillis;
-        home.offered = null;
-      } else if (home.hasPassed(nowMillis)) {
-        boolean longAgo = nowMillis - home.offeredMillis >= AGAIN_MILLIS;
-        home.offered = room.exceeds(longAgo ? before : home.offered) ? null : home.offered;
+      HomeState home = statesByHome.getOrDefault(claim.home(), new HomeState());
+      if (home.claim != null && home.claim.acceptedCount() != claim.acceptedCount()) {
+        home.servedAtMillis = nowMillis;
+        home.capacityAtOffer = null;
+      } else if (home.hasForfeited(nowMillis)) {
+        boolean isRetryDue = nowMillis - home.offeredAtMillis >= RETRY_MILLIS;
+        home.capacityAtOffer =
+            capacity.exceeds(isRetryDue ? previousCapacity : home.capacityAtOffer)
+                ? null
+                : home.capacityAtOffer;
       }
       home.claim = claim;
-      home.used = use.of(claim.next().user());
-      home.dealt = 0;
-      next.put(claim.home(), home);
+      home.userUsage = usage.usageOf(claim.nextJob().user());
+      home.allocatedSlots = 0;
+      newStates.put(claim.home(), home);
     }
-    standings = next;
-    before = room;
-    return next.values().stream().sorted(order()).toList();
+    statesByHome = newStates;
+    previousCapacity = capacity;
+    return newStates.values().stream().sorted(fairShareOrder()).toList();
   }
 
   /** Ties go to the least recently served home, then by a hash that differs between hosts. */
-  private Comparator<Standing> order() {
-    return Comparator.comparingInt((Standing home) -> home.claim.next().priority())
-        .thenComparingDouble(home -> home.used + ClusterUsage.BEGUN_SECONDS * home.dealt)
-        .thenComparingLong(home -> home.servedMillis)
+  private Comparator<HomeState> fairShareOrder() {
+    return Comparator.comparingInt((HomeState home) -> home.claim.nextJob().priority())
+        .thenComparingDouble(
+            home -> home.userUsage + ClusterUsage.START_CHARGE_SECONDS * home.allocatedSlots)
+        .thenComparingLong(home -> home.servedAtMillis)
         .thenComparingInt(home -> Integer.reverse(home.claim.home().hashCode() ^ self.hashCode()));
   }
 
-  private boolean precedes(Standing home, RoomWish wish, ClusterUsage use) {
-    int priority = home.claim.next().priority();
-    boolean usedLess = home.used < use.of(wish.user()) && !keeping.isPromised(wish);
-    return !home.claim.home().equals(wish.job().home())
-        && (priority < wish.priority() || priority == wish.priority() && usedLess);
+  private boolean precedes(HomeState home, RoomWish request, ClusterUsage usage) {
+    int priority = home.claim.nextJob().priority();
+    boolean hasLowerUsage =
+        home.userUsage < usage.usageOf(request.user()) && !backfill.isCommitted(request);
+    return !home.claim.home().equals(request.job().home())
+        && (priority < request.priority() || priority == request.priority() && hasLowerUsage);
   }
 
   /** Allocates slots one at a time in fair-share order and returns the number left over. */
-  private int deal(List<Standing> homes, int slots) {
-    PriorityQueue<Standing> line = new PriorityQueue<>(order());
-    line.addAll(homes);
-    int left = slots;
-    for (; left > 0 && !line.isEmpty(); left--) {
-      Standing next = line.remove();
-      if (++next.dealt < next.claim.tasks()) {
-        line.add(next);
+  private int distributeSlots(List<HomeState> homes, int slots) {
+    PriorityQueue<HomeState> queue = new PriorityQueue<>(fairShareOrder());
+    queue.addAll(homes);
+    int remainingSlots = slots;
+    for (; remainingSlots > 0 && !queue.isEmpty(); remainingSlots--) {
+      HomeState home = queue.remove();
+      if (++home.allocatedSlots < home.claim.pendingTasks()) {
+        queue.add(home);
       }
     }
-    return left;
+    return remainingSlots;
   }
 }

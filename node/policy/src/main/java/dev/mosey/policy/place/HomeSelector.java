@@ -15,11 +15,11 @@ public final class HomeSelector {
    * Returns the home for a submission key, or empty if there are no homes. Rendezvous hashing
    * spreads keys evenly, and removing a home does not affect the keys of the others.
    */
-  public static Optional<NodeName> of(Collection<NodeName> homes, String key) {
-    return homes.stream().max(Comparator.comparing(home -> mixed(home + " " + key)));
+  public static Optional<NodeName> select(Collection<NodeName> homes, String key) {
+    return homes.stream().max(Comparator.comparing(home -> hash(home + " " + key)));
   }
 
-  private static UUID mixed(String text) {
+  private static UUID hash(String text) {
     return UUID.nameUUIDFromBytes(text.getBytes(StandardCharsets.UTF_8));
   }
 }

@@ -14,30 +14,31 @@ import java.util.stream.Collectors;
  * jobs of other users queued after it. Not thread-safe.
  */
 public final class NextJobSelector {
-  private final Set<Long> overtaken = new HashSet<>();
+  private final Set<Long> overtakenJobs = new HashSet<>();
 
   /** Records which of the ordered queue heads were overtaken by these assignments. */
-  public void placed(List<QueueHead> heads, List<Assignment> assignments) {
+  public void recordAssignments(List<QueueHead> heads, List<Assignment> assignments) {
     if (assignments.isEmpty()) {
       return;
     }
-    Set<Long> placed = assignments.stream().map(Assignment::job).collect(Collectors.toSet());
-    Set<Long> before = Set.copyOf(overtaken);
-    Set<Long> behind = new HashSet<>(placed);
-    overtaken.clear();
+    Set<Long> placedJobs = assignments.stream().map(Assignment::job).collect(Collectors.toSet());
+    Set<Long> previouslyOvertaken = Set.copyOf(overtakenJobs);
+    Set<Long> laterPlacedJobs = new HashSet<>(placedJobs);
+    overtakenJobs.clear();
     for (QueueHead head : heads) {
       long job = head.id().number();
-      behind.remove(job);
-      if (!placed.contains(job) && (!behind.isEmpty() || before.contains(job))) {
-        overtaken.add(job);
+      laterPlacedJobs.remove(job);
+      if (!placedJobs.contains(job)
+          && (!laterPlacedJobs.isEmpty() || previouslyOvertaken.contains(job))) {
+        overtakenJobs.add(job);
       }
     }
   }
 
   /** Returns the job that represents the home, or null if the queue is empty. */
-  public NextJob of(List<QueueHead> heads) {
+  public NextJob select(List<QueueHead> heads) {
     return heads.stream()
-        .filter(head -> !overtaken.contains(head.id().number()))
+        .filter(head -> !overtakenJobs.contains(head.id().number()))
         .findFirst()
         .or(() -> heads.stream().findFirst())
         .map(head -> new NextJob(head.spec().user(), head.priority()))

@@ -1,6 +1,6 @@
 package dev.mosey.policy.place;
 
-import dev.mosey.policy.place.HomeFairShare.Division;
+import dev.mosey.policy.place.HomeFairShare.Allocation;
 import dev.mosey.policy.place.HomeFairShare.Share;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.wire.KeptRoom;
@@ -27,35 +27,35 @@ public final class OfferRecipients {
    * share.
    *
    * @param self this node
-   * @param division the allocation of this node's capacity
-   * @param others the other members that are reachable and admitted
-   * @param before the previous recipients, which are preferred among idle homes
-   * @param most the maximum number of other homes to select
+   * @param allocation the allocation of this node's capacity
+   * @param peers the other members that are reachable and admitted
+   * @param previousRecipients the previous recipients, which are preferred among idle homes
+   * @param recipientsMax the maximum number of other homes to select
    */
   public static Map<NodeName, Share> choose(
       NodeName self,
-      Division division,
-      List<NodeName> others,
-      Set<NodeName> before,
-      int most,
+      Allocation allocation,
+      List<NodeName> peers,
+      Set<NodeName> previousRecipients,
+      int recipientsMax,
       RandomGenerator random) {
-    List<NodeName> idle = new ArrayList<>(others);
-    idle.removeIf(division.claimed()::containsKey);
-    Collections.shuffle(idle, random);
-    idle.sort(Comparator.comparing(name -> !before.contains(name)));
+    List<NodeName> idleHomes = new ArrayList<>(peers);
+    idleHomes.removeIf(allocation.sharesByHome()::containsKey);
+    Collections.shuffle(idleHomes, random);
+    idleHomes.sort(Comparator.comparing(name -> !previousRecipients.contains(name)));
     Stream<NodeName> claimants =
-        division.claimed().keySet().stream().filter(name -> !name.equals(self));
+        allocation.sharesByHome().keySet().stream().filter(name -> !name.equals(self));
     Map<NodeName, Share> shares = new LinkedHashMap<>();
-    before.forEach(name -> shares.put(name, division.of(name).withdrawn()));
+    previousRecipients.forEach(name -> shares.put(name, allocation.shareOf(name).withdrawn()));
     Stream.concat(
-            claimants.sorted(Comparator.comparing(name -> division.of(name).isEmpty())),
-            idle.stream())
-        .limit(most)
-        .forEach(name -> shares.put(name, division.of(name)));
-    shares.put(self, division.of(self));
-    KeptRoom kept = division.unclaimed().kept();
-    if (kept != null && others.contains(kept.job().home())) {
-      shares.put(kept.job().home(), division.of(kept.job().home()));
+            claimants.sorted(Comparator.comparing(name -> allocation.shareOf(name).isEmpty())),
+            idleHomes.stream())
+        .limit(recipientsMax)
+        .forEach(name -> shares.put(name, allocation.shareOf(name)));
+    shares.put(self, allocation.shareOf(self));
+    KeptRoom reservation = allocation.defaultShare().reservation();
+    if (reservation != null && peers.contains(reservation.job().home())) {
+      shares.put(reservation.job().home(), allocation.shareOf(reservation.job().home()));
     }
     return shares;
   }

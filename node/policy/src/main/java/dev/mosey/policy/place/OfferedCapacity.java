@@ -16,100 +16,112 @@ import java.util.Map;
  * @param state the host's state from the load table
  * @param slots the offered slots
  * @param free the offered resources
- * @param ahead the number of additional tasks that the host prefetches because its tasks are very
- *     short
- * @param kept the host's reservation, or null
+ * @param prefetchSlots the number of additional tasks that the host prefetches because its tasks
+ *     are very short
+ * @param reservation the host's reservation, or null
  */
 public record OfferedCapacity(
-    NodeState state, int slots, Resources free, int ahead, KeptRoom kept) {
+    NodeState state, int slots, Resources free, int prefetchSlots, KeptRoom reservation) {
   /** Creates the capacity of a host without a reservation. */
-  public OfferedCapacity(NodeState state, int slots, Resources free, int ahead) {
-    this(state, slots, free, ahead, null);
+  public OfferedCapacity(NodeState state, int slots, Resources free, int prefetchSlots) {
+    this(state, slots, free, prefetchSlots, null);
   }
 
   /** Returns how many tasks with this request fit outside the reservation. */
-  public int fits(Resources request) {
-    return fits(request, slots, free);
+  public int fitCount(Resources request) {
+    return fitCount(request, slots, free);
   }
 
   /** Returns how many tasks of the job fit, including reserved capacity that the job may use. */
-  int fits(JobId job, JobSpec spec) {
-    return mayTake(kept, job, spec)
-        ? fits(spec.resources(), kept.slots(), kept.free())
-        : fits(spec.resources());
+  int fitCount(JobId job, JobSpec spec) {
+    return canUseReservation(reservation, job, spec)
+        ? fitCount(spec.resources(), reservation.slots(), reservation.free())
+        : fitCount(spec.resources());
   }
 
   /** Returns how many tasks would fit if there were no reservation. */
-  int fitsInAll(Resources request) {
-    return kept == null ? fits(request) : fits(request, kept.slots(), kept.free());
+  int fitCountIgnoringReservation(Resources request) {
+    return reservation == null
+        ? fitCount(request)
+        : fitCount(request, reservation.slots(), reservation.free());
   }
 
-  private int fits(Resources request, int slots, Resources free) {
-    double most = slots;
+  private int fitCount(Resources request, int slots, Resources free) {
+    double count = slots;
     for (Map.Entry<String, Double> amount : request.amounts().entrySet()) {
       if (amount.getValue() > 0) {
-        double there = state.really(amount.getKey(), free);
-        most = Math.min(most, Math.floor(there / amount.getValue() + 1e-9));
+        double available = state.availableFrom(amount.getKey(), free);
+        count = Math.min(count, Math.floor(available / amount.getValue() + 1e-9));
       }
     }
-    return (int) Math.max(0, most);
+    return (int) Math.max(0, count);
   }
 
   /** True if the job holds the reservation or will finish before the reserved job starts. */
-  static boolean mayTake(KeptRoom kept, JobId job, JobSpec spec) {
-    return kept != null && (kept.job().equals(job) || isOverBefore(kept, spec));
+  static boolean canUseReservation(KeptRoom reservation, JobId job, JobSpec spec) {
+    return reservation != null
+        && (reservation.job().equals(job) || finishesBeforeReservation(reservation, spec));
   }
 
   /** True if the job's time limit and grace period end before the reserved job starts. */
-  static boolean isOverBefore(KeptRoom kept, JobSpec spec) {
+  static boolean finishesBeforeReservation(KeptRoom reservation, JobSpec spec) {
     return spec.timeLimitMillis() > 0
-        && spec.timeLimitMillis() + spec.graceMillis() <= kept.startsInMillis();
+        && spec.timeLimitMillis() + spec.graceMillis() <= reservation.startsInMillis();
   }
 
   /** Returns a copy with a reservation for the job, covering all of each resource that is short. */
-  OfferedCapacity keeping(QueueHead head) {
-    RoomWish wish = new RoomWish(head.id(), head.spec().resources(), head.priority(), 0);
-    BackfillReservation.Offer offer = BackfillReservation.offer(wish, free, slots, List.of());
-    return new OfferedCapacity(state, offer.slots(), offer.free(), 0, offer.kept());
+  OfferedCapacity withReservationFor(QueueHead head) {
+    RoomWish request = new RoomWish(head.id(), head.spec().resources(), head.priority(), 0);
+    BackfillReservation.Offer offer =
+        BackfillReservation.backfillOffer(request, free, slots, List.of());
+    return new OfferedCapacity(state, offer.slots(), offer.free(), 0, offer.reservation());
   }
 
   /** True if the host reserves capacity for the job. */
-  boolean keepsFor(JobId job) {
-    return kept != null && kept.job().equals(job);
+  boolean isReservedFor(JobId job) {
+    return reservation != null && reservation.job().equals(job);
   }
 
   /** Returns the offered amount of a resource. Memory is capped at the measured free memory. */
   double available(String resource) {
-    return state.really(resource, free);
+    return state.availableFrom(resource, free);
   }
 
   /**
    * Returns how many tasks with this request may be prefetched. Tasks that need more than a plain
    * slot are never prefetched, because they might have to wait for several tasks to finish.
    */
-  int fitsAhead(Resources request) {
-    return ReservationRequests.isUsual(request) && request.labels().isEmpty() ? ahead : 0;
+  int prefetchCount(Resources request) {
+    return ReservationRequests.fitsAnySlot(request) && request.labels().isEmpty()
+        ? prefetchSlots
+        : 0;
   }
 
   /** Returns the capacity that remains after placing tasks of the job. */
-  OfferedCapacity with(JobId job, JobSpec spec, int tasks) {
-    Resources request = spec.resources().times(tasks);
-    NodeState then = state.withArrivals(spec.resources(), tasks);
-    int aheadThen = ahead - Math.max(0, tasks - slots);
-    if (kept == null) {
-      return new OfferedCapacity(then, Math.max(0, slots - tasks), free.minus(request), aheadThen);
+  OfferedCapacity afterPlacing(JobId job, JobSpec spec, int taskCount) {
+    Resources request = spec.resources().times(taskCount);
+    NodeState newState = state.withArrivals(spec.resources(), taskCount);
+    int remainingPrefetch = prefetchSlots - Math.max(0, taskCount - slots);
+    if (reservation == null) {
+      return new OfferedCapacity(
+          newState, Math.max(0, slots - taskCount), free.minus(request), remainingPrefetch);
     }
-    Resources all = kept.free().minus(request);
-    int allSlots = Math.max(0, kept.slots() - tasks);
-    if (keepsFor(job)) {
-      return new OfferedCapacity(then, allSlots, all, aheadThen);
+    Resources totalFree = reservation.free().minus(request);
+    int totalSlots = Math.max(0, reservation.slots() - taskCount);
+    if (isReservedFor(job)) {
+      return new OfferedCapacity(newState, totalSlots, totalFree, remainingPrefetch);
     }
-    boolean soonOver = mayTake(kept, job, spec);
+    boolean canBackfill = canUseReservation(reservation, job, spec);
     return new OfferedCapacity(
-        then,
-        Math.min(allSlots, soonOver ? slots : Math.max(0, slots - tasks)),
-        (soonOver ? free : free.minus(request)).least(all),
-        aheadThen,
-        new KeptRoom(kept.job(), kept.waitedMillis(), all, allSlots, kept.startsInMillis()));
+        newState,
+        Math.min(totalSlots, canBackfill ? slots : Math.max(0, slots - taskCount)),
+        (canBackfill ? free : free.minus(request)).least(totalFree),
+        remainingPrefetch,
+        new KeptRoom(
+            reservation.job(),
+            reservation.waitedMillis(),
+            totalFree,
+            totalSlots,
+            reservation.startsInMillis()));
   }
 }

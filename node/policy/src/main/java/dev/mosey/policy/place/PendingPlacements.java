@@ -16,91 +16,92 @@ import java.util.function.Predicate;
  * longer tracked, so a requeued task can be matched immediately. Not thread-safe.
  */
 public final class PendingPlacements {
-  private final long lapseMillis;
-  private final Map<Long, List<Asking>> askings = new HashMap<>();
+  private final long expiryMillis;
+  private final Map<Long, List<PlacementRequest>> requestsByJob = new HashMap<>();
 
   /** Requests expire individually, so a declined task does not wait for the rest of its array. */
-  private record Asking(BitSet positions, long atMillis) {}
+  private record PlacementRequest(BitSet positions, long atMillis) {}
 
   /**
    * Creates an empty tracker.
    *
-   * @param lapseMillis the time after which a task that is still pending is matched again
+   * @param expiryMillis the time after which a task that is still pending is matched again
    */
-  public PendingPlacements(long lapseMillis) {
-    this.lapseMillis = lapseMillis;
+  public PendingPlacements(long expiryMillis) {
+    this.expiryMillis = expiryMillis;
   }
 
   /** Records assignments that were sent to the home. */
   public void add(List<Assignment> assignments, long nowMillis) {
     for (Assignment assignment : assignments) {
-      BitSet positions = positions(assignment.tasks());
-      askings
+      BitSet positions = toPositions(assignment.tasks());
+      requestsByJob
           .computeIfAbsent(assignment.job(), job -> new ArrayList<>())
-          .add(new Asking(positions, nowMillis));
+          .add(new PlacementRequest(positions, nowMillis));
     }
   }
 
   /** Stops tracking the tasks that are no longer among the queue heads. */
-  public void seen(List<QueueHead> heads) {
+  public void onQueueChanged(List<QueueHead> heads) {
     // A job may have several heads.
-    Map<Long, BitSet> waiting = new HashMap<>();
+    Map<Long, BitSet> queuedByJob = new HashMap<>();
     for (QueueHead head : heads) {
       long job = head.id().number();
-      if (askings.containsKey(job)) {
-        waiting.computeIfAbsent(job, j -> new BitSet()).or(positions(head.tasks()));
+      if (requestsByJob.containsKey(job)) {
+        queuedByJob.computeIfAbsent(job, unused -> new BitSet()).or(toPositions(head.tasks()));
       }
     }
-    askings.forEach(
-        (job, ofJob) -> {
-          BitSet still = waiting.getOrDefault(job, new BitSet());
-          ofJob.forEach(asking -> asking.positions().and(still));
+    requestsByJob.forEach(
+        (job, requests) -> {
+          BitSet stillQueued = queuedByJob.getOrDefault(job, new BitSet());
+          requests.forEach(request -> request.positions().and(stillQueued));
         });
-    forget(asking -> asking.positions().isEmpty());
+    removeIf(request -> request.positions().isEmpty());
   }
 
-  private void forget(Predicate<Asking> which) {
-    askings.values().forEach(ofJob -> ofJob.removeIf(which));
-    askings.values().removeIf(List::isEmpty);
+  private void removeIf(Predicate<PlacementRequest> predicate) {
+    requestsByJob.values().forEach(requests -> requests.removeIf(predicate));
+    requestsByJob.values().removeIf(List::isEmpty);
   }
 
   /** Returns the queue heads without the tasks whose placement is pending. */
-  public List<QueueHead> without(List<QueueHead> heads, long nowMillis) {
-    forget(asking -> nowMillis - asking.atMillis() > lapseMillis);
-    List<QueueHead> rest = new ArrayList<>(heads.size());
+  public List<QueueHead> excludeFrom(List<QueueHead> heads, long nowMillis) {
+    removeIf(request -> nowMillis - request.atMillis() > expiryMillis);
+    List<QueueHead> remainingHeads = new ArrayList<>(heads.size());
     for (QueueHead head : heads) {
-      List<Asking> asked = askings.get(head.id().number());
-      if (asked == null) {
-        rest.add(head);
+      List<PlacementRequest> requests = requestsByJob.get(head.id().number());
+      if (requests == null) {
+        remainingHeads.add(head);
         continue;
       }
-      BitSet waiting = positions(head.tasks());
-      BitSet again = new BitSet();
-      asked.forEach(asking -> again.or(asking.positions()));
-      again.and(waiting);
-      waiting.andNot(again);
-      int left = Math.min(waiting.cardinality(), head.count() - again.cardinality());
-      if (left > 0) {
-        rest.add(head.with(runs(waiting), left));
+      BitSet queuedTasks = toPositions(head.tasks());
+      BitSet alreadyRequested = new BitSet();
+      requests.forEach(request -> alreadyRequested.or(request.positions()));
+      alreadyRequested.and(queuedTasks);
+      queuedTasks.andNot(alreadyRequested);
+      int remainingCount =
+          Math.min(queuedTasks.cardinality(), head.count() - alreadyRequested.cardinality());
+      if (remainingCount > 0) {
+        remainingHeads.add(head.withTasks(toRanges(queuedTasks), remainingCount));
       }
     }
-    return rest;
+    return remainingHeads;
   }
 
-  private static BitSet positions(List<Run> tasks) {
+  private static BitSet toPositions(List<Run> tasks) {
     BitSet positions = new BitSet();
-    tasks.forEach(run -> positions.set(run.from(), run.to() + 1));
+    tasks.forEach(range -> positions.set(range.from(), range.to() + 1));
     return positions;
   }
 
-  private static List<Run> runs(BitSet positions) {
-    List<Run> runs = new ArrayList<>();
+  private static List<Run> toRanges(BitSet positions) {
+    List<Run> ranges = new ArrayList<>();
     int from = positions.nextSetBit(0);
     while (from >= 0) {
-      int after = positions.nextClearBit(from);
-      runs.add(new Run(from, after - 1));
-      from = positions.nextSetBit(after);
+      int end = positions.nextClearBit(from);
+      ranges.add(new Run(from, end - 1));
+      from = positions.nextSetBit(end);
     }
-    return runs;
+    return ranges;
   }
 }

@@ -32,40 +32,40 @@ public final class Placement {
   private final NodeName home;
   private final int lookAhead;
   private final RandomGenerator random;
-  private final ReservationRequests wishes;
+  private final ReservationRequests reservationRequests;
   private final BiPredicate<JobSpec, NodeName> isWarm;
-  private final Map<NodeName, Integer> given;
-  private final Map<NodeName, OfferedCapacity> rooms = new LinkedHashMap<>();
+  private final Map<NodeName, Integer> recentPlacements;
+  private final Map<NodeName, OfferedCapacity> capacities = new LinkedHashMap<>();
   private final List<Assignment> assignments = new ArrayList<>();
-  private final List<QueueHead> blocked = new ArrayList<>();
+  private final List<QueueHead> blockedHeads = new ArrayList<>();
 
   private Placement(
       BalancePolicy policy,
       NodeName home,
-      List<OfferedCapacity> rooms,
+      List<OfferedCapacity> capacities,
       int lookAhead,
       RandomGenerator random,
-      ReservationRequests wishes,
-      Map<NodeName, Integer> given,
+      ReservationRequests reservationRequests,
+      Map<NodeName, Integer> recentPlacements,
       BiPredicate<JobSpec, NodeName> isWarm) {
     this.isWarm = isWarm;
     this.policy = policy;
     this.home = home;
     this.lookAhead = lookAhead;
     this.random = random;
-    this.wishes = wishes;
-    this.given = new HashMap<>(given);
-    rooms.forEach(room -> this.rooms.put(room.state().name(), room));
+    this.reservationRequests = reservationRequests;
+    this.recentPlacements = new HashMap<>(recentPlacements);
+    capacities.forEach(capacity -> this.capacities.put(capacity.state().name(), capacity));
   }
 
   /**
    * The result of one matching round.
    *
    * @param assignments the assignments to send to the home, in queue order
-   * @param blocked the heads that currently fit nowhere, in order; heads beyond the look-ahead were
-   *     not tried
+   * @param blockedHeads the heads that currently fit nowhere, in order; heads beyond the look-ahead
+   *     were not tried
    */
-  public record Matches(List<Assignment> assignments, List<QueueHead> blocked) {}
+  public record Matches(List<Assignment> assignments, List<QueueHead> blockedHeads) {}
 
   /**
    * Runs one matching round without reservations.
@@ -73,8 +73,8 @@ public final class Placement {
    * @param policy the policy that prices the hosts
    * @param home the node that owns the queue
    * @param heads the queue heads, in order
-   * @param rooms the capacity of each open, reachable host. Include full hosts, because a task that
-   *     failed elsewhere waits for them.
+   * @param capacities the capacity of each open, reachable host. Include full hosts, because a task
+   *     that failed elsewhere waits for them.
    * @param lookAhead the number of heads to try after the first blocked one, which lets smaller
    *     jobs start and bounds the work per round
    * @param random used to break ties
@@ -83,48 +83,61 @@ public final class Placement {
       BalancePolicy policy,
       NodeName home,
       List<QueueHead> heads,
-      List<OfferedCapacity> rooms,
+      List<OfferedCapacity> capacities,
       int lookAhead,
       RandomGenerator random) {
     return match(
-        policy, home, heads, rooms, lookAhead, random, null, Map.of(), (job, host) -> false);
+        policy, home, heads, capacities, lookAhead, random, null, Map.of(), (spec, host) -> false);
   }
 
   /**
    * Runs one matching round in which later jobs do not delay the first blocked job.
    *
-   * @param wishes the home's reservation requests; null lets smaller jobs use all free capacity
-   * @param given the recent immediate placements by host, used to rotate among equal hosts
+   * @param reservationRequests the home's reservation requests; null lets smaller jobs use all free
+   *     capacity
+   * @param recentPlacements the recent immediate placements by host, used to rotate among equal
+   *     hosts
    */
   public static Matches match(
       BalancePolicy policy,
       NodeName home,
       List<QueueHead> heads,
-      List<OfferedCapacity> rooms,
+      List<OfferedCapacity> capacities,
       int lookAhead,
       RandomGenerator random,
-      ReservationRequests wishes,
-      Map<NodeName, Integer> given,
+      ReservationRequests reservationRequests,
+      Map<NodeName, Integer> recentPlacements,
       BiPredicate<JobSpec, NodeName> isWarm) {
-    Placement round = new Placement(policy, home, rooms, lookAhead, random, wishes, given, isWarm);
+    Placement round =
+        new Placement(
+            policy,
+            home,
+            capacities,
+            lookAhead,
+            random,
+            reservationRequests,
+            recentPlacements,
+            isWarm);
     round.run(heads);
-    return new Matches(List.copyOf(round.assignments), List.copyOf(round.blocked));
+    return new Matches(List.copyOf(round.assignments), List.copyOf(round.blockedHeads));
   }
 
   private void run(List<QueueHead> heads) {
-    int behind = 0;
+    int lookedAhead = 0;
     for (QueueHead head : heads) {
-      if (!blocked.isEmpty() && behind++ >= lookAhead) {
+      if (!blockedHeads.isEmpty() && lookedAhead++ >= lookAhead) {
         return;
       }
       if (!place(head)) {
-        if (blocked.isEmpty() && wishes != null) {
+        if (blockedHeads.isEmpty() && reservationRequests != null) {
           // Reserve locally, because the host receives the request only after this round.
-          wishes
-              .firstHost(home, head, List.copyOf(rooms.values()))
-              .ifPresent(room -> rooms.put(room.state().name(), room.keeping(head)));
+          reservationRequests
+              .initialHost(home, head, List.copyOf(capacities.values()))
+              .ifPresent(
+                  capacity ->
+                      capacities.put(capacity.state().name(), capacity.withReservationFor(head)));
         }
-        blocked.add(head);
+        blockedHeads.add(head);
       }
     }
   }
@@ -132,102 +145,117 @@ public final class Placement {
   /** Places the head's eligible tasks and returns true if all of them were placed. */
   private boolean place(QueueHead head) {
     Resources request = head.spec().resources();
-    int listed = head.tasks().stream().mapToInt(Run::size).sum();
-    int tasks = Math.min(head.count(), listed);
-    if (head.now()) {
+    int listedCount = head.tasks().stream().mapToInt(Run::size).sum();
+    int taskCount = Math.min(head.count(), listedCount);
+    if (head.runsNow()) {
       // Immediate tasks ignore load, but still need a host that can run them.
       return spread(
               head,
               0,
-              tasks,
-              room -> lacks(room, request) || room.state().hostsNothing() ? 0 : tasks)
-          == tasks;
+              taskCount,
+              capacity ->
+                  lacksResources(capacity, request) || capacity.state().isSubmitOnly()
+                      ? 0
+                      : taskCount)
+          == taskCount;
     }
-    int placed = spread(head, 0, tasks, room -> room.fits(head.id(), head.spec()));
-    if (placed < tasks) {
-      placed += spread(head, placed, tasks - placed, room -> room.fitsAhead(request));
+    int placedCount =
+        spread(head, 0, taskCount, capacity -> capacity.fitCount(head.id(), head.spec()));
+    if (placedCount < taskCount) {
+      placedCount +=
+          spread(
+              head,
+              placedCount,
+              taskCount - placedCount,
+              capacity -> capacity.prefetchCount(request));
     }
-    return placed == tasks;
+    return placedCount == taskCount;
   }
 
-  private static boolean lacks(OfferedCapacity room, Resources request) {
-    return request.lackedBy(room.state().has()) != null;
+  private static boolean lacksResources(OfferedCapacity capacity, Resources request) {
+    return request.lackedBy(capacity.state().totalResources()) != null;
   }
 
   /**
-   * Places up to {@code tasks} tasks, skipping the first {@code done}, and returns the number
+   * Places up to {@code taskCount} tasks, skipping the first {@code offset}, and returns the number
    * placed.
    */
-  private int spread(QueueHead head, int done, int tasks, ToIntFunction<OfferedCapacity> most) {
-    Map<NodeName, Integer> fits = new LinkedHashMap<>();
-    Set<NodeName> shunned = shunned(head);
-    int room = 0;
-    for (OfferedCapacity one : rooms.values()) {
-      NodeName name = one.state().name();
-      boolean allowed =
-          head.spec().mayRunOn(name) && !head.avoids(one.state()) && !shunned.contains(name);
-      int here = allowed ? most.applyAsInt(one) : 0;
-      if (here > 0) {
-        fits.put(name, here);
-        room = (int) Math.min(Integer.MAX_VALUE, (long) room + here);
+  private int spread(
+      QueueHead head, int offset, int taskCount, ToIntFunction<OfferedCapacity> hostLimit) {
+    Map<NodeName, Integer> fitCounts = new LinkedHashMap<>();
+    Set<NodeName> avoidedHosts = hostsToAvoid(head);
+    int totalFitCount = 0;
+    for (OfferedCapacity capacity : capacities.values()) {
+      NodeName name = capacity.state().name();
+      boolean isAllowed =
+          head.spec().mayRunOn(name)
+              && !head.excludes(capacity.state())
+              && !avoidedHosts.contains(name);
+      int fitCount = isAllowed ? hostLimit.applyAsInt(capacity) : 0;
+      if (fitCount > 0) {
+        fitCounts.put(name, fitCount);
+        totalFitCount = (int) Math.min(Integer.MAX_VALUE, (long) totalFitCount + fitCount);
       }
     }
-    int placed = Math.min(tasks, room);
-    if (placed > 0) {
-      List<Run> runs = behind(head.tasks(), done);
-      for (Map.Entry<NodeName, Integer> share : shares(head, fits, room, placed).entrySet()) {
+    int placedCount = Math.min(taskCount, totalFitCount);
+    if (placedCount > 0) {
+      List<Run> ranges = skipTasks(head.tasks(), offset);
+      for (Map.Entry<NodeName, Integer> share :
+          divideTasks(head, fitCounts, totalFitCount, placedCount).entrySet()) {
         int count = share.getValue();
-        if (head.now()) {
-          given.merge(share.getKey(), count, Integer::sum);
+        if (head.runsNow()) {
+          recentPlacements.merge(share.getKey(), count, Integer::sum);
         }
-        OfferedCapacity host = rooms.get(share.getKey());
+        OfferedCapacity host = capacities.get(share.getKey());
         assignments.add(
-            new Assignment(head.id().number(), first(runs, count), host.state().host()));
-        runs = behind(runs, count);
-        rooms.put(share.getKey(), host.with(head.id(), head.spec(), count));
+            new Assignment(head.id().number(), takeTasks(ranges, count), host.state().host()));
+        ranges = skipTasks(ranges, count);
+        capacities.put(share.getKey(), host.afterPlacing(head.id(), head.spec(), count));
       }
     }
-    return placed;
+    return placedCount;
   }
 
   /**
    * Returns the hosts to avoid because the job failed there, or none if no other host is eligible.
    */
-  private Set<NodeName> shunned(QueueHead head) {
-    if (head.shun().isEmpty() || head.now()) {
+  private Set<NodeName> hostsToAvoid(QueueHead head) {
+    if (head.failedNodes().isEmpty() || head.runsNow()) {
       return Set.of();
     }
-    boolean other =
-        rooms.keySet().stream()
+    boolean hasAlternative =
+        capacities.keySet().stream()
             .anyMatch(
                 name ->
                     head.spec().mayRunOn(name)
-                        && !lacks(rooms.get(name), head.spec().resources())
-                        && !head.avoids(rooms.get(name).state())
-                        && !head.shun().contains(name));
-    return other ? head.shun() : Set.of();
+                        && !lacksResources(capacities.get(name), head.spec().resources())
+                        && !head.excludes(capacities.get(name).state())
+                        && !head.failedNodes().contains(name));
+    return hasAlternative ? head.failedNodes() : Set.of();
   }
 
   /** Divides the tasks among the hosts in proportion to how many fit. Omits hosts that get none. */
-  private Map<NodeName, Integer> shares(
-      QueueHead head, Map<NodeName, Integer> fits, int room, int tasks) {
-    if (tasks == 1) {
-      return Map.of(order(head, fits).getFirst(), 1);
+  private Map<NodeName, Integer> divideTasks(
+      QueueHead head, Map<NodeName, Integer> fitCounts, int totalFitCount, int taskCount) {
+    if (taskCount == 1) {
+      return Map.of(rankHosts(head, fitCounts).getFirst(), 1);
     }
     Map<NodeName, Integer> shares = new TreeMap<>();
-    int given = 0;
-    for (Map.Entry<NodeName, Integer> fit : fits.entrySet()) {
-      int whole = (int) ((long) tasks * fit.getValue() / room);
-      shares.put(fit.getKey(), whole);
-      given += whole;
+    int assignedCount = 0;
+    for (Map.Entry<NodeName, Integer> entry : fitCounts.entrySet()) {
+      int baseShare = (int) ((long) taskCount * entry.getValue() / totalFitCount);
+      shares.put(entry.getKey(), baseShare);
+      assignedCount += baseShare;
     }
     // Distribute the leftover tasks by largest remainder, breaking ties by host rank.
-    List<NodeName> rest = order(head, fits);
-    rest.sort(Comparator.comparingLong(name -> -((long) tasks * fits.get(name) % room)));
-    for (NodeName name : rest) {
-      if (given < tasks && shares.get(name) < fits.get(name)) {
+    List<NodeName> rankedHosts = rankHosts(head, fitCounts);
+    rankedHosts.sort(
+        Comparator.comparingLong(
+            name -> -((long) taskCount * fitCounts.get(name) % totalFitCount)));
+    for (NodeName name : rankedHosts) {
+      if (assignedCount < taskCount && shares.get(name) < fitCounts.get(name)) {
         shares.merge(name, 1, Integer::sum);
-        given++;
+        assignedCount++;
       }
     }
     shares.values().removeIf(count -> count == 0);
@@ -235,42 +263,43 @@ public final class Placement {
   }
 
   /** Ranks the hosts for one more task, best first. */
-  private List<NodeName> order(QueueHead head, Map<NodeName, Integer> fits) {
-    List<NodeState> states = fits.keySet().stream().map(name -> rooms.get(name).state()).toList();
-    return HostRanking.of(
+  private List<NodeName> rankHosts(QueueHead head, Map<NodeName, Integer> fitCounts) {
+    List<NodeState> states =
+        fitCounts.keySet().stream().map(name -> capacities.get(name).state()).toList();
+    return HostRanking.rank(
         policy,
         home,
         states,
         head.spec().resources(),
         head.id().number(),
-        head.now() ? given : Map.of(),
+        head.runsNow() ? recentPlacements : Map.of(),
         host -> isWarm.test(head.spec(), host),
         random);
   }
 
-  private static List<Run> first(List<Run> runs, int count) {
-    List<Run> taken = new ArrayList<>();
-    int left = count;
-    for (Run run : runs) {
-      if (left > 0) {
-        int here = Math.min(left, run.size());
-        taken.add(new Run(run.from(), run.from() + here - 1));
-        left -= here;
+  private static List<Run> takeTasks(List<Run> ranges, int count) {
+    List<Run> result = new ArrayList<>();
+    int remaining = count;
+    for (Run range : ranges) {
+      if (remaining > 0) {
+        int takenCount = Math.min(remaining, range.size());
+        result.add(new Run(range.from(), range.from() + takenCount - 1));
+        remaining -= takenCount;
       }
     }
-    return taken;
+    return result;
   }
 
-  private static List<Run> behind(List<Run> runs, int count) {
-    List<Run> rest = new ArrayList<>();
-    int skip = count;
-    for (Run run : runs) {
-      int here = Math.min(skip, run.size());
-      skip -= here;
-      if (here < run.size()) {
-        rest.add(new Run(run.from() + here, run.to()));
+  private static List<Run> skipTasks(List<Run> ranges, int count) {
+    List<Run> remainingRanges = new ArrayList<>();
+    int toSkip = count;
+    for (Run range : ranges) {
+      int skippedCount = Math.min(toSkip, range.size());
+      toSkip -= skippedCount;
+      if (skippedCount < range.size()) {
+        remainingRanges.add(new Run(range.from() + skippedCount, range.to()));
       }
     }
-    return rest;
+    return remainingRanges;
   }
 }

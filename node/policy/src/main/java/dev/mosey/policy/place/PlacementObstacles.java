@@ -20,7 +20,7 @@ import java.util.stream.Collectors;
 /** Explains why a job cannot be placed, by finding the first obstacle on each host. */
 public final class PlacementObstacles {
 
-  private static final int NAMED_MOST = 4;
+  private static final int LISTED_MAX = 4;
 
   private PlacementObstacles() {}
 
@@ -28,16 +28,18 @@ public final class PlacementObstacles {
    * Returns a one-line explanation per host of whether the job can run there now.
    *
    * @param job the job's id, or null if it has not been submitted
-   * @param refused the reasons given by hosts that rejected the job for a missing requirement
+   * @param rejections the reasons given by hosts that rejected the job for a missing requirement
    */
   public static List<Candidate> explain(
-      JobId job, JobSpec spec, Map<NodeName, Reason> refused, List<OfferedCapacity> rooms) {
+      JobId job, JobSpec spec, Map<NodeName, Reason> rejections, List<OfferedCapacity> capacities) {
     List<Candidate> candidates = new ArrayList<>();
-    for (OfferedCapacity room : rooms) {
-      String name = room.state().name().value();
-      Reason lasting = lasting(spec, room.state());
-      Reason never = lasting == null ? refused.get(room.state().name()) : lasting;
-      Reason obstacle = never == null ? passing(job, spec, room) : never;
+    for (OfferedCapacity capacity : capacities) {
+      String name = capacity.state().name().value();
+      Reason mismatch = permanentObstacle(spec, capacity.state());
+      Reason permanentReason =
+          mismatch == null ? rejections.get(capacity.state().name()) : mismatch;
+      Reason obstacle =
+          permanentReason == null ? temporaryObstacle(job, spec, capacity) : permanentReason;
       candidates.add(
           obstacle == null
               ? new Candidate(name, true, "has free capacity", false)
@@ -45,8 +47,8 @@ public final class PlacementObstacles {
                   name,
                   false,
                   obstacle.text(),
-                  never != null,
-                  keptFor(never, job, spec, room),
+                  permanentReason != null,
+                  blockingReservation(permanentReason, job, spec, capacity),
                   obstacle.cause()));
     }
     return candidates;
@@ -56,64 +58,77 @@ public final class PlacementObstacles {
    * Explains why none of the hosts can ever run the job as configured. Returns empty if one can,
    * even if only later.
    */
-  public static Optional<String> hopeless(JobSpec spec, List<OfferedCapacity> rooms) {
-    Map<Reason, List<String>> hosts = new LinkedHashMap<>();
-    for (OfferedCapacity room : rooms) {
-      Reason obstacle = lasting(spec, room.state());
+  public static Optional<String> explainUnschedulable(
+      JobSpec spec, List<OfferedCapacity> capacities) {
+    Map<Reason, List<String>> hostsByReason = new LinkedHashMap<>();
+    for (OfferedCapacity capacity : capacities) {
+      Reason obstacle = permanentObstacle(spec, capacity.state());
       if (obstacle == null) {
         return Optional.empty();
       }
-      hosts.computeIfAbsent(obstacle, any -> new ArrayList<>()).add(room.state().name().value());
+      hostsByReason
+          .computeIfAbsent(obstacle, unused -> new ArrayList<>())
+          .add(capacity.state().name().value());
     }
-    if (hosts.size() <= 1
-        && hosts.keySet().stream().allMatch(reason -> reason.cause() == Cause.NODE_EXCLUDED)) {
+    if (hostsByReason.size() <= 1
+        && hostsByReason.keySet().stream()
+            .allMatch(reason -> reason.cause() == Cause.NODE_EXCLUDED)) {
       // This reason describes the job, so it needs no node name.
-      return hosts.keySet().stream().findFirst().map(Reason::text);
+      return hostsByReason.keySet().stream().findFirst().map(Reason::text);
     }
-    String named =
-        hosts.entrySet().stream()
-            .limit(NAMED_MOST)
+    String summary =
+        hostsByReason.entrySet().stream()
+            .limit(LISTED_MAX)
             .map(entry -> describe(entry.getValue(), entry.getKey()))
             .collect(Collectors.joining("; "));
-    int more = hosts.size() - NAMED_MOST;
+    int omittedCount = hostsByReason.size() - LISTED_MAX;
     return Optional.of(
-        more <= 0 ? named : named + "; " + more + (more == 1 ? " more reason" : " more reasons"));
+        omittedCount <= 0
+            ? summary
+            : summary
+                + "; "
+                + omittedCount
+                + (omittedCount == 1 ? " more reason" : " more reasons"));
   }
 
   /** A reason is worded for one node, so the other nodes that share it follow in parentheses. */
   private static String describe(List<String> nodes, Reason reason) {
-    List<String> others = nodes.subList(1, nodes.size());
+    List<String> otherNodes = nodes.subList(1, nodes.size());
     String names =
-        others.size() <= NAMED_MOST ? String.join(", ", others) : others.size() + " other nodes";
-    String same = others.isEmpty() ? "" : " (same for " + names + ")";
-    return nodes.getFirst() + ": " + reason.text() + same;
+        otherNodes.size() <= LISTED_MAX
+            ? String.join(", ", otherNodes)
+            : otherNodes.size() + " other nodes";
+    String suffix = otherNodes.isEmpty() ? "" : " (same for " + names + ")";
+    return nodes.getFirst() + ": " + reason.text() + suffix;
   }
 
   /**
    * Returns the id of the reserved job if the reservation blocks this job or belongs to it, or
    * null.
    */
-  private static String keptFor(Reason never, JobId job, JobSpec spec, OfferedCapacity room) {
-    boolean kept =
-        never == null
-            && room.state().open()
-            && room.kept() != null
-            && room.fits(job, spec) == 0
-            && (room.keepsFor(job) || room.fitsInAll(spec.resources()) > 0);
-    return kept ? room.kept().job().toString() : null;
+  private static String blockingReservation(
+      Reason permanentReason, JobId job, JobSpec spec, OfferedCapacity capacity) {
+    boolean isReserved =
+        permanentReason == null
+            && capacity.state().open()
+            && capacity.reservation() != null
+            && capacity.fitCount(job, spec) == 0
+            && (capacity.isReservedFor(job)
+                || capacity.fitCountIgnoringReservation(spec.resources()) > 0);
+    return isReserved ? capacity.reservation().job().toString() : null;
   }
 
   /** Returns an obstacle that may go away by waiting, or null. */
-  private static Reason passing(JobId job, JobSpec spec, OfferedCapacity room) {
-    NodeState state = room.state();
+  private static Reason temporaryObstacle(JobId job, JobSpec spec, OfferedCapacity capacity) {
+    NodeState state = capacity.state();
     if (!state.open()) {
       return NodeReasons.CLOSED;
     }
-    if (room.fits(job, spec) > 0) {
+    if (capacity.fitCount(job, spec) > 0) {
       return null;
     }
-    if (room.keepsFor(job) || room.fitsInAll(spec.resources()) > 0) {
-      return NodeReasons.reserved(room.kept(), job);
+    if (capacity.isReservedFor(job) || capacity.fitCountIgnoringReservation(spec.resources()) > 0) {
+      return NodeReasons.reserved(capacity.reservation(), job);
     }
     if (state.freeSlots() < 1) {
       return NodeReasons.noFreeSlot(state.slots());
@@ -121,8 +136,8 @@ public final class PlacementObstacles {
     for (Map.Entry<String, Double> amount : spec.resources().amounts().entrySet()) {
       String name = amount.getKey();
       double free = state.available(name);
-      if (room.slots() > 0) {
-        free = Math.min(free, room.available(name));
+      if (capacity.slots() > 0) {
+        free = Math.min(free, capacity.available(name));
       }
       if (amount.getValue() > free) {
         return NodeReasons.notFree(name, amount.getValue(), free);
@@ -132,45 +147,46 @@ public final class PlacementObstacles {
   }
 
   /** Returns an obstacle that waiting cannot resolve, or null. */
-  static Reason lasting(JobSpec spec, NodeState state) {
-    String excluded = DirectoryRules.exclusion(spec.origin(), state.name());
-    if (excluded != null) {
-      return NodeReasons.noDirectory(excluded);
+  static Reason permanentObstacle(JobSpec spec, NodeState state) {
+    String exclusion = DirectoryRules.exclusion(spec.origin(), state.name());
+    if (exclusion != null) {
+      return NodeReasons.noDirectory(exclusion);
     }
     if (!spec.mayRunOn(state.name())) {
       return spec.on().isEmpty() || spec.on().contains(state.name())
           ? NodeReasons.EXCLUDED
           : NodeReasons.restrictedTo(spec.on());
     }
-    if (state.hostsNothing()) {
+    if (state.isSubmitOnly()) {
       return NodeReasons.NOT_A_HOST;
     }
     for (Map.Entry<String, Double> amount : spec.resources().amounts().entrySet()) {
-      double most = most(amount.getKey(), state);
+      double total = totalAmount(amount.getKey(), state);
       String label = Resources.labelIn(amount.getKey());
-      if (label != null && most == 0) {
+      if (label != null && total == 0) {
         return NodeReasons.missingLabel(label);
       }
-      if (amount.getValue() > most) {
-        return NodeReasons.tooSmall(amount.getKey(), amount.getValue(), most);
+      if (amount.getValue() > total) {
+        return NodeReasons.tooSmall(amount.getKey(), amount.getValue(), total);
       }
     }
     return null;
   }
 
   /** Returns an upper bound on the host's total amount of a resource, derived from its report. */
-  private static double most(String resource, NodeState state) {
+  private static double totalAmount(String resource, NodeState state) {
     double free = state.free().get(resource);
-    boolean idle = state.running() == 0;
+    boolean isIdle = state.running() == 0;
     return switch (resource) {
-      case Resources.CORES -> idle ? free : Math.max(free, Math.max(state.cores(), state.slots()));
+      case Resources.CORES ->
+          isIdle ? free : Math.max(free, Math.max(state.cores(), state.slots()));
       case Resources.MEMORY_MB ->
-          idle
+          isIdle
               ? free
               : state.memoryTotalMb() > 0
                   ? Math.max(free, (double) state.memoryTotalMb())
                   : Double.POSITIVE_INFINITY;
-      default -> Math.max(free, state.has().get(resource));
+      default -> Math.max(free, state.totalResources().get(resource));
     };
   }
 }

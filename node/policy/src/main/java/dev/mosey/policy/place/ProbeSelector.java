@@ -22,7 +22,7 @@ public final class ProbeSelector {
    * Immediate tasks need fresher reports, because each often arrives just after another has
    * finished.
    */
-  private static final long NOW_FRESH_MILLIS = 50;
+  private static final long IMMEDIATE_FRESH_MILLIS = 50;
 
   private ProbeSelector() {}
 
@@ -32,59 +32,65 @@ public final class ProbeSelector {
    * @param policy the placement policy
    * @param home the node that owns the queue, which is never probed
    * @param states the last known states of the eligible hosts
-   * @param invited whether the home holds a valid capacity offer from a host
-   * @param tasks the number of tasks to place, at least 1
-   * @param now true if the tasks start regardless of load, so that full hosts are candidates too
-   * @param most the maximum number of hosts to probe; 0 disables probing
+   * @param hasOffer whether the home holds a valid capacity offer from a host
+   * @param taskCount the number of tasks to place, at least 1
+   * @param isImmediate true if the tasks start regardless of load, so that full hosts are
+   *     candidates too
+   * @param probesMax the maximum number of hosts to probe; 0 disables probing
    */
-  public static List<NodeName> whom(
+  public static List<NodeName> select(
       BalancePolicy policy,
       NodeName home,
       Collection<NodeState> states,
-      Predicate<NodeName> invited,
+      Predicate<NodeName> hasOffer,
       Resources request,
-      int tasks,
-      boolean now,
-      int most,
+      int taskCount,
+      boolean isImmediate,
+      int probesMax,
       RandomGenerator random) {
-    List<NodeState> fitting =
-        states.stream().filter(state -> now ? !state.hostsNothing() : state.fits(request)).toList();
-    long fresh = now ? NOW_FRESH_MILLIS : HostRanking.FRESH_MILLIS;
-    if (most == 0
-        || policy.placing() != HostSelection.PRICE
-        || tasks == 1 && nobodyIsBetter(policy, home, fitting, invited, request)) {
+    List<NodeState> candidates =
+        states.stream()
+            .filter(state -> isImmediate ? !state.isSubmitOnly() : state.fits(request))
+            .toList();
+    long freshMillis = isImmediate ? IMMEDIATE_FRESH_MILLIS : HostRanking.FRESH_MILLIS;
+    if (probesMax == 0
+        || policy.hostSelection() != HostSelection.PRICE
+        || taskCount == 1 && isHomeBest(policy, home, candidates, hasOffer, request)) {
       return List.of();
     }
-    boolean choice = fitting.size() > 1;
-    List<NodeName> order = HostRanking.of(policy, home, fitting, request, 0, random);
-    return order.subList(0, Math.min(most, order.size())).stream()
+    boolean hasChoice = candidates.size() > 1;
+    List<NodeName> ranking = HostRanking.rank(policy, home, candidates, request, 0, random);
+    return ranking.subList(0, Math.min(probesMax, ranking.size())).stream()
         .filter(name -> !name.equals(home))
-        .filter(name -> !now && !invited.test(name) || choice && old(fitting, name, fresh))
+        .filter(
+            name ->
+                !isImmediate && !hasOffer.test(name)
+                    || hasChoice && isStale(candidates, name, freshMillis))
         .toList();
   }
 
-  private static boolean old(List<NodeState> states, NodeName name, long fresh) {
+  private static boolean isStale(List<NodeState> states, NodeName name, long freshMillis) {
     return states.stream()
-        .anyMatch(state -> state.name().equals(name) && state.ageMillis() > fresh);
+        .anyMatch(state -> state.name().equals(name) && state.ageMillis() > freshMillis);
   }
 
   /** True if no other host could beat the home, even if that host were idle. */
-  private static boolean nobodyIsBetter(
+  private static boolean isHomeBest(
       BalancePolicy policy,
       NodeName home,
       List<NodeState> states,
-      Predicate<NodeName> invited,
+      Predicate<NodeName> hasOffer,
       Resources request) {
-    PricingContext market = PricingContext.of(states);
-    double own = Double.POSITIVE_INFINITY;
-    double others = Double.POSITIVE_INFINITY;
+    PricingContext pricing = PricingContext.of(states);
+    double homePrice = Double.POSITIVE_INFINITY;
+    double bestPeerPrice = Double.POSITIVE_INFINITY;
     for (NodeState state : states) {
       if (state.name().equals(home)) {
-        own = invited.test(home) ? policy.price(state, request, market) : own;
+        homePrice = hasOffer.test(home) ? policy.price(state, request, pricing) : homePrice;
       } else {
-        others = Math.min(others, policy.price(state.withLoad(0), request, market));
+        bestPeerPrice = Math.min(bestPeerPrice, policy.price(state.withLoad(0), request, pricing));
       }
     }
-    return own <= HostRanking.NEARLY * others;
+    return homePrice <= HostRanking.TIE_FACTOR * bestPeerPrice;
   }
 }

@@ -9,46 +9,47 @@ import dev.mosey.protocol.id.JobId;
  */
 public final class QueueStallDetector {
   /** Much longer than a task that fits normally stays in the queue. */
-  private static final long PATIENCE_MILLIS = 10_000;
+  private static final long STALL_THRESHOLD_MILLIS = 10_000;
 
-  private static final long PAUSE_MAX_MILLIS = 300_000;
+  private static final long ALERT_INTERVAL_MAX_MILLIS = 300_000;
 
-  private Next next;
-  private long sinceMillis;
-  private long noticeAtMillis;
+  private QueuedTask trackedTask;
+  private long trackedSinceMillis;
+  private long nextAlertMillis;
 
   /** Identifies one stay of a task in the queue. */
-  private record Next(JobId job, int task, long waitsSince) {
-    static Next of(QueueHead head) {
-      return new Next(head.id(), head.tasks().getFirst().from(), head.sinceMillis());
+  private record QueuedTask(JobId job, int task, long queuedAtMillis) {
+    static QueuedTask of(QueueHead head) {
+      return new QueuedTask(head.id(), head.tasks().getFirst().from(), head.sinceMillis());
     }
   }
 
   /**
    * Checks the queue for a stall. Call this periodically.
    *
-   * @param first the next queue head that fits on some host, or null
+   * @param head the next queue head that fits on some host, or null
    * @return true if the caller should act: first after ten seconds, then at growing intervals
    */
-  public boolean look(QueueHead first, long nowMillis) {
-    Next now = first == null ? null : Next.of(first);
-    if (now == null || !now.equals(next)) {
-      next = now;
-      sinceMillis = nowMillis;
-      noticeAtMillis = nowMillis + PATIENCE_MILLIS;
+  public boolean check(QueueHead head, long nowMillis) {
+    QueuedTask currentTask = head == null ? null : QueuedTask.of(head);
+    if (currentTask == null || !currentTask.equals(trackedTask)) {
+      trackedTask = currentTask;
+      trackedSinceMillis = nowMillis;
+      nextAlertMillis = nowMillis + STALL_THRESHOLD_MILLIS;
       return false;
     }
-    if (nowMillis < noticeAtMillis) {
+    if (nowMillis < nextAlertMillis) {
       return false;
     }
-    noticeAtMillis = nowMillis + Math.min(nowMillis - sinceMillis, PAUSE_MAX_MILLIS);
+    nextAlertMillis =
+        nowMillis + Math.min(nowMillis - trackedSinceMillis, ALERT_INTERVAL_MAX_MILLIS);
     return true;
   }
 
   /** Returns how long the job has been stalled, or 0 if that is below the threshold. */
-  public long millis(JobId job, long nowMillis) {
-    boolean stands = next != null && next.job().equals(job);
-    long millis = stands ? nowMillis - sinceMillis : 0;
-    return millis >= PATIENCE_MILLIS ? millis : 0;
+  public long stalledMillis(JobId job, long nowMillis) {
+    boolean isTracked = trackedTask != null && trackedTask.job().equals(job);
+    long millis = isTracked ? nowMillis - trackedSinceMillis : 0;
+    return millis >= STALL_THRESHOLD_MILLIS ? millis : 0;
   }
 }

@@ -12,27 +12,28 @@ import java.util.Map;
  * the home would get nearly all of them. Not thread-safe.
  */
 public final class RecentPlacements {
-  private static final long LATE_MILLIS = 10_000;
+  private static final long WINDOW_MILLIS = 10_000;
 
   /** Ordered oldest first for cheap expiry, because many may arrive per second. */
   private final Deque<Start> starts = new ArrayDeque<>();
 
   private final Map<NodeName, Integer> counts = new HashMap<>();
 
-  private record Start(NodeName host, int tasks, long atMillis) {}
+  private record Start(NodeName host, int taskCount, long atMillis) {}
 
   /** Records tasks placed on a host. */
-  public void add(NodeName host, int tasks, long nowMillis) {
-    starts.addLast(new Start(host, tasks, nowMillis));
-    counts.merge(host, tasks, Integer::sum);
+  public void add(NodeName host, int taskCount, long nowMillis) {
+    starts.addLast(new Start(host, taskCount, nowMillis));
+    counts.merge(host, taskCount, Integer::sum);
   }
 
   /** Returns the number of recent placements by host, omitting hosts that have none. */
   public Map<NodeName, Integer> counts(long nowMillis) {
-    while (!starts.isEmpty() && nowMillis - starts.getFirst().atMillis() > LATE_MILLIS) {
-      Start old = starts.removeFirst();
+    while (!starts.isEmpty() && nowMillis - starts.getFirst().atMillis() > WINDOW_MILLIS) {
+      Start expired = starts.removeFirst();
       counts.computeIfPresent(
-          old.host(), (host, count) -> count > old.tasks() ? count - old.tasks() : null);
+          expired.host(),
+          (host, count) -> count > expired.taskCount() ? count - expired.taskCount() : null);
     }
     return Map.copyOf(counts);
   }

@@ -22,13 +22,13 @@ public final class ReservationRequests {
   private NodeName host;
 
   /** Hosts on which the job did not fit even when they were idle, despite their reports. */
-  private final Set<NodeName> inVain = new HashSet<>();
+  private final Set<NodeName> tooSmallHosts = new HashSet<>();
 
   /** A queue head and the host that should reserve capacity for it. */
-  public record Wish(QueueHead head, NodeName host) {}
+  public record Request(QueueHead head, NodeName host) {}
 
   /** True if any free slot satisfies the request, apart from labels. */
-  public static boolean isUsual(Resources request) {
+  public static boolean fitsAnySlot(Resources request) {
     return request.cores() <= 1
         && request.withoutLabels().amounts().keySet().stream().allMatch(Resources.CORES::equals);
   }
@@ -38,72 +38,78 @@ public final class ReservationRequests {
    * reservation for another job; otherwise selects the host with the smallest shortfall.
    *
    * @param home the node that owns the queue
-   * @param blocked the heads that currently fit nowhere, in order
-   * @param rooms all hosts that may run this home's jobs, including full ones
+   * @param blockedHeads the heads that currently fit nowhere, in order
+   * @param capacities all hosts that may run this home's jobs, including full ones
    */
-  public Optional<Wish> next(NodeName home, List<QueueHead> blocked, List<OfferedCapacity> rooms) {
-    QueueHead head = blocked.isEmpty() ? null : blocked.getFirst();
-    if (head == null || head.now() || isUsual(head.spec().resources())) {
+  public Optional<Request> nextRequest(
+      NodeName home, List<QueueHead> blockedHeads, List<OfferedCapacity> capacities) {
+    QueueHead head = blockedHeads.isEmpty() ? null : blockedHeads.getFirst();
+    if (head == null || head.runsNow() || fitsAnySlot(head.spec().resources())) {
       job = null;
       host = null;
-      inVain.clear();
+      tooSmallHosts.clear();
       return Optional.empty();
     }
     if (!head.id().equals(job)) {
       job = head.id();
       host = null;
-      inVain.clear();
+      tooSmallHosts.clear();
     }
-    for (OfferedCapacity room : rooms) {
-      boolean idle = room.state().running() == 0;
-      if (room.keepsFor(job) && idle && room.kept().slots() >= room.state().slots()) {
-        inVain.add(room.state().name());
+    for (OfferedCapacity capacity : capacities) {
+      boolean isIdle = capacity.state().running() == 0;
+      if (capacity.isReservedFor(job)
+          && isIdle
+          && capacity.reservation().slots() >= capacity.state().slots()) {
+        tooSmallHosts.add(capacity.state().name());
       }
     }
-    host = best(home, head, rooms).map(room -> room.state().name()).orElse(null);
-    return host == null ? Optional.empty() : Optional.of(new Wish(head, host));
+    host = bestHost(home, head, capacities).map(capacity -> capacity.state().name()).orElse(null);
+    return host == null ? Optional.empty() : Optional.of(new Request(head, host));
   }
 
   /**
    * Returns the host that will be asked for a reservation, if the job needs one and has none yet.
    */
-  Optional<OfferedCapacity> firstHost(NodeName home, QueueHead head, List<OfferedCapacity> rooms) {
-    boolean needless = head.now() || isUsual(head.spec().resources());
-    return needless || rooms.stream().anyMatch(room -> room.keepsFor(head.id()))
+  Optional<OfferedCapacity> initialHost(
+      NodeName home, QueueHead head, List<OfferedCapacity> capacities) {
+    boolean needsNoReservation = head.runsNow() || fitsAnySlot(head.spec().resources());
+    return needsNoReservation
+            || capacities.stream().anyMatch(capacity -> capacity.isReservedFor(head.id()))
         ? Optional.empty()
-        : best(home, head, rooms).filter(room -> room.kept() == null);
+        : bestHost(home, head, capacities).filter(capacity -> capacity.reservation() == null);
   }
 
-  private Optional<OfferedCapacity> best(
-      NodeName home, QueueHead head, List<OfferedCapacity> rooms) {
-    boolean same = head.id().equals(job);
+  private Optional<OfferedCapacity> bestHost(
+      NodeName home, QueueHead head, List<OfferedCapacity> capacities) {
+    boolean isSameJob = head.id().equals(job);
     Comparator<OfferedCapacity> order =
         Comparator.comparing(
-                (OfferedCapacity room) -> room.kept() != null && !room.keepsFor(head.id()))
-            .thenComparing(room -> !same || !room.state().name().equals(host))
-            .thenComparingDouble(room -> missing(room.state(), head.spec().resources()))
-            .thenComparing(room -> !room.state().name().equals(home))
-            .thenComparing(room -> room.state().name());
-    return rooms.stream()
-        .filter(room -> couldRun(head, room.state()))
-        .filter(room -> !same || !inVain.contains(room.state().name()))
+                (OfferedCapacity capacity) ->
+                    capacity.reservation() != null && !capacity.isReservedFor(head.id()))
+            .thenComparing(capacity -> !isSameJob || !capacity.state().name().equals(host))
+            .thenComparingDouble(capacity -> shortfall(capacity.state(), head.spec().resources()))
+            .thenComparing(capacity -> !capacity.state().name().equals(home))
+            .thenComparing(capacity -> capacity.state().name());
+    return capacities.stream()
+        .filter(capacity -> isEligible(head, capacity.state()))
+        .filter(capacity -> !isSameJob || !tooSmallHosts.contains(capacity.state().name()))
         .min(order);
   }
 
-  private static boolean couldRun(QueueHead head, NodeState state) {
+  private static boolean isEligible(QueueHead head, NodeState state) {
     return state.open()
-        && !head.avoids(state)
-        && !head.shun().contains(state.name())
-        && PlacementObstacles.lasting(head.spec(), state) == null;
+        && !head.excludes(state)
+        && !head.failedNodes().contains(state.name())
+        && PlacementObstacles.permanentObstacle(head.spec(), state) == null;
   }
 
   /** Sums the missing fraction of each requested resource, plus 1 if no slot is free. */
-  private static double missing(NodeState state, Resources request) {
-    double missing = state.freeSlots() > 0 ? 0 : 1;
+  private static double shortfall(NodeState state, Resources request) {
+    double shortfall = state.freeSlots() > 0 ? 0 : 1;
     for (Map.Entry<String, Double> amount : request.amounts().entrySet()) {
-      double lacks = amount.getValue() - Math.max(0, state.available(amount.getKey()));
-      missing += lacks > 0 ? lacks / amount.getValue() : 0;
+      double missingAmount = amount.getValue() - Math.max(0, state.available(amount.getKey()));
+      shortfall += missingAmount > 0 ? missingAmount / amount.getValue() : 0;
     }
-    return missing;
+    return shortfall;
   }
 }

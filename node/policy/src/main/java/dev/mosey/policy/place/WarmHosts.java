@@ -12,25 +12,28 @@ public final class WarmHosts {
   /** The default of {@code mosd.files.keep-mounted}. */
   private static final long WARM_MILLIS = 900_000;
 
-  private record Use(String user, Exports exports, NodeName host) {}
+  private record MountKey(String user, Exports exports, NodeName host) {}
 
   /** The least recent use is first. */
-  private final LinkedHashMap<Use, Long> usedMillis = new LinkedHashMap<>();
+  private final LinkedHashMap<MountKey, Long> lastUsedMillis = new LinkedHashMap<>();
 
   /** Notes that a task of the job was placed on a host. */
   public void add(JobSpec spec, NodeName host, long nowMillis) {
     if (spec.exports() != null) {
-      usedMillis.putLast(new Use(spec.user(), spec.exports(), host), nowMillis);
+      lastUsedMillis.putLast(new MountKey(spec.user(), spec.exports(), host), nowMillis);
     }
-    while (!usedMillis.isEmpty() && nowMillis - usedMillis.firstEntry().getValue() > WARM_MILLIS) {
-      usedMillis.pollFirstEntry();
+    while (!lastUsedMillis.isEmpty()
+        && nowMillis - lastUsedMillis.firstEntry().getValue() > WARM_MILLIS) {
+      lastUsedMillis.pollFirstEntry();
     }
   }
 
   /** Returns whether a host has recently run a job with the same exports. */
   public boolean isWarm(JobSpec spec, NodeName host, long nowMillis) {
-    Long used =
-        spec.exports() == null ? null : usedMillis.get(new Use(spec.user(), spec.exports(), host));
-    return used != null && nowMillis - used <= WARM_MILLIS;
+    Long lastMillis =
+        spec.exports() == null
+            ? null
+            : lastUsedMillis.get(new MountKey(spec.user(), spec.exports(), host));
+    return lastMillis != null && nowMillis - lastMillis <= WARM_MILLIS;
   }
 }

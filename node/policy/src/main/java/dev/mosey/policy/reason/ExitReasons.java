@@ -30,8 +30,8 @@ public final class ExitReasons {
 
   /** The host measured more memory than the job requested. */
   public static Reason memoryLimit(double usedMb, double limitMb) {
-    String used = size(usedMb);
-    String limit = size(limitMb);
+    String used = formatSize(usedMb);
+    String limit = formatSize(limitMb);
     if (used.equals(limit)) {
       // Rounding must not hide the excess.
       used = String.format(Locale.ROOT, "%.0f MB", Math.ceil(usedMb));
@@ -43,10 +43,10 @@ public final class ExitReasons {
   /** The kernel enforced the limit, so the host does not know how much the task needed. */
   public static Reason memoryLimit(double limitMb) {
     return new Reason(
-        Cause.MEMORY_LIMIT, "memory limit exceeded: needed more than " + size(limitMb));
+        Cause.MEMORY_LIMIT, "memory limit exceeded: needed more than " + formatSize(limitMb));
   }
 
-  private static String size(double megabytes) {
+  private static String formatSize(double megabytes) {
     return megabytes < 1024
         ? String.format(Locale.ROOT, "%.0f MB", megabytes)
         : String.format(Locale.ROOT, "%.1f GB", megabytes / 1024).replace(".0", "");
@@ -91,13 +91,16 @@ public final class ExitReasons {
   }
 
   /** The home cannot read one of the blobs that were submitted with the job. */
-  public static Reason inputLost(JobSpec spec, Blob lost, NodeName home) {
+  public static Reason inputLost(JobSpec spec, Blob lostBlob, NodeName home) {
     return new Reason(
         Cause.INPUT_LOST,
-        home + " can no longer read the job's " + input(spec, lost) + "; submit the job again");
+        home
+            + " can no longer read the job's "
+            + describeInput(spec, lostBlob)
+            + "; submit the job again");
   }
 
-  private static String input(JobSpec spec, Blob blob) {
+  private static String describeInput(JobSpec spec, Blob blob) {
     if (blob.equals(spec.entries())) {
       return "list (--each-line)";
     }

@@ -98,9 +98,9 @@ public final class InterruptionReasons {
   }
 
   /** The host checkpointed the task and returned it to the queue. */
-  public static Reason frozen(FrozenBy by, NodeName host) {
+  public static Reason frozen(FrozenBy frozenBy, NodeName host) {
     String detail =
-        switch (by) {
+        switch (frozenBy) {
           case HAND -> "";
           case MEMORY -> ": " + host + " was short of memory";
           case OWNER -> ": " + host + " was needed by its own cluster or by a preferred partner";

@@ -40,10 +40,14 @@ public final class JoinReasons {
   }
 
   /** The member no longer supports the joining node's protocol. */
-  public static Reason oldProtocol(NodeName member, int version, int oldest) {
+  public static Reason oldProtocol(NodeName member, int version, int oldestVersion) {
     return new Reason(
         Cause.INCOMPATIBLE_NODE,
-        member + " requires protocol version " + oldest + " or later; this node has " + version);
+        member
+            + " requires protocol version "
+            + oldestVersion
+            + " or later; this node has "
+            + version);
   }
 
   /** Only one of the two nodes runs jobs for several users. */

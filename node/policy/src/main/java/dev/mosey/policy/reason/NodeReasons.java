@@ -87,17 +87,17 @@ public final class NodeReasons {
 
   /** The job needs more of a resource than the node has in total. */
   public static Reason tooSmall(String resource, double needed, double total) {
-    return new Reason(Cause.NODE_UNSUITABLE, shortage(resource, needed, total));
+    return new Reason(Cause.NODE_UNSUITABLE, describeShortage(resource, needed, total));
   }
 
   /** The job needs more of a resource than is free on the node. */
   public static Reason notFree(String resource, double needed, double free) {
-    return new Reason(Cause.NODE_BUSY, shortage(resource, needed, free) + " free");
+    return new Reason(Cause.NODE_BUSY, describeShortage(resource, needed, free) + " free");
   }
 
-  private static String shortage(String resource, double needed, double available) {
+  private static String describeShortage(String resource, double needed, double available) {
     String plural = needed == 1 ? "" : "s";
-    String what =
+    String resourceLabel =
         switch (resource) {
           case Resources.MEMORY_MB -> "MiB of memory";
           case Resources.CORES -> "core" + plural;
@@ -105,11 +105,16 @@ public final class NodeReasons {
           default -> resource;
         };
     String unit = resource.equals(Resources.MEMORY_MB) ? " MiB" : "";
-    String has = available <= 0 ? "none" : number(available) + unit;
-    return "needs " + number(needed) + " " + what + "; the node has " + has;
+    String availableText = available <= 0 ? "none" : formatNumber(available) + unit;
+    return "needs "
+        + formatNumber(needed)
+        + " "
+        + resourceLabel
+        + "; the node has "
+        + availableText;
   }
 
-  private static String number(double amount) {
+  private static String formatNumber(double amount) {
     return amount == Math.rint(amount) ? Long.toString((long) amount) : Double.toString(amount);
   }
 
@@ -128,16 +133,16 @@ public final class NodeReasons {
   public static Reason reserved(KeptRoom reservation, JobId job) {
     String text;
     if (!reservation.job().equals(job)) {
-      text = reservation.job() + ", which has waited " + duration(reservation.waitedMillis());
+      text = reservation.job() + ", which has waited " + formatDuration(reservation.waitedMillis());
     } else if (reservation.startsInMillis() == KeptRoom.UNKNOWN) {
       text = "this job, which starts when enough running tasks have finished";
     } else {
-      text = "this job, which starts within " + duration(reservation.startsInMillis());
+      text = "this job, which starts within " + formatDuration(reservation.startsInMillis());
     }
     return new Reason(Cause.NODE_RESERVED, "capacity is reserved for " + text);
   }
 
-  private static String duration(long millis) {
+  private static String formatDuration(long millis) {
     long seconds = Math.max(1, Math.round(millis / 1000.0));
     if (seconds < 120) {
       return seconds + " s";

@@ -36,11 +36,12 @@ public final class PendingReasons {
   /**
    * The task is not placed again before this time.
    *
-   * @param previous why the task was requeued
+   * @param requeueReason why the task was requeued
    */
-  public static Reason retryDelay(String previous, long untilMillis) {
+  public static Reason retryDelay(String requeueReason, long untilMillis) {
     return new Reason(
-        Cause.RETRY_DELAY, previous + "; next attempt at " + Instant.ofEpochMilli(untilMillis));
+        Cause.RETRY_DELAY,
+        requeueReason + "; next attempt at " + Instant.ofEpochMilli(untilMillis));
   }
 
   /** The job was submitted with a begin time. */
@@ -67,17 +68,17 @@ public final class PendingReasons {
   /**
    * The task waits for its turn.
    *
-   * @param ahead the number of jobs before it
+   * @param jobsAhead the number of jobs before it
    * @param refusals the nodes that have refused it
    */
-  public static Reason queued(int ahead, Map<NodeName, Reason> refusals) {
+  public static Reason queued(int jobsAhead, Map<NodeName, Reason> refusals) {
     Reason position =
         new Reason(
             Cause.QUEUED,
-            switch (ahead) {
+            switch (jobsAhead) {
               case 0 -> "next in the queue";
               case 1 -> "1 job ahead in the queue";
-              default -> ahead + " jobs ahead in the queue";
+              default -> jobsAhead + " jobs ahead in the queue";
             });
     return refusals.isEmpty()
         ? position

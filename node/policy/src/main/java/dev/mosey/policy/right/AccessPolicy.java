@@ -8,62 +8,65 @@ import java.util.Optional;
 /** Authorizes requests in a multi-user cluster. */
 public final class AccessPolicy {
   /** The priority of a job that specifies none. Lower values start sooner. */
-  public static final int USUAL_PRIORITY = 50;
+  public static final int DEFAULT_PRIORITY = 50;
 
   private AccessPolicy() {}
 
   /**
    * Returns a one-line error if the principal lacks the permission, otherwise empty.
    *
-   * @param what the name of the job or machine, for the error message
+   * @param resource the name of the job or machine, for the error message
    * @param owners the owners of that job or machine; may be empty
    */
-  public static Optional<String> refusal(
-      Principal who, Permission needed, String what, Collection<String> owners) {
-    boolean theirs = owners.contains(who.user());
-    boolean may =
-        who.holdsKey()
-            || switch (needed) {
-              case KNOWN -> true;
-              case OWNER -> theirs || who.administrator();
-              case SELF -> theirs;
-              case ADMINISTRATOR -> who.administrator();
+  public static Optional<String> checkPermission(
+      Principal principal, Permission permission, String resource, Collection<String> owners) {
+    boolean isOwner = owners.contains(principal.user());
+    boolean isAllowed =
+        principal.hasClusterKey()
+            || switch (permission) {
+              case AUTHENTICATED -> true;
+              case OWNER -> isOwner || principal.isAdministrator();
+              case SELF -> isOwner;
+              case ADMINISTRATOR -> principal.isAdministrator();
             };
-    if (may) {
+    if (isAllowed) {
       return Optional.empty();
     }
-    String whose = owners.isEmpty() ? "nobody" : String.join(" and ", owners);
+    String ownerNames = owners.isEmpty() ? "nobody" : String.join(" and ", owners);
     return Optional.of(
-        switch (needed) {
-          case SELF -> what + " belongs to " + whose + "; you are " + who.user();
-          case OWNER, KNOWN ->
-              what
+        switch (permission) {
+          case SELF -> resource + " belongs to " + ownerNames + "; you are " + principal.user();
+          case OWNER, AUTHENTICATED ->
+              resource
                   + " belongs to "
-                  + whose
+                  + ownerNames
                   + "; you are "
-                  + who.user()
+                  + principal.user()
                   + " and not an administrator";
-          case ADMINISTRATOR -> "only administrators may do this; you are " + who.user();
+          case ADMINISTRATOR -> "only administrators may do this; you are " + principal.user();
         });
   }
 
   /**
    * Returns an error if the principal may not set this priority. Null means the default priority.
    */
-  public static Optional<String> refusedPriority(Principal who, Integer priority) {
-    return who.administrator() || priority == null || priority >= USUAL_PRIORITY
+  public static Optional<String> checkPriority(Principal principal, Integer priority) {
+    return principal.isAdministrator() || priority == null || priority >= DEFAULT_PRIORITY
         ? Optional.empty()
-        : Optional.of("only administrators may set a priority below " + USUAL_PRIORITY);
+        : Optional.of("only administrators may set a priority below " + DEFAULT_PRIORITY);
   }
 
   /**
    * Returns an error if the principal may not submit as this user. Null means the principal's own
    * name.
    */
-  public static Optional<String> refusedName(Principal who, String user) {
-    return who.holdsKey() || user == null || user.isBlank() || user.equals(who.user())
+  public static Optional<String> checkSubmitUser(Principal principal, String user) {
+    return principal.hasClusterKey()
+            || user == null
+            || user.isBlank()
+            || user.equals(principal.user())
         ? Optional.empty()
-        : Optional.of("cannot submit as " + user + ": you are " + who.user());
+        : Optional.of("cannot submit as " + user + ": you are " + principal.user());
   }
 
   /** Returns the distinct owner names, omitting null and empty ones. */

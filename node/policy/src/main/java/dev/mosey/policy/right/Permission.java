@@ -3,7 +3,7 @@ package dev.mosey.policy.right;
 /** The permission that a request requires. */
 public enum Permission {
   /** Any authenticated user. */
-  KNOWN,
+  AUTHENTICATED,
 
   /** The owner of the job or machine, or an administrator. */
   OWNER,

@@ -4,12 +4,12 @@ package dev.mosey.policy.right;
  * The authenticated sender of a request.
  *
  * @param user the user name, which is the same on all machines
- * @param administrator whether the user is an administrator
- * @param holdsKey whether the sender holds the cluster key, which grants every permission
+ * @param isAdministrator whether the user is an administrator
+ * @param hasClusterKey whether the sender holds the cluster key, which grants every permission
  */
-public record Principal(String user, boolean administrator, boolean holdsKey) {
+public record Principal(String user, boolean isAdministrator, boolean hasClusterKey) {
   /** Returns a principal that holds the cluster key and acts as the given user. */
-  public static Principal withKey(String user) {
+  public static Principal withClusterKey(String user) {
     return new Principal(user, true, true);
   }
 }

@@ -120,8 +120,8 @@ public enum Tune {
   private final String defaultValue;
   private final double minimum;
   private final double maximum;
-  private final List<String> words;
-  private final String meaning;
+  private final List<String> choices;
+  private final String description;
 
   Tune(
       String wireName,
@@ -129,25 +129,25 @@ public enum Tune {
       double defaultValue,
       double minimum,
       double maximum,
-      String meaning) {
+      String description) {
     this.wireName = wireName;
     this.unit = unit;
     this.defaultValue = format(defaultValue);
     this.minimum = minimum;
     this.maximum = maximum;
-    this.words = List.of();
-    this.meaning = meaning;
+    this.choices = List.of();
+    this.description = description;
   }
 
   /** Creates a tune with a fixed set of choices, of which the first is the default. */
-  Tune(String wireName, String unit, List<String> words, String meaning) {
+  Tune(String wireName, String unit, List<String> choices, String description) {
     this.wireName = wireName;
     this.unit = unit;
-    this.defaultValue = words.getFirst();
+    this.defaultValue = choices.getFirst();
     this.minimum = 0;
     this.maximum = 0;
-    this.words = words;
-    this.meaning = meaning;
+    this.choices = choices;
+    this.description = description;
   }
 
   /** Returns the name used in {@code tune --set NAME=VALUE}. */
@@ -166,24 +166,24 @@ public enum Tune {
   }
 
   /** Returns the description shown to users. */
-  public String meaning() {
-    return meaning;
+  public String description() {
+    return description;
   }
 
   /** Returns the allowed choices, or an empty list for a numeric tune. */
-  public List<String> words() {
-    return words;
+  public List<String> choices() {
+    return choices;
   }
 
   /** Describes the allowed values for users. */
   public String range() {
-    return words.isEmpty()
+    return choices.isEmpty()
         ? format(minimum) + " to " + format(maximum)
-        : String.join(" or ", words);
+        : String.join(" or ", choices);
   }
 
   /** Looks up a tune by its user-facing name. */
-  public static Optional<Tune> named(String name) {
+  public static Optional<Tune> findByName(String name) {
     return Arrays.stream(values()).filter(tune -> tune.wireName.equals(name)).findFirst();
   }
 
@@ -195,13 +195,13 @@ public enum Tune {
    */
   public String normalise(String text) {
     String value = text.strip().toLowerCase(Locale.ROOT);
-    if (!words.isEmpty()) {
-      if (!words.contains(value)) {
+    if (!choices.isEmpty()) {
+      if (!choices.contains(value)) {
         throw new IllegalArgumentException("invalid value '" + text + "': expected " + range());
       }
       return value;
     }
-    double number = number(value, text);
+    double number = parseNumber(value, text);
     if (!(number >= minimum && number <= maximum)) {
       throw new IllegalArgumentException(
           "'" + text + "' is out of range: expected " + range() + " " + unit);
@@ -209,14 +209,14 @@ public enum Tune {
     return format(number);
   }
 
-  private double number(String value, String text) {
+  private double parseNumber(String value, String text) {
     double factor = 1;
     String digits = value;
     if (unit.equals("s") && value.endsWith("ms")) {
       factor = 0.001;
       digits = value.substring(0, value.length() - 2);
     } else if (unit.equals("s") && value.matches(".*[smhd]")) {
-      factor = List.of(1.0, 60.0, 3_600.0, 86_400.0).get("smhd".indexOf(lastOf(value)));
+      factor = List.of(1.0, 60.0, 3_600.0, 86_400.0).get("smhd".indexOf(lastChar(value)));
       digits = value.substring(0, value.length() - 1);
     } else if (value.endsWith(unit.toLowerCase(Locale.ROOT))) {
       digits = value.substring(0, value.length() - unit.length());
@@ -233,7 +233,7 @@ public enum Tune {
     return Double.parseDouble(digits.strip()) * factor;
   }
 
-  private static char lastOf(String value) {
+  private static char lastChar(String value) {
     return value.charAt(value.length() - 1);
   }
 

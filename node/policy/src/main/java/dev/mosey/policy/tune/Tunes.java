@@ -17,9 +17,9 @@ import java.util.stream.Stream;
  * The effective tunes: explicit values over the defaults. A value from a newer version that this
  * version cannot parse is treated as unset, but is still propagated unchanged.
  *
- * @param set the versioned explicit values that nodes exchange
+ * @param tuneSet the versioned explicit values that nodes exchange
  */
-public record Tunes(TuneSet set) {
+public record Tunes(TuneSet tuneSet) {
   private static final double MIB = 1 << 20;
 
   /** The tunes with no explicit values. */
@@ -27,13 +27,13 @@ public record Tunes(TuneSet set) {
 
   /** Returns the effective value in canonical form. */
   public String text(Tune tune) {
-    String value = set.values().get(tune.wireName());
+    String value = tuneSet.values().get(tune.wireName());
     if (value == null) {
       return tune.defaultValue();
     }
     try {
       return tune.normalise(value);
-    } catch (IllegalArgumentException fromANewerVersion) {
+    } catch (IllegalArgumentException e) {
       return tune.defaultValue();
     }
   }
@@ -62,98 +62,98 @@ public record Tunes(TuneSet set) {
    * Validates changes and returns a one-line error per invalid tune, or an empty map. An empty
    * value resets a tune to its default.
    */
-  public Map<String, String> refusals(Map<String, String> wish) {
-    Map<String, String> refused = new TreeMap<>();
-    wish.forEach(
+  public Map<String, String> validate(Map<String, String> changes) {
+    Map<String, String> errors = new TreeMap<>();
+    changes.forEach(
         (name, value) -> {
-          if (!Partners.isKey(name) && Tune.named(name).isEmpty()) {
-            refused.put(name, "unknown tuning parameter '" + name + "'");
+          if (!Partners.isKey(name) && Tune.findByName(name).isEmpty()) {
+            errors.put(name, "unknown tuning parameter '" + name + "'");
             return;
           }
           try {
-            usual(name, value);
-          } catch (IllegalArgumentException outOfRange) {
-            refused.put(name, outOfRange.getMessage());
+            storedValue(name, value);
+          } catch (IllegalArgumentException e) {
+            errors.put(name, e.getMessage());
           }
         });
-    if (refused.isEmpty()) {
-      Tunes then = with(wish, null);
-      if (then.number(Tune.MEMORY_HIGH) < then.number(Tune.MEMORY_LOW)) {
-        refused.put(
-            wish.containsKey(Tune.MEMORY_HIGH.wireName())
+    if (errors.isEmpty()) {
+      Tunes updated = with(changes, null);
+      if (updated.number(Tune.MEMORY_HIGH) < updated.number(Tune.MEMORY_LOW)) {
+        errors.put(
+            changes.containsKey(Tune.MEMORY_HIGH.wireName())
                 ? Tune.MEMORY_HIGH.wireName()
                 : Tune.MEMORY_LOW.wireName(),
             "memory-high must not be lower than memory-low");
       }
-      String overlap = then.partners().overlap();
+      String overlap = updated.partners().findOverlap();
       if (overlap != null) {
-        refused.put(wish.keySet().iterator().next(), overlap);
+        errors.put(changes.keySet().iterator().next(), overlap);
       }
     }
-    return refused;
+    return errors;
   }
 
   /** Returns the value to store, or an empty string for the default, which is not stored. */
-  private static String usual(String name, String value) {
+  private static String storedValue(String name, String value) {
     if (Partners.isKey(name)) {
       return Partners.normalise(name, value);
     }
-    Tune tune = Tune.named(name).orElseThrow();
-    String usual = value.isBlank() ? "" : tune.normalise(value);
-    return usual.equals(tune.defaultValue()) ? "" : usual;
+    Tune tune = Tune.findByName(name).orElseThrow();
+    String normalised = value.isBlank() ? "" : tune.normalise(value);
+    return normalised.equals(tune.defaultValue()) ? "" : normalised;
   }
 
   /** Returns the partner clusters, whose settings are propagated with the tunes. */
   public Partners partners() {
-    return Partners.of(set.values());
+    return Partners.of(tuneSet.values());
   }
 
   /** Calls {@link #with(Map, NodeName, String)} with an unknown user. */
-  public Tunes with(Map<String, String> wish, NodeName by) {
-    return with(wish, by, null);
+  public Tunes with(Map<String, String> changes, NodeName originNode) {
+    return with(changes, originNode, null);
   }
 
   /**
    * Returns the next version with the changes applied. The changes must have passed validation.
    *
-   * @param by the node on which the change is made
+   * @param originNode the node on which the change is made
    * @param user the requesting user, or null if unknown
    */
-  public Tunes with(Map<String, String> wish, NodeName by, String user) {
-    Map<String, String> values = new TreeMap<>(set.values());
-    wish.forEach(
+  public Tunes with(Map<String, String> changes, NodeName originNode, String user) {
+    Map<String, String> values = new TreeMap<>(tuneSet.values());
+    changes.forEach(
         (name, value) -> {
-          String usual = usual(name, value);
-          if (usual.isEmpty()) {
+          String normalised = storedValue(name, value);
+          if (normalised.isEmpty()) {
             values.remove(name);
           } else {
-            values.put(name, usual);
+            values.put(name, normalised);
           }
         });
-    return new Tunes(new TuneSet(set.version() + 1, by, user, values));
+    return new Tunes(new TuneSet(tuneSet.version() + 1, originNode, user, values));
   }
 
   /**
    * Describes the changes since a version, as in {@code differential 0.3 -> 0.5, residency 5 ->
    * 10}.
    */
-  public String changesSince(Tunes earlier) {
-    Stream<String> tunes =
+  public String changesSince(Tunes previous) {
+    Stream<String> tuneChanges =
         Arrays.stream(Tune.values())
-            .filter(tune -> !text(tune).equals(earlier.text(tune)))
-            .map(tune -> tune.wireName() + " " + earlier.text(tune) + " -> " + text(tune));
-    Set<String> keys = new TreeSet<>(set.values().keySet());
-    keys.addAll(earlier.set.values().keySet());
-    Stream<String> partners =
+            .filter(tune -> !text(tune).equals(previous.text(tune)))
+            .map(tune -> tune.wireName() + " " + previous.text(tune) + " -> " + text(tune));
+    Set<String> keys = new TreeSet<>(tuneSet.values().keySet());
+    keys.addAll(previous.tuneSet.values().keySet());
+    Stream<String> partnerChanges =
         keys.stream()
             .filter(Partners::isKey)
-            .filter(key -> !value(key).equals(earlier.value(key)))
-            .map(key -> key + " " + earlier.value(key) + " -> " + value(key));
-    return Stream.concat(tunes, partners).collect(Collectors.joining(", "));
+            .filter(key -> !value(key).equals(previous.value(key)))
+            .map(key -> key + " " + previous.value(key) + " -> " + value(key));
+    return Stream.concat(tuneChanges, partnerChanges).collect(Collectors.joining(", "));
   }
 
   private String value(String key) {
-    return set.values().getOrDefault(key, "nothing");
+    return tuneSet.values().getOrDefault(key, "nothing");
   }
 
   /** Returns all tunes as shown to users. */
@@ -167,7 +167,7 @@ public record Tunes(TuneSet set) {
                     tune.unit(),
                     tune.defaultValue(),
                     tune.range(),
-                    tune.meaning()))
+                    tune.description()))
         .toList();
   }
 }

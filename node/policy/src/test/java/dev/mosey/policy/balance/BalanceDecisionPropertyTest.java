@@ -1,7 +1,7 @@
 package dev.mosey.policy.balance;
 
-import static dev.mosey.policy.balance.BalanceSamples.node;
-import static dev.mosey.policy.balance.BalanceSamples.situation;
+import static dev.mosey.policy.balance.BalanceFixtures.balanceInput;
+import static dev.mosey.policy.balance.BalanceFixtures.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mosey.policy.balance.BalanceDecision.Departure;
@@ -26,20 +26,20 @@ class BalanceDecisionPropertyTest {
   private static final List<MoveMode> MODES = List.of(MoveMode.values());
 
   /** Upper bound on the memory price of a small image on a node with half of its memory free. */
-  private static final double MEMORY = 0.02;
+  private static final double MEMORY_PRICE_TOLERANCE = 0.02;
 
-  private static BalancePolicy policy(boolean threshold) {
-    return threshold
+  private static BalancePolicy policy(boolean useThresholdPolicy) {
+    return useThresholdPolicy
         ? new ThresholdPolicy(Tunes.DEFAULTS)
         : new OpportunityCostPolicy(Tunes.DEFAULTS);
   }
 
   /** Returns the sum of the slowdowns (elapsed seconds per second of work) of a node's tasks. */
-  private static double slownesses(NodeState node) {
-    return node.load() * node.cores() * node.speed() * Loads.slowness(node.load(), node.speed());
+  private static double totalSlowdown(NodeState node) {
+    return node.load() * node.cores() * node.speed() * Loads.slowdown(node.load(), node.speed());
   }
 
-  private static BalanceInput random(SplittableRandom random) {
+  private static BalanceInput randomInput(SplittableRandom random) {
     List<NodeState> peers = new ArrayList<>();
     for (int i = 0; i < random.nextInt(1, 20); i++) {
       int cores = random.nextInt(1, 9);
@@ -54,7 +54,7 @@ class BalanceDecisionPropertyTest {
     List<Candidate> candidates = new ArrayList<>();
     for (int i = 0; i < random.nextInt(0, 30); i++) {
       candidates.add(
-          BalanceSamples.process(
+          BalanceFixtures.candidate(
               i + 1,
               random.nextInt(0, 120),
               MODES.get(random.nextInt(4)),
@@ -63,47 +63,56 @@ class BalanceDecisionPropertyTest {
     }
     int cores = random.nextInt(1, 9);
     NodeState self = node("self", candidates.size() / (double) cores, 1, cores, 0);
-    return situation(self, peers, candidates.toArray(Candidate[]::new));
+    return balanceInput(self, peers, candidates.toArray(Candidate[]::new));
   }
 
   @Property(seed = "1", tries = 2_000)
-  void everyMoveCrossesTheDifferentialPaysAndKeepsResidency(
-      @ForAll long seed, @ForAll boolean threshold) {
+  void migrationsSatisfyDifferentialCostMarginAndResidency(
+      @ForAll long seed, @ForAll boolean useThresholdPolicy) {
     SplittableRandom random = new SplittableRandom(seed);
-    BalanceInput situation = random(random);
+    BalanceInput input = randomInput(random);
     Tunes tunes = Tunes.DEFAULTS;
-    BalanceDecision decision = policy(threshold).decide(situation, random);
+    BalanceDecision decision = policy(useThresholdPolicy).decide(input, random);
     Map<NodeName, NodeState> nodes = new HashMap<>();
-    situation.peers().forEach(peer -> nodes.put(peer.name(), peer));
-    NodeState self = situation.self();
+    input.peers().forEach(peer -> nodes.put(peer.name(), peer));
+    NodeState self = input.self();
     for (Departure departure : decision.departures()) {
       NodeState target = nodes.get(departure.target());
       Candidate candidate =
-          situation.candidates().stream()
+          input.candidates().stream()
               .filter(c -> c.id().equals(departure.id()))
               .findFirst()
               .orElseThrow();
-      double after = target.loadAfter(Resources.NONE);
-      assertThat(self.load() - after)
+      double targetLoadAfter = target.loadAfter(Resources.NONE);
+      assertThat(self.load() - targetLoadAfter)
           .as("differential: %s", departure)
-          .isGreaterThanOrEqualTo(tunes.number(Tune.DIFFERENTIAL) * target.unit() - 1e-6);
-      if (!threshold) {
-        assertThat(slownesses(target.withArrival(Resources.NONE)) - slownesses(target))
+          .isGreaterThanOrEqualTo(tunes.number(Tune.DIFFERENTIAL) * target.loadPerTask() - 1e-6);
+      if (!useThresholdPolicy) {
+        assertThat(totalSlowdown(target.withArrival(Resources.NONE)) - totalSlowdown(target))
             .as("total slowdown decreases: %s", departure)
-            .isLessThan(slownesses(self) - slownesses(self.withDeparture(Resources.NONE)) + MEMORY);
+            .isLessThan(
+                totalSlowdown(self)
+                    - totalSlowdown(self.withDeparture(Resources.NONE))
+                    + MEMORY_PRICE_TOLERANCE);
       }
       double speedUp =
-          1 - Loads.slowness(after, target.speed()) / Loads.slowness(self.load(), self.speed());
+          1
+              - Loads.slowdown(targetLoadAfter, target.speed())
+                  / Loads.slowdown(self.load(), self.speed());
       double gain = candidate.remainingSeconds() * speedUp;
-      double cost = situation.costs().seconds(candidate, departure.target());
-      double least = tunes.number(Tune.COST_MARGIN) * cost - 1e-6;
-      assertThat(gain + (threshold ? 0 : MEMORY * candidate.remainingSeconds()))
+      double cost = input.costs().estimateSeconds(candidate, departure.target());
+      double minGain = tunes.number(Tune.COST_MARGIN) * cost - 1e-6;
+      assertThat(
+              gain
+                  + (useThresholdPolicy
+                      ? 0
+                      : MEMORY_PRICE_TOLERANCE * candidate.remainingSeconds()))
           .as("gain: %s", departure)
-          .isGreaterThanOrEqualTo(least);
-      assertThat(departure.gainSeconds()).as("reported gain: %s", departure).isGreaterThan(least);
+          .isGreaterThanOrEqualTo(minGain);
+      assertThat(departure.gainSeconds()).as("reported gain: %s", departure).isGreaterThan(minGain);
       assertThat(candidate.residentMillis()).isGreaterThanOrEqualTo(5_000);
       assertThat(target.ageMillis()).isLessThanOrEqualTo(5_000);
-      assertThat(candidate.move().moves()).isTrue();
+      assertThat(candidate.moveMode().moves()).isTrue();
       self = self.withDeparture(Resources.NONE);
       nodes.put(target.name(), target.withArrival(Resources.NONE));
     }
@@ -113,42 +122,42 @@ class BalanceDecisionPropertyTest {
    * The reverse migration is never chosen right after a migration, for any speeds and core counts.
    */
   @Property(seed = "1", tries = 2_000)
-  void noMoveIsUndoneByTheSameRule(@ForAll long seed, @ForAll boolean threshold) {
+  void neverReversesMigration(@ForAll long seed, @ForAll boolean useThresholdPolicy) {
     SplittableRandom random = new SplittableRandom(seed);
-    BalanceInput situation = random(random);
-    BalanceDecision decision = policy(threshold).decide(situation, random);
+    BalanceInput input = randomInput(random);
+    BalanceDecision decision = policy(useThresholdPolicy).decide(input, random);
     for (Departure departure : decision.departures().stream().limit(1).toList()) {
       NodeState target =
-          situation.peers().stream()
+          input.peers().stream()
               .filter(peer -> peer.name().equals(departure.target()))
               .findFirst()
               .orElseThrow();
-      BalanceInput back =
-          situation(
+      BalanceInput reverseInput =
+          balanceInput(
               target.withArrival(Resources.NONE),
-              List.of(situation.self().withDeparture(Resources.NONE)),
-              BalanceSamples.process(1, 100_000));
-      assertThat(policy(threshold).decide(back, random).departures())
+              List.of(input.self().withDeparture(Resources.NONE)),
+              BalanceFixtures.candidate(1, 100_000));
+      assertThat(policy(useThresholdPolicy).decide(reverseInput, random).departures())
           .as("reversal of %s", departure)
           .isEmpty();
     }
   }
 
   @Property(seed = "1", tries = 500)
-  void everyProcessIsInExactlyOneOfBothLists(@ForAll long seed) {
+  void everyTaskEitherMigratesOrStays(@ForAll long seed) {
     SplittableRandom random = new SplittableRandom(seed);
-    BalanceInput situation = random(random);
-    BalanceDecision decision = new ThresholdPolicy(Tunes.DEFAULTS).decide(situation, random);
-    Set<Object> all = new HashSet<>(decision.stays().keySet());
-    decision.departures().forEach(d -> assertThat(all.add(d.id())).isTrue());
-    assertThat(all).hasSameSizeAs(situation.candidates());
+    BalanceInput input = randomInput(random);
+    BalanceDecision decision = new ThresholdPolicy(Tunes.DEFAULTS).decide(input, random);
+    Set<Object> decidedIds = new HashSet<>(decision.stays().keySet());
+    decision.departures().forEach(d -> assertThat(decidedIds.add(d.id())).isTrue());
+    assertThat(decidedIds).hasSameSizeAs(input.candidates());
   }
 
   @Property(seed = "1", tries = 200)
-  void theSameArgumentsGiveTheSameDecision(@ForAll long seed) {
-    BalanceInput situation = random(new SplittableRandom(seed));
+  void decisionIsDeterministic(@ForAll long seed) {
+    BalanceInput input = randomInput(new SplittableRandom(seed));
     ThresholdPolicy policy = new ThresholdPolicy(Tunes.DEFAULTS);
-    assertThat(policy.decide(situation, new SplittableRandom(seed)))
-        .isEqualTo(policy.decide(situation, new SplittableRandom(seed)));
+    assertThat(policy.decide(input, new SplittableRandom(seed)))
+        .isEqualTo(policy.decide(input, new SplittableRandom(seed)));
   }
 }

@@ -5,47 +5,49 @@ import static org.assertj.core.api.Assertions.assertThat;
 import org.junit.jupiter.api.Test;
 
 class MoveAuditTest {
-  private static MoveAudit after(MoveAudit audit, int moves, double predicted, double realised) {
-    MoveAudit now = audit;
+  private static MoveAudit afterMoves(
+      MoveAudit audit, int moves, double predictedSeconds, double realisedSeconds) {
+    MoveAudit current = audit;
     for (int i = 0; i < moves; i++) {
-      now = now.judged(predicted, realised, 1_000);
+      current = current.withSample(predictedSeconds, realisedSeconds, 1_000);
     }
-    return now;
+    return current;
   }
 
   @Test
-  void trustsUntilMovesHaveFailedToPayOftenEnough() {
-    assertThat(after(MoveAudit.TRUSTING, 7, 10, -5).caution()).isEqualTo(1);
-    assertThat(after(MoveAudit.TRUSTING, 8, 10, -5).caution()).isEqualTo(2);
+  void raisesCautionAfterEightUnprofitableMigrations() {
+    assertThat(afterMoves(MoveAudit.INITIAL, 7, 10, -5).marginFactor()).isEqualTo(1);
+    assertThat(afterMoves(MoveAudit.INITIAL, 8, 10, -5).marginFactor()).isEqualTo(2);
   }
 
   @Test
-  void growsMoreCautiousWhileMovesDoNotPayUpToABound() {
-    assertThat(after(MoveAudit.TRUSTING, 16, 10, 1).caution()).isEqualTo(4);
-    assertThat(after(MoveAudit.TRUSTING, 1_000, 10, 1).caution()).isEqualTo(MoveAudit.CAUTION_MOST);
+  void cautionGrowsUpToLimit() {
+    assertThat(afterMoves(MoveAudit.INITIAL, 16, 10, 1).marginFactor()).isEqualTo(4);
+    assertThat(afterMoves(MoveAudit.INITIAL, 1_000, 10, 1).marginFactor())
+        .isEqualTo(MoveAudit.MARGIN_FACTOR_MAX);
   }
 
   @Test
-  void movesThatPayKeepAndRestoreTrust() {
-    MoveAudit wary = after(MoveAudit.TRUSTING, 16, 10, -5);
-    assertThat(after(wary, 200, 10, 9).caution()).isEqualTo(1);
-    assertThat(after(MoveAudit.TRUSTING, 200, 10, 9).caution()).isEqualTo(1);
+  void profitableMigrationsResetCaution() {
+    MoveAudit cautiousAudit = afterMoves(MoveAudit.INITIAL, 16, 10, -5);
+    assertThat(afterMoves(cautiousAudit, 200, 10, 9).marginFactor()).isEqualTo(1);
+    assertThat(afterMoves(MoveAudit.INITIAL, 200, 10, 9).marginFactor()).isEqualTo(1);
   }
 
   @Test
-  void timeWithoutMovesRestoresTrustStepByStep() {
-    MoveAudit wary = after(MoveAudit.TRUSTING, 16, 10, -5);
-    assertThat(wary.at(60_999)).isEqualTo(wary);
-    assertThat(wary.at(61_000).caution()).isEqualTo(2);
-    assertThat(wary.at(61_000).at(121_000).caution()).isEqualTo(1);
+  void cautionDecaysWithoutMigrations() {
+    MoveAudit cautiousAudit = afterMoves(MoveAudit.INITIAL, 16, 10, -5);
+    assertThat(cautiousAudit.decay(60_999)).isEqualTo(cautiousAudit);
+    assertThat(cautiousAudit.decay(61_000).marginFactor()).isEqualTo(2);
+    assertThat(cautiousAudit.decay(61_000).decay(121_000).marginFactor()).isEqualTo(1);
   }
 
   @Test
-  void saysWhatItDoesAndWhy() {
-    assertThat(MoveAudit.TRUSTING.sentence()).isEqualTo("no migration has been evaluated yet");
-    assertThat(after(MoveAudit.TRUSTING, 3, 10, 8).sentence())
+  void describesAverageGainAndCaution() {
+    assertThat(MoveAudit.INITIAL.summary()).isEqualTo("no migration has been evaluated yet");
+    assertThat(afterMoves(MoveAudit.INITIAL, 3, 10, 8).summary())
         .isEqualTo("migrations saved 8.0 s on average (10.0 s predicted)");
-    assertThat(after(MoveAudit.TRUSTING, 8, 10, -5).sentence())
+    assertThat(afterMoves(MoveAudit.INITIAL, 8, 10, -5).summary())
         .contains("(-5.0 s of 10.0 s on average)", "2 times the usual one");
   }
 }

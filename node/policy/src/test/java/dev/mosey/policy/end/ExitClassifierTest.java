@@ -30,56 +30,59 @@ class ExitClassifierTest {
     "0,   HOST_SHUTDOWN, BAD,  143",
     "137, PROCESS_LIMIT, BAD,  137",
   })
-  void whoWasEndedHasNotEndedWell(int status, Cause cause, ExitClassifier verdict, int shown) {
-    Reason asked = cause == null ? null : new Reason(cause, "any text");
+  void terminatedTaskNeverCountsAsSucceeded(
+      int status, Cause cause, ExitClassifier expectedClass, int expectedStatus) {
+    Reason terminationReason = cause == null ? null : new Reason(cause, "any text");
     Exit exit = status > 128 ? Exit.signal(status - 128) : Exit.code(status);
 
-    Exit said = ExitClassifier.said(exit, false, asked);
+    Exit reportedExit = ExitClassifier.forReport(exit, false, terminationReason);
 
-    assertThat(ExitClassifier.of(said)).isEqualTo(verdict);
-    assertThat(said.shellStatus()).isEqualTo(shown);
-    assertThat(said.reason()).isEqualTo(asked);
-    assertThat(ExitClassifier.said(exit, true, asked))
+    assertThat(ExitClassifier.of(reportedExit)).isEqualTo(expectedClass);
+    assertThat(reportedExit.shellStatus()).isEqualTo(expectedStatus);
+    assertThat(reportedExit.reason()).isEqualTo(terminationReason);
+    assertThat(ExitClassifier.forReport(exit, true, terminationReason))
         .as("the task exited before the termination request")
         .isEqualTo(exit);
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"time limit", "idle limit", "its host is shut down"})
-  void theStatusThatAnOlderHostPassesOnIsNotBelieved(String why) {
-    Exit told = Exit.code(0).because(why);
+  void overridesZeroStatusOfTaskTerminatedByOlderHost(String reason) {
+    Exit reportedExit = Exit.code(0).because(reason);
 
-    assertThat(ExitClassifier.of(told)).isEqualTo(ExitClassifier.BAD);
-    assertThat(ExitClassifier.shown(told)).isEqualTo(Exit.signal(15).because(why));
+    assertThat(ExitClassifier.of(reportedExit)).isEqualTo(ExitClassifier.FAILURE);
+    assertThat(ExitClassifier.forDisplay(reportedExit)).isEqualTo(Exit.signal(15).because(reason));
   }
 
   @ParameterizedTest
   @CsvSource({"0,GOOD", "3,BAD"})
-  void filesThatAreNotThereAreNoEndOfItsNode(int status, ExitClassifier verdict) {
+  void missingOutputFilesDoNotChangeClassification(int status, ExitClassifier expectedClass) {
     Exit exit = Exit.code(status).without(List.of("a*", "b"));
 
     assertThat(exit.why()).as("the text that older homes match").isEqualTo("it left no a*, no b");
-    assertThat(ExitClassifier.of(exit)).isEqualTo(verdict);
-    Exit shown = ExitClassifier.shown(exit);
-    assertThat(shown)
+    assertThat(ExitClassifier.of(exit)).isEqualTo(expectedClass);
+    Exit displayedExit = ExitClassifier.forDisplay(exit);
+    assertThat(displayedExit)
         .isEqualTo(Exit.code(status).withReason(ExitReasons.outputMissing(List.of("a*", "b"))));
-    assertThat(ExitClassifier.of(shown)).isEqualTo(verdict);
-    assertThat(ExitClassifier.shown(shown)).isEqualTo(shown);
+    assertThat(ExitClassifier.of(displayedExit)).isEqualTo(expectedClass);
+    assertThat(ExitClassifier.forDisplay(displayedExit)).isEqualTo(displayedExit);
   }
 
   @ParameterizedTest
   @CsvSource({"OUT_OF_MEMORY, UNLUCKY", "NOT_SAVED, UNLUCKY", "OUTPUT_MISSING, GOOD", "OTHER, BAD"})
-  void dependsOnTheCodeAndNotOnTheText(Cause cause, ExitClassifier verdict) {
+  void classifiesByCauseCodeNotText(Cause cause, ExitClassifier expectedClass) {
     for (String text : List.of("reworded", Exit.OUT_OF_MEMORY, "it left no x")) {
       assertThat(ExitClassifier.of(Exit.code(0).withReason(new Reason(cause, text))))
-          .isEqualTo(verdict);
+          .isEqualTo(expectedClass);
     }
   }
 
   @ParameterizedTest
   @ValueSource(strings = {Exit.OUT_OF_MEMORY, Exit.NOT_SAVED})
-  void whatMayBeNoFaultOfItsOwnIsToldApart(String why) {
-    assertThat(ExitClassifier.of(Exit.signal(9).because(why))).isEqualTo(ExitClassifier.UNLUCKY);
-    assertThat(ExitClassifier.shown(Exit.code(0).because(why)).shellStatus()).isEqualTo(143);
+  void distinguishesOomKillAndFailedCheckpointFromTaskFailure(String reason) {
+    assertThat(ExitClassifier.of(Exit.signal(9).because(reason)))
+        .isEqualTo(ExitClassifier.TRANSIENT_FAILURE);
+    assertThat(ExitClassifier.forDisplay(Exit.code(0).because(reason)).shellStatus())
+        .isEqualTo(143);
   }
 }

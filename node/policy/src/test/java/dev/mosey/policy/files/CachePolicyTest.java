@@ -6,7 +6,7 @@ import org.junit.jupiter.api.Test;
 
 class CachePolicyTest {
   @Test
-  void anUnwatchedAnswerExpiresAfterASecondAndAtEveryBarrier() {
+  void unwatchedEntryExpiresAfterOneSecondOrAtBarrier() {
     assertThat(CachePolicy.isFresh(false, 5_000, 4_000, 5_999)).isTrue();
     assertThat(CachePolicy.isFresh(false, 5_000, 4_000, 6_000)).isFalse();
     assertThat(CachePolicy.isFresh(false, 5_000, 5_000, 5_001)).isFalse();
@@ -14,7 +14,7 @@ class CachePolicyTest {
   }
 
   @Test
-  void aRebootOfTheHomeLosesOnlyAttemptsWhoseWritesMayNotHaveReachedItsDisk() {
+  void homeRebootLosesOnlyAttemptsWithUnsyncedWrites() {
     assertThat(CachePolicy.survivesNewSession(false, false, true, 61_000)).isTrue();
     assertThat(CachePolicy.survivesNewSession(false, false, true, 10_000)).isFalse();
     assertThat(CachePolicy.survivesNewSession(false, false, false, 0)).isTrue();
@@ -22,19 +22,19 @@ class CachePolicyTest {
   }
 
   @Test
-  void unlockingTheMiddleOfARangeLeavesBothEnds() {
-    ByteRanges held = new ByteRanges();
-    held.lock(0, Long.MAX_VALUE, true);
-    held.unlock(10, 19);
-    assertThat(held.all())
+  void unlockingMiddleOfRangeKeepsBothEnds() {
+    ByteRanges locks = new ByteRanges();
+    locks.lock(0, Long.MAX_VALUE, true);
+    locks.unlock(10, 19);
+    assertThat(locks.all())
         .containsExactly(
             new ByteRanges.Range(0, 9, true), new ByteRanges.Range(20, Long.MAX_VALUE, true));
-    held.unlock(0, Long.MAX_VALUE);
-    assertThat(held.isEmpty()).isTrue();
+    locks.unlock(0, Long.MAX_VALUE);
+    assertThat(locks.isEmpty()).isTrue();
   }
 
   @Test
-  void aTaskMostlyWaitsOnlyAfterAWholeWindowAndNotBecauseOfAnOutage() {
+  void waitShareNeedsFullWindowAndIgnoresOutages() {
     WaitShare share = new WaitShare();
     share.add(0, 0, 0);
     share.add(4_000, 0, 4_000);

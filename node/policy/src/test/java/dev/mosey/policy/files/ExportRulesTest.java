@@ -12,12 +12,12 @@ import org.junit.jupiter.api.Test;
 class ExportRulesTest {
   private static final Exports.Platform DEBIAN_12 = new Exports.Platform("amd64", "2.36");
 
-  private static Exports exports(String... named) {
+  private static Exports exports(String... explicitPaths) {
     return new Exports(
         "/home/ann",
         null,
         "/home/ann/p",
-        List.of(named),
+        List.of(explicitPaths),
         null,
         null,
         1000,
@@ -28,13 +28,13 @@ class ExportRulesTest {
   }
 
   private static String obstacle(String architecture, String glibc) {
-    ExportRules.Ability host =
-        new ExportRules.Ability(1, new Exports.Platform(architecture, glibc), null);
+    ExportRules.MountCapability host =
+        new ExportRules.MountCapability(1, new Exports.Platform(architecture, glibc), null);
     return ExportRules.obstacle(exports(), host, 1, false);
   }
 
   @Test
-  void aHostNeedsTheHomesArchitectureAndACLibraryThatIsNotOlder() {
+  void requiresSameArchitectureAndSameOrNewerLibc() {
     assertThat(obstacle("amd64", "2.36")).isNull();
     assertThat(obstacle("amd64", "2.100")).isNull();
     assertThat(obstacle("amd64", "2.9")).contains("older than glibc 2.36");
@@ -43,10 +43,12 @@ class ExportRulesTest {
   }
 
   @Test
-  void partnersOtherVersionsAndHostsWithoutFuseAreSkippedWithTheReason() {
-    ExportRules.Ability able = new ExportRules.Ability(1, DEBIAN_12, null);
-    assertThat(ExportRules.obstacle(exports(), able, 1, true)).contains("export-to-partners");
-    assertThat(ExportRules.obstacle(exports(), able, 2, false)).contains("a different version");
+  void excludesPartnersOtherVersionsAndHostsWithoutFuse() {
+    ExportRules.MountCapability capableHost = new ExportRules.MountCapability(1, DEBIAN_12, null);
+    assertThat(ExportRules.obstacle(exports(), capableHost, 1, true))
+        .contains("export-to-partners");
+    assertThat(ExportRules.obstacle(exports(), capableHost, 2, false))
+        .contains("a different version");
     assertThat(ExportRules.obstacle(exports(), null, 1, false)).contains("a different version");
 
     NodeName alpha = NodeName.of("alpha");
@@ -62,7 +64,7 @@ class ExportRulesTest {
   }
 
   @Test
-  void aHostThatSharesTheDirectoryMountsOnlyWhatWasNamed() {
+  void hostWithSharedDirectoryMountsOnlyExplicitPaths() {
     Exports exports = exports("/home/ann/data", "/data", "/data/x", "/database");
     assertThat(ExportRules.toMount(exports, false))
         .containsExactly("/home/ann", "/data", "/database");
@@ -72,7 +74,7 @@ class ExportRulesTest {
   }
 
   @Test
-  void noSpellingOfAPathLeavesTheExportsOrEntersAHiddenPath() {
+  void rejectsPathTraversalAndHiddenPaths() {
     ExportScope scope = new ExportScope(List.of("/home/ann"), List.of("/home/ann/.ssh"));
     assertThat(List.of("/home/ann", "/home/ann/.sshrc", "/home/ann/a/..b")).allMatch(scope::allows);
     assertThat(

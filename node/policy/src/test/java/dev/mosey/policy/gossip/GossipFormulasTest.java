@@ -29,27 +29,27 @@ class GossipFormulasTest {
     "2048, 32, 67, 525",
     "2048, 64, 36, 262"
   })
-  void followTheTable(int nodes, int window, double average, double maximal) {
+  void matchesPublishedTable(int nodes, int window, double averageAge, double maxAge) {
     assertThat(GossipFormulas.averageAge(window, nodes))
-        .isCloseTo(average, within(0.015 * average + 0.05));
+        .isCloseTo(averageAge, within(0.015 * averageAge + 0.05));
     assertThat(GossipFormulas.maximalAgePublished(window, nodes))
-        .isCloseTo(maximal, within(0.015 * maximal + 0.05));
+        .isCloseTo(maxAge, within(0.015 * maxAge + 0.05));
   }
 
   @ParameterizedTest(name = "N={0} W={1}")
   @CsvSource({"3, 1", "32, 8", "256, 64", "2048, 2047"})
-  void theAgeBoundOfAWindowIsTheInverseOfItsSize(int nodes, int window) {
+  void ageBoundIsInverseOfWindowSize(int nodes, int window) {
     double bound = GossipFormulas.ageBound(window, nodes);
     assertThat(GossipFormulas.entriesUpTo(bound, nodes)).isCloseTo(window, within(1e-6));
   }
 
   @Test
-  void countsEntriesInsideAndOutsideTheWindowWithoutAStepBetween() {
+  void entryCountIsContinuousAtWindowBoundary() {
     double bound = GossipFormulas.ageBound(32, 256);
     assertThat(GossipFormulas.entriesUpTo(0, 32, 256)).isCloseTo(1, within(1e-9));
     assertThat(GossipFormulas.entriesUpTo(bound, 32, 256)).isCloseTo(32, within(1e-6));
-    double outside = GossipFormulas.entriesUpTo(bound + 3, 32, 256);
-    assertThat(outside).isBetween(32.0, 256.0);
+    double entriesBeyondBound = GossipFormulas.entriesUpTo(bound + 3, 32, 256);
+    assertThat(entriesBeyondBound).isBetween(32.0, 256.0);
     assertThat(GossipFormulas.entriesUpTo(1_000, 32, 256)).isCloseTo(256, within(0.01));
   }
 
@@ -59,20 +59,20 @@ class GossipFormulasTest {
    */
   @ParameterizedTest(name = "N={0} W={1}")
   @CsvSource({"32, 8", "32, 16", "64, 32", "256, 64", "1024, 8", "1024, 64"})
-  void theMaximalAgeIsTheExpectedMaximumOfThePublishedDistribution(int nodes, int window) {
+  void maxAgeIsExpectedMaximumOfDistribution(int nodes, int window) {
     double step = 0.01;
     double sum = 0;
-    double more = 1;
-    for (double age = 0; more > 1e-7; age += step) {
-      double others = GossipFormulas.entriesUpTo(age, window, nodes) - 1;
-      more = 1 - Math.pow(Math.max(0, others) / (nodes - 1), nodes - 1);
-      sum += more * step;
+    double tailProbability = 1;
+    for (double age = 0; tailProbability > 1e-7; age += step) {
+      double otherEntries = GossipFormulas.entriesUpTo(age, window, nodes) - 1;
+      tailProbability = 1 - Math.pow(Math.max(0, otherEntries) / (nodes - 1), nodes - 1);
+      sum += tailProbability * step;
     }
     assertThat(GossipFormulas.maximalAge(window, nodes)).isCloseTo(sum, within(0.01 * sum));
   }
 
   @Test
-  void findsTheSmallestWindowForAWantedAge() {
+  void findsSmallestWindowForTargetAge() {
     int window = GossipFormulas.windowFor(11.1, 256);
     assertThat(GossipFormulas.averageAge(window, 256)).isLessThanOrEqualTo(11.1);
     assertThat(GossipFormulas.averageAge(window - 1, 256)).isGreaterThan(11.1);

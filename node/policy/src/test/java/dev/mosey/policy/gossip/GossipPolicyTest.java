@@ -53,43 +53,44 @@ class GossipPolicyTest {
   }
 
   @Test
-  void tellsTheLivingEvenlyAndSuspectsSeldom() {
-    Map<NodeName, Integer> told = new HashMap<>();
-    List<NodeName> alive = names("a", 9);
+  void picksLiveNodesEvenlyAndSuspectsRarely() {
+    Map<NodeName, Integer> pickCounts = new HashMap<>();
+    List<NodeName> liveNodes = names("a", 9);
     List<NodeName> suspects = names("s", 1);
     GossipPolicy policy = new GossipPolicy(8, 4, 64);
     for (int step = 0; step < 90_000; step++) {
-      told.merge(policy.next(null, alive, suspects, random), 1, Integer::sum);
+      pickCounts.merge(policy.nextRecipient(null, liveNodes, suspects, random), 1, Integer::sum);
     }
     // One step in nine picks from all ten nodes, including the suspect.
-    assertThat(told.get(suspects.getFirst())).isBetween(850, 1_150);
-    for (NodeName name : alive) {
-      assertThat(told.get(name)).isBetween(9_500, 10_300);
+    assertThat(pickCounts.get(suspects.getFirst())).isBetween(850, 1_150);
+    for (NodeName name : liveNodes) {
+      assertThat(pickCounts.get(name)).isBetween(9_500, 10_300);
     }
   }
 
   @Test
-  void triesSuspectsWhenNobodyElseIsThere() {
+  void picksSuspectWhenNoNodeIsAlive() {
     GossipPolicy policy = new GossipPolicy(8, 4, 64);
-    assertThat(policy.next(null, List.of(), names("s", 1), random)).isEqualTo(NodeName.of("s0"));
-    assertThat(policy.next(null, List.of(), List.of(), random)).isNull();
+    assertThat(policy.nextRecipient(null, List.of(), names("s", 1), random))
+        .isEqualTo(NodeName.of("s0"));
+    assertThat(policy.nextRecipient(null, List.of(), List.of(), random)).isNull();
   }
 
   @Test
-  void amongFewNobodyIsToldTwiceInARow() {
+  void neverPicksSamePeerConsecutivelyInSmallCluster() {
     GossipPolicy policy = new GossipPolicy(8, 4, 64);
-    NodeName last = null;
+    NodeName lastTarget = null;
     for (int step = 0; step < 1_000; step++) {
-      NodeName next = policy.next(last, names("a", 3), List.of(), random);
-      assertThat(next).isNotEqualTo(last);
-      last = next;
+      NodeName nextTarget = policy.nextRecipient(lastTarget, names("a", 3), List.of(), random);
+      assertThat(nextTarget).isNotEqualTo(lastTarget);
+      lastTarget = nextTarget;
     }
-    assertThat(policy.next(NodeName.of("a0"), names("a", 1), List.of(), random))
+    assertThat(policy.nextRecipient(NodeName.of("a0"), names("a", 1), List.of(), random))
         .isEqualTo(NodeName.of("a0"));
   }
 
   @Test
-  void sendsItsOwnReportFirstAndNeverMoreThanTheWindow() {
+  void sendsLocalReportFirstAndRespectsWindowSize() {
     LoadTable table = new LoadTable(64, 0);
     for (NodeName name : names("n", 20)) {
       table.merge(report(name, 1), 0);
@@ -101,7 +102,7 @@ class GossipPolicyTest {
   }
 
   @Test
-  void drawsTheWindowFromTheWantedAgeWithinItsBounds() {
+  void derivesBoundedWindowSizeFromTargetAge() {
     GossipPolicy policy = new GossipPolicy(11.1, 4, 64);
     assertThat(policy.windowSize(256)).isEqualTo(GossipFormulas.windowFor(11.1, 256));
     assertThat(policy.windowSize(1)).isEqualTo(4);
@@ -111,41 +112,41 @@ class GossipPolicyTest {
 
   /** Simulates 64 nodes in virtual time and compares the average report age with the formula. */
   @Test
-  void measuredAgesFollowTheFormulas() {
+  void measuredAgesMatchFormula() {
     int nodes = 64;
-    int size = 16;
-    GossipPolicy policy = new GossipPolicy(1_000, size, size);
+    int windowSize = 16;
+    GossipPolicy policy = new GossipPolicy(1_000, windowSize, windowSize);
     List<NodeName> names = names("n", nodes);
     List<LoadTable> tables = new ArrayList<>();
     names.forEach(name -> tables.add(new LoadTable(nodes, 0)));
-    double ages = 0;
-    int measured = 0;
+    double ageSum = 0;
+    int sampleCount = 0;
     for (int step = 0; step < 400; step++) {
       long now = step * 1_000L;
       for (int i = 0; i < nodes; i++) {
         tables.get(i).merge(report(names.get(i), step + 1), now);
       }
-      List<List<LoadReport>> sent = new ArrayList<>();
+      List<List<LoadReport>> windows = new ArrayList<>();
       for (int i = 0; i < nodes; i++) {
-        sent.add(policy.window(tables.get(i), names.get(i), nodes, now));
+        windows.add(policy.window(tables.get(i), names.get(i), nodes, now));
       }
       for (int i = 0; i < nodes; i++) {
-        List<NodeName> others = new ArrayList<>(names);
-        others.remove(i);
-        NodeName target = policy.next(null, others, List.of(), random);
+        List<NodeName> peers = new ArrayList<>(names);
+        peers.remove(i);
+        NodeName target = policy.nextRecipient(null, peers, List.of(), random);
         // Reports are delivered at the next step, so they are one step older on arrival.
-        for (LoadReport report : sent.get(i)) {
+        for (LoadReport report : windows.get(i)) {
           tables.get(names.indexOf(target)).merge(report.aged(1_000), now + 1_000);
         }
       }
       if (step >= 200) {
         for (LoadTable table : tables) {
-          ages += table.averageAgeMillis(now + 1_000) / 1_000;
-          measured++;
+          ageSum += table.averageAgeMillis(now + 1_000) / 1_000;
+          sampleCount++;
         }
       }
     }
-    double expected = GossipFormulas.averageAge(size, nodes);
-    assertThat(ages / measured).isCloseTo(expected, within(0.2 * expected));
+    double expected = GossipFormulas.averageAge(windowSize, nodes);
+    assertThat(ageSum / sampleCount).isCloseTo(expected, within(0.2 * expected));
   }
 }

@@ -21,62 +21,62 @@ class UsageTableTest {
   private final SplittableRandom random = new SplittableRandom(1);
 
   @Test
-  void useReachesWhoWasNeverToldByItsHome() {
+  void usagePropagatesTransitively() {
     UsageTable beta = new UsageTable(BETA);
-    beta.own(Map.of("ann", 10.0, "bob", 1.0), Map.of());
+    beta.updateLocalUsage(Map.of("ann", 10.0, "bob", 1.0), Map.of());
     UsageTable alpha = new UsageTable(ALPHA);
     beta.window(random).forEach(alpha::merge);
-    alpha.own(Map.of("ann", 5.0), Map.of());
+    alpha.updateLocalUsage(Map.of("ann", 5.0), Map.of());
     UsageTable gamma = new UsageTable(GAMMA);
     alpha.window(random).forEach(gamma::merge);
     assertThat(gamma.takeChanged()).isTrue();
     assertThat(gamma.takeChanged()).isFalse();
-    assertThat(gamma.elsewhere()).isEqualTo(Map.of("ann", 15.0, "bob", 1.0));
-    assertThat(alpha.elsewhere()).as("excludes local usage").containsEntry("ann", 10.0);
+    assertThat(gamma.remoteUsage()).isEqualTo(Map.of("ann", 15.0, "bob", 1.0));
+    assertThat(alpha.remoteUsage()).as("excludes local usage").containsEntry("ann", 10.0);
   }
 
   @Test
-  void whatUsersHaveNowIsAddedUpOverTheOtherHomesAndOldNodesSayNothingOfIt() {
+  void sumsRemoteUserLoadsAndToleratesOlderNodes() {
     UsageTable alpha = new UsageTable(ALPHA);
-    alpha.own(Map.of(), Map.of("ann", new UserLoad(9, 9, 9, 9)));
+    alpha.updateLocalUsage(Map.of(), Map.of("ann", new UserLoad(9, 9, 9, 9)));
     UsageTable beta = new UsageTable(BETA);
-    beta.own(Map.of(), Map.of("ann", new UserLoad(2, 1, 4, 512)));
+    beta.updateLocalUsage(Map.of(), Map.of("ann", new UserLoad(2, 1, 4, 512)));
     beta.window(random).forEach(alpha::merge);
     alpha.merge(new HomeUse(GAMMA, 1, Map.of("ann", 1.0), null));
-    assertThat(alpha.loadsElsewhere()).isEqualTo(Map.of("ann", new UserLoad(2, 1, 4, 512)));
-    beta.own(Map.of(), Map.of());
+    assertThat(alpha.remoteLoads()).isEqualTo(Map.of("ann", new UserLoad(2, 1, 4, 512)));
+    beta.updateLocalUsage(Map.of(), Map.of());
     beta.window(random).forEach(alpha::merge);
-    assertThat(alpha.loadsElsewhere()).as("beta has no tasks left").isEmpty();
+    assertThat(alpha.remoteLoads()).as("beta has no tasks left").isEmpty();
   }
 
   @Test
-  void whatManyUsersHaveStillFitsIntoAMessage() {
-    Map<String, Double> used = new HashMap<>();
+  void loadsOfManyUsersFitInOneMessage() {
+    Map<String, Double> usage = new HashMap<>();
     Map<String, UserLoad> loads = new HashMap<>();
     for (int user = 0; user < 32; user++) {
       String name = "the-longest-name-of-a-user-is-" + (10 + user);
-      used.put(name, 1234567.0);
+      usage.put(name, 1234567.0);
       loads.put(name, new UserLoad(10_000, 1_000_000, 10_000.125, 12_345_678.5));
     }
     UsageTable alpha = new UsageTable(ALPHA);
-    alpha.own(used, loads);
+    alpha.updateLocalUsage(usage, loads);
     assertThat(alpha.window(random)).singleElement().extracting(HomeUse::loads).isEqualTo(loads);
     assertThat(Json.bytes(alpha.window(random)).length).isLessThan(8 * 1024);
   }
 
   @Test
-  void oldNewsChangeNothingAndWhoHasLeftIsForgotten() {
+  void ignoresStaleUpdatesAndRemovesDepartedHomes() {
     UsageTable alpha = new UsageTable(ALPHA);
     alpha.merge(new HomeUse(BETA, 5, Map.of("ann", 10.0), Map.of()));
     alpha.merge(new HomeUse(BETA, 4, Map.of("ann", 99.0), Map.of()));
     alpha.merge(new HomeUse(new HostId(BETA.node(), 2), 9, Map.of("ann", 99.0), Map.of()));
-    assertThat(alpha.elsewhere()).isEqualTo(Map.of("ann", 10.0));
+    assertThat(alpha.remoteUsage()).isEqualTo(Map.of("ann", 10.0));
     alpha.retain(GAMMA.node()::equals);
-    assertThat(alpha.elsewhere()).isEmpty();
+    assertThat(alpha.remoteUsage()).isEmpty();
   }
 
   @Test
-  void aMessageHasRoomForTheLoadsHoweverManyHomesAndUsersThereAre() {
+  void messageSizeIsBoundedWithManyHomesAndUsers() {
     UsageTable alpha = new UsageTable(ALPHA);
     for (int home = 0; home < 200; home++) {
       Map<String, Double> users = new HashMap<>();
@@ -85,7 +85,7 @@ class UsageTableTest {
       }
       alpha.merge(new HomeUse(new HostId(NodeName.of("n" + home), 1), 1, users, Map.of()));
     }
-    alpha.own(Map.of("ann", 5.0), Map.of());
+    alpha.updateLocalUsage(Map.of("ann", 5.0), Map.of());
     List<HomeUse> window = alpha.window(random);
     assertThat(window.getFirst().home()).isEqualTo(ALPHA);
     assertThat(Json.bytes(window)).hasSizeBetween(2_000, 12_000);

@@ -26,67 +26,69 @@ class BooksPropertyTest {
   private static final int STEPS = 60;
   private static final List<HostId> HOSTS =
       List.of(
-          HomeSamples.BETA,
-          HomeSamples.GAMMA,
-          new HostId(HomeSamples.BETA.node(), 2),
-          new HostId(HomeSamples.HOME, 1));
+          JobFixtures.BETA,
+          JobFixtures.GAMMA,
+          new HostId(JobFixtures.BETA.node(), 2),
+          new HostId(JobFixtures.HOME, 1));
 
   private final HomeMachineFixture home = new HomeMachineFixture();
 
-  private static HomeSamples spec(Random random) {
-    HomeSamples spec =
-        HomeSamples.job()
+  private static JobFixtures randomJob(Random random) {
+    JobFixtures builder =
+        JobFixtures.job()
             .user("u" + random.nextInt(3))
             .priority(random.nextInt(3))
             .retries(random.nextInt(2))
             .nodeLoss(random.nextBoolean() ? NodeLoss.RESTART : NodeLoss.FAIL);
     if (random.nextBoolean()) {
-      spec.array("1-" + (1 + random.nextInt(6)) + (random.nextBoolean() ? "%2" : ""));
+      builder.array("1-" + (1 + random.nextInt(6)) + (random.nextBoolean() ? "%2" : ""));
     }
-    return spec;
+    return builder;
   }
 
-  private BooksCommand command(Random random) {
+  private BooksCommand randomCommand(Random random) {
     long job = random.nextLong(1, 6);
     List<Run> tasks = random.nextBoolean() ? null : List.of(Run.of(random.nextInt(4)));
     HostId host = HOSTS.get(random.nextInt(HOSTS.size()));
     return switch (random.nextInt(15)) {
-      case 0, 1 -> submit(random);
+      case 0, 1 -> randomSubmit(random);
       case 2 -> new BooksCommand.Cancel(job, tasks, "ann");
       case 3 -> random.nextBoolean() ? new BooksCommand.Hold(job) : new BooksCommand.Release(job);
       case 4 -> new BooksCommand.Prioritise(job, random.nextInt(3));
-      case 5 -> random.nextBoolean() ? new BooksCommand.Advance(job) : new BooksCommand.Retard(job);
+      case 5 ->
+          random.nextBoolean()
+              ? new BooksCommand.MoveToFront(job)
+              : new BooksCommand.MoveToBack(job);
       case 6 -> new BooksCommand.Retry(job, tasks, random.nextBoolean(), random.nextBoolean());
       case 7 -> new BooksCommand.Tick();
-      case 8 -> new BooksCommand.Forget(host.node());
+      case 8 -> new BooksCommand.ForgetNode(host.node());
       case 9, 10, 11 ->
           new BooksCommand.Place(
               List.of(new Assignment(job, List.of(new Run(0, random.nextInt(4))), host)));
-      default -> report(random, host);
+      default -> randomReport(random, host);
     };
   }
 
-  private BooksCommand submit(Random random) {
-    HomeSamples spec = spec(random);
-    long next = home.machine.books().nextJob();
-    if (next > 1 && random.nextBoolean()) {
+  private BooksCommand randomSubmit(Random random) {
+    JobFixtures builder = randomJob(random);
+    long nextJob = home.machine.books().nextJob();
+    if (nextJob > 1 && random.nextBoolean()) {
       After.Kind kind =
           List.of(After.Kind.OK, After.Kind.ANY, After.Kind.EACH).get(random.nextInt(3));
-      spec.after(new After(kind, new JobId(HomeSamples.HOME, random.nextLong(1, next))));
+      builder.after(new After(kind, new JobId(JobFixtures.HOME, random.nextLong(1, nextJob))));
     }
     String key = random.nextBoolean() ? null : "k" + random.nextInt(4);
-    return new BooksCommand.Submit(key, spec.spec(), random.nextInt(4) == 0);
+    return new BooksCommand.Submit(key, builder.spec(), random.nextInt(4) == 0);
   }
 
-  private BooksCommand report(Random random, HostId host) {
+  private BooksCommand randomReport(Random random, HostId host) {
     List<Report.Guest> guests = new ArrayList<>();
     for (Job job : home.machine.books().jobs()) {
-      for (TaskState element : job.elements()) {
-        if (element.host() != null && element.host().node().equals(host.node())) {
-          ProcessId id =
-              home.machine.books().processOf(new TaskKey(job.number(), element.position()));
-          int incarnation = Math.max(1, element.incarnation() - random.nextInt(2));
-          guests.add(Report.Guest.of(id, incarnation, state(random, host)));
+      for (TaskState task : job.taskStates()) {
+        if (task.host() != null && task.host().node().equals(host.node())) {
+          ProcessId id = home.machine.books().processOf(new TaskKey(job.number(), task.position()));
+          int incarnation = Math.max(1, task.incarnation() - random.nextInt(2));
+          guests.add(Report.Guest.of(id, incarnation, randomState(random, host)));
         }
       }
     }
@@ -100,33 +102,34 @@ class BooksPropertyTest {
             random.nextInt(3)));
   }
 
-  private static GuestState state(Random random, HostId host) {
+  private static GuestState randomState(Random random, HostId host) {
     return switch (random.nextInt(6)) {
       case 0 -> new GuestState.Preparing();
       case 1 -> HomeMachineFixture.running();
       case 2 ->
-          HomeMachineFixture.asks(
-              1 + random.nextInt(3), HomeSamples.GAMMA, HomeSamples.image(1, host.node()));
+          HomeMachineFixture.moveRequested(
+              1 + random.nextInt(3), JobFixtures.GAMMA, JobFixtures.image(1, host.node()));
       case 3 ->
-          HomeMachineFixture.left(random.nextBoolean() ? null : HomeSamples.image(2, host.node()));
+          HomeMachineFixture.leftHost(
+              random.nextBoolean() ? null : JobFixtures.image(2, host.node()));
       case 4 -> new GuestState.Refused(RefusalCode.FULL, "full");
-      default -> HomeMachineFixture.ended(random.nextInt(2));
+      default -> HomeMachineFixture.exited(random.nextInt(2));
     };
   }
 
-  private void history(long seed, Runnable afterEach) {
+  private void runRandomCommands(long seed, Runnable afterEach) {
     Random random = new Random(seed);
     for (int i = 0; i < STEPS; i++) {
-      home.millis += random.nextInt(4_000);
-      home.run(command(random));
+      home.nowMillis += random.nextInt(4_000);
+      home.run(randomCommand(random));
       afterEach.run();
     }
   }
 
   @Property(seed = "1", tries = 200)
-  void theJournalGivesTheSameBooks(@ForAll long seed) {
-    history(seed, () -> {});
-    Books replayed = new Books(HomeSamples.HOME, BooksLimits.USUAL);
+  void journalReplayReproducesState(@ForAll long seed) {
+    runRandomCommands(seed, () -> {});
+    Books replayed = new Books(JobFixtures.HOME, BooksLimits.DEFAULTS);
     home.journal.forEach(replayed::apply);
     assertThat(replayed.snapshot()).isEqualTo(home.machine.books().snapshot());
     assertThat(replayed.waitingTasks()).isEqualTo(home.machine.books().waitingTasks());
@@ -135,16 +138,16 @@ class BooksPropertyTest {
   }
 
   @Property(seed = "1", tries = 200)
-  void aSnapshotGivesTheSameBooksAndTheSameQueue(@ForAll long seed) {
-    history(seed, () -> {});
+  void snapshotReproducesStateAndQueue(@ForAll long seed) {
+    runRandomCommands(seed, () -> {});
     Books books = home.machine.books();
-    BooksSnapshot read = Json.parse(Json.bytes(books.snapshot()), BooksSnapshot.class);
-    Books restored = Books.restore(read, BooksLimits.USUAL);
-    restored.restoreUsed(books.used());
+    BooksSnapshot parsedSnapshot = Json.parse(Json.bytes(books.snapshot()), BooksSnapshot.class);
+    Books restored = Books.restore(parsedSnapshot, BooksLimits.DEFAULTS);
+    restored.restoreUsage(books.usageSnapshot());
     assertThat(restored).isEqualTo(books).hasSameHashCodeAs(books);
-    HomeMachine other =
-        new HomeMachine(restored, HomeMachineFixture.RULES, SafetyRules.SAFE, home.now());
-    assertThat(heads(other)).isEqualTo(heads(home.machine));
+    HomeMachine restoredMachine =
+        new HomeMachine(restored, HomeMachineFixture.LEASE_RULES, SafetyRules.SAFE, home.now());
+    assertThat(heads(restoredMachine)).isEqualTo(heads(home.machine));
     assertThat(restored.liveJobs()).isEqualTo(books.liveJobs());
   }
 
@@ -155,45 +158,46 @@ class BooksPropertyTest {
   }
 
   @Property(seed = "1", tries = 100)
-  void decidingChangesNothing(@ForAll long seed) {
+  void decideDoesNotMutateState(@ForAll long seed) {
     Random random = new Random(seed);
-    history(
+    runRandomCommands(
         seed,
         () -> {
           Books books = home.machine.books();
           BooksSnapshot before = books.snapshot();
-          Decision first = books.decide(command(random), home.machine.links(), home.now());
+          Decision decision = books.decide(randomCommand(random), home.machine.links(), home.now());
           assertThat(books.snapshot()).isEqualTo(before);
-          assertThat(first).isNotNull();
+          assertThat(decision).isNotNull();
         });
   }
 
   @Property(seed = "1", tries = 100)
-  void aCopyIsIndependent(@ForAll long seed) {
-    history(seed, () -> {});
+  void copyIsIndependent(@ForAll long seed) {
+    runRandomCommands(seed, () -> {});
     BooksSnapshot before = home.machine.books().snapshot();
     HomeMachine copy = home.machine.copy();
     assertThat(copy.books().snapshot()).isEqualTo(before);
     Random random = new Random(seed + 1);
     for (int i = 0; i < 20; i++) {
-      copy.turn(List.of(command(random)), home.now());
+      copy.processBatch(List.of(randomCommand(random)), home.now());
     }
     assertThat(home.machine.books().snapshot()).isEqualTo(before);
   }
 
   @Property(seed = "1", tries = 100)
-  void listsHaveWhatHasNotEndedInTheirOrder(@ForAll long seed) {
-    history(
+  void listsUnfinishedJobsInOrder(@ForAll long seed) {
+    runRandomCommands(
         seed,
         () -> {
           Books books = home.machine.books();
-          List<Job> live = books.jobs().stream().filter(job -> !job.isEnded()).toList();
-          List<Job> sorted = live.stream().sorted(ListSortKey.ORDER).toList();
-          assertThat(books.listed(null)).containsExactlyElementsOf(sorted);
-          assertThat(books.newest(Long.MAX_VALUE)).containsExactlyElementsOf(live.reversed());
+          List<Job> liveJobs = books.jobs().stream().filter(job -> !job.isEnded()).toList();
+          List<Job> sorted = liveJobs.stream().sorted(ListSortKey.ORDER).toList();
+          assertThat(books.jobsInListOrder(null)).containsExactlyElementsOf(sorted);
+          assertThat(books.newestFirst(Long.MAX_VALUE))
+              .containsExactlyElementsOf(liveJobs.reversed());
           if (!sorted.isEmpty()) {
             int middle = sorted.size() / 2;
-            assertThat(books.listed(sorted.get(middle)))
+            assertThat(books.jobsInListOrder(sorted.get(middle)))
                 .containsExactlyElementsOf(sorted.subList(middle + 1, sorted.size()));
           }
         });
@@ -204,68 +208,68 @@ class BooksPropertyTest {
    * never placed.
    */
   @Property(seed = "1", tries = 300)
-  void theJournalKeepsThePromises(@ForAll long seed) {
-    history(seed, this::sumsAreRight);
+  void journalSatisfiesInvariants(@ForAll long seed) {
+    runRandomCommands(seed, this::assertCountsConsistent);
     java.util.Map<TaskKey, Integer> incarnations = new java.util.HashMap<>();
-    java.util.Set<TaskKey> cancelled = new java.util.HashSet<>();
-    java.util.Set<TaskKey> held = new java.util.HashSet<>();
+    java.util.Set<TaskKey> cancelledTasks = new java.util.HashSet<>();
+    java.util.Set<TaskKey> heldTasks = new java.util.HashSet<>();
     for (BooksEvent event : home.journal) {
       switch (event) {
         case BooksEvent.Placed e -> {
-          for (TaskKey task : tasks(e.job(), e.tasks())) {
-            assertThat(cancelled).doesNotContain(task);
-            assertThat(held).doesNotContain(task);
+          for (TaskKey task : taskKeys(e.job(), e.tasks())) {
+            assertThat(cancelledTasks).doesNotContain(task);
+            assertThat(heldTasks).doesNotContain(task);
             assertThat(e.incarnation()).isGreaterThan(incarnations.getOrDefault(task, 0));
             incarnations.put(task, e.incarnation());
           }
         }
         case BooksEvent.Moved e -> {
           TaskKey task = new TaskKey(e.job(), e.task());
-          assertThat(cancelled).doesNotContain(task);
+          assertThat(cancelledTasks).doesNotContain(task);
           assertThat(e.incarnation()).isEqualTo(incarnations.get(task) + 1);
           incarnations.put(task, e.incarnation());
         }
-        case BooksEvent.CancelAsked e -> cancelled.addAll(tasks(e.job(), e.tasks()));
+        case BooksEvent.CancelAsked e -> cancelledTasks.addAll(taskKeys(e.job(), e.tasks()));
         case BooksEvent.Ended e -> {
-          for (TaskKey task : tasks(e.job(), e.tasks())) {
-            assertThat(cancelled.contains(task)).isIn(false, e.outcome() == Outcome.CANCELLED);
+          for (TaskKey task : taskKeys(e.job(), e.tasks())) {
+            assertThat(cancelledTasks.contains(task)).isIn(false, e.outcome() == Outcome.CANCELLED);
           }
         }
         case BooksEvent.Retried e -> {
-          cancelled.removeAll(tasks(e.job(), e.tasks()));
-          held.removeAll(tasks(e.job(), e.tasks()));
+          cancelledTasks.removeAll(taskKeys(e.job(), e.tasks()));
+          heldTasks.removeAll(taskKeys(e.job(), e.tasks()));
         }
         case BooksEvent.Held e -> {
           if (e.tasks() != null) {
-            held.addAll(tasks(e.job(), e.tasks()));
+            heldTasks.addAll(taskKeys(e.job(), e.tasks()));
           }
         }
-        case BooksEvent.Released e -> held.removeIf(task -> task.job() == e.job());
-        case BooksEvent.Cleared e -> held.remove(new TaskKey(e.job(), e.task()));
+        case BooksEvent.Released e -> heldTasks.removeIf(task -> task.job() == e.job());
+        case BooksEvent.Cleared e -> heldTasks.remove(new TaskKey(e.job(), e.task()));
         case BooksEvent other -> {}
       }
     }
   }
 
-  private void sumsAreRight() {
+  private void assertCountsConsistent() {
     Books books = home.machine.books();
-    long waiting = 0;
-    long live = 0;
+    long pendingCount = 0;
+    long liveCount = 0;
     for (Job job : books.jobs()) {
-      waiting += job.waiting().size();
-      live += job.size() - job.endedCount();
-      assertThat(job.heldBack().minus(job.waiting()).isEmpty()).isTrue();
-      assertThat(job.heldBack().and(job.ready()).isEmpty()).isTrue();
+      pendingCount += job.waiting().size();
+      liveCount += job.size() - job.endedCount();
+      assertThat(job.heldTasks().minus(job.waiting()).isEmpty()).isTrue();
+      assertThat(job.heldTasks().intersect(job.ready()).isEmpty()).isTrue();
       assertThat(job.waiting().size() + job.placedCount() + job.endedCount()).isEqualTo(job.size());
     }
-    assertThat(books.waitingTasks()).isEqualTo(waiting);
-    assertThat(books.liveTasks()).isEqualTo(live);
+    assertThat(books.waitingTasks()).isEqualTo(pendingCount);
+    assertThat(books.liveTasks()).isEqualTo(liveCount);
   }
 
-  private static List<TaskKey> tasks(long job, List<Run> runs) {
+  private static List<TaskKey> taskKeys(long job, List<Run> ranges) {
     List<TaskKey> result = new ArrayList<>();
-    for (Run run : runs) {
-      for (int position = run.from(); position <= run.to(); position++) {
+    for (Run range : ranges) {
+      for (int position = range.from(); position <= range.to(); position++) {
         result.add(new TaskKey(job, position));
       }
     }

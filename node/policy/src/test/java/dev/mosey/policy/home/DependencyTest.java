@@ -1,8 +1,8 @@
 package dev.mosey.policy.home;
 
-import static dev.mosey.policy.home.HomeMachineFixture.ended;
-import static dev.mosey.policy.home.HomeSamples.BETA;
-import static dev.mosey.policy.home.HomeSamples.HOME;
+import static dev.mosey.policy.home.HomeMachineFixture.exited;
+import static dev.mosey.policy.home.JobFixtures.BETA;
+import static dev.mosey.policy.home.JobFixtures.HOME;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mosey.policy.reason.PendingReasons;
@@ -27,107 +27,108 @@ class DependencyTest {
     return new After(kind, new JobId(HOME, job));
   }
 
-  private Job job(long number) {
-    return home.machine.books().job(number);
+  private Job job(long jobNumber) {
+    return home.machine.books().job(jobNumber);
   }
 
-  private void runs(long job, int code) {
+  private void runToExit(long job, int exitCode) {
     home.place(job, BETA, 0);
-    home.report(BETA, HomeMachineFixture.guest(job, 1, ended(code)));
+    home.report(BETA, HomeMachineFixture.guest(job, 1, exited(exitCode)));
   }
 
   @Test
-  void startsOnlyAfterItsDependencyEndedWell() {
-    long first = home.submit(HomeSamples.job().spec());
-    long second = home.submit(HomeSamples.job().after(after(After.Kind.OK, first)).spec());
+  void startsOnlyAfterDependencySucceeds() {
+    long first = home.submit(JobFixtures.job().spec());
+    long second = home.submit(JobFixtures.job().after(after(After.Kind.OK, first)).spec());
     assertThat(home.place(second, BETA, 0)).isEqualTo(new BooksReply.Placed(List.of()));
-    assertThat(home.machine.view().why(job(second), 0, Map.of(), home.now()))
+    assertThat(home.machine.view().pendingReason(job(second), 0, Map.of(), home.now()))
         .extracting(PendingReason::reason)
         .isEqualTo(PendingReasons.dependency(new JobId(HOME, first)));
-    runs(first, 0);
+    runToExit(first, 0);
     assertThat(job(second).ready().contains(0)).isTrue();
   }
 
   @Test
-  void aFailedDependencyCancelsAllThatHangsOnItAndSaysSo() {
-    long first = home.submit(HomeSamples.job().spec());
-    long second = home.submit(HomeSamples.job().after(after(After.Kind.OK, first)).spec());
-    long third = home.submit(HomeSamples.job().after(after(After.Kind.OK, second)).spec());
-    long any = home.submit(HomeSamples.job().after(after(After.Kind.ANY, first)).spec());
-    runs(first, 1);
-    for (long number : new long[] {second, third}) {
-      assertThat(job(number).ending(0).outcome()).isEqualTo(Outcome.CANCELLED);
+  void failedDependencyCancelsDependentsTransitively() {
+    long first = home.submit(JobFixtures.job().spec());
+    long second = home.submit(JobFixtures.job().after(after(After.Kind.OK, first)).spec());
+    long third = home.submit(JobFixtures.job().after(after(After.Kind.OK, second)).spec());
+    long afterAnyJob = home.submit(JobFixtures.job().after(after(After.Kind.ANY, first)).spec());
+    runToExit(first, 1);
+    for (long jobNumber : new long[] {second, third}) {
+      assertThat(job(jobNumber).exitOf(0).outcome()).isEqualTo(Outcome.CANCELLED);
     }
-    assertThat(job(third).ending(0).exit().why())
+    assertThat(job(third).exitOf(0).exit().why())
         .isEqualTo("it waited for alpha." + second + ", which failed");
-    assertThat(job(any).ready().contains(0)).isTrue();
+    assertThat(job(afterAnyJob).ready().contains(0)).isTrue();
   }
 
   @Test
-  void whomItsNodeEndedCancelsThemAsWellWhateverItsStatusWas() {
-    long first = home.submit(HomeSamples.job().spec());
-    long second = home.submit(HomeSamples.job().after(after(After.Kind.OK, first)).spec());
+  void terminatedDependencyCancelsDependentsDespiteZeroStatus() {
+    long first = home.submit(JobFixtures.job().spec());
+    long second = home.submit(JobFixtures.job().after(after(After.Kind.OK, first)).spec());
     home.place(first, BETA, 0);
-    Exit tidy = Exit.code(0).because("time limit");
+    Exit zeroExitAtTimeLimit = Exit.code(0).because("time limit");
     home.report(
         BETA,
-        HomeMachineFixture.guest(first, 1, new GuestState.Ended(tidy, OutputEnds.NONE, 1, 2)));
-    assertThat(job(first).ending(0).outcome()).isEqualTo(Outcome.FAILED);
-    assertThat(job(first).ending(0).exit()).isEqualTo(Exit.signal(15).because("time limit"));
-    assertThat(job(second).ending(0).outcome()).isEqualTo(Outcome.CANCELLED);
-    assertThat(job(second).ending(0).exit().why())
+        HomeMachineFixture.guest(
+            first, 1, new GuestState.Ended(zeroExitAtTimeLimit, OutputEnds.NONE, 1, 2)));
+    assertThat(job(first).exitOf(0).outcome()).isEqualTo(Outcome.FAILED);
+    assertThat(job(first).exitOf(0).exit()).isEqualTo(Exit.signal(15).because("time limit"));
+    assertThat(job(second).exitOf(0).outcome()).isEqualTo(Outcome.CANCELLED);
+    assertThat(job(second).exitOf(0).exit().why())
         .isEqualTo("it waited for alpha." + first + ", which failed (time limit)");
   }
 
   @Test
-  void eachElementWaitsForItsOwn() {
-    long first = home.submit(HomeSamples.job().array("1-3").spec());
+  void arrayTaskWaitsForCorrespondingTask() {
+    long first = home.submit(JobFixtures.job().array("1-3").spec());
     long second =
-        home.submit(HomeSamples.job().array("2-4").after(after(After.Kind.EACH, first)).spec());
-    assertThat(job(second).ending(2).outcome())
+        home.submit(JobFixtures.job().array("2-4").after(after(After.Kind.EACH, first)).spec());
+    assertThat(job(second).exitOf(2).outcome())
         .as("array task 4 has no corresponding task")
         .isEqualTo(Outcome.CANCELLED);
     home.run(new BooksCommand.Place(List.of(new Assignment(first, List.of(new Run(0, 2)), BETA))));
     home.report(
         BETA,
-        Report.Guest.of(new ProcessId(HOME, first, 2), 1, ended(0)),
-        Report.Guest.of(new ProcessId(HOME, first, 3), 1, ended(1)));
-    assertThat(job(second).ready().runs()).containsExactly(Run.of(0));
-    assertThat(job(second).ending(1).outcome()).isEqualTo(Outcome.CANCELLED);
+        Report.Guest.of(new ProcessId(HOME, first, 2), 1, exited(0)),
+        Report.Guest.of(new ProcessId(HOME, first, 3), 1, exited(1)));
+    assertThat(job(second).ready().ranges()).containsExactly(Run.of(0));
+    assertThat(job(second).exitOf(1).outcome()).isEqualTo(Outcome.CANCELLED);
   }
 
   @Test
-  void asksAnotherHomeAndGoesByItsAnswer() {
-    JobId elsewhere = new JobId(NodeName.of("delta"), 9);
-    long job = home.submit(HomeSamples.job().after(new After(After.Kind.OK, elsewhere)).spec());
-    assertThat(home.effects).contains(new HomeEffect.AskDependency(elsewhere));
-    home.run(new BooksCommand.DependencyEnded(elsewhere, null, List.of(Run.of(0)), List.of()));
+  void resolvesRemoteDependencyThroughOtherHome() {
+    JobId remoteJob = new JobId(NodeName.of("delta"), 9);
+    long job = home.submit(JobFixtures.job().after(new After(After.Kind.OK, remoteJob)).spec());
+    assertThat(home.effects).contains(new HomeEffect.AskDependency(remoteJob));
+    home.run(new BooksCommand.DependencyEnded(remoteJob, null, List.of(Run.of(0)), List.of()));
     assertThat(job(job).ready().contains(0)).isTrue();
   }
 
   @Test
-  void whatIsNotKnownAnywhereCancels() {
-    JobId elsewhere = new JobId(NodeName.of("delta"), 9);
-    long job = home.submit(HomeSamples.job().after(new After(After.Kind.OK, elsewhere)).spec());
-    home.run(new BooksCommand.DependencyEnded(elsewhere, null, List.of(), List.of()));
-    assertThat(job(job).ending(0).exit().why()).contains("no longer known");
+  void cancelsJobWithUnknownRemoteDependency() {
+    JobId remoteJob = new JobId(NodeName.of("delta"), 9);
+    long job = home.submit(JobFixtures.job().after(new After(After.Kind.OK, remoteJob)).spec());
+    home.run(new BooksCommand.DependencyEnded(remoteJob, null, List.of(), List.of()));
+    assertThat(job(job).exitOf(0).exit().why()).contains("no longer known");
   }
 
   @Test
-  void aRestartedHomeAsksAgain() {
-    JobId elsewhere = new JobId(NodeName.of("delta"), 9);
-    home.submit(HomeSamples.job().after(new After(After.Kind.OK, elsewhere)).spec());
+  void queriesRemoteDependencyAgainAfterRestart() {
+    JobId remoteJob = new JobId(NodeName.of("delta"), 9);
+    home.submit(JobFixtures.job().after(new After(After.Kind.OK, remoteJob)).spec());
     home.restart();
-    assertThat(home.effects).contains(new HomeEffect.AskDependency(elsewhere));
+    assertThat(home.effects).contains(new HomeEffect.AskDependency(remoteJob));
   }
 
   @Test
-  void refusesToWaitForAJobThatIsNotThere() {
+  void rejectsDependencyOnMissingJob() {
     assertThat(
             home.run(
                 new BooksCommand.Submit(
-                    null, HomeSamples.job().after(after(After.Kind.OK, 5)).spec(), false)))
+                    null, JobFixtures.job().after(after(After.Kind.OK, 5)).spec(), false)))
         .isInstanceOfSatisfying(
-            BooksReply.Refused.class, refused -> assertThat(refused.message()).contains("alpha.5"));
+            BooksReply.Refused.class, refusal -> assertThat(refusal.message()).contains("alpha.5"));
   }
 }

@@ -23,40 +23,40 @@ import java.util.Map;
 
 /** Drives a {@link HomeMachine} with a manual clock and records its journal and effects. */
 final class HomeMachineFixture {
-  static final long LEASE = 10_000;
-  static final LeaseRules RULES = new LeaseRules(0.01, 0);
+  static final long LEASE_MILLIS = 10_000;
+  static final LeaseRules LEASE_RULES = new LeaseRules(0.01, 0);
 
   final List<BooksEvent> journal = new ArrayList<>();
   final List<HomeEffect> effects = new ArrayList<>();
   HomeMachine machine;
-  long millis = 1_000_000;
+  long nowMillis = 1_000_000;
   private long session = 1;
-  private final Map<NodeName, Long> seqs = new HashMap<>();
+  private final Map<NodeName, Long> reportSeqs = new HashMap<>();
   private final BooksLimits limits;
   private final LeaseRules rules;
 
   HomeMachineFixture() {
-    this(BooksLimits.USUAL);
+    this(BooksLimits.DEFAULTS);
   }
 
   HomeMachineFixture(BooksLimits limits) {
-    this(limits, RULES);
+    this(limits, LEASE_RULES);
   }
 
   HomeMachineFixture(BooksLimits limits, LeaseRules rules) {
     this.limits = limits;
     this.rules = rules;
-    machine = new HomeMachine(new Books(HomeSamples.HOME, limits), rules, SafetyRules.SAFE, now());
+    machine = new HomeMachine(new Books(JobFixtures.HOME, limits), rules, SafetyRules.SAFE, now());
     open();
   }
 
   ClockReading now() {
-    return new ClockReading(millis + 1_000_000_000, millis);
+    return new ClockReading(nowMillis + 1_000_000_000, nowMillis);
   }
 
   /** Simulates a restart: discards the in-memory state and replays the journal. */
   void restart() {
-    Books books = new Books(HomeSamples.HOME, limits);
+    Books books = new Books(JobFixtures.HOME, limits);
     journal.forEach(books::apply);
     machine = new HomeMachine(books, rules, SafetyRules.SAFE, now());
     open();
@@ -66,9 +66,9 @@ final class HomeMachineFixture {
   void restoreFrom(List<BooksEvent> backup) {
     journal.clear();
     journal.addAll(backup);
-    Books books = new Books(HomeSamples.HOME, limits);
+    Books books = new Books(JobFixtures.HOME, limits);
     journal.forEach(books::apply);
-    machine = new HomeMachine(books, RULES, SafetyRules.SAFE, now());
+    machine = new HomeMachine(books, LEASE_RULES, SafetyRules.SAFE, now());
     session++;
     openFromBackup();
   }
@@ -77,26 +77,26 @@ final class HomeMachineFixture {
    * Opens the job records with the backup flag, which a restored node passes for its whole session.
    */
   void openFromBackup() {
-    run(new BooksCommand.Open(new HostId(HomeSamples.HOME, session), "store", true, true));
+    run(new BooksCommand.Open(new HostId(JobFixtures.HOME, session), "store", true, true));
   }
 
   private void open() {
-    run(new BooksCommand.Open(new HostId(HomeSamples.HOME, 1), "store", false));
+    run(new BooksCommand.Open(new HostId(JobFixtures.HOME, 1), "store", false));
   }
 
   BooksReply run(BooksCommand command) {
     effects.clear();
-    BatchResult turn = machine.turn(List.of(command), now());
-    journal.addAll(turn.events());
-    effects.addAll(turn.effects());
-    return turn.replies().get(0);
+    BatchResult result = machine.processBatch(List.of(command), now());
+    journal.addAll(result.events());
+    effects.addAll(result.effects());
+    return result.replies().get(0);
   }
 
   /** Runs the command and returns the resulting events. */
-  List<BooksEvent> events(BooksCommand command) {
-    int before = journal.size();
+  List<BooksEvent> runForEvents(BooksCommand command) {
+    int startIndex = journal.size();
     run(command);
-    return List.copyOf(journal.subList(before, journal.size()));
+    return List.copyOf(journal.subList(startIndex, journal.size()));
   }
 
   long submit(JobSpec spec) {
@@ -104,51 +104,51 @@ final class HomeMachineFixture {
   }
 
   BooksReply place(long job, HostId host, int... positions) {
-    List<Run> runs = new ArrayList<>();
+    List<Run> ranges = new ArrayList<>();
     for (int position : positions) {
-      runs.add(Run.of(position));
+      ranges.add(Run.of(position));
     }
-    return run(new BooksCommand.Place(List.of(new Assignment(job, runs, host))));
+    return run(new BooksCommand.Place(List.of(new Assignment(job, ranges, host))));
   }
 
   List<BooksEvent> report(HostId host, Report.Guest... guests) {
-    long seq = seqs.merge(host.node(), 1L, Long::sum);
-    return events(new BooksCommand.HostReport(new Report(host, seq, null, List.of(guests))));
+    long seq = reportSeqs.merge(host.node(), 1L, Long::sum);
+    return runForEvents(new BooksCommand.HostReport(new Report(host, seq, null, List.of(guests))));
   }
 
   /** Sends a host report that carries the given machine id. */
-  List<BooksEvent> reportFrom(String machine, HostId host, Report.Guest... guests) {
-    long seq = seqs.merge(host.node(), 1L, Long::sum);
-    Report report = new Report(host, seq, null, List.of(guests)).from(machine);
-    return events(new BooksCommand.HostReport(report));
+  List<BooksEvent> reportFrom(String machineId, HostId host, Report.Guest... guests) {
+    long seq = reportSeqs.merge(host.node(), 1L, Long::sum);
+    Report report = new Report(host, seq, null, List.of(guests)).from(machineId);
+    return runForEvents(new BooksCommand.HostReport(report));
   }
 
   /** Sends a report from a host session that took over the guests of an earlier session. */
-  List<BooksEvent> handedOn(HostId host, long continues, Report.Guest... guests) {
-    long seq = seqs.merge(host.node(), 1L, Long::sum);
-    return events(
+  List<BooksEvent> reportAfterHandover(HostId host, long previousSession, Report.Guest... guests) {
+    long seq = reportSeqs.merge(host.node(), 1L, Long::sum);
+    return runForEvents(
         new BooksCommand.HostReport(
-            new Report(host, seq, null, List.of(guests), false, continues)));
+            new Report(host, seq, null, List.of(guests), false, previousSession)));
   }
 
   /** Returns the orders that the last command sent to the host. */
   List<Order> orders(HostId host) {
     List<Order> orders = new ArrayList<>();
     for (HomeEffect effect : effects) {
-      if (effect instanceof HomeEffect.SendOrders(NodeName to, Orders sent)
-          && sent.to().equals(host)) {
-        orders.addAll(sent.orders());
+      if (effect instanceof HomeEffect.SendOrders(NodeName to, Orders message)
+          && message.to().equals(host)) {
+        orders.addAll(message.orders());
       }
     }
     return orders;
   }
 
-  TaskState element(long job, int position) {
-    return machine.books().job(job).element(position);
+  TaskState task(long job, int position) {
+    return machine.books().job(job).taskState(position);
   }
 
   static ProcessId id(long job) {
-    return new ProcessId(HomeSamples.HOME, job, ProcessId.SINGLE);
+    return new ProcessId(JobFixtures.HOME, job, ProcessId.SINGLE);
   }
 
   static Report.Guest guest(long job, int incarnation, GuestState state) {
@@ -159,15 +159,15 @@ final class HomeMachineFixture {
     return new GuestState.Running(1, null);
   }
 
-  static GuestState ended(int code) {
-    return new GuestState.Ended(Exit.code(code), OutputEnds.NONE, 1, 2);
+  static GuestState exited(int exitCode) {
+    return new GuestState.Ended(Exit.code(exitCode), OutputEnds.NONE, 1, 2);
   }
 
-  static GuestState left(Image image) {
+  static GuestState leftHost(Image image) {
     return new GuestState.Left(image, OutputEnds.NONE, "left");
   }
 
-  static GuestState asks(int move, HostId target, Image image) {
-    return new GuestState.AsksToMove(move, target, image, OutputEnds.NONE, "hand", 0, 5);
+  static GuestState moveRequested(int moveNumber, HostId target, Image image) {
+    return new GuestState.AsksToMove(moveNumber, target, image, OutputEnds.NONE, "hand", 0, 5);
   }
 }

@@ -1,14 +1,14 @@
 package dev.mosey.policy.home;
 
-import static dev.mosey.policy.home.HomeMachineFixture.asks;
-import static dev.mosey.policy.home.HomeMachineFixture.ended;
+import static dev.mosey.policy.home.HomeMachineFixture.exited;
 import static dev.mosey.policy.home.HomeMachineFixture.guest;
 import static dev.mosey.policy.home.HomeMachineFixture.id;
-import static dev.mosey.policy.home.HomeMachineFixture.left;
+import static dev.mosey.policy.home.HomeMachineFixture.leftHost;
+import static dev.mosey.policy.home.HomeMachineFixture.moveRequested;
 import static dev.mosey.policy.home.HomeMachineFixture.running;
-import static dev.mosey.policy.home.HomeSamples.BETA;
-import static dev.mosey.policy.home.HomeSamples.GAMMA;
-import static dev.mosey.policy.home.HomeSamples.HOME;
+import static dev.mosey.policy.home.JobFixtures.BETA;
+import static dev.mosey.policy.home.JobFixtures.GAMMA;
+import static dev.mosey.policy.home.JobFixtures.HOME;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mosey.policy.lease.LeaseRules;
@@ -35,66 +35,68 @@ import org.junit.jupiter.params.provider.CsvSource;
 class HomeMachineTest {
   private HomeMachineFixture home = new HomeMachineFixture();
 
-  private Job job(long number) {
-    return home.machine.books().job(number);
+  private Job job(long jobNumber) {
+    return home.machine.books().job(jobNumber);
   }
 
-  private State state(long number) {
-    return home.machine.view().state(job(number), 0, home.now());
-  }
-
-  @Test
-  void runsAJobFromSubmitToEnd() {
-    long number = home.submit(HomeSamples.job().spec());
-    assertThat(state(number)).isEqualTo(State.WAITING);
-
-    home.place(number, BETA, 0);
-    assertThat(home.orders(BETA))
-        .containsExactly(new Order.Start(id(number), 1, null, 0, HomeMachineFixture.LEASE, null));
-    assertThat(state(number)).isEqualTo(State.STARTING);
-
-    home.report(BETA, guest(number, 1, running()));
-    assertThat(home.orders(BETA))
-        .containsExactly(new Order.Renew(id(number), 1, HomeMachineFixture.LEASE));
-    assertThat(state(number)).isEqualTo(State.RUNNING);
-
-    home.report(BETA, guest(number, 1, ended(0)));
-    assertThat(home.orders(BETA)).containsExactly(new Order.Drop(id(number), 1));
-    assertThat(state(number)).isEqualTo(State.DONE);
-    assertThat(job(number).elements()).isEmpty();
+  private State state(long jobNumber) {
+    return home.machine.view().state(job(jobNumber), 0, home.now());
   }
 
   @Test
-  void aGuestThatHasNotStartedIsToldToRunNowToo() {
-    long number = home.submit(HomeSamples.job().spec());
-    home.place(number, BETA, 0);
-    home.report(BETA, guest(number, 1, new GuestState.Preparing()));
-    assertThat(home.orders(BETA))
-        .containsExactly(new Order.Renew(id(number), 1, HomeMachineFixture.LEASE));
-    home.run(new BooksCommand.RunNow(number));
-    home.report(BETA, guest(number, 1, new GuestState.Preparing()));
+  void runsJobFromSubmitToCompletion() {
+    long jobNumber = home.submit(JobFixtures.job().spec());
+    assertThat(state(jobNumber)).isEqualTo(State.WAITING);
+
+    home.place(jobNumber, BETA, 0);
     assertThat(home.orders(BETA))
         .containsExactly(
-            new Order.Start(id(number), 1, null, 0, HomeMachineFixture.LEASE, null, true));
-    home.report(BETA, guest(number, 1, running()));
+            new Order.Start(id(jobNumber), 1, null, 0, HomeMachineFixture.LEASE_MILLIS, null));
+    assertThat(state(jobNumber)).isEqualTo(State.STARTING);
+
+    home.report(BETA, guest(jobNumber, 1, running()));
+    assertThat(home.orders(BETA))
+        .containsExactly(new Order.Renew(id(jobNumber), 1, HomeMachineFixture.LEASE_MILLIS));
+    assertThat(state(jobNumber)).isEqualTo(State.RUNNING);
+
+    home.report(BETA, guest(jobNumber, 1, exited(0)));
+    assertThat(home.orders(BETA)).containsExactly(new Order.Drop(id(jobNumber), 1));
+    assertThat(state(jobNumber)).isEqualTo(State.DONE);
+    assertThat(job(jobNumber).taskStates()).isEmpty();
+  }
+
+  @Test
+  void forwardsRunNowToPreparingGuest() {
+    long jobNumber = home.submit(JobFixtures.job().spec());
+    home.place(jobNumber, BETA, 0);
+    home.report(BETA, guest(jobNumber, 1, new GuestState.Preparing()));
+    assertThat(home.orders(BETA))
+        .containsExactly(new Order.Renew(id(jobNumber), 1, HomeMachineFixture.LEASE_MILLIS));
+    home.run(new BooksCommand.RunNow(jobNumber));
+    home.report(BETA, guest(jobNumber, 1, new GuestState.Preparing()));
+    assertThat(home.orders(BETA))
+        .containsExactly(
+            new Order.Start(
+                id(jobNumber), 1, null, 0, HomeMachineFixture.LEASE_MILLIS, null, true));
+    home.report(BETA, guest(jobNumber, 1, running()));
     assertThat(home.orders(BETA)).as("the lease needs no renewal yet").isEmpty();
   }
 
   @Test
-  void repeatsAStartThatTheReportLacks() {
-    long number = home.submit(HomeSamples.job().spec());
-    home.place(number, BETA, 0);
+  void resendsStartWhenReportOmitsTask() {
+    long jobNumber = home.submit(JobFixtures.job().spec());
+    home.place(jobNumber, BETA, 0);
     assertThat(home.report(BETA)).isEmpty();
     assertThat(home.orders(BETA)).hasSize(1).first().isInstanceOf(Order.Start.class);
   }
 
   @Test
-  void anOlderReportIsIgnored() {
-    long number = home.submit(HomeSamples.job().spec());
-    home.place(number, BETA, 0);
+  void ignoresStaleReport() {
+    long jobNumber = home.submit(JobFixtures.job().spec());
+    home.place(jobNumber, BETA, 0);
     Report report =
         new dev.mosey.protocol.wire.Report(
-            BETA, 7, null, java.util.List.of(guest(number, 1, running())));
+            BETA, 7, null, java.util.List.of(guest(jobNumber, 1, running())));
     home.run(new BooksCommand.HostReport(report));
     assertThat(home.orders(BETA)).isNotEmpty();
     home.run(new BooksCommand.HostReport(report));
@@ -102,14 +104,14 @@ class HomeMachineTest {
   }
 
   @Test
-  void waitsForTheLastLeaseBeforeItGivesOutANewIncarnation() {
-    long number = home.submit(HomeSamples.job().spec());
-    home.place(number, BETA, 0);
-    home.report(BETA, guest(number, 1, running()));
-    home.millis += HomeMachineFixture.LEASE + HomeMachineFixture.LEASE / 100 - 1;
-    assertThat(home.events(new BooksCommand.Tick())).isEmpty();
-    home.millis += 1;
-    assertThat(home.events(new BooksCommand.Tick()))
+  void requeuesOnlyAfterLastLeaseExpires() {
+    long jobNumber = home.submit(JobFixtures.job().spec());
+    home.place(jobNumber, BETA, 0);
+    home.report(BETA, guest(jobNumber, 1, running()));
+    home.nowMillis += HomeMachineFixture.LEASE_MILLIS + HomeMachineFixture.LEASE_MILLIS / 100 - 1;
+    assertThat(home.runForEvents(new BooksCommand.Tick())).isEmpty();
+    home.nowMillis += 1;
+    assertThat(home.runForEvents(new BooksCommand.Tick()))
         .singleElement()
         .isInstanceOfSatisfying(
             BooksEvent.Requeued.class,
@@ -120,271 +122,277 @@ class HomeMachineTest {
   }
 
   @Test
-  void aHostThatLostWhatMayRunOnceOnlyIsSilentAsWell() {
-    long number = home.submit(HomeSamples.job().nodeLoss(NodeLoss.FAIL).spec());
-    home.place(number, BETA, 0);
-    home.report(BETA, guest(number, 1, running()));
-    home.millis += 2 * HomeMachineFixture.LEASE;
+  void flagsHostUnreachableWhenAtMostOnceTaskIsLost() {
+    long jobNumber = home.submit(JobFixtures.job().nodeLoss(NodeLoss.FAIL).spec());
+    home.place(jobNumber, BETA, 0);
+    home.report(BETA, guest(jobNumber, 1, running()));
+    home.nowMillis += 2 * HomeMachineFixture.LEASE_MILLIS;
     home.run(new BooksCommand.Tick());
-    assertThat(state(number)).isEqualTo(State.LOST);
+    assertThat(state(jobNumber)).isEqualTo(State.LOST);
     assertThat(home.effects).contains(new HomeEffect.QueueChanged(Set.of(BETA.node())));
   }
 
   @Test
-  void aRestartedHomeCountsLeasesFromItsOpening() {
-    long number = home.submit(HomeSamples.job().spec());
-    home.place(number, BETA, 0);
-    home.millis += 1_000_000;
+  void restartedHomeMeasuresLeasesFromStartup() {
+    long jobNumber = home.submit(JobFixtures.job().spec());
+    home.place(jobNumber, BETA, 0);
+    home.nowMillis += 1_000_000;
     home.restart();
-    home.millis += HomeMachineFixture.LEASE + HomeMachineFixture.LEASE / 100 - 1;
-    assertThat(home.events(new BooksCommand.Tick())).isEmpty();
-    home.millis += 1;
-    assertThat(home.events(new BooksCommand.Tick())).hasSize(1);
-    assertThat(job(number).waiting().contains(0)).isTrue();
+    home.nowMillis += HomeMachineFixture.LEASE_MILLIS + HomeMachineFixture.LEASE_MILLIS / 100 - 1;
+    assertThat(home.runForEvents(new BooksCommand.Tick())).isEmpty();
+    home.nowMillis += 1;
+    assertThat(home.runForEvents(new BooksCommand.Tick())).hasSize(1);
+    assertThat(job(jobNumber).waiting().contains(0)).isTrue();
   }
 
   @Test
-  void aRestartedHomeGivesNothingUpBeforeItsHostsCouldTellItWhatTheyHaveSaved() {
-    long number = home.submit(HomeSamples.job().spec());
-    home.place(number, BETA, 0);
+  void restartedHomeWaitsForHostReportsAfterJoining() {
+    long jobNumber = home.submit(JobFixtures.job().spec());
+    home.place(jobNumber, BETA, 0);
     home.restart();
-    home.machine.links().joined(Long.MAX_VALUE);
-    home.millis += 10 * HomeMachineFixture.LEASE;
-    assertThat(home.events(new BooksCommand.Tick())).isEmpty();
-    home.machine.links().joined(home.millis);
-    home.millis += 2_999;
-    assertThat(home.events(new BooksCommand.Tick())).isEmpty();
-    home.millis += 1;
-    assertThat(home.events(new BooksCommand.Tick())).hasSize(1);
+    home.machine.links().setJoinedMillis(Long.MAX_VALUE);
+    home.nowMillis += 10 * HomeMachineFixture.LEASE_MILLIS;
+    assertThat(home.runForEvents(new BooksCommand.Tick())).isEmpty();
+    home.machine.links().setJoinedMillis(home.nowMillis);
+    home.nowMillis += 2_999;
+    assertThat(home.runForEvents(new BooksCommand.Tick())).isEmpty();
+    home.nowMillis += 1;
+    assertThat(home.runForEvents(new BooksCommand.Tick())).hasSize(1);
   }
 
   @Test
-  void guestsOfItsOwnNodeNeedNoLeaseAndNeverLapse() {
-    HostId own = new HostId(HOME, 1);
-    long number = home.submit(HomeSamples.job().spec());
-    home.place(number, own, 0);
-    assertThat(home.orders(own)).containsExactly(new Order.Start(id(number), 1, null, 0, 0, null));
-    home.millis += 10 * HomeMachineFixture.LEASE;
-    assertThat(home.events(new BooksCommand.Tick())).isEmpty();
+  void localTasksNeedNoLease() {
+    HostId localHost = new HostId(HOME, 1);
+    long jobNumber = home.submit(JobFixtures.job().spec());
+    home.place(jobNumber, localHost, 0);
+    assertThat(home.orders(localHost))
+        .containsExactly(new Order.Start(id(jobNumber), 1, null, 0, 0, null));
+    home.nowMillis += 10 * HomeMachineFixture.LEASE_MILLIS;
+    assertThat(home.runForEvents(new BooksCommand.Tick())).isEmpty();
   }
 
   @Test
-  void whereBooksMayBeOpenedElsewhereGuestsOfItsOwnNodeNeedLeasesAndLapse() {
-    home = new HomeMachineFixture(BooksLimits.USUAL, new LeaseRules(0.01, 0, true));
-    HostId own = new HostId(HOME, 1);
-    long number = home.submit(HomeSamples.job().spec());
-    home.place(number, own, 0);
-    assertThat(home.orders(own))
-        .containsExactly(new Order.Start(id(number), 1, null, 0, HomeMachineFixture.LEASE, null));
-    home.report(own, guest(number, 1, running()));
+  void localTasksNeedLeasesWhenHomeCanFailOver() {
+    home = new HomeMachineFixture(BooksLimits.DEFAULTS, new LeaseRules(0.01, 0, true));
+    HostId localHost = new HostId(HOME, 1);
+    long jobNumber = home.submit(JobFixtures.job().spec());
+    home.place(jobNumber, localHost, 0);
+    assertThat(home.orders(localHost))
+        .containsExactly(
+            new Order.Start(id(jobNumber), 1, null, 0, HomeMachineFixture.LEASE_MILLIS, null));
+    home.report(localHost, guest(jobNumber, 1, running()));
     home.restart();
-    home.millis += HomeMachineFixture.LEASE + HomeMachineFixture.LEASE / 100 - 1;
-    assertThat(home.events(new BooksCommand.Tick())).isEmpty();
-    home.millis += 1;
-    assertThat(home.events(new BooksCommand.Tick())).hasSize(1);
-    assertThat(job(number).waiting().contains(0)).isTrue();
+    home.nowMillis += HomeMachineFixture.LEASE_MILLIS + HomeMachineFixture.LEASE_MILLIS / 100 - 1;
+    assertThat(home.runForEvents(new BooksCommand.Tick())).isEmpty();
+    home.nowMillis += 1;
+    assertThat(home.runForEvents(new BooksCommand.Tick())).hasSize(1);
+    assertThat(job(jobNumber).waiting().contains(0)).isTrue();
   }
 
   @Test
-  void aNewerSessionProvesThatTheOldOneRunsNothing() {
-    long number = home.submit(HomeSamples.job().spec());
-    home.place(number, BETA, 0);
-    home.report(BETA, guest(number, 1, running()));
+  void requeuesTasksOfOldSessionWhenHostRestarts() {
+    long jobNumber = home.submit(JobFixtures.job().spec());
+    home.place(jobNumber, BETA, 0);
+    home.report(BETA, guest(jobNumber, 1, running()));
     home.report(new HostId(BETA.node(), 2));
-    assertThat(job(number).waiting().contains(0)).isTrue();
-    assertThat(home.element(number, 0).lapsed()).isFalse();
+    assertThat(job(jobNumber).waiting().contains(0)).isTrue();
+    assertThat(home.task(jobNumber, 0).lapsed()).isFalse();
   }
 
   @Test
-  void whatWasHandedOnToANewerSessionIsItsOwnNowAndRunsOnUnderItsLease() {
-    HostId next = new HostId(BETA.node(), 2);
-    long handedOn = home.submit(HomeSamples.job().spec());
-    long notThere = home.submit(HomeSamples.job().spec());
-    home.place(handedOn, BETA, 0);
-    home.place(notThere, BETA, 0);
-    home.report(BETA, guest(handedOn, 1, running()), guest(notThere, 1, running()));
+  void handedOverTaskKeepsRunningInNewSession() {
+    HostId newSession = new HostId(BETA.node(), 2);
+    long handedOverJob = home.submit(JobFixtures.job().spec());
+    long missingJob = home.submit(JobFixtures.job().spec());
+    home.place(handedOverJob, BETA, 0);
+    home.place(missingJob, BETA, 0);
+    home.report(BETA, guest(handedOverJob, 1, running()), guest(missingJob, 1, running()));
 
-    home.millis += HomeMachineFixture.LEASE / 2;
-    home.handedOn(next, 1, guest(handedOn, 1, running()));
-    assertThat(home.orders(next))
-        .containsExactly(new Order.Renew(id(handedOn), 1, HomeMachineFixture.LEASE));
-    assertThat(state(handedOn)).isEqualTo(State.RUNNING);
-    assertThat(job(notThere).waiting().contains(0)).isTrue();
+    home.nowMillis += HomeMachineFixture.LEASE_MILLIS / 2;
+    home.reportAfterHandover(newSession, 1, guest(handedOverJob, 1, running()));
+    assertThat(home.orders(newSession))
+        .containsExactly(new Order.Renew(id(handedOverJob), 1, HomeMachineFixture.LEASE_MILLIS));
+    assertThat(state(handedOverJob)).isEqualTo(State.RUNNING);
+    assertThat(job(missingJob).waiting().contains(0)).isTrue();
 
-    home.report(next, guest(handedOn, 1, ended(0)));
-    assertThat(state(handedOn)).isEqualTo(State.DONE);
+    home.report(newSession, guest(handedOverJob, 1, exited(0)));
+    assertThat(state(handedOverJob)).isEqualTo(State.DONE);
   }
 
   @Test
-  void aNewerSessionMayStillBringTheEndFromItsSpool() {
-    long number = home.submit(HomeSamples.job().spec());
-    home.place(number, BETA, 0);
-    home.report(new HostId(BETA.node(), 2), guest(number, 1, ended(0)));
-    assertThat(state(number)).isEqualTo(State.DONE);
+  void acceptsSpooledExitFromNewSession() {
+    long jobNumber = home.submit(JobFixtures.job().spec());
+    home.place(jobNumber, BETA, 0);
+    home.report(new HostId(BETA.node(), 2), guest(jobNumber, 1, exited(0)));
+    assertThat(state(jobNumber)).isEqualTo(State.DONE);
   }
 
   @Test
-  void whatMustNotRunTwiceIsLostWithItsHost() {
-    long number = home.submit(HomeSamples.job().nodeLoss(NodeLoss.FAIL).spec());
-    home.place(number, BETA, 0);
-    home.report(BETA, guest(number, 1, running()));
+  void marksAtMostOnceTaskLostWhenHostRestarts() {
+    long jobNumber = home.submit(JobFixtures.job().nodeLoss(NodeLoss.FAIL).spec());
+    home.place(jobNumber, BETA, 0);
+    home.report(BETA, guest(jobNumber, 1, running()));
     assertThat(home.report(new HostId(BETA.node(), 2)))
         .singleElement()
         .isInstanceOfSatisfying(
             BooksEvent.Ended.class,
             event ->
                 assertThat(event.exit().why()).as("the reason shown to the user").contains("beta"));
-    assertThat(state(number)).isEqualTo(State.LOST);
+    assertThat(state(jobNumber)).isEqualTo(State.LOST);
   }
 
   @Test
-  void anEndThatComesAfterTheLapseIsTakenWhileTheTaskStillWaits() {
-    long number = home.submit(HomeSamples.job().spec());
-    home.place(number, BETA, 0);
-    home.millis += 3 * HomeMachineFixture.LEASE;
+  void acceptsLateExitWhileRequeuedTaskIsPending() {
+    long jobNumber = home.submit(JobFixtures.job().spec());
+    home.place(jobNumber, BETA, 0);
+    home.nowMillis += 3 * HomeMachineFixture.LEASE_MILLIS;
     home.run(new BooksCommand.Tick());
-    home.report(BETA, guest(number, 1, ended(0)));
-    assertThat(state(number)).isEqualTo(State.DONE);
+    home.report(BETA, guest(jobNumber, 1, exited(0)));
+    assertThat(state(jobNumber)).isEqualTo(State.DONE);
   }
 
-  private long lapsed() {
-    long number = home.submit(HomeSamples.job().spec());
-    home.place(number, BETA, 0);
-    home.report(BETA, guest(number, 1, running()));
-    home.millis += 3 * HomeMachineFixture.LEASE;
+  private long jobWithExpiredLease() {
+    long jobNumber = home.submit(JobFixtures.job().spec());
+    home.place(jobNumber, BETA, 0);
+    home.report(BETA, guest(jobNumber, 1, running()));
+    home.nowMillis += 3 * HomeMachineFixture.LEASE_MILLIS;
     home.run(new BooksCommand.Tick());
-    assertThat(home.element(number, 0).lapsed()).isTrue();
-    return number;
+    assertThat(home.task(jobNumber, 0).lapsed()).isTrue();
+    return jobNumber;
   }
 
   @Test
-  void whatLapsedWaitsForTheLastWordOfAHostThatIsBackAndStillHoldsIt() {
-    long number = lapsed();
-    Image image = HomeSamples.image(1, BETA.node());
-    home.report(BETA, guest(number, 1, running()));
-    home.place(number, GAMMA, 0);
-    assertThat(state(number)).as("the output is still in transit").isEqualTo(State.WAITING);
-    home.report(BETA, guest(number, 1, left(image)));
-    home.place(number, GAMMA, 0);
+  void expiredTaskWaitsForFinalReportOfReconnectedHost() {
+    long jobNumber = jobWithExpiredLease();
+    Image image = JobFixtures.image(1, BETA.node());
+    home.report(BETA, guest(jobNumber, 1, running()));
+    home.place(jobNumber, GAMMA, 0);
+    assertThat(state(jobNumber)).as("the output is still in transit").isEqualTo(State.WAITING);
+    home.report(BETA, guest(jobNumber, 1, leftHost(image)));
+    home.place(jobNumber, GAMMA, 0);
     assertThat(home.orders(GAMMA))
-        .containsExactly(new Order.Start(id(number), 2, image, 0, HomeMachineFixture.LEASE, null));
+        .containsExactly(
+            new Order.Start(id(jobNumber), 2, image, 0, HomeMachineFixture.LEASE_MILLIS, null));
   }
 
   @Test
-  void whatLapsedDoesNotWaitForAHostThatFallsSilentAgain() {
-    long number = lapsed();
-    home.report(BETA, guest(number, 1, running()));
-    home.millis += BooksLimits.USUAL.leaseMillisMin();
-    home.place(number, GAMMA, 0);
-    assertThat(state(number)).isEqualTo(State.STARTING);
+  void expiredTaskStopsWaitingWhenHostIsUnreachableAgain() {
+    long jobNumber = jobWithExpiredLease();
+    home.report(BETA, guest(jobNumber, 1, running()));
+    home.nowMillis += BooksLimits.DEFAULTS.leaseMillisMin();
+    home.place(jobNumber, GAMMA, 0);
+    assertThat(state(jobNumber)).isEqualTo(State.STARTING);
   }
 
   @Test
-  void aReopenedHomeHearsTheLastHostOfWhatLapsedBeforeItGetsItBack() {
-    long number = lapsed();
+  void restartedHomeAwaitsReportBeforeReusingLastHost() {
+    long jobNumber = jobWithExpiredLease();
     home.restart();
-    home.place(number, BETA, 0);
-    assertThat(state(number)).isEqualTo(State.WAITING);
-    home.report(BETA, guest(number, 1, left(HomeSamples.image(1, BETA.node()))));
-    home.place(number, BETA, 0);
-    assertThat(home.element(number, 0).image()).isEqualTo(HomeSamples.image(1, BETA.node()));
-    assertThat(state(number)).isEqualTo(State.STARTING);
+    home.place(jobNumber, BETA, 0);
+    assertThat(state(jobNumber)).isEqualTo(State.WAITING);
+    home.report(BETA, guest(jobNumber, 1, leftHost(JobFixtures.image(1, BETA.node()))));
+    home.place(jobNumber, BETA, 0);
+    assertThat(home.task(jobNumber, 0).image()).isEqualTo(JobFixtures.image(1, BETA.node()));
+    assertThat(state(jobNumber)).isEqualTo(State.STARTING);
   }
 
   @Test
-  void aReopenedHomeWaitsNoLongerThanALeaseForThatAndForNoOtherHostAtAll() {
-    long number = lapsed();
-    long other = lapsed();
+  void restartedHomeWaitsOnlyForLastHostAndAtMostOneLease() {
+    long jobNumber = jobWithExpiredLease();
+    long otherJob = jobWithExpiredLease();
     home.restart();
-    home.place(other, GAMMA, 0);
-    assertThat(state(other)).isEqualTo(State.STARTING);
-    home.millis += HomeMachineFixture.LEASE + HomeMachineFixture.LEASE / 100;
-    home.place(number, BETA, 0);
-    assertThat(state(number)).isEqualTo(State.STARTING);
+    home.place(otherJob, GAMMA, 0);
+    assertThat(state(otherJob)).isEqualTo(State.STARTING);
+    home.nowMillis += HomeMachineFixture.LEASE_MILLIS + HomeMachineFixture.LEASE_MILLIS / 100;
+    home.place(jobNumber, BETA, 0);
+    assertThat(state(jobNumber)).isEqualTo(State.STARTING);
   }
 
   @Test
-  void commitsAMoveAndKeepsTheSourcesImageUntilItIsAtHome() {
-    long number = home.submit(HomeSamples.job().spec());
-    Image image = HomeSamples.image(1, BETA.node());
-    home.place(number, BETA, 0);
-    home.report(BETA, guest(number, 1, asks(1, GAMMA, image)));
-    assertThat(home.orders(BETA)).containsExactly(new Order.Moved(id(number), 1, 1));
+  void commitsMigrationAndKeepsSourceImageUntilStored() {
+    long jobNumber = home.submit(JobFixtures.job().spec());
+    Image image = JobFixtures.image(1, BETA.node());
+    home.place(jobNumber, BETA, 0);
+    home.report(BETA, guest(jobNumber, 1, moveRequested(1, GAMMA, image)));
+    assertThat(home.orders(BETA)).containsExactly(new Order.Moved(id(jobNumber), 1, 1));
     assertThat(home.orders(GAMMA))
-        .containsExactly(new Order.Start(id(number), 2, image, 1, HomeMachineFixture.LEASE, null));
+        .containsExactly(
+            new Order.Start(id(jobNumber), 2, image, 1, HomeMachineFixture.LEASE_MILLIS, null));
 
-    home.report(GAMMA, guest(number, 2, running()));
-    home.report(BETA, guest(number, 1, left(image)));
+    home.report(GAMMA, guest(jobNumber, 2, running()));
+    home.report(BETA, guest(jobNumber, 1, leftHost(image)));
     assertThat(home.orders(BETA)).isEmpty();
-    assertThat(home.effects).contains(new HomeEffect.FetchImage(id(number), 1, image));
+    assertThat(home.effects).contains(new HomeEffect.FetchImage(id(jobNumber), 1, image));
 
-    home.run(new BooksCommand.ImageKept(id(number), 1, HomeSamples.image(1, HOME)));
-    home.report(BETA, guest(number, 1, left(image)));
-    assertThat(home.orders(BETA)).containsExactly(new Order.Drop(id(number), 1));
+    home.run(new BooksCommand.ImageStored(id(jobNumber), 1, JobFixtures.image(1, HOME)));
+    home.report(BETA, guest(jobNumber, 1, leftHost(image)));
+    assertThat(home.orders(BETA)).containsExactly(new Order.Drop(id(jobNumber), 1));
   }
 
   @Test
-  void goesOnFromTheSourcesImageWhenTheTargetIsLostBeforeItRan() {
-    long number = home.submit(HomeSamples.job().spec());
-    Image image = HomeSamples.image(1, BETA.node());
-    home.place(number, BETA, 0);
-    home.report(BETA, guest(number, 1, asks(1, GAMMA, image)));
+  void resumesFromSourceImageWhenTargetIsLostBeforeStart() {
+    long jobNumber = home.submit(JobFixtures.job().spec());
+    Image image = JobFixtures.image(1, BETA.node());
+    home.place(jobNumber, BETA, 0);
+    home.report(BETA, guest(jobNumber, 1, moveRequested(1, GAMMA, image)));
     home.report(new HostId(GAMMA.node(), 2));
-    assertThat(home.element(number, 0).image()).isEqualTo(image);
-    assertThat(job(number).waiting().contains(0)).isTrue();
+    assertThat(home.task(jobNumber, 0).image()).isEqualTo(image);
+    assertThat(job(jobNumber).waiting().contains(0)).isTrue();
   }
 
   @Test
-  void fallsBackToTheCheckpointAtHomeWhenTheImageIsGone() {
-    long number = home.submit(HomeSamples.job().spec());
-    home.place(number, BETA, 0);
-    home.run(new BooksCommand.ImageKept(id(number), 1, HomeSamples.image(1, HOME)));
-    home.report(BETA, guest(number, 1, asks(1, GAMMA, HomeSamples.image(2, BETA.node()))));
-    home.report(GAMMA, guest(number, 2, new GuestState.Refused(RefusalCode.NO_IMAGE, "not there")));
-    assertThat(home.element(number, 0).image()).isEqualTo(HomeSamples.image(1, HOME));
+  void fallsBackToStoredCheckpointWhenImageIsMissing() {
+    long jobNumber = home.submit(JobFixtures.job().spec());
+    home.place(jobNumber, BETA, 0);
+    home.run(new BooksCommand.ImageStored(id(jobNumber), 1, JobFixtures.image(1, HOME)));
+    home.report(
+        BETA, guest(jobNumber, 1, moveRequested(1, GAMMA, JobFixtures.image(2, BETA.node()))));
+    home.report(
+        GAMMA, guest(jobNumber, 2, new GuestState.Refused(RefusalCode.NO_IMAGE, "not there")));
+    assertThat(home.task(jobNumber, 0).image()).isEqualTo(JobFixtures.image(1, HOME));
   }
 
   @Test
-  void abortsAMoveToASessionThatIsOver() {
-    long number = home.submit(HomeSamples.job().spec());
-    home.place(number, BETA, 0);
+  void abortsMigrationToRestartedTarget() {
+    long jobNumber = home.submit(JobFixtures.job().spec());
+    home.place(jobNumber, BETA, 0);
     home.report(new HostId(GAMMA.node(), 2));
-    home.report(BETA, guest(number, 1, asks(1, GAMMA, null)));
+    home.report(BETA, guest(jobNumber, 1, moveRequested(1, GAMMA, null)));
     assertThat(home.orders(BETA))
-        .contains(new Order.MoveAborted(id(number), 1, 1, "gamma was restarted"));
-    home.report(BETA, guest(number, 1, asks(1, GAMMA, null)));
+        .contains(new Order.MoveAborted(id(jobNumber), 1, 1, "gamma was restarted"));
+    home.report(BETA, guest(jobNumber, 1, moveRequested(1, GAMMA, null)));
     assertThat(home.orders(BETA))
         .as("the earlier decision is resent")
-        .contains(new Order.MoveAborted(id(number), 1, 1, "gamma was restarted"));
+        .contains(new Order.MoveAborted(id(jobNumber), 1, 1, "gamma was restarted"));
   }
 
   @Test
-  void cancelWinsOverAMoveAndOverSuccess() {
-    long number = home.submit(HomeSamples.job().spec());
-    home.place(number, BETA, 0);
-    home.run(new BooksCommand.Cancel(number, null, "ann"));
+  void cancelOverridesMigrationAndSuccessfulExit() {
+    long jobNumber = home.submit(JobFixtures.job().spec());
+    home.place(jobNumber, BETA, 0);
+    home.run(new BooksCommand.Cancel(jobNumber, null, "ann"));
     assertThat(home.orders(BETA))
-        .containsExactly(new Order.Stop(id(number), 1, 1_000, "cancelled"));
-    assertThat(home.report(BETA, guest(number, 1, asks(1, GAMMA, null))))
+        .containsExactly(new Order.Stop(id(jobNumber), 1, 1_000, "cancelled"));
+    assertThat(home.report(BETA, guest(jobNumber, 1, moveRequested(1, GAMMA, null))))
         .singleElement()
         .isInstanceOf(BooksEvent.MoveAborted.class);
-    home.report(BETA, guest(number, 1, ended(0)));
-    assertThat(state(number)).isEqualTo(State.CANCELLED);
+    home.report(BETA, guest(jobNumber, 1, exited(0)));
+    assertThat(state(jobNumber)).isEqualTo(State.CANCELLED);
   }
 
   @Test
-  void aCancelledTaskGetsNoLeaseBeforeItHasStarted() {
-    long number = home.submit(HomeSamples.job().spec());
-    home.place(number, BETA, 0);
-    home.run(new BooksCommand.Cancel(number, null, "ann"));
-    home.report(BETA, guest(number, 1, new GuestState.Preparing()));
+  void grantsNoLeaseToCancelledTaskBeforeStart() {
+    long jobNumber = home.submit(JobFixtures.job().spec());
+    home.place(jobNumber, BETA, 0);
+    home.run(new BooksCommand.Cancel(jobNumber, null, "ann"));
+    home.report(BETA, guest(jobNumber, 1, new GuestState.Preparing()));
     assertThat(home.orders(BETA)).hasSize(1).first().isInstanceOf(Order.Stop.class);
   }
 
   @Test
-  void aWaitingTaskIsCancelledAtOnce() {
-    long number = home.submit(HomeSamples.job().array("1-100000").spec());
-    assertThat(home.events(new BooksCommand.Cancel(number, null, "ann")))
+  void cancelsPendingTasksImmediately() {
+    long jobNumber = home.submit(JobFixtures.job().array("1-100000").spec());
+    assertThat(home.runForEvents(new BooksCommand.Cancel(jobNumber, null, "ann")))
         .hasSize(2)
         .last()
         .isInstanceOfSatisfying(
@@ -394,70 +402,70 @@ class HomeMachineTest {
   }
 
   @Test
-  void whatRunsIsEndedAndBeginsAgainWhenThatIsWanted() {
-    long number = home.submit(HomeSamples.job().move(MoveMode.CHECKPOINT).spec());
-    home.place(number, BETA, 0);
-    home.report(BETA, guest(number, 1, running()));
-    home.run(new BooksCommand.Retry(number, null, false));
-    assertThat(home.element(number, 0).cancelled())
+  void restartsRunningTaskOnlyOnExplicitRequest() {
+    long jobNumber = home.submit(JobFixtures.job().moveMode(MoveMode.CHECKPOINT).spec());
+    home.place(jobNumber, BETA, 0);
+    home.report(BETA, guest(jobNumber, 1, running()));
+    home.run(new BooksCommand.Retry(jobNumber, null, false));
+    assertThat(home.task(jobNumber, 0).cancelled())
         .as("a plain retry does not stop a running task")
         .isFalse();
-    home.run(new BooksCommand.Retry(number, null, false, true));
+    home.run(new BooksCommand.Retry(jobNumber, null, false, true));
     assertThat(home.orders(BETA)).anyMatch(Order.Stop.class::isInstance);
     home.restart();
-    home.report(BETA, guest(number, 1, ended(0)));
-    assertThat(state(number)).isEqualTo(State.WAITING);
-    home.place(number, GAMMA, 0);
-    assertThat(home.element(number, 0).incarnation()).isEqualTo(2);
-    home.report(GAMMA, guest(number, 2, ended(0)));
-    assertThat(state(number)).isEqualTo(State.DONE);
+    home.report(BETA, guest(jobNumber, 1, exited(0)));
+    assertThat(state(jobNumber)).isEqualTo(State.WAITING);
+    home.place(jobNumber, GAMMA, 0);
+    assertThat(home.task(jobNumber, 0).incarnation()).isEqualTo(2);
+    home.report(GAMMA, guest(jobNumber, 2, exited(0)));
+    assertThat(state(jobNumber)).isEqualTo(State.DONE);
   }
 
   @Test
-  void theLastWordCountsOfWhoCancelsAndWhoBeginsAgain() {
-    long number = home.submit(HomeSamples.job().spec());
-    home.place(number, BETA, 0);
-    home.run(new BooksCommand.Retry(number, null, false, true));
-    home.run(new BooksCommand.Cancel(number, null, "ann"));
-    home.report(BETA, guest(number, 1, ended(143)));
-    assertThat(state(number)).isEqualTo(State.CANCELLED);
+  void cancelOverridesEarlierRestartRequest() {
+    long jobNumber = home.submit(JobFixtures.job().spec());
+    home.place(jobNumber, BETA, 0);
+    home.run(new BooksCommand.Retry(jobNumber, null, false, true));
+    home.run(new BooksCommand.Cancel(jobNumber, null, "ann"));
+    home.report(BETA, guest(jobNumber, 1, exited(143)));
+    assertThat(state(jobNumber)).isEqualTo(State.CANCELLED);
   }
 
   @Test
-  void whatALostHostSaysOfAnAttemptThatWasGivenUpChangesNothing() {
-    long number = home.submit(HomeSamples.job().spec());
-    home.place(number, BETA, 0);
-    home.report(BETA, guest(number, 1, running()));
-    home.run(new BooksCommand.Retry(number, null, false, true));
-    home.run(new BooksCommand.Forget(BETA.node()));
-    assertThat(state(number)).isEqualTo(State.WAITING);
-    home.report(BETA, guest(number, 1, ended(0)));
-    assertThat(state(number)).isEqualTo(State.WAITING);
+  void ignoresExitOfAbandonedAttempt() {
+    long jobNumber = home.submit(JobFixtures.job().spec());
+    home.place(jobNumber, BETA, 0);
+    home.report(BETA, guest(jobNumber, 1, running()));
+    home.run(new BooksCommand.Retry(jobNumber, null, false, true));
+    home.run(new BooksCommand.ForgetNode(BETA.node()));
+    assertThat(state(jobNumber)).isEqualTo(State.WAITING);
+    home.report(BETA, guest(jobNumber, 1, exited(0)));
+    assertThat(state(jobNumber)).isEqualTo(State.WAITING);
   }
 
   @Test
-  void onlyWhatWaitsIsCancelledWhenThatIsWanted() {
-    long number = home.submit(HomeSamples.job().array("1-4").spec());
-    home.place(number, BETA, 1);
-    home.run(new BooksCommand.Cancel(number, null, "ann", true));
-    assertThat(home.machine.view().states(home.machine.books().job(number), home.now()))
+  void cancelsOnlyPendingTasksWhenRequested() {
+    long jobNumber = home.submit(JobFixtures.job().array("1-4").spec());
+    home.place(jobNumber, BETA, 1);
+    home.run(new BooksCommand.Cancel(jobNumber, null, "ann", true));
+    assertThat(home.machine.view().countByState(home.machine.books().job(jobNumber), home.now()))
         .isEqualTo(Map.of(State.CANCELLED, 3, State.STARTING, 1));
-    assertThat(home.element(number, 1).cancelled()).isFalse();
+    assertThat(home.task(jobNumber, 1).cancelled()).isFalse();
   }
 
   @Test
-  void runsAgainWhatFailedAsOftenAsAsked() {
-    long number = home.submit(HomeSamples.job().retries(1).spec());
-    home.place(number, BETA, 0);
-    home.report(BETA, guest(number, 1, ended(3)));
-    assertThat(state(number)).isEqualTo(State.WAITING);
-    home.report(BETA, guest(number, 1, ended(3)));
-    assertThat(state(number)).as("the same exit is not counted twice").isEqualTo(State.WAITING);
-    home.millis += BooksLimits.USUAL.retry().pauseMillis();
+  void retriesFailedTaskUpToLimit() {
+    long jobNumber = home.submit(JobFixtures.job().retries(1).spec());
+    home.place(jobNumber, BETA, 0);
+    home.report(BETA, guest(jobNumber, 1, exited(3)));
+    assertThat(state(jobNumber)).isEqualTo(State.WAITING);
+    home.report(BETA, guest(jobNumber, 1, exited(3)));
+    assertThat(state(jobNumber)).as("the same exit is not counted twice").isEqualTo(State.WAITING);
+    home.nowMillis += BooksLimits.DEFAULTS.retry().backoffMillis();
     home.run(new BooksCommand.Tick());
-    home.place(number, BETA, 0);
-    home.report(BETA, guest(number, 2, ended(3)));
-    assertThat(state(number)).isEqualTo(State.FAILED);
+    home.place(jobNumber, BETA, 0);
+    home.report(BETA, guest(jobNumber, 2, exited(3)));
+    assertThat(state(jobNumber)).isEqualTo(State.FAILED);
   }
 
   @ParameterizedTest
@@ -467,61 +475,61 @@ class HomeMachineTest {
         "nosuch | nosuch: not found on any host",
         "./a.py | ./a.py, or the interpreter in its first line, was not found on any host"
       })
-  void avoidsAHostThatLacksTheCommandAndFailsWhenAllDo(String command, String reason) {
-    long number = home.submit(HomeSamples.job().command(command).spec());
-    home.place(number, BETA, 0);
+  void avoidsHostWithoutCommandAndFailsWhenNoneIsLeft(String command, String reason) {
+    long jobNumber = home.submit(JobFixtures.job().command(command).spec());
+    home.place(jobNumber, BETA, 0);
     home.report(
-        BETA, guest(number, 1, new GuestState.Refused(RefusalCode.NO_COMMAND, "not found")));
-    assertThat(home.machine.view().heads(1, java.util.Map.of(), home.now()).get(0).avoid())
+        BETA, guest(jobNumber, 1, new GuestState.Refused(RefusalCode.NO_COMMAND, "not found")));
+    assertThat(home.machine.view().heads(1, java.util.Map.of(), home.now()).get(0).excludedNodes())
         .containsExactly(BETA.node());
-    assertThat(home.element(number, 0).restarts()).as("the task never ran").isZero();
-    assertThat(home.element(number, 0).attempts()).isEmpty();
-    home.run(new BooksCommand.NoHostLeft(number, java.util.Set.of(BETA.node(), GAMMA.node())));
-    assertThat(state(number)).isEqualTo(State.WAITING);
-    home.run(new BooksCommand.NoHostLeft(number, java.util.Set.of(BETA.node())));
-    assertThat(state(number)).isEqualTo(State.FAILED);
-    assertThat(job(number).ending(0).exit()).isEqualTo(Exit.code(127).because(reason));
+    assertThat(home.task(jobNumber, 0).restarts()).as("the task never ran").isZero();
+    assertThat(home.task(jobNumber, 0).attempts()).isEmpty();
+    home.run(new BooksCommand.NoHostLeft(jobNumber, java.util.Set.of(BETA.node(), GAMMA.node())));
+    assertThat(state(jobNumber)).isEqualTo(State.WAITING);
+    home.run(new BooksCommand.NoHostLeft(jobNumber, java.util.Set.of(BETA.node())));
+    assertThat(state(jobNumber)).isEqualTo(State.FAILED);
+    assertThat(job(jobNumber).exitOf(0).exit()).isEqualTo(Exit.code(127).because(reason));
   }
 
   @Test
-  void whereItRanBeforeItWentBackToTheQueueIsRemembered() {
-    long number = home.submit(HomeSamples.job().retries(1).spec());
-    home.millis += 10;
-    long placed = home.now().epochMillis();
-    home.place(number, BETA, 0);
-    home.millis += 10;
-    home.report(BETA, guest(number, 1, ended(3)));
-    TaskState element = home.element(number, 0);
-    assertThat(element.attempts())
+  void recordsAttemptHistoryOnRequeue() {
+    long jobNumber = home.submit(JobFixtures.job().retries(1).spec());
+    home.nowMillis += 10;
+    long placedAtMillis = home.now().epochMillis();
+    home.place(jobNumber, BETA, 0);
+    home.nowMillis += 10;
+    home.report(BETA, guest(jobNumber, 1, exited(3)));
+    TaskState task = home.task(jobNumber, 0);
+    assertThat(task.attempts())
         .containsExactly(
             new TaskState.Attempt(
                 BETA.node(),
                 1,
-                placed,
+                placedAtMillis,
                 home.now().epochMillis(),
-                element.why(),
+                task.why(),
                 null,
                 null,
                 Cause.FAILED));
     home.restart();
-    assertThat(home.element(number, 0).attempts()).isEqualTo(element.attempts());
+    assertThat(home.task(jobNumber, 0).attempts()).isEqualTo(task.attempts());
   }
 
   @Test
-  void incarnationsGrowOverRetries() {
-    long number = home.submit(HomeSamples.job().spec());
-    home.place(number, BETA, 0);
-    home.report(BETA, guest(number, 1, ended(1)));
-    home.run(new BooksCommand.Retry(number, null, true));
-    home.place(number, BETA, 0);
-    assertThat(home.element(number, 0).incarnation()).isEqualTo(2);
+  void retryIncrementsAttemptNumber() {
+    long jobNumber = home.submit(JobFixtures.job().spec());
+    home.place(jobNumber, BETA, 0);
+    home.report(BETA, guest(jobNumber, 1, exited(1)));
+    home.run(new BooksCommand.Retry(jobNumber, null, true));
+    home.place(jobNumber, BETA, 0);
+    assertThat(home.task(jobNumber, 0).incarnation()).isEqualTo(2);
   }
 
   @Test
-  void forgettingANodeFreesWhatItHad() {
-    long number = home.submit(HomeSamples.job().spec());
-    home.place(number, BETA, 0);
-    assertThat(home.events(new BooksCommand.Forget(BETA.node())))
+  void requeuesTasksOfForgottenNode() {
+    long jobNumber = home.submit(JobFixtures.job().spec());
+    home.place(jobNumber, BETA, 0);
+    assertThat(home.runForEvents(new BooksCommand.ForgetNode(BETA.node())))
         .singleElement()
         .isInstanceOfSatisfying(
             BooksEvent.Requeued.class,
@@ -529,37 +537,37 @@ class HomeMachineTest {
   }
 
   @Test
-  void anOldIncarnationThatComesBackIsEnded() {
-    long number = home.submit(HomeSamples.job().spec());
-    home.place(number, BETA, 0);
-    home.run(new BooksCommand.Forget(BETA.node()));
-    home.place(number, GAMMA, 0);
-    home.report(BETA, guest(number, 1, running()));
+  void killsSupersededAttempt() {
+    long jobNumber = home.submit(JobFixtures.job().spec());
+    home.place(jobNumber, BETA, 0);
+    home.run(new BooksCommand.ForgetNode(BETA.node()));
+    home.place(jobNumber, GAMMA, 0);
+    home.report(BETA, guest(jobNumber, 1, running()));
     assertThat(home.orders(BETA))
         .singleElement()
         .isInstanceOfSatisfying(Order.Stop.class, stop -> assertThat(stop.graceMillis()).isZero());
   }
 
   @Test
-  void aSignalGoesOutAtOnceAndIsRepeatedForAWhile() {
-    long number = home.submit(HomeSamples.job().spec());
-    home.place(number, BETA, 0);
-    home.report(BETA, guest(number, 1, running()));
-    home.run(new BooksCommand.Signal(number, null, 10, "r1"));
-    assertThat(home.orders(BETA)).contains(new Order.Signal(id(number), 1, 10, "r1"));
-    home.report(BETA, guest(number, 1, running()));
-    assertThat(home.orders(BETA)).contains(new Order.Signal(id(number), 1, 10, "r1"));
-    home.millis += BooksLimits.USUAL.wishMillis();
-    home.report(BETA, guest(number, 1, running()));
-    assertThat(home.orders(BETA)).doesNotContain(new Order.Signal(id(number), 1, 10, "r1"));
+  void sendsSignalImmediatelyAndRepeatsUntilTimeout() {
+    long jobNumber = home.submit(JobFixtures.job().spec());
+    home.place(jobNumber, BETA, 0);
+    home.report(BETA, guest(jobNumber, 1, running()));
+    home.run(new BooksCommand.Signal(jobNumber, null, 10, "r1"));
+    assertThat(home.orders(BETA)).contains(new Order.Signal(id(jobNumber), 1, 10, "r1"));
+    home.report(BETA, guest(jobNumber, 1, running()));
+    assertThat(home.orders(BETA)).contains(new Order.Signal(id(jobNumber), 1, 10, "r1"));
+    home.nowMillis += BooksLimits.DEFAULTS.orderResendMillis();
+    home.report(BETA, guest(jobNumber, 1, running()));
+    assertThat(home.orders(BETA)).doesNotContain(new Order.Signal(id(jobNumber), 1, 10, "r1"));
   }
 
   @Test
-  void aSilentHostIsShownAsUnknown() {
-    long number = home.submit(HomeSamples.job().spec());
-    home.place(number, BETA, 0);
-    home.report(BETA, guest(number, 1, running()));
-    home.millis += BooksLimits.USUAL.silentMillis() + 1;
-    assertThat(state(number)).isEqualTo(State.UNKNOWN);
+  void showsTaskAsUnknownWhenHostStopsReporting() {
+    long jobNumber = home.submit(JobFixtures.job().spec());
+    home.place(jobNumber, BETA, 0);
+    home.report(BETA, guest(jobNumber, 1, running()));
+    home.nowMillis += BooksLimits.DEFAULTS.reportTimeoutMillis() + 1;
+    assertThat(state(jobNumber)).isEqualTo(State.UNKNOWN);
   }
 }

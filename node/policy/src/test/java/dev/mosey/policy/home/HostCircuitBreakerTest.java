@@ -1,10 +1,10 @@
 package dev.mosey.policy.home;
 
-import static dev.mosey.policy.home.HomeMachineFixture.ended;
+import static dev.mosey.policy.home.HomeMachineFixture.exited;
 import static dev.mosey.policy.home.HomeMachineFixture.running;
-import static dev.mosey.policy.home.HomeSamples.BETA;
-import static dev.mosey.policy.home.HomeSamples.GAMMA;
-import static dev.mosey.policy.home.HomeSamples.HOME;
+import static dev.mosey.policy.home.JobFixtures.BETA;
+import static dev.mosey.policy.home.JobFixtures.GAMMA;
+import static dev.mosey.policy.home.JobFixtures.HOME;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mosey.policy.reason.NodeReasons;
@@ -26,238 +26,238 @@ import org.junit.jupiter.api.Test;
  * readmits it.
  */
 class HostCircuitBreakerTest {
-  private static final HostCircuitBreaker.Rules RULES = BooksLimits.USUAL.trust();
+  private static final HostCircuitBreaker.Settings RULES = BooksLimits.DEFAULTS.circuitBreaker();
 
   private final HomeMachineFixture home = new HomeMachineFixture();
 
-  private static Report.Guest guest(long number, int index, int incarnation, GuestState state) {
-    return Report.Guest.of(new ProcessId(HOME, number, index), incarnation, state);
+  private static Report.Guest guest(long jobNumber, int index, int incarnation, GuestState state) {
+    return Report.Guest.of(new ProcessId(HOME, jobNumber, index), incarnation, state);
   }
 
-  private boolean placedAt(HostId host, long number) {
-    BooksReply.Placed reply = (BooksReply.Placed) home.place(number, host, 0);
-    return !reply.taken().isEmpty();
+  private boolean tryPlace(HostId host, long jobNumber) {
+    BooksReply.Placed reply = (BooksReply.Placed) home.place(jobNumber, host, 0);
+    return !reply.assignments().isEmpty();
   }
 
   /**
    * Submits a job, places it on the host and reports the given final state. Returns the job number.
    */
-  private long runs(HostId host, GuestState end) {
-    long number = home.submit(HomeSamples.job().spec());
-    assertThat(placedAt(host, number)).isTrue();
-    home.report(host, guest(number, ProcessId.SINGLE, 1, end));
-    return number;
+  private long runJob(HostId host, GuestState finalState) {
+    long jobNumber = home.submit(JobFixtures.job().spec());
+    assertThat(tryPlace(host, jobNumber)).isTrue();
+    home.report(host, guest(jobNumber, ProcessId.SINGLE, 1, finalState));
+    return jobNumber;
   }
 
-  private void failsThere(int times) {
-    for (int i = 0; i < times; i++) {
-      runs(BETA, ended(1));
+  private void failOnBeta(int count) {
+    for (int i = 0; i < count; i++) {
+      runJob(BETA, exited(1));
     }
   }
 
-  private Map<NodeName, String> closed() {
-    return home.machine.links().trust().closed(home.now().bootMillis());
+  private Map<NodeName, String> excludedHosts() {
+    return home.machine.links().circuitBreaker().blockedHosts(home.now().bootMillis());
   }
 
-  private boolean isClosed() {
-    return closed().containsKey(BETA.node());
+  private boolean isBetaExcluded() {
+    return excludedHosts().containsKey(BETA.node());
   }
 
   @Test
-  void isLeftOutAfterEnoughFailuresInARowThatNobodyElseHas() {
-    runs(GAMMA, ended(0));
-    failsThere(RULES.after() - 1);
-    assertThat(isClosed()).isFalse();
-    long last = runs(BETA, ended(7));
-    assertThat(closed().get(BETA.node()))
+  void excludesHostAfterConsecutiveFailures() {
+    runJob(GAMMA, exited(0));
+    failOnBeta(RULES.failureThreshold() - 1);
+    assertThat(isBetaExcluded()).isFalse();
+    long lastJob = runJob(BETA, exited(7));
+    assertThat(excludedHosts().get(BETA.node()))
         .isEqualTo(
             "5 tasks in a row failed immediately on this node, while other nodes work; last"
                 + " failure: alpha."
-                + last
+                + lastJob
                 + " exited with status 7");
     assertThat(home.effects)
-        .contains(new HomeEffect.TrustChanged(closed()), new HomeEffect.QueueChanged());
-    long next = home.submit(HomeSamples.job().spec());
-    assertThat(placedAt(BETA, next)).isFalse();
-    assertThat(home.machine.view().heads(1, Map.of(), home.now()).getFirst().avoid())
+        .contains(new HomeEffect.TrustChanged(excludedHosts()), new HomeEffect.QueueChanged());
+    long nextJob = home.submit(JobFixtures.job().spec());
+    assertThat(tryPlace(BETA, nextJob)).isFalse();
+    assertThat(home.machine.view().heads(1, Map.of(), home.now()).getFirst().excludedNodes())
         .containsExactly(BETA.node());
-    assertThat(home.machine.view().why(job(next), 0, Map.of(), home.now()).refused())
-        .containsEntry(BETA.node(), NodeReasons.failing(closed().get(BETA.node())));
-    assertThat(placedAt(GAMMA, next)).isTrue();
+    assertThat(home.machine.view().pendingReason(job(nextJob), 0, Map.of(), home.now()).refusals())
+        .containsEntry(BETA.node(), NodeReasons.failing(excludedHosts().get(BETA.node())));
+    assertThat(tryPlace(GAMMA, nextJob)).isTrue();
   }
 
-  private Job job(long number) {
-    return home.machine.books().job(number);
-  }
-
-  @Test
-  void oneThatGoesWellInBetweenClearsIt() {
-    runs(GAMMA, ended(0));
-    failsThere(RULES.after() - 1);
-    runs(BETA, ended(0));
-    failsThere(RULES.after() - 1);
-    assertThat(isClosed()).isFalse();
+  private Job job(long jobNumber) {
+    return home.machine.books().job(jobNumber);
   }
 
   @Test
-  void whatFailsOnOthersAsWellIsItsOwnFault() {
-    runs(GAMMA, ended(0));
-    for (int i = 0; i < 2 * RULES.after(); i++) {
-      long number = home.submit(HomeSamples.job().retries(1).spec());
-      placedAt(BETA, number);
-      home.report(BETA, guest(number, ProcessId.SINGLE, 1, ended(1)));
-      home.millis += BooksLimits.USUAL.retry().pauseMillis();
+  void successResetsFailureCount() {
+    runJob(GAMMA, exited(0));
+    failOnBeta(RULES.failureThreshold() - 1);
+    runJob(BETA, exited(0));
+    failOnBeta(RULES.failureThreshold() - 1);
+    assertThat(isBetaExcluded()).isFalse();
+  }
+
+  @Test
+  void ignoresJobsThatAlsoFailOnOtherHosts() {
+    runJob(GAMMA, exited(0));
+    for (int i = 0; i < 2 * RULES.failureThreshold(); i++) {
+      long jobNumber = home.submit(JobFixtures.job().retries(1).spec());
+      tryPlace(BETA, jobNumber);
+      home.report(BETA, guest(jobNumber, ProcessId.SINGLE, 1, exited(1)));
+      home.nowMillis += BooksLimits.DEFAULTS.retry().backoffMillis();
       home.run(new BooksCommand.Tick());
-      placedAt(GAMMA, number);
-      home.report(GAMMA, guest(number, ProcessId.SINGLE, 2, ended(1)));
+      tryPlace(GAMMA, jobNumber);
+      home.report(GAMMA, guest(jobNumber, ProcessId.SINGLE, 2, exited(1)));
     }
-    assertThat(closed()).isEmpty();
+    assertThat(excludedHosts()).isEmpty();
   }
 
   @Test
-  void whereNothingGoesWellAnywhereNobodyIsLeftOut() {
-    failsThere(3 * RULES.after());
-    assertThat(closed()).isEmpty();
+  void excludesNoHostWhenNoTaskSucceedsAnywhere() {
+    failOnBeta(3 * RULES.failureThreshold());
+    assertThat(excludedHosts()).isEmpty();
   }
 
   @Test
-  void whoFailsAfterAWhileHasRun() {
-    runs(GAMMA, ended(0));
-    long ran = RULES.atOnceMillis() + 1;
-    for (int i = 0; i < 2 * RULES.after(); i++) {
-      runs(BETA, new GuestState.Ended(Exit.code(1), OutputEnds.NONE, 1, 1 + ran));
+  void ignoresFailuresThatAreNotImmediate() {
+    runJob(GAMMA, exited(0));
+    long runtimeMillis = RULES.immediateFailureMillis() + 1;
+    for (int i = 0; i < 2 * RULES.failureThreshold(); i++) {
+      runJob(BETA, new GuestState.Ended(Exit.code(1), OutputEnds.NONE, 1, 1 + runtimeMillis));
     }
-    assertThat(closed()).isEmpty();
+    assertThat(excludedHosts()).isEmpty();
   }
 
   @Test
-  void whoWasStoppedByALimitOrByHandSaysNothing() {
-    runs(GAMMA, ended(0));
-    for (int i = 0; i < 2 * RULES.after(); i++) {
-      Exit stopped = Exit.signal(9).because("time limit");
-      runs(BETA, new GuestState.Ended(stopped, OutputEnds.NONE, 1, 2));
-      long number = home.submit(HomeSamples.job().spec());
-      placedAt(BETA, number);
-      home.run(new BooksCommand.Cancel(number, null, "ann"));
-      home.report(BETA, guest(number, ProcessId.SINGLE, 1, ended(1)));
+  void ignoresTimeLimitsAndCancellations() {
+    runJob(GAMMA, exited(0));
+    for (int i = 0; i < 2 * RULES.failureThreshold(); i++) {
+      Exit timeLimitExit = Exit.signal(9).because("time limit");
+      runJob(BETA, new GuestState.Ended(timeLimitExit, OutputEnds.NONE, 1, 2));
+      long jobNumber = home.submit(JobFixtures.job().spec());
+      tryPlace(BETA, jobNumber);
+      home.run(new BooksCommand.Cancel(jobNumber, null, "ann"));
+      home.report(BETA, guest(jobNumber, ProcessId.SINGLE, 1, exited(1)));
     }
-    assertThat(closed()).isEmpty();
+    assertThat(excludedHosts()).isEmpty();
   }
 
   @Test
-  void tasksOfOneArrayCountEachWhenItGoesWellElsewhere() {
-    long array = home.submit(HomeSamples.job().array("0-9").spec());
-    for (int i = 0; i < RULES.after(); i++) {
-      home.place(array, BETA, i);
-      home.report(BETA, guest(array, i, 1, ended(1)));
+  void countsArrayTaskFailuresOnceArraySucceedsElsewhere() {
+    long arrayJob = home.submit(JobFixtures.job().array("0-9").spec());
+    for (int i = 0; i < RULES.failureThreshold(); i++) {
+      home.place(arrayJob, BETA, i);
+      home.report(BETA, guest(arrayJob, i, 1, exited(1)));
     }
-    assertThat(isClosed()).as("the job itself may be faulty").isFalse();
-    home.place(array, GAMMA, 9);
-    home.report(GAMMA, guest(array, 9, 1, ended(0)));
-    assertThat(isClosed()).isTrue();
+    assertThat(isBetaExcluded()).as("the job itself may be faulty").isFalse();
+    home.place(arrayJob, GAMMA, 9);
+    home.report(GAMMA, guest(arrayJob, 9, 1, exited(0)));
+    assertThat(isBetaExcluded()).isTrue();
   }
 
   @Test
-  void failuresToStartCountToo() {
-    runs(GAMMA, ended(0));
-    for (int i = 0; i < RULES.after(); i++) {
-      runs(BETA, new GuestState.Refused(RefusalCode.NO_IMAGE, "its disk is full"));
+  void countsStartFailures() {
+    runJob(GAMMA, exited(0));
+    for (int i = 0; i < RULES.failureThreshold(); i++) {
+      runJob(BETA, new GuestState.Refused(RefusalCode.NO_IMAGE, "its disk is full"));
     }
-    assertThat(closed().get(BETA.node())).endsWith("its disk is full");
+    assertThat(excludedHosts().get(BETA.node())).endsWith("its disk is full");
   }
 
   @Test
-  void failuresLongAgoAreForgotten() {
-    runs(GAMMA, ended(0));
-    failsThere(RULES.after() - 1);
-    home.millis += RULES.memoryMillis() + 1;
-    runs(GAMMA, ended(0));
-    failsThere(RULES.after() - 1);
-    assertThat(isClosed()).isFalse();
+  void oldFailuresExpire() {
+    runJob(GAMMA, exited(0));
+    failOnBeta(RULES.failureThreshold() - 1);
+    home.nowMillis += RULES.windowMillis() + 1;
+    runJob(GAMMA, exited(0));
+    failOnBeta(RULES.failureThreshold() - 1);
+    assertThat(isBetaExcluded()).isFalse();
   }
 
-  private void leaveOut() {
-    runs(GAMMA, ended(0));
-    failsThere(RULES.after());
-    assertThat(isClosed()).isTrue();
+  private void excludeBeta() {
+    runJob(GAMMA, exited(0));
+    failOnBeta(RULES.failureThreshold());
+    assertThat(isBetaExcluded()).isTrue();
   }
 
-  private long probes() {
-    long array = home.submit(HomeSamples.job().array("1-4").spec());
-    List<Run> all = List.of(new Run(0, 3));
+  private long placeProbe() {
+    long arrayJob = home.submit(JobFixtures.job().array("1-4").spec());
+    List<Run> allTasks = List.of(new Run(0, 3));
     BooksReply.Placed reply =
         (BooksReply.Placed)
-            home.run(new BooksCommand.Place(List.of(new Assignment(array, all, BETA))));
-    assertThat(reply.taken().stream().mapToInt(Assignment::size).sum())
+            home.run(new BooksCommand.Place(List.of(new Assignment(arrayJob, allTasks, BETA))));
+    assertThat(reply.assignments().stream().mapToInt(Assignment::size).sum())
         .as("one task at a time")
         .isEqualTo(1);
-    return array;
+    return arrayJob;
   }
 
   @Test
-  void aProbeThatGoesWellLetsItIn() {
-    leaveOut();
-    home.millis += RULES.pauseMillis();
+  void successfulProbeReadmitsHost() {
+    excludeBeta();
+    home.nowMillis += RULES.backoffMillis();
     home.run(new BooksCommand.Tick());
     assertThat(home.effects).contains(new HomeEffect.QueueChanged());
-    assertThat(isClosed()).isFalse();
-    long probe = probes();
-    assertThat(isClosed()).as("while the probe is running").isTrue();
-    home.report(BETA, guest(probe, 1, 1, ended(0)));
-    assertThat(isClosed()).isFalse();
-    assertThat(home.machine.view().leftOut()).isEmpty();
-    home.place(probe, BETA, 1, 2, 3);
-    assertThat(job(probe).placedCount()).isEqualTo(3);
+    assertThat(isBetaExcluded()).isFalse();
+    long probeJob = placeProbe();
+    assertThat(isBetaExcluded()).as("while the probe is running").isTrue();
+    home.report(BETA, guest(probeJob, 1, 1, exited(0)));
+    assertThat(isBetaExcluded()).isFalse();
+    assertThat(home.machine.view().excludedHosts()).isEmpty();
+    home.place(probeJob, BETA, 1, 2, 3);
+    assertThat(job(probeJob).placedCount()).isEqualTo(3);
   }
 
   @Test
-  void aProbeThatRunsForAWhileLetsItInToo() {
-    leaveOut();
-    home.millis += RULES.pauseMillis();
-    long probe = probes();
-    home.report(BETA, guest(probe, 1, 1, running()));
-    assertThat(isClosed()).isTrue();
-    home.millis += RULES.atOnceMillis() + 1;
-    home.report(BETA, guest(probe, 1, 1, running()));
-    assertThat(isClosed()).isFalse();
+  void longRunningProbeReadmitsHost() {
+    excludeBeta();
+    home.nowMillis += RULES.backoffMillis();
+    long probeJob = placeProbe();
+    home.report(BETA, guest(probeJob, 1, 1, running()));
+    assertThat(isBetaExcluded()).isTrue();
+    home.nowMillis += RULES.immediateFailureMillis() + 1;
+    home.report(BETA, guest(probeJob, 1, 1, running()));
+    assertThat(isBetaExcluded()).isFalse();
   }
 
   @Test
-  void eachProbeThatFailsDoublesThePauseUpToABound() {
-    leaveOut();
-    long pause = RULES.pauseMillis();
+  void failedProbeDoublesBackoffUpToLimit() {
+    excludeBeta();
+    long backoffMillis = RULES.backoffMillis();
     for (int i = 0; i < 10; i++) {
-      home.millis += pause - 1;
+      home.nowMillis += backoffMillis - 1;
       home.report(GAMMA);
-      assertThat(isClosed()).as("just before probe %d", i).isTrue();
-      home.millis += 1;
-      assertThat(isClosed()).as("probe %d", i).isFalse();
-      runs(BETA, ended(1));
-      pause = Math.min(2 * pause, RULES.pauseMaxMillis());
+      assertThat(isBetaExcluded()).as("just before probe %d", i).isTrue();
+      home.nowMillis += 1;
+      assertThat(isBetaExcluded()).as("probe %d", i).isFalse();
+      runJob(BETA, exited(1));
+      backoffMillis = Math.min(2 * backoffMillis, RULES.backoffMaxMillis());
     }
-    assertThat(pause).isEqualTo(RULES.pauseMaxMillis());
+    assertThat(backoffMillis).isEqualTo(RULES.backoffMaxMillis());
   }
 
   @Test
-  void aProbeThatIsLostOrSentBackIsTriedAgainLater() {
-    leaveOut();
-    home.millis += RULES.pauseMillis();
-    long probe = probes();
-    home.report(BETA, guest(probe, 1, 1, new GuestState.Refused(RefusalCode.FULL, "full")));
-    assertThat(isClosed()).isTrue();
-    home.millis += RULES.pauseMillis();
-    assertThat(isClosed()).isFalse();
-    assertThat(home.machine.view().leftOut()).containsKey(BETA.node());
+  void retriesRefusedProbeAfterBackoff() {
+    excludeBeta();
+    home.nowMillis += RULES.backoffMillis();
+    long probeJob = placeProbe();
+    home.report(BETA, guest(probeJob, 1, 1, new GuestState.Refused(RefusalCode.FULL, "full")));
+    assertThat(isBetaExcluded()).isTrue();
+    home.nowMillis += RULES.backoffMillis();
+    assertThat(isBetaExcluded()).isFalse();
+    assertThat(home.machine.view().excludedHosts()).containsKey(BETA.node());
   }
 
   @Test
-  void itIsLetInByHand() {
-    leaveOut();
-    home.run(new BooksCommand.Trust(BETA.node()));
-    assertThat(closed()).isEmpty();
+  void readmitsHostManually() {
+    excludeBeta();
+    home.run(new BooksCommand.TrustHost(BETA.node()));
+    assertThat(excludedHosts()).isEmpty();
     assertThat(home.effects)
         .contains(new HomeEffect.TrustChanged(Map.of()), new HomeEffect.QueueChanged());
-    failsThere(RULES.after() - 1);
-    assertThat(isClosed()).as("the failure count was reset").isFalse();
+    failOnBeta(RULES.failureThreshold() - 1);
+    assertThat(isBetaExcluded()).as("the failure count was reset").isFalse();
   }
 }

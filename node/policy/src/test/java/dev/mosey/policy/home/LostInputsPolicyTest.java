@@ -1,7 +1,7 @@
 package dev.mosey.policy.home;
 
-import static dev.mosey.policy.home.HomeSamples.BETA;
-import static dev.mosey.policy.home.HomeSamples.GAMMA;
+import static dev.mosey.policy.home.JobFixtures.BETA;
+import static dev.mosey.policy.home.JobFixtures.GAMMA;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mosey.protocol.event.BooksEvent.Outcome;
@@ -29,41 +29,42 @@ import org.junit.jupiter.params.provider.CsvSource;
 class LostInputsPolicyTest {
   private static final Blob[] INPUTS =
       IntStream.range(0, 6)
-          .mapToObj(kind -> new Blob("%064x".formatted(kind + 1), 10))
+          .mapToObj(inputIndex -> new Blob("%064x".formatted(inputIndex + 1), 10))
           .toArray(Blob[]::new);
 
   private static final GuestState REFUSED =
       new GuestState.Refused(RefusalCode.NO_IMAGE, "other bytes came");
 
   private final HomeMachineFixture home = new HomeMachineFixture();
-  private final long number = home.submit(HomeSamples.job().array("1-3").inputs(INPUTS).spec());
+  private final long jobNumber = home.submit(JobFixtures.job().array("1-3").inputs(INPUTS).spec());
 
-  private Report.Guest guest(int task, GuestState state) {
-    int incarnation = home.element(number, task - 1).incarnation();
-    return Report.Guest.of(new ProcessId(HomeSamples.HOME, number, task), incarnation, state);
+  private Report.Guest guest(int taskIndex, GuestState state) {
+    int incarnation = home.task(jobNumber, taskIndex - 1).incarnation();
+    return Report.Guest.of(
+        new ProcessId(JobFixtures.HOME, jobNumber, taskIndex), incarnation, state);
   }
 
-  private void refuses(HostId host, int task) {
-    home.place(number, host, task - 1);
-    home.report(host, guest(task, REFUSED));
+  private void placeAndRefuse(HostId host, int taskIndex) {
+    home.place(jobNumber, host, taskIndex - 1);
+    home.report(host, guest(taskIndex, REFUSED));
   }
 
-  private void isLost(int kind) {
-    home.run(new BooksCommand.InputLost(number, INPUTS[kind]));
+  private void loseInput(int inputIndex) {
+    home.run(new BooksCommand.InputLost(jobNumber, INPUTS[inputIndex]));
   }
 
-  private RecordedExit ending(int task) {
-    return home.machine.books().job(number).ending(task - 1);
+  private RecordedExit recordedExit(int taskIndex) {
+    return home.machine.books().job(jobNumber).exitOf(taskIndex - 1);
   }
 
   @Test
-  void whatAHostCouldNotGetIsLookedAtOnceHoweverManyTasksItRefuses() {
-    home.place(number, BETA, 0, 1);
+  void verifiesInputsOnceForMultipleRefusals() {
+    home.place(jobNumber, BETA, 0, 1);
     home.report(BETA, guest(1, REFUSED), guest(2, REFUSED));
-    List<Blob> ofHosts = List.of(INPUTS).subList(1, 6);
+    List<Blob> hostInputs = List.of(INPUTS).subList(1, 6);
     assertThat(home.effects.stream().filter(HomeEffect.CheckInputs.class::isInstance))
-        .containsExactly(new HomeEffect.CheckInputs(number, ofHosts));
-    assertThat(ending(1)).as("the inputs may be intact").isNull();
+        .containsExactly(new HomeEffect.CheckInputs(jobNumber, hostInputs));
+    assertThat(recordedExit(1)).as("the inputs may be intact").isNull();
   }
 
   @ParameterizedTest
@@ -75,68 +76,69 @@ class LostInputsPolicyTest {
     "4, script",
     "5, input files (--in)"
   })
-  void whatWaitsEndsAndNamesWhatIsLost(int kind, String what) {
-    isLost(kind);
-    for (int task = 1; task <= 3; task++) {
-      assertThat(ending(task).outcome()).isEqualTo(Outcome.FAILED);
-      assertThat(ending(task).exit())
+  void failsPendingTasksAndNamesLostInput(int inputIndex, String inputName) {
+    loseInput(inputIndex);
+    for (int taskIndex = 1; taskIndex <= 3; taskIndex++) {
+      assertThat(recordedExit(taskIndex).outcome()).isEqualTo(Outcome.FAILED);
+      assertThat(recordedExit(taskIndex).exit())
           .returns(125, Exit::code)
           .returns(Cause.INPUT_LOST, Exit::cause);
-      assertThat(ending(task).exit().why()).contains(what);
+      assertThat(recordedExit(taskIndex).exit().why()).contains(inputName);
     }
   }
 
   @Test
-  void whatRunsGoesOnAndWhatIsStillRefusedEndsToo() {
-    home.place(number, BETA, 0, 1);
+  void keepsRunningTasksAndFailsRefusedTasks() {
+    home.place(jobNumber, BETA, 0, 1);
     home.report(BETA, guest(1, HomeMachineFixture.running()));
-    isLost(2);
-    assertThat(ending(3)).isNotNull();
+    loseInput(2);
+    assertThat(recordedExit(3)).isNotNull();
     home.report(BETA, guest(1, HomeMachineFixture.running()), guest(2, REFUSED));
-    assertThat(ending(2).outcome()).isEqualTo(Outcome.FAILED);
+    assertThat(recordedExit(2).outcome()).isEqualTo(Outcome.FAILED);
     assertThat(home.effects).noneMatch(HomeEffect.CheckInputs.class::isInstance);
-    home.report(BETA, guest(1, HomeMachineFixture.ended(0)));
-    assertThat(ending(1).outcome()).isEqualTo(Outcome.DONE);
+    home.report(BETA, guest(1, HomeMachineFixture.exited(0)));
+    assertThat(recordedExit(1).outcome()).isEqualTo(Outcome.DONE);
   }
 
   /** The home reports the loss again each time that it fails to build an order. */
   @Test
-  void hostsAreToldAtOnceAndNotAgainForWhatIsKnown() {
-    home.place(number, BETA, 0);
-    isLost(0);
+  void notifiesHostsOnlyOnFirstLossReport() {
+    home.place(jobNumber, BETA, 0);
+    loseInput(0);
     assertThat(home.orders(BETA)).isNotEmpty();
-    isLost(0);
+    loseInput(0);
     assertThat(home.orders(BETA)).isEmpty();
   }
 
   @Test
-  void whoIsTriedAgainIsGivenOutAgain() {
-    home.place(number, GAMMA, 0);
+  void retryRequeuesFailedTasks() {
+    home.place(jobNumber, GAMMA, 0);
     home.report(GAMMA, guest(1, HomeMachineFixture.running()));
-    isLost(3);
-    home.run(new BooksCommand.Retry(number, null, true));
-    assertThat(home.machine.books().job(number).waiting().size()).isEqualTo(2);
+    loseInput(3);
+    home.run(new BooksCommand.Retry(jobNumber, null, true));
+    assertThat(home.machine.books().job(jobNumber).waiting().size()).isEqualTo(2);
   }
 
   @Test
-  void noHostIsBlamedForIt() {
-    refuses(BETA, 1);
-    refuses(BETA, 1);
-    assertThat(home.machine.links().refusals(home.machine.books().job(number), home.now()))
+  void clearsHostRefusalsWhenInputIsLost() {
+    placeAndRefuse(BETA, 1);
+    placeAndRefuse(BETA, 1);
+    assertThat(home.machine.links().refusals(home.machine.books().job(jobNumber), home.now()))
         .containsKey(BETA.node());
-    home.place(number, GAMMA, 1);
+    home.place(jobNumber, GAMMA, 1);
     home.report(GAMMA, guest(2, HomeMachineFixture.running()));
-    isLost(4);
-    assertThat(home.machine.links().refusals(home.machine.books().job(number), home.now()))
+    loseInput(4);
+    assertThat(home.machine.links().refusals(home.machine.books().job(jobNumber), home.now()))
         .isEmpty();
   }
 
   @Test
-  void whoWaitsForItIsCancelledWithIt() {
-    After after = new After(After.Kind.OK, new JobId(HomeSamples.HOME, number));
-    long next = home.submit(HomeSamples.job().after(after).spec());
-    isLost(0);
-    assertThat(home.machine.books().job(next).ending(0).outcome()).isEqualTo(Outcome.CANCELLED);
+  void cancelsDependentJobs() {
+    After dependency = new After(After.Kind.OK, new JobId(JobFixtures.HOME, jobNumber));
+    long dependentJob = home.submit(JobFixtures.job().after(dependency).spec());
+    loseInput(0);
+    assertThat(home.machine.books().job(dependentJob).exitOf(0).outcome())
+        .isEqualTo(Outcome.CANCELLED);
     assertThat(home.machine.view().heads(9, Map.of(), home.now())).isEmpty();
   }
 }

@@ -1,8 +1,8 @@
 package dev.mosey.policy.home;
 
 import static dev.mosey.policy.home.HomeMachineFixture.guest;
-import static dev.mosey.policy.home.HomeSamples.BETA;
-import static dev.mosey.policy.home.HomeSamples.HOME;
+import static dev.mosey.policy.home.JobFixtures.BETA;
+import static dev.mosey.policy.home.JobFixtures.HOME;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mosey.policy.reason.ExitReasons;
@@ -29,12 +29,12 @@ class MemoryRequestsTest {
     return home.machine.view().heads(9, Map.of(), home.now());
   }
 
-  private static GuestState.Ended ended(Exit exit) {
+  private static GuestState.Ended exitedWith(Exit exit) {
     return new GuestState.Ended(exit, OutputEnds.NONE, 1, 2);
   }
 
   /** Returns the largest memory request in the last start orders, or -1 if there were none. */
-  private double megabytesOrdered() {
+  private double orderedMemoryMb() {
     return home.effects.stream()
         .filter(HomeEffect.SendOrders.class::isInstance)
         .map(effect -> ((HomeEffect.SendOrders) effect).orders())
@@ -46,66 +46,67 @@ class MemoryRequestsTest {
   }
 
   @Test
-  void eachFailureAsksForMoreAndSoDoesWhatItsHostIsTold() {
+  void retryMemoryScalesRequestInQueueAndOrders() {
     JobSpec spec =
-        HomeSamples.job().retries(9).retryMemory(2).resources(Resources.of(1, 4096)).spec();
-    long number = home.submit(spec);
+        JobFixtures.job().retries(9).retryMemory(2).resources(Resources.of(1, 4096)).spec();
+    long jobNumber = home.submit(spec);
     for (double megabytes : List.of(4096.0, 8192.0, 16384.0)) {
       assertThat(heads().getFirst().spec().resources().memoryMb()).isEqualTo(megabytes);
-      home.place(number, BETA, 0);
-      assertThat(megabytesOrdered()).isEqualTo(megabytes);
-      int incarnation = home.element(number, 0).incarnation();
+      home.place(jobNumber, BETA, 0);
+      assertThat(orderedMemoryMb()).isEqualTo(megabytes);
+      int incarnation = home.task(jobNumber, 0).incarnation();
       Exit exit = Exit.signal(9).withReason(ExitReasons.memoryLimit(5324.8, 4096));
-      home.report(BETA, guest(number, incarnation, ended(exit)));
-      assertThat(home.element(number, 0).cause()).isEqualTo(Cause.MEMORY_LIMIT);
-      home.millis += 3_600_000;
+      home.report(BETA, guest(jobNumber, incarnation, exitedWith(exit)));
+      assertThat(home.task(jobNumber, 0).cause()).isEqualTo(Cause.MEMORY_LIMIT);
+      home.nowMillis += 3_600_000;
     }
   }
 
   @Test
-  void whoDoesNotWantThatAsksForTheSame() {
-    long number = home.submit(HomeSamples.job().retries(2).resources(Resources.of(1, 64)).spec());
-    home.place(number, BETA, 0);
-    home.report(BETA, guest(number, 1, ended(Exit.code(3))));
-    home.millis += 3_600_000;
+  void retryKeepsMemoryRequestByDefault() {
+    long jobNumber =
+        home.submit(JobFixtures.job().retries(2).resources(Resources.of(1, 64)).spec());
+    home.place(jobNumber, BETA, 0);
+    home.report(BETA, guest(jobNumber, 1, exitedWith(Exit.code(3))));
+    home.nowMillis += 3_600_000;
     assertThat(heads().getFirst().spec().resources().memoryMb()).isEqualTo(64);
   }
 
-  private Guest element(long job, int index, GuestState state, long megabytes) {
+  private Guest arrayGuest(long job, int index, GuestState state, long megabytes) {
     return new Guest(new ProcessId(HOME, job, index), 1, state, 0, megabytes * MIB, null);
   }
 
   @Test
-  void whatElementsHaveUsedIsExpectedOfThoseAfterThemAndBindsNobody() {
-    long number = home.submit(HomeSamples.job().array("1-9").spec());
-    Job job = home.machine.books().job(number);
-    home.place(number, BETA, 0, 1, 2);
+  void arrayPeakMemoryGuidesPlacementWithoutSettingLimit() {
+    long jobNumber = home.submit(JobFixtures.job().array("1-9").spec());
+    Job job = home.machine.books().job(jobNumber);
+    home.place(jobNumber, BETA, 0, 1, 2);
     home.report(
         BETA,
-        element(number, 1, ended(Exit.code(0)), 700),
-        element(number, 2, ended(Exit.code(0)), 900),
-        element(number, 3, HomeMachineFixture.running(), 0));
-    assertThat(home.machine.view().expectedBytes(job)).isEqualTo(900 * MIB);
+        arrayGuest(jobNumber, 1, exitedWith(Exit.code(0)), 700),
+        arrayGuest(jobNumber, 2, exitedWith(Exit.code(0)), 900),
+        arrayGuest(jobNumber, 3, HomeMachineFixture.running(), 0));
+    assertThat(home.machine.view().expectedMemoryBytes(job)).isEqualTo(900 * MIB);
     assertThat(heads().getFirst().spec().resources().memoryMb()).isEqualTo(900);
-    home.place(number, BETA, 3);
-    assertThat(megabytesOrdered()).as("no limit").isZero();
+    home.place(jobNumber, BETA, 3);
+    assertThat(orderedMemoryMb()).as("no limit").isZero();
   }
 
   @Test
-  void whatIsExpectedNeverKeepsAllFromRunning() {
-    long number = home.submit(HomeSamples.job().array("1-9").spec());
-    home.place(number, BETA, 0);
-    home.report(BETA, element(number, 1, ended(Exit.code(0)), 900_000));
+  void memoryEstimateNeverBlocksWholeArray() {
+    long jobNumber = home.submit(JobFixtures.job().array("1-9").spec());
+    home.place(jobNumber, BETA, 0);
+    home.report(BETA, arrayGuest(jobNumber, 1, exitedWith(Exit.code(0)), 900_000));
     assertThat(heads()).singleElement().satisfies(head -> assertThat(head.count()).isEqualTo(1));
     assertThat(heads().getFirst().spec().resources().memoryMb()).isZero();
   }
 
   @Test
-  void whoSaysWhatItNeedsIsBelieved() {
-    JobSpec spec = HomeSamples.job().array("1-9").resources(Resources.of(1, 64)).spec();
-    long number = home.submit(spec);
-    home.place(number, BETA, 0, 1);
-    home.report(BETA, element(number, 1, ended(Exit.code(0)), 900));
+  void explicitMemoryRequestOverridesEstimate() {
+    JobSpec spec = JobFixtures.job().array("1-9").resources(Resources.of(1, 64)).spec();
+    long jobNumber = home.submit(spec);
+    home.place(jobNumber, BETA, 0, 1);
+    home.report(BETA, arrayGuest(jobNumber, 1, exitedWith(Exit.code(0)), 900));
     assertThat(heads().getFirst().spec().resources().memoryMb()).isEqualTo(64);
   }
 }

@@ -1,8 +1,8 @@
 package dev.mosey.policy.home;
 
-import static dev.mosey.policy.home.HomeMachineFixture.ended;
-import static dev.mosey.policy.home.HomeSamples.BETA;
-import static dev.mosey.policy.home.HomeSamples.HOME;
+import static dev.mosey.policy.home.HomeMachineFixture.exited;
+import static dev.mosey.policy.home.JobFixtures.BETA;
+import static dev.mosey.policy.home.JobFixtures.HOME;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mosey.protocol.event.BooksEvent.Outcome;
@@ -14,85 +14,85 @@ import org.junit.jupiter.api.Test;
 /** The home records a task's exit only after the task's output files have been delivered. */
 class PendingDeliveriesTest {
   private final HomeMachineFixture home = new HomeMachineFixture();
-  private long first;
-  private long second;
+  private long producerJob;
+  private long dependentJob;
 
   @BeforeEach
-  void aJobWhoseOutputGoesToAFileHasEnded() {
-    first = home.submit(HomeSamples.job().stdoutFile("/home/ann/out").spec());
-    After after = new After(After.Kind.OK, new JobId(HOME, first));
-    second = home.submit(HomeSamples.job().after(after).spec());
-    home.place(first, BETA, 0);
-    home.report(BETA, HomeMachineFixture.guest(first, 1, ended(0)));
+  void finishJobWithOutputFile() {
+    producerJob = home.submit(JobFixtures.job().stdoutFile("/home/ann/out").spec());
+    After dependency = new After(After.Kind.OK, new JobId(HOME, producerJob));
+    dependentJob = home.submit(JobFixtures.job().after(dependency).spec());
+    home.place(producerJob, BETA, 0);
+    home.report(BETA, HomeMachineFixture.guest(producerJob, 1, exited(0)));
   }
 
-  private Job job(long number) {
-    return home.machine.books().job(number);
+  private Job job(long jobNumber) {
+    return home.machine.books().job(jobNumber);
   }
 
-  private void delivered(String failure) {
-    home.run(new BooksCommand.Delivered(HomeMachineFixture.id(first), 1, failure, false));
+  private void completeDelivery(String failure) {
+    home.run(new BooksCommand.Delivered(HomeMachineFixture.id(producerJob), 1, failure, false));
   }
 
   @Test
-  void whoHangsOnItBeginsWhenItsFilesAreThere() {
+  void dependentJobBecomesReadyAfterDelivery() {
     assertThat(home.effects).hasAtLeastOneElementOfType(HomeEffect.Deliver.class);
-    assertThat(job(first).isEnded()).isFalse();
-    assertThat(job(second).ready().contains(0)).isFalse();
+    assertThat(job(producerJob).isEnded()).isFalse();
+    assertThat(job(dependentJob).ready().contains(0)).isFalse();
     home.effects.clear();
-    home.report(BETA, HomeMachineFixture.guest(first, 1, ended(0)));
+    home.report(BETA, HomeMachineFixture.guest(producerJob, 1, exited(0)));
     assertThat(home.effects).doesNotHaveAnyElementsOfTypes(HomeEffect.Deliver.class);
-    delivered(null);
-    assertThat(job(first).ending(0).outcome()).isEqualTo(Outcome.DONE);
-    assertThat(job(second).ready().contains(0)).isTrue();
+    completeDelivery(null);
+    assertThat(job(producerJob).exitOf(0).outcome()).isEqualTo(Outcome.DONE);
+    assertThat(job(dependentJob).ready().contains(0)).isTrue();
   }
 
   @Test
-  void aTaskThatIsCancelledDuringTheDeliveryEndsAsCancelled() {
-    home.run(new BooksCommand.Cancel(first, null, "ann", false));
+  void cancelDuringDeliveryCancelsTask() {
+    home.run(new BooksCommand.Cancel(producerJob, null, "ann", false));
 
-    delivered(null);
+    completeDelivery(null);
 
-    assertThat(job(first).ending(0).outcome()).isEqualTo(Outcome.CANCELLED);
-    assertThat(job(second).ready().contains(0)).isFalse();
+    assertThat(job(producerJob).exitOf(0).outcome()).isEqualTo(Outcome.CANCELLED);
+    assertThat(job(dependentJob).ready().contains(0)).isFalse();
   }
 
   @Test
-  void aTaskThatIsToldToRestartDuringTheDeliveryRunsAgain() {
-    home.run(new BooksCommand.Retry(first, null, false, true));
+  void restartDuringDeliveryRequeuesTask() {
+    home.run(new BooksCommand.Retry(producerJob, null, false, true));
 
-    delivered(null);
+    completeDelivery(null);
 
-    assertThat(job(first).isEnded()).isFalse();
-    assertThat(job(first).waiting().contains(0)).isTrue();
-    assertThat(job(second).ready().contains(0)).isFalse();
+    assertThat(job(producerJob).isEnded()).isFalse();
+    assertThat(job(producerJob).waiting().contains(0)).isTrue();
+    assertThat(job(dependentJob).ready().contains(0)).isFalse();
   }
 
   @Test
-  void whatCanNotBeDeliveredIsNoGoodEnd() {
-    delivered("there is no such directory");
-    assertThat(job(first).ending(0).outcome()).isEqualTo(Outcome.FAILED);
-    assertThat(job(first).ending(0).exit().shellStatus()).isEqualTo(125);
-    assertThat(job(second).ending(0).exit().why()).endsWith("(there is no such directory)");
+  void failedDeliveryFailsTask() {
+    completeDelivery("there is no such directory");
+    assertThat(job(producerJob).exitOf(0).outcome()).isEqualTo(Outcome.FAILED);
+    assertThat(job(producerJob).exitOf(0).exit().shellStatus()).isEqualTo(125);
+    assertThat(job(dependentJob).exitOf(0).exit().why()).endsWith("(there is no such directory)");
   }
 
   @Test
-  void itIsNotLostAnyMoreWhateverBecomesOfItsHost() {
-    home.millis += 3 * HomeMachineFixture.LEASE;
+  void leaseExpiryDuringDeliveryDoesNotRequeue() {
+    home.nowMillis += 3 * HomeMachineFixture.LEASE_MILLIS;
     home.run(new BooksCommand.Tick());
-    assertThat(home.element(first, 0).isPlaced()).isTrue();
-    delivered(null);
-    assertThat(job(first).ending(0).outcome()).isEqualTo(Outcome.DONE);
+    assertThat(home.task(producerJob, 0).isPlaced()).isTrue();
+    completeDelivery(null);
+    assertThat(job(producerJob).exitOf(0).outcome()).isEqualTo(Outcome.DONE);
   }
 
   @Test
-  void afterARestartItIsToldAndDeliveredAgain() {
+  void repeatsDeliveryAfterHomeRestart() {
     home.restart();
-    delivered(null);
-    assertThat(job(first).isEnded()).isFalse();
-    home.report(BETA, HomeMachineFixture.guest(first, 1, ended(0)));
+    completeDelivery(null);
+    assertThat(job(producerJob).isEnded()).isFalse();
+    home.report(BETA, HomeMachineFixture.guest(producerJob, 1, exited(0)));
     assertThat(home.effects).hasAtLeastOneElementOfType(HomeEffect.Deliver.class);
-    delivered(null);
-    assertThat(job(first).ending(0).outcome()).isEqualTo(Outcome.DONE);
+    completeDelivery(null);
+    assertThat(job(producerJob).exitOf(0).outcome()).isEqualTo(Outcome.DONE);
   }
 }

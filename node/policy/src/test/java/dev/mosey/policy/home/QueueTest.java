@@ -1,10 +1,10 @@
 package dev.mosey.policy.home;
 
-import static dev.mosey.policy.home.HomeMachineFixture.ended;
+import static dev.mosey.policy.home.HomeMachineFixture.exited;
 import static dev.mosey.policy.home.HomeMachineFixture.guest;
 import static dev.mosey.policy.home.HomeMachineFixture.running;
-import static dev.mosey.policy.home.HomeSamples.BETA;
-import static dev.mosey.policy.home.HomeSamples.GAMMA;
+import static dev.mosey.policy.home.JobFixtures.BETA;
+import static dev.mosey.policy.home.JobFixtures.GAMMA;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mosey.policy.reason.PendingReasons;
@@ -24,8 +24,8 @@ import org.junit.jupiter.api.Test;
 class QueueTest {
   private final HomeMachineFixture home = new HomeMachineFixture();
 
-  private List<Long> order(Map<String, Double> shares) {
-    return home.machine.view().heads(100, shares, home.now()).stream()
+  private List<Long> queueOrder(Map<String, Double> remoteUsage) {
+    return home.machine.view().heads(100, remoteUsage, home.now()).stream()
         .map(head -> head.id().number())
         .toList();
   }
@@ -34,74 +34,78 @@ class QueueTest {
     return home.machine.view().heads(1, Map.of(), home.now()).get(0);
   }
 
-  private PendingReason why(long job, int position) {
-    return home.machine.view().why(home.machine.books().job(job), position, Map.of(), home.now());
+  private PendingReason pendingReason(long job, int position) {
+    return home.machine
+        .view()
+        .pendingReason(home.machine.books().job(job), position, Map.of(), home.now());
   }
 
   @Test
-  void goesByPriorityThenShareThenAge() {
-    long late = home.submit(HomeSamples.job().priority(60).spec());
-    long annFirst = home.submit(HomeSamples.job().user("ann").spec());
-    long bob = home.submit(HomeSamples.job().user("bob").spec());
-    long annSecond = home.submit(HomeSamples.job().user("ann").spec());
-    long urgent = home.submit(HomeSamples.job().priority(0).spec());
-    assertThat(order(Map.of("ann", 5.0, "bob", 1.0)))
-        .containsExactly(urgent, bob, annFirst, annSecond, late);
-    assertThat(order(Map.of("bob", 9.0))).containsExactly(urgent, annFirst, annSecond, bob, late);
+  void ordersByPriorityThenFairShareThenAge() {
+    long lowPriorityJob = home.submit(JobFixtures.job().priority(60).spec());
+    long annFirst = home.submit(JobFixtures.job().user("ann").spec());
+    long bobJob = home.submit(JobFixtures.job().user("bob").spec());
+    long annSecond = home.submit(JobFixtures.job().user("ann").spec());
+    long urgentJob = home.submit(JobFixtures.job().priority(0).spec());
+    assertThat(queueOrder(Map.of("ann", 5.0, "bob", 1.0)))
+        .containsExactly(urgentJob, bobJob, annFirst, annSecond, lowPriorityJob);
+    assertThat(queueOrder(Map.of("bob", 9.0)))
+        .containsExactly(urgentJob, annFirst, annSecond, bobJob, lowPriorityJob);
   }
 
   @Test
-  void advanceRetardAndRunNowChangeTheOrder() {
-    long one = home.submit(HomeSamples.job().spec());
-    long two = home.submit(HomeSamples.job().spec());
-    long three = home.submit(HomeSamples.job().begin(home.now().epochMillis() + 1_000_000).spec());
-    home.run(new BooksCommand.Advance(two));
-    assertThat(order(Map.of())).containsExactly(two, one);
-    home.run(new BooksCommand.Retard(two));
-    assertThat(order(Map.of())).containsExactly(one, two);
-    home.run(new BooksCommand.RunNow(three));
-    assertThat(order(Map.of())).containsExactly(three, one, two);
+  void advanceRetardAndRunNowReorderQueue() {
+    long firstJob = home.submit(JobFixtures.job().spec());
+    long secondJob = home.submit(JobFixtures.job().spec());
+    long delayedJob =
+        home.submit(JobFixtures.job().beginAt(home.now().epochMillis() + 1_000_000).spec());
+    home.run(new BooksCommand.MoveToFront(secondJob));
+    assertThat(queueOrder(Map.of())).containsExactly(secondJob, firstJob);
+    home.run(new BooksCommand.MoveToBack(secondJob));
+    assertThat(queueOrder(Map.of())).containsExactly(firstJob, secondJob);
+    home.run(new BooksCommand.RunNow(delayedJob));
+    assertThat(queueOrder(Map.of())).containsExactly(delayedJob, firstJob, secondJob);
     assertThat(head().priority()).isZero();
   }
 
   @Test
-  void aHeldJobWaitsUntilReleased() {
-    long job = home.submit(HomeSamples.job().spec());
+  void heldJobWaitsUntilReleased() {
+    long job = home.submit(JobFixtures.job().spec());
     home.run(new BooksCommand.Hold(job));
-    assertThat(order(Map.of())).isEmpty();
+    assertThat(queueOrder(Map.of())).isEmpty();
     assertThat(home.place(job, BETA, 0)).isEqualTo(new BooksReply.Placed(List.of()));
-    assertThat(why(job, 0).cause()).isEqualTo(Cause.HELD);
+    assertThat(pendingReason(job, 0).cause()).isEqualTo(Cause.HELD);
     home.run(new BooksCommand.Release(job));
-    assertThat(order(Map.of())).containsExactly(job);
+    assertThat(queueOrder(Map.of())).containsExactly(job);
   }
 
   @Test
-  void aJobIsInTheQueueFromItsTimeOn() {
-    long job = home.submit(HomeSamples.job().begin(home.now().epochMillis() + 10).spec());
-    assertThat(order(Map.of())).isEmpty();
-    assertThat(why(job, 0).cause()).isEqualTo(Cause.BEGIN_TIME);
+  void jobBecomesEligibleAtBeginTime() {
+    long job = home.submit(JobFixtures.job().beginAt(home.now().epochMillis() + 10).spec());
+    assertThat(queueOrder(Map.of())).isEmpty();
+    assertThat(pendingReason(job, 0).cause()).isEqualTo(Cause.BEGIN_TIME);
     assertThat(home.place(job, BETA, 0)).isEqualTo(new BooksReply.Placed(List.of()));
-    home.millis += 10;
+    home.nowMillis += 10;
     home.run(new BooksCommand.Tick());
     assertThat(home.effects).contains(new HomeEffect.QueueChanged());
-    assertThat(order(Map.of())).containsExactly(job);
+    assertThat(queueOrder(Map.of())).containsExactly(job);
   }
 
   @Test
-  void neverRunsMoreOfAnArrayAtOnceThanAsked() {
-    long job = home.submit(HomeSamples.job().array("1-10%3").spec());
+  void enforcesArrayConcurrencyLimit() {
+    long job = home.submit(JobFixtures.job().array("1-10%3").spec());
     assertThat(head().count()).isEqualTo(3);
-    Assignment all = new Assignment(job, List.of(new Run(0, 9)), BETA);
-    assertThat(home.run(new BooksCommand.Place(List.of(all, all))))
+    Assignment allTasks = new Assignment(job, List.of(new Run(0, 9)), BETA);
+    assertThat(home.run(new BooksCommand.Place(List.of(allTasks, allTasks))))
         .isEqualTo(
             new BooksReply.Placed(List.of(new Assignment(job, List.of(new Run(0, 2)), BETA))));
-    assertThat(order(Map.of())).isEmpty();
-    assertThat(why(job, 5).cause()).isEqualTo(Cause.ARRAY_LIMIT);
+    assertThat(queueOrder(Map.of())).isEmpty();
+    assertThat(pendingReason(job, 5).cause()).isEqualTo(Cause.ARRAY_LIMIT);
   }
 
   @Test
-  void oneTaskIsPlacedOnceOnly() {
-    long job = home.submit(HomeSamples.job().array("1-4").spec());
+  void placesEachTaskOnlyOnce() {
+    long job = home.submit(JobFixtures.job().array("1-4").spec());
     BooksReply reply =
         home.run(
             new BooksCommand.Place(
@@ -117,206 +121,211 @@ class QueueTest {
   }
 
   @Test
-  void placesOnlyWhereTheJobMayGo() {
-    long job = home.submit(HomeSamples.job().on(GAMMA.node()).spec());
+  void placesOnlyOnAllowedNodes() {
+    long job = home.submit(JobFixtures.job().onNodes(GAMMA.node()).spec());
     assertThat(home.place(job, BETA, 0)).isEqualTo(new BooksReply.Placed(List.of()));
     assertThat(home.place(job, GAMMA, 0))
         .isEqualTo(new BooksReply.Placed(List.of(new Assignment(job, List.of(Run.of(0)), GAMMA))));
   }
 
   @Test
-  void theSchedulerIsToldWhenTimeAloneChangesWhereATaskMayGo() {
-    long job = home.submit(HomeSamples.job().spec());
+  void notifiesSchedulerWhenHostBackoffExpires() {
+    long job = home.submit(JobFixtures.job().spec());
     home.place(job, BETA, 0);
-    GuestState.Refused refused = new GuestState.Refused(RefusalCode.NO_SPACE, "disk full");
-    home.report(BETA, HomeMachineFixture.guest(job, 1, refused));
-    assertThat(head().avoid()).containsExactly(BETA.node());
-    home.millis += BooksLimits.USUAL.retry().elsewhereMillis();
+    GuestState.Refused refusal = new GuestState.Refused(RefusalCode.NO_SPACE, "disk full");
+    home.report(BETA, HomeMachineFixture.guest(job, 1, refusal));
+    assertThat(head().excludedNodes()).containsExactly(BETA.node());
+    home.nowMillis += BooksLimits.DEFAULTS.retry().avoidNodeMillis();
     home.run(new BooksCommand.Tick());
-    assertThat(head().avoid()).isEmpty();
+    assertThat(head().excludedNodes()).isEmpty();
     assertThat(home.effects).contains(new HomeEffect.QueueChanged());
   }
 
   @Test
-  void saysHowManyAreAhead() {
-    home.submit(HomeSamples.job().spec());
-    long second = home.submit(HomeSamples.job().spec());
-    assertThat(why(second, 0))
+  void reportsQueuePosition() {
+    home.submit(JobFixtures.job().spec());
+    long second = home.submit(JobFixtures.job().spec());
+    assertThat(pendingReason(second, 0))
         .isEqualTo(
             new PendingReason(PendingReasons.queued(1, Map.of()), 0, 0, 0, 1, Map.of(), null));
   }
 
   @Test
-  void theFirstOfTheQueueIsWhatMayStartSoonestElseWhatWaitsForSomethingElse() {
-    assertThat(first()).isEmpty();
-    long held = home.submit(HomeSamples.job().spec());
-    home.run(new BooksCommand.Hold(held));
-    assertThat(first()).contains(HomeMachineFixture.id(held));
-    long array = home.submit(HomeSamples.job().array("3-4").spec());
-    home.submit(HomeSamples.job().spec());
-    home.place(array, BETA, 0);
-    assertThat(first()).contains(new ProcessId(HomeSamples.HOME, array, 4));
+  void firstTaskPrefersEligibleOverHeldJobs() {
+    assertThat(firstTask()).isEmpty();
+    long heldJob = home.submit(JobFixtures.job().spec());
+    home.run(new BooksCommand.Hold(heldJob));
+    assertThat(firstTask()).contains(HomeMachineFixture.id(heldJob));
+    long arrayJob = home.submit(JobFixtures.job().array("3-4").spec());
+    home.submit(JobFixtures.job().spec());
+    home.place(arrayJob, BETA, 0);
+    assertThat(firstTask()).contains(new ProcessId(JobFixtures.HOME, arrayJob, 4));
   }
 
-  private Optional<ProcessId> first() {
-    return home.machine.view().first(Map.of(), home.now());
+  private Optional<ProcessId> firstTask() {
+    return home.machine.view().firstPendingTask(Map.of(), home.now());
   }
 
   @Test
-  void aKeyThatWasUsedForAnotherRequestIsRefused() {
-    home.run(new BooksCommand.Submit("k", HomeSamples.job().spec(), false));
-    BooksReply other =
-        home.run(new BooksCommand.Submit("k", HomeSamples.job().command("other").spec(), false));
-    assertThat(other)
+  void rejectsIdempotencyKeyReusedForDifferentJob() {
+    home.run(new BooksCommand.Submit("k", JobFixtures.job().spec(), false));
+    BooksReply reply =
+        home.run(new BooksCommand.Submit("k", JobFixtures.job().command("other").spec(), false));
+    assertThat(reply)
         .isInstanceOfSatisfying(
-            BooksReply.Refused.class, refused -> assertThat(refused.code()).isEqualTo("key-used"));
+            BooksReply.Refused.class, refusal -> assertThat(refusal.code()).isEqualTo("key-used"));
   }
 
   @Test
-  void theSameKeyNamesTheSameJob() {
-    BooksReply first = home.run(new BooksCommand.Submit("k", HomeSamples.job().spec(), false));
-    BooksReply again = home.run(new BooksCommand.Submit("k", HomeSamples.job().spec(), false));
-    JobId id = ((BooksReply.Accepted) first).id();
-    assertThat(again).isEqualTo(new BooksReply.Accepted(id, true));
+  void sameIdempotencyKeyReturnsSameJob() {
+    BooksReply firstReply = home.run(new BooksCommand.Submit("k", JobFixtures.job().spec(), false));
+    BooksReply secondReply =
+        home.run(new BooksCommand.Submit("k", JobFixtures.job().spec(), false));
+    JobId id = ((BooksReply.Accepted) firstReply).id();
+    assertThat(secondReply).isEqualTo(new BooksReply.Accepted(id, true));
     home.restart();
-    assertThat(home.run(new BooksCommand.Submit("k", HomeSamples.job().spec(), false)))
+    assertThat(home.run(new BooksCommand.Submit("k", JobFixtures.job().spec(), false)))
         .isEqualTo(new BooksReply.Accepted(id, true));
   }
 
   @Test
-  void refusesWhatIsBeyondItsBounds() {
+  void rejectsOversizedArrayAndCommand() {
     assertThat(
             home.run(
-                new BooksCommand.Submit(null, HomeSamples.job().array("1-100001").spec(), false)))
+                new BooksCommand.Submit(null, JobFixtures.job().array("1-100001").spec(), false)))
         .isInstanceOfSatisfying(
             BooksReply.Refused.class,
-            refused -> {
-              assertThat(refused.code()).isEqualTo("too-large");
-              assertThat(refused.hint()).isNotBlank();
+            refusal -> {
+              assertThat(refusal.code()).isEqualTo("too-large");
+              assertThat(refusal.hint()).isNotBlank();
             });
-    String longWord = "x".repeat(40_000);
+    String longArgument = "x".repeat(40_000);
     assertThat(
             home.run(
-                new BooksCommand.Submit(null, HomeSamples.job().command(longWord).spec(), false)))
+                new BooksCommand.Submit(
+                    null, JobFixtures.job().command(longArgument).spec(), false)))
         .isInstanceOfSatisfying(
-            BooksReply.Refused.class, refused -> assertThat(refused.code()).isEqualTo("too-large"));
+            BooksReply.Refused.class, refusal -> assertThat(refusal.code()).isEqualTo("too-large"));
     assertThat(home.machine.books().jobs()).isEmpty();
   }
 
   @Test
-  void refusesWhatIsNotThere() {
+  void rejectsHoldOfUnknownJob() {
     assertThat(home.run(new BooksCommand.Hold(7)))
         .isInstanceOfSatisfying(
-            BooksReply.Refused.class, refused -> assertThat(refused.code()).isEqualTo("not-found"));
+            BooksReply.Refused.class, refusal -> assertThat(refusal.code()).isEqualTo("not-found"));
   }
 
   @Test
-  void forgetsTheOldestEndedJobs() {
-    for (int i = 0; i < Books.ENDED_KEPT + 5; i++) {
-      long job = home.submit(HomeSamples.job().spec());
+  void evictsOldestFinishedJobs() {
+    for (int i = 0; i < Books.FINISHED_JOBS_MAX + 5; i++) {
+      long job = home.submit(JobFixtures.job().spec());
       home.run(new BooksCommand.Cancel(job, null, "ann"));
     }
-    assertThat(home.machine.books().jobs()).hasSize(Books.ENDED_KEPT);
+    assertThat(home.machine.books().jobs()).hasSize(Books.FINISHED_JOBS_MAX);
     assertThat(home.run(new BooksCommand.Retry(1, null, false)))
         .isInstanceOfSatisfying(
-            BooksReply.Refused.class, refused -> assertThat(refused.code()).isEqualTo("ended"));
+            BooksReply.Refused.class, refusal -> assertThat(refusal.code()).isEqualTo("ended"));
   }
 
-  private static HomeMachineFixture startingNow(int urgent, int eachUser) {
+  private static HomeMachineFixture homeWithImmediateStarts(int urgentLimit, int perUserLimit) {
     return new HomeMachineFixture(
-        LimitsForTests.with(Map.of("startNow", new BooksLimits.StartNow(urgent, eachUser))));
+        BooksLimitsFixtures.with(
+            Map.of("startNow", new BooksLimits.StartNow(urgentLimit, perUserLimit))));
   }
 
-  private static HomeSamples of(String user) {
-    return HomeSamples.job().user(user);
+  private static JobFixtures jobOf(String user) {
+    return JobFixtures.job().user(user);
   }
 
-  private static List<Long> startNow(HomeMachineFixture home) {
+  private static List<Long> immediateJobs(HomeMachineFixture home) {
     return home.machine.view().heads(100, Map.of(), home.now()).stream()
-        .filter(QueueHead::now)
+        .filter(QueueHead::runsNow)
         .map(head -> head.id().number())
         .sorted()
         .toList();
   }
 
   @Test
-  void nobodyStartsWhateverTheLoadUnlessThatIsSet() {
+  void immediateStartsAreDisabledByDefault() {
     HomeMachineFixture home = new HomeMachineFixture();
-    home.submit(of("ann").priority(0).spec());
-    home.submit(of("bob").spec());
-    assertThat(startNow(home)).isEmpty();
+    home.submit(jobOf("ann").priority(0).spec());
+    home.submit(jobOf("bob").spec());
+    assertThat(immediateJobs(home)).isEmpty();
     assertThat(home.journal).noneMatch(BooksEvent.Ordered.class::isInstance);
   }
 
   @Test
-  void theFirstOfEachUserStartAndTheNextWhenOneHasEnded() {
-    HomeMachineFixture home = startingNow(0, 2);
-    long first = home.submit(of("ann").spec());
-    long second = home.submit(of("ann").spec());
-    long third = home.submit(of("ann").spec());
-    home.submit(of("ann").priority(0).spec());
-    long other = home.submit(of("bob").spec());
-    assertThat(startNow(home)).containsExactly(first, second, other);
+  void startsJobsImmediatelyUpToPerUserLimit() {
+    HomeMachineFixture home = homeWithImmediateStarts(0, 2);
+    long first = home.submit(jobOf("ann").spec());
+    long second = home.submit(jobOf("ann").spec());
+    long third = home.submit(jobOf("ann").spec());
+    home.submit(jobOf("ann").priority(0).spec());
+    long bobJob = home.submit(jobOf("bob").spec());
+    assertThat(immediateJobs(home)).containsExactly(first, second, bobJob);
 
     home.place(first, BETA, 0);
     assertThat(home.orders(BETA))
         .singleElement()
         .isInstanceOfSatisfying(Order.Start.class, start -> assertThat(start.now()).isTrue());
     home.place(second, BETA, 0);
-    assertThat(startNow(home)).as("two of ann's jobs are running").containsExactly(other);
+    assertThat(immediateJobs(home)).as("two of ann's jobs are running").containsExactly(bobJob);
     home.run(new BooksCommand.Prioritise(third, 0));
     home.restart();
-    assertThat(startNow(home)).as("unchanged after a restart").containsExactly(other);
+    assertThat(immediateJobs(home)).as("unchanged after a restart").containsExactly(bobJob);
 
-    home.report(BETA, guest(first, 1, ended(0)), guest(second, 1, running()));
-    assertThat(startNow(home)).containsExactly(third, other);
+    home.report(BETA, guest(first, 1, exited(0)), guest(second, 1, running()));
+    assertThat(immediateJobs(home)).containsExactly(third, bobJob);
   }
 
   @Test
-  void whatFoundRoomByItselfCountsForItsUser() {
-    HomeMachineFixture home = startingNow(0, 2);
-    long array = home.submit(of("ann").array("1-3").spec());
-    assertThat(startNow(home)).as("three tasks exceed the limit of two").isEmpty();
-    home.place(array, BETA, 0);
-    long next = home.submit(of("ann").spec());
-    assertThat(startNow(home)).as("the array does not block the next job").containsExactly(next);
-    home.submit(of("ann").spec());
-    assertThat(startNow(home)).containsExactly(next);
+  void normallyPlacedTasksCountTowardImmediateStartLimit() {
+    HomeMachineFixture home = homeWithImmediateStarts(0, 2);
+    long arrayJob = home.submit(jobOf("ann").array("1-3").spec());
+    assertThat(immediateJobs(home)).as("three tasks exceed the limit of two").isEmpty();
+    home.place(arrayJob, BETA, 0);
+    long nextJob = home.submit(jobOf("ann").spec());
+    assertThat(immediateJobs(home))
+        .as("the array does not block the next job")
+        .containsExactly(nextJob);
+    home.submit(jobOf("ann").spec());
+    assertThat(immediateJobs(home)).containsExactly(nextJob);
   }
 
   @Test
-  void anArrayCountsWithAsManyTasksAsMayRunAtOnce() {
-    HomeMachineFixture home = startingNow(0, 2);
-    long array = home.submit(of("ann").array("1-9%2").spec());
-    home.submit(of("ann").spec());
-    assertThat(startNow(home)).containsExactly(array);
+  void arrayCountsByConcurrencyLimit() {
+    HomeMachineFixture home = homeWithImmediateStarts(0, 2);
+    long arrayJob = home.submit(jobOf("ann").array("1-9%2").spec());
+    home.submit(jobOf("ann").spec());
+    assertThat(immediateJobs(home)).containsExactly(arrayJob);
   }
 
   @Test
-  void theFirstUrgentJobsOfAllStartBesideThoseOfEachUser() {
-    HomeMachineFixture home = startingNow(1, 0);
-    home.submit(of("ann").spec());
-    long urgent = home.submit(of("ann").priority(0).spec());
-    home.submit(of("bob").priority(0).spec());
-    assertThat(startNow(home)).containsExactly(urgent);
+  void urgentStartLimitAddsToPerUserLimit() {
+    HomeMachineFixture home = homeWithImmediateStarts(1, 0);
+    home.submit(jobOf("ann").spec());
+    long urgentJob = home.submit(jobOf("ann").priority(0).spec());
+    home.submit(jobOf("bob").priority(0).spec());
+    assertThat(immediateJobs(home)).containsExactly(urgentJob);
 
-    HomeMachineFixture both = startingNow(1, 1);
-    long own = both.submit(of("ann").priority(0).spec());
-    long beside = both.submit(of("ann").priority(0).spec());
-    both.submit(of("ann").priority(0).spec());
-    long bobs = both.submit(of("bob").priority(0).spec());
-    both.submit(of("bob").priority(0).spec());
-    assertThat(startNow(both)).containsExactly(own, beside, bobs);
+    HomeMachineFixture homeWithBothLimits = homeWithImmediateStarts(1, 1);
+    long annJob = homeWithBothLimits.submit(jobOf("ann").priority(0).spec());
+    long extraUrgentJob = homeWithBothLimits.submit(jobOf("ann").priority(0).spec());
+    homeWithBothLimits.submit(jobOf("ann").priority(0).spec());
+    long bobJob = homeWithBothLimits.submit(jobOf("bob").priority(0).spec());
+    homeWithBothLimits.submit(jobOf("bob").priority(0).spec());
+    assertThat(immediateJobs(homeWithBothLimits)).containsExactly(annJob, extraUrgentJob, bobJob);
   }
 
   @Test
-  void whatIsHeldKeepsItsPlaceSoThatNoMoreStartWhenItIsReleased() {
-    HomeMachineFixture home = startingNow(0, 1);
-    long first = home.submit(of("ann").spec());
-    home.submit(of("ann").spec());
+  void heldJobKeepsImmediateStartSlot() {
+    HomeMachineFixture home = homeWithImmediateStarts(0, 1);
+    long first = home.submit(jobOf("ann").spec());
+    home.submit(jobOf("ann").spec());
     home.run(new BooksCommand.Hold(first));
-    assertThat(startNow(home)).isEmpty();
+    assertThat(immediateJobs(home)).isEmpty();
     home.run(new BooksCommand.Release(first));
-    assertThat(startNow(home)).containsExactly(first);
+    assertThat(immediateJobs(home)).containsExactly(first);
   }
 }

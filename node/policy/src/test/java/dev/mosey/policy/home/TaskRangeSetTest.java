@@ -15,64 +15,64 @@ import org.junit.jupiter.api.Test;
 
 class TaskRangeSetTest {
   /** Adds or removes a range. */
-  record Change(boolean adds, Run run) {}
+  record Change(boolean isAddition, Run range) {}
 
   @Provide
   Arbitrary<List<Change>> changes() {
-    Arbitrary<Run> run =
+    Arbitrary<Run> range =
         Arbitraries.integers()
             .between(0, 40)
             .flatMap(
                 from ->
-                    Arbitraries.integers().between(0, 10).map(more -> new Run(from, from + more)));
-    return Combinators.combine(Arbitraries.of(true, false), run)
+                    Arbitraries.integers().between(0, 10).map(span -> new Run(from, from + span)));
+    return Combinators.combine(Arbitraries.of(true, false), range)
         .as(Change::new)
         .list()
         .ofMaxSize(30);
   }
 
   @Property(seed = "1")
-  void behavesLikeASetOfPositions(@ForAll("changes") List<Change> changes) {
-    TaskRangeSet runs = new TaskRangeSet();
-    BitSet naive = new BitSet();
+  void behavesLikeBitSet(@ForAll("changes") List<Change> changes) {
+    TaskRangeSet rangeSet = new TaskRangeSet();
+    BitSet expected = new BitSet();
     for (Change change : changes) {
-      if (change.adds()) {
-        runs.add(change.run());
+      if (change.isAddition()) {
+        rangeSet.add(change.range());
       } else {
-        runs.remove(change.run());
+        rangeSet.remove(change.range());
       }
-      naive.set(change.run().from(), change.run().to() + 1, change.adds());
+      expected.set(change.range().from(), change.range().to() + 1, change.isAddition());
     }
-    assertThat(runs.size()).isEqualTo(naive.cardinality());
-    BitSet listed = new BitSet();
-    int last = -2;
-    for (Run run : runs.runs()) {
-      assertThat(run.from()).as("adjacent ranges are merged").isGreaterThan(last + 1);
-      last = run.to();
-      listed.set(run.from(), run.to() + 1);
+    assertThat(rangeSet.size()).isEqualTo(expected.cardinality());
+    BitSet actual = new BitSet();
+    int previousEnd = -2;
+    for (Run range : rangeSet.ranges()) {
+      assertThat(range.from()).as("adjacent ranges are merged").isGreaterThan(previousEnd + 1);
+      previousEnd = range.to();
+      actual.set(range.from(), range.to() + 1);
     }
-    assertThat(listed).isEqualTo(naive);
+    assertThat(actual).isEqualTo(expected);
     for (int i = 0; i < 60; i++) {
-      assertThat(runs.contains(i)).isEqualTo(naive.get(i));
+      assertThat(rangeSet.contains(i)).isEqualTo(expected.get(i));
     }
   }
 
   @Property(seed = "1")
   void intersectsAndSubtractsLikeSets(
-      @ForAll("changes") List<Change> one, @ForAll("changes") List<Change> other) {
-    TaskRangeSet a = TaskRangeSet.of(one.stream().map(Change::run).toList());
-    TaskRangeSet b = TaskRangeSet.of(other.stream().map(Change::run).toList());
+      @ForAll("changes") List<Change> firstChanges, @ForAll("changes") List<Change> secondChanges) {
+    TaskRangeSet a = TaskRangeSet.of(firstChanges.stream().map(Change::range).toList());
+    TaskRangeSet b = TaskRangeSet.of(secondChanges.stream().map(Change::range).toList());
     for (int i = 0; i < 60; i++) {
-      assertThat(a.and(b).contains(i)).isEqualTo(a.contains(i) && b.contains(i));
+      assertThat(a.intersect(b).contains(i)).isEqualTo(a.contains(i) && b.contains(i));
       assertThat(a.minus(b).contains(i)).isEqualTo(a.contains(i) && !b.contains(i));
     }
-    assertThat(a.minus(b).size() + a.and(b).size()).isEqualTo(a.size());
+    assertThat(a.minus(b).size() + a.intersect(b).size()).isEqualTo(a.size());
   }
 
   @Test
-  void givesTheFirstPositionsOnly() {
-    TaskRangeSet runs = TaskRangeSet.of(List.of(new Run(3, 5), new Run(8, 9), new Run(20, 30)));
-    assertThat(runs.first(4, 10)).containsExactly(new Run(3, 5), new Run(8, 8));
-    assertThat(runs.first(100, 2)).containsExactly(new Run(3, 5), new Run(8, 9));
+  void firstLimitsTaskAndRangeCounts() {
+    TaskRangeSet rangeSet = TaskRangeSet.of(List.of(new Run(3, 5), new Run(8, 9), new Run(20, 30)));
+    assertThat(rangeSet.first(4, 10)).containsExactly(new Run(3, 5), new Run(8, 8));
+    assertThat(rangeSet.first(100, 2)).containsExactly(new Run(3, 5), new Run(8, 9));
   }
 }

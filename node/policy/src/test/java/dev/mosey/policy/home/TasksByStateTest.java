@@ -1,8 +1,8 @@
 package dev.mosey.policy.home;
 
-import static dev.mosey.policy.home.HomeMachineFixture.ended;
+import static dev.mosey.policy.home.HomeMachineFixture.exited;
 import static dev.mosey.policy.home.HomeMachineFixture.running;
-import static dev.mosey.policy.home.HomeSamples.BETA;
+import static dev.mosey.policy.home.JobFixtures.BETA;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mosey.protocol.api.JobView.State;
@@ -18,42 +18,42 @@ import org.junit.jupiter.api.Test;
 class TasksByStateTest {
   private final HomeMachineFixture home = new HomeMachineFixture();
 
-  private Map<State, List<Run>> tasks(long number) {
-    Job job = home.machine.books().job(number);
-    Map<State, TaskRangeSet> tasks = home.machine.view().tasks(job, home.now());
+  private Map<State, List<Run>> tasksByState(long jobNumber) {
+    Job job = home.machine.books().job(jobNumber);
+    Map<State, TaskRangeSet> tasks = home.machine.view().tasksByState(job, home.now());
     // The listed tasks must agree with the per-state counts.
     Map<State, Integer> sizes =
         tasks.entrySet().stream()
             .collect(Collectors.toMap(Map.Entry::getKey, entry -> entry.getValue().size()));
-    assertThat(sizes).isEqualTo(home.machine.view().states(job, home.now()));
+    assertThat(sizes).isEqualTo(home.machine.view().countByState(job, home.now()));
     return tasks.entrySet().stream()
-        .collect(Collectors.toMap(Map.Entry::getKey, entry -> entry.getValue().runs()));
+        .collect(Collectors.toMap(Map.Entry::getKey, entry -> entry.getValue().ranges()));
   }
 
-  private static Report.Guest guest(long number, int index, Report.GuestState state) {
-    return Report.Guest.of(new ProcessId(HomeSamples.HOME, number, index), 1, state);
+  private static Report.Guest guest(long jobNumber, int index, Report.GuestState state) {
+    return Report.Guest.of(new ProcessId(JobFixtures.HOME, jobNumber, index), 1, state);
   }
 
   /** Returns the state of a task that was frozen manually and has an image. */
-  private static Report.GuestState packed() {
+  private static Report.GuestState frozenState() {
     return new Report.GuestState.Left(
-        HomeSamples.image(7, BETA.node()), Report.OutputEnds.NONE, "frozen", false, FrozenBy.HAND);
+        JobFixtures.image(7, BETA.node()), Report.OutputEnds.NONE, "frozen", false, FrozenBy.HAND);
   }
 
   @Test
-  void eachTaskOfAnArrayIsInOneState() {
-    long number = home.submit(HomeSamples.job().array("1-100").spec());
-    assertThat(tasks(number)).isEqualTo(Map.of(State.WAITING, List.of(new Run(0, 99))));
+  void listsEachArrayTaskInExactlyOneState() {
+    long jobNumber = home.submit(JobFixtures.job().array("1-100").spec());
+    assertThat(tasksByState(jobNumber)).isEqualTo(Map.of(State.WAITING, List.of(new Run(0, 99))));
     for (int position = 0; position < 5; position++) {
-      home.place(number, BETA, position);
+      home.place(jobNumber, BETA, position);
     }
     home.report(
         BETA,
-        guest(number, 1, ended(0)),
-        guest(number, 2, ended(0)),
-        guest(number, 3, ended(1)),
-        guest(number, 4, running()));
-    assertThat(tasks(number))
+        guest(jobNumber, 1, exited(0)),
+        guest(jobNumber, 2, exited(0)),
+        guest(jobNumber, 3, exited(1)),
+        guest(jobNumber, 4, running()));
+    assertThat(tasksByState(jobNumber))
         .isEqualTo(
             Map.of(
                 State.DONE, List.of(new Run(0, 1)),
@@ -61,12 +61,12 @@ class TasksByStateTest {
                 State.RUNNING, List.of(new Run(3, 3)),
                 State.STARTING, List.of(new Run(4, 4)),
                 State.WAITING, List.of(new Run(5, 99))));
-    home.run(new BooksCommand.Freeze(number, List.of(Run.of(3))));
-    home.report(BETA, guest(number, 4, packed()));
-    assertThat(tasks(number))
+    home.run(new BooksCommand.Freeze(jobNumber, List.of(Run.of(3))));
+    home.report(BETA, guest(jobNumber, 4, frozenState()));
+    assertThat(tasksByState(jobNumber))
         .containsEntry(State.FROZEN, List.of(new Run(3, 3)))
         .containsEntry(State.WAITING, List.of(new Run(5, 99)));
-    home.run(new BooksCommand.Hold(number));
-    assertThat(tasks(number)).containsEntry(State.HELD, List.of(new Run(5, 99)));
+    home.run(new BooksCommand.Hold(jobNumber));
+    assertThat(tasksByState(jobNumber)).containsEntry(State.HELD, List.of(new Run(5, 99)));
   }
 }

@@ -1,9 +1,9 @@
 package dev.mosey.policy.host;
 
-import static dev.mosey.policy.home.HomeSamples.HOME;
+import static dev.mosey.policy.home.JobFixtures.HOME;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mosey.policy.home.HomeSamples;
+import dev.mosey.policy.home.JobFixtures;
 import dev.mosey.policy.lease.ClockReading;
 import dev.mosey.policy.lease.SafetyRules;
 import dev.mosey.protocol.id.BooksId;
@@ -24,76 +24,78 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
 class DeviceAllocatorTest {
-  private static final HostId BETA = HomeSamples.BETA;
+  private static final HostId BETA = JobFixtures.BETA;
   private static final BooksId BOOKS = new BooksId(HOME, "store", 1, 1);
-  private static final Map<String, List<String>> FOUR = Map.of("gpu", List.of("a", "b", "c", "d"));
+  private static final Map<String, List<String>> FOUR_GPUS =
+      Map.of("gpu", List.of("a", "b", "c", "d"));
 
   private final List<Guest> guests = new ArrayList<>();
 
   private static JobSpec spec(double gpus) {
-    return HomeSamples.job().resources(Resources.of(Map.of("cores", 1.0, "gpu", gpus))).spec();
+    return JobFixtures.job().resources(Resources.of(Map.of("cores", 1.0, "gpu", gpus))).spec();
   }
 
-  private List<String> take(double gpus) {
-    Map<String, List<String>> got = DeviceAllocator.choose(FOUR, spec(gpus).resources(), guests);
-    if (got == null) {
+  private List<String> allocate(double gpus) {
+    Map<String, List<String>> allocation =
+        DeviceAllocator.allocate(FOUR_GPUS, spec(gpus).resources(), guests);
+    if (allocation == null) {
       return null;
     }
     ProcessId id = new ProcessId(HOME, guests.size() + 1, ProcessId.SINGLE);
-    GuestBuilder draft = new GuestBuilder(id, 1, spec(gpus), null, 0);
-    draft.bodyThere = true;
-    draft.devices = got;
-    guests.add(draft.done());
-    return got.get("gpu");
+    GuestBuilder builder = new GuestBuilder(id, 1, spec(gpus), null, 0);
+    builder.hasWorkload = true;
+    builder.devices = allocation;
+    guests.add(builder.build());
+    return allocation.get("gpu");
   }
 
   @Test
-  void eachGetsItsOwnUntilNoneIsLeft() {
-    assertThat(take(0)).as("needs none").isNull();
-    assertThat(take(1)).containsExactly("a");
-    assertThat(take(2)).containsExactly("b", "c");
-    assertThat(take(2)).isNull();
-    assertThat(take(1)).containsExactly("d");
+  void allocatesExclusiveDevicesUntilExhausted() {
+    assertThat(allocate(0)).as("needs none").isNull();
+    assertThat(allocate(1)).containsExactly("a");
+    assertThat(allocate(2)).containsExactly("b", "c");
+    assertThat(allocate(2)).isNull();
+    assertThat(allocate(1)).containsExactly("d");
     guests.removeIf(guest -> guest.devices().get("gpu") != null && guest.id().job() == 3);
-    assertThat(take(2)).containsExactly("b", "c");
+    assertThat(allocate(2)).containsExactly("b", "c");
   }
 
   @Test
-  void whoNeedsLessThanOneSharesIt() {
-    assertThat(take(0.5)).containsExactly("a");
-    assertThat(take(1)).containsExactly("b");
-    assertThat(take(0.3)).containsExactly("a");
-    assertThat(take(0.3)).containsExactly("c");
-    assertThat(take(0.2)).containsExactly("a");
-    assertThat(take(0.7)).containsExactly("c");
-    assertThat(take(1.5)).as("needs two whole devices").isNull();
+  void fractionalRequestsShareDevice() {
+    assertThat(allocate(0.5)).containsExactly("a");
+    assertThat(allocate(1)).containsExactly("b");
+    assertThat(allocate(0.3)).containsExactly("a");
+    assertThat(allocate(0.3)).containsExactly("c");
+    assertThat(allocate(0.2)).containsExactly("a");
+    assertThat(allocate(0.7)).containsExactly("c");
+    assertThat(allocate(1.5)).as("needs two whole devices").isNull();
   }
 
   @Test
-  void noneIsEverTakenTwice() {
-    Random draw = new Random(7);
+  void neverOversubscribesDevice() {
+    Random random = new Random(7);
     for (int step = 0; step < 2_000; step++) {
-      if (!guests.isEmpty() && draw.nextBoolean()) {
-        guests.remove(draw.nextInt(guests.size()));
+      if (!guests.isEmpty() && random.nextBoolean()) {
+        guests.remove(random.nextInt(guests.size()));
       } else {
-        take(draw.nextInt(1, 25) / 8.0);
+        allocate(random.nextInt(1, 25) / 8.0);
       }
-      Map<String, Double> taken = new TreeMap<>();
+      Map<String, Double> usageByDevice = new TreeMap<>();
       for (Guest guest : guests) {
-        double each = Math.min(1, guest.spec().resources().get("gpu"));
+        double sharePerDevice = Math.min(1, guest.spec().resources().get("gpu"));
         guest
             .devices()
             .getOrDefault("gpu", List.of())
-            .forEach(id -> taken.merge(id, each, Double::sum));
+            .forEach(id -> usageByDevice.merge(id, sharePerDevice, Double::sum));
       }
-      assertThat(taken.values()).allMatch(amount -> amount < 1.001);
+      assertThat(usageByDevice.values()).allMatch(amount -> amount < 1.001);
     }
   }
 
   @Test
-  void theNextStartsWhenNothingRunsAnyMoreOnWhatItNeeds() {
+  void reassignsDeviceOnlyAfterWorkloadExits() {
     HostMachine host =
-        new HostMachine(BETA, GuestsSettings.USUAL, SafetyRules.SAFE, List.of(), List.of());
+        new HostMachine(BETA, HostPolicySettings.DEFAULTS, SafetyRules.SAFE, List.of(), List.of());
     ClockReading now = new ClockReading(1_001_000_000, 1_000_000);
     Capacity capacity =
         new Capacity(
@@ -102,17 +104,18 @@ class DeviceAllocatorTest {
     ProcessId first = new ProcessId(HOME, 1, ProcessId.SINGLE);
     ProcessId second = new ProcessId(HOME, 2, ProcessId.SINGLE);
     assertThat(start(host, now, 1, first)).containsExactly(Map.of("gpu", List.of("a")));
-    host.handle(new HostInput.BodyStarted(first, 1, 5), now);
+    host.handle(new HostInput.WorkloadStarted(first, 1, 5), now);
     ClockReading later = new ClockReading(1_001_020_000, 1_020_000);
     host.handle(new HostInput.Tick(), later);
     assertThat(host.guest(first, 1).phase()).isEqualTo(Guest.Phase.LEFT);
     // The lease has expired, but a process in uninterruptible I/O cannot be killed and still holds
     // the GPU.
     assertThat(start(host, later, 2, second)).isEmpty();
-    Exit killed = Exit.signal(9);
-    List<HostEffect> then =
-        host.handle(new HostInput.BodyEnded(first, 1, killed, OutputEnds.NONE, 6, true), later);
-    assertThat(devices(then)).containsExactly(Map.of("gpu", List.of("a")));
+    Exit killExit = Exit.signal(9);
+    List<HostEffect> effects =
+        host.handle(
+            new HostInput.WorkloadExited(first, 1, killExit, OutputEnds.NONE, 6, true), later);
+    assertThat(assignedDevices(effects)).containsExactly(Map.of("gpu", List.of("a")));
   }
 
   private static List<Map<String, List<String>>> start(
@@ -125,14 +128,14 @@ class DeviceAllocatorTest {
             .orElseThrow();
     List<Order> orders = new ArrayList<>();
     orders.add(new Order.Start(id, 1, null, 0, 10_000, null));
-    Orders all = new Orders(BOOKS, seq, BETA, report.seq(), orders, Map.of(id.job(), spec(1)));
-    return devices(host.handle(new HostInput.OrdersIn(all), now));
+    Orders message = new Orders(BOOKS, seq, BETA, report.seq(), orders, Map.of(id.job(), spec(1)));
+    return assignedDevices(host.handle(new HostInput.OrdersReceived(message), now));
   }
 
-  private static List<Map<String, List<String>>> devices(List<HostEffect> effects) {
+  private static List<Map<String, List<String>>> assignedDevices(List<HostEffect> effects) {
     return effects.stream()
-        .filter(HostEffect.StartBody.class::isInstance)
-        .map(effect -> ((HostEffect.StartBody) effect).devices())
+        .filter(HostEffect.StartWorkload.class::isInstance)
+        .map(effect -> ((HostEffect.StartWorkload) effect).devices())
         .toList();
   }
 }

@@ -1,10 +1,10 @@
 package dev.mosey.policy.host;
 
-import static dev.mosey.policy.home.HomeSamples.BETA;
-import static dev.mosey.policy.home.HomeSamples.HOME;
+import static dev.mosey.policy.home.JobFixtures.BETA;
+import static dev.mosey.policy.home.JobFixtures.HOME;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mosey.policy.home.HomeSamples;
+import dev.mosey.policy.home.JobFixtures;
 import dev.mosey.policy.lease.ClockReading;
 import dev.mosey.policy.lease.SafetyRules;
 import dev.mosey.policy.reason.InterruptionReasons;
@@ -22,20 +22,21 @@ import org.junit.jupiter.api.Test;
 
 /** Tests how a host treats orders from a new home that reuses the name of a lost home. */
 class ForgottenHomeTest {
-  private static final BooksId LOST = new BooksId(HOME, "lost", 1, 7);
-  private static final BooksId NEW = new BooksId(HOME, "new", 1, 1);
+  private static final BooksId LOST_BOOKS = new BooksId(HOME, "lost", 1, 7);
+  private static final BooksId NEW_BOOKS = new BooksId(HOME, "new", 1, 1);
 
-  private HostMachine guests = host(List.of());
+  private HostMachine host = createHost(List.of());
   private long seq;
-  private long reports;
+  private long reportSeq;
   private List<HostEffect> effects;
 
-  private static HostMachine host(Collection<BooksId> remembered) {
-    HostMachine host =
-        new HostMachine(BETA, GuestsSettings.USUAL, SafetyRules.SAFE, List.of(), remembered);
+  private static HostMachine createHost(Collection<BooksId> storedBooks) {
+    HostMachine machine =
+        new HostMachine(
+            BETA, HostPolicySettings.DEFAULTS, SafetyRules.SAFE, List.of(), storedBooks);
     Capacity capacity = new Capacity(Resources.of(9, 0), 9);
-    host.handle(new HostInput.CapacityChanged(capacity, HostInput.Mode.OPEN), now());
-    return host;
+    machine.handle(new HostInput.CapacityChanged(capacity, HostInput.Mode.OPEN), now());
+    return machine;
   }
 
   private static ClockReading now() {
@@ -43,68 +44,69 @@ class ForgottenHomeTest {
   }
 
   /** Returns true if the host accepts a start order from the given job records. */
-  private boolean obeys(BooksId books) {
-    return starts(books, ++seq);
+  private boolean acceptsOrdersFrom(BooksId books) {
+    return tryStart(books, ++seq);
   }
 
-  private boolean starts(BooksId books, long number) {
-    ProcessId id = new ProcessId(HOME, number, ProcessId.SINGLE);
+  private boolean tryStart(BooksId books, long jobNumber) {
+    ProcessId id = new ProcessId(HOME, jobNumber, ProcessId.SINGLE);
     Order start = new Order.Start(id, 1, null, 0, 10_000, null);
-    Map<Long, JobSpec> specs = Map.of(number, HomeSamples.job().spec());
-    Orders orders = new Orders(books, ++seq, BETA, reports, List.of(start), specs);
-    effects = guests.handle(new HostInput.OrdersIn(orders), now());
-    return guests.guest(id, 1) != null;
+    Map<Long, JobSpec> specs = Map.of(jobNumber, JobFixtures.job().spec());
+    Orders orders = new Orders(books, ++seq, BETA, reportSeq, List.of(start), specs);
+    effects = host.handle(new HostInput.OrdersReceived(orders), now());
+    return host.guest(id, 1) != null;
   }
 
-  private List<HostEffect> forget() {
-    return guests.handle(new HostInput.HomeForgotten(HOME), now());
+  private List<HostEffect> forgetHome() {
+    return host.handle(new HostInput.HomeForgotten(HOME), now());
   }
 
   @Test
-  void areObeyedOnceTheHomeIsForgottenAndThenTheyAlone() {
-    assertThat(obeys(LOST)).isTrue();
-    assertThat(obeys(NEW)).isFalse();
-    forget();
-    assertThat(obeys(NEW)).isTrue();
-    assertThat(obeys(LOST)).as("the lost home reappears").isFalse();
+  void acceptsOnlyNewHomeAfterForget() {
+    assertThat(acceptsOrdersFrom(LOST_BOOKS)).isTrue();
+    assertThat(acceptsOrdersFrom(NEW_BOOKS)).isFalse();
+    forgetHome();
+    assertThat(acceptsOrdersFrom(NEW_BOOKS)).isTrue();
+    assertThat(acceptsOrdersFrom(LOST_BOOKS)).as("the lost home reappears").isFalse();
   }
 
   /** Both homes number jobs from 1, so a task of the lost home could be mistaken for a new job. */
   @Test
-  void areObeyedWhenNothingOfTheLostOnesRunsHereAnyMore() {
-    guests.handle(new HostInput.ReportDue(HOME), now());
-    reports = 1;
-    assertThat(starts(LOST, 1)).isTrue();
+  void killsTasksOfLostHomeBeforeAcceptingNewHome() {
+    host.handle(new HostInput.ReportDue(HOME), now());
+    reportSeq = 1;
+    assertThat(tryStart(LOST_BOOKS, 1)).isTrue();
     ProcessId id = new ProcessId(HOME, 1, ProcessId.SINGLE);
-    forget();
-    starts(NEW, 1);
-    assertThat(effects).hasAtLeastOneElementOfType(HostEffect.KillBody.class);
-    assertThat(effects).doesNotHaveAnyElementsOfTypes(HostEffect.StartBody.class);
-    guests.handle(
-        new HostInput.BodyLost(id, 1, InterruptionReasons.processLost("killed"), OutputEnds.NONE),
+    forgetHome();
+    tryStart(NEW_BOOKS, 1);
+    assertThat(effects).hasAtLeastOneElementOfType(HostEffect.KillWorkload.class);
+    assertThat(effects).doesNotHaveAnyElementsOfTypes(HostEffect.StartWorkload.class);
+    host.handle(
+        new HostInput.WorkloadLost(
+            id, 1, InterruptionReasons.processLost("killed"), OutputEnds.NONE),
         now());
-    assertThat(starts(NEW, 1)).isTrue();
-    assertThat(effects).hasAtLeastOneElementOfType(HostEffect.StartBody.class);
+    assertThat(tryStart(NEW_BOOKS, 1)).isTrue();
+    assertThat(effects).hasAtLeastOneElementOfType(HostEffect.StartWorkload.class);
   }
 
   @Test
-  void areObeyedAlsoWhenTheHostIsRestartedInBetween() {
-    obeys(LOST);
-    List<BooksId> remembered =
-        forget().stream()
+  void forgetSurvivesHostRestart() {
+    acceptsOrdersFrom(LOST_BOOKS);
+    List<BooksId> storedBooks =
+        forgetHome().stream()
             .filter(HostEffect.RememberBooks.class::isInstance)
             .map(effect -> ((HostEffect.RememberBooks) effect).books())
             .toList();
-    guests = host(remembered);
-    assertThat(remembered).hasSize(1);
-    assertThat(obeys(NEW)).isTrue();
+    host = createHost(storedBooks);
+    assertThat(storedBooks).hasSize(1);
+    assertThat(acceptsOrdersFrom(NEW_BOOKS)).isTrue();
   }
 
   @Test
-  void aForgottenHomeThatComesBackItselfIsObeyedAsBefore() {
-    obeys(LOST);
-    forget();
-    assertThat(obeys(LOST)).isTrue();
-    assertThat(obeys(NEW)).isFalse();
+  void acceptsForgottenHomeThatReturnsFirst() {
+    acceptsOrdersFrom(LOST_BOOKS);
+    forgetHome();
+    assertThat(acceptsOrdersFrom(LOST_BOOKS)).isTrue();
+    assertThat(acceptsOrdersFrom(NEW_BOOKS)).isFalse();
   }
 }

@@ -1,11 +1,11 @@
 package dev.mosey.policy.host;
 
-import static dev.mosey.policy.home.HomeSamples.BETA;
-import static dev.mosey.policy.home.HomeSamples.GAMMA;
-import static dev.mosey.policy.home.HomeSamples.HOME;
+import static dev.mosey.policy.home.JobFixtures.BETA;
+import static dev.mosey.policy.home.JobFixtures.GAMMA;
+import static dev.mosey.policy.home.JobFixtures.HOME;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mosey.policy.home.HomeSamples;
+import dev.mosey.policy.home.JobFixtures;
 import dev.mosey.policy.lease.ClockReading;
 import dev.mosey.policy.lease.SafetyRules;
 import dev.mosey.protocol.id.ProcessId;
@@ -20,10 +20,10 @@ import org.junit.jupiter.api.Test;
 /** Tests an incoming migration of more than a gigabyte over a slow link. */
 class LargeImageTest {
   private static final ProcessId ID = new ProcessId(HOME, 1, ProcessId.SINGLE);
-  private static final long BYTES = 1_200_000_000;
+  private static final long IMAGE_BYTES = 1_200_000_000;
 
   private final HostMachine target =
-      new HostMachine(BETA, GuestsSettings.USUAL, SafetyRules.SAFE, List.of(), List.of());
+      new HostMachine(BETA, HostPolicySettings.DEFAULTS, SafetyRules.SAFE, List.of(), List.of());
 
   private void handle(HostInput input, long millis) {
     target.handle(input, new ClockReading(millis + 1_000_000_000, millis + 1_000_000));
@@ -33,17 +33,17 @@ class LargeImageTest {
    * At 10 MB/s the transfer takes two minutes, so it would never finish within the default timeout.
    */
   @Test
-  void findsItsRoomKeptAsLongAsItTakes() {
+  void reservationTimeoutScalesWithImageSize() {
     Capacity capacity = new Capacity(Resources.of(2, 0), 2);
     handle(new HostInput.CapacityChanged(capacity, HostInput.Mode.OPEN), 0);
-    Offer offer = new Offer(ID, 1, 1, HomeSamples.job().spec(), 0);
-    handle(new HostInput.OfferIn(GAMMA.node(), offer, null), 0);
-    Image image = new Image(new Blob("a".repeat(64), BYTES), "java/1", GAMMA.node(), 0, 0, 0);
-    handle(new HostInput.TakeImageIn(GAMMA.node(), new TakeImage(ID, 1, 1, image, null)), 0);
+    Offer offer = new Offer(ID, 1, 1, JobFixtures.job().spec(), 0);
+    handle(new HostInput.OfferReceived(GAMMA.node(), offer, null), 0);
+    Image image = new Image(new Blob("a".repeat(64), IMAGE_BYTES), "java/1", GAMMA.node(), 0, 0, 0);
+    handle(new HostInput.TakeImageReceived(GAMMA.node(), new TakeImage(ID, 1, 1, image, null)), 0);
 
-    handle(new HostInput.Tick(), 10 * GuestsSettings.USUAL.reservationMillis());
-    assertThat(target.arrivals()).hasSize(1);
-    handle(new HostInput.Tick(), 15 * GuestsSettings.USUAL.reservationMillis());
-    assertThat(target.arrivals()).isEmpty();
+    handle(new HostInput.Tick(), 10 * HostPolicySettings.DEFAULTS.reservationMillis());
+    assertThat(target.incomingMigrations()).hasSize(1);
+    handle(new HostInput.Tick(), 15 * HostPolicySettings.DEFAULTS.reservationMillis());
+    assertThat(target.incomingMigrations()).isEmpty();
   }
 }

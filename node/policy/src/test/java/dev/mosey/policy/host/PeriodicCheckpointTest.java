@@ -1,10 +1,10 @@
 package dev.mosey.policy.host;
 
-import static dev.mosey.policy.home.HomeSamples.BETA;
-import static dev.mosey.policy.home.HomeSamples.HOME;
+import static dev.mosey.policy.home.JobFixtures.BETA;
+import static dev.mosey.policy.home.JobFixtures.HOME;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mosey.policy.home.HomeSamples;
+import dev.mosey.policy.home.JobFixtures;
 import dev.mosey.policy.host.Guest.Phase;
 import dev.mosey.policy.lease.ClockReading;
 import dev.mosey.policy.lease.SafetyRules;
@@ -25,77 +25,79 @@ import org.junit.jupiter.api.Test;
 
 /** Tests that the host requests application checkpoints at the job's configured interval. */
 class PeriodicCheckpointTest {
-  private static final long EVERY = 60_000;
+  private static final long INTERVAL_MILLIS = 60_000;
   private static final ProcessId ID = new ProcessId(HOME, 1, ProcessId.SINGLE);
 
-  private final HostMachine guests =
-      new HostMachine(BETA, GuestsSettings.USUAL, SafetyRules.SAFE, List.of(), List.of());
+  private final HostMachine host =
+      new HostMachine(BETA, HostPolicySettings.DEFAULTS, SafetyRules.SAFE, List.of(), List.of());
   private final List<HostEffect> effects = new ArrayList<>();
-  private long millis = 1_000_000;
+  private long nowMillis = 1_000_000;
 
   private void handle(HostInput input) {
     effects.clear();
-    effects.addAll(guests.handle(input, new ClockReading(millis + 1_000_000_000, millis)));
+    effects.addAll(host.handle(input, new ClockReading(nowMillis + 1_000_000_000, nowMillis)));
   }
 
-  private void runs(MoveMode move, long every) {
+  private void startTask(MoveMode moveMode, long intervalMillis) {
     handle(new HostInput.CapacityChanged(new Capacity(Resources.of(2, 0), 2), HostInput.Mode.OPEN));
     handle(new HostInput.ReportDue(HOME));
     BooksId books = new BooksId(HOME, "store", 1, 1);
-    JobSpec spec = HomeSamples.job().move(move).checkpointEvery(every).spec();
+    JobSpec spec = JobFixtures.job().moveMode(moveMode).checkpointEvery(intervalMillis).spec();
     // The lease is unbounded, so it cannot expire during the test.
     Order.Start start = new Order.Start(ID, 1, null, 0, 0, null);
-    handle(new HostInput.OrdersIn(new Orders(books, 1, BETA, 1, List.of(start), Map.of(1L, spec))));
-    handle(new HostInput.BodyStarted(ID, 1, millis));
+    handle(
+        new HostInput.OrdersReceived(
+            new Orders(books, 1, BETA, 1, List.of(start), Map.of(1L, spec))));
+    handle(new HostInput.WorkloadStarted(ID, 1, nowMillis));
   }
 
-  private boolean isAskedAfter(long length) {
-    millis += length;
+  private boolean isCheckpointRequestedAfter(long delayMillis) {
+    nowMillis += delayMillis;
     handle(new HostInput.Tick());
-    return effects.contains(new HostEffect.PauseBody(ID, 1));
+    return effects.contains(new HostEffect.PauseWorkload(ID, 1));
   }
 
   private Phase phase() {
-    return guests.guest(ID, 1).phase();
+    return host.guest(ID, 1).phase();
   }
 
   @Test
-  void itIsAskedEveryTimeGoesOnAndReportsWhatItSaved() {
-    runs(MoveMode.CHECKPOINT, EVERY);
+  void checkpointsResumesAndReportsEveryInterval() {
+    startTask(MoveMode.CHECKPOINT, INTERVAL_MILLIS);
     for (int i = 1; i <= 3; i++) {
-      assertThat(isAskedAfter(EVERY - 1)).isFalse();
-      assertThat(isAskedAfter(1)).isTrue();
-      assertThat(isAskedAfter(1)).as("requested only once").isFalse();
-      Image image = HomeSamples.image(i, BETA.node());
-      handle(new HostInput.BodyPaused(ID, 1, image, OutputEnds.NONE, millis));
-      assertThat(effects).contains(new HostEffect.ResumeBody(ID, 1));
+      assertThat(isCheckpointRequestedAfter(INTERVAL_MILLIS - 1)).isFalse();
+      assertThat(isCheckpointRequestedAfter(1)).isTrue();
+      assertThat(isCheckpointRequestedAfter(1)).as("requested only once").isFalse();
+      Image image = JobFixtures.image(i, BETA.node());
+      handle(new HostInput.WorkloadPaused(ID, 1, image, OutputEnds.NONE, nowMillis));
+      assertThat(effects).contains(new HostEffect.ResumeWorkload(ID, 1));
       assertThat(phase()).isEqualTo(Phase.RUNNING);
-      assertThat(guests.reported(HOME).getFirst().state())
+      assertThat(host.reportEntries(HOME).getFirst().state())
           .isInstanceOfSatisfying(
               GuestState.Running.class, state -> assertThat(state.checkpoint()).isEqualTo(image));
-      millis -= 1;
+      nowMillis -= 1;
     }
   }
 
   @Test
-  void whoFailsToSaveIsAskedAgainNextTime() {
-    runs(MoveMode.CHECKPOINT, EVERY);
-    assertThat(isAskedAfter(EVERY)).isTrue();
-    handle(new HostInput.BodyPauseFailed(ID, 1, "it did not save in time"));
+  void retriesFailedCheckpointAtNextInterval() {
+    startTask(MoveMode.CHECKPOINT, INTERVAL_MILLIS);
+    assertThat(isCheckpointRequestedAfter(INTERVAL_MILLIS)).isTrue();
+    handle(new HostInput.WorkloadPauseFailed(ID, 1, "it did not save in time"));
     assertThat(phase()).isEqualTo(Phase.RUNNING);
-    assertThat(isAskedAfter(EVERY - 1)).isFalse();
-    assertThat(isAskedAfter(1)).isTrue();
+    assertThat(isCheckpointRequestedAfter(INTERVAL_MILLIS - 1)).isFalse();
+    assertThat(isCheckpointRequestedAfter(1)).isTrue();
   }
 
   @Test
-  void whoDoesNotWantItIsNotAsked() {
-    runs(MoveMode.CHECKPOINT, 0);
-    assertThat(isAskedAfter(1_000 * EVERY)).isFalse();
+  void zeroIntervalDisablesCheckpoints() {
+    startTask(MoveMode.CHECKPOINT, 0);
+    assertThat(isCheckpointRequestedAfter(1_000 * INTERVAL_MILLIS)).isFalse();
   }
 
   @Test
-  void aLiveProgramIsNotStoppedForIt() {
-    runs(MoveMode.LIVE, EVERY);
-    assertThat(isAskedAfter(2 * EVERY)).isFalse();
+  void doesNotPauseLiveMigratableTask() {
+    startTask(MoveMode.LIVE, INTERVAL_MILLIS);
+    assertThat(isCheckpointRequestedAfter(2 * INTERVAL_MILLIS)).isFalse();
   }
 }

@@ -1,9 +1,9 @@
 package dev.mosey.policy.host;
 
-import static dev.mosey.policy.home.HomeSamples.HOME;
+import static dev.mosey.policy.home.JobFixtures.HOME;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mosey.policy.home.HomeSamples;
+import dev.mosey.policy.home.JobFixtures;
 import dev.mosey.policy.host.Guest.Phase;
 import dev.mosey.policy.lease.ClockReading;
 import dev.mosey.policy.lease.SafetyRules;
@@ -26,170 +26,175 @@ import org.junit.jupiter.api.Test;
 class PrefetchQueueTest {
   private static final BooksId BOOKS = new BooksId(HOME, "store", 1, 1);
 
-  private final HostMachine guests =
+  private final HostMachine host =
       new HostMachine(
-          HomeSamples.BETA, GuestsSettings.USUAL, SafetyRules.SAFE, List.of(), List.of());
+          JobFixtures.BETA, HostPolicySettings.DEFAULTS, SafetyRules.SAFE, List.of(), List.of());
   private final List<HostEffect> effects = new ArrayList<>();
-  private long millis = 1_000_000;
+  private long nowMillis = 1_000_000;
   private long seq;
 
   @BeforeEach
-  void open() {
-    mode(HostInput.Mode.OPEN);
+  void setUp() {
+    setMode(HostInput.Mode.OPEN);
   }
 
-  private void mode(HostInput.Mode mode) {
+  private void setMode(HostInput.Mode mode) {
     handle(new HostInput.CapacityChanged(new Capacity(Resources.of(1, 0), 1), mode));
   }
 
   private void handle(HostInput input) {
-    effects.addAll(guests.handle(input, new ClockReading(millis + 1_000_000_000, millis)));
+    effects.addAll(host.handle(input, new ClockReading(nowMillis + 1_000_000_000, nowMillis)));
   }
 
-  private static ProcessId id(int number) {
-    return new ProcessId(HOME, 1, number);
+  private static ProcessId id(int taskIndex) {
+    return new ProcessId(HOME, 1, taskIndex);
   }
 
-  private void start(int... numbers) {
-    start(false, numbers);
+  private void start(int... taskIndexes) {
+    start(false, taskIndexes);
   }
 
-  private void start(boolean now, int... numbers) {
+  private void start(boolean isImmediate, int... taskIndexes) {
     handle(new HostInput.ReportDue(HOME));
-    long report =
-        guests.sends(HOME).keySet().stream().mapToLong(Long::longValue).max().orElseThrow();
+    long reportSeq =
+        host.reportSendTimes(HOME).keySet().stream().mapToLong(Long::longValue).max().orElseThrow();
     List<Order> orders = new ArrayList<>();
-    for (int number : numbers) {
-      orders.add(new Order.Start(id(number), 1, null, 0, 10_000, null, now));
+    for (int taskIndex : taskIndexes) {
+      orders.add(new Order.Start(id(taskIndex), 1, null, 0, 10_000, null, isImmediate));
     }
-    JobSpec spec = HomeSamples.job().spec();
+    JobSpec spec = JobFixtures.job().spec();
     handle(
-        new HostInput.OrdersIn(
-            new Orders(BOOKS, ++seq, HomeSamples.BETA, report, orders, Map.of(1L, spec))));
+        new HostInput.OrdersReceived(
+            new Orders(BOOKS, ++seq, JobFixtures.BETA, reportSeq, orders, Map.of(1L, spec))));
   }
 
-  private void runs(int number, long howLong) {
-    long epoch = millis + 1_000_000_000;
-    handle(new HostInput.BodyStarted(id(number), 1, epoch));
-    millis += howLong;
+  private void runToCompletion(int taskIndex, long durationMillis) {
+    long startEpochMillis = nowMillis + 1_000_000_000;
+    handle(new HostInput.WorkloadStarted(id(taskIndex), 1, startEpochMillis));
+    nowMillis += durationMillis;
     handle(
-        new HostInput.BodyEnded(
-            id(number), 1, Exit.code(0), OutputEnds.NONE, epoch + howLong, true));
+        new HostInput.WorkloadExited(
+            id(taskIndex),
+            1,
+            Exit.code(0),
+            OutputEnds.NONE,
+            startEpochMillis + durationMillis,
+            true));
   }
 
-  private Phase phase(int number) {
-    return guests.guest(id(number), 1).phase();
+  private Phase phase(int taskIndex) {
+    return host.guest(id(taskIndex), 1).phase();
   }
 
-  private List<ProcessId> started() {
+  private List<ProcessId> startedTasks() {
     return effects.stream()
-        .filter(HostEffect.StartBody.class::isInstance)
-        .map(effect -> ((HostEffect.StartBody) effect).id())
+        .filter(HostEffect.StartWorkload.class::isInstance)
+        .map(effect -> ((HostEffect.StartWorkload) effect).id())
         .toList();
   }
 
   @Test
-  void nothingIsTakenAheadBeforeItIsKnownHowLongGuestsRun() {
-    assertThat(guests.ahead()).isZero();
+  void doesNotPrefetchUntilRuntimeIsKnown() {
+    assertThat(host.freePrefetchSlots()).isZero();
     start(1, 2);
     assertThat(phase(1)).isEqualTo(Phase.STARTING);
-    assertThat(guests.guest(id(2), 1).refusal()).isEqualTo(RefusalCode.FULL);
+    assertThat(host.guest(id(2), 1).refusal()).isEqualTo(RefusalCode.FULL);
   }
 
   @Test
-  void whatStartsWhateverTheLoadStartsNotWhereNothingEverRuns() {
+  void refusesImmediateStartOnHostWithoutSlots() {
     handle(new HostInput.CapacityChanged(new Capacity(Resources.NONE, 0), HostInput.Mode.OPEN));
     start(true, 1);
-    assertThat(guests.guest(id(1), 1).refusal()).isEqualTo(RefusalCode.FULL);
-    assertThat(guests.guest(id(1), 1).why().text()).isEqualTo("beta does not run tasks");
+    assertThat(host.guest(id(1), 1).refusal()).isEqualTo(RefusalCode.FULL);
+    assertThat(host.guest(id(1), 1).why().text()).isEqualTo("beta does not run tasks");
   }
 
   @Test
-  void whoWaitsStartsInOrderAsSoonAsTheSlotIsFree() {
+  void startsQueuedTasksInOrderWhenSlotIsFree() {
     start(1);
-    runs(1, 5);
+    runToCompletion(1, 5);
     start(2, 3, 4);
-    assertThat(guests.freeSlots()).isZero();
+    assertThat(host.freeSlots()).isZero();
     assertThat(phase(3)).isEqualTo(Phase.QUEUED);
-    runs(2, 5);
+    runToCompletion(2, 5);
     assertThat(phase(3)).isEqualTo(Phase.STARTING);
     assertThat(phase(4)).isEqualTo(Phase.QUEUED);
-    runs(3, 5);
-    runs(4, 5);
-    assertThat(started()).containsExactly(id(1), id(2), id(3), id(4));
+    runToCompletion(3, 5);
+    runToCompletion(4, 5);
+    assertThat(startedTasks()).containsExactly(id(1), id(2), id(3), id(4));
   }
 
   @Test
-  void soMuchIsTakenAheadAsIsDoneInTheTimeSet() {
+  void derivesPrefetchDepthFromRuntime() {
     start(1);
-    runs(1, 5);
-    assertThat(guests.ahead()).isEqualTo(150 / 5);
+    runToCompletion(1, 5);
+    assertThat(host.freePrefetchSlots()).isEqualTo(150 / 5);
     start(2);
-    runs(2, 10_000);
-    assertThat(guests.ahead()).as("after a long task").isZero();
+    runToCompletion(2, 10_000);
+    assertThat(host.freePrefetchSlots()).as("after a long task").isZero();
   }
 
   @Test
-  void whoGetsNoRoomInTimeGoesBackToItsHome() {
+  void returnsQueuedTaskToHomeAfterTimeout() {
     start(1);
-    runs(1, 5);
+    runToCompletion(1, 5);
     start(2, 3);
-    millis += 499;
+    nowMillis += 499;
     handle(new HostInput.Tick());
     assertThat(phase(3)).isEqualTo(Phase.QUEUED);
-    millis += 1;
+    nowMillis += 1;
     handle(new HostInput.Tick());
-    assertThat(guests.guest(id(3), 1).refusal()).isEqualTo(RefusalCode.FULL);
-    assertThat(guests.waitsAhead()).isFalse();
-    assertThat(guests.ahead()).as("the running task is not short").isZero();
-    runs(2, 5);
-    assertThat(guests.ahead()).as("a short task has finished").isPositive();
+    assertThat(host.guest(id(3), 1).refusal()).isEqualTo(RefusalCode.FULL);
+    assertThat(host.hasPrefetchedGuests()).isFalse();
+    assertThat(host.freePrefetchSlots()).as("the running task is not short").isZero();
+    runToCompletion(2, 5);
+    assertThat(host.freePrefetchSlots()).as("a short task has finished").isPositive();
   }
 
   @Test
-  void whoIsToRunNowWaitsForNoRoom() {
+  void immediateStartBypassesQueue() {
     start(1);
-    runs(1, 5);
+    runToCompletion(1, 5);
     start(2, 3, 4);
     start(true, 4);
     assertThat(phase(3)).isEqualTo(Phase.QUEUED);
     assertThat(phase(4)).as("was already queued").isEqualTo(Phase.STARTING);
     start(true, 5);
     assertThat(phase(5)).as("newly arrived").isEqualTo(Phase.STARTING);
-    assertThat(guests.freeSlots()).isZero();
-    runs(2, 5);
+    assertThat(host.freeSlots()).isZero();
+    runToCompletion(2, 5);
     assertThat(phase(3)).as("the slot is still occupied").isEqualTo(Phase.QUEUED);
-    runs(4, 5);
-    runs(5, 5);
+    runToCompletion(4, 5);
+    runToCompletion(5, 5);
     assertThat(phase(3)).isEqualTo(Phase.STARTING);
   }
 
   @Test
-  void whoWaitsGoesBackWhenTheHostIsBlocked() {
+  void returnsQueuedTasksWhenHostIsBlocked() {
     start(1);
-    runs(1, 5);
+    runToCompletion(1, 5);
     start(2, 3);
-    mode(HostInput.Mode.BLOCKED);
-    assertThat(guests.guest(id(3), 1).refusal()).isEqualTo(RefusalCode.BLOCKED);
+    setMode(HostInput.Mode.BLOCKED);
+    assertThat(host.guest(id(3), 1).refusal()).isEqualTo(RefusalCode.BLOCKED);
     assertThat(phase(2)).isEqualTo(Phase.STARTING);
   }
 
   @Test
-  void whoIsCancelledWhileItWaitsNeverStarts() {
+  void neverStartsTaskCancelledInQueue() {
     start(1);
-    runs(1, 5);
+    runToCompletion(1, 5);
     start(2, 3);
     handle(
-        new HostInput.OrdersIn(
+        new HostInput.OrdersReceived(
             new Orders(
                 BOOKS,
                 ++seq,
-                HomeSamples.BETA,
+                JobFixtures.BETA,
                 0,
                 List.of(new Order.Stop(id(3), 1, 0, "cancelled")),
                 Map.of())));
-    runs(2, 5);
-    assertThat(guests.guest(id(3), 1).refusal()).isEqualTo(RefusalCode.STOPPED);
-    assertThat(started()).containsExactly(id(1), id(2));
+    runToCompletion(2, 5);
+    assertThat(host.guest(id(3), 1).refusal()).isEqualTo(RefusalCode.STOPPED);
+    assertThat(startedTasks()).containsExactly(id(1), id(2));
   }
 }

@@ -19,88 +19,90 @@ import org.junit.jupiter.api.Test;
 
 /** Keys are integers in this test, and a larger key is newer. */
 class KeyRingTest {
-  private static final int NODES = 4;
+  private static final int NODE_COUNT = 4;
   private static final List<Step> STEPS = List.of(Step.values());
 
-  private static KeyRing<Integer> ring(int shown, Integer... accepted) {
-    return new KeyRing<>(shown, new TreeSet<>(List.of(accepted)));
+  private static KeyRing<Integer> ring(int activeKey, Integer... acceptedKeys) {
+    return new KeyRing<>(activeKey, new TreeSet<>(List.of(acceptedKeys)));
   }
 
   @Test
-  void aKeyIsAcceptedThenShownThenAlone() {
-    KeyRing<Integer> both = ring(1).after(Step.ACCEPT, 2);
-    assertThat(both).isEqualTo(ring(1, 1, 2));
-    assertThat(both.after(Step.SHOW, 2)).isEqualTo(ring(2, 1, 2));
-    assertThat(both.after(Step.SHOW, 2).after(Step.KEEP, 2)).isEqualTo(ring(2));
-    assertThat(ring(1).after(Step.KEEP, 2))
+  void rotationAcceptsNewKeyThenActivatesThenRetiresOldKey() {
+    KeyRing<Integer> twoKeyRing = ring(1).apply(Step.ACCEPT, 2);
+    assertThat(twoKeyRing).isEqualTo(ring(1, 1, 2));
+    assertThat(twoKeyRing.apply(Step.SHOW, 2)).isEqualTo(ring(2, 1, 2));
+    assertThat(twoKeyRing.apply(Step.SHOW, 2).apply(Step.KEEP, 2)).isEqualTo(ring(2));
+    assertThat(ring(1).apply(Step.KEEP, 2))
         .as("a node that missed the earlier steps")
         .isEqualTo(ring(2));
   }
 
   @Test
-  void aNodeNeverGoesBackToAnOlderKey() {
-    assertThat(ring(2, 1, 2).after(Step.SHOW, 1)).isEqualTo(ring(2, 1, 2));
-    assertThat(ring(3, 1, 2, 3).after(Step.KEEP, 2)).isEqualTo(ring(3, 2, 3));
-    assertThatThrownBy(() -> ring(2).after(Step.ACCEPT, 1))
+  void neverRevertsToOlderKey() {
+    assertThat(ring(2, 1, 2).apply(Step.SHOW, 1)).isEqualTo(ring(2, 1, 2));
+    assertThat(ring(3, 1, 2, 3).apply(Step.KEEP, 2)).isEqualTo(ring(3, 2, 3));
+    assertThatThrownBy(() -> ring(2).apply(Step.ACCEPT, 1))
         .hasMessage("a newer cluster key is already in use");
   }
 
   @Test
-  void whatWasBegunIsFinishedWithTheSameKey() {
-    assertThat(KeyRing.begun(List.of(Set.of(1), Set.of(1)))).isEmpty();
-    assertThat(KeyRing.begun(List.of(Set.of(1), Set.of(1, 2)))).contains(2);
-    assertThat(KeyRing.begun(List.of(Set.of(2), Set.of(1, 2)))).contains(2);
+  void resumesInterruptedRotationWithSameKey() {
+    assertThat(KeyRing.pendingRotationKey(List.of(Set.of(1), Set.of(1)))).isEmpty();
+    assertThat(KeyRing.pendingRotationKey(List.of(Set.of(1), Set.of(1, 2)))).contains(2);
+    assertThat(KeyRing.pendingRotationKey(List.of(Set.of(2), Set.of(1, 2)))).contains(2);
   }
 
   /**
    * Drives a key rotation. Nodes apply a step in any order, but all of them before the next step.
    */
-  private static final class Driver {
+  private static final class Rotation {
     final int key;
-    final List<Integer> left = new ArrayList<>();
+    final List<Integer> pendingNodes = new ArrayList<>();
     int step = -1;
 
-    Driver(int key) {
+    Rotation(int key) {
       this.key = key;
     }
   }
 
   /** Rotations run concurrently, are abandoned midway, or complete an abandoned rotation. */
   @Property(seed = "1")
-  void everyNodeAcceptsWhatAnyOtherShowsAtEveryMoment(@ForAll long seed) {
+  void nodesAlwaysAcceptAllActiveKeys(@ForAll long seed) {
     SplittableRandom random = new SplittableRandom(seed);
     List<KeyRing<Integer>> nodes = new ArrayList<>();
-    for (int i = 0; i < NODES; i++) {
+    for (int i = 0; i < NODE_COUNT; i++) {
       nodes.add(ring(0));
     }
-    Set<Integer> made = new HashSet<>(Set.of(0));
-    List<Driver> drivers = new ArrayList<>();
+    Set<Integer> generatedKeys = new HashSet<>(Set.of(0));
+    List<Rotation> rotations = new ArrayList<>();
     for (int event = 0; event < 200; event++) {
-      if (drivers.isEmpty() || random.nextInt(20) == 0) {
-        drivers.add(new Driver(key(nodes, made, random)));
+      if (rotations.isEmpty() || random.nextInt(20) == 0) {
+        rotations.add(new Rotation(chooseKey(nodes, generatedKeys, random)));
       }
-      Driver driver = drivers.get(random.nextInt(drivers.size()));
-      if (random.nextInt(40) == 0 || !goesOn(driver, nodes, random)) {
-        drivers.remove(driver);
+      Rotation rotation = rotations.get(random.nextInt(rotations.size()));
+      if (random.nextInt(40) == 0 || !advance(rotation, nodes, random)) {
+        rotations.remove(rotation);
       }
-      check(nodes);
+      assertMutualTrust(nodes);
     }
-    Driver last = new Driver(key(nodes, made, random));
-    while (goesOn(last, nodes, random)) {
-      check(nodes);
+    Rotation finalRotation = new Rotation(chooseKey(nodes, generatedKeys, random));
+    while (advance(finalRotation, nodes, random)) {
+      assertMutualTrust(nodes);
     }
-    assertThat(nodes).containsOnly(ring(last.key));
+    assertThat(nodes).containsOnly(ring(finalRotation.key));
   }
 
-  private static int key(List<KeyRing<Integer>> nodes, Set<Integer> made, SplittableRandom random) {
-    Optional<Integer> begun =
-        KeyRing.begun(nodes.stream().<NavigableSet<Integer>>map(KeyRing::accepted).toList());
-    if (begun.isPresent()) {
-      return begun.get();
+  private static int chooseKey(
+      List<KeyRing<Integer>> nodes, Set<Integer> generatedKeys, SplittableRandom random) {
+    Optional<Integer> pendingKey =
+        KeyRing.pendingRotationKey(
+            nodes.stream().<NavigableSet<Integer>>map(KeyRing::acceptedKeys).toList());
+    if (pendingKey.isPresent()) {
+      return pendingKey.get();
     }
     // With clock skew, the new key may be older than a key generated concurrently on another node.
-    int key = nodes.getFirst().shown() + 1 + random.nextInt(3);
-    while (!made.add(key)) {
+    int key = nodes.getFirst().presentedKey() + 1 + random.nextInt(3);
+    while (!generatedKeys.add(key)) {
       key++;
     }
     return key;
@@ -110,28 +112,28 @@ class KeyRingTest {
    * Applies the current step to one node. Returns false if the rotation is complete or was
    * rejected.
    */
-  private static boolean goesOn(
-      Driver driver, List<KeyRing<Integer>> nodes, SplittableRandom random) {
-    if (driver.left.isEmpty()) {
-      driver.step++;
-      driver.left.addAll(Arrays.asList(0, 1, 2, 3));
+  private static boolean advance(
+      Rotation rotation, List<KeyRing<Integer>> nodes, SplittableRandom random) {
+    if (rotation.pendingNodes.isEmpty()) {
+      rotation.step++;
+      rotation.pendingNodes.addAll(Arrays.asList(0, 1, 2, 3));
     }
-    if (driver.step == STEPS.size()) {
+    if (rotation.step == STEPS.size()) {
       return false;
     }
-    int node = driver.left.remove(random.nextInt(driver.left.size()));
+    int node = rotation.pendingNodes.remove(random.nextInt(rotation.pendingNodes.size()));
     try {
-      nodes.set(node, nodes.get(node).after(STEPS.get(driver.step), driver.key));
+      nodes.set(node, nodes.get(node).apply(STEPS.get(rotation.step), rotation.key));
       return true;
-    } catch (IllegalStateException laterKeyIsShown) {
+    } catch (IllegalStateException newerKeyInUse) {
       return false;
     }
   }
 
-  private static void check(List<KeyRing<Integer>> nodes) {
-    for (KeyRing<Integer> one : nodes) {
-      for (KeyRing<Integer> other : nodes) {
-        assertThat(other.accepted()).contains(one.shown());
+  private static void assertMutualTrust(List<KeyRing<Integer>> nodes) {
+    for (KeyRing<Integer> sender : nodes) {
+      for (KeyRing<Integer> receiver : nodes) {
+        assertThat(receiver.acceptedKeys()).contains(sender.presentedKey());
       }
     }
   }

@@ -15,50 +15,50 @@ class LeaseTest {
    * message delay and any clock drift within the bound.
    */
   @Property(seed = "1")
-  void theHomeNeverWaitsTooShort(
-      @ForAll @LongRange(min = 2_000, max = 600_000) long lease,
-      @ForAll @LongRange(min = 0, max = 990) long slower,
-      @ForAll @LongRange(min = 0, max = 100_000) long underWay) {
-    double hostMillisPerHomeMilli = 1 / (1 + slower / 100_000.0);
+  void leaseNeverExpiresOnHomeBeforeHost(
+      @ForAll @LongRange(min = 2_000, max = 600_000) long leaseMillis,
+      @ForAll @LongRange(min = 0, max = 990) long driftPer100k,
+      @ForAll @LongRange(min = 0, max = 100_000) long delayMillis) {
+    double hostMillisPerHomeMilli = 1 / (1 + driftPer100k / 100_000.0);
     long sentAtHost = 5_000;
-    long receivedAtHome = 70_000 + underWay;
-    GrantedLeases<String> granted = new GrantedLeases<>();
-    granted.grant("p", 1, lease, receivedAtHome, RULES);
-    long lapsedAtHome = granted.of("p", 1).untilMillis();
-    Lease host = Lease.granted(sentAtHost, lease);
-    double hostClockThen = sentAtHost + (lapsedAtHome - 70_000) * hostMillisPerHomeMilli;
-    assertThat(host.coversAt((long) Math.ceil(hostClockThen))).isFalse();
+    long receivedAtHome = 70_000 + delayMillis;
+    GrantedLeases<String> grants = new GrantedLeases<>();
+    grants.grant("p", 1, leaseMillis, receivedAtHome, RULES);
+    long expiryAtHome = grants.latestGrant("p", 1).untilMillis();
+    Lease hostLease = Lease.granted(sentAtHost, leaseMillis);
+    double hostClockAtExpiry = sentAtHost + (expiryAtHome - 70_000) * hostMillisPerHomeMilli;
+    assertThat(hostLease.isValidAt((long) Math.ceil(hostClockAtExpiry))).isFalse();
   }
 
   @Test
-  void aLeaseCountsFromTheSendingAndIsOverAtItsEnd() {
+  void leaseRunsFromSendTimeToExclusiveDeadline() {
     Lease lease = Lease.granted(100, 50);
-    assertThat(lease.coversAt(149)).isTrue();
-    assertThat(lease.coversAt(150)).isFalse();
-    assertThat(lease.leftAt(120)).isEqualTo(30);
-    assertThat(lease.leftAt(200)).isZero();
+    assertThat(lease.isValidAt(149)).isTrue();
+    assertThat(lease.isValidAt(150)).isFalse();
+    assertThat(lease.remainingMillis(120)).isEqualTo(30);
+    assertThat(lease.remainingMillis(200)).isZero();
   }
 
   @Test
-  void ordersThatAnswerNoKnownReportGrantNothing() {
+  void ordersForUnknownReportGrantNoTimedLease() {
     assertThat(Lease.granted(-1, 50)).isEqualTo(Lease.NONE);
     assertThat(Lease.granted(-1, 0)).isEqualTo(Lease.UNBOUNDED);
   }
 
   @Test
-  void aRenewalNeverShortens() {
-    Lease longer = Lease.granted(100, 50);
-    assertThat(longer.orLonger(Lease.granted(90, 50))).isEqualTo(longer);
-    GrantedLeases<String> granted = new GrantedLeases<>();
-    granted.grant("p", 1, 1_000, 500, RULES);
-    granted.grant("p", 1, 1_000, 100, RULES);
-    assertThat(granted.of("p", 1).untilMillis()).isEqualTo(1_510);
+  void renewalNeverShortensLease() {
+    Lease longerLease = Lease.granted(100, 50);
+    assertThat(longerLease.max(Lease.granted(90, 50))).isEqualTo(longerLease);
+    GrantedLeases<String> grants = new GrantedLeases<>();
+    grants.grant("p", 1, 1_000, 500, RULES);
+    grants.grant("p", 1, 1_000, 100, RULES);
+    assertThat(grants.latestGrant("p", 1).untilMillis()).isEqualTo(1_510);
   }
 
   @Test
-  void anotherIncarnationHasNoGrant() {
-    GrantedLeases<String> granted = new GrantedLeases<>();
-    granted.grant("p", 1, 1_000, 500, RULES);
-    assertThat(granted.of("p", 2)).isNull();
+  void grantAppliesToOneAttemptOnly() {
+    GrantedLeases<String> grants = new GrantedLeases<>();
+    grants.grant("p", 1, 1_000, 500, RULES);
+    assertThat(grants.latestGrant("p", 2)).isNull();
   }
 }

@@ -19,11 +19,12 @@ import org.junit.jupiter.api.Test;
 class LoadTableTest {
   private final LoadTable table = new LoadTable(4, 3);
 
-  private static LoadReport report(String node, long session, long seq, long age, String mode) {
+  private static LoadReport report(
+      String node, long session, long seq, long ageMillis, String mode) {
     return new LoadReport(
         new HostId(NodeName.of(node), session),
         seq,
-        age,
+        ageMillis,
         1.25,
         0.5,
         4,
@@ -48,14 +49,14 @@ class LoadTableTest {
   }
 
   @Test
-  void givesBackEveryFieldWithTheAgeGrown() {
+  void returnsAllFieldsWithUpdatedAge() {
     LoadReport report = report("alpha", 5, 42, 300, "open");
     table.merge(report, 1_000);
     assertThat(table.get(NodeName.of("alpha"), 1_500)).isEqualTo(report.aged(500));
   }
 
   @Test
-  void keepsTheFresherReport() {
+  void keepsNewerReport() {
     assertThat(table.merge(report("alpha", 5, 42), 0)).isTrue();
     assertThat(table.merge(report("alpha", 5, 42), 9)).as("a duplicate").isFalse();
     assertThat(table.merge(report("alpha", 5, 41), 9)).as("an older one").isFalse();
@@ -66,7 +67,7 @@ class LoadTableTest {
   }
 
   @Test
-  void knowsForHowLongANodeIsThereInItsPresentSession() {
+  void tracksHowLongCurrentSessionIsKnown() {
     table.merge(report("alpha", 5, 1), 1_000);
     table.merge(report("alpha", 5, 2), 2_000);
     assertThat(table.knownMillis(NodeName.of("alpha"), 3_000)).isEqualTo(2_000);
@@ -76,23 +77,23 @@ class LoadTableTest {
   }
 
   @Test
-  void ofANodeThatIsGoneItStillKnowsHowManyWaitThere() {
+  void retainsPendingCountOfRemovedNode() {
     NodeName alpha = NodeName.of("alpha");
-    assertThat(table.waitingAt(alpha)).isZero();
+    assertThat(table.pendingTasksAt(alpha)).isZero();
     table.merge(report("alpha", 5, 1), 0);
-    table.retain(none -> false);
-    assertThat(table.waitingAt(alpha)).isEqualTo(17);
+    table.retain(node -> false);
+    assertThat(table.pendingTasksAt(alpha)).isEqualTo(17);
     for (int i = 0; i < 4; i++) {
       table.merge(report("n" + i, 5, 1), 0);
     }
-    table.retain(none -> false);
-    assertThat(table.waitingAt(alpha))
+    table.retain(node -> false);
+    assertThat(table.pendingTasksAt(alpha))
         .as("evicted once removed nodes exceed the capacity")
         .isZero();
   }
 
   @Test
-  void theOldestGivesWayWhenItIsFull() {
+  void evictsOldestReportWhenFull() {
     for (int i = 0; i < 4; i++) {
       table.merge(report("n" + i, 1, 1, 100 - i, "open"), 1_000);
     }
@@ -109,76 +110,82 @@ class LoadTableTest {
   }
 
   @Test
-  void whoComesInTheStepsOfAnUrgentOneIsNotUrgent() {
-    LoadTable one = new LoadTable(2, 3);
-    one.merge(report("a", 1, 1, 0, "open"), 0);
-    one.merge(report("a", 1, 2, 0, "draining"), 0);
-    one.merge(report("b", 1, 1, 0, "open"), 1_000);
-    one.merge(report("c", 1, 1, 500, "open"), 2_000);
-    one.merge(report("b", 1, 2, 0, "open"), 3_000);
-    assertThat(one.window(1, 3_000)).extracting(r -> r.host().node().value()).containsExactly("b");
+  void reusedEntryDoesNotInheritUrgency() {
+    LoadTable smallTable = new LoadTable(2, 3);
+    smallTable.merge(report("a", 1, 1, 0, "open"), 0);
+    smallTable.merge(report("a", 1, 2, 0, "draining"), 0);
+    smallTable.merge(report("b", 1, 1, 0, "open"), 1_000);
+    smallTable.merge(report("c", 1, 1, 500, "open"), 2_000);
+    smallTable.merge(report("b", 1, 2, 0, "open"), 3_000);
+    assertThat(smallTable.window(1, 3_000))
+        .extracting(report -> report.host().node().value())
+        .containsExactly("b");
   }
 
   @Test
-  void theWindowHasTheFreshest() {
+  void windowContainsNewestReports() {
     table.merge(report("a", 1, 1, 300, "open"), 0);
     table.merge(report("b", 1, 1, 100, "open"), 0);
     table.merge(report("c", 1, 1, 200, "open"), 0);
     assertThat(table.window(2, 0))
-        .extracting(r -> r.host().node().value())
+        .extracting(report -> report.host().node().value())
         .containsExactly("b", "c");
     assertThat(table.averageAgeMillis(0)).isEqualTo(200);
     assertThat(table.maximalAgeMillis(10)).isEqualTo(310);
   }
 
   @Test
-  void aChangedModeGoesFirstWhateverItsAgeButNotForEver() {
+  void prioritizesModeChangeForLimitedRounds() {
     table.merge(report("a", 1, 1, 0, "open"), 0);
     table.merge(report("b", 1, 1, 0, "open"), 0);
     table.merge(report("b", 1, 2, 60_000, "draining"), 0);
-    for (int times = 0; times < 3; times++) {
-      assertThat(table.window(1, 0)).extracting(r -> r.host().node().value()).containsExactly("b");
+    for (int round = 0; round < 3; round++) {
+      assertThat(table.window(1, 0))
+          .extracting(report -> report.host().node().value())
+          .containsExactly("b");
     }
-    assertThat(table.window(1, 0)).extracting(r -> r.host().node().value()).containsExactly("a");
+    assertThat(table.window(1, 0))
+        .extracting(report -> report.host().node().value())
+        .containsExactly("a");
   }
 
   @Test
-  void refusesSenselessBounds() {
+  void rejectsInvalidBounds() {
     assertThatThrownBy(() -> new LoadTable(0, 1)).hasMessageContaining("capacity");
     assertThatThrownBy(() -> new LoadTable(1, 128)).hasMessageContaining("0-127");
   }
 
   /** Compares the compact table with a plain map. */
   @Property(seed = "1", tries = 300)
-  void behavesLikeAMapOfTheFreshest(
+  void behavesLikeMapOfNewestReports(
       @ForAll @Size(max = 400) List<@IntRange(min = 0, max = 200_000) Integer> steps) {
-    LoadTable packed = new LoadTable(1_000, 2);
-    Map<NodeName, LoadReport> plain = new HashMap<>();
+    LoadTable actual = new LoadTable(1_000, 2);
+    Map<NodeName, LoadReport> expected = new HashMap<>();
     long now = 0;
     for (int step : steps) {
       now += step % 7;
       NodeName name = NodeName.of("n" + step % 97);
       if (step % 11 == 0) {
-        packed.retain(n -> !n.equals(name));
-        plain.remove(name);
+        actual.retain(n -> !n.equals(name));
+        expected.remove(name);
       } else {
         LoadReport report = report(name.value(), 1 + step % 3, step / 97);
-        boolean news =
-            !plain.containsKey(name)
-                || report.host().session() > plain.get(name).host().session()
-                || report.host().session() == plain.get(name).host().session()
-                    && report.seq() > plain.get(name).seq();
-        assertThat(packed.merge(report, now)).isEqualTo(news);
-        if (news) {
-          plain.put(name, report);
+        boolean isNewer =
+            !expected.containsKey(name)
+                || report.host().session() > expected.get(name).host().session()
+                || report.host().session() == expected.get(name).host().session()
+                    && report.seq() > expected.get(name).seq();
+        assertThat(actual.merge(report, now)).isEqualTo(isNewer);
+        if (isNewer) {
+          expected.put(name, report);
         }
       }
     }
-    assertThat(packed.size()).isEqualTo(plain.size());
-    for (LoadReport kept : plain.values()) {
-      LoadReport found = packed.get(kept.host().node(), now);
-      assertThat(found.aged(-found.ageMillis())).isEqualTo(kept);
+    assertThat(actual.size()).isEqualTo(expected.size());
+    for (LoadReport expectedReport : expected.values()) {
+      LoadReport actualReport = actual.get(expectedReport.host().node(), now);
+      assertThat(actualReport.aged(-actualReport.ageMillis())).isEqualTo(expectedReport);
     }
-    assertThat(packed.all(now)).hasSize(plain.size());
+    assertThat(actual.reports(now)).hasSize(expected.size());
   }
 }

@@ -8,25 +8,25 @@ import org.junit.jupiter.api.Test;
 
 class LoadsTest {
   @Test
-  void isRunnableWorkOverCoresTimesSpeed() {
+  void loadIsRunnableWorkDividedByCoresAndSpeed() {
     assertThat(Loads.load(12, 4, 1.5)).isEqualTo(2.0);
     assertThat(Loads.afterArrival(2.0, 3, 4, 1.5)).isEqualTo(2.5);
   }
 
   @Test
-  void aProcessThatDoesNotSayNeedsOneCore() {
+  void demandDefaultsToOneCore() {
     assertThat(Loads.demand(Resources.NONE)).isEqualTo(1);
     assertThat(Loads.demand(Resources.of(Map.of("cores", 0.25)))).isEqualTo(0.25);
   }
 
   @Test
-  void aFreeFastCoreIsAsFastAsItIsAndNoFaster() {
-    assertThat(Loads.slowness(0.1, 2.0)).isEqualTo(0.5);
-    assertThat(Loads.slowness(3.0, 2.0)).isEqualTo(3.0);
+  void slowdownIsBoundedByCoreSpeed() {
+    assertThat(Loads.slowdown(0.1, 2.0)).isEqualTo(0.5);
+    assertThat(Loads.slowdown(3.0, 2.0)).isEqualTo(3.0);
   }
 
   @Test
-  void nodesOfOneMachineSplitItsCores() {
+  void nodesOnSameMachineSplitCores() {
     assertThat(MachineShare.cores(8, 0, 1)).isEqualTo(8);
     assertThat(MachineShare.cores(8, 0, 3)).isEqualTo(3);
     assertThat(MachineShare.cores(2, 0, 3)).isEqualTo(1);
@@ -39,10 +39,10 @@ class LoadsTest {
   }
 
   @Test
-  void bodiesOfSiblingsAreNotForeign() {
-    assertThat(MachineShare.foreign(24, 8, 16)).isZero();
-    assertThat(MachineShare.foreign(26, 8, 16)).isEqualTo(2);
-    assertThat(MachineShare.foreign(3, 8, 0)).as("sleeping workloads").isZero();
-    assertThat(MachineShare.foreignLoad(2, 4, 0.5)).isEqualTo(1.0);
+  void workloadsOfSiblingNodesAreNotForeignLoad() {
+    assertThat(MachineShare.externalDemand(24, 8, 16)).isZero();
+    assertThat(MachineShare.externalDemand(26, 8, 16)).isEqualTo(2);
+    assertThat(MachineShare.externalDemand(3, 8, 0)).as("sleeping workloads").isZero();
+    assertThat(MachineShare.externalLoad(2, 4, 0.5)).isEqualTo(1.0);
   }
 }

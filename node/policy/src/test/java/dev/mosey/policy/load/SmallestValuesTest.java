@@ -11,16 +11,16 @@ import net.jqwik.api.constraints.Size;
 
 class SmallestValuesTest {
   @Property(seed = "1", tries = 500)
-  void bringsTheSmallestToTheFrontInOrder(
+  void sortsSmallestValuesToFront(
       @ForAll @Size(max = 60) @LongRange(min = -20, max = 20) long[] values,
-      @ForAll @IntRange(min = 0, max = 60) int wanted) {
-    int most = Math.min(wanted, values.length);
+      @ForAll @IntRange(min = 0, max = 60) int requestedCount) {
+    int count = Math.min(requestedCount, values.length);
     long[] sorted = values.clone();
     Arrays.sort(sorted);
-    long[] found = values.clone();
-    SmallestValues.first(found, found.length, most);
-    assertThat(Arrays.copyOf(found, most)).isEqualTo(Arrays.copyOf(sorted, most));
-    Arrays.sort(found);
-    assertThat(found).as("no value is lost").isEqualTo(sorted);
+    long[] actual = values.clone();
+    SmallestValues.sortToFront(actual, actual.length, count);
+    assertThat(Arrays.copyOf(actual, count)).isEqualTo(Arrays.copyOf(sorted, count));
+    Arrays.sort(actual);
+    assertThat(actual).as("no value is lost").isEqualTo(sorted);
   }
 }

@@ -6,18 +6,18 @@ import org.junit.jupiter.api.Test;
 
 class UsageHistoryTest {
   @Test
-  void itKeepsTheWholeTimeInFewPointsThatAreEquallyFarApart() {
-    UsageHistory curve = new UsageHistory();
+  void downsamplesWholeRuntimeToEvenlySpacedPoints() {
+    UsageHistory history = new UsageHistory();
     for (int i = 0; i < 5_760; i++) {
-      curve.add(i * 15_000L, i * 1_500L, i);
+      history.add(i * 15_000L, i * 1_500L, i);
     }
-    UsageHistory.Columns day = curve.columns();
-    assertThat(day.at()).hasSizeBetween(64, 128).startsWith(0L);
-    assertThat(day.at().getLast()).isGreaterThan(86_400 - 2 * day.at().get(1));
-    for (int i = 0; i < day.at().size(); i++) {
-      assertThat(day.at().get(i)).isEqualTo(i * day.at().get(1));
-      assertThat(day.cpuSeconds().get(i)).isEqualTo(day.at().get(i) / 10.0);
-      assertThat(day.rssBytes().get(i)).isEqualTo(day.at().get(i) / 15);
+    UsageHistory.Columns columns = history.columns();
+    assertThat(columns.at()).hasSizeBetween(64, 128).startsWith(0L);
+    assertThat(columns.at().getLast()).isGreaterThan(86_400 - 2 * columns.at().get(1));
+    for (int i = 0; i < columns.at().size(); i++) {
+      assertThat(columns.at().get(i)).isEqualTo(i * columns.at().get(1));
+      assertThat(columns.cpuSeconds().get(i)).isEqualTo(columns.at().get(i) / 10.0);
+      assertThat(columns.rssBytes().get(i)).isEqualTo(columns.at().get(i) / 15);
     }
   }
 }

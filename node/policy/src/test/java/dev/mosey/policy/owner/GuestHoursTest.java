@@ -35,13 +35,13 @@ class GuestHoursTest {
     "2027-01-10T23:59, true",
     "2027-01-11T00:00, false"
   })
-  void nightsGoOnOverMidnightAndWeekendsAreWhole(String moment, boolean open) {
+  void nightsSpanMidnightAndWeekendsCoverWholeDays(String time, boolean isOpen) {
     GuestHours hours = GuestHours.parse("mon-fri 19:00-07:00, sat-sun");
-    assertThat(hours.contains(LocalDateTime.parse(moment))).isEqualTo(open);
+    assertThat(hours.contains(LocalDateTime.parse(time))).isEqualTo(isOpen);
   }
 
   @Test
-  void aNightBelongsToTheDayOnWhichItBegins() {
+  void overnightSpanBelongsToStartDay() {
     GuestHours hours = GuestHours.parse("fri 22:00-6:00");
     assertThat(hours.contains(MONDAY.plusDays(5).withHour(5))).as("Saturday morning").isTrue();
     assertThat(hours.contains(MONDAY.plusDays(4).withHour(5))).as("Friday morning").isFalse();
@@ -52,59 +52,62 @@ class GuestHoursTest {
    * DST changes.
    */
   @Test
-  void whenClocksAreSetBackAnHourComesTwiceAndWhenTheyAreSetForwardNever() {
+  void followsWallClockAcrossDaylightSavingChanges() {
     GuestHours hours = GuestHours.parse("02:00-03:00");
     ZoneId berlin = ZoneId.of("Europe/Berlin");
-    ZonedDateTime back = ZonedDateTime.of(2026, 10, 25, 0, 0, 0, 0, berlin);
-    ZonedDateTime forward = ZonedDateTime.of(2027, 3, 28, 0, 0, 0, 0, berlin);
-    assertThat(minutesOpen(hours, back)).isEqualTo(120);
-    assertThat(minutesOpen(hours, forward)).isZero();
-    assertThat(minutesOpen(hours, back.plusDays(1))).isEqualTo(60);
+    ZonedDateTime fallBackDay = ZonedDateTime.of(2026, 10, 25, 0, 0, 0, 0, berlin);
+    ZonedDateTime springForwardDay = ZonedDateTime.of(2027, 3, 28, 0, 0, 0, 0, berlin);
+    assertThat(minutesOpen(hours, fallBackDay)).isEqualTo(120);
+    assertThat(minutesOpen(hours, springForwardDay)).isZero();
+    assertThat(minutesOpen(hours, fallBackDay.plusDays(1))).isEqualTo(60);
   }
 
   private static long minutesOpen(GuestHours hours, ZonedDateTime day) {
-    long open = 0;
-    for (ZonedDateTime at = day; at.getDayOfYear() == day.getDayOfYear(); at = at.plusMinutes(1)) {
-      open += hours.contains(at.toLocalDateTime()) ? 1 : 0;
+    long openMinutes = 0;
+    for (ZonedDateTime time = day;
+        time.getDayOfYear() == day.getDayOfYear();
+        time = time.plusMinutes(1)) {
+      openMinutes += hours.contains(time.toLocalDateTime()) ? 1 : 0;
     }
-    return open;
+    return openMinutes;
   }
 
   @Property(seed = "1")
-  void aSpanIsAsLongAsItSaysAndBeginsWhereItSays(
+  void spanHasSpecifiedStartAndLength(
       @ForAll DayOfWeek day,
       @ForAll @IntRange(max = 1439) int from,
       @ForAll @IntRange(max = 1439) int to) {
-    LocalTime begins = LocalTime.MIN.plusMinutes(from);
-    LocalTime ends = LocalTime.MIN.plusMinutes(to);
-    String word = day.name().toLowerCase(Locale.ROOT).substring(0, 3);
-    GuestHours hours = GuestHours.parse(word + " " + begins + "-" + ends);
-    long open = 0;
+    LocalTime startTime = LocalTime.MIN.plusMinutes(from);
+    LocalTime endTime = LocalTime.MIN.plusMinutes(to);
+    String dayName = day.name().toLowerCase(Locale.ROOT).substring(0, 3);
+    GuestHours hours = GuestHours.parse(dayName + " " + startTime + "-" + endTime);
+    long openMinutes = 0;
     for (int minute = 0; minute < WEEK_MINUTES; minute++) {
-      open += hours.contains(MONDAY.plusMinutes(minute)) ? 1 : 0;
+      openMinutes += hours.contains(MONDAY.plusMinutes(minute)) ? 1 : 0;
     }
-    assertThat(open).isEqualTo(to > from ? to - from : 1440 - from + to);
-    LocalDateTime first = MONDAY.plusDays(day.getValue() - 1).plusMinutes(from);
-    assertThat(hours.contains(first)).isTrue();
-    assertThat(hours.contains(first.plusMinutes(open))).isFalse();
+    assertThat(openMinutes).isEqualTo(to > from ? to - from : 1440 - from + to);
+    LocalDateTime spanStart = MONDAY.plusDays(day.getValue() - 1).plusMinutes(from);
+    assertThat(hours.contains(spanStart)).isTrue();
+    assertThat(hours.contains(spanStart.plusMinutes(openMinutes))).isFalse();
   }
 
   @Property(seed = "1")
-  void hoursOfAListAreThoseOfItsParts(
-      @ForAll DayOfWeek one,
-      @ForAll DayOfWeek other,
+  void listIsUnionOfSpans(
+      @ForAll DayOfWeek firstDay,
+      @ForAll DayOfWeek lastDay,
       @ForAll @IntRange(max = 23) int hour,
       @ForAll @IntRange(max = WEEK_MINUTES - 1) int minute) {
-    String first = one.name() + "-" + other.name();
-    String second = "%02d:00-%02d:30".formatted(hour, (hour + 9) % 24);
-    LocalDateTime moment = MONDAY.plusMinutes(minute);
-    assertThat(GuestHours.parse(first + ", " + second).contains(moment))
+    String dayRange = firstDay.name() + "-" + lastDay.name();
+    String timeRange = "%02d:00-%02d:30".formatted(hour, (hour + 9) % 24);
+    LocalDateTime time = MONDAY.plusMinutes(minute);
+    assertThat(GuestHours.parse(dayRange + ", " + timeRange).contains(time))
         .isEqualTo(
-            GuestHours.parse(first).contains(moment) || GuestHours.parse(second).contains(moment));
+            GuestHours.parse(dayRange).contains(time)
+                || GuestHours.parse(timeRange).contains(time));
   }
 
   @Test
-  void nothingSaidIsAlways() {
+  void omittedDaysOrTimesMeanNoRestriction() {
     assertThat(GuestHours.parse("  ")).isEqualTo(GuestHours.ALWAYS);
     assertThat(GuestHours.ALWAYS.contains(MONDAY)).isTrue();
     assertThat(GuestHours.parse("sat-mon").spans())
@@ -116,7 +119,7 @@ class GuestHoursTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"mo", "mon-", "19:00", "25:00-07:00", "mon 19-7", "nights", "sat,,sun"})
-  void whatIsNoTimeIsRefusedWithAnExample(String text) {
+  void rejectsInvalidTextWithExample(String text) {
     assertThatIllegalArgumentException()
         .isThrownBy(() -> GuestHours.parse(text))
         .withMessageContaining("expected days and times, e.g. mon-fri 19:00-07:00, sat-sun");

@@ -16,49 +16,50 @@ class PartnersTest {
   private static final NodeName BIO = NodeName.of("bio07");
 
   private static Partners partners(String... settings) {
-    Map<String, String> all = new java.util.HashMap<>(Map.of("cluster.bio", "bio01..bio38, gpu"));
+    Map<String, String> values =
+        new java.util.HashMap<>(Map.of("cluster.bio", "bio01..bio38, gpu"));
     for (int i = 0; i < settings.length; i += 2) {
-      all.put(settings[i], settings[i + 1]);
+      values.put(settings[i], settings[i + 1]);
     }
-    return Partners.of(all);
+    return Partners.of(values);
   }
 
   @Test
-  void nodesThatNoClusterNamesAreTheMainOne() {
+  void unassignedNodesBelongToMainCluster() {
     Partners partners = partners();
-    assertThat(partners.cluster(LAB)).isEqualTo("main");
-    assertThat(partners.cluster(BIO)).isEqualTo("bio");
-    assertThat(partners.cluster(NodeName.of("gpu"))).isEqualTo("bio");
-    assertThat(partners.cluster(NodeName.of("gpu1"))).isEqualTo("main");
-    assertThat(partners.cluster(NodeName.of("bio7")))
+    assertThat(partners.clusterOf(LAB)).isEqualTo("main");
+    assertThat(partners.clusterOf(BIO)).isEqualTo("bio");
+    assertThat(partners.clusterOf(NodeName.of("gpu"))).isEqualTo("bio");
+    assertThat(partners.clusterOf(NodeName.of("gpu1"))).isEqualTo("main");
+    assertThat(partners.clusterOf(NodeName.of("bio7")))
         .as("without the leading zero")
         .isEqualTo("main");
-    assertThat(partners.cluster(NodeName.of("bio39"))).isEqualTo("main");
+    assertThat(partners.clusterOf(NodeName.of("bio39"))).isEqualTo("main");
     assertThat(partners.nodes("bio")).isEqualTo("bio01..bio38,gpu");
   }
 
   @Test
-  void clustersThatHaveSaidNothingAreOne() {
-    assertThat(partners().allow(LAB, BIO)).isTrue();
+  void clustersWithoutRulesActAsOne() {
+    assertThat(partners().isAllowed(LAB, BIO)).isTrue();
     assertThat(partners().precedence(LAB, BIO)).isZero();
-    assertThat(Partners.NONE.allow(LAB, BIO)).isTrue();
+    assertThat(Partners.NONE.isAllowed(LAB, BIO)).isTrue();
   }
 
   @Test
-  void bothMustAllowIt() {
-    Partners shy = partners("partner.main.bio", "45 no-go come");
-    assertThat(shy.allow(LAB, BIO)).isFalse();
-    assertThat(shy.allow(BIO, LAB)).isTrue();
-    assertThat(shy.refusal(LAB, BIO))
+  void requiresConsentOfBothClusters() {
+    Partners noOutgoing = partners("partner.main.bio", "45 no-go come");
+    assertThat(noOutgoing.isAllowed(LAB, BIO)).isFalse();
+    assertThat(noOutgoing.isAllowed(BIO, LAB)).isTrue();
+    assertThat(noOutgoing.denialReason(LAB, BIO))
         .isEqualTo("jobs of cluster main may not run in cluster bio (see 'setcl')");
-    Partners closed = partners("partner.bio.main", "45 go no-come");
-    assertThat(closed.refusal(LAB, BIO))
+    Partners noIncoming = partners("partner.bio.main", "45 go no-come");
+    assertThat(noIncoming.denialReason(LAB, BIO))
         .isEqualTo("cluster bio does not accept jobs from cluster main (see 'setcl')");
-    assertThat(closed.allow(BIO, LAB)).isTrue();
+    assertThat(noIncoming.isAllowed(BIO, LAB)).isTrue();
   }
 
   @Test
-  void theHostsClusterSaysHowGoodAGuestIs() {
+  void hostClusterDeterminesGuestPrecedence() {
     Partners partners = partners("partner.main.bio", "45 go come");
     assertThat(partners.precedence(BIO, LAB)).isEqualTo(45);
     assertThat(partners.precedence(LAB, BIO)).isZero();
@@ -66,8 +67,8 @@ class PartnersTest {
   }
 
   @Test
-  void whatIsWrongIsSaidInOneLine() {
-    Map<String, String> wrong =
+  void rejectsInvalidSettingsWithOneLineMessage() {
+    Map<String, String> invalidSettings =
         Map.of(
             "cluster.main", "a",
             "cluster.Bio", "a",
@@ -77,64 +78,65 @@ class PartnersTest {
             "partner.x", "5 go come",
             "partner.x.y", "0 go come",
             "partner.x.z", "5 come go");
-    wrong.forEach(
+    invalidSettings.forEach(
         (key, value) -> {
           assertThatThrownBy(() -> Partners.normalise(key, value))
               .as(key)
               .isInstanceOf(IllegalArgumentException.class)
               .hasMessageNotContaining("\n");
-          assertThat(Tunes.DEFAULTS.refusals(Map.of(key, value))).containsOnlyKeys(key);
+          assertThat(Tunes.DEFAULTS.validate(Map.of(key, value))).containsOnlyKeys(key);
         });
   }
 
   @Test
-  void aNodeIsInOneClusterOnly() {
-    Tunes bio = Tunes.DEFAULTS.with(Map.of("cluster.bio", "n1..n9"), null);
-    assertThat(bio.refusals(Map.of("cluster.chem", "n9..n12")))
+  void rejectsNodeInTwoClusters() {
+    Tunes tunes = Tunes.DEFAULTS.with(Map.of("cluster.bio", "n1..n9"), null);
+    assertThat(tunes.validate(Map.of("cluster.chem", "n9..n12")))
         .containsEntry("cluster.chem", "node n9 cannot be in two clusters: bio and chem");
-    assertThat(bio.refusals(Map.of("cluster.chem", "n10..n12"))).isEmpty();
-    assertThat(bio.refusals(Map.of("cluster.chem", "n4"))).isNotEmpty();
+    assertThat(tunes.validate(Map.of("cluster.chem", "n10..n12"))).isEmpty();
+    assertThat(tunes.validate(Map.of("cluster.chem", "n4"))).isNotEmpty();
   }
 
   @Test
-  void whatIsTakenBackIsGone() {
-    Tunes set =
+  void emptyValueRemovesSetting() {
+    Tunes configured =
         Tunes.DEFAULTS.with(
             Map.of("cluster.bio", "n1..n9", "partner.main.bio", "45 go no-come"), null);
-    assertThat(set.partners().rule("main", "bio")).isEqualTo(new Partners.Rule(45, true, false));
-    assertThat(set.changesSince(Tunes.DEFAULTS))
+    assertThat(configured.partners().rule("main", "bio"))
+        .isEqualTo(new Partners.Rule(45, true, false));
+    assertThat(configured.changesSince(Tunes.DEFAULTS))
         .contains("partner.main.bio nothing -> 45 go no-come");
-    Tunes gone = set.with(Map.of("cluster.bio", "", "partner.main.bio", ""), null);
-    assertThat(gone.set().values()).isEmpty();
-    assertThat(gone.partners().none()).isTrue();
+    Tunes cleared = configured.with(Map.of("cluster.bio", "", "partner.main.bio", ""), null);
+    assertThat(cleared.tuneSet().values()).isEmpty();
+    assertThat(cleared.partners().isEmpty()).isTrue();
   }
 
   @Property(seed = "1")
-  void aRangeHoldsJustItsNumbers(
+  void rangeMatchesOnlyNumbersWithinBounds(
       @ForAll @IntRange(min = 0, max = 150) int from,
-      @ForAll @IntRange(min = 0, max = 150) int more,
+      @ForAll @IntRange(min = 0, max = 150) int span,
       @ForAll @IntRange(min = 0, max = 400) int number) {
-    Partners partners = Partners.of(Map.of("cluster.x", "n" + from + "..n" + (from + more)));
-    boolean within = number >= from && number <= from + more;
-    assertThat(partners.cluster(NodeName.of("n" + number))).isEqualTo(within ? "x" : "main");
+    Partners partners = Partners.of(Map.of("cluster.x", "n" + from + "..n" + (from + span)));
+    boolean isInRange = number >= from && number <= from + span;
+    assertThat(partners.clusterOf(NodeName.of("n" + number))).isEqualTo(isInRange ? "x" : "main");
   }
 
   @Property(seed = "1")
-  void rangesOverlapWhereANodeIsInBoth(
+  void detectsOverlappingRanges(
       @ForAll @IntRange(min = 0, max = 60) int a,
       @ForAll @IntRange(min = 0, max = 60) int b,
       @ForAll @IntRange(min = 0, max = 60) int c,
       @ForAll @IntRange(min = 0, max = 60) int d) {
-    int oneFrom = Math.min(a, b);
-    int oneTo = Math.max(a, b);
-    int otherFrom = Math.min(c, d);
-    int otherTo = Math.max(c, d);
+    int firstFrom = Math.min(a, b);
+    int firstTo = Math.max(a, b);
+    int secondFrom = Math.min(c, d);
+    int secondTo = Math.max(c, d);
     Partners partners =
         Partners.of(
             Map.of(
-                "cluster.x", "n" + oneFrom + "..n" + oneTo,
-                "cluster.y", "n" + otherFrom + "..n" + otherTo));
-    boolean both = Math.max(oneFrom, otherFrom) <= Math.min(oneTo, otherTo);
-    assertThat(partners.overlap() != null).isEqualTo(both);
+                "cluster.x", "n" + firstFrom + "..n" + firstTo,
+                "cluster.y", "n" + secondFrom + "..n" + secondTo));
+    boolean hasOverlap = Math.max(firstFrom, secondFrom) <= Math.min(firstTo, secondTo);
+    assertThat(partners.findOverlap() != null).isEqualTo(hasOverlap);
   }
 }

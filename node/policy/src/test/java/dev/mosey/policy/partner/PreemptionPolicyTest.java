@@ -3,7 +3,7 @@ package dev.mosey.policy.partner;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mosey.policy.partner.PreemptionPolicy.Claim;
-import dev.mosey.policy.partner.PreemptionPolicy.Running;
+import dev.mosey.policy.partner.PreemptionPolicy.RunningGuest;
 import dev.mosey.policy.partner.PreemptionPolicy.Step;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
@@ -18,126 +18,149 @@ import org.junit.jupiter.api.Test;
 class PreemptionPolicyTest {
   private static final PreemptionPolicy.Rules RULES =
       new PreemptionPolicy.Rules(500, 10_000, 60_000, 2);
-  private static final NodeName OWN = NodeName.of("own");
-  private static final NodeName BETTER = NodeName.of("better");
+  private static final NodeName OWNER_HOME = NodeName.of("own");
+  private static final NodeName PARTNER_HOME = NodeName.of("better");
 
-  private static ProcessId id(int number) {
-    return new ProcessId(NodeName.of("guest"), number, ProcessId.SINGLE);
+  private static ProcessId id(int jobNumber) {
+    return new ProcessId(NodeName.of("guest"), jobNumber, ProcessId.SINGLE);
   }
 
-  private static Running running(int number, int precedence) {
-    return new Running(id(number), precedence, true, false, number);
+  private static RunningGuest running(int jobNumber, int precedence) {
+    return new RunningGuest(id(jobNumber), precedence, true, false, jobNumber);
   }
 
-  private static Claim claim(NodeName home, int precedence, long waiting, long placed) {
-    return new Claim(home, precedence, waiting, 1_000, placed);
+  private static Claim claim(NodeName home, int precedence, long pendingCount, long placedCount) {
+    return new Claim(home, precedence, pendingCount, 1_000, placedCount);
   }
 
-  private static final List<Running> GUESTS =
+  private static final List<RunningGuest> GUESTS =
       List.of(running(1, 50), running(2, 45), running(3, 50), running(4, 0));
 
   @Test
-  void theWorstLeaveForTheOwnersAsManyAsWait() {
-    Step one = PreemptionPolicy.CALM.round(RULES, 0, List.of(claim(OWN, 0, 1, 7)), GUESTS, 0);
-    assertThat(one.leave()).containsExactly(id(1));
-    assertThat(one.invited()).isZero();
-    Step many = PreemptionPolicy.CALM.round(RULES, 0, List.of(claim(OWN, 0, 9, 7)), GUESTS, 0);
-    assertThat(many.leave()).as("two at once").containsExactly(id(1), id(3));
+  void preemptsLowestRankedGuestPerPendingOwnerTask() {
+    Step singleTaskStep =
+        PreemptionPolicy.INITIAL.decide(RULES, 0, List.of(claim(OWNER_HOME, 0, 1, 7)), GUESTS, 0);
+    assertThat(singleTaskStep.victims()).containsExactly(id(1));
+    assertThat(singleTaskStep.precedenceMax()).isZero();
+    Step manyTasksStep =
+        PreemptionPolicy.INITIAL.decide(RULES, 0, List.of(claim(OWNER_HOME, 0, 9, 7)), GUESTS, 0);
+    assertThat(manyTasksStep.victims()).as("two at once").containsExactly(id(1), id(3));
   }
 
   @Test
-  void nobodyLeavesForWhomIsNotBetter() {
-    for (Claim claim : List.of(claim(BETTER, 50, 5, 0), claim(BETTER, 60, 5, 0))) {
-      assertThat(PreemptionPolicy.CALM.round(RULES, 0, List.of(claim), GUESTS, 0).leave())
+  void preemptsOnlyForBetterPrecedence() {
+    for (Claim claim : List.of(claim(PARTNER_HOME, 50, 5, 0), claim(PARTNER_HOME, 60, 5, 0))) {
+      assertThat(PreemptionPolicy.INITIAL.decide(RULES, 0, List.of(claim), GUESTS, 0).victims())
           .isEmpty();
     }
     assertThat(
-            PreemptionPolicy.CALM
-                .round(RULES, 0, List.of(claim(BETTER, 45, 5, 0)), GUESTS, 0)
-                .leave())
+            PreemptionPolicy.INITIAL
+                .decide(RULES, 0, List.of(claim(PARTNER_HOME, 45, 5, 0)), GUESTS, 0)
+                .victims())
         .containsExactly(id(1), id(3));
   }
 
   @Test
-  void nobodyLeavesWhileThereIsRoomOrSomebodyIsOnItsWayOut() {
-    List<Claim> claims = List.of(claim(OWN, 0, 3, 0));
-    assertThat(PreemptionPolicy.CALM.round(RULES, 1, claims, GUESTS, 0).leave()).isEmpty();
-    List<Running> guests = new ArrayList<>(GUESTS);
-    guests.add(new Running(id(9), 50, true, true, 1));
-    assertThat(PreemptionPolicy.CALM.round(RULES, 0, claims, guests, 0).leave()).isEmpty();
+  void doesNotPreemptWithFreeSlotOrDepartingGuest() {
+    List<Claim> claims = List.of(claim(OWNER_HOME, 0, 3, 0));
+    assertThat(PreemptionPolicy.INITIAL.decide(RULES, 1, claims, GUESTS, 0).victims()).isEmpty();
+    List<RunningGuest> guests = new ArrayList<>(GUESTS);
+    guests.add(new RunningGuest(id(9), 50, true, true, 1));
+    assertThat(PreemptionPolicy.INITIAL.decide(RULES, 0, claims, guests, 0).victims()).isEmpty();
   }
 
   @Test
-  void whatHasJustComeIsPlacedElsewhereFirst() {
-    Claim young = new Claim(OWN, 0, 3, 499, 0);
-    Step step = PreemptionPolicy.CALM.round(RULES, 0, List.of(young), GUESTS, 0);
-    assertThat(step.leave()).isEmpty();
-    assertThat(step.invited()).isEqualTo(Integer.MAX_VALUE);
+  void ignoresClaimDuringGracePeriod() {
+    Claim recentClaim = new Claim(OWNER_HOME, 0, 3, 499, 0);
+    Step step = PreemptionPolicy.INITIAL.decide(RULES, 0, List.of(recentClaim), GUESTS, 0);
+    assertThat(step.victims()).isEmpty();
+    assertThat(step.precedenceMax()).isEqualTo(Integer.MAX_VALUE);
   }
 
   @Test
-  void whatIsFreeIsForTheBestWhileItWaits() {
-    List<Claim> both = List.of(claim(OWN, 0, 3, 0), claim(BETTER, 45, 3, 0));
-    Step step = PreemptionPolicy.CALM.round(RULES, 1, both, List.of(), 0);
-    assertThat(step.invited()).isZero();
-    step = step.next().round(RULES, 1, both.subList(1, 2), List.of(), 100);
-    assertThat(step.invited()).isEqualTo(45);
-    assertThat(step.next().round(RULES, 1, List.of(), List.of(), 200).invited())
+  void offersFreeCapacityToBestPendingPrecedence() {
+    List<Claim> claims = List.of(claim(OWNER_HOME, 0, 3, 0), claim(PARTNER_HOME, 45, 3, 0));
+    Step step = PreemptionPolicy.INITIAL.decide(RULES, 1, claims, List.of(), 0);
+    assertThat(step.precedenceMax()).isZero();
+    step = step.next().decide(RULES, 1, claims.subList(1, 2), List.of(), 100);
+    assertThat(step.precedenceMax()).isEqualTo(45);
+    assertThat(step.next().decide(RULES, 1, List.of(), List.of(), 200).precedenceMax())
         .isEqualTo(Integer.MAX_VALUE);
   }
 
   @Test
-  void aClaimThatTakesNothingRestsLongerEachTime() {
-    List<Claim> vain = List.of(claim(OWN, 0, 3, 7));
-    PreemptionPolicy state = PreemptionPolicy.CALM.round(RULES, 1, vain, GUESTS, 0).next();
-    assertThat(state.round(RULES, 1, vain, GUESTS, 9_999).invited()).isZero();
-    Step rests = state.round(RULES, 0, vain, GUESTS, 10_000);
-    assertThat(rests.invited()).isEqualTo(Integer.MAX_VALUE);
-    assertThat(rests.leave()).isEmpty();
-    assertThat(rests.next().round(RULES, 0, vain, GUESTS, 69_999).leave()).isEmpty();
-    Step again = rests.next().round(RULES, 0, vain, GUESTS, 70_000);
-    assertThat(again.leave()).isNotEmpty();
-    Step second = again.next().round(RULES, 1, vain, GUESTS, 80_000);
-    assertThat(second.invited()).isEqualTo(Integer.MAX_VALUE);
-    assertThat(second.next().round(RULES, 1, vain, GUESTS, 80_000 + 119_999).invited())
-        .isEqualTo(Integer.MAX_VALUE);
-    assertThat(second.next().round(RULES, 1, vain, GUESTS, 80_000 + 120_000).invited()).isZero();
-  }
-
-  @Test
-  void aClaimThatTakesWhatItIsOfferedGoesOn() {
+  void unusedClaimBacksOffExponentially() {
+    List<Claim> unusedClaims = List.of(claim(OWNER_HOME, 0, 3, 7));
     PreemptionPolicy state =
-        PreemptionPolicy.CALM.round(RULES, 0, List.of(claim(OWN, 0, 3, 7)), GUESTS, 0).next();
+        PreemptionPolicy.INITIAL.decide(RULES, 1, unusedClaims, GUESTS, 0).next();
+    assertThat(state.decide(RULES, 1, unusedClaims, GUESTS, 9_999).precedenceMax()).isZero();
+    Step firstBackoff = state.decide(RULES, 0, unusedClaims, GUESTS, 10_000);
+    assertThat(firstBackoff.precedenceMax()).isEqualTo(Integer.MAX_VALUE);
+    assertThat(firstBackoff.victims()).isEmpty();
+    assertThat(firstBackoff.next().decide(RULES, 0, unusedClaims, GUESTS, 69_999).victims())
+        .isEmpty();
+    Step afterBackoff = firstBackoff.next().decide(RULES, 0, unusedClaims, GUESTS, 70_000);
+    assertThat(afterBackoff.victims()).isNotEmpty();
+    Step secondBackoff = afterBackoff.next().decide(RULES, 1, unusedClaims, GUESTS, 80_000);
+    assertThat(secondBackoff.precedenceMax()).isEqualTo(Integer.MAX_VALUE);
+    assertThat(
+            secondBackoff
+                .next()
+                .decide(RULES, 1, unusedClaims, GUESTS, 80_000 + 119_999)
+                .precedenceMax())
+        .isEqualTo(Integer.MAX_VALUE);
+    assertThat(
+            secondBackoff
+                .next()
+                .decide(RULES, 1, unusedClaims, GUESTS, 80_000 + 120_000)
+                .precedenceMax())
+        .isZero();
+  }
+
+  @Test
+  void claimStaysActiveWhilePlacingTasks() {
+    PreemptionPolicy state =
+        PreemptionPolicy.INITIAL
+            .decide(RULES, 0, List.of(claim(OWNER_HOME, 0, 3, 7)), GUESTS, 0)
+            .next();
     for (int round = 1; round <= 5; round++) {
       Step step =
-          state.round(RULES, 0, List.of(claim(OWN, 0, 3, 7 + round)), GUESTS, round * 9_000L);
-      assertThat(step.leave()).isNotEmpty();
+          state.decide(
+              RULES, 0, List.of(claim(OWNER_HOME, 0, 3, 7 + round)), GUESTS, round * 9_000L);
+      assertThat(step.victims()).isNotEmpty();
       state = step.next();
     }
   }
 
   @Property(seed = "1")
-  void whoLeavesIsWorseThanTheBestThatWaitsAndCanBePacked(
-      @ForAll @Size(max = 6) List<@IntRange(max = 3) Integer> guests,
-      @ForAll @Size(max = 4) List<@IntRange(max = 3) Integer> claims,
-      @ForAll @IntRange(max = 1) int free) {
-    List<Running> running = new ArrayList<>();
-    for (int i = 0; i < guests.size(); i++) {
-      running.add(new Running(id(i + 1), guests.get(i), i % 3 != 0, false, i));
+  void victimsAreCheckpointableAndRankBelowBestClaim(
+      @ForAll @Size(max = 6) List<@IntRange(max = 3) Integer> guestPrecedences,
+      @ForAll @Size(max = 4) List<@IntRange(max = 3) Integer> claimPrecedences,
+      @ForAll @IntRange(max = 1) int freeSlots) {
+    List<RunningGuest> running = new ArrayList<>();
+    for (int i = 0; i < guestPrecedences.size(); i++) {
+      running.add(new RunningGuest(id(i + 1), guestPrecedences.get(i), i % 3 != 0, false, i));
     }
-    List<Claim> waiting = new ArrayList<>();
-    for (int i = 0; i < claims.size(); i++) {
-      waiting.add(claim(NodeName.of("h" + i), claims.get(i), i + 1L, 0));
+    List<Claim> pendingClaims = new ArrayList<>();
+    for (int i = 0; i < claimPrecedences.size(); i++) {
+      pendingClaims.add(claim(NodeName.of("h" + i), claimPrecedences.get(i), i + 1L, 0));
     }
-    int best = claims.stream().mapToInt(c -> c).min().orElse(Integer.MAX_VALUE);
-    Step step = PreemptionPolicy.CALM.round(RULES, free, waiting, running, 0);
-    for (ProcessId left : step.leave()) {
-      Running guest = running.stream().filter(r -> r.id().equals(left)).findFirst().orElseThrow();
-      assertThat(guest.packs()).isTrue();
-      assertThat(guest.precedence()).isGreaterThan(best);
-      assertThat(free).isZero();
+    int bestPrecedence =
+        claimPrecedences.stream()
+            .mapToInt(precedence -> precedence)
+            .min()
+            .orElse(Integer.MAX_VALUE);
+    Step step = PreemptionPolicy.INITIAL.decide(RULES, freeSlots, pendingClaims, running, 0);
+    for (ProcessId victim : step.victims()) {
+      RunningGuest guest =
+          running.stream().filter(task -> task.id().equals(victim)).findFirst().orElseThrow();
+      assertThat(guest.canCheckpoint()).isTrue();
+      assertThat(guest.precedence()).isGreaterThan(bestPrecedence);
+      assertThat(freeSlots).isZero();
     }
-    assertThat(step.leave()).hasSizeLessThanOrEqualTo(RULES.atOnce()).doesNotHaveDuplicates();
-    assertThat(step.invited()).isGreaterThanOrEqualTo(best);
+    assertThat(step.victims())
+        .hasSizeLessThanOrEqualTo(RULES.victimsPerRound())
+        .doesNotHaveDuplicates();
+    assertThat(step.precedenceMax()).isGreaterThanOrEqualTo(bestPrecedence);
   }
 }

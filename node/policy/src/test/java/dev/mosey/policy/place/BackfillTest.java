@@ -35,31 +35,31 @@ import org.junit.jupiter.api.Test;
 /** Simulates queues and hosts over time, using the production placement and reservation logic. */
 class BackfillTest {
   private static final BalancePolicy POLICY = new ThresholdPolicy(Tunes.DEFAULTS);
-  private static final long NEVER = -1;
+  private static final long NOT_STARTED = -1;
 
   private final List<Home> homes = new ArrayList<>();
   private final List<Host> hosts = new ArrayList<>();
   private final SplittableRandom random = new SplittableRandom(1);
   private long now;
 
-  private static final class Work {
+  private static final class SimulatedJob {
     private JobId id;
     private JobSpec spec;
-    private long runs;
-    private long since;
-    private long started = NEVER;
+    private long runtime;
+    private long submittedAt;
+    private long startedAt = NOT_STARTED;
 
-    private long ends() {
-      return started + runs;
+    private long finishTime() {
+      return startedAt + runtime;
     }
   }
 
   private static final class Home {
     private final NodeName name;
-    private final List<Work> queue = new ArrayList<>();
-    private final ReservationRequests wishes = new ReservationRequests();
-    private NodeName wishedAt;
-    private long jobs;
+    private final List<SimulatedJob> queue = new ArrayList<>();
+    private final ReservationRequests reservationRequests = new ReservationRequests();
+    private NodeName reservedHost;
+    private long jobCount;
 
     private Home(String name) {
       this.name = NodeName.of(name);
@@ -68,31 +68,31 @@ class BackfillTest {
 
   private static final class Host {
     private final HostId id;
-    private final Resources has;
+    private final Resources totalResources;
     private final int slots;
-    private final List<Work> running = new ArrayList<>();
-    private final BackfillReservation keeping = new BackfillReservation(Long.MAX_VALUE / 4);
+    private final List<SimulatedJob> running = new ArrayList<>();
+    private final BackfillReservation reservation = new BackfillReservation(Long.MAX_VALUE / 4);
 
-    private Host(String name, int slots, Resources has) {
+    private Host(String name, int slots, Resources totalResources) {
       this.id = new HostId(NodeName.of(name), 1);
       this.slots = slots;
-      this.has = has;
+      this.totalResources = totalResources;
     }
 
     private Resources free() {
-      Resources free = has;
-      for (Work work : running) {
-        free = free.minus(work.spec.resources());
+      Resources free = totalResources;
+      for (SimulatedJob job : running) {
+        free = free.minus(job.spec.resources());
       }
       return free;
     }
 
-    private boolean admits(Work work) {
-      return running.size() < slots && work.spec.resources().fits(free());
+    private boolean canAdmit(SimulatedJob job) {
+      return running.size() < slots && job.spec.resources().fits(free());
     }
   }
 
-  private static JobSpec spec(Resources request, long limit) {
+  private static JobSpec spec(Resources request, long timeLimit) {
     return new JobSpec(
         Kind.COMMAND,
         "",
@@ -107,7 +107,7 @@ class BackfillTest {
         null,
         null,
         null,
-        limit,
+        timeLimit,
         0,
         10_000,
         0,
@@ -122,33 +122,33 @@ class BackfillTest {
         null);
   }
 
-  private Home home(String name) {
+  private Home addHome(String name) {
     Home home = new Home(name);
     homes.add(home);
     return home;
   }
 
-  private Host host(String name, int slots, Resources more) {
-    Host host = new Host(name, slots, Resources.of(slots, 16_000).plus(more));
+  private Host addHost(String name, int slots, Resources extraResources) {
+    Host host = new Host(name, slots, Resources.of(slots, 16_000).plus(extraResources));
     hosts.add(host);
     return host;
   }
 
-  private Work submit(Home home, Resources request, long runs, long limit) {
-    Work work = new Work();
-    work.id = new JobId(home.name, ++home.jobs);
-    work.spec = spec(request, limit);
-    work.runs = runs;
-    work.since = now;
-    home.queue.add(work);
-    return work;
+  private SimulatedJob submit(Home home, Resources request, long runtime, long timeLimit) {
+    SimulatedJob job = new SimulatedJob();
+    job.id = new JobId(home.name, ++home.jobCount);
+    job.spec = spec(request, timeLimit);
+    job.runtime = runtime;
+    job.submittedAt = now;
+    home.queue.add(job);
+    return job;
   }
 
   private static Resources cores(int count) {
     return Resources.of(Map.of(Resources.CORES, (double) count));
   }
 
-  private OfferedCapacity room(Host host) {
+  private OfferedCapacity capacityOf(Host host) {
     Resources free = host.free();
     int slots = host.slots - host.running.size();
     NodeState state =
@@ -165,196 +165,224 @@ class BackfillTest {
                 true,
                 0,
                 60_000)
-            .having(host.has);
-    RoomWish wish = host.keeping.first(now).orElse(null);
-    if (wish == null) {
+            .withTotalResources(host.totalResources);
+    RoomWish reservationRequest = host.reservation.activeRequest(now).orElse(null);
+    if (reservationRequest == null) {
       return new OfferedCapacity(state, slots, free, 0);
     }
-    List<BackfillReservation.Running> running =
+    List<BackfillReservation.RunningTask> running =
         host.running.stream()
             .map(
-                work ->
-                    new BackfillReservation.Running(
-                        work.spec.resources(),
-                        work.spec.timeLimitMillis() == 0
+                job ->
+                    new BackfillReservation.RunningTask(
+                        job.spec.resources(),
+                        job.spec.timeLimitMillis() == 0
                             ? KeptRoom.UNKNOWN
-                            : work.started + work.spec.timeLimitMillis() - now))
+                            : job.startedAt + job.spec.timeLimitMillis() - now))
             .toList();
-    BackfillReservation.Offer offer = BackfillReservation.offer(wish, free, slots, running);
-    return new OfferedCapacity(state, offer.slots(), offer.free(), 0, offer.kept());
+    BackfillReservation.Offer offer =
+        BackfillReservation.backfillOffer(reservationRequest, free, slots, running);
+    return new OfferedCapacity(state, offer.slots(), offer.free(), 0, offer.reservation());
   }
 
   /** Repeats placement rounds until no assignment or reservation changes. */
   private void settle() {
-    boolean news = true;
-    while (news) {
-      news = false;
+    boolean hasChanged = true;
+    while (hasChanged) {
+      hasChanged = false;
       // Hosts make the same offer to every home with pending work, so the order is random.
       Collections.shuffle(homes, random);
       for (Home home : homes) {
-        news |= place(home);
+        hasChanged |= place(home);
       }
     }
   }
 
   private boolean place(Home home) {
-    List<OfferedCapacity> rooms = hosts.stream().map(this::room).toList();
+    List<OfferedCapacity> capacities = hosts.stream().map(this::capacityOf).toList();
     List<QueueHead> heads =
         home.queue.stream()
             .limit(64)
             .map(
-                work ->
+                job ->
                     new QueueHead(
-                        work.id, work.spec, List.of(Run.of(0)), 1, 50, 0, work.since, Set.of()))
+                        job.id, job.spec, List.of(Run.of(0)), 1, 50, 0, job.submittedAt, Set.of()))
             .toList();
     Placement.Matches matches =
         Placement.match(
-            POLICY, home.name, heads, rooms, 64, random, home.wishes, Map.of(), (_, _) -> false);
+            POLICY,
+            home.name,
+            heads,
+            capacities,
+            64,
+            random,
+            home.reservationRequests,
+            Map.of(),
+            (_, _) -> false);
     for (Assignment assignment : matches.assignments()) {
-      Work work =
-          home.queue.stream().filter(w -> w.id.number() == assignment.job()).findFirst().get();
-      Host host = hosts.stream().filter(h -> h.id.equals(assignment.host())).findFirst().get();
-      assertThat(host.admits(work)).as("a home never exceeds a host's capacity").isTrue();
-      work.started = now;
-      host.running.add(work);
-      home.queue.remove(work);
+      SimulatedJob job =
+          home.queue.stream()
+              .filter(pendingJob -> pendingJob.id.number() == assignment.job())
+              .findFirst()
+              .get();
+      Host host =
+          hosts.stream()
+              .filter(candidateHost -> candidateHost.id.equals(assignment.host()))
+              .findFirst()
+              .get();
+      assertThat(host.canAdmit(job)).as("a home never exceeds a host's capacity").isTrue();
+      job.startedAt = now;
+      host.running.add(job);
+      home.queue.remove(job);
     }
-    Optional<ReservationRequests.Wish> wish =
-        home.wishes.next(home.name, matches.blocked(), hosts.stream().map(this::room).toList());
-    NodeName at = wish.map(ReservationRequests.Wish::host).orElse(null);
+    Optional<ReservationRequests.Request> reservationRequest =
+        home.reservationRequests.nextRequest(
+            home.name, matches.blockedHeads(), hosts.stream().map(this::capacityOf).toList());
+    NodeName targetHost = reservationRequest.map(ReservationRequests.Request::host).orElse(null);
     boolean changed = false;
     for (Host host : hosts) {
       NodeName name = host.id.node();
-      if (name.equals(at)) {
-        QueueHead head = wish.get().head();
-        RoomWish wanted =
+      if (name.equals(targetHost)) {
+        QueueHead head = reservationRequest.get().head();
+        RoomWish message =
             new RoomWish(head.id(), head.spec().resources(), 50, now - head.sinceMillis());
-        changed |= host.keeping.wish(home.name, wanted, now);
-      } else if (name.equals(home.wishedAt)) {
-        changed |= host.keeping.wish(home.name, null, now);
+        changed |= host.reservation.setRequest(home.name, message, now);
+      } else if (name.equals(home.reservedHost)) {
+        changed |= host.reservation.setRequest(home.name, null, now);
       }
     }
-    home.wishedAt = at;
+    home.reservedHost = targetHost;
     return changed || !matches.assignments().isEmpty();
   }
 
   /**
    * Places jobs, then advances the clock to the next job exit. Returns false if no job is running.
    */
-  private boolean next() {
+  private boolean advanceToNextExit() {
     settle();
-    Optional<Work> next =
-        hosts.stream().flatMap(host -> host.running.stream()).min(Comparator.comparing(Work::ends));
-    next.ifPresent(
-        work -> {
-          now = work.ends();
-          hosts.forEach(host -> host.running.removeIf(each -> each.ends() <= now));
+    Optional<SimulatedJob> nextToFinish =
+        hosts.stream()
+            .flatMap(host -> host.running.stream())
+            .min(Comparator.comparing(SimulatedJob::finishTime));
+    nextToFinish.ifPresent(
+        job -> {
+          now = job.finishTime();
+          hosts.forEach(
+              host -> host.running.removeIf(runningJob -> runningJob.finishTime() <= now));
         });
-    return next.isPresent();
+    return nextToFinish.isPresent();
   }
 
   @Test
-  void aLargeJobStartsBeforeTheSmallOnesThatCameAfterIt() {
-    Home alpha = home("alpha");
-    host("alpha", 4, Resources.NONE);
-    for (int runs = 10; runs <= 40; runs += 10) {
-      submit(alpha, cores(1), runs, 0);
+  void largeJobStartsBeforeLaterSmallJobs() {
+    Home alpha = addHome("alpha");
+    addHost("alpha", 4, Resources.NONE);
+    for (int runtime = 10; runtime <= 40; runtime += 10) {
+      submit(alpha, cores(1), runtime, 0);
     }
     settle();
-    Work big = submit(alpha, cores(4), 10, 0);
-    List<Work> small = new ArrayList<>();
+    SimulatedJob largeJob = submit(alpha, cores(4), 10, 0);
+    List<SimulatedJob> smallJobs = new ArrayList<>();
     for (int i = 0; i < 40; i++) {
-      small.add(submit(alpha, cores(1), 5, 0));
+      smallJobs.add(submit(alpha, cores(1), 5, 0));
     }
-    while (next()) {
+    while (advanceToNextExit()) {
       assertThat(now).isLessThan(10_000);
     }
-    assertThat(big.started).isEqualTo(40);
-    assertThat(small).allMatch(work -> work.started >= 50);
+    assertThat(largeJob.startedAt).isEqualTo(40);
+    assertThat(smallJobs).allMatch(job -> job.startedAt >= 50);
   }
 
   @Test
-  void whatHasSurelyEndedBeforeItCanStartFillsTheRoomMeanwhile() {
-    Home alpha = home("alpha");
-    host("alpha", 4, Resources.NONE);
+  void backfillsJobsWhoseTimeLimitPrecedesReservation() {
+    Home alpha = addHome("alpha");
+    addHost("alpha", 4, Resources.NONE);
     submit(alpha, cores(3), 100, 100);
     settle();
-    Work big = submit(alpha, cores(4), 10, 0);
-    Work endless = submit(alpha, cores(1), 20, 0);
-    Work tooLong = submit(alpha, cores(1), 20, 101);
-    Work first = submit(alpha, cores(1), 20, 60);
-    Work second = submit(alpha, cores(1), 20, 60);
-    Work third = submit(alpha, cores(1), 20, 61);
-    while (next()) {
+    SimulatedJob largeJob = submit(alpha, cores(4), 10, 0);
+    SimulatedJob unlimitedJob = submit(alpha, cores(1), 20, 0);
+    SimulatedJob tooLongJob = submit(alpha, cores(1), 20, 101);
+    SimulatedJob first = submit(alpha, cores(1), 20, 60);
+    SimulatedJob second = submit(alpha, cores(1), 20, 60);
+    SimulatedJob third = submit(alpha, cores(1), 20, 61);
+    while (advanceToNextExit()) {
       assertThat(now).isLessThan(10_000);
     }
-    assertThat(first.started).isZero();
-    assertThat(second.started).isEqualTo(20);
-    assertThat(big.started).isEqualTo(100);
-    assertThat(List.of(endless.started, tooLong.started, third.started))
+    assertThat(first.startedAt).isZero();
+    assertThat(second.startedAt).isEqualTo(20);
+    assertThat(largeJob.startedAt).isEqualTo(100);
+    assertThat(List.of(unlimitedJob.startedAt, tooLongJob.startedAt, third.startedAt))
         .as("a third would end at 101")
         .containsOnly(110L);
   }
 
   @Test
-  void onlyWhatItLacksIsKeptForAJobThatWaitsForADevice() {
+  void reservesOnlyRequiredResourcesForGpuJob() {
     Resources gpu = Resources.of(Map.of("gpu", 1.0));
-    Home alpha = home("alpha");
-    host("alpha", 4, gpu);
+    Home alpha = addHome("alpha");
+    addHost("alpha", 4, gpu);
     submit(alpha, cores(1).plus(gpu), 100, 0);
     settle();
-    Work next = submit(alpha, cores(1).plus(gpu), 10, 0);
-    Work first = submit(alpha, cores(1), 50, 0);
-    Work second = submit(alpha, cores(1), 50, 0);
-    Work third = submit(alpha, cores(1), 50, 0);
-    while (next()) {
+    SimulatedJob gpuJob = submit(alpha, cores(1).plus(gpu), 10, 0);
+    SimulatedJob first = submit(alpha, cores(1), 50, 0);
+    SimulatedJob second = submit(alpha, cores(1), 50, 0);
+    SimulatedJob third = submit(alpha, cores(1), 50, 0);
+    while (advanceToNextExit()) {
       assertThat(now).isLessThan(10_000);
     }
-    assertThat(List.of(first.started, second.started)).containsOnly(0L);
-    assertThat(third.started).as("the last core is reserved for the next GPU job").isEqualTo(50);
-    assertThat(next.started).isEqualTo(100);
+    assertThat(List.of(first.startedAt, second.startedAt)).containsOnly(0L);
+    assertThat(third.startedAt).as("the last core is reserved for the next GPU job").isEqualTo(50);
+    assertThat(gpuJob.startedAt).isEqualTo(100);
   }
 
   /**
    * Every job that fits on some host eventually starts, however many small jobs the homes submit.
    */
   @Property(seed = "1", tries = 30)
-  void nobodyIsPassedForEver(@ForAll long seed, @ForAll @IntRange(min = 1, max = 3) int count) {
-    SplittableRandom draw = new SplittableRandom(seed);
+  void largeJobsAreNeverStarved(
+      @ForAll long seed, @ForAll @IntRange(min = 1, max = 3) int homeCount) {
+    SplittableRandom workloadRandom = new SplittableRandom(seed);
     homes.clear();
     hosts.clear();
     now = 0;
-    for (int i = 0; i < count; i++) {
-      home("h" + i);
-      host("h" + i, 2 + draw.nextInt(4), Resources.NONE);
+    for (int i = 0; i < homeCount; i++) {
+      addHome("h" + i);
+      addHost("h" + i, 2 + workloadRandom.nextInt(4), Resources.NONE);
     }
-    host("large", 8, Resources.of(Map.of("gpu", 2.0)));
-    List<Work> large = new ArrayList<>();
-    boolean waits = true;
-    for (int step = 0; waits && step < 5_000; step++) {
+    addHost("large", 8, Resources.of(Map.of("gpu", 2.0)));
+    List<SimulatedJob> largeJobs = new ArrayList<>();
+    boolean hasPendingLargeJob = true;
+    for (int step = 0; hasPendingLargeJob && step < 5_000; step++) {
       for (Home home : homes) {
         while (home.queue.size() < 6) {
-          int runs = 1 + draw.nextInt(10);
-          submit(home, cores(1), runs, draw.nextBoolean() ? runs + draw.nextInt(5) : 0);
+          int runtime = 1 + workloadRandom.nextInt(10);
+          submit(
+              home,
+              cores(1),
+              runtime,
+              workloadRandom.nextBoolean() ? runtime + workloadRandom.nextInt(5) : 0);
         }
-        if (step < 60 && draw.nextInt(10) == 0) {
-          Resources request = cores(2 + draw.nextInt(7));
-          boolean device = draw.nextInt(4) == 0;
-          Resources gpu = Resources.of(Map.of("gpu", 1.0 + draw.nextInt(2)));
-          large.add(submit(home, device ? request.plus(gpu) : request, 1 + draw.nextInt(10), 0));
+        if (step < 60 && workloadRandom.nextInt(10) == 0) {
+          Resources request = cores(2 + workloadRandom.nextInt(7));
+          boolean needsGpu = workloadRandom.nextInt(4) == 0;
+          Resources gpu = Resources.of(Map.of("gpu", 1.0 + workloadRandom.nextInt(2)));
+          largeJobs.add(
+              submit(
+                  home, needsGpu ? request.plus(gpu) : request, 1 + workloadRandom.nextInt(10), 0));
         }
       }
       settle();
-      if (hosts.stream().noneMatch(host -> host.keeping.first(now).isPresent())) {
+      if (hosts.stream().noneMatch(host -> host.reservation.activeRequest(now).isPresent())) {
         for (Home home : homes) {
           assertThat(home.queue)
               .as("no unreserved capacity is idle")
-              .noneMatch(work -> hosts.stream().anyMatch(host -> host.admits(work)));
+              .noneMatch(job -> hosts.stream().anyMatch(host -> host.canAdmit(job)));
         }
       }
-      next();
-      waits = step < 60 || large.stream().anyMatch(work -> work.started == NEVER);
+      advanceToNextExit();
+      hasPendingLargeJob =
+          step < 60 || largeJobs.stream().anyMatch(job -> job.startedAt == NOT_STARTED);
     }
-    assertThat(waits).as("small jobs starve a large job").isFalse();
+    assertThat(hasPendingLargeJob).as("small jobs starve a large job").isFalse();
   }
 }

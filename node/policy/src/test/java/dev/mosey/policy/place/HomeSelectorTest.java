@@ -14,35 +14,35 @@ class HomeSelectorTest {
   private static final List<NodeName> HOMES =
       Stream.of("alpha", "beta", "gamma", "delta").map(NodeName::of).toList();
 
-  private static NodeName choice(List<NodeName> homes, int key) {
-    return HomeSelector.of(homes, "key" + key).orElseThrow();
+  private static NodeName selectHome(List<NodeName> homes, int key) {
+    return HomeSelector.select(homes, "key" + key).orElseThrow();
   }
 
   @Test
-  void aKeyStaysWithItsHomeWhoeverElseGoes() {
-    for (NodeName gone : HOMES) {
-      List<NodeName> left = new ArrayList<>(HOMES.reversed());
-      left.remove(gone);
+  void selectionIsStableWhenOtherHomeIsRemoved() {
+    for (NodeName removedHome : HOMES) {
+      List<NodeName> remainingHomes = new ArrayList<>(HOMES.reversed());
+      remainingHomes.remove(removedHome);
       for (int key = 0; key < 100; key++) {
-        if (!choice(HOMES, key).equals(gone)) {
-          assertThat(choice(left, key)).isEqualTo(choice(HOMES, key));
+        if (!selectHome(HOMES, key).equals(removedHome)) {
+          assertThat(selectHome(remainingHomes, key)).isEqualTo(selectHome(HOMES, key));
         }
       }
     }
   }
 
   @Test
-  void eachHomeGetsItsShare() {
+  void spreadsKeysEvenly() {
     assertThat(
             IntStream.range(0, 1000)
-                .mapToObj(key -> choice(HOMES, key))
+                .mapToObj(key -> selectHome(HOMES, key))
                 .collect(Collectors.groupingBy(home -> home, Collectors.counting())))
         .hasSize(4)
-        .allSatisfy((home, keys) -> assertThat(keys).isBetween(200L, 300L));
+        .allSatisfy((home, keyCount) -> assertThat(keyCount).isBetween(200L, 300L));
   }
 
   @Test
-  void whereNobodyKeepsBooksNobodyIsChosen() {
-    assertThat(HomeSelector.of(List.of(), "key")).isEmpty();
+  void returnsEmptyWithoutHomes() {
+    assertThat(HomeSelector.select(List.of(), "key")).isEmpty();
   }
 }

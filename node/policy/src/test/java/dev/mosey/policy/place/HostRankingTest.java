@@ -1,8 +1,8 @@
 package dev.mosey.policy.place;
 
-import static dev.mosey.policy.place.PlaceSamples.ALPHA;
-import static dev.mosey.policy.place.PlaceSamples.BETA;
-import static dev.mosey.policy.place.PlaceSamples.GAMMA;
+import static dev.mosey.policy.place.PlacementFixtures.ALPHA;
+import static dev.mosey.policy.place.PlacementFixtures.BETA;
+import static dev.mosey.policy.place.PlacementFixtures.GAMMA;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mosey.policy.balance.BalancePolicy;
@@ -20,11 +20,16 @@ import org.junit.jupiter.api.Test;
 
 class HostRankingTest {
   private static final BalancePolicy POLICY = new OpportunityCostPolicy(Tunes.DEFAULTS);
-  private static final int TIMES = 1_000;
+  private static final int TRIALS = 1_000;
 
   /** Returns a node with eight slots and four cores of speed 1. */
   private static NodeState node(
-      NodeName name, double load, int running, double foreign, long memoryFreeMb, long ageMillis) {
+      NodeName name,
+      double load,
+      int running,
+      double foreignLoad,
+      long memoryFreeMb,
+      long ageMillis) {
     return new NodeState(
         new HostId(name, 1),
         load,
@@ -38,7 +43,7 @@ class HostRankingTest {
         true,
         ageMillis,
         60_000,
-        foreign,
+        foreignLoad,
         0,
         Resources.NONE);
   }
@@ -48,73 +53,73 @@ class HostRankingTest {
   }
 
   /** Counts how often each node ranks first over many seeds. */
-  private static Map<String, Integer> firsts(NodeState... nodes) {
-    Map<String, Integer> firsts = new TreeMap<>();
-    for (long seed = 0; seed < TIMES; seed++) {
-      NodeName first =
-          HostRanking.of(
+  private static Map<String, Integer> countWins(NodeState... nodes) {
+    Map<String, Integer> wins = new TreeMap<>();
+    for (long seed = 0; seed < TRIALS; seed++) {
+      NodeName winner =
+          HostRanking.rank(
                   POLICY, ALPHA, List.of(nodes), Resources.NONE, seed, new SplittableRandom(seed))
               .getFirst();
-      firsts.merge(first.value(), 1, Integer::sum);
+      wins.merge(winner.value(), 1, Integer::sum);
     }
-    return firsts;
+    return wins;
   }
 
   @Test
-  void whoHasTwiceTheRoomIsTakenFourTimesAsOftenAndNotAlways() {
-    Map<String, Integer> firsts = firsts(node(BETA, 0, 100), node(GAMMA, 2, 100));
-    assertThat(firsts.get("beta")).isBetween(TIMES * 3 / 4, TIMES * 17 / 20);
-    assertThat(firsts).containsKey("gamma");
+  void hostWithDoubleCapacityWinsFourTimesAsOften() {
+    Map<String, Integer> wins = countWins(node(BETA, 0, 100), node(GAMMA, 2, 100));
+    assertThat(wins.get("beta")).isBetween(TRIALS * 3 / 4, TRIALS * 17 / 20);
+    assertThat(wins).containsKey("gamma");
   }
 
   @Test
-  void theHomeIsTakenWhenNobodyHasMoreRoom() {
-    assertThat(firsts(node(ALPHA, 1, 0), node(BETA, 1, 0))).containsOnlyKeys("alpha");
-    assertThat(firsts(node(ALPHA, 2, 0), node(BETA, 0, 0)).get("beta")).isGreaterThan(700);
+  void prefersHomeUnlessAnotherHostHasMoreCapacity() {
+    assertThat(countWins(node(ALPHA, 1, 0), node(BETA, 1, 0))).containsOnlyKeys("alpha");
+    assertThat(countWins(node(ALPHA, 2, 0), node(BETA, 0, 0)).get("beta")).isGreaterThan(700);
   }
 
   @Test
-  void oneProcessMoreIsADifferenceHoweverMuchOthersWorkThere() {
-    double others = 40;
-    NodeState home = node(ALPHA, others + 0.25, 1, others, 12_000, 0);
-    NodeState idle = node(BETA, others, 0, others, 12_000, 0);
-    assertThat(firsts(home, idle)).containsOnlyKeys("beta");
+  void oneExtraTaskMattersDespiteHighForeignLoad() {
+    double foreignLoad = 40;
+    NodeState home = node(ALPHA, foreignLoad + 0.25, 1, foreignLoad, 12_000, 0);
+    NodeState idle = node(BETA, foreignLoad, 0, foreignLoad, 12_000, 0);
+    assertThat(countWins(home, idle)).containsOnlyKeys("beta");
   }
 
   @Test
-  void anOldReportOfFreeCoresIsNotTakenAtItsWord() {
-    assertThat(firsts(node(BETA, 3, 0), node(GAMMA, 0, 10_000))).containsOnlyKeys("beta");
+  void discountsFreeCoresInStaleReport() {
+    assertThat(countWins(node(BETA, 3, 0), node(GAMMA, 0, 10_000))).containsOnlyKeys("beta");
   }
 
   @Test
-  void aBusyNodeDoesNotBecomeBusierByTheAgeOfItsReport() {
-    assertThat(firsts(node(BETA, 6, 0), node(GAMMA, 4, 10_000))).containsOnlyKeys("gamma");
+  void doesNotInflateLoadOfBusyNodeWithStaleReport() {
+    assertThat(countWins(node(BETA, 6, 0), node(GAMMA, 4, 10_000))).containsOnlyKeys("gamma");
   }
 
   @Test
-  void whatHasEndedCountsAtOnceThoughTheExportedLoadFallsSlowly() {
-    NodeState ended = node(BETA, 1.5, 0, 0, 12_000, 0);
-    assertThat(firsts(ended, node(GAMMA, 4, 0))).containsOnlyKeys("beta");
-    NodeState foreign = node(BETA, 1.5, 0, 1.5, 12_000, 0);
-    assertThat(firsts(foreign, node(GAMMA, 4, 0))).containsOnlyKeys("gamma");
+  void countsExitsBeforeExportedLoadDecays() {
+    NodeState recentlyIdleNode = node(BETA, 1.5, 0, 0, 12_000, 0);
+    assertThat(countWins(recentlyIdleNode, node(GAMMA, 4, 0))).containsOnlyKeys("beta");
+    NodeState foreignLoadedNode = node(BETA, 1.5, 0, 1.5, 12_000, 0);
+    assertThat(countWins(foreignLoadedNode, node(GAMMA, 4, 0))).containsOnlyKeys("gamma");
   }
 
   @Test
-  void whatDidNotSayHowMuchMemoryItNeedsKeepsAwayFromWhereLittleIsLeft() {
-    NodeState scarce = node(BETA, 0.25, 1, 0, 1_000, 0);
-    NodeState queue = node(GAMMA, 1, 4, 0, 12_000, 0);
-    assertThat(firsts(scarce, queue)).containsOnlyKeys("gamma");
-    NodeState enough = node(BETA, 0.25, 1, 0, 11_000, 0);
-    assertThat(firsts(enough, queue)).containsOnlyKeys("beta");
+  void taskWithoutMemoryRequestAvoidsLowMemoryNode() {
+    NodeState lowMemoryNode = node(BETA, 0.25, 1, 0, 1_000, 0);
+    NodeState busyNode = node(GAMMA, 1, 4, 0, 12_000, 0);
+    assertThat(countWins(lowMemoryNode, busyNode)).containsOnlyKeys("gamma");
+    NodeState ampleMemoryNode = node(BETA, 0.25, 1, 0, 11_000, 0);
+    assertThat(countWins(ampleMemoryNode, busyNode)).containsOnlyKeys("beta");
   }
 
   @Test
-  void ofEqualHostsTheOneWithAWarmCacheIsFirstButLoadCountsMore() {
+  void warmCacheBreaksTiesButDoesNotOutweighLoad() {
     for (long seed = 0; seed < 20; seed++) {
       for (int running : List.of(0, 4)) {
         List<NodeState> hosts = List.of(node(BETA, 0, 100), node(GAMMA, running, 100));
         assertThat(
-                HostRanking.of(
+                HostRanking.rank(
                     POLICY,
                     ALPHA,
                     hosts,

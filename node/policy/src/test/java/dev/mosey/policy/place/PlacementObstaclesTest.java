@@ -1,9 +1,9 @@
 package dev.mosey.policy.place;
 
-import static dev.mosey.policy.place.PlaceSamples.ALPHA;
-import static dev.mosey.policy.place.PlaceSamples.BETA;
-import static dev.mosey.policy.place.PlaceSamples.room;
-import static dev.mosey.policy.place.PlaceSamples.spec;
+import static dev.mosey.policy.place.PlacementFixtures.ALPHA;
+import static dev.mosey.policy.place.PlacementFixtures.BETA;
+import static dev.mosey.policy.place.PlacementFixtures.capacity;
+import static dev.mosey.policy.place.PlacementFixtures.spec;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mosey.policy.balance.NodeState;
@@ -25,36 +25,38 @@ class PlacementObstaclesTest {
 
   private static final Reason NO_GZIP = new Reason(Cause.COMMAND_NOT_FOUND, "no gzip");
 
-  private static JobSpec wants(double cores, double memory) {
-    return spec(Resources.of(cores, memory), List.of(), List.of());
+  private static JobSpec requesting(double cores, double memoryMb) {
+    return spec(Resources.of(cores, memoryMb), List.of(), List.of());
   }
 
-  private static List<String> explained(JobSpec spec, OfferedCapacity... rooms) {
-    return PlacementObstacles.explain(null, spec, Map.of(BETA, NO_GZIP), List.of(rooms)).stream()
+  private static List<String> explain(JobSpec spec, OfferedCapacity... capacities) {
+    return PlacementObstacles.explain(null, spec, Map.of(BETA, NO_GZIP), List.of(capacities))
+        .stream()
         .map(
-            each ->
-                each.node()
-                    + (each.could()
+            candidate ->
+                candidate.node()
+                    + (candidate.could()
                         ? " could"
-                        : (each.lasting() ? " never: " : ": ") + each.cause()))
+                        : (candidate.lasting() ? " never: " : ": ") + candidate.cause()))
         .toList();
   }
 
   @Test
-  void namesTheFirstThingThatKeepsAJobFromEachNode() {
+  void reportsFirstObstacleForEachNode() {
     JobSpec spec = spec(Resources.of(1, 100), List.of(), List.of(ALPHA));
-    OfferedCapacity full = room("gamma", 1, 1, 0, Resources.NONE);
-    OfferedCapacity small = room("delta", 1, 1, 4, Resources.of(4, 50));
-    OfferedCapacity shy = new OfferedCapacity(room("epsilon", 0, 8).state(), 0, Resources.NONE, 0);
+    OfferedCapacity full = capacity("gamma", 1, 1, 0, Resources.NONE);
+    OfferedCapacity small = capacity("delta", 1, 1, 4, Resources.of(4, 50));
+    OfferedCapacity notOffering =
+        new OfferedCapacity(capacity("epsilon", 0, 8).state(), 0, Resources.NONE, 0);
     assertThat(
-            explained(
+            explain(
                 spec,
-                room("alpha", 0, 8),
-                room("beta", 0, 8),
+                capacity("alpha", 0, 8),
+                capacity("beta", 0, 8),
                 full,
                 small,
-                shy,
-                room("zeta", 0, 8)))
+                notOffering,
+                capacity("zeta", 0, 8)))
         .containsExactly(
             "alpha never: NODE_EXCLUDED",
             "beta never: COMMAND_NOT_FOUND",
@@ -62,7 +64,7 @@ class PlacementObstaclesTest {
             "delta: NODE_BUSY",
             "epsilon: NODE_BUSY",
             "zeta could");
-    assertThat(PlacementObstacles.explain(null, spec, Map.of(), List.of(full, small, shy)))
+    assertThat(PlacementObstacles.explain(null, spec, Map.of(), List.of(full, small, notOffering)))
         .extracting(WhyView.Candidate::why)
         .containsExactly(
             NodeReasons.noFreeSlot(8).text(),
@@ -71,52 +73,57 @@ class PlacementObstaclesTest {
   }
 
   @Test
-  void memoryThatOthersUseIsNotFree() {
-    assertThat(explained(wants(1, 9_000), room("alpha", 0, 8))).containsExactly("alpha: NODE_BUSY");
-    assertThat(explained(wants(1, 8_000), room("alpha", 0, 8))).containsExactly("alpha could");
+  void memoryUsedByOtherProcessesIsNotFree() {
+    assertThat(explain(requesting(1, 9_000), capacity("alpha", 0, 8)))
+        .containsExactly("alpha: NODE_BUSY");
+    assertThat(explain(requesting(1, 8_000), capacity("alpha", 0, 8)))
+        .containsExactly("alpha could");
   }
 
-  private static OfferedCapacity without(boolean open) {
-    HostId gamma = new HostId(PlaceSamples.GAMMA, 7);
-    Resources free = open ? Resources.NONE : Resources.of(8, 10_000);
-    NodeState state = new NodeState(gamma, 0, 1, 8, 0, 0, free, 0, 0, open, 0, 60_000);
+  private static OfferedCapacity nodeWithoutSlots(boolean isOpen) {
+    HostId gamma = new HostId(PlacementFixtures.GAMMA, 7);
+    Resources free = isOpen ? Resources.NONE : Resources.of(8, 10_000);
+    NodeState state = new NodeState(gamma, 0, 1, 8, 0, 0, free, 0, 0, isOpen, 0, 60_000);
     return new OfferedCapacity(state, 0, Resources.NONE, 0);
   }
 
   @Test
-  void aNodeThatIsClosedForNowHostsAgainLater() {
-    assertThat(explained(wants(1, 100), without(false))).containsExactly("gamma: NODE_CLOSED");
-    assertThat(explained(wants(1, 100), without(true)))
+  void closedNodeIsTemporaryObstacle() {
+    assertThat(explain(requesting(1, 100), nodeWithoutSlots(false)))
+        .containsExactly("gamma: NODE_CLOSED");
+    assertThat(explain(requesting(1, 100), nodeWithoutSlots(true)))
         .containsExactly("gamma never: NODE_UNSUITABLE");
-    assertThat(hopeless(wants(1, 100), without(false))).isNull();
-    assertThat(hopeless(wants(1, 100), without(true)))
+    assertThat(unschedulableReason(requesting(1, 100), nodeWithoutSlots(false))).isNull();
+    assertThat(unschedulableReason(requesting(1, 100), nodeWithoutSlots(true)))
         .isEqualTo("gamma: " + NodeReasons.NOT_A_HOST.text());
   }
 
-  private static String hopeless(JobSpec spec, OfferedCapacity... rooms) {
-    return PlacementObstacles.hopeless(spec, Arrays.asList(rooms)).orElse(null);
+  private static String unschedulableReason(JobSpec spec, OfferedCapacity... capacities) {
+    return PlacementObstacles.explainUnschedulable(spec, Arrays.asList(capacities)).orElse(null);
   }
 
   @Test
-  void aNodeThatIsOnlyBusyGivesHope() {
-    OfferedCapacity busy = room("alpha", 1, 1, 0, Resources.NONE);
-    assertThat(hopeless(wants(4, 9_000), busy)).isNull();
-    assertThat(hopeless(wants(1, 900_000), room("alpha", 0, 8), busy)).isNotNull();
-    assertThat(hopeless(wants(1, 100))).isNull();
+  void busyNodeDoesNotMakeJobUnschedulable() {
+    OfferedCapacity busy = capacity("alpha", 1, 1, 0, Resources.NONE);
+    assertThat(unschedulableReason(requesting(4, 9_000), busy)).isNull();
+    assertThat(unschedulableReason(requesting(1, 900_000), capacity("alpha", 0, 8), busy))
+        .isNotNull();
+    assertThat(unschedulableReason(requesting(1, 100))).isNull();
   }
 
   @Test
-  void saysWhatNoWaitingCanMend() {
-    OfferedCapacity alpha = room("alpha", 0, 8);
-    OfferedCapacity beta = room("beta", 0, 4);
-    assertThat(hopeless(spec(Resources.NONE, List.of(DELTA), List.of()), alpha, beta))
+  void explainsPermanentObstacles() {
+    OfferedCapacity alpha = capacity("alpha", 0, 8);
+    OfferedCapacity beta = capacity("beta", 0, 4);
+    assertThat(unschedulableReason(spec(Resources.NONE, List.of(DELTA), List.of()), alpha, beta))
         .isEqualTo(NodeReasons.restrictedTo(List.of(DELTA)).text());
-    assertThat(hopeless(spec(Resources.NONE, List.of(ALPHA), List.of()), alpha, beta)).isNull();
-    assertThat(hopeless(wants(4_000, 0), alpha, beta))
+    assertThat(unschedulableReason(spec(Resources.NONE, List.of(ALPHA), List.of()), alpha, beta))
+        .isNull();
+    assertThat(unschedulableReason(requesting(4_000, 0), alpha, beta))
         .isEqualTo("alpha: " + tooSmall(Resources.CORES, 4000, 8) + " (same for beta)");
-    assertThat(hopeless(wants(4_000, 0), alpha, beta, beta, beta, beta, beta))
+    assertThat(unschedulableReason(requesting(4_000, 0), alpha, beta, beta, beta, beta, beta))
         .endsWith(" (same for 5 other nodes)");
-    assertThat(hopeless(wants(1, 900_000), alpha, beta))
+    assertThat(unschedulableReason(requesting(1, 900_000), alpha, beta))
         .isEqualTo(
             "alpha: "
                 + tooSmall(Resources.MEMORY_MB, 900_000, 10_000)
@@ -128,29 +135,35 @@ class PlacementObstaclesTest {
     return NodeReasons.tooSmall(resource, needed, total).text();
   }
 
-  private static JobSpec asks(Resources resources) {
+  private static JobSpec requesting(Resources resources) {
     return spec(resources, List.of(), List.of());
   }
 
-  private static OfferedCapacity having(OfferedCapacity room, Resources has) {
-    return new OfferedCapacity(room.state().having(has), room.slots(), room.free(), room.ahead());
+  private static OfferedCapacity withResources(OfferedCapacity capacity, Resources resources) {
+    return new OfferedCapacity(
+        capacity.state().withTotalResources(resources),
+        capacity.slots(),
+        capacity.free(),
+        capacity.prefetchSlots());
   }
 
   @Test
-  void namesWhatNoNodeHasHoweverBusyTheyAre() {
-    OfferedCapacity busy = room("alpha", 1, 1, 0, Resources.NONE);
-    JobSpec gpus = asks(Resources.of(Map.of("gpu", 2.0)));
-    assertThat(hopeless(gpus, busy)).isEqualTo("alpha: " + tooSmall("gpu", 2, 0));
-    assertThat(hopeless(gpus, having(busy, Resources.of(Map.of("gpu", 1.0)))))
+  void reportsMissingResourcesEvenOnBusyNodes() {
+    OfferedCapacity busy = capacity("alpha", 1, 1, 0, Resources.NONE);
+    JobSpec gpuJob = requesting(Resources.of(Map.of("gpu", 2.0)));
+    assertThat(unschedulableReason(gpuJob, busy)).isEqualTo("alpha: " + tooSmall("gpu", 2, 0));
+    assertThat(unschedulableReason(gpuJob, withResources(busy, Resources.of(Map.of("gpu", 1.0)))))
         .isEqualTo("alpha: " + tooSmall("gpu", 2, 1));
-    assertThat(hopeless(gpus, having(busy, Resources.of(Map.of("gpu", 2.0)))))
+    assertThat(unschedulableReason(gpuJob, withResources(busy, Resources.of(Map.of("gpu", 2.0)))))
         .as("the GPUs exist but are in use")
         .isNull();
-    JobSpec ssd = asks(Resources.NONE.withLabels(List.of("ssd"), 1));
-    assertThat(hopeless(ssd, busy, room("beta", 0, 8)))
+    JobSpec ssdJob = requesting(Resources.NONE.withLabels(List.of("ssd"), 1));
+    assertThat(unschedulableReason(ssdJob, busy, capacity("beta", 0, 8)))
         .isEqualTo("alpha: " + NodeReasons.missingLabel("ssd").text() + " (same for beta)");
     Resources labels = Resources.NONE.withLabels(List.of("ssd"), Resources.PLENTY);
-    assertThat(explained(ssd, having(room("alpha", 0, 8), labels), room("gamma", 0, 8)))
+    assertThat(
+            explain(
+                ssdJob, withResources(capacity("alpha", 0, 8), labels), capacity("gamma", 0, 8)))
         .containsExactly("alpha could", "gamma never: NODE_UNSUITABLE");
   }
 }

@@ -1,8 +1,8 @@
 package dev.mosey.policy.place;
 
-import static dev.mosey.policy.place.PlaceSamples.ALPHA;
-import static dev.mosey.policy.place.PlaceSamples.BETA;
-import static dev.mosey.policy.place.PlaceSamples.GAMMA;
+import static dev.mosey.policy.place.PlacementFixtures.ALPHA;
+import static dev.mosey.policy.place.PlacementFixtures.BETA;
+import static dev.mosey.policy.place.PlacementFixtures.GAMMA;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mosey.policy.balance.BalancePolicy;
@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 
 class ProbeSelectorTest {
   private static final BalancePolicy POLICY = new OpportunityCostPolicy(Tunes.DEFAULTS);
-  private static final Set<NodeName> ALL = Set.of(ALPHA, BETA, GAMMA);
+  private static final Set<NodeName> ALL_NODES = Set.of(ALPHA, BETA, GAMMA);
 
   /** Returns a node with eight slots and two cores. */
   private static NodeState node(NodeName name, double speed, int running, long ageMillis) {
@@ -48,86 +48,102 @@ class ProbeSelectorTest {
         Resources.NONE);
   }
 
-  private static List<NodeName> whom(
-      BalancePolicy policy, Set<NodeName> invited, int tasks, int most, NodeState... states) {
-    return ProbeSelector.whom(
+  private static List<NodeName> selectTargets(
+      BalancePolicy policy,
+      Set<NodeName> offeringHosts,
+      int tasks,
+      int maxProbes,
+      NodeState... states) {
+    return ProbeSelector.select(
         policy,
         ALPHA,
         List.of(states),
-        invited::contains,
+        offeringHosts::contains,
         Resources.NONE,
         tasks,
         false,
-        most,
+        maxProbes,
         new SplittableRandom(1));
   }
 
   @Test
-  void aFasterNodeOfWhichOldNewsAreKnownIsAsked() {
-    assertThat(whom(POLICY, ALL, 1, 8, node(ALPHA, 1, 0, 0), node(BETA, 2, 1, 3_000)))
+  void probesFasterNodeWithStaleReport() {
+    assertThat(
+            selectTargets(POLICY, ALL_NODES, 1, 8, node(ALPHA, 1, 0, 0), node(BETA, 2, 1, 3_000)))
         .containsExactly(BETA);
-    assertThat(whom(POLICY, ALL, 1, 8, node(ALPHA, 1, 0, 0), node(BETA, 2, 1, 300)))
+    assertThat(selectTargets(POLICY, ALL_NODES, 1, 8, node(ALPHA, 1, 0, 0), node(BETA, 2, 1, 300)))
         .as("a fresh report is sufficient")
         .isEmpty();
   }
 
   @Test
-  void beforeWhatStartsWhateverTheLoadAlsoWhoWasFullIsAsked() {
-    NodeState[] full = {node(ALPHA, 1, 8, 0), node(BETA, 1, 8, 100), node(GAMMA, 1, 8, 20)};
-    assertThat(whom(POLICY, ALL, 1, 8, full)).as("no node has capacity").isEmpty();
-    List<NodeName> asked =
-        ProbeSelector.whom(
+  void probesFullNodesBeforeImmediateStart() {
+    NodeState[] fullNodes = {node(ALPHA, 1, 8, 0), node(BETA, 1, 8, 100), node(GAMMA, 1, 8, 20)};
+    assertThat(selectTargets(POLICY, ALL_NODES, 1, 8, fullNodes))
+        .as("no node has capacity")
+        .isEmpty();
+    List<NodeName> targets =
+        ProbeSelector.select(
             POLICY,
             ALPHA,
-            List.of(full),
-            ALL::contains,
+            List.of(fullNodes),
+            ALL_NODES::contains,
             Resources.NONE,
             1,
             true,
             8,
             new SplittableRandom(1));
-    assertThat(asked).as("gamma has just reported").containsExactly(BETA);
+    assertThat(targets).as("gamma has just reported").containsExactly(BETA);
   }
 
   @Test
-  void nobodyIsAskedWhoCouldNotBeBetterThanTheHome() {
-    assertThat(whom(POLICY, ALL, 1, 8, node(ALPHA, 1, 1, 0), node(BETA, 1, 0, 3_000))).isEmpty();
-    assertThat(whom(POLICY, ALL, 1, 8, node(ALPHA, 1, 2, 0), node(BETA, 1, 0, 3_000)))
+  void skipsNodesThatCannotBeatHome() {
+    assertThat(
+            selectTargets(POLICY, ALL_NODES, 1, 8, node(ALPHA, 1, 1, 0), node(BETA, 1, 0, 3_000)))
+        .isEmpty();
+    assertThat(
+            selectTargets(POLICY, ALL_NODES, 1, 8, node(ALPHA, 1, 2, 0), node(BETA, 1, 0, 3_000)))
         .as("the home's cores are taken")
         .containsExactly(BETA);
-    assertThat(whom(POLICY, ALL, 5, 8, node(ALPHA, 1, 1, 0), node(BETA, 1, 0, 3_000)))
+    assertThat(
+            selectTargets(POLICY, ALL_NODES, 5, 8, node(ALPHA, 1, 1, 0), node(BETA, 1, 0, 3_000)))
         .as("the home can't take five")
         .containsExactly(BETA);
   }
 
   @Test
-  void whoHasNotInvitedIsAskedHoweverFreshTheNews() {
-    assertThat(whom(POLICY, Set.of(), 1, 8, node(BETA, 1, 0, 100))).containsExactly(BETA);
-    assertThat(whom(POLICY, ALL, 1, 8, node(BETA, 1, 0, 9_000))).as("there is no choice").isEmpty();
+  void probesNodeWithoutOfferDespiteFreshReport() {
+    assertThat(selectTargets(POLICY, Set.of(), 1, 8, node(BETA, 1, 0, 100))).containsExactly(BETA);
+    assertThat(selectTargets(POLICY, ALL_NODES, 1, 8, node(BETA, 1, 0, 9_000)))
+        .as("there is no choice")
+        .isEmpty();
   }
 
   @Test
-  void whoPlacesWithoutLooksAsksNobody() {
-    BalancePolicy blind = new StaticPolicy(HostSelection.CHANCE);
-    assertThat(whom(blind, Set.of(), 1, 8, node(BETA, 2, 1, 3_000))).isEmpty();
-    assertThat(whom(POLICY, Set.of(), 1, 0, node(BETA, 2, 1, 3_000))).isEmpty();
+  void probesNothingWithRandomPlacementOrZeroLimit() {
+    BalancePolicy randomPolicy = new StaticPolicy(HostSelection.RANDOM);
+    assertThat(selectTargets(randomPolicy, Set.of(), 1, 8, node(BETA, 2, 1, 3_000))).isEmpty();
+    assertThat(selectTargets(POLICY, Set.of(), 1, 0, node(BETA, 2, 1, 3_000))).isEmpty();
   }
 
   @Property(seed = "1", tries = 200)
-  void neverTheHomeNeverWhoIsFullNeverTooMany(
+  void excludesHomeAndFullNodesAndRespectsLimit(
       @ForAll @Size(min = 1, max = 30) List<@IntRange(max = 8) Integer> running,
       @ForAll @LongRange(max = 5_000) long ageMillis,
-      @ForAll @IntRange(max = 10) int most) {
+      @ForAll @IntRange(max = 10) int maxProbes) {
     NodeState[] states = new NodeState[running.size()];
     for (int i = 0; i < states.length; i++) {
       NodeName name = i == 0 ? ALPHA : NodeName.of("n" + i);
       states[i] = node(name, 1 + i % 3, running.get(i), ageMillis);
     }
-    List<NodeName> whom = whom(POLICY, Set.of(), 1, most, states);
-    assertThat(whom).hasSizeLessThanOrEqualTo(most).doesNotHaveDuplicates().doesNotContain(ALPHA);
+    List<NodeName> targets = selectTargets(POLICY, Set.of(), 1, maxProbes, states);
+    assertThat(targets)
+        .hasSizeLessThanOrEqualTo(maxProbes)
+        .doesNotHaveDuplicates()
+        .doesNotContain(ALPHA);
     for (int i = 1; i < states.length; i++) {
       if (running.get(i) == 8) {
-        assertThat(whom).doesNotContain(states[i].name());
+        assertThat(targets).doesNotContain(states[i].name());
       }
     }
   }

@@ -2,7 +2,7 @@ package dev.mosey.policy.place;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mosey.policy.home.HomeSamples;
+import dev.mosey.policy.home.JobFixtures;
 import dev.mosey.policy.home.QueueHead;
 import dev.mosey.protocol.event.BooksEvent.Run;
 import dev.mosey.protocol.id.JobId;
@@ -12,52 +12,54 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 class QueueStallDetectorTest {
-  private final QueueStallDetector standstill = new QueueStallDetector();
+  private final QueueStallDetector detector = new QueueStallDetector();
 
-  private static QueueHead head(long job, int task, long since) {
+  private static QueueHead head(long job, int task, long sinceMillis) {
     return new QueueHead(
-        new JobId(HomeSamples.HOME, job),
-        HomeSamples.job().array("1-9").spec(),
+        new JobId(JobFixtures.HOME, job),
+        JobFixtures.job().array("1-9").spec(),
         List.of(new Run(task, 8)),
         9 - task,
         50,
         job,
-        since,
+        sinceMillis,
         Set.of());
   }
 
   @Test
-  void noticesWhatDoesNotBeginAndThenMoreAndMoreSeldom() {
-    List<Long> noticed = new ArrayList<>();
+  void reportsStallWithExponentialBackoff() {
+    List<Long> detectionSeconds = new ArrayList<>();
     for (long now = 0; now <= 1_300_000; now += 2_000) {
-      if (standstill.look(head(1, 0, 5), now)) {
-        noticed.add(now / 1_000);
+      if (detector.check(head(1, 0, 5), now)) {
+        detectionSeconds.add(now / 1_000);
       }
     }
-    assertThat(noticed).containsExactly(10L, 20L, 40L, 80L, 160L, 320L, 620L, 920L, 1_220L);
-    assertThat(standstill.millis(new JobId(HomeSamples.HOME, 1), 1_300_000)).isEqualTo(1_300_000);
-    assertThat(standstill.millis(new JobId(HomeSamples.HOME, 2), 1_300_000)).isZero();
+    assertThat(detectionSeconds)
+        .containsExactly(10L, 20L, 40L, 80L, 160L, 320L, 620L, 920L, 1_220L);
+    assertThat(detector.stalledMillis(new JobId(JobFixtures.HOME, 1), 1_300_000))
+        .isEqualTo(1_300_000);
+    assertThat(detector.stalledMillis(new JobId(JobFixtures.HOME, 2), 1_300_000)).isZero();
   }
 
   @Test
-  void leavesAloneWhatMovesOnOrHasNoRoom() {
-    for (int turn = 0; turn < 30; turn++) {
-      long now = turn * 8_000L;
-      assertThat(standstill.look(head(1, turn % 9, 5), now))
+  void ignoresProgressingQueueAndLackOfCapacity() {
+    for (int round = 0; round < 30; round++) {
+      long now = round * 8_000L;
+      assertThat(detector.check(head(1, round % 9, 5), now))
           .as("the array is progressing")
           .isFalse();
     }
-    for (int turn = 0; turn < 30; turn++) {
-      long now = turn * 8_000L;
-      assertThat(standstill.look(head(2, 0, now), now))
+    for (int round = 0; round < 30; round++) {
+      long now = round * 8_000L;
+      assertThat(detector.check(head(2, 0, now), now))
           .as("the job was started and requeued")
           .isFalse();
     }
-    for (int turn = 0; turn < 30; turn++) {
-      long now = turn * 8_000L;
-      QueueHead first = turn % 2 == 0 ? head(3, 0, 5) : null;
-      assertThat(standstill.look(first, now)).as("capacity is only intermittently free").isFalse();
+    for (int round = 0; round < 30; round++) {
+      long now = round * 8_000L;
+      QueueHead head = round % 2 == 0 ? head(3, 0, 5) : null;
+      assertThat(detector.check(head, now)).as("capacity is only intermittently free").isFalse();
     }
-    assertThat(standstill.millis(new JobId(HomeSamples.HOME, 3), 240_000)).isZero();
+    assertThat(detector.stalledMillis(new JobId(JobFixtures.HOME, 3), 240_000)).isZero();
   }
 }

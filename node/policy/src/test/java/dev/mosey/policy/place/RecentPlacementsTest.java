@@ -1,8 +1,8 @@
 package dev.mosey.policy.place;
 
-import static dev.mosey.policy.place.PlaceSamples.ALPHA;
-import static dev.mosey.policy.place.PlaceSamples.head;
-import static dev.mosey.policy.place.PlaceSamples.room;
+import static dev.mosey.policy.place.PlacementFixtures.ALPHA;
+import static dev.mosey.policy.place.PlacementFixtures.capacity;
+import static dev.mosey.policy.place.PlacementFixtures.head;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mosey.policy.balance.BalancePolicy;
@@ -24,51 +24,59 @@ import org.junit.jupiter.api.Test;
 class RecentPlacementsTest {
   private static final BalancePolicy POLICY = new OpportunityCostPolicy(Tunes.DEFAULTS);
 
-  private final RecentPlacements given = new RecentPlacements();
+  private final RecentPlacements recentPlacements = new RecentPlacements();
   private final Map<String, Integer> counts = new TreeMap<>();
 
-  private NodeName starts(int job, long nowMillis, OfferedCapacity... rooms) {
-    QueueHead usual = head(job, 1);
-    QueueHead now =
-        new QueueHead(usual.id(), usual.spec(), usual.tasks(), 1, 0, job - 1_000, 0, Set.of());
-    Assignment placed =
+  private NodeName placeImmediately(int job, long nowMillis, OfferedCapacity... capacities) {
+    QueueHead normalHead = head(job, 1);
+    QueueHead immediateHead =
+        new QueueHead(
+            normalHead.id(), normalHead.spec(), normalHead.tasks(), 1, 0, job - 1_000, 0, Set.of());
+    Assignment assignment =
         Placement.match(
                 POLICY,
                 ALPHA,
-                List.of(now),
-                List.of(rooms),
+                List.of(immediateHead),
+                List.of(capacities),
                 1,
                 new SplittableRandom(job),
                 null,
-                given.counts(nowMillis),
+                recentPlacements.counts(nowMillis),
                 (_, _) -> false)
             .assignments()
             .getFirst();
-    NodeName host = placed.host().node();
-    given.add(host, 1, nowMillis);
+    NodeName host = assignment.host().node();
+    recentPlacements.add(host, 1, nowMillis);
     counts.merge(host.value(), 1, Integer::sum);
     return host;
   }
 
   @Test
-  void idleNodesTakeTurnsThoughNothingRunsAnyMore() {
+  void rotatesShortTasksOverIdleNodes() {
     for (int job = 1; job <= 42; job++) {
-      starts(job, job * 100L, room("alpha", 0, 2), room("beta", 0, 2), room("gamma", 0, 2));
+      placeImmediately(
+          job,
+          job * 100L,
+          capacity("alpha", 0, 2),
+          capacity("beta", 0, 2),
+          capacity("gamma", 0, 2));
     }
     assertThat(counts).isEqualTo(Map.of("alpha", 14, "beta", 14, "gamma", 14));
   }
 
   @Test
-  void whoIsBusyGetsNothingForHavingHadNothing() {
+  void skipsBusyNodeWithoutRecentPlacements() {
     for (int job = 1; job <= 10; job++) {
-      assertThat(starts(job, 0, room("alpha", 0, 2), room("beta", 3, 2))).isEqualTo(ALPHA);
+      assertThat(placeImmediately(job, 0, capacity("alpha", 0, 2), capacity("beta", 3, 2)))
+          .isEqualTo(ALPHA);
     }
   }
 
   @Test
-  void oneThatComesAloneStartsAtHome() {
+  void isolatedTaskStartsOnHome() {
     for (int job = 1; job <= 5; job++) {
-      assertThat(starts(job, job * 60_000L, room("alpha", 0, 2), room("beta", 0, 2)))
+      assertThat(
+              placeImmediately(job, job * 60_000L, capacity("alpha", 0, 2), capacity("beta", 0, 2)))
           .isEqualTo(ALPHA);
     }
   }

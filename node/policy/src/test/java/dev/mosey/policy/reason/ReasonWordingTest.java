@@ -2,7 +2,7 @@ package dev.mosey.policy.reason;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mosey.policy.home.HomeSamples;
+import dev.mosey.policy.home.JobFixtures;
 import dev.mosey.protocol.id.JobId;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.Blob;
@@ -72,7 +72,7 @@ class ReasonWordingTest {
           Map.entry(List.class, List.of(List.of(BETA, NodeName.of("gamma")), List.of(BETA))),
           Map.entry(Map.class, List.of(Map.of(), Map.of(BETA, NodeReasons.TASK_FAILED_THERE))),
           Map.entry(JobId.class, List.of(JOB)),
-          Map.entry(JobSpec.class, List.of(HomeSamples.job().spec())),
+          Map.entry(JobSpec.class, List.of(JobFixtures.job().spec())),
           Map.entry(Blob.class, List.of(BLOB)),
           Map.entry(Image.class, Arrays.asList(null, new Image(BLOB, "x", BETA, 0, 0, TIME))),
           Map.entry(Reason.class, List.of(new Reason(Cause.OTHER, "<reason>"))),
@@ -92,7 +92,7 @@ class ReasonWordingTest {
                   new KeptRoom(JOB, 1, Resources.NONE, 0, 40_000))));
 
   @Test
-  void matchesTheGoldenFile() throws Exception {
+  void matchesGoldenFile() throws Exception {
     StringBuilder text = new StringBuilder();
     for (Map.Entry<String, List<Reason>> entry : render().entrySet()) {
       text.append(entry.getKey()).append('\n');
@@ -110,7 +110,7 @@ class ReasonWordingTest {
   }
 
   @Test
-  void reasonsOfHostsKeepTheirCauseWhenAnOlderHomeDropsTheCode() {
+  void recoversHostCausesFromTextWhenOlderHomeDropsCode() {
     assertThat(
             List.of(
                 ExitReasons.TIME_LIMIT,
@@ -130,7 +130,7 @@ class ReasonWordingTest {
   }
 
   @Test
-  void everyCauseHasAText() throws Exception {
+  void everyCauseHasText() throws Exception {
     assertThat(render().values().stream().flatMap(List::stream).map(Reason::cause))
         .contains(Cause.values());
   }
@@ -161,7 +161,8 @@ class ReasonWordingTest {
     List<Reason> reasons = new ArrayList<>();
     for (int call = 0; call < calls; call++) {
       int index = call;
-      Object[] arguments = samples.stream().map(each -> each.get(index % each.size())).toArray();
+      Object[] arguments =
+          samples.stream().map(values -> values.get(index % values.size())).toArray();
       reasons.add((Reason) factory.invoke(null, arguments));
     }
     return reasons;

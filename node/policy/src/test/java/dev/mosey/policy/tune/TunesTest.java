@@ -15,7 +15,7 @@ class TunesTest {
   private static final NodeName ALPHA = NodeName.of("alpha");
 
   @Test
-  void whatWasNeverSetHasItsDefault() {
+  void unsetTuneHasDefaultValue() {
     assertThat(Tunes.DEFAULTS.number(Tune.DIFFERENTIAL)).isEqualTo(0.3);
     assertThat(Tunes.DEFAULTS.text(Tune.POLICY)).isEqualTo("opportunity-cost");
     assertThat(Tunes.DEFAULTS.millis(Tune.LEASE_NEVER)).isEqualTo(600_000);
@@ -23,10 +23,10 @@ class TunesTest {
 
   @ParameterizedTest
   @EnumSource(Tune.class)
-  void everyDefaultIsWithinItsOwnRange(Tune tune) {
+  void everyDefaultIsValid(Tune tune) {
     assertThat(tune.normalise(tune.defaultValue())).isEqualTo(tune.defaultValue());
-    assertThat(tune.meaning()).isNotBlank();
-    assertThat(Tune.named(tune.wireName())).contains(tune);
+    assertThat(tune.description()).isNotBlank();
+    assertThat(Tune.findByName(tune.wireName())).contains(tune);
   }
 
   @ParameterizedTest
@@ -41,8 +41,8 @@ class TunesTest {
     "cost.bandwidth, 100MiB/s, 100",
     "policy, STATIC, static"
   })
-  void understandsUsualWaysOfWriting(String name, String written, String value) {
-    assertThat(Tune.named(name).orElseThrow().normalise(written)).isEqualTo(value);
+  void normalisesUnitsAndCase(String name, String input, String expected) {
+    assertThat(Tune.findByName(name).orElseThrow().normalise(input)).isEqualTo(expected);
   }
 
   @ParameterizedTest
@@ -52,43 +52,44 @@ class TunesTest {
     "residency, 99d, out of range", "policy, best, expected opportunity-cost or threshold",
     "memory-low, '  ', expected a number"
   })
-  void saysWhatIsWrong(String name, String written, String message) {
-    assertThatThrownBy(() -> Tune.named(name).orElseThrow().normalise(written))
+  void rejectsInvalidValueWithMessage(String name, String input, String message) {
+    assertThatThrownBy(() -> Tune.findByName(name).orElseThrow().normalise(input))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining(message);
   }
 
   @Test
-  void everyChangeIsANewVersionAndKeepsOnlyWhatDiffers() {
+  void changeIncrementsVersionAndOmitsDefaults() {
     Tunes tunes = Tunes.DEFAULTS.with(Map.of("differential", "0.50", "residency", "5"), ALPHA);
-    assertThat(tunes.set()).isEqualTo(new TuneSet(1, ALPHA, Map.of("differential", "0.5")));
-    assertThat(tunes.set().beats(Tunes.DEFAULTS.set())).isTrue();
-    Tunes back = tunes.with(Map.of("differential", ""), ALPHA);
-    assertThat(back.set()).isEqualTo(new TuneSet(2, ALPHA, Map.of()));
+    assertThat(tunes.tuneSet()).isEqualTo(new TuneSet(1, ALPHA, Map.of("differential", "0.5")));
+    assertThat(tunes.tuneSet().beats(Tunes.DEFAULTS.tuneSet())).isTrue();
+    Tunes reverted = tunes.with(Map.of("differential", ""), ALPHA);
+    assertThat(reverted.tuneSet()).isEqualTo(new TuneSet(2, ALPHA, Map.of()));
   }
 
   @Test
-  void namesWhatDiffersFromEarlierOnes() {
+  void describesChangesSinceEarlierVersion() {
     Tunes earlier = Tunes.DEFAULTS.with(Map.of("residency", "10s"), ALPHA);
-    Tunes now = earlier.with(Map.of("differential", "0.5", "residency", ""), ALPHA);
-    assertThat(now.changesSince(earlier)).isEqualTo("differential 0.3 -> 0.5, residency 10 -> 5");
-    assertThat(now.changesSince(now)).isEmpty();
+    Tunes current = earlier.with(Map.of("differential", "0.5", "residency", ""), ALPHA);
+    assertThat(current.changesSince(earlier))
+        .isEqualTo("differential 0.3 -> 0.5, residency 10 -> 5");
+    assertThat(current.changesSince(current)).isEmpty();
   }
 
   @Test
-  void refusesUnknownNamesAndContradictions() {
-    assertThat(Tunes.DEFAULTS.refusals(Map.of("speed", "1"))).containsOnlyKeys("speed");
-    assertThat(Tunes.DEFAULTS.refusals(Map.of("memory-low", "20")))
+  void rejectsUnknownNamesAndContradictions() {
+    assertThat(Tunes.DEFAULTS.validate(Map.of("speed", "1"))).containsOnlyKeys("speed");
+    assertThat(Tunes.DEFAULTS.validate(Map.of("memory-low", "20")))
         .containsEntry("memory-low", "memory-high must not be lower than memory-low");
-    assertThat(Tunes.DEFAULTS.refusals(Map.of("memory-low", "20", "memory-high", "30"))).isEmpty();
+    assertThat(Tunes.DEFAULTS.validate(Map.of("memory-low", "20", "memory-high", "30"))).isEmpty();
   }
 
   @Test
-  void whatANewerVersionSetIsPassedOnAndCountsAsNotSet() {
+  void preservesButIgnoresValuesFromNewerRelease() {
     TuneSet newer = new TuneSet(7, ALPHA, Map.of("policy", "auction", "haste", "9"));
     Tunes tunes = new Tunes(newer);
     assertThat(tunes.text(Tune.POLICY)).isEqualTo("opportunity-cost");
-    assertThat(tunes.with(Map.of("residency", "9"), ALPHA).set().values())
+    assertThat(tunes.with(Map.of("residency", "9"), ALPHA).tuneSet().values())
         .containsEntry("haste", "9")
         .containsEntry("policy", "auction");
   }

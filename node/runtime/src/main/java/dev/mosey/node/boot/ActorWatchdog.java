@@ -19,32 +19,33 @@ final class ActorWatchdog {
   /**
    * Creates the watchdog's behavior.
    *
-   * @param vital the actors to watch, by their user-facing names
-   * @param ending true while the node is shutting down, when actors are expected to stop
-   * @param broken receives a one-line error message, at most once
+   * @param actors the actors to watch, by their user-facing names
+   * @param shuttingDown true while the node is shutting down, when actors are expected to stop
+   * @param onFailure receives a one-line error message, at most once
    */
   static Behavior<Void> create(
-      Map<String, ActorRef<?>> vital, BooleanSupplier ending, Consumer<String> broken) {
+      Map<String, ActorRef<?>> actors, BooleanSupplier shuttingDown, Consumer<String> onFailure) {
     return Behaviors.setup(
         context -> {
-          vital.values().forEach(context::watch);
+          actors.values().forEach(context::watch);
           return Behaviors.receive(Void.class)
               .onSignal(
                   Terminated.class,
-                  gone -> {
-                    if (ending.getAsBoolean()) {
+                  terminated -> {
+                    if (shuttingDown.getAsBoolean()) {
                       return Behaviors.stopped();
                     }
-                    broken.accept("the " + wordOf(gone.getRef(), vital) + " failed: see the log");
+                    onFailure.accept(
+                        "the " + nameOf(terminated.getRef(), actors) + " failed: see the log");
                     return Behaviors.stopped();
                   })
               .build();
         });
   }
 
-  private static String wordOf(ActorRef<?> gone, Map<String, ActorRef<?>> vital) {
-    return vital.entrySet().stream()
-        .filter(each -> each.getValue().equals(gone))
+  private static String nameOf(ActorRef<?> actor, Map<String, ActorRef<?>> actors) {
+    return actors.entrySet().stream()
+        .filter(entry -> entry.getValue().equals(actor))
         .map(Map.Entry::getKey)
         .findFirst()
         .orElseThrow();

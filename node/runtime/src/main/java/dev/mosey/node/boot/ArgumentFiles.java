@@ -23,19 +23,19 @@ final class ArgumentFiles {
    * Replaces each file reference with the arguments in that file. A reference to a missing file is
    * left as is.
    */
-  static List<String> expanded(String... words) {
-    List<String> all = new ArrayList<>();
-    for (String word : words) {
-      boolean named = word.length() > 1 && word.charAt(0) == '@';
-      if (named && word.charAt(1) == '@') {
-        all.add(word.substring(1));
-      } else if (named && Files.isRegularFile(Path.of(word.substring(1)))) {
-        all.addAll(read(Path.of(word.substring(1))));
+  static List<String> expand(String... arguments) {
+    List<String> result = new ArrayList<>();
+    for (String argument : arguments) {
+      boolean hasPrefix = argument.length() > 1 && argument.charAt(0) == '@';
+      if (hasPrefix && argument.charAt(1) == '@') {
+        result.add(argument.substring(1));
+      } else if (hasPrefix && Files.isRegularFile(Path.of(argument.substring(1)))) {
+        result.addAll(read(Path.of(argument.substring(1))));
       } else {
-        all.add(word);
+        result.add(argument);
       }
     }
-    return all;
+    return result;
   }
 
   private static List<String> read(Path file) {
@@ -48,19 +48,17 @@ final class ArgumentFiles {
       tokens.quoteChar('"');
       tokens.quoteChar('\'');
       tokens.commentChar('#');
-      List<String> words = new ArrayList<>();
+      List<String> arguments = new ArrayList<>();
       while (tokens.nextToken() != StreamTokenizer.TT_EOF) {
-        words.add(tokens.sval);
+        arguments.add(tokens.sval);
       }
-      return words;
-    } catch (NotText unclear) {
+      return arguments;
+    } catch (NotText e) {
       throw new DaemonException(
-          DaemonException.USAGE,
-          unclear.what(file.toString()),
-          unclear.hint(file.toString(), null));
-    } catch (IOException unreadable) {
+          DaemonException.USAGE, e.what(file.toString()), e.hint(file.toString(), null));
+    } catch (IOException e) {
       throw new DaemonException(
-          DaemonException.USAGE, "cannot read " + file + ": " + FileTrouble.why(unreadable), null);
+          DaemonException.USAGE, "cannot read " + file + ": " + FileTrouble.why(e), null);
     }
   }
 }

@@ -25,7 +25,7 @@ import java.util.stream.Stream;
  * uses the daemon's own settings loader and starts nothing.
  */
 public final class CheckConfMain {
-  private static final int FAULTS = 1;
+  private static final int EXIT_INVALID = 1;
 
   private final PrintStream out;
   private final PrintStream err;
@@ -74,27 +74,29 @@ public final class CheckConfMain {
 
   static int run(
       String[] arguments, Map<String, String> environment, PrintStream out, PrintStream err) {
-    List<String> words = List.of(arguments);
-    String usual = environment.getOrDefault("MOSEY_FORMAT", "");
-    CheckConfMain check = new CheckConfMain(out, err, Common.isJsonWanted(words, usual));
+    List<String> argumentList = List.of(arguments);
+    String defaultFormat = environment.getOrDefault("MOSEY_FORMAT", "");
+    CheckConfMain checker =
+        new CheckConfMain(out, err, Common.isJsonWanted(argumentList, defaultFormat));
     try {
-      Parsed<?> typed = Parser.parse(command(), words);
-      String asked = Help.asked(typed, MosdMain.WIDTH);
-      if (asked != null) {
-        out.print(asked);
+      Parsed<?> parsed = Parser.parse(command(), argumentList);
+      String helpText = Help.asked(parsed, MosdMain.HELP_WIDTH);
+      if (helpText != null) {
+        out.print(helpText);
         return 0;
       }
-      if (!usual.isEmpty() && !typed.has(Common.OUTPUT)) {
-        Common.OUTPUT.values().check("MOSEY_FORMAT", usual);
+      if (!defaultFormat.isEmpty() && !parsed.has(Common.OUTPUT)) {
+        Common.OUTPUT.values().check("MOSEY_FORMAT", defaultFormat);
       }
-      Path file = typed.operands().isEmpty() ? null : Path.of(typed.operand());
-      boolean quiet = "quiet".equals(typed.has(Common.OUTPUT) ? typed.text(Common.OUTPUT) : usual);
-      return check.check(SettingsLoader.fileToRead(file, null, environment), environment, quiet);
-    } catch (Failure wrong) {
+      Path file = parsed.operands().isEmpty() ? null : Path.of(parsed.operand());
+      boolean quiet =
+          "quiet".equals(parsed.has(Common.OUTPUT) ? parsed.text(Common.OUTPUT) : defaultFormat);
+      return checker.check(SettingsLoader.fileToRead(file, null, environment), environment, quiet);
+    } catch (Failure e) {
       String hint = "see 'mos_checkconf --help'";
-      return check.refuse(wrong.getMessage(), Objects.requireNonNullElse(wrong.hint(), hint));
-    } catch (IllegalArgumentException wrong) {
-      return check.refuse(wrong.getMessage(), null);
+      return checker.reportUsageError(e.getMessage(), Objects.requireNonNullElse(e.hint(), hint));
+    } catch (IllegalArgumentException e) {
+      return checker.reportUsageError(e.getMessage(), null);
     }
   }
 
@@ -102,13 +104,15 @@ public final class CheckConfMain {
     ConfigProblems problems = new ConfigProblems();
     MosdMain.load(Map.of(), file, environment, problems);
     if (json) {
-      print(Page.of(faults(problems)));
+      printJson(Page.of(toFaults(problems)));
     } else {
-      problems.warnings().forEach(warning -> say("warning: " + warning.what(), warning.hint()));
-      problems.refusals().forEach(refused -> say(refused.what(), refused.hint()));
+      problems
+          .warnings()
+          .forEach(warning -> printError("warning: " + warning.message(), warning.hint()));
+      problems.errors().forEach(error -> printError(error.message(), error.hint()));
     }
-    if (!problems.refusals().isEmpty()) {
-      return FAULTS;
+    if (!problems.errors().isEmpty()) {
+      return EXIT_INVALID;
     }
     if (!json && !quiet) {
       out.println("mos_checkconf: " + (file == null ? "the environment" : file) + " is valid");
@@ -116,31 +120,31 @@ public final class CheckConfMain {
     return 0;
   }
 
-  private static List<ProgramFault> faults(ConfigProblems problems) {
+  private static List<ProgramFault> toFaults(ConfigProblems problems) {
     return Stream.concat(
             problems.warnings().stream()
-                .map(each -> new ProgramFault("warning", each.what(), each.hint())),
-            problems.refusals().stream()
-                .map(each -> new ProgramFault("refused", each.what(), each.hint())))
+                .map(problem -> new ProgramFault("warning", problem.message(), problem.hint())),
+            problems.errors().stream()
+                .map(problem -> new ProgramFault("refused", problem.message(), problem.hint())))
         .toList();
   }
 
-  private int refuse(String message, String hint) {
+  private int reportUsageError(String message, String hint) {
     if (json) {
-      print(new ProgramFault.Whole(new ProgramFault("usage", message, hint)));
+      printJson(new ProgramFault.Whole(new ProgramFault("usage", message, hint)));
     } else {
-      say(message, hint);
+      printError(message, hint);
     }
     return DaemonException.USAGE;
   }
 
-  private void print(Object value) {
+  private void printJson(Object value) {
     out.writeBytes(Json.bytes(value));
     out.println();
   }
 
-  private void say(String what, String hint) {
-    err.println("mos_checkconf: " + what);
+  private void printError(String message, String hint) {
+    err.println("mos_checkconf: " + message);
     if (hint != null) {
       err.println("hint: " + hint);
     }

@@ -66,114 +66,114 @@ public final class ConfigureMain {
 
   static void run(Map<String, String> environment, InputStream in, PrintStream out)
       throws IOException {
-    out.println(new ConfigureMain(environment).answer(Json.MAPPER.readTree(in)));
+    out.println(new ConfigureMain(environment).handle(Json.MAPPER.readTree(in)));
   }
 
-  private ObjectNode answer(JsonNode question) throws IOException {
-    String named = question.path("file").asText(null);
+  private ObjectNode handle(JsonNode request) throws IOException {
+    String fileName = request.path("file").asText(null);
     Path file =
-        SettingsLoader.fileOf(
-            named == null ? null : Path.of(named),
-            question.path("key_dir").asText(null),
+        SettingsLoader.configFilePath(
+            fileName == null ? null : Path.of(fileName),
+            request.path("key_dir").asText(null),
             environment);
     // Replace the target of a symbolic link, not the link itself.
     file = Files.exists(file) ? file.toRealPath() : file.toAbsolutePath().normalize();
-    Map<String, Object> wanted = wanted(question.path("set"));
+    Map<String, Object> updates = parseUpdates(request.path("set"));
     ConfigProblems problems = new ConfigProblems();
-    NodeSettings settings = checked(Files.exists(file) ? file : null, problems);
+    NodeSettings settings = loadSettings(Files.exists(file) ? file : null, problems);
     boolean changed = false;
-    if (!wanted.isEmpty()) {
-      ConfigProblems ofChange = new ConfigProblems();
+    if (!updates.isEmpty()) {
+      ConfigProblems updateProblems = new ConfigProblems();
       try {
-        String before = Files.exists(file) ? SavedText.text(Files.readAllBytes(file)) : "";
-        String after = ConfigText.with(before, wanted);
-        Path written = written(file, after);
+        String oldText = Files.exists(file) ? SavedText.text(Files.readAllBytes(file)) : "";
+        String newText = ConfigText.withValues(oldText, updates);
+        Path tempFile = writeTempFile(file, newText);
         try {
-          settings = checked(written, ofChange);
-          changed = ofChange.refusals().isEmpty() && !after.equals(before);
+          settings = loadSettings(tempFile, updateProblems);
+          changed = updateProblems.errors().isEmpty() && !newText.equals(oldText);
           if (changed) {
-            replace(written, file);
+            replace(tempFile, file);
           }
-          problems = renamed(ofChange, written, file);
+          problems = withRealFileName(updateProblems, tempFile, file);
         } finally {
-          Files.deleteIfExists(written);
+          Files.deleteIfExists(tempFile);
         }
-      } catch (ConfigException malformed) {
-        refuse(problems, file + ": " + malformed.getMessage(), null);
-      } catch (IllegalArgumentException taken) {
-        refuse(problems, file + ": " + taken.getMessage(), "edit the file manually");
-      } catch (NotText unclear) {
-        refuse(problems, unclear.what(file.toString()), unclear.hint(file.toString(), null));
-      } catch (IOException unwritable) {
-        refuse(
+      } catch (ConfigException e) {
+        addErrorIfFirst(problems, file + ": " + e.getMessage(), null);
+      } catch (IllegalArgumentException e) {
+        addErrorIfFirst(problems, file + ": " + e.getMessage(), "edit the file manually");
+      } catch (NotText e) {
+        addErrorIfFirst(problems, e.what(file.toString()), e.hint(file.toString(), null));
+      } catch (IOException e) {
+        addErrorIfFirst(
             problems,
-            "cannot write " + file + ": " + FileTrouble.why(unwritable),
+            "cannot write " + file + ": " + FileTrouble.why(e),
             "check the permissions of the file and its directory");
       }
     }
-    List<String> keys = new ArrayList<>(wanted.keySet());
-    question.path("get").forEach(key -> keys.add(key.asText()));
-    return answer(file, changed, settings, keys, problems);
+    List<String> keys = new ArrayList<>(updates.keySet());
+    request.path("get").forEach(key -> keys.add(key.asText()));
+    return buildResponse(file, changed, settings, keys, problems);
   }
 
   /** Records an error, unless the existing file already has one, which is then the root cause. */
-  private static void refuse(ConfigProblems problems, String what, String hint) {
-    if (problems.refusals().isEmpty()) {
-      problems.refuse(what, hint);
+  private static void addErrorIfFirst(ConfigProblems problems, String message, String hint) {
+    if (problems.errors().isEmpty()) {
+      problems.addError(message, hint);
     }
   }
 
-  private NodeSettings checked(Path file, ConfigProblems problems) {
-    Map<String, String> others = new TreeMap<>(environment);
-    others.keySet().removeIf(name -> name.startsWith("MOSD_"));
-    return MosdMain.load(Map.of(), file, others, problems);
+  private NodeSettings loadSettings(Path file, ConfigProblems problems) {
+    Map<String, String> filteredEnvironment = new TreeMap<>(environment);
+    filteredEnvironment.keySet().removeIf(name -> name.startsWith("MOSD_"));
+    return MosdMain.load(Map.of(), file, filteredEnvironment, problems);
   }
 
-  private ObjectNode answer(
+  private ObjectNode buildResponse(
       Path file,
       boolean changed,
       NodeSettings settings,
       List<String> keys,
       ConfigProblems problems) {
-    ObjectNode answer = Json.MAPPER.createObjectNode();
-    answer.put("file", file.toString()).put("exists", Files.exists(file)).put("changed", changed);
-    Config all = settings.all();
+    ObjectNode response = Json.MAPPER.createObjectNode();
+    response.put("file", file.toString()).put("exists", Files.exists(file)).put("changed", changed);
+    Config config = settings.effectiveConfig();
     Config reference = ConfigFactory.defaultReference();
-    ObjectNode values = answer.putObject("values");
+    ObjectNode values = response.putObject("values");
     // Unknown keys are reported as errors instead.
     for (String key : keys.stream().filter(reference::hasPath).toList()) {
       ObjectNode value = values.putObject(key);
-      value.set("value", Json.MAPPER.valueToTree(all.getValue(key).unwrapped()));
+      value.set("value", Json.MAPPER.valueToTree(config.getValue(key).unwrapped()));
       value.set("default", Json.MAPPER.valueToTree(reference.getValue(key).unwrapped()));
-      value.put("set", settings.given().hasPath(key));
-      String variable = SettingsLoader.variable(key);
+      value.put("set", settings.overrides().hasPath(key));
+      String variable = SettingsLoader.variableName(key);
       if (!environment.getOrDefault(variable, "").isEmpty()) {
         value.put("variable", variable);
       }
     }
-    put(answer.putArray("faults"), problems.refusals());
-    put(answer.putArray("warnings"), problems.warnings());
-    return answer;
+    addProblems(response.putArray("faults"), problems.errors());
+    addProblems(response.putArray("warnings"), problems.warnings());
+    return response;
   }
 
-  private static void put(ArrayNode list, List<Problem> problems) {
+  private static void addProblems(ArrayNode list, List<Problem> problems) {
     for (Problem problem : problems) {
-      list.addObject().put("what", problem.what()).put("hint", problem.hint());
+      list.addObject().put("what", problem.message()).put("hint", problem.hint());
     }
   }
 
-  private static Map<String, Object> wanted(JsonNode set) {
-    Map<String, Object> wanted = new LinkedHashMap<>();
-    for (Map.Entry<String, JsonNode> each : set.properties()) {
+  private static Map<String, Object> parseUpdates(JsonNode set) {
+    Map<String, Object> updates = new LinkedHashMap<>();
+    for (Map.Entry<String, JsonNode> entry : set.properties()) {
       List<String> texts = new ArrayList<>();
-      each.getValue().forEach(text -> texts.add(text.asText()));
-      wanted.put(each.getKey(), each.getValue().isArray() ? texts : each.getValue().asText());
+      entry.getValue().forEach(text -> texts.add(text.asText()));
+      updates.put(entry.getKey(), entry.getValue().isArray() ? texts : entry.getValue().asText());
     }
-    return wanted;
+    return updates;
   }
 
   /** Writes the text to a temporary file in the same directory, syncs it and returns its path. */
-  private static Path written(Path file, String text) throws IOException {
+  private static Path writeTempFile(Path file, String text) throws IOException {
     Path directory = file.toAbsolutePath().getParent();
     if (!Files.isDirectory(directory)) {
       // The directory is private because it will also hold the cluster key.
@@ -181,40 +181,41 @@ public final class ConfigureMain {
           directory,
           PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
     }
-    Path written = Files.createTempFile(directory, "." + file.getFileName() + ".", ".new");
+    Path tempFile = Files.createTempFile(directory, "." + file.getFileName() + ".", ".new");
     if (Files.exists(file)) {
       // The file may contain a password, so keep its permissions. A new file is accessible only to
       // its owner.
-      Files.setPosixFilePermissions(written, Files.getPosixFilePermissions(file));
+      Files.setPosixFilePermissions(tempFile, Files.getPosixFilePermissions(file));
     }
-    try (FileChannel channel = FileChannel.open(written, StandardOpenOption.WRITE)) {
+    try (FileChannel channel = FileChannel.open(tempFile, StandardOpenOption.WRITE)) {
       ByteBuffer bytes = ByteBuffer.wrap(text.getBytes(StandardCharsets.UTF_8));
       while (bytes.hasRemaining()) {
         channel.write(bytes);
       }
       channel.force(true);
     }
-    return written;
+    return tempFile;
   }
 
-  private static void replace(Path written, Path file) throws IOException {
-    Files.move(written, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+  private static void replace(Path tempFile, Path file) throws IOException {
+    Files.move(tempFile, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
     try (FileChannel directory = FileChannel.open(file.toAbsolutePath().getParent())) {
       directory.force(true);
     }
   }
 
   /** Returns the problems with the temporary file's name replaced by the real file's name. */
-  private static ConfigProblems renamed(ConfigProblems found, Path written, Path file) {
-    ConfigProblems renamed = new ConfigProblems();
-    String before = written.getFileName().toString();
-    String after = file.getFileName().toString();
-    for (Problem each : found.refusals()) {
-      renamed.refuse(each.what().replace(before, after), each.hint());
+  private static ConfigProblems withRealFileName(
+      ConfigProblems problems, Path tempFile, Path file) {
+    ConfigProblems result = new ConfigProblems();
+    String tempName = tempFile.getFileName().toString();
+    String realName = file.getFileName().toString();
+    for (Problem problem : problems.errors()) {
+      result.addError(problem.message().replace(tempName, realName), problem.hint());
     }
-    for (Problem each : found.warnings()) {
-      renamed.warn(each.what().replace(before, after), each.hint());
+    for (Problem problem : problems.warnings()) {
+      result.addWarning(problem.message().replace(tempName, realName), problem.hint());
     }
-    return renamed;
+    return result;
   }
 }

@@ -9,31 +9,31 @@ import java.util.function.Consumer;
  */
 final class CrashInjector implements Consumer<Object> {
   /** The exit status of a process killed by SIGKILL. */
-  static final int STATUS = 137;
+  static final int EXIT_STATUS = 137;
 
-  private final String step;
-  private final AtomicInteger left;
+  private final String effectName;
+  private final AtomicInteger remaining;
   private final Runnable halt;
 
   /**
-   * Creates an injector that halts the JVM with {@link #STATUS}.
+   * Creates an injector that halts the JVM with {@link #EXIT_STATUS}.
    *
-   * @param step the simple class name of the effect to crash before; empty to never crash
-   * @param count the occurrence of that effect to crash before, starting at 1
+   * @param effectName the simple class name of the effect to crash before; empty to never crash
+   * @param occurrence the occurrence of that effect to crash before, starting at 1
    */
-  CrashInjector(String step, int count) {
-    this(step, count, () -> Runtime.getRuntime().halt(STATUS));
+  CrashInjector(String effectName, int occurrence) {
+    this(effectName, occurrence, () -> Runtime.getRuntime().halt(EXIT_STATUS));
   }
 
-  CrashInjector(String step, int count, Runnable halt) {
-    this.step = step;
-    this.left = new AtomicInteger(count);
+  CrashInjector(String effectName, int occurrence, Runnable halt) {
+    this.effectName = effectName;
+    this.remaining = new AtomicInteger(occurrence);
     this.halt = halt;
   }
 
   @Override
   public void accept(Object effect) {
-    if (effect.getClass().getSimpleName().equals(step) && left.decrementAndGet() == 0) {
+    if (effect.getClass().getSimpleName().equals(effectName) && remaining.decrementAndGet() == 0) {
       halt.run();
     }
   }

@@ -69,37 +69,37 @@ final class Daemon {
   private final NodeSettings settings;
   private final Path restoreFrom;
   private final Optional<NodeName> deputyBy;
-  private final Function<String, Optional<ConfigProblems>> foresight;
+  private final Function<String, Optional<ConfigProblems>> restartValidator;
   private final PrintStream out;
   private final PrintStream err;
-  private final KeyDirectory keys;
-  private final BlockingQueue<Happened> happened = new LinkedBlockingQueue<>();
-  private final CompletableFuture<Void> givenUp = new CompletableFuture<>();
-  private final Set<Reason> late = new HashSet<>();
-  private RunNote note;
-  private boolean toBeFollowed;
-  private String successorsHost;
-  private HostHandoverState left;
-  private Optional<String> passedOn = Optional.empty();
+  private final KeyDirectory keyDirectory;
+  private final BlockingQueue<Event> events = new LinkedBlockingQueue<>();
+  private final CompletableFuture<Void> stopRequested = new CompletableFuture<>();
+  private final Set<Reason> reportedJoinBlockers = new HashSet<>();
+  private RunNote runNote;
+  private boolean restartRequested;
+  private String successorHost;
+  private HostHandoverState handoverState;
+  private Optional<String> forwardedSignal = Optional.empty();
 
   /** An event handled by the main thread. */
-  private sealed interface Happened {
+  private sealed interface Event {
     /** A request to shut down after draining for at most the given time. */
-    record Stop(String signal, Duration drain) implements Happened {}
+    record Stop(String signal, Duration drainTimeout) implements Event {}
 
     /**
      * A request to restart in place. The host is the new advertised address, or null to keep the
      * current one.
      */
-    record Restart(String host) implements Happened {}
+    record Restart(String host) implements Event {}
 
     /** The cluster refused to admit this node. */
-    record NotLetIn(Reason why) implements Happened {}
+    record JoinRefused(Reason reason) implements Event {}
 
-    record Changed(MembershipView view) implements Happened {}
+    record MembershipChanged(MembershipView view) implements Event {}
 
     /** The node has failed and must exit. */
-    record Broken(String why) implements Happened {}
+    record FatalError(String reason) implements Event {}
   }
 
   /**
@@ -107,8 +107,8 @@ final class Daemon {
    *
    * @param restoreFrom the backup to restore the job records from, or null
    * @param deputyBy the node that started this daemon as the deputy of an unreachable home, or null
-   * @param foresight given the new advertised address or null, returns the configuration problems
-   *     that a restarted daemon would find; empty if they cannot be predicted
+   * @param restartValidator given the new advertised address or null, returns the configuration
+   *     problems that a restarted daemon would find; empty if they cannot be predicted
    * @param out receives the ready line
    * @param err receives the reasons why joining the cluster is delayed
    */
@@ -116,16 +116,16 @@ final class Daemon {
       NodeSettings settings,
       Path restoreFrom,
       String deputyBy,
-      Function<String, Optional<ConfigProblems>> foresight,
+      Function<String, Optional<ConfigProblems>> restartValidator,
       PrintStream out,
       PrintStream err) {
     this.settings = settings;
     this.restoreFrom = restoreFrom;
     this.deputyBy = Optional.ofNullable(deputyBy).map(NodeName::of);
-    this.foresight = foresight;
+    this.restartValidator = restartValidator;
     this.out = out;
     this.err = err;
-    this.keys = new KeyDirectory(settings.keyDirectory());
+    this.keyDirectory = new KeyDirectory(settings.keyDirectory());
   }
 
   /**
@@ -134,128 +134,140 @@ final class Daemon {
    * @throws DaemonException with a user-facing message if the daemon cannot start or fails
    */
   int run() {
-    checkFree(settings.network().port(), "port");
-    checkFree(settings.network().httpPort(), "http-port");
+    checkPortFree(settings.network().port(), "port");
+    checkPortFree(settings.network().httpPort(), "http-port");
     // Loads in parallel with opening the store, and must finish before the first connection.
-    CompletableFuture<Boolean> crypto = CompletableFuture.supplyAsync(NativeCrypto::install);
-    ClusterKey key = key(crypto::join);
-    try (NodeStore store = store()) {
+    CompletableFuture<Boolean> cryptoInstalled =
+        CompletableFuture.supplyAsync(NativeCrypto::install);
+    ClusterKey key = openClusterKey(cryptoInstalled::join);
+    try (NodeStore store = openStore()) {
       HostId self = new HostId(settings.name(), store.directory().identity().session());
-      String fence = store.directory().fence();
-      AtomicFile will = store.directory().file("succession");
-      DaemonHandover.Left inherited =
-          DaemonHandover.take(will).orElse(new DaemonHandover.Left(null, null));
-      HostHandoverState before = inherited.over();
-      try (RestartingKeeper keeper = keeper(fence, before, store.directory().isNew())) {
-        DaemonSignals.listen(this::signalled);
+      String fence = store.directory().fenceId();
+      AtomicFile handoverFile = store.directory().file("succession");
+      DaemonHandover.State inherited =
+          DaemonHandover.consume(handoverFile).orElse(new DaemonHandover.State(null, null));
+      HostHandoverState inheritedState = inherited.over();
+      try (RestartingKeeper keeper =
+          startKeeper(fence, inheritedState, store.directory().isNew())) {
+        DaemonSignals.listen(this::onSignal);
         if (inherited.stop() != null) {
-          signalled(inherited.stop());
+          onSignal(inherited.stop());
         }
-        crypto.join();
-        return work(key, store, keeper, self, keeper.wasAdopted() ? before : null);
+        cryptoInstalled.join();
+        return runNode(key, store, keeper, self, keeper.wasAdopted() ? inheritedState : null);
       } finally {
-        if (left != null) {
-          passedOn = stop();
-          DaemonHandover.leave(will, new DaemonHandover.Left(left, passedOn.orElse(null)));
+        if (handoverState != null) {
+          forwardedSignal = pendingStopSignal();
+          DaemonHandover.write(
+              handoverFile, new DaemonHandover.State(handoverState, forwardedSignal.orElse(null)));
         }
       }
-    } catch (StoreException failed) {
-      throw new DaemonException(DaemonException.REFUSED, failed.getMessage(), failed.hint());
-    } catch (KeeperException failed) {
-      throw new DaemonException(DaemonException.REFUSED, failed.getMessage(), null);
+    } catch (StoreException e) {
+      throw new DaemonException(DaemonException.REFUSED, e.getMessage(), e.hint());
+    } catch (KeeperException e) {
+      throw new DaemonException(DaemonException.REFUSED, e.getMessage(), null);
     } finally {
       // On a restart the run file stays until the successor replaces it, so that tools wait for the
       // successor.
-      if (note != null && !isToBeFollowed()) {
-        note.remove(keys);
+      if (runNote != null && !shouldRestart()) {
+        runNote.remove(keyDirectory);
       }
     }
   }
 
   /** True if, after this daemon has stopped, a successor should be started in the same process. */
-  boolean isToBeFollowed() {
+  boolean shouldRestart() {
     // A pending stop that was not forwarded to the successor cancels the restart.
-    return toBeFollowed && (passedOn.isPresent() || stop().isEmpty());
+    return restartRequested && (forwardedSignal.isPresent() || pendingStopSignal().isEmpty());
   }
 
   /** Returns the successor's advertised address, or null if it is unchanged. */
-  String successorsHost() {
-    return successorsHost;
+  String successorHost() {
+    return successorHost;
   }
 
   /** Returns the state to hand over to the successor, or null. */
-  HostHandoverState left() {
-    return left;
+  HostHandoverState handoverState() {
+    return handoverState;
   }
 
-  private int work(
-      ClusterKey key, NodeStore store, Keeper keeper, HostId self, HostHandoverState before) {
-    ClusterTransport office = new ClusterTransport(self, settings.cluster().messageBytes());
-    AtomicFile members = store.directory().file("members");
+  private int runNode(
+      ClusterKey key,
+      NodeStore store,
+      Keeper keeper,
+      HostId self,
+      HostHandoverState inheritedState) {
+    ClusterTransport transport = new ClusterTransport(self, settings.cluster().messageBytes());
+    AtomicFile membersFile = store.directory().file("members");
     ClusterLifecycle cluster =
         new ClusterLifecycle(
-            new ClusterLifecycle.Parts(
+            new ClusterLifecycle.Dependencies(
                 settings,
                 key,
-                office,
-                new MemberFile(members::readText, members::writeText),
+                transport,
+                new MemberFile(membersFile::readText, membersFile::writeText),
                 ClusterLifecycle.CAPABILITIES,
-                view -> happened.add(new Happened.Changed(view)),
-                why -> happened.add(notLetIn(store, why))));
-    StandbyHomes deputies = deputies(store, office, cluster);
+                view -> events.add(new Event.MembershipChanged(view)),
+                reason -> events.add(joinRefusedEvent(store, reason))));
+    StandbyHomes deputies = startStandbyHomes(store, transport, cluster);
     Node node;
     try {
-      node = Node.start(parts(key, store, keeper, office, cluster, self, deputies, before));
-    } catch (CancellationException early) {
+      node =
+          Node.start(
+              nodeDependencies(
+                  key, store, keeper, transport, cluster, self, deputies, inheritedState));
+    } catch (CancellationException e) {
       deputies.close();
-      return endEarly();
+      return abortStartup();
     }
     try {
-      ClusterLifecycle.Presence presence = node.presence();
-      cluster.begin(presence);
-      int exit = waitForTheEnd(node, cluster, presence);
-      if (!toBeFollowed) {
+      ClusterLifecycle.LocalEndpoints endpoints = node.localEndpoints();
+      cluster.start(endpoints);
+      int exitStatus = runEventLoop(node, cluster, endpoints);
+      if (!restartRequested) {
         deputies.stop();
       }
-      return exit;
-    } catch (BindException inUse) {
+      return exitStatus;
+    } catch (BindException e) {
       throw new DaemonException(
           DaemonException.REFUSED,
-          inUse.getMessage(),
+          e.getMessage(),
           "choose another port with --port, or stop the program that uses this one");
     } finally {
       deputies.close();
       cluster.close();
-      node.end();
+      node.stop();
     }
   }
 
-  private Node.Parts parts(
+  private Node.Dependencies nodeDependencies(
       ClusterKey key,
       NodeStore store,
       Keeper keeper,
-      ClusterTransport office,
+      ClusterTransport transport,
       ClusterLifecycle cluster,
       HostId self,
       StandbyHomes deputies,
-      HostHandoverState before) {
-    return new Node.Parts(
+      HostHandoverState inheritedState) {
+    return new Node.Dependencies(
         settings,
         key,
         store,
         keeper,
-        office,
+        transport,
         cluster,
         self,
-        why -> brokenOff(store, why),
-        givenUp,
-        drain ->
-            giveUp(
-                new Happened.Stop("shutdown", drain == null ? settings.shutdown().drain() : drain)),
-        host -> happened.add(new Happened.Restart(host)),
-        foresight,
+        reason -> onFatalError(store, reason),
+        stopRequested,
+        drainTimeout ->
+            requestStop(
+                new Event.Stop(
+                    "shutdown",
+                    drainTimeout == null ? settings.shutdown().drainTimeout() : drainTimeout)),
+        host -> events.add(new Event.Restart(host)),
+        restartValidator,
         deputies::adopt,
-        before,
+        inheritedState,
         deputyBy.isPresent());
   }
 
@@ -264,12 +276,12 @@ final class Daemon {
    * or partitioned for too long, restarts instead, so that the successor reclaims them. A deputy
    * never restarts.
    */
-  private void brokenOff(NodeStore store, String why) {
-    if (store.books().isTaken() && deputyBy.isEmpty()) {
-      LOG.warn("event=books-taken why=\"{}\": restarting the node", why);
-      giveUp(new Happened.Restart(null));
+  private void onFatalError(NodeStore store, String reason) {
+    if (store.books().isTakenOver() && deputyBy.isEmpty()) {
+      LOG.warn("event=books-taken why=\"{}\": restarting the node", reason);
+      requestStop(new Event.Restart(null));
     } else {
-      giveUp(new Happened.Broken(why));
+      requestStop(new Event.FatalError(reason));
     }
   }
 
@@ -277,34 +289,34 @@ final class Daemon {
    * Returns the event for a refused join. A home that lost its writer lease in a long partition
    * finds its deputy in the cluster, so it restarts to reclaim the job records.
    */
-  private Happened notLetIn(NodeStore store, Reason why) {
-    return deputyBy.isEmpty() && !store.books().holdsRight()
-        ? new Happened.Restart(null)
-        : new Happened.NotLetIn(why);
+  private Event joinRefusedEvent(NodeStore store, Reason reason) {
+    return deputyBy.isEmpty() && !store.books().holdsWriterLease()
+        ? new Event.Restart(null)
+        : new Event.JoinRefused(reason);
   }
 
   /**
    * Handles a stop, restart or failure that occurred before the job records were open. Returns the
    * exit status.
    */
-  private int endEarly() {
-    for (Happened one : happened) {
-      if (one instanceof Happened.Restart) {
-        toBeFollowed = true;
+  private int abortStartup() {
+    for (Event event : events) {
+      if (event instanceof Event.Restart) {
+        restartRequested = true;
         return 0;
       }
-      if (one instanceof Happened.Broken broken) {
-        throw broken(broken.why());
+      if (event instanceof Event.FatalError error) {
+        throw fatalException(error.reason());
       }
     }
-    LOG.info("event=stopping signal={} books=not-open-yet", stop().orElse("none"));
+    LOG.info("event=stopping signal={} books=not-open-yet", pendingStopSignal().orElse("none"));
     return 0;
   }
 
-  private static DaemonException broken(String why) {
+  private static DaemonException fatalException(String reason) {
     return new DaemonException(
         DaemonException.REFUSED,
-        why,
+        reason,
         "no accepted job is lost; fix the problem, then start the node again");
   }
 
@@ -312,49 +324,51 @@ final class Daemon {
    * Starts managing this node's deputies for unreachable homes. A node that is itself a deputy
    * starts none, and only checks whether it is still needed.
    */
-  private StandbyHomes deputies(
-      NodeStore store, ClusterTransport office, ClusterLifecycle cluster) {
+  private StandbyHomes startStandbyHomes(
+      NodeStore store, ClusterTransport transport, ClusterLifecycle cluster) {
     if (deputyBy.isPresent()) {
-      return StandbyHomes.none(
+      return StandbyHomes.forDeputy(
           settings,
           cluster::view,
-          store.home().wantedBy(),
-          by -> giveUp(new Happened.Stop("wanted-by-" + by, Duration.ZERO)));
+          store.home().requestedBy(),
+          claimant -> requestStop(new Event.Stop("wanted-by-" + claimant, Duration.ZERO)));
     }
-    return StandbyHomes.start(settings, store, office::ownAddress, cluster::view);
+    return StandbyHomes.start(settings, store, transport::selfAddress, cluster::view);
   }
 
-  private int waitForTheEnd(
-      Node node, ClusterLifecycle cluster, ClusterLifecycle.Presence presence) {
+  private int runEventLoop(
+      Node node, ClusterLifecycle cluster, ClusterLifecycle.LocalEndpoints endpoints) {
     while (true) {
-      switch (take()) {
-        case Happened.Changed changed -> {
-          node.membership(changed.view());
-          sayReady(changed.view(), presence.httpUrl(), node.httpHere());
+      switch (takeEvent()) {
+        case Event.MembershipChanged change -> {
+          node.onMembershipChanged(change.view());
+          announceReady(change.view(), endpoints.httpUrl(), node.localHttpUrl());
         }
-        case Happened.NotLetIn refused -> {
+        case Event.JoinRefused refusal -> {
           cluster.leave(Duration.ZERO);
           throw new DaemonException(
               DaemonException.REFUSED,
-              settings.name() + " cannot join its cluster: " + refused.why().text(),
-              JoinReasons.hint(refused.why().cause()));
+              settings.name() + " cannot join its cluster: " + refusal.reason().text(),
+              JoinReasons.hint(refusal.reason().cause()));
         }
-        case Happened.Broken broken -> throw broken(broken.why());
-        case Happened.Restart restart -> {
+        case Event.FatalError error -> throw fatalException(error.reason());
+        case Event.Restart restart -> {
           LOG.info("event=restarting");
-          toBeFollowed = true;
-          successorsHost = restart.host();
-          left = node.handOver(settings.shutdown().handOver(), settings.shutdown().succession());
-          if (left == null) {
-            node.drain(settings.shutdown().interrupt(), this::isStoppedAgain);
+          restartRequested = true;
+          successorHost = restart.host();
+          handoverState =
+              node.handOver(
+                  settings.shutdown().handoverTimeout(), settings.shutdown().takeoverTimeout());
+          if (handoverState == null) {
+            node.drain(settings.shutdown().interruptTimeout(), this::hasPendingStop);
           }
-          cluster.leaveToASuccessor(settings.shutdown().leave());
+          cluster.leaveForRestart(settings.shutdown().leaveTimeout());
           return 0;
         }
-        case Happened.Stop stop -> {
-          LOG.info("event=stopping signal={} drain_seconds={}", stop.signal(), stop.drain());
-          node.drain(stop.drain(), this::isStoppedAgain);
-          cluster.leave(settings.shutdown().leave());
+        case Event.Stop stop -> {
+          LOG.info("event=stopping signal={} drain_seconds={}", stop.signal(), stop.drainTimeout());
+          node.drain(stop.drainTimeout(), this::hasPendingStop);
+          cluster.leave(settings.shutdown().leaveTimeout());
           return 0;
         }
       }
@@ -362,31 +376,31 @@ final class Daemon {
   }
 
   /** True if another stop request arrived during the drain, which cuts the drain short. */
-  private boolean isStoppedAgain() {
-    return stop().isPresent();
+  private boolean hasPendingStop() {
+    return pendingStopSignal().isPresent();
   }
 
   /** Returns the signal of the first stop request that is still queued. */
-  private Optional<String> stop() {
-    return happened.stream()
-        .filter(Happened.Stop.class::isInstance)
-        .map(stop -> ((Happened.Stop) stop).signal())
+  private Optional<String> pendingStopSignal() {
+    return events.stream()
+        .filter(Event.Stop.class::isInstance)
+        .map(stop -> ((Event.Stop) stop).signal())
         .findFirst();
   }
 
-  private void sayReady(MembershipView view, String httpUrl, String here) {
-    if (note != null) {
+  private void announceReady(MembershipView view, String httpUrl, String localUrl) {
+    if (runNote != null) {
       return;
     }
     if (!view.member()) {
-      sayLate(view.blocked());
+      reportJoinBlockers(view.connectivityProblems());
       return;
     }
-    note = RunNote.ofThisProcess(settings.name().value(), httpUrl, here);
+    runNote = RunNote.ofThisProcess(settings.name().value(), httpUrl, localUrl);
     try {
-      note.leave(keys);
-    } catch (IOException unwritable) {
-      LOG.warn("event=no-run-note: commands need --node to find this node", unwritable);
+      runNote.leave(keyDirectory);
+    } catch (IOException e) {
+      LOG.warn("event=no-run-note: commands need --node to find this node", e);
     }
     int size = view.members().size();
     out.println("mosd: " + settings.name() + " is up in a cluster of " + size + ", " + httpUrl);
@@ -397,9 +411,9 @@ final class Daemon {
    * Reports each obstacle once. The tool that started this daemon reads the {@code cause:} line, so
    * all lines are written at once.
    */
-  private void sayLate(List<Reason> reasons) {
+  private void reportJoinBlockers(List<Reason> reasons) {
     for (Reason reason : reasons) {
-      if (late.add(reason)) {
+      if (reportedJoinBlockers.add(reason)) {
         String hint = JoinReasons.hint(reason.cause());
         err.print(
             "mosd: "
@@ -416,28 +430,30 @@ final class Daemon {
     }
   }
 
-  private void signalled(String signal) {
-    Duration drain =
-        signal.equals("INT") ? settings.shutdown().interrupt() : settings.shutdown().drain();
-    giveUp(new Happened.Stop(signal, drain));
+  private void onSignal(String signal) {
+    Duration drainTimeout =
+        signal.equals("INT")
+            ? settings.shutdown().interruptTimeout()
+            : settings.shutdown().drainTimeout();
+    requestStop(new Event.Stop(signal, drainTimeout));
   }
 
-  private void giveUp(Happened why) {
-    happened.add(why);
-    givenUp.complete(null);
+  private void requestStop(Event event) {
+    events.add(event);
+    stopRequested.complete(null);
   }
 
-  private Happened take() {
+  private Event takeEvent() {
     while (true) {
       try {
-        return happened.take();
-      } catch (InterruptedException nobodyDoesThat) {
+        return events.take();
+      } catch (InterruptedException e) {
         LOG.warn("event=interrupted");
       }
     }
   }
 
-  private void checkFree(int port, String key) {
+  private void checkPortFree(int port, String optionName) {
     if (port == 0) {
       return;
     }
@@ -445,12 +461,12 @@ final class Daemon {
     try (ServerSocket socket = new ServerSocket()) {
       socket.setReuseAddress(true);
       socket.bind(new InetSocketAddress(InetAddress.getByName(host), port));
-    } catch (IOException inUse) {
+    } catch (IOException e) {
       throw new DaemonException(
           DaemonException.REFUSED,
           "port " + port + " on " + host + " is in use",
           "choose another port with --"
-              + key
+              + optionName
               + " (0 picks a free one), or stop the program that uses this one");
     }
   }
@@ -459,18 +475,18 @@ final class Daemon {
    * Loads or generates the cluster key. Generation waits for the native crypto provider, because
    * loading it is faster than generating a key with the JDK's provider.
    */
-  private ClusterKey key(Runnable crypto) {
+  private ClusterKey openClusterKey(Runnable awaitCrypto) {
     try {
-      return ClusterKey.open(keys, crypto);
-    } catch (IOException unusable) {
+      return ClusterKey.open(keyDirectory, awaitCrypto);
+    } catch (IOException e) {
       throw new DaemonException(
           DaemonException.REFUSED,
-          FileTrouble.why(unusable),
+          FileTrouble.why(e),
           "check the key directory, or choose another with --key-dir");
     }
   }
 
-  private NodeStore store() {
+  private NodeStore openStore() {
     return NodeStore.open(
         settings.data(),
         settings.name(),
@@ -484,21 +500,21 @@ final class Daemon {
 
   static StoreSettings storeSettings(NodeSettings settings) {
     try {
-      return StoreSettings.from(settings.all());
-    } catch (IllegalArgumentException wrong) {
-      throw new DaemonException(DaemonException.USAGE, wrong.getMessage(), null);
+      return StoreSettings.from(settings.effectiveConfig());
+    } catch (IllegalArgumentException e) {
+      throw new DaemonException(DaemonException.USAGE, e.getMessage(), null);
     }
   }
 
-  private static void sweep(String fence) {
-    OrphanSweep.Result swept = OrphanSweep.sweep(fence);
-    if (!swept.found().isEmpty()) {
-      LOG.warn("event=swept found={}", swept.found());
+  private static void killOrphans(String fence) {
+    OrphanSweep.Result result = OrphanSweep.sweep(fence);
+    if (!result.found().isEmpty()) {
+      LOG.warn("event=swept found={}", result.found());
     }
-    if (!swept.left().isEmpty()) {
+    if (!result.unkillable().isEmpty()) {
       throw new DaemonException(
           DaemonException.REFUSED,
-          "cannot kill the processes left by an earlier run of this node: " + swept.left(),
+          "cannot kill the processes left by an earlier run of this node: " + result.unkillable(),
           "kill them manually, then start the node again");
     }
   }
@@ -507,31 +523,32 @@ final class Daemon {
    * Adopts the previous daemon's keeper and its workloads if possible. Otherwise kills leftover
    * processes and starts a new keeper.
    */
-  private RestartingKeeper keeper(String fence, HostHandoverState before, boolean isNew) {
-    Consumer<String> givenUp =
-        why ->
-            giveUp(
-                new Happened.Broken(
-                    "the keeper (process supervisor) exited and cannot be restarted: " + why));
+  private RestartingKeeper startKeeper(
+      String fence, HostHandoverState inheritedState, boolean isNewDirectory) {
+    Consumer<String> onKeeperLost =
+        reason ->
+            requestStop(
+                new Event.FatalError(
+                    "the keeper (process supervisor) exited and cannot be restarted: " + reason));
     Function<Consumer<String>, Keeper> starter =
-        onEnd -> Keepers.start(settings.keeper(), fence, onEnd);
-    int nice = HostSettings.from(settings.all()).nice();
-    WorkloadCgroups groups = WorkloadCgroups.open(settings.name().value(), nice);
-    if (before != null) {
+        onExit -> Keepers.start(settings.keeper(), fence, onExit);
+    int nice = HostSettings.from(settings.effectiveConfig()).nice();
+    WorkloadCgroups cgroups = WorkloadCgroups.open(settings.name().value(), nice);
+    if (inheritedState != null) {
       try {
         return new RestartingKeeper(
-            onEnd -> Keepers.adopt(before.keeper(), settings.keeper(), fence, onEnd),
+            onExit -> Keepers.adopt(inheritedState.keeper(), settings.keeper(), fence, onExit),
             starter,
-            givenUp,
-            groups);
-      } catch (KeeperException gone) {
-        LOG.warn("event=nothing-taken-over reason=\"{}\"", gone.getMessage());
+            onKeeperLost,
+            cgroups);
+      } catch (KeeperException e) {
+        LOG.warn("event=nothing-taken-over reason=\"{}\"", e.getMessage());
       }
     }
     // No process can carry the fence token of a new data directory, so there is nothing to sweep.
-    if (!isNew) {
-      sweep(fence);
+    if (!isNewDirectory) {
+      killOrphans(fence);
     }
-    return new RestartingKeeper(null, starter, givenUp, groups);
+    return new RestartingKeeper(null, starter, onKeeperLost, cgroups);
   }
 }

@@ -14,11 +14,11 @@ final class DaemonException extends RuntimeException {
   static final int REFUSED = 1;
 
   private final String hint;
-  private final int exit;
+  private final int exitStatus;
 
-  DaemonException(int exit, String what, String hint) {
-    super(what);
-    this.exit = exit;
+  DaemonException(int exitStatus, String message, String hint) {
+    super(message);
+    this.exitStatus = exitStatus;
     this.hint = hint;
   }
 
@@ -27,7 +27,7 @@ final class DaemonException extends RuntimeException {
     return hint;
   }
 
-  int exit() {
-    return exit;
+  int exitStatus() {
+    return exitStatus;
   }
 }

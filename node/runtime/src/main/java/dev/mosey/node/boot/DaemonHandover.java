@@ -22,14 +22,14 @@ import org.slf4j.LoggerFactory;
  */
 final class DaemonHandover {
   private static final Logger LOG = LoggerFactory.getLogger(DaemonHandover.class);
-  private static final int START_FIELD = 19;
-  private static final String RESTORE = "--restore-from";
+  private static final int START_TIME_FIELD = 19;
+  private static final String RESTORE_OPTION = "--restore-from";
 
   /**
    * The change times of the class path's files when this class was loaded. A later difference may
    * mean an upgrade.
    */
-  private static final List<Object> BUILT = built();
+  private static final List<Object> INITIAL_CTIMES = classPathCtimes();
 
   private DaemonHandover() {}
 
@@ -41,7 +41,7 @@ final class DaemonHandover {
    *     reuse
    * @param left the state for the successor
    */
-  private record Will(long pid, String startTicks, Left left) {}
+  private record HandoverFile(long pid, String startTicks, State left) {}
 
   /**
    * The state that a daemon passes to its successor.
@@ -50,27 +50,29 @@ final class DaemonHandover {
    * @param stop the stop signal that arrived during the handover and that the successor must
    *     handle, or null
    */
-  record Left(HostHandoverState over, String stop) {}
+  record State(HostHandoverState over, String stop) {}
 
-  static void leave(AtomicFile file, Left left) {
-    Will will = new Will(ProcessHandle.current().pid(), startTicks(), left);
-    file.writeText(new String(Json.bytes(will), StandardCharsets.UTF_8));
+  static void write(AtomicFile file, State state) {
+    HandoverFile content = new HandoverFile(ProcessHandle.current().pid(), startTicks(), state);
+    file.writeText(new String(Json.bytes(content), StandardCharsets.UTF_8));
   }
 
   /** Reads and deletes the handover file. Returns its state only if this same process wrote it. */
-  static Optional<Left> take(AtomicFile file) {
+  static Optional<State> consume(AtomicFile file) {
     Optional<String> text = file.readText();
     if (text.isEmpty()) {
       return Optional.empty();
     }
     try {
       Files.delete(file.path());
-      Will will = Json.parse(text.get().getBytes(StandardCharsets.UTF_8), Will.class);
-      boolean ours =
-          will.pid() == ProcessHandle.current().pid() && will.startTicks().equals(startTicks());
-      return ours ? Optional.of(will.left()) : Optional.empty();
-    } catch (IOException | IllegalArgumentException unreadable) {
-      LOG.warn("event=nothing-taken-over reason=\"{}\"", unreadable.getMessage());
+      HandoverFile content =
+          Json.parse(text.get().getBytes(StandardCharsets.UTF_8), HandoverFile.class);
+      boolean sameProcess =
+          content.pid() == ProcessHandle.current().pid()
+              && content.startTicks().equals(startTicks());
+      return sameProcess ? Optional.of(content.left()) : Optional.empty();
+    } catch (IOException | IllegalArgumentException e) {
+      LOG.warn("event=nothing-taken-over reason=\"{}\"", e.getMessage());
       return Optional.empty();
     }
   }
@@ -81,15 +83,15 @@ final class DaemonHandover {
    *
    * @param host the successor's advertised address, or null to keep the current one
    */
-  static List<String> command(List<String> arguments, String host) {
+  static List<String> successorCommand(List<String> arguments, String host) {
     List<String> command = new ArrayList<>();
-    Iterator<String> words = again(arguments).iterator();
-    while (words.hasNext()) {
-      String word = words.next();
-      if (word.equals(RESTORE)) {
-        words.next();
-      } else if (!word.startsWith(RESTORE + "=")) {
-        command.add(word);
+    Iterator<String> iterator = relaunchCommand(arguments).iterator();
+    while (iterator.hasNext()) {
+      String argument = iterator.next();
+      if (argument.equals(RESTORE_OPTION)) {
+        iterator.next();
+      } else if (!argument.startsWith(RESTORE_OPTION + "=")) {
+        command.add(argument);
       }
     }
     if (host != null) {
@@ -98,27 +100,28 @@ final class DaemonHandover {
     return command;
   }
 
-  private static List<String> again(List<String> arguments) {
+  private static List<String> relaunchCommand(List<String> arguments) {
     String launcher = System.getProperty("mosey.launcher");
     if (launcher != null && Files.isExecutable(Path.of(launcher))) {
       List<String> command = new ArrayList<>(List.of(launcher));
       command.addAll(arguments);
       return command;
     }
-    return self();
+    return currentCommandLine();
   }
 
   /** True if a successor started now would run the same version as this daemon. */
-  static boolean isOfThisVersion() {
+  static boolean isSuccessorSameVersion() {
     String launcher = System.getProperty("mosey.launcher");
-    String home = System.getProperty("mosey.home");
+    String installDirectory = System.getProperty("mosey.home");
     try {
-      boolean same =
+      boolean sameLauncher =
           launcher == null
-              || home != null
-                  && Files.isSameFile(Path.of(launcher), Path.of(home, "bin", "launch"));
-      return same && BUILT.equals(built());
-    } catch (IOException gone) {
+              || installDirectory != null
+                  && Files.isSameFile(
+                      Path.of(launcher), Path.of(installDirectory, "bin", "launch"));
+      return sameLauncher && INITIAL_CTIMES.equals(classPathCtimes());
+    } catch (IOException e) {
       return false;
     }
   }
@@ -127,12 +130,12 @@ final class DaemonHandover {
    * Returns the ctime of each file on the class path. The mtime is unreliable, because builds set
    * it.
    */
-  private static List<Object> built() {
+  private static List<Object> classPathCtimes() {
     List<Object> times = new ArrayList<>();
     for (String file : System.getProperty("java.class.path").split(File.pathSeparator)) {
       try {
         times.add(Files.getAttribute(Path.of(file), "unix:ctime"));
-      } catch (IOException gone) {
+      } catch (IOException e) {
         times.add("gone");
       }
     }
@@ -142,13 +145,13 @@ final class DaemonHandover {
   /**
    * Returns this process's own command line, for a daemon that was started without the launcher.
    */
-  private static List<String> self() {
+  private static List<String> currentCommandLine() {
     try {
       String line = Files.readString(Path.of("/proc/self/cmdline"));
       List<String> command = new ArrayList<>(List.of(line.split("\0")));
       command.set(0, Files.readSymbolicLink(Path.of("/proc/self/exe")).toString());
       return command;
-    } catch (IOException unreadable) {
+    } catch (IOException e) {
       throw new DaemonException(
           DaemonException.REFUSED, "cannot read /proc/self", "start the node again manually");
     }
@@ -157,17 +160,17 @@ final class DaemonHandover {
   /**
    * Replaces this process's program with the successor. Does not return.
    *
-   * @param over the state to hand over, or null
+   * @param hostState the state to hand over, or null
    */
-  static void begin(List<String> command, HostHandoverState over) {
-    ProcessExec.by(command, over == null ? null : over.keeper());
+  static void exec(List<String> command, HostHandoverState hostState) {
+    ProcessExec.exec(command, hostState == null ? null : hostState.keeper());
   }
 
   private static String startTicks() {
     try {
       String stat = Files.readString(Path.of("/proc/self/stat"));
-      return stat.substring(stat.lastIndexOf(')') + 2).split(" ")[START_FIELD];
-    } catch (IOException unreadable) {
+      return stat.substring(stat.lastIndexOf(')') + 2).split(" ")[START_TIME_FIELD];
+    } catch (IOException e) {
       return "";
     }
   }

@@ -19,33 +19,33 @@ final class DaemonSignals {
    */
   static void listen(Consumer<String> listener) {
     try {
-      Class<?> signal = Class.forName("sun.misc.Signal");
-      Class<?> handler = Class.forName("sun.misc.SignalHandler");
-      Object ours =
+      Class<?> signalClass = Class.forName("sun.misc.Signal");
+      Class<?> handlerClass = Class.forName("sun.misc.SignalHandler");
+      Object handlerProxy =
           Proxy.newProxyInstance(
               DaemonSignals.class.getClassLoader(),
-              new Class<?>[] {handler},
+              new Class<?>[] {handlerClass},
               (proxy, method, arguments) -> {
                 if (method.getName().equals("handle")) {
-                  listener.accept((String) signal.getMethod("getName").invoke(arguments[0]));
+                  listener.accept((String) signalClass.getMethod("getName").invoke(arguments[0]));
                 }
                 return null;
               });
       for (String name : new String[] {"TERM", "INT"}) {
-        signal
-            .getMethod("handle", signal, handler)
-            .invoke(null, signal.getConstructor(String.class).newInstance(name), ours);
+        signalClass
+            .getMethod("handle", signalClass, handlerClass)
+            .invoke(null, signalClass.getConstructor(String.class).newInstance(name), handlerProxy);
       }
     } catch (ClassNotFoundException
         | NoSuchMethodException
         | IllegalAccessException
         | InstantiationException
-        | InvocationTargetException missing) {
-      hook(listener);
+        | InvocationTargetException e) {
+      installShutdownHook(listener);
     }
   }
 
-  private static void hook(Consumer<String> listener) {
+  private static void installShutdownHook(Consumer<String> listener) {
     Thread main = Thread.currentThread();
     Runtime.getRuntime()
         .addShutdownHook(
@@ -54,7 +54,7 @@ final class DaemonSignals {
                   listener.accept("TERM");
                   try {
                     main.join();
-                  } catch (InterruptedException impatient) {
+                  } catch (InterruptedException e) {
                     Thread.currentThread().interrupt();
                   }
                 },

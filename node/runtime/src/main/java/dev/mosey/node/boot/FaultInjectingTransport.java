@@ -19,19 +19,19 @@ import org.slf4j.LoggerFactory;
  * A transport that duplicates and reorders messages, for fault-injection tests. The protocol must
  * tolerate both.
  *
- * @param office the underlying transport
- * @param share the probability, from 0 to 1, that a message is duplicated, and independently that
- *     it is delayed
- * @param latestMillis the maximum delay
+ * @param delegate the underlying transport
+ * @param probability the probability, from 0 to 1, that a message is duplicated, and independently
+ *     that it is delayed
+ * @param maxDelayMillis the maximum delay
  * @param random supplies a generator for the calling thread
- * @param later returns an executor that delays tasks by the given number of milliseconds
+ * @param delayedExecutor returns an executor that delays tasks by the given number of milliseconds
  */
 record FaultInjectingTransport(
-    Transport office,
-    double share,
-    long latestMillis,
+    Transport delegate,
+    double probability,
+    long maxDelayMillis,
     Supplier<RandomGenerator> random,
-    LongFunction<Executor> later)
+    LongFunction<Executor> delayedExecutor)
     implements Transport {
   private static final Logger LOG = LoggerFactory.getLogger(Node.class);
 
@@ -39,39 +39,39 @@ record FaultInjectingTransport(
    * Wraps the transport if the settings enable message faults. Logs a warning if any unsafe setting
    * is on.
    */
-  static Transport over(Transport office, UnsafeSettings unsafe) {
-    if (unsafe.isOn()) {
+  static Transport wrapIfEnabled(Transport delegate, UnsafeSettings unsafe) {
+    if (unsafe.isEnabled()) {
       LOG.warn("event=unsafe settings=\"{}\": safety guarantees are disabled for testing", unsafe);
     }
-    return unsafe.disorder() == 0
-        ? office
+    return unsafe.messageFaultRate() == 0
+        ? delegate
         : new FaultInjectingTransport(
-            office,
-            unsafe.disorder(),
-            unsafe.disorderMost().toMillis(),
+            delegate,
+            unsafe.messageFaultRate(),
+            unsafe.messageDelayMax().toMillis(),
             ThreadLocalRandom::current,
             millis -> CompletableFuture.delayedExecutor(millis, TimeUnit.MILLISECONDS));
   }
 
   @Override
   public HostId self() {
-    return office.self();
+    return delegate.self();
   }
 
   @Override
-  public void send(NodeName to, WireMessage message) {
-    if (to.equals(self().node())) {
-      office.send(to, message);
+  public void send(NodeName recipient, WireMessage message) {
+    if (recipient.equals(self().node())) {
+      delegate.send(recipient, message);
       return;
     }
-    int times = random.get().nextDouble() < share ? 2 : 1;
-    for (int i = 0; i < times; i++) {
-      if (random.get().nextDouble() < share) {
-        later
-            .apply(1 + random.get().nextLong(latestMillis))
-            .execute(() -> office.send(to, message));
+    int copies = random.get().nextDouble() < probability ? 2 : 1;
+    for (int i = 0; i < copies; i++) {
+      if (random.get().nextDouble() < probability) {
+        delayedExecutor
+            .apply(1 + random.get().nextLong(maxDelayMillis))
+            .execute(() -> delegate.send(recipient, message));
       } else {
-        office.send(to, message);
+        delegate.send(recipient, message);
       }
     }
   }

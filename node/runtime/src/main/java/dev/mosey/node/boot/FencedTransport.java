@@ -13,17 +13,17 @@ import dev.mosey.protocol.wire.WireMessage;
  * answered, so no granted lease starts after the writer lease has expired. The host's next report
  * triggers dropped orders again.
  */
-record FencedTransport(Transport office, BooksStore books) implements Transport {
+record FencedTransport(Transport delegate, BooksStore books) implements Transport {
   @Override
   public HostId self() {
-    return office.self();
+    return delegate.self();
   }
 
   @Override
-  public void send(NodeName to, WireMessage message) {
-    if (message instanceof Orders && !books.holdsRight()) {
+  public void send(NodeName recipient, WireMessage message) {
+    if (message instanceof Orders && !books.holdsWriterLease()) {
       return;
     }
-    office.send(to, message);
+    delegate.send(recipient, message);
   }
 }

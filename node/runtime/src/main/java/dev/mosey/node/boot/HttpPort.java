@@ -24,9 +24,9 @@ final class HttpPort {
    * The URLs of the HTTP API.
    *
    * @param url the advertised URL
-   * @param here the URL for tools on this machine, which may be the same
+   * @param localUrl the URL for tools on this machine, which may be the same
    */
-  record Urls(String url, String here) {}
+  record Urls(String url, String localUrl) {}
 
   /**
    * Binds the listeners and returns their URLs.
@@ -35,25 +35,26 @@ final class HttpPort {
    */
   static Urls open(Gateway gateway, NetworkSettings network, ClusterKey key) {
     String address = network.host();
-    boolean loopback = network.loopback();
-    int wanted = network.httpPort();
+    boolean loopback = network.isLoopback();
+    int requestedPort = network.httpPort();
     try {
-      int port = bind(gateway, network.bindHost(), wanted, loopback ? null : key::sslContext);
+      int port =
+          bind(gateway, network.bindHost(), requestedPort, loopback ? null : key::sslContext);
       String authority = NodeAddress.bracketed(address) + ":" + port;
       return loopback
           ? new Urls("http://" + authority, "http://" + authority)
           : new Urls(
               "https://" + authority,
               "http://" + LOOPBACK + ":" + bind(gateway, LOOPBACK, 0, null));
-    } catch (CompletionException inUse) {
+    } catch (CompletionException e) {
       throw new DaemonException(
           DaemonException.REFUSED,
           "cannot open http-port "
-              + wanted
+              + requestedPort
               + " on "
               + address
               + ": "
-              + inUse.getCause().getMessage(),
+              + e.getCause().getMessage(),
           "choose another port with --http-port (0 picks a free one)");
     }
   }

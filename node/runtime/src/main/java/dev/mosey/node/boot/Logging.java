@@ -25,9 +25,9 @@ import java.util.Map;
  */
 @ConfiguratorRank(ConfiguratorRank.CUSTOM_HIGH_PRIORITY)
 public final class Logging extends ContextAwareBase implements Configurator {
-  private static final String LEVEL = "MOSD_LOG_LEVEL";
+  private static final String LEVEL_VARIABLE = "MOSD_LOG_LEVEL";
 
-  private static final Map<String, Level> LEVELS =
+  private static final Map<String, Level> LIBRARY_LEVELS =
       Map.of(
           "org.apache.pekko", Level.WARN,
           // Do not log every attempt to connect to an unreachable node.
@@ -40,54 +40,54 @@ public final class Logging extends ContextAwareBase implements Configurator {
   @Override
   public ExecutionStatus configure(LoggerContext context) {
     context.getStatusManager().add(new NopStatusListener());
-    Lines lines = new Lines();
-    lines.setContext(context);
-    lines.start();
+    LineLayout layout = new LineLayout();
+    layout.setContext(context);
+    layout.start();
     LayoutWrappingEncoder<ILoggingEvent> encoder = new LayoutWrappingEncoder<>();
     encoder.setContext(context);
-    encoder.setLayout(lines);
+    encoder.setLayout(layout);
     encoder.start();
     ConsoleAppender<ILoggingEvent> stderr = new ConsoleAppender<>();
     stderr.setContext(context);
     stderr.setTarget("System.err");
     stderr.setEncoder(encoder);
     stderr.start();
-    LEVELS.forEach((name, level) -> context.getLogger(name).setLevel(level));
-    String wanted = System.getProperty(LEVEL, System.getenv(LEVEL));
-    context.getLogger("dev.mosey").setLevel(Level.toLevel(wanted, Level.INFO));
+    LIBRARY_LEVELS.forEach((name, level) -> context.getLogger(name).setLevel(level));
+    String levelName = System.getProperty(LEVEL_VARIABLE, System.getenv(LEVEL_VARIABLE));
+    context.getLogger("dev.mosey").setLevel(Level.toLevel(levelName, Level.INFO));
     context.getLogger("ROOT").setLevel(Level.WARN);
     context.getLogger("ROOT").addAppender(stderr);
     return ExecutionStatus.DO_NOT_INVOKE_NEXT_IF_ANY;
   }
 
   /** Formats events as {@code 2030-01-31T08:00:00.000Z INFO Node event=books-opening}. */
-  static final class Lines extends LayoutBase<ILoggingEvent> {
-    private static final DateTimeFormatter TIME =
+  static final class LineLayout extends LayoutBase<ILoggingEvent> {
+    private static final DateTimeFormatter TIME_FORMAT =
         DateTimeFormatter.ofPattern("uuuu-MM-dd'T'HH:mm:ss.SSS'Z'", Locale.ROOT)
             .withZone(ZoneOffset.UTC);
 
-    private static final String FRAMES = "8";
+    private static final String STACK_FRAMES_MAX = "8";
 
-    private final ThrowableProxyConverter trace = new ThrowableProxyConverter();
+    private final ThrowableProxyConverter stackTraceConverter = new ThrowableProxyConverter();
 
     @Override
     public void start() {
-      trace.setContext(getContext());
-      trace.setOptionList(List.of(FRAMES));
-      trace.start();
+      stackTraceConverter.setContext(getContext());
+      stackTraceConverter.setOptionList(List.of(STACK_FRAMES_MAX));
+      stackTraceConverter.start();
       super.start();
     }
 
     @Override
     public String doLayout(ILoggingEvent event) {
       String logger = event.getLoggerName();
-      return TIME.format(Instant.ofEpochMilli(event.getTimeStamp()))
+      return TIME_FORMAT.format(Instant.ofEpochMilli(event.getTimeStamp()))
           + " %-5s ".formatted(event.getLevel())
           + logger.substring(logger.lastIndexOf('.') + 1)
           + " "
           + event.getFormattedMessage()
           + System.lineSeparator()
-          + trace.convert(event);
+          + stackTraceConverter.convert(event);
     }
   }
 }

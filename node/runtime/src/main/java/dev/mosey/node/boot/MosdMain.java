@@ -33,29 +33,27 @@ import org.slf4j.LoggerFactory;
  */
 public final class MosdMain {
   /** The terminal width, in columns, for help text. */
-  static final int WIDTH = 80;
+  static final int HELP_WIDTH = 80;
 
   private MosdMain() {}
 
   /** Runs the daemon until it is stopped, then halts the JVM or executes the successor. */
   public static void main(String[] args) {
-    List<Daemon> last = new ArrayList<>(1);
-    int exit = run(args, System.getenv(), System.out, System.err, last::add);
-    if (exit == 0 && !last.isEmpty() && last.getFirst().isToBeFollowed()) {
+    List<Daemon> daemonHolder = new ArrayList<>(1);
+    int exitStatus = run(args, System.getenv(), System.out, System.err, daemonHolder::add);
+    if (exitStatus == 0 && !daemonHolder.isEmpty() && daemonHolder.getFirst().shouldRestart()) {
       try {
-        DaemonHandover.begin(
-            DaemonHandover.command(List.of(args), last.getFirst().successorsHost()),
-            last.getFirst().left());
-      } catch (DaemonException | IllegalStateException failed) {
-        say(
-            System.err,
-            failed.getMessage(),
-            "start the node again; its running tasks were terminated");
-        exit = DaemonException.REFUSED;
+        DaemonHandover.exec(
+            DaemonHandover.successorCommand(List.of(args), daemonHolder.getFirst().successorHost()),
+            daemonHolder.getFirst().handoverState());
+      } catch (DaemonException | IllegalStateException e) {
+        printError(
+            System.err, e.getMessage(), "start the node again; its running tasks were terminated");
+        exitStatus = DaemonException.REFUSED;
       }
     }
     // Halt rather than exit: the libraries' shutdown hooks have nothing left to do and could hang.
-    Runtime.getRuntime().halt(exit);
+    Runtime.getRuntime().halt(exitStatus);
   }
 
   static int run(
@@ -63,42 +61,43 @@ public final class MosdMain {
       Map<String, String> environment,
       PrintStream out,
       PrintStream err,
-      Consumer<Daemon> begun) {
+      Consumer<Daemon> onCreated) {
     try {
-      Parsed<?> typed = Parser.parse(MosdOptions.command(), ArgumentFiles.expanded(args));
-      String asked = Help.asked(typed, WIDTH);
-      if (asked != null) {
-        out.print(asked);
+      Parsed<?> parsed = Parser.parse(MosdOptions.command(), ArgumentFiles.expand(args));
+      String helpText = Help.asked(parsed, HELP_WIDTH);
+      if (helpText != null) {
+        out.print(helpText);
         return 0;
       }
-      MosdOptions options = new MosdOptions(typed);
-      NodeSettings settings = settings(options, environment, err);
+      MosdOptions options = new MosdOptions(parsed);
+      NodeSettings settings = loadOrThrow(options, environment, err);
       if (options.convertStore() != null) {
         return StoreConverter.run(settings, options.convertStore(), out);
       }
       Daemon daemon =
           new Daemon(
-              withAbilities(settings),
+              withDetectedCapabilities(settings),
               options.restoreFrom(),
               options.deputyBy(),
-              host -> foresee(options, environment, host),
+              host -> validateRestart(options, environment, host),
               out,
               err);
-      begun.accept(daemon);
+      onCreated.accept(daemon);
       return daemon.run();
-    } catch (Failure wrongUsage) {
-      String hint = Objects.requireNonNullElse(wrongUsage.hint(), "see 'mosd --help'");
-      say(err, wrongUsage.getMessage(), hint);
-      return wrongUsage.exit();
-    } catch (DaemonException refusal) {
-      say(err, refusal.getMessage(), refusal.hint());
-      return refusal.exit();
-    } catch (IllegalArgumentException badSetting) {
-      say(err, badSetting.getMessage(), null);
+    } catch (Failure e) {
+      String hint = Objects.requireNonNullElse(e.hint(), "see 'mosd --help'");
+      printError(err, e.getMessage(), hint);
+      return e.exit();
+    } catch (DaemonException e) {
+      printError(err, e.getMessage(), e.hint());
+      return e.exitStatus();
+    } catch (IllegalArgumentException e) {
+      printError(err, e.getMessage(), null);
       return DaemonException.USAGE;
-    } catch (RuntimeException fault) {
-      LoggerFactory.getLogger(MosdMain.class).error("event=fault", fault);
-      say(err, "internal error: " + fault, "please report this bug, and include the lines above");
+    } catch (RuntimeException e) {
+      LoggerFactory.getLogger(MosdMain.class).error("event=fault", e);
+      printError(
+          err, "internal error: " + e, "please report this bug, and include the lines above");
       return DaemonException.REFUSED;
     } finally {
       out.flush();
@@ -110,9 +109,9 @@ public final class MosdMain {
    * Loads the settings as a restarted daemon would and returns their problems. Empty if that daemon
    * would be another version.
    */
-  private static Optional<ConfigProblems> foresee(
+  private static Optional<ConfigProblems> validateRestart(
       MosdOptions options, Map<String, String> environment, String host) {
-    if (!DaemonHandover.isOfThisVersion()) {
+    if (!DaemonHandover.isSuccessorSameVersion()) {
       return Optional.empty();
     }
     ConfigProblems problems = new ConfigProblems();
@@ -128,28 +127,28 @@ public final class MosdMain {
               problems)
           .users()
           .check(problems);
-    } catch (IllegalArgumentException badSetting) {
-      problems.refuse(badSetting.getMessage(), null);
+    } catch (IllegalArgumentException e) {
+      problems.addError(e.getMessage(), null);
     }
     return Optional.of(problems);
   }
 
-  private static NodeSettings settings(
+  private static NodeSettings loadOrThrow(
       MosdOptions options, Map<String, String> environment, PrintStream err) {
     ConfigProblems problems = new ConfigProblems();
     Path file = SettingsLoader.fileToRead(options.config(), options.keyDirectory(), environment);
     NodeSettings settings = load(options.flags(), file, environment, problems);
     settings.users().check(problems);
     for (Problem warning : problems.warnings()) {
-      say(err, "warning: " + warning.what(), warning.hint());
+      printError(err, "warning: " + warning.message(), warning.hint());
     }
-    List<Problem> refusals = problems.refusals();
-    for (Problem refused : refusals.subList(0, Math.max(0, refusals.size() - 1))) {
-      say(err, refused.what(), refused.hint());
+    List<Problem> errors = problems.errors();
+    for (Problem error : errors.subList(0, Math.max(0, errors.size() - 1))) {
+      printError(err, error.message(), error.hint());
     }
-    if (!refusals.isEmpty()) {
-      Problem last = refusals.getLast();
-      throw new DaemonException(DaemonException.USAGE, last.what(), last.hint());
+    if (!errors.isEmpty()) {
+      Problem lastError = errors.getLast();
+      throw new DaemonException(DaemonException.USAGE, lastError.message(), lastError.hint());
     }
     return settings;
   }
@@ -158,19 +157,20 @@ public final class MosdMain {
    * Adds the detected GPUs and live migration support to a host's resources and labels, so that
    * jobs can request them.
    */
-  private static NodeSettings withAbilities(NodeSettings settings) {
+  private static NodeSettings withDetectedCapabilities(NodeSettings settings) {
     if (!settings.roles().contains(NodeSettings.HOST)) {
       return settings;
     }
     GpuProbe gpus = GpuProbe.of(Path.of("/"));
     MachineSettings machine = settings.machine().withGpus(gpus.names(), gpus.labels());
-    LiveProbe probe = LiveProbe.of(HostSettings.from(settings.all()).live());
-    if (probe.isAble()) {
-      return settings.on(machine.bearing(Resources.MOVES_ANY, probe.kind().published()));
+    LiveProbe probe = LiveProbe.of(HostSettings.from(settings.effectiveConfig()).live());
+    if (probe.isSupported()) {
+      return settings.withMachine(
+          machine.withLabel(Resources.MOVES_ANY, probe.compatibility().toResources()));
     }
     LoggerFactory.getLogger(MosdMain.class)
-        .debug("event=no-live-moves why=\"{}\" cure=\"{}\"", probe.why(), probe.cure());
-    return settings.on(machine);
+        .debug("event=no-live-moves why=\"{}\" cure=\"{}\"", probe.failure(), probe.fix());
+    return settings.withMachine(machine);
   }
 
   /** Loads and validates all settings, including the sections that other components parse. */
@@ -180,15 +180,15 @@ public final class MosdMain {
       Map<String, String> environment,
       ConfigProblems problems) {
     NodeSettings settings = SettingsLoader.load(flags, file, environment, problems);
-    ConfigSection mosd = ConfigSection.of(settings.all(), problems);
+    ConfigSection mosd = ConfigSection.of(settings.effectiveConfig(), problems);
     HostSettings.from(mosd);
     StreamSettings.from(mosd);
     StoreSettings.from(mosd);
     return settings;
   }
 
-  static void say(PrintStream err, String what, String hint) {
-    err.println("mosd: " + what);
+  static void printError(PrintStream err, String message, String hint) {
+    err.println("mosd: " + message);
     if (hint != null) {
       err.println("hint: " + hint);
     }

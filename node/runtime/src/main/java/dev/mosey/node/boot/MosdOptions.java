@@ -92,10 +92,10 @@ public final class MosdOptions {
           "NODE",
           "Run as the standby that NODE started for a lost home (internal).");
 
-  private final Parsed<?> typed;
+  private final Parsed<?> parsed;
 
-  MosdOptions(Parsed<?> typed) {
-    this.typed = typed;
+  MosdOptions(Parsed<?> parsed) {
+    this.parsed = parsed;
   }
 
   /**
@@ -126,12 +126,12 @@ public final class MosdOptions {
   Map<String, Object> flags() {
     Map<String, Object> flags = new TreeMap<>();
     for (Option option : SETTINGS) {
-      if (typed.has(option)) {
-        Object value = option.repeats() ? typed.all(option) : typed.text(option);
+      if (parsed.has(option)) {
+        Object value = option.repeats() ? parsed.all(option) : parsed.text(option);
         flags.put(option.name().substring(2), value);
       }
     }
-    flags.computeIfPresent("resource", (key, all) -> String.join(",", typed.all(RESOURCE)));
+    flags.computeIfPresent("resource", (key, values) -> String.join(",", parsed.all(RESOURCE)));
     return flags;
   }
 
@@ -141,7 +141,7 @@ public final class MosdOptions {
 
   /** Returns the value of {@code --key-dir}, or null. */
   String keyDirectory() {
-    return typed.text(KEY_DIR);
+    return parsed.text(KEY_DIR);
   }
 
   Path restoreFrom() {
@@ -150,16 +150,16 @@ public final class MosdOptions {
 
   /** Returns the kind of store to copy the job records to, or null. */
   String convertStore() {
-    return typed.text(CONVERT_STORE);
+    return parsed.text(CONVERT_STORE);
   }
 
   /** Returns the node that started this daemon as the deputy of an unreachable home, or null. */
   String deputyBy() {
-    return typed.text(DEPUTY_BY);
+    return parsed.text(DEPUTY_BY);
   }
 
   private Path path(Option option) {
-    String text = typed.text(option);
+    String text = parsed.text(option);
     return text == null ? null : Path.of(text);
   }
 }

@@ -9,14 +9,14 @@ import dev.mosey.protocol.wire.WireMessage;
  * A transport that drops all messages, for a host that must not report to any home, not even the
  * local one.
  */
-record MutedTransport(Transport office) implements Transport {
+record MutedTransport(Transport delegate) implements Transport {
   @Override
   public HostId self() {
-    return office.self();
+    return delegate.self();
   }
 
   @Override
-  public void send(NodeName to, WireMessage message) {
+  public void send(NodeName recipient, WireMessage message) {
     // Homes that expect a report treat this host as unreachable.
   }
 }

@@ -18,18 +18,18 @@ final class NativeCrypto {
   /** Installs the provider with the highest priority. Returns false if it cannot be loaded. */
   static boolean install() {
     try {
-      Throwable obstacle = AmazonCorrettoCryptoProvider.INSTANCE.getLoadingError();
-      if (obstacle != null) {
-        return withoutIt(obstacle);
+      Throwable error = AmazonCorrettoCryptoProvider.INSTANCE.getLoadingError();
+      if (error != null) {
+        return logFallback(error);
       }
       return Security.insertProviderAt(AmazonCorrettoCryptoProvider.INSTANCE, 1) > 0;
-    } catch (LinkageError | RuntimeException obstacle) {
-      return withoutIt(obstacle);
+    } catch (LinkageError | RuntimeException error) {
+      return logFallback(error);
     }
   }
 
-  private static boolean withoutIt(Throwable obstacle) {
-    Throwable cause = obstacle.getCause() == null ? obstacle : obstacle.getCause();
+  private static boolean logFallback(Throwable error) {
+    Throwable cause = error.getCause() == null ? error : error.getCause();
     LOG.info("event=crypto-of-the-jdk reason=\"{}\"", cause.getMessage());
     return false;
   }

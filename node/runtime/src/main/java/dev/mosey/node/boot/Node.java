@@ -92,36 +92,36 @@ import org.slf4j.LoggerFactory;
  */
 final class Node {
   private static final Logger LOG = LoggerFactory.getLogger(Node.class);
-  private static final Duration END_PATIENCE = Duration.ofSeconds(20);
-  private static final Duration STOP_PATIENCE = Duration.ofSeconds(10);
-  private static final Duration OPEN_PATIENCE = Duration.ofMinutes(5);
-  private static final String DEVICES = "mosd.guests.devices";
-  private final Parts parts;
-  private final Transport post;
+  private static final Duration SHUTDOWN_TIMEOUT = Duration.ofSeconds(20);
+  private static final Duration TASK_STOP_TIMEOUT = Duration.ofSeconds(10);
+  private static final Duration OPEN_TIMEOUT = Duration.ofMinutes(5);
+  private static final String DEVICES_SETTING = "mosd.guests.devices";
+  private final Dependencies dependencies;
+  private final Transport transport;
   private final Users users;
-  private final CrashInjector halt;
+  private final CrashInjector crashInjector;
   private final Events events;
   private final ActorSystem<Void> system;
-  private final ExecutorService blocking = Executors.newVirtualThreadPerTaskExecutor();
+  private final ExecutorService blockingExecutor = Executors.newVirtualThreadPerTaskExecutor();
   private final BlobServer blobServer;
   private final BlobFetcher fetcher;
   private final BlobFetcher homeFetcher;
   private final ActorRef<Home.Command> home;
   private final ActorRef<ProcessHost.Command> host;
   private final ActorRef<Scheduler.Command> scheduler;
-  private final ActorRef<LoadMonitor.Command> loads;
-  private final CompletableFuture<ActorRef<LoadMonitor.Command>> loadsKnown =
+  private final ActorRef<LoadMonitor.Command> loadMonitor;
+  private final CompletableFuture<ActorRef<LoadMonitor.Command>> loadMonitorFuture =
       new CompletableFuture<>();
   private final FileService files;
   private final CompletableFuture<JobFiles> jobFiles = new CompletableFuture<>();
   private final Gateway gateway;
-  private final PlacementGate gate;
-  private final HttpPort.Urls http;
+  private final PlacementGate placementGate;
+  private final HttpPort.Urls httpUrls;
   private final Optional<LocalLogin> login;
-  private final BooksId books;
-  private MembershipView told;
+  private final BooksId booksId;
+  private MembershipView lastMembership;
   private boolean joined;
-  private volatile boolean ending;
+  private volatile boolean shuttingDown;
 
   /**
    * True once a drain or handover has begun. Owner activity is then ignored, so that it cannot
@@ -134,123 +134,143 @@ final class Node {
    *
    * @param keeper supervises the node's workloads
    * @param self this node's name and session
-   * @param broken receives a one-line message when the node must exit
-   * @param givenUp completes when the daemon is asked to stop or has failed
+   * @param onFatalError receives a one-line message when the node must exit
+   * @param stopRequested completes when the daemon is asked to stop or has failed
    * @param shutDown stops the daemon cleanly, with the given drain timeout or, if null, the
    *     configured one
    * @param restart restarts the daemon in place, with a new advertised address unless null
-   * @param foresight predicts the configuration problems of a restarted daemon; see {@link
+   * @param restartValidator predicts the configuration problems of a restarted daemon; see {@link
    *     Gateway.Daemon}
    * @param adoption opens the job records on a lost node's disk that was moved to this machine
-   * @param carried the state handed over by the previous daemon, or null
+   * @param inheritedState the state handed over by the previous daemon, or null
    * @param deputy true if this node stands in for an unreachable home under that home's name. A
    *     deputy runs no tasks and must not report on behalf of the host of that name
    */
-  record Parts(
+  record Dependencies(
       NodeSettings settings,
       ClusterKey key,
       NodeStore store,
       Keeper keeper,
-      ClusterTransport office,
+      ClusterTransport transport,
       ClusterLifecycle cluster,
       HostId self,
-      Consumer<String> broken,
-      CompletableFuture<?> givenUp,
+      Consumer<String> onFatalError,
+      CompletableFuture<?> stopRequested,
       Consumer<Duration> shutDown,
       Consumer<String> restart,
-      Function<String, Optional<ConfigProblems>> foresight,
+      Function<String, Optional<ConfigProblems>> restartValidator,
       Gateway.Adoption adoption,
-      HostHandoverState carried,
+      HostHandoverState inheritedState,
       boolean deputy) {}
 
-  private Node(Parts parts) {
-    this.parts = parts;
-    UnsafeSettings unsafe = parts.settings().unsafe();
+  private Node(Dependencies dependencies) {
+    this.dependencies = dependencies;
+    UnsafeSettings unsafe = dependencies.settings().unsafe();
     this.users =
         NodeUsers.of(
-            parts.settings().users(),
-            parts.keeper().supervision(),
-            parts.deputy() ? null : parts.store().directory().path());
-    this.post = FaultInjectingTransport.over(parts.office(), unsafe);
-    this.halt = new CrashInjector(unsafe.haltAt(), unsafe.haltCount());
-    this.told = new MembershipView(parts.self().node(), false, Map.of());
+            dependencies.settings().users(),
+            dependencies.keeper().supervision(),
+            dependencies.deputy() ? null : dependencies.store().directory().path());
+    this.transport = FaultInjectingTransport.wrapIfEnabled(dependencies.transport(), unsafe);
+    this.crashInjector = new CrashInjector(unsafe.haltAt(), unsafe.haltCount());
+    this.lastMembership = new MembershipView(dependencies.self().node(), false, Map.of());
     this.events =
-        new Events(parts.self(), parts.settings().gateway().eventsKept(), Clock.systemUTC());
-    NodeStore store = parts.store();
+        new Events(
+            dependencies.self(),
+            dependencies.settings().gateway().eventLogCapacity(),
+            Clock.systemUTC());
+    NodeStore store = dependencies.store();
     this.system =
         ActorSystem.create(
             Behaviors.empty(),
             PekkoConfig.WORK_SYSTEM,
             ActorSystemSetup.create(
-                BootstrapSetup.create(PekkoConfig.work(parts.settings())),
+                BootstrapSetup.create(PekkoConfig.forWorkSystem(dependencies.settings())),
                 new StoreSetup(store.books())));
-    StreamSettings streams = StreamSettings.from(parts.settings().all());
+    StreamSettings streams = StreamSettings.from(dependencies.settings().effectiveConfig());
     this.blobServer =
         BlobServer.create(
-            parts.key()::sslContext,
+            dependencies.key()::sslContext,
             store.home().guestBlobs(),
             streams,
             new Attachments(
                 streams.attached(),
-                parts.carried() == null ? List.of() : parts.carried().streams()));
+                dependencies.inheritedState() == null
+                    ? List.of()
+                    : dependencies.inheritedState().streams()));
     this.fetcher =
         new BlobFetcher(
-            parts.cluster()::streamOf, parts.key()::sslContext, store.home().guestBlobs(), streams);
+            dependencies.cluster()::streamEndpointOf,
+            dependencies.key()::sslContext,
+            store.home().guestBlobs(),
+            streams);
     this.homeFetcher =
-        new BlobFetcher(parts.cluster()::streamOf, parts.key()::sslContext, store.blobs(), streams);
-    store.books().broken().thenAccept(why -> parts.broken().accept(why.getMessage()));
-    this.files = fileService();
-    this.host = spawn(ProcessHost.create(hostParts()), "host");
-    this.home = spawn(Home.create(homeParts()), "home");
+        new BlobFetcher(
+            dependencies.cluster()::streamEndpointOf,
+            dependencies.key()::sslContext,
+            store.blobs(),
+            streams);
+    store
+        .books()
+        .fatalError()
+        .thenAccept(error -> dependencies.onFatalError().accept(error.getMessage()));
+    this.files = createFileService();
+    this.host = spawn(ProcessHost.create(hostDependencies()), "host");
+    this.home = spawn(Home.create(homeDependencies()), "home");
     home.tell(new Home.Joined(false));
-    this.scheduler = spawn(Scheduler.create(schedulerParts()), "scheduler");
-    this.loads = spawn(LoadMonitor.create(loadParts()), "loads");
-    loadsKnown.complete(loads);
-    if (!parts.settings().schedule().door().none()) {
-      UserActivityProbe keyboard =
-          new UserActivityProbe(Path.of(parts.settings().all().getString(DEVICES)));
+    this.scheduler = spawn(Scheduler.create(schedulerDependencies()), "scheduler");
+    this.loadMonitor = spawn(LoadMonitor.create(loadMonitorDependencies()), "loads");
+    loadMonitorFuture.complete(loadMonitor);
+    if (!dependencies.settings().schedule().admission().isAlwaysOpen()) {
+      UserActivityProbe activityProbe =
+          new UserActivityProbe(
+              Path.of(dependencies.settings().effectiveConfig().getString(DEVICES_SETTING)));
       spawn(
-          UserActivityMonitor.create(keyboard::idleMillis, blocking, this::keyboardSeen),
+          UserActivityMonitor.create(
+              activityProbe::idleMillis, blockingExecutor, this::onUserActivity),
           "keyboard");
     }
-    spawn(ActorWatchdog.create(vital(), () -> ending, parts.broken()), "vitals");
-    this.gateway = gateway();
+    spawn(
+        ActorWatchdog.create(essentialActors(), () -> shuttingDown, dependencies.onFatalError()),
+        "vitals");
+    this.gateway = createGateway();
     jobFiles.complete(gateway.jobFiles());
-    wire();
-    this.gate =
-        new PlacementGate(store.directory(), () -> home.tell(new Home.Observe(this::queueChanged)));
-    this.books = awaitOpen();
+    connectActors();
+    this.placementGate =
+        new PlacementGate(
+            store.directory(), () -> home.tell(new Home.SubscribeToQueue(this::onQueueChanged)));
+    this.booksId = awaitOpen();
     // The local host always accepts this node's current job records, even if the database was
     // recreated.
-    host.tell(new ProcessHost.Succeed(books, system.ignoreRef()));
-    this.http = HttpPort.open(gateway, parts.settings().network(), parts.key());
-    this.login = login();
-    gateway.opened(http.url(), books);
+    host.tell(new ProcessHost.SupersedeBooks(booksId, system.ignoreRef()));
+    this.httpUrls = HttpPort.open(gateway, dependencies.settings().network(), dependencies.key());
+    this.login = openLocalLogin();
+    gateway.onOpened(httpUrls.url(), booksId);
   }
 
   /**
    * Opens the login socket that identifies local users in a multi-user cluster. A deputy leaves
    * this to the machine's regular node.
    */
-  private Optional<LocalLogin> login() {
-    MultiUserSettings users = parts.settings().users();
-    if (!users.shared() || parts.deputy()) {
+  private Optional<LocalLogin> openLocalLogin() {
+    MultiUserSettings userSettings = dependencies.settings().users();
+    if (!userSettings.shared() || dependencies.deputy()) {
       return Optional.empty();
     }
     try {
       return Optional.of(
           LocalLogin.open(
-              users.login(),
-              new LocalLogin.Parts(
-                  parts.key()::personalToken,
-                  users.administrators(),
-                  parts.self().node().value(),
-                  http.here(),
+              userSettings.loginSocket(),
+              new LocalLogin.Dependencies(
+                  dependencies.key()::issuePersonalToken,
+                  userSettings.administrators(),
+                  dependencies.self().node().value(),
+                  httpUrls.localUrl(),
                   Clock.systemUTC())));
-    } catch (IOException refused) {
+    } catch (IOException e) {
       throw new DaemonException(
           DaemonException.REFUSED,
-          refused.getMessage(),
+          e.getMessage(),
           "set mosd.users.login to another path for the login socket");
     }
   }
@@ -261,8 +281,8 @@ final class Node {
    * @throws DaemonException with a user-facing message
    * @throws CancellationException if a stop was requested before the job records were open
    */
-  static Node start(Parts parts) {
-    return new Node(parts);
+  static Node start(Dependencies dependencies) {
+    return new Node(dependencies);
   }
 
   private <T> ActorRef<T> spawn(Behavior<T> behavior, String name) {
@@ -270,55 +290,55 @@ final class Node {
   }
 
   /** Returns the actors whose failure shuts the node down, by their user-facing names. */
-  private Map<String, ActorRef<?>> vital() {
-    return Map.of("host", host, "home", home, "scheduler", scheduler, "load monitor", loads);
+  private Map<String, ActorRef<?>> essentialActors() {
+    return Map.of("host", host, "home", home, "scheduler", scheduler, "load monitor", loadMonitor);
   }
 
-  private FileService fileService() {
-    Path data = parts.store().directory().path();
+  private FileService createFileService() {
+    Path data = dependencies.store().directory().path();
     return new FileService(
-        parts.self().node(),
-        parts.settings().files(),
+        dependencies.self().node(),
+        dependencies.settings().files(),
         users,
-        users == Users.ONE ? data : ProcessHost.directory(data, users),
-        List.of(data, parts.settings().keyDirectory()),
+        users == Users.SINGLE_USER ? data : ProcessHost.directory(data, users),
+        List.of(data, dependencies.settings().keyDirectory()),
         fetcher::open,
-        blocking);
+        blockingExecutor);
   }
 
-  private HomeDependencies homeParts() {
-    NodeStore store = parts.store();
+  private HomeDependencies homeDependencies() {
+    NodeStore store = dependencies.store();
     return new HomeDependencies(
-        new FencedTransport(post, store.books()),
+        new FencedTransport(transport, store.books()),
         store.home(),
         "mosey.journal",
         "mosey.snapshots",
-        parts.settings().unsafe().cutBack()
+        dependencies.settings().unsafe().truncateOutput()
             ? store.output()
             : new NonTruncatingOutputStore(store.output()),
-        store::historyAgain,
+        store::reopenHistory,
         store.directory().space(),
         homeFetcher,
-        id -> this.gateway.dependency(id),
-        (id, user, after) -> this.gateway.finished(id, user, after),
-        this::blobsOfGuests,
-        parts.settings().home(),
-        parts.settings().policy().books(),
-        parts.settings().policy().lease(),
-        parts.settings().unsafe().rules(),
-        halt,
+        id -> this.gateway.fetchDependency(id),
+        (id, user, after) -> this.gateway.fetchFinishedResults(id, user, after),
+        this::guestBlobsInUse,
+        dependencies.settings().home(),
+        dependencies.settings().policy().books(),
+        dependencies.settings().policy().lease(),
+        dependencies.settings().unsafe().rules(),
+        crashInjector,
         Clock.systemUTC(),
         BootClock.system(),
-        parts.broken(),
+        dependencies.onFatalError(),
         users);
   }
 
-  private ProcessHost.Parts hostParts() {
-    NodeStore store = parts.store();
-    return new ProcessHost.Parts(
-        parts.deputy() ? new MutedTransport(post) : post,
-        store.directory().mark(),
-        parts.keeper(),
+  private ProcessHost.Dependencies hostDependencies() {
+    NodeStore store = dependencies.store();
+    return new ProcessHost.Dependencies(
+        dependencies.deputy() ? new MutedTransport(transport) : transport,
+        store.directory().instanceId(),
+        dependencies.keeper(),
         store.home().guestBlobs(),
         fetcher,
         blobServer.attachments(),
@@ -327,64 +347,68 @@ final class Node {
         BootClock.system(),
         Clock.systemUTC(),
         ProcessHost.directory(store.directory().path(), users),
-        NodeCapacity.by(parts.settings()),
-        HostSettings.from(parts.settings().all()),
-        parts.settings().policy().guests(),
-        parts.settings().unsafe().rules(),
-        halt,
-        parts.carried(),
-        parts.cluster()::otherKinds,
+        NodeCapacity.from(dependencies.settings()),
+        HostSettings.from(dependencies.settings().effectiveConfig()),
+        dependencies.settings().policy().guests(),
+        dependencies.settings().unsafe().rules(),
+        crashInjector,
+        dependencies.inheritedState(),
+        dependencies.cluster()::peerCompatibilities,
         users,
-        spec -> jobFiles.thenCompose(known -> known.prepare(spec)),
+        spec -> jobFiles.thenCompose(service -> service.prepare(spec)),
         files.mounts(),
         resumption -> this.gateway.rollBack(resumption));
   }
 
-  private SchedulerDependencies schedulerParts() {
-    DataDirectory directory = parts.store().directory();
+  private SchedulerDependencies schedulerDependencies() {
+    DataDirectory directory = dependencies.store().directory();
     return new SchedulerDependencies(
-        parts.settings().schedule(),
-        post,
+        dependencies.settings().schedule(),
+        transport,
         new MoveLedger(
                 directory.path(),
-                parts.settings().schedule().ledgerBytes(),
-                parts.settings().schedule().ledgerLines())
-            .observedBy(events::moved),
+                dependencies.settings().schedule().ledgerBytes(),
+                dependencies.settings().schedule().ledgerLines())
+            .observedBy(events::publishMove),
         new NodeModeFile(directory.path()),
         new MigrationCostFile(directory.path()),
         BootClock.system(),
         Clock.systemUTC(),
         new SplittableRandom(),
-        learnt -> home.tell(new Home.Learnt(learnt)),
+        update -> home.tell(new Home.InternalCommand(update)),
         host::tell,
-        mode -> loadsKnown.thenAccept(known -> known.tell(new LoadMonitor.ModeChanged(mode))),
-        next -> loadsKnown.thenAccept(known -> known.tell(new LoadMonitor.NextChanged(next))),
-        id -> this.gateway.fate(id),
-        parts.cluster()::has);
+        mode ->
+            loadMonitorFuture.thenAccept(
+                monitor -> monitor.tell(new LoadMonitor.ModeChanged(mode))),
+        next ->
+            loadMonitorFuture.thenAccept(
+                monitor -> monitor.tell(new LoadMonitor.NextJobChanged(next))),
+        id -> this.gateway.findOutcome(id),
+        dependencies.cluster()::resourcesOf);
   }
 
-  private LoadMonitor.Parts loadParts() {
-    return new LoadMonitor.Parts(
-        parts.settings().load(),
-        post,
+  private LoadMonitor.Dependencies loadMonitorDependencies() {
+    return new LoadMonitor.Dependencies(
+        dependencies.settings().load(),
+        transport,
         new LinuxMachine(),
         new LoadStateFiles(
-            parts.store().directory().path(),
-            parts.settings().keyDirectory(),
+            dependencies.store().directory().path(),
+            dependencies.settings().keyDirectory(),
             LinuxMachine.hostName()),
-        parts.settings().machine().speed(),
+        dependencies.settings().machine().speed(),
         Calibration::measure,
         BootClock.system(),
         Clock.systemUTC(),
         new SplittableRandom(),
         table -> scheduler.tell(new Scheduler.LoadsChanged(table)),
         tunes -> scheduler.tell(new Scheduler.TunesChanged(tunes)),
-        (used, has) -> home.tell(new Home.SharesChanged(used, has)));
+        (usage, userLoads) -> home.tell(new Home.SharesChanged(usage, userLoads)));
   }
 
-  private Set<String> blobsOfGuests() {
+  private Set<String> guestBlobsInUse() {
     return AskPattern.<ProcessHost.Command, Set<String>>ask(
-            host, ProcessHost.BlobsInUse::new, END_PATIENCE, system.scheduler())
+            host, ProcessHost.BlobsInUse::new, SHUTDOWN_TIMEOUT, system.scheduler())
         .toCompletableFuture()
         .join();
   }
@@ -393,135 +417,139 @@ final class Node {
    * Subscribes the actors to each other's updates, and routes incoming messages to their
    * recipients.
    */
-  private void wire() {
+  private void connectActors() {
     Behavior<ProcessHost.Guests> fanOut =
         Behaviors.receiveMessage(
             guests -> {
               scheduler.tell(new Scheduler.GuestsChanged(guests));
-              loads.tell(new LoadMonitor.GuestsChanged(guests));
+              loadMonitor.tell(new LoadMonitor.GuestsChanged(guests));
               return Behaviors.same();
             });
     host.tell(new ProcessHost.Watch(spawn(fanOut, "guests")));
-    home.tell(new Home.Follow(events::told));
+    home.tell(new Home.SubscribeToEvents(events::publish));
     // A deputy has the home's name but not its disks, so it cannot export files.
-    if (!parts.deputy()) {
+    if (!dependencies.deputy()) {
       home.tell(new Home.WatchPlacements(files.exports()));
       blobServer.serveFiles(files.exports()::serve);
     }
-    parts
-        .office()
+    dependencies
+        .transport()
         .deliverTo(
             new Recipients(
                 envelope -> home.tell(new Home.Received(envelope)),
                 envelope -> {
-                  if (!parts.deputy()) {
+                  if (!dependencies.deputy()) {
                     host.tell(new ProcessHost.Received(envelope));
                   }
                 },
                 envelope -> scheduler.tell(new Scheduler.Received(envelope)),
-                envelope -> loads.tell(new LoadMonitor.Received(envelope)),
-                envelope -> gateway.received(envelope)));
+                envelope -> loadMonitor.tell(new LoadMonitor.Received(envelope)),
+                envelope -> gateway.onMessage(envelope)));
   }
 
-  private void queueChanged(Home.Queue queue) {
-    scheduler.tell(new Scheduler.QueueChanged(queue.heads(), queue.waiting(), queue.silent()));
-    loads.tell(LoadMonitor.QueueChanged.of(queue));
-    loads.tell(new LoadMonitor.UseChanged(queue.used(), queue.loads()));
+  private void onQueueChanged(Home.Queue queue) {
+    scheduler.tell(
+        new Scheduler.QueueChanged(queue.heads(), queue.waiting(), queue.unreachableHosts()));
+    loadMonitor.tell(LoadMonitor.QueueChanged.of(queue));
+    loadMonitor.tell(new LoadMonitor.UsageChanged(queue.usageByUser(), queue.loads()));
   }
 
   private BooksId awaitOpen() {
     LOG.info("event=books-opening");
-    CompletableFuture<BooksId> open =
+    CompletableFuture<BooksId> openFuture =
         AskPattern.<Home.Command, BooksId>ask(
-                home, Home.WhenOpen::new, OPEN_PATIENCE, system.scheduler())
+                home, Home.AwaitOpen::new, OPEN_TIMEOUT, system.scheduler())
             .toCompletableFuture();
-    CompletableFuture.anyOf(open, parts.givenUp()).join();
-    if (!open.isDone()) {
-      ending = true;
+    CompletableFuture.anyOf(openFuture, dependencies.stopRequested()).join();
+    if (!openFuture.isDone()) {
+      shuttingDown = true;
       system.terminate();
       throw new CancellationException("the start was cancelled before the job records were open");
     }
-    return open.join();
+    return openFuture.join();
   }
 
   /** Returns the API URL for tools on this machine. */
-  String httpHere() {
-    return http.here();
+  String localHttpUrl() {
+    return httpUrls.localUrl();
   }
 
   /** Returns the identity and endpoints that this node advertises to its peers. */
-  ClusterLifecycle.Presence presence() {
-    return new ClusterLifecycle.Presence(books, http.url(), blobServer::serve, this::streamsAlone);
+  ClusterLifecycle.LocalEndpoints localEndpoints() {
+    return new ClusterLifecycle.LocalEndpoints(
+        booksId, httpUrls.url(), blobServer::serve, this::openLegacyStreamPort);
   }
 
   /**
    * Opens the dedicated stream port that nodes of the first release need, and returns its
    * HOST:PORT.
    */
-  private String streamsAlone() {
-    NetworkSettings network = parts.settings().network();
-    InetSocketAddress any = new InetSocketAddress(network.bindHost(), 0);
-    return new NodeAddress(network.host(), blobServer.listen(any).getPort()).toString();
+  private String openLegacyStreamPort() {
+    NetworkSettings network = dependencies.settings().network();
+    InetSocketAddress bindAddress = new InetSocketAddress(network.bindHost(), 0);
+    return new NodeAddress(network.host(), blobServer.listen(bindAddress).getPort()).toString();
   }
 
   /** Forwards a membership change to the local actors. */
-  void membership(MembershipView view) {
+  void onMembershipChanged(MembershipView view) {
     if (view.member() && !joined) {
       joined = true;
       home.tell(new Home.Joined(true));
     }
-    gate.membership(view.member());
-    boolean same =
-        view.members().equals(told.members()) && view.unreachable().equals(told.unreachable());
-    told = view;
-    if (same) {
+    placementGate.onMembershipChanged(view.member());
+    boolean unchanged =
+        view.members().equals(lastMembership.members())
+            && view.unreachable().equals(lastMembership.unreachable());
+    lastMembership = view;
+    if (unchanged) {
       return;
     }
-    events.membership(view);
+    events.onMembershipChanged(view);
     LOG.info("event=membership members={} unreachable={}", view.members(), view.unreachable());
     scheduler.tell(new Scheduler.MembersChanged(view.members(), view.unreachable()));
-    loads.tell(new LoadMonitor.MembersChanged(view.members(), view.unreachable()));
+    loadMonitor.tell(new LoadMonitor.MembersChanged(view.members(), view.unreachable()));
     view.nodes()
         .values()
         .forEach(node -> host.tell(new ProcessHost.MemberChanged(node.name(), node.reachable())));
   }
 
-  private void keyboardSeen(long idleMillis) {
+  private void onUserActivity(long idleMillis) {
     if (!leaving) {
-      scheduler.tell(new Scheduler.KeyboardSeen(idleMillis));
+      scheduler.tell(new Scheduler.IdleTimeSampled(idleMillis));
     }
   }
 
   /**
    * Migrates the local tasks away, then checkpoints and terminates those that remain.
    *
-   * @param bound the time allowed for migrations
-   * @param impatient returns true to stop waiting immediately
+   * @param timeout the time allowed for migrations
+   * @param shouldAbort returns true to stop waiting immediately
    */
-  void drain(Duration bound, BooleanSupplier impatient) {
+  void drain(Duration timeout, BooleanSupplier shouldAbort) {
     leaving = true;
     host.tell(new ProcessHost.ModeChanged(Mode.DRAINING));
-    loads.tell(new LoadMonitor.ModeChanged(Mode.DRAINING));
-    long until = System.nanoTime() + bound.toNanos();
-    if (bound.isPositive()) {
+    loadMonitor.tell(new LoadMonitor.ModeChanged(Mode.DRAINING));
+    long deadlineNanos = System.nanoTime() + timeout.toNanos();
+    if (timeout.isPositive()) {
       ShutdownWaiter.waitFor(
           "migrating tasks away",
-          AskPattern.<Scheduler.Command, Scheduler.Evacuated>ask(
+          AskPattern.<Scheduler.Command, Scheduler.EvacuationResult>ask(
               scheduler,
               replyTo -> new Scheduler.Evacuate("drain", id -> true, replyTo),
-              bound,
+              timeout,
               system.scheduler()),
-          bound,
-          impatient);
+          timeout,
+          shouldAbort);
     }
-    Duration left = Duration.ofNanos(Math.max(0, until - System.nanoTime()));
-    Duration stopping = left.compareTo(STOP_PATIENCE) > 0 ? left : STOP_PATIENCE;
+    Duration remaining = Duration.ofNanos(Math.max(0, deadlineNanos - System.nanoTime()));
+    Duration stopTimeout =
+        remaining.compareTo(TASK_STOP_TIMEOUT) > 0 ? remaining : TASK_STOP_TIMEOUT;
     ShutdownWaiter.waitFor(
         "terminating the remaining tasks",
         AskPattern.<ProcessHost.Command, Integer>ask(
-            host, ProcessHost.ShutDown::new, stopping, system.scheduler()),
-        stopping,
-        impatient);
+            host, ProcessHost.ShutDown::new, stopTimeout, system.scheduler()),
+        stopTimeout,
+        shouldAbort);
     LOG.info("event=drained");
   }
 
@@ -530,87 +558,89 @@ final class Node {
    *
    * @return the state for the successor, or null if the handover is not possible
    */
-  HostHandoverState handOver(Duration ready, Duration patience) {
+  HostHandoverState handOver(Duration prepareTimeout, Duration successorTimeout) {
     leaving = true;
-    loads.tell(new LoadMonitor.ModeChanged(Mode.DRAINING));
+    loadMonitor.tell(new LoadMonitor.ModeChanged(Mode.DRAINING));
     try {
-      ProcessHost.Handing answer =
-          AskPattern.<ProcessHost.Command, ProcessHost.Handing>ask(
+      ProcessHost.HandoverResult result =
+          AskPattern.<ProcessHost.Command, ProcessHost.HandoverResult>ask(
                   host,
-                  replyTo -> new ProcessHost.HandOver(ready, patience, replyTo),
-                  ready.plus(STOP_PATIENCE),
+                  replyTo -> new ProcessHost.HandOver(prepareTimeout, successorTimeout, replyTo),
+                  prepareTimeout.plus(TASK_STOP_TIMEOUT),
                   system.scheduler())
               .toCompletableFuture()
               .join();
-      if (answer.refused() == null) {
-        return answer.over();
+      if (result.failure() == null) {
+        return result.state();
       }
-      LOG.warn("event=not-handed-over reason=\"{}\"", answer.refused());
-    } catch (CompletionException failed) {
-      LOG.warn("event=not-handed-over reason=\"{}\"", failed.getCause().getMessage());
+      LOG.warn("event=not-handed-over reason=\"{}\"", result.failure());
+    } catch (CompletionException e) {
+      LOG.warn("event=not-handed-over reason=\"{}\"", e.getCause().getMessage());
     }
     return null;
   }
 
   /** Closes the job records cleanly and stops the actors. */
-  void end() {
-    ending = true;
+  void stop() {
+    shuttingDown = true;
     login.ifPresent(LocalLogin::close);
     ShutdownWaiter.waitFor(
         "closing the job records",
-        AskPattern.<Home.Command, Done>ask(home, Home.Stop::new, END_PATIENCE, system.scheduler()),
-        END_PATIENCE);
+        AskPattern.<Home.Command, Done>ask(
+            home, Home.Stop::new, SHUTDOWN_TIMEOUT, system.scheduler()),
+        SHUTDOWN_TIMEOUT);
     files.close();
     blobServer.close();
     fetcher.close();
     homeFetcher.close();
     system.terminate();
-    ShutdownWaiter.waitFor("stopping the actors", system.getWhenTerminated(), END_PATIENCE);
-    blocking.shutdownNow();
+    ShutdownWaiter.waitFor("stopping the actors", system.getWhenTerminated(), SHUTDOWN_TIMEOUT);
+    blockingExecutor.shutdownNow();
   }
 
-  private Gateway gateway() {
-    Gateway.Parts wanted =
-        new Gateway.Parts(
-            new Gateway.Actors(home, scheduler, loads, host),
-            parts.office(),
-            parts.cluster(),
+  private Gateway createGateway() {
+    Gateway.Dependencies gatewayDependencies =
+        new Gateway.Dependencies(
+            new Gateway.Actors(home, scheduler, loadMonitor, host),
+            dependencies.transport(),
+            dependencies.cluster(),
             events,
             new Gateway.Blobs(
-                parts.store().blobs(),
+                dependencies.store().blobs(),
                 homeFetcher,
-                HostSettings.from(parts.settings().all()).checkpointBounds()),
-            parts.store().output(),
-            new JobHistory(parts.store().history(), parts.self().node()),
-            parts.store().directory().space()::admitsNewWork,
-            parts.settings().roles().contains(NodeSettings.HOME),
+                HostSettings.from(dependencies.settings().effectiveConfig()).checkpointBounds()),
+            dependencies.store().output(),
+            new JobHistory(dependencies.store().history(), dependencies.self().node()),
+            dependencies.store().directory().space()::admitsNewWork,
+            dependencies.settings().roles().contains(NodeSettings.HOME),
             NodeFeatures.of(
-                parts.settings(),
-                parts.keeper().supervision(),
-                parts.keeper().groups(),
+                dependencies.settings(),
+                dependencies.keeper().supervision(),
+                dependencies.keeper().cgroups(),
                 System.getenv("PATH")),
-            parts.key(),
-            parts.settings().users(),
+            dependencies.key(),
+            dependencies.settings().users(),
             UserName.ofThisProcess(),
-            HttpPort.hostNames(parts.settings().network()),
-            parts.settings().gateway(),
+            HttpPort.hostNames(dependencies.settings().network()),
+            dependencies.settings().gateway(),
             Clock.systemUTC(),
             new Gateway.Daemon(
-                parts.shutDown(),
-                parts.restart(),
-                parts.foresight(),
-                directory -> Backup.create(parts.store(), directory),
-                parts.adoption()),
+                dependencies.shutDown(),
+                dependencies.restart(),
+                dependencies.restartValidator(),
+                directory -> Backup.create(dependencies.store(), directory),
+                dependencies.adoption()),
             new LinkProbe(
-                parts.store().home().guestBlobs(),
+                dependencies.store().home().guestBlobs(),
                 fetcher,
-                parts.keeper(),
+                dependencies.keeper(),
                 ThreadLocalRandom::current),
-            new AttachedStreams(parts.self().node()::equals, blobServer.attachments(), fetcher),
-            parts.store().directory().path(),
+            new AttachedStreams(
+                dependencies.self().node()::equals, blobServer.attachments(), fetcher),
+            dependencies.store().directory().path(),
             users,
-            parts.deputy(),
+            dependencies.deputy(),
             files);
-    return new Gateway(system, wanted, blocking);
+    return new Gateway(system, gatewayDependencies, blockingExecutor);
   }
 }

@@ -18,15 +18,15 @@ final class NodeCapacity {
    * Returns the configured resources, with defaults of one core per slot and all of the machine's
    * memory.
    */
-  static Capacity by(NodeSettings settings) {
-    boolean hosts = settings.roles().contains(NodeSettings.HOST);
+  static Capacity from(NodeSettings settings) {
+    boolean isHost = settings.roles().contains(NodeSettings.HOST);
     int slots =
-        hosts ? settings.machine().slots().orElse(Runtime.getRuntime().availableProcessors()) : 0;
-    Map<String, Double> amounts = new TreeMap<>(settings.machine().has().amounts());
+        isHost ? settings.machine().slots().orElse(Runtime.getRuntime().availableProcessors()) : 0;
+    Map<String, Double> amounts = new TreeMap<>(settings.machine().namedResources().amounts());
     amounts.putIfAbsent(Resources.CORES, (double) slots);
     try (LinuxMachine machine = new LinuxMachine()) {
-      long memory = machine.sample().memoryTotalMb();
-      amounts.putIfAbsent(Resources.MEMORY_MB, memory > 0 ? memory : UNKNOWN_MEMORY_MB);
+      long memoryMb = machine.sample().memoryTotalMb();
+      amounts.putIfAbsent(Resources.MEMORY_MB, memoryMb > 0 ? memoryMb : UNKNOWN_MEMORY_MB);
     }
     return new Capacity(Resources.of(amounts), slots, settings.machine().devices());
   }

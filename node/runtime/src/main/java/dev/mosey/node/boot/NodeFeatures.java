@@ -23,42 +23,45 @@ final class NodeFeatures {
   /**
    * Returns the node's features, which stay constant while the daemon runs.
    *
-   * @param groups the cgroups for workloads that request memory
-   * @param searched the executable search path in {@code PATH} format, or null
+   * @param cgroups the cgroups for workloads that request memory
+   * @param searchPath the executable search path in {@code PATH} format, or null
    */
   static OfNode of(
       NodeSettings settings,
       Keeper.Supervision supervision,
-      WorkloadCgroups groups,
-      String searched) {
-    boolean hosts = settings.roles().contains(NodeSettings.HOST);
-    boolean keeps = settings.roles().contains(NodeSettings.HOME);
-    LiveProbe live = hosts ? LiveProbe.of(HostSettings.from(settings.all()).live()) : null;
+      WorkloadCgroups cgroups,
+      String searchPath) {
+    boolean isHost = settings.roles().contains(NodeSettings.HOST);
+    boolean isHome = settings.roles().contains(NodeSettings.HOME);
+    LiveProbe liveProbe =
+        isHost ? LiveProbe.of(HostSettings.from(settings.effectiveConfig()).live()) : null;
     String version = NodeFeatures.class.getPackage().getImplementationVersion();
     return new OfNode(
         settings.name().value(),
         Optional.ofNullable(version).orElse("development"),
         settings.roles().stream().sorted().toList(),
-        hosts ? List.of("command", "java") : List.of(),
+        isHost ? List.of("command", "java") : List.of(),
         supervision == Keeper.Supervision.STRONG ? "native" : "weak",
         (System.getProperty("os.name") + "/" + System.getProperty("os.arch"))
             .toLowerCase(Locale.ROOT),
-        cgroup(Path.of("/sys/fs/cgroup")),
+        cgroupVersion(Path.of("/sys/fs/cgroup")),
         Files.exists(Path.of("/.dockerenv")) || Files.exists(Path.of("/run/.containerenv")),
         "root".equals(System.getProperty("user.name")),
-        keeps ? settings.all().getString("mosd.store.kind") : null,
-        engines(settings.gateway().engines(), searched == null ? "" : searched),
+        isHome ? settings.effectiveConfig().getString("mosd.store.kind") : null,
+        findExecutables(settings.gateway().engines(), searchPath == null ? "" : searchPath),
         limits(settings),
-        settings.machine().has().labels(),
-        settings.machine().has().withoutLabels().amounts(),
-        live == null ? null : live.isAble() ? "any program moves here" : live.why(),
-        live == null ? null : live.cure(),
-        !hosts ? null : groups.why() == null ? "kernel" : "watched",
-        hosts ? groups.why() : null);
+        settings.machine().namedResources().labels(),
+        settings.machine().namedResources().withoutLabels().amounts(),
+        liveProbe == null
+            ? null
+            : liveProbe.isSupported() ? "any program moves here" : liveProbe.failure(),
+        liveProbe == null ? null : liveProbe.fix(),
+        !isHost ? null : cgroups.unavailableReason() == null ? "kernel" : "watched",
+        isHost ? cgroups.unavailableReason() : null);
   }
 
   /** Returns "v1" or "v2", or null if cgroups are not mounted. */
-  static String cgroup(Path root) {
+  static String cgroupVersion(Path root) {
     if (Files.exists(root.resolve("cgroup.controllers"))) {
       return "v2";
     }
@@ -66,24 +69,24 @@ final class NodeFeatures {
   }
 
   /** Returns the path of each named executable that is on the search path. */
-  static SortedMap<String, String> engines(List<String> names, String searched) {
-    SortedMap<String, String> found = new TreeMap<>();
+  static SortedMap<String, String> findExecutables(List<String> names, String searchPath) {
+    SortedMap<String, String> paths = new TreeMap<>();
     for (String name : names) {
-      for (String folder : searched.split(File.pathSeparator)) {
-        Path program = Path.of(folder, name);
+      for (String directory : searchPath.split(File.pathSeparator)) {
+        Path program = Path.of(directory, name);
         if (program.isAbsolute() && Files.isExecutable(program) && Files.isRegularFile(program)) {
-          found.putIfAbsent(name, program.toString());
+          paths.putIfAbsent(name, program.toString());
         }
       }
     }
-    return found;
+    return paths;
   }
 
   private static SortedMap<String, Long> limits(NodeSettings settings) {
-    HostSettings host = HostSettings.from(settings.all());
-    StoreSettings store = StoreSettings.from(settings.all());
+    HostSettings host = HostSettings.from(settings.effectiveConfig());
+    StoreSettings store = StoreSettings.from(settings.effectiveConfig());
     SortedMap<String, Long> limits = new TreeMap<>();
-    limits.put("slots", (long) NodeCapacity.by(settings).slots());
+    limits.put("slots", (long) NodeCapacity.from(settings).slots());
     limits.put("processes_of_a_job", (long) host.processesMax());
     limits.put("checkpoint_bytes", host.checkpointBytesMax());
     limits.put("checkpoint_files", (long) host.checkpointFilesMax());

@@ -17,65 +17,67 @@ import java.time.Duration;
  */
 final class NodeUsers {
   /** Long enough for an unresponsive file server to recover. */
-  private static final Duration PATIENCE = Duration.ofMinutes(5);
+  private static final Duration FILE_ACCESS_TIMEOUT = Duration.ofMinutes(5);
 
-  private static final int PASS = 0001;
+  private static final int OTHERS_EXECUTE = 0001;
 
   private NodeUsers() {}
 
   /**
    * Returns the {@code Users} implementation for these settings.
    *
-   * @param data this node's data directory, or null if the node runs no tasks
+   * @param dataDirectory this node's data directory, or null if the node runs no tasks
    * @throws DaemonException if tasks could not run as their submitters
    */
-  static Users of(MultiUserSettings settings, Supervision keeper, Path data) {
+  static Users of(MultiUserSettings settings, Supervision supervision, Path dataDirectory) {
     if (!settings.shared()) {
-      return Users.ONE;
+      return Users.SINGLE_USER;
     }
-    if (keeper != Supervision.STRONG) {
-      throw refused(
+    if (supervision != Supervision.STRONG) {
+      throw usageError(
           "mosd.users.shared needs the native supervisor mosd-keeper, which was not found",
           "install a C compiler and build again, or set mosd.keeper.path");
     }
-    Users users = new SystemUsers(settings.rootJobs(), PATIENCE);
+    Users users = new SystemUsers(settings.rootJobs(), FILE_ACCESS_TIMEOUT);
     try {
-      if (data != null) {
-        check(ProcessHost.directory(data, users));
-        check(Keepers.programs());
+      if (dataDirectory != null) {
+        checkSearchable(ProcessHost.directory(dataDirectory, users));
+        checkSearchable(Keepers.nativeDirectory());
       }
-    } catch (IOException unreadable) {
-      throw refused(unreadable.toString(), null);
+    } catch (IOException e) {
+      throw usageError(e.toString(), null);
     }
     return users;
   }
 
-  private static DaemonException refused(String why, String hint) {
-    return new DaemonException(DaemonException.USAGE, why, hint);
+  private static DaemonException usageError(String message, String hint) {
+    return new DaemonException(DaemonException.USAGE, message, hint);
   }
 
-  private static int mode(Path folder) throws IOException {
-    return (int) Files.getAttribute(folder, "unix:mode") & 07777;
+  private static int mode(Path directory) throws IOException {
+    return (int) Files.getAttribute(directory, "unix:mode") & 07777;
   }
 
-  private static boolean isClosed(Path folder) throws IOException {
-    return (mode(folder) & PASS) == 0;
+  private static boolean lacksSearchPermission(Path directory) throws IOException {
+    return (mode(directory) & OTHERS_EXECUTE) == 0;
   }
 
-  private static void check(Path folder) throws IOException {
-    Path there = folder;
-    while (Files.notExists(there)) {
+  private static void checkSearchable(Path directory) throws IOException {
+    Path existingPath = directory;
+    while (Files.notExists(existingPath)) {
       // Missing directories are created later with the right permissions.
-      there = there.getParent();
+      existingPath = existingPath.getParent();
     }
-    for (Path each = there.toRealPath(); each != null; each = each.getParent()) {
-      if (isClosed(each)) {
-        throw refused(
+    for (Path ancestor = existingPath.toRealPath();
+        ancestor != null;
+        ancestor = ancestor.getParent()) {
+      if (lacksSearchPermission(ancestor)) {
+        throw usageError(
             "the users of a shared cluster lack search permission on "
-                + each
+                + ancestor
                 + ", so they cannot reach "
-                + folder,
-            "chmod o+x " + each + ", or choose another directory with --data");
+                + directory,
+            "chmod o+x " + ancestor + ", or choose another directory with --data");
       }
     }
   }

@@ -10,66 +10,68 @@ import java.util.Set;
  * from an earlier offset. Fault-injection tests use it to verify that the resulting corruption is
  * detected.
  *
- * @param store the underlying store
+ * @param delegate the underlying store
  */
-record NonTruncatingOutputStore(OutputStore store) implements OutputStore {
+record NonTruncatingOutputStore(OutputStore delegate) implements OutputStore {
   @Override
-  public Answer cut(ProcessId process, int stream, long offset, int incarnation) {
-    return store.cut(process, stream, store.state(process, stream).size(), incarnation);
+  public WriteResult cut(ProcessId processId, int stream, long offset, int incarnation) {
+    return delegate.cut(processId, stream, delegate.state(processId, stream).size(), incarnation);
   }
 
   @Override
-  public Answer append(ProcessId process, int incarnation, int stream, long offset, byte[] bytes) {
-    return store.append(process, incarnation, stream, offset, bytes);
+  public WriteResult append(
+      ProcessId processId, int incarnation, int stream, long offset, byte[] bytes) {
+    return delegate.append(processId, incarnation, stream, offset, bytes);
   }
 
   @Override
-  public void keepWhole(ProcessId process) {
-    store.keepWhole(process);
+  public void keepFullOutput(ProcessId processId) {
+    delegate.keepFullOutput(processId);
   }
 
   @Override
   public void sync() {
-    store.sync();
+    delegate.sync();
   }
 
   @Override
-  public Chunk follow(ProcessId process, int attempt, int stream, long from, int seen, int max) {
-    return store.follow(process, attempt, stream, from, seen, max);
+  public Chunk follow(
+      ProcessId processId, int attempt, int stream, long from, int lastIncarnation, int maxBytes) {
+    return delegate.follow(processId, attempt, stream, from, lastIncarnation, maxBytes);
   }
 
   @Override
-  public StreamState state(ProcessId process, int stream) {
-    return store.state(process, stream);
+  public StreamState state(ProcessId processId, int stream) {
+    return delegate.state(processId, stream);
   }
 
   @Override
-  public void delete(Collection<ProcessId> processes) {
-    store.delete(processes);
+  public void delete(Collection<ProcessId> processIds) {
+    delegate.delete(processIds);
   }
 
   @Override
   public Set<ProcessId> processes() {
-    return store.processes();
+    return delegate.processes();
   }
 
   @Override
   public long compact() {
-    return store.compact();
+    return delegate.compact();
   }
 
   @Override
   public long bytes() {
-    return store.bytes();
+    return delegate.bytes();
   }
 
   @Override
   public long bytesMax() {
-    return store.bytesMax();
+    return delegate.bytesMax();
   }
 
   @Override
   public void close() {
-    store.close();
+    delegate.close();
   }
 }

@@ -16,18 +16,18 @@ final class PlacementGate {
   private static final Logger LOG = LoggerFactory.getLogger(PlacementGate.class);
 
   private final DataDirectory directory;
-  private final Runnable placing;
+  private final Runnable startPlacement;
   private boolean open;
 
   /**
    * Creates the gate, and opens it if the data directory has not moved.
    *
-   * @param placing starts placing pending tasks; called once
+   * @param startPlacement starts placing pending tasks; called once
    */
-  PlacementGate(DataDirectory directory, Runnable placing) {
+  PlacementGate(DataDirectory directory, Runnable startPlacement) {
     this.directory = directory;
-    this.placing = placing;
-    if (directory.isElsewhere()) {
+    this.startPlacement = startPlacement;
+    if (directory.isRelocated()) {
       LOG.warn(
           "event=data-elsewhere data={}: the data directory was moved or copied; no task is placed"
               + " until this node has joined its cluster",
@@ -38,17 +38,17 @@ final class PlacementGate {
   }
 
   /** Opens the gate permanently the first time that the node is a member. */
-  void membership(boolean member) {
-    if (member && !open) {
+  void onMembershipChanged(boolean isMember) {
+    if (isMember && !open) {
       // Record the new location first, so that a node that has placed tasks is not mistaken for a
       // copy at its next start.
-      directory.settle();
+      directory.confirmLocation();
       open();
     }
   }
 
   private void open() {
     open = true;
-    placing.run();
+    startPlacement.run();
   }
 }

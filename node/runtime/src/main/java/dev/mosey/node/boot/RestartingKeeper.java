@@ -26,50 +26,52 @@ final class RestartingKeeper implements Keeper {
    * How long heartbeats are sent during startup. After that, the keeper treats inherited workloads
    * as abandoned.
    */
-  private static final Duration START_MOST = Duration.ofMinutes(5);
+  private static final Duration STARTUP_TIMEOUT = Duration.ofMinutes(5);
 
-  private static final long PAUSE_NANOS = Duration.ofMillis(100).toNanos();
+  private static final long HEARTBEAT_INTERVAL_NANOS = Duration.ofMillis(100).toNanos();
 
   private final Function<Consumer<String>, Keeper> starter;
-  private final Consumer<String> givenUp;
-  private final WorkloadCgroups groups;
+  private final Consumer<String> onRestartFailure;
+  private final WorkloadCgroups cgroups;
   private final boolean adopted;
-  private volatile Keeper present;
+  private volatile Keeper current;
   private volatile boolean closed;
 
   /** True once the host actor has begun to send heartbeats. */
-  private volatile boolean watched;
+  private volatile boolean hostHeartbeatSeen;
 
   /**
    * Adopts or starts the first keeper.
    *
-   * @param first adopts the previous daemon's keeper; null if there is none
+   * @param adopter adopts the previous daemon's keeper; null if there is none
    * @param starter starts a keeper, given the callback to invoke when that keeper exits
-   * @param givenUp receives a one-line message if the keeper cannot be restarted
-   * @param groups the cgroups for workloads that request memory or cores
+   * @param onRestartFailure receives a one-line message if the keeper cannot be restarted
+   * @param cgroups the cgroups for workloads that request memory or cores
    */
   RestartingKeeper(
-      Function<Consumer<String>, Keeper> first,
+      Function<Consumer<String>, Keeper> adopter,
       Function<Consumer<String>, Keeper> starter,
-      Consumer<String> givenUp,
-      WorkloadCgroups groups) {
-    this.groups = groups;
+      Consumer<String> onRestartFailure,
+      WorkloadCgroups cgroups) {
+    this.cgroups = cgroups;
     this.starter = starter;
-    this.givenUp = givenUp;
-    this.adopted = first != null;
-    this.present = (adopted ? first : starter).apply(this::ended);
-    Thread.ofPlatform().daemon().name("keeper-start").start(this::beatWhileStarting);
+    this.onRestartFailure = onRestartFailure;
+    this.adopted = adopter != null;
+    this.current = (adopted ? adopter : starter).apply(this::onKeeperExit);
+    Thread.ofPlatform().daemon().name("keeper-start").start(this::sendStartupHeartbeats);
   }
 
   /**
    * Sends heartbeats until the host actor does, because startup on a busy machine can exceed the
    * keeper's timeout.
    */
-  private void beatWhileStarting() {
-    long begun = System.nanoTime();
-    while (!watched && !closed && System.nanoTime() - begun < START_MOST.toNanos()) {
-      present.heartbeat();
-      LockSupport.parkNanos(PAUSE_NANOS);
+  private void sendStartupHeartbeats() {
+    long startNanos = System.nanoTime();
+    while (!hostHeartbeatSeen
+        && !closed
+        && System.nanoTime() - startNanos < STARTUP_TIMEOUT.toNanos()) {
+      current.heartbeat();
+      LockSupport.parkNanos(HEARTBEAT_INTERVAL_NANOS);
     }
   }
 
@@ -78,78 +80,78 @@ final class RestartingKeeper implements Keeper {
     return adopted;
   }
 
-  private synchronized void ended(String why) {
+  private synchronized void onKeeperExit(String reason) {
     if (closed) {
       return;
     }
-    LOG.warn("event=keeper-ended reason=\"{}\": restarting the keeper", why);
+    LOG.warn("event=keeper-ended reason=\"{}\": restarting the keeper", reason);
     try {
-      present = starter.apply(this::ended);
-    } catch (KeeperException failed) {
-      givenUp.accept(failed.getMessage());
+      current = starter.apply(this::onKeeperExit);
+    } catch (KeeperException e) {
+      onRestartFailure.accept(e.getMessage());
     }
   }
 
   @Override
   public KeeperWorkload spawn(WorkloadSpec spec, WorkloadListener listener) {
-    return present.spawn(spec, listener);
+    return current.spawn(spec, listener);
   }
 
   @Override
   public void heartbeat() {
-    watched = true;
-    present.heartbeat();
+    hostHeartbeatSeen = true;
+    current.heartbeat();
   }
 
   @Override
   public void requestUsage() {
-    present.requestUsage();
+    current.requestUsage();
   }
 
   @Override
   public KeeperWorkload adopt(long id, WorkloadListener listener) {
-    return present.adopt(id, listener);
+    return current.adopt(id, listener);
   }
 
   @Override
-  public void goOn() {
+  public void resumeAfterHandover() {
     try {
-      present.goOn();
-    } catch (KeeperException gone) {
-      ended(gone.getMessage());
+      current.resumeAfterHandover();
+    } catch (KeeperException e) {
+      onKeeperExit(e.getMessage());
     }
   }
 
   @Override
-  public KeeperHandoverState handOver(Duration patience) {
+  public KeeperHandoverState handOver(Duration timeout) {
     synchronized (this) {
       closed = true;
     }
-    return present.handOver(patience);
+    return current.handOver(timeout);
   }
 
   @Override
-  public KeeperHandoverState complete(KeeperHandoverState handed) {
-    return present.complete(handed);
+  public KeeperHandoverState completeHandover(KeeperHandoverState state) {
+    return current.completeHandover(state);
   }
 
   @Override
   public Supervision supervision() {
-    return present.supervision();
+    return current.supervision();
   }
 
   @Override
-  public WorkloadCgroups groups() {
-    return groups;
+  public WorkloadCgroups cgroups() {
+    return cgroups;
   }
 
   @Override
   public void close() {
-    Keeper last;
+    Keeper keeper;
     synchronized (this) {
       closed = true;
-      last = present;
+      keeper = current;
     }
-    last.close();
+    keeper.close();
   }
 }

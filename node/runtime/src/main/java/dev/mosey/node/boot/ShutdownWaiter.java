@@ -13,35 +13,35 @@ import org.slf4j.LoggerFactory;
 /** Waits, with a timeout, for a step of the node's shutdown. */
 final class ShutdownWaiter {
   private static final Logger LOG = LoggerFactory.getLogger(Node.class);
-  private static final long LOOK_MILLIS = 100;
+  private static final long POLL_MILLIS = 100;
 
   private ShutdownWaiter() {}
 
   /** Waits until the stage completes, fails or times out. Logs a failure or timeout. */
-  static void waitFor(String what, CompletionStage<?> stage, Duration bound) {
-    waitFor(what, stage, bound, () -> false);
+  static void waitFor(String description, CompletionStage<?> stage, Duration timeout) {
+    waitFor(description, stage, timeout, () -> false);
   }
 
-  /** Waits for the stage, but gives up early when {@code impatient} returns true. */
+  /** Waits for the stage, but gives up early when {@code shouldAbort} returns true. */
   static void waitFor(
-      String what, CompletionStage<?> stage, Duration bound, BooleanSupplier impatient) {
-    CompletableFuture<?> awaited = stage.toCompletableFuture();
-    long until = System.nanoTime() + bound.toNanos();
+      String description, CompletionStage<?> stage, Duration timeout, BooleanSupplier shouldAbort) {
+    CompletableFuture<?> future = stage.toCompletableFuture();
+    long deadlineNanos = System.nanoTime() + timeout.toNanos();
     try {
       while (true) {
         try {
-          awaited.get(LOOK_MILLIS, TimeUnit.MILLISECONDS);
+          future.get(POLL_MILLIS, TimeUnit.MILLISECONDS);
           return;
-        } catch (TimeoutException notYet) {
-          if (impatient.getAsBoolean() || System.nanoTime() - until > 0) {
-            LOG.warn("event=not-in-time what=\"{}\" bound={}", what, bound);
+        } catch (TimeoutException e) {
+          if (shouldAbort.getAsBoolean() || System.nanoTime() - deadlineNanos > 0) {
+            LOG.warn("event=not-in-time what=\"{}\" bound={}", description, timeout);
             return;
           }
         }
       }
-    } catch (ExecutionException failed) {
-      LOG.warn("event=failed what=\"{}\" reason=\"{}\"", what, failed.getCause().getMessage());
-    } catch (InterruptedException stopped) {
+    } catch (ExecutionException e) {
+      LOG.warn("event=failed what=\"{}\" reason=\"{}\"", description, e.getCause().getMessage());
+    } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
   }

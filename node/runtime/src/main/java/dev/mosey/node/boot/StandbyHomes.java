@@ -46,140 +46,141 @@ import org.slf4j.LoggerFactory;
  */
 final class StandbyHomes implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(StandbyHomes.class);
-  private static final Duration LOOK_EVERY = Duration.ofSeconds(1);
-  private static final Duration NEXT_IN_ORDER_WAITS = Duration.ofSeconds(15);
+  private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
+  private static final Duration DELAY_PER_RANK = Duration.ofSeconds(15);
   private static final long RETRY_NANOS = Duration.ofSeconds(60).toNanos();
-  private static final long STOP_SECONDS = 20;
-  private static final Duration UP_PATIENCE = Duration.ofSeconds(50);
-  private static final long LOOK_AGAIN_NANOS = 50_000_000L;
+  private static final long STOP_TIMEOUT_SECONDS = 20;
+  private static final Duration STARTUP_TIMEOUT = Duration.ofSeconds(50);
+  private static final long READY_POLL_NANOS = 50_000_000L;
 
   /**
    * A daemon process that this node started.
    *
    * @param startedNanos the start time, from {@code System.nanoTime}
    * @param log the file that receives its stderr
-   * @param logBegin the character offset at which this process's part of the log starts
+   * @param logOffset the character offset at which this process's part of the log starts
    */
-  private record Deputy(Process process, long startedNanos, Path log, int logBegin) {}
+  private record Deputy(Process process, long startedNanos, Path log, int logOffset) {}
 
   private final ScheduledExecutorService timer =
       Executors.newSingleThreadScheduledExecutor(
           Thread.ofPlatform().name("mosey-deputies").daemon().factory());
-  private final Map<NodeName, Deputy> started = new TreeMap<>();
+  private final Map<NodeName, Deputy> deputiesByHome = new TreeMap<>();
   private final NodeSettings settings;
-  private final Supplier<String> ownAddress;
-  private final Supplier<MembershipView> cluster;
+  private final Supplier<String> selfAddress;
+  private final Supplier<MembershipView> membership;
 
   private StandbyHomes(
-      NodeSettings settings, Supplier<String> ownAddress, Supplier<MembershipView> cluster) {
+      NodeSettings settings, Supplier<String> selfAddress, Supplier<MembershipView> membership) {
     this.settings = settings;
-    this.ownAddress = ownAddress;
-    this.cluster = cluster;
+    this.selfAddress = selfAddress;
+    this.membership = membership;
   }
 
   /**
    * Creates the instance for a node that is itself a deputy. It takes over no homes, and only polls
    * whether the job records are being reclaimed.
    *
-   * @param wantedBy returns the node that is reclaiming the job records, or an empty string
-   * @param giveBack called once with that node
+   * @param claimantSupplier returns the node that is reclaiming the job records, or an empty string
+   * @param onReclaim called once with that node
    */
-  static StandbyHomes none(
+  static StandbyHomes forDeputy(
       NodeSettings settings,
-      Supplier<MembershipView> cluster,
-      Supplier<String> wantedBy,
-      Consumer<String> giveBack) {
-    StandbyHomes none = new StandbyHomes(settings, () -> null, cluster);
-    none.every(
+      Supplier<MembershipView> membership,
+      Supplier<String> claimantSupplier,
+      Consumer<String> onReclaim) {
+    StandbyHomes standbyHomes = new StandbyHomes(settings, () -> null, membership);
+    standbyHomes.schedulePoll(
         () -> {
-          String by = wantedBy.get();
-          if (!by.isEmpty()) {
-            none.timer.shutdown();
-            giveBack.accept(by);
+          String claimant = claimantSupplier.get();
+          if (!claimant.isEmpty()) {
+            standbyHomes.timer.shutdown();
+            onReclaim.accept(claimant);
           }
         });
-    return none;
+    return standbyHomes;
   }
 
   /**
    * Starts polling for homes to take over, if the settings enable takeover.
    *
-   * @param ownAddress supplies this node's address, which deputies use as their seed
-   * @param cluster supplies this node's view of the membership
+   * @param selfAddress supplies this node's address, which deputies use as their seed
+   * @param membership supplies this node's view of the membership
    */
   static StandbyHomes start(
       NodeSettings settings,
       NodeStore store,
-      Supplier<String> ownAddress,
-      Supplier<MembershipView> cluster) {
-    StandbyHomes deputies = new StandbyHomes(settings, ownAddress, cluster);
-    Duration after = settings.sharing().takeoverAfter();
+      Supplier<String> selfAddress,
+      Supplier<MembershipView> membership) {
+    StandbyHomes standbyHomes = new StandbyHomes(settings, selfAddress, membership);
+    Duration takeoverDelay = settings.sharing().takeoverAfter();
     if (store.shared().isPresent()
-        && after.isPositive()
+        && takeoverDelay.isPositive()
         && settings.roles().contains(NodeSettings.HOME)) {
-      SharedStore shared = store.shared().get();
-      deputies.every(
+      SharedStore sharedStore = store.shared().get();
+      standbyHomes.schedulePoll(
           () -> {
-            for (NodeName home : due(shared, after, cluster.get())) {
-              deputies.takeOver(home);
+            for (NodeName home : homesToTakeOver(sharedStore, takeoverDelay, membership.get())) {
+              standbyHomes.takeOver(home);
             }
           });
     }
-    return deputies;
+    return standbyHomes;
   }
 
-  private void every(Runnable look) {
+  private void schedulePoll(Runnable poll) {
     ScheduledFuture<?> unused =
         timer.scheduleWithFixedDelay(
             () -> {
               try {
-                look.run();
-              } catch (StoreException databaseAway) {
-                LOG.debug("event=deputies-not-looked-after", databaseAway);
-              } catch (RuntimeException fault) {
-                LOG.error("event=deputies-failed", fault);
+                poll.run();
+              } catch (StoreException e) {
+                LOG.debug("event=deputies-not-looked-after", e);
+              } catch (RuntimeException e) {
+                LOG.error("event=deputies-failed", e);
               }
             },
-            LOOK_EVERY.toMillis(),
-            LOOK_EVERY.toMillis(),
+            POLL_INTERVAL.toMillis(),
+            POLL_INTERVAL.toMillis(),
             TimeUnit.MILLISECONDS);
   }
 
   /** Returns the homes that this node should take over now. */
-  private static List<NodeName> due(SharedStore shared, Duration after, MembershipView view) {
-    List<NodeName> due = new ArrayList<>();
+  private static List<NodeName> homesToTakeOver(
+      SharedStore sharedStore, Duration takeoverDelay, MembershipView view) {
+    List<NodeName> homes = new ArrayList<>();
     if (!view.member()) {
-      return due;
+      return homes;
     }
-    Set<NodeName> answering = new TreeSet<>(view.members());
-    answering.removeAll(view.unreachable());
-    for (NodeName home : shared.orphans(after)) {
+    Set<NodeName> reachable = new TreeSet<>(view.members());
+    reachable.removeAll(view.unreachable());
+    for (NodeName home : sharedStore.orphanedHomes(takeoverDelay)) {
       // Names are unique in a cluster, so wait until the member of that name has been removed.
       if (view.members().contains(home)) {
         continue;
       }
-      int place = order(home, answering).indexOf(view.self());
-      Duration patience = after.plus(NEXT_IN_ORDER_WAITS.multipliedBy(place));
-      if (place == 0 || shared.orphans(patience).contains(home)) {
-        due.add(home);
+      int rank = takeoverOrder(home, reachable).indexOf(view.self());
+      Duration rankedDelay = takeoverDelay.plus(DELAY_PER_RANK.multipliedBy(rank));
+      if (rank == 0 || sharedStore.orphanedHomes(rankedDelay).contains(home)) {
+        homes.add(home);
       }
     }
-    return due;
+    return homes;
   }
 
   /**
    * Returns the nodes in the order in which they take over the home. Every node computes the same
    * order.
    */
-  static List<NodeName> order(NodeName home, Set<NodeName> nodes) {
+  static List<NodeName> takeoverOrder(NodeName home, Set<NodeName> nodes) {
     return nodes.stream()
         .sorted(
-            Comparator.comparingLong((NodeName node) -> draw(home, node))
+            Comparator.comparingLong((NodeName node) -> rendezvousHash(home, node))
                 .thenComparing(NodeName::value))
         .toList();
   }
 
-  private static long draw(NodeName home, NodeName node) {
+  private static long rendezvousHash(NodeName home, NodeName node) {
     try {
       byte[] names = (home + " " + node).getBytes(StandardCharsets.UTF_8);
       return ByteBuffer.wrap(MessageDigest.getInstance("SHA-256").digest(names)).getLong();
@@ -189,21 +190,22 @@ final class StandbyHomes implements AutoCloseable {
   }
 
   private synchronized void takeOver(NodeName home) {
-    Deputy before = started.get(home);
-    if (before != null
-        && (before.process.isAlive() || System.nanoTime() - before.startedNanos < RETRY_NANOS)) {
+    Deputy previous = deputiesByHome.get(home);
+    if (previous != null
+        && (previous.process.isAlive()
+            || System.nanoTime() - previous.startedNanos < RETRY_NANOS)) {
       return;
     }
     try {
       Deputy deputy =
-          begin(
+          startDaemon(
               home,
               directory().resolve(home.value()),
               List.of("--deputy-by", settings.name().value()));
       LOG.warn(
           "event=takeover home={} deputy_pid={} log={}", home, deputy.process.pid(), deputy.log);
-    } catch (IOException failed) {
-      LOG.error("event=takeover-failed home={}", home, failed);
+    } catch (IOException e) {
+      LOG.error("event=takeover-failed home={}", home, e);
     }
   }
 
@@ -216,60 +218,61 @@ final class StandbyHomes implements AutoCloseable {
    */
   NodeName adopt(Path disk) {
     NodeName home = DataDirectory.nameOf(disk);
-    if (cluster.get().members().contains(home)) {
-      throw refused(
+    if (membership.get().members().contains(home)) {
+      throw refusal(
           home + " is a member of the cluster",
-          cluster.get().unreachable().contains(home)
+          membership.get().unreachable().contains(home)
               ? "the node is unreachable; try again in a moment, after the cluster has removed it"
               : "only one node at a time can open a home's job records");
     }
     if (settings.sharing().shared()) {
-      throw refused(
+      throw refusal(
           "this cluster keeps its job records in a database",
           "the disk of a lost node is not needed");
     }
     try {
       Deputy deputy;
       synchronized (this) {
-        Deputy before = started.get(home);
-        if (before != null && before.process.isAlive()) {
-          throw refused(
+        Deputy previous = deputiesByHome.get(home);
+        if (previous != null && previous.process.isAlive()) {
+          throw refusal(
               "the job records of " + home + " are being opened",
               "check the progress with 'mosctl status'");
         }
-        deputy = begin(home, disk, List.of());
+        deputy = startDaemon(home, disk, List.of());
       }
       LOG.warn("event=adopted home={} pid={} disk={}", home, deputy.process.pid(), disk);
       awaitUp(home, deputy);
       return home;
-    } catch (IOException failed) {
-      throw refused("cannot start a daemon for " + home + ": " + failed.getMessage(), null);
+    } catch (IOException e) {
+      throw refusal("cannot start a daemon for " + home + ": " + e.getMessage(), null);
     }
   }
 
-  private static StoreException refused(String what, String hint) {
-    return new StoreException(StoreException.Kind.REFUSED, what, hint, null);
+  private static StoreException refusal(String message, String hint) {
+    return new StoreException(StoreException.Kind.REFUSED, message, hint, null);
   }
 
   private static void awaitUp(NodeName home, Deputy deputy) throws IOException {
-    long until = System.nanoTime() + UP_PATIENCE.toNanos();
-    while (System.nanoTime() < until) {
+    long deadlineNanos = System.nanoTime() + STARTUP_TIMEOUT.toNanos();
+    while (System.nanoTime() < deadlineNanos) {
       boolean alive = deputy.process.isAlive();
       if (Files.size(readyFile(deputy.log)) > 0) {
         return;
       }
       if (!alive) {
-        String said = Files.readString(deputy.log).substring(deputy.logBegin);
-        String last =
-            said.lines()
+        String logText = Files.readString(deputy.log).substring(deputy.logOffset);
+        String lastError =
+            logText
+                .lines()
                 .filter(line -> line.startsWith("mosd: "))
-                .reduce((before, after) -> after)
+                .reduce((previous, next) -> next)
                 .orElse("mosd: ?");
-        throw refused(last.substring("mosd: ".length()), "see the log in " + deputy.log);
+        throw refusal(lastError.substring("mosd: ".length()), "see the log in " + deputy.log);
       }
-      LockSupport.parkNanos(LOOK_AGAIN_NANOS);
+      LockSupport.parkNanos(READY_POLL_NANOS);
     }
-    throw refused(home + " is not up yet", "see the log in " + deputy.log);
+    throw refusal(home + " is not up yet", "see the log in " + deputy.log);
   }
 
   /** A daemon writes only one line to standard output, when it has joined the cluster. */
@@ -282,27 +285,29 @@ final class StandbyHomes implements AutoCloseable {
   }
 
   /** Starts a daemon that has only the home role. */
-  private Deputy begin(NodeName home, Path data, List<String> more) throws IOException {
-    if (ownAddress.get() == null) {
+  private Deputy startDaemon(NodeName home, Path dataDirectory, List<String> extraArguments)
+      throws IOException {
+    if (selfAddress.get() == null) {
       throw new IOException("this node is still starting");
     }
     Files.createDirectories(directory());
-    Path file = directory().resolve(home + ".conf");
-    Files.writeString(file, settings.given().root().render(ConfigRenderOptions.concise()));
-    List<String> command = command();
-    command.addAll(more);
+    Path configFile = directory().resolve(home + ".conf");
+    Files.writeString(
+        configFile, settings.overrides().root().render(ConfigRenderOptions.concise()));
+    List<String> command = daemonCommand();
+    command.addAll(extraArguments);
     command.addAll(List.of("--name", home.value(), "--role", NodeSettings.HOME));
-    command.addAll(List.of("--data", data.toString(), "--port", "0", "--http-port", "0"));
-    command.addAll(List.of("--seed", ownAddress.get(), "--config", file.toString()));
+    command.addAll(List.of("--data", dataDirectory.toString(), "--port", "0", "--http-port", "0"));
+    command.addAll(List.of("--seed", selfAddress.get(), "--config", configFile.toString()));
     Path log = directory().resolve(home + ".log");
-    int logBegin = Files.exists(log) ? Files.readString(log).length() : 0;
+    int logOffset = Files.exists(log) ? Files.readString(log).length() : 0;
     Process process =
         new ProcessBuilder(command)
             .redirectOutput(readyFile(log).toFile())
             .redirectError(ProcessBuilder.Redirect.appendTo(log.toFile()))
             .start();
-    Deputy deputy = new Deputy(process, System.nanoTime(), log, logBegin);
-    started.put(home, deputy);
+    Deputy deputy = new Deputy(process, System.nanoTime(), log, logOffset);
+    deputiesByHome.put(home, deputy);
     return deputy;
   }
 
@@ -310,7 +315,7 @@ final class StandbyHomes implements AutoCloseable {
    * Returns the command that starts another daemon: the launcher if there is one, otherwise this
    * JVM with its options.
    */
-  private static List<String> command() throws IOException {
+  private static List<String> daemonCommand() throws IOException {
     String launcher = System.getProperty("mosey.launcher");
     if (launcher != null && Files.isExecutable(Path.of(launcher))) {
       return new ArrayList<>(List.of(launcher));
@@ -326,10 +331,10 @@ final class StandbyHomes implements AutoCloseable {
   /** Shuts the deputies down cleanly, so that another node can take over immediately. */
   synchronized void stop() {
     timer.shutdownNow();
-    started.values().forEach(deputy -> deputy.process.destroy());
-    for (Deputy deputy : started.values()) {
+    deputiesByHome.values().forEach(deputy -> deputy.process.destroy());
+    for (Deputy deputy : deputiesByHome.values()) {
       try {
-        if (!deputy.process.waitFor(STOP_SECONDS, TimeUnit.SECONDS)) {
+        if (!deputy.process.waitFor(STOP_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
           LOG.warn("event=deputy-not-ended pid={}", deputy.process.pid());
         }
       } catch (InterruptedException e) {

@@ -36,10 +36,10 @@ final class StoreConverter {
               toDatabase,
               new SecureRandom())
           .forEach(
-              (what, counted) ->
-                  out.printf("%-10s %8d, %d bytes%n", what, counted.number(), counted.bytes()));
-    } catch (StoreException failed) {
-      throw new DaemonException(DaemonException.REFUSED, failed.getMessage(), failed.hint());
+              (category, totals) ->
+                  out.printf("%-10s %8d, %d bytes%n", category, totals.count(), totals.bytes()));
+    } catch (StoreException e) {
+      throw new DaemonException(DaemonException.REFUSED, e.getMessage(), e.hint());
     }
     out.println(
         "the job records of "

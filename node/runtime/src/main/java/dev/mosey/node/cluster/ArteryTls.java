@@ -17,7 +17,7 @@ final class ArteryTls implements SSLEngineProvider {
   public SSLEngine createServerSSLEngine(String hostname, int port) {
     SSLEngine engine = key.sslContext().createSSLEngine(hostname, port);
     engine.setUseClientMode(false);
-    engine.setSSLParameters(ClusterKey.serving(engine.getSSLParameters()));
+    engine.setSSLParameters(ClusterKey.configureServer(engine.getSSLParameters()));
     return engine;
   }
 

@@ -21,9 +21,9 @@ final class BoundedTermination {
   private static final Logger LOG = LoggerFactory.getLogger(BoundedTermination.class);
 
   /** The actor path of the supervisors of all running streams. */
-  private static final String STREAMS = "/system/Materializers/*";
+  private static final String STREAM_SUPERVISORS_PATH = "/system/Materializers/*";
 
-  private static final String PHASE_TIMEOUT =
+  private static final String PHASE_TIMEOUT_SETTING =
       "pekko.coordinated-shutdown.phases.actor-system-terminate.timeout";
 
   private BoundedTermination() {}
@@ -32,35 +32,39 @@ final class BoundedTermination {
    * Adds a shutdown task that aborts the system's streams after half of Pekko's timeout for the
    * last shutdown phase.
    *
-   * @param hopeless runs on the common pool if the system has not terminated after twice that
+   * @param onStuck runs on the common pool if the system has not terminated after twice that
    *     timeout
    */
-  static void bound(ActorSystem<?> system, Runnable hopeless) {
-    Duration given = system.settings().config().getDuration(PHASE_TIMEOUT);
+  static void install(ActorSystem<?> system, Runnable onStuck) {
+    Duration phaseTimeout = system.settings().config().getDuration(PHASE_TIMEOUT_SETTING);
     CoordinatedShutdown.get(system)
         .addTask(
             CoordinatedShutdown.PhaseBeforeActorSystemTerminate(),
             "bound-the-end",
             () -> {
-              unlessEnded(system, given.dividedBy(2), () -> cutStreams(system));
-              unlessEnded(system, given.multipliedBy(2), hopeless);
+              runUnlessTerminated(system, phaseTimeout.dividedBy(2), () -> abortStreams(system));
+              runUnlessTerminated(system, phaseTimeout.multipliedBy(2), onStuck);
               return CompletableFuture.completedFuture(Done.getInstance());
             });
   }
 
   /** Aborts all of the system's streams immediately. */
-  static void cutStreams(ActorSystem<?> system) {
+  static void abortStreams(ActorSystem<?> system) {
     LOG.warn("event=streams-cut: the network streams of {} did not close in time", system.name());
-    system.classicSystem().actorSelection(STREAMS).tell(PoisonPill.getInstance(), null);
+    system
+        .classicSystem()
+        .actorSelection(STREAM_SUPERVISORS_PATH)
+        .tell(PoisonPill.getInstance(), null);
   }
 
-  private static void unlessEnded(ActorSystem<?> system, Duration patience, Runnable then) {
-    Executor later = CompletableFuture.delayedExecutor(patience.toMillis(), TimeUnit.MILLISECONDS);
-    CompletionStage<Done> ended = system.getWhenTerminated();
-    later.execute(
+  private static void runUnlessTerminated(ActorSystem<?> system, Duration delay, Runnable action) {
+    Executor delayedExecutor =
+        CompletableFuture.delayedExecutor(delay.toMillis(), TimeUnit.MILLISECONDS);
+    CompletionStage<Done> termination = system.getWhenTerminated();
+    delayedExecutor.execute(
         () -> {
-          if (!ended.toCompletableFuture().isDone()) {
-            then.run();
+          if (!termination.toCompletableFuture().isDone()) {
+            action.run();
           }
         });
   }

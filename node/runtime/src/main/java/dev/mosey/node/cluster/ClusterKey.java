@@ -46,21 +46,21 @@ public final class ClusterKey {
   private static final Logger LOG = LoggerFactory.getLogger(ClusterKey.class);
   private static final int TOKEN_BYTES = 24;
   private static final String ALIAS = "cluster";
-  private static final Duration VALID = Duration.ofDays(36500);
+  private static final Duration VALIDITY = Duration.ofDays(36500);
 
   private final KeyDirectory directory;
-  private volatile Held held;
-  private volatile Consumer<String> strangers = address -> {};
+  private volatile State state;
+  private volatile Consumer<String> keyMismatchListener = address -> {};
 
   /**
    * The current keys and their TLS context. Replacing both together prevents a session that was
    * established with a retired key from being resumed.
    */
-  private record Held(KeyRing<KeyMaterial> ring, SSLContext context) {}
+  private record State(KeyRing<KeyMaterial> ring, SSLContext context) {}
 
   private ClusterKey(KeyDirectory directory, KeyRing<KeyMaterial> ring) {
     this.directory = directory;
-    this.held = new Held(ring, context(ring));
+    this.state = new State(ring, createContext(ring));
   }
 
   /**
@@ -75,21 +75,22 @@ public final class ClusterKey {
   /**
    * Loads the key from the directory, generating it on first use.
    *
-   * @param beforeMaking runs only if a key must be generated, just before that
+   * @param beforeGenerate runs only if a key must be generated, just before that
    */
-  public static ClusterKey open(KeyDirectory directory, Runnable beforeMaking) throws IOException {
-    KeyMaterial shown =
+  public static ClusterKey open(KeyDirectory directory, Runnable beforeGenerate)
+      throws IOException {
+    KeyMaterial activeKey =
         directory.readOrMake(
             () -> {
-              beforeMaking.run();
-              return make(Instant.EPOCH);
+              beforeGenerate.run();
+              return generate(Instant.EPOCH);
             });
-    return new ClusterKey(directory, new KeyRing<>(shown, new TreeSet<>(directory.accepted())));
+    return new ClusterKey(directory, new KeyRing<>(activeKey, new TreeSet<>(directory.accepted())));
   }
 
   /** Returns the cluster's bearer token for HTTP requests. */
   public String token() {
-    return held.ring().shown().token();
+    return state.ring().presentedKey().token();
   }
 
   /**
@@ -98,41 +99,41 @@ public final class ClusterKey {
    */
   public boolean isToken(String candidate) {
     byte[] bytes = candidate.getBytes(StandardCharsets.UTF_8);
-    boolean ours = false;
-    for (KeyMaterial key : held.ring().accepted()) {
-      ours |= MessageDigest.isEqual(bytes, key.token().getBytes(StandardCharsets.UTF_8));
+    boolean matches = false;
+    for (KeyMaterial key : state.ring().acceptedKeys()) {
+      matches |= MessageDigest.isEqual(bytes, key.token().getBytes(StandardCharsets.UTF_8));
     }
-    return ours;
+    return matches;
   }
 
   /** Issues a personal token, which all nodes accept until it expires or the key is rotated. */
-  public String personalToken(String user, boolean administrator, Instant until) {
-    KeyMaterial key = held.ring().shown();
-    return new PersonalToken(user, administrator, until.getEpochSecond(), key.certificateDigest())
-        .signed(PersonalToken.signingKey(key.privateKey()));
+  public String issuePersonalToken(String user, boolean administrator, Instant expiry) {
+    KeyMaterial key = state.ring().presentedKey();
+    return new PersonalToken(user, administrator, expiry.getEpochSecond(), key.certificateDigest())
+        .sign(PersonalToken.signingKey(key.privateKey()));
   }
 
   /** Verifies and decodes a personal token. Returns empty if it is invalid or has expired. */
-  public Optional<PersonalToken> personOf(String token, Instant now) {
-    return held.ring().accepted().stream()
+  public Optional<PersonalToken> verifyPersonalToken(String token, Instant now) {
+    return state.ring().acceptedKeys().stream()
         .map(KeyMaterial::privateKey)
         .map(PersonalToken::signingKey)
-        .flatMap(key -> PersonalToken.read(token, key, now.getEpochSecond()).stream())
+        .flatMap(key -> PersonalToken.verify(token, key, now.getEpochSecond()).stream())
         .findFirst();
   }
 
   /** Returns the active key's fingerprint, with which users compare keys. */
   public String fingerprint() {
-    return held.ring().shown().fingerprint();
+    return state.ring().presentedKey().fingerprint();
   }
 
-  public List<String> accepted() {
-    return held.ring().accepted().stream().map(KeyMaterial::id).toList();
+  public List<String> acceptedKeyIds() {
+    return state.ring().acceptedKeys().stream().map(KeyMaterial::id).toList();
   }
 
   /** Returns the accepted key with this id. */
   public Optional<KeyMaterial> find(String id) {
-    return held.ring().accepted().stream().filter(key -> key.id().equals(id)).findFirst();
+    return state.ring().acceptedKeys().stream().filter(key -> key.id().equals(id)).findFirst();
   }
 
   /**
@@ -140,29 +141,30 @@ public final class ClusterKey {
    *
    * @throws IOException with a user-facing message
    */
-  public KeyMaterial makeNext() throws IOException {
-    return make(held.ring().shown().x509().getNotBefore().toInstant());
+  public KeyMaterial generateNext() throws IOException {
+    return generate(state.ring().presentedKey().x509().getNotBefore().toInstant());
   }
 
   /**
    * Applies one step of a key rotation. Writes the key directory first, so that daemons and tools
    * that read it use the same keys. Blocks.
    *
-   * @throws IllegalStateException if {@link KeyRing#after} rejects the step
+   * @throws IllegalStateException if {@link KeyRing#apply} rejects the step
    * @throws IOException if the directory cannot be written, in which case nothing has changed
    */
-  public synchronized void take(KeyRing.Step step, KeyMaterial key) throws IOException {
-    KeyRing<KeyMaterial> next = held.ring().after(step, key);
-    if (!next.equals(held.ring())) {
-      directory.write(next.shown(), next.accepted());
-      held = new Held(next, context(next));
+  public synchronized void applyRotationStep(KeyRing.Step step, KeyMaterial key)
+      throws IOException {
+    KeyRing<KeyMaterial> nextRing = state.ring().apply(step, key);
+    if (!nextRing.equals(state.ring())) {
+      directory.write(nextRing.presentedKey(), nextRing.acceptedKeys());
+      state = new State(nextRing, createContext(nextRing));
       LOG.info("event=key-changes step={} fingerprint={}", step, key.fingerprint());
     }
   }
 
   /** Sets the listener that receives the HOST:PORT of a contacted node that has a different key. */
-  public void onStranger(Consumer<String> listener) {
-    strangers = listener;
+  public void onKeyMismatch(Consumer<String> listener) {
+    keyMismatchListener = listener;
   }
 
   /**
@@ -171,19 +173,21 @@ public final class ClusterKey {
    * different certificate automatically. Host names are not verified.
    */
   public SSLContext sslContext() {
-    return held.context();
+    return state.context();
   }
 
-  private SSLContext context(KeyRing<KeyMaterial> ring) {
+  private SSLContext createContext(KeyRing<KeyMaterial> ring) {
     try {
       SSLContext context = SSLContext.getInstance("TLSv1.3");
       context.init(
-          new KeyManager[] {new OneKey(ring.shown().x509(), ring.shown().signer())},
-          new TrustManager[] {new Certificates(List.copyOf(ring.accepted()))},
+          new KeyManager[] {
+            new SingleKeyManager(ring.presentedKey().x509(), ring.presentedKey().signer())
+          },
+          new TrustManager[] {new PinnedTrustManager(List.copyOf(ring.acceptedKeys()))},
           new SecureRandom());
       return context;
-    } catch (GeneralSecurityException missing) {
-      throw new IllegalStateException("this JDK has no TLS 1.3", missing);
+    } catch (GeneralSecurityException e) {
+      throw new IllegalStateException("this JDK has no TLS 1.3", e);
     }
   }
 
@@ -192,22 +196,22 @@ public final class ClusterKey {
    * AES-GCM if a native provider uses the CPU's AES instructions (2 to 5 GB/s measured). With the
    * JDK's provider and the daemon's C1 compiler, it is ChaCha20-Poly1305 (150 versus 27 MB/s).
    *
-   * @param usual the parameters of the engine or socket, which are modified in place
+   * @param parameters the parameters of the engine or socket, which are modified in place
    */
-  public static SSLParameters serving(SSLParameters usual) {
-    List<String> suites = new ArrayList<>(List.of(usual.getCipherSuites()));
-    String quickest = isAesNative() ? "AES_128_GCM" : "CHACHA20";
-    suites.sort(Comparator.comparing(suite -> !suite.contains(quickest)));
-    usual.setCipherSuites(suites.toArray(String[]::new));
-    usual.setUseCipherSuitesOrder(true);
-    usual.setNeedClientAuth(true);
-    return usual;
+  public static SSLParameters configureServer(SSLParameters parameters) {
+    List<String> suites = new ArrayList<>(List.of(parameters.getCipherSuites()));
+    String fastestCipher = isAesNative() ? "AES_128_GCM" : "CHACHA20";
+    suites.sort(Comparator.comparing(suite -> !suite.contains(fastestCipher)));
+    parameters.setCipherSuites(suites.toArray(String[]::new));
+    parameters.setUseCipherSuitesOrder(true);
+    parameters.setNeedClientAuth(true);
+    return parameters;
   }
 
   private static boolean isAesNative() {
     try {
       return !Cipher.getInstance("AES/GCM/NoPadding").getProvider().getName().equals("SunJCE");
-    } catch (GeneralSecurityException missing) {
+    } catch (GeneralSecurityException e) {
       return false;
     }
   }
@@ -215,42 +219,45 @@ public final class ClusterKey {
   /**
    * Generates a key.
    *
-   * @param after the start of the previous key's validity. The new key starts at least a second
-   *     later, so that it sorts as newer
+   * @param previousNotBefore the start of the previous key's validity. The new key starts at least
+   *     a second later, so that it sorts as newer
    */
-  private static KeyMaterial make(Instant after) throws IOException {
+  private static KeyMaterial generate(Instant previousNotBefore) throws IOException {
     Instant now = Instant.now();
-    Instant from = now.isAfter(after.plusSeconds(1)) ? now : after.plusSeconds(1);
+    Instant notBefore =
+        now.isAfter(previousNotBefore.plusSeconds(1)) ? now : previousNotBefore.plusSeconds(1);
     try {
       KeyPairGenerator generator = KeyPairGenerator.getInstance("EC");
       generator.initialize(new ECGenParameterSpec("secp256r1"));
       KeyPair pair = generator.generateKeyPair();
       return new KeyMaterial(
           pair.getPrivate().getEncoded(),
-          SelfSignedCertificate.certificate(pair, "mosey", from, from.plus(VALID)),
-          randomText());
-    } catch (GeneralSecurityException missing) {
-      throw new IOException("cannot create the cluster key: " + missing, missing);
+          SelfSignedCertificate.create(pair, "mosey", notBefore, notBefore.plus(VALIDITY)),
+          randomToken());
+    } catch (GeneralSecurityException e) {
+      throw new IOException("cannot create the cluster key: " + e, e);
     }
   }
 
-  private static String randomText() {
+  private static String randomToken() {
     byte[] bytes = new byte[TOKEN_BYTES];
     new SecureRandom().nextBytes(bytes);
     return Base64.getUrlEncoder().withoutPadding().encodeToString(bytes);
   }
 
   /** Trusts only the certificates of the accepted keys. */
-  private final class Certificates extends X509ExtendedTrustManager {
-    private final List<KeyMaterial> accepted;
+  private final class PinnedTrustManager extends X509ExtendedTrustManager {
+    private final List<KeyMaterial> acceptedKeys;
 
-    Certificates(List<KeyMaterial> accepted) {
-      this.accepted = accepted;
+    PinnedTrustManager(List<KeyMaterial> acceptedKeys) {
+      this.acceptedKeys = acceptedKeys;
     }
 
     private void check(X509Certificate[] chain, String peer) throws CertificateException {
-      byte[] shown = chain == null || chain.length == 0 ? new byte[0] : chain[0].getEncoded();
-      if (accepted.stream().noneMatch(key -> MessageDigest.isEqual(shown, key.certificate()))) {
+      byte[] peerCertificate =
+          chain == null || chain.length == 0 ? new byte[0] : chain[0].getEncoded();
+      if (acceptedKeys.stream()
+          .noneMatch(key -> MessageDigest.isEqual(peerCertificate, key.certificate()))) {
         throw new CertificateException(peer + " has another cluster's key");
       }
     }
@@ -267,9 +274,9 @@ public final class ClusterKey {
       String peer = engine.getPeerHost() + ":" + engine.getPeerPort();
       try {
         check(chain, peer);
-      } catch (CertificateException foreign) {
-        strangers.accept(peer);
-        throw foreign;
+      } catch (CertificateException e) {
+        keyMismatchListener.accept(peer);
+        throw e;
       }
     }
 
@@ -299,18 +306,18 @@ public final class ClusterKey {
 
     @Override
     public X509Certificate[] getAcceptedIssuers() {
-      return accepted.stream().map(KeyMaterial::x509).toArray(X509Certificate[]::new);
+      return acceptedKeys.stream().map(KeyMaterial::x509).toArray(X509Certificate[]::new);
     }
   }
 
   /** Always presents the cluster's certificate. */
-  private static final class OneKey extends X509ExtendedKeyManager {
+  private static final class SingleKeyManager extends X509ExtendedKeyManager {
     private final X509Certificate certificate;
-    private final PrivateKey signer;
+    private final PrivateKey privateKey;
 
-    OneKey(X509Certificate certificate, PrivateKey signer) {
+    SingleKeyManager(X509Certificate certificate, PrivateKey privateKey) {
       this.certificate = certificate;
-      this.signer = signer;
+      this.privateKey = privateKey;
     }
 
     @Override
@@ -350,7 +357,7 @@ public final class ClusterKey {
 
     @Override
     public PrivateKey getPrivateKey(String alias) {
-      return signer;
+      return privateKey;
     }
   }
 }

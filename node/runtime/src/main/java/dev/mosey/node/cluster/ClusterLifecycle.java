@@ -51,53 +51,57 @@ public final class ClusterLifecycle {
   /** The protocol capabilities that this version adds to those of the first release. */
   public static final Set<String> CAPABILITIES = Set.of(HelloExchange.ONE_PORT);
 
-  private final Parts parts;
-  private final ReachabilityProbe courier;
+  private final Dependencies dependencies;
+  private final ReachabilityProbe probe;
   private volatile MembershipView view;
   private volatile ActorSystem<Membership.Command> system;
   private volatile boolean leaving;
-  private NodePort door;
+  private NodePort nodePort;
 
   /**
    * The services and callbacks that the lifecycle needs.
    *
-   * @param office the transport, whose endpoint runs in the cluster's actor system
-   * @param file stores the known members
+   * @param transport the transport, whose endpoint runs in the cluster's actor system
+   * @param memberFile stores the known members
    * @param capabilities the protocol capabilities to advertise
-   * @param changed called with every membership change, on this class's threads
-   * @param refused called with the reason when this node cannot join
+   * @param onChange called with every membership change, on this class's threads
+   * @param onRefused called with the reason when this node cannot join
    */
-  public record Parts(
+  public record Dependencies(
       NodeSettings settings,
       ClusterKey key,
-      ClusterTransport office,
-      MemberFile file,
+      ClusterTransport transport,
+      MemberFile memberFile,
       Set<String> capabilities,
-      Consumer<MembershipView> changed,
-      Consumer<Reason> refused) {}
+      Consumer<MembershipView> onChange,
+      Consumer<Reason> onRefused) {}
 
   /**
    * The identity and endpoints that this node advertises.
    *
    * @param books the id of its job records
    * @param httpUrl the URL of its HTTP API
-   * @param streams serves a stream connection whose marker byte has been read; must not block
+   * @param streamHandler serves a stream connection whose marker byte has been read; must not block
    * @param streamAddress opens the dedicated stream port for nodes of the first release, and
    *     returns its HOST:PORT
    */
-  public record Presence(
-      BooksId books, String httpUrl, Consumer<Socket> streams, Supplier<String> streamAddress) {}
+  public record LocalEndpoints(
+      BooksId books,
+      String httpUrl,
+      Consumer<Socket> streamHandler,
+      Supplier<String> streamAddress) {}
 
   /**
    * Loads the members known from earlier sessions, without joining yet.
    *
    * @throws IllegalArgumentException if the member file cannot be parsed
    */
-  public ClusterLifecycle(Parts parts) {
-    this.parts = parts;
-    this.courier = new ReachabilityProbe(() -> parts.key().sslContext());
-    MemberRegistry met = new MemberRegistry(parts.settings().name(), parts.file().read());
-    this.view = met.view(false, System.currentTimeMillis(), List.of());
+  public ClusterLifecycle(Dependencies dependencies) {
+    this.dependencies = dependencies;
+    this.probe = new ReachabilityProbe(() -> dependencies.key().sslContext());
+    MemberRegistry registry =
+        new MemberRegistry(dependencies.settings().name(), dependencies.memberFile().read());
+    this.view = registry.view(false, System.currentTimeMillis(), List.of());
   }
 
   /**
@@ -105,23 +109,27 @@ public final class ClusterLifecycle {
    *
    * @throws BindException if the port is in use
    */
-  public void begin(Presence presence) throws BindException {
-    if (door == null) {
-      NetworkSettings network = parts.settings().network();
-      Map<Byte, Consumer<Socket>> others =
-          Map.of(StreamEndpoint.MARK, presence.streams(), ReachabilityProbe.MARK, courier::serve);
-      door = NodePort.open(network.bindHost(), network.port(), others);
+  public void start(LocalEndpoints endpoints) throws BindException {
+    if (nodePort == null) {
+      NetworkSettings network = dependencies.settings().network();
+      Map<Byte, Consumer<Socket>> handlers =
+          Map.of(
+              StreamEndpoint.MARK,
+              endpoints.streamHandler(),
+              ReachabilityProbe.MARKER,
+              probe::serve);
+      nodePort = NodePort.open(network.bindHost(), network.port(), handlers);
     }
-    ActorSystem<Membership.Command> started = start(presence);
-    system = started;
-    door.serve(remotingPort(started));
-    BoundedTermination.bound(started, this::hopeless);
-    started
+    ActorSystem<Membership.Command> actorSystem = createActorSystem(endpoints);
+    system = actorSystem;
+    nodePort.serve(remotingPort(actorSystem));
+    BoundedTermination.install(actorSystem, this::onTerminationStuck);
+    actorSystem
         .getWhenTerminated()
         .whenComplete(
             (done, failure) -> {
               if (!leaving) {
-                new Thread(() -> again(presence), "mosd-reboot").start();
+                new Thread(() -> rejoin(endpoints), "mosd-reboot").start();
               }
             });
   }
@@ -135,55 +143,55 @@ public final class ClusterLifecycle {
    * Returns a node's named resources and labels. Works for the local node even before it has
    * joined.
    */
-  public Resources has(NodeName name) {
-    MembershipView.Node known = view.nodes().get(name);
-    return name.equals(parts.settings().name())
-        ? parts.settings().machine().has()
-        : known == null ? Resources.NONE : known.has();
+  public Resources resourcesOf(NodeName name) {
+    MembershipView.Node node = view.nodes().get(name);
+    return name.equals(dependencies.settings().name())
+        ? dependencies.settings().machine().namedResources()
+        : node == null ? Resources.NONE : node.resources();
   }
 
   /**
    * Returns the migration compatibility of each other member, with null for a member that
    * advertises none.
    */
-  public List<MachineCompatibility> otherKinds() {
-    List<MachineCompatibility> kinds = new ArrayList<>();
+  public List<MachineCompatibility> peerCompatibilities() {
+    List<MachineCompatibility> compatibilities = new ArrayList<>();
     for (MembershipView.Node node : view.nodes().values()) {
       if (node.member() && !node.name().equals(view.self())) {
-        kinds.add(MachineCompatibility.in(node.has()));
+        compatibilities.add(MachineCompatibility.fromResources(node.resources()));
       }
     }
-    return kinds;
+    return compatibilities;
   }
 
   /** Returns the internal port on which Pekko remoting listens behind the shared cluster port. */
-  private static int remotingPort(ActorSystem<?> started) {
-    RARP remoting = (RARP) RARP.get(started);
+  private static int remotingPort(ActorSystem<?> actorSystem) {
+    RARP remoting = (RARP) RARP.get(actorSystem);
     ArteryTransport transport = (ArteryTransport) remoting.provider().transport();
     return (Integer) transport.bindAddress().address().port().get();
   }
 
   /** Returns the endpoint at which the node serves streams, or empty if unknown. */
-  public Optional<StreamEndpoint> streamOf(NodeName name) {
-    MembershipView.Node known = view.nodes().get(name);
-    if (known == null || known.hello() == null) {
+  public Optional<StreamEndpoint> streamEndpointOf(NodeName name) {
+    MembershipView.Node node = view.nodes().get(name);
+    if (node == null || node.hello() == null) {
       return Optional.empty();
     }
-    boolean shared = known.hello().capabilities().contains(HelloExchange.ONE_PORT);
-    String address = shared ? known.address() : known.hello().streamAddress();
+    boolean sharedPort = node.hello().capabilities().contains(HelloExchange.ONE_PORT);
+    String address = sharedPort ? node.address() : node.hello().streamAddress();
     int colon = address.lastIndexOf(':');
     if (colon < 0) {
       return Optional.empty();
     }
-    int at = Integer.parseInt(address.substring(colon + 1));
+    int port = Integer.parseInt(address.substring(colon + 1));
     return Optional.of(
-        new StreamEndpoint(new InetSocketAddress(address.substring(0, colon), at), shared));
+        new StreamEndpoint(new InetSocketAddress(address.substring(0, colon), port), sharedPort));
   }
 
   /** Closes the cluster port. */
   public void close() {
-    if (door != null) {
-      door.close();
+    if (nodePort != null) {
+      nodePort.close();
     }
   }
 
@@ -198,16 +206,19 @@ public final class ClusterLifecycle {
   /**
    * Forgets a member that will not return, so that it is no longer contacted or waited for.
    *
-   * @param patience the time after which the future fails
+   * @param timeout the time after which the future fails
    * @return true if the change is durable
    */
-  public CompletableFuture<Boolean> forget(NodeName name, Duration patience) {
-    ActorSystem<Membership.Command> present = system;
-    if (present == null) {
+  public CompletableFuture<Boolean> forget(NodeName name, Duration timeout) {
+    ActorSystem<Membership.Command> currentSystem = system;
+    if (currentSystem == null) {
       return CompletableFuture.completedFuture(false);
     }
     return AskPattern.<Membership.Command, Boolean>ask(
-            present, replyTo -> new Membership.Forget(name, replyTo), patience, present.scheduler())
+            currentSystem,
+            replyTo -> new Membership.Forget(name, replyTo),
+            timeout,
+            currentSystem.scheduler())
         .toCompletableFuture();
   }
 
@@ -215,111 +226,115 @@ public final class ClusterLifecycle {
    * Leaves the cluster gracefully within the timeout and terminates the actor system. Does not wait
    * if this node is not a member.
    */
-  public void leave(Duration bound) {
-    leave(bound, false);
+  public void leave(Duration timeout) {
+    leave(timeout, false);
   }
 
   /**
    * Leaves the cluster before an in-place restart. Waits only until this member is removed, because
    * {@code exec} discards the actor system anyway.
    */
-  public void leaveToASuccessor(Duration bound) {
-    leave(bound, true);
+  public void leaveForRestart(Duration timeout) {
+    leave(timeout, true);
   }
 
-  private void leave(Duration bound, boolean hurried) {
+  private void leave(Duration timeout, boolean restarting) {
     leaving = true;
-    ActorSystem<?> last = system;
-    if (last == null) {
+    ActorSystem<?> currentSystem = system;
+    if (currentSystem == null) {
       return;
     }
     if (!view.member()) {
-      last.terminate();
+      currentSystem.terminate();
       return;
     }
     try {
-      CompletableFuture<Object> gone = new CompletableFuture<>();
-      if (hurried) {
-        org.apache.pekko.cluster.Cluster.get(last)
-            .registerOnMemberRemoved(() -> gone.complete(view));
+      CompletableFuture<Object> departure = new CompletableFuture<>();
+      if (restarting) {
+        org.apache.pekko.cluster.Cluster.get(currentSystem)
+            .registerOnMemberRemoved(() -> departure.complete(view));
       }
-      CoordinatedShutdown.get(last)
+      CoordinatedShutdown.get(currentSystem)
           .runAll(CoordinatedShutdown.clusterLeavingReason())
-          .whenComplete((done, failure) -> gone.complete(view));
-      gone.get(bound.toMillis(), TimeUnit.MILLISECONDS);
-    } catch (TimeoutException | ExecutionException late) {
+          .whenComplete((done, failure) -> departure.complete(view));
+      departure.get(timeout.toMillis(), TimeUnit.MILLISECONDS);
+    } catch (TimeoutException | ExecutionException e) {
       LOG.warn("event=left-without-notice: the other nodes will detect that this node has left");
-      last.terminate();
-    } catch (InterruptedException stopped) {
+      currentSystem.terminate();
+    } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      last.terminate();
+      currentSystem.terminate();
     }
   }
 
-  private void hopeless() {
+  private void onTerminationStuck() {
     if (!leaving) {
-      parts.refused().accept(JoinReasons.STUCK);
+      dependencies.onRefused().accept(JoinReasons.STUCK);
     }
   }
 
-  private void again(Presence presence) {
+  private void rejoin(LocalEndpoints endpoints) {
     LOG.warn("event=removed-from-cluster: joining again");
-    changed(new MembershipView(parts.settings().name(), false, view.nodes()));
+    updateView(new MembershipView(dependencies.settings().name(), false, view.nodes()));
     if (!leaving) {
       try {
-        begin(presence);
-      } catch (BindException impossible) { // Not expected: the port is already bound.
-        parts.refused().accept(new Reason(Cause.OTHER, String.valueOf(impossible.getMessage())));
+        start(endpoints);
+      } catch (BindException e) { // Not expected: the port is already bound.
+        dependencies.onRefused().accept(new Reason(Cause.OTHER, String.valueOf(e.getMessage())));
       }
     }
   }
 
-  private ActorSystem<Membership.Command> start(Presence presence) {
-    Config config = PekkoConfig.cluster(parts.settings(), presence.books().storeId(), door.port());
+  private ActorSystem<Membership.Command> createActorSystem(LocalEndpoints endpoints) {
+    Config config =
+        PekkoConfig.forClusterSystem(
+            dependencies.settings(), endpoints.books().storeId(), nodePort.port());
     ActorSystemSetup setup =
         ActorSystemSetup.create(
             BootstrapSetup.create(config),
-            SSLEngineProviderSetup.create(extended -> new ArteryTls(parts.key())));
-    return ActorSystem.create(guardian(presence), PekkoConfig.CLUSTER_SYSTEM, setup);
+            SSLEngineProviderSetup.create(extendedSystem -> new ArteryTls(dependencies.key())));
+    return ActorSystem.create(guardian(endpoints), PekkoConfig.CLUSTER_SYSTEM, setup);
   }
 
-  private Behavior<Membership.Command> guardian(Presence presence) {
+  private Behavior<Membership.Command> guardian(LocalEndpoints endpoints) {
     return Behaviors.setup(
         context -> {
-          String own = Cluster.get(context.getSystem()).selfMember().address().hostPort();
+          String selfAddress = Cluster.get(context.getSystem()).selfMember().address().hostPort();
           context.spawn(
-              parts.office().endpoint(own.substring(own.indexOf('@') + 1)),
-              ClusterTransport.ENDPOINT,
+              dependencies
+                  .transport()
+                  .endpointBehavior(selfAddress.substring(selfAddress.indexOf('@') + 1)),
+              ClusterTransport.ENDPOINT_NAME,
               ClusterTransport.dispatcher());
           return Membership.create(
               new MembershipDependencies(
-                  parts.settings().cluster(),
-                  parts.settings().network().seeds(),
-                  parts.office().self(),
-                  presence.books(),
-                  parts.capabilities(),
-                  presence.httpUrl(),
-                  presence.streamAddress(),
-                  parts.office(),
-                  courier,
-                  parts.key(),
-                  parts.file(),
-                  this::changed,
-                  parts.refused(),
-                  this::giveWay));
+                  dependencies.settings().cluster(),
+                  dependencies.settings().network().seeds(),
+                  dependencies.transport().self(),
+                  endpoints.books(),
+                  dependencies.capabilities(),
+                  endpoints.httpUrl(),
+                  endpoints.streamAddress(),
+                  dependencies.transport(),
+                  probe,
+                  dependencies.key(),
+                  dependencies.memberFile(),
+                  this::updateView,
+                  dependencies.onRefused(),
+                  this::yieldToOtherCluster));
         });
   }
 
-  private void giveWay(String why) {
-    LOG.warn("event=two-clusters: {}; joining it", why);
-    ActorSystem<?> present = system;
-    if (present != null) {
-      CoordinatedShutdown.get(present).runAll(CoordinatedShutdown.clusterDowningReason());
+  private void yieldToOtherCluster(String reason) {
+    LOG.warn("event=two-clusters: {}; joining it", reason);
+    ActorSystem<?> currentSystem = system;
+    if (currentSystem != null) {
+      CoordinatedShutdown.get(currentSystem).runAll(CoordinatedShutdown.clusterDowningReason());
     }
   }
 
-  private void changed(MembershipView now) {
-    view = now;
-    parts.changed().accept(now);
+  private void updateView(MembershipView newView) {
+    view = newView;
+    dependencies.onChange().accept(newView);
   }
 }

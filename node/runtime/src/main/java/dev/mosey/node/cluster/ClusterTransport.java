@@ -32,32 +32,32 @@ import org.slf4j.event.Level;
  */
 public final class ClusterTransport implements Transport {
   /** The name of the endpoint actor, a child of the guardian. */
-  static final String ENDPOINT = "post";
+  static final String ENDPOINT_NAME = "post";
 
   private static final Logger LOG = LoggerFactory.getLogger(ClusterTransport.class);
-  private static final int COMPLAINTS_MOST = 1_000;
+  private static final int WARNINGS_MAX = 1_000;
 
   /** An upper bound on the envelope overhead of one fragment. */
-  private static final int PART_FRAME_BYTES = 512;
+  private static final int PART_OVERHEAD_BYTES = 512;
 
   private final HostId self;
-  private final int bytesMost;
+  private final int messageBytesMax;
   private final Counters counters = new Counters();
-  private final AtomicLong wholes = new AtomicLong();
-  private final EnvelopeAssembler parts = new EnvelopeAssembler();
+  private final AtomicLong envelopeIds = new AtomicLong();
+  private final EnvelopeAssembler assembler = new EnvelopeAssembler();
   private final Map<String, ActorRef<SerializedEnvelope>> endpoints = new ConcurrentHashMap<>();
 
   /**
    * The combinations of sender and message type for which a decoding failure has been logged as a
    * warning.
    */
-  private final Set<String> complained = ConcurrentHashMap.newKeySet();
+  private final Set<String> warnedKeys = ConcurrentHashMap.newKeySet();
 
   private volatile Map<NodeName, String> addresses = Map.of();
   private volatile Recipients recipients;
-  private volatile BiConsumer<String, Envelope> knocks = (address, hello) -> {};
+  private volatile BiConsumer<String, Envelope> helloListener = (address, hello) -> {};
   private volatile ActorSystem<?> system;
-  private volatile String ownAddress;
+  private volatile String selfAddress;
 
   /**
    * Message counts since the daemon started.
@@ -83,24 +83,24 @@ public final class ClusterTransport implements Transport {
    * Creates a transport without recipients.
    *
    * @param self this node's name and current session
-   * @param bytesMost the size above which an envelope is split into fragments
+   * @param messageBytesMax the size above which an envelope is split into fragments
    */
-  public ClusterTransport(HostId self, int bytesMost) {
+  public ClusterTransport(HostId self, int messageBytesMax) {
     this.self = self;
-    this.bytesMost = bytesMost;
+    this.messageBytesMax = messageBytesMax;
   }
 
   /**
    * Returns this node's cluster address as HOST:PORT, or null before the first actor system has
    * started.
    */
-  public String ownAddress() {
-    return ownAddress;
+  public String selfAddress() {
+    return selfAddress;
   }
 
   /** Sets the recipients of incoming messages. */
-  public void deliverTo(Recipients those) {
-    recipients = those;
+  public void deliverTo(Recipients newRecipients) {
+    recipients = newRecipients;
   }
 
   public Counters counters() {
@@ -113,80 +113,83 @@ public final class ClusterTransport implements Transport {
   }
 
   @Override
-  public void send(NodeName to, WireMessage message) {
-    if (to.equals(self.node())) {
-      deliver(new Envelope(self, to, message));
+  public void send(NodeName recipient, WireMessage message) {
+    if (recipient.equals(self.node())) {
+      deliver(new Envelope(self, recipient, message));
       return;
     }
-    String address = addresses.get(to);
+    String address = addresses.get(recipient);
     if (address == null) {
       counters.lost.increment();
     } else {
-      sendTo(address, to, message);
+      sendTo(address, recipient, message);
     }
   }
 
   /**
    * Sends a message to the node at HOST:PORT.
    *
-   * @param to the node's name, or null if unknown
+   * @param recipient the node's name, or null if unknown
    */
-  void sendTo(String address, NodeName to, WireMessage message) {
-    ActorSystem<?> through = system;
-    if (through == null) {
+  void sendTo(String address, NodeName recipient, WireMessage message) {
+    ActorSystem<?> actorSystem = system;
+    if (actorSystem == null) {
       counters.lost.increment();
       return;
     }
-    byte[] bytes = WireCodec.encode(new Envelope(self, to, message));
-    String name = WireMessage.nameOf(message);
+    byte[] bytes = WireCodec.encode(new Envelope(self, recipient, message));
+    String typeName = WireMessage.nameOf(message);
     ActorRef<SerializedEnvelope> endpoint =
-        endpoints.computeIfAbsent(address, at -> endpoint(through, at));
-    if (bytes.length <= bytesMost) {
+        endpoints.computeIfAbsent(
+            address, peerAddress -> resolveEndpoint(actorSystem, peerAddress));
+    if (bytes.length <= messageBytesMax) {
       counters.sent.increment();
-      endpoint.tell(new SerializedEnvelope(name, ownAddress, bytes));
-    } else if (bytes.length <= EnvelopeAssembler.WHOLE_BYTES_MOST) {
+      endpoint.tell(new SerializedEnvelope(typeName, selfAddress, bytes));
+    } else if (bytes.length <= EnvelopeAssembler.ENVELOPE_BYTES_MAX) {
       counters.sent.increment();
       for (Part part :
-          EnvelopeAssembler.of(wholes.incrementAndGet(), bytes, bytesMost - PART_FRAME_BYTES)) {
-        byte[] framed = WireCodec.encode(new Envelope(self, to, part));
-        endpoint.tell(new SerializedEnvelope(WireMessage.nameOf(part), ownAddress, framed));
+          EnvelopeAssembler.split(
+              envelopeIds.incrementAndGet(), bytes, messageBytesMax - PART_OVERHEAD_BYTES)) {
+        byte[] partBytes = WireCodec.encode(new Envelope(self, recipient, part));
+        endpoint.tell(new SerializedEnvelope(WireMessage.nameOf(part), selfAddress, partBytes));
       }
     } else {
       counters.oversized.increment();
-      LOG.error("dropped message {} to {}: too large ({} bytes)", name, to, bytes.length);
+      LOG.error(
+          "dropped message {} to {}: too large ({} bytes)", typeName, recipient, bytes.length);
     }
   }
 
   /** Replaces the mapping from member names to HOST:PORT. */
-  void addresses(Map<NodeName, String> known) {
-    addresses = Map.copyOf(known);
+  void updateAddresses(Map<NodeName, String> memberAddresses) {
+    addresses = Map.copyOf(memberAddresses);
   }
 
   /** Sets the listener that receives each incoming hello with the sender's HOST:PORT. */
   void onHello(BiConsumer<String, Envelope> listener) {
-    knocks = listener;
+    helloListener = listener;
   }
 
   /**
    * Returns the endpoint's behavior, which the guardian must spawn under the name {@link
-   * #ENDPOINT}. The transport then sends through that actor system.
+   * #ENDPOINT_NAME}. The transport then sends through that actor system.
    */
-  Behavior<SerializedEnvelope> endpoint(String address) {
+  Behavior<SerializedEnvelope> endpointBehavior(String address) {
     return Behaviors.setup(
         context -> {
           endpoints.clear();
-          ownAddress = address;
+          selfAddress = address;
           system = context.getSystem();
           return Behaviors.receive(SerializedEnvelope.class)
               .onMessage(
                   SerializedEnvelope.class,
-                  letter -> {
-                    arrived(letter);
+                  serialized -> {
+                    onReceive(serialized);
                     return Behaviors.same();
                   })
               .onSignal(
                   PostStop.class,
-                  stopped -> {
+                  signal -> {
                     system = null;
                     return Behaviors.same();
                   })
@@ -199,50 +202,53 @@ public final class ClusterTransport implements Transport {
     return DispatcherSelector.fromConfig("mosd-urgent-dispatcher");
   }
 
-  private void arrived(SerializedEnvelope letter) {
+  private void onReceive(SerializedEnvelope serialized) {
     try {
-      Envelope envelope = WireCodec.decode(letter.bytes());
+      Envelope envelope = WireCodec.decode(serialized.bytes());
       if (envelope.message() instanceof Part part) {
-        byte[] whole = parts.take(envelope.from(), part);
-        if (whole == null) {
+        byte[] assembledBytes = assembler.add(envelope.from(), part);
+        if (assembledBytes == null) {
           return;
         }
-        envelope = WireCodec.decode(whole);
+        envelope = WireCodec.decode(assembledBytes);
       }
       if (envelope.message() instanceof Hello) {
-        knocks.accept(letter.sender(), envelope);
+        helloListener.accept(serialized.sender(), envelope);
       } else if (self.node().equals(envelope.to())) {
         deliver(envelope);
       } else {
         counters.unreadable.increment();
       }
-    } catch (IOException unreadable) {
+    } catch (IOException e) {
       counters.unreadable.increment();
       // Warn only once, because a newer node may resend an unknown message every second.
-      boolean first =
-          complained.size() < COMPLAINTS_MOST && complained.add(letter.sender() + letter.name());
-      Level level = first ? Level.WARN : Level.DEBUG;
+      boolean isFirstWarning =
+          warnedKeys.size() < WARNINGS_MAX
+              && warnedKeys.add(serialized.sender() + serialized.name());
+      Level level = isFirstWarning ? Level.WARN : Level.DEBUG;
       LOG.atLevel(level)
           .log(
               "dropped message {} from {}: {}",
-              letter.name(),
-              letter.sender(),
-              unreadable.getMessage());
+              serialized.name(),
+              serialized.sender(),
+              e.getMessage());
     }
   }
 
   private void deliver(Envelope envelope) {
-    Recipients those = recipients;
-    if (those == null) {
+    Recipients currentRecipients = recipients;
+    if (currentRecipients == null) {
       counters.lost.increment();
       return;
     }
     counters.received.increment();
-    those.of(envelope.message()).accept(envelope);
+    currentRecipients.handlerFor(envelope.message()).accept(envelope);
   }
 
-  private static ActorRef<SerializedEnvelope> endpoint(ActorSystem<?> through, String address) {
-    return ActorRefResolver.get(through)
-        .resolveActorRef("pekko://" + through.name() + "@" + address + "/user/" + ENDPOINT);
+  private static ActorRef<SerializedEnvelope> resolveEndpoint(
+      ActorSystem<?> actorSystem, String address) {
+    return ActorRefResolver.get(actorSystem)
+        .resolveActorRef(
+            "pekko://" + actorSystem.name() + "@" + address + "/user/" + ENDPOINT_NAME);
   }
 }

@@ -11,24 +11,25 @@ import java.util.Map;
  * newcomer appeared. Confined to the {@link Membership} actor.
  */
 final class DuplicateNodeDetector {
-  private final long patienceMillis;
-  private final Map<NodeName, Case> cases = new HashMap<>();
+  private final long timeoutMillis;
+  private final Map<NodeName, Claim> claims = new HashMap<>();
 
   /**
    * A newcomer's claim to a member's name.
    *
    * @param address the newcomer's address
    * @param sinceMillis when the newcomer first appeared
-   * @param answeredMillis the send time of the latest hello to which the existing member replied
+   * @param confirmedAliveMillis the send time of the latest hello to which the existing member
+   *     replied
    */
-  private record Case(String address, long sinceMillis, long answeredMillis) {}
+  private record Claim(String address, long sinceMillis, long confirmedAliveMillis) {}
 
   /** The classification of a newcomer. */
   enum Verdict {
     /** The caller should send a hello to the existing member and wait for the newcomer to retry. */
-    ASK,
+    UNDECIDED,
     /** The existing member is alive, so the newcomer is a copy. */
-    RIVAL,
+    DUPLICATE,
     /** The newcomer is a later session of the member. */
     SUCCESSOR
   }
@@ -36,41 +37,41 @@ final class DuplicateNodeDetector {
   /**
    * Creates a detector.
    *
-   * @param patienceMillis how long a member may take to reply, and also how long its reply stays
+   * @param timeoutMillis how long a member may take to reply, and also how long its reply stays
    *     valid
    */
-  DuplicateNodeDetector(long patienceMillis) {
-    this.patienceMillis = patienceMillis;
+  DuplicateNodeDetector(long timeoutMillis) {
+    this.timeoutMillis = timeoutMillis;
   }
 
   /** Classifies a node that uses a member's name from a different address. */
-  Verdict judge(NodeName name, String address, long nowMillis) {
-    Case known = cases.get(name);
-    if (known != null && known.answeredMillis() >= known.sinceMillis()) {
-      if (nowMillis - known.answeredMillis() <= patienceMillis) {
-        return Verdict.RIVAL;
+  Verdict classify(NodeName name, String address, long nowMillis) {
+    Claim claim = claims.get(name);
+    if (claim != null && claim.confirmedAliveMillis() >= claim.sinceMillis()) {
+      if (nowMillis - claim.confirmedAliveMillis() <= timeoutMillis) {
+        return Verdict.DUPLICATE;
       }
-      known = null;
+      claim = null;
     }
-    if (known == null || !known.address().equals(address)) {
-      cases.put(name, new Case(address, nowMillis, Long.MIN_VALUE));
-      return Verdict.ASK;
+    if (claim == null || !claim.address().equals(address)) {
+      claims.put(name, new Claim(address, nowMillis, Long.MIN_VALUE));
+      return Verdict.UNDECIDED;
     }
-    if (nowMillis - known.sinceMillis() <= patienceMillis) {
-      return Verdict.ASK;
+    if (nowMillis - claim.sinceMillis() <= timeoutMillis) {
+      return Verdict.UNDECIDED;
     }
-    cases.remove(name);
+    claims.remove(name);
     return Verdict.SUCCESSOR;
   }
 
   /** Records that the member replied, from its known address, to a hello sent at the given time. */
-  void answered(NodeName name, long askedMillis) {
-    cases.computeIfPresent(
+  void recordReply(NodeName name, long sentMillis) {
+    claims.computeIfPresent(
         name,
-        (n, known) ->
-            new Case(
-                known.address(),
-                known.sinceMillis(),
-                Math.max(known.answeredMillis(), askedMillis)));
+        (key, claim) ->
+            new Claim(
+                claim.address(),
+                claim.sinceMillis(),
+                Math.max(claim.confirmedAliveMillis(), sentMillis)));
   }
 }

@@ -16,34 +16,34 @@ import java.util.Map;
  */
 final class EnvelopeAssembler {
   /** The maximum size of an envelope, far above the size limit of a submission. */
-  static final int WHOLE_BYTES_MOST = 4 << 20;
+  static final int ENVELOPE_BYTES_MAX = 4 << 20;
 
-  private static final int KEPT_BYTES_MOST = 8 * WHOLE_BYTES_MOST;
+  private static final int BUFFERED_BYTES_MAX = 8 * ENVELOPE_BYTES_MAX;
 
-  private final Map<Whole, Collected> open = new LinkedHashMap<>();
-  private long kept;
+  private final Map<EnvelopeKey, PartialEnvelope> incomplete = new LinkedHashMap<>();
+  private long bufferedBytes;
 
-  private record Whole(HostId from, long number) {}
+  private record EnvelopeKey(HostId sender, long envelopeId) {}
 
-  private static final class Collected {
+  private static final class PartialEnvelope {
     final byte[][] parts;
-    int missing;
+    int missingParts;
     int bytes;
 
-    Collected(int count) {
+    PartialEnvelope(int count) {
       parts = new byte[count][];
-      missing = count;
+      missingParts = count;
     }
   }
 
   /** Splits an envelope into fragments of at most the given size. */
-  static List<Part> of(long number, byte[] envelope, int partBytesMost) {
-    int count = (envelope.length + partBytesMost - 1) / partBytesMost;
+  static List<Part> split(long envelopeId, byte[] envelope, int partBytesMax) {
+    int count = (envelope.length + partBytesMax - 1) / partBytesMax;
     List<Part> parts = new ArrayList<>(count);
     for (int i = 0; i < count; i++) {
-      int from = i * partBytesMost;
-      int to = Math.min(envelope.length, from + partBytesMost);
-      parts.add(new Part(number, i, count, Arrays.copyOfRange(envelope, from, to)));
+      int from = i * partBytesMax;
+      int to = Math.min(envelope.length, from + partBytesMax);
+      parts.add(new Part(envelopeId, i, count, Arrays.copyOfRange(envelope, from, to)));
     }
     return parts;
   }
@@ -53,48 +53,50 @@ final class EnvelopeAssembler {
    *
    * @throws IOException if the fragment is invalid
    */
-  byte[] take(HostId from, Part part) throws IOException {
-    boolean possible =
+  byte[] add(HostId sender, Part part) throws IOException {
+    boolean valid =
         part.bytes() != null
             && part.bytes().length > 0
             && part.count() > 0
-            && part.count() <= WHOLE_BYTES_MOST
+            && part.count() <= ENVELOPE_BYTES_MAX
             && part.index() >= 0
             && part.index() < part.count();
-    Whole whole = new Whole(from, part.whole());
-    Collected collected =
-        possible ? open.computeIfAbsent(whole, begun -> new Collected(part.count())) : null;
-    if (collected == null
-        || collected.parts.length != part.count()
-        || collected.bytes + part.bytes().length > WHOLE_BYTES_MOST) {
+    EnvelopeKey key = new EnvelopeKey(sender, part.whole());
+    PartialEnvelope partial =
+        valid
+            ? incomplete.computeIfAbsent(key, absentKey -> new PartialEnvelope(part.count()))
+            : null;
+    if (partial == null
+        || partial.parts.length != part.count()
+        || partial.bytes + part.bytes().length > ENVELOPE_BYTES_MAX) {
       throw new IOException("message part is out of sequence or too large");
     }
-    if (collected.parts[part.index()] == null) {
-      collected.parts[part.index()] = part.bytes();
-      collected.missing--;
-      collected.bytes += part.bytes().length;
-      kept += part.bytes().length;
+    if (partial.parts[part.index()] == null) {
+      partial.parts[part.index()] = part.bytes();
+      partial.missingParts--;
+      partial.bytes += part.bytes().length;
+      bufferedBytes += part.bytes().length;
     }
-    if (collected.missing > 0) {
-      makeRoom();
+    if (partial.missingParts > 0) {
+      evictOldest();
       return null;
     }
-    open.remove(whole);
-    kept -= collected.bytes;
-    byte[] bytes = new byte[collected.bytes];
-    int at = 0;
-    for (byte[] each : collected.parts) {
-      System.arraycopy(each, 0, bytes, at, each.length);
-      at += each.length;
+    incomplete.remove(key);
+    bufferedBytes -= partial.bytes;
+    byte[] bytes = new byte[partial.bytes];
+    int offset = 0;
+    for (byte[] fragment : partial.parts) {
+      System.arraycopy(fragment, 0, bytes, offset, fragment.length);
+      offset += fragment.length;
     }
     return bytes;
   }
 
-  private void makeRoom() {
-    Iterator<Collected> eldest = open.values().iterator();
-    while (kept > KEPT_BYTES_MOST && eldest.hasNext()) {
-      kept -= eldest.next().bytes;
-      eldest.remove();
+  private void evictOldest() {
+    Iterator<PartialEnvelope> oldestFirst = incomplete.values().iterator();
+    while (bufferedBytes > BUFFERED_BYTES_MAX && oldestFirst.hasNext()) {
+      bufferedBytes -= oldestFirst.next().bytes;
+      oldestFirst.remove();
     }
   }
 }

@@ -28,33 +28,38 @@ import scala.concurrent.duration.FiniteDuration;
  * systems, because wake-ups dominate the CPU time of an idle node.
  */
 public final class ExactScheduler extends AbstractScheduler implements Closeable {
-  private static final double MOST_A_SECOND = 1_000;
-  private static final long TOGETHER_NANOS = 250_000_000;
+  private static final double FREQUENCY_MAX_HZ = 1_000;
+  private static final long ALIGNMENT_NANOS = 250_000_000;
 
   private final ScheduledThreadPoolExecutor timers;
-  private final Set<Runnable> inAnyCase = ConcurrentHashMap.newKeySet();
+  private final Set<Runnable> runOnCloseTasks = ConcurrentHashMap.newKeySet();
 
-  /** Returns the next due time of a periodic task that was due at {@code last} and has just run. */
-  static long due(long intervalNanos, long now, long last) {
-    if (intervalNanos > 0 && intervalNanos % TOGETHER_NANOS == 0) {
-      long due = now + intervalNanos;
-      return due - Math.floorMod(due, TOGETHER_NANOS);
+  /**
+   * Returns the next due time of a periodic task that was due at {@code lastDueNanos} and has just
+   * run.
+   */
+  static long nextDueNanos(long intervalNanos, long nowNanos, long lastDueNanos) {
+    if (intervalNanos > 0 && intervalNanos % ALIGNMENT_NANOS == 0) {
+      long unalignedNanos = nowNanos + intervalNanos;
+      return unalignedNanos - Math.floorMod(unalignedNanos, ALIGNMENT_NANOS);
     }
-    return last + intervalNanos;
+    return lastDueNanos + intervalNanos;
   }
 
   /**
    * Returns the delay of a one-shot task. Aligns the tasks that Pekko Cluster reschedules for its
    * periodic work.
    */
-  static long delay(Runnable task, long nanos, long now) {
-    return task instanceof SchedulerTask ? due(nanos, now, now) - now : nanos;
+  static long alignedDelayNanos(Runnable task, long nanos, long nowNanos) {
+    return task instanceof SchedulerTask
+        ? nextDueNanos(nanos, nowNanos, nowNanos) - nowNanos
+        : nanos;
   }
 
-  private record Due(Runnable task, ExecutionContext where) implements Runnable {
+  private record Dispatch(Runnable task, ExecutionContext executor) implements Runnable {
     @Override
     public void run() {
-      where.execute(task);
+      executor.execute(task);
     }
   }
 
@@ -62,52 +67,52 @@ public final class ExactScheduler extends AbstractScheduler implements Closeable
    * A periodic task. Runs never overlap: the next is scheduled when the current one finishes, even
    * if several are overdue.
    */
-  private final class Repeated implements Runnable, Cancellable {
+  private final class PeriodicTask implements Runnable, Cancellable {
     private final Runnable task;
-    private final ExecutionContext where;
+    private final ExecutionContext executor;
     private final long intervalNanos;
-    private final boolean catchesUp;
+    private final boolean fixedRate;
     private long dueNanos;
-    private Future<?> next;
+    private Future<?> nextRun;
     private boolean cancelled;
 
-    Repeated(
+    PeriodicTask(
         Runnable task,
-        ExecutionContext where,
+        ExecutionContext executor,
         FiniteDuration delay,
         FiniteDuration interval,
-        boolean catchesUp) {
+        boolean fixedRate) {
       this.task = task;
-      this.where = where;
+      this.executor = executor;
       this.intervalNanos = interval.toNanos();
-      this.catchesUp = catchesUp;
+      this.fixedRate = fixedRate;
       this.dueNanos = System.nanoTime() + delay.toNanos();
     }
 
     @Override
     public void run() {
       task.run();
-      long now = System.nanoTime();
-      dueNanos = due(intervalNanos, now, catchesUp ? dueNanos : now);
+      long nowNanos = System.nanoTime();
+      dueNanos = nextDueNanos(intervalNanos, nowNanos, fixedRate ? dueNanos : nowNanos);
       try {
-        next(Math.max(dueNanos - now, 0));
-      } catch (IllegalStateException ended) {
+        scheduleNext(Math.max(dueNanos - nowNanos, 0));
+      } catch (IllegalStateException e) {
         // The actor system has terminated, so stop repeating.
       }
     }
 
-    synchronized void next(long delayNanos) {
+    synchronized void scheduleNext(long delayNanos) {
       if (!cancelled) {
-        next = start(new Due(this, where), delayNanos);
+        nextRun = startTimer(new Dispatch(this, executor), delayNanos);
       }
     }
 
     @Override
     public synchronized boolean cancel() {
-      boolean first = !cancelled;
+      boolean wasActive = !cancelled;
       cancelled = true;
-      next.cancel(false);
-      return first;
+      nextRun.cancel(false);
+      return wasActive;
     }
 
     @Override
@@ -129,8 +134,8 @@ public final class ExactScheduler extends AbstractScheduler implements Closeable
   }
 
   /** Called by Pekko through reflection; see {@code pekko.scheduler.implementation}. */
-  public ExactScheduler(Config config, LoggingAdapter log, ThreadFactory threads) {
-    timers = new ScheduledThreadPoolExecutor(1, threads);
+  public ExactScheduler(Config config, LoggingAdapter log, ThreadFactory threadFactory) {
+    timers = new ScheduledThreadPoolExecutor(1, threadFactory);
     timers.setRemoveOnCancelPolicy(true);
     timers.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
   }
@@ -139,63 +144,64 @@ public final class ExactScheduler extends AbstractScheduler implements Closeable
   @Override
   @SuppressWarnings("deprecation")
   public Cancellable schedule(
-      FiniteDuration delay, FiniteDuration interval, Runnable task, ExecutionContext where) {
-    return repeat(new Repeated(task, where, delay, interval, true), delay);
+      FiniteDuration delay, FiniteDuration interval, Runnable task, ExecutionContext executor) {
+    return startPeriodic(new PeriodicTask(task, executor, delay, interval, true), delay);
   }
 
   @Override
   public Cancellable scheduleWithFixedDelay(
-      FiniteDuration delay, FiniteDuration interval, Runnable task, ExecutionContext where) {
-    return repeat(new Repeated(task, where, delay, interval, false), delay);
+      FiniteDuration delay, FiniteDuration interval, Runnable task, ExecutionContext executor) {
+    return startPeriodic(new PeriodicTask(task, executor, delay, interval, false), delay);
   }
 
-  private static Cancellable repeat(Repeated repeated, FiniteDuration delay) {
-    repeated.next(delay.toNanos());
-    return repeated;
+  private static Cancellable startPeriodic(PeriodicTask periodicTask, FiniteDuration delay) {
+    periodicTask.scheduleNext(delay.toNanos());
+    return periodicTask;
   }
 
   @Override
-  public Cancellable scheduleOnce(FiniteDuration delay, Runnable task, ExecutionContext where) {
-    Runnable due = new Due(task, where);
+  public Cancellable scheduleOnce(FiniteDuration delay, Runnable task, ExecutionContext executor) {
+    Runnable dispatch = new Dispatch(task, executor);
     if (task instanceof Scheduler.TaskRunOnClose) {
-      inAnyCase.add(task);
-      due =
+      runOnCloseTasks.add(task);
+      dispatch =
           () -> {
-            if (inAnyCase.remove(task)) {
-              where.execute(task);
+            if (runOnCloseTasks.remove(task)) {
+              executor.execute(task);
             }
           };
     }
     try {
-      return new Handle(start(due, delay(task, delay.toNanos(), System.nanoTime())));
-    } catch (IllegalStateException ended) {
-      inAnyCase.remove(task);
-      throw ended;
+      return new Handle(
+          startTimer(dispatch, alignedDelayNanos(task, delay.toNanos(), System.nanoTime())));
+    } catch (IllegalStateException e) {
+      runOnCloseTasks.remove(task);
+      throw e;
     }
   }
 
-  private Future<?> start(Runnable due, long delayNanos) {
+  private Future<?> startTimer(Runnable dispatch, long delayNanos) {
     try {
-      return timers.schedule(due, delayNanos, TimeUnit.NANOSECONDS);
-    } catch (RejectedExecutionException closed) {
+      return timers.schedule(dispatch, delayNanos, TimeUnit.NANOSECONDS);
+    } catch (RejectedExecutionException e) {
       // Pekko expects this exception after the actor system has terminated.
-      SchedulerException known = new SchedulerException("the scheduler is shut down");
-      known.addSuppressed(closed);
-      throw new IllegalStateException(known.getMessage(), known);
+      SchedulerException cause = new SchedulerException("the scheduler is shut down");
+      cause.addSuppressed(e);
+      throw new IllegalStateException(cause.getMessage(), cause);
     }
   }
 
   @Override
   public double maxFrequency() {
-    return MOST_A_SECOND;
+    return FREQUENCY_MAX_HZ;
   }
 
   /** Stops the timer thread and runs the pending {@code TaskRunOnClose} tasks. */
   @Override
   public void close() {
     timers.shutdownNow();
-    for (Runnable task : List.copyOf(inAnyCase)) {
-      if (inAnyCase.remove(task)) {
+    for (Runnable task : List.copyOf(runOnCloseTasks)) {
+      if (runOnCloseTasks.remove(task)) {
         task.run();
       }
     }

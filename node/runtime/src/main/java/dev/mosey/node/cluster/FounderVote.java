@@ -11,44 +11,44 @@ import java.util.Collection;
  * one actor.
  */
 final class FounderVote {
-  private final long boundMillis;
-  private NodeName supported;
-  private long boundUntilMillis;
+  private final long voteDurationMillis;
+  private NodeName votedFor;
+  private long voteExpiryMillis;
 
   /**
    * Creates an instance that has not voted.
    *
-   * @param boundMillis how long a vote is binding
+   * @param voteDurationMillis how long a vote is binding
    */
-  FounderVote(long boundMillis) {
-    this.boundMillis = boundMillis;
+  FounderVote(long voteDurationMillis) {
+    this.voteDurationMillis = voteDurationMillis;
   }
 
   /**
    * Votes for the lowest candidate and returns it, or returns null while bound to a different one.
    * A node's vote for itself is not binding, because it founds the cluster immediately.
    *
-   * @param others the nodes recently heard from
+   * @param candidates the nodes recently heard from
    * @param nowMillis the time on a monotonic clock
    */
-  NodeName give(NodeName self, Collection<NodeName> others, long nowMillis) {
+  NodeName cast(NodeName self, Collection<NodeName> candidates, long nowMillis) {
     NodeName lowest =
-        others.stream()
-            .filter(other -> other.compareTo(self) < 0)
+        candidates.stream()
+            .filter(candidate -> candidate.compareTo(self) < 0)
             .min(NodeName::compareTo)
             .orElse(self);
-    if (!free(nowMillis) && !lowest.equals(supported)) {
+    if (!isFree(nowMillis) && !lowest.equals(votedFor)) {
       return null;
     }
     if (!lowest.equals(self)) {
-      supported = lowest;
-      boundUntilMillis = nowMillis + boundMillis;
+      votedFor = lowest;
+      voteExpiryMillis = nowMillis + voteDurationMillis;
     }
     return lowest;
   }
 
   /** True if no earlier vote is still binding. */
-  boolean free(long nowMillis) {
-    return supported == null || nowMillis >= boundUntilMillis;
+  boolean isFree(long nowMillis) {
+    return votedFor == null || nowMillis >= voteExpiryMillis;
   }
 }

@@ -17,50 +17,51 @@ final class HelloExchange {
   static final String ONE_PORT = "one-port";
 
   /** A hello lists at most this many members, lowest names first, and only counts the rest. */
-  private static final int MEMBERS_NAMED = 500;
+  private static final int LISTED_MEMBERS_MAX = 500;
 
-  private final MembershipDependencies wiring;
-  private final Set<HostId> older = new HashSet<>();
+  private final MembershipDependencies dependencies;
+  private final Set<HostId> legacyPeers = new HashSet<>();
   private String streamAddress = "";
 
-  HelloExchange(MembershipDependencies wiring) {
-    this.wiring = wiring;
+  HelloExchange(MembershipDependencies dependencies) {
+    this.dependencies = dependencies;
   }
 
   /**
    * Builds a hello.
    *
-   * @param to the recipient, or null if unknown
+   * @param recipient the recipient, or null if unknown
    * @param inCluster true if this node is a member
-   * @param known the current members, or the remembered ones before joining
+   * @param members the current members, or the remembered ones before joining
    */
-  Hello hello(
-      NodeName to,
+  Hello createHello(
+      NodeName recipient,
       boolean inCluster,
-      Set<NodeName> known,
-      long knock,
-      NodeName supports,
+      Set<NodeName> members,
+      long round,
+      NodeName votedFor,
       Reason refusal,
-      boolean answer) {
-    Set<NodeName> named = known;
-    if (known.size() > MEMBERS_NAMED) {
-      named = new HashSet<>(new TreeSet<>(known).stream().limit(MEMBERS_NAMED).toList());
+      boolean isReply) {
+    Set<NodeName> listedMembers = members;
+    if (members.size() > LISTED_MEMBERS_MAX) {
+      listedMembers =
+          new HashSet<>(new TreeSet<>(members).stream().limit(LISTED_MEMBERS_MAX).toList());
     }
     return new Hello(
-        wiring.books(),
-        NodeAdmission.PROTOCOL,
-        wiring.capabilities(),
-        wiring.settings().digest(),
+        dependencies.books(),
+        NodeAdmission.PROTOCOL_VERSION,
+        dependencies.capabilities(),
+        dependencies.settings().digest(),
         inCluster,
-        named,
-        wiring.httpUrl(),
+        listedMembers,
+        dependencies.httpUrl(),
         streamAddress,
-        knock,
-        supports,
+        round,
+        votedFor,
         Reason.textOf(refusal),
-        answer,
-        known.size(),
-        to == null ? null : known.contains(to),
+        isReply,
+        members.size(),
+        recipient == null ? null : members.contains(recipient),
         Reason.causeOf(refusal));
   }
 
@@ -71,11 +72,11 @@ final class HelloExchange {
    * @return true if the sender needs a new hello with that port, because its message was a reply
    *     and will not be answered
    */
-  boolean isNewsFor(HostId from, Hello hello) {
-    if (hello.capabilities().contains(ONE_PORT) || !older.add(from)) {
+  boolean registerLegacyPeer(HostId sender, Hello hello) {
+    if (hello.capabilities().contains(ONE_PORT) || !legacyPeers.add(sender)) {
       return false;
     }
-    streamAddress = wiring.streamAddress().get();
+    streamAddress = dependencies.streamAddress().get();
     return hello.answer();
   }
 
@@ -84,18 +85,19 @@ final class HelloExchange {
    * premature downing can leave two clusters with the same key. The smaller one yields; on a tie,
    * the one whose lowest name is higher. Both sides reach the same result.
    *
-   * @param mine the members of this node's cluster, which do not include the sender
+   * @param localMembers the members of this node's cluster, which do not include the sender
    */
-  static boolean mustGiveWay(NodeName self, Set<NodeName> mine, Hello hello) {
-    Set<NodeName> theirs = hello.members();
-    boolean countsMe = hello.knowsYou() == null ? theirs.contains(self) : hello.knowsYou();
+  static boolean mustYield(NodeName self, Set<NodeName> localMembers, Hello hello) {
+    Set<NodeName> remoteMembers = hello.members();
+    boolean listsSelf = hello.knowsYou() == null ? remoteMembers.contains(self) : hello.knowsYou();
     // If they list this node, they mean an earlier session, which their failure detector will
     // remove.
-    if (theirs.isEmpty() || countsMe) {
+    if (remoteMembers.isEmpty() || listsSelf) {
       return false;
     }
-    int size = Math.max(theirs.size(), hello.size());
-    boolean higher = new TreeSet<>(mine).first().compareTo(new TreeSet<>(theirs).first()) > 0;
-    return mine.size() < size || mine.size() == size && higher;
+    int remoteSize = Math.max(remoteMembers.size(), hello.size());
+    boolean losesTie =
+        new TreeSet<>(localMembers).first().compareTo(new TreeSet<>(remoteMembers).first()) > 0;
+    return localMembers.size() < remoteSize || localMembers.size() == remoteSize && losesTie;
   }
 }

@@ -11,31 +11,31 @@ import java.util.Map;
  * every fifth. Such a node is often just overloaded, and more requests would make that worse.
  */
 final class HelloRetrySchedule {
-  private static final int ROUNDS_APART = 5;
+  private static final int BACKOFF_ROUNDS = 5;
 
-  private final int eager;
-  private Map<String, Long> rounds = Map.of();
+  private final int eagerRounds;
+  private Map<String, Long> roundsByAddress = Map.of();
 
-  /** Creates a schedule that retries in each of the first {@code eager} rounds. */
-  HelloRetrySchedule(int eager) {
-    this.eager = eager;
+  /** Creates a schedule that retries in each of the first {@code eagerRounds} rounds. */
+  HelloRetrySchedule(int eagerRounds) {
+    this.eagerRounds = eagerRounds;
   }
 
   /**
    * Advances one round and returns the addresses to retry. Resets the schedule of any address that
    * is not passed in.
    */
-  List<String> next(Collection<String> silent) {
-    Map<String, Long> now = new HashMap<>();
-    List<String> due = new ArrayList<>();
-    for (String address : silent) {
-      long round = rounds.getOrDefault(address, 0L) + 1;
-      now.put(address, round);
-      if (round <= eager || (round - eager) % ROUNDS_APART == 0) {
-        due.add(address);
+  List<String> nextRound(Collection<String> unresponsive) {
+    Map<String, Long> updatedRounds = new HashMap<>();
+    List<String> dueAddresses = new ArrayList<>();
+    for (String address : unresponsive) {
+      long round = roundsByAddress.getOrDefault(address, 0L) + 1;
+      updatedRounds.put(address, round);
+      if (round <= eagerRounds || (round - eagerRounds) % BACKOFF_ROUNDS == 0) {
+        dueAddresses.add(address);
       }
     }
-    rounds = now;
-    return due;
+    roundsByAddress = updatedRounds;
+    return dueAddresses;
   }
 }

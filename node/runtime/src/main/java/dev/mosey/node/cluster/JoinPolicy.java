@@ -18,74 +18,76 @@ final class JoinPolicy {
   private JoinPolicy() {}
 
   /** The action that the node should take. */
-  sealed interface Step {
+  sealed interface Decision {
     /** Join the cluster through the given member. */
-    record Join(NodeName through) implements Step {}
+    record Join(NodeName contact) implements Decision {}
 
     /** Found a new cluster. */
-    record Found() implements Step {}
+    record Bootstrap() implements Decision {}
 
     /** Keep sending hellos. */
-    record Wait() implements Step {}
+    record Wait() implements Decision {}
   }
 
   /**
    * A peer's state, as reported within the last few discovery rounds.
    *
    * @param inCluster true if the peer is a member of a cluster
-   * @param supportsMe true if the peer voted for this node and the vote has not expired
+   * @param votedForUs true if the peer voted for this node and the vote has not expired
    * @param seed true if the peer's address is a seed
    */
-  record Heard(boolean inCluster, boolean supportsMe, boolean seed) {}
+  record PeerState(boolean inCluster, boolean votedForUs, boolean seed) {}
 
   /**
    * The state of the deciding node.
    *
-   * @param first true if the node has never met a peer. A node that has forgotten all its peers is
-   *     instead the whole cluster, regardless of its seeds
-   * @param remembered the members that were met and not forgotten, excluding this node
-   * @param otherSeeds the number of seeds, excluding this node
-   * @param amongSeeds true if this node is one of the seeds
-   * @param supportsItself true if this node is not bound by a vote for another node
-   * @param askedLong true if all peers have had time to reply
+   * @param firstStart true if the node has never met a peer. A node that has forgotten all its
+   *     peers is instead the whole cluster, regardless of its seeds
+   * @param knownMembers the members that were met and not forgotten, excluding this node
+   * @param otherSeedCount the number of seeds, excluding this node
+   * @param isSeed true if this node is one of the seeds
+   * @param canVoteForSelf true if this node is not bound by a vote for another node
+   * @param replyTimeoutElapsed true if all peers have had time to reply
    */
-  record Standing(
+  record LocalState(
       NodeName self,
-      boolean first,
-      Set<NodeName> remembered,
-      int otherSeeds,
-      boolean amongSeeds,
-      boolean supportsItself,
-      boolean askedLong) {}
+      boolean firstStart,
+      Set<NodeName> knownMembers,
+      int otherSeedCount,
+      boolean isSeed,
+      boolean canVoteForSelf,
+      boolean replyTimeoutElapsed) {}
 
-  /** Returns the next action. {@code heard} must not include this node. */
-  static Step decide(Standing standing, Map<NodeName, Heard> heard) {
-    Map<NodeName, Heard> sorted = new TreeMap<>(heard);
-    for (Map.Entry<NodeName, Heard> each : sorted.entrySet()) {
-      if (each.getValue().inCluster()) {
-        return new Step.Join(each.getKey());
+  /** Returns the next action. {@code peers} must not include this node. */
+  static Decision decide(LocalState local, Map<NodeName, PeerState> peers) {
+    Map<NodeName, PeerState> sortedPeers = new TreeMap<>(peers);
+    for (Map.Entry<NodeName, PeerState> entry : sortedPeers.entrySet()) {
+      if (entry.getValue().inCluster()) {
+        return new Decision.Join(entry.getKey());
       }
     }
-    boolean first = standing.first();
-    if (first && standing.otherSeeds() == 0) {
-      return new Step.Found();
+    boolean firstStart = local.firstStart();
+    if (firstStart && local.otherSeedCount() == 0) {
+      return new Decision.Bootstrap();
     }
-    if (first && !standing.amongSeeds() || !standing.supportsItself()) {
-      return new Step.Wait();
+    if (firstStart && !local.isSeed() || !local.canVoteForSelf()) {
+      return new Decision.Wait();
     }
     // Forgotten nodes may be running again and still remember this node.
-    if (!first && standing.remembered().isEmpty() && !standing.askedLong()) {
-      return new Step.Wait();
+    if (!firstStart && local.knownMembers().isEmpty() && !local.replyTimeoutElapsed()) {
+      return new Decision.Wait();
     }
-    sorted
+    sortedPeers
         .entrySet()
         .removeIf(
-            each ->
-                first ? !each.getValue().seed() : !standing.remembered().contains(each.getKey()));
-    boolean lowest =
-        sorted.keySet().stream().allMatch(other -> standing.self().compareTo(other) < 0);
-    long supporters = 1 + sorted.values().stream().filter(Heard::supportsMe).count();
-    int electors = 1 + (first ? standing.otherSeeds() : standing.remembered().size());
-    return lowest && supporters * 2 > electors ? new Step.Found() : new Step.Wait();
+            entry ->
+                firstStart
+                    ? !entry.getValue().seed()
+                    : !local.knownMembers().contains(entry.getKey()));
+    boolean hasLowestName =
+        sortedPeers.keySet().stream().allMatch(peer -> local.self().compareTo(peer) < 0);
+    long votes = 1 + sortedPeers.values().stream().filter(PeerState::votedForUs).count();
+    int voters = 1 + (firstStart ? local.otherSeedCount() : local.knownMembers().size());
+    return hasLowestName && votes * 2 > voters ? new Decision.Bootstrap() : new Decision.Wait();
   }
 }

@@ -13,53 +13,55 @@ import java.util.TreeSet;
  * down. Confined to one actor.
  */
 final class KeyMismatchTracker {
-  private final Set<String> met = new TreeSet<>();
+  private final Set<String> mismatchedAddresses = new TreeSet<>();
 
   /**
    * The current state of discovery.
    *
-   * @param asked the HOST:PORT of every node being contacted
+   * @param targets the HOST:PORT of every node being contacted
    * @param seeds the configured seeds among them
-   * @param answered true if a node with the same key has replied recently
-   * @param askedLong true if all nodes have had time to reply
-   * @param remembers true if this node remembers any members
+   * @param hasReply true if a node with the same key has replied recently
+   * @param replyTimeoutElapsed true if all nodes have had time to reply
+   * @param hasKnownMembers true if this node remembers any members
    */
-  record Search(
-      Set<String> asked,
+  record DiscoveryState(
+      Set<String> targets,
       Set<String> seeds,
-      boolean answered,
-      boolean askedLong,
-      boolean remembers) {}
+      boolean hasReply,
+      boolean replyTimeoutElapsed,
+      boolean hasKnownMembers) {}
 
   /**
    * The result when only nodes with a different key were found.
    *
-   * @param why names one of those nodes
-   * @param givesUp true if this node should stop trying to join
+   * @param reason names one of those nodes
+   * @param fatal true if this node should stop trying to join
    */
-  record Alone(Reason why, boolean givesUp) {}
+  record Mismatch(Reason reason, boolean fatal) {}
 
   /** Clears the recorded mismatches when discovery restarts. */
-  void forget() {
-    met.clear();
+  void reset() {
+    mismatchedAddresses.clear();
   }
 
   /** Records a mismatch at HOST:PORT, and returns true if it is new. */
-  boolean meet(String address) {
-    return met.add(address);
+  boolean recordMismatch(String address) {
+    return mismatchedAddresses.add(address);
   }
 
   /**
    * Returns the mismatch to report, or empty while other nodes may still reply. A single mismatch
    * is not conclusive, because the port may have been reused.
    */
-  Optional<Alone> judge(Search search) {
-    if (search.answered() || !search.askedLong() && !met.containsAll(search.asked())) {
+  Optional<Mismatch> evaluate(DiscoveryState discovery) {
+    if (discovery.hasReply()
+        || !discovery.replyTimeoutElapsed()
+            && !mismatchedAddresses.containsAll(discovery.targets())) {
       return Optional.empty();
     }
-    return met.stream()
-        .filter(address -> search.remembers() || search.seeds().contains(address))
+    return mismatchedAddresses.stream()
+        .filter(address -> discovery.hasKnownMembers() || discovery.seeds().contains(address))
         .findFirst()
-        .map(address -> new Alone(JoinReasons.wrongKey(address), !search.remembers()));
+        .map(address -> new Mismatch(JoinReasons.wrongKey(address), !discovery.hasKnownMembers()));
   }
 }

@@ -17,18 +17,18 @@ public final class LoadAwareFailureDetector implements FailureDetector {
   /**
    * Up to this many runnable threads per core, the configured heartbeat pause applies unchanged.
    */
-  private static final double USUAL_CROWD = 10;
+  private static final double RUNNABLE_PER_CORE_THRESHOLD = 10;
 
-  private static final double PAUSES_MOST = 30;
+  private static final double PAUSE_FACTOR_MAX = 30;
 
-  private final FailureDetector usual;
+  private final FailureDetector delegate;
   private final long pauseNanos;
-  private final DoubleSupplier crowd;
+  private final DoubleSupplier runnablePerCore;
   private final LongSupplier clock;
-  private long heardNanos;
+  private long lastHeartbeatNanos;
 
   /** Stays true until the next heartbeat, even if the load rises. */
-  private boolean lost;
+  private boolean unavailable;
 
   /**
    * Called by Pekko through reflection; see {@code
@@ -38,38 +38,44 @@ public final class LoadAwareFailureDetector implements FailureDetector {
     this(
         new PhiAccrualFailureDetector(config, events),
         config.getDuration("acceptable-heartbeat-pause").toNanos(),
-        LinuxMachine::crowd,
+        LinuxMachine::runnablePerCore,
         System::nanoTime);
   }
 
   LoadAwareFailureDetector(
-      FailureDetector usual, long pauseNanos, DoubleSupplier crowd, LongSupplier clock) {
-    this.usual = usual;
+      FailureDetector delegate,
+      long pauseNanos,
+      DoubleSupplier runnablePerCore,
+      LongSupplier clock) {
+    this.delegate = delegate;
     this.pauseNanos = pauseNanos;
-    this.crowd = crowd;
+    this.runnablePerCore = runnablePerCore;
     this.clock = clock;
   }
 
   @Override
   public synchronized void heartbeat() {
-    usual.heartbeat();
-    heardNanos = clock.getAsLong();
-    lost = false;
+    delegate.heartbeat();
+    lastHeartbeatNanos = clock.getAsLong();
+    unavailable = false;
   }
 
   @Override
   public synchronized boolean isAvailable() {
-    if (!lost && !usual.isAvailable()) {
+    if (!unavailable && !delegate.isAvailable()) {
       // The factor is cubic, so that a merely busy machine detects failures as quickly as an idle
       // one.
-      double pauses = Math.min(PAUSES_MOST, Math.pow(crowd.getAsDouble() / USUAL_CROWD, 3));
-      lost = clock.getAsLong() - heardNanos > pauses * pauseNanos;
+      double pauseFactor =
+          Math.min(
+              PAUSE_FACTOR_MAX,
+              Math.pow(runnablePerCore.getAsDouble() / RUNNABLE_PER_CORE_THRESHOLD, 3));
+      unavailable = clock.getAsLong() - lastHeartbeatNanos > pauseFactor * pauseNanos;
     }
-    return !lost;
+    return !unavailable;
   }
 
   @Override
   public boolean isMonitoring() {
-    return usual.isMonitoring();
+    return delegate.isMonitoring();
   }
 }

@@ -21,8 +21,8 @@ public final class MemberFile {
 
   private final Supplier<Optional<String>> reader;
   private final Consumer<String> writer;
-  private List<Remembered> written = List.of();
-  private boolean first;
+  private List<KnownMember> storedMembers = List.of();
+  private boolean firstStart;
 
   /**
    * A member that this node has met.
@@ -31,9 +31,9 @@ public final class MemberFile {
    * @param storeId the id of its job records; a node with the same name and another id is a
    *     different node
    */
-  public record Remembered(NodeName name, String address, String storeId) {}
+  public record KnownMember(NodeName name, String address, String storeId) {}
 
-  private record Content(List<Remembered> members) {}
+  private record Content(List<KnownMember> members) {}
 
   /**
    * Creates an instance that accesses the file through callbacks.
@@ -51,20 +51,20 @@ public final class MemberFile {
    *
    * @throws IllegalArgumentException if the file cannot be parsed
    */
-  List<Remembered> read() {
+  List<KnownMember> read() {
     Optional<String> text = reader.get();
-    first = text.isEmpty();
-    if (first) {
+    firstStart = text.isEmpty();
+    if (firstStart) {
       return List.of();
     }
     byte[] bytes = text.get().getBytes(java.nio.charset.StandardCharsets.UTF_8);
-    written = List.copyOf(Json.parse(bytes, Content.class).members());
-    return written;
+    storedMembers = List.copyOf(Json.parse(bytes, Content.class).members());
+    return storedMembers;
   }
 
   /** True if this node has never met a peer. Forgetting all peers does not make it true again. */
-  boolean first() {
-    return first;
+  boolean isFirstStart() {
+    return firstStart;
   }
 
   /**
@@ -73,20 +73,22 @@ public final class MemberFile {
    *
    * @return true if the file now has this content
    */
-  boolean write(Collection<Remembered> members) {
-    List<Remembered> list = new ArrayList<>(members);
-    list.sort(java.util.Comparator.comparing(Remembered::name));
-    if (list.equals(written)) {
+  boolean write(Collection<KnownMember> members) {
+    List<KnownMember> sortedMembers = new ArrayList<>(members);
+    sortedMembers.sort(java.util.Comparator.comparing(KnownMember::name));
+    if (sortedMembers.equals(storedMembers)) {
       return true;
     }
     try {
       writer.accept(
-          Json.MAPPER.writerWithDefaultPrettyPrinter().writeValueAsString(new Content(list)));
-      written = list;
-      first = false;
+          Json.MAPPER
+              .writerWithDefaultPrettyPrinter()
+              .writeValueAsString(new Content(sortedMembers)));
+      storedMembers = sortedMembers;
+      firstStart = false;
       return true;
-    } catch (JsonProcessingException | RuntimeException failed) {
-      LOG.warn("cannot save the list of known members: {}", failed.getMessage());
+    } catch (JsonProcessingException | RuntimeException e) {
+      LOG.warn("cannot save the list of known members: {}", e.getMessage());
       return false;
     }
   }

@@ -1,6 +1,6 @@
 package dev.mosey.node.cluster;
 
-import dev.mosey.node.cluster.MemberFile.Remembered;
+import dev.mosey.node.cluster.MemberFile.KnownMember;
 import dev.mosey.node.config.NodeSettings;
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.NodeName;
@@ -23,32 +23,32 @@ import org.apache.pekko.cluster.UniqueAddress;
  * the members remembered from earlier. Confined to the {@link Membership} actor.
  */
 final class MemberRegistry {
-  private static final Set<MemberStatus> PRESENT =
+  private static final Set<MemberStatus> ACTIVE_STATUSES =
       Set.of(MemberStatus.up(), MemberStatus.weaklyUp(), MemberStatus.leaving());
 
   private final NodeName self;
   private final Map<UniqueAddress, Member> members = new HashMap<>();
   private final Set<UniqueAddress> unreachable = new HashSet<>();
-  private final Map<NodeName, Said> said = new HashMap<>();
-  private final Map<NodeName, Remembered> remembered = new TreeMap<>();
-  private final Map<NodeName, Long> awaySince = new HashMap<>();
+  private final Map<NodeName, ReceivedHello> hellos = new HashMap<>();
+  private final Map<NodeName, KnownMember> knownMembers = new TreeMap<>();
+  private final Map<NodeName, Long> unreachableSinceMillis = new HashMap<>();
 
   /** A cache of the members by name; null when invalidated. */
-  private Map<NodeName, Member> named;
+  private Map<NodeName, Member> membersByName;
 
   /** A hello with its sender's session and address. */
-  record Said(HostId from, String address, Hello hello) {}
+  record ReceivedHello(HostId sender, String address, Hello hello) {}
 
-  MemberRegistry(NodeName self, List<Remembered> remembered) {
+  MemberRegistry(NodeName self, List<KnownMember> knownMembers) {
     this.self = self;
-    remembered.forEach(each -> this.remembered.put(each.name(), each));
-    this.remembered.remove(self);
+    knownMembers.forEach(knownMember -> this.knownMembers.put(knownMember.name(), knownMember));
+    this.knownMembers.remove(self);
   }
 
   /** Adds or removes a member according to its status. */
-  void member(Member member) {
-    named = null;
-    if (PRESENT.contains(member.status())) {
+  void updateMember(Member member) {
+    membersByName = null;
+    if (ACTIVE_STATUSES.contains(member.status())) {
       members.put(member.uniqueAddress(), member);
     } else {
       members.remove(member.uniqueAddress());
@@ -56,9 +56,9 @@ final class MemberRegistry {
     }
   }
 
-  void reachable(Member member, boolean answers) {
-    named = null;
-    if (answers) {
+  void updateReachability(Member member, boolean reachable) {
+    membersByName = null;
+    if (reachable) {
       unreachable.remove(member.uniqueAddress());
     } else {
       unreachable.add(member.uniqueAddress());
@@ -69,12 +69,12 @@ final class MemberRegistry {
    * Records a hello. Returns false, and ignores the hello, if a later session of the sender is
    * already known.
    */
-  boolean said(Said hello) {
-    Said before = said.get(hello.from().node());
-    if (before != null && before.from().session() > hello.from().session()) {
+  boolean recordHello(ReceivedHello received) {
+    ReceivedHello previous = hellos.get(received.sender().node());
+    if (previous != null && previous.sender().session() > received.sender().session()) {
       return false;
     }
-    said.put(hello.from().node(), hello);
+    hellos.put(received.sender().node(), received);
     return true;
   }
 
@@ -87,25 +87,25 @@ final class MemberRegistry {
         .forEach(
             (name, member) -> {
               if (!unreachable.contains(member.uniqueAddress())) {
-                String store = PekkoConfig.storeIn(member.getRoles());
-                remembered.put(name, new Remembered(name, addressOf(member), store));
+                String storeId = PekkoConfig.parseStoreId(member.getRoles());
+                knownMembers.put(name, new KnownMember(name, addressOf(member), storeId));
               }
             });
-    remembered.remove(self);
+    knownMembers.remove(self);
   }
 
   void forget(NodeName name) {
-    remembered.remove(name);
-    said.remove(name);
+    knownMembers.remove(name);
+    hellos.remove(name);
   }
 
   /** Returns all nodes that were met and not forgotten, excluding this node. */
-  Map<NodeName, Remembered> remembered() {
-    return remembered;
+  Map<NodeName, KnownMember> knownMembers() {
+    return knownMembers;
   }
 
   /** True if exactly this actor system instance is a member. */
-  boolean has(UniqueAddress address) {
+  boolean isMember(UniqueAddress address) {
     return members.containsKey(address);
   }
 
@@ -115,10 +115,11 @@ final class MemberRegistry {
   }
 
   /** Returns the store id of each member's job records. */
-  Map<NodeName, String> stores() {
-    Map<NodeName, String> stores = new HashMap<>();
-    byName().forEach((name, member) -> stores.put(name, PekkoConfig.storeIn(member.getRoles())));
-    return stores;
+  Map<NodeName, String> storeIds() {
+    Map<NodeName, String> storeIds = new HashMap<>();
+    byName()
+        .forEach((name, member) -> storeIds.put(name, PekkoConfig.parseStoreId(member.getRoles())));
+    return storeIds;
   }
 
   /** Returns the HOST:PORT of each other member. */
@@ -133,93 +134,93 @@ final class MemberRegistry {
    * Returns the members with this name at a different address, which are stale sessions of that
    * node.
    */
-  List<Member> elsewhere(NodeName name, String address) {
-    List<Member> others = new ArrayList<>();
+  List<Member> staleMembers(NodeName name, String address) {
+    List<Member> stale = new ArrayList<>();
     for (Member member : members.values()) {
-      if (name.value().equals(PekkoConfig.nameIn(member.getRoles()))
+      if (name.value().equals(PekkoConfig.parseName(member.getRoles()))
           && !addressOf(member).equals(address)) {
-        others.add(member);
+        stale.add(member);
       }
     }
-    return others;
+    return stale;
   }
 
   /** Returns the members that have not sent a hello from their current address. */
-  Map<NodeName, String> silent() {
-    Map<NodeName, String> silent = addresses();
-    silent
+  Map<NodeName, String> membersWithoutHello() {
+    Map<NodeName, String> pending = addresses();
+    pending
         .entrySet()
         .removeIf(
-            each -> {
-              Said last = said.get(each.getKey());
-              return last != null && last.address().equals(each.getValue());
+            entry -> {
+              ReceivedHello lastHello = hellos.get(entry.getKey());
+              return lastHello != null && lastHello.address().equals(entry.getValue());
             });
-    return silent;
+    return pending;
   }
 
   /** Returns the name of the known member at HOST:PORT, or null. */
-  NodeName at(String address) {
-    return remembered.values().stream()
-        .filter(each -> each.address().equals(address))
-        .map(Remembered::name)
+  NodeName nameAt(String address) {
+    return knownMembers.values().stream()
+        .filter(knownMember -> knownMember.address().equals(address))
+        .map(KnownMember::name)
         .findFirst()
         .orElse(null);
   }
 
   /** Returns the unreachable members and the former members, keyed by HOST:PORT. */
-  Map<String, NodeName> outOfReach() {
-    Map<String, NodeName> away = new TreeMap<>();
-    Map<NodeName, Member> present = byName();
-    remembered.forEach(
-        (name, each) -> {
-          Member member = present.get(name);
+  Map<String, NodeName> unreachableNodes() {
+    Map<String, NodeName> namesByAddress = new TreeMap<>();
+    Map<NodeName, Member> currentMembers = byName();
+    knownMembers.forEach(
+        (name, knownMember) -> {
+          Member member = currentMembers.get(name);
           if (member == null || unreachable.contains(member.uniqueAddress())) {
-            away.put(each.address(), name);
+            namesByAddress.put(knownMember.address(), name);
           }
         });
-    return away;
+    return namesByAddress;
   }
 
   /** Returns the HTTP URL from the node's latest hello, or null. */
-  String httpOf(NodeName name) {
-    Said last = said.get(name);
-    return last == null ? null : last.hello().httpUrl();
+  String httpUrlOf(NodeName name) {
+    ReceivedHello lastHello = hellos.get(name);
+    return lastHello == null ? null : lastHello.hello().httpUrl();
   }
 
   /** Adds a node from outside this cluster to the known members. */
   void remember(NodeName name, String address, Hello hello) {
-    remembered.put(name, new Remembered(name, address, hello.books().storeId()));
+    knownMembers.put(name, new KnownMember(name, address, hello.books().storeId()));
   }
 
-  MembershipView view(boolean member, long nowMillis, List<Reason> blocked) {
+  MembershipView view(boolean isMember, long nowMillis, List<Reason> blockers) {
     Map<NodeName, MembershipView.Node> nodes = new TreeMap<>();
-    Map<NodeName, Member> present = byName();
-    Set<NodeName> names = new HashSet<>(remembered.keySet());
-    names.addAll(present.keySet());
+    Map<NodeName, Member> currentMembers = byName();
+    Set<NodeName> names = new HashSet<>(knownMembers.keySet());
+    names.addAll(currentMembers.keySet());
     for (NodeName name : names) {
-      Member found = present.get(name);
-      boolean answers = found != null && !unreachable.contains(found.uniqueAddress());
-      if (answers) {
-        awaySince.remove(name);
+      Member member = currentMembers.get(name);
+      boolean reachable = member != null && !unreachable.contains(member.uniqueAddress());
+      if (reachable) {
+        unreachableSinceMillis.remove(name);
       } else {
-        awaySince.putIfAbsent(name, nowMillis);
+        unreachableSinceMillis.putIfAbsent(name, nowMillis);
       }
-      String address = found == null ? remembered.get(name).address() : addressOf(found);
-      Said last = said.get(name);
+      String address = member == null ? knownMembers.get(name).address() : addressOf(member);
+      ReceivedHello lastHello = hellos.get(name);
       nodes.put(
           name,
           new MembershipView.Node(
               name,
               address,
-              found != null,
-              answers,
-              awaySince.getOrDefault(name, 0L),
-              last == null ? null : last.hello(),
-              found != null && found.hasRole(NodeSettings.HOME),
-              found == null ? Resources.NONE : PekkoConfig.hasIn(found.getRoles())));
+              member != null,
+              reachable,
+              unreachableSinceMillis.getOrDefault(name, 0L),
+              lastHello == null ? null : lastHello.hello(),
+              member != null && member.hasRole(NodeSettings.HOME),
+              member == null ? Resources.NONE : PekkoConfig.parseResources(member.getRoles())));
     }
-    awaySince.keySet().retainAll(names);
-    return new MembershipView(self, member, nodes, blocked);
+    unreachableSinceMillis.keySet().retainAll(names);
+    return new MembershipView(self, isMember, nodes, blockers);
   }
 
   /**
@@ -227,25 +228,25 @@ final class MemberRegistry {
    * younger; the other is stale.
    */
   private Map<NodeName, Member> byName() {
-    if (named == null) {
-      named = new TreeMap<>();
+    if (membersByName == null) {
+      membersByName = new TreeMap<>();
       for (Member member : members.values()) {
-        String name = PekkoConfig.nameIn(member.getRoles());
+        String name = PekkoConfig.parseName(member.getRoles());
         if (name != null) {
-          named.merge(NodeName.of(name), member, this::better);
+          membersByName.merge(NodeName.of(name), member, this::preferredMember);
         }
       }
     }
-    return named;
+    return membersByName;
   }
 
-  private Member better(Member one, Member other) {
-    boolean oneAnswers = !unreachable.contains(one.uniqueAddress());
-    boolean otherAnswers = !unreachable.contains(other.uniqueAddress());
-    if (oneAnswers != otherAnswers) {
-      return oneAnswers ? one : other;
+  private Member preferredMember(Member first, Member second) {
+    boolean firstReachable = !unreachable.contains(first.uniqueAddress());
+    boolean secondReachable = !unreachable.contains(second.uniqueAddress());
+    if (firstReachable != secondReachable) {
+      return firstReachable ? first : second;
     }
-    return one.isOlderThan(other) ? other : one;
+    return first.isOlderThan(second) ? second : first;
   }
 
   private static String addressOf(Member member) {

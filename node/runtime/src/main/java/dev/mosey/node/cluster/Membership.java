@@ -55,37 +55,37 @@ public final class Membership {
    * A reply is valid for this many discovery rounds after the request was sent; see {@link
    * FounderVote}.
    */
-  private static final int ANSWER_LIFE_KNOCKS = 8;
+  private static final int REPLY_TTL_ROUNDS = 8;
 
-  private static final int SUPPORT_KNOCKS = 14;
-  private static final int KNOCKS_KEPT = 64;
-  private static final int SAY_SO_KNOCKS = 20;
-  private static final int EAGER_GREETINGS = 2;
-  private static final Duration TICK_INSIDE = Duration.ofSeconds(1);
+  private static final int VOTE_DURATION_ROUNDS = 14;
+  private static final int ROUNDS_RETAINED = 64;
+  private static final int LOG_INTERVAL_ROUNDS = 20;
+  private static final int EAGER_HELLO_ROUNDS = 2;
+  private static final Duration JOINED_TICK_INTERVAL = Duration.ofSeconds(1);
 
-  private final MembershipDependencies wiring;
+  private final MembershipDependencies dependencies;
   private final ActorContext<Command> context;
   private final TimerScheduler<Command> timers;
   private final Cluster cluster;
-  private final String ownAddress;
-  private final MemberRegistry roster;
-  private final Map<NodeName, Answer> answers = new HashMap<>();
-  private final KeyMismatchTracker strangers = new KeyMismatchTracker();
-  private final FounderVote support;
-  private final DuplicateNodeDetector namesakes;
-  private final HelloExchange greeting;
-  private final ReachabilityTracker ways;
-  private final Map<Long, Long> knockedAtMillis = new HashMap<>();
-  private final HelloRetrySchedule knocksAgain = new HelloRetrySchedule(ANSWER_LIFE_KNOCKS);
-  private final HelloRetrySchedule greetingsAgain = new HelloRetrySchedule(EAGER_GREETINGS);
-  private boolean member;
-  private boolean joins;
-  private boolean givesWay;
-  private boolean publishDue;
-  private long knocks;
-  private long knocksBefore;
-  private Reason noneButStrangers;
-  private MembershipView published;
+  private final String selfAddress;
+  private final MemberRegistry registry;
+  private final Map<NodeName, Reply> replies = new HashMap<>();
+  private final KeyMismatchTracker keyMismatches = new KeyMismatchTracker();
+  private final FounderVote founderVote;
+  private final DuplicateNodeDetector duplicateDetector;
+  private final HelloExchange helloExchange;
+  private final ReachabilityTracker reachability;
+  private final Map<Long, Long> sentMillisByRound = new HashMap<>();
+  private final HelloRetrySchedule discoveryRetries = new HelloRetrySchedule(REPLY_TTL_ROUNDS);
+  private final HelloRetrySchedule helloRetries = new HelloRetrySchedule(EAGER_HELLO_ROUNDS);
+  private boolean isMember;
+  private boolean isJoining;
+  private boolean isYielding;
+  private boolean publishScheduled;
+  private long currentRound;
+  private long discoveryStartRound;
+  private Reason keyMismatchReason;
+  private MembershipView publishedView;
 
   /** A message to the membership actor. */
   public sealed interface Command {}
@@ -97,166 +97,178 @@ public final class Membership {
    */
   public record Forget(NodeName name, ActorRef<Boolean> replyTo) implements Command {}
 
-  private record Knocked(String address, Envelope envelope, boolean byVisit) implements Command {}
+  private record HelloArrived(String address, Envelope envelope, boolean viaProbe)
+      implements Command {}
 
-  private record Changed(ClusterDomainEvent event) implements Command {}
+  private record ClusterChanged(ClusterDomainEvent event) implements Command {}
 
-  private record Stranger(String address) implements Command {}
+  private record KeyMismatch(String address) implements Command {}
 
-  private record Visited(ReachabilityTracker.Visited what) implements Command {}
+  private record ProbeCompleted(ReachabilityTracker.Outcome result) implements Command {}
 
   private record Tick() implements Command {}
 
   private record Publish() implements Command {}
 
-  private record PatienceOver() implements Command {}
+  private record JoinTimeout() implements Command {}
 
   /**
    * A peer's hello, the time from which its age is measured, and whether its founder vote counts.
    */
-  private record Answer(MemberRegistry.Said said, long sinceMillis, boolean support) {}
+  private record Reply(
+      MemberRegistry.ReceivedHello received, long sinceMillis, boolean voteValid) {}
 
   private Membership(
-      MembershipDependencies wiring,
+      MembershipDependencies dependencies,
       ActorContext<Command> context,
       TimerScheduler<Command> timers) {
-    this.wiring = wiring;
+    this.dependencies = dependencies;
     this.context = context;
     this.timers = timers;
     this.cluster = Cluster.get(context.getSystem());
-    this.ownAddress = hostPort(cluster.selfMember().address());
-    this.roster = new MemberRegistry(wiring.self().node(), wiring.file().read());
-    this.support = new FounderVote(knockMillis() * SUPPORT_KNOCKS);
-    this.greeting = new HelloExchange(wiring);
-    ActorRef<Command> own = context.getSelf();
-    this.ways = new ReachabilityTracker(wiring, ownAddress, what -> own.tell(new Visited(what)));
-    this.namesakes = new DuplicateNodeDetector(knockMillis() * ANSWER_LIFE_KNOCKS);
+    this.selfAddress = hostPort(cluster.selfMember().address());
+    this.registry =
+        new MemberRegistry(dependencies.self().node(), dependencies.memberFile().read());
+    this.founderVote = new FounderVote(roundMillis() * VOTE_DURATION_ROUNDS);
+    this.helloExchange = new HelloExchange(dependencies);
+    ActorRef<Command> self = context.getSelf();
+    this.reachability =
+        new ReachabilityTracker(
+            dependencies, selfAddress, result -> self.tell(new ProbeCompleted(result)));
+    this.duplicateDetector = new DuplicateNodeDetector(roundMillis() * REPLY_TTL_ROUNDS);
   }
 
   /** Creates the actor, which starts discovery immediately. */
-  public static Behavior<Command> create(MembershipDependencies wiring) {
+  public static Behavior<Command> create(MembershipDependencies dependencies) {
     return Behaviors.setup(
-        context -> Behaviors.withTimers(timers -> new Membership(wiring, context, timers).start()));
+        context ->
+            Behaviors.withTimers(timers -> new Membership(dependencies, context, timers).start()));
   }
 
   private Behavior<Command> start() {
     ActorRef<Command> self = context.getSelf();
     ActorRef<ClusterDomainEvent> events =
-        context.messageAdapter(ClusterDomainEvent.class, Changed::new);
+        context.messageAdapter(ClusterDomainEvent.class, ClusterChanged::new);
     cluster.subscriptions().tell(Subscribe.create(events, ClusterDomainEvent.class));
-    wiring.office().onHello((from, hello) -> self.tell(new Knocked(from, hello, false)));
-    wiring.courier().onHello((from, hello) -> self.tell(new Knocked(from, hello, true)));
-    wiring.key().onStranger(address -> self.tell(new Stranger(address)));
+    dependencies
+        .transport()
+        .onHello((sender, hello) -> self.tell(new HelloArrived(sender, hello, false)));
+    dependencies
+        .probe()
+        .onHello((sender, hello) -> self.tell(new HelloArrived(sender, hello, true)));
+    dependencies.key().onKeyMismatch(address -> self.tell(new KeyMismatch(address)));
     publish();
-    return knock();
+    return startDiscovery();
   }
 
-  private Behavior<Command> knock() {
-    joins = false;
-    answers.clear();
-    strangers.forget();
-    knocksBefore = knocks;
-    tickEvery(wiring.settings().knockInterval());
-    return knocking();
+  private Behavior<Command> startDiscovery() {
+    isJoining = false;
+    replies.clear();
+    keyMismatches.reset();
+    discoveryStartRound = currentRound;
+    tickEvery(dependencies.settings().discoveryInterval());
+    return discovering();
   }
 
-  private Behavior<Command> knocking() {
+  private Behavior<Command> discovering() {
     return Behaviors.receiveMessage(
         command ->
             switch (command) {
-              case Tick tick -> knockOnce();
-              case Knocked knocked -> {
-                hear(knocked);
+              case Tick tick -> runDiscoveryRound();
+              case HelloArrived arrival -> {
+                onHello(arrival);
                 yield decide();
               }
-              case Changed changed -> note(changed);
-              case Stranger stranger -> note(stranger);
+              case ClusterChanged change -> onEvent(change);
+              case KeyMismatch mismatch -> onEvent(mismatch);
               case Forget forget -> forget(forget);
-              case Visited visited -> judge(visited);
-              case Publish due -> publish();
-              case PatienceOver late -> Behaviors.same();
+              case ProbeCompleted completion -> onProbeCompleted(completion);
+              case Publish publish -> publish();
+              case JoinTimeout timeout -> Behaviors.same();
             });
   }
 
-  private Behavior<Command> knockOnce() {
-    nextKnock();
-    if (knocks % SAY_SO_KNOCKS == 0) {
+  private Behavior<Command> runDiscoveryRound() {
+    nextRound();
+    if (currentRound % LOG_INTERVAL_ROUNDS == 0) {
       LOG.info(
           "event=looking-for-cluster asked={} answered={} remembered={}",
-          targets(),
-          answers.keySet(),
-          roster.remembered().keySet());
+          discoveryTargets(),
+          replies.keySet(),
+          registry.knownMembers().keySet());
     }
-    Hello hello = hello(null, knocks, null, null, false);
-    Map<String, NodeName> silent = new HashMap<>();
-    targets().forEach(address -> silent.put(address, roster.at(address)));
-    for (Answer answer : answers.values()) {
-      if (silent.keySet().remove(answer.said().address())) {
-        wiring.office().sendTo(answer.said().address(), null, hello);
+    Hello hello = createHello(null, currentRound, null, null, false);
+    Map<String, NodeName> unresponsive = new HashMap<>();
+    discoveryTargets().forEach(address -> unresponsive.put(address, registry.nameAt(address)));
+    for (Reply reply : replies.values()) {
+      if (unresponsive.keySet().remove(reply.received().address())) {
+        dependencies.transport().sendTo(reply.received().address(), null, hello);
       }
     }
-    knocksAgain.next(silent.keySet()).forEach(at -> wiring.office().sendTo(at, null, hello));
-    visit(silent);
-    judgeStrangers();
+    discoveryRetries
+        .nextRound(unresponsive.keySet())
+        .forEach(address -> dependencies.transport().sendTo(address, null, hello));
+    probeNodes(unresponsive);
+    checkKeyMismatches();
     return decide();
   }
 
-  private long nextKnock() {
-    knocks++;
-    knockedAtMillis.put(knocks, nowMillis());
-    knockedAtMillis.remove(knocks - KNOCKS_KEPT);
-    return knocks;
+  private long nextRound() {
+    currentRound++;
+    sentMillisByRound.put(currentRound, nowMillis());
+    sentMillisByRound.remove(currentRound - ROUNDS_RETAINED);
+    return currentRound;
   }
 
   private Behavior<Command> decide() {
-    forgetOldAnswers();
-    NodeName self = wiring.self().node();
-    Map<NodeName, JoinPolicy.Heard> heard = new HashMap<>();
-    answers.forEach(
-        (name, answer) ->
-            heard.put(
+    expireReplies();
+    NodeName self = dependencies.self().node();
+    Map<NodeName, JoinPolicy.PeerState> peers = new HashMap<>();
+    replies.forEach(
+        (name, reply) ->
+            peers.put(
                 name,
-                new JoinPolicy.Heard(
-                    answer.said().hello().inCluster(),
-                    answer.support() && self.equals(answer.said().hello().supports()),
-                    seeds().contains(answer.said().address()))));
-    Set<String> others = seeds();
-    boolean amongSeeds = others.remove(ownAddress);
-    JoinPolicy.Standing standing =
-        new JoinPolicy.Standing(
+                new JoinPolicy.PeerState(
+                    reply.received().hello().inCluster(),
+                    reply.voteValid() && self.equals(reply.received().hello().supports()),
+                    seeds().contains(reply.received().address()))));
+    Set<String> otherSeeds = seeds();
+    boolean isSeed = otherSeeds.remove(selfAddress);
+    JoinPolicy.LocalState localState =
+        new JoinPolicy.LocalState(
             self,
-            wiring.file().first(),
-            roster.remembered().keySet(),
-            others.size(),
-            amongSeeds,
-            support.free(nowMillis()),
-            knocks - knocksBefore > ANSWER_LIFE_KNOCKS);
-    return switch (JoinPolicy.decide(standing, heard)) {
-      case JoinPolicy.Step.Join join -> join(answers.get(join.through()).said().address());
-      case JoinPolicy.Step.Found found -> join(ownAddress);
-      case JoinPolicy.Step.Wait wait -> Behaviors.same();
+            dependencies.memberFile().isFirstStart(),
+            registry.knownMembers().keySet(),
+            otherSeeds.size(),
+            isSeed,
+            founderVote.isFree(nowMillis()),
+            currentRound - discoveryStartRound > REPLY_TTL_ROUNDS);
+    return switch (JoinPolicy.decide(localState, peers)) {
+      case JoinPolicy.Decision.Join join -> join(replies.get(join.contact()).received().address());
+      case JoinPolicy.Decision.Bootstrap bootstrap -> join(selfAddress);
+      case JoinPolicy.Decision.Wait wait -> Behaviors.same();
     };
   }
 
-  private void forgetOldAnswers() {
-    long oldest = nowMillis() - knockMillis() * ANSWER_LIFE_KNOCKS;
-    answers.values().removeIf(answer -> answer.sinceMillis() < oldest);
+  private void expireReplies() {
+    long cutoffMillis = nowMillis() - roundMillis() * REPLY_TTL_ROUNDS;
+    replies.values().removeIf(reply -> reply.sinceMillis() < cutoffMillis);
   }
 
   /** Votes for a founder. Returns null while an earlier vote for another node is binding. */
-  private NodeName supported() {
-    forgetOldAnswers();
-    Set<NodeName> candidates = new HashSet<>(answers.keySet());
-    candidates.remove(wiring.self().node());
-    return support.give(wiring.self().node(), candidates, nowMillis());
+  private NodeName castVote() {
+    expireReplies();
+    Set<NodeName> candidates = new HashSet<>(replies.keySet());
+    candidates.remove(dependencies.self().node());
+    return founderVote.cast(dependencies.self().node(), candidates, nowMillis());
   }
 
   private Behavior<Command> join(String address) {
-    joins = true;
-    LOG.info("event=joining through={}", address.equals(ownAddress) ? "nobody" : address);
+    isJoining = true;
+    LOG.info("event=joining through={}", address.equals(selfAddress) ? "nobody" : address);
     cluster.manager().tell(Join.create(pekkoAddress(address)));
     timers.startSingleTimer(
-        PatienceOver.class, new PatienceOver(), wiring.settings().joinPatience());
+        JoinTimeout.class, new JoinTimeout(), dependencies.settings().joinTimeout());
     return joining();
   }
 
@@ -264,187 +276,203 @@ public final class Membership {
     return Behaviors.receiveMessage(
         command ->
             switch (command) {
-              case Changed changed -> note(changed);
-              case PatienceOver late -> knock();
-              case Knocked knocked -> {
-                hear(knocked);
+              case ClusterChanged change -> onEvent(change);
+              case JoinTimeout timeout -> startDiscovery();
+              case HelloArrived arrival -> {
+                onHello(arrival);
                 yield Behaviors.same();
               }
               case Forget forget -> forget(forget);
-              case Visited visited -> judge(visited);
-              case Publish due -> publish();
+              case ProbeCompleted completion -> onProbeCompleted(completion);
+              case Publish publish -> publish();
               case Tick tick -> Behaviors.same();
-              case Stranger stranger -> Behaviors.same();
+              case KeyMismatch mismatch -> Behaviors.same();
             });
   }
 
-  private Behavior<Command> inside() {
+  private Behavior<Command> joined() {
     return Behaviors.receiveMessage(
         command ->
             switch (command) {
-              case Tick tick -> askTheSilent();
-              case Knocked knocked -> {
-                hear(knocked);
-                yield publishSoon();
+              case Tick tick -> contactUnresponsiveNodes();
+              case HelloArrived arrival -> {
+                onHello(arrival);
+                yield schedulePublish();
               }
-              case Publish due -> publish();
-              case Changed changed -> note(changed);
+              case Publish publish -> publish();
+              case ClusterChanged change -> onEvent(change);
               case Forget forget -> forget(forget);
-              case Visited visited -> judge(visited);
-              case PatienceOver late -> Behaviors.same();
-              case Stranger stranger -> {
-                meet(stranger);
+              case ProbeCompleted completion -> onProbeCompleted(completion);
+              case JoinTimeout timeout -> Behaviors.same();
+              case KeyMismatch mismatch -> {
+                recordKeyMismatch(mismatch);
                 yield Behaviors.same();
               }
             });
   }
 
   /** Asks members for their hello, and looks for remembered nodes that formed another cluster. */
-  private Behavior<Command> askTheSilent() {
-    Map<String, NodeName> away = roster.outOfReach();
-    Map<String, NodeName> silent = new HashMap<>(away);
-    roster.silent().forEach((name, address) -> silent.put(address, name));
-    greetingsAgain.next(silent.keySet()).forEach(address -> greet(silent.get(address), address));
-    visit(away);
+  private Behavior<Command> contactUnresponsiveNodes() {
+    Map<String, NodeName> unreachable = registry.unreachableNodes();
+    Map<String, NodeName> unresponsive = new HashMap<>(unreachable);
+    registry.membersWithoutHello().forEach((name, address) -> unresponsive.put(address, name));
+    helloRetries
+        .nextRound(unresponsive.keySet())
+        .forEach(address -> sendHello(unresponsive.get(address), address));
+    probeNodes(unreachable);
     return Behaviors.same();
   }
 
-  private void visit(Map<String, NodeName> silent) {
-    if (ways.visit(silent, name -> hello(name, 0, null, null, false), roster::httpOf)) {
-      publishSoon();
+  private void probeNodes(Map<String, NodeName> unresponsive) {
+    if (reachability.onTick(
+        unresponsive, name -> createHello(name, 0, null, null, false), registry::httpUrlOf)) {
+      schedulePublish();
     }
   }
 
-  private Behavior<Command> judge(Visited visited) {
-    ways.judge(visited.what());
-    return publishSoon();
+  private Behavior<Command> onProbeCompleted(ProbeCompleted completion) {
+    reachability.recordOutcome(completion.result());
+    return schedulePublish();
   }
 
-  private void greet(NodeName name, String address) {
-    wiring.office().sendTo(address, name, hello(name, 0, null, null, false));
+  private void sendHello(NodeName name, String address) {
+    dependencies.transport().sendTo(address, name, createHello(name, 0, null, null, false));
   }
 
-  private void hear(Knocked knocked) {
-    Envelope envelope = knocked.envelope();
-    HostId from = envelope.from();
+  private void onHello(HelloArrived arrival) {
+    Envelope envelope = arrival.envelope();
+    HostId sender = envelope.from();
     Hello hello = (Hello) envelope.message();
-    if (from.equals(wiring.self()) && knocked.address().equals(ownAddress)) {
+    if (sender.equals(dependencies.self()) && arrival.address().equals(selfAddress)) {
       return;
     }
     Reason refusal =
-        NodeAdmission.refusal(
-            wiring.self(), hello(null, 0, null, null, true), roster.stores(), from, hello);
-    String home = roster.addresses().get(from.node());
-    if (refusal == null && home != null && home.equals(knocked.address())) {
-      Long asked = hello.answer() ? knockedAtMillis.get(hello.knock()) : null;
-      namesakes.answered(from.node(), asked == null ? Long.MIN_VALUE : asked);
-    } else if (refusal == null && home != null) {
-      switch (namesakes.judge(from.node(), knocked.address(), nowMillis())) {
-        case ASK -> {
-          wiring
-              .office()
-              .sendTo(home, from.node(), hello(from.node(), nextKnock(), null, null, false));
+        NodeAdmission.refusalReason(
+            dependencies.self(),
+            createHello(null, 0, null, null, true),
+            registry.storeIds(),
+            sender,
+            hello);
+    String memberAddress = registry.addresses().get(sender.node());
+    if (refusal == null && memberAddress != null && memberAddress.equals(arrival.address())) {
+      Long sentMillis = hello.answer() ? sentMillisByRound.get(hello.knock()) : null;
+      duplicateDetector.recordReply(
+          sender.node(), sentMillis == null ? Long.MIN_VALUE : sentMillis);
+    } else if (refusal == null && memberAddress != null) {
+      switch (duplicateDetector.classify(sender.node(), arrival.address(), nowMillis())) {
+        case UNDECIDED -> {
+          dependencies
+              .transport()
+              .sendTo(
+                  memberAddress,
+                  sender.node(),
+                  createHello(sender.node(), nextRound(), null, null, false));
           return;
         }
-        case RIVAL -> refusal = JoinReasons.duplicate(from.node(), home);
-        case SUCCESSOR -> LOG.info("event=moved node={} from={}", from.node(), home);
+        case DUPLICATE -> refusal = JoinReasons.duplicate(sender.node(), memberAddress);
+        case SUCCESSOR -> LOG.info("event=moved node={} from={}", sender.node(), memberAddress);
       }
     }
-    if (member && home == null && hello.capabilities().contains(HelloExchange.ONE_PORT)) {
-      ways.heard(from.node(), knocked.address());
+    if (isMember
+        && memberAddress == null
+        && hello.capabilities().contains(HelloExchange.ONE_PORT)) {
+      reachability.recordContact(sender.node(), arrival.address());
     }
-    if (greeting.isNewsFor(from, hello)) {
-      greet(from.node(), knocked.address());
+    if (helloExchange.registerLegacyPeer(sender, hello)) {
+      sendHello(sender.node(), arrival.address());
     }
-    if (hello.refusal() != null && !member) {
-      wiring
-          .refused()
+    if (hello.refusal() != null && !isMember) {
+      dependencies
+          .onRefused()
           .accept(
               JoinReasons.rejectedBy(
-                  from.node(), Reason.of(hello.refusalCause(), hello.refusal())));
+                  sender.node(), Reason.of(hello.refusalCause(), hello.refusal())));
     }
     if (refusal == null && hello.refusal() == null) {
-      take(new MemberRegistry.Said(from, knocked.address(), hello));
+      acceptHello(new MemberRegistry.ReceivedHello(sender, arrival.address(), hello));
     }
     if (!hello.answer()) {
-      NodeName supports = member || joins ? null : supported();
-      Hello answer = hello(from.node(), hello.knock(), supports, refusal, true);
-      if (knocked.byVisit()) {
-        ways.bring(from.node(), knocked.address(), answer, null);
+      NodeName votedFor = isMember || isJoining ? null : castVote();
+      Hello reply = createHello(sender.node(), hello.knock(), votedFor, refusal, true);
+      if (arrival.viaProbe()) {
+        reachability.startProbe(sender.node(), arrival.address(), reply, null);
       } else {
-        wiring.office().sendTo(knocked.address(), from.node(), answer);
+        dependencies.transport().sendTo(arrival.address(), sender.node(), reply);
       }
     }
   }
 
-  private void take(MemberRegistry.Said said) {
-    if (!roster.said(said)) {
+  private void acceptHello(MemberRegistry.ReceivedHello received) {
+    if (!registry.recordHello(received)) {
       return;
     }
-    NodeName name = said.from().node();
-    Hello hello = said.hello();
+    NodeName name = received.sender().node();
+    Hello hello = received.hello();
     long now = nowMillis();
-    Long asked = hello.answer() ? knockedAtMillis.get(hello.knock()) : null;
-    Answer before = answers.get(name);
+    Long sentMillis = hello.answer() ? sentMillisByRound.get(hello.knock()) : null;
+    Reply previous = replies.get(name);
     // A peer's report that it is in a cluster counts however late it arrives. Only votes age from
     // the time of the request.
-    if (asked != null && !hello.inCluster()) {
-      answers.put(name, new Answer(said, asked, true));
-    } else if (before == null || hello.inCluster() || !before.support()) {
-      answers.put(name, new Answer(said, now, false));
+    if (sentMillis != null && !hello.inCluster()) {
+      replies.put(name, new Reply(received, sentMillis, true));
+    } else if (previous == null || hello.inCluster() || !previous.voteValid()) {
+      replies.put(name, new Reply(received, now, false));
     }
-    for (Member past : roster.elsewhere(name, said.address())) {
-      cluster.manager().tell(new Down(past.address()));
+    for (Member staleMember : registry.staleMembers(name, received.address())) {
+      cluster.manager().tell(new Down(staleMember.address()));
     }
-    giveWayTo(name, said.address(), hello);
+    resolveSplitBrain(name, received.address(), hello);
   }
 
-  private void giveWayTo(NodeName other, String address, Hello hello) {
-    Set<NodeName> mine = roster.memberNames();
-    boolean apart = member && hello.inCluster() && !mine.isEmpty() && !mine.contains(other);
-    if (apart && !givesWay && HelloExchange.mustGiveWay(wiring.self().node(), mine, hello)) {
-      givesWay = true;
+  private void resolveSplitBrain(NodeName peer, String address, Hello hello) {
+    Set<NodeName> localMembers = registry.memberNames();
+    boolean inOtherCluster =
+        isMember && hello.inCluster() && !localMembers.isEmpty() && !localMembers.contains(peer);
+    if (inOtherCluster
+        && !isYielding
+        && HelloExchange.mustYield(dependencies.self().node(), localMembers, hello)) {
+      isYielding = true;
       // This node may have forgotten the peer, and would then not contact it when rejoining.
-      roster.remember(other, address, hello);
-      wiring.file().write(roster.remembered().values());
+      registry.remember(peer, address, hello);
+      dependencies.memberFile().write(registry.knownMembers().values());
       int size = Math.max(hello.size(), hello.members().size());
-      wiring.rival().accept("the cluster of " + other + " has " + size + " members");
+      dependencies.onYield().accept("the cluster of " + peer + " has " + size + " members");
     }
   }
 
-  private Behavior<Command> note(Changed changed) {
-    switch (changed.event()) {
-      case MemberEvent event -> roster.member(event.member());
+  private Behavior<Command> onEvent(ClusterChanged change) {
+    switch (change.event()) {
+      case MemberEvent event -> registry.updateMember(event.member());
       case ReachabilityEvent event ->
-          roster.reachable(event.member(), event instanceof ReachableMember);
-      case Object other -> {
+          registry.updateReachability(event.member(), event instanceof ReachableMember);
+      case Object otherEvent -> {
         return Behaviors.same();
       }
     }
-    if (!member && isIn()) {
-      member = true;
-      timers.cancel(PatienceOver.class);
-      tickEvery(TICK_INSIDE);
+    if (!isMember && isSelfMember()) {
+      isMember = true;
+      timers.cancel(JoinTimeout.class);
+      tickEvery(JOINED_TICK_INTERVAL);
       publish();
-      return inside();
+      return joined();
     }
-    return publishSoon();
+    return schedulePublish();
   }
 
   /** Checks the registry, because Pekko updates its own view only after publishing the event. */
-  private boolean isIn() {
-    return roster.has(cluster.selfMember().uniqueAddress());
+  private boolean isSelfMember() {
+    return registry.isMember(cluster.selfMember().uniqueAddress());
   }
 
-  private Behavior<Command> note(Stranger stranger) {
-    meet(stranger);
-    judgeStrangers();
+  private Behavior<Command> onEvent(KeyMismatch mismatch) {
+    recordKeyMismatch(mismatch);
+    checkKeyMismatches();
     return Behaviors.same();
   }
 
-  private void meet(Stranger stranger) {
-    if (strangers.meet(stranger.address())) {
-      LOG.warn("event=other-key address={}", stranger.address());
+  private void recordKeyMismatch(KeyMismatch mismatch) {
+    if (keyMismatches.recordMismatch(mismatch.address())) {
+      LOG.warn("event=other-key address={}", mismatch.address());
     }
   }
 
@@ -452,25 +480,25 @@ public final class Membership {
    * Handles the case that only nodes with a different key were found: a new node gives up, and one
    * with known members reports it.
    */
-  private void judgeStrangers() {
-    Optional<KeyMismatchTracker.Alone> alone =
-        strangers.judge(
-            new KeyMismatchTracker.Search(
-                targets(),
+  private void checkKeyMismatches() {
+    Optional<KeyMismatchTracker.Mismatch> mismatch =
+        keyMismatches.evaluate(
+            new KeyMismatchTracker.DiscoveryState(
+                discoveryTargets(),
                 seeds(),
-                !answers.isEmpty(),
-                knocks - knocksBefore > ANSWER_LIFE_KNOCKS,
-                !roster.remembered().isEmpty()));
-    alone
-        .filter(KeyMismatchTracker.Alone::givesUp)
-        .ifPresent(found -> wiring.refused().accept(found.why()));
-    noneButStrangers = alone.map(KeyMismatchTracker.Alone::why).orElse(null);
+                !replies.isEmpty(),
+                currentRound - discoveryStartRound > REPLY_TTL_ROUNDS,
+                !registry.knownMembers().isEmpty()));
+    mismatch
+        .filter(KeyMismatchTracker.Mismatch::fatal)
+        .ifPresent(fatalMismatch -> dependencies.onRefused().accept(fatalMismatch.reason()));
+    keyMismatchReason = mismatch.map(KeyMismatchTracker.Mismatch::reason).orElse(null);
     publish();
   }
 
   private Behavior<Command> forget(Forget forget) {
-    roster.forget(forget.name());
-    forget.replyTo().tell(wiring.file().write(roster.remembered().values()));
+    registry.forget(forget.name());
+    forget.replyTo().tell(dependencies.memberFile().write(registry.knownMembers().values()));
     publish();
     return Behaviors.same();
   }
@@ -479,54 +507,56 @@ public final class Membership {
    * Publishes after the messages already in the mailbox, because building a view iterates over all
    * members.
    */
-  private Behavior<Command> publishSoon() {
-    if (!publishDue) {
-      publishDue = true;
+  private Behavior<Command> schedulePublish() {
+    if (!publishScheduled) {
+      publishScheduled = true;
       context.getSelf().tell(new Publish());
     }
     return Behaviors.same();
   }
 
   private Behavior<Command> publish() {
-    publishDue = false;
-    if (isIn()) {
-      roster.rememberMembers();
-      wiring.file().write(roster.remembered().values());
+    publishScheduled = false;
+    if (isSelfMember()) {
+      registry.rememberMembers();
+      dependencies.memberFile().write(registry.knownMembers().values());
     }
-    List<Reason> notes = new ArrayList<>(ways.notes());
-    if (!member && noneButStrangers != null) {
-      notes.add(noneButStrangers);
+    List<Reason> blockers = new ArrayList<>(reachability.blockedReasons());
+    if (!isMember && keyMismatchReason != null) {
+      blockers.add(keyMismatchReason);
     }
-    MembershipView view = roster.view(member, System.currentTimeMillis(), notes);
-    if (!view.equals(published)) {
-      published = view;
-      wiring.office().addresses(roster.addresses());
-      wiring.changed().accept(view);
+    MembershipView view = registry.view(isMember, System.currentTimeMillis(), blockers);
+    if (!view.equals(publishedView)) {
+      publishedView = view;
+      dependencies.transport().updateAddresses(registry.addresses());
+      dependencies.onChange().accept(view);
     }
     return Behaviors.same();
   }
 
-  private Hello hello(NodeName to, long knock, NodeName supports, Reason refusal, boolean answer) {
-    Set<NodeName> known = member ? roster.memberNames() : roster.remembered().keySet();
-    return greeting.hello(to, member, known, knock, supports, refusal, answer);
+  private Hello createHello(
+      NodeName recipient, long round, NodeName votedFor, Reason refusal, boolean isReply) {
+    Set<NodeName> members = isMember ? registry.memberNames() : registry.knownMembers().keySet();
+    return helloExchange.createHello(
+        recipient, isMember, members, round, votedFor, refusal, isReply);
   }
 
   /** Returns the addresses to contact during discovery: the seeds and the known members. */
-  private Set<String> targets() {
+  private Set<String> discoveryTargets() {
     Set<String> targets = seeds();
-    roster.remembered().values().forEach(each -> targets.add(each.address()));
-    targets.remove(ownAddress);
+    registry.knownMembers().values().forEach(knownMember -> targets.add(knownMember.address()));
+    targets.remove(selfAddress);
     return targets;
   }
 
   private Set<String> seeds() {
     Set<String> seeds = new HashSet<>();
-    wiring.seeds().forEach(seed -> seeds.add(seed.toString()));
+    dependencies.seeds().forEach(seed -> seeds.add(seed.toString()));
     return seeds;
   }
 
-  private long knockMillis() {
-    return wiring.settings().knockInterval().toMillis();
+  private long roundMillis() {
+    return dependencies.settings().discoveryInterval().toMillis();
   }
 
   private static long nowMillis() {

@@ -18,12 +18,13 @@ import java.util.function.Supplier;
  * @param capabilities the protocol capabilities to advertise
  * @param httpUrl the URL of its HTTP API
  * @param streamAddress opens the dedicated stream port for nodes of the first release
- * @param courier contacts nodes that the transport cannot reach
+ * @param probe contacts nodes that the transport cannot reach
  * @param key reports nodes that have a different key
- * @param file stores the known members
- * @param changed called by the actor with every membership change
- * @param refused called with the reason when this node cannot join
- * @param rival called with a one-line reason when this node must leave its cluster to join another
+ * @param memberFile stores the known members
+ * @param onChange called by the actor with every membership change
+ * @param onRefused called with the reason when this node cannot join
+ * @param onYield called with a one-line reason when this node must leave its cluster to join
+ *     another
  */
 record MembershipDependencies(
     ClusterSettings settings,
@@ -33,10 +34,10 @@ record MembershipDependencies(
     Set<String> capabilities,
     String httpUrl,
     Supplier<String> streamAddress,
-    ClusterTransport office,
-    ReachabilityProbe courier,
+    ClusterTransport transport,
+    ReachabilityProbe probe,
     ClusterKey key,
-    MemberFile file,
-    Consumer<MembershipView> changed,
-    Consumer<Reason> refused,
-    Consumer<String> rival) {}
+    MemberFile memberFile,
+    Consumer<MembershipView> onChange,
+    Consumer<Reason> onRefused,
+    Consumer<String> onYield) {}

@@ -16,14 +16,14 @@ import java.util.TreeSet;
  *
  * @param member true if this node is a member
  * @param nodes all members and remembered former members, by name
- * @param blocked one reason for each blocked route between this node and a peer, and one if
- *     discovery found only nodes with a different key
+ * @param connectivityProblems one reason for each blocked route between this node and a peer, and
+ *     one if discovery found only nodes with a different key
  */
 public record MembershipView(
-    NodeName self, boolean member, Map<NodeName, Node> nodes, List<Reason> blocked) {
+    NodeName self, boolean member, Map<NodeName, Node> nodes, List<Reason> connectivityProblems) {
   public MembershipView {
     nodes = java.util.Collections.unmodifiableMap(new TreeMap<>(nodes));
-    blocked = List.copyOf(blocked);
+    connectivityProblems = List.copyOf(connectivityProblems);
   }
 
   /** Creates a view without connectivity problems. */
@@ -37,22 +37,22 @@ public record MembershipView(
    * @param address its last known cluster address, as HOST:PORT
    * @param member true if it is currently a member
    * @param reachable true if it is a member and responds
-   * @param awaySinceMillis when it became unreachable, in epoch milliseconds; 0 while it is
+   * @param unreachableSinceMillis when it became unreachable, in epoch milliseconds; 0 while it is
    *     reachable
    * @param hello its latest hello, or null if none has arrived
-   * @param keepsBooks true if it is a member with the home role
-   * @param has its labels and total resources other than cores and memory; empty while it is not a
-   *     member
+   * @param isHome true if it is a member with the home role
+   * @param resources its labels and total resources other than cores and memory; empty while it is
+   *     not a member
    */
   public record Node(
       NodeName name,
       String address,
       boolean member,
       boolean reachable,
-      long awaySinceMillis,
+      long unreachableSinceMillis,
       Hello hello,
-      boolean keepsBooks,
-      Resources has) {}
+      boolean isHome,
+      Resources resources) {}
 
   /** Returns the names of the current members. */
   public Set<NodeName> members() {
@@ -67,14 +67,14 @@ public record MembershipView(
   }
 
   /** Returns the former members that have not been forgotten and may return. */
-  public Set<NodeName> away() {
+  public Set<NodeName> formerMembers() {
     return names(false);
   }
 
-  private Set<NodeName> names(boolean members) {
+  private Set<NodeName> names(boolean isMember) {
     Set<NodeName> names = new TreeSet<>();
     for (Node node : nodes.values()) {
-      if (node.member() == members) {
+      if (node.member() == isMember) {
         names.add(node.name());
       }
     }

@@ -11,43 +11,44 @@ import java.util.Objects;
 
 /** Decides whether the sender of a hello may join the cluster. */
 final class NodeAdmission {
-  static final int PROTOCOL = 1;
+  static final int PROTOCOL_VERSION = 1;
 
   /** The oldest protocol version that this node accepts. */
-  private static final int PROTOCOL_LEAST = 1;
+  private static final int PROTOCOL_VERSION_MIN = 1;
 
   private NodeAdmission() {}
 
   /**
    * Returns the reason to refuse the sender of a hello, or null to admit it.
    *
-   * @param own this node's own hello
-   * @param stores the store id of each member's job records
+   * @param localHello this node's own hello
+   * @param storeIds the store id of each member's job records
    */
-  static Reason refusal(
-      HostId self, Hello own, Map<NodeName, String> stores, HostId from, Hello hello) {
-    if (hello.protocol() < PROTOCOL_LEAST) {
-      return JoinReasons.oldProtocol(self.node(), hello.protocol(), PROTOCOL_LEAST);
+  static Reason refusalReason(
+      HostId self, Hello localHello, Map<NodeName, String> storeIds, HostId sender, Hello hello) {
+    if (hello.protocol() < PROTOCOL_VERSION_MIN) {
+      return JoinReasons.oldProtocol(self.node(), hello.protocol(), PROTOCOL_VERSION_MIN);
     }
-    String store = hello.books() == null ? null : hello.books().storeId();
-    boolean likeMe = from.node().equals(self.node());
-    String known = likeMe ? own.books().storeId() : stores.get(from.node());
-    if (known != null && !Objects.equals(known, store)) {
-      return JoinReasons.nameTaken(from.node());
+    String storeId = hello.books() == null ? null : hello.books().storeId();
+    boolean hasOurName = sender.node().equals(self.node());
+    String expectedStoreId =
+        hasOurName ? localHello.books().storeId() : storeIds.get(sender.node());
+    if (expectedStoreId != null && !Objects.equals(expectedStoreId, storeId)) {
+      return JoinReasons.nameTaken(sender.node());
     }
-    if (likeMe) {
-      return JoinReasons.duplicate(from.node(), "this address");
+    if (hasOurName) {
+      return JoinReasons.duplicate(sender.node(), "this address");
     }
-    if (isShared(own) != isShared(hello)) {
-      return JoinReasons.sharingDiffers(self.node(), isShared(hello));
+    if (isMultiUser(localHello) != isMultiUser(hello)) {
+      return JoinReasons.sharingDiffers(self.node(), isMultiUser(hello));
     }
-    if (!own.settings().equals(hello.settings())) {
+    if (!localHello.settings().equals(hello.settings())) {
       return JoinReasons.settingsDiffer(self.node());
     }
     return null;
   }
 
-  private static boolean isShared(Hello hello) {
-    return hello.settings() != null && hello.settings().startsWith(ClusterSettings.SHARED);
+  private static boolean isMultiUser(Hello hello) {
+    return hello.settings() != null && hello.settings().startsWith(ClusterSettings.SHARED_PREFIX);
   }
 }

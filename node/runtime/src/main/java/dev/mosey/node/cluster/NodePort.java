@@ -31,56 +31,56 @@ final class NodePort implements AutoCloseable {
   private static final int BUFFER_BYTES = 256 * 1024;
 
   /** The maximum number of reads from one connection before the next connection is served. */
-  private static final int TURNS = 4;
+  private static final int READS_PER_EVENT_MAX = 4;
 
   private static final long SELECT_MILLIS = 1_000;
   private static final long ACCEPT_PAUSE_NANOS = 10_000_000;
-  private static final long FIRST_BYTE_NANOS = 10_000_000_000L;
+  private static final long FIRST_BYTE_TIMEOUT_NANOS = 10_000_000_000L;
 
-  private final ServerSocketChannel listening;
+  private final ServerSocketChannel serverChannel;
   private final Selector selector;
-  private final Map<Byte, Consumer<Socket>> others;
+  private final Map<Byte, Consumer<Socket>> handlers;
   private final ByteBuffer buffer = ByteBuffer.allocateDirect(BUFFER_BYTES);
   private final int port;
-  private volatile int remoting;
+  private volatile int remotingPort;
   private Thread thread;
   private volatile boolean closed;
 
-  private NodePort(ServerSocketChannel listening, Map<Byte, Consumer<Socket>> others)
+  private NodePort(ServerSocketChannel serverChannel, Map<Byte, Consumer<Socket>> handlers)
       throws IOException {
-    this.listening = listening;
-    this.others = others;
+    this.serverChannel = serverChannel;
+    this.handlers = handlers;
     this.selector = Selector.open();
-    this.port = ((InetSocketAddress) listening.getLocalAddress()).getPort();
-    listening.configureBlocking(false);
-    listening.register(selector, SelectionKey.OP_ACCEPT);
+    this.port = ((InetSocketAddress) serverChannel.getLocalAddress()).getPort();
+    serverChannel.configureBlocking(false);
+    serverChannel.register(selector, SelectionKey.OP_ACCEPT);
   }
 
   /**
    * Binds the port. No connection is served until {@link #serve} is called.
    *
    * @param port the port, or 0 for a free one
-   * @param others the handlers by marker byte. Each receives its socket after that byte has been
+   * @param handlers the handlers by marker byte. Each receives its socket after that byte has been
    *     read, and must not block
    * @throws BindException if the port cannot be bound
    */
-  static NodePort open(String host, int port, Map<Byte, Consumer<Socket>> others)
+  static NodePort open(String host, int port, Map<Byte, Consumer<Socket>> handlers)
       throws BindException {
     try {
-      ServerSocketChannel listening = ServerSocketChannel.open();
+      ServerSocketChannel serverChannel = ServerSocketChannel.open();
       try {
-        listening.bind(new InetSocketAddress(InetAddress.getByName(host), port), BACKLOG);
-        return new NodePort(listening, others);
-      } catch (IOException | RuntimeException failed) {
-        listening.close();
-        throw failed;
+        serverChannel.bind(new InetSocketAddress(InetAddress.getByName(host), port), BACKLOG);
+        return new NodePort(serverChannel, handlers);
+      } catch (IOException | RuntimeException e) {
+        serverChannel.close();
+        throw e;
       }
-    } catch (IOException inUse) {
-      BindException refused =
+    } catch (IOException cause) {
+      BindException bindFailure =
           new BindException(
-              "cannot listen on port " + port + " on " + host + ": " + inUse.getMessage());
-      refused.initCause(inUse);
-      throw refused;
+              "cannot listen on port " + port + " on " + host + ": " + cause.getMessage());
+      bindFailure.initCause(cause);
+      throw bindFailure;
     }
   }
 
@@ -91,99 +91,100 @@ final class NodePort implements AutoCloseable {
   /**
    * Starts serving if necessary, and proxies new remoting connections to the given loopback port.
    */
-  void serve(int remotingPort) {
-    boolean first = remoting == 0;
-    remoting = remotingPort;
-    if (first) {
+  void serve(int loopbackPort) {
+    boolean isFirstCall = remotingPort == 0;
+    remotingPort = loopbackPort;
+    if (isFirstCall) {
       // Heartbeats pass through this port, so it gets a dedicated platform thread.
       thread = Thread.ofPlatform().name("node-port").daemon().start(this::run);
     }
   }
 
   /** The connection state attached to a selection key. */
-  private sealed interface Role {
+  private sealed interface Connection {
     /** A connection whose first byte has not arrived yet. */
-    record Newcomer(long sinceNanos) implements Role {}
+    record Unclassified(long sinceNanos) implements Connection {}
 
     /** One socket of a proxied connection, with the links that write to it and read from it. */
-    record Side(Link in, Link out) implements Role {}
+    record ProxySide(Link in, Link out) implements Connection {}
   }
 
   /** One direction of a proxied connection. */
   private static final class Link {
-    final SocketChannel from;
-    final SocketChannel to;
-    ByteBuffer left;
-    boolean ended;
+    final SocketChannel source;
+    final SocketChannel destination;
+    ByteBuffer unwritten;
+    boolean eof;
 
-    Link(SocketChannel from, SocketChannel to) {
-      this.from = from;
-      this.to = to;
+    Link(SocketChannel source, SocketChannel destination) {
+      this.source = source;
+      this.destination = destination;
     }
   }
 
   private void run() {
-    long tidied = System.nanoTime();
+    long lastSweepNanos = System.nanoTime();
     while (!closed) {
       try {
         selector.select(SELECT_MILLIS);
-        List<SelectionKey> ready = new ArrayList<>(selector.selectedKeys());
+        List<SelectionKey> readyKeys = new ArrayList<>(selector.selectedKeys());
         selector.selectedKeys().clear();
-        ready.stream().filter(SelectionKey::isValid).forEach(this::attend);
-        if (System.nanoTime() - tidied > SELECT_MILLIS * 1_000_000) {
-          tidied = System.nanoTime();
-          closeTheSilent(tidied);
+        readyKeys.stream().filter(SelectionKey::isValid).forEach(this::handleKey);
+        if (System.nanoTime() - lastSweepNanos > SELECT_MILLIS * 1_000_000) {
+          lastSweepNanos = System.nanoTime();
+          closeTimedOutConnections(lastSweepNanos);
         }
-      } catch (IOException | RuntimeException failed) {
-        LOG.warn("event=node-port-trouble", failed);
+      } catch (IOException | RuntimeException e) {
+        LOG.warn("event=node-port-trouble", e);
       }
     }
   }
 
-  private void closeTheSilent(long now) {
+  private void closeTimedOutConnections(long nowNanos) {
     for (SelectionKey key : selector.keys()) {
-      if (key.attachment() instanceof Role.Newcomer newcomer
-          && now - newcomer.sinceNanos() > FIRST_BYTE_NANOS) {
+      if (key.attachment() instanceof Connection.Unclassified connection
+          && nowNanos - connection.sinceNanos() > FIRST_BYTE_TIMEOUT_NANOS) {
         close(key.channel());
       }
     }
   }
 
-  private void attend(SelectionKey key) {
+  private void handleKey(SelectionKey key) {
     try {
-      switch ((Role) key.attachment()) {
+      switch ((Connection) key.attachment()) {
         case null -> accept();
-        case Role.Newcomer newcomer -> welcome(key);
-        case Role.Side side -> {
+        case Connection.Unclassified connection -> dispatchByFirstByte(key);
+        case Connection.ProxySide side -> {
           copy(side.out());
           copy(side.in());
-          settle(side);
+          updateInterestOps(side);
         }
       }
-    } catch (IOException | RuntimeException gone) {
-      LOG.debug("event=connection-gone reason=\"{}\"", gone.getMessage());
+    } catch (IOException | RuntimeException e) {
+      LOG.debug("event=connection-gone reason=\"{}\"", e.getMessage());
       close(key.channel());
-      if (key.attachment() instanceof Role.Side side) {
-        close(side.in().from);
+      if (key.attachment() instanceof Connection.ProxySide side) {
+        close(side.in().source);
       }
     }
   }
 
   private void accept() {
     try {
-      SocketChannel channel = listening.accept();
+      SocketChannel channel = serverChannel.accept();
       if (channel != null) {
         channel.configureBlocking(false);
-        channel.register(selector, SelectionKey.OP_READ, new Role.Newcomer(System.nanoTime()));
+        channel.register(
+            selector, SelectionKey.OP_READ, new Connection.Unclassified(System.nanoTime()));
       }
-    } catch (IOException failed) {
-      LOG.warn("event=accept-failed reason=\"{}\"", failed.getMessage());
+    } catch (IOException e) {
+      LOG.warn("event=accept-failed reason=\"{}\"", e.getMessage());
       // Back off: if file descriptors are exhausted, a retry would fail immediately.
       LockSupport.parkNanos(ACCEPT_PAUSE_NANOS);
     }
   }
 
-  private void welcome(SelectionKey key) throws IOException {
+  private void dispatchByFirstByte(SelectionKey key) throws IOException {
     SocketChannel channel = (SocketChannel) key.channel();
     buffer.clear().limit(1);
     int count = channel.read(buffer);
@@ -193,55 +194,56 @@ final class NodePort implements AutoCloseable {
     if (count <= 0) {
       return;
     }
-    Consumer<Socket> other = others.get(buffer.get(0));
-    if (other != null) {
+    Consumer<Socket> handler = handlers.get(buffer.get(0));
+    if (handler != null) {
       key.cancel();
       selector.selectNow(); // Deregisters the channel, so that it can block.
       channel.configureBlocking(true);
-      other.accept(channel.socket());
+      handler.accept(channel.socket());
       return;
     }
-    SocketChannel inner =
-        SocketChannel.open(new InetSocketAddress(InetAddress.getLoopbackAddress(), remoting));
-    Link inward = new Link(channel, inner);
-    Link outward = new Link(inner, channel);
-    inward.left = ByteBuffer.allocate(1).put(buffer.get(0)).flip();
-    for (SocketChannel each : List.of(channel, inner)) {
-      each.configureBlocking(false);
-      each.setOption(StandardSocketOptions.TCP_NODELAY, true);
-      each.setOption(StandardSocketOptions.SO_KEEPALIVE, true);
+    SocketChannel remotingChannel =
+        SocketChannel.open(new InetSocketAddress(InetAddress.getLoopbackAddress(), remotingPort));
+    Link inbound = new Link(channel, remotingChannel);
+    Link outbound = new Link(remotingChannel, channel);
+    inbound.unwritten = ByteBuffer.allocate(1).put(buffer.get(0)).flip();
+    for (SocketChannel socket : List.of(channel, remotingChannel)) {
+      socket.configureBlocking(false);
+      socket.setOption(StandardSocketOptions.TCP_NODELAY, true);
+      socket.setOption(StandardSocketOptions.SO_KEEPALIVE, true);
     }
-    Role.Side outer = new Role.Side(outward, inward);
-    key.attach(outer);
-    inner.register(selector, SelectionKey.OP_READ, new Role.Side(inward, outward));
-    copy(inward);
-    settle(outer);
+    Connection.ProxySide clientSide = new Connection.ProxySide(outbound, inbound);
+    key.attach(clientSide);
+    remotingChannel.register(
+        selector, SelectionKey.OP_READ, new Connection.ProxySide(inbound, outbound));
+    copy(inbound);
+    updateInterestOps(clientSide);
   }
 
   /** Copies the available bytes, as far as the destination accepts them. */
   private void copy(Link link) throws IOException {
-    if (link.left != null) {
-      link.to.write(link.left);
-      if (link.left.hasRemaining()) {
+    if (link.unwritten != null) {
+      link.destination.write(link.unwritten);
+      if (link.unwritten.hasRemaining()) {
         return;
       }
-      link.left = null;
+      link.unwritten = null;
     }
-    for (int turn = 0; turn < TURNS && link.left == null && !link.ended; turn++) {
+    for (int i = 0; i < READS_PER_EVENT_MAX && link.unwritten == null && !link.eof; i++) {
       buffer.clear();
-      int count = link.from.read(buffer);
+      int count = link.source.read(buffer);
       if (count == 0) {
         return;
       }
       if (count < 0) {
-        link.ended = true;
-        link.to.shutdownOutput();
+        link.eof = true;
+        link.destination.shutdownOutput();
         return;
       }
       buffer.flip();
-      link.to.write(buffer);
+      link.destination.write(buffer);
       if (buffer.hasRemaining()) {
-        link.left = ByteBuffer.allocate(buffer.remaining()).put(buffer).flip();
+        link.unwritten = ByteBuffer.allocate(buffer.remaining()).put(buffer).flip();
       }
     }
   }
@@ -250,25 +252,25 @@ final class NodePort implements AutoCloseable {
    * Updates the interest sets of both sockets, or closes them once both directions have reached
    * EOF.
    */
-  private void settle(Role.Side side) {
-    if (side.in().ended && side.out().ended) {
-      close(side.in().from);
-      close(side.out().from);
+  private void updateInterestOps(Connection.ProxySide side) {
+    if (side.in().eof && side.out().eof) {
+      close(side.in().source);
+      close(side.out().source);
       return;
     }
     for (Link link : List.of(side.in(), side.out())) {
-      Link back = link == side.in() ? side.out() : side.in();
-      SelectionKey key = link.from.keyFor(selector);
-      int reads = link.left == null && !link.ended ? SelectionKey.OP_READ : 0;
-      key.interestOps(reads | (back.left == null ? 0 : SelectionKey.OP_WRITE));
+      Link reverseLink = link == side.in() ? side.out() : side.in();
+      SelectionKey key = link.source.keyFor(selector);
+      int readOps = link.unwritten == null && !link.eof ? SelectionKey.OP_READ : 0;
+      key.interestOps(readOps | (reverseLink.unwritten == null ? 0 : SelectionKey.OP_WRITE));
     }
   }
 
   private static void close(AutoCloseable channel) {
     try {
       channel.close();
-    } catch (Exception alreadyGone) {
-      LOG.debug("event=close-failed reason=\"{}\"", alreadyGone.getMessage());
+    } catch (Exception e) {
+      LOG.debug("event=close-failed reason=\"{}\"", e.getMessage());
     }
   }
 
@@ -280,7 +282,7 @@ final class NodePort implements AutoCloseable {
       if (thread != null) {
         thread.join();
       }
-    } catch (InterruptedException hurried) {
+    } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
     selector.keys().forEach(key -> close(key.channel()));

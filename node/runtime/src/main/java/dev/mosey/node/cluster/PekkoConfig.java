@@ -35,7 +35,7 @@ public final class PekkoConfig {
    * The maximum interval between leader actions, which admit joining nodes. They are cheap: only
    * the leader runs them, on local state.
    */
-  private static final Duration LEADER_TICK_MOST = Duration.ofMillis(250);
+  private static final Duration LEADER_INTERVAL_MAX = Duration.ofMillis(250);
 
   private static final String REMOTE_DISPATCHER = "pekko.remote.default-remote-dispatcher";
 
@@ -46,7 +46,7 @@ public final class PekkoConfig {
    * Serializers for types that nodes never send or store. Pekko would instantiate each of them at
    * every start.
    */
-  private static final Set<String> IDLE_SERIALIZERS =
+  private static final Set<String> UNUSED_SERIALIZERS =
       Set.of(
           "jackson-cbor",
           "jackson-cbor-264",
@@ -75,16 +75,17 @@ public final class PekkoConfig {
 
   private static final String NAME_ROLE = "name-";
   private static final String STORE_ROLE = "store-";
-  private static final String HAS_ROLE = "has-";
-  private static final Pattern HAS = Pattern.compile(HAS_ROLE + "(.+)=([0-9.]+(?:E[0-9]+)?)");
+  private static final String RESOURCE_ROLE = "has-";
+  private static final Pattern RESOURCE_PATTERN =
+      Pattern.compile(RESOURCE_ROLE + "(.+)=([0-9.]+(?:E[0-9]+)?)");
 
   private PekkoConfig() {}
 
   /** Returns the configuration of the work actor system, which has no remoting. */
-  public static Config work(NodeSettings settings) {
-    return without(
+  public static Config forWorkSystem(NodeSettings settings) {
+    return disableSerializers(
         REMOTE_SERIALIZERS,
-        layered(
+        withFallbacks(
             ConfigFactory.empty()
                 .withValue("pekko.actor.provider", ConfigValueFactory.fromAnyRef("local")),
             settings));
@@ -96,42 +97,45 @@ public final class PekkoConfig {
    * @param storeId the id of the node's job records
    * @param port the cluster port, on which {@link NodePort} listens
    */
-  static Config cluster(NodeSettings settings, String storeId, int port) {
-    Map<String, Object> own = new LinkedHashMap<>();
+  static Config forClusterSystem(NodeSettings settings, String storeId, int port) {
+    Map<String, Object> overrides = new LinkedHashMap<>();
     NetworkSettings network = settings.network();
-    own.put("pekko.remote.artery.canonical.hostname", network.host());
-    own.put("pekko.remote.artery.canonical.port", port);
-    own.put("pekko.remote.artery.bind.hostname", InetAddress.getLoopbackAddress().getHostAddress());
-    own.put("pekko.remote.artery.bind.port", 0);
+    overrides.put("pekko.remote.artery.canonical.hostname", network.host());
+    overrides.put("pekko.remote.artery.canonical.port", port);
+    overrides.put(
+        "pekko.remote.artery.bind.hostname", InetAddress.getLoopbackAddress().getHostAddress());
+    overrides.put("pekko.remote.artery.bind.port", 0);
     ClusterSettings cluster = settings.cluster();
-    String gossip = cluster.gossipInterval().toMillis() + "ms";
-    own.put("pekko.cluster.gossip-interval", gossip);
-    long leader = Math.min(cluster.gossipInterval().toMillis(), LEADER_TICK_MOST.toMillis());
-    own.put("pekko.cluster.leader-actions-interval", leader + "ms");
-    own.put("pekko.cluster.unreachable-nodes-reaper-interval", gossip);
-    own.put(
+    String gossipInterval = cluster.gossipInterval().toMillis() + "ms";
+    overrides.put("pekko.cluster.gossip-interval", gossipInterval);
+    long leaderIntervalMillis =
+        Math.min(cluster.gossipInterval().toMillis(), LEADER_INTERVAL_MAX.toMillis());
+    overrides.put("pekko.cluster.leader-actions-interval", leaderIntervalMillis + "ms");
+    overrides.put("pekko.cluster.unreachable-nodes-reaper-interval", gossipInterval);
+    overrides.put(
         "pekko.cluster.failure-detector.heartbeat-interval",
         cluster.heartbeatInterval().toMillis() + "ms");
-    own.put(
+    overrides.put(
         "pekko.cluster.failure-detector.acceptable-heartbeat-pause",
         cluster.heartbeatPause().toMillis() + "ms");
-    own.put(
+    overrides.put(
         "pekko.cluster.split-brain-resolver.stable-after", cluster.stableAfter().toMillis() + "ms");
-    own.put("pekko.cluster.roles", roles(settings, storeId));
+    overrides.put("pekko.cluster.roles", roles(settings, storeId));
     // Process incoming data on the thread that read it.
-    own.put("pekko.io.tcp.worker-dispatcher", REMOTE_DISPATCHER);
-    own.put("pekko.io.tcp.management-dispatcher", REMOTE_DISPATCHER);
+    overrides.put("pekko.io.tcp.worker-dispatcher", REMOTE_DISPATCHER);
+    overrides.put("pekko.io.tcp.management-dispatcher", REMOTE_DISPATCHER);
     Config config = ConfigFactory.empty();
-    for (Map.Entry<String, Object> entry : own.entrySet()) {
+    for (Map.Entry<String, Object> entry : overrides.entrySet()) {
       config = config.withValue(entry.getKey(), ConfigValueFactory.fromAnyRef(entry.getValue()));
     }
-    return layered(config, settings);
+    return withFallbacks(config, settings);
   }
 
-  private static Config layered(Config own, NodeSettings settings) {
-    return without(
-        IDLE_SERIALIZERS,
-        own.withFallback(settings.given())
+  private static Config withFallbacks(Config overrides, NodeSettings settings) {
+    return disableSerializers(
+        UNUSED_SERIALIZERS,
+        overrides
+            .withFallback(settings.overrides())
             .withFallback(ConfigFactory.parseResources("mosd-pekko.conf"))
             .withFallback(ConfigFactory.defaultReferenceUnresolved())
             .resolve());
@@ -141,19 +145,19 @@ public final class PekkoConfig {
    * Replaces the serializers with stubs. Removing their entries would not work, because Pekko
    * merges its defaults back in.
    */
-  private static Config without(Set<String> serializers, Config config) {
-    ConfigObject named = config.getObject(SERIALIZERS);
-    ConfigObject bound = config.getObject(BINDINGS);
-    for (String type : List.copyOf(bound.keySet())) {
-      if (serializers.contains(String.valueOf(bound.get(type).unwrapped()))) {
-        bound = bound.withValue(type, ConfigValueFactory.fromAnyRef("none"));
+  private static Config disableSerializers(Set<String> serializers, Config config) {
+    ConfigObject definitions = config.getObject(SERIALIZERS);
+    ConfigObject bindings = config.getObject(BINDINGS);
+    for (String type : List.copyOf(bindings.keySet())) {
+      if (serializers.contains(String.valueOf(bindings.get(type).unwrapped()))) {
+        bindings = bindings.withValue(type, ConfigValueFactory.fromAnyRef("none"));
       }
     }
     for (String name : serializers) {
-      String idle = UnusedSerializer.class.getName();
-      named = named.withValue(name, ConfigValueFactory.fromAnyRef(idle));
+      String stubClass = UnusedSerializer.class.getName();
+      definitions = definitions.withValue(name, ConfigValueFactory.fromAnyRef(stubClass));
     }
-    return config.withValue(SERIALIZERS, named).withValue(BINDINGS, bound);
+    return config.withValue(SERIALIZERS, definitions).withValue(BINDINGS, bindings);
   }
 
   /**
@@ -166,35 +170,35 @@ public final class PekkoConfig {
     roles.add(STORE_ROLE + storeId);
     settings
         .machine()
-        .has()
+        .namedResources()
         .amounts()
-        .forEach((name, amount) -> roles.add(HAS_ROLE + name + "=" + amount));
+        .forEach((name, amount) -> roles.add(RESOURCE_ROLE + name + "=" + amount));
     return roles;
   }
 
   /** Decodes a member's named resources and labels from its roles. */
-  static Resources hasIn(Set<String> roles) {
-    Map<String, Double> has = new HashMap<>();
+  static Resources parseResources(Set<String> roles) {
+    Map<String, Double> amounts = new HashMap<>();
     for (String role : roles) {
-      Matcher named = HAS.matcher(role);
-      if (named.matches()) {
-        has.put(named.group(1), Double.valueOf(named.group(2)));
+      Matcher matcher = RESOURCE_PATTERN.matcher(role);
+      if (matcher.matches()) {
+        amounts.put(matcher.group(1), Double.valueOf(matcher.group(2)));
       }
     }
-    return Resources.of(has);
+    return Resources.of(amounts);
   }
 
   /** Decodes a member's name from its roles. Returns null if it is not a Mosey node. */
-  static String nameIn(Set<String> roles) {
-    return valueIn(roles, NAME_ROLE);
+  static String parseName(Set<String> roles) {
+    return roleValue(roles, NAME_ROLE);
   }
 
   /** Decodes a member's store id from its roles. */
-  static String storeIn(Set<String> roles) {
-    return valueIn(roles, STORE_ROLE);
+  static String parseStoreId(Set<String> roles) {
+    return roleValue(roles, STORE_ROLE);
   }
 
-  private static String valueIn(Set<String> roles, String prefix) {
+  private static String roleValue(Set<String> roles, String prefix) {
     return roles.stream()
         .filter(role -> role.startsWith(prefix))
         .map(role -> role.substring(prefix.length()))

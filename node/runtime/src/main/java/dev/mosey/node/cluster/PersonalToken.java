@@ -21,36 +21,36 @@ import javax.crypto.spec.SecretKeySpec;
  *     nodes
  */
 public record PersonalToken(String user, boolean administrator, long until, String certificate) {
-  private static final String MARK = "mosey-user.";
+  private static final String PREFIX = "mosey-user.";
   private static final String PURPOSE = "mosey personal token 1";
-  private static final String METHOD = "HmacSHA256";
-  private static final int LENGTH_MOST = 2_000;
+  private static final String MAC_ALGORITHM = "HmacSHA256";
+  private static final int LENGTH_MAX = 2_000;
 
   /** Returns the encoded token, signed with a key from {@link #signingKey}. */
-  public String signed(byte[] signingKey) {
+  public String sign(byte[] signingKey) {
     String content = Base64.getUrlEncoder().withoutPadding().encodeToString(Json.bytes(this));
-    return MARK + content + "." + signature(content, signingKey);
+    return PREFIX + content + "." + signature(content, signingKey);
   }
 
   /**
    * Verifies and decodes a token. Returns empty if the signature is invalid or the token has
    * expired.
    *
-   * @param now the current time, in epoch seconds
+   * @param nowSeconds the current time, in epoch seconds
    */
-  public static Optional<PersonalToken> read(String text, byte[] signingKey, long now) {
-    int end = text.lastIndexOf('.');
-    if (!text.startsWith(MARK) || end < MARK.length() || text.length() > LENGTH_MOST) {
+  public static Optional<PersonalToken> verify(String text, byte[] signingKey, long nowSeconds) {
+    int separator = text.lastIndexOf('.');
+    if (!text.startsWith(PREFIX) || separator < PREFIX.length() || text.length() > LENGTH_MAX) {
       return Optional.empty();
     }
-    String content = text.substring(MARK.length(), end);
-    byte[] shown = text.substring(end + 1).getBytes(StandardCharsets.UTF_8);
-    byte[] right = signature(content, signingKey).getBytes(StandardCharsets.UTF_8);
-    if (!MessageDigest.isEqual(shown, right)) {
+    String content = text.substring(PREFIX.length(), separator);
+    byte[] actualSignature = text.substring(separator + 1).getBytes(StandardCharsets.UTF_8);
+    byte[] expectedSignature = signature(content, signingKey).getBytes(StandardCharsets.UTF_8);
+    if (!MessageDigest.isEqual(actualSignature, expectedSignature)) {
       return Optional.empty();
     }
     return Optional.of(Json.parse(Base64.getUrlDecoder().decode(content), PersonalToken.class))
-        .filter(token -> now < token.until());
+        .filter(token -> nowSeconds < token.until());
   }
 
   /** Derives the token signing key from a secret that also has other uses. */
@@ -64,11 +64,11 @@ public record PersonalToken(String user, boolean administrator, long until, Stri
 
   private static byte[] mac(byte[] key, String text) {
     try {
-      Mac mac = Mac.getInstance(METHOD);
-      mac.init(new SecretKeySpec(key, METHOD));
+      Mac mac = Mac.getInstance(MAC_ALGORITHM);
+      mac.init(new SecretKeySpec(key, MAC_ALGORITHM));
       return mac.doFinal(text.getBytes(StandardCharsets.UTF_8));
-    } catch (GeneralSecurityException missing) {
-      throw new IllegalStateException("this JDK has no " + METHOD, missing);
+    } catch (GeneralSecurityException e) {
+      throw new IllegalStateException("this JDK has no " + MAC_ALGORITHM, e);
     }
   }
 }

@@ -15,50 +15,56 @@ import java.util.stream.Stream;
  * closed port is nearly free.
  */
 final class ProbeSchedule {
-  private static final int COSTLY_MOST = 2;
-  private static final int CHEAP_MOST = 32;
+  private static final int COSTLY_PROBES_MAX = 2;
+  private static final int CHEAP_PROBES_MAX = 32;
 
   /** The number of rounds before an open route is probed again. */
-  private static final int REST_ROUNDS = 2;
+  private static final int COOLDOWN_ROUNDS = 2;
 
-  private final Map<String, Last> last = new HashMap<>();
-  private final Set<String> underWay = new HashSet<>();
+  private final Map<String, LastProbe> lastProbes = new HashMap<>();
+  private final Set<String> inFlight = new HashSet<>();
   private long round;
 
-  private record Last(long round, boolean closed) {}
+  private record LastProbe(long round, boolean closed) {}
 
   /**
    * Advances one round and returns the addresses to probe, preferring those probed least recently.
    */
-  List<String> next(Collection<String> wanted) {
+  List<String> nextRound(Collection<String> addresses) {
     round++;
-    last.keySet().retainAll(wanted);
-    List<String> due =
-        wanted.stream()
-            .filter(address -> !underWay.contains(address))
-            .sorted(Comparator.comparingLong(address -> lastOf(address).round()))
+    lastProbes.keySet().retainAll(addresses);
+    List<String> candidates =
+        addresses.stream()
+            .filter(address -> !inFlight.contains(address))
+            .sorted(Comparator.comparingLong(address -> lastProbeOf(address).round()))
             .toList();
-    long costly = underWay.stream().filter(address -> !lastOf(address).closed()).count();
-    List<String> chosen =
+    long costlyInFlight =
+        inFlight.stream().filter(address -> !lastProbeOf(address).closed()).count();
+    List<String> targets =
         Stream.concat(
-                due.stream().filter(address -> lastOf(address).closed()).limit(CHEAP_MOST),
-                due.stream().filter(this::hasRested).limit(Math.max(0, COSTLY_MOST - costly)))
+                candidates.stream()
+                    .filter(address -> lastProbeOf(address).closed())
+                    .limit(CHEAP_PROBES_MAX),
+                candidates.stream()
+                    .filter(this::isCooldownOver)
+                    .limit(Math.max(0, COSTLY_PROBES_MAX - costlyInFlight)))
             .toList();
-    underWay.addAll(chosen);
-    return chosen;
+    inFlight.addAll(targets);
+    return targets;
   }
 
-  private boolean hasRested(String address) {
-    return !lastOf(address).closed() && lastOf(address).round() + REST_ROUNDS <= round;
+  private boolean isCooldownOver(String address) {
+    return !lastProbeOf(address).closed()
+        && lastProbeOf(address).round() + COOLDOWN_ROUNDS <= round;
   }
 
-  private Last lastOf(String address) {
-    return last.getOrDefault(address, new Last(Long.MIN_VALUE, false));
+  private LastProbe lastProbeOf(String address) {
+    return lastProbes.getOrDefault(address, new LastProbe(Long.MIN_VALUE, false));
   }
 
   /** Records a finished probe. {@code closed} is true if either direction was blocked. */
-  void ended(String address, boolean closed) {
-    underWay.remove(address);
-    last.put(address, new Last(round, closed));
+  void onProbeFinished(String address, boolean closed) {
+    inFlight.remove(address);
+    lastProbes.put(address, new LastProbe(round, closed));
   }
 }

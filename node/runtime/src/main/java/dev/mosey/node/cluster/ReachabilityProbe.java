@@ -24,115 +24,118 @@ import org.slf4j.LoggerFactory;
  */
 final class ReachabilityProbe {
   /** The first byte of a probe connection. */
-  static final byte MARK = 'H';
+  static final byte MARKER = 'H';
 
   private static final Logger LOG = LoggerFactory.getLogger(ReachabilityProbe.class);
-  private static final int CONNECT_MILLIS = 3_000;
-  private static final int SILENCE_MILLIS = 10_000;
-  private static final int BYTES_MOST = 256 * 1024;
+  private static final int CONNECT_TIMEOUT_MILLIS = 3_000;
+  private static final int READ_TIMEOUT_MILLIS = 10_000;
+  private static final int HELLO_BYTES_MAX = 256 * 1024;
 
-  private final Supplier<SSLContext> key;
-  private volatile BiConsumer<String, Envelope> hellos = (address, hello) -> {};
+  private final Supplier<SSLContext> sslContext;
+  private volatile BiConsumer<String, Envelope> helloListener = (address, hello) -> {};
 
-  ReachabilityProbe(Supplier<SSLContext> key) {
-    this.key = key;
+  ReachabilityProbe(Supplier<SSLContext> sslContext) {
+    this.sslContext = sslContext;
   }
 
   /**
    * The result of a probe.
    *
-   * @param there the error in reaching the peer, or null
-   * @param back the peer's error in reaching this node, or null
-   * @param lives true if the peer accepted a connection on its cluster port or, failing that, its
-   *     HTTP port
+   * @param forwardError the error in reaching the peer, or null
+   * @param reverseError the peer's error in reaching this node, or null
+   * @param peerAlive true if the peer accepted a connection on its cluster port or, failing that,
+   *     its HTTP port
    */
-  record Visit(String there, String back, boolean lives) {}
+  record Result(String forwardError, String reverseError, boolean peerAlive) {}
 
   /**
    * Sets the listener that receives each hello delivered by a probe, with the sender's HOST:PORT.
    */
   void onHello(BiConsumer<String, Envelope> listener) {
-    hellos = listener;
+    helloListener = listener;
   }
 
   /**
    * Probes a node, blocking for at most several seconds.
    *
-   * @param own this node's HOST:PORT
+   * @param selfAddress this node's HOST:PORT
    * @param address the peer's HOST:PORT
    * @param httpUrl the peer's HTTP URL, or null if unknown
    */
-  Visit visit(String own, Envelope hello, String address, String httpUrl) {
-    try (Socket plain = new Socket()) {
+  Result send(String selfAddress, Envelope hello, String address, String httpUrl) {
+    try (Socket plainSocket = new Socket()) {
       try {
-        connect(plain, address);
-      } catch (IOException | IllegalArgumentException blocked) {
-        return new Visit(String.valueOf(blocked.getMessage()), null, lives(httpUrl));
+        connect(plainSocket, address);
+      } catch (IOException | IllegalArgumentException e) {
+        return new Result(String.valueOf(e.getMessage()), null, isHttpReachable(httpUrl));
       }
-      plain.getOutputStream().write(MARK);
+      plainSocket.getOutputStream().write(MARKER);
       try (SSLSocket socket =
-          (SSLSocket) key.get().getSocketFactory().createSocket(plain, address, 0, true)) {
+          (SSLSocket)
+              sslContext.get().getSocketFactory().createSocket(plainSocket, address, 0, true)) {
         byte[] bytes = WireCodec.encode(hello);
         DataOutputStream out = new DataOutputStream(socket.getOutputStream());
-        out.writeUTF(own);
+        out.writeUTF(selfAddress);
         out.writeInt(bytes.length);
         out.write(bytes);
         out.flush();
-        String back = new DataInputStream(socket.getInputStream()).readUTF();
-        return new Visit(null, back.isEmpty() ? null : back, true);
+        String reverseError = new DataInputStream(socket.getInputStream()).readUTF();
+        return new Result(null, reverseError.isEmpty() ? null : reverseError, true);
       }
-    } catch (IOException notUnderstood) {
+    } catch (IOException e) {
       // The peer runs an older version or has a different key, but the route to it is open.
-      LOG.debug("event=visit-ended address={} reason=\"{}\"", address, notUnderstood.getMessage());
-      return new Visit(null, null, true);
+      LOG.debug("event=visit-ended address={} reason=\"{}\"", address, e.getMessage());
+      return new Result(null, null, true);
     }
   }
 
   /** Asynchronously handles an incoming probe whose marker byte has been read. */
-  void serve(Socket visitor) {
-    Thread.ofVirtual().name("node-visitor").start(() -> receive(visitor));
+  void serve(Socket socket) {
+    Thread.ofVirtual().name("node-visitor").start(() -> receive(socket));
   }
 
-  private void receive(Socket plain) {
-    try (plain;
+  private void receive(Socket plainSocket) {
+    try (plainSocket;
         SSLSocket socket =
-            (SSLSocket) key.get().getSocketFactory().createSocket(plain, null, true)) {
-      socket.setSSLParameters(ClusterKey.serving(socket.getSSLParameters()));
-      plain.setSoTimeout(SILENCE_MILLIS);
+            (SSLSocket) sslContext.get().getSocketFactory().createSocket(plainSocket, null, true)) {
+      socket.setSSLParameters(ClusterKey.configureServer(socket.getSSLParameters()));
+      plainSocket.setSoTimeout(READ_TIMEOUT_MILLIS);
       DataInputStream in = new DataInputStream(socket.getInputStream());
       String sender = in.readUTF();
       int length = in.readInt();
-      if (length < 0 || length > BYTES_MOST) {
+      if (length < 0 || length > HELLO_BYTES_MAX) {
         throw new IOException("invalid greeting length: " + length + " bytes");
       }
       Envelope hello = WireCodec.decode(in.readNBytes(length));
-      String back = blocked(sender);
-      new DataOutputStream(socket.getOutputStream()).writeUTF(back == null ? "" : back);
-      if (back == null) {
-        hellos.accept(sender, hello);
+      String reverseError = connectError(sender);
+      new DataOutputStream(socket.getOutputStream())
+          .writeUTF(reverseError == null ? "" : reverseError);
+      if (reverseError == null) {
+        helloListener.accept(sender, hello);
       }
-    } catch (IOException gone) {
-      LOG.debug("event=visitor-gone reason=\"{}\"", gone.getMessage());
+    } catch (IOException e) {
+      LOG.debug("event=visitor-gone reason=\"{}\"", e.getMessage());
     }
   }
 
   /** Tries to connect to the address, and returns the error message or null on success. */
-  private static String blocked(String address) {
+  private static String connectError(String address) {
     try (Socket probe = new Socket()) {
       connect(probe, address);
       return null;
-    } catch (IOException | IllegalArgumentException failed) {
-      return String.valueOf(failed.getMessage());
+    } catch (IOException | IllegalArgumentException e) {
+      return String.valueOf(e.getMessage());
     }
   }
 
   private static void connect(Socket socket, String address) throws IOException {
-    NodeAddress at = NodeAddress.parse(address);
-    socket.connect(new InetSocketAddress(at.host(), at.port()), CONNECT_MILLIS);
-    socket.setSoTimeout(SILENCE_MILLIS);
+    NodeAddress nodeAddress = NodeAddress.parse(address);
+    socket.connect(
+        new InetSocketAddress(nodeAddress.host(), nodeAddress.port()), CONNECT_TIMEOUT_MILLIS);
+    socket.setSoTimeout(READ_TIMEOUT_MILLIS);
   }
 
-  private static boolean lives(String httpUrl) {
-    return httpUrl != null && blocked(URI.create(httpUrl).getAuthority()) == null;
+  private static boolean isHttpReachable(String httpUrl) {
+    return httpUrl != null && connectError(URI.create(httpUrl).getAuthority()) == null;
   }
 }

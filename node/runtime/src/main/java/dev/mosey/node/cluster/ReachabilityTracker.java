@@ -18,116 +18,126 @@ import java.util.function.Function;
  * blocked, for example by a firewall. Confined to one actor.
  */
 final class ReachabilityTracker {
-  private static final int CALLS_PER_ROUND = 5;
-  private static final int ROUNDS_HEARD = 3;
+  private static final int TICKS_PER_ROUND = 5;
+  private static final int CONTACT_TTL_ROUNDS = 3;
 
   /** A single failure may only mean that the node is still starting. */
-  private static final int FAILURES_LEAST = 2;
+  private static final int FAILURES_MIN = 2;
 
-  private final MembershipDependencies wiring;
-  private final String ownAddress;
-  private final Consumer<Visited> told;
-  private final Map<String, Heard> heard = new HashMap<>();
-  private final Map<String, Blocked> blocked = new TreeMap<>();
-  private final ProbeSchedule turns = new ProbeSchedule();
-  private long calls;
+  private final MembershipDependencies dependencies;
+  private final String selfAddress;
+  private final Consumer<Outcome> outcomeListener;
+  private final Map<String, Contact> recentContacts = new HashMap<>();
+  private final Map<String, BlockedRoute> blockedRoutes = new TreeMap<>();
+  private final ProbeSchedule schedule = new ProbeSchedule();
+  private long ticks;
 
   /** The result of probing a peer at HOST:PORT. */
-  record Visited(String who, String address, ReachabilityProbe.Visit visit) {}
+  record Outcome(String peer, String address, ReachabilityProbe.Result result) {}
 
-  private record Blocked(Visited last, int times) {}
+  private record BlockedRoute(Outcome lastOutcome, int failures) {}
 
-  private record Heard(NodeName name, long round) {}
+  private record Contact(NodeName name, long round) {}
 
   /**
    * Creates a tracker.
    *
-   * @param told receives the outcome of each probe, on another thread
+   * @param outcomeListener receives the outcome of each probe, on another thread
    */
-  ReachabilityTracker(MembershipDependencies wiring, String ownAddress, Consumer<Visited> told) {
-    this.wiring = wiring;
-    this.ownAddress = ownAddress;
-    this.told = told;
+  ReachabilityTracker(
+      MembershipDependencies dependencies, String selfAddress, Consumer<Outcome> outcomeListener) {
+    this.dependencies = dependencies;
+    this.selfAddress = selfAddress;
+    this.outcomeListener = outcomeListener;
   }
 
   /**
    * Called on every membership tick. Every fifth call probes a selection of the given nodes and of
    * the non-members recently heard from.
    *
-   * @param silent the nodes that remoting cannot reach, by HOST:PORT, with null for an unknown name
-   * @param hello builds the hello for a node
+   * @param unresponsive the nodes that remoting cannot reach, by HOST:PORT, with null for an
+   *     unknown name
+   * @param helloFactory builds the hello for a node
    * @param httpUrl returns a node's HTTP URL, or null
-   * @return true if the {@link #notes} have changed
+   * @return true if the {@link #blockedReasons} have changed
    */
-  boolean visit(
-      Map<String, NodeName> silent,
-      Function<NodeName, Hello> hello,
+  boolean onTick(
+      Map<String, NodeName> unresponsive,
+      Function<NodeName, Hello> helloFactory,
       Function<NodeName, String> httpUrl) {
-    if (++calls % CALLS_PER_ROUND != 0) {
+    if (++ticks % TICKS_PER_ROUND != 0) {
       return false;
     }
-    heard.values().removeIf(each -> each.round() < round() - ROUNDS_HEARD);
-    Map<String, NodeName> all = new TreeMap<>(silent);
-    heard.forEach((address, each) -> all.put(address, each.name()));
-    boolean changed = blocked.keySet().retainAll(all.keySet());
-    for (String address : turns.next(all.keySet())) {
-      NodeName name = all.get(address);
-      bring(name, address, hello.apply(name), name == null ? null : httpUrl.apply(name));
+    recentContacts.values().removeIf(contact -> contact.round() < round() - CONTACT_TTL_ROUNDS);
+    Map<String, NodeName> targets = new TreeMap<>(unresponsive);
+    recentContacts.forEach((address, contact) -> targets.put(address, contact.name()));
+    boolean changed = blockedRoutes.keySet().retainAll(targets.keySet());
+    for (String address : schedule.nextRound(targets.keySet())) {
+      NodeName name = targets.get(address);
+      startProbe(
+          name, address, helloFactory.apply(name), name == null ? null : httpUrl.apply(name));
     }
     return changed;
   }
 
   /** Starts a probe without waiting for its result. */
-  void bring(NodeName name, String address, Hello hello, String httpUrl) {
-    Envelope letter = new Envelope(wiring.self(), name, hello);
-    Runnable visit =
+  void startProbe(NodeName name, String address, Hello hello, String httpUrl) {
+    Envelope envelope = new Envelope(dependencies.self(), name, hello);
+    Runnable probeTask =
         () ->
-            told.accept(
-                new Visited(
+            outcomeListener.accept(
+                new Outcome(
                     name == null ? address : name.value(),
                     address,
-                    wiring.courier().visit(ownAddress, letter, address, httpUrl)));
-    Thread.ofVirtual().name("node-visit").start(visit);
+                    dependencies.probe().send(selfAddress, envelope, address, httpUrl)));
+    Thread.ofVirtual().name("node-visit").start(probeTask);
   }
 
   private long round() {
-    return calls / CALLS_PER_ROUND;
+    return ticks / TICKS_PER_ROUND;
   }
 
   /** Records that a non-member at HOST:PORT has contacted this node. */
-  void heard(NodeName name, String address) {
-    heard.put(address, new Heard(name, round()));
+  void recordContact(NodeName name, String address) {
+    recentContacts.put(address, new Contact(name, round()));
   }
 
-  void judge(Visited visited) {
-    String address = visited.address();
-    ReachabilityProbe.Visit visit = visited.visit();
-    boolean lives = visit.lives() || heard.containsKey(address);
-    boolean open = visit.there() == null && visit.back() == null;
-    turns.ended(address, !open);
-    if (open || !lives) {
+  void recordOutcome(Outcome outcome) {
+    String address = outcome.address();
+    ReachabilityProbe.Result result = outcome.result();
+    boolean peerAlive = result.peerAlive() || recentContacts.containsKey(address);
+    boolean open = result.forwardError() == null && result.reverseError() == null;
+    schedule.onProbeFinished(address, !open);
+    if (open || !peerAlive) {
       // A node with no sign of life is assumed to be down rather than firewalled.
-      blocked.remove(address);
+      blockedRoutes.remove(address);
     } else {
-      Blocked before = blocked.get(address);
-      blocked.put(address, new Blocked(visited, before == null ? 1 : before.times() + 1));
+      BlockedRoute previous = blockedRoutes.get(address);
+      blockedRoutes.put(
+          address, new BlockedRoute(outcome, previous == null ? 1 : previous.failures() + 1));
     }
   }
 
   /** Returns one user-facing reason for each blocked route. */
-  List<Reason> notes() {
-    List<Reason> notes = new ArrayList<>();
-    for (Blocked each : blocked.values()) {
-      Visited last = each.last();
-      if (each.times() >= FAILURES_LEAST) {
-        notes.add(
-            last.visit().there() != null
+  List<Reason> blockedReasons() {
+    List<Reason> reasons = new ArrayList<>();
+    for (BlockedRoute route : blockedRoutes.values()) {
+      Outcome lastOutcome = route.lastOutcome();
+      if (route.failures() >= FAILURES_MIN) {
+        reasons.add(
+            lastOutcome.result().forwardError() != null
                 ? JoinReasons.portBlocked(
-                    wiring.self().node().value(), last.who(), last.address(), last.visit().there())
+                    dependencies.self().node().value(),
+                    lastOutcome.peer(),
+                    lastOutcome.address(),
+                    lastOutcome.result().forwardError())
                 : JoinReasons.portBlocked(
-                    last.who(), wiring.self().node().value(), ownAddress, last.visit().back()));
+                    lastOutcome.peer(),
+                    dependencies.self().node().value(),
+                    selfAddress,
+                    lastOutcome.result().reverseError()));
       }
     }
-    return notes;
+    return reasons;
   }
 }

@@ -26,35 +26,35 @@ import java.util.function.Consumer;
  * @param home receives reports and output
  * @param host receives orders, output acknowledgements and migration messages
  * @param scheduler receives capacity offers and requests for them
- * @param load receives gossip
+ * @param loadMonitor receives gossip
  * @param gateway receives API calls from other nodes, and their responses
  */
 public record Recipients(
     Consumer<Envelope> home,
     Consumer<Envelope> host,
     Consumer<Envelope> scheduler,
-    Consumer<Envelope> load,
+    Consumer<Envelope> loadMonitor,
     Consumer<Envelope> gateway) {
 
   /** Returns the handler for a message. The transport handles hellos and fragments itself. */
-  Consumer<Envelope> of(WireMessage message) {
+  Consumer<Envelope> handlerFor(WireMessage message) {
     return switch (message) {
       case Report report -> home;
       case Output output -> home;
       case Orders orders -> host;
-      case OutputTaken taken -> host;
+      case OutputTaken ack -> host;
       case Offer offer -> host;
-      case OfferAnswer answer -> host;
-      case OfferWithdrawn withdrawn -> host;
+      case OfferAnswer reply -> host;
+      case OfferWithdrawn withdrawal -> host;
       case TakeImage image -> host;
-      case ImageTaken taken -> host;
+      case ImageTaken ack -> host;
       case Invitation invitation -> scheduler;
       case Enquiry enquiry -> scheduler;
-      case Gossip gossip -> load;
+      case Gossip gossip -> loadMonitor;
       case Hello hello -> envelope -> {};
       case Part part -> envelope -> {};
       case Call call -> gateway;
-      case CallAnswer answer -> gateway;
+      case CallAnswer reply -> gateway;
     };
   }
 }

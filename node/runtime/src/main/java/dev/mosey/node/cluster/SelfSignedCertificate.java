@@ -17,11 +17,11 @@ import java.time.format.DateTimeFormatter;
  */
 final class SelfSignedCertificate {
   private static final int INTEGER = 0x02;
-  private static final int BITS = 0x03;
+  private static final int BIT_STRING = 0x03;
   private static final int OBJECT_ID = 0x06;
-  private static final int TEXT = 0x0c;
-  private static final int SHORT_TIME = 0x17;
-  private static final int LONG_TIME = 0x18;
+  private static final int UTF8_STRING = 0x0c;
+  private static final int UTC_TIME = 0x17;
+  private static final int GENERALIZED_TIME = 0x18;
   private static final int SEQUENCE = 0x30;
   private static final int SET = 0x31;
   private static final int VERSION = 0xa0;
@@ -34,22 +34,22 @@ final class SelfSignedCertificate {
   private static final int SERIAL_BITS = 63;
 
   /** From this year on, times are encoded with a four-digit year. */
-  private static final int LONG_YEARS = 2050;
+  private static final int GENERALIZED_TIME_FIRST_YEAR = 2050;
 
   private SelfSignedCertificate() {}
 
   /**
    * Returns the DER encoding of a new certificate.
    *
-   * @param pair an elliptic-curve key pair
+   * @param keyPair an elliptic-curve key pair
    * @param name the common name of the subject and issuer
-   * @param from the first second of validity
-   * @param until the last second of validity
+   * @param notBefore the first second of validity
+   * @param notAfter the last second of validity
    */
-  static byte[] certificate(KeyPair pair, String name, Instant from, Instant until)
+  static byte[] create(KeyPair keyPair, String name, Instant notBefore, Instant notAfter)
       throws GeneralSecurityException {
     byte[] algorithm = der(SEQUENCE, der(OBJECT_ID, ECDSA_WITH_SHA256));
-    byte[] who =
+    byte[] subject =
         der(
             SEQUENCE,
             der(
@@ -57,7 +57,7 @@ final class SelfSignedCertificate {
                 der(
                     SEQUENCE,
                     der(OBJECT_ID, COMMON_NAME),
-                    der(TEXT, name.getBytes(StandardCharsets.UTF_8)))));
+                    der(UTF8_STRING, name.getBytes(StandardCharsets.UTF_8)))));
     BigInteger serial = new BigInteger(SERIAL_BITS, new SecureRandom()).add(BigInteger.ONE);
     byte[] content =
         der(
@@ -65,43 +65,44 @@ final class SelfSignedCertificate {
             der(VERSION, der(INTEGER, new byte[] {2})),
             der(INTEGER, serial.toByteArray()),
             algorithm,
-            who,
-            der(SEQUENCE, time(from), time(until)),
-            who,
-            pair.getPublic().getEncoded());
+            subject,
+            der(SEQUENCE, encodeTime(notBefore), encodeTime(notAfter)),
+            subject,
+            keyPair.getPublic().getEncoded());
     Signature signature = Signature.getInstance("SHA256withECDSA");
-    signature.initSign(pair.getPrivate());
+    signature.initSign(keyPair.getPrivate());
     signature.update(content);
-    byte[] noBitUnused = {0};
-    return der(SEQUENCE, content, algorithm, der(BITS, noBitUnused, signature.sign()));
+    byte[] unusedBitCount = {0};
+    return der(SEQUENCE, content, algorithm, der(BIT_STRING, unusedBitCount, signature.sign()));
   }
 
-  private static byte[] time(Instant time) {
-    boolean isLong = time.atOffset(ZoneOffset.UTC).getYear() >= LONG_YEARS;
+  private static byte[] encodeTime(Instant time) {
+    boolean isGeneralized = time.atOffset(ZoneOffset.UTC).getYear() >= GENERALIZED_TIME_FIRST_YEAR;
     String text =
-        DateTimeFormatter.ofPattern(isLong ? "yyyyMMddHHmmss'Z'" : "yyMMddHHmmss'Z'")
+        DateTimeFormatter.ofPattern(isGeneralized ? "yyyyMMddHHmmss'Z'" : "yyMMddHHmmss'Z'")
             .withZone(ZoneOffset.UTC)
             .format(time);
-    return der(isLong ? LONG_TIME : SHORT_TIME, text.getBytes(StandardCharsets.US_ASCII));
+    return der(
+        isGeneralized ? GENERALIZED_TIME : UTC_TIME, text.getBytes(StandardCharsets.US_ASCII));
   }
 
   /** Encodes a DER value: the tag, the length and the concatenated parts. */
-  private static byte[] der(int type, byte[]... parts) {
+  private static byte[] der(int tag, byte[]... parts) {
     ByteArrayOutputStream content = new ByteArrayOutputStream();
     for (byte[] part : parts) {
       content.writeBytes(part);
     }
     int length = content.size();
-    ByteArrayOutputStream whole = new ByteArrayOutputStream();
-    whole.write(type);
+    ByteArrayOutputStream out = new ByteArrayOutputStream();
+    out.write(tag);
     if (length >= 0x100) {
-      whole.write(0x82);
-      whole.write(length >> 8);
+      out.write(0x82);
+      out.write(length >> 8);
     } else if (length >= 0x80) {
-      whole.write(0x81);
+      out.write(0x81);
     }
-    whole.write(length);
-    whole.writeBytes(content.toByteArray());
-    return whole.toByteArray();
+    out.write(length);
+    out.writeBytes(content.toByteArray());
+    return out.toByteArray();
   }
 }

@@ -14,5 +14,5 @@ public interface Transport {
   HostId self();
 
   /** Sends a message with at-most-once delivery. A message to this node is delivered locally. */
-  void send(NodeName to, WireMessage message);
+  void send(NodeName recipient, WireMessage message);
 }

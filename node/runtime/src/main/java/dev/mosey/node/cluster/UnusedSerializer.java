@@ -9,9 +9,9 @@ import org.apache.pekko.serialization.JSerializer;
  */
 public final class UnusedSerializer extends JSerializer {
   /** Each instance needs a unique identifier. The range starts far above Pekko's own. */
-  private static final AtomicInteger LAST = new AtomicInteger(1 << 20);
+  private static final AtomicInteger LAST_IDENTIFIER = new AtomicInteger(1 << 20);
 
-  private final int identifier = LAST.incrementAndGet();
+  private final int identifier = LAST_IDENTIFIER.incrementAndGet();
 
   @Override
   public int identifier() {

@@ -24,8 +24,8 @@ public final class WireCodec {
   public static byte[] encode(Envelope envelope) {
     try {
       return WRITER.writeValueAsBytes(envelope);
-    } catch (IOException impossible) {
-      throw new UncheckedIOException(impossible);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
   }
 

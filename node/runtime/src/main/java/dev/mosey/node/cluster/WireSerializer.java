@@ -12,7 +12,7 @@ import org.apache.pekko.serialization.SerializerWithStringManifest;
  */
 public final class WireSerializer extends SerializerWithStringManifest {
   private static final int IDENTIFIER = 17_355;
-  private static final int BYTE = 0xff;
+  private static final int BYTE_MASK = 0xff;
 
   @Override
   public int identifier() {
@@ -26,18 +26,18 @@ public final class WireSerializer extends SerializerWithStringManifest {
 
   @Override
   public byte[] toBinary(Object object) {
-    SerializedEnvelope letter = (SerializedEnvelope) object;
-    byte[] sender = letter.sender().getBytes(StandardCharsets.US_ASCII);
-    byte[] bytes = new byte[1 + sender.length + letter.bytes().length];
+    SerializedEnvelope envelope = (SerializedEnvelope) object;
+    byte[] sender = envelope.sender().getBytes(StandardCharsets.US_ASCII);
+    byte[] bytes = new byte[1 + sender.length + envelope.bytes().length];
     bytes[0] = (byte) sender.length;
     System.arraycopy(sender, 0, bytes, 1, sender.length);
-    System.arraycopy(letter.bytes(), 0, bytes, 1 + sender.length, letter.bytes().length);
+    System.arraycopy(envelope.bytes(), 0, bytes, 1 + sender.length, envelope.bytes().length);
     return bytes;
   }
 
   @Override
   public Object fromBinary(byte[] bytes, String manifest) throws NotSerializableException {
-    int senderEnd = bytes.length == 0 ? 1 : 1 + (bytes[0] & BYTE);
+    int senderEnd = bytes.length == 0 ? 1 : 1 + (bytes[0] & BYTE_MASK);
     if (senderEnd > bytes.length) {
       throw new NotSerializableException("truncated message of " + bytes.length + " bytes");
     }

@@ -45,7 +45,7 @@ public interface BootClock {
       try {
         LongSupplier nanos = nativeNanos();
         return nanos.getAsLong() > 0 ? () -> nanos.getAsLong() / 1_000_000 : fallback();
-      } catch (RuntimeException | UnsatisfiedLinkError | IllegalAccessError notAllowed) {
+      } catch (RuntimeException | UnsatisfiedLinkError | IllegalAccessError e) {
         return fallback();
       }
     }
@@ -69,13 +69,13 @@ public interface BootClock {
     }
 
     private static long read(MethodHandle clockGettime, MemorySegment timespec) {
-      int failed;
+      int status;
       try {
-        failed = (int) clockGettime.invokeExact(CLOCK_BOOTTIME, timespec);
+        status = (int) clockGettime.invokeExact(CLOCK_BOOTTIME, timespec);
       } catch (Throwable e) {
         throw new IllegalStateException("cannot call clock_gettime", e);
       }
-      if (failed != 0) {
+      if (status != 0) {
         throw new IllegalStateException("the kernel does not support CLOCK_BOOTTIME");
       }
       return timespec.getAtIndex(ValueLayout.JAVA_LONG, 0) * 1_000_000_000L

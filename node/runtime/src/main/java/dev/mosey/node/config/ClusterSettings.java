@@ -14,8 +14,8 @@ import java.util.HexFormat;
  * @param heartbeatPause the longest gap in heartbeats that does not count as a failure
  * @param stableAfter how long the membership must be unchanged before unreachable nodes are removed
  * @param gossipInterval the time between rounds of membership gossip
- * @param knockInterval the time between discovery probes to nodes that may belong to a cluster
- * @param joinPatience how long to wait for an accepted join to complete before trying again
+ * @param discoveryInterval the time between discovery probes to nodes that may belong to a cluster
+ * @param joinTimeout how long to wait for an accepted join to complete before trying again
  * @param messageBytes the maximum size of a message between nodes
  * @param shared whether this is a multi-user cluster ({@code mosd.users.shared})
  */
@@ -24,15 +24,15 @@ public record ClusterSettings(
     Duration heartbeatPause,
     Duration stableAfter,
     Duration gossipInterval,
-    Duration knockInterval,
-    Duration joinPatience,
+    Duration discoveryInterval,
+    Duration joinTimeout,
     int messageBytes,
     boolean shared) {
   /** The prefix of the digest of a multi-user cluster. */
-  public static final String SHARED = "shared-";
+  public static final String SHARED_PREFIX = "shared-";
 
-  private static final int MESSAGE_LEAST = 4 * 1024;
-  private static final int MESSAGE_MOST = 192 * 1024;
+  private static final int MESSAGE_BYTES_MIN = 4 * 1024;
+  private static final int MESSAGE_BYTES_MAX = 192 * 1024;
   private static final int DIGEST_CHARACTERS = 16;
 
   static ClusterSettings read(ConfigSection section, boolean shared) {
@@ -44,10 +44,10 @@ public record ClusterSettings(
             section.duration("gossip-interval", Duration.ofMillis(50), Duration.ofSeconds(10)),
             section.duration("knock-interval", Duration.ofMillis(50), Duration.ofMinutes(1)),
             section.duration("join-patience", Duration.ofSeconds(1), Duration.ofMinutes(5)),
-            (int) section.bytes("message-bytes", MESSAGE_LEAST, MESSAGE_MOST),
+            (int) section.bytes("message-bytes", MESSAGE_BYTES_MIN, MESSAGE_BYTES_MAX),
             shared);
     if (settings.heartbeatPause.compareTo(settings.heartbeatInterval.multipliedBy(2)) < 0) {
-      section.refuse(
+      section.addError(
           section.isSet("heartbeat-pause") ? "heartbeat-pause" : "heartbeat-interval",
           "mosd.cluster.heartbeat-pause is less than twice heartbeat-interval, so healthy nodes"
               + " would appear unreachable",
@@ -64,15 +64,15 @@ public record ClusterSettings(
    * cannot join.
    */
   public String digest() {
-    String agreed =
+    String input =
         heartbeatInterval + " " + heartbeatPause + " " + stableAfter + " " + messageBytes;
     try {
       byte[] hash =
-          MessageDigest.getInstance("SHA-256").digest(agreed.getBytes(StandardCharsets.UTF_8));
-      return (shared ? SHARED : "")
+          MessageDigest.getInstance("SHA-256").digest(input.getBytes(StandardCharsets.UTF_8));
+      return (shared ? SHARED_PREFIX : "")
           + HexFormat.of().formatHex(hash).substring(0, DIGEST_CHARACTERS);
-    } catch (NoSuchAlgorithmException missing) {
-      throw new IllegalStateException(missing);
+    } catch (NoSuchAlgorithmException e) {
+      throw new IllegalStateException(e);
     }
   }
 }

@@ -20,7 +20,7 @@ import java.util.List;
 
 /** Reads a configuration file and its includes, decoding each file with {@link SavedText}. */
 final class ConfigFile {
-  private static final int DEPTH_MOST = 20;
+  private static final int DEPTH_MAX = 20;
 
   private ConfigFile() {}
 
@@ -36,14 +36,14 @@ final class ConfigFile {
   }
 
   private static Config read(Path file, int depth) throws IOException {
-    if (depth > DEPTH_MOST) {
+    if (depth > DEPTH_MAX) {
       throw new ConfigException.Generic(file + ": includes are nested too deeply or form a cycle");
     }
     String text;
     try {
       text = SavedText.text(Files.readAllBytes(file));
-    } catch (NotText unclear) {
-      throw new ConfigException.Generic(file.toString(), unclear);
+    } catch (NotText e) {
+      throw new ConfigException.Generic(file.toString(), e);
     }
     return ConfigFactory.parseString(
         text,
@@ -64,46 +64,46 @@ final class ConfigFile {
    * Reads included files. An include that is not found is passed to the library's includer, because
    * it may be optional or may not refer to a file.
    */
-  private record Includer(Path directory, int depth, ConfigIncluder others)
+  private record Includer(Path directory, int depth, ConfigIncluder delegate)
       implements ConfigIncluder, ConfigIncluderFile {
     @Override
     public ConfigIncluder withFallback(ConfigIncluder fallback) {
-      ConfigIncluder both = others == null ? fallback : others.withFallback(fallback);
-      return new Includer(directory, depth, both);
+      ConfigIncluder chain = delegate == null ? fallback : delegate.withFallback(fallback);
+      return new Includer(directory, depth, chain);
     }
 
     @Override
-    public ConfigObject include(ConfigIncludeContext context, String named) {
-      ConfigObject found = found(directory.resolve(named));
-      return found != null ? found : others.include(context, named);
+    public ConfigObject include(ConfigIncludeContext context, String name) {
+      ConfigObject config = readIfExists(directory.resolve(name));
+      return config != null ? config : delegate.include(context, name);
     }
 
     @Override
-    public ConfigObject includeFile(ConfigIncludeContext context, File named) {
-      ConfigObject found = found(named.toPath());
-      return found != null || !(others instanceof ConfigIncluderFile files)
-          ? found
-          : files.includeFile(context, named);
+    public ConfigObject includeFile(ConfigIncludeContext context, File file) {
+      ConfigObject config = readIfExists(file.toPath());
+      return config != null || !(delegate instanceof ConfigIncluderFile fileIncluder)
+          ? config
+          : fileIncluder.includeFile(context, file);
     }
 
     /**
      * Reads the path with and without each known extension and merges the results. Returns null if
      * no such file exists.
      */
-    private ConfigObject found(Path named) {
-      Config found = null;
-      for (String end : List.of("", ".conf", ".json", ".properties")) {
-        Path file = Path.of(named + end);
+    private ConfigObject readIfExists(Path basePath) {
+      Config config = null;
+      for (String extension : List.of("", ".conf", ".json", ".properties")) {
+        Path file = Path.of(basePath + extension);
         try {
           if (Files.isRegularFile(file)) {
-            Config one = read(file, depth);
-            found = found == null ? one : found.withFallback(one);
+            Config fileConfig = read(file, depth);
+            config = config == null ? fileConfig : config.withFallback(fileConfig);
           }
-        } catch (IOException unreadable) {
-          throw new UncheckedIOException(file.toString(), unreadable);
+        } catch (IOException e) {
+          throw new UncheckedIOException(file.toString(), e);
         }
       }
-      return found == null ? null : found.root();
+      return config == null ? null : config.root();
     }
   }
 }

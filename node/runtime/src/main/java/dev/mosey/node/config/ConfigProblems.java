@@ -9,36 +9,36 @@ import java.util.List;
  * thread-safe.
  */
 public final class ConfigProblems {
-  private final List<Problem> refusals = new ArrayList<>();
+  private final List<Problem> errors = new ArrayList<>();
   private final List<Problem> warnings = new ArrayList<>();
 
   /**
    * An error or warning.
    *
-   * @param what one line with the location and the problem
+   * @param message one line with the location and the problem
    * @param hint how to fix the problem, or null
    */
-  public record Problem(String what, String hint) {}
+  public record Problem(String message, String hint) {}
 
   /**
    * Records an error that makes the settings unusable. Duplicates are dropped, because several
    * settings may inherit the same bad value.
    */
-  public void refuse(String what, String hint) {
-    Problem problem = new Problem(what, hint);
-    if (!refusals.contains(problem)) {
-      refusals.add(problem);
+  public void addError(String message, String hint) {
+    Problem problem = new Problem(message, hint);
+    if (!errors.contains(problem)) {
+      errors.add(problem);
     }
   }
 
   /** Records a problem that does not prevent the settings from being used. */
-  public void warn(String what, String hint) {
-    warnings.add(new Problem(what, hint));
+  public void addWarning(String message, String hint) {
+    warnings.add(new Problem(message, hint));
   }
 
   /** Returns the errors in the order in which they were found. */
-  public List<Problem> refusals() {
-    return List.copyOf(refusals);
+  public List<Problem> errors() {
+    return List.copyOf(errors);
   }
 
   public List<Problem> warnings() {
@@ -49,7 +49,7 @@ public final class ConfigProblems {
    * Describes where a value was set: {@code FILE:LINE}, a flag, an environment variable, or {@code
    * default}.
    */
-  static String place(ConfigOrigin origin) {
+  static String describeOrigin(ConfigOrigin origin) {
     if (isDefault(origin)) {
       return "default";
     }

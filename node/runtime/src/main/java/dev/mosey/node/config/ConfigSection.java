@@ -28,8 +28,8 @@ public final class ConfigSection {
   /** The value that tells the node to determine a setting automatically. */
   public static final String AUTO = "auto";
 
-  private static final Map<String, Integer> SECONDS = Map.of("s", 1000);
-  private static final Map<String, Integer> SIZES =
+  private static final Map<String, Integer> TIME_UNITS = Map.of("s", 1000);
+  private static final Map<String, Integer> SIZE_UNITS =
       Map.of("K", 1 << 10, "M", 1 << 20, "G", 1 << 30);
 
   private final String path;
@@ -48,9 +48,10 @@ public final class ConfigSection {
    * Returns the {@code mosd} section of the given settings, merged with the defaults. Errors are
    * reported to {@code problems}.
    */
-  public static ConfigSection of(Config given, ConfigProblems problems) {
+  public static ConfigSection of(Config overrides, ConfigProblems problems) {
     Config defaults = ConfigFactory.defaultReference();
-    return new ConfigSection("mosd", given.withFallback(defaults).resolve(), defaults, problems);
+    return new ConfigSection(
+        "mosd", overrides.withFallback(defaults).resolve(), defaults, problems);
   }
 
   /**
@@ -58,56 +59,58 @@ public final class ConfigSection {
    *
    * @throws IllegalArgumentException with a one-line message that lists every error
    */
-  public static <T> T checked(Config given, Function<ConfigSection, T> reader) {
+  public static <T> T readOrThrow(Config overrides, Function<ConfigSection, T> reader) {
     ConfigProblems problems = new ConfigProblems();
-    T read = reader.apply(of(given, problems));
-    if (!problems.refusals().isEmpty()) {
+    T result = reader.apply(of(overrides, problems));
+    if (!problems.errors().isEmpty()) {
       throw new IllegalArgumentException(
-          problems.refusals().stream().map(ConfigProblems.Problem::what).collect(joining("; ")));
+          problems.errors().stream().map(ConfigProblems.Problem::message).collect(joining("; ")));
     }
-    return read;
+    return result;
   }
 
-  public ConfigSection in(String name) {
+  public ConfigSection subsection(String name) {
     return new ConfigSection(path + "." + name, config, defaults, problems);
   }
 
   /**
    * Returns the per-user subsections by name, as in {@code users.ann { cores = 64 }}.
    *
-   * @param usual the sibling section that supplies the values that a subsection omits
+   * @param fallbackKey the sibling section that supplies the values that a subsection omits
    */
-  public Map<String, ConfigSection> named(String key, String usual) {
-    if (!(config.getValue(at(key)) instanceof ConfigObject all)) {
-      problems.refuse(
-          where(key) + at(key) + " is a section and cannot be set to a value",
-          "write " + at(key) + " { ... }");
+  public Map<String, ConfigSection> namedSubsections(String key, String fallbackKey) {
+    if (!(config.getValue(fullPath(key)) instanceof ConfigObject entries)) {
+      problems.addError(
+          locationPrefix(key) + fullPath(key) + " is a section and cannot be set to a value",
+          "write " + fullPath(key) + " { ... }");
       return Map.of();
     }
-    Set<String> known = defaults.getObject(at(usual)).keySet();
+    Set<String> knownKeys = defaults.getObject(fullPath(fallbackKey)).keySet();
     Map<String, ConfigSection> sections = new TreeMap<>();
-    all.forEach(
+    entries.forEach(
         (name, value) -> {
-          String place = ConfigProblems.place(value.origin()) + ": ";
-          String inner = at(key) + "." + ConfigUtil.joinPath(name);
-          if (!(value instanceof ConfigObject given)) {
-            problems.refuse(
-                place + inner + " is a section and cannot be set to a value",
-                "write " + inner + " { ... }");
-          } else if (!known.containsAll(given.keySet())) {
-            problems.refuse(
-                place
-                    + inner
+          String location = ConfigProblems.describeOrigin(value.origin()) + ": ";
+          String subsectionPath = fullPath(key) + "." + ConfigUtil.joinPath(name);
+          if (!(value instanceof ConfigObject subsection)) {
+            problems.addError(
+                location + subsectionPath + " is a section and cannot be set to a value",
+                "write " + subsectionPath + " { ... }");
+          } else if (!knownKeys.containsAll(subsection.keySet())) {
+            problems.addError(
+                location
+                    + subsectionPath
                     + " contains an unknown setting: expected one of "
-                    + String.join(", ", sorted(known)),
-                "write " + at(key) + ".NAME { ... }, and quote NAME if it contains dots");
+                    + String.join(", ", sorted(knownKeys)),
+                "write " + fullPath(key) + ".NAME { ... }, and quote NAME if it contains dots");
           } else {
             sections.put(
                 name,
                 new ConfigSection(
-                    inner,
-                    config.withFallback(config.getValue(at(usual)).atPath(inner)),
-                    defaults.withFallback(defaults.getValue(at(usual)).atPath(inner)),
+                    subsectionPath,
+                    config.withFallback(
+                        config.getValue(fullPath(fallbackKey)).atPath(subsectionPath)),
+                    defaults.withFallback(
+                        defaults.getValue(fullPath(fallbackKey)).atPath(subsectionPath)),
                     problems));
           }
         });
@@ -120,61 +123,66 @@ public final class ConfigSection {
 
   /** Reads a string, which may be empty but is never null. */
   public String text(String key) {
-    return read(key, from -> from.getString(at(key)), value -> null, "a string");
+    return read(key, source -> source.getString(fullPath(key)), value -> null, "a string");
   }
 
   /** Reads a boolean: {@code on, off, true, false, yes, no}. */
   public boolean flag(String key) {
-    return read(key, from -> from.getBoolean(at(key)), value -> null, "on or off");
+    return read(key, source -> source.getBoolean(fullPath(key)), value -> null, "on or off");
   }
 
-  /** Reads an integer between {@code least} and {@code most}, inclusive. */
-  public int whole(String key, int least, int most) {
+  /** Reads an integer between {@code min} and {@code max}, inclusive. */
+  public int integer(String key, int min, int max) {
     return read(
         key,
-        from -> isAutoIn(from, key) ? least : from.getInt(at(key)),
-        value -> range(value, least, most),
+        source -> isAutoDefault(source, key) ? min : source.getInt(fullPath(key)),
+        value -> rangeError(value, min, max),
         "a whole number");
   }
 
-  /** Reads a number between {@code least} and {@code most}, inclusive. */
-  public double number(String key, double least, double most) {
+  /** Reads a number between {@code min} and {@code max}, inclusive. */
+  public double number(String key, double min, double max) {
     return read(
         key,
-        from -> isAutoIn(from, key) ? least : from.getDouble(at(key)),
-        value -> range(value, least, most),
+        source -> isAutoDefault(source, key) ? min : source.getDouble(fullPath(key)),
+        value -> rangeError(value, min, max),
         "a number");
   }
 
   /**
    * Reads a duration ({@code 500ms}, {@code 10s}, {@code 5m}) within the given bounds, inclusive.
    */
-  public Duration duration(String key, Duration least, Duration most) {
-    Duration read = durationAsWritten(key, least, most);
-    doubt(key, read.toMillis(), "ms", () -> defaults.getDuration(at(key)).toMillis(), SECONDS);
-    return read;
+  public Duration duration(String key, Duration min, Duration max) {
+    Duration value = readDuration(key, min, max);
+    warnIfUnitMissing(
+        key,
+        value.toMillis(),
+        "ms",
+        () -> defaults.getDuration(fullPath(key)).toMillis(),
+        TIME_UNITS);
+    return value;
   }
 
-  private Duration durationAsWritten(String key, Duration least, Duration most) {
+  private Duration readDuration(String key, Duration min, Duration max) {
     return read(
         key,
-        from -> from.getDuration(at(key)),
+        source -> source.getDuration(fullPath(key)),
         value ->
-            value.compareTo(least) < 0 || value.compareTo(most) > 0
+            value.compareTo(min) < 0 || value.compareTo(max) > 0
                 ? "must be between "
-                    + words(least)
+                    + formatDuration(min)
                     + " and "
-                    + words(most)
-                    + alone(key, "milliseconds")
+                    + formatDuration(max)
+                    + missingUnitHint(key, "milliseconds")
                 : null,
         "a duration such as 500ms, 10s or 5m");
   }
 
   /** Reads a size in bytes ({@code 64K}, {@code 2G}) within the given bounds, inclusive. */
-  public long bytes(String key, long least, long most) {
-    long read = bytesAsWritten(key, least, most);
-    doubt(key, read, "B", () -> defaults.getBytes(at(key)), SIZES);
-    return read;
+  public long bytes(String key, long min, long max) {
+    long value = readBytes(key, min, max);
+    warnIfUnitMissing(key, value, "B", () -> defaults.getBytes(fullPath(key)), SIZE_UNITS);
+    return value;
   }
 
   /**
@@ -182,39 +190,50 @@ public final class ConfigSection {
    * example, {@code 90} probably does not mean milliseconds when the default is one minute. The
    * parsed value is not changed.
    *
-   * @param read the parsed value
-   * @param usual the default, in the same unit
+   * @param value the parsed value
+   * @param defaultSupplier the default, in the same unit
    * @param units the candidate units and their multipliers
    */
-  private void doubt(
-      String key, long read, String unit, LongSupplier usual, Map<String, Integer> units) {
-    String written = String.valueOf(config.getValue(at(key)).unwrapped()).strip();
-    if (read <= 0 || !written.matches("\\d+") || !written.equals(Long.toString(read))) {
+  private void warnIfUnitMissing(
+      String key,
+      long value,
+      String unit,
+      LongSupplier defaultSupplier,
+      Map<String, Integer> units) {
+    String rawValue = String.valueOf(config.getValue(fullPath(key)).unwrapped()).strip();
+    if (value <= 0 || !rawValue.matches("\\d+") || !rawValue.equals(Long.toString(value))) {
       return;
     }
-    double wanted;
+    double defaultValue;
     try {
-      wanted = usual.getAsLong();
-    } catch (ConfigException leftToTheNode) {
+      defaultValue = defaultSupplier.getAsLong();
+    } catch (ConfigException defaultIsAuto) {
       return;
     }
-    String nearest = null;
-    double distance = Math.abs(Math.log(read / wanted));
-    for (Map.Entry<String, Integer> each : units.entrySet()) {
-      double other = Math.abs(Math.log(read * (double) each.getValue() / wanted));
-      if (other < distance) {
-        nearest = each.getKey();
-        distance = other;
+    String nearestUnit = null;
+    double distance = Math.abs(Math.log(value / defaultValue));
+    for (Map.Entry<String, Integer> candidate : units.entrySet()) {
+      double candidateDistance =
+          Math.abs(Math.log(value * (double) candidate.getValue() / defaultValue));
+      if (candidateDistance < distance) {
+        nearestUnit = candidate.getKey();
+        distance = candidateDistance;
       }
     }
-    if (wanted > 0 && nearest != null) {
-      problems.warn(
-          where(key) + at(key) + " = " + read + " has no unit and is read as " + read + unit,
+    if (defaultValue > 0 && nearestUnit != null) {
+      problems.addWarning(
+          locationPrefix(key)
+              + fullPath(key)
+              + " = "
+              + value
+              + " has no unit and is read as "
+              + value
+              + unit,
           "write "
-              + read
-              + nearest
+              + value
+              + nearestUnit
               + " if you meant that, or "
-              + read
+              + value
               + unit
               + " to silence this warning");
     }
@@ -223,18 +242,23 @@ public final class ConfigSection {
   /**
    * Returns a suffix for an error message if the value has no unit, and otherwise an empty string.
    */
-  private String alone(String key, String unit) {
-    String written = String.valueOf(config.getValue(at(key)).unwrapped()).strip();
-    return written.matches("[1-9]\\d*") ? " (a number without a unit means " + unit + ")" : "";
+  private String missingUnitHint(String key, String unit) {
+    String rawValue = String.valueOf(config.getValue(fullPath(key)).unwrapped()).strip();
+    return rawValue.matches("[1-9]\\d*") ? " (a number without a unit means " + unit + ")" : "";
   }
 
-  private long bytesAsWritten(String key, long least, long most) {
+  private long readBytes(String key, long min, long max) {
     return read(
         key,
-        from -> from.getBytes(at(key)),
+        source -> source.getBytes(fullPath(key)),
         value ->
-            value < least || value > most
-                ? "must be between " + least + " and " + most + " bytes" + alone(key, "bytes")
+            value < min || value > max
+                ? "must be between "
+                    + min
+                    + " and "
+                    + max
+                    + " bytes"
+                    + missingUnitHint(key, "bytes")
                 : null,
         "a size such as 64K, 512M or 2G");
   }
@@ -244,7 +268,8 @@ public final class ConfigSection {
    * accepted.
    */
   public List<String> list(String key) {
-    return read(key, from -> texts(from.getValue(at(key))), value -> null, "a list");
+    return read(
+        key, source -> toStringList(source.getValue(fullPath(key))), value -> null, "a list");
   }
 
   /**
@@ -254,7 +279,7 @@ public final class ConfigSection {
   public Map<String, Double> amounts(String key) {
     return read(
         key,
-        from -> amounts(from.getValue(at(key))),
+        source -> amounts(source.getValue(fullPath(key))),
         value ->
             value.values().stream().anyMatch(amount -> amount < 0 || amount.isNaN())
                 ? "must not be negative"
@@ -268,8 +293,8 @@ public final class ConfigSection {
    */
   public Map<String, List<String>> devices(String key) {
     try {
-      return devices(config.getValue(at(key)));
-    } catch (IllegalArgumentException refused) {
+      return devices(config.getValue(fullPath(key)));
+    } catch (IllegalArgumentException e) {
       return Map.of(); // The error is reported when the amounts are read.
     }
   }
@@ -277,21 +302,21 @@ public final class ConfigSection {
   /**
    * Reads a string and parses it. Records an error and returns null if parsing fails.
    *
-   * @param meaning throws an IllegalArgumentException with a user-facing message for invalid input
+   * @param parser throws an IllegalArgumentException with a user-facing message for invalid input
    */
-  public <T> T parsed(String key, Function<String, T> meaning) {
+  public <T> T parse(String key, Function<String, T> parser) {
     String text = text(key);
     try {
-      return meaning.apply(text);
-    } catch (IllegalArgumentException refused) {
-      problems.refuse(where(key) + refused.getMessage(), null);
+      return parser.apply(text);
+    } catch (IllegalArgumentException e) {
+      problems.addError(locationPrefix(key) + e.getMessage(), null);
       return null;
     }
   }
 
   /** Returns true if the value is {@value #AUTO}. */
   public boolean isAuto(String key) {
-    ConfigValue value = config.getValue(at(key));
+    ConfigValue value = config.getValue(fullPath(key));
     return AUTO.equals(value.unwrapped());
   }
 
@@ -299,93 +324,99 @@ public final class ConfigSection {
    * Returns true when reading a default of {@value #AUTO}. Any number can stand in for such a
    * default, because the replacement of an invalid value is never used.
    */
-  private boolean isAutoIn(Config from, String key) {
-    return from == defaults && AUTO.equals(from.getValue(at(key)).unwrapped());
+  private boolean isAutoDefault(Config source, String key) {
+    return source == defaults && AUTO.equals(source.getValue(fullPath(key)).unwrapped());
   }
 
   /** Returns true if the key was set explicitly, even to its default value. */
   public boolean isSet(String key) {
-    return !ConfigProblems.isDefault(config.getValue(at(key)).origin());
+    return !ConfigProblems.isDefault(config.getValue(fullPath(key)).origin());
   }
 
   /** Records an error, prefixed with the location where the key was set. */
-  public void refuse(String key, String what, String hint) {
-    problems.refuse(where(key) + what, hint);
+  public void addError(String key, String message, String hint) {
+    problems.addError(locationPrefix(key) + message, hint);
   }
 
   private <T> T read(
-      String key, Function<Config, T> reader, Function<T, String> objection, String expected) {
+      String key, Function<Config, T> reader, Function<T, String> validator, String expected) {
     try {
       T value = reader.apply(config);
-      String refused = objection.apply(value);
-      if (refused == null) {
+      String error = validator.apply(value);
+      if (error == null) {
         return value;
       }
-      problems.refuse(where(key) + invalidValue(key) + refused, null);
+      problems.addError(locationPrefix(key) + invalidValuePrefix(key) + error, null);
     } catch (ConfigException | IllegalArgumentException wrongType) {
-      problems.refuse(where(key) + invalidValue(key) + "expected " + expected, null);
+      problems.addError(
+          locationPrefix(key) + invalidValuePrefix(key) + "expected " + expected, null);
     }
     return reader.apply(defaults);
   }
 
-  private String where(String key) {
-    return ConfigProblems.place(config.getValue(at(key)).origin()) + ": ";
+  private String locationPrefix(String key) {
+    return ConfigProblems.describeOrigin(config.getValue(fullPath(key)).origin()) + ": ";
   }
 
-  private String invalidValue(String key) {
-    return "invalid value '" + config.getValue(at(key)).unwrapped() + "' for " + at(key) + ": ";
+  private String invalidValuePrefix(String key) {
+    return "invalid value '"
+        + config.getValue(fullPath(key)).unwrapped()
+        + "' for "
+        + fullPath(key)
+        + ": ";
   }
 
-  private String at(String key) {
+  private String fullPath(String key) {
     return path + "." + key;
   }
 
-  private static String range(double value, double least, double most) {
-    return value >= least && value <= most
+  private static String rangeError(double value, double min, double max) {
+    return value >= min && value <= max
         ? null
-        : "must be between " + plain(least) + " and " + plain(most);
+        : "must be between " + formatNumber(min) + " and " + formatNumber(max);
   }
 
-  private static String plain(double value) {
+  private static String formatNumber(double value) {
     return value == Math.rint(value) ? String.valueOf((long) value) : String.valueOf(value);
   }
 
-  private static String words(Duration duration) {
+  private static String formatDuration(Duration duration) {
     long millis = duration.toMillis();
     return millis % 1000 == 0 ? millis / 1000 + "s" : millis + "ms";
   }
 
-  private static List<String> texts(ConfigValue value) {
-    List<String> texts = new ArrayList<>();
+  private static List<String> toStringList(ConfigValue value) {
+    List<String> strings = new ArrayList<>();
     if (value instanceof ConfigList list) {
-      for (ConfigValue each : list) {
-        if (each.unwrapped() == null || each instanceof ConfigObject) {
+      for (ConfigValue item : list) {
+        if (item.unwrapped() == null || item instanceof ConfigObject) {
           throw new IllegalArgumentException("not a string");
         }
-        texts.add(String.valueOf(each.unwrapped()));
+        strings.add(String.valueOf(item.unwrapped()));
       }
     } else if (value instanceof ConfigObject) {
       throw new IllegalArgumentException("not a list");
     } else {
-      for (String each : String.valueOf(value.unwrapped()).split(",")) {
-        if (!each.isBlank()) {
-          texts.add(each.strip());
+      for (String item : String.valueOf(value.unwrapped()).split(",")) {
+        if (!item.isBlank()) {
+          strings.add(item.strip());
         }
       }
     }
-    return List.copyOf(texts);
+    return List.copyOf(strings);
   }
 
   private static Map<String, List<String>> devices(ConfigValue value) {
     Map<String, List<String>> devices = new TreeMap<>();
     if (value instanceof ConfigObject object) {
       object.forEach(
-          (name, given) -> {
-            if (given instanceof ConfigObject pieces) {
-              if (!pieces.keySet().equals(Set.of("devices"))) {
+          (name, resource) -> {
+            if (resource instanceof ConfigObject deviceSection) {
+              if (!deviceSection.keySet().equals(Set.of("devices"))) {
                 throw new IllegalArgumentException("not a list of devices");
               }
-              devices.put(name, texts(pieces.get("devices")).stream().distinct().toList());
+              devices.put(
+                  name, toStringList(deviceSection.get("devices")).stream().distinct().toList());
             }
           });
     }
@@ -403,12 +434,13 @@ public final class ConfigSection {
                       ? (double) devices(object).get(name).size()
                       : Double.valueOf(String.valueOf(amount.unwrapped()))));
     } else {
-      for (String each : texts(value)) {
-        int equals = each.indexOf('=');
-        if (equals < 1) {
+      for (String item : toStringList(value)) {
+        int separator = item.indexOf('=');
+        if (separator < 1) {
           throw new IllegalArgumentException("expected NAME=N");
         }
-        amounts.put(each.substring(0, equals).strip(), Double.valueOf(each.substring(equals + 1)));
+        amounts.put(
+            item.substring(0, separator).strip(), Double.valueOf(item.substring(separator + 1)));
       }
     }
     return Map.copyOf(amounts);

@@ -19,7 +19,7 @@ import java.util.regex.Pattern;
  * comments and order. A new key is appended together with its comment from {@code reference.conf}.
  */
 public final class ConfigText {
-  private static final String HEAD =
+  private static final String HEADER =
       """
       # Settings for this user's Mosey nodes, read whenever mosd starts (as with 'mosixd start').
       # setpe and mosconf edit this file and preserve manual changes; mos_checkconf validates it.
@@ -28,10 +28,10 @@ public final class ConfigText {
       """;
 
   /** Matches values that need no quotes. */
-  private static final Pattern PLAIN =
+  private static final Pattern UNQUOTED_VALUE =
       Pattern.compile("(?!(?:null|true|false)$)[A-Za-z][A-Za-z0-9_-]*|0|[1-9][0-9]{0,8}");
 
-  private static final int LINE_MOST = 90;
+  private static final int LINE_LENGTH_MAX = 90;
 
   private ConfigText() {}
 
@@ -44,56 +44,56 @@ public final class ConfigText {
    * @throws IllegalArgumentException with a user-facing message if another entry in the file
    *     overrides one of the keys
    */
-  public static String with(String text, Map<String, Object> values) {
-    String changed = text.isBlank() ? HEAD : text;
+  public static String withValues(String text, Map<String, Object> values) {
+    String result = text.isBlank() ? HEADER : text;
     Config reference = ConfigFactory.defaultReference();
-    for (Map.Entry<String, Object> each : values.entrySet()) {
-      String key = each.getKey();
-      String value = written(each.getValue());
+    for (Map.Entry<String, Object> entry : values.entrySet()) {
+      String key = entry.getKey();
+      String value = renderValue(entry.getValue());
       String formerName = SettingsLoader.formerName(key);
       if (formerName != null) {
-        changed = without(changed, formerName);
+        result = removeKey(result, formerName);
       }
-      String inPlace = inPlace(changed, key, value);
-      if (inPlace == null || !says(inPlace, key, each.getValue())) {
-        inPlace = appended(without(changed, key), key, value, reference);
+      String editedText = replaceInPlace(result, key, value);
+      if (editedText == null || !hasValue(editedText, key, entry.getValue())) {
+        editedText = appendKey(removeKey(result, key), key, value, reference);
       }
-      if (!says(inPlace, key, each.getValue())) {
+      if (!hasValue(editedText, key, entry.getValue())) {
         throw new IllegalArgumentException(
             "cannot set " + key + ": another entry in the file overrides it");
       }
-      changed = inPlace;
+      result = editedText;
     }
-    return changed;
+    return result;
   }
 
   /** Returns the text with the key's value replaced, or null if the key is absent. */
-  private static String inPlace(String text, String key, String value) {
+  private static String replaceInPlace(String text, String key, String value) {
     ConfigDocument document = ConfigDocumentFactory.parseString(text);
     return document.hasPath(key) ? document.withValueText(key, value).render() : null;
   }
 
-  private static String without(String text, String key) {
+  private static String removeKey(String text, String key) {
     ConfigDocument document = ConfigDocumentFactory.parseString(text);
     return document.hasPath(key) ? document.withoutPath(key).render() : text;
   }
 
-  private static String appended(String text, String key, String value, Config reference) {
-    String end = text.isEmpty() || text.endsWith("\n") ? text : text + "\n";
-    StringBuilder longer = new StringBuilder(end).append('\n');
+  private static String appendKey(String text, String key, String value, Config reference) {
+    String textWithNewline = text.isEmpty() || text.endsWith("\n") ? text : text + "\n";
+    StringBuilder builder = new StringBuilder(textWithNewline).append('\n');
     if (isSetting(reference, key)) {
-      ConfigValue standard = reference.getValue(key);
-      for (String comment : standard.origin().comments()) {
-        longer.append('#').append(comment).append('\n');
+      ConfigValue defaultValue = reference.getValue(key);
+      for (String comment : defaultValue.origin().comments()) {
+        builder.append('#').append(comment).append('\n');
       }
-      longer.append("# Default: ").append(standard.render(ConfigRenderOptions.concise()));
-      longer.append('\n');
+      builder.append("# Default: ").append(defaultValue.render(ConfigRenderOptions.concise()));
+      builder.append('\n');
     }
-    longer.append(key).append(" = ").append(value).append('\n');
+    builder.append(key).append(" = ").append(value).append('\n');
     try {
-      ConfigDocumentFactory.parseString(longer.toString());
-      return longer.toString();
-    } catch (ConfigException closedByABrace) {
+      ConfigDocumentFactory.parseString(builder.toString());
+      return builder.toString();
+    } catch (ConfigException e) {
       // The whole file is enclosed in braces. Insert the key inside them, where no comment can be
       // added.
       return ConfigDocumentFactory.parseString(text).withValueText(key, value).render();
@@ -105,25 +105,25 @@ public final class ConfigText {
         && !(reference.getValue(key) instanceof ConfigObject section && !section.isEmpty());
   }
 
-  private static boolean says(String text, String key, Object wanted) {
-    ConfigResolveOptions partly = ConfigResolveOptions.defaults().setAllowUnresolved(true);
-    Config config = ConfigFactory.parseString(text).resolve(partly);
+  private static boolean hasValue(String text, String key, Object expectedValue) {
+    ConfigResolveOptions options = ConfigResolveOptions.defaults().setAllowUnresolved(true);
+    Config config = ConfigFactory.parseString(text).resolve(options);
     return config.hasPathOrNull(key)
         && !config.getIsNull(key)
-        && String.valueOf(config.getValue(key).unwrapped()).equals(String.valueOf(wanted));
+        && String.valueOf(config.getValue(key).unwrapped()).equals(String.valueOf(expectedValue));
   }
 
-  private static String written(Object value) {
+  private static String renderValue(Object value) {
     if (!(value instanceof List<?> list)) {
-      return one(value);
+      return renderScalar(value);
     }
-    List<String> texts = list.stream().map(ConfigText::one).toList();
-    String line = "[" + String.join(", ", texts) + "]";
-    return line.length() <= LINE_MOST ? line : "[\n  " + String.join(",\n  ", texts) + "\n]";
+    List<String> items = list.stream().map(ConfigText::renderScalar).toList();
+    String line = "[" + String.join(", ", items) + "]";
+    return line.length() <= LINE_LENGTH_MAX ? line : "[\n  " + String.join(",\n  ", items) + "\n]";
   }
 
-  private static String one(Object value) {
+  private static String renderScalar(Object value) {
     String text = String.valueOf(value);
-    return PLAIN.matcher(text).matches() ? text : ConfigUtil.quoteString(text);
+    return UNQUOTED_VALUE.matcher(text).matches() ? text : ConfigUtil.quoteString(text);
   }
 }

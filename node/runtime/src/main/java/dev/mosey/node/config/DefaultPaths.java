@@ -29,16 +29,18 @@ final class DefaultPaths {
   }
 
   Path dataDirectory(String node) {
-    return base("XDG_STATE_HOME", ".local/state").resolve("mosey").resolve(node);
+    return xdgDirectory("XDG_STATE_HOME", ".local/state").resolve("mosey").resolve(node);
   }
 
   /** Honors {@code MOSEY_KEY_DIR}, as the tools do, so that one variable configures both. */
   Path keyDirectory() {
-    String set = environment.getOrDefault("MOSEY_KEY_DIR", "");
-    return set.isEmpty() ? base("XDG_CONFIG_HOME", ".config").resolve("mosey") : absolute(set);
+    String value = environment.getOrDefault("MOSEY_KEY_DIR", "");
+    return value.isEmpty()
+        ? xdgDirectory("XDG_CONFIG_HOME", ".config").resolve("mosey")
+        : toAbsolutePath(value);
   }
 
-  Path absolute(String text) {
+  Path toAbsolutePath(String text) {
     Path path =
         text.equals("~") || text.startsWith("~/")
             ? home().resolve(text.substring(Math.min(2, text.length())))
@@ -46,16 +48,16 @@ final class DefaultPaths {
     return path.toAbsolutePath().normalize();
   }
 
-  private Path base(String variable, String belowHome) {
-    String set = environment.getOrDefault(variable, "");
+  private Path xdgDirectory(String variable, String defaultSubdirectory) {
+    String value = environment.getOrDefault(variable, "");
     // The XDG specification requires relative paths to be ignored.
-    return set.startsWith("/") ? Path.of(set) : home().resolve(belowHome);
+    return value.startsWith("/") ? Path.of(value) : home().resolve(defaultSubdirectory);
   }
 
   private Path home() {
-    String set = environment.getOrDefault("HOME", "");
+    String value = environment.getOrDefault("HOME", "");
     // Java sets user.home to "?" for a user without a passwd entry.
-    Path home = Path.of(set.isEmpty() ? System.getProperty("user.home") : set);
+    Path home = Path.of(value.isEmpty() ? System.getProperty("user.home") : value);
     if (!home.isAbsolute()) {
       throw new IllegalArgumentException(
           "cannot determine the home directory: set HOME, or both XDG_STATE_HOME and"

@@ -29,11 +29,11 @@ public record MachineSettings(
   private static final String GPU = "gpu";
   private static final int SLOTS_MAX = 10_000;
   private static final int NAMES_MAX = 64;
-  private static final double SPEED_LEAST = 0.01;
-  private static final double SPEED_MOST = 100;
+  private static final double SPEED_MIN = 0.01;
+  private static final double SPEED_MAX = 100;
 
   /** Returns the named resources and labels that jobs can request. */
-  public Resources has() {
+  public Resources namedResources() {
     return Resources.of(resources).withLabels(labels, Resources.PLENTY);
   }
 
@@ -42,47 +42,51 @@ public record MachineSettings(
    * detected, the rest are unused. If more are configured, GPUs are only counted, and no devices
    * are assigned.
    *
-   * @param found the names of the detected devices
-   * @param kinds labels that describe the GPUs
+   * @param detectedGpus the names of the detected devices
+   * @param gpuLabels labels that describe the GPUs
    */
-  public MachineSettings withGpus(List<String> found, Set<String> kinds) {
-    double count = resources.getOrDefault(GPU, (double) found.size());
-    if (devices.containsKey(GPU) || count < 1 || count > found.size()) {
+  public MachineSettings withGpus(List<String> detectedGpus, Set<String> gpuLabels) {
+    double count = resources.getOrDefault(GPU, (double) detectedGpus.size());
+    if (devices.containsKey(GPU) || count < 1 || count > detectedGpus.size()) {
       return this;
     }
-    Map<String, Double> more = new HashMap<>(resources);
-    more.put(GPU, count);
-    Map<String, List<String>> pieces = new HashMap<>(devices);
-    pieces.put(GPU, found.subList(0, (int) count));
-    Set<String> all = new HashSet<>(labels);
-    all.addAll(kinds);
-    return new MachineSettings(slots, speed, Map.copyOf(more), Set.copyOf(all), Map.copyOf(pieces));
+    Map<String, Double> newResources = new HashMap<>(resources);
+    newResources.put(GPU, count);
+    Map<String, List<String>> newDevices = new HashMap<>(devices);
+    newDevices.put(GPU, detectedGpus.subList(0, (int) count));
+    Set<String> newLabels = new HashSet<>(labels);
+    newLabels.addAll(gpuLabels);
+    return new MachineSettings(
+        slots, speed, Map.copyOf(newResources), Set.copyOf(newLabels), Map.copyOf(newDevices));
   }
 
   /**
    * Returns a copy with an additional label and with the resources that describe the machine's
    * type.
    */
-  public MachineSettings bearing(String label, Map<String, Double> kind) {
-    Set<String> all = new HashSet<>(labels);
-    all.add(label);
-    Map<String, Double> more = new HashMap<>(resources);
-    more.putAll(kind);
-    return new MachineSettings(slots, speed, Map.copyOf(more), Set.copyOf(all), devices);
+  public MachineSettings withLabel(String label, Map<String, Double> extraResources) {
+    Set<String> newLabels = new HashSet<>(labels);
+    newLabels.add(label);
+    Map<String, Double> newResources = new HashMap<>(resources);
+    newResources.putAll(extraResources);
+    return new MachineSettings(
+        slots, speed, Map.copyOf(newResources), Set.copyOf(newLabels), devices);
   }
 
   static MachineSettings read(ConfigSection section) {
     Map<String, Double> resources = section.amounts("resource");
     Set<String> labels = Set.copyOf(section.list("label"));
-    check(section, "resource", resources.keySet(), Resources::isName, "a-z, 0-9 and _, e.g. gpu");
-    check(section, "label", labels, Resources::isLabel, "letters, digits, -, _ and dots, e.g. ssd");
+    validateNames(
+        section, "resource", resources.keySet(), Resources::isName, "a-z, 0-9 and _, e.g. gpu");
+    validateNames(
+        section, "label", labels, Resources::isLabel, "letters, digits, -, _ and dots, e.g. ssd");
     return new MachineSettings(
         section.isAuto("slots")
             ? OptionalInt.empty()
-            : OptionalInt.of(section.whole("slots", 0, SLOTS_MAX)),
+            : OptionalInt.of(section.integer("slots", 0, SLOTS_MAX)),
         section.isAuto("speed")
             ? OptionalDouble.empty()
-            : OptionalDouble.of(section.number("speed", SPEED_LEAST, SPEED_MOST)),
+            : OptionalDouble.of(section.number("speed", SPEED_MIN, SPEED_MAX)),
         resources,
         labels,
         section.devices("resource"));
@@ -92,20 +96,23 @@ public record MachineSettings(
    * Validates the number and syntax of the names, which are sent to all members and used in job
    * requests.
    */
-  private static void check(
+  private static void validateNames(
       ConfigSection section,
       String key,
       Collection<String> names,
-      Predicate<String> good,
-      String use) {
+      Predicate<String> isValid,
+      String allowedCharacters) {
     if (names.size() > NAMES_MAX) {
-      section.refuse(key, "too many " + key + "s: a node can have at most " + NAMES_MAX, null);
+      section.addError(key, "too many " + key + "s: a node can have at most " + NAMES_MAX, null);
     }
     names.stream()
-        .filter(good.negate())
+        .filter(isValid.negate())
         .sorted()
         .forEach(
             name ->
-                section.refuse(key, "invalid " + key + " name '" + name + "'", "use only " + use));
+                section.addError(
+                    key,
+                    "invalid " + key + " name '" + name + "'",
+                    "use only " + allowedCharacters));
   }
 }

@@ -14,18 +14,22 @@ import java.util.regex.Pattern;
  * @param rootJobs whether jobs submitted by root may run
  * @param administrators the Unix group whose members may control other users' jobs
  * @param machineOwner the user who owns this machine, or empty for none
- * @param login the socket that authenticates local users
+ * @param loginSocket the socket that authenticates local users
  */
 public record MultiUserSettings(
-    boolean shared, boolean rootJobs, String administrators, String machineOwner, Path login) {
+    boolean shared,
+    boolean rootJobs,
+    String administrators,
+    String machineOwner,
+    Path loginSocket) {
   private static final Pattern NAME =
       Pattern.compile("[^\\s:,/\\p{Cntrl}-][^\\s:,/\\p{Cntrl}]{0,63}");
-  private static final int LOGIN_MAX = 100;
+  private static final int SOCKET_PATH_MAX = 100;
 
   /** Records an error if multi-user mode is enabled but the daemon is not running as root. */
   public void check(ConfigProblems problems) {
     if (shared && !isRoot()) {
-      problems.refuse(
+      problems.addError(
           "mosd.users.shared requires the daemon to run as root",
           "run mosd as a system service (see docs/sharing.md), or turn mosd.users.shared off");
     }
@@ -34,7 +38,7 @@ public record MultiUserSettings(
   private static boolean isRoot() {
     try {
       return Integer.valueOf(0).equals(Files.getAttribute(Path.of("/proc/self"), "unix:uid"));
-    } catch (IOException | UnsupportedOperationException unknown) {
+    } catch (IOException | UnsupportedOperationException e) {
       return false;
     }
   }
@@ -43,23 +47,25 @@ public record MultiUserSettings(
     return new MultiUserSettings(
         section.flag("shared"),
         section.flag("root-jobs"),
-        section.parsed("administrators", MultiUserSettings::name),
-        section.parsed("machine-owner", MultiUserSettings::name),
-        section.parsed("login", MultiUserSettings::socket));
+        section.parse("administrators", MultiUserSettings::parseName),
+        section.parse("machine-owner", MultiUserSettings::parseName),
+        section.parse("login", MultiUserSettings::parseSocketPath));
   }
 
-  private static String name(String text) {
+  private static String parseName(String text) {
     if (!text.isEmpty() && !NAME.matcher(text).matches()) {
       throw new IllegalArgumentException("invalid user or group name '" + text + "'");
     }
     return text;
   }
 
-  private static Path socket(String text) {
+  private static Path parseSocketPath(String text) {
     Path path = Path.of(text).normalize();
-    if (!path.isAbsolute() || text.length() > LOGIN_MAX) {
+    if (!path.isAbsolute() || text.length() > SOCKET_PATH_MAX) {
       throw new IllegalArgumentException(
-          "mosd.users.login must be an absolute path of at most " + LOGIN_MAX + " characters");
+          "mosd.users.login must be an absolute path of at most "
+              + SOCKET_PATH_MAX
+              + " characters");
     }
     return path;
   }

@@ -34,20 +34,20 @@ public record NetworkSettings(
    * Returns true if the node is reachable only from this machine. Otherwise the HTTP API requires
    * TLS.
    */
-  public boolean loopback() {
+  public boolean isLoopback() {
     try {
       return InetAddress.getByName(host).isLoopbackAddress()
           && InetAddress.getByName(bindHost).isLoopbackAddress();
-    } catch (UnknownHostException unknown) {
+    } catch (UnknownHostException e) {
       return false;
     }
   }
 
   /** Returns true if the host resolves to the address of a local network interface. */
-  public static boolean isOfThisMachine(String host) {
+  public static boolean isLocalAddress(String host) {
     try {
       return NetworkInterface.getByInetAddress(InetAddress.getByName(host)) != null;
-    } catch (IOException unknown) {
+    } catch (IOException e) {
       return false;
     }
   }
@@ -55,37 +55,38 @@ public record NetworkSettings(
   static NetworkSettings read(ConfigSection section) {
     String host = section.text("host");
     if (host.isBlank() || host.equals("0.0.0.0") || host.equals("::")) {
-      section.refuse(
+      section.addError(
           "host",
           "invalid value '" + host + "' for mosd.host: other nodes cannot connect to this address",
           "use the address of one network interface; to listen on all interfaces, set"
               + " mosd.bind-host");
     } else {
-      checkKnown(section, host);
+      checkResolvable(section, host);
     }
     List<NodeAddress> seeds = new ArrayList<>();
     for (String seed : section.list("seed")) {
       try {
         seeds.add(NodeAddress.parse(seed));
-      } catch (IllegalArgumentException malformed) {
+      } catch (IllegalArgumentException e) {
         String example = NodeAddress.example(seed);
-        section.refuse("seed", "invalid seed '" + seed + "': expected HOST:PORT, " + example, null);
+        section.addError(
+            "seed", "invalid seed '" + seed + "': expected HOST:PORT, " + example, null);
       }
     }
     return new NetworkSettings(
         NodeAddress.hostOf(host),
         NodeAddress.hostOf(section.isAuto("bind-host") ? host : section.text("bind-host")),
-        section.whole("port", 0, PORT_MAX),
-        section.whole("http-port", 0, PORT_MAX),
+        section.integer("port", 0, PORT_MAX),
+        section.integer("http-port", 0, PORT_MAX),
         seeds);
   }
 
-  private static void checkKnown(ConfigSection section, String host) {
+  private static void checkResolvable(ConfigSection section, String host) {
     try {
       InetAddress address = InetAddress.getByName(host);
       // Debian maps the machine's own name to a loopback address, which other nodes cannot reach.
       if (address.isLoopbackAddress() && !LOOPBACK.matcher(host).matches()) {
-        section.refuse(
+        section.addError(
             "host",
             "host name '"
                 + host
@@ -94,8 +95,8 @@ public record NetworkSettings(
                 + ", which other machines cannot reach",
             "use the address of a network interface, e.g. 10.0.0.5, or fix /etc/hosts");
       }
-    } catch (UnknownHostException unknown) {
-      section.refuse(
+    } catch (UnknownHostException e) {
+      section.addError(
           "host", "cannot resolve host name '" + host + "'", "use an IP address, e.g. 10.0.0.5");
     }
   }

@@ -16,7 +16,7 @@ import java.util.TreeSet;
 /**
  * The validated settings of a node. Most subsystems have a component here; {@link #read} shows the
  * section of {@code reference.conf} for each. {@code HostSettings}, {@code StreamSettings} and
- * {@code StoreSettings} are read separately from {@link #all}.
+ * {@code StoreSettings} are read separately from {@link #effectiveConfig}.
  *
  * @param name the node name
  * @param data the data directory
@@ -36,7 +36,7 @@ import java.util.TreeSet;
  * @param sharing where the home's job records are stored
  * @param users multi-user mode and user roles
  * @param unsafe switches that disable guarantees, for fault-injection tests
- * @param given everything set outside {@code reference.conf}, including Pekko's keys
+ * @param overrides everything set outside {@code reference.conf}, including Pekko's keys
  */
 public record NodeSettings(
     NodeName name,
@@ -57,7 +57,7 @@ public record NodeSettings(
     SharedSettings sharing,
     MultiUserSettings users,
     UnsafeSettings unsafe,
-    Config given) {
+    Config overrides) {
   /** The role of a node that stores and manages the jobs submitted to it. */
   public static final String HOME = "home";
 
@@ -67,11 +67,11 @@ public record NodeSettings(
   private static final Set<String> ROLES = Set.of(HOME, HOST);
 
   /** Returns the effective value of every key, including Pekko's. */
-  public Config all() {
-    return given.withFallback(ConfigFactory.defaultReference());
+  public Config effectiveConfig() {
+    return overrides.withFallback(ConfigFactory.defaultReference());
   }
 
-  public NodeSettings on(MachineSettings machine) {
+  public NodeSettings withMachine(MachineSettings machine) {
     return new NodeSettings(
         name,
         data,
@@ -91,43 +91,45 @@ public record NodeSettings(
         sharing,
         users,
         unsafe,
-        given);
+        overrides);
   }
 
-  static NodeSettings read(ConfigSection mosd, DefaultPaths places, Config given) {
+  static NodeSettings read(ConfigSection mosd, DefaultPaths defaultPaths, Config overrides) {
     NodeName name =
         mosd.isAuto("name")
-            ? mosd.parsed("name", auto -> NodeName.of(places.shortHostName()))
-            : mosd.parsed("name", NodeName::of);
+            ? mosd.parse("name", ignored -> NodeName.of(defaultPaths.shortHostName()))
+            : mosd.parse("name", NodeName::of);
     Set<String> roles = new TreeSet<>(mosd.list("role"));
     if (roles.isEmpty() || !ROLES.containsAll(roles)) {
-      mosd.refuse(
+      mosd.addError(
           "role",
           "invalid value '" + String.join(",", roles) + "' for mosd.role",
           "use home, host or both");
     }
-    MultiUserSettings users = MultiUserSettings.read(mosd.in("users"));
+    MultiUserSettings users = MultiUserSettings.read(mosd.subsection("users"));
     return new NodeSettings(
         name,
         mosd.isAuto("data")
-            ? places.dataDirectory(name == null ? "nameless" : name.value())
-            : places.absolute(mosd.text("data")),
-        mosd.isAuto("key-dir") ? places.keyDirectory() : places.absolute(mosd.text("key-dir")),
+            ? defaultPaths.dataDirectory(name == null ? "nameless" : name.value())
+            : defaultPaths.toAbsolutePath(mosd.text("data")),
+        mosd.isAuto("key-dir")
+            ? defaultPaths.keyDirectory()
+            : defaultPaths.toAbsolutePath(mosd.text("key-dir")),
         Set.copyOf(roles),
         NetworkSettings.read(mosd),
         MachineSettings.read(mosd),
-        ClusterSettings.read(mosd.in("cluster"), users.shared()),
-        ShutdownSettings.read(mosd.in("shutdown")),
+        ClusterSettings.read(mosd.subsection("cluster"), users.shared()),
+        ShutdownSettings.read(mosd.subsection("shutdown")),
         PolicySettings.read(mosd),
-        KeeperSettings.read(mosd.in("keeper")),
-        HomeSettings.read(mosd.in("home")),
-        LoadSettings.read(mosd.in("load")),
-        ScheduleSettings.read(mosd.in("schedule"), mosd.in("guests")),
-        GatewaySettings.read(mosd.in("gateway")),
-        FilesSettings.read(mosd.in("files")),
-        SharedSettings.read(mosd.in("store")),
+        KeeperSettings.read(mosd.subsection("keeper")),
+        HomeSettings.read(mosd.subsection("home")),
+        LoadSettings.read(mosd.subsection("load")),
+        ScheduleSettings.read(mosd.subsection("schedule"), mosd.subsection("guests")),
+        GatewaySettings.read(mosd.subsection("gateway")),
+        FilesSettings.read(mosd.subsection("files")),
+        SharedSettings.read(mosd.subsection("store")),
         users,
-        UnsafeSettings.read(mosd.in("unsafe")),
-        given);
+        UnsafeSettings.read(mosd.subsection("unsafe")),
+        overrides);
   }
 }

@@ -31,16 +31,16 @@ import java.util.TreeMap;
  */
 public final class SettingsLoader {
   private static final String ROOT = "mosd";
-  private static final String VARIABLE = "MOSD_";
-  private static final String OWN_FILE = "mosd.conf";
+  private static final String VARIABLE_PREFIX = "MOSD_";
+  private static final String DEFAULT_FILE_NAME = "mosd.conf";
 
   /**
    * Variables that are read by launchers or the option parser and do not correspond to a setting.
    */
-  private static final Set<String> OTHER_VARIABLES =
+  private static final Set<String> NON_SETTING_VARIABLES =
       Set.of("MOSD_CONFIG", "MOSD_HEAP", "MOSD_JAVA_OPTS", "MOSD_HOME", "MOSD_LOG_LEVEL");
 
-  private static final Map<String, String> RENAMED =
+  private static final Map<String, String> RENAMED_KEYS =
       Map.of(
           "mosd.seeds", "mosd.seed",
           "mosd.roles", "mosd.role",
@@ -48,8 +48,8 @@ public final class SettingsLoader {
           "mosd.resources", "mosd.resource");
 
   private final Config reference;
-  private final Map<String, ConfigValue> known = new TreeMap<>();
-  private final List<String> noSections = new ArrayList<>();
+  private final Map<String, ConfigValue> knownSettings = new TreeMap<>();
+  private final List<String> invalidSections = new ArrayList<>();
   private final Map<String, String> environment;
   private final ConfigProblems problems;
 
@@ -57,7 +57,7 @@ public final class SettingsLoader {
     this.reference = ConfigFactory.defaultReference();
     this.environment = environment;
     this.problems = problems;
-    collect(ROOT, reference.getObject(ROOT));
+    collectSettings(ROOT, reference.getObject(ROOT));
   }
 
   /**
@@ -75,55 +75,61 @@ public final class SettingsLoader {
       Map<String, String> environment,
       ConfigProblems problems) {
     SettingsLoader loader = new SettingsLoader(environment, problems);
-    Config given =
-        flagged(flags)
+    Config overrides =
+        fromFlags(flags)
             .withFallback(loader.fromEnvironment())
             .withFallback(file == null ? ConfigFactory.empty() : loader.fromFile(file));
-    Config all = given.withFallback(loader.reference);
-    ConfigSection mosd = new ConfigSection(ROOT, all, loader.reference, problems);
-    return NodeSettings.read(mosd, new DefaultPaths(environment), given);
+    Config mergedConfig = overrides.withFallback(loader.reference);
+    ConfigSection mosd = new ConfigSection(ROOT, mergedConfig, loader.reference, problems);
+    return NodeSettings.read(mosd, new DefaultPaths(environment), overrides);
   }
 
   /** Returns true if the key, which includes the {@code mosd.} prefix, names a setting. */
   public static boolean isSetting(String key) {
-    return new SettingsLoader(Map.of(), new ConfigProblems()).known.containsKey(key);
+    return new SettingsLoader(Map.of(), new ConfigProblems()).knownSettings.containsKey(key);
   }
 
   /**
    * Returns the path of the configuration file: the explicit file, else {@code MOSD_CONFIG}, else
    * {@code mosd.conf} in the key directory, which need not exist.
    *
-   * @param named the value of {@code --config}, or null
+   * @param explicitFile the value of {@code --config}, or null
    * @param keyDirectory the value of {@code --key-dir}, or null
    * @param environment the process environment
    */
-  public static Path fileOf(Path named, String keyDirectory, Map<String, String> environment) {
+  public static Path configFilePath(
+      Path explicitFile, String keyDirectory, Map<String, String> environment) {
     String variable = environment.getOrDefault("MOSD_CONFIG", "");
-    if (named != null || !variable.isEmpty()) {
-      return named != null ? named : Path.of(variable);
+    if (explicitFile != null || !variable.isEmpty()) {
+      return explicitFile != null ? explicitFile : Path.of(variable);
     }
-    DefaultPaths places = new DefaultPaths(environment);
+    DefaultPaths defaultPaths = new DefaultPaths(environment);
     String directory =
         keyDirectory != null ? keyDirectory : environment.getOrDefault("MOSD_KEY_DIR", "");
-    boolean usual = directory.isEmpty() || directory.equals(ConfigSection.AUTO);
-    return (usual ? places.keyDirectory() : places.absolute(directory)).resolve(OWN_FILE);
+    boolean isDefaultDirectory = directory.isEmpty() || directory.equals(ConfigSection.AUTO);
+    return (isDefaultDirectory
+            ? defaultPaths.keyDirectory()
+            : defaultPaths.toAbsolutePath(directory))
+        .resolve(DEFAULT_FILE_NAME);
   }
 
   /**
-   * Like {@link #fileOf}, but returns null if no file was specified and the default file does not
-   * exist.
+   * Like {@link #configFilePath}, but returns null if no file was specified and the default file
+   * does not exist.
    *
-   * @param named the value of {@code --config}, or null
+   * @param explicitFile the value of {@code --config}, or null
    * @param keyDirectory the value of {@code --key-dir}, or null
    * @param environment the process environment
    */
-  public static Path fileToRead(Path named, String keyDirectory, Map<String, String> environment) {
-    Path file = fileOf(named, keyDirectory, environment);
-    boolean own = named == null && environment.getOrDefault("MOSD_CONFIG", "").isEmpty();
-    return own && !Files.exists(file) ? null : file;
+  public static Path fileToRead(
+      Path explicitFile, String keyDirectory, Map<String, String> environment) {
+    Path file = configFilePath(explicitFile, keyDirectory, environment);
+    boolean isDefaultFile =
+        explicitFile == null && environment.getOrDefault("MOSD_CONFIG", "").isEmpty();
+    return isDefaultFile && !Files.exists(file) ? null : file;
   }
 
-  private static Config flagged(Map<String, Object> flags) {
+  private static Config fromFlags(Map<String, Object> flags) {
     Config config = ConfigFactory.empty();
     for (Map.Entry<String, Object> flag : flags.entrySet()) {
       ConfigValue value =
@@ -135,23 +141,23 @@ public final class SettingsLoader {
   }
 
   private Config fromEnvironment() {
-    Map<String, String> keyOf = new TreeMap<>();
-    known.keySet().forEach(key -> keyOf.put(variable(key), key));
+    Map<String, String> keysByVariable = new TreeMap<>();
+    knownSettings.keySet().forEach(key -> keysByVariable.put(variableName(key), key));
     Config config = ConfigFactory.empty();
-    for (Map.Entry<String, String> each : new TreeMap<>(environment).entrySet()) {
-      String variable = each.getKey();
-      String key = keyOf.get(variable);
-      if (key != null && !each.getValue().isEmpty()) {
+    for (Map.Entry<String, String> entry : new TreeMap<>(environment).entrySet()) {
+      String variable = entry.getKey();
+      String key = keysByVariable.get(variable);
+      if (key != null && !entry.getValue().isEmpty()) {
         ConfigValue value =
-            ConfigValueFactory.fromAnyRef(each.getValue())
+            ConfigValueFactory.fromAnyRef(entry.getValue())
                 .withOrigin(ConfigOriginFactory.newSimple(variable));
         config = config.withValue(key, value);
       } else if (key == null
-          && variable.startsWith(VARIABLE)
-          && !OTHER_VARIABLES.contains(variable)) {
-        problems.warn(
+          && variable.startsWith(VARIABLE_PREFIX)
+          && !NON_SETTING_VARIABLES.contains(variable)) {
+        problems.addWarning(
             "ignoring environment variable " + variable + ": no such setting",
-            Nearest.hint(variable, keyOf.keySet()));
+            Nearest.hint(variable, keysByVariable.keySet()));
       }
     }
     return config;
@@ -160,30 +166,30 @@ public final class SettingsLoader {
   private Config fromFile(Path file) {
     try {
       Config config = ConfigFile.read(file).resolve();
-      for (Map.Entry<String, String> renamed : RENAMED.entrySet()) {
-        config = withNewName(config, renamed.getKey(), renamed.getValue());
+      for (Map.Entry<String, String> rename : RENAMED_KEYS.entrySet()) {
+        config = withNewName(config, rename.getKey(), rename.getValue());
       }
-      checkKnown("", config.root());
-      config.entrySet().forEach(each -> checkTyped(each.getKey(), each.getValue()));
-      for (String each : noSections) {
+      checkKnownKeys("", config.root());
+      config.entrySet().forEach(entry -> checkTypography(entry.getKey(), entry.getValue()));
+      for (String sectionPath : invalidSections) {
         // Fall back to the section's defaults, so that further errors can be found.
-        config = config.withoutPath(each);
+        config = config.withoutPath(sectionPath);
       }
       return config;
-    } catch (ConfigException.IO | IOException | UncheckedIOException unreadable) {
-      problems.refuse(
+    } catch (ConfigException.IO | IOException | UncheckedIOException e) {
+      problems.addError(
           "cannot read configuration file '" + file + "'",
           "check that the file exists and that you have permission to read it");
-    } catch (ConfigException malformed) {
-      if (malformed.getCause() instanceof NotText unclear) {
-        String name = malformed.getMessage();
-        problems.refuse(
-            unclear.what(name), unclear.hint(name, "use a plain text file for the configuration"));
+    } catch (ConfigException e) {
+      if (e.getCause() instanceof NotText notText) {
+        String name = e.getMessage();
+        problems.addError(
+            notText.what(name), notText.hint(name, "use a plain text file for the configuration"));
         return ConfigFactory.empty();
       }
       String message =
-          malformed.getMessage().lines().findFirst().orElse("cannot parse the configuration file");
-      problems.refuse(
+          e.getMessage().lines().findFirst().orElse("cannot parse the configuration file");
+      problems.addError(
           message.replaceFirst("^(.*?): (\\d+): ", "$1:$2: "),
           "fix this error and try again; the rest of the file has not been checked");
     }
@@ -194,14 +200,18 @@ public final class SettingsLoader {
    * Rejects values that start with a typographic character. Curly quotes, for example, would become
    * part of the value.
    */
-  private void checkTyped(String key, ConfigValue value) {
+  private void checkTypography(String key, ConfigValue value) {
     if (value instanceof ConfigList list) {
-      list.forEach(each -> checkTyped(key, each));
+      list.forEach(item -> checkTypography(key, item));
     } else if (value.unwrapped() instanceof String text && !text.isEmpty()) {
-      String sign = Typeset.sign(text.charAt(0));
-      if (sign != null) {
-        problems.refuse(
-            ConfigProblems.place(value.origin()) + ": the value of " + key + " begins with " + sign,
+      String characterName = Typeset.sign(text.charAt(0));
+      if (characterName != null) {
+        problems.addError(
+            ConfigProblems.describeOrigin(value.origin())
+                + ": the value of "
+                + key
+                + " begins with "
+                + characterName,
             "retype the value with plain ASCII quotes, dashes and spaces");
       }
     }
@@ -212,58 +222,65 @@ public final class SettingsLoader {
       return config;
     }
     ConfigValue value = config.getValue(oldName);
-    problems.warn(
-        ConfigProblems.place(value.origin()) + ": " + oldName + " has been renamed to " + newName,
+    problems.addWarning(
+        ConfigProblems.describeOrigin(value.origin())
+            + ": "
+            + oldName
+            + " has been renamed to "
+            + newName,
         "use the new name; the old one still works");
-    Config without = config.withoutPath(oldName);
-    return without.hasPath(newName) ? without : without.withValue(newName, value);
+    Config withoutOldName = config.withoutPath(oldName);
+    return withoutOldName.hasPath(newName)
+        ? withoutOldName
+        : withoutOldName.withValue(newName, value);
   }
 
-  private void checkKnown(String prefix, ConfigObject object) {
+  private void checkKnownKeys(String prefix, ConfigObject object) {
     for (Map.Entry<String, ConfigValue> entry : object.entrySet()) {
       String key = prefix + ConfigUtil.quoteString(entry.getKey()).replace("\"", "");
       ConfigValue value = entry.getValue();
-      if (key.equals("pekko") || known.containsKey(key)) {
+      if (key.equals("pekko") || knownSettings.containsKey(key)) {
         continue;
       }
-      boolean section = known.keySet().stream().anyMatch(each -> each.startsWith(key + "."));
-      if (section && value instanceof ConfigObject inner) {
-        checkKnown(key + ".", inner);
-      } else if (section) {
-        problems.refuse(
-            ConfigProblems.place(value.origin())
+      boolean isSection =
+          knownSettings.keySet().stream().anyMatch(knownKey -> knownKey.startsWith(key + "."));
+      if (isSection && value instanceof ConfigObject subsection) {
+        checkKnownKeys(key + ".", subsection);
+      } else if (isSection) {
+        problems.addError(
+            ConfigProblems.describeOrigin(value.origin())
                 + ": "
                 + key
                 + " is a section and cannot be set to a value",
             "write " + key + " { ... }");
-        noSections.add(key);
+        invalidSections.add(key);
       } else {
-        problems.refuse(
-            ConfigProblems.place(value.origin()) + ": no such setting: " + key,
-            Nearest.hint(key, known.keySet()));
+        problems.addError(
+            ConfigProblems.describeOrigin(value.origin()) + ": no such setting: " + key,
+            Nearest.hint(key, knownSettings.keySet()));
       }
     }
   }
 
-  private void collect(String path, ConfigObject object) {
+  private void collectSettings(String path, ConfigObject object) {
     object.forEach(
         (name, value) -> {
           String key = path + "." + name;
-          boolean section =
+          boolean isSection =
               value.valueType() == ConfigValueType.OBJECT && !((ConfigObject) value).isEmpty();
-          if (section) {
-            collect(key, (ConfigObject) value);
+          if (isSection) {
+            collectSettings(key, (ConfigObject) value);
           } else {
-            known.put(key, value);
+            knownSettings.put(key, value);
           }
         });
   }
 
   /** Returns the deprecated alias of a key, or null if there is none. */
   static String formerName(String key) {
-    for (Map.Entry<String, String> renamed : RENAMED.entrySet()) {
-      if (renamed.getValue().equals(key)) {
-        return renamed.getKey();
+    for (Map.Entry<String, String> rename : RENAMED_KEYS.entrySet()) {
+      if (rename.getValue().equals(key)) {
+        return rename.getKey();
       }
     }
     return null;
@@ -273,7 +290,7 @@ public final class SettingsLoader {
    * Returns the environment variable for a key, e.g. {@code MOSD_CLUSTER_STABLE_AFTER} for {@code
    * mosd.cluster.stable-after}.
    */
-  public static String variable(String key) {
+  public static String variableName(String key) {
     return key.replace('.', '_').replace('-', '_').toUpperCase(Locale.ROOT);
   }
 }

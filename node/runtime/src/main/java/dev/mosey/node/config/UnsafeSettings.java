@@ -9,10 +9,10 @@ import java.time.Duration;
  *
  * @param rules the enabled rules that keep a task from running twice at once
  * @param sync whether writes are synced to disk before they are acknowledged
- * @param cutBack whether stored output is truncated when a task restarts
- * @param disorder the fraction of messages that are duplicated, and also the fraction that are
- *     delayed
- * @param disorderMost the maximum injected delay
+ * @param truncateOutput whether stored output is truncated when a task restarts
+ * @param messageFaultRate the fraction of messages that are duplicated, and also the fraction that
+ *     are delayed
+ * @param messageDelayMax the maximum injected delay
  * @param haltAt the simple class name of the effect before which the daemon halts, or empty for
  *     none
  * @param haltCount the occurrence of that effect before which the daemon halts, counted from 1
@@ -20,19 +20,19 @@ import java.time.Duration;
 public record UnsafeSettings(
     SafetyRules rules,
     boolean sync,
-    boolean cutBack,
-    double disorder,
-    Duration disorderMost,
+    boolean truncateOutput,
+    double messageFaultRate,
+    Duration messageDelayMax,
     String haltAt,
     int haltCount) {
-  private static final int COUNT_MOST = 1_000_000;
+  private static final int HALT_COUNT_MAX = 1_000_000;
 
   /** Returns true if any guarantee is disabled or any fault is injected. */
-  public boolean isOn() {
+  public boolean isEnabled() {
     return !rules.equals(SafetyRules.SAFE)
         || !sync
-        || !cutBack
-        || disorder > 0
+        || !truncateOutput
+        || messageFaultRate > 0
         || !haltAt.isEmpty();
   }
 
@@ -44,6 +44,6 @@ public record UnsafeSettings(
         section.number("disorder", 0, 1),
         section.duration("disorder-most", Duration.ofMillis(1), Duration.ofMinutes(1)),
         section.text("halt-at"),
-        section.whole("halt-count", 1, COUNT_MOST));
+        section.integer("halt-count", 1, HALT_COUNT_MAX));
   }
 }

@@ -57,7 +57,7 @@ public final class DirectoryInspector {
    * @param id the directory's {@link DirectoryId} on the node that compared, or null
    * @param ability whether that node can mount the files of other nodes; null if not reported
    */
-  public record Finding(Verdict verdict, String id, ExportRules.Ability ability) {
+  public record Finding(Verdict verdict, String id, ExportRules.MountCapability ability) {
     /** Creates a finding without mount capability information. */
     public Finding(Verdict verdict, String id) {
       this(verdict, id, null);
@@ -65,11 +65,11 @@ public final class DirectoryInspector {
   }
 
   /** Both ids are part of the key, so a verdict does not outlive a mount on either side. */
-  private record Pair(String theirs, String ours) {}
+  private record IdPair(String remoteId, String localId) {}
 
   private final Users users;
   private final Function<Path, String> ids;
-  private final ExpiringCache<Pair, Verdict> verdicts;
+  private final ExpiringCache<IdPair, Verdict> verdicts;
 
   /** Creates the inspector of a node. The clock is monotonic and counts milliseconds. */
   public DirectoryInspector(Users users, LongSupplier clock) {
@@ -84,38 +84,38 @@ public final class DirectoryInspector {
 
   /** Returns the directory's id on this node, or null if the user cannot reach it. */
   public String idOf(String user, String path) throws IOException {
-    return users.as(user, () -> ids.apply(Path.of(path)));
+    return users.callAs(user, () -> ids.apply(Path.of(path)));
   }
 
   /** Compares this node's directory with the evidence. */
   public Finding compare(Evidence evidence) throws IOException {
-    String ours = idOf(evidence.user(), evidence.path());
-    if (ours == null) {
+    String localId = idOf(evidence.user(), evidence.path());
+    if (localId == null) {
       return new Finding(Verdict.MISSING, null);
     }
-    if (ours.equals(evidence.id())) {
-      return new Finding(Verdict.SAME, ours);
+    if (localId.equals(evidence.id())) {
+      return new Finding(Verdict.SAME, localId);
     }
-    Pair pair = new Pair(evidence.id(), ours);
+    IdPair pair = new IdPair(evidence.id(), localId);
     if (evidence.marker() == null && evidence.stamp() == null) {
-      Verdict known = verdicts.get(pair);
-      return new Finding(known == null ? Verdict.UNKNOWN : known, ours);
+      Verdict cachedVerdict = verdicts.get(pair);
+      return new Finding(cachedVerdict == null ? Verdict.UNKNOWN : cachedVerdict, localId);
     }
-    Verdict verdict = users.as(evidence.user(), () -> examine(evidence));
+    Verdict verdict = users.callAs(evidence.user(), () -> examine(evidence));
     verdicts.put(pair, verdict);
-    return new Finding(verdict, ours);
+    return new Finding(verdict, localId);
   }
 
   /** Caches a finding about this node under an additional id of the remote directory. */
-  void remember(String theirs, Finding finding) {
+  void cacheFinding(String remoteId, Finding finding) {
     if (finding.id() != null && finding.verdict() != Verdict.UNKNOWN) {
-      verdicts.put(new Pair(theirs, finding.id()), finding.verdict());
+      verdicts.put(new IdPair(remoteId, finding.id()), finding.verdict());
     }
   }
 
-  /** Creates a marker if possible. The caller must pass the result to {@link #withdraw}. */
-  Evidence prove(String user, String path, String id) throws IOException {
-    return users.as(
+  /** Creates a marker if possible. The caller must pass the result to {@link #deleteMarker}. */
+  Evidence createEvidence(String user, String path, String id) throws IOException {
+    return users.callAs(
         user,
         () -> {
           String marker = DirectoryMarker.create(Path.of(path));
@@ -123,9 +123,9 @@ public final class DirectoryInspector {
         });
   }
 
-  void withdraw(Evidence evidence) throws IOException {
+  void deleteMarker(Evidence evidence) throws IOException {
     if (evidence.marker() != null) {
-      users.run(
+      users.runAs(
           evidence.user(),
           () -> DirectoryMarker.delete(Path.of(evidence.path()), evidence.marker()));
     }
@@ -143,12 +143,12 @@ public final class DirectoryInspector {
 
   private static Stamp stamp(Path directory) throws IOException {
     // Opening the directory makes an NFS client refresh its cached attributes.
-    Map<String, Object> found;
+    Map<String, Object> attributes;
     try (DirectoryStream<Path> _ = Files.newDirectoryStream(directory)) {
-      found = Files.readAttributes(directory, "unix:ino,ctime");
+      attributes = Files.readAttributes(directory, "unix:ino,ctime");
     }
     return new Stamp(
-        found.get("ino") + " " + found.get("ctime"),
+        attributes.get("ino") + " " + attributes.get("ctime"),
         NETWORK_FILE_SYSTEMS.matcher(Files.getFileStore(directory).type()).matches());
   }
 }

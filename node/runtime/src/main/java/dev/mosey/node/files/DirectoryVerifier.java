@@ -42,7 +42,7 @@ public final class DirectoryVerifier {
   private final NodeName self;
   private final DirectoryInspector inspector;
   private final DirectoryPeers peers;
-  private final Executor blocking;
+  private final Executor blockingExecutor;
   private final ExpiringCache<Survey, CompletableFuture<Map<NodeName, Finding>>> surveys;
 
   /** Creates the verifier of a node. The clock is monotonic and counts milliseconds. */
@@ -50,12 +50,12 @@ public final class DirectoryVerifier {
       NodeName self,
       DirectoryInspector inspector,
       DirectoryPeers peers,
-      Executor blocking,
+      Executor blockingExecutor,
       LongSupplier clock) {
     this.self = self;
     this.inspector = inspector;
     this.peers = peers;
-    this.blocking = blocking;
+    this.blockingExecutor = blockingExecutor;
     this.surveys = new ExpiringCache<>(SURVEY_LIFETIME, clock);
   }
 
@@ -84,28 +84,29 @@ public final class DirectoryVerifier {
       String user, String path, String id, List<NodeName> nodes) {
     return surveys.getOrAdd(
         new Survey(user, path, id, nodes),
-        () -> CompletableFuture.supplyAsync(() -> check(user, path, id, nodes), blocking));
+        () -> CompletableFuture.supplyAsync(() -> check(user, path, id, nodes), blockingExecutor));
   }
 
   /**
    * Like {@link #survey}, but uncached and blocking. A marker is created only if a node needs one.
    */
   public Map<NodeName, Finding> check(String user, String path, String id, List<NodeName> nodes) {
-    Map<NodeName, Finding> findings = ask(nodes, new Evidence(user, path, id, null, null));
-    List<NodeName> undecided =
+    Map<NodeName, Finding> findings =
+        collectFindings(nodes, new Evidence(user, path, id, null, null));
+    List<NodeName> undecidedNodes =
         nodes.stream()
             .filter(node -> findings.get(node).verdict() == Verdict.UNKNOWN)
             .filter(node -> findings.get(node).id() != null)
             .toList();
-    if (undecided.isEmpty()) {
+    if (undecidedNodes.isEmpty()) {
       return findings;
     }
     try {
-      Evidence evidence = inspector.prove(user, path, id);
+      Evidence evidence = inspector.createEvidence(user, path, id);
       try {
-        findings.putAll(ask(undecided, evidence));
+        findings.putAll(collectFindings(undecidedNodes, evidence));
       } finally {
-        inspector.withdraw(evidence);
+        inspector.deleteMarker(evidence);
       }
     } catch (IOException e) {
       LOG.warn("event=directory-check-failed path=\"{}\" reason=\"{}\"", path, e.getMessage());
@@ -114,12 +115,12 @@ public final class DirectoryVerifier {
   }
 
   /** Sends the evidence to all of the nodes at once and collects their findings; blocks. */
-  public Map<NodeName, Finding> ask(Collection<NodeName> nodes, Evidence evidence) {
+  public Map<NodeName, Finding> collectFindings(Collection<NodeName> nodes, Evidence evidence) {
     Map<NodeName, CompletableFuture<Finding>> calls = new HashMap<>();
     for (NodeName node : nodes) {
       CompletableFuture<Finding> call =
           node.equals(self)
-              ? CompletableFuture.supplyAsync(() -> compare(evidence), blocking)
+              ? CompletableFuture.supplyAsync(() -> compare(evidence), blockingExecutor)
               : peers.compare(node, evidence);
       calls.put(
           node,
@@ -133,24 +134,27 @@ public final class DirectoryVerifier {
 
   /** Returns whether this node shares the directory of another node's job. Never fails. */
   public CompletableFuture<Verdict> verdict(JobSpec spec) {
-    return CompletableFuture.supplyAsync(() -> verdict(spec, spec.origin()), blocking)
+    return CompletableFuture.supplyAsync(() -> verdict(spec, spec.origin()), blockingExecutor)
         .completeOnTimeout(Verdict.UNKNOWN, HOST_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
         .exceptionally(failure -> Verdict.UNKNOWN);
   }
 
   private Verdict verdict(JobSpec spec, DirectoryOrigin origin) {
-    Finding known = compare(new Evidence(spec.user(), origin.path(), origin.id(), null, null));
-    if (known.verdict() != Verdict.UNKNOWN) {
-      return known.verdict();
+    Finding localFinding =
+        compare(new Evidence(spec.user(), origin.path(), origin.id(), null, null));
+    if (localFinding.verdict() != Verdict.UNKNOWN) {
+      return localFinding.verdict();
     }
-    Finding checked =
+    Finding originFinding =
         peers
             .requestCheck(origin.node(), spec.user(), origin.path())
             .exceptionally(failure -> UNDETERMINED)
             .join();
-    inspector.remember(origin.id(), checked);
+    inspector.cacheFinding(origin.id(), originFinding);
     // While the origin is unreachable, the verification made at submit time still applies.
-    boolean wasProven = known.id() != null && origin.sharedWith().contains(self);
-    return checked.verdict() == Verdict.UNKNOWN && wasProven ? Verdict.SAME : checked.verdict();
+    boolean wasVerified = localFinding.id() != null && origin.sharedWith().contains(self);
+    return originFinding.verdict() == Verdict.UNKNOWN && wasVerified
+        ? Verdict.SAME
+        : originFinding.verdict();
   }
 }

@@ -12,10 +12,10 @@ public interface JobFiles {
   /**
    * The result of preparing a job's files on this node.
    *
-   * @param obstacle why the job cannot run here, or null
+   * @param failureReason why the job cannot run here, or null
    * @param mount null if the job needs none
    */
-  record Access(String obstacle, HostMount mount) {}
+  record Access(String failureReason, HostMount mount) {}
 
   /** Checks the job's directory, and mounts its exports if it needs them. Never fails. */
   CompletableFuture<Access> prepare(JobSpec spec);

@@ -20,7 +20,7 @@ public final class SubmitterFiles implements JobFiles {
   private final DirectoryVerifier verifier;
   private final FileService service;
   private final Supplier<CompletableFuture<Partners>> partners;
-  private final Executor blocking;
+  private final Executor blockingExecutor;
 
   /** Creates the file access service of one host. */
   public SubmitterFiles(
@@ -28,12 +28,12 @@ public final class SubmitterFiles implements JobFiles {
       DirectoryVerifier verifier,
       FileService service,
       Supplier<CompletableFuture<Partners>> partners,
-      Executor blocking) {
+      Executor blockingExecutor) {
     this.self = self;
     this.verifier = verifier;
     this.service = service;
     this.partners = partners;
-    this.blocking = blocking;
+    this.blockingExecutor = blockingExecutor;
   }
 
   @Override
@@ -48,7 +48,10 @@ public final class SubmitterFiles implements JobFiles {
             verdict ->
                 ExportRules.toMount(origin.exports(), verdict == Verdict.SAME).isEmpty()
                     ? refuse(DirectoryRules.obstacle(verdict, origin, null))
-                    : partners.get().thenComposeAsync(all -> mount(spec, verdict, all), blocking))
+                    : partners
+                        .get()
+                        .thenComposeAsync(
+                            partnerConfig -> mount(spec, verdict, partnerConfig), blockingExecutor))
         .exceptionally(
             failure -> {
               Throwable cause =
@@ -57,21 +60,23 @@ public final class SubmitterFiles implements JobFiles {
             });
   }
 
-  private CompletableFuture<Access> mount(JobSpec spec, Verdict verdict, Partners all) {
+  private CompletableFuture<Access> mount(JobSpec spec, Verdict verdict, Partners partnerConfig) {
     DirectoryOrigin origin = spec.origin();
-    boolean isPartner = !all.cluster(self).equals(all.cluster(origin.node()));
-    String cannotMount =
-        ExportRules.obstacle(origin.exports(), service.ability(), Op.PROTOCOL_VERSION, isPartner);
-    String obstacle = DirectoryRules.obstacle(verdict, origin, cannotMount);
-    return obstacle != null
-        ? refuse(obstacle)
+    boolean isPartner =
+        !partnerConfig.clusterOf(self).equals(partnerConfig.clusterOf(origin.node()));
+    String mountFailure =
+        ExportRules.obstacle(
+            origin.exports(), service.mountCapability(), Op.PROTOCOL_VERSION, isPartner);
+    String failureReason = DirectoryRules.obstacle(verdict, origin, mountFailure);
+    return failureReason != null
+        ? refuse(failureReason)
         : service
             .mounts()
             .acquire(spec, verdict == Verdict.SAME)
             .thenApply(mount -> new Access(null, mount));
   }
 
-  private static CompletableFuture<Access> refuse(String obstacle) {
-    return CompletableFuture.completedFuture(new Access(obstacle, null));
+  private static CompletableFuture<Access> refuse(String failureReason) {
+    return CompletableFuture.completedFuture(new Access(failureReason, null));
   }
 }

@@ -1,7 +1,7 @@
 package dev.mosey.node.gateway;
 
 import static dev.mosey.policy.right.Permission.ADMINISTRATOR;
-import static dev.mosey.policy.right.Permission.KNOWN;
+import static dev.mosey.policy.right.Permission.AUTHENTICATED;
 import static dev.mosey.policy.right.Permission.OWNER;
 import static dev.mosey.policy.right.Permission.SELF;
 
@@ -30,33 +30,33 @@ import java.util.function.Function;
  */
 final class AccessCheck {
   /** The permission that each route requires. Routes that are not listed are denied. */
-  static final Map<String, Permission> NEEDED =
+  static final Map<String, Permission> REQUIRED_PERMISSIONS =
       Map.ofEntries(
-          Map.entry("GET jobs", KNOWN),
-          Map.entry("GET jobs/last", KNOWN),
-          Map.entry("GET jobs/*", KNOWN),
-          Map.entry("GET jobs/*/wait", KNOWN),
-          Map.entry("GET jobs/*/elements", KNOWN),
-          Map.entry("GET jobs/*/usage", KNOWN),
-          Map.entry("GET jobs/*/why", KNOWN),
-          Map.entry("GET history", KNOWN),
-          Map.entry("GET processes", KNOWN),
-          Map.entry("GET processes/*/prospects", KNOWN),
-          Map.entry("GET why", KNOWN),
-          Map.entry("GET moves", KNOWN),
-          Map.entry("GET shares", KNOWN),
-          Map.entry("GET nodes", KNOWN),
-          Map.entry("GET nodes/best", KNOWN),
-          Map.entry("GET nodes/*", KNOWN),
-          Map.entry("GET status", KNOWN),
-          Map.entry("GET curves", KNOWN),
-          Map.entry("GET features", KNOWN),
-          Map.entry("GET links", KNOWN),
-          Map.entry("GET tunes", KNOWN),
-          Map.entry("GET partners", KNOWN),
-          Map.entry("GET events", KNOWN),
-          Map.entry("GET openapi.json", KNOWN),
-          Map.entry("POST jobs", KNOWN),
+          Map.entry("GET jobs", AUTHENTICATED),
+          Map.entry("GET jobs/last", AUTHENTICATED),
+          Map.entry("GET jobs/*", AUTHENTICATED),
+          Map.entry("GET jobs/*/wait", AUTHENTICATED),
+          Map.entry("GET jobs/*/elements", AUTHENTICATED),
+          Map.entry("GET jobs/*/usage", AUTHENTICATED),
+          Map.entry("GET jobs/*/why", AUTHENTICATED),
+          Map.entry("GET history", AUTHENTICATED),
+          Map.entry("GET processes", AUTHENTICATED),
+          Map.entry("GET processes/*/prospects", AUTHENTICATED),
+          Map.entry("GET why", AUTHENTICATED),
+          Map.entry("GET moves", AUTHENTICATED),
+          Map.entry("GET shares", AUTHENTICATED),
+          Map.entry("GET nodes", AUTHENTICATED),
+          Map.entry("GET nodes/best", AUTHENTICATED),
+          Map.entry("GET nodes/*", AUTHENTICATED),
+          Map.entry("GET status", AUTHENTICATED),
+          Map.entry("GET curves", AUTHENTICATED),
+          Map.entry("GET features", AUTHENTICATED),
+          Map.entry("GET links", AUTHENTICATED),
+          Map.entry("GET tunes", AUTHENTICATED),
+          Map.entry("GET partners", AUTHENTICATED),
+          Map.entry("GET events", AUTHENTICATED),
+          Map.entry("GET openapi.json", AUTHENTICATED),
+          Map.entry("POST jobs", AUTHENTICATED),
           Map.entry("DELETE jobs/*", OWNER),
           Map.entry("POST jobs/*/cancel", OWNER),
           Map.entry("POST jobs/*/hold", OWNER),
@@ -84,7 +84,7 @@ final class AccessCheck {
           Map.entry("GET audit", ADMINISTRATOR));
 
   /** Routes whose responses contain jobs, which are redacted for users other than the owner. */
-  private static final Set<String> WITH_JOBS =
+  private static final Set<String> ROUTES_WITH_JOBS =
       Set.of(
           "GET jobs",
           "GET jobs/last",
@@ -96,84 +96,86 @@ final class AccessCheck {
   /**
    * Job fields hidden from other users. In addition, the command is reduced to the program name.
    */
-  private static final List<String> PRIVATE = List.of("cwd", "progress", "files", "notify", "out");
+  private static final List<String> PRIVATE_FIELDS =
+      List.of("cwd", "progress", "files", "notify", "out");
 
   /** Node actions that the owner of a machine may always perform on it. */
-  private static final Set<String> OWN_MACHINE = Set.of("block", "noblock", "expel");
+  private static final Set<String> MACHINE_OWNER_ACTIONS = Set.of("block", "noblock", "expel");
 
-  private static final Set<String> OFF_OWN_MACHINE = Set.of("freeze", "home", "out");
+  private static final Set<String> EVICTION_TARGETS = Set.of("freeze", "home", "out");
 
   /** How many of a user's newest jobs are searched for the last submitted one. */
-  private static final String RECENT = "100";
+  private static final String RECENT_JOBS_LIMIT = "100";
 
   private final Api api;
-  private final ClusterQueries everywhere;
-  private final Function<ProcessId, CompletableFuture<Optional<JobView>>> jobs;
+  private final ClusterQueries clusterQueries;
+  private final Function<ProcessId, CompletableFuture<Optional<JobView>>> jobLookup;
   private final String machineOwner;
   private final AuditLog audit;
 
   /**
    * Creates an access check for the routes of {@code api}.
    *
-   * @param jobs looks up a job at its home
+   * @param jobLookup looks up a job at its home
    * @param machineOwner the user who owns this machine, or empty for none
    * @param audit records changes and denied requests
    */
   AccessCheck(
       Api api,
-      ClusterQueries everywhere,
-      Function<ProcessId, CompletableFuture<Optional<JobView>>> jobs,
+      ClusterQueries clusterQueries,
+      Function<ProcessId, CompletableFuture<Optional<JobView>>> jobLookup,
       String machineOwner,
       AuditLog audit) {
     this.api = api;
-    this.everywhere = everywhere;
-    this.jobs = jobs;
+    this.clusterQueries = clusterQueries;
+    this.jobLookup = jobLookup;
     this.machineOwner = machineOwner;
     this.audit = audit;
   }
 
   /** Registers the route through which other nodes query this machine's owner. */
   void register() {
-    api.on(
+    api.route(
         "GET",
         "local/machine-owner",
-        (request, none) -> CompletableFuture.completedFuture(ApiResponse.ok(machineOwner)));
+        (request, captures) -> CompletableFuture.completedFuture(ApiResponse.ok(machineOwner)));
   }
 
   /** Authorizes, handles and audits a request, and redacts the response for the requester. */
-  CompletableFuture<ApiResponse> handle(Requester who, ApiRequest request) {
-    if (who.person().holdsKey()) {
-      return api.handle(request).thenCompose(answer -> audit.written(who, request, answer));
+  CompletableFuture<ApiResponse> handle(Requester requester, ApiRequest request) {
+    if (requester.principal().hasClusterKey()) {
+      return api.handle(request)
+          .thenCompose(response -> audit.logIfRelevant(requester, request, response));
     }
     if (request.method().equals("GET") && request.path().equals(List.of("jobs", "last"))) {
-      return last(who.person(), request);
+      return findLastJob(requester.principal(), request);
     }
-    return api.handle(request, named -> admit(who, named))
-        .thenCompose(answer -> audit.written(who, request, answer))
-        .thenApply(answer -> seen(who.person(), request, answer));
+    return api.handle(request, resolvedRequest -> authorize(requester, resolvedRequest))
+        .thenCompose(response -> audit.logIfRelevant(requester, request, response))
+        .thenApply(response -> redactResponse(requester.principal(), request, response));
   }
 
   /**
    * Authorizes and audits a streaming request, which the caller then serves. Returns the authorized
    * request.
    */
-  CompletableFuture<ApiRequest> open(Requester who, ApiRequest request) {
+  CompletableFuture<ApiRequest> authorizeStream(Requester requester, ApiRequest request) {
     return CompletableFuture.completedFuture(request)
-        .thenCompose(asked -> admit(who, asked))
+        .thenCompose(streamRequest -> authorize(requester, streamRequest))
         .handle(
-            (passed, failure) -> {
-              ApiException refused =
-                  failure != null && failure.getCause() instanceof ApiException known
-                      ? known
+            (authorizedRequest, failure) -> {
+              ApiException apiError =
+                  failure != null && failure.getCause() instanceof ApiException cause
+                      ? cause
                       : null;
-              ApiResponse answer =
-                  refused == null ? ApiResponse.ok(Map.of()) : ApiResponse.of(refused);
+              ApiResponse response =
+                  apiError == null ? ApiResponse.ok(Map.of()) : ApiResponse.of(apiError);
               return audit
-                  .written(who, request, answer)
+                  .logIfRelevant(requester, request, response)
                   .thenCompose(
-                      written ->
+                      ignored ->
                           failure == null
-                              ? CompletableFuture.completedFuture(passed)
+                              ? CompletableFuture.completedFuture(authorizedRequest)
                               : CompletableFuture.<ApiRequest>failedFuture(failure));
             })
         .thenCompose(Function.identity());
@@ -184,69 +186,82 @@ final class AccessCheck {
    *
    * @param request a request whose job numbers have been resolved to IDs
    */
-  private CompletableFuture<ApiRequest> admit(Requester asker, ApiRequest request) {
-    Principal who = asker.person();
-    Optional<Api.Entry> found = api.entry(request);
-    if (who.holdsKey() || found.isEmpty()) {
+  private CompletableFuture<ApiRequest> authorize(Requester requester, ApiRequest request) {
+    Principal principal = requester.principal();
+    Optional<Api.RouteMatch> match = api.findRoute(request);
+    if (principal.hasClusterKey() || match.isEmpty()) {
       return CompletableFuture.completedFuture(request); // Dispatch reports unknown routes.
     }
-    String entry = found.get().name();
-    List<String> about = found.get().captures();
-    Permission needed = NEEDED.get(entry);
-    if (needed == null) {
-      throw denied("this request is not available to users of a shared cluster");
+    String route = match.get().name();
+    List<String> captures = match.get().captures();
+    Permission permission = REQUIRED_PERMISSIONS.get(route);
+    if (permission == null) {
+      throw accessDenied("this request is not available to users of a shared cluster");
     }
-    return switch (entry) {
-      case "POST jobs" -> submit(who, request);
-      case "POST nodes/*/*" -> machine(who, request, about);
+    return switch (route) {
+      case "POST jobs" -> authorizeSubmit(principal, request);
+      case "POST nodes/*/*" -> authorizeNodeAction(principal, request, captures);
       default ->
-          needed == OWNER || needed == SELF
-              ? ofJob(asker, needed, request, about.getFirst())
-              : allowed(who, needed, request, "", List.of());
+          permission == OWNER || permission == SELF
+              ? authorizeJobRequest(requester, permission, request, captures.getFirst())
+              : requirePermission(principal, permission, request, "", List.of());
     };
   }
 
-  private static CompletableFuture<ApiRequest> allowed(
-      Principal who, Permission needed, ApiRequest request, String what, List<String> owners) {
-    AccessPolicy.refusal(who, needed, what, owners).ifPresent(AccessCheck::refuse);
+  private static CompletableFuture<ApiRequest> requirePermission(
+      Principal principal,
+      Permission permission,
+      ApiRequest request,
+      String resource,
+      List<String> owners) {
+    AccessPolicy.checkPermission(principal, permission, resource, owners)
+        .ifPresent(AccessCheck::deny);
     return CompletableFuture.completedFuture(request);
   }
 
-  private CompletableFuture<ApiRequest> ofJob(
-      Requester asker, Permission needed, ApiRequest request, String id) {
-    Principal who = asker.person();
+  private CompletableFuture<ApiRequest> authorizeJobRequest(
+      Requester requester, Permission permission, ApiRequest request, String id) {
+    Principal principal = requester.principal();
     if (request.path().getLast().equals("priority")) {
-      Integer priority = request.json(JobsApi.Body.Priority.class).priority();
-      AccessPolicy.refusedPriority(who, priority).ifPresent(AccessCheck::refuse);
+      Integer priority = request.parseBody(JobsApi.RequestBody.Priority.class).priority();
+      AccessPolicy.checkPriority(principal, priority).ifPresent(AccessCheck::deny);
     }
-    return owned(id)
+    return requireJob(id)
         .thenCompose(
             job -> {
-              List<String> owner = AccessPolicy.owners(job.user());
-              boolean isLeft = request.path().getLast().equals("migrate") && job.host() != null;
-              boolean may = AccessPolicy.refusal(who, needed, id, owner).isEmpty();
-              if (may && isLookedInto(who, request, owner)) {
+              List<String> owners = AccessPolicy.owners(job.user());
+              boolean isMigrationFromHost =
+                  request.path().getLast().equals("migrate") && job.host() != null;
+              boolean isAllowed =
+                  AccessPolicy.checkPermission(principal, permission, id, owners).isEmpty();
+              if (isAllowed && startsReadingForeignJob(principal, request, owners)) {
                 return audit
-                    .write(asker, request, ApiResponse.ok(Map.of()))
-                    .thenApply(done -> request);
+                    .write(requester, request, ApiResponse.ok(Map.of()))
+                    .thenApply(ignored -> request);
               }
-              if (may
-                  || !isLeft
-                  || !OFF_OWN_MACHINE.contains(
-                      request.json(JsonNode.class).path("target").asText())) {
-                return allowed(who, needed, request, id, owner);
+              if (isAllowed
+                  || !isMigrationFromHost
+                  || !EVICTION_TARGETS.contains(
+                      request.parseBody(JsonNode.class).path("target").asText())) {
+                return requirePermission(principal, permission, request, id, owners);
               }
               return ownerOf(NodeName.of(job.host()))
                   .thenCompose(
-                      host ->
-                          allowed(who, needed, request, id, AccessPolicy.owners(job.user(), host)));
+                      hostOwner ->
+                          requirePermission(
+                              principal,
+                              permission,
+                              request,
+                              id,
+                              AccessPolicy.owners(job.user(), hostOwner)));
             });
   }
 
   /** Returns true if the request starts reading the data of another user's job. */
-  private static boolean isLookedInto(Principal who, ApiRequest request, List<String> owner) {
+  private static boolean startsReadingForeignJob(
+      Principal principal, ApiRequest request, List<String> owners) {
     return request.method().equals("GET")
-        && !owner.contains(who.user())
+        && !owners.contains(principal.user())
         && request.text("offset").orElse("0").equals("0");
   }
 
@@ -254,12 +269,13 @@ final class AccessCheck {
    * Looks up a job, or fails with 404. A request for a missing job must not proceed, because
    * another user could be given that ID a moment later.
    */
-  private CompletableFuture<JobView> owned(String id) {
+  private CompletableFuture<JobView> requireJob(String id) {
     TaskSelection selection = TaskSelection.parse(id);
-    return jobs.apply(selection.job().process(ProcessId.SINGLE))
+    return jobLookup
+        .apply(selection.job().process(ProcessId.SINGLE))
         .thenApply(
-            found ->
-                found.orElseThrow(
+            job ->
+                job.orElseThrow(
                     () ->
                         ApiException.notFound(
                             "no such job: " + id,
@@ -267,25 +283,28 @@ final class AccessCheck {
                                 + " ones")));
   }
 
-  private CompletableFuture<ApiRequest> machine(
-      Principal who, ApiRequest request, List<String> about) {
-    if (who.administrator() || !OWN_MACHINE.contains(about.getLast())) {
-      return allowed(who, ADMINISTRATOR, request, "", List.of());
+  private CompletableFuture<ApiRequest> authorizeNodeAction(
+      Principal principal, ApiRequest request, List<String> captures) {
+    if (principal.isAdministrator() || !MACHINE_OWNER_ACTIONS.contains(captures.getLast())) {
+      return requirePermission(principal, ADMINISTRATOR, request, "", List.of());
     }
-    NodeName node = NodeName.of(about.getFirst());
+    NodeName node = NodeName.of(captures.getFirst());
     return ownerOf(node)
         .thenCompose(
-            owner -> allowed(who, OWNER, request, node.value(), AccessPolicy.owners(owner)));
+            owner ->
+                requirePermission(
+                    principal, OWNER, request, node.value(), AccessPolicy.owners(owner)));
   }
 
   private CompletableFuture<String> ownerOf(NodeName node) {
-    if (everywhere.isSelf(node)) {
+    if (clusterQueries.isSelf(node)) {
       return CompletableFuture.completedFuture(machineOwner);
     }
-    ApiRequest question = ApiRequest.parse("GET", "/local/machine-owner", "", null, null);
-    return everywhere
-        .pass(node, question, Duration.ZERO)
-        .thenApply(answer -> answer.status() == 200 ? Json.parse(answer.body(), String.class) : "");
+    ApiRequest request = ApiRequest.parse("GET", "/local/machine-owner", "", null, null);
+    return clusterQueries
+        .forward(node, request, Duration.ZERO)
+        .thenApply(
+            response -> response.status() == 200 ? Json.parse(response.body(), String.class) : "");
   }
 
   /**
@@ -293,95 +312,107 @@ final class AccessCheck {
    * queue with an immediate start. The idempotency key is prefixed with the user name, so that one
    * user cannot consume another's key.
    */
-  private CompletableFuture<ApiRequest> submit(Principal who, ApiRequest request) {
-    SubmitRequest wanted = request.json(SubmitRequest.class);
-    AccessPolicy.refusedName(who, wanted.user()).ifPresent(AccessCheck::refuse);
-    AccessPolicy.refusedPriority(who, wanted.priority()).ifPresent(AccessCheck::refuse);
-    ObjectNode body = request.json(ObjectNode.class);
+  private CompletableFuture<ApiRequest> authorizeSubmit(Principal principal, ApiRequest request) {
+    SubmitRequest submitRequest = request.parseBody(SubmitRequest.class);
+    AccessPolicy.checkSubmitUser(principal, submitRequest.user()).ifPresent(AccessCheck::deny);
+    AccessPolicy.checkPriority(principal, submitRequest.priority()).ifPresent(AccessCheck::deny);
+    ObjectNode body = request.parseBody(ObjectNode.class);
     body.remove("user");
-    if (!who.administrator() && body.path("attached") instanceof ObjectNode attached) {
+    if (!principal.isAdministrator() && body.path("attached") instanceof ObjectNode attached) {
       attached.put("now", false);
     }
-    ApiRequest own =
+    ApiRequest authorizedRequest =
         new ApiRequest(
             request.method(),
             request.path(),
             request.query(),
-            who.user(),
-            request.key() == null ? null : who.user() + "/" + request.key(),
+            principal.user(),
+            request.idempotencyKey() == null
+                ? null
+                : principal.user() + "/" + request.idempotencyKey(),
             Json.bytes(body));
-    ProcessId beside = wanted.attached() == null ? null : wanted.attached().beside();
-    return beside == null
-        ? CompletableFuture.completedFuture(own)
-        : owned(beside.toString())
+    ProcessId targetTask =
+        submitRequest.attached() == null ? null : submitRequest.attached().beside();
+    return targetTask == null
+        ? CompletableFuture.completedFuture(authorizedRequest)
+        : requireJob(targetTask.toString())
             .thenCompose(
-                job -> allowed(who, SELF, own, beside.toString(), AccessPolicy.owners(job.user())));
+                job ->
+                    requirePermission(
+                        principal,
+                        SELF,
+                        authorizedRequest,
+                        targetTask.toString(),
+                        AccessPolicy.owners(job.user())));
   }
 
   /**
    * Returns the principal's own last job, because the last job across all users is rarely the
    * intended one.
    */
-  private CompletableFuture<ApiResponse> last(Principal who, ApiRequest request) {
-    ApiRequest list =
+  private CompletableFuture<ApiResponse> findLastJob(Principal principal, ApiRequest request) {
+    ApiRequest listRequest =
         request
-            .at(List.of("jobs"))
-            .with("user", who.user())
-            .with("ended", "true")
-            .with("order", "newest")
-            .with("limit", RECENT);
-    return api.handle(list)
+            .withPath(List.of("jobs"))
+            .withParameter("user", principal.user())
+            .withParameter("ended", "true")
+            .withParameter("order", "newest")
+            .withParameter("limit", RECENT_JOBS_LIMIT);
+    return api.handle(listRequest)
         .thenApply(
-            answer -> {
-              if (answer.status() != 200) {
-                return answer;
+            response -> {
+              if (response.status() != 200) {
+                return response;
               }
-              return JobsApi.JobPage.parse(answer).items().stream()
+              return JobsApi.JobPage.parse(response).items().stream()
                   .max(java.util.Comparator.comparing(JobView::submitted))
                   .map(ApiResponse::ok)
                   .orElseGet(
                       () ->
                           ApiResponse.of(
                               ApiException.notFound(
-                                      "no recent job found for user " + who.user(),
+                                      "no recent job found for user " + principal.user(),
                                       "run 'mosq listall' to see the jobs of all users")
                                   .problem()));
             });
   }
 
-  private ApiResponse seen(Principal who, ApiRequest request, ApiResponse answer) {
+  private ApiResponse redactResponse(
+      Principal principal, ApiRequest request, ApiResponse response) {
     boolean hasJobs =
-        answer.status() == 200
-            && api.entry(request).filter(entry -> WITH_JOBS.contains(entry.name())).isPresent();
-    if (!hasJobs || who.administrator()) {
-      return answer;
+        response.status() == 200
+            && api.findRoute(request)
+                .filter(route -> ROUTES_WITH_JOBS.contains(route.name()))
+                .isPresent();
+    if (!hasJobs || principal.isAdministrator()) {
+      return response;
     }
-    JsonNode all = Json.parse(answer.body(), JsonNode.class);
-    if (all.has("items")) {
-      all.path("items").forEach(job -> cut(who, job));
+    JsonNode body = Json.parse(response.body(), JsonNode.class);
+    if (body.has("items")) {
+      body.path("items").forEach(job -> redactJob(principal, job));
     } else {
-      cut(who, all);
+      redactJob(principal, body);
     }
-    return ApiResponse.ok(all);
+    return ApiResponse.ok(body);
   }
 
   /** Removes the private fields of a job unless it belongs to the principal. */
-  static void cut(Principal who, JsonNode job) {
-    if (!(job instanceof ObjectNode fields) || who.user().equals(job.path("user").asText())) {
+  static void redactJob(Principal principal, JsonNode job) {
+    if (!(job instanceof ObjectNode fields) || principal.user().equals(job.path("user").asText())) {
       return;
     }
-    fields.remove(PRIVATE);
+    fields.remove(PRIVATE_FIELDS);
     String program = job.path("command").path(0).asText();
     if (!program.isEmpty()) {
       fields.putArray("command").add(program.substring(program.lastIndexOf('/') + 1));
     }
   }
 
-  private static void refuse(String why) {
-    throw denied(why);
+  private static void deny(String reason) {
+    throw accessDenied(reason);
   }
 
-  private static ApiException denied(String why) {
-    return new ApiException(403, "denied", why, "ask the owner or an administrator to do this");
+  private static ApiException accessDenied(String reason) {
+    return new ApiException(403, "denied", reason, "ask the owner or an administrator to do this");
   }
 }

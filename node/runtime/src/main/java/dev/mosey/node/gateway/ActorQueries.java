@@ -20,8 +20,8 @@ import org.apache.pekko.actor.typed.javadsl.AskPattern;
  * @param timeout how long to wait for a reply
  */
 record ActorQueries(ActorSystem<?> system, Gateway.Actors actors, Duration timeout) {
-  ActorQueries within(Duration patience) {
-    return new ActorQueries(system, actors, patience);
+  ActorQueries withTimeout(Duration newTimeout) {
+    return new ActorQueries(system, actors, newTimeout);
   }
 
   /** Sends a message to an actor and returns the reply. */
@@ -31,17 +31,17 @@ record ActorQueries(ActorSystem<?> system, Gateway.Actors actors, Duration timeo
   }
 
   /** Queries the job records. */
-  <T> CompletableFuture<T> home(Function<HomeView, T> question) {
-    return ask(actors.home(), replyTo -> new Home.Read<>(question, replyTo));
+  <T> CompletableFuture<T> queryHome(Function<HomeView, T> query) {
+    return ask(actors.home(), replyTo -> new Home.Read<>(query, replyTo));
   }
 
   /** Queries loads and tunes. */
-  <T> CompletableFuture<T> loads(Function<LoadView, T> question) {
-    return ask(actors.loads(), replyTo -> new LoadMonitor.Read<>(question, replyTo));
+  <T> CompletableFuture<T> queryLoads(Function<LoadView, T> query) {
+    return ask(actors.loads(), replyTo -> new LoadMonitor.Read<>(query, replyTo));
   }
 
   /** Queries placement and migration state. */
-  <T> CompletableFuture<T> scheduler(Function<SchedulerView, T> question) {
-    return ask(actors.scheduler(), replyTo -> new Scheduler.Read<>(question, replyTo));
+  <T> CompletableFuture<T> queryScheduler(Function<SchedulerView, T> query) {
+    return ask(actors.scheduler(), replyTo -> new Scheduler.Read<>(query, replyTo));
   }
 }

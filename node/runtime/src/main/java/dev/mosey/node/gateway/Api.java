@@ -30,11 +30,11 @@ final class Api {
   }
 
   /** A matched route, such as {@code GET jobs/*}, and the values of its wildcard segments. */
-  record Entry(String name, List<String> captures) {}
+  record RouteMatch(String name, List<String> captures) {}
 
   private record Route(
       String method, List<String> pattern, Handler handler, Set<String> parameters) {
-    String entry() {
+    String name() {
       return method + " " + String.join("/", pattern);
     }
 
@@ -56,13 +56,13 @@ final class Api {
   }
 
   private final List<Route> routes = new ArrayList<>();
-  private final Map<String, Long> counts = new HashMap<>();
-  private Function<ApiRequest, CompletableFuture<ApiRequest>> names =
+  private final Map<String, Long> requestCounts = new HashMap<>();
+  private Function<ApiRequest, CompletableFuture<ApiRequest>> idResolver =
       CompletableFuture::completedFuture;
 
   /** Sets the function that rewrites each request before routing, to resolve job numbers to IDs. */
-  void naming(Function<ApiRequest, CompletableFuture<ApiRequest>> how) {
-    names = how;
+  void setIdResolver(Function<ApiRequest, CompletableFuture<ApiRequest>> resolver) {
+    idResolver = resolver;
   }
 
   /**
@@ -70,7 +70,7 @@ final class Api {
    * parameters} that it accepts. Routes with literal segments must be added before overlapping
    * wildcard routes.
    */
-  Api on(String method, String pattern, Handler handler, String... parameters) {
+  Api route(String method, String pattern, Handler handler, String... parameters) {
     routes.add(new Route(method, List.of(pattern.split("/")), handler, Set.of(parameters)));
     return this;
   }
@@ -99,22 +99,22 @@ final class Api {
     }
   }
 
-  /** Returns the sorted query parameters of a route, which is named as in {@link #entries}. */
-  Set<String> parameters(String entry) {
+  /** Returns the sorted query parameters of a route, which is named as in {@link #routeNames}. */
+  Set<String> parameters(String routeName) {
     return routes.stream()
-        .filter(route -> route.entry().equals(entry))
+        .filter(route -> route.name().equals(routeName))
         .findFirst()
         .map(route -> new TreeSet<>(route.parameters()))
         .orElseGet(TreeSet::new);
   }
 
   /** Returns the route that matches the request, if any. */
-  Optional<Entry> entry(ApiRequest request) {
+  Optional<RouteMatch> findRoute(ApiRequest request) {
     for (Route route : routes) {
       List<String> captures =
           route.method().equals(request.method()) ? route.match(request.path()) : null;
       if (captures != null) {
-        return Optional.of(new Entry(route.entry(), captures));
+        return Optional.of(new RouteMatch(route.name(), captures));
       }
     }
     return Optional.empty();
@@ -125,63 +125,63 @@ final class Api {
     return handle(request, CompletableFuture::completedFuture);
   }
 
-  /** Handles a request after passing it through {@code gate}, which may reject or modify it. */
+  /** Handles a request after passing it through {@code filter}, which may reject or modify it. */
   CompletableFuture<ApiResponse> handle(
-      ApiRequest request, Function<ApiRequest, CompletableFuture<ApiRequest>> gate) {
-    CompletableFuture<ApiResponse> answer;
+      ApiRequest request, Function<ApiRequest, CompletableFuture<ApiRequest>> filter) {
+    CompletableFuture<ApiResponse> response;
     try {
-      answer = names.apply(request).thenCompose(gate).thenCompose(this::dispatch);
+      response = idResolver.apply(request).thenCompose(filter).thenCompose(this::dispatch);
     } catch (RuntimeException e) {
-      answer = CompletableFuture.failedFuture(e);
+      response = CompletableFuture.failedFuture(e);
     }
-    return answer.exceptionally(failure -> failed(request, failure));
+    return response.exceptionally(failure -> errorResponse(request, failure));
   }
 
   private CompletableFuture<ApiResponse> dispatch(ApiRequest request) {
-    TreeSet<String> allowed = new TreeSet<>();
+    TreeSet<String> allowedMethods = new TreeSet<>();
     for (Route route : routes) {
       List<String> captures = route.match(request.path());
       if (captures == null) {
         continue;
       }
       if (route.method().equals(request.method())) {
-        count(route);
+        countRequest(route);
         return route.handler().handle(request, captures);
       }
-      allowed.add(route.method());
+      allowedMethods.add(route.method());
     }
     String path = "/mosey/v1/" + String.join("/", request.path());
-    if (allowed.isEmpty()) {
+    if (allowedMethods.isEmpty()) {
       throw ApiException.notFound(
           "no such route: " + path, "see GET /mosey/v1/openapi.json for the list of routes");
     }
-    throw ApiException.notAllowed(path, request.method(), allowed);
+    throw ApiException.methodNotAllowed(path, request.method(), allowedMethods);
   }
 
-  private synchronized void count(Route route) {
-    counts.merge(route.entry(), 1L, Long::sum);
+  private synchronized void countRequest(Route route) {
+    requestCounts.merge(route.name(), 1L, Long::sum);
   }
 
   /** Returns the number of requests per route, for metrics. */
-  synchronized Map<String, Long> counts() {
-    return Map.copyOf(counts);
+  synchronized Map<String, Long> requestCounts() {
+    return Map.copyOf(requestCounts);
   }
 
   /** Returns the route names, such as {@code GET jobs/*}, in registration order. */
-  List<String> entries() {
-    return routes.stream().map(Route::entry).toList();
+  List<String> routeNames() {
+    return routes.stream().map(Route::name).toList();
   }
 
-  private static ApiResponse failed(ApiRequest request, Throwable failure) {
+  private static ApiResponse errorResponse(ApiRequest request, Throwable failure) {
     Throwable cause =
         failure instanceof CompletionException && failure.getCause() != null
             ? failure.getCause()
             : failure;
-    if (cause instanceof ApiException refused) {
-      return ApiResponse.of(refused);
+    if (cause instanceof ApiException apiError) {
+      return ApiResponse.of(apiError);
     }
-    if (cause instanceof IllegalArgumentException malformed) {
-      return ApiResponse.of(ApiException.badRequest(malformed.getMessage(), null).problem());
+    if (cause instanceof IllegalArgumentException invalidArgument) {
+      return ApiResponse.of(ApiException.badRequest(invalidArgument.getMessage(), null).problem());
     }
     if (cause instanceof java.util.concurrent.TimeoutException) {
       return ApiResponse.of(

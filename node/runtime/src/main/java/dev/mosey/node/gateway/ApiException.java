@@ -10,42 +10,43 @@ import java.util.TreeSet;
  * signaled by other exceptions.
  */
 class ApiException extends RuntimeException {
-  private static final String MANUAL =
+  private static final String DEFAULT_HINT =
       "see the command's --help, or GET /mosey/v1/openapi.json for the HTTP API";
 
   private final transient Problem problem;
-  private final String allow;
+  private final String allowHeader;
 
   ApiException(int status, String code, String title, String hint) {
     this(Problem.of(status, code, title, hint), null);
   }
 
-  private ApiException(Problem problem, String allow) {
+  private ApiException(Problem problem, String allowHeader) {
     super(problem.title(), null, false, false);
     this.problem = problem;
-    this.allow = allow;
+    this.allowHeader = allowHeader;
   }
 
   /** Creates a 405 error for a path that exists but does not support the method. */
-  static ApiException notAllowed(String path, String method, Collection<String> allowed) {
+  static ApiException methodNotAllowed(
+      String path, String method, Collection<String> allowedMethods) {
     // Every GET route also supports HEAD.
-    Set<String> all = new TreeSet<>(allowed);
-    if (all.contains("GET")) {
-      all.add("HEAD");
+    Set<String> methods = new TreeSet<>(allowedMethods);
+    if (methods.contains("GET")) {
+      methods.add("HEAD");
     }
-    String list = String.join(", ", all);
+    String header = String.join(", ", methods);
     return new ApiException(
         Problem.of(
             405,
             "method_not_allowed",
             "method " + method + " is not allowed for " + path,
-            "use " + String.join(" or ", allowed)),
-        list);
+            "use " + String.join(" or ", allowedMethods)),
+        header);
   }
 
   /** Returns the value of the {@code Allow} header, or null unless this is a 405 error. */
-  String allow() {
-    return allow;
+  String allowHeader() {
+    return allowHeader;
   }
 
   Problem problem() {
@@ -54,19 +55,19 @@ class ApiException extends RuntimeException {
 
   /** Creates a 400 error. A null hint is replaced by the default hint. */
   static ApiException badRequest(String title, String hint) {
-    return new ApiException(400, "bad_request", title, hint == null ? MANUAL : hint);
+    return new ApiException(400, "bad_request", title, hint == null ? DEFAULT_HINT : hint);
   }
 
   /** Creates a 422 error. A null hint is replaced by the default hint. */
   static ApiException refused(String title, String hint) {
-    return new ApiException(422, "refused", title, hint == null ? MANUAL : hint);
+    return new ApiException(422, "refused", title, hint == null ? DEFAULT_HINT : hint);
   }
 
   static ApiException notFound(String title, String hint) {
     return new ApiException(404, "not_found", title, hint);
   }
 
-  static ApiException away(String title, String hint) {
+  static ApiException unavailable(String title, String hint) {
     return new ApiException(503, "away", title, hint);
   }
 

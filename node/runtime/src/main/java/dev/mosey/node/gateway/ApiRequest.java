@@ -12,7 +12,7 @@ import java.util.Optional;
  * @param path the segments after {@code /mosey/v1}
  * @param query the query parameters by name; the last value of a repeated parameter wins
  * @param user the requesting user
- * @param key the idempotency key, or null
+ * @param idempotencyKey the idempotency key, or null
  * @param body the request body, or an empty array if there is none
  */
 record ApiRequest(
@@ -20,7 +20,7 @@ record ApiRequest(
     List<String> path,
     Map<String, String> query,
     String user,
-    String key,
+    String idempotencyKey,
     byte[] body) {
   /** Returns a query parameter if it is present and not empty. */
   Optional<String> text(String name) {
@@ -43,10 +43,10 @@ record ApiRequest(
   }
 
   /** Returns an integer parameter within the given range, or the default if it is absent. */
-  long number(String name, long absent, long min, long max) {
+  long number(String name, long defaultValue, long min, long max) {
     String text = text(name).orElse(null);
     if (text == null) {
-      return absent;
+      return defaultValue;
     }
     try {
       long value = Long.parseLong(text);
@@ -56,10 +56,10 @@ record ApiRequest(
     } catch (NumberFormatException notANumber) {
       // Reported below with the same message as an out-of-range value.
     }
-    throw outside(name, text, min, max);
+    throw outOfRange(name, text, min, max);
   }
 
-  private static ApiException outside(String name, String text, Object min, Object max) {
+  private static ApiException outOfRange(String name, String text, Object min, Object max) {
     return ApiException.badRequest(
         "invalid value '%s' for '%s': expected a number from %s to %s"
             .formatted(text, name, min, max),
@@ -67,10 +67,10 @@ record ApiRequest(
   }
 
   /** Returns a decimal parameter within the given range, or the default if it is absent. */
-  double decimal(String name, double absent, double min, double max) {
+  double decimal(String name, double defaultValue, double min, double max) {
     String text = text(name).orElse(null);
     if (text == null) {
-      return absent;
+      return defaultValue;
     }
     try {
       double value = Double.parseDouble(text);
@@ -80,7 +80,7 @@ record ApiRequest(
     } catch (NumberFormatException notANumber) {
       // Reported below with the same message as an out-of-range value.
     }
-    throw outside(name, text, min, max);
+    throw outOfRange(name, text, min, max);
   }
 
   /**
@@ -89,12 +89,12 @@ record ApiRequest(
    *
    * @throws ApiException 400 with the location of the error
    */
-  <T> T json(Class<T> type) {
+  <T> T parseBody(Class<T> type) {
     try {
       return Json.parseStrictly(body, type);
-    } catch (IllegalArgumentException wrong) {
+    } catch (IllegalArgumentException e) {
       throw ApiException.badRequest(
-          body.length == 0 ? "the request has no body" : wrong.getMessage(),
+          body.length == 0 ? "the request has no body" : e.getMessage(),
           "send one JSON object; see GET /mosey/v1/openapi.json for its fields");
     }
   }
@@ -117,42 +117,44 @@ record ApiRequest(
     return target.toString();
   }
 
-  ApiRequest at(List<String> other) {
-    return new ApiRequest(method, other, query, user, key, body);
+  ApiRequest withPath(List<String> newPath) {
+    return new ApiRequest(method, newPath, query, user, idempotencyKey, body);
   }
 
-  ApiRequest saying(byte[] other) {
-    return new ApiRequest(method, path, query, user, key, other);
+  ApiRequest withBody(byte[] newBody) {
+    return new ApiRequest(method, path, query, user, idempotencyKey, newBody);
   }
 
   /** Returns a copy with the query parameter added or replaced. */
-  ApiRequest with(String name, String value) {
-    Map<String, String> more = new java.util.LinkedHashMap<>(query);
-    more.put(name, value);
-    return new ApiRequest(method, path, more, user, key, body);
+  ApiRequest withParameter(String name, String value) {
+    Map<String, String> newQuery = new java.util.LinkedHashMap<>(query);
+    newQuery.put(name, value);
+    return new ApiRequest(method, path, newQuery, user, idempotencyKey, body);
   }
 
   /** Parses a request target such as {@code /a/b?c=d}. */
-  static ApiRequest parse(String method, String target, String user, String key, byte[] body) {
-    int mark = target.indexOf('?');
-    String path = mark < 0 ? target : target.substring(0, mark);
+  static ApiRequest parse(
+      String method, String target, String user, String idempotencyKey, byte[] body) {
+    int queryStart = target.indexOf('?');
+    String path = queryStart < 0 ? target : target.substring(0, queryStart);
     List<String> segments =
         java.util.Arrays.stream(path.split("/"))
-            .filter(s -> !s.isEmpty())
+            .filter(segment -> !segment.isEmpty())
             .map(ApiRequest::decode)
             .toList();
     Map<String, String> query = new java.util.LinkedHashMap<>();
-    if (mark >= 0) {
-      for (String pair : target.substring(mark + 1).split("&")) {
-        int equals = pair.indexOf('=');
+    if (queryStart >= 0) {
+      for (String pair : target.substring(queryStart + 1).split("&")) {
+        int separator = pair.indexOf('=');
         if (!pair.isEmpty()) {
           query.put(
-              decode(equals < 0 ? pair : pair.substring(0, equals)),
-              equals < 0 ? "true" : decode(pair.substring(equals + 1)));
+              decode(separator < 0 ? pair : pair.substring(0, separator)),
+              separator < 0 ? "true" : decode(pair.substring(separator + 1)));
         }
       }
     }
-    return new ApiRequest(method, segments, query, user, key, body == null ? new byte[0] : body);
+    return new ApiRequest(
+        method, segments, query, user, idempotencyKey, body == null ? new byte[0] : body);
   }
 
   private static String encode(String text) {
@@ -162,7 +164,7 @@ record ApiRequest(
   private static String decode(String text) {
     try {
       return java.net.URLDecoder.decode(text, java.nio.charset.StandardCharsets.UTF_8);
-    } catch (IllegalArgumentException malformed) {
+    } catch (IllegalArgumentException e) {
       throw ApiException.badRequest("invalid percent-encoding in the URL", null);
     }
   }

@@ -17,7 +17,7 @@ record ApiResponse(int status, byte[] body, String allow) {
   }
 
   /** Unlike 301 and 302, this redirect preserves the method and body. */
-  static final int ELSEWHERE = 307;
+  static final int TEMPORARY_REDIRECT = 307;
 
   static ApiResponse ok(Object value) {
     return new ApiResponse(200, Json.bytes(value));
@@ -28,18 +28,18 @@ record ApiResponse(int status, byte[] body, String allow) {
   }
 
   /** Tells the client to repeat the submit with {@code home} as a query parameter. */
-  record Elsewhere(String home) {}
+  record HomeRedirect(String home) {}
 
-  static ApiResponse elsewhere(NodeName home) {
-    return new ApiResponse(ELSEWHERE, Json.bytes(new Elsewhere(home.value())));
+  static ApiResponse redirectTo(NodeName home) {
+    return new ApiResponse(TEMPORARY_REDIRECT, Json.bytes(new HomeRedirect(home.value())));
   }
 
   static ApiResponse of(Problem problem) {
     return new ApiResponse(problem.status(), Json.bytes(problem));
   }
 
-  static ApiResponse of(ApiException refused) {
+  static ApiResponse of(ApiException error) {
     return new ApiResponse(
-        refused.problem().status(), Json.bytes(refused.problem()), refused.allow());
+        error.problem().status(), Json.bytes(error.problem()), error.allowHeader());
   }
 }

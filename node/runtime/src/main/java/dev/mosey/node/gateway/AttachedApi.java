@@ -46,63 +46,68 @@ final class AttachedApi {
   private static final Logger LOG = LoggerFactory.getLogger(AttachedApi.class);
 
   /** A stream with neither data nor heartbeats for this long is considered broken. */
-  private static final Duration SILENCE = Duration.ofSeconds(60);
+  private static final Duration IDLE_TIMEOUT = Duration.ofSeconds(60);
 
   /**
    * A home that does not reply within this time is treated as unreachable. The timeout is short
    * because attached programs without a client get a hangup after a few seconds.
    */
-  private static final long HOME_MILLIS = 2_000;
+  private static final long HOME_TIMEOUT_MILLIS = 2_000;
 
   /** How long a host waits for a program whose start order may still be in flight. */
-  private static final long AT_HOST_MILLIS = 500;
+  private static final long HOST_WAIT_MILLIS = 500;
 
   private static final int PATH_SEGMENTS = 6;
-  private static final String CONNECTIONS = "pekko.http.server.max-connections";
+  private static final String MAX_CONNECTIONS_KEY = "pekko.http.server.max-connections";
 
   private final ActorSystem<?> system;
   private final Api api;
-  private final Function<ProcessId, CompletableFuture<Optional<JobView>>> jobs;
+  private final Function<ProcessId, CompletableFuture<Optional<JobView>>> jobLookup;
   private final AttachedStreams streams;
-  private final Supplier<List<NodeName>> reachable;
-  private final ProcessFollower changes;
-  private final int streamsMost;
-  private final AtomicInteger open = new AtomicInteger();
+  private final Supplier<List<NodeName>> reachableNodes;
+  private final ProcessFollower follower;
+  private final int streamsMax;
+  private final AtomicInteger openStreams = new AtomicInteger();
 
   /**
    * Creates the API without registering its routes.
    *
-   * @param jobs looks up a task at its home
-   * @param reachable supplies the currently reachable nodes, including this one
+   * @param jobLookup looks up a task at its home
+   * @param reachableNodes supplies the currently reachable nodes, including this one
    */
   AttachedApi(
-      ActorQueries asking,
+      ActorQueries queries,
       Api api,
-      Function<ProcessId, CompletableFuture<Optional<JobView>>> jobs,
+      Function<ProcessId, CompletableFuture<Optional<JobView>>> jobLookup,
       AttachedStreams streams,
-      Supplier<List<NodeName>> reachable) {
-    this.jobs = jobs;
-    this.reachable = reachable;
-    this.system = asking.system();
+      Supplier<List<NodeName>> reachableNodes) {
+    this.jobLookup = jobLookup;
+    this.reachableNodes = reachableNodes;
+    this.system = queries.system();
     this.api = api;
     this.streams = streams;
-    this.changes = new ProcessFollower(asking);
-    this.streamsMost = system.settings().config().getInt(CONNECTIONS) / 4 * 3;
+    this.follower = new ProcessFollower(queries);
+    this.streamsMax = system.settings().config().getInt(MAX_CONNECTIONS_KEY) / 4 * 3;
   }
 
   /** Registers placeholder routes. The streams themselves are served only directly over HTTP. */
   void register() {
-    api.on("GET", "jobs/*/attached", (request, id) -> refuse(), "stdout", "stderr")
-        .on("POST", "jobs/*/input", (request, id) -> refuse());
+    api.route(
+            "GET",
+            "jobs/*/attached",
+            (request, captures) -> rejectIndirectRequest(),
+            "stdout",
+            "stderr")
+        .route("POST", "jobs/*/input", (request, captures) -> rejectIndirectRequest());
   }
 
-  private static CompletableFuture<ApiResponse> refuse() {
+  private static CompletableFuture<ApiResponse> rejectIndirectRequest() {
     throw ApiException.badRequest(
         "this route is a stream and must be requested directly over HTTP", null);
   }
 
   /** Returns true if the request is for one of the two streams. */
-  static boolean isFor(String method, String path) {
+  static boolean handles(String method, String path) {
     return path.split("/").length == PATH_SEGMENTS
         && path.startsWith("/mosey/v1/jobs/")
         && (method.equals("GET") && path.endsWith("/attached")
@@ -110,137 +115,145 @@ final class AttachedApi {
   }
 
   /** Serves a stream until the program exits or the client disconnects. */
-  CompletionStage<HttpResponse> serve(HttpRequest request, ApiRequest parsed) {
-    api.checkQuery(parsed);
-    ProcessId id = ProcessId.parse(parsed.path().get(1));
-    if (open.get() >= streamsMost) {
-      throw ApiException.away(
-          "this node has reached its limit of " + streamsMost + " streams for attached jobs",
-          "use another node, or raise " + CONNECTIONS + " (the limit is 75% of that setting)");
+  CompletionStage<HttpResponse> serve(HttpRequest request, ApiRequest apiRequest) {
+    api.checkQuery(apiRequest);
+    ProcessId id = ProcessId.parse(apiRequest.path().get(1));
+    if (openStreams.get() >= streamsMax) {
+      throw ApiException.unavailable(
+          "this node has reached its limit of " + streamsMax + " streams for attached jobs",
+          "use another node, or raise "
+              + MAX_CONNECTIONS_KEY
+              + " (the limit is 75% of that setting)");
     }
-    if (parsed.method().equals("GET")) {
+    if (apiRequest.method().equals("GET")) {
       request.discardEntityBytes(system);
-      long stdout = parsed.number("stdout", 0, -1, Long.MAX_VALUE);
-      long stderr = parsed.number("stderr", 0, -1, Long.MAX_VALUE);
-      return job(id)
+      long stdoutOffset = apiRequest.number("stdout", 0, -1, Long.MAX_VALUE);
+      long stderrOffset = apiRequest.number("stderr", 0, -1, Long.MAX_VALUE);
+      return fetchJob(id)
           .handle(
-              (found, failed) -> {
-                if (failed != null && !isAway(failed)) {
-                  throw failed instanceof CompletionException known
-                      ? known
-                      : new CompletionException(failed);
+              (task, failure) -> {
+                if (failure != null && !isUnavailable(failure)) {
+                  throw failure instanceof CompletionException wrapper
+                      ? wrapper
+                      : new CompletionException(failure);
                 }
                 // A client that attaches for the first time (negative offset) may name any job, in
                 // any state.
-                if (found != null && (stdout < 0 || runs(found))) {
-                  checkAttached(found);
+                if (task != null && (stdoutOffset < 0 || isRunning(task))) {
+                  checkAttached(task);
                 }
-                return output(id, stdout, stderr);
+                return serveOutput(id, stdoutOffset, stderrOffset);
               });
     }
-    return input(request, id);
+    return serveInput(request, id);
   }
 
-  private HttpResponse output(ProcessId id, long stdout, long stderr) {
+  private HttpResponse serveOutput(ProcessId id, long stdoutOffset, long stderrOffset) {
     Source<ByteString, NotUsed> source =
-        StreamConverters.asOutputStream(SILENCE)
+        StreamConverters.asOutputStream(IDLE_TIMEOUT)
             .mapMaterializedValue(
-                to -> {
+                out -> {
                   Thread.ofVirtual()
                       .name("attached-output")
-                      .start(() -> follow(id, stdout, stderr, to));
+                      .start(() -> relayOutput(id, stdoutOffset, stderrOffset, out));
                   return NotUsed.getInstance();
                 });
     return HttpResponse.create()
         .withEntity(HttpEntities.create(ContentTypes.APPLICATION_OCTET_STREAM, source));
   }
 
-  private void follow(ProcessId id, long stdout, long stderr, OutputStream to) {
-    open.incrementAndGet();
-    try (to) {
-      Counting counting = new Counting(to);
-      while (counting.count == 0) {
+  private void relayOutput(ProcessId id, long stdoutOffset, long stderrOffset, OutputStream out) {
+    openStreams.incrementAndGet();
+    try (out) {
+      CountingOutputStream countingStream = new CountingOutputStream(out);
+      while (countingStream.count == 0) {
         JobView job =
-            lookFor(id, counting, node -> streams.output(node, id, 0, stdout, stderr, counting));
+            locateTask(
+                id,
+                countingStream,
+                node ->
+                    streams.streamOutput(node, id, 0, stdoutOffset, stderrOffset, countingStream));
         if (job == null) {
           continue;
         }
-        boolean ended = isEnd(job);
+        boolean isFinished = isFinished(job);
         if (job.host() != null) {
           NodeName host = NodeName.of(job.host());
-          long patience = ended ? 0 : AT_HOST_MILLIS;
-          if (streams.output(host, id, patience, stdout, stderr, counting)) {
+          long waitMillis = isFinished ? 0 : HOST_WAIT_MILLIS;
+          if (streams.streamOutput(
+              host, id, waitMillis, stdoutOffset, stderrOffset, countingStream)) {
             continue;
           }
         }
-        if (ended) {
+        if (isFinished) {
           Exit exit =
               job.exit() == null
                   ? Exit.withoutStatus(Reason.of(job.cause(), job.reason()))
                   : job.exit();
-          new AttachFrame(AttachFrame.EXIT, 0, Json.bytes(exit)).writeTo(counting);
+          new AttachFrame(AttachFrame.EXIT, 0, Json.bytes(exit)).writeTo(countingStream);
         } else {
           // A disconnected client is detected only by writing to it.
-          counting.sayAlive();
+          countingStream.sendHeartbeat();
         }
       }
-    } catch (IOException | RuntimeException broken) {
+    } catch (IOException | RuntimeException e) {
       // The client sees the stream end without an exit frame and reconnects.
-      LOG.debug("event=attached-output-broken id={} reason=\"{}\"", id, broken.toString());
-    } catch (InterruptedException ended) {
+      LOG.debug("event=attached-output-broken id={} reason=\"{}\"", id, e.toString());
+    } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } finally {
-      open.decrementAndGet();
+      openStreams.decrementAndGet();
     }
   }
 
-  private CompletionStage<HttpResponse> input(HttpRequest request, ProcessId id) {
+  private CompletionStage<HttpResponse> serveInput(HttpRequest request, ProcessId id) {
     // Disable the request timeout: the program may take arbitrarily long to read its last input.
-    HttpServer.unhurried(request);
-    InputStream from =
+    HttpServer.disableTimeout(request);
+    InputStream in =
         request
             .entity()
             .withoutSizeLimit()
             .getDataBytes()
-            .runWith(StreamConverters.asInputStream(SILENCE), system);
-    CompletableFuture<HttpResponse> answer = new CompletableFuture<>();
+            .runWith(StreamConverters.asInputStream(IDLE_TIMEOUT), system);
+    CompletableFuture<HttpResponse> response = new CompletableFuture<>();
     Thread.ofVirtual()
         .name("attached-input")
         .start(
             () -> {
-              open.incrementAndGet();
-              try (from) {
-                give(id, from);
-                answer.complete(HttpResponse.create().withStatus(204));
-              } catch (IOException | RuntimeException broken) {
-                LOG.debug("event=attached-input-broken id={} reason=\"{}\"", id, broken.toString());
-                answer.completeExceptionally(
-                    broken.getCause() instanceof ApiException refused
-                        ? refused
-                        : ApiException.away(
+              openStreams.incrementAndGet();
+              try (in) {
+                relayInput(id, in);
+                response.complete(HttpResponse.create().withStatus(204));
+              } catch (IOException | RuntimeException e) {
+                LOG.debug("event=attached-input-broken id={} reason=\"{}\"", id, e.toString());
+                response.completeExceptionally(
+                    e.getCause() instanceof ApiException apiError
+                        ? apiError
+                        : ApiException.unavailable(
                             "cannot send input to " + id + " on its host",
                             "see the node's log for details"));
-              } catch (InterruptedException ended) {
+              } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
               } finally {
-                open.decrementAndGet();
+                openStreams.decrementAndGet();
               }
             });
-    return answer;
+    return response;
   }
 
-  private void give(ProcessId id, InputStream from) throws IOException, InterruptedException {
+  private void relayInput(ProcessId id, InputStream in) throws IOException, InterruptedException {
     while (true) {
-      JobView job = lookFor(id, null, node -> streams.input(node, id, 0, from));
+      JobView job = locateTask(id, null, node -> streams.streamInput(node, id, 0, in));
       if (job == null) {
         return;
       }
-      boolean ended = isEnd(job);
+      boolean isFinished = isFinished(job);
       if (job.host() != null
-          && streams.input(NodeName.of(job.host()), id, ended ? 0 : AT_HOST_MILLIS, from)) {
+          && streams.streamInput(
+              NodeName.of(job.host()), id, isFinished ? 0 : HOST_WAIT_MILLIS, in)) {
         return;
       }
-      if (ended) {
+      if (isFinished) {
         return;
       }
     }
@@ -248,8 +261,8 @@ final class AttachedApi {
 
   /** Tries to serve the stream from a node. Returns true if that node has the program. */
   @FunctionalInterface
-  private interface Attempt {
-    boolean at(NodeName node) throws IOException, InterruptedException;
+  private interface StreamAttempt {
+    boolean tryNode(NodeName node) throws IOException, InterruptedException;
   }
 
   /**
@@ -259,55 +272,56 @@ final class AttachedApi {
    *
    * @return null if the stream was already served without the home
    */
-  private JobView lookFor(ProcessId id, OutputStream client, Attempt attempt)
+  private JobView locateTask(ProcessId id, OutputStream client, StreamAttempt attempt)
       throws IOException, InterruptedException {
     try {
-      return placed(id, client);
-    } catch (CompletionException failed) {
-      if (isAway(failed)) {
-        List<NodeName> nodes = new ArrayList<>(reachable.get());
+      return awaitPlacement(id, client);
+    } catch (CompletionException failure) {
+      if (isUnavailable(failure)) {
+        List<NodeName> nodes = new ArrayList<>(reachableNodes.get());
         nodes.sort(Comparator.comparing(id.home()::equals));
         for (NodeName node : nodes) {
           try {
-            if (attempt.at(node)) {
+            if (attempt.tryNode(node)) {
               return null;
             }
-          } catch (StreamException unreached) {
-            LOG.debug("event=attached-not-sought id={} reason=\"{}\"", id, unreached.getMessage());
+          } catch (StreamException e) {
+            LOG.debug("event=attached-not-sought id={} reason=\"{}\"", id, e.getMessage());
           }
         }
       }
-      throw failed;
+      throw failure;
     }
   }
 
-  private static boolean isAway(Throwable failed) {
-    Throwable cause = failed instanceof CompletionException ? failed.getCause() : failed;
-    return cause instanceof ApiException refused && refused.problem().status() == 503;
+  private static boolean isUnavailable(Throwable failure) {
+    Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
+    return cause instanceof ApiException apiError && apiError.problem().status() == 503;
   }
 
   /** Waits until the task has a host or has finished, sending periodic heartbeats to the client. */
-  private JobView placed(ProcessId id, OutputStream client) throws IOException {
+  private JobView awaitPlacement(ProcessId id, OutputStream client) throws IOException {
     while (true) {
       long deadline = System.nanoTime() + Duration.ofSeconds(5).toNanos();
       JobView job =
-          changes
-              .until(id, () -> job(id), found -> found.host() != null || isEnd(found), deadline)
+          follower
+              .await(
+                  id, () -> fetchJob(id), task -> task.host() != null || isFinished(task), deadline)
               .join();
-      if (runs(job)) {
+      if (isRunning(job)) {
         checkAttached(job);
       }
-      if (job.host() != null || isEnd(job)) {
+      if (job.host() != null || isFinished(job)) {
         return job;
       }
-      if (client instanceof Counting counting) {
-        counting.sayAlive();
+      if (client instanceof CountingOutputStream countingStream) {
+        countingStream.sendHeartbeat();
       }
     }
   }
 
-  private static boolean runs(JobView job) {
-    return job.host() != null && !isEnd(job);
+  private static boolean isRunning(JobView job) {
+    return job.host() != null && !isFinished(job);
   }
 
   /** Rejects batch jobs, whose output is stored rather than streamed. */
@@ -320,20 +334,21 @@ final class AttachedApi {
     }
   }
 
-  private static boolean isEnd(JobView job) {
+  private static boolean isFinished(JobView job) {
     return JobView.State.of(job.state()).isEnd();
   }
 
-  private CompletableFuture<JobView> job(ProcessId id) {
-    return jobs.apply(id)
-        .orTimeout(HOME_MILLIS, TimeUnit.MILLISECONDS)
+  private CompletableFuture<JobView> fetchJob(ProcessId id) {
+    return jobLookup
+        .apply(id)
+        .orTimeout(HOME_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)
         .handle(
-            (found, failed) -> {
-              if (failed != null) {
-                throw ApiException.away(
+            (task, failure) -> {
+              if (failure != null) {
+                throw ApiException.unavailable(
                     "the home node of " + id + " is not responding", "try again later");
               }
-              return found.orElseThrow(
+              return task.orElseThrow(
                   () ->
                       ApiException.notFound(
                           "no such job: " + id, "run 'mosq listall' to see job IDs"));
@@ -341,18 +356,18 @@ final class AttachedApi {
   }
 
   /** Counts the bytes of program frames sent to the client. */
-  private static final class Counting extends OutputStream {
-    private final OutputStream to;
+  private static final class CountingOutputStream extends OutputStream {
+    private final OutputStream out;
     private long count;
 
-    Counting(OutputStream to) {
-      this.to = to;
+    CountingOutputStream(OutputStream out) {
+      this.out = out;
     }
 
     /** Sends a heartbeat frame, which is not counted. */
-    void sayAlive() throws IOException {
-      AttachFrame.of(AttachFrame.ALIVE, 0).writeTo(to);
-      to.flush();
+    void sendHeartbeat() throws IOException {
+      AttachFrame.of(AttachFrame.ALIVE, 0).writeTo(out);
+      out.flush();
     }
 
     @Override
@@ -361,14 +376,14 @@ final class AttachedApi {
     }
 
     @Override
-    public void write(byte[] bytes, int from, int length) throws IOException {
+    public void write(byte[] bytes, int offset, int length) throws IOException {
       count += length;
-      to.write(bytes, from, length);
+      out.write(bytes, offset, length);
     }
 
     @Override
     public void flush() throws IOException {
-      to.flush();
+      out.flush();
     }
   }
 }

@@ -35,8 +35,8 @@ final class AuditLog {
   /** The number of entries that fit into one response between nodes. */
   private static final int LINES_PER_CALL = 50;
 
-  private static final int LINES_MOST = 1_000;
-  private static final int TEXT_MOST = 200;
+  private static final int LINES_MAX = 1_000;
+  private static final int TEXT_LENGTH_MAX = 200;
 
   /**
    * Log rotation limits.
@@ -44,47 +44,57 @@ final class AuditLog {
    * @param bytes the size at which a file is rotated
    * @param files the number of files to keep
    */
-  record Room(long bytes, int files) {
-    static final Room USUAL = new Room(4 << 20, 8);
+  record Retention(long bytes, int files) {
+    static final Retention DEFAULT = new Retention(4 << 20, 8);
   }
 
   private final NodeName self;
   private final Path directory;
-  private final Room room;
+  private final Retention retention;
   private final InstantSource clock;
-  private final Executor blocking;
+  private final Executor blockingExecutor;
 
   /**
    * Creates the log. No file is created until the first entry is written.
    *
    * @param directory the directory for the log files, or null to disable logging
-   * @param blocking runs blocking disk I/O
+   * @param blockingExecutor runs blocking disk I/O
    */
-  AuditLog(NodeName self, Path directory, Room room, InstantSource clock, Executor blocking) {
+  AuditLog(
+      NodeName self,
+      Path directory,
+      Retention retention,
+      InstantSource clock,
+      Executor blockingExecutor) {
     this.self = self;
     this.directory = directory;
-    this.room = room;
+    this.retention = retention;
     this.clock = clock;
-    this.blocking = blocking;
+    this.blockingExecutor = blockingExecutor;
   }
 
-  void register(Api api, ClusterQueries everywhere) {
-    api.on("GET", "audit", (request, none) -> all(request, everywhere), "limit")
-        .on(
+  void register(Api api, ClusterQueries clusterQueries) {
+    api.route(
+            "GET",
+            "audit",
+            (request, captures) -> listClusterEntries(request, clusterQueries),
+            "limit")
+        .route(
             "GET",
             "local/audit",
-            (request, none) -> newest(LINES_PER_CALL).thenApply(ApiResponse::ok));
+            (request, captures) -> readNewest(LINES_PER_CALL).thenApply(ApiResponse::ok));
   }
 
-  private CompletableFuture<ApiResponse> all(ApiRequest request, ClusterQueries everywhere) {
-    int limit = (int) request.number("limit", 100, 1, LINES_MOST);
+  private CompletableFuture<ApiResponse> listClusterEntries(
+      ApiRequest request, ClusterQueries clusterQueries) {
+    int limit = (int) request.number("limit", 100, 1, LINES_MAX);
     if (directory == null) {
-      List<String> why = List.of("no audit log is kept because this is a single-user cluster");
+      List<String> notes = List.of("no audit log is kept because this is a single-user cluster");
       return CompletableFuture.completedFuture(
-          ApiResponse.ok(new Page<>(List.of(), null, null, why)));
+          ApiResponse.ok(new Page<>(List.of(), null, null, notes)));
     }
-    return everywhere
-        .ofAll("/local/audit", request.user(), newest(limit), AuditView[].class)
+    return clusterQueries
+        .gather("/local/audit", request.user(), readNewest(limit), AuditView[].class)
         .thenApply(
             page ->
                 ApiResponse.ok(
@@ -99,15 +109,16 @@ final class AuditLog {
   }
 
   /** Logs the request if it is not a GET or was denied, then completes with the response. */
-  CompletableFuture<ApiResponse> written(Requester who, ApiRequest request, ApiResponse answer) {
-    boolean changes = !request.method().equals("GET");
-    return changes || answer.status() == 403
-        ? write(who, request, answer).thenApply(done -> answer)
-        : CompletableFuture.completedFuture(answer);
+  CompletableFuture<ApiResponse> logIfRelevant(
+      Requester requester, ApiRequest request, ApiResponse response) {
+    boolean isMutation = !request.method().equals("GET");
+    return isMutation || response.status() == 403
+        ? write(requester, request, response).thenApply(ignored -> response)
+        : CompletableFuture.completedFuture(response);
   }
 
   /** Appends an entry for the request and its outcome. */
-  CompletableFuture<Void> write(Requester who, ApiRequest request, ApiResponse answer) {
+  CompletableFuture<Void> write(Requester requester, ApiRequest request, ApiResponse response) {
     if (directory == null) {
       return CompletableFuture.completedFuture(null);
     }
@@ -115,84 +126,86 @@ final class AuditLog {
         new AuditView(
             clock.instant(),
             self.value(),
-            who.person().user(),
-            who.person().holdsKey() ? true : null,
-            who.address(),
-            shortened(request.method() + " " + String.join("/", request.path())),
-            job(request, answer),
-            answer.status(),
-            answer.status() < 400
+            requester.principal().user(),
+            requester.principal().hasClusterKey() ? true : null,
+            requester.address(),
+            truncate(request.method() + " " + String.join("/", request.path())),
+            jobIdOf(request, response),
+            response.status(),
+            response.status() < 400
                 ? "done"
-                : shortened(Json.parse(answer.body(), JsonNode.class).path("title").asText()));
-    return CompletableFuture.runAsync(() -> append(line), blocking);
+                : truncate(Json.parse(response.body(), JsonNode.class).path("title").asText()));
+    return CompletableFuture.runAsync(() -> append(line), blockingExecutor);
   }
 
-  private static String job(ApiRequest request, ApiResponse answer) {
-    boolean known = request.path().size() > 1;
-    if (known) {
+  private static String jobIdOf(ApiRequest request, ApiResponse response) {
+    boolean hasId = request.path().size() > 1;
+    if (hasId) {
       boolean isJob = Set.of("jobs", "processes").contains(request.path().getFirst());
-      return isJob ? shortened(request.path().get(1)) : null;
+      return isJob ? truncate(request.path().get(1)) : null;
     }
-    return answer.status() == 201
-        ? Json.parse(answer.body(), JsonNode.class).path("id").asText()
+    return response.status() == 201
+        ? Json.parse(response.body(), JsonNode.class).path("id").asText()
         : null;
   }
 
-  private static String shortened(String text) {
-    return text.length() <= TEXT_MOST ? text : text.substring(0, TEXT_MOST) + "...";
+  private static String truncate(String text) {
+    return text.length() <= TEXT_LENGTH_MAX ? text : text.substring(0, TEXT_LENGTH_MAX) + "...";
   }
 
-  private Path file(int age) {
-    return directory.resolve(age == 0 ? "audit.log" : "audit." + age + ".log");
+  private Path file(int generation) {
+    return directory.resolve(generation == 0 ? "audit.log" : "audit." + generation + ".log");
   }
 
   private synchronized void append(AuditView line) {
     try {
       Path file = file(0);
-      if (Files.exists(file) && Files.size(file) >= room.bytes()) {
-        for (int age = room.files() - 1; age > 0; age--) {
-          if (Files.exists(file(age - 1))) {
-            Files.move(file(age - 1), file(age), StandardCopyOption.REPLACE_EXISTING);
+      if (Files.exists(file) && Files.size(file) >= retention.bytes()) {
+        for (int generation = retention.files() - 1; generation > 0; generation--) {
+          if (Files.exists(file(generation - 1))) {
+            Files.move(file(generation - 1), file(generation), StandardCopyOption.REPLACE_EXISTING);
           }
         }
       }
-      try (FileChannel to =
+      try (FileChannel channel =
           FileChannel.open(
               file,
               Set.of(StandardOpenOption.CREATE, StandardOpenOption.APPEND),
               PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")))) {
         byte[] json = Json.bytes(line);
-        ByteBuffer text = ByteBuffer.allocate(json.length + 1).put(json).put((byte) '\n').flip();
-        while (text.hasRemaining()) {
-          to.write(text);
+        ByteBuffer buffer = ByteBuffer.allocate(json.length + 1).put(json).put((byte) '\n').flip();
+        while (buffer.hasRemaining()) {
+          channel.write(buffer);
         }
       }
-    } catch (IOException unwritable) {
-      LOG.error("event=audit-unwritten line={}", line, unwritable);
+    } catch (IOException e) {
+      LOG.error("event=audit-unwritten line={}", line, e);
     }
   }
 
   /** Returns the most recent entries, newest first. */
-  CompletableFuture<List<AuditView>> newest(int most) {
-    return CompletableFuture.supplyAsync(() -> read(most), blocking);
+  CompletableFuture<List<AuditView>> readNewest(int limit) {
+    return CompletableFuture.supplyAsync(() -> read(limit), blockingExecutor);
   }
 
-  private synchronized List<AuditView> read(int most) {
-    List<AuditView> found = new ArrayList<>();
+  private synchronized List<AuditView> read(int limit) {
+    List<AuditView> entries = new ArrayList<>();
     try {
-      for (int age = 0; directory != null && age < room.files() && found.size() < most; age++) {
-        if (Files.exists(file(age))) {
-          List<String> lines = Files.readAllLines(file(age));
+      for (int generation = 0;
+          directory != null && generation < retention.files() && entries.size() < limit;
+          generation++) {
+        if (Files.exists(file(generation))) {
+          List<String> lines = Files.readAllLines(file(generation));
           for (String line : lines.reversed()) {
-            if (found.size() < most && line.endsWith("}")) {
-              found.add(Json.parse(line.getBytes(StandardCharsets.UTF_8), AuditView.class));
+            if (entries.size() < limit && line.endsWith("}")) {
+              entries.add(Json.parse(line.getBytes(StandardCharsets.UTF_8), AuditView.class));
             }
           }
         }
       }
-    } catch (IOException unreadable) {
-      throw new UncheckedIOException(unreadable);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
-    return found;
+    return entries;
   }
 }

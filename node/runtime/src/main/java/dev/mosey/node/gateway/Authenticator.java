@@ -10,13 +10,16 @@ import java.util.function.Function;
  * cluster token or, in a multi-user cluster, a personal token. Requests with a foreign host name
  * (DNS rebinding) or origin are rejected even with a valid token.
  *
- * @param people maps a token to its principal, or to empty if the token is invalid
+ * @param principalLookup maps a token to its principal, or to empty if the token is invalid
  * @param shared whether this is a multi-user cluster
- * @param hosts the host names and addresses, without ports, for which this node accepts requests
+ * @param allowedHosts the host names and addresses, without ports, for which this node accepts
+ *     requests
  */
 record Authenticator(
-    Function<String, Optional<Principal>> people, boolean shared, Set<String> hosts) {
-  private static final Set<String> OPEN =
+    Function<String, Optional<Principal>> principalLookup,
+    boolean shared,
+    Set<String> allowedHosts) {
+  private static final Set<String> PUBLIC_PATHS =
       Set.of("/ready", "/alive", "/health", "/metrics", "/cluster/members");
 
   /**
@@ -29,25 +32,26 @@ record Authenticator(
    * @param origin the {@code Origin} header, or null
    * @throws ApiException 401 or 403 if the request is rejected
    */
-  Optional<Principal> admit(
+  Optional<Principal> authenticate(
       String method, String path, String authorization, String host, String origin) {
-    if (host != null && !hosts.contains(withoutPort(host))) {
+    if (host != null && !allowedHosts.contains(withoutPort(host))) {
       throw new ApiException(
           403,
           "forbidden",
           "this node does not accept requests for host name '" + withoutPort(host) + "'",
           "connect to the node by its IP address");
     }
-    if (origin != null && !hosts.contains(withoutPort(origin.replaceFirst("^https?://", "")))) {
+    if (origin != null
+        && !allowedHosts.contains(withoutPort(origin.replaceFirst("^https?://", "")))) {
       throw new ApiException(
           403,
           "forbidden",
           "cross-origin requests are not allowed",
           "open the web page that this node serves");
     }
-    Optional<Principal> who = token(authorization).flatMap(people);
-    if (who.isPresent() || isOpen(method, path)) {
-      return who;
+    Optional<Principal> principal = bearerToken(authorization).flatMap(principalLookup);
+    if (principal.isPresent() || isPublic(method, path)) {
+      return principal;
     }
     throw shared
         ? new ApiException(
@@ -68,12 +72,14 @@ record Authenticator(
                 + " send 'Authorization: Bearer $(moskey show --token)'");
   }
 
-  private static boolean isOpen(String method, String path) {
+  private static boolean isPublic(String method, String path) {
     return ("GET".equals(method) || "HEAD".equals(method))
-        && (OPEN.contains(path) || WebPage.isFor(path) || path.startsWith("/cluster/members/"));
+        && (PUBLIC_PATHS.contains(path)
+            || WebPage.handles(path)
+            || path.startsWith("/cluster/members/"));
   }
 
-  private static Optional<String> token(String authorization) {
+  private static Optional<String> bearerToken(String authorization) {
     return authorization != null && authorization.regionMatches(true, 0, "Bearer ", 0, 7)
         ? Optional.of(authorization.substring(7).trim())
         : Optional.empty();

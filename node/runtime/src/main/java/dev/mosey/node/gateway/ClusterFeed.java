@@ -25,13 +25,13 @@ import org.apache.pekko.actor.typed.ActorSystem;
  * </pre>
  */
 final class ClusterFeed {
-  private static final Duration WANTED_FOR = Duration.ofMinutes(1);
+  private static final Duration IDLE_TIMEOUT = Duration.ofMinutes(1);
   private static final Duration TICK = Duration.ofSeconds(1);
-  private static final Duration WAIT = Duration.ofSeconds(15);
+  private static final Duration POLL_WAIT = Duration.ofSeconds(15);
   private static final int ITEMS_MAX = 200;
 
   /** The maximum size of the events in one response between nodes. */
-  private static final int ANSWER_BYTES = PeerGateways.BODY_BYTES_MAX / 2;
+  private static final int RESPONSE_BYTES_MAX = PeerGateways.BODY_BYTES_MAX / 2;
 
   /**
    * A page of a node's local events.
@@ -43,61 +43,61 @@ final class ClusterFeed {
   record Page(List<EventView> items, String place, String missed) {}
 
   private final ActorSystem<?> system;
-  private final ClusterQueries everywhere;
+  private final ClusterQueries clusterQueries;
   private final Events events;
-  private final Map<NodeName, String> places = new HashMap<>();
+  private final Map<NodeName, String> cursors = new HashMap<>();
 
   /**
    * For each node with a poll in flight, how often it has opened its job records. The count reveals
    * a restart, after which the old poll never gets a reply.
    */
-  private final Map<NodeName, Long> asking = new HashMap<>();
+  private final Map<NodeName, Long> activePolls = new HashMap<>();
 
   private CompletableFuture<Void> ready;
-  private long wantedUntil;
+  private long activeUntilNanos;
 
-  ClusterFeed(ActorSystem<?> system, ClusterQueries everywhere, Events events) {
+  ClusterFeed(ActorSystem<?> system, ClusterQueries clusterQueries, Events events) {
     this.system = system;
-    this.everywhere = everywhere;
+    this.clusterQueries = clusterQueries;
     this.events = events;
   }
 
   /** Registers the route that other nodes poll. */
   void register(Api api) {
-    api.on("GET", "local/events", (request, none) -> own(request));
+    api.route("GET", "local/events", (request, captures) -> serveLocalEvents(request));
   }
 
   /**
    * Starts polling, or keeps it active for another minute. The future completes once all later
    * events from responsive nodes are certain to be received. It never fails.
    */
-  synchronized CompletableFuture<Void> wanted() {
-    wantedUntil = System.nanoTime() + WANTED_FOR.toNanos();
+  synchronized CompletableFuture<Void> activate() {
+    activeUntilNanos = System.nanoTime() + IDLE_TIMEOUT.toNanos();
     if (ready == null) {
-      List<CompletableFuture<Void>> first = new ArrayList<>();
-      others().forEach(node -> first.add(ask(node, true)));
-      ready = CompletableFuture.allOf(first.toArray(CompletableFuture[]::new));
-      later();
+      List<CompletableFuture<Void>> initialPolls = new ArrayList<>();
+      unpolledNodes().forEach(node -> initialPolls.add(startPolling(node, true)));
+      ready = CompletableFuture.allOf(initialPolls.toArray(CompletableFuture[]::new));
+      scheduleTick();
     }
     return ready;
   }
 
-  private List<MembershipView.Node> others() {
-    return everywhere.nodes().stream()
-        .filter(node -> node.reachable() && !everywhere.isSelf(node.name()))
-        .filter(node -> !isAsked(node.name(), opening(node)))
+  private List<MembershipView.Node> unpolledNodes() {
+    return clusterQueries.nodes().stream()
+        .filter(node -> node.reachable() && !clusterQueries.isSelf(node.name()))
+        .filter(node -> !isPolling(node.name(), openCountOf(node)))
         .toList();
   }
 
-  private static long opening(MembershipView.Node node) {
+  private static long openCountOf(MembershipView.Node node) {
     return node.hello() == null ? 0 : node.hello().books().opening();
   }
 
-  private boolean isAsked(NodeName node, long opening) {
-    return Objects.equals(asking.get(node), opening);
+  private boolean isPolling(NodeName node, long openCount) {
+    return Objects.equals(activePolls.get(node), openCount);
   }
 
-  private void later() {
+  private void scheduleTick() {
     system.scheduler().scheduleOnce(TICK, this::tick, system.executionContext());
   }
 
@@ -106,98 +106,100 @@ final class ClusterFeed {
    * reply.
    */
   private synchronized void tick() {
-    if (System.nanoTime() - wantedUntil > 0) {
+    if (System.nanoTime() - activeUntilNanos > 0) {
       ready = null;
       return;
     }
-    others().forEach(node -> ask(node, false));
-    later();
+    unpolledNodes().forEach(node -> startPolling(node, false));
+    scheduleTick();
   }
 
   /** Starts polling a node. The future completes when the first poll succeeds or fails. */
-  private CompletableFuture<Void> ask(MembershipView.Node member, boolean fromTheBeginning) {
+  private CompletableFuture<Void> startPolling(MembershipView.Node member, boolean isInitialRound) {
     NodeName node = member.name();
-    long opening = opening(member);
-    asking.put(node, opening);
-    String place = places.get(node);
-    return call(node, place, Duration.ZERO)
+    long openCount = openCountOf(member);
+    activePolls.put(node, openCount);
+    String cursor = cursors.get(node);
+    return poll(node, cursor, Duration.ZERO)
         .handle(
             (page, failure) -> {
-              if (failure == null && place == null && !fromTheBeginning) {
-                events.missed(node, "node " + node + " became reachable");
+              if (failure == null && cursor == null && !isInitialRound) {
+                events.onEventsMissed(node, "node " + node + " became reachable");
               }
-              took(node, opening, failure == null ? page : null);
+              onPollResult(node, openCount, failure == null ? page : null);
               return null;
             });
   }
 
-  private synchronized void took(NodeName node, long opening, Page page) {
-    if (!isAsked(node, opening)) {
+  private synchronized void onPollResult(NodeName node, long openCount, Page page) {
+    if (!isPolling(node, openCount)) {
       return;
     }
     if (page == null) {
-      asking.remove(node);
+      activePolls.remove(node);
       return;
     }
     if (page.missed() != null) {
-      events.missed(node, page.missed());
+      events.onEventsMissed(node, page.missed());
     }
-    events.heard(page.items());
-    places.put(node, page.place());
+    events.onRemoteEvents(page.items());
+    cursors.put(node, page.place());
     if (ready == null) {
-      asking.remove(node);
+      activePolls.remove(node);
       return;
     }
-    call(node, page.place(), WAIT)
-        .whenComplete((next, failure) -> took(node, opening, failure == null ? next : null));
+    poll(node, page.place(), POLL_WAIT)
+        .whenComplete(
+            (nextPage, failure) ->
+                onPollResult(node, openCount, failure == null ? nextPage : null));
   }
 
-  private CompletableFuture<Page> call(NodeName node, String place, Duration wait) {
+  private CompletableFuture<Page> poll(NodeName node, String cursor, Duration wait) {
     try {
-      ApiRequest question =
+      ApiRequest request =
           ApiRequest.parse("GET", "/local/events", "", null, null)
-              .with("after", place == null ? "" : place)
-              .with("wait", Long.toString(wait.toSeconds()));
-      return everywhere
-          .pass(node, question, wait)
+              .withParameter("after", cursor == null ? "" : cursor)
+              .withParameter("wait", Long.toString(wait.toSeconds()));
+      return clusterQueries
+          .forward(node, request, wait)
           .thenApply(
-              answer -> {
-                if (answer.status() != 200) {
-                  throw ApiException.away("cannot read events from node " + node, null);
+              response -> {
+                if (response.status() != 200) {
+                  throw ApiException.unavailable("cannot read events from node " + node, null);
                 }
-                return Json.parse(answer.body(), Page.class);
+                return Json.parse(response.body(), Page.class);
               });
-    } catch (RuntimeException away) {
-      return CompletableFuture.failedFuture(away);
+    } catch (RuntimeException e) {
+      return CompletableFuture.failedFuture(e);
     }
   }
 
-  private CompletableFuture<ApiResponse> own(ApiRequest request) {
+  private CompletableFuture<ApiResponse> serveLocalEvents(ApiRequest request) {
     Duration wait = Duration.ofSeconds(request.number("wait", 0, 0, 60));
     String after = request.text("after").orElse(null);
     if (after == null) {
       return CompletableFuture.completedFuture(
-          ApiResponse.ok(new Page(List.of(), events.own().now(), null)));
+          ApiResponse.ok(new Page(List.of(), events.localLog().latestCursor(), null)));
     }
     return events
-        .own()
-        .after(after, ITEMS_MAX, wait)
-        .thenApply(part -> ApiResponse.ok(page(events.own(), part)));
+        .localLog()
+        .readAfter(after, ITEMS_MAX, wait)
+        .thenApply(batch -> ApiResponse.ok(toPage(events.localLog(), batch)));
   }
 
   /** Returns as many of the events as fit into one message. */
-  static Page page(EventLog log, EventLog.Part part) {
+  static Page toPage(EventLog log, EventLog.Batch batch) {
     List<EventView> items = new ArrayList<>();
-    String place = part.items().isEmpty() ? part.place() : null;
+    String cursor = batch.items().isEmpty() ? batch.cursor() : null;
     int bytes = 0;
-    for (EventLog.Entry entry : part.items()) {
+    for (EventLog.Entry entry : batch.items()) {
       bytes += Json.bytes(entry.view()).length;
-      if (bytes > ANSWER_BYTES && !items.isEmpty()) {
+      if (bytes > RESPONSE_BYTES_MAX && !items.isEmpty()) {
         break;
       }
       items.add(entry.view());
-      place = log.place(entry.number());
+      cursor = log.cursorOf(entry.sequence());
     }
-    return new Page(items, place, part.missed());
+    return new Page(items, cursor, batch.gapReason());
   }
 }

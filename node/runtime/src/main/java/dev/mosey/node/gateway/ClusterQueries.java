@@ -39,24 +39,25 @@ final class ClusterQueries {
   private static final int ROWS_PER_CALL = 48;
 
   private final NodeName self;
-  private final Supplier<MembershipView> cluster;
-  private final PeerGateways federation;
-  private final Function<NodeName, CompletableFuture<Long>> waitingAt;
+  private final Supplier<MembershipView> membership;
+  private final PeerGateways peerGateways;
+  private final Function<NodeName, CompletableFuture<Long>> pendingTaskLookup;
 
   /**
    * Creates queries based on this node's view of the membership.
    *
-   * @param waitingAt returns the last known number of pending tasks at a home, or 0 if unknown
+   * @param pendingTaskLookup returns the last known number of pending tasks at a home, or 0 if
+   *     unknown
    */
   ClusterQueries(
       NodeName self,
-      Supplier<MembershipView> cluster,
-      PeerGateways federation,
-      Function<NodeName, CompletableFuture<Long>> waitingAt) {
+      Supplier<MembershipView> membership,
+      PeerGateways peerGateways,
+      Function<NodeName, CompletableFuture<Long>> pendingTaskLookup) {
     this.self = self;
-    this.cluster = cluster;
-    this.federation = federation;
-    this.waitingAt = waitingAt;
+    this.membership = membership;
+    this.peerGateways = peerGateways;
+    this.pendingTaskLookup = pendingTaskLookup;
   }
 
   NodeName self() {
@@ -67,18 +68,18 @@ final class ClusterQueries {
     return self.equals(node);
   }
 
-  boolean keepsBooks() {
-    MembershipView.Node own = known().get(self);
-    return !own.member() || own.keepsBooks();
+  boolean isHome() {
+    MembershipView.Node localNode = knownNodes().get(self);
+    return !localNode.member() || localNode.isHome();
   }
 
   /** Forwards a request to the given node, or throws a 503 error if the node is unreachable. */
-  CompletableFuture<ApiResponse> pass(NodeName node, ApiRequest request, Duration patience) {
+  CompletableFuture<ApiResponse> forward(NodeName node, ApiRequest request, Duration extraTimeout) {
     MembershipView.Node member = node(node);
     if (!member.reachable()) {
-      throw ApiException.away(note(member), "try again when the node is back");
+      throw ApiException.unavailable(unreachableNote(member), "try again when the node is back");
     }
-    return federation.call(node, request, patience);
+    return peerGateways.call(node, request, extraTimeout);
   }
 
   /**
@@ -87,7 +88,7 @@ final class ClusterQueries {
    * @throws ApiException 404 if the node is unknown
    */
   MembershipView.Node node(NodeName name) {
-    MembershipView.Node node = known().get(name);
+    MembershipView.Node node = knownNodes().get(name);
     if (node == null) {
       throw ApiException.notFound("no such node: " + name, "run 'mosctl status' to list the nodes");
     }
@@ -98,98 +99,100 @@ final class ClusterQueries {
    * Concatenates the lists that all nodes serve at {@code path}. Nodes that do not respond are
    * listed as missing.
    */
-  <T> CompletableFuture<Page<T>> ofAll(
-      String path, String user, CompletableFuture<List<T>> here, Class<T[]> type) {
-    return ofAll(path, user, here, type, Integer.MAX_VALUE, last -> "");
+  <T> CompletableFuture<Page<T>> gather(
+      String path, String user, CompletableFuture<List<T>> localItems, Class<T[]> type) {
+    return gather(path, user, localItems, type, Integer.MAX_VALUE, lastItem -> "");
   }
 
   /**
    * Concatenates paginated lists from all nodes.
    *
-   * @param page the number of items in a full page
-   * @param key maps the last item of a page to the {@code after} parameter of the next request
+   * @param pageSize the number of items in a full page
+   * @param cursorOf maps the last item of a page to the {@code after} parameter of the next request
    */
-  <T> CompletableFuture<Page<T>> ofAll(
+  <T> CompletableFuture<Page<T>> gather(
       String path,
       String user,
-      CompletableFuture<List<T>> here,
+      CompletableFuture<List<T>> localItems,
       Class<T[]> type,
-      int page,
-      Function<T, String> key) {
-    List<CompletableFuture<List<T>>> parts = new ArrayList<>();
-    List<String> missing = Collections.synchronizedList(new ArrayList<>());
+      int pageSize,
+      Function<T, String> cursorOf) {
+    List<CompletableFuture<List<T>>> futures = new ArrayList<>();
+    List<String> missingNodes = Collections.synchronizedList(new ArrayList<>());
     for (MembershipView.Node node : nodes()) {
       if (isSelf(node.name())) {
-        parts.add(here);
+        futures.add(localItems);
       } else if (node.reachable()) {
-        parts.add(
-            pages(node.name(), path, user, type, page, key, new ArrayList<>())
+        futures.add(
+            fetchAllPages(node.name(), path, user, type, pageSize, cursorOf, new ArrayList<>())
                 .exceptionally(
                     failure -> {
-                      missing.add(node.name().value());
+                      missingNodes.add(node.name().value());
                       return List.of();
                     }));
       } else {
-        missing.add(node.name().value());
+        missingNodes.add(node.name().value());
       }
     }
-    return all(parts)
+    return allOf(futures)
         .thenApply(
-            found ->
-                new Page<>(found.stream().flatMap(List::stream).toList(), null, missing, null));
+            results ->
+                new Page<>(
+                    results.stream().flatMap(List::stream).toList(), null, missingNodes, null));
   }
 
-  private <T> CompletableFuture<List<T>> pages(
+  private <T> CompletableFuture<List<T>> fetchAllPages(
       NodeName node,
       String path,
       String user,
       Class<T[]> type,
-      int page,
-      Function<T, String> key,
-      List<T> found) {
-    String from = found.isEmpty() ? path : path + "?after=" + key.apply(found.getLast());
-    return pass(node, ApiRequest.parse("GET", from, user, null, null), Duration.ZERO)
+      int pageSize,
+      Function<T, String> cursorOf,
+      List<T> results) {
+    String target = results.isEmpty() ? path : path + "?after=" + cursorOf.apply(results.getLast());
+    return forward(node, ApiRequest.parse("GET", target, user, null, null), Duration.ZERO)
         .thenCompose(
-            answer -> {
-              if (answer.status() != 200) {
-                throw ApiException.away("request to node " + node + " failed", null);
+            response -> {
+              if (response.status() != 200) {
+                throw ApiException.unavailable("request to node " + node + " failed", null);
               }
-              T[] part = Json.parse(answer.body(), type);
-              found.addAll(List.of(part));
-              return part.length < page
-                  ? CompletableFuture.completedFuture(found)
-                  : pages(node, path, user, type, page, key, found);
+              T[] page = Json.parse(response.body(), type);
+              results.addAll(List.of(page));
+              return page.length < pageSize
+                  ? CompletableFuture.completedFuture(results)
+                  : fetchAllPages(node, path, user, type, pageSize, cursorOf, results);
             });
   }
 
   /** Returns all known nodes, including this one. */
   java.util.Collection<MembershipView.Node> nodes() {
-    return known().values();
+    return knownNodes().values();
   }
 
-  List<NodeName> names() {
-    return List.copyOf(known().keySet());
+  List<NodeName> nodeNames() {
+    return List.copyOf(knownNodes().keySet());
   }
 
   /**
    * Returns one message for each connection between this node and another that a firewall blocks.
    */
-  List<String> blocked() {
-    return cluster.get().blocked().stream().map(Reason::text).toList();
+  List<String> blockedConnections() {
+    return membership.get().connectivityProblems().stream().map(Reason::text).toList();
   }
 
   /**
    * Always includes this node, so that it can answer for itself while it is not in a cluster, for
    * example after losing all peers.
    */
-  private Map<NodeName, MembershipView.Node> known() {
-    Map<NodeName, MembershipView.Node> nodes = cluster.get().nodes();
+  private Map<NodeName, MembershipView.Node> knownNodes() {
+    Map<NodeName, MembershipView.Node> nodes = membership.get().nodes();
     if (nodes.containsKey(self)) {
       return nodes;
     }
-    Map<NodeName, MembershipView.Node> all = new TreeMap<>(nodes);
-    all.put(self, new MembershipView.Node(self, "", false, true, 0, null, false, Resources.NONE));
-    return all;
+    Map<NodeName, MembershipView.Node> nodesWithSelf = new TreeMap<>(nodes);
+    nodesWithSelf.put(
+        self, new MembershipView.Node(self, "", false, true, 0, null, false, Resources.NONE));
+    return nodesWithSelf;
   }
 
   /**
@@ -197,16 +200,17 @@ final class ClusterQueries {
    * job.
    */
   CompletableFuture<Optional<JobView>> find(NodeName home, String id, String user) {
-    if (!known().containsKey(home)) {
+    if (!knownNodes().containsKey(home)) {
       return CompletableFuture.completedFuture(Optional.empty());
     }
-    return pass(home, ApiRequest.parse("GET", "/jobs/" + id, user, null, null), Duration.ZERO)
+    return forward(home, ApiRequest.parse("GET", "/jobs/" + id, user, null, null), Duration.ZERO)
         .thenApply(
-            answer ->
-                switch (answer.status()) {
-                  case 200 -> Optional.of(Json.parse(answer.body(), JobView.class));
+            response ->
+                switch (response.status()) {
+                  case 200 -> Optional.of(Json.parse(response.body(), JobView.class));
                   case 404 -> Optional.empty();
-                  default -> throw ApiException.away("request to node " + home + " failed", null);
+                  default ->
+                      throw ApiException.unavailable("request to node " + home + " failed", null);
                 });
   }
 
@@ -215,28 +219,28 @@ final class ClusterQueries {
    * so the lookup fails if an unreachable home could have a newer job. A home that was already
    * unreachable at the job's submit time is ignored.
    */
-  CompletableFuture<Optional<JobView>> newest(String user) {
-    List<CompletableFuture<Optional<JobView>>> asked = new ArrayList<>();
-    List<MembershipView.Node> away = new ArrayList<>();
+  CompletableFuture<Optional<JobView>> findNewestJob(String user) {
+    List<CompletableFuture<Optional<JobView>>> lookups = new ArrayList<>();
+    List<MembershipView.Node> unreachableHomes = new ArrayList<>();
     for (MembershipView.Node node : nodes()) {
-      if (node.reachable() && node.keepsBooks()) {
-        asked.add(find(node.name(), "last", user));
-      } else if (!node.reachable() && (node.keepsBooks() || !node.member())) {
-        away.add(node);
+      if (node.reachable() && node.isHome()) {
+        lookups.add(find(node.name(), "last", user));
+      } else if (!node.reachable() && (node.isHome() || !node.member())) {
+        unreachableHomes.add(node);
       }
     }
-    return all(asked)
+    return allOf(lookups)
         .thenApply(
-            found -> {
+            results -> {
               Optional<JobView> newest =
-                  found.stream()
+                  results.stream()
                       .flatMap(Optional::stream)
                       .max(Comparator.comparing(JobView::submitted));
-              long since = newest.map(job -> job.submitted().toEpochMilli()).orElse(0L);
-              for (MembershipView.Node node : away) {
-                if (node.awaySinceMillis() >= since) {
-                  throw ApiException.away(
-                      note(node) + " and may have the most recent job",
+              long submittedMillis = newest.map(job -> job.submitted().toEpochMilli()).orElse(0L);
+              for (MembershipView.Node node : unreachableHomes) {
+                if (node.unreachableSinceMillis() >= submittedMillis) {
+                  throw ApiException.unavailable(
+                      unreachableNote(node) + " and may have the most recent job",
                       "specify a job ID; run 'mosq listall' to see job IDs");
                 }
               }
@@ -245,107 +249,111 @@ final class ClusterQueries {
   }
 
   /** Lists the jobs of all homes. */
-  CompletableFuture<Page<JobView>> list(ApiRequest request, HomeQuery query, JobReader own) {
-    Map<String, String> cursors = cursors(query.after());
-    String only = request.text("home").orElse(null);
-    List<CompletableFuture<Part>> parts = new ArrayList<>();
+  CompletableFuture<Page<JobView>> list(
+      ApiRequest request, HomeQuery query, JobReader localReader) {
+    Map<String, String> cursors = decodeCursors(query.cursor());
+    String homeFilter = request.text("home").orElse(null);
+    List<CompletableFuture<HomeResult>> futures = new ArrayList<>();
     for (MembershipView.Node member : nodes()) {
       String name = member.name().value();
-      if ((only != null && !only.equals(name))
-          || (query.after() != null && !cursors.containsKey(name))) {
+      if ((homeFilter != null && !homeFilter.equals(name))
+          || (query.cursor() != null && !cursors.containsKey(name))) {
         continue;
       }
-      HomeQuery page = JobQueries.page(query, query.limit(), cursors.get(name));
+      HomeQuery homeQuery = JobQueries.withPage(query, query.limit(), cursors.get(name));
       if (isSelf(member.name())) {
-        parts.add(
-            own.list(page, request.flag("history"))
-                .thenApply(rows -> new Part(member, rows.items(), rows.next(), null)));
+        futures.add(
+            localReader
+                .list(homeQuery, request.flag("history"))
+                .thenApply(rows -> new HomeResult(member, rows.items(), rows.next(), null)));
       } else if (!member.reachable()) {
-        parts.add(
-            lacking(member, request.flag("history"))
-                .thenApply(note -> new Part(member, List.of(), null, note)));
+        futures.add(
+            missingJobsNote(member, request.flag("history"))
+                .thenApply(note -> new HomeResult(member, List.of(), null, note)));
       } else {
-        parts.add(
-            rows(member.name(), request, page, new ArrayList<>(), ROWS_PER_CALL)
-                .thenApply(rows -> new Part(member, rows.items(), rows.next(), null))
+        futures.add(
+            fetchRows(member.name(), request, homeQuery, new ArrayList<>(), ROWS_PER_CALL)
+                .thenApply(rows -> new HomeResult(member, rows.items(), rows.next(), null))
                 .exceptionally(
                     failure ->
-                        new Part(
+                        new HomeResult(
                             member,
                             List.of(),
                             null,
                             "node " + member.name() + " is not responding")));
       }
     }
-    return all(parts).thenApply(found -> merge(found, query));
+    return allOf(futures).thenApply(results -> merge(results, query));
   }
 
   /**
    * Fetches pages from one home until the query's limit is reached. Halves the page size if a
    * response is too large.
    */
-  private CompletableFuture<Page<JobView>> rows(
-      NodeName node, ApiRequest request, HomeQuery query, List<JobView> found, int atOnce) {
-    ApiRequest part =
+  private CompletableFuture<Page<JobView>> fetchRows(
+      NodeName node, ApiRequest request, HomeQuery query, List<JobView> results, int pageSize) {
+    ApiRequest baseRequest =
         request
-            .with("scope", "local")
-            .with("limit", Integer.toString(Math.min(atOnce, query.limit() - found.size())));
-    ApiRequest from = query.after() == null ? part : part.with("after", query.after());
-    return federation
-        .call(node, from, Duration.ZERO)
+            .withParameter("scope", "local")
+            .withParameter(
+                "limit", Integer.toString(Math.min(pageSize, query.limit() - results.size())));
+    ApiRequest pageRequest =
+        query.cursor() == null ? baseRequest : baseRequest.withParameter("after", query.cursor());
+    return peerGateways
+        .call(node, pageRequest, Duration.ZERO)
         .thenCompose(
-            answer -> {
-              if (atOnce > 1 && PeerGateways.isTooLarge(answer)) {
-                return rows(node, request, query, found, atOnce / 2);
+            response -> {
+              if (pageSize > 1 && PeerGateways.isTooLarge(response)) {
+                return fetchRows(node, request, query, results, pageSize / 2);
               }
-              if (answer.status() != 200) {
-                throw ApiException.away("request to node " + node + " failed", null);
+              if (response.status() != 200) {
+                throw ApiException.unavailable("request to node " + node + " failed", null);
               }
-              Page<JobView> page = JobsApi.JobPage.parse(answer);
-              found.addAll(page.items());
-              boolean enough = page.next() == null || found.size() >= query.limit();
-              return enough
-                  ? CompletableFuture.completedFuture(new Page<>(found, page.next(), null, null))
-                  : rows(
+              Page<JobView> page = JobsApi.JobPage.parse(response);
+              results.addAll(page.items());
+              boolean isComplete = page.next() == null || results.size() >= query.limit();
+              return isComplete
+                  ? CompletableFuture.completedFuture(new Page<>(results, page.next(), null, null))
+                  : fetchRows(
                       node,
                       request,
-                      JobQueries.page(query, query.limit(), page.next()),
-                      found,
-                      Math.min(ROWS_PER_CALL, 2 * atOnce));
+                      JobQueries.withPage(query, query.limit(), page.next()),
+                      results,
+                      Math.min(ROWS_PER_CALL, 2 * pageSize));
             });
   }
 
-  private record Part(
-      MembershipView.Node member, List<JobView> items, String next, String missing) {}
+  private record HomeResult(
+      MembershipView.Node member, List<JobView> items, String next, String missingReason) {}
 
-  private static Page<JobView> merge(List<Part> parts, HomeQuery query) {
+  private static Page<JobView> merge(List<HomeResult> homeResults, HomeQuery query) {
     List<JobView> items = new ArrayList<>();
     List<String> incomplete = new ArrayList<>();
     List<String> notes = new ArrayList<>();
-    Map<String, String> next = new TreeMap<>();
-    for (Part part : parts) {
-      items.addAll(part.items());
-      if (part.missing() != null) {
-        incomplete.add(part.member().name().value());
-        notes.add(part.missing());
+    Map<String, String> nextCursors = new TreeMap<>();
+    for (HomeResult result : homeResults) {
+      items.addAll(result.items());
+      if (result.missingReason() != null) {
+        incomplete.add(result.member().name().value());
+        notes.add(result.missingReason());
       }
-      if (part.next() != null) {
-        next.put(part.member().name().value(), part.next());
+      if (result.next() != null) {
+        nextCursors.put(result.member().name().value(), result.next());
       }
     }
-    if (query.newest()) {
-      items.sort(NEWEST);
+    if (query.newestFirst()) {
+      items.sort(NEWEST_FIRST);
     } else {
-      items = inTurn(parts.stream().map(Part::items).toList());
+      items = mergeQueues(homeResults.stream().map(HomeResult::items).toList());
     }
     String cursor =
-        next.isEmpty()
+        nextCursors.isEmpty()
             ? null
-            : Base64.getUrlEncoder().withoutPadding().encodeToString(Json.bytes(next));
+            : Base64.getUrlEncoder().withoutPadding().encodeToString(Json.bytes(nextCursors));
     return new Page<>(items, cursor, incomplete, notes);
   }
 
-  private static final Comparator<JobView> NEWEST =
+  private static final Comparator<JobView> NEWEST_FIRST =
       Comparator.comparing(
           (JobView job) -> job.ended() == null ? job.submitted() : job.ended(),
           Comparator.nullsLast(Comparator.reverseOrder()));
@@ -354,24 +362,27 @@ final class ClusterQueries {
    * Merges the queues of several homes by repeatedly taking the best head. This preserves each
    * queue's order, which a user may have changed.
    */
-  static List<JobView> inTurn(List<List<JobView>> queues) {
-    Comparator<JobView> order = QUEUE.thenComparing(JobView::id);
-    PriorityQueue<Deque<JobView>> left =
+  static List<JobView> mergeQueues(List<List<JobView>> queues) {
+    Comparator<JobView> order = QUEUE_ORDER.thenComparing(JobView::id);
+    PriorityQueue<Deque<JobView>> remainingQueues =
         new PriorityQueue<>(Comparator.comparing(Deque::getFirst, order));
-    queues.stream().filter(queue -> !queue.isEmpty()).map(ArrayDeque::new).forEach(left::add);
-    List<JobView> all = new ArrayList<>();
-    while (!left.isEmpty()) {
-      Deque<JobView> best = left.remove();
-      all.add(best.removeFirst());
-      if (!best.isEmpty()) {
-        left.add(best);
+    queues.stream()
+        .filter(queue -> !queue.isEmpty())
+        .map(ArrayDeque::new)
+        .forEach(remainingQueues::add);
+    List<JobView> mergedJobs = new ArrayList<>();
+    while (!remainingQueues.isEmpty()) {
+      Deque<JobView> bestQueue = remainingQueues.remove();
+      mergedJobs.add(bestQueue.removeFirst());
+      if (!bestQueue.isEmpty()) {
+        remainingQueues.add(bestQueue);
       }
     }
-    return all;
+    return mergedJobs;
   }
 
   /** Orders started jobs first, then by priority and submit time. */
-  private static final Comparator<JobView> QUEUE =
+  private static final Comparator<JobView> QUEUE_ORDER =
       Comparator.comparing(
               (JobView job) ->
                   !List.of("starting", "running", "moving", "frozen", "unknown")
@@ -383,21 +394,21 @@ final class ClusterQueries {
    * Looks up several jobs by ID. An unknown job produces a note. An unreachable home is listed as
    * missing, because no other node knows its jobs.
    */
-  CompletableFuture<Page<JobView>> each(
-      List<String> ids, Function<String, CompletableFuture<Optional<JobView>>> one) {
+  CompletableFuture<Page<JobView>> findByIds(
+      List<String> ids, Function<String, CompletableFuture<Optional<JobView>>> jobLookup) {
     Set<String> incomplete = new ConcurrentSkipListSet<>();
     Set<String> notes = new ConcurrentSkipListSet<>();
-    List<CompletableFuture<Optional<JobView>>> found = new ArrayList<>();
+    List<CompletableFuture<Optional<JobView>>> lookups = new ArrayList<>();
     for (String id : ids) {
       NodeName home = TaskSelection.parse(id).job().home();
-      found.add(
+      lookups.add(
           CompletableFuture.completedFuture(id)
-              .thenCompose(one)
+              .thenCompose(jobLookup)
               .handle(
                   (job, failure) -> {
                     if (failure != null && !isNotFound(failure)) {
                       incomplete.add(home.value());
-                      notes.add(missing(home, failure));
+                      notes.add(describeFailure(home, failure));
                       return Optional.empty();
                     }
                     if (failure != null || job.isEmpty()) {
@@ -407,7 +418,7 @@ final class ClusterQueries {
                     return job;
                   }));
     }
-    return all(found)
+    return allOf(lookups)
         .thenApply(
             jobs ->
                 new Page<>(
@@ -418,51 +429,52 @@ final class ClusterQueries {
   }
 
   private static boolean isNotFound(Throwable failure) {
-    return cause(failure) instanceof ApiException said && said.problem().status() == 404;
+    return unwrap(failure) instanceof ApiException apiError && apiError.problem().status() == 404;
   }
 
   /** Returns a one-line reason why a home's results are missing. */
-  static String missing(NodeName home, Throwable failure) {
-    return cause(failure) instanceof ApiException said
-        ? said.getMessage()
+  static String describeFailure(NodeName home, Throwable failure) {
+    return unwrap(failure) instanceof ApiException apiError
+        ? apiError.getMessage()
         : "node " + home + " is not responding";
   }
 
-  private static Throwable cause(Throwable failure) {
+  private static Throwable unwrap(Throwable failure) {
     return failure instanceof CompletionException ? failure.getCause() : failure;
   }
 
   /** Returns a message that says since when the node has been unreachable. */
-  String note(MembershipView.Node member) {
+  String unreachableNote(MembershipView.Node member) {
     String since =
-        member.awaySinceMillis() == 0
+        member.unreachableSinceMillis() == 0
             ? ""
             : " (since "
-                + Instant.ofEpochMilli(member.awaySinceMillis()).truncatedTo(ChronoUnit.SECONDS)
+                + Instant.ofEpochMilli(member.unreachableSinceMillis())
+                    .truncatedTo(ChronoUnit.SECONDS)
                 + ")";
     return "node " + member.name() + " is unreachable" + since;
   }
 
   /**
-   * Like {@link #note}, but adds the node's last known number of pending tasks unless only history
-   * was requested.
+   * Like {@link #unreachableNote}, but adds the node's last known number of pending tasks unless
+   * only history was requested.
    */
-  private CompletableFuture<String> lacking(MembershipView.Node away, boolean historyOnly) {
+  private CompletableFuture<String> missingJobsNote(MembershipView.Node node, boolean historyOnly) {
     if (historyOnly) {
-      return CompletableFuture.completedFuture(note(away));
+      return CompletableFuture.completedFuture(unreachableNote(node));
     }
-    return waitingAt
-        .apply(away.name())
-        .exceptionally(busy -> 0L)
+    return pendingTaskLookup
+        .apply(node.name())
+        .exceptionally(failure -> 0L)
         .thenApply(
             count ->
-                note(away)
+                unreachableNote(node)
                     + (count == 0
                         ? ""
                         : "; it has " + count + (count == 1 ? " pending task" : " pending tasks")));
   }
 
-  private static Map<String, String> cursors(String after) {
+  private static Map<String, String> decodeCursors(String after) {
     if (after == null) {
       return Map.of();
     }
@@ -480,8 +492,8 @@ final class ClusterQueries {
   }
 
   /** Completes with the results of all futures, in order. */
-  static <T> CompletableFuture<List<T>> all(List<CompletableFuture<T>> futures) {
+  static <T> CompletableFuture<List<T>> allOf(List<CompletableFuture<T>> futures) {
     return CompletableFuture.allOf(futures.toArray(CompletableFuture[]::new))
-        .thenApply(done -> futures.stream().map(CompletableFuture::join).toList());
+        .thenApply(ignored -> futures.stream().map(CompletableFuture::join).toList());
   }
 }

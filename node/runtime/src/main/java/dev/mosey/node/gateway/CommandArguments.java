@@ -16,18 +16,18 @@ import java.util.Optional;
  */
 final class CommandArguments {
   /** The limit for one argument or variable: MAX_ARG_STRLEN minus the terminating NUL. */
-  private static final int ONE_BYTES_MOST = 128 * 1024 - 1;
+  private static final int ARGUMENT_BYTES_MAX = 128 * 1024 - 1;
 
   /**
    * The total limit: a quarter of the default 8 MiB stack limit, minus space for Mosey's own
    * variables.
    */
-  private static final int ALL_BYTES_MOST = (2 << 20) - 8 * 1024;
+  private static final int TOTAL_BYTES_MAX = (2 << 20) - 8 * 1024;
 
   private static final int POINTER_BYTES = 8;
-  private static final int LONG_BYTES = 16 * 1024;
-  private static final String ENTRY = "{}";
-  private static final String WILD = "a 'b";
+  private static final int SCRIPT_THRESHOLD_BYTES = 16 * 1024;
+  private static final String ENTRY_PLACEHOLDER = "{}";
+  private static final String QUOTING_PROBE = "a 'b";
 
   private CommandArguments() {}
 
@@ -38,67 +38,73 @@ final class CommandArguments {
    */
   static void check(SubmitRequest request) {
     List<String> entries = request.entries() == null ? List.of() : request.entries();
-    String longest = entries.stream().max(Comparator.comparingInt(String::length)).orElse("");
-    int line = checkLine(longest, entries.indexOf(longest) + 1);
-    long all = 0;
-    List<String> words = request.commands() == null ? request.shown() : longest(request.commands());
-    for (int i = 0; i < words.size(); i++) {
-      String word = words.get(i);
-      int marks = entries.isEmpty() ? 0 : (word.length() - word.replace(ENTRY, "").length()) / 2;
-      long length = bytes(word) + (long) marks * Math.max(0, line - ENTRY.length());
-      if (length > ONE_BYTES_MOST) {
+    String longestEntry = entries.stream().max(Comparator.comparingInt(String::length)).orElse("");
+    int entryBytes = checkLine(longestEntry, entries.indexOf(longestEntry) + 1);
+    long totalBytes = 0;
+    List<String> arguments =
+        request.commands() == null ? request.shown() : longestCommand(request.commands());
+    for (int i = 0; i < arguments.size(); i++) {
+      String argument = arguments.get(i);
+      int placeholderCount =
+          entries.isEmpty()
+              ? 0
+              : (argument.length() - argument.replace(ENTRY_PLACEHOLDER, "").length()) / 2;
+      long length =
+          utf8Length(argument)
+              + (long) placeholderCount * Math.max(0, entryBytes - ENTRY_PLACEHOLDER.length());
+      if (length > ARGUMENT_BYTES_MAX) {
         throw tooLong(i == 0 ? "the command" : "argument " + i, length);
       }
-      all += length + 1 + POINTER_BYTES;
+      totalBytes += length + 1 + POINTER_BYTES;
     }
     Map<String, String> env = request.env() == null ? Map.of() : request.env();
-    for (Map.Entry<String, String> each : env.entrySet()) {
-      long length = (long) bytes(each.getKey()) + 1 + bytes(each.getValue());
-      if (length > ONE_BYTES_MOST) {
-        throw tooLong("environment variable " + each.getKey(), length);
+    for (Map.Entry<String, String> variable : env.entrySet()) {
+      long length = (long) utf8Length(variable.getKey()) + 1 + utf8Length(variable.getValue());
+      if (length > ARGUMENT_BYTES_MAX) {
+        throw tooLong("environment variable " + variable.getKey(), length);
       }
-      all += length + 1 + POINTER_BYTES;
+      totalBytes += length + 1 + POINTER_BYTES;
     }
-    if (all + line > ALL_BYTES_MOST) {
+    if (totalBytes + entryBytes > TOTAL_BYTES_MAX) {
       throw ApiException.refused(
           "arguments and environment are too long: "
-              + (all + line)
+              + (totalBytes + entryBytes)
               + " bytes in total, and Linux allows "
-              + ALL_BYTES_MOST,
+              + TOTAL_BYTES_MAX,
           "put the data in a file and send it with --in or --stdin");
     }
   }
 
-  private static List<String> longest(List<List<String>> commands) {
+  private static List<String> longestCommand(List<List<String>> commands) {
     return commands.stream()
         .filter(Objects::nonNull)
         .max(
             Comparator.comparingInt(
-                words -> words.stream().mapToInt(CommandArguments::bytes).sum()))
+                arguments -> arguments.stream().mapToInt(CommandArguments::utf8Length).sum()))
         .orElse(List.of());
   }
 
   /** Checks that a list entry fits into {@code MOSEY_ENTRY}, and returns its length in bytes. */
   static int checkLine(String line, int number) {
-    int bytes = bytes(line);
-    if (bytes + "MOSEY_ENTRY=".length() > ONE_BYTES_MOST) {
+    int bytes = utf8Length(line);
+    if (bytes + "MOSEY_ENTRY=".length() > ARGUMENT_BYTES_MAX) {
       throw tooLong("line " + number + " of the list", bytes);
     }
     return bytes;
   }
 
-  private static ApiException tooLong(String what, long bytes) {
+  private static ApiException tooLong(String subject, long bytes) {
     return ApiException.refused(
-        what
+        subject
             + " is too long: "
             + bytes
             + " bytes, and Linux allows "
-            + ONE_BYTES_MOST
+            + ARGUMENT_BYTES_MAX
             + " per argument",
         "put the data in a file and send it with --in or --stdin");
   }
 
-  private static int bytes(String text) {
+  private static int utf8Length(String text) {
     return text == null ? 0 : text.getBytes(StandardCharsets.UTF_8).length;
   }
 
@@ -106,20 +112,26 @@ final class CommandArguments {
    * Returns a wrapper script for a long command, or empty if the command is short, is already a
    * script or cannot be wrapped.
    */
-  static Optional<String> script(SubmitRequest request) {
+  static Optional<String> wrapperScript(SubmitRequest request) {
     List<String> command = request.command() == null ? List.of() : request.command();
-    boolean itself = request.script() == null && request.jar() == null && !command.isEmpty();
-    if (!itself || command.stream().mapToInt(CommandArguments::bytes).sum() <= LONG_BYTES) {
+    boolean isPlainCommand =
+        request.script() == null && request.jar() == null && !command.isEmpty();
+    if (!isPlainCommand
+        || command.stream().mapToInt(CommandArguments::utf8Length).sum()
+            <= SCRIPT_THRESHOLD_BYTES) {
       return Optional.empty();
     }
-    List<String> plain = command.stream().map(word -> word.replace(ENTRY, WILD)).toList();
-    if (!new CommandTemplate(command).with(WILD).equals(plain)) {
+    List<String> literalExpansion =
+        command.stream()
+            .map(argument -> argument.replace(ENTRY_PLACEHOLDER, QUOTING_PROBE))
+            .toList();
+    if (!new CommandTemplate(command).with(QUOTING_PROBE).equals(literalExpansion)) {
       return Optional.empty(); // The entry needs quoting for a shell in the command.
     }
     StringBuilder text = new StringBuilder("#!/bin/sh\nexec");
-    for (String word : command) {
+    for (String argument : command) {
       // The entry placeholder becomes $1, and the entry is passed as the script's argument.
-      String quoted = word.replace("'", "'\\''").replace(ENTRY, "'\"$1\"'");
+      String quoted = argument.replace("'", "'\\''").replace(ENTRY_PLACEHOLDER, "'\"$1\"'");
       text.append(" '").append(quoted).append('\'');
     }
     return Optional.of(text.append('\n').toString());
@@ -129,11 +141,12 @@ final class CommandArguments {
    * Returns the command to store with the wrapper script: the program name and, if it is used, the
    * entry placeholder.
    */
-  static List<String> besideScript(List<String> command) {
+  static List<String> wrapperCommand(List<String> command) {
     String program = command.getFirst();
     String name = program.substring(program.lastIndexOf('/') + 1);
-    String safe = name.isEmpty() || name.equals(".") || name.equals("..") ? "command" : name;
-    boolean marked = command.stream().anyMatch(word -> word.contains(ENTRY));
-    return marked ? List.of(safe, ENTRY) : List.of(safe);
+    String safeName = name.isEmpty() || name.equals(".") || name.equals("..") ? "command" : name;
+    boolean hasPlaceholder =
+        command.stream().anyMatch(argument -> argument.contains(ENTRY_PLACEHOLDER));
+    return hasPlaceholder ? List.of(safeName, ENTRY_PLACEHOLDER) : List.of(safeName);
   }
 }

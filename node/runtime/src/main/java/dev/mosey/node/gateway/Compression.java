@@ -18,7 +18,7 @@ import org.apache.pekko.util.ByteString;
  */
 final class Compression {
   /** Smaller responses fit into a few packets without compression. */
-  private static final int LEAST_BYTES = 4096;
+  private static final int BYTES_MIN = 4096;
 
   private static final Pattern GZIP =
       Pattern.compile("(?:^|,)\\s*gzip\\s*(?:,|$|;(?!\\s*q=0(?:\\.0*)?\\s*(?:,|$)))");
@@ -28,34 +28,34 @@ final class Compression {
   /**
    * Compresses the response if the client accepts gzip and the body is large and compressible.
    *
-   * @param accepted the request's {@code Accept-Encoding} header, or null
+   * @param acceptEncoding the request's {@code Accept-Encoding} header, or null
    */
-  static HttpResponse of(HttpResponse answer, String accepted) {
-    boolean can = accepted != null && GZIP.matcher(accepted).find();
-    if (!can
-        || !(answer.entity() instanceof HttpEntity.Strict strict)
-        || strict.getData().size() < LEAST_BYTES
-        || !strict.getContentType().mediaType().isCompressible()) {
-      return answer;
+  static HttpResponse maybeCompress(HttpResponse response, String acceptEncoding) {
+    boolean acceptsGzip = acceptEncoding != null && GZIP.matcher(acceptEncoding).find();
+    if (!acceptsGzip
+        || !(response.entity() instanceof HttpEntity.Strict entity)
+        || entity.getData().size() < BYTES_MIN
+        || !entity.getContentType().mediaType().isCompressible()) {
+      return response;
     }
-    return answer
+    return response
         .addHeader(RawHeader.create("Content-Encoding", "gzip"))
         .addHeader(RawHeader.create("Vary", "Accept-Encoding"))
-        .withEntity(HttpEntities.create(strict.getContentType(), shorter(strict.getData())));
+        .withEntity(HttpEntities.create(entity.getContentType(), gzip(entity.getData())));
   }
 
-  private static byte[] shorter(ByteString text) {
+  private static byte[] gzip(ByteString text) {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream(text.size() / 8);
-    try (GZIPOutputStream out = new Fast(bytes)) {
+    try (GZIPOutputStream out = new FastGzipOutputStream(bytes)) {
       out.write(text.toArrayUnsafe());
-    } catch (IOException impossible) {
-      throw new UncheckedIOException(impossible);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
     return bytes.toByteArray();
   }
 
-  private static final class Fast extends GZIPOutputStream {
-    Fast(ByteArrayOutputStream out) throws IOException {
+  private static final class FastGzipOutputStream extends GZIPOutputStream {
+    FastGzipOutputStream(ByteArrayOutputStream out) throws IOException {
       super(out, 8192);
       def.setLevel(Deflater.BEST_SPEED);
     }

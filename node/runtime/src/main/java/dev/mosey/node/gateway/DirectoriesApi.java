@@ -27,11 +27,11 @@ final class DirectoriesApi implements DirectoryPeers {
 
   private record CheckRequest(NodeName node, String user, String path) {}
 
-  private final ClusterQueries cluster;
+  private final ClusterQueries clusterQueries;
   private final DirectoryVerifier verifier;
-  private final Supplier<ExportRules.Ability> ability;
+  private final Supplier<ExportRules.MountCapability> ability;
   private final boolean isDeputy;
-  private final Executor blocking;
+  private final Executor blockingExecutor;
 
   /**
    * Creates the routes and the verifier behind them.
@@ -40,19 +40,23 @@ final class DirectoriesApi implements DirectoryPeers {
    *     another machine's disks, so it takes no part in checks.
    */
   DirectoriesApi(
-      ClusterQueries cluster,
+      ClusterQueries clusterQueries,
       Users users,
-      Supplier<ExportRules.Ability> ability,
+      Supplier<ExportRules.MountCapability> ability,
       boolean isDeputy,
-      Executor blocking) {
+      Executor blockingExecutor) {
     LongSupplier clock = () -> System.nanoTime() / 1_000_000;
-    this.cluster = cluster;
+    this.clusterQueries = clusterQueries;
     this.ability = ability;
     this.isDeputy = isDeputy;
-    this.blocking = blocking;
+    this.blockingExecutor = blockingExecutor;
     this.verifier =
         new DirectoryVerifier(
-            cluster.self(), new DirectoryInspector(users, clock), this, blocking, clock);
+            clusterQueries.self(),
+            new DirectoryInspector(users, clock),
+            this,
+            blockingExecutor,
+            clock);
   }
 
   DirectoryVerifier verifier() {
@@ -60,24 +64,25 @@ final class DirectoriesApi implements DirectoryPeers {
   }
 
   void register(Api api) {
-    api.on(
+    api.route(
             "POST",
             COMPARE,
-            (request, none) ->
-                answer(() -> verifier.compare(Json.parse(request.body(), Evidence.class))))
-        .on(
+            (request, captures) ->
+                respond(() -> verifier.compare(Json.parse(request.body(), Evidence.class))))
+        .route(
             "POST",
             CHECK,
-            (request, none) -> answer(() -> check(Json.parse(request.body(), CheckRequest.class))));
+            (request, captures) ->
+                respond(() -> check(Json.parse(request.body(), CheckRequest.class))));
   }
 
-  private CompletableFuture<ApiResponse> answer(Supplier<Finding> finding) {
+  private CompletableFuture<ApiResponse> respond(Supplier<Finding> findingSupplier) {
     return CompletableFuture.supplyAsync(
         () -> {
-          Finding found = isDeputy ? new Finding(Verdict.UNKNOWN, null) : finding.get();
-          return ApiResponse.ok(new Finding(found.verdict(), found.id(), ability.get()));
+          Finding finding = isDeputy ? new Finding(Verdict.UNKNOWN, null) : findingSupplier.get();
+          return ApiResponse.ok(new Finding(finding.verdict(), finding.id(), ability.get()));
         },
-        blocking);
+        blockingExecutor);
   }
 
   private Finding check(CheckRequest request) {
@@ -97,18 +102,18 @@ final class DirectoriesApi implements DirectoryPeers {
 
   @Override
   public CompletableFuture<Finding> requestCheck(NodeName origin, String user, String path) {
-    return call(origin, CHECK, new CheckRequest(cluster.self(), user, path), CHECK_TIMEOUT);
+    return call(origin, CHECK, new CheckRequest(clusterQueries.self(), user, path), CHECK_TIMEOUT);
   }
 
   private CompletableFuture<Finding> call(
       NodeName node, String route, Object body, Duration timeout) {
     ApiRequest request = ApiRequest.parse("POST", "/" + route, "", null, Json.bytes(body));
     return CompletableFuture.completedFuture(node)
-        .thenCompose(to -> cluster.pass(to, request, timeout))
+        .thenCompose(peer -> clusterQueries.forward(peer, request, timeout))
         .thenApply(
-            answer ->
-                switch (answer.status()) {
-                  case 200 -> Json.parse(answer.body(), Finding.class);
+            response ->
+                switch (response.status()) {
+                  case 200 -> Json.parse(response.body(), Finding.class);
                   case 404 -> new Finding(Verdict.OLD_VERSION, null);
                   default -> new Finding(Verdict.UNKNOWN, null);
                 });

@@ -18,25 +18,25 @@ final class EventLog {
   /**
    * A logged event.
    *
-   * @param number the sequence number, without gaps
+   * @param sequence the sequence number, without gaps
    * @param view the event
    */
-  record Entry(long number, EventView view) {}
+  record Entry(long sequence, EventView view) {}
 
   /**
    * The result of a read.
    *
    * @param items the events, in order
-   * @param place the cursor for the next read
-   * @param missed the reason why earlier events were lost and the client must reload, or null
+   * @param cursor the cursor for the next read
+   * @param gapReason the reason why earlier events were lost and the client must reload, or null
    */
-  record Part(List<Entry> items, String place, String missed) {}
+  record Batch(List<Entry> items, String cursor, String gapReason) {}
 
-  private final String prefix;
+  private final String cursorPrefix;
   private final int capacity;
   private final ArrayDeque<Entry> entries = new ArrayDeque<>();
-  private final List<CompletableFuture<Void>> waiting = new ArrayList<>();
-  private long last;
+  private final List<CompletableFuture<Void>> waiters = new ArrayList<>();
+  private long lastSequence;
 
   /**
    * Creates an empty log.
@@ -46,86 +46,86 @@ final class EventLog {
    * @param capacity the maximum number of retained events
    */
   EventLog(String node, long session, int capacity) {
-    this.prefix = node + "-" + session + "-";
+    this.cursorPrefix = node + "-" + session + "-";
     this.capacity = capacity;
   }
 
   /** Adds an event and wakes waiting readers. */
   void add(EventView event) {
-    List<CompletableFuture<Void>> wake;
+    List<CompletableFuture<Void>> waitersToWake;
     synchronized (this) {
-      entries.addLast(new Entry(++last, event));
+      entries.addLast(new Entry(++lastSequence, event));
       if (entries.size() > capacity) {
         entries.removeFirst();
       }
-      wake = List.copyOf(waiting);
-      waiting.clear();
+      waitersToWake = List.copyOf(waiters);
+      waiters.clear();
     }
-    wake.forEach(waiter -> waiter.complete(null));
+    waitersToWake.forEach(waiter -> waiter.complete(null));
   }
 
   /** Returns the cursor of the event with this sequence number. */
-  String place(long number) {
-    return prefix + number;
+  String cursorOf(long sequence) {
+    return cursorPrefix + sequence;
   }
 
   /** Returns the cursor of the newest event. Reading after it yields only future events. */
-  synchronized String now() {
-    return place(last);
+  synchronized String latestCursor() {
+    return cursorOf(lastSequence);
   }
 
   /** Returns the total number of events added, including evicted ones. */
   synchronized long count() {
-    return last;
+    return lastSequence;
   }
 
   /**
    * Returns up to {@code max} events after the cursor. If there are none, waits up to {@code
-   * patience}.
+   * timeout}.
    */
-  CompletableFuture<Part> after(String place, int max, Duration patience) {
+  CompletableFuture<Batch> readAfter(String cursor, int max, Duration timeout) {
     CompletableFuture<Void> waiter;
     synchronized (this) {
-      Part part = part(place, max);
-      if (!part.items().isEmpty() || part.missed() != null || patience.isZero()) {
-        return CompletableFuture.completedFuture(part);
+      Batch batch = readBatch(cursor, max);
+      if (!batch.items().isEmpty() || batch.gapReason() != null || timeout.isZero()) {
+        return CompletableFuture.completedFuture(batch);
       }
       waiter = new CompletableFuture<>();
-      waiting.add(waiter);
+      waiters.add(waiter);
     }
     return waiter
-        .completeOnTimeout(null, patience.toMillis(), TimeUnit.MILLISECONDS)
+        .completeOnTimeout(null, timeout.toMillis(), TimeUnit.MILLISECONDS)
         .thenApplyAsync(
             ignored -> {
               synchronized (this) {
-                waiting.removeIf(other -> other == waiter);
-                return part(place, max);
+                waiters.removeIf(other -> other == waiter);
+                return readBatch(cursor, max);
               }
             });
   }
 
-  private Part part(String place, int max) {
-    if (!place.startsWith(prefix)) {
-      return lost("the event ID is from another node, or from before this node restarted");
+  private Batch readBatch(String cursor, int max) {
+    if (!cursor.startsWith(cursorPrefix)) {
+      return gap("the event ID is from another node, or from before this node restarted");
     }
-    long number;
+    long sequence;
     try {
-      number = Long.parseLong(place.substring(prefix.length()));
-    } catch (NumberFormatException malformed) {
-      return lost("invalid event ID '" + place + "'");
+      sequence = Long.parseLong(cursor.substring(cursorPrefix.length()));
+    } catch (NumberFormatException e) {
+      return gap("invalid event ID '" + cursor + "'");
     }
-    if (number < 0 || number > last) {
-      return lost("invalid event ID '" + place + "'");
+    if (sequence < 0 || sequence > lastSequence) {
+      return gap("invalid event ID '" + cursor + "'");
     }
-    if (number < last - entries.size()) {
-      return lost("the event buffer overflowed and older events were dropped");
+    if (sequence < lastSequence - entries.size()) {
+      return gap("the event buffer overflowed and older events were dropped");
     }
     List<Entry> items =
-        entries.stream().filter(entry -> entry.number() > number).limit(max).toList();
-    return new Part(items, items.isEmpty() ? place : place(items.getLast().number()), null);
+        entries.stream().filter(entry -> entry.sequence() > sequence).limit(max).toList();
+    return new Batch(items, items.isEmpty() ? cursor : cursorOf(items.getLast().sequence()), null);
   }
 
-  private Part lost(String why) {
-    return new Part(List.of(), place(last), why);
+  private Batch gap(String reason) {
+    return new Batch(List.of(), cursorOf(lastSequence), reason);
   }
 }

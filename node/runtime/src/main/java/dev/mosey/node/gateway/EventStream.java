@@ -24,16 +24,16 @@ import org.apache.pekko.util.ByteString;
  * told to reload and is disconnected. A client that stops reading is disconnected after a timeout.
  */
 final class EventStream {
-  private static final int AT_ONCE = 64;
+  private static final int BATCH_SIZE = 64;
 
   /**
    * Limits of the event stream.
    *
-   * @param watchers the maximum number of concurrent clients
-   * @param heartbeat the time between heartbeats
-   * @param patience how long a client may go without reading
+   * @param watchersMax the maximum number of concurrent clients
+   * @param heartbeatInterval the time between heartbeats
+   * @param stallTimeout how long a client may go without reading
    */
-  record Settings(int watchers, Duration heartbeat, Duration patience) {}
+  record Settings(int watchersMax, Duration heartbeatInterval, Duration stallTimeout) {}
 
   /** Fetches the events of other nodes while clients are watching. */
   @FunctionalInterface
@@ -42,19 +42,20 @@ final class EventStream {
      * Signals that a client is watching. The future completes once no further events can be missed,
      * and never fails.
      */
-    CompletableFuture<Void> wanted();
+    CompletableFuture<Void> activate();
   }
 
   /**
-   * A client's position in the stream. {@code over} is true if the client is to be disconnected.
+   * A client's position in the stream. {@code isClosed} is true if the client is to be
+   * disconnected.
    */
-  private record Place(String place, boolean begun, boolean over) {}
+  private record ClientState(String cursor, boolean hasStarted, boolean isClosed) {}
 
   private final EventLog log;
   private final Feed feed;
   private final Settings settings;
   private final AtomicInteger watchers = new AtomicInteger();
-  private final AtomicLong cutOff = new AtomicLong();
+  private final AtomicLong droppedWatchers = new AtomicLong();
 
   EventStream(EventLog log, Feed feed, Settings settings) {
     this.log = log;
@@ -69,7 +70,7 @@ final class EventStream {
         "mosey_events_total",
         (double) log.count(),
         "mosey_event_watchers_cut_off_total",
-        (double) cutOff.get());
+        (double) droppedWatchers.get());
   }
 
   /**
@@ -79,69 +80,71 @@ final class EventStream {
    * @throws ApiException 503 if too many clients are connected
    */
   CompletionStage<HttpResponse> open(String lastId) {
-    if (watchers.get() >= settings.watchers()) {
+    if (watchers.get() >= settings.watchersMax()) {
       throw ApiException.busy(
           "too many event stream clients: " + watchers.get() + " are already connected",
           "try again later, use another node, or raise mosd.gateway.event-watchers");
     }
-    String from = lastId == null || lastId.isBlank() ? log.now() : lastId.trim();
-    return feed.wanted()
+    String cursor = lastId == null || lastId.isBlank() ? log.latestCursor() : lastId.trim();
+    return feed.activate()
         .thenApply(
-            ready ->
+            ignored ->
                 HttpResponse.create()
                     .addHeader(RawHeader.create("Cache-Control", "no-store"))
                     .addHeader(RawHeader.create("X-Accel-Buffering", "no"))
                     .withEntity(
                         HttpEntities.create(
-                            MediaTypes.TEXT_EVENT_STREAM.toContentType(), stream(from))));
+                            MediaTypes.TEXT_EVENT_STREAM.toContentType(), stream(cursor))));
   }
 
   /** Returns the response body for one client, starting after the given cursor. */
-  Source<ByteString, NotUsed> stream(String from) {
+  Source<ByteString, NotUsed> stream(String cursor) {
     return Source.single(ByteString.fromString("retry: 2000\n\n"))
-        .concat(Source.unfoldAsync(new Place(from, false, false), this::next))
-        .backpressureTimeout(settings.patience())
+        .concat(Source.unfoldAsync(new ClientState(cursor, false, false), this::nextChunk))
+        .backpressureTimeout(settings.stallTimeout())
         .watchTermination(
-            (used, done) -> {
+            (notUsed, termination) -> {
               watchers.incrementAndGet();
-              done.whenComplete(
-                  (end, failure) -> {
+              termination.whenComplete(
+                  (ignored, failure) -> {
                     watchers.decrementAndGet();
                     if (failure instanceof java.util.concurrent.TimeoutException) {
-                      cutOff.incrementAndGet();
+                      droppedWatchers.incrementAndGet();
                     }
                   });
-              return used;
+              return notUsed;
             });
   }
 
-  private CompletionStage<Optional<Pair<Place, ByteString>>> next(Place at) {
-    if (at.over()) {
+  private CompletionStage<Optional<Pair<ClientState, ByteString>>> nextChunk(ClientState client) {
+    if (client.isClosed()) {
       return CompletableFuture.completedFuture(Optional.empty());
     }
-    feed.wanted();
+    feed.activate();
     // The first read does not wait, so the client learns its position immediately.
-    Duration patience = at.begun() ? settings.heartbeat() : Duration.ZERO;
-    return log.after(at.place(), AT_ONCE, patience).thenApply(part -> Optional.of(told(at, part)));
+    Duration timeout = client.hasStarted() ? settings.heartbeatInterval() : Duration.ZERO;
+    return log.readAfter(client.cursor(), BATCH_SIZE, timeout)
+        .thenApply(batch -> Optional.of(encodeBatch(client, batch)));
   }
 
-  private Pair<Place, ByteString> told(Place at, EventLog.Part part) {
+  private Pair<ClientState, ByteString> encodeBatch(ClientState client, EventLog.Batch batch) {
     StringBuilder text = new StringBuilder();
-    if (part.missed() != null) {
-      EventView reread = EventView.reread(null, null, part.missed());
-      append(text, part.place(), reread);
-      if (at.begun()) {
-        cutOff.incrementAndGet();
+    if (batch.gapReason() != null) {
+      EventView reread = EventView.reread(null, null, batch.gapReason());
+      append(text, batch.cursor(), reread);
+      if (client.hasStarted()) {
+        droppedWatchers.incrementAndGet();
       }
       return Pair.create(
-          new Place(part.place(), true, at.begun()), ByteString.fromString(text.toString()));
+          new ClientState(batch.cursor(), true, client.hasStarted()),
+          ByteString.fromString(text.toString()));
     }
-    part.items().forEach(entry -> append(text, log.place(entry.number()), entry.view()));
+    batch.items().forEach(entry -> append(text, log.cursorOf(entry.sequence()), entry.view()));
     if (text.isEmpty()) {
-      text.append(at.begun() ? ":\n\n" : "id: " + at.place() + "\n\n");
+      text.append(client.hasStarted() ? ":\n\n" : "id: " + client.cursor() + "\n\n");
     }
     return Pair.create(
-        new Place(part.place(), true, false), ByteString.fromString(text.toString()));
+        new ClientState(batch.cursor(), true, false), ByteString.fromString(text.toString()));
   }
 
   private static void append(StringBuilder text, String id, EventView event) {

@@ -19,73 +19,77 @@ import java.util.TreeSet;
 public final class Events {
   private final NodeName self;
   private final InstantSource clock;
-  private final EventLog own;
-  private final EventLog all;
-  private Set<NodeName> up = new TreeSet<>();
+  private final EventLog localLog;
+  private final EventLog clusterLog;
+  private Set<NodeName> upNodes = new TreeSet<>();
 
   /**
    * Creates empty logs.
    *
    * @param self this node and its current session
-   * @param kept the maximum number of events in each log
+   * @param capacity the maximum number of events in each log
    * @param clock provides timestamps for events that have none
    */
-  public Events(HostId self, int kept, InstantSource clock) {
+  public Events(HostId self, int capacity, InstantSource clock) {
     this.self = self.node();
     this.clock = clock;
-    this.own = new EventLog(self.node().value(), self.session(), kept);
-    this.all = new EventLog(self.node().value(), self.session(), kept);
+    this.localLog = new EventLog(self.node().value(), self.session(), capacity);
+    this.clusterLog = new EventLog(self.node().value(), self.session(), capacity);
   }
 
-  EventLog own() {
-    return own;
+  EventLog localLog() {
+    return localLog;
   }
 
-  EventLog all() {
-    return all;
+  EventLog clusterLog() {
+    return clusterLog;
   }
 
   /** Publishes events that originated on this node. */
-  public void told(List<EventView> news) {
-    for (EventView event : news) {
-      own.add(event);
-      all.add(event);
+  public void publish(List<EventView> events) {
+    for (EventView event : events) {
+      localLog.add(event);
+      clusterLog.add(event);
     }
   }
 
   /** Publishes an entry of this node's move ledger. */
-  public void moved(MoveView move) {
-    Instant at = move.at() == null ? clock.instant() : move.at();
-    told(
+  public void publishMove(MoveView move) {
+    Instant timestamp = move.at() == null ? clock.instant() : move.at();
+    publish(
         List.of(
             MoveView.TUNED.equals(move.reason())
-                ? EventView.tuned(at, self.value(), move.outcome())
-                : EventView.move(at, self.value(), move)));
+                ? EventView.tuned(timestamp, self.value(), move.outcome())
+                : EventView.move(timestamp, self.value(), move)));
   }
 
   /** Publishes an event for each node that has become reachable or unreachable. */
-  public synchronized void membership(MembershipView view) {
-    Set<NodeName> now = new TreeSet<>();
+  public synchronized void onMembershipChanged(MembershipView view) {
+    Set<NodeName> currentNodes = new TreeSet<>();
     for (MembershipView.Node node : view.nodes().values()) {
       if (node.member() && node.reachable()) {
-        now.add(node.name());
+        currentNodes.add(node.name());
       }
     }
-    now.stream().filter(node -> !up.contains(node)).forEach(node -> node("node-up", node));
-    up.stream().filter(node -> !now.contains(node)).forEach(node -> node("node-away", node));
-    up = now;
+    currentNodes.stream()
+        .filter(node -> !upNodes.contains(node))
+        .forEach(node -> publishNodeEvent("node-up", node));
+    upNodes.stream()
+        .filter(node -> !currentNodes.contains(node))
+        .forEach(node -> publishNodeEvent("node-away", node));
+    upNodes = currentNodes;
   }
 
-  private void node(String event, NodeName node) {
-    all.add(EventView.node(event, clock.instant(), self.value(), node.value()));
+  private void publishNodeEvent(String event, NodeName node) {
+    clusterLog.add(EventView.node(event, clock.instant(), self.value(), node.value()));
   }
 
-  void heard(List<EventView> news) {
-    news.forEach(all::add);
+  void onRemoteEvents(List<EventView> events) {
+    events.forEach(clusterLog::add);
   }
 
   /** Tells clients to reload because events from another node were lost. */
-  void missed(NodeName node, String why) {
-    all.add(EventView.reread(clock.instant(), node.value(), why));
+  void onEventsMissed(NodeName node, String reason) {
+    clusterLog.add(EventView.reread(clock.instant(), node.value(), reason));
   }
 }

@@ -14,54 +14,55 @@ import java.util.function.Supplier;
 
 /** Reports the features of each node and the features common to the whole cluster. */
 final class FeaturesApi {
-  private final ClusterQueries everywhere;
-  private final Supplier<CompletableFuture<OfNode>> here;
+  private final ClusterQueries clusterQueries;
+  private final Supplier<CompletableFuture<OfNode>> localFeatures;
 
-  FeaturesApi(ClusterQueries everywhere, Supplier<CompletableFuture<OfNode>> here) {
-    this.everywhere = everywhere;
-    this.here = here;
+  FeaturesApi(ClusterQueries clusterQueries, Supplier<CompletableFuture<OfNode>> localFeatures) {
+    this.clusterQueries = clusterQueries;
+    this.localFeatures = localFeatures;
   }
 
   void register(Api api) {
-    api.on("GET", "features", (request, none) -> all(request))
-        .on(
+    api.route("GET", "features", (request, captures) -> listFeatures(request))
+        .route(
             "GET",
             "local/features",
-            (request, none) -> here.get().thenApply(node -> ApiResponse.ok(List.of(node))));
+            (request, captures) ->
+                localFeatures.get().thenApply(node -> ApiResponse.ok(List.of(node))));
   }
 
-  private CompletableFuture<ApiResponse> all(ApiRequest request) {
-    CompletableFuture<List<OfNode>> own = here.get().thenApply(List::of);
-    return everywhere
-        .ofAll("/local/features", request.user(), own, OfNode[].class)
-        .thenApply(page -> ApiResponse.ok(view(page)));
+  private CompletableFuture<ApiResponse> listFeatures(ApiRequest request) {
+    CompletableFuture<List<OfNode>> localItems = localFeatures.get().thenApply(List::of);
+    return clusterQueries
+        .gather("/local/features", request.user(), localItems, OfNode[].class)
+        .thenApply(page -> ApiResponse.ok(toView(page)));
   }
 
   /** Adds the one feature that can change while the node runs. */
-  static OfNode withMounts(OfNode node, ExportRules.Ability ability) {
+  static OfNode withMounts(OfNode node, ExportRules.MountCapability ability) {
     String glibc = ability.platform().glibc();
-    String able =
+    String description =
         "mounts the files of other nodes" + (glibc == null ? "" : " up to glibc " + glibc);
-    return listed(node.kinds()).isEmpty()
+    return orEmpty(node.kinds()).isEmpty()
         ? node
-        : node.withFiles(ability.obstacle() == null ? able : ability.obstacle());
+        : node.withFiles(ability.obstacle() == null ? description : ability.obstacle());
   }
 
-  private static FeaturesView view(Page<OfNode> page) {
+  private static FeaturesView toView(Page<OfNode> page) {
     List<OfNode> items =
         page.items().stream().sorted((a, b) -> a.node().compareTo(b.node())).toList();
-    return new FeaturesView(items, common(items), page.incomplete());
+    return new FeaturesView(items, commonFeatures(items), page.incomplete());
   }
 
   /**
    * Returns the features shared by all nodes that run tasks, or no features if there is no such
    * node.
    */
-  static OfCluster common(List<OfNode> nodes) {
-    List<OfNode> hosts = nodes.stream().filter(node -> !listed(node.kinds()).isEmpty()).toList();
+  static OfCluster commonFeatures(List<OfNode> nodes) {
+    List<OfNode> hosts = nodes.stream().filter(node -> !orEmpty(node.kinds()).isEmpty()).toList();
     return new OfCluster(
-        inAll(hosts, node -> listed(node.kinds())),
-        inAll(hosts, node -> node.engines() == null ? List.of() : node.engines().keySet()),
+        intersect(hosts, node -> orEmpty(node.kinds())),
+        intersect(hosts, node -> node.engines() == null ? List.of() : node.engines().keySet()),
         nodes.stream().map(OfNode::version).distinct().sorted().toList(),
         hosts.stream()
             .filter(node -> !node.supervision().equals("native"))
@@ -69,18 +70,18 @@ final class FeaturesApi {
             .toList());
   }
 
-  private static Collection<String> listed(List<String> names) {
+  private static Collection<String> orEmpty(List<String> names) {
     return names == null ? List.of() : names;
   }
 
-  private static List<String> inAll(
-      List<OfNode> hosts, Function<OfNode, Collection<String>> names) {
+  private static List<String> intersect(
+      List<OfNode> hosts, Function<OfNode, Collection<String>> namesOf) {
     TreeSet<String> common = hosts.isEmpty() ? new TreeSet<>() : null;
     for (OfNode host : hosts) {
       if (common == null) {
-        common = new TreeSet<>(names.apply(host));
+        common = new TreeSet<>(namesOf.apply(host));
       } else {
-        common.retainAll(names.apply(host));
+        common.retainAll(namesOf.apply(host));
       }
     }
     return List.copyOf(common);

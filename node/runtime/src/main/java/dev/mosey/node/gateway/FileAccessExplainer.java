@@ -22,24 +22,24 @@ final class FileAccessExplainer {
   private static final long BLOCKED_MILLIS = 1_000;
   private static final long BYTES_PER_MIB = 1 << 20;
 
-  private final ClusterQueries cluster;
+  private final ClusterQueries clusterQueries;
   private final HostMounts mounts;
 
-  FileAccessExplainer(ClusterQueries cluster, HostMounts mounts) {
-    this.cluster = cluster;
+  FileAccessExplainer(ClusterQueries clusterQueries, HostMounts mounts) {
+    this.clusterQueries = clusterQueries;
     this.mounts = mounts;
   }
 
   void register(Api api) {
-    api.on(
+    api.route(
         "GET",
         "local/mounts/*",
-        (request, id) ->
+        (request, captures) ->
             CompletableFuture.completedFuture(
-                ApiResponse.ok(usageHere(ProcessId.parse(id.getFirst())))));
+                ApiResponse.ok(localUsage(ProcessId.parse(captures.getFirst())))));
   }
 
-  private List<TaskMount.Usage> usageHere(ProcessId id) {
+  private List<TaskMount.Usage> localUsage(ProcessId id) {
     TaskMount task = mounts.find(id);
     return task == null ? List.of() : List.of(task.usage());
   }
@@ -48,27 +48,33 @@ final class FileAccessExplainer {
    * Wraps a handler so that, while a task's home is unreachable, the error includes the host's
    * report.
    */
-  Api.Handler withoutHome(Api.Handler why) {
+  Api.Handler withHostFallback(Api.Handler delegate) {
     return (request, captures) -> {
-      ProcessId id = TaskSelection.parse(captures.getFirst()).process();
-      MembershipView.Node home = cluster.isSelf(id.home()) ? null : cluster.node(id.home());
+      ProcessId id = TaskSelection.parse(captures.getFirst()).processId();
+      MembershipView.Node home =
+          clusterQueries.isSelf(id.home()) ? null : clusterQueries.node(id.home());
       if (home == null || home.reachable()) {
-        return why.handle(request, captures);
+        return delegate.handle(request, captures);
       }
-      return cluster
-          .ofAll(
+      return clusterQueries
+          .gather(
               "/local/mounts/" + id,
               request.user(),
-              CompletableFuture.completedFuture(usageHere(id)),
+              CompletableFuture.completedFuture(localUsage(id)),
               TaskMount.Usage[].class)
           .thenCompose(
               usages -> {
                 if (usages.items().isEmpty()) {
-                  return why.handle(request, captures);
+                  return delegate.handle(request, captures);
                 }
-                String usage = sentence(usages.items().getFirst(), id.home());
-                throw ApiException.away(
-                    cluster.note(home) + "; " + id + " is still running (" + usage + ")",
+                String usage = describeUsage(usages.items().getFirst(), id.home());
+                throw ApiException.unavailable(
+                    clusterQueries.unreachableNote(home)
+                        + "; "
+                        + id
+                        + " is still running ("
+                        + usage
+                        + ")",
                     "it continues if " + id.home() + " is back before its lease expires");
               });
     };
@@ -81,16 +87,16 @@ final class FileAccessExplainer {
     }
     ApiRequest request = ApiRequest.parse("GET", "/local/mounts/" + job.id(), "", null, null);
     return CompletableFuture.completedFuture(NodeName.of(job.host()))
-        .thenCompose(host -> cluster.pass(host, request, Duration.ZERO))
+        .thenCompose(host -> clusterQueries.forward(host, request, Duration.ZERO))
         .thenApply(
-            answer ->
-                Stream.of(Json.parse(answer.body(), TaskMount.Usage[].class))
+            response ->
+                Stream.of(Json.parse(response.body(), TaskMount.Usage[].class))
                     .findAny()
-                    .map(usage -> sentence(usage, ProcessId.parse(job.id()).home())))
+                    .map(usage -> describeUsage(usage, ProcessId.parse(job.id()).home())))
         .exceptionally(failure -> Optional.empty());
   }
 
-  private static String sentence(TaskMount.Usage usage, NodeName home) {
+  private static String describeUsage(TaskMount.Usage usage, NodeName home) {
     if (usage.blockedMillis() >= BLOCKED_MILLIS) {
       return "blocked on files from " + home + " for " + usage.blockedMillis() / 1000 + " s";
     }

@@ -1,6 +1,6 @@
 package dev.mosey.node.gateway;
 
-import dev.mosey.node.gateway.MatchingFiles.Named;
+import dev.mosey.node.gateway.MatchingFiles.FileEntry;
 import java.io.IOException;
 import java.nio.file.DirectoryIteratorException;
 import java.nio.file.DirectoryStream;
@@ -21,73 +21,77 @@ import java.util.Set;
  * all the time.
  */
 final class FinishedFiles {
-  private static final Duration QUIET = Duration.ofSeconds(2);
+  private static final Duration QUIET_PERIOD = Duration.ofSeconds(2);
 
   /** The mask {@code O_WRONLY | O_RDWR} for the flags of an open file. */
-  private static final int WRITES = 3;
+  private static final int WRITE_FLAGS = 3;
 
   private FinishedFiles() {}
 
   /**
    * Returns the matching files that are finished.
    *
-   * @param known files that were already delivered, which are skipped unless they have changed
+   * @param deliveredFiles files that were already delivered, which are skipped unless they have
+   *     changed
    */
-  static Set<Named> of(MatchingFiles files, Set<Named> known, Instant now) throws IOException {
-    Map<Object, Named> quiet = files.users().as(files.user(), () -> quiet(files, known, now));
-    if (!quiet.isEmpty()) {
-      leaveOutWhatIsWritten(quiet);
+  static Set<FileEntry> find(MatchingFiles files, Set<FileEntry> deliveredFiles, Instant now)
+      throws IOException {
+    Map<Object, FileEntry> candidates =
+        files.users().callAs(files.user(), () -> findQuietFiles(files, deliveredFiles, now));
+    if (!candidates.isEmpty()) {
+      removeOpenForWriting(candidates);
     }
-    return Set.copyOf(quiet.values());
+    return Set.copyOf(candidates.values());
   }
 
-  private static Map<Object, Named> quiet(MatchingFiles files, Set<Named> known, Instant now)
-      throws IOException {
-    Map<Object, Named> quiet = new HashMap<>();
-    for (Named each : files.since(Instant.EPOCH)) {
-      Path file = files.directory().resolve(each.name());
-      boolean isQuiet = !each.modified().isAfter(now.minus(QUIET));
-      if (isQuiet && !known.contains(each) && Files.exists(file)) {
-        quiet.put(key(file, LinkOption.NOFOLLOW_LINKS), each);
+  private static Map<Object, FileEntry> findQuietFiles(
+      MatchingFiles files, Set<FileEntry> deliveredFiles, Instant now) throws IOException {
+    Map<Object, FileEntry> candidates = new HashMap<>();
+    for (FileEntry entry : files.modifiedSince(Instant.EPOCH)) {
+      Path file = files.directory().resolve(entry.name());
+      boolean isQuiet = !entry.modified().isAfter(now.minus(QUIET_PERIOD));
+      if (isQuiet && !deliveredFiles.contains(entry) && Files.exists(file)) {
+        candidates.put(fileKey(file, LinkOption.NOFOLLOW_LINKS), entry);
       }
     }
-    return quiet;
+    return candidates;
   }
 
   /** Returns the file's device and inode, which identify it in any mount namespace. */
-  private static Object key(Path file, LinkOption... how) throws IOException {
-    return Files.readAttributes(file, BasicFileAttributes.class, how).fileKey();
+  private static Object fileKey(Path file, LinkOption... options) throws IOException {
+    return Files.readAttributes(file, BasicFileAttributes.class, options).fileKey();
   }
 
-  private static void leaveOutWhatIsWritten(Map<Object, Named> quiet) throws IOException {
+  private static void removeOpenForWriting(Map<Object, FileEntry> candidates) throws IOException {
     try (DirectoryStream<Path> processes = Files.newDirectoryStream(Path.of("/proc"), "[0-9]*")) {
       for (Path process : processes) {
-        try (DirectoryStream<Path> open = Files.newDirectoryStream(process.resolve("fd"))) {
-          for (Path each : open) {
-            look(process, each, quiet);
+        try (DirectoryStream<Path> descriptors = Files.newDirectoryStream(process.resolve("fd"))) {
+          for (Path descriptor : descriptors) {
+            removeIfOpenForWriting(process, descriptor, candidates);
           }
-        } catch (IOException | DirectoryIteratorException gone) {
+        } catch (IOException | DirectoryIteratorException e) {
           // The process has exited, or belongs to another user and so does not write these files.
         }
       }
     }
   }
 
-  private static void look(Path process, Path open, Map<Object, Named> quiet) {
+  private static void removeIfOpenForWriting(
+      Path process, Path descriptor, Map<Object, FileEntry> candidates) {
     try {
-      Object key = key(open);
-      if (quiet.containsKey(key) && isWritten(process, open)) {
-        quiet.remove(key);
+      Object key = fileKey(descriptor);
+      if (candidates.containsKey(key) && isOpenForWriting(process, descriptor)) {
+        candidates.remove(key);
       }
-    } catch (IOException closed) {
+    } catch (IOException e) {
       // The descriptor was closed in the meantime. Continue with the others.
     }
   }
 
-  private static boolean isWritten(Path process, Path open) throws IOException {
-    Path info = process.resolve("fdinfo").resolve(open.getFileName());
+  private static boolean isOpenForWriting(Path process, Path descriptor) throws IOException {
+    Path info = process.resolve("fdinfo").resolve(descriptor.getFileName());
     return Files.readAllLines(info).stream()
         .filter(line -> line.startsWith("flags:"))
-        .anyMatch(line -> (Integer.parseInt(line.substring(6).strip(), 8) & WRITES) != 0);
+        .anyMatch(line -> (Integer.parseInt(line.substring(6).strip(), 8) & WRITE_FLAGS) != 0);
   }
 }

@@ -21,42 +21,51 @@ import org.apache.pekko.Done;
  * that a node can be trusted with tasks again.
  */
 final class ForgetNodeApi {
-  private static final ApiResponse NO_NEED = new ApiResponse(409, new byte[0]);
-  private static final ApiResponse NOT_KEPT = new ApiResponse(503, new byte[0]);
+  private static final ApiResponse NO_CHANGE = new ApiResponse(409, new byte[0]);
+  private static final ApiResponse NOT_DURABLE = new ApiResponse(503, new byte[0]);
 
-  private final ActorQueries asking;
+  private final ActorQueries queries;
   private final NodeName self;
   private final ClusterLifecycle cluster;
   private final JobsApi jobs;
-  private final ClusterQueries everywhere;
+  private final ClusterQueries clusterQueries;
 
   ForgetNodeApi(
-      ActorQueries asking,
+      ActorQueries queries,
       NodeName self,
       ClusterLifecycle cluster,
       JobsApi jobs,
-      ClusterQueries everywhere) {
-    this.asking = asking;
+      ClusterQueries clusterQueries) {
+    this.queries = queries;
     this.self = self;
     this.cluster = cluster;
     this.jobs = jobs;
-    this.everywhere = everywhere;
+    this.clusterQueries = clusterQueries;
   }
 
   /**
    * Registers the routes. Must be called before the wildcard route for node actions is registered.
    */
   void register(Api api) {
-    api.on(
+    api.route(
             "POST",
             "nodes/*/forget",
-            (request, name) -> forget(request, NodeName.of(name.getFirst())))
-        .on("POST", "local/forget/*", (request, name) -> here(What.FORGET, name.getFirst()))
-        .on("POST", "local/succeed/*", (request, name) -> here(What.SUCCEED, name.getFirst()))
-        .on("POST", "local/trust/*", (request, name) -> here(What.TRUST, name.getFirst()));
+            (request, captures) -> forget(request, NodeName.of(captures.getFirst())))
+        .route(
+            "POST",
+            "local/forget/*",
+            (request, captures) -> applyLocally(Action.FORGET, captures.getFirst()))
+        .route(
+            "POST",
+            "local/succeed/*",
+            (request, captures) -> applyLocally(Action.SUCCEED, captures.getFirst()))
+        .route(
+            "POST",
+            "local/trust/*",
+            (request, captures) -> applyLocally(Action.TRUST, captures.getFirst()));
   }
 
-  private enum What {
+  private enum Action {
     FORGET,
     /** The node that now has this name replaces one that is gone. */
     SUCCEED,
@@ -65,27 +74,28 @@ final class ForgetNodeApi {
 
   /** Tells all homes to trust this node again. Returns the nodes that did not acknowledge. */
   CompletableFuture<List<String>> trust(ApiRequest request) {
-    return tellAll(request, What.TRUST, self);
+    return broadcast(request, Action.TRUST, self);
   }
 
   private CompletableFuture<ApiResponse> forget(ApiRequest request, NodeName node) {
-    MembershipView.Node known = everywhere.node(node);
-    if (everywhere.isSelf(node) || known.reachable()) {
-      return tellAll(request, What.SUCCEED, node).thenApply(others -> succeeded(node, others));
+    MembershipView.Node member = clusterQueries.node(node);
+    if (clusterQueries.isSelf(node) || member.reachable()) {
+      return broadcast(request, Action.SUCCEED, node)
+          .thenApply(unchangedNodes -> replacementResponse(node, unchangedNodes));
     }
-    return tellAll(request, What.FORGET, node)
+    return broadcast(request, Action.FORGET, node)
         .thenApply(
-            deaf ->
+            failedNodes ->
                 ApiResponse.ok(
                     Map.of(
                         "node",
                         node,
                         "message",
-                        deaf.isEmpty()
+                        failedNodes.isEmpty()
                             ? node + " is forgotten; the tasks that ran there are treated as lost"
                             : node
                                 + " is forgotten, but these nodes were not notified: "
-                                + String.join(", ", deaf),
+                                + String.join(", ", failedNodes),
                         "left",
                         List.of())));
   }
@@ -94,14 +104,14 @@ final class ForgetNodeApi {
    * Builds the response for a node that is still reachable. The request is valid only if some host
    * was down when the node's predecessor was forgotten, and has now accepted the replacement.
    */
-  private ApiResponse succeeded(NodeName node, List<String> obeyedIt) {
-    List<String> told =
-        everywhere.nodes().stream()
-            .filter(each -> each.reachable() || everywhere.isSelf(each.name()))
-            .map(each -> each.name().value())
-            .filter(name -> !obeyedIt.contains(name))
+  private ApiResponse replacementResponse(NodeName node, List<String> unchangedNodes) {
+    List<String> updatedNodes =
+        clusterQueries.nodes().stream()
+            .filter(member -> member.reachable() || clusterQueries.isSelf(member.name()))
+            .map(member -> member.name().value())
+            .filter(name -> !unchangedNodes.contains(name))
             .toList();
-    if (told.isEmpty()) {
+    if (updatedNodes.isEmpty()) {
       throw new ApiException(
           409,
           "still_there",
@@ -109,7 +119,10 @@ final class ForgetNodeApi {
           "to remove a running node, run 'mosctl drain' and 'mosctl shutdown' first");
     }
     String message =
-        "the new job records of " + node + " are now accepted by " + String.join(", ", told);
+        "the new job records of "
+            + node
+            + " are now accepted by "
+            + String.join(", ", updatedNodes);
     return ApiResponse.ok(Map.of("node", node, "message", message, "left", List.of()));
   }
 
@@ -117,30 +130,33 @@ final class ForgetNodeApi {
    * Sends the action to every reachable node. Returns the nodes that failed or had nothing to
    * change.
    */
-  private CompletableFuture<List<String>> tellAll(ApiRequest request, What what, NodeName node) {
-    String path = "/local/" + what.name().toLowerCase(Locale.ROOT) + "/" + node;
-    ApiRequest onward = ApiRequest.parse("POST", path, request.user(), null, null);
-    List<CompletableFuture<String>> told = new ArrayList<>();
-    for (MembershipView.Node each : everywhere.nodes()) {
-      boolean self = everywhere.isSelf(each.name());
-      if (self || each.reachable()) {
-        CompletableFuture<ApiResponse> answered =
-            self ? here(what, node.value()) : everywhere.pass(each.name(), onward, Duration.ZERO);
-        told.add(
-            answered.handle(
-                (answer, failure) ->
-                    failure == null && answer.status() == 200 ? null : each.name().value()));
+  private CompletableFuture<List<String>> broadcast(
+      ApiRequest request, Action action, NodeName node) {
+    String path = "/local/" + action.name().toLowerCase(Locale.ROOT) + "/" + node;
+    ApiRequest peerRequest = ApiRequest.parse("POST", path, request.user(), null, null);
+    List<CompletableFuture<String>> results = new ArrayList<>();
+    for (MembershipView.Node member : clusterQueries.nodes()) {
+      boolean isSelf = clusterQueries.isSelf(member.name());
+      if (isSelf || member.reachable()) {
+        CompletableFuture<ApiResponse> responseFuture =
+            isSelf
+                ? applyLocally(action, node.value())
+                : clusterQueries.forward(member.name(), peerRequest, Duration.ZERO);
+        results.add(
+            responseFuture.handle(
+                (response, failure) ->
+                    failure == null && response.status() == 200 ? null : member.name().value()));
       }
     }
-    return ClusterQueries.all(told)
+    return ClusterQueries.allOf(results)
         .thenApply(names -> names.stream().filter(Objects::nonNull).toList());
   }
 
-  private CompletableFuture<ApiResponse> succeed(BooksId books) {
-    return asking
+  private CompletableFuture<ApiResponse> acceptReplacement(BooksId books) {
+    return queries
         .<ProcessHost.Command, Boolean>ask(
-            asking.actors().host(), replyTo -> new ProcessHost.Succeed(books, replyTo))
-        .thenApply(obeyedOthers -> obeyedOthers ? ApiResponse.ok(Map.of()) : NO_NEED);
+            queries.actors().host(), replyTo -> new ProcessHost.SupersedeBooks(books, replyTo))
+        .thenApply(wasReplaced -> wasReplaced ? ApiResponse.ok(Map.of()) : NO_CHANGE);
   }
 
   /**
@@ -148,22 +164,25 @@ final class ForgetNodeApi {
    * known homes and the job records. The reply waits until all three changes are durable, so that a
    * restart cannot bring the node back.
    */
-  private CompletableFuture<ApiResponse> here(What what, String name) {
+  private CompletableFuture<ApiResponse> applyLocally(Action action, String name) {
     NodeName node = NodeName.of(name);
-    if (what == What.SUCCEED) {
-      Hello hello = everywhere.node(node).hello();
-      return hello == null ? CompletableFuture.completedFuture(NO_NEED) : succeed(hello.books());
+    if (action == Action.SUCCEED) {
+      Hello hello = clusterQueries.node(node).hello();
+      return hello == null
+          ? CompletableFuture.completedFuture(NO_CHANGE)
+          : acceptReplacement(hello.books());
     }
-    ApiResponse done = ApiResponse.ok(Map.of("node", node));
-    if (what == What.TRUST) {
-      return jobs.askHome(new BooksCommand.Trust(node)).thenApply(reply -> done);
+    ApiResponse success = ApiResponse.ok(Map.of("node", node));
+    if (action == Action.TRUST) {
+      return jobs.askHome(new BooksCommand.TrustHost(node)).thenApply(reply -> success);
     }
-    CompletableFuture<Done> host =
-        asking.<ProcessHost.Command, Done>ask(
-            asking.actors().host(), replyTo -> new ProcessHost.Forget(node, replyTo));
-    return jobs.askHome(new BooksCommand.Forget(node))
-        .thenCombine(host, (books, guests) -> done)
+    CompletableFuture<Done> hostAck =
+        queries.<ProcessHost.Command, Done>ask(
+            queries.actors().host(), replyTo -> new ProcessHost.ForgetHome(node, replyTo));
+    return jobs.askHome(new BooksCommand.ForgetNode(node))
+        .thenCombine(hostAck, (homeReply, hostReply) -> success)
         .thenCombine(
-            cluster.forget(node, asking.timeout()), (told, durable) -> durable ? told : NOT_KEPT);
+            cluster.forget(node, queries.timeout()),
+            (response, isDurable) -> isDurable ? response : NOT_DURABLE);
   }
 }

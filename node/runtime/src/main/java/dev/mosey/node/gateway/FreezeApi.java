@@ -23,181 +23,204 @@ import java.util.function.Supplier;
  */
 final class FreezeApi {
   /** The {@code migrate} targets that this class handles. */
-  static final Set<String> WORDS = Set.of("freeze", "continue", "checkpoint", "chkstop", "chkexit");
+  static final Set<String> ACTIONS =
+      Set.of("freeze", "continue", "checkpoint", "chkstop", "chkexit");
 
   /** Covers the grace period in which a program must reach a safe point, 30 s by default. */
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
+  private static final Duration CHECKPOINT_TIMEOUT = Duration.ofSeconds(60);
 
   /**
    * How long to wait for a resumed task to start before reporting that it is waiting for capacity.
    */
-  private static final Duration START_PATIENCE = Duration.ofSeconds(5);
+  private static final Duration START_TIMEOUT = Duration.ofSeconds(5);
 
-  private static final int NOT_YET = 409;
+  private static final int CONFLICT = 409;
   private static final double MIB = 1 << 20;
 
-  private final ActorQueries asking;
+  private final ActorQueries queries;
   private final JobReader reader;
-  private final ProcessFollower changes;
+  private final ProcessFollower follower;
 
-  FreezeApi(ActorQueries asking, JobReader reader) {
-    this.asking = asking;
+  FreezeApi(ActorQueries queries, JobReader reader) {
+    this.queries = queries;
     this.reader = reader;
-    this.changes = new ProcessFollower(asking);
+    this.follower = new ProcessFollower(queries);
   }
 
   /** A requested action, its task, and the task's state before the request. */
-  private record Wish(
-      String word,
+  private record ActionRequest(
+      String action,
       TaskSelection id,
-      String text,
+      String idText,
       List<Run> tasks,
-      boolean waits,
-      JobView before,
-      Optional<CheckpointFailure> failedBefore,
-      long begun) {
-    double millis() {
-      return (System.nanoTime() - begun) / 1e6;
+      boolean shouldWait,
+      JobView initialJob,
+      Optional<CheckpointFailure> previousFailure,
+      long startNanos) {
+    double elapsedMillis() {
+      return (System.nanoTime() - startNanos) / 1e6;
     }
 
     boolean isNew(JobView.Checkpoint checkpoint) {
-      return checkpoint != null && !checkpoint.equals(before.checkpoint());
+      return checkpoint != null && !checkpoint.equals(initialJob.checkpoint());
     }
   }
 
-  /** Executes one of {@link #WORDS}. Must be called on the task's home. */
-  CompletableFuture<ApiResponse> carryOut(
-      String word, TaskSelection id, String text, boolean waits) {
-    long begun = System.nanoTime();
+  /** Executes one of {@link #ACTIONS}. Must be called on the task's home. */
+  CompletableFuture<ApiResponse> execute(
+      String action, TaskSelection id, String idText, boolean shouldWait) {
+    long startNanos = System.nanoTime();
     return reader
-        .array(id.job())
+        .findArraySpec(id.job())
         .thenCompose(
             array -> {
               if (id.isWholeJob() && array.isPresent() || id.first() != id.last()) {
                 throw ApiException.badRequest(
-                    text + " refers to more than one task",
+                    idText + " refers to more than one task",
                     "specify one array task, such as " + id.job() + "." + array.get().indexAt(0));
               }
               List<Run> tasks = id.positions(array.orElse(null));
-              return look(id, text)
+              return findTask(id, idText)
                   .thenCombine(
-                      failure(id),
-                      (job, failed) -> new Wish(word, id, text, tasks, waits, job, failed, begun))
-                  .thenCompose(this::carryOut);
+                      lastCheckpointFailure(id),
+                      (job, lastFailure) ->
+                          new ActionRequest(
+                              action, id, idText, tasks, shouldWait, job, lastFailure, startNanos))
+                  .thenCompose(this::execute);
             })
         .thenApply(ApiResponse::ok);
   }
 
-  private CompletableFuture<MigrateResult> carryOut(Wish wish) {
-    long number = wish.id().job().number();
-    return switch (wish.word()) {
-      case "continue" -> ask(new BooksCommand.Thaw(number, wish.tasks()), wish, this::goesOn);
+  private CompletableFuture<MigrateResult> execute(ActionRequest request) {
+    long jobNumber = request.id().job().number();
+    return switch (request.action()) {
+      case "continue" ->
+          sendAndAwait(
+              new BooksCommand.Thaw(jobNumber, request.tasks()), request, this::awaitResumed);
       case "checkpoint" -> {
-        String unique = UUID.randomUUID().toString();
-        yield ask(new BooksCommand.Save(number, wish.tasks(), unique), wish, this::saved);
+        String requestId = UUID.randomUUID().toString();
+        yield sendAndAwait(
+            new BooksCommand.Checkpoint(jobNumber, request.tasks(), requestId),
+            request,
+            this::awaitNewCheckpoint);
       }
-      case "freeze" -> freeze(wish, number);
+      case "freeze" -> freeze(request, jobNumber);
       default -> {
-        if (!"checkpoint".equals(wish.before().move()) && !"live".equals(wish.before().move())) {
+        if (!"checkpoint".equals(request.initialJob().move())
+            && !"live".equals(request.initialJob().move())) {
           throw ApiException.refused(
               "cannot checkpoint "
-                  + wish.text()
+                  + request.idText()
                   + ": it was not submitted with --move live or --move checkpoint",
-              "run 'migrate " + wish.text() + " freeze' to suspend it on its host");
+              "run 'migrate " + request.idText() + " freeze' to suspend it on its host");
         }
-        yield freeze(wish, number);
+        yield freeze(request, jobNumber);
       }
     };
   }
 
-  private CompletableFuture<MigrateResult> freeze(Wish wish, long number) {
-    return ask(new BooksCommand.Freeze(number, wish.tasks()), wish, this::frozen);
+  private CompletableFuture<MigrateResult> freeze(ActionRequest request, long jobNumber) {
+    return sendAndAwait(
+        new BooksCommand.Freeze(jobNumber, request.tasks()), request, this::awaitFrozen);
   }
 
-  private interface Outcome {
-    CompletableFuture<MigrateResult> of(Wish wish);
+  private interface ResultWaiter {
+    CompletableFuture<MigrateResult> await(ActionRequest request);
   }
 
-  private CompletableFuture<MigrateResult> ask(BooksCommand command, Wish wish, Outcome outcome) {
+  private CompletableFuture<MigrateResult> sendAndAwait(
+      BooksCommand command, ActionRequest request, ResultWaiter waiter) {
     return send(command)
         .thenCompose(
             reply -> {
-              if (reply instanceof BooksReply.Refused refused) {
-                throw JobsApi.refusal(refused);
+              if (reply instanceof BooksReply.Refused refusal) {
+                throw JobsApi.toApiException(refusal);
               }
-              return wish.waits()
-                  ? outcome.of(wish)
+              return request.shouldWait()
+                  ? waiter.await(request)
                   : CompletableFuture.completedFuture(
-                      result(wish, wish.before(), "was asked to " + wish.word(), null, null));
+                      result(
+                          request,
+                          request.initialJob(),
+                          "was asked to " + request.action(),
+                          null,
+                          null));
             });
   }
 
-  private CompletableFuture<JobView> look(TaskSelection id, String text) {
+  private CompletableFuture<JobView> findTask(TaskSelection id, String idText) {
     return reader
         .find(id.job(), id.first())
         .thenApply(
-            found ->
-                found.orElseThrow(
+            task ->
+                task.orElseThrow(
                     () ->
                         ApiException.notFound(
-                            "no such job: " + text, "run 'mosps' to list running tasks")));
+                            "no such job: " + idText, "run 'mosps' to list running tasks")));
   }
 
-  private CompletableFuture<JobView> until(Wish wish, Duration patience, Predicate<JobView> done) {
-    return changes.until(
-        wish.id().process(),
-        () -> look(wish.id(), wish.text()),
-        job -> hasEnded(job) || done.test(job),
-        System.nanoTime() + patience.toNanos());
+  private CompletableFuture<JobView> awaitState(
+      ActionRequest request, Duration timeout, Predicate<JobView> isDone) {
+    return follower.await(
+        request.id().processId(),
+        () -> findTask(request.id(), request.idText()),
+        job -> isFinished(job) || isDone.test(job),
+        System.nanoTime() + timeout.toNanos());
   }
 
-  private CompletableFuture<Optional<CheckpointFailure>> failure(TaskSelection id) {
-    return asking.home(view -> view.checkpointFailure(id.job().number(), id.first()));
+  private CompletableFuture<Optional<CheckpointFailure>> lastCheckpointFailure(TaskSelection id) {
+    return queries.queryHome(view -> view.checkpointFailure(id.job().number(), id.first()));
   }
 
   /** The job, and the reason if a checkpoint has failed since the request. */
   private record Progress(JobView job, Optional<String> failure) {}
 
-  /** Waits like {@link #until}, but fails as soon as the host reports a failed checkpoint. */
-  private CompletableFuture<JobView> untilSaved(
-      Wish wish, Predicate<JobView> done, Supplier<CompletableFuture<?>> undo) {
-    return changes
-        .until(
-            wish.id().process(),
+  /** Waits like {@link #awaitState}, but fails as soon as the host reports a failed checkpoint. */
+  private CompletableFuture<JobView> awaitCheckpoint(
+      ActionRequest request, Predicate<JobView> isDone, Supplier<CompletableFuture<?>> undo) {
+    return follower
+        .await(
+            request.id().processId(),
             () ->
-                look(wish.id(), wish.text())
+                findTask(request.id(), request.idText())
                     .thenCombine(
-                        failure(wish.id()),
-                        (job, failed) ->
+                        lastCheckpointFailure(request.id()),
+                        (job, lastFailure) ->
                             new Progress(
                                 job,
-                                failed
-                                    .filter(last -> !failed.equals(wish.failedBefore()))
+                                lastFailure
+                                    .filter(
+                                        failure -> !lastFailure.equals(request.previousFailure()))
                                     .map(CheckpointFailure::why))),
-            now -> hasEnded(now.job()) || done.test(now.job()) || now.failure().isPresent(),
-            System.nanoTime() + PATIENCE.toNanos())
+            current ->
+                isFinished(current.job())
+                    || isDone.test(current.job())
+                    || current.failure().isPresent(),
+            System.nanoTime() + CHECKPOINT_TIMEOUT.toNanos())
         .thenCompose(
-            last -> {
-              if (last.failure().isEmpty() || hasEnded(last.job()) || done.test(last.job())) {
-                return CompletableFuture.completedFuture(last.job());
+            progress -> {
+              if (progress.failure().isEmpty()
+                  || isFinished(progress.job())
+                  || isDone.test(progress.job())) {
+                return CompletableFuture.completedFuture(progress.job());
               }
-              ApiException refused =
+              ApiException refusal =
                   ApiException.refused(
-                      wish.text()
+                      request.idText()
                           + " cannot be checkpointed and keeps running: "
-                          + last.failure().get(),
-                      "run 'mosq why " + wish.text() + "' for details");
+                          + progress.failure().get(),
+                      "run 'mosq why " + request.idText() + "' for details");
               return undo.get()
-                  .thenCompose(undone -> CompletableFuture.<JobView>failedFuture(refused));
+                  .thenCompose(ignored -> CompletableFuture.<JobView>failedFuture(refusal));
             });
   }
 
   private CompletableFuture<BooksReply> send(BooksCommand command) {
-    return asking.<Home.Command, BooksReply>ask(
-        asking.actors().home(), replyTo -> new Home.Ask(command, replyTo));
+    return queries.<Home.Command, BooksReply>ask(
+        queries.actors().home(), replyTo -> new Home.Request(command, replyTo));
   }
 
-  private static boolean hasEnded(JobView job) {
+  private static boolean isFinished(JobView job) {
     return JobView.State.of(job.state()).isEnd();
   }
 
@@ -209,29 +232,31 @@ final class FreezeApi {
    * Waits until the task is frozen. A task that has left its host counts as frozen only once the
    * home has its image.
    */
-  private CompletableFuture<MigrateResult> frozen(Wish wish) {
-    boolean already = isFrozen(wish.before());
-    return untilSaved(
-            wish,
-            job -> isFrozen(job) && (already || job.host() != null || wish.isNew(job.checkpoint())),
-            () -> send(new BooksCommand.Thaw(wish.id().job().number(), wish.tasks())))
+  private CompletableFuture<MigrateResult> awaitFrozen(ActionRequest request) {
+    boolean wasFrozen = isFrozen(request.initialJob());
+    return awaitCheckpoint(
+            request,
+            job ->
+                isFrozen(job)
+                    && (wasFrozen || job.host() != null || request.isNew(job.checkpoint())),
+            () -> send(new BooksCommand.Thaw(request.id().job().number(), request.tasks())))
         .thenApply(
             job -> {
-              if (hasEnded(job)) {
-                throw ended(wish, job);
+              if (isFinished(job)) {
+                throw alreadyFinished(request, job);
               }
               if (!isFrozen(job)) {
-                throw notYet(
-                    wish,
+                throw notSettled(
+                    request,
                     "has not reached a safe point to checkpoint yet",
                     "the job will be frozen when it reaches one; run 'migrate "
-                        + wish.text()
+                        + request.idText()
                         + " continue' to cancel the request");
               }
               return job.host() == null
-                  ? packed(wish, job, "was frozen")
+                  ? checkpointResult(request, job, "was frozen")
                   : result(
-                      wish,
+                      request,
                       job,
                       "is suspended on "
                           + job.host()
@@ -241,81 +266,97 @@ final class FreezeApi {
             });
   }
 
-  private CompletableFuture<MigrateResult> saved(Wish wish) {
-    return untilSaved(
-            wish,
-            job -> wish.isNew(job.checkpoint()),
+  private CompletableFuture<MigrateResult> awaitNewCheckpoint(ActionRequest request) {
+    return awaitCheckpoint(
+            request,
+            job -> request.isNew(job.checkpoint()),
             () -> CompletableFuture.completedFuture(null))
         .thenApply(
             job -> {
-              if (hasEnded(job)) {
-                throw ended(wish, job);
+              if (isFinished(job)) {
+                throw alreadyFinished(request, job);
               }
-              if (!wish.isNew(job.checkpoint())) {
-                throw notYet(
-                    wish,
+              if (!request.isNew(job.checkpoint())) {
+                throw notSettled(
+                    request,
                     "has not reached a safe point to checkpoint yet",
                     "the checkpoint will be taken when the job reaches one");
               }
-              return packed(wish, job, "was checkpointed");
+              return checkpointResult(request, job, "was checkpointed");
             });
   }
 
-  private CompletableFuture<MigrateResult> goesOn(Wish wish) {
-    return until(wish, START_PATIENCE, job -> "running".equals(job.state()))
+  private CompletableFuture<MigrateResult> awaitResumed(ActionRequest request) {
+    return awaitState(request, START_TIMEOUT, job -> "running".equals(job.state()))
         .thenApply(
             job -> {
-              if (hasEnded(job)) {
+              if (isFinished(job)) {
                 // The task was resumed and finished almost immediately.
                 return result(
-                    wish,
+                    request,
                     job,
                     "resumed and has already finished (state: " + job.state() + ")",
                     null,
                     null);
               }
-              boolean runs = "running".equals(job.state());
+              boolean isRunning = "running".equals(job.state());
               return result(
-                  wish,
+                  request,
                   job,
-                  runs
+                  isRunning
                       ? String.format(
-                          Locale.ROOT, "resumed on %s after %.0f ms", job.host(), wish.millis())
+                          Locale.ROOT,
+                          "resumed on %s after %.0f ms",
+                          job.host(),
+                          request.elapsedMillis())
                       : "will resume as soon as a node has capacity",
-                  runs ? wish.millis() / 1000 : null,
+                  isRunning ? request.elapsedMillis() / 1000 : null,
                   null);
             });
   }
 
-  private static MigrateResult packed(Wish wish, JobView job, String what) {
-    JobView.Checkpoint kept = job.checkpoint();
+  private static MigrateResult checkpointResult(
+      ActionRequest request, JobView job, String description) {
+    JobView.Checkpoint checkpoint = job.checkpoint();
     String size =
-        kept == null
+        checkpoint == null
             ? "no checkpoint was saved, so it will restart from the beginning"
-            : size(kept.bytes()) + " saved on its home node";
-    String line = String.format(Locale.ROOT, "%s in %.0f ms: %s", what, wish.millis(), size);
-    return result(wish, job, line, wish.millis() / 1000, kept == null ? null : kept.bytes());
+            : formatSize(checkpoint.bytes()) + " saved on its home node";
+    String message =
+        String.format(Locale.ROOT, "%s in %.0f ms: %s", description, request.elapsedMillis(), size);
+    return result(
+        request,
+        job,
+        message,
+        request.elapsedMillis() / 1000,
+        checkpoint == null ? null : checkpoint.bytes());
   }
 
   private static MigrateResult result(
-      Wish wish, JobView job, String line, Double seconds, Long bytes) {
+      ActionRequest request, JobView job, String message, Double seconds, Long bytes) {
     return new MigrateResult(
-        job.id(), wish.before().host(), job.host(), true, seconds, job.id() + " " + line, bytes);
+        job.id(),
+        request.initialJob().host(),
+        job.host(),
+        true,
+        seconds,
+        job.id() + " " + message,
+        bytes);
   }
 
-  private static ApiException ended(Wish wish, JobView job) {
+  private static ApiException alreadyFinished(ActionRequest request, JobView job) {
     return new ApiException(
-        NOT_YET,
+        CONFLICT,
         "ended",
-        wish.text() + " has already finished (state: " + job.state() + ")",
-        "run 'mosq show " + wish.text() + "' for details");
+        request.idText() + " has already finished (state: " + job.state() + ")",
+        "run 'mosq show " + request.idText() + "' for details");
   }
 
-  private static ApiException notYet(Wish wish, String what, String hint) {
-    return new ApiException(NOT_YET, "not_settled", wish.text() + " " + what, hint);
+  private static ApiException notSettled(ActionRequest request, String description, String hint) {
+    return new ApiException(CONFLICT, "not_settled", request.idText() + " " + description, hint);
   }
 
-  private static String size(long bytes) {
+  private static String formatSize(long bytes) {
     return bytes < MIB / 10
         ? bytes + " bytes"
         : String.format(Locale.ROOT, "%.1f MiB", bytes / MIB);

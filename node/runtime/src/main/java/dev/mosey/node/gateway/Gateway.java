@@ -61,7 +61,7 @@ public final class Gateway {
    *
    * @param shutDown drains for the given time (null for the configured time) and exits
    * @param restart hands over to a new daemon at the given address (null for the current address)
-   * @param foresight returns the configuration problems that a new daemon at the given address
+   * @param configCheck returns the configuration problems that a new daemon at the given address
    *     would find; empty if they cannot be predicted because its version differs
    * @param backup copies the stores into a directory that must not exist yet; blocks
    * @param adoption opens the job records on a lost node's disk
@@ -69,7 +69,7 @@ public final class Gateway {
   public record Daemon(
       Consumer<Duration> shutDown,
       Consumer<String> restart,
-      Function<String, Optional<ConfigProblems>> foresight,
+      Function<String, Optional<ConfigProblems>> configCheck,
       Consumer<Path> backup,
       Adoption adoption) {}
 
@@ -104,13 +104,13 @@ public final class Gateway {
   /**
    * Access to this node's blobs.
    *
-   * @param here the local store
+   * @param store the local store
    * @param fetcher copies blobs from other nodes into the local store
-   * @param files the size limits for a directory that is transferred between nodes
+   * @param directoryLimits the size limits for a directory that is transferred between nodes
    */
-  public record Blobs(BlobStore here, BlobFetcher fetcher, DirectoryImage.Bounds files) {
+  public record Blobs(BlobStore store, BlobFetcher fetcher, DirectoryImage.Bounds directoryLimits) {
     boolean has(Blob blob) {
-      return here.has(blob.sha256());
+      return store.has(blob.sha256());
     }
   }
 
@@ -118,56 +118,56 @@ public final class Gateway {
    * The dependencies of the gateway.
    *
    * @param actors this node's actors
-   * @param post sends messages to other nodes
+   * @param transport sends messages to other nodes
    * @param cluster provides the membership and forgets nodes
    * @param events the event logs
    * @param blobs this node's blobs
    * @param output the stored task output
    * @param history the finished jobs of this home
-   * @param takesNewWork whether the disk has space for new jobs
-   * @param keepsBooks whether this node is a home
+   * @param hasDiskSpace whether the disk has space for new jobs
+   * @param isHome whether this node is a home
    * @param features the features that this node supports
    * @param key the cluster key
-   * @param sharing the multi-user settings
-   * @param owner the user for requests that do not name one
-   * @param hosts the host names and addresses for which requests are accepted
+   * @param multiUser the multi-user settings
+   * @param defaultUser the user for requests that do not name one
+   * @param allowedHosts the host names and addresses for which requests are accepted
    * @param settings limits and defaults
    * @param clock the wall clock, e.g. for begin times
    * @param daemon operations on the daemon as a whole
    * @param probe measures image transfer times
-   * @param attached the streams of attached programs
-   * @param data the node's data directory
+   * @param attachedStreams the streams of attached programs
+   * @param dataDirectory the node's data directory
    * @param users accesses files with a user's permissions
    * @param isDeputy whether this node stands in for a lost home
    * @param files exports and mounts the files of jobs
    */
-  public record Parts(
+  public record Dependencies(
       Actors actors,
-      Transport post,
+      Transport transport,
       ClusterLifecycle cluster,
       Events events,
       Blobs blobs,
       OutputStore output,
       JobHistory history,
-      Supplier<Boolean> takesNewWork,
-      boolean keepsBooks,
+      Supplier<Boolean> hasDiskSpace,
+      boolean isHome,
       FeaturesView.OfNode features,
       ClusterKey key,
-      MultiUserSettings sharing,
-      String owner,
-      Set<String> hosts,
+      MultiUserSettings multiUser,
+      String defaultUser,
+      Set<String> allowedHosts,
       GatewaySettings settings,
       InstantSource clock,
       Daemon daemon,
       LinkProbe probe,
-      AttachedStreams attached,
-      Path data,
+      AttachedStreams attachedStreams,
+      Path dataDirectory,
       Users users,
       boolean isDeputy,
       FileService files) {}
 
-  private final PeerGateways federation;
-  private final ClusterQueries everywhere;
+  private final PeerGateways peerGateways;
+  private final ClusterQueries clusterQueries;
   private final HomeReader reader;
   private final JobsApi jobs;
   private final NodesApi nodes;
@@ -179,119 +179,161 @@ public final class Gateway {
   private final Api api = new Api();
   private final HttpServer server;
 
-  /** Builds the route table without binding the port. {@code blocking} runs blocking disk I/O. */
-  public Gateway(ActorSystem<?> system, Parts parts, Executor blocking) {
-    GatewaySettings settings = parts.settings();
-    NodeName self = parts.post().self().node();
-    this.federation = new PeerGateways(parts.post(), settings.callTimeout());
-    ActorQueries asking = new ActorQueries(system, parts.actors(), settings.askTimeout());
-    this.everywhere =
+  /**
+   * Builds the route table without binding the port. {@code blockingExecutor} runs blocking disk
+   * I/O.
+   */
+  public Gateway(ActorSystem<?> system, Dependencies dependencies, Executor blockingExecutor) {
+    GatewaySettings settings = dependencies.settings();
+    NodeName self = dependencies.transport().self().node();
+    this.peerGateways = new PeerGateways(dependencies.transport(), settings.callTimeout());
+    ActorQueries queries = new ActorQueries(system, dependencies.actors(), settings.askTimeout());
+    this.clusterQueries =
         new ClusterQueries(
             self,
-            parts.cluster()::view,
-            federation,
-            home -> asking.loads(view -> view.waitingAt(home)));
+            dependencies.cluster()::view,
+            peerGateways,
+            home -> queries.queryLoads(view -> view.pendingTasksAt(home)));
     this.system = system;
-    this.reader = new HomeReader(asking, parts.history(), parts.output(), blocking);
-    HistoryTotalsApi sums = new HistoryTotalsApi(reader, everywhere, federation);
+    this.reader =
+        new HomeReader(queries, dependencies.history(), dependencies.output(), blockingExecutor);
+    HistoryTotalsApi historyTotals = new HistoryTotalsApi(reader, clusterQueries, peerGateways);
     this.jobs =
         new JobsApi(
-            asking,
+            queries,
             reader,
-            everywhere,
-            sums,
-            new FileAccessExplainer(everywhere, parts.files().mounts()));
-    JobNumbers numbers = new JobNumbers(self, everywhere::names, jobs::find);
-    api.naming(numbers::named);
-    ForgetNodeApi word = new ForgetNodeApi(asking, self, parts.cluster(), jobs, everywhere);
-    word.register(api);
+            clusterQueries,
+            historyTotals,
+            new FileAccessExplainer(clusterQueries, dependencies.files().mounts()));
+    JobNumbers numbers = new JobNumbers(self, clusterQueries::nodeNames, jobs::find);
+    api.setIdResolver(numbers::resolve);
+    ForgetNodeApi forgetNodeApi =
+        new ForgetNodeApi(queries, self, dependencies.cluster(), jobs, clusterQueries);
+    forgetNodeApi.register(api);
     this.nodes =
         new NodesApi(
-            asking,
-            new NodesApi.Parts(self, parts.features(), parts.daemon()),
-            word,
-            everywhere,
-            blocking);
+            queries,
+            new NodesApi.Dependencies(self, dependencies.features(), dependencies.daemon()),
+            forgetNodeApi,
+            clusterQueries,
+            blockingExecutor);
     this.directories =
         new DirectoriesApi(
-            everywhere, parts.users(), parts.files()::ability, parts.isDeputy(), blocking);
+            clusterQueries,
+            dependencies.users(),
+            dependencies.files()::mountCapability,
+            dependencies.isDeputy(),
+            blockingExecutor);
     directories.register(api);
-    this.rollback = new RollbackApi(everywhere, parts.files().exports(), blocking);
+    this.rollback =
+        new RollbackApi(clusterQueries, dependencies.files().exports(), blockingExecutor);
     rollback.register(api);
-    this.jobFiles = jobFiles(parts, asking, blocking);
-    submitApi(parts, asking, numbers, blocking).register(api);
+    this.jobFiles = createJobFiles(dependencies, queries, blockingExecutor);
+    createSubmitApi(dependencies, queries, numbers, blockingExecutor).register(api);
     jobs.register(api);
     nodes.register(api);
-    new MigrateApi(asking, self, reader, everywhere, parts.clock()).register(api);
-    new MovesApi(asking, everywhere).register(api);
-    new SharesApi(asking, everywhere).register(api);
-    new TunesApi(asking).register(api);
-    new PartnersApi(asking, self).register(api);
-    TaskUsageHistories usage = new TaskUsageHistories(parts.clock(), parts.data().resolve("usage"));
-    new LoadHistoryApi(asking, usage, parts.clock(), parts.data(), blocking).register(api);
-    Path guests = ProcessHost.directory(parts.data(), parts.users());
+    new MigrateApi(queries, self, reader, clusterQueries, dependencies.clock()).register(api);
+    new MovesApi(queries, clusterQueries).register(api);
+    new SharesApi(queries, clusterQueries).register(api);
+    new TunesApi(queries).register(api);
+    new PartnersApi(queries, self).register(api);
+    TaskUsageHistories usage =
+        new TaskUsageHistories(dependencies.clock(), dependencies.dataDirectory().resolve("usage"));
+    new LoadHistoryApi(
+            queries, usage, dependencies.clock(), dependencies.dataDirectory(), blockingExecutor)
+        .register(api);
+    Path guestsDirectory =
+        ProcessHost.directory(dependencies.dataDirectory(), dependencies.users());
     new ProcessApi(
-            asking, reader, everywhere, usage, guests, parts.users(), parts.blobs(), blocking)
+            queries,
+            reader,
+            clusterQueries,
+            usage,
+            guestsDirectory,
+            dependencies.users(),
+            dependencies.blobs(),
+            blockingExecutor)
         .register(api);
     new FeaturesApi(
-            everywhere,
+            clusterQueries,
             () ->
                 CompletableFuture.supplyAsync(
-                    () -> FeaturesApi.withMounts(parts.features(), parts.files().ability()),
-                    blocking))
+                    () ->
+                        FeaturesApi.withMounts(
+                            dependencies.features(), dependencies.files().mountCapability()),
+                    blockingExecutor))
         .register(api);
-    new KeyApi(parts.key(), api::handle, everywhere, settings.keyOverlap(), blocking).register(api);
+    new KeyApi(
+            dependencies.key(),
+            api::handle,
+            clusterQueries,
+            settings.keyOverlap(),
+            blockingExecutor)
+        .register(api);
     this.links =
         new LinksApi(
-            asking, everywhere, self, parts.probe(), settings.links(), parts.clock(), blocking);
+            queries,
+            clusterQueries,
+            self,
+            dependencies.probe(),
+            settings.links(),
+            dependencies.clock(),
+            blockingExecutor);
     links.register(api);
-    api.on(
-        "GET", "local/dependency/*", (request, id) -> dependencyHere(JobId.parse(id.getFirst())));
-    describe(blocking);
-    this.server = HttpRoutes.of(asking, parts, everywhere, jobs, api, blocking);
+    api.route(
+        "GET",
+        "local/dependency/*",
+        (request, captures) -> serveDependency(JobId.parse(captures.getFirst())));
+    registerOpenApi(blockingExecutor);
+    this.server =
+        HttpRoutes.createServer(queries, dependencies, clusterQueries, jobs, api, blockingExecutor);
   }
 
-  private SubmitApi submitApi(
-      Parts parts, ActorQueries asking, JobNumbers numbers, Executor blocking) {
-    GatewaySettings settings = parts.settings();
+  private SubmitApi createSubmitApi(
+      Dependencies dependencies,
+      ActorQueries queries,
+      JobNumbers numbers,
+      Executor blockingExecutor) {
+    GatewaySettings settings = dependencies.settings();
     return new SubmitApi(
-        everywhere.self(),
-        parts.keepsBooks(),
+        clusterQueries.self(),
+        dependencies.isHome(),
         new SubmitRules(
             settings.leaseShort(),
             settings.leaseLong(),
             settings.grace(),
-            settings.commandsMove(),
+            settings.defaultMoveMode(),
             Tunes.DEFAULTS),
-        () -> asking.loads(view -> new Tunes(view.tuneSet())),
-        parts.blobs(),
+        () -> queries.queryLoads(view -> new Tunes(view.tuneSet())),
+        dependencies.blobs(),
         jobs,
         numbers,
-        everywhere,
+        clusterQueries,
         nodes,
         new SubmitDirectoryCheck(
-            everywhere,
+            clusterQueries,
             directories.verifier(),
-            parts.keepsBooks() ? parts.files().planner() : null,
-            parts.users(),
+            dependencies.isHome() ? dependencies.files().planner() : null,
+            dependencies.users(),
             settings.files(),
-            parts.isDeputy()),
-        parts.clock(),
-        blocking);
+            dependencies.isDeputy()),
+        dependencies.clock(),
+        blockingExecutor);
   }
 
-  private JobFiles jobFiles(Parts parts, ActorQueries asking, Executor blocking) {
+  private JobFiles createJobFiles(
+      Dependencies dependencies, ActorQueries queries, Executor blockingExecutor) {
     return new SubmitterFiles(
-        everywhere.self(),
+        clusterQueries.self(),
         directories.verifier(),
-        parts.files(),
-        () -> asking.loads(view -> new Tunes(view.tuneSet()).partners()),
-        blocking);
+        dependencies.files(),
+        () -> queries.queryLoads(view -> new Tunes(view.tuneSet()).partners()),
+        blockingExecutor);
   }
 
   /** Has a task's home roll its files back to a checkpoint. Fails if the home cannot be asked. */
   public CompletableFuture<Resumption.Answer> rollBack(Resumption resumption) {
-    return rollback.ask(resumption);
+    return rollback.requestRollback(resumption);
   }
 
   /** Returns how the tasks of this host reach their files. */
@@ -299,22 +341,22 @@ public final class Gateway {
     return jobFiles;
   }
 
-  private void describe(Executor blocking) {
-    api.on(
+  private void registerOpenApi(Executor blockingExecutor) {
+    api.route(
         "GET",
         "openapi.json",
-        (request, none) ->
+        (request, captures) ->
             CompletableFuture.supplyAsync(
-                () -> OpenApi.describe(api.entries(), api::parameters), blocking));
+                () -> OpenApi.describe(api.routeNames(), api::parameters), blockingExecutor));
   }
 
   /**
    * Publishes the API's URL and the identity of the job records in node listings, once both are
    * open.
    */
-  public void opened(String url, BooksId books) {
-    nodes.opened(url, books);
-    links.refresh(system);
+  public void onOpened(String url, BooksId books) {
+    nodes.onOpened(url, books);
+    links.scheduleRefresh(system);
   }
 
   /**
@@ -329,50 +371,54 @@ public final class Gateway {
    * Fetches the outcome of a job at another home on which a local job depends. The result is empty
    * if the job has not finished or its home returns an error.
    */
-  public CompletionStage<Optional<BooksCommand.DependencyEnded>> dependency(JobId job) {
-    ApiRequest question = ApiRequest.parse("GET", "/local/dependency/" + job, "", null, null);
-    return everywhere
-        .pass(job.home(), question, Duration.ZERO)
+  public CompletionStage<Optional<BooksCommand.DependencyEnded>> fetchDependency(JobId job) {
+    ApiRequest request = ApiRequest.parse("GET", "/local/dependency/" + job, "", null, null);
+    return clusterQueries
+        .forward(job.home(), request, Duration.ZERO)
         .thenApply(
-            found ->
-                found.status() == 200
-                    ? Optional.of(Json.parse(found.body(), BooksCommand.DependencyEnded.class))
+            response ->
+                response.status() == 200
+                    ? Optional.of(Json.parse(response.body(), BooksCommand.DependencyEnded.class))
                     : Optional.empty());
   }
 
   /**
    * Fetches the finished result files of a task of this home, excluding those in the image {@code
-   * after}.
+   * previousImage}.
    */
-  public CompletionStage<Optional<FinishedResults.Found>> finished(
-      ProcessId id, String user, Blob after) {
-    String path = "/jobs/" + id + "/finished" + (after == null ? "" : "?after=" + after.sha256());
+  public CompletionStage<Optional<FinishedResults.ResultImage>> fetchFinishedResults(
+      ProcessId id, String user, Blob previousImage) {
+    String path =
+        "/jobs/"
+            + id
+            + "/finished"
+            + (previousImage == null ? "" : "?after=" + previousImage.sha256());
     return api.handle(ApiRequest.parse("GET", path, user, null, null))
         .thenApply(
-            found ->
-                found.status() == 200
-                    ? Json.parse(found.body(), ProcessApi.Finished.class).found()
+            response ->
+                response.status() == 200
+                    ? Json.parse(response.body(), ProcessApi.FinishedImage.class).toResults()
                     : Optional.empty());
   }
 
   /** Looks up a task's host and finish time. Fails if the task's home does not respond. */
-  public CompletionStage<Optional<TaskOutcome>> fate(ProcessId id) {
+  public CompletionStage<Optional<TaskOutcome>> findOutcome(ProcessId id) {
     return jobs.find(id)
         .thenApply(
-            found ->
-                found.map(
+            task ->
+                task.map(
                     job ->
                         new TaskOutcome(
                             job.host() == null ? null : NodeName.of(job.host()),
                             job.ended() == null ? 0 : job.ended().toEpochMilli())));
   }
 
-  private CompletableFuture<ApiResponse> dependencyHere(JobId job) {
+  private CompletableFuture<ApiResponse> serveDependency(JobId job) {
     return reader
-        .dependency(job)
+        .dependencyOutcome(job)
         .thenApply(
-            ended ->
-                ended
+            outcome ->
+                outcome
                     .map(ApiResponse::ok)
                     .orElseThrow(
                         () -> new ApiException(409, "not_ended", job + " has not finished", null)));
@@ -382,15 +428,15 @@ public final class Gateway {
    * Handles a call from another node or the reply to a call from this node. May be called from any
    * thread.
    */
-  public void received(Envelope envelope) {
+  public void onMessage(Envelope envelope) {
     switch (envelope.message()) {
       case Call call -> {
         ApiRequest request =
             ApiRequest.parse(call.method(), call.path(), call.user(), call.key(), call.body());
         api.handle(request)
-            .thenAccept(response -> federation.answer(envelope.from(), call.call(), response));
+            .thenAccept(response -> peerGateways.reply(envelope.from(), call.call(), response));
       }
-      case CallAnswer answer -> federation.answered(answer);
+      case CallAnswer reply -> peerGateways.onReply(reply);
       case Object other ->
           throw new IllegalArgumentException(
               "unexpected message for the gateway: " + other.getClass());

@@ -16,12 +16,12 @@ import java.util.List;
  * @param leaseShort the default lease for tasks that are cheap to resume
  * @param leaseLong the default lease for commands that would lose their progress
  * @param grace the default time between SIGTERM and SIGKILL
- * @param commandsMove the default migration mode for commands
+ * @param defaultMoveMode the default migration mode for commands
  * @param files the default for whether hosts must share the working directory
- * @param eventsKept how many events are retained for reconnecting clients
- * @param eventWatchers the maximum number of concurrent event stream clients
+ * @param eventLogCapacity how many events are retained for reconnecting clients
+ * @param eventWatchersMax the maximum number of concurrent event stream clients
  * @param eventHeartbeat the time between heartbeats on an event stream
- * @param eventPatience how long a client may go without reading before it is disconnected
+ * @param eventStallTimeout how long a client may go without reading before it is disconnected
  * @param engines the programs to detect and report as features
  * @param keyOverlap how long the old key is still accepted after all nodes have switched to a new
  *     one
@@ -35,23 +35,23 @@ public record GatewaySettings(
     Duration leaseShort,
     Duration leaseLong,
     Duration grace,
-    MoveMode commandsMove,
+    MoveMode defaultMoveMode,
     FilesMode files,
-    int eventsKept,
-    int eventWatchers,
+    int eventLogCapacity,
+    int eventWatchersMax,
     Duration eventHeartbeat,
-    Duration eventPatience,
+    Duration eventStallTimeout,
     List<String> engines,
     Duration keyOverlap,
     Links links) {
   /**
    * Settings for measuring the links to other nodes ({@code mosd.gateway.links}).
    *
-   * @param every the age at which a measurement is repeated; 0 means only on request
+   * @param refreshInterval the age at which a measurement is repeated; 0 means only on request
    * @param pause the minimum time between two measurements by a node
    * @param bytes the size of the synthetic test image
    */
-  public record Links(Duration every, Duration pause, int bytes) {
+  public record Links(Duration refreshInterval, Duration pause, int bytes) {
     static Links read(ConfigSection section) {
       return new Links(
           section.duration("every", Duration.ZERO, Duration.ofDays(7)),
@@ -60,13 +60,14 @@ public record GatewaySettings(
     }
   }
 
-  private static MoveMode moveMode(String word) {
-    return switch (word) {
+  private static MoveMode parseMoveMode(String value) {
+    return switch (value) {
       case "never" -> MoveMode.NEVER;
       case "restart" -> MoveMode.RESTART;
       case "live" -> MoveMode.LIVE;
       default ->
-          throw new IllegalArgumentException("expected never, restart or live, not '" + word + "'");
+          throw new IllegalArgumentException(
+              "expected never, restart or live, not '" + value + "'");
     };
   }
 
@@ -80,14 +81,14 @@ public record GatewaySettings(
         section.duration("lease-short", Duration.ofSeconds(1), Duration.ofHours(1)),
         section.duration("lease-long", Duration.ofSeconds(1), Duration.ofDays(7)),
         section.duration("grace", Duration.ZERO, Duration.ofHours(1)),
-        section.parsed("commands-move", GatewaySettings::moveMode),
-        section.parsed("files", FilesMode::parse),
-        section.whole("events-kept", 10, 1_000_000),
-        section.whole("event-watchers", 1, 10_000),
+        section.parse("commands-move", GatewaySettings::parseMoveMode),
+        section.parse("files", FilesMode::parse),
+        section.integer("events-kept", 10, 1_000_000),
+        section.integer("event-watchers", 1, 10_000),
         section.duration("event-heartbeat", Duration.ofMillis(100), Duration.ofMinutes(1)),
         section.duration("event-patience", Duration.ofMillis(500), Duration.ofMinutes(10)),
         section.list("engines"),
         section.duration("key-overlap", Duration.ZERO, Duration.ofHours(1)),
-        Links.read(section.in("links")));
+        Links.read(section.subsection("links")));
   }
 }

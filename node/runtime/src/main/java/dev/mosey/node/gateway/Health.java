@@ -24,19 +24,19 @@ final class Health {
    * The inputs of the checks.
    *
    * @param self this node
-   * @param membership the node's Pekko member status in lower case, such as {@code up}, or null
+   * @param memberStatus the node's Pekko member status in lower case, such as {@code up}, or null
    *     before it joins a cluster
    * @param cluster the current membership
-   * @param books the condition of the job records; fails if the home does not reply in time
-   * @param takesNewWork whether the disk has space for new jobs
+   * @param homeCondition the condition of the job records; fails if the home does not reply in time
+   * @param hasDiskSpace whether the disk has space for new jobs
    * @param supervision {@code native} or {@code weak: REASON}
    */
   record Sources(
       NodeName self,
-      Supplier<String> membership,
+      Supplier<String> memberStatus,
       Supplier<MembershipView> cluster,
-      Supplier<CompletableFuture<Home.Condition>> books,
-      Supplier<Boolean> takesNewWork,
+      Supplier<CompletableFuture<Home.Status>> homeCondition,
+      Supplier<Boolean> hasDiskSpace,
       String supervision) {}
 
   /**
@@ -62,16 +62,16 @@ final class Health {
 
   /** Returns 200 if the node is ready and 503 otherwise. The future never fails. */
   CompletableFuture<ApiResponse> ready() {
-    return findings()
+    return runChecks()
         .thenApply(
             findings ->
                 findings.stream()
                     .filter(finding -> !finding.ready())
                     .findFirst()
                     .map(
-                        first ->
+                        blocker ->
                             ApiResponse.of(
-                                Problem.of(503, "not_ready", first.message(), first.hint())))
+                                Problem.of(503, "not_ready", blocker.message(), blocker.hint())))
                     .orElse(ApiResponse.ok(Map.of("status", "ready", "node", sources.self()))));
   }
 
@@ -80,47 +80,48 @@ final class Health {
    * fails.
    */
   CompletableFuture<ApiResponse> health() {
-    return findings()
+    return runChecks()
         .thenApply(
             findings -> {
               boolean ready = findings.stream().allMatch(Finding::ready);
-              Map<String, Object> answer = new LinkedHashMap<>();
-              answer.put("status", findings.isEmpty() ? "ok" : ready ? "degraded" : "not_ready");
-              answer.put("node", sources.self());
-              answer.put("problems", findings);
-              return new ApiResponse(ready ? 200 : 503, Json.bytes(answer));
+              Map<String, Object> body = new LinkedHashMap<>();
+              body.put("status", findings.isEmpty() ? "ok" : ready ? "degraded" : "not_ready");
+              body.put("node", sources.self());
+              body.put("problems", findings);
+              return new ApiResponse(ready ? 200 : 503, Json.bytes(body));
             });
   }
 
-  private CompletableFuture<List<Finding>> findings() {
-    List<Finding> found = new ArrayList<>();
-    membership(found);
+  private CompletableFuture<List<Finding>> runChecks() {
+    List<Finding> findings = new ArrayList<>();
+    checkMembership(findings);
     return sources
-        .books()
+        .homeCondition()
         .get()
         .handle(
-            (books, silent) -> {
-              books(found, silent == null ? books : null);
-              surroundings(found);
-              return found;
+            (homeCondition, failure) -> {
+              checkJobRecords(findings, failure == null ? homeCondition : null);
+              checkEnvironment(findings);
+              return findings;
             });
   }
 
-  private void membership(List<Finding> found) {
-    String status = sources.membership().get();
+  private void checkMembership(List<Finding> findings) {
+    String status = sources.memberStatus().get();
     if (status == null) {
-      List<String> blocked = sources.cluster().get().blocked().stream().map(Reason::text).toList();
-      found.add(
+      List<String> blockedConnections =
+          sources.cluster().get().connectivityProblems().stream().map(Reason::text).toList();
+      findings.add(
           new Finding(
               "no_cluster",
               sources.self() + " has not joined a cluster yet",
-              blocked.isEmpty()
+              blockedConnections.isEmpty()
                   ? "the node keeps trying its seeds and known members; check that a majority of"
                       + " them is running"
-                  : blocked.getFirst(),
+                  : blockedConnections.getFirst(),
               false));
     } else if (!status.equals("up")) {
-      found.add(
+      findings.add(
           new Finding(
               "not_up",
               sources.self() + " is not up (cluster status: " + status + ")",
@@ -129,19 +130,19 @@ final class Health {
     }
   }
 
-  private void books(List<Finding> found, Home.Condition books) {
-    if (books == null) {
-      found.add(
+  private void checkJobRecords(List<Finding> findings, Home.Status homeCondition) {
+    if (homeCondition == null) {
+      findings.add(
           new Finding(
               "books_silent",
               "the node's job queue is not responding",
               "see the node's log for details",
               false));
-    } else if (books.closing()) {
-      found.add(
+    } else if (homeCondition.closing()) {
+      findings.add(
           new Finding("shutting_down", "the node is shutting down", "use another node", false));
-    } else if (!books.open()) {
-      found.add(
+    } else if (!homeCondition.open()) {
+      findings.add(
           new Finding(
               "books_closed",
               "the job records are not open",
@@ -150,17 +151,17 @@ final class Health {
     }
   }
 
-  private void surroundings(List<Finding> found) {
+  private void checkEnvironment(List<Finding> findings) {
     for (NodeName node : sources.cluster().get().unreachable()) {
-      found.add(
+      findings.add(
           new Finding(
               "unreachable",
               "node " + node + " is unreachable",
               "run 'mosctl status' for details",
               true));
     }
-    if (!sources.takesNewWork().get()) {
-      found.add(
+    if (!sources.hasDiskSpace().get()) {
+      findings.add(
           new Finding(
               "disk_full",
               "the disk is full: new jobs are refused",
@@ -168,7 +169,7 @@ final class Health {
               true));
     }
     if (sources.supervision().startsWith("weak")) {
-      found.add(
+      findings.add(
           new Finding(
               "weak_supervision",
               "process supervision is " + sources.supervision(),

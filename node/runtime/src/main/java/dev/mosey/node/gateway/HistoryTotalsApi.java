@@ -25,40 +25,40 @@ import java.util.function.Function;
  */
 final class HistoryTotalsApi {
   /** The maximum number of groups in one response. */
-  private static final int SUMS_MOST = 100_000;
+  private static final int GROUPS_MAX = 100_000;
 
-  private static final TypeReference<Page<SumView>> PAGE = new TypeReference<>() {};
+  private static final TypeReference<Page<SumView>> PAGE_TYPE = new TypeReference<>() {};
 
   private final JobReader reader;
-  private final ClusterQueries everywhere;
-  private final PeerGateways federation;
+  private final ClusterQueries clusterQueries;
+  private final PeerGateways peerGateways;
 
-  HistoryTotalsApi(JobReader reader, ClusterQueries everywhere, PeerGateways federation) {
+  HistoryTotalsApi(JobReader reader, ClusterQueries clusterQueries, PeerGateways peerGateways) {
     this.reader = reader;
-    this.everywhere = everywhere;
-    this.federation = federation;
+    this.clusterQueries = clusterQueries;
+    this.peerGateways = peerGateways;
   }
 
   /**
    * Returns one page of this home's totals for the local scope, or the complete totals of all
    * homes.
    */
-  CompletableFuture<Page<SumView>> sums(ApiRequest request, HomeQuery query) {
-    List<String> keys = keys(request);
+  CompletableFuture<Page<SumView>> queryTotals(ApiRequest request, HomeQuery query) {
+    List<String> keys = parseKeys(request);
     if (JobQueries.oneOf(request, "scope", "cluster", "local").equals("local")) {
-      return reader.sums(query, keys);
+      return reader.totals(query, keys);
     }
-    String only = request.text("home").orElse(null);
-    List<CompletableFuture<Part>> parts = new ArrayList<>();
-    for (MembershipView.Node member : everywhere.nodes()) {
-      if (only == null || only.equals(member.name().value())) {
-        parts.add(part(member, request, query, keys));
+    String homeFilter = request.text("home").orElse(null);
+    List<CompletableFuture<HomeResult>> results = new ArrayList<>();
+    for (MembershipView.Node member : clusterQueries.nodes()) {
+      if (homeFilter == null || homeFilter.equals(member.name().value())) {
+        results.add(queryHome(member, request, query, keys));
       }
     }
-    return ClusterQueries.all(parts).thenApply(HistoryTotalsApi::merge);
+    return ClusterQueries.allOf(results).thenApply(HistoryTotalsApi::merge);
   }
 
-  private static List<String> keys(ApiRequest request) {
+  private static List<String> parseKeys(ApiRequest request) {
     List<String> keys = List.of(request.text("sum").orElseThrow().split(",", -1));
     for (String key : keys) {
       if (!HistoryTotals.KEYS.contains(key)) {
@@ -71,45 +71,54 @@ final class HistoryTotalsApi {
   }
 
   /** The totals of one home, or the reason why they are missing. */
-  private record Part(NodeName home, Sums sums, String missing) {}
+  private record HomeResult(NodeName home, Totals totals, String missingReason) {}
 
-  private CompletableFuture<Part> part(
+  private CompletableFuture<HomeResult> queryHome(
       MembershipView.Node member, ApiRequest request, HomeQuery query, List<String> keys) {
     NodeName home = member.name();
-    if (everywhere.isSelf(home)) {
-      return all(after -> reader.sums(JobQueries.page(query, 1, after), keys), null, new Sums())
-          .thenApply(sums -> new Part(home, sums, null));
+    if (clusterQueries.isSelf(home)) {
+      return addAllPages(
+              cursor -> reader.totals(JobQueries.withPage(query, 1, cursor), keys),
+              null,
+              new Totals())
+          .thenApply(totals -> new HomeResult(home, totals, null));
     }
     if (!member.reachable()) {
-      return CompletableFuture.completedFuture(new Part(home, new Sums(), everywhere.note(member)));
+      return CompletableFuture.completedFuture(
+          new HomeResult(home, new Totals(), clusterQueries.unreachableNote(member)));
     }
-    ApiRequest local = request.with("scope", "local");
-    return all(
-            after -> remote(home, after == null ? local : local.with("after", after)),
+    ApiRequest localRequest = request.withParameter("scope", "local");
+    return addAllPages(
+            cursor ->
+                fetchRemotePage(
+                    home,
+                    cursor == null ? localRequest : localRequest.withParameter("after", cursor)),
             null,
-            new Sums())
-        .thenApply(sums -> new Part(home, sums, null))
-        .exceptionally(failure -> new Part(home, new Sums(), missing(home, failure)));
+            new Totals())
+        .thenApply(totals -> new HomeResult(home, totals, null))
+        .exceptionally(
+            failure -> new HomeResult(home, new Totals(), describeFailure(home, failure)));
   }
 
-  private static String missing(NodeName home, Throwable failure) {
+  private static String describeFailure(NodeName home, Throwable failure) {
     Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
-    if (cause instanceof TooMany tooMany) {
-      throw tooMany;
+    if (cause instanceof TooManyGroupsException tooManyGroups) {
+      throw tooManyGroups;
     }
-    return ClusterQueries.missing(home, failure);
+    return ClusterQueries.describeFailure(home, failure);
   }
 
-  private CompletableFuture<Page<SumView>> remote(NodeName home, ApiRequest request) {
-    return federation
+  private CompletableFuture<Page<SumView>> fetchRemotePage(NodeName home, ApiRequest request) {
+    return peerGateways
         .call(home, request, Duration.ZERO)
         .thenApply(
-            answer -> {
-              if (answer.status() != 200) {
-                throw ApiException.away("node " + home + " cannot summarize its job history", null);
+            response -> {
+              if (response.status() != 200) {
+                throw ApiException.unavailable(
+                    "node " + home + " cannot summarize its job history", null);
               }
               try {
-                return Json.MAPPER.readValue(answer.body(), PAGE);
+                return Json.MAPPER.readValue(response.body(), PAGE_TYPE);
               } catch (IOException e) {
                 throw new IllegalStateException(
                     "cannot parse the history summary from another node", e);
@@ -117,51 +126,54 @@ final class HistoryTotalsApi {
             });
   }
 
-  private static CompletableFuture<Sums> all(
-      Function<String, CompletableFuture<Page<SumView>>> from, String after, Sums sums) {
-    return from.apply(after)
+  private static CompletableFuture<Totals> addAllPages(
+      Function<String, CompletableFuture<Page<SumView>>> pageFetcher,
+      String cursor,
+      Totals totals) {
+    return pageFetcher
+        .apply(cursor)
         .thenCompose(
             page -> {
-              page.items().forEach(sums::add);
+              page.items().forEach(totals::add);
               return page.next() == null
-                  ? CompletableFuture.completedFuture(sums)
-                  : all(from, page.next(), sums);
+                  ? CompletableFuture.completedFuture(totals)
+                  : addAllPages(pageFetcher, page.next(), totals);
             });
   }
 
-  private static Page<SumView> merge(List<Part> parts) {
-    Sums all = new Sums();
+  private static Page<SumView> merge(List<HomeResult> results) {
+    Totals clusterTotals = new Totals();
     List<String> incomplete = new ArrayList<>();
     List<String> notes = new ArrayList<>();
-    for (Part part : parts) {
-      if (part.missing() == null) {
-        part.sums().byKeys.values().forEach(all::add);
+    for (HomeResult result : results) {
+      if (result.missingReason() == null) {
+        result.totals().byKeys.values().forEach(clusterTotals::add);
       } else {
-        incomplete.add(part.home().value());
-        notes.add(part.missing());
+        incomplete.add(result.home().value());
+        notes.add(result.missingReason());
       }
     }
-    return new Page<>(List.copyOf(all.byKeys.values()), null, incomplete, notes);
+    return new Page<>(List.copyOf(clusterTotals.byKeys.values()), null, incomplete, notes);
   }
 
-  private static final class TooMany extends ApiException {
-    TooMany() {
+  private static final class TooManyGroupsException extends ApiException {
+    TooManyGroupsException() {
       super(
           422,
           "too_many",
-          "the summary has more than " + SUMS_MOST + " groups",
+          "the summary has more than " + GROUPS_MAX + " groups",
           "group by fewer keys, or filter by since, until, user or state");
     }
   }
 
   /** Accumulates totals by grouping keys. */
-  private static final class Sums {
+  private static final class Totals {
     private final Map<SortedMap<String, String>, SumView> byKeys = new HashMap<>();
 
     void add(SumView sum) {
       byKeys.merge(sum.keys(), sum, SumView::plus);
-      if (byKeys.size() > SUMS_MOST) {
-        throw new TooMany();
+      if (byKeys.size() > GROUPS_MAX) {
+        throw new TooManyGroupsException();
       }
     }
   }

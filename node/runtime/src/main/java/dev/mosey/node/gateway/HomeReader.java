@@ -39,39 +39,45 @@ import java.util.function.Function;
  * output from the output store.
  */
 final class HomeReader implements JobReader {
-  private static final String HISTORY_PLACE = "h:";
+  private static final String HISTORY_CURSOR_PREFIX = "h:";
 
-  private final ActorQueries asking;
+  private final ActorQueries queries;
   private final JobHistory history;
   private final OutputStore output;
-  private final Executor blocking;
+  private final Executor blockingExecutor;
 
-  HomeReader(ActorQueries asking, JobHistory history, OutputStore output, Executor blocking) {
-    this.asking = asking;
+  HomeReader(
+      ActorQueries queries, JobHistory history, OutputStore output, Executor blockingExecutor) {
+    this.queries = queries;
     this.history = history;
     this.output = output;
-    this.blocking = blocking;
+    this.blockingExecutor = blockingExecutor;
   }
 
   @Override
-  public CompletableFuture<Optional<JobView>> find(JobId job, int element) {
-    record Seen(Optional<JobView> wanted, Optional<JobView> unwritten, Optional<JobView> whole) {}
-    ProcessId process = job.process(element);
-    return asking
-        .home(
+  public CompletableFuture<Optional<JobView>> find(JobId job, int taskIndex) {
+    record Lookup(
+        Optional<JobView> task, Optional<JobView> pendingHistory, Optional<JobView> wholeJob) {}
+    ProcessId processId = job.process(taskIndex);
+    return queries
+        .queryHome(
             view -> {
-              Optional<JobView> wanted = view.find(job.number(), element);
-              return lives(wanted)
-                  ? new Seen(wanted, Optional.empty(), Optional.empty())
-                  : new Seen(
-                      wanted, view.unprojected(process), view.find(job.number(), ProcessId.SINGLE));
+              Optional<JobView> task = view.find(job.number(), taskIndex);
+              return isActive(task)
+                  ? new Lookup(task, Optional.empty(), Optional.empty())
+                  : new Lookup(
+                      task,
+                      view.findUnprojected(processId),
+                      view.find(job.number(), ProcessId.SINGLE));
             })
         .thenApplyAsync(
-            seen ->
-                lives(seen.wanted())
-                    ? seen.wanted()
-                    : history.find(process, seen.unwritten(), id -> seen.whole()).or(seen::wanted),
-            blocking);
+            lookup ->
+                isActive(lookup.task())
+                    ? lookup.task()
+                    : history
+                        .find(processId, lookup.pendingHistory(), id -> lookup.wholeJob())
+                        .or(lookup::task),
+            blockingExecutor);
   }
 
   /**
@@ -79,26 +85,28 @@ final class HomeReader implements JobReader {
    * change. The history alone is not enough, because it may not yet include tasks that have just
    * finished.
    */
-  CompletableFuture<Optional<BooksCommand.DependencyEnded>> dependency(JobId job) {
-    return asking
-        .home(view -> view.isOver(job.number()))
+  CompletableFuture<Optional<BooksCommand.DependencyEnded>> dependencyOutcome(JobId job) {
+    return queries
+        .queryHome(view -> view.isHistoryComplete(job.number()))
         .thenApplyAsync(
-            over -> over ? Optional.of(history.dependency(job)) : Optional.empty(), blocking);
+            isFinished ->
+                isFinished ? Optional.of(history.dependencyOutcome(job)) : Optional.empty(),
+            blockingExecutor);
   }
 
-  private static boolean lives(Optional<JobView> job) {
-    return job.filter(found -> !State.of(found.state()).isEnd()).isPresent();
-  }
-
-  @Override
-  public CompletableFuture<Boolean> copies(JobId job, int element) {
-    return asking.home(view -> view.copies(job.number(), element));
+  private static boolean isActive(Optional<JobView> job) {
+    return job.filter(jobView -> !State.of(jobView.state()).isEnd()).isPresent();
   }
 
   @Override
-  public CompletableFuture<Optional<JobView>> newest() {
-    return asking
-        .home(HomeView::newest)
+  public CompletableFuture<Boolean> isCopyPending(JobId job, int taskIndex) {
+    return queries.queryHome(view -> view.hasPendingDetails(job.number(), taskIndex));
+  }
+
+  @Override
+  public CompletableFuture<Optional<JobView>> findNewest() {
+    return queries
+        .queryHome(HomeView::newestJob)
         .thenCompose(
             job ->
                 job.isEmpty()
@@ -107,176 +115,199 @@ final class HomeReader implements JobReader {
   }
 
   @Override
-  public CompletableFuture<Optional<ArraySpec>> array(JobId job) {
+  public CompletableFuture<Optional<ArraySpec>> findArraySpec(JobId job) {
     return find(job, ProcessId.SINGLE)
-        .thenApply(found -> found.map(JobView::array).map(ArraySpec::parse));
+        .thenApply(jobView -> jobView.map(JobView::array).map(ArraySpec::parse));
   }
 
   @Override
-  public CompletableFuture<Map<State, TaskRangeSet>> tasks(JobView array) {
-    return asking
-        .home(view -> view.tasks(JobId.parse(array.id()).number()))
-        .thenApplyAsync(live -> live.orElseGet(() -> history.tasks(array)), blocking);
+  public CompletableFuture<Map<State, TaskRangeSet>> tasksByState(JobView array) {
+    return queries
+        .queryHome(view -> view.tasks(JobId.parse(array.id()).number()))
+        .thenApplyAsync(
+            activeTasks -> activeTasks.orElseGet(() -> history.tasksByState(array)),
+            blockingExecutor);
   }
 
   @Override
   public CompletableFuture<Page<JobView>> list(HomeQuery query, boolean historyOnly) {
-    String after = query.after();
-    if (historyOnly || (after != null && after.startsWith(HISTORY_PLACE))) {
-      String place =
-          after == null || !after.startsWith(HISTORY_PLACE)
+    String cursor = query.cursor();
+    if (historyOnly || (cursor != null && cursor.startsWith(HISTORY_CURSOR_PREFIX))) {
+      String historyCursor =
+          cursor == null || !cursor.startsWith(HISTORY_CURSOR_PREFIX)
               ? null
-              : after.substring(HISTORY_PLACE.length());
-      return ended(query, place == null || place.isEmpty() ? null : place, query.limit());
+              : cursor.substring(HISTORY_CURSOR_PREFIX.length());
+      return listHistory(
+          query,
+          historyCursor == null || historyCursor.isEmpty() ? null : historyCursor,
+          query.limit());
     }
-    query.checkPlace();
-    return asking
-        .home(view -> view.list(query))
+    query.validateCursor();
+    return queries
+        .queryHome(view -> view.list(query))
         .thenCompose(
-            live -> {
-              int room = query.limit() - live.items().size();
-              if (!query.ended() || live.next() != null) {
-                return CompletableFuture.completedFuture(live);
+            activePage -> {
+              int remaining = query.limit() - activePage.items().size();
+              if (!query.includeFinished() || activePage.next() != null) {
+                return CompletableFuture.completedFuture(activePage);
               }
-              if (room <= 0) {
+              if (remaining <= 0) {
                 return CompletableFuture.completedFuture(
-                    new Page<>(live.items(), HISTORY_PLACE, null, null));
+                    new Page<>(activePage.items(), HISTORY_CURSOR_PREFIX, null, null));
               }
-              return ended(query, null, room).thenApply(more -> together(live.items(), more));
+              return listHistory(query, null, remaining)
+                  .thenApply(historyPage -> mergePages(activePage.items(), historyPage));
             });
   }
 
-  private static Page<JobView> together(List<JobView> live, Page<JobView> ended) {
+  private static Page<JobView> mergePages(List<JobView> activeJobs, Page<JobView> historyPage) {
     // A job that finished between the two reads appears in both lists.
     Map<String, JobView> items = new LinkedHashMap<>();
-    live.forEach(job -> items.put(job.id(), job));
-    ended.items().forEach(job -> items.put(job.id(), job));
-    return new Page<>(List.copyOf(items.values()), ended.next(), null, null);
+    activeJobs.forEach(job -> items.put(job.id(), job));
+    historyPage.items().forEach(job -> items.put(job.id(), job));
+    return new Page<>(List.copyOf(items.values()), historyPage.next(), null, null);
   }
 
   /**
    * Lists rows of the history. Arrays that are still active are fetched from the job records once,
    * up front.
    */
-  private CompletableFuture<Page<JobView>> ended(HomeQuery query, String place, int limit) {
-    record Live(Map<JobId, JobView> arrays, List<HistoryRow> unwritten) {}
-    return asking
-        .home(view -> new Live(arrays(view), view.unprojected()))
+  private CompletableFuture<Page<JobView>> listHistory(
+      HomeQuery query, String historyCursor, int limit) {
+    record Snapshot(Map<JobId, JobView> arrays, List<HistoryRow> pendingHistory) {}
+    return queries
+        .queryHome(view -> new Snapshot(partlyFinishedArrays(view), view.unprojectedRows()))
         .thenApplyAsync(
-            live -> {
+            snapshot -> {
               Function<JobId, Optional<JobView>> arrays =
-                  id -> Optional.ofNullable(live.arrays.get(id));
-              JobHistory.Part part = history.list(query, live.unwritten, place, limit, arrays);
+                  id -> Optional.ofNullable(snapshot.arrays.get(id));
+              JobHistory.HistoryPage page =
+                  history.list(query, snapshot.pendingHistory, historyCursor, limit, arrays);
               return new Page<>(
-                  part.views(),
-                  part.next().map(next -> HISTORY_PLACE + next).orElse(null),
+                  page.views(),
+                  page.next().map(next -> HISTORY_CURSOR_PREFIX + next).orElse(null),
                   null,
                   null);
             },
-            blocking);
+            blockingExecutor);
   }
 
   @Override
-  public CompletableFuture<Page<SumView>> sums(HomeQuery query, List<String> keys) {
-    long after = query.after() == null ? 0 : number(query.after());
-    return asking
-        .home(HomeView::unprojected)
+  public CompletableFuture<Page<SumView>> totals(HomeQuery query, List<String> keys) {
+    long cursor = query.cursor() == null ? 0 : parseCursor(query.cursor());
+    return queries
+        .queryHome(HomeView::unprojectedRows)
         .thenApplyAsync(
-            unwritten -> {
-              HistoryTotals.Part part = history.sums(query, keys, unwritten, after);
-              String next = part.next().map(job -> Long.toString(job)).orElse(null);
-              return new Page<>(part.sums(), next, null, null);
+            pendingHistory -> {
+              HistoryTotals.PartialTotals page =
+                  history.totals(query, keys, pendingHistory, cursor);
+              String next = page.next().map(job -> Long.toString(job)).orElse(null);
+              return new Page<>(page.sums(), next, null, null);
             },
-            blocking);
+            blockingExecutor);
   }
 
-  private static long number(String after) {
+  private static long parseCursor(String cursor) {
     try {
-      return Long.parseUnsignedLong(after);
-    } catch (NumberFormatException malformed) {
-      throw new IllegalArgumentException("invalid history cursor '" + after + "'", malformed);
+      return Long.parseUnsignedLong(cursor);
+    } catch (NumberFormatException e) {
+      throw new IllegalArgumentException("invalid history cursor '" + cursor + "'", e);
     }
   }
 
-  private static Map<JobId, JobView> arrays(HomeView view) {
+  private static Map<JobId, JobView> partlyFinishedArrays(HomeView view) {
     Map<JobId, JobView> arrays = new TreeMap<>();
-    view.partlyEnded().forEach(job -> arrays.put(JobId.parse(job.id()), job));
+    view.arraysWithFinishedTasks().forEach(job -> arrays.put(JobId.parse(job.id()), job));
     return arrays;
   }
 
   @Override
-  public CompletableFuture<Optional<OutputPart>> output(JobId job, int element, OutputQuery query) {
-    ProcessId process = job.process(element);
-    return find(job, element)
+  public CompletableFuture<Optional<OutputPart>> readOutput(
+      JobId job, int taskIndex, OutputQuery query) {
+    ProcessId processId = job.process(taskIndex);
+    return find(job, taskIndex)
         .thenApplyAsync(
-            found -> {
-              if (found.isEmpty()) {
+            jobView -> {
+              if (jobView.isEmpty()) {
                 return Optional.empty();
               }
-              if (element == ProcessId.SINGLE && found.get().array() != null) {
+              if (taskIndex == ProcessId.SINGLE && jobView.get().array() != null) {
                 throw ApiException.badRequest(
                     job + " is a job array, and each array task has its own output",
                     "specify one array task, such as "
                         + job
                         + "."
-                        + ArraySpec.parse(found.get().array()).indexAt(0));
+                        + ArraySpec.parse(jobView.get().array()).indexAt(0));
               }
               int attempt = query.attempt() == 0 ? Integer.MAX_VALUE : query.attempt();
               OutputStore.Chunk chunk =
                   output.follow(
-                      process, attempt, query.stream(), query.offset(), query.seen(), query.max());
-              checkAttempt(found.get(), query.attempt(), chunk.incarnation());
+                      processId,
+                      attempt,
+                      query.stream(),
+                      query.offset(),
+                      query.lastSeenAttempt(),
+                      query.maxBytes());
+              checkAttempt(jobView.get(), query.attempt(), chunk.incarnation());
               return Optional.of(
                   new OutputPart(
                       chunk.from(),
                       chunk.size(),
-                      found.get().state(),
+                      jobView.get().state(),
                       chunk.truncated(),
                       chunk.incarnation(),
                       chunk.bytes()));
             },
-            blocking);
+            blockingExecutor);
   }
 
-  private static void checkAttempt(JobView job, int attempt, int written) {
-    int last = Math.max(written, job.incarnation() == null ? 0 : job.incarnation());
-    if (attempt > last) {
+  private static void checkAttempt(JobView job, int attempt, int outputAttempt) {
+    int latestAttempt = Math.max(outputAttempt, job.incarnation() == null ? 0 : job.incarnation());
+    if (attempt > latestAttempt) {
       throw ApiException.notFound(
           job.id() + " has no attempt " + attempt,
-          last == 0 ? "the job has not started yet" : "the latest attempt is " + last);
+          latestAttempt == 0
+              ? "the job has not started yet"
+              : "the latest attempt is " + latestAttempt);
     }
   }
 
   @Override
-  public CompletableFuture<Optional<WhyView>> why(JobId job, int element, Optional<NodeName> node) {
-    return find(job, element)
+  public CompletableFuture<Optional<WhyView>> explain(
+      JobId job, int taskIndex, Optional<NodeName> node) {
+    return find(job, taskIndex)
         .thenCompose(
-            found ->
-                found.isEmpty()
+            jobView ->
+                jobView.isEmpty()
                     ? CompletableFuture.completedFuture(Optional.empty())
-                    : why(found.get(), job, element, node).thenApply(Optional::of));
+                    : explainTask(jobView.get(), job, taskIndex, node).thenApply(Optional::of));
   }
 
-  private CompletableFuture<WhyView> why(
-      JobView view, JobId job, int element, Optional<NodeName> node) {
-    record Known(
-        Optional<PendingReason> waiting, Optional<HomeView.Loss> loss, Optional<JobSpec> spec) {}
-    return asking
-        .home(
+  private CompletableFuture<WhyView> explainTask(
+      JobView view, JobId job, int taskIndex, Optional<NodeName> node) {
+    record TaskDetails(
+        Optional<PendingReason> pendingReason,
+        Optional<HomeView.HostLossImpact> loss,
+        Optional<JobSpec> spec) {}
+    return queries
+        .queryHome(
             home ->
-                new Known(
-                    home.why(job.number(), element),
-                    home.loss(job.number(), element),
+                new TaskDetails(
+                    home.pendingReason(job.number(), taskIndex),
+                    home.hostLossImpact(job.number(), taskIndex),
                     home.spec(job.number())))
         .thenCompose(
-            known ->
-                candidates(view, job, known.waiting(), known.spec(), node)
+            details ->
+                candidates(view, job, details.pendingReason(), details.spec(), node)
                     .thenApply(
-                        nodes -> TaskExplainer.of(view, known.waiting(), known.loss(), nodes, node))
+                        nodes ->
+                            TaskExplainer.explain(
+                                view, details.pendingReason(), details.loss(), nodes, node))
                     .thenApply(
-                        why ->
+                        explanation ->
                             TaskExplainer.withRemark(
-                                why, known.spec().flatMap(DirectoryRules::confinement))));
+                                explanation,
+                                details.spec().flatMap(DirectoryRules::singleNodeNotice))));
   }
 
   /**
@@ -286,47 +317,52 @@ final class HomeReader implements JobReader {
   private CompletableFuture<List<Candidate>> candidates(
       JobView view,
       JobId job,
-      Optional<PendingReason> waiting,
+      Optional<PendingReason> pendingReason,
       Optional<JobSpec> spec,
       Optional<NodeName> node) {
-    boolean queued = waiting.filter(why -> why.cause() == Cause.QUEUED).isPresent();
-    if (spec.isEmpty() || (!queued && node.isEmpty())) {
+    boolean isQueued = pendingReason.filter(reason -> reason.cause() == Cause.QUEUED).isPresent();
+    if (spec.isEmpty() || (!isQueued && node.isEmpty())) {
       return CompletableFuture.completedFuture(List.of());
     }
-    Map<NodeName, Reason> refused = waiting.map(PendingReason::refused).orElse(Map.of());
-    boolean runs = view.host() != null && waiting.isEmpty() && spec.get().movesAsItIs();
-    return asking.scheduler(
-        known -> {
-          MachineCompatibility needs =
-              runs
-                  ? known.needsAt(NodeName.of(view.host()))
-                  : waiting.map(PendingReason::needs).orElse(null);
-          return known.candidates(job, spec.get(), refused, needs);
+    Map<NodeName, Reason> refusals = pendingReason.map(PendingReason::refusals).orElse(Map.of());
+    boolean isRunningAndMovable =
+        view.host() != null && pendingReason.isEmpty() && spec.get().movesAsItIs();
+    return queries.queryScheduler(
+        schedulerView -> {
+          MachineCompatibility compatibility =
+              isRunningAndMovable
+                  ? schedulerView.restoreRequirements(NodeName.of(view.host()))
+                  : pendingReason.map(PendingReason::requiredMachine).orElse(null);
+          return schedulerView.candidates(job, spec.get(), refusals, compatibility);
         });
   }
 
   @Override
-  public CompletableFuture<List<WhyView>> queue() {
-    record Queue(Optional<ProcessId> first, Map<String, Double> figures) {}
-    return asking
-        .home(
+  public CompletableFuture<List<WhyView>> explainQueue() {
+    record QueueSummary(Optional<ProcessId> head, Map<String, Double> statistics) {}
+    return queries
+        .queryHome(
             view ->
-                new Queue(
-                    view.first(),
+                new QueueSummary(
+                    view.firstInQueue(),
                     Map.of(
                         "waiting",
-                        (double) view.waiting(),
+                        (double) view.pendingTaskCount(),
                         "startable",
                         (double) view.queue(Set.of()).heads().size())))
         .thenCompose(
             queue ->
-                queue.first().isEmpty()
+                queue.head().isEmpty()
                     ? CompletableFuture.completedFuture(List.of())
-                    : why(queue.first().get().jobId(), queue.first().get().task(), Optional.empty())
+                    : explain(
+                            queue.head().get().jobId(), queue.head().get().task(), Optional.empty())
                         .thenApply(
-                            why ->
-                                why.stream()
-                                    .map(first -> TaskExplainer.ofHome(first, queue.figures()))
+                            explanation ->
+                                explanation.stream()
+                                    .map(
+                                        head ->
+                                            TaskExplainer.explainHomeQueue(
+                                                head, queue.statistics()))
                                     .toList()));
   }
 }

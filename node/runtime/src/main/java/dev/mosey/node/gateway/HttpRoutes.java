@@ -25,144 +25,161 @@ import org.apache.pekko.http.javadsl.model.HttpResponse;
  * web page.
  */
 final class HttpRoutes {
-  private static final Duration INSPECT_PATIENCE = Duration.ofSeconds(1);
-  private static final ContentType METRICS =
+  private static final Duration INSPECT_TIMEOUT = Duration.ofSeconds(1);
+  private static final ContentType METRICS_CONTENT_TYPE =
       ContentTypes.parse("text/plain; version=0.0.4; charset=UTF-8");
 
   private HttpRoutes() {}
 
-  static HttpServer of(
-      ActorQueries asking,
-      Gateway.Parts parts,
-      ClusterQueries everywhere,
+  static HttpServer createServer(
+      ActorQueries queries,
+      Gateway.Dependencies dependencies,
+      ClusterQueries clusterQueries,
       JobsApi jobs,
       Api api,
-      Executor blocking) {
-    ActorSystem<?> system = asking.system();
-    GatewaySettings settings = parts.settings();
-    Health health = health(asking, parts);
-    EventStream stream = events(system, parts, everywhere, api);
+      Executor blockingExecutor) {
+    ActorSystem<?> system = queries.system();
+    GatewaySettings settings = dependencies.settings();
+    Health health = createHealth(queries, dependencies);
+    EventStream stream = createEventStream(system, dependencies, clusterQueries, api);
     RequestTimer timer = new RequestTimer(api);
     Metrics metrics =
-        new Metrics(asking, parts, api, timer, health, () -> books(asking), stream::metrics);
+        new Metrics(
+            queries, dependencies, api, timer, health, () -> inspectHome(queries), stream::metrics);
     return new HttpServer(
         system,
         new HttpServer.Settings(settings.bodyBytesMax(), settings.bodyTimeout()),
-        new Authenticator(people(parts), parts.sharing().shared(), parts.hosts()),
-        parts.owner(),
+        new Authenticator(
+            principalLookup(dependencies),
+            dependencies.multiUser().shared(),
+            dependencies.allowedHosts()),
+        dependencies.defaultUser(),
         new HttpServer.Routes(
             api,
-            access(parts, everywhere, jobs, api, blocking),
+            createAccessCheck(dependencies, clusterQueries, jobs, api, blockingExecutor),
             timer,
-            new Uploads(system, parts.blobs(), blocking),
-            attached(asking, parts, everywhere, jobs, api),
-            pages(health, metrics),
+            new Uploads(system, dependencies.blobs(), blockingExecutor),
+            createAttachedApi(queries, dependencies, clusterQueries, jobs, api),
+            monitoringEndpoints(health, metrics),
             new WebPage(),
             stream::open,
-            new ManagementRoutes(system, parts.cluster()::system)));
+            new ManagementRoutes(system, dependencies.cluster()::system)));
   }
 
   /** Returns a function that maps a token to its principal. */
-  private static Function<String, Optional<Principal>> people(Gateway.Parts parts) {
+  private static Function<String, Optional<Principal>> principalLookup(
+      Gateway.Dependencies dependencies) {
     return token -> {
-      if (parts.key().isToken(token)) {
-        return Optional.of(Principal.withKey(parts.owner()));
+      if (dependencies.key().isToken(token)) {
+        return Optional.of(Principal.withClusterKey(dependencies.defaultUser()));
       }
-      return parts.sharing().shared()
-          ? parts
+      return dependencies.multiUser().shared()
+          ? dependencies
               .key()
-              .personOf(token, parts.clock().instant())
-              .map(own -> new Principal(own.user(), own.administrator(), false))
+              .verifyPersonalToken(token, dependencies.clock().instant())
+              .map(claims -> new Principal(claims.user(), claims.administrator(), false))
           : Optional.empty();
     };
   }
 
-  private static AccessCheck access(
-      Gateway.Parts parts, ClusterQueries everywhere, JobsApi jobs, Api api, Executor blocking) {
+  private static AccessCheck createAccessCheck(
+      Gateway.Dependencies dependencies,
+      ClusterQueries clusterQueries,
+      JobsApi jobs,
+      Api api,
+      Executor blockingExecutor) {
     AuditLog audit =
         new AuditLog(
-            everywhere.self(),
-            parts.sharing().shared() ? parts.data() : null,
-            AuditLog.Room.USUAL,
-            parts.clock(),
-            blocking);
-    audit.register(api, everywhere);
+            clusterQueries.self(),
+            dependencies.multiUser().shared() ? dependencies.dataDirectory() : null,
+            AuditLog.Retention.DEFAULT,
+            dependencies.clock(),
+            blockingExecutor);
+    audit.register(api, clusterQueries);
     AccessCheck access =
-        new AccessCheck(api, everywhere, jobs::find, parts.sharing().machineOwner(), audit);
+        new AccessCheck(
+            api, clusterQueries, jobs::find, dependencies.multiUser().machineOwner(), audit);
     access.register();
     return access;
   }
 
-  private static AttachedApi attached(
-      ActorQueries asking, Gateway.Parts parts, ClusterQueries everywhere, JobsApi jobs, Api api) {
-    AttachedApi attached =
+  private static AttachedApi createAttachedApi(
+      ActorQueries queries,
+      Gateway.Dependencies dependencies,
+      ClusterQueries clusterQueries,
+      JobsApi jobs,
+      Api api) {
+    AttachedApi attachedApi =
         new AttachedApi(
-            asking,
+            queries,
             api,
             jobs::find,
-            parts.attached(),
+            dependencies.attachedStreams(),
             () ->
-                everywhere.nodes().stream()
+                clusterQueries.nodes().stream()
                     .filter(MembershipView.Node::reachable)
                     .map(MembershipView.Node::name)
                     .toList());
-    attached.register();
-    return attached;
+    attachedApi.register();
+    return attachedApi;
   }
 
-  private static EventStream events(
-      ActorSystem<?> system, Gateway.Parts parts, ClusterQueries everywhere, Api api) {
-    GatewaySettings settings = parts.settings();
-    ClusterFeed feed = new ClusterFeed(system, everywhere, parts.events());
+  private static EventStream createEventStream(
+      ActorSystem<?> system,
+      Gateway.Dependencies dependencies,
+      ClusterQueries clusterQueries,
+      Api api) {
+    GatewaySettings settings = dependencies.settings();
+    ClusterFeed feed = new ClusterFeed(system, clusterQueries, dependencies.events());
     feed.register(api);
-    api.on(
+    api.route(
         "GET",
         "events",
-        (request, none) -> {
+        (request, captures) -> {
           throw ApiException.badRequest(
               "the event stream must be requested directly over HTTP", null);
         });
     return new EventStream(
-        parts.events().all(),
-        feed::wanted,
+        dependencies.events().clusterLog(),
+        feed::activate,
         new EventStream.Settings(
-            settings.eventWatchers(), settings.eventHeartbeat(), settings.eventPatience()));
+            settings.eventWatchersMax(), settings.eventHeartbeat(), settings.eventStallTimeout()));
   }
 
-  private static Map<String, Supplier<CompletionStage<HttpResponse>>> pages(
+  private static Map<String, Supplier<CompletionStage<HttpResponse>>> monitoringEndpoints(
       Health health, Metrics metrics) {
     return Map.of(
         "/alive",
-        () -> CompletableFuture.completedFuture(HttpServer.json(health.alive())),
+        () -> CompletableFuture.completedFuture(HttpServer.jsonResponse(health.alive())),
         "/ready",
-        () -> health.ready().thenApply(HttpServer::json),
+        () -> health.ready().thenApply(HttpServer::jsonResponse),
         "/health",
-        () -> health.health().thenApply(HttpServer::plainJson),
+        () -> health.health().thenApply(HttpServer::plainJsonResponse),
         "/metrics",
         () ->
             metrics
-                .text()
+                .scrape()
                 .thenApply(
                     text ->
                         HttpResponse.create()
                             .withEntity(
                                 HttpEntities.create(
-                                    METRICS, text.getBytes(StandardCharsets.UTF_8)))));
+                                    METRICS_CONTENT_TYPE, text.getBytes(StandardCharsets.UTF_8)))));
   }
 
-  private static Health health(ActorQueries asking, Gateway.Parts parts) {
+  private static Health createHealth(ActorQueries queries, Gateway.Dependencies dependencies) {
     return new Health(
         new Health.Sources(
-            parts.post().self().node(),
-            () -> status(parts.cluster().system()),
-            parts.cluster()::view,
-            () -> books(asking),
-            parts.takesNewWork(),
-            parts.features().supervision()));
+            dependencies.transport().self().node(),
+            () -> memberStatus(dependencies.cluster().system()),
+            dependencies.cluster()::view,
+            () -> inspectHome(queries),
+            dependencies.hasDiskSpace(),
+            dependencies.features().supervision()));
   }
 
   /** Returns this node's member status, or null if it has not joined a cluster. */
-  private static String status(ActorSystem<?> cluster) {
+  private static String memberStatus(ActorSystem<?> cluster) {
     if (cluster == null || cluster.getWhenTerminated().toCompletableFuture().isDone()) {
       return null;
     }
@@ -170,7 +187,7 @@ final class HttpRoutes {
     return status.equals("Removed") ? null : status.toLowerCase(Locale.ROOT);
   }
 
-  private static CompletableFuture<Home.Condition> books(ActorQueries asking) {
-    return asking.within(INSPECT_PATIENCE).ask(asking.actors().home(), Home.Inspect::new);
+  private static CompletableFuture<Home.Status> inspectHome(ActorQueries queries) {
+    return queries.withTimeout(INSPECT_TIMEOUT).ask(queries.actors().home(), Home.GetStatus::new);
   }
 }

@@ -53,13 +53,13 @@ import org.slf4j.LoggerFactory;
 final class HttpServer {
   private static final Logger LOG = LoggerFactory.getLogger(HttpServer.class);
   private static final String PREFIX = "/mosey/v1";
-  private static final String MANAGEMENT = "/cluster/";
-  private static final int WORD_MAX = 200;
+  private static final String MANAGEMENT_PREFIX = "/cluster/";
+  private static final int HEADER_LENGTH_MAX = 200;
 
   /** Longer than {@code pekko.http.server.idle-timeout}, which closes abandoned connections. */
-  static final Duration PAUSE_MAX = Duration.ofMinutes(3);
+  static final Duration READ_TIMEOUT = Duration.ofMinutes(3);
 
-  private static final ContentType PROBLEM =
+  private static final ContentType PROBLEM_JSON =
       MediaTypes.applicationWithFixedCharset(
               "problem+json", org.apache.pekko.http.javadsl.model.HttpCharsets.UTF_8)
           .toContentType();
@@ -79,9 +79,9 @@ final class HttpServer {
    * @param access authorizes API requests
    * @param timer measures the duration of API requests
    * @param uploads receives blobs
-   * @param attached serves the streams of attached programs
-   * @param pages the read-only monitoring endpoints, by exact path
-   * @param page the web page
+   * @param attachedApi serves the streams of attached programs
+   * @param endpoints the read-only monitoring endpoints, by exact path
+   * @param webPage the web page
    * @param events opens an event stream after the client's last event ID, which may be null
    * @param management the Pekko Management routes
    */
@@ -90,28 +90,28 @@ final class HttpServer {
       AccessCheck access,
       RequestTimer timer,
       Uploads uploads,
-      AttachedApi attached,
-      Map<String, Supplier<CompletionStage<HttpResponse>>> pages,
-      WebPage page,
+      AttachedApi attachedApi,
+      Map<String, Supplier<CompletionStage<HttpResponse>>> endpoints,
+      WebPage webPage,
       Function<String, CompletionStage<HttpResponse>> events,
       Function<HttpRequest, CompletionStage<HttpResponse>> management) {}
 
   private final ActorSystem<?> system;
   private final Settings settings;
-  private final Authenticator authority;
-  private final String owner;
+  private final Authenticator authenticator;
+  private final String defaultUser;
   private final Routes routes;
 
   HttpServer(
       ActorSystem<?> system,
       Settings settings,
-      Authenticator authority,
-      String owner,
+      Authenticator authenticator,
+      String defaultUser,
       Routes routes) {
     this.system = system;
     this.settings = settings;
-    this.authority = authority;
-    this.owner = owner;
+    this.authenticator = authenticator;
+    this.defaultUser = defaultUser;
     this.routes = routes;
   }
 
@@ -121,11 +121,13 @@ final class HttpServer {
    */
   CompletionStage<ServerBinding> bind(String host, int port, Supplier<SSLContext> tls) {
     ServerBuilder server = Http.get(system).newServerAt(host, port);
-    return (tls == null ? server : server.enableHttps(ConnectionContext.httpsServer(engines(tls))))
+    return (tls == null
+            ? server
+            : server.enableHttps(ConnectionContext.httpsServer(sslEngineFactory(tls))))
         .bind(this::serve);
   }
 
-  private static Creator<SSLEngine> engines(Supplier<SSLContext> tls) {
+  private static Creator<SSLEngine> sslEngineFactory(Supplier<SSLContext> tls) {
     return () -> {
       SSLEngine engine = tls.get().createSSLEngine();
       engine.setUseClientMode(false);
@@ -136,44 +138,48 @@ final class HttpServer {
   private CompletionStage<HttpResponse> serve(HttpRequest request) {
     try {
       return route(request)
-          .exceptionally(HttpServer::failed)
-          .thenApply(answer -> Compression.of(answer, header(request, "Accept-Encoding")));
-    } catch (Exception refused) {
+          .exceptionally(HttpServer::errorResponse)
+          .thenApply(
+              httpResponse ->
+                  Compression.maybeCompress(httpResponse, header(request, "Accept-Encoding")));
+    } catch (Exception e) {
       request.discardEntityBytes(system);
-      return done(failed(refused));
+      return completedStage(errorResponse(e));
     }
   }
 
   private CompletionStage<HttpResponse> route(HttpRequest request) throws Exception {
     String path = request.getUri().path();
     String method = request.method().value();
-    Optional<Principal> known =
-        authority.admit(
+    Optional<Principal> authenticatedPrincipal =
+        authenticator.authenticate(
             method,
             path,
             header(request, "Authorization"),
             header(request, "Host"),
             header(request, "Origin"));
-    Supplier<CompletionStage<HttpResponse>> page = routes.pages().get(path);
-    if (page != null) {
-      onlyRead(method, path);
+    Supplier<CompletionStage<HttpResponse>> endpoint = routes.endpoints().get(path);
+    if (endpoint != null) {
+      requireReadMethod(method, path);
       request.discardEntityBytes(system);
-      return page.get();
+      return endpoint.get();
     }
-    if (WebPage.isFor(path)) {
-      onlyRead(method, path);
+    if (WebPage.handles(path)) {
+      requireReadMethod(method, path);
       request.discardEntityBytes(system);
-      return done(routes.page().response(path, header(request, "If-None-Match")));
+      return completedStage(routes.webPage().response(path, header(request, "If-None-Match")));
     }
-    if (path.startsWith(MANAGEMENT)) {
-      onlyRead(method, path);
+    if (path.startsWith(MANAGEMENT_PREFIX)) {
+      requireReadMethod(method, path);
       return routes.management().apply(request);
     }
     if (!path.startsWith(PREFIX + "/")) {
-      throw nothing(path);
+      throw noSuchRoute(path);
     }
-    Principal person = speaker(known.orElseThrow(), word(request, "Mosey-User"));
-    Requester who = new Requester(person, from(request));
+    Principal principal =
+        effectivePrincipal(
+            authenticatedPrincipal.orElseThrow(), validatedHeader(request, "Mosey-User"));
+    Requester requester = new Requester(principal, remoteAddress(request));
     if (path.equals(PREFIX + "/blobs") || path.startsWith(PREFIX + "/blobs/")) {
       return routes.uploads().serve(request, path.substring(PREFIX.length()));
     }
@@ -181,25 +187,28 @@ final class HttpServer {
       request.discardEntityBytes(system);
       return routes.events().apply(header(request, "Last-Event-ID"));
     }
-    if (AttachedApi.isFor(method, path)) {
+    if (AttachedApi.handles(method, path)) {
       return routes
           .access()
-          .open(who, parse(who, request, path, null))
-          .thenCompose(passed -> routes.attached().serve(request, passed));
+          .authorizeStream(requester, parse(requester, request, path, null))
+          .thenCompose(authorizedRequest -> routes.attachedApi().serve(request, authorizedRequest));
     }
-    checkType(request);
+    checkContentType(request);
     if (method.equals("POST") && path.equals(PREFIX + "/jobs") && mayBeLarge(request)) {
       return routes
           .uploads()
-          .submit(request, settings.bodyBytesMax())
-          .thenCompose(taken -> submit(who, request, path, taken));
+          .readSubmit(request, settings.bodyBytesMax())
+          .thenCompose(submission -> submit(requester, request, path, submission));
     }
-    return body(request).thenCompose(body -> answer(who, parse(who, request, path, body)));
+    return readBody(request)
+        .thenCompose(body -> serveApi(requester, parse(requester, request, path, body)));
   }
 
   /** A holder of the cluster key may act as any user. All other principals act as themselves. */
-  private Principal speaker(Principal known, String named) {
-    return known.holdsKey() ? Principal.withKey(named == null ? owner : named) : known;
+  private Principal effectivePrincipal(Principal authenticatedPrincipal, String requestedUser) {
+    return authenticatedPrincipal.hasClusterKey()
+        ? Principal.withClusterKey(requestedUser == null ? defaultUser : requestedUser)
+        : authenticatedPrincipal;
   }
 
   private boolean mayBeLarge(HttpRequest request) {
@@ -209,29 +218,30 @@ final class HttpServer {
   }
 
   private CompletionStage<HttpResponse> submit(
-      Requester who, HttpRequest request, String path, StreamingSubmit.Taken taken) {
-    if (taken == null) {
+      Requester requester, HttpRequest request, String path, StreamingSubmit.Result submission) {
+    if (submission == null) {
       throw tooLarge();
     }
-    ApiRequest parsed = parse(who, request, path, taken.body());
-    routes.api().checkQuery(parsed);
-    return taken.lines() == null
-        ? answer(who, parsed)
-        : handle(who, SubmitApi.withLines(parsed, taken.lines())).thenApply(HttpServer::json);
+    ApiRequest apiRequest = parse(requester, request, path, submission.body());
+    routes.api().checkQuery(apiRequest);
+    return submission.taskList() == null
+        ? serveApi(requester, apiRequest)
+        : handle(requester, SubmitApi.withTaskList(apiRequest, submission.taskList()))
+            .thenApply(HttpServer::jsonResponse);
   }
 
   /**
    * Reads the request body. An oversized body is drained and discarded, because most clients read
    * the response only after they have sent everything.
    */
-  private CompletionStage<byte[]> body(HttpRequest request) {
+  private CompletionStage<byte[]> readBody(HttpRequest request) {
     if (request.entity() instanceof HttpEntity.Strict strict) {
       if (strict.getData().size() > settings.bodyBytesMax()) {
         throw tooLarge();
       }
       return CompletableFuture.completedStage(strict.getData().toArray());
     }
-    ByteArrayOutputStream kept = new ByteArrayOutputStream();
+    ByteArrayOutputStream buffer = new ByteArrayOutputStream();
     AtomicLong size = new AtomicLong();
     return request
         .entity()
@@ -239,21 +249,21 @@ final class HttpServer {
         .getDataBytes()
         .idleTimeout(settings.bodyTimeout())
         .runForeach(
-            part -> {
-              if (size.addAndGet(part.size()) <= settings.bodyBytesMax()) {
-                kept.writeBytes(part.toArray());
+            chunk -> {
+              if (size.addAndGet(chunk.size()) <= settings.bodyBytesMax()) {
+                buffer.writeBytes(chunk.toArray());
               }
             },
             system)
         .handle(
-            (done, failure) -> {
+            (ignored, failure) -> {
               if (size.get() > settings.bodyBytesMax()) {
                 throw tooLarge();
               }
               if (failure != null) {
-                throw unread(failure);
+                throw bodyReadError(failure);
               }
-              return kept.toByteArray();
+              return buffer.toByteArray();
             });
   }
 
@@ -265,27 +275,28 @@ final class HttpServer {
         "upload large files with PUT /mosey/v1/blobs, or raise mosd.gateway.body-bytes");
   }
 
-  private static void onlyRead(String method, String path) {
+  private static void requireReadMethod(String method, String path) {
     if (!method.equals("GET") && !method.equals("HEAD")) {
-      throw ApiException.notAllowed(path, method, List.of("GET"));
+      throw ApiException.methodNotAllowed(path, method, List.of("GET"));
     }
   }
 
   /** Requires a JSON body. A body without a content type is assumed to be JSON. */
-  private static void checkType(HttpRequest request) {
+  private static void checkContentType(HttpRequest request) {
     ContentType type = request.entity().getContentType();
-    boolean none = request.entity().isKnownEmpty() || type.equals(ContentTypes.NO_CONTENT_TYPE);
-    String media = type.mediaType().toString();
-    if (!none && !media.equals("application/json")) {
+    boolean hasNoType =
+        request.entity().isKnownEmpty() || type.equals(ContentTypes.NO_CONTENT_TYPE);
+    String mediaType = type.mediaType().toString();
+    if (!hasNoType && !mediaType.equals("application/json")) {
       throw new ApiException(
           415,
           "unsupported_type",
-          "unsupported content type " + media + ": expected JSON",
+          "unsupported content type " + mediaType + ": expected JSON",
           "send the header 'Content-Type: application/json'");
     }
   }
 
-  private static String from(HttpRequest request) {
+  private static String remoteAddress(HttpRequest request) {
     return request
         .getAttribute(AttributeKeys.remoteAddress)
         .flatMap(RemoteAddress::getAddress)
@@ -293,17 +304,18 @@ final class HttpServer {
         .orElse("unknown");
   }
 
-  private ApiRequest parse(Requester who, HttpRequest request, String path, byte[] body) {
-    String query = request.getUri().rawQueryString().map(q -> "?" + q).orElse("");
-    String raw = request.getUri().getPathString();
-    String target = (raw.startsWith(PREFIX) ? raw : path).substring(PREFIX.length()) + query;
+  private ApiRequest parse(Requester requester, HttpRequest request, String path, byte[] body) {
+    String query = request.getUri().rawQueryString().map(rawQuery -> "?" + rawQuery).orElse("");
+    String rawPath = request.getUri().getPathString();
+    String target =
+        (rawPath.startsWith(PREFIX) ? rawPath : path).substring(PREFIX.length()) + query;
     // HEAD is handled as GET, and Pekko omits the response body.
     String method = request.method().value();
     return ApiRequest.parse(
         method.equals("HEAD") ? "GET" : method,
         target,
-        who.person().user(),
-        word(request, "Idempotency-Key"),
+        requester.principal().user(),
+        validatedHeader(request, "Idempotency-Key"),
         body);
   }
 
@@ -311,46 +323,53 @@ final class HttpServer {
    * Returns a header that is safe to store and print, or null if it is absent or blank. Rejects
    * overlong values and control characters.
    */
-  private static String word(HttpRequest request, String name) {
+  private static String validatedHeader(HttpRequest request, String name) {
     String value = header(request, name);
     if (value == null || value.isBlank()) {
       return null;
     }
-    if (value.length() > WORD_MAX || value.chars().anyMatch(Character::isISOControl)) {
+    if (value.length() > HEADER_LENGTH_MAX || value.chars().anyMatch(Character::isISOControl)) {
       throw ApiException.badRequest(
-          "invalid " + name + " header: expected at most " + WORD_MAX + " printable characters",
+          "invalid "
+              + name
+              + " header: expected at most "
+              + HEADER_LENGTH_MAX
+              + " printable characters",
           "shorten or omit the header");
     }
     return value;
   }
 
-  private static ApiException nothing(String path) {
+  private static ApiException noSuchRoute(String path) {
     return ApiException.notFound(
         "no such route: " + path, "see GET " + PREFIX + "/openapi.json for the list of routes");
   }
 
-  private CompletionStage<HttpResponse> answer(Requester who, ApiRequest request) {
+  private CompletionStage<HttpResponse> serveApi(Requester requester, ApiRequest request) {
     if (request.path().stream().findFirst().filter("local"::equals).isPresent()) {
       // These routes are only for calls between nodes. Checking the decoded path covers every
       // encoding.
-      throw nothing(PREFIX + "/" + String.join("/", request.path()));
+      throw noSuchRoute(PREFIX + "/" + String.join("/", request.path()));
     }
-    boolean output =
+    boolean isRawOutput =
         request.method().equals("GET")
             && request.path().size() == 3
             && Set.of("output", "file").contains(request.path().get(2));
     routes.api().checkQuery(request);
-    return handle(who, request)
+    return handle(requester, request)
         .thenApply(
-            response -> output && response.status() == 200 ? output(response) : json(response));
+            response ->
+                isRawOutput && response.status() == 200
+                    ? outputResponse(response)
+                    : jsonResponse(response));
   }
 
-  private CompletableFuture<ApiResponse> handle(Requester who, ApiRequest request) {
-    return routes.timer().time(request, () -> routes.access().handle(who, request));
+  private CompletableFuture<ApiResponse> handle(Requester requester, ApiRequest request) {
+    return routes.timer().time(request, () -> routes.access().handle(requester, request));
   }
 
-  private ApiException unread(Throwable failure) {
-    if (cause(failure) instanceof TimeoutException) {
+  private ApiException bodyReadError(Throwable failure) {
+    if (unwrap(failure) instanceof TimeoutException) {
       return new ApiException(
           408,
           "too_slow",
@@ -362,24 +381,24 @@ final class HttpServer {
     return ApiException.badRequest("cannot read the request body", "retry the request");
   }
 
-  private static Throwable cause(Throwable failure) {
+  private static Throwable unwrap(Throwable failure) {
     return failure instanceof CompletionException && failure.getCause() != null
         ? failure.getCause()
         : failure;
   }
 
-  private static HttpResponse failed(Throwable failure) {
-    Throwable cause = cause(failure);
-    if (cause instanceof ApiException refused) {
-      return json(ApiResponse.of(refused));
+  private static HttpResponse errorResponse(Throwable failure) {
+    Throwable cause = unwrap(failure);
+    if (cause instanceof ApiException apiError) {
+      return jsonResponse(ApiResponse.of(apiError));
     }
     if (cause instanceof IllegalUriException) {
-      return problem(
+      return problemResponse(
           Problem.of(
               400, "bad_request", "malformed URL", "percent-encode special characters (%XX)"));
     }
     LOG.error("event=request-failed", cause);
-    return problem(
+    return problemResponse(
         Problem.of(
             500,
             "internal",
@@ -388,7 +407,7 @@ final class HttpServer {
   }
 
   /** Converts task output from JSON, as sent between nodes, to raw bytes for the client. */
-  private static HttpResponse output(ApiResponse response) {
+  private static HttpResponse outputResponse(ApiResponse response) {
     OutputPart part = Json.parse(response.body(), OutputPart.class);
     List<HttpHeader> headers = new ArrayList<>();
     headers.add(RawHeader.create("Mosey-Offset", Long.toString(part.offset())));
@@ -402,45 +421,46 @@ final class HttpServer {
   }
 
   /** Converts an API response to JSON, or to problem+json if it is an error. */
-  static HttpResponse json(ApiResponse response) {
-    ContentType type = response.status() >= 400 ? PROBLEM : ContentTypes.APPLICATION_JSON;
-    HttpResponse answer =
+  static HttpResponse jsonResponse(ApiResponse response) {
+    ContentType type = response.status() >= 400 ? PROBLEM_JSON : ContentTypes.APPLICATION_JSON;
+    HttpResponse httpResponse =
         HttpResponse.create()
             .withStatus(StatusCodes.get(response.status()))
             .withEntity(HttpEntities.create(type, response.body()));
     return switch (response.status()) {
       case 201 -> {
         JsonNode id = Json.parse(response.body(), JsonNode.class).path("id");
-        yield answer.addHeader(RawHeader.create("Location", PREFIX + "/jobs/" + id.asText()));
+        yield httpResponse.addHeader(RawHeader.create("Location", PREFIX + "/jobs/" + id.asText()));
       }
-      case 401 -> answer.addHeader(RawHeader.create("WWW-Authenticate", "Bearer realm=\"mosey\""));
-      case 405 -> answer.addHeader(RawHeader.create("Allow", response.allow()));
-      case 415 -> answer.addHeader(RawHeader.create("Accept", "application/json"));
-      case 503 -> answer.addHeader(RawHeader.create("Retry-After", "1"));
-      case ApiResponse.ELSEWHERE -> {
-        String home = Json.parse(response.body(), ApiResponse.Elsewhere.class).home();
-        yield answer.addHeader(RawHeader.create("Location", PREFIX + "/jobs?home=" + home));
+      case 401 ->
+          httpResponse.addHeader(RawHeader.create("WWW-Authenticate", "Bearer realm=\"mosey\""));
+      case 405 -> httpResponse.addHeader(RawHeader.create("Allow", response.allow()));
+      case 415 -> httpResponse.addHeader(RawHeader.create("Accept", "application/json"));
+      case 503 -> httpResponse.addHeader(RawHeader.create("Retry-After", "1"));
+      case ApiResponse.TEMPORARY_REDIRECT -> {
+        String home = Json.parse(response.body(), ApiResponse.HomeRedirect.class).home();
+        yield httpResponse.addHeader(RawHeader.create("Location", PREFIX + "/jobs?home=" + home));
       }
-      default -> answer;
+      default -> httpResponse;
     };
   }
 
   /** Converts an API response to plain JSON regardless of its status. */
-  static HttpResponse plainJson(ApiResponse response) {
+  static HttpResponse plainJsonResponse(ApiResponse response) {
     return HttpResponse.create()
         .withStatus(StatusCodes.get(response.status()))
         .withEntity(HttpEntities.create(ContentTypes.APPLICATION_JSON, response.body()));
   }
 
-  static HttpResponse problem(Problem problem) {
-    return json(ApiResponse.of(problem));
+  static HttpResponse problemResponse(Problem problem) {
+    return jsonResponse(ApiResponse.of(problem));
   }
 
   private static String header(HttpRequest request, String name) {
     return request.getHeader(name).map(HttpHeader::value).orElse(null);
   }
 
-  private static CompletionStage<HttpResponse> done(HttpResponse response) {
+  private static CompletionStage<HttpResponse> completedStage(HttpResponse response) {
     return CompletableFuture.completedStage(response);
   }
 
@@ -448,15 +468,15 @@ final class HttpServer {
    * Returns the request body as a stream, which must be read on a thread that may block. The client
    * may pause for as long as Pekko keeps the connection open.
    */
-  static java.io.InputStream input(HttpRequest request, ActorSystem<?> system) {
+  static java.io.InputStream bodyStream(HttpRequest request, ActorSystem<?> system) {
     return request
         .entity()
         .withoutSizeLimit()
         .getDataBytes()
-        .runWith(StreamConverters.asInputStream(PAUSE_MAX), system);
+        .runWith(StreamConverters.asInputStream(READ_TIMEOUT), system);
   }
 
-  static void unhurried(HttpRequest request) {
+  static void disableTimeout(HttpRequest request) {
     request
         .getHeader(TimeoutAccess.class)
         .ifPresent(

@@ -20,18 +20,18 @@ final class JobQueries {
    * that ignored {@code mine} would return all users' jobs, and the caller may be about to cancel
    * them.
    */
-  static ApiRequest named(ApiRequest request) {
-    return request.flag("mine") ? request.with("user", request.user()) : request;
+  static ApiRequest resolveMineFilter(ApiRequest request) {
+    return request.flag("mine") ? request.withParameter("user", request.user()) : request;
   }
 
-  static HomeQuery of(ApiRequest request) {
+  static HomeQuery parse(ApiRequest request) {
     Set<State> states = EnumSet.noneOf(State.class);
-    for (String word : request.text("state").map(s -> s.split(",")).orElse(new String[0])) {
+    for (String value : request.text("state").map(list -> list.split(",")).orElse(new String[0])) {
       try {
-        states.add(State.of(word));
+        states.add(State.of(value));
       } catch (IllegalArgumentException e) {
         throw ApiException.badRequest(
-            "unknown job state '" + word + "'",
+            "unknown job state '" + value + "'",
             "valid states: waiting held starting running moving frozen done failed cancelled lost"
                 + " unknown");
       }
@@ -42,23 +42,24 @@ final class JobQueries {
         request.flag("elements"),
         request.flag("ended") || states.stream().anyMatch(State::isEnd),
         oneOf(request, "order", "queue", "newest").equals("newest"),
-        instant(request, "since"),
-        instant(request, "until"),
+        parseInstant(request, "since"),
+        parseInstant(request, "until"),
         (int) request.number("limit", 100, 1, LIMIT_MAX),
         request.text("after").orElse(null));
   }
 
   /** Returns a parameter that must have one of the given values. The first value is the default. */
-  static String oneOf(ApiRequest request, String name, String... words) {
-    String word = request.text(name).orElse(words[0]);
-    if (!List.of(words).contains(word)) {
+  static String oneOf(ApiRequest request, String name, String... allowedValues) {
+    String value = request.text(name).orElse(allowedValues[0]);
+    if (!List.of(allowedValues).contains(value)) {
       throw ApiException.badRequest(
-          "invalid value '" + word + "' for '" + name + "'", "use " + String.join(" or ", words));
+          "invalid value '" + value + "' for '" + name + "'",
+          "use " + String.join(" or ", allowedValues));
     }
-    return word;
+    return value;
   }
 
-  private static Instant instant(ApiRequest request, String name) {
+  private static Instant parseInstant(ApiRequest request, String name) {
     try {
       return request.text(name).map(Instant::parse).orElse(null);
     } catch (DateTimeParseException e) {
@@ -69,16 +70,16 @@ final class JobQueries {
   }
 
   /** Returns a copy of the query with a different limit and cursor. */
-  static HomeQuery page(HomeQuery query, int most, String from) {
+  static HomeQuery withPage(HomeQuery query, int limit, String cursor) {
     return new HomeQuery(
         query.states(),
         query.user(),
-        query.elements(),
-        query.ended(),
-        query.newest(),
+        query.expandArrays(),
+        query.includeFinished(),
+        query.newestFirst(),
         query.since(),
         query.until(),
-        most,
-        from);
+        limit,
+        cursor);
   }
 }

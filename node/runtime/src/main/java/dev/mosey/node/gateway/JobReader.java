@@ -18,25 +18,25 @@ import java.util.concurrent.CompletableFuture;
 
 /** The gateway's read access to the active and finished jobs of the local home. */
 interface JobReader {
-  /** Finds a task by array index, or the whole job if {@code element} is -1. */
-  CompletableFuture<Optional<JobView>> find(JobId job, int element);
+  /** Finds a task by array index, or the whole job if {@code taskIndex} is -1. */
+  CompletableFuture<Optional<JobView>> find(JobId job, int taskIndex);
 
   /**
    * Returns true if the task's output still has to be copied to a file, and false once the copy has
    * been attempted.
    */
-  CompletableFuture<Boolean> copies(JobId job, int element);
+  CompletableFuture<Boolean> isCopyPending(JobId job, int taskIndex);
 
   /** Returns the most recently submitted job, or empty if there is none or it has been purged. */
-  CompletableFuture<Optional<JobView>> newest();
+  CompletableFuture<Optional<JobView>> findNewest();
 
   /**
    * Returns the task indices of an array, or empty if the job is not an array or does not exist.
    */
-  CompletableFuture<Optional<ArraySpec>> array(JobId job);
+  CompletableFuture<Optional<ArraySpec>> findArraySpec(JobId job);
 
   /** Returns the tasks of a local array, grouped by state. */
-  CompletableFuture<Map<State, TaskRangeSet>> tasks(JobView array);
+  CompletableFuture<Map<State, TaskRangeSet>> tasksByState(JobView array);
 
   /**
    * Returns a page of this home's jobs: active jobs first, then finished jobs if requested. With
@@ -44,8 +44,8 @@ interface JobReader {
    */
   CompletableFuture<Page<JobView>> list(HomeQuery query, boolean historyOnly);
 
-  /** Returns a page of totals over this home's finished jobs. See {@link JobHistory#sums}. */
-  CompletableFuture<Page<SumView>> sums(HomeQuery query, List<String> keys);
+  /** Returns a page of totals over this home's finished jobs. See {@link JobHistory#totals}. */
+  CompletableFuture<Page<SumView>> totals(HomeQuery query, List<String> keys);
 
   /**
    * Explains why a task is pending, is not migrating or has migrated. For a whole array, explains
@@ -54,14 +54,14 @@ interface JobReader {
    * @param node the node to evaluate as a host; if empty, all nodes are evaluated for a task that
    *     is waiting for capacity
    */
-  CompletableFuture<Optional<WhyView>> why(JobId job, int element, Optional<NodeName> node);
+  CompletableFuture<Optional<WhyView>> explain(JobId job, int taskIndex, Optional<NodeName> node);
 
   /**
    * Explains why the first task in this home's queue is pending. The list is empty if no task is
    * pending.
    */
-  CompletableFuture<List<WhyView>> queue();
+  CompletableFuture<List<WhyView>> explainQueue();
 
   /** Reads a chunk of a task's stored output. */
-  CompletableFuture<Optional<OutputPart>> output(JobId job, int element, OutputQuery query);
+  CompletableFuture<Optional<OutputPart>> readOutput(JobId job, int taskIndex, OutputQuery query);
 }

@@ -32,7 +32,7 @@ final class JobsApi {
   private static final int OUTPUT_MAX = 32 * 1024;
 
   /** The query parameters that job listings accept. */
-  private static final String[] LIST = {
+  private static final String[] LIST_PARAMETERS = {
     "ids",
     "state",
     "user",
@@ -50,79 +50,92 @@ final class JobsApi {
     "brief"
   };
 
-  private final ActorQueries asking;
-  private final ProcessFollower changes;
+  private final ActorQueries queries;
+  private final ProcessFollower follower;
   private final JobReader reader;
-  private final ClusterQueries everywhere;
-  private final HistoryTotalsApi sums;
-  private final MigrationExplainer whyMoved;
-  private final FileAccessExplainer whyFiles;
+  private final ClusterQueries clusterQueries;
+  private final HistoryTotalsApi historyTotals;
+  private final MigrationExplainer migrationExplainer;
+  private final FileAccessExplainer fileAccessExplainer;
 
   JobsApi(
-      ActorQueries asking,
+      ActorQueries queries,
       JobReader reader,
-      ClusterQueries everywhere,
-      HistoryTotalsApi sums,
-      FileAccessExplainer whyFiles) {
-    this.sums = sums;
-    this.asking = asking;
-    this.changes = new ProcessFollower(asking);
+      ClusterQueries clusterQueries,
+      HistoryTotalsApi historyTotals,
+      FileAccessExplainer fileAccessExplainer) {
+    this.historyTotals = historyTotals;
+    this.queries = queries;
+    this.follower = new ProcessFollower(queries);
     this.reader = reader;
-    this.everywhere = everywhere;
-    this.whyFiles = whyFiles;
-    this.whyMoved = new MigrationExplainer(asking, everywhere);
+    this.clusterQueries = clusterQueries;
+    this.fileAccessExplainer = fileAccessExplainer;
+    this.migrationExplainer = new MigrationExplainer(queries, clusterQueries);
   }
 
   void register(Api api) {
-    whyMoved.register(api);
-    whyFiles.register(api);
-    api.on("GET", "jobs", (request, none) -> list(request).thenApply(ApiResponse::ok), LIST)
-        .on(
+    migrationExplainer.register(api);
+    fileAccessExplainer.register(api);
+    api.route(
+            "GET",
+            "jobs",
+            (request, captures) -> list(request).thenApply(ApiResponse::ok),
+            LIST_PARAMETERS)
+        .route(
             "GET",
             "history",
-            (request, none) -> history(request),
-            Stream.concat(Stream.of("sum"), Stream.of(LIST)).toArray(String[]::new))
-        .on(
+            (request, captures) -> listHistory(request),
+            Stream.concat(Stream.of("sum"), Stream.of(LIST_PARAMETERS)).toArray(String[]::new))
+        .route(
             "GET",
             "processes",
-            this::processes,
-            Stream.concat(Stream.of("node"), Stream.of(LIST)).toArray(String[]::new))
-        .on("GET", "why", (request, none) -> whyQueued(request), "node")
-        .on("GET", "local/why", (request, none) -> reader.queue().thenApply(ApiResponse::ok))
-        .on("GET", "jobs/last", (request, none) -> newest(request.user()))
-        .on("GET", "jobs/*", about((request, id) -> show(id)))
-        .on("DELETE", "jobs/*", about((request, id) -> cancel(request, id)))
-        .on("POST", "jobs/*/cancel", about(this::cancel))
-        .on(
+            this::listProcesses,
+            Stream.concat(Stream.of("node"), Stream.of(LIST_PARAMETERS)).toArray(String[]::new))
+        .route("GET", "why", (request, captures) -> explainQueues(request), "node")
+        .route(
+            "GET",
+            "local/why",
+            (request, captures) -> reader.explainQueue().thenApply(ApiResponse::ok))
+        .route("GET", "jobs/last", (request, captures) -> showNewest(request.user()))
+        .route("GET", "jobs/*", routeToHome((request, id) -> show(id)))
+        .route("DELETE", "jobs/*", routeToHome((request, id) -> cancel(request, id)))
+        .route("POST", "jobs/*/cancel", routeToHome(this::cancel))
+        .route(
             "POST",
             "jobs/*/hold",
-            about((r, id) -> ask(id, new BooksCommand.Hold(id.job().number()))))
-        .on(
+            routeToHome((request, id) -> execute(id, new BooksCommand.Hold(id.job().number()))))
+        .route(
             "POST",
             "jobs/*/release",
-            about((r, id) -> ask(id, new BooksCommand.Release(id.job().number()))))
-        .on(
+            routeToHome((request, id) -> execute(id, new BooksCommand.Release(id.job().number()))))
+        .route(
             "POST",
             "jobs/*/run",
-            about((r, id) -> ask(id, new BooksCommand.RunNow(id.job().number()))))
-        .on(
+            routeToHome((request, id) -> execute(id, new BooksCommand.RunNow(id.job().number()))))
+        .route(
             "POST",
             "jobs/*/advance",
-            about((r, id) -> ask(id, new BooksCommand.Advance(id.job().number()))))
-        .on(
+            routeToHome(
+                (request, id) -> execute(id, new BooksCommand.MoveToFront(id.job().number()))))
+        .route(
             "POST",
             "jobs/*/retard",
-            about((r, id) -> ask(id, new BooksCommand.Retard(id.job().number()))))
-        .on("POST", "jobs/*/priority", about(this::prioritise))
-        .on("POST", "jobs/*/retry", about(this::retry))
-        .on("POST", "jobs/*/signal", about(this::signal))
-        .on("GET", "jobs/*/wait", about(this::await), "timeout")
-        .on("GET", "jobs/*/elements", about(this::elements), "after")
-        .on("GET", "jobs/*/why", whyFiles.withoutHome(about(this::why)), "node")
-        .on(
+            routeToHome(
+                (request, id) -> execute(id, new BooksCommand.MoveToBack(id.job().number()))))
+        .route("POST", "jobs/*/priority", routeToHome(this::prioritise))
+        .route("POST", "jobs/*/retry", routeToHome(this::retry))
+        .route("POST", "jobs/*/signal", routeToHome(this::signal))
+        .route("GET", "jobs/*/wait", routeToHome(this::await), "timeout")
+        .route("GET", "jobs/*/elements", routeToHome(this::listTaskRanges), "after")
+        .route(
+            "GET",
+            "jobs/*/why",
+            fileAccessExplainer.withHostFallback(routeToHome(this::explain)),
+            "node")
+        .route(
             "GET",
             "jobs/*/output",
-            about(this::output),
+            routeToHome(this::readOutput),
             "stream",
             "offset",
             "seen",
@@ -131,18 +144,18 @@ final class JobsApi {
             "wait");
   }
 
-  private Api.Handler about(
-      BiFunction<ApiRequest, TaskSelection, CompletableFuture<ApiResponse>> local) {
+  private Api.Handler routeToHome(
+      BiFunction<ApiRequest, TaskSelection, CompletableFuture<ApiResponse>> localHandler) {
     return (request, captures) -> {
       TaskSelection id = TaskSelection.parse(captures.getFirst());
-      NodeName owner = id.job().home();
-      return everywhere.isSelf(owner)
-          ? local.apply(request, id)
-          : everywhere.pass(owner, request, patience(request));
+      NodeName home = id.job().home();
+      return clusterQueries.isSelf(home)
+          ? localHandler.apply(request, id)
+          : clusterQueries.forward(home, request, longPollTimeout(request));
     };
   }
 
-  private static Duration patience(ApiRequest request) {
+  private static Duration longPollTimeout(ApiRequest request) {
     return Duration.ofSeconds(Math.max(seconds(request, "timeout"), seconds(request, "wait")));
   }
 
@@ -150,17 +163,19 @@ final class JobsApi {
     return request.number(name, 0, 0, WAIT_MAX.toSeconds());
   }
 
-  private CompletableFuture<ApiResponse> processes(ApiRequest request, List<String> none) {
-    Optional<NodeName> node = node(request);
-    return list(request.with("state", "starting,running,moving,frozen").with("elements", "true"))
+  private CompletableFuture<ApiResponse> listProcesses(ApiRequest request, List<String> captures) {
+    Optional<NodeName> node = nodeParameter(request);
+    return list(request
+            .withParameter("state", "starting,running,moving,frozen")
+            .withParameter("elements", "true"))
         .thenCombine(
-            asking.loads(view -> new Tunes(view.tuneSet()).bytes(Tune.COST_IMAGE_MAX)),
-            (page, most) ->
+            queries.queryLoads(view -> new Tunes(view.tuneSet()).bytes(Tune.COST_IMAGE_MAX)),
+            (page, imageBytesMax) ->
                 ApiResponse.ok(
                     new Page<>(
                         page.items().stream()
                             .filter(job -> node.isEmpty() || isOn(node.get(), job))
-                            .map(job -> isLarge(job, most) ? job.fixed("large") : job)
+                            .map(job -> isLarge(job, imageBytesMax) ? job.fixed("large") : job)
                             .toList(),
                         page.next(),
                         page.incomplete(),
@@ -175,25 +190,34 @@ final class JobsApi {
    * Returns true if the task is too large for automatic migration. The size is known only once the
    * task has a checkpoint.
    */
-  static boolean isLarge(JobView job, double most) {
-    return job.cantMove() == null && job.checkpoint() != null && job.checkpoint().bytes() > most;
+  static boolean isLarge(JobView job, double imageBytesMax) {
+    return job.cantMove() == null
+        && job.checkpoint() != null
+        && job.checkpoint().bytes() > imageBytesMax;
   }
 
-  private CompletableFuture<ApiResponse> history(ApiRequest asked) {
-    ApiRequest request = JobQueries.named(asked);
+  private CompletableFuture<ApiResponse> listHistory(ApiRequest originalRequest) {
+    ApiRequest request = JobQueries.resolveMineFilter(originalRequest);
     if (request.text("sum").isPresent()) {
-      return sums.sums(request, JobQueries.of(request)).thenApply(ApiResponse::ok);
+      return historyTotals
+          .queryTotals(request, JobQueries.parse(request))
+          .thenApply(ApiResponse::ok);
     }
-    return list(request.with("ended", "true").with("order", "newest").with("history", "true"))
+    return list(request
+            .withParameter("ended", "true")
+            .withParameter("order", "newest")
+            .withParameter("history", "true"))
         .thenApply(ApiResponse::ok);
   }
 
-  private CompletableFuture<Page<JobView>> list(ApiRequest asked) {
-    ApiRequest request = JobQueries.named(asked);
-    return request.flag("brief") ? whole(request).thenApply(JobsApi::brief) : whole(request);
+  private CompletableFuture<Page<JobView>> list(ApiRequest originalRequest) {
+    ApiRequest request = JobQueries.resolveMineFilter(originalRequest);
+    return request.flag("brief")
+        ? listDetailed(request).thenApply(JobsApi::abbreviate)
+        : listDetailed(request);
   }
 
-  private static Page<JobView> brief(Page<JobView> page) {
+  private static Page<JobView> abbreviate(Page<JobView> page) {
     return new Page<>(
         page.items().stream().map(JobView::brief).toList(),
         page.next(),
@@ -201,41 +225,42 @@ final class JobsApi {
         page.notes());
   }
 
-  private CompletableFuture<Page<JobView>> whole(ApiRequest request) {
+  private CompletableFuture<Page<JobView>> listDetailed(ApiRequest request) {
     if (request.text("ids").isPresent()) {
-      return everywhere.each(List.of(request.text("ids").get().split(",")), this::one);
+      return clusterQueries.findByIds(
+          List.of(request.text("ids").get().split(",")), this::findById);
     }
-    HomeQuery query = JobQueries.of(request);
+    HomeQuery query = JobQueries.parse(request);
     boolean historyOnly = request.flag("history");
     if (JobQueries.oneOf(request, "scope", "cluster", "local").equals("local")) {
       return reader.list(query, historyOnly);
     }
-    return everywhere.list(request, query, reader);
+    return clusterQueries.list(request, query, reader);
   }
 
   /** Looks up a task at its home, local or remote. Fails if the home does not respond. */
   CompletableFuture<Optional<JobView>> find(ProcessId id) {
-    return CompletableFuture.completedFuture(id.toString()).thenCompose(this::one);
+    return CompletableFuture.completedFuture(id.toString()).thenCompose(this::findById);
   }
 
-  private CompletableFuture<Optional<JobView>> one(String text) {
+  private CompletableFuture<Optional<JobView>> findById(String text) {
     TaskSelection id = TaskSelection.parse(text);
-    if (everywhere.isSelf(id.job().home())) {
+    if (clusterQueries.isSelf(id.job().home())) {
       return reader.find(id.job(), id.first());
     }
-    return everywhere.find(id.job().home(), text, "");
+    return clusterQueries.find(id.job().home(), text, "");
   }
 
   /**
    * Returns this home's newest job in any state or, if this node is not a home, the newest job in
    * the cluster.
    */
-  private CompletableFuture<ApiResponse> newest(String user) {
-    return (everywhere.keepsBooks() ? reader.newest() : everywhere.newest(user))
+  private CompletableFuture<ApiResponse> showNewest(String user) {
+    return (clusterQueries.isHome() ? reader.findNewest() : clusterQueries.findNewestJob(user))
         .thenApply(
-            found ->
+            job ->
                 ApiResponse.ok(
-                    found.orElseThrow(
+                    job.orElseThrow(
                         () ->
                             ApiException.notFound(
                                 "cannot find the last job: no job has been submitted on this node"
@@ -244,18 +269,16 @@ final class JobsApi {
   }
 
   private CompletableFuture<ApiResponse> show(TaskSelection id) {
-    return job(id).thenApply(ApiResponse::ok);
+    return requireJob(id).thenApply(ApiResponse::ok);
   }
 
-  private CompletableFuture<JobView> job(TaskSelection id) {
-    return reader
-        .find(id.job(), id.first())
-        .thenApply(found -> found.orElseThrow(() -> unknown(id)));
+  private CompletableFuture<JobView> requireJob(TaskSelection id) {
+    return reader.find(id.job(), id.first()).thenApply(job -> job.orElseThrow(() -> noSuchJob(id)));
   }
 
-  private CompletableFuture<ApiResponse> elements(ApiRequest request, TaskSelection id) {
+  private CompletableFuture<ApiResponse> listTaskRanges(ApiRequest request, TaskSelection id) {
     int after = (int) request.number("after", 0, 0, Integer.MAX_VALUE);
-    return job(new TaskSelection(id.job(), ProcessId.SINGLE, ProcessId.SINGLE))
+    return requireJob(new TaskSelection(id.job(), ProcessId.SINGLE, ProcessId.SINGLE))
         .thenCompose(
             job -> {
               if (job.array() == null) {
@@ -264,13 +287,13 @@ final class JobsApi {
               }
               ArraySpec array = ArraySpec.parse(job.array());
               return reader
-                  .tasks(job)
+                  .tasksByState(job)
                   .thenApply(tasks -> ApiResponse.ok(TaskRange.page(array, tasks, after)));
             });
   }
 
-  private static ApiException unknown(TaskSelection id) {
-    String text = id.isWholeJob() ? id.job().toString() : id.process().toString();
+  private static ApiException noSuchJob(TaskSelection id) {
+    String text = id.isWholeJob() ? id.job().toString() : id.processId().toString();
     return ApiException.notFound(
         "no such job: " + text,
         "run 'mosq listall' to see active jobs, or 'mosq history' for finished ones");
@@ -279,100 +302,110 @@ final class JobsApi {
   private CompletableFuture<ApiResponse> cancel(ApiRequest request, TaskSelection id) {
     boolean waitingOnly =
         request.body().length > 0
-            && Boolean.TRUE.equals(Body.of(request, Body.Cancel.class).waitingOnly());
+            && Boolean.TRUE.equals(
+                RequestBody.parse(request, RequestBody.Cancel.class).waitingOnly());
     return positions(id)
         .thenCompose(
-            runs ->
-                ask(
+            ranges ->
+                execute(
                     id,
                     new BooksCommand.Cancel(
-                        id.job().number(), runs.orElse(null), request.user(), waitingOnly)));
+                        id.job().number(), ranges.orElse(null), request.user(), waitingOnly)));
   }
 
   private CompletableFuture<ApiResponse> prioritise(ApiRequest request, TaskSelection id) {
     int priority =
-        given(Body.of(request, Body.Priority.class).priority(), "priority", 0, 1_000_000);
-    return ask(id, new BooksCommand.Prioritise(id.job().number(), priority));
+        requireInRange(
+            RequestBody.parse(request, RequestBody.Priority.class).priority(),
+            "priority",
+            0,
+            1_000_000);
+    return execute(id, new BooksCommand.Prioritise(id.job().number(), priority));
   }
 
-  private static int given(Integer value, String name, int least, int most) {
-    String like = "send a JSON object such as {\"" + name + "\": 15}";
+  private static int requireInRange(Integer value, String name, int min, int max) {
+    String hint = "send a JSON object such as {\"" + name + "\": 15}";
     if (value == null) {
-      throw ApiException.badRequest("missing field '" + name + "'", like);
+      throw ApiException.badRequest("missing field '" + name + "'", hint);
     }
-    if (value < least || value > most) {
+    if (value < min || value > max) {
       throw ApiException.badRequest(
-          "invalid " + name + " " + value + ": expected a number from " + least + " to " + most,
-          like);
+          "invalid " + name + " " + value + ": expected a number from " + min + " to " + max, hint);
     }
     return value;
   }
 
   private CompletableFuture<ApiResponse> retry(ApiRequest request, TaskSelection id) {
-    Body.Retry wish =
+    RequestBody.Retry options =
         request.body().length > 0
-            ? Body.of(request, Body.Retry.class)
-            : new Body.Retry(false, false);
-    boolean failedOnly = Boolean.TRUE.equals(wish.failedOnly());
-    boolean running = Boolean.TRUE.equals(wish.running());
+            ? RequestBody.parse(request, RequestBody.Retry.class)
+            : new RequestBody.Retry(false, false);
+    boolean failedOnly = Boolean.TRUE.equals(options.failedOnly());
+    boolean includeRunning = Boolean.TRUE.equals(options.running());
     return positions(id)
         .thenCompose(
-            runs ->
-                ask(
+            ranges ->
+                execute(
                     id,
                     new BooksCommand.Retry(
-                        id.job().number(), runs.orElse(null), failedOnly, running)));
+                        id.job().number(), ranges.orElse(null), failedOnly, includeRunning)));
   }
 
   private CompletableFuture<ApiResponse> signal(ApiRequest request, TaskSelection id) {
-    int signal = given(Body.of(request, Body.Signal.class).signal(), "signal", 1, SIGNAL_MAX);
-    String unique = request.key() == null ? java.util.UUID.randomUUID().toString() : request.key();
+    int signal =
+        requireInRange(
+            RequestBody.parse(request, RequestBody.Signal.class).signal(), "signal", 1, SIGNAL_MAX);
+    String requestId =
+        request.idempotencyKey() == null
+            ? java.util.UUID.randomUUID().toString()
+            : request.idempotencyKey();
     return positions(id)
         .thenCompose(
-            runs ->
-                ask(
+            ranges ->
+                execute(
                     id,
-                    new BooksCommand.Signal(id.job().number(), runs.orElse(null), signal, unique)));
+                    new BooksCommand.Signal(
+                        id.job().number(), ranges.orElse(null), signal, requestId)));
   }
 
   private CompletableFuture<Optional<List<Run>>> positions(TaskSelection id) {
     return reader
-        .array(id.job())
+        .findArraySpec(id.job())
         .thenApply(array -> Optional.ofNullable(id.positions(array.orElse(null))));
   }
 
-  private CompletableFuture<ApiResponse> ask(TaskSelection id, BooksCommand command) {
-    return askHome(command).thenCompose(reply -> answer(id, reply));
+  private CompletableFuture<ApiResponse> execute(TaskSelection id, BooksCommand command) {
+    return askHome(command).thenCompose(reply -> toResponse(id, reply));
   }
 
   /** Sends a command to the local home, which replies after syncing to disk. */
   CompletableFuture<BooksReply> askHome(BooksCommand command) {
-    return asking.ask(asking.actors().home(), replyTo -> new Home.Ask(command, replyTo));
+    return queries.ask(queries.actors().home(), replyTo -> new Home.Request(command, replyTo));
   }
 
-  private CompletableFuture<ApiResponse> answer(TaskSelection id, BooksReply reply) {
+  private CompletableFuture<ApiResponse> toResponse(TaskSelection id, BooksReply reply) {
     return switch (reply) {
-      case BooksReply.Refused refused -> throw refusal(refused);
+      case BooksReply.Refused refusal -> throw toApiException(refusal);
       case BooksReply.Done done ->
           reader
               .find(id.job(), id.first())
               .thenApply(
                   job ->
                       ApiResponse.ok(
-                          job.<Object>map(j -> j).orElse(Map.of("id", id.job().toString()))));
+                          job.<Object>map(view -> view).orElse(Map.of("id", id.job().toString()))));
       case BooksReply.Accepted accepted ->
           CompletableFuture.completedFuture(
               ApiResponse.created(Map.of("id", accepted.id().toString())));
       case BooksReply.Placed placed ->
           CompletableFuture.completedFuture(
-              ApiResponse.ok(Map.of("placed", placed.taken().size())));
+              ApiResponse.ok(Map.of("placed", placed.assignments().size())));
     };
   }
 
   /** Converts a refusal by the home to an API error. */
-  static ApiException refusal(BooksReply.Refused refused) {
+  static ApiException toApiException(BooksReply.Refused refusal) {
     int status =
-        switch (refused.code()) {
+        switch (refusal.code()) {
           case "not-found" -> 404;
           case "bad-request" -> 400;
           case "ended", "not-running", "not-frozen" -> 409;
@@ -381,71 +414,75 @@ final class JobsApi {
           default -> 422;
         };
     return new ApiException(
-        status, refused.code().replace('-', '_'), refused.message(), refused.hint());
+        status, refusal.code().replace('-', '_'), refusal.message(), refusal.hint());
   }
 
   private CompletableFuture<ApiResponse> await(ApiRequest request, TaskSelection id) {
     long deadline =
         System.nanoTime()
             + Duration.ofSeconds(request.number("timeout", 30, 0, WAIT_MAX.toSeconds())).toNanos();
-    return changes
-        .until(id.process(), () -> seen(id), Seen::over, deadline)
-        .thenApply(seen -> ApiResponse.ok(seen.job()));
+    return follower
+        .await(id.processId(), () -> readWaitStatus(id), WaitStatus::isComplete, deadline)
+        .thenApply(status -> ApiResponse.ok(status.job()));
   }
 
   /**
    * A job and whether it is complete, which means that it has finished and no copy of its output to
    * a file is pending.
    */
-  private record Seen(JobView job, boolean over) {}
+  private record WaitStatus(JobView job, boolean isComplete) {}
 
-  private CompletableFuture<Seen> seen(TaskSelection id) {
-    return job(id)
+  private CompletableFuture<WaitStatus> readWaitStatus(TaskSelection id) {
+    return requireJob(id)
         .thenCompose(
             job ->
-                hasEnded(job.state())
-                    ? reader.copies(id.job(), id.first()).thenCompose(copies -> seen(id, !copies))
-                    : CompletableFuture.completedFuture(new Seen(job, false)));
+                isFinished(job.state())
+                    ? reader
+                        .isCopyPending(id.job(), id.first())
+                        .thenCompose(isCopyPending -> refreshWaitStatus(id, !isCopyPending))
+                    : CompletableFuture.completedFuture(new WaitStatus(job, false)));
   }
 
   /** Reads the job again, because the outcome of copying its output is known only now. */
-  private CompletableFuture<Seen> seen(TaskSelection id, boolean over) {
-    return job(id).thenApply(job -> new Seen(job, over));
+  private CompletableFuture<WaitStatus> refreshWaitStatus(TaskSelection id, boolean isComplete) {
+    return requireJob(id).thenApply(job -> new WaitStatus(job, isComplete));
   }
 
-  private static boolean hasEnded(String state) {
+  private static boolean isFinished(String state) {
     return JobView.State.of(state).isEnd();
   }
 
-  private Optional<NodeName> node(ApiRequest request) {
-    return request.text("node").map(name -> everywhere.node(NodeName.of(name)).name());
+  private Optional<NodeName> nodeParameter(ApiRequest request) {
+    return request.text("node").map(name -> clusterQueries.node(NodeName.of(name)).name());
   }
 
-  private CompletableFuture<ApiResponse> why(ApiRequest request, TaskSelection id) {
+  private CompletableFuture<ApiResponse> explain(ApiRequest request, TaskSelection id) {
     return reader
-        .why(id.job(), id.first(), node(request))
+        .explain(id.job(), id.first(), nodeParameter(request))
         .thenCombine(
             reader.find(id.job(), id.first()),
-            (why, job) ->
-                whyMoved
-                    .complete(
-                        why.orElseThrow(() -> unknown(id)), job.orElseThrow(() -> unknown(id)))
-                    .thenCombine(whyFiles.remark(job.orElseThrow()), TaskExplainer::withRemark))
-        .thenCompose(answer -> answer)
+            (explanation, job) ->
+                migrationExplainer
+                    .addMigrationDetails(
+                        explanation.orElseThrow(() -> noSuchJob(id)),
+                        job.orElseThrow(() -> noSuchJob(id)))
+                    .thenCombine(
+                        fileAccessExplainer.remark(job.orElseThrow()), TaskExplainer::withRemark))
+        .thenCompose(future -> future)
         .thenApply(ApiResponse::ok);
   }
 
   /** Explains for every home why the head of its queue is pending. */
-  private CompletableFuture<ApiResponse> whyQueued(ApiRequest request) {
-    Optional<NodeName> node = node(request);
-    return everywhere
-        .ofAll("/local/why", request.user(), reader.queue(), WhyView[].class)
+  private CompletableFuture<ApiResponse> explainQueues(ApiRequest request) {
+    Optional<NodeName> node = nodeParameter(request);
+    return clusterQueries
+        .gather("/local/why", request.user(), reader.explainQueue(), WhyView[].class)
         .thenCombine(
-            asking.loads(view -> List.copyOf(view.reports())),
-            (homes, loads) -> ApiResponse.ok(TaskExplainer.queue(homes, loads, node)));
+            queries.queryLoads(view -> List.copyOf(view.reports())),
+            (homes, loads) -> ApiResponse.ok(TaskExplainer.explainQueues(homes, loads, node)));
   }
 
-  private CompletableFuture<ApiResponse> output(ApiRequest request, TaskSelection id) {
+  private CompletableFuture<ApiResponse> readOutput(ApiRequest request, TaskSelection id) {
     int stream =
         switch (request.text("stream").orElse("stdout")) {
           case "stdout", "1" -> 1;
@@ -455,23 +492,23 @@ final class JobsApi {
                   "unknown stream '" + request.query().get("stream") + "'", "use stdout or stderr");
         };
     long offset = request.number("offset", 0, 0, Long.MAX_VALUE);
-    int seen = (int) request.number("seen", Integer.MAX_VALUE, 0, Integer.MAX_VALUE);
+    int lastSeenAttempt = (int) request.number("seen", Integer.MAX_VALUE, 0, Integer.MAX_VALUE);
     int max = (int) Math.min(OUTPUT_MAX, request.number("limit", OUTPUT_MAX, 1, Integer.MAX_VALUE));
     int attempt = (int) request.number("attempt", 0, 0, Integer.MAX_VALUE);
-    OutputQuery query = new OutputQuery(stream, offset, seen, max, attempt);
+    OutputQuery query = new OutputQuery(stream, offset, lastSeenAttempt, max, attempt);
     long deadline = System.nanoTime() + Duration.ofSeconds(seconds(request, "wait")).toNanos();
-    return changes
-        .until(
-            id.process(),
-            () -> reader.output(id.job(), id.first(), query),
-            part -> part.isEmpty() || query.isNews(part.get(), hasEnded(part.get().state())),
+    return follower
+        .await(
+            id.processId(),
+            () -> reader.readOutput(id.job(), id.first(), query),
+            part -> part.isEmpty() || query.hasUpdate(part.get(), isFinished(part.get().state())),
             deadline)
-        .thenApply(part -> ApiResponse.ok(part.orElseThrow(() -> unknown(id))));
+        .thenApply(part -> ApiResponse.ok(part.orElseThrow(() -> noSuchJob(id))));
   }
 
   /** The request bodies of job actions. */
-  static final class Body {
-    private Body() {}
+  static final class RequestBody {
+    private RequestBody() {}
 
     record Cancel(Boolean waitingOnly) {}
 
@@ -481,8 +518,8 @@ final class JobsApi {
 
     record Signal(Integer signal) {}
 
-    static <T> T of(ApiRequest request, Class<T> type) {
-      return request.json(type);
+    static <T> T parse(ApiRequest request, Class<T> type) {
+      return request.parseBody(type);
     }
   }
 
@@ -490,10 +527,10 @@ final class JobsApi {
   static final class JobPage {
     private JobPage() {}
 
-    static Page<JobView> parse(ApiResponse answer) {
+    static Page<JobView> parse(ApiResponse response) {
       try {
         return Json.MAPPER.readValue(
-            answer.body(), new com.fasterxml.jackson.core.type.TypeReference<Page<JobView>>() {});
+            response.body(), new com.fasterxml.jackson.core.type.TypeReference<Page<JobView>>() {});
       } catch (java.io.IOException e) {
         throw new IllegalStateException("cannot parse the job list from another node", e);
       }

@@ -31,10 +31,10 @@ final class JvmMetrics {
     for (GarbageCollectorMXBean collector : ManagementFactory.getGarbageCollectorMXBeans()) {
       String name = collector.getName();
       samples.put(
-          PrometheusText.with("jvm_gc_collection_seconds_count", "gc", name),
+          PrometheusText.withLabel("jvm_gc_collection_seconds_count", "gc", name),
           (double) collector.getCollectionCount());
       samples.put(
-          PrometheusText.with("jvm_gc_collection_seconds_sum", "gc", name),
+          PrometheusText.withLabel("jvm_gc_collection_seconds_sum", "gc", name),
           collector.getCollectionTime() / 1e3);
     }
     ThreadMXBean threads = ManagementFactory.getThreadMXBean();
@@ -47,11 +47,12 @@ final class JvmMetrics {
 
   private static void addMemory(Map<String, Double> samples, String area, MemoryUsage usage) {
     samples.put(
-        PrometheusText.with("jvm_memory_used_bytes", "area", area), (double) usage.getUsed());
+        PrometheusText.withLabel("jvm_memory_used_bytes", "area", area), (double) usage.getUsed());
     samples.put(
-        PrometheusText.with("jvm_memory_committed_bytes", "area", area),
+        PrometheusText.withLabel("jvm_memory_committed_bytes", "area", area),
         (double) usage.getCommitted());
-    samples.put(PrometheusText.with("jvm_memory_max_bytes", "area", area), (double) usage.getMax());
+    samples.put(
+        PrometheusText.withLabel("jvm_memory_max_bytes", "area", area), (double) usage.getMax());
   }
 
   private static void addProcess(Map<String, Double> samples) {
@@ -77,7 +78,7 @@ final class JvmMetrics {
           .filter(line -> line.startsWith("VmRSS:"))
           .mapToLong(line -> Long.parseLong(line.replaceAll("\\D", "")) * 1024)
           .findFirst();
-    } catch (IOException unreadable) {
+    } catch (IOException e) {
       return OptionalLong.empty();
     }
   }

@@ -29,98 +29,108 @@ import java.util.function.Function;
  * travel between nodes only in {@code POST local/key} requests over TLS, never in a response.
  */
 final class KeyApi {
-  private static final Duration STEP_PATIENCE = Duration.ofSeconds(10);
-  private static final Duration WHOLE_PATIENCE = Duration.ofSeconds(60);
-  private static final String AGAIN = "run 'moskey rotate' again to finish the rotation";
+  private static final Duration STEP_TIMEOUT = Duration.ofSeconds(10);
+  private static final Duration ROTATION_TIMEOUT = Duration.ofSeconds(60);
+  private static final String RETRY_HINT = "run 'moskey rotate' again to finish the rotation";
 
   private final ClusterKey key;
-  private final Function<ApiRequest, CompletableFuture<ApiResponse>> here;
-  private final ClusterQueries everywhere;
+  private final Function<ApiRequest, CompletableFuture<ApiResponse>> localHandler;
+  private final ClusterQueries clusterQueries;
   private final Duration overlap;
-  private final Executor blocking;
+  private final Executor blockingExecutor;
 
-  private record Wish(Boolean force) {}
+  private record RotateRequest(Boolean force) {}
 
-  private record Order(Step step, KeyMaterial key) {}
+  private record StepRequest(Step step, KeyMaterial key) {}
 
   /**
    * Creates the API without registering its routes.
    *
-   * @param here handles the requests that this node sends to itself
+   * @param localHandler handles the requests that this node sends to itself
    * @param overlap how long the old key is still accepted after all nodes have switched to the new
    *     one
-   * @param blocking runs work that blocks on disks or subprocesses
+   * @param blockingExecutor runs work that blocks on disks or subprocesses
    */
   KeyApi(
       ClusterKey key,
-      Function<ApiRequest, CompletableFuture<ApiResponse>> here,
-      ClusterQueries everywhere,
+      Function<ApiRequest, CompletableFuture<ApiResponse>> localHandler,
+      ClusterQueries clusterQueries,
       Duration overlap,
-      Executor blocking) {
+      Executor blockingExecutor) {
     this.key = key;
-    this.here = here;
-    this.everywhere = everywhere;
+    this.localHandler = localHandler;
+    this.clusterQueries = clusterQueries;
     this.overlap = overlap;
-    this.blocking = blocking;
+    this.blockingExecutor = blockingExecutor;
   }
 
   void register(Api api) {
-    api.on("POST", "key/rotate", (request, none) -> rotate(request))
-        .on("GET", "local/key", (request, none) -> accepted())
-        .on("POST", "local/key", (request, none) -> take(request.json(Order.class)));
+    api.route("POST", "key/rotate", (request, captures) -> rotate(request))
+        .route("GET", "local/key", (request, captures) -> listAcceptedKeys())
+        .route(
+            "POST",
+            "local/key",
+            (request, captures) -> applyStep(request.parseBody(StepRequest.class)));
   }
 
-  private CompletableFuture<ApiResponse> accepted() {
-    return CompletableFuture.completedFuture(ApiResponse.ok(key.accepted()));
+  private CompletableFuture<ApiResponse> listAcceptedKeys() {
+    return CompletableFuture.completedFuture(ApiResponse.ok(key.acceptedKeyIds()));
   }
 
-  private CompletableFuture<ApiResponse> take(Order order) {
+  private CompletableFuture<ApiResponse> applyStep(StepRequest stepRequest) {
     return CompletableFuture.supplyAsync(
         () -> {
           try {
-            key.take(order.step(), order.key());
-            return ApiResponse.ok(key.accepted());
-          } catch (IllegalStateException past) {
-            throw new ApiException(409, "conflict", past.getMessage(), AGAIN);
-          } catch (IOException unwritable) {
+            key.applyRotationStep(stepRequest.step(), stepRequest.key());
+            return ApiResponse.ok(key.acceptedKeyIds());
+          } catch (IllegalStateException e) {
+            throw new ApiException(409, "conflict", e.getMessage(), RETRY_HINT);
+          } catch (IOException e) {
             throw ApiException.refused(
-                "cannot save the cluster key: " + unwritable.getMessage(), AGAIN);
+                "cannot save the cluster key: " + e.getMessage(), RETRY_HINT);
           }
         },
-        blocking);
+        blockingExecutor);
   }
 
   private CompletableFuture<ApiResponse> rotate(ApiRequest request) {
     boolean force =
-        request.body().length > 0 && Boolean.TRUE.equals(request.json(Wish.class).force());
-    List<NodeName> away =
-        everywhere.nodes().stream()
+        request.body().length > 0
+            && Boolean.TRUE.equals(request.parseBody(RotateRequest.class).force());
+    List<NodeName> unreachableNodes =
+        clusterQueries.nodes().stream()
             .filter(node -> !node.reachable())
             .map(MembershipView.Node::name)
             .toList();
-    if (!away.isEmpty() && !force) {
+    if (!unreachableNodes.isEmpty() && !force) {
       throw ApiException.refused(
-          everywhere.note(everywhere.node(away.getFirst())) + " and would keep the old key",
+          clusterQueries.unreachableNote(clusterQueries.node(unreachableNodes.getFirst()))
+              + " and would keep the old key",
           "start the node, remove it with 'mosctl forget', or use --force to rotate the key without"
               + " it");
     }
-    if (nodes(force).stream().noneMatch(everywhere::isSelf)) {
+    if (participants(force).stream().noneMatch(clusterQueries::isSelf)) {
       throw ApiException.busy(
           "this node is not currently a member of a cluster", "run 'mosctl status' for details");
     }
-    return ofAll(force)
+    return fetchAcceptedKeys(force)
         .thenCompose(
-            accepted -> {
-              Optional<String> begun = KeyRing.begun(accepted.values());
-              if (begun.isPresent() && key.find(begun.get()).isEmpty()) {
-                return everywhere.pass(whoHas(begun.get(), accepted), request, WHOLE_PATIENCE);
+            keyIdsByNode -> {
+              Optional<String> pendingKeyId = KeyRing.pendingRotationKey(keyIdsByNode.values());
+              if (pendingKeyId.isPresent() && key.find(pendingKeyId.get()).isEmpty()) {
+                return clusterQueries.forward(
+                    findNodeWithKey(pendingKeyId.get(), keyIdsByNode), request, ROTATION_TIMEOUT);
               }
-              return begun
+              return pendingKeyId
                   .flatMap(key::find)
                   .map(CompletableFuture::completedFuture)
-                  .orElseGet(() -> CompletableFuture.supplyAsync(this::make, blocking))
-                  .thenCompose(next -> change(next, force))
-                  .thenApply(nodes -> ApiResponse.ok(new Changed(key.fingerprint(), nodes, away)));
+                  .orElseGet(
+                      () -> CompletableFuture.supplyAsync(this::generateKey, blockingExecutor))
+                  .thenCompose(newKey -> runRotation(newKey, force))
+                  .thenApply(
+                      nodes ->
+                          ApiResponse.ok(
+                              new RotationResult(key.fingerprint(), nodes, unreachableNodes)));
             });
   }
 
@@ -131,95 +141,98 @@ final class KeyApi {
    * @param nodes the nodes that have the new key
    * @param away the unreachable nodes, which still have the old key
    */
-  private record Changed(String fingerprint, Set<NodeName> nodes, List<NodeName> away) {}
+  private record RotationResult(String fingerprint, Set<NodeName> nodes, List<NodeName> away) {}
 
-  private KeyMaterial make() {
+  private KeyMaterial generateKey() {
     try {
-      return key.makeNext();
-    } catch (IOException failed) {
-      throw ApiException.refused(failed.getMessage(), "the cluster key is unchanged");
+      return key.generateNext();
+    } catch (IOException e) {
+      throw ApiException.refused(e.getMessage(), "the cluster key is unchanged");
     }
   }
 
-  private CompletableFuture<Set<NodeName>> change(KeyMaterial next, boolean force) {
+  private CompletableFuture<Set<NodeName>> runRotation(KeyMaterial newKey, boolean force) {
     // The overlap covers clients that read the token or began a handshake before the last node
     // switched keys.
-    Executor later =
-        CompletableFuture.delayedExecutor(overlap.toMillis(), TimeUnit.MILLISECONDS, blocking);
-    return all(Step.ACCEPT, next, force, Set.of())
-        .thenCompose(accepting -> all(Step.SHOW, next, force, Set.of()))
-        .thenComposeAsync(showing -> all(Step.KEEP, next, force, Set.of()), later);
+    Executor delayedExecutor =
+        CompletableFuture.delayedExecutor(
+            overlap.toMillis(), TimeUnit.MILLISECONDS, blockingExecutor);
+    return runStep(Step.ACCEPT, newKey, force, Set.of())
+        .thenCompose(ignored -> runStep(Step.SHOW, newKey, force, Set.of()))
+        .thenComposeAsync(ignored -> runStep(Step.KEEP, newKey, force, Set.of()), delayedExecutor);
   }
 
   /**
    * Runs a step on every node, including nodes that join in the meantime, and returns their names.
    */
-  private CompletableFuture<Set<NodeName>> all(
-      Step step, KeyMaterial next, boolean force, Set<NodeName> done) {
-    List<NodeName> left = nodes(force).stream().filter(node -> !done.contains(node)).toList();
-    if (left.isEmpty()) {
-      return CompletableFuture.completedFuture(done);
+  private CompletableFuture<Set<NodeName>> runStep(
+      Step step, KeyMaterial newKey, boolean force, Set<NodeName> completedNodes) {
+    List<NodeName> remainingNodes =
+        participants(force).stream().filter(node -> !completedNodes.contains(node)).toList();
+    if (remainingNodes.isEmpty()) {
+      return CompletableFuture.completedFuture(completedNodes);
     }
-    ApiRequest order =
-        ApiRequest.parse("POST", "/local/key", "", null, Json.bytes(new Order(step, next)));
-    Set<NodeName> then = new TreeSet<>(done);
-    then.addAll(left);
-    return ClusterQueries.all(left.stream().map(node -> ask(node, order)).toList())
-        .thenCompose(answers -> all(step, next, force, then));
+    ApiRequest stepRequest =
+        ApiRequest.parse("POST", "/local/key", "", null, Json.bytes(new StepRequest(step, newKey)));
+    Set<NodeName> coveredNodes = new TreeSet<>(completedNodes);
+    coveredNodes.addAll(remainingNodes);
+    return ClusterQueries.allOf(
+            remainingNodes.stream().map(node -> call(node, stepRequest)).toList())
+        .thenCompose(responses -> runStep(step, newKey, force, coveredNodes));
   }
 
   /** Fetches the IDs of the keys that each node accepts. */
-  private CompletableFuture<Map<NodeName, List<String>>> ofAll(boolean force) {
-    List<NodeName> nodes = nodes(force);
-    ApiRequest question = ApiRequest.parse("GET", "/local/key", "", null, null);
-    return ClusterQueries.all(nodes.stream().map(node -> ask(node, question)).toList())
+  private CompletableFuture<Map<NodeName, List<String>>> fetchAcceptedKeys(boolean force) {
+    List<NodeName> nodes = participants(force);
+    ApiRequest request = ApiRequest.parse("GET", "/local/key", "", null, null);
+    return ClusterQueries.allOf(nodes.stream().map(node -> call(node, request)).toList())
         .thenApply(
-            answers -> {
-              Map<NodeName, List<String>> accepted = new TreeMap<>();
+            responses -> {
+              Map<NodeName, List<String>> keyIdsByNode = new TreeMap<>();
               for (int i = 0; i < nodes.size(); i++) {
-                String[] ids = Json.parse(answers.get(i).body(), String[].class);
-                accepted.put(nodes.get(i), Arrays.asList(ids));
+                String[] ids = Json.parse(responses.get(i).body(), String[].class);
+                keyIdsByNode.put(nodes.get(i), Arrays.asList(ids));
               }
-              return accepted;
+              return keyIdsByNode;
             });
   }
 
-  private static NodeName whoHas(String id, Map<NodeName, List<String>> accepted) {
-    return accepted.keySet().stream()
-        .filter(node -> accepted.get(node).contains(id))
+  private static NodeName findNodeWithKey(String id, Map<NodeName, List<String>> keyIdsByNode) {
+    return keyIdsByNode.keySet().stream()
+        .filter(node -> keyIdsByNode.get(node).contains(id))
         .findFirst()
         .orElseThrow();
   }
 
   /** Returns all known nodes or, with {@code force}, only the reachable ones. */
-  private List<NodeName> nodes(boolean force) {
-    return everywhere.nodes().stream()
+  private List<NodeName> participants(boolean force) {
+    return clusterQueries.nodes().stream()
         .filter(node -> node.reachable() || !force)
         .map(MembershipView.Node::name)
         .toList();
   }
 
-  private CompletableFuture<ApiResponse> ask(NodeName node, ApiRequest request) {
-    CompletableFuture<ApiResponse> answer =
-        everywhere.isSelf(node)
-            ? here.apply(request)
-            : everywhere.pass(node, request, STEP_PATIENCE);
-    return answer.thenApply(
-        found -> {
-          if (found.status() == 404) {
+  private CompletableFuture<ApiResponse> call(NodeName node, ApiRequest request) {
+    CompletableFuture<ApiResponse> responseFuture =
+        clusterQueries.isSelf(node)
+            ? localHandler.apply(request)
+            : clusterQueries.forward(node, request, STEP_TIMEOUT);
+    return responseFuture.thenApply(
+        response -> {
+          if (response.status() == 404) {
             throw ApiException.refused(
                 "node " + node + " runs an older version that cannot rotate its key",
                 "restart that node with the current version first");
           }
-          if (found.status() != 200) {
-            Problem problem = Json.parse(found.body(), Problem.class);
+          if (response.status() != 200) {
+            Problem problem = Json.parse(response.body(), Problem.class);
             throw new ApiException(
                 409,
                 "unfinished",
                 "key rotation failed on node " + node + ": " + problem.title(),
-                AGAIN);
+                RETRY_HINT);
           }
-          return found;
+          return response;
         });
   }
 }

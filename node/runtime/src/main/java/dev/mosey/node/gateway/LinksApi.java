@@ -33,225 +33,245 @@ import org.slf4j.LoggerFactory;
  */
 final class LinksApi {
   private static final Logger LOG = LoggerFactory.getLogger(LinksApi.class);
-  private static final Duration PATIENCE = Duration.ofMinutes(2);
+  private static final Duration MEASURE_TIMEOUT = Duration.ofMinutes(2);
   private static final int ROUND_TRIPS = 5;
-  private static final double NANOS = 1e9;
+  private static final double NANOS_PER_SECOND = 1e9;
 
-  private final ActorQueries asking;
+  private final ActorQueries queries;
 
   /** The number of links in one response between nodes. */
-  private static final int PAGE = 100;
+  private static final int PAGE_SIZE = 100;
 
-  private final ClusterQueries everywhere;
+  private final ClusterQueries clusterQueries;
   private final NodeName self;
   private final LinkProbe probe;
   private final GatewaySettings.Links settings;
   private final InstantSource clock;
-  private final Executor blocking;
+  private final Executor blockingExecutor;
 
   /** Concurrent measurements would distort each other. */
-  private final ReentrantLock one = new ReentrantLock();
+  private final ReentrantLock measurementLock = new ReentrantLock();
 
   LinksApi(
-      ActorQueries asking,
-      ClusterQueries everywhere,
+      ActorQueries queries,
+      ClusterQueries clusterQueries,
       NodeName self,
       LinkProbe probe,
       GatewaySettings.Links settings,
       InstantSource clock,
-      Executor blocking) {
-    this.asking = asking;
-    this.everywhere = everywhere;
+      Executor blockingExecutor) {
+    this.queries = queries;
+    this.clusterQueries = clusterQueries;
     this.self = self;
     this.probe = probe;
     this.settings = settings;
     this.clock = clock;
-    this.blocking = blocking;
+    this.blockingExecutor = blockingExecutor;
   }
 
   /**
    * The links to measure. By default, these are the links from this node to all other reachable
    * nodes.
    */
-  private record Wish(String from, List<String> to) {}
+  private record MeasureRequest(String from, List<String> to) {}
 
-  private record Take(String from, Blob blob) {}
+  private record ProbeRequest(String from, Blob blob) {}
 
   void register(Api api) {
-    api.on("GET", "links", (request, none) -> all(request))
-        .on("GET", "local/links", (request, none) -> page(request), "after")
-        .on("POST", "links", (request, none) -> measure(request))
-        .on(
+    api.route("GET", "links", (request, captures) -> listLinks(request))
+        .route("GET", "local/links", (request, captures) -> listLocalPage(request), "after")
+        .route("POST", "links", (request, captures) -> measure(request))
+        .route(
             "GET",
             "local/echo",
-            (request, none) -> CompletableFuture.completedFuture(ApiResponse.ok(Map.of())))
-        .on("POST", "local/probe", (request, none) -> take(request.json(Take.class)));
+            (request, captures) -> CompletableFuture.completedFuture(ApiResponse.ok(Map.of())))
+        .route(
+            "POST",
+            "local/probe",
+            (request, captures) -> receiveProbe(request.parseBody(ProbeRequest.class)));
   }
 
   /**
    * Returns a page of this node's links, sorted by target. The full list may not fit into one
    * response between nodes.
    */
-  private CompletableFuture<ApiResponse> page(ApiRequest request) {
+  private CompletableFuture<ApiResponse> listLocalPage(ApiRequest request) {
     String after = request.text("after").orElse("");
-    return here()
+    return localLinks()
         .thenApply(
             links ->
                 links.stream()
                     .filter(link -> link.to().compareTo(after) > 0)
                     .sorted(Comparator.comparing(LinkView::to))
-                    .limit(PAGE)
+                    .limit(PAGE_SIZE)
                     .toList())
         .thenApply(ApiResponse::ok);
   }
 
-  private CompletableFuture<List<LinkView>> here() {
-    return asking.scheduler(view -> List.copyOf(view.links()));
+  private CompletableFuture<List<LinkView>> localLinks() {
+    return queries.queryScheduler(view -> List.copyOf(view.links()));
   }
 
-  private CompletableFuture<ApiResponse> all(ApiRequest request) {
-    return everywhere
-        .ofAll("/local/links", request.user(), here(), LinkView[].class, PAGE, LinkView::to)
+  private CompletableFuture<ApiResponse> listLinks(ApiRequest request) {
+    return clusterQueries
+        .gather(
+            "/local/links", request.user(), localLinks(), LinkView[].class, PAGE_SIZE, LinkView::to)
         .thenApply(ApiResponse::ok);
   }
 
   private CompletableFuture<ApiResponse> measure(ApiRequest request) {
-    Wish wish = request.body().length == 0 ? new Wish(null, null) : request.json(Wish.class);
-    NodeName from = wish.from() == null ? self : NodeName.of(wish.from());
+    MeasureRequest measureRequest =
+        request.body().length == 0
+            ? new MeasureRequest(null, null)
+            : request.parseBody(MeasureRequest.class);
+    NodeName source = measureRequest.from() == null ? self : NodeName.of(measureRequest.from());
     List<NodeName> targets = new ArrayList<>();
-    if (wish.to() == null) {
-      targets.addAll(others());
-      targets.remove(from);
+    if (measureRequest.to() == null) {
+      targets.addAll(reachablePeers());
+      targets.remove(source);
     } else {
-      wish.to().forEach(name -> targets.add(everywhere.node(NodeName.of(name)).name()));
+      measureRequest
+          .to()
+          .forEach(name -> targets.add(clusterQueries.node(NodeName.of(name)).name()));
     }
-    if (targets.contains(from)) {
-      throw ApiException.badRequest("cannot measure a link from " + from + " to itself", null);
+    if (targets.contains(source)) {
+      throw ApiException.badRequest("cannot measure a link from " + source + " to itself", null);
     }
-    if (!everywhere.isSelf(from)) {
-      return everywhere.pass(from, request, PATIENCE.multipliedBy(Math.max(1, targets.size())));
+    if (!clusterQueries.isSelf(source)) {
+      return clusterQueries.forward(
+          source, request, MEASURE_TIMEOUT.multipliedBy(Math.max(1, targets.size())));
     }
     return CompletableFuture.supplyAsync(
-        () -> ApiResponse.ok(Page.of(targets.stream().map(this::measured).toList())), blocking);
+        () -> ApiResponse.ok(Page.of(targets.stream().map(this::measureLink).toList())),
+        blockingExecutor);
   }
 
-  private List<NodeName> others() {
-    return everywhere.nodes().stream()
-        .filter(node -> node.reachable() && !everywhere.isSelf(node.name()))
+  private List<NodeName> reachablePeers() {
+    return clusterQueries.nodes().stream()
+        .filter(node -> node.reachable() && !clusterQueries.isSelf(node.name()))
         .map(MembershipView.Node::name)
         .toList();
   }
 
   /** Measures one link, reports it to the scheduler and returns the link's updated view. Blocks. */
-  private LinkView measured(NodeName target) {
-    one.lock();
+  private LinkView measureLink(NodeName target) {
+    measurementLock.lock();
     try {
-      double roundTrip = roundTrip(target);
-      LinkProbe.Written written = probe.write(settings.bytes());
-      LinkProbe.Taken taken;
+      double roundTrip = measureRoundTrip(target);
+      LinkProbe.WriteTiming writeResult = probe.measureWrite(settings.bytes());
+      LinkProbe.FetchTiming transferResult;
       try {
-        byte[] body = Json.bytes(new Take(self.value(), written.blob()));
-        ApiRequest question = ApiRequest.parse("POST", "/local/probe", "", null, body);
-        taken = Json.parse(ask(target, question).body(), LinkProbe.Taken.class);
+        byte[] body = Json.bytes(new ProbeRequest(self.value(), writeResult.blob()));
+        ApiRequest request = ApiRequest.parse("POST", "/local/probe", "", null, body);
+        transferResult = Json.parse(call(target, request).body(), LinkProbe.FetchTiming.class);
       } finally {
-        probe.forget(written.blob());
+        probe.delete(writeResult.blob());
       }
       LinkMeasurement link =
           new LinkMeasurement(
               roundTrip,
-              taken.startSeconds(),
-              settings.bytes() / written.seconds(),
-              settings.bytes() / taken.carrySeconds(),
-              settings.bytes() / taken.readSeconds());
+              transferResult.startSeconds(),
+              settings.bytes() / writeResult.seconds(),
+              settings.bytes() / transferResult.carrySeconds(),
+              settings.bytes() / transferResult.readSeconds());
       LOG.info("event=link-measured to={} link={}", target, link);
-      asking.actors().scheduler().tell(new Scheduler.LinkMeasured(target, link));
-      return here().join().stream()
+      queries.actors().scheduler().tell(new Scheduler.LinkMeasured(target, link));
+      return localLinks().join().stream()
           .filter(view -> view.to().equals(target.value()))
           .findFirst()
           .orElseThrow();
     } finally {
-      one.unlock();
+      measurementLock.unlock();
     }
   }
 
-  private double roundTrip(NodeName target) {
+  private double measureRoundTrip(NodeName target) {
     ApiRequest echo = ApiRequest.parse("GET", "/local/echo", "", null, null);
-    ask(target, echo); // Warm up the connection.
+    call(target, echo); // Warm up the connection.
     double[] seconds = new double[ROUND_TRIPS];
     for (int i = 0; i < ROUND_TRIPS; i++) {
-      long begin = System.nanoTime();
-      ask(target, echo);
-      seconds[i] = (System.nanoTime() - begin) / NANOS;
+      long startNanos = System.nanoTime();
+      call(target, echo);
+      seconds[i] = (System.nanoTime() - startNanos) / NANOS_PER_SECOND;
     }
     Arrays.sort(seconds);
     return seconds[ROUND_TRIPS / 2];
   }
 
-  private ApiResponse ask(NodeName target, ApiRequest question) {
+  private ApiResponse call(NodeName target, ApiRequest request) {
     try {
-      ApiResponse answer = everywhere.pass(target, question, PATIENCE).join();
-      if (answer.status() != 200) {
-        throw ApiException.away("cannot measure the link to " + target + " right now", null);
+      ApiResponse response = clusterQueries.forward(target, request, MEASURE_TIMEOUT).join();
+      if (response.status() != 200) {
+        throw ApiException.unavailable("cannot measure the link to " + target + " right now", null);
       }
-      return answer;
-    } catch (CompletionException failed) {
-      throw failed.getCause() instanceof ApiException said ? said : failed;
+      return response;
+    } catch (CompletionException e) {
+      throw e.getCause() instanceof ApiException apiError ? apiError : e;
     }
   }
 
-  private CompletableFuture<ApiResponse> take(Take take) {
+  private CompletableFuture<ApiResponse> receiveProbe(ProbeRequest probeRequest) {
     return CompletableFuture.supplyAsync(
         () -> {
           try {
-            return ApiResponse.ok(probe.take(NodeName.of(take.from()), take.blob()));
-          } catch (CompletionException | IllegalStateException failed) {
-            String why = failed.getCause() == null ? failed.getMessage() : "" + failed.getCause();
-            throw ApiException.away(
-                "node " + self + " cannot receive the test image: " + why, null);
+            return ApiResponse.ok(
+                probe.measureFetch(NodeName.of(probeRequest.from()), probeRequest.blob()));
+          } catch (CompletionException | IllegalStateException e) {
+            String reason = e.getCause() == null ? e.getMessage() : "" + e.getCause();
+            throw ApiException.unavailable(
+                "node " + self + " cannot receive the test image: " + reason, null);
           }
         },
-        blocking);
+        blockingExecutor);
   }
 
   /** Schedules the next background measurement, which reschedules itself. */
-  void refresh(ActorSystem<?> system) {
-    long pause =
-        LinkRefresh.pauseMillis(
-            others().size(), settings.every().toMillis(), settings.pause().toMillis());
-    long jittered = pause / 2 + ThreadLocalRandom.current().nextLong(Math.max(1, pause));
+  void scheduleRefresh(ActorSystem<?> system) {
+    long pauseMillis =
+        LinkRefresh.pollIntervalMillis(
+            reachablePeers().size(),
+            settings.refreshInterval().toMillis(),
+            settings.pause().toMillis());
+    long delayMillis =
+        pauseMillis / 2 + ThreadLocalRandom.current().nextLong(Math.max(1, pauseMillis));
     system
         .scheduler()
         .scheduleOnce(
-            Duration.ofMillis(jittered),
+            Duration.ofMillis(delayMillis),
             () -> {
               try {
-                next();
-              } catch (RuntimeException later) {
-                LOG.debug("event=link-not-measured", later);
+                measureNextDueLink();
+              } catch (RuntimeException e) {
+                LOG.debug("event=link-not-measured", e);
               }
-              refresh(system);
+              scheduleRefresh(system);
             },
             system.executionContext());
   }
 
-  private void next() {
-    here()
+  private void measureNextDueLink() {
+    localLinks()
         .thenAcceptAsync(
-            known -> {
-              Map<NodeName, Long> measured = new HashMap<>();
-              known.forEach(
+            links -> {
+              Map<NodeName, Long> measuredAtMillis = new HashMap<>();
+              links.forEach(
                   link -> {
                     if (link.measuredAt() != null) {
-                      measured.put(NodeName.of(link.to()), link.measuredAt().toEpochMilli());
+                      measuredAtMillis.put(
+                          NodeName.of(link.to()), link.measuredAt().toEpochMilli());
                     }
                   });
-              LinkRefresh.due(measured, others(), clock.millis(), settings.every().toMillis())
-                  .ifPresent(this::measured);
+              LinkRefresh.nextDue(
+                      measuredAtMillis,
+                      reachablePeers(),
+                      clock.millis(),
+                      settings.refreshInterval().toMillis())
+                  .ifPresent(this::measureLink);
             },
-            blocking)
+            blockingExecutor)
         .exceptionally(
-            failed -> {
-              LOG.debug("event=link-not-measured", failed);
+            e -> {
+              LOG.debug("event=link-not-measured", e);
               return null;
             });
   }

@@ -16,63 +16,69 @@ import java.util.concurrent.Executor;
  * the same interval.
  */
 final class LoadHistoryApi {
-  private static final Duration STEP = Duration.ofSeconds(15);
-  private static final Duration KEPT = Duration.ofHours(6);
+  private static final Duration SAMPLE_INTERVAL = Duration.ofSeconds(15);
+  private static final Duration RETENTION = Duration.ofHours(6);
 
   /** How often task usage is written to disk. */
-  private static final Duration USAGE_WRITTEN = Duration.ofMinutes(1);
+  private static final Duration USAGE_FLUSH_INTERVAL = Duration.ofMinutes(1);
 
-  private final ActorQueries asking;
+  private final ActorQueries queries;
   private final TaskUsageHistories usage;
   private final InstantSource clock;
-  private final LoadHistory curves = new LoadHistory((int) KEPT.dividedBy(STEP));
+  private final LoadHistory history = new LoadHistory((int) RETENTION.dividedBy(SAMPLE_INTERVAL));
 
-  private final LoadHistoryFile kept;
-  private final Executor blocking;
+  private final LoadHistoryFile historyFile;
+  private final Executor blockingExecutor;
 
   /** Loads the existing history from the data directory. */
   LoadHistoryApi(
-      ActorQueries asking,
+      ActorQueries queries,
       TaskUsageHistories usage,
       InstantSource clock,
-      Path data,
-      Executor blocking) {
-    this.asking = asking;
+      Path dataDirectory,
+      Executor blockingExecutor) {
+    this.queries = queries;
     this.usage = usage;
     this.clock = clock;
-    this.blocking = blocking;
-    this.kept = new LoadHistoryFile(data.resolve("curves"), STEP, KEPT);
-    kept.read(clock.millis() / 1000).forEach(curves::add);
+    this.blockingExecutor = blockingExecutor;
+    this.historyFile =
+        new LoadHistoryFile(dataDirectory.resolve("curves"), SAMPLE_INTERVAL, RETENTION);
+    historyFile.read(clock.millis() / 1000).forEach(history::add);
   }
 
   /** Registers the route and starts sampling. */
   void register(Api api) {
-    api.on("GET", "curves", (request, none) -> CompletableFuture.completedFuture(columns()));
-    asking
+    api.route("GET", "curves", (request, captures) -> CompletableFuture.completedFuture(columns()));
+    queries
         .system()
         .scheduler()
         .scheduleWithFixedDelay(
-            Duration.ofSeconds(1), STEP, this::take, asking.system().executionContext());
-    asking
+            Duration.ofSeconds(1),
+            SAMPLE_INTERVAL,
+            this::sample,
+            queries.system().executionContext());
+    queries
         .system()
         .scheduler()
         .scheduleWithFixedDelay(
-            USAGE_WRITTEN,
-            USAGE_WRITTEN,
-            () -> blocking.execute(usage::keep),
-            asking.system().executionContext());
+            USAGE_FLUSH_INTERVAL,
+            USAGE_FLUSH_INTERVAL,
+            () -> blockingExecutor.execute(usage::flush),
+            queries.system().executionContext());
   }
 
-  private void take() {
-    asking.loads(view -> List.copyOf(view.reports())).thenAcceptAsync(this::add, blocking);
-    asking.home(HomeView::guests).thenAccept(usage::add);
+  private void sample() {
+    queries
+        .queryLoads(view -> List.copyOf(view.reports()))
+        .thenAcceptAsync(this::add, blockingExecutor);
+    queries.queryHome(HomeView::guests).thenAccept(usage::add);
   }
 
   private synchronized void add(List<LoadReport> reports) {
-    kept.write(curves.add(clock.millis(), reports));
+    historyFile.write(history.add(clock.millis(), reports));
   }
 
   private synchronized ApiResponse columns() {
-    return ApiResponse.ok(curves.columns());
+    return ApiResponse.ok(history.columns());
   }
 }

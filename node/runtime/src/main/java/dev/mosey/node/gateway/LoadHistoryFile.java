@@ -22,54 +22,60 @@ import org.slf4j.LoggerFactory;
  */
 final class LoadHistoryFile {
   private static final Logger LOG = LoggerFactory.getLogger(LoadHistoryFile.class);
-  private static final int FIGURES = 3 * Long.BYTES + Double.BYTES + Integer.BYTES;
-  private static final int SIZE = FIGURES + Integer.BYTES;
+  private static final int PAYLOAD_BYTES = 3 * Long.BYTES + Double.BYTES + Integer.BYTES;
+  private static final int SLOT_BYTES = PAYLOAD_BYTES + Integer.BYTES;
 
   private final Path file;
   private final long stepSeconds;
-  private final int places;
-  private boolean fails;
+  private final int slotCount;
+  private boolean isFailing;
 
-  LoadHistoryFile(Path file, Duration step, Duration kept) {
+  LoadHistoryFile(Path file, Duration step, Duration retention) {
     this.file = file;
     this.stepSeconds = step.toSeconds();
-    this.places = (int) kept.dividedBy(step);
+    this.slotCount = (int) retention.dividedBy(step);
   }
 
   /** Returns the points within the retention period, oldest first. */
   List<Point> read(long nowSeconds) {
     List<Point> points = new ArrayList<>();
     try {
-      ByteBuffer all = ByteBuffer.wrap(Files.exists(file) ? Files.readAllBytes(file) : new byte[0]);
-      while (all.remaining() >= SIZE) {
-        int sum = sum(all.slice(all.position(), FIGURES));
+      ByteBuffer buffer =
+          ByteBuffer.wrap(Files.exists(file) ? Files.readAllBytes(file) : new byte[0]);
+      while (buffer.remaining() >= SLOT_BYTES) {
+        int checksum = checksum(buffer.slice(buffer.position(), PAYLOAD_BYTES));
         Point point =
-            new Point(all.getLong(), all.getDouble(), all.getLong(), all.getLong(), all.getInt());
-        boolean recent =
+            new Point(
+                buffer.getLong(),
+                buffer.getDouble(),
+                buffer.getLong(),
+                buffer.getLong(),
+                buffer.getInt());
+        boolean isRecent =
             point.atSeconds() <= nowSeconds
-                && point.atSeconds() > nowSeconds - places * stepSeconds;
-        if (all.getInt() == sum && recent) {
+                && point.atSeconds() > nowSeconds - slotCount * stepSeconds;
+        if (buffer.getInt() == checksum && isRecent) {
           points.add(point);
         }
       }
-    } catch (IOException unreadable) {
-      failed(unreadable);
+    } catch (IOException e) {
+      logFailure(e);
     }
     points.sort(Comparator.comparingLong(Point::atSeconds));
     return points;
   }
 
   void write(Point point) {
-    ByteBuffer place = ByteBuffer.allocate(SIZE);
-    place.putLong(point.atSeconds()).putDouble(point.load());
-    place.putLong(point.running()).putLong(point.waiting()).putInt(point.nodes());
-    place.putInt(sum(place.slice(0, FIGURES))).flip();
+    ByteBuffer slot = ByteBuffer.allocate(SLOT_BYTES);
+    slot.putLong(point.atSeconds()).putDouble(point.load());
+    slot.putLong(point.running()).putLong(point.waiting()).putInt(point.nodes());
+    slot.putInt(checksum(slot.slice(0, PAYLOAD_BYTES))).flip();
     try (FileChannel channel =
         FileChannel.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
-      channel.write(place, point.atSeconds() / stepSeconds % places * SIZE);
-      fails = false;
-    } catch (IOException full) {
-      failed(full);
+      channel.write(slot, point.atSeconds() / stepSeconds % slotCount * SLOT_BYTES);
+      isFailing = false;
+    } catch (IOException e) {
+      logFailure(e);
     }
   }
 
@@ -77,16 +83,16 @@ final class LoadHistoryFile {
    * Logs only the first of consecutive failures, because running jobs does not depend on the
    * history.
    */
-  private void failed(IOException failure) {
-    if (!fails) {
+  private void logFailure(IOException failure) {
+    if (!isFailing) {
       LOG.warn("event=curves-not-kept reason=\"{}\"", failure.toString());
     }
-    fails = true;
+    isFailing = true;
   }
 
-  private static int sum(ByteBuffer figures) {
+  private static int checksum(ByteBuffer payload) {
     CRC32C crc = new CRC32C();
-    crc.update(figures);
+    crc.update(payload);
     return (int) crc.getValue();
   }
 }

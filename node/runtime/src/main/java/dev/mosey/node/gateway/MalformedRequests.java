@@ -23,7 +23,7 @@ public final class MalformedRequests extends ParsingErrorHandler {
       StatusCode status, ErrorInfo error, LoggingAdapter log, ServerSettings settings) {
     String line = error.summary().lines().findFirst().orElse("").replace("`", "");
     String title = "malformed HTTP request: " + line;
-    return HttpServer.problem(
+    return HttpServer.problemResponse(
         Problem.of(
             status.intValue(),
             "malformed",

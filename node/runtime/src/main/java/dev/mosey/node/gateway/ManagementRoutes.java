@@ -16,23 +16,23 @@ import org.apache.pekko.management.javadsl.PekkoManagement;
  * when this node rejoins after being removed. While there is no such system, the response is 503.
  */
 final class ManagementRoutes implements Function<HttpRequest, CompletionStage<HttpResponse>> {
-  private final ActorSystem<?> server;
-  private final Supplier<ActorSystem<?>> cluster;
-  private ActorSystem<?> served;
+  private final ActorSystem<?> serverSystem;
+  private final Supplier<ActorSystem<?>> clusterSystem;
+  private ActorSystem<?> cachedSystem;
   private Function<HttpRequest, CompletionStage<HttpResponse>> routes;
 
-  ManagementRoutes(ActorSystem<?> server, Supplier<ActorSystem<?>> cluster) {
-    this.server = server;
-    this.cluster = cluster;
+  ManagementRoutes(ActorSystem<?> serverSystem, Supplier<ActorSystem<?>> clusterSystem) {
+    this.serverSystem = serverSystem;
+    this.clusterSystem = clusterSystem;
   }
 
   @Override
   public CompletionStage<HttpResponse> apply(HttpRequest request) throws Exception {
-    ActorSystem<?> system = cluster.get();
+    ActorSystem<?> system = clusterSystem.get();
     if (system == null || system.getWhenTerminated().toCompletableFuture().isDone()) {
-      request.discardEntityBytes(server);
+      request.discardEntityBytes(serverSystem);
       return CompletableFuture.completedStage(
-          HttpServer.problem(
+          HttpServer.problemResponse(
                   Problem.of(
                       503, "not_ready", "the node has not joined a cluster yet", "try again later"))
               .withStatus(StatusCodes.SERVICE_UNAVAILABLE));
@@ -42,8 +42,8 @@ final class ManagementRoutes implements Function<HttpRequest, CompletionStage<Ht
 
   private synchronized Function<HttpRequest, CompletionStage<HttpResponse>> routesOf(
       ActorSystem<?> system) {
-    if (served != system) {
-      served = system;
+    if (cachedSystem != system) {
+      cachedSystem = system;
       routes = PekkoManagement.get(system).getRoutes().function(system);
     }
     return routes;

@@ -33,32 +33,34 @@ record MatchingFiles(Users users, String user, Path directory, List<String> patt
    * The search stops after this many files, so a broad {@code **} pattern may yield a partial
    * result.
    */
-  private static final int LOOKED_AT_MOST = 20_000;
+  private static final int VISITED_FILES_MAX = 20_000;
 
   /** A matching file, named relative to the directory. */
-  record Named(String name, long bytes, Instant modified) {}
+  record FileEntry(String name, long bytes, Instant modified) {}
 
   /** Returns the matching files modified at or after the given time, newest first. */
-  List<Named> since(Instant begun) {
-    List<Named> found = new ArrayList<>();
-    int[] left = {LOOKED_AT_MOST};
+  List<FileEntry> modifiedSince(Instant since) {
+    List<FileEntry> entries = new ArrayList<>();
+    int[] remainingVisits = {VISITED_FILES_MAX};
     try {
-      users.run(user, () -> find(begun, found, left));
+      users.runAs(user, () -> find(since, entries, remainingVisits));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
-    found.sort(Comparator.comparing(Named::modified).reversed().thenComparing(Named::name));
-    return found;
+    entries.sort(
+        Comparator.comparing(FileEntry::modified).reversed().thenComparing(FileEntry::name));
+    return entries;
   }
 
-  private void find(Instant begun, List<Named> found, int[] left) throws IOException {
+  private void find(Instant since, List<FileEntry> entries, int[] remainingVisits)
+      throws IOException {
     if (!patterns.isEmpty() && Files.isDirectory(directory)) {
       Files.walkFileTree(
           directory,
           new SimpleFileVisitor<>() {
             @Override
             public FileVisitResult preVisitDirectory(Path path, BasicFileAttributes attributes) {
-              return path.equals(directory) || mayHoldOne(directory.relativize(path))
+              return path.equals(directory) || mayContainMatch(directory.relativize(path))
                   ? FileVisitResult.CONTINUE
                   : FileVisitResult.SKIP_SUBTREE;
             }
@@ -67,14 +69,16 @@ record MatchingFiles(Users users, String user, Path directory, List<String> patt
             public FileVisitResult visitFile(Path path, BasicFileAttributes attributes) {
               Path name = directory.relativize(path);
               Instant modified = attributes.lastModifiedTime().toInstant();
-              if (attributes.isRegularFile() && isNamed(name) && !modified.isBefore(begun)) {
-                found.add(new Named(name.toString(), attributes.size(), modified));
+              if (attributes.isRegularFile() && matches(name) && !modified.isBefore(since)) {
+                entries.add(new FileEntry(name.toString(), attributes.size(), modified));
               }
-              return left[0]-- > 0 ? FileVisitResult.CONTINUE : FileVisitResult.TERMINATE;
+              return remainingVisits[0]-- > 0
+                  ? FileVisitResult.CONTINUE
+                  : FileVisitResult.TERMINATE;
             }
 
             @Override
-            public FileVisitResult visitFileFailed(Path path, IOException goneOrForbidden) {
+            public FileVisitResult visitFileFailed(Path path, IOException e) {
               return FileVisitResult.CONTINUE;
             }
           });
@@ -82,10 +86,10 @@ record MatchingFiles(Users users, String user, Path directory, List<String> patt
   }
 
   /** Returns true if a pattern matches the path or one of its parents. */
-  private boolean isNamed(Path name) {
-    for (Path part = name; part != null; part = part.getParent()) {
-      Path at = part;
-      if (patterns.stream().anyMatch(pattern -> matcher(pattern).matches(at))) {
+  private boolean matches(Path name) {
+    for (Path ancestor = name; ancestor != null; ancestor = ancestor.getParent()) {
+      Path candidate = ancestor;
+      if (patterns.stream().anyMatch(pattern -> matcher(pattern).matches(candidate))) {
         return true;
       }
     }
@@ -96,14 +100,14 @@ record MatchingFiles(Users users, String user, Path directory, List<String> patt
    * Returns false if no pattern can match inside the subdirectory, so that large directories can be
    * skipped.
    */
-  private boolean mayHoldOne(Path below) {
-    return isNamed(below)
+  private boolean mayContainMatch(Path subdirectory) {
+    return matches(subdirectory)
         || patterns.stream()
             .anyMatch(
                 pattern ->
                     pattern.contains("**")
-                        || pattern.chars().filter(sign -> sign == '/').count()
-                            >= below.getNameCount());
+                        || pattern.chars().filter(character -> character == '/').count()
+                            >= subdirectory.getNameCount());
   }
 
   private static PathMatcher matcher(String pattern) {
@@ -111,29 +115,29 @@ record MatchingFiles(Users users, String user, Path directory, List<String> patt
   }
 
   /** Reads a chunk of a matching file, or returns empty if there is no such file. */
-  Optional<OutputPart> part(String name, long offset, int most) {
+  Optional<OutputPart> readChunk(String name, long offset, int maxBytes) {
     try {
-      return users.as(user, () -> read(name, offset, most));
-    } catch (InvalidPathException none) {
+      return users.callAs(user, () -> read(name, offset, maxBytes));
+    } catch (InvalidPathException e) {
       return Optional.empty();
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
   }
 
-  private Optional<OutputPart> read(String name, long offset, int most) throws IOException {
+  private Optional<OutputPart> read(String name, long offset, int maxBytes) throws IOException {
     Path path = directory.resolve(name).normalize();
     if (!path.startsWith(directory)
-        || !isNamed(directory.relativize(path))
+        || !matches(directory.relativize(path))
         || !Files.isRegularFile(path)
         || !path.toRealPath().startsWith(directory.toRealPath())) {
       return Optional.empty();
     }
     try (SeekableByteChannel file = Files.newByteChannel(path)) {
-      ByteBuffer part = ByteBuffer.allocate(Math.clamp(file.size() - offset, 0, most));
+      ByteBuffer buffer = ByteBuffer.allocate(Math.clamp(file.size() - offset, 0, maxBytes));
       file.position(offset);
-      while (part.hasRemaining() && file.read(part) >= 0) {}
-      byte[] bytes = java.util.Arrays.copyOf(part.array(), part.position());
+      while (buffer.hasRemaining() && file.read(buffer) >= 0) {}
+      byte[] bytes = java.util.Arrays.copyOf(buffer.array(), buffer.position());
       return Optional.of(new OutputPart(offset, file.size(), "", false, 0, bytes));
     }
   }

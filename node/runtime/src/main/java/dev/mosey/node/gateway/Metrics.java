@@ -14,65 +14,71 @@ import java.util.function.Supplier;
  */
 final class Metrics {
   /** Scrapers time out after a few seconds, and a partial result is better than none. */
-  private static final Duration PATIENCE = Duration.ofSeconds(2);
+  private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(2);
 
-  private final ActorQueries asking;
-  private final Gateway.Parts parts;
+  private final ActorQueries queries;
+  private final Gateway.Dependencies dependencies;
   private final Api api;
-  private final RequestTimer requests;
+  private final RequestTimer requestTimer;
   private final Health health;
-  private final Supplier<CompletableFuture<Home.Condition>> books;
-  private final Supplier<Map<String, Double>> more;
+  private final Supplier<CompletableFuture<Home.Status>> homeCondition;
+  private final Supplier<Map<String, Double>> extraMetrics;
 
-  /** {@code more} supplies additional metrics that need no actor query. */
+  /** {@code extraMetrics} supplies additional metrics that need no actor query. */
   Metrics(
-      ActorQueries asking,
-      Gateway.Parts parts,
+      ActorQueries queries,
+      Gateway.Dependencies dependencies,
       Api api,
-      RequestTimer requests,
+      RequestTimer requestTimer,
       Health health,
-      Supplier<CompletableFuture<Home.Condition>> books,
-      Supplier<Map<String, Double>> more) {
-    this.asking = asking.timeout().compareTo(PATIENCE) < 0 ? asking : asking.within(PATIENCE);
-    this.parts = parts;
+      Supplier<CompletableFuture<Home.Status>> homeCondition,
+      Supplier<Map<String, Double>> extraMetrics) {
+    this.queries =
+        queries.timeout().compareTo(QUERY_TIMEOUT) < 0
+            ? queries
+            : queries.withTimeout(QUERY_TIMEOUT);
+    this.dependencies = dependencies;
     this.api = api;
-    this.requests = requests;
+    this.requestTimer = requestTimer;
     this.health = health;
-    this.books = books;
-    this.more = more;
+    this.homeCondition = homeCondition;
+    this.extraMetrics = extraMetrics;
   }
 
   /** Returns all metrics in the Prometheus text format. */
-  CompletableFuture<String> text() {
+  CompletableFuture<String> scrape() {
     Map<String, Double> values = new TreeMap<>();
     values.put("mosey_up", 1.0);
-    MembershipView cluster = parts.cluster().view();
+    MembershipView cluster = dependencies.cluster().view();
     values.put("mosey_members", (double) cluster.members().size());
     values.put("mosey_members_unreachable", (double) cluster.unreachable().size());
-    api.counts()
+    api.requestCounts()
         .forEach(
-            (entry, count) ->
+            (route, count) ->
                 values.put(
-                    PrometheusText.with("mosey_requests_total", "entry", entry), (double) count));
-    values.putAll(more.get());
-    values.putAll(requests.samples());
+                    PrometheusText.withLabel("mosey_requests_total", "entry", route),
+                    (double) count));
+    values.putAll(extraMetrics.get());
+    values.putAll(requestTimer.samples());
     values.putAll(JvmMetrics.sample());
-    CompletableFuture<Map<String, Double>> loads = asking.loads(view -> Map.copyOf(view.metrics()));
+    CompletableFuture<Map<String, Double>> loads =
+        queries.queryLoads(view -> Map.copyOf(view.metrics()));
     CompletableFuture<Map<String, Double>> scheduler =
-        asking.scheduler(view -> Map.copyOf(view.metrics()));
-    CompletableFuture<Map<String, Double>> home = asking.home(view -> Map.copyOf(view.metrics()));
+        queries.queryScheduler(view -> Map.copyOf(view.metrics()));
+    CompletableFuture<Map<String, Double>> home =
+        queries.queryHome(view -> Map.copyOf(view.metrics()));
     CompletableFuture<Map<String, Double>> latencies =
-        asking.ask(asking.actors().home(), Home.GetLatencies::new);
-    return orNothing(loads)
-        .thenCombine(orNothing(scheduler), Metrics::together)
-        .thenCombine(orNothing(home), Metrics::together)
-        .thenCombine(orNothing(latencies), Metrics::together)
-        .thenCombine(orNothing(condition()), Metrics::together)
-        .thenApply(figures -> PrometheusText.render(together(values, figures)));
+        queries.ask(queries.actors().home(), Home.GetLatencies::new);
+    return emptyOnFailure(loads)
+        .thenCombine(emptyOnFailure(scheduler), Metrics::merge)
+        .thenCombine(emptyOnFailure(home), Metrics::merge)
+        .thenCombine(emptyOnFailure(latencies), Metrics::merge)
+        .thenCombine(emptyOnFailure(healthMetrics()), Metrics::merge)
+        .thenApply(samples -> PrometheusText.render(merge(values, samples)));
   }
 
-  private CompletableFuture<Map<String, Double>> condition() {
-    return books
+  private CompletableFuture<Map<String, Double>> healthMetrics() {
+    return homeCondition
         .get()
         .thenApply(
             condition ->
@@ -81,21 +87,21 @@ final class Metrics {
                     condition.open() ? 1.0 : 0.0,
                     "mosey_home_pending_requests",
                     (double) condition.pending()))
-        .exceptionally(silent -> Map.of("mosey_books_open", 0.0))
+        .exceptionally(failure -> Map.of("mosey_books_open", 0.0))
         .thenCombine(
             health.ready(),
-            (figures, ready) ->
-                together(figures, Map.of("mosey_ready", ready.status() == 200 ? 1.0 : 0.0)));
+            (samples, readiness) ->
+                merge(samples, Map.of("mosey_ready", readiness.status() == 200 ? 1.0 : 0.0)));
   }
 
-  private static CompletableFuture<Map<String, Double>> orNothing(
-      CompletableFuture<Map<String, Double>> figures) {
-    return figures.exceptionally(silent -> Map.of());
+  private static CompletableFuture<Map<String, Double>> emptyOnFailure(
+      CompletableFuture<Map<String, Double>> samples) {
+    return samples.exceptionally(failure -> Map.of());
   }
 
-  private static Map<String, Double> together(Map<String, Double> some, Map<String, Double> more) {
-    Map<String, Double> all = new TreeMap<>(some);
-    all.putAll(more);
-    return all;
+  private static Map<String, Double> merge(Map<String, Double> first, Map<String, Double> second) {
+    Map<String, Double> merged = new TreeMap<>(first);
+    merged.putAll(second);
+    return merged;
   }
 }

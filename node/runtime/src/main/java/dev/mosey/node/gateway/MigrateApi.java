@@ -28,195 +28,204 @@ import java.util.function.Predicate;
  * on the new location.
  */
 final class MigrateApi {
-  private static final Duration MOVE_PATIENCE = Duration.ofSeconds(60);
+  private static final Duration MOVE_TIMEOUT = Duration.ofSeconds(60);
 
   /** How long to wait for a task that is starting or migrating to settle on a host. */
-  private static final Duration SETTLE_PATIENCE = Duration.ofSeconds(6);
+  private static final Duration SETTLE_TIMEOUT = Duration.ofSeconds(6);
 
   private static final int CONFLICT = 409;
   private static final String NOT_SETTLED = "not_settled";
 
   /** Refusals that are worth retrying, because load reports lag by a few seconds. */
-  private static final Set<StayReason> PASSING =
+  private static final Set<StayReason> TRANSIENT_REASONS =
       EnumSet.of(StayReason.NOT_SETTLED, StayReason.NO_ROOM, StayReason.NO_FRESH_PEER);
 
-  private static final Set<String> ON_ITS_WAY = Set.of("starting", "moving");
+  private static final Set<String> IN_TRANSIT_STATES = Set.of("starting", "moving");
 
   /** The request body. {@code wait} has no effect on a migration, which is always awaited. */
-  private record Wish(String target, @JsonProperty("wait") Boolean waits) {}
+  private record MigrateRequest(String target, @JsonProperty("wait") Boolean waits) {}
 
   /** The response to one migration request, and the attempt number of the task when it was sent. */
-  private record Attempt(ApiResponse answer, int incarnation) {}
+  private record Attempt(ApiResponse response, int incarnation) {}
 
-  private final ActorQueries asking;
+  private final ActorQueries queries;
   private final NodeName self;
   private final JobReader reader;
-  private final ClusterQueries everywhere;
+  private final ClusterQueries clusterQueries;
   private final InstantSource clock;
-  private final ProcessFollower changes;
-  private final FreezeApi freezing;
+  private final ProcessFollower follower;
+  private final FreezeApi freezeApi;
 
   MigrateApi(
-      ActorQueries asking,
+      ActorQueries queries,
       NodeName self,
       JobReader reader,
-      ClusterQueries everywhere,
+      ClusterQueries clusterQueries,
       InstantSource clock) {
-    this.asking = asking.within(MOVE_PATIENCE);
+    this.queries = queries.withTimeout(MOVE_TIMEOUT);
     this.self = self;
     this.reader = reader;
-    this.everywhere = everywhere;
+    this.clusterQueries = clusterQueries;
     this.clock = clock;
-    this.changes = new ProcessFollower(asking);
-    this.freezing = new FreezeApi(asking, reader);
+    this.follower = new ProcessFollower(queries);
+    this.freezeApi = new FreezeApi(queries, reader);
   }
 
   void register(Api api) {
-    api.on("POST", "processes/*/migrate", (request, id) -> migrate(request, id.getFirst()))
-        .on(
+    api.route(
+            "POST",
+            "processes/*/migrate",
+            (request, captures) -> migrate(request, captures.getFirst()))
+        .route(
             "POST",
             "local/processes/*/migrate",
-            (request, id) -> migrateHere(request, ProcessId.parse(id.getFirst())));
+            (request, captures) -> migrateLocalTask(request, ProcessId.parse(captures.getFirst())));
   }
 
-  private CompletableFuture<ApiResponse> migrate(ApiRequest request, String text) {
-    TaskSelection id = TaskSelection.parse(text);
-    Wish wish = request.json(Wish.class);
-    check(wish);
-    if (!everywhere.isSelf(id.job().home())) {
-      return everywhere.pass(
-          id.job().home(), request, MOVE_PATIENCE.plus(SETTLE_PATIENCE.multipliedBy(2)));
+  private CompletableFuture<ApiResponse> migrate(ApiRequest request, String idText) {
+    TaskSelection id = TaskSelection.parse(idText);
+    MigrateRequest migrateRequest = request.parseBody(MigrateRequest.class);
+    validateTarget(migrateRequest);
+    if (!clusterQueries.isSelf(id.job().home())) {
+      return clusterQueries.forward(
+          id.job().home(), request, MOVE_TIMEOUT.plus(SETTLE_TIMEOUT.multipliedBy(2)));
     }
-    if (FreezeApi.WORDS.contains(wish.target())) {
-      return freezing.carryOut(wish.target(), id, text, !Boolean.FALSE.equals(wish.waits()));
+    if (FreezeApi.ACTIONS.contains(migrateRequest.target())) {
+      return freezeApi.execute(
+          migrateRequest.target(), id, idText, !Boolean.FALSE.equals(migrateRequest.waits()));
     }
-    return changes
-        .until(
-            id.process(),
-            () -> attempt(request, id, text),
-            tried ->
-                tried.answer().status() != CONFLICT
-                    || !NOT_SETTLED.equals(Json.parse(tried.answer().body(), Problem.class).code()),
-            System.nanoTime() + SETTLE_PATIENCE.toNanos())
+    return follower
+        .await(
+            id.processId(),
+            () -> tryMigrate(request, id, idText),
+            attempt ->
+                attempt.response().status() != CONFLICT
+                    || !NOT_SETTLED.equals(
+                        Json.parse(attempt.response().body(), Problem.class).code()),
+            System.nanoTime() + SETTLE_TIMEOUT.toNanos())
         .thenCompose(
-            tried ->
-                tried.answer().status() >= 400
-                    ? CompletableFuture.completedFuture(tried.answer())
-                    : arrived(id, text, tried));
+            attempt ->
+                attempt.response().status() >= 400
+                    ? CompletableFuture.completedFuture(attempt.response())
+                    : awaitArrival(id, idText, attempt));
   }
 
   /**
    * After the source has handed the task over, waits for the task to run again and returns the
    * final response.
    */
-  private CompletableFuture<ApiResponse> arrived(TaskSelection id, String text, Attempt moved) {
-    String to = Json.parse(moved.answer().body(), MigrateResult.class).to();
-    return settled(
+  private CompletableFuture<ApiResponse> awaitArrival(
+      TaskSelection id, String idText, Attempt attempt) {
+    String targetName = Json.parse(attempt.response().body(), MigrateResult.class).to();
+    return awaitSettled(
             id,
-            text,
+            idText,
             job ->
                 !"waiting".equals(job.state())
-                    && (!"running".equals(job.state()) || job.incarnation() > moved.incarnation()))
+                    && (!"running".equals(job.state())
+                        || job.incarnation() > attempt.incarnation()))
         .thenApply(
             job -> {
-              boolean isBack = job.reason() != null && !to.equals(job.host());
-              return isBack
+              boolean hasFailed = job.reason() != null && !targetName.equals(job.host());
+              return hasFailed
                   ? ApiResponse.of(
                       ApiException.refused(
-                              text + " did not migrate: " + job.reason(),
-                              "run 'mosq why " + text + "' for details")
+                              idText + " did not migrate: " + job.reason(),
+                              "run 'mosq why " + idText + "' for details")
                           .problem())
-                  : moved.answer();
+                  : attempt.response();
             });
   }
 
   /** Sends one migration request to the task's current host. */
-  private CompletableFuture<Attempt> attempt(ApiRequest request, TaskSelection id, String text) {
-    return settled(id, text, job -> !mayBeginInAMoment(job))
+  private CompletableFuture<Attempt> tryMigrate(
+      ApiRequest request, TaskSelection id, String idText) {
+    return awaitSettled(id, idText, job -> !mayStartSoon(job))
         .thenCompose(
             job -> {
               if (!"running".equals(job.state())) {
                 throw new ApiException(
                     CONFLICT,
                     "not_running",
-                    "cannot migrate " + text + ": it is " + job.state() + ", not running",
+                    "cannot migrate " + idText + ": it is " + job.state() + ", not running",
                     "frozen".equals(job.state())
-                        ? "run 'migrate " + text + " continue' to resume it"
+                        ? "run 'migrate " + idText + " continue' to resume it"
                         : "only running tasks can migrate");
               }
               if ("never".equals(job.move())) {
-                throw neverMoves(text, job);
+                throw migrationDisabled(idText, job);
               }
-              String lost = "restart".equals(job.move()) ? lostBy(job) : null;
-              return moved(request, text, NodeName.of(job.host()))
-                  .thenApply(answer -> lost == null ? answer : beginsAgain(answer, lost))
-                  .thenApply(answer -> new Attempt(answer, job.incarnation()));
+              String lostWork = "restart".equals(job.move()) ? describeLostWork(job) : null;
+              return sendToHost(request, idText, NodeName.of(job.host()))
+                  .thenApply(
+                      response -> lostWork == null ? response : withRestartNote(response, lostWork))
+                  .thenApply(response -> new Attempt(response, job.incarnation()));
             })
-        .exceptionally(failure -> new Attempt(refusal(failure), 0));
+        .exceptionally(failure -> new Attempt(errorResponse(failure), 0));
   }
 
   /**
    * Returns true for a pending job that was just submitted. A submit returns before placement, and
    * a script may request a migration right away.
    */
-  private boolean mayBeginInAMoment(JobView job) {
+  private boolean mayStartSoon(JobView job) {
     return "waiting".equals(job.state())
-        && job.submitted().plus(SETTLE_PATIENCE).isAfter(clock.instant());
+        && job.submitted().plus(SETTLE_TIMEOUT).isAfter(clock.instant());
   }
 
   /**
    * Builds the error for a job with migration disabled, including the work that a restart would
    * lose.
    */
-  private ApiException neverMoves(String text, JobView job) {
+  private ApiException migrationDisabled(String idText, JobView job) {
     return ApiException.refused(
         "migration is off for "
-            + text
+            + idText
             + ": on another node it would restart from the beginning"
-            + lostBy(job),
+            + describeLostWork(job),
         "submit it with --move live to migrate it while it runs; --move checkpoint is for programs"
             + " that save their own state, and --move restart starts it over");
   }
 
   /** Returns a message suffix with the run time that a restart would lose. */
-  private String lostBy(JobView job) {
+  private String describeLostWork(JobView job) {
     return job.started() == null
         ? ""
         : ", losing " + Duration.between(job.started(), clock.instant()).toSeconds() + " s of work";
   }
 
   /** Adds the cost of restarting to a successful migration response. */
-  static ApiResponse beginsAgain(ApiResponse answer, String lost) {
-    if (answer.status() >= 400) {
-      return answer;
+  static ApiResponse withRestartNote(ApiResponse response, String lostWork) {
+    if (response.status() >= 400) {
+      return response;
     }
-    MigrateResult moved = Json.parse(answer.body(), MigrateResult.class);
+    MigrateResult result = Json.parse(response.body(), MigrateResult.class);
     return ApiResponse.ok(
         new MigrateResult(
-            moved.id(),
-            moved.from(),
-            moved.to(),
-            moved.moved(),
-            moved.pauseSeconds(),
-            moved.message() + "; it restarts from the beginning" + lost,
-            moved.bytes()));
+            result.id(),
+            result.from(),
+            result.to(),
+            result.moved(),
+            result.pauseSeconds(),
+            result.message() + "; it restarts from the beginning" + lostWork,
+            result.bytes()));
   }
 
-  private static ApiResponse refusal(Throwable failure) {
+  private static ApiResponse errorResponse(Throwable failure) {
     Throwable cause = failure.getCause() == null ? failure : failure.getCause();
-    if (cause instanceof ApiException refused) {
-      return ApiResponse.of(refused.problem());
+    if (cause instanceof ApiException apiError) {
+      return ApiResponse.of(apiError.problem());
     }
     throw new CompletionException(cause);
   }
 
-  private void check(Wish wish) {
-    switch (wish.target() == null ? "" : wish.target()) {
+  private void validateTarget(MigrateRequest migrateRequest) {
+    switch (migrateRequest.target() == null ? "" : migrateRequest.target()) {
       case "" ->
           throw ApiException.badRequest(
               "no migration target given", "specify a node name, 'home' or 'out'");
       case "home", "out", "freeze", "continue", "checkpoint", "chkstop", "chkexit" -> {}
-      default -> everywhere.node(NodeName.of(wish.target()));
+      default -> clusterQueries.node(NodeName.of(migrateRequest.target()));
     }
   }
 
@@ -224,76 +233,78 @@ final class MigrateApi {
    * Waits until the task is neither starting nor migrating and satisfies the condition, or until
    * the timeout.
    */
-  private CompletableFuture<JobView> settled(
-      TaskSelection id, String text, Predicate<JobView> wanted) {
-    return changes.until(
-        id.process(),
+  private CompletableFuture<JobView> awaitSettled(
+      TaskSelection id, String idText, Predicate<JobView> condition) {
+    return follower.await(
+        id.processId(),
         () ->
             reader
                 .find(id.job(), id.first())
                 .thenApply(
-                    found ->
-                        found.orElseThrow(
-                            () -> ApiException.notFound("no such job: " + text, null))),
-        job -> !ON_ITS_WAY.contains(job.state()) && wanted.test(job),
-        System.nanoTime() + SETTLE_PATIENCE.toNanos());
+                    task ->
+                        task.orElseThrow(
+                            () -> ApiException.notFound("no such job: " + idText, null))),
+        job -> !IN_TRANSIT_STATES.contains(job.state()) && condition.test(job),
+        System.nanoTime() + SETTLE_TIMEOUT.toNanos());
   }
 
-  private CompletableFuture<ApiResponse> moved(ApiRequest request, String text, NodeName host) {
-    ApiRequest onward =
+  private CompletableFuture<ApiResponse> sendToHost(
+      ApiRequest request, String idText, NodeName host) {
+    ApiRequest hostRequest =
         new ApiRequest(
             "POST",
-            List.of("local", "processes", text, "migrate"),
+            List.of("local", "processes", idText, "migrate"),
             Map.of("home", self.value()),
             request.user(),
             null,
             request.body());
-    return everywhere.isSelf(host)
-        ? migrateHere(onward, ProcessId.parse(text))
-        : everywhere.pass(host, onward, MOVE_PATIENCE);
+    return clusterQueries.isSelf(host)
+        ? migrateLocalTask(hostRequest, ProcessId.parse(idText))
+        : clusterQueries.forward(host, hostRequest, MOVE_TIMEOUT);
   }
 
-  private CompletableFuture<ApiResponse> migrateHere(ApiRequest request, ProcessId id) {
-    String word = Json.parse(request.body(), Wish.class).target();
+  private CompletableFuture<ApiResponse> migrateLocalTask(ApiRequest request, ProcessId id) {
+    String targetName = Json.parse(request.body(), MigrateRequest.class).target();
     NodeName target =
-        switch (word) {
+        switch (targetName) {
           case "home" -> id.home();
           case "out" -> null;
-          default -> NodeName.of(word);
+          default -> NodeName.of(targetName);
         };
-    return asking
+    return queries
         .<Scheduler.Command, ProcessHost.MoveOutcome>ask(
-            asking.actors().scheduler(), replyTo -> new Scheduler.Move(id, target, "hand", replyTo))
-        .thenApply(this::answer);
+            queries.actors().scheduler(),
+            replyTo -> new Scheduler.Move(id, target, "hand", replyTo))
+        .thenApply(this::toResponse);
   }
 
-  private ApiResponse answer(ProcessHost.MoveOutcome outcome) {
-    if (PASSING.contains(outcome.stays())) {
+  private ApiResponse toResponse(ProcessHost.MoveOutcome outcome) {
+    if (TRANSIENT_REASONS.contains(outcome.stayReason())) {
       throw new ApiException(
           CONFLICT,
           NOT_SETTLED,
-          outcome.id() + " stays on " + self + ": " + outcome.failed(),
+          outcome.id() + " stays on " + self + ": " + outcome.failure(),
           "run 'mosq why " + outcome.id() + "' for details");
     }
-    if (outcome.failed() != null) {
+    if (outcome.failure() != null) {
       throw ApiException.refused(
-          outcome.id() + " stays on " + self + ": " + outcome.failed(),
+          outcome.id() + " stays on " + self + ": " + outcome.failure(),
           "run 'mosq why " + outcome.id() + "' for details");
     }
-    String to = outcome.target().node().value();
+    String targetName = outcome.target().node().value();
     String message =
         String.format(
             Locale.ROOT,
             "%s migrated from %s to %s in %.0f ms",
             outcome.id(),
             self,
-            to,
+            targetName,
             outcome.pauseMillis());
     return ApiResponse.ok(
         new MigrateResult(
             outcome.id().toString(),
             self.value(),
-            to,
+            targetName,
             true,
             outcome.pauseMillis() / 1000,
             message));

@@ -21,95 +21,107 @@ import java.util.function.Function;
  */
 final class MigrationExplainer {
   private static final int NODES_MAX = 8;
-  private static final int LINES = 32;
+  private static final int LEDGER_ENTRIES_MAX = 32;
 
-  private final ActorQueries asking;
-  private final ClusterQueries everywhere;
+  private final ActorQueries queries;
+  private final ClusterQueries clusterQueries;
 
-  MigrationExplainer(ActorQueries asking, ClusterQueries everywhere) {
-    this.asking = asking;
-    this.everywhere = everywhere;
+  MigrationExplainer(ActorQueries queries, ClusterQueries clusterQueries) {
+    this.queries = queries;
+    this.clusterQueries = clusterQueries;
   }
 
   void register(Api api) {
-    api.on(
+    api.route(
         "GET",
         "local/stays/*",
-        (request, id) -> here(ProcessId.parse(id.getFirst())).thenApply(ApiResponse::ok));
+        (request, captures) ->
+            localStayReason(ProcessId.parse(captures.getFirst())).thenApply(ApiResponse::ok));
   }
 
   /** Returns the explanation with the migration details added. */
-  CompletableFuture<WhyView> complete(WhyView why, JobView job) {
-    List<MoveView> moves = why.moves() == null ? List.of() : why.moves();
+  CompletableFuture<WhyView> addMigrationDetails(WhyView explanation, JobView job) {
+    List<MoveView> moves = explanation.moves() == null ? List.of() : explanation.moves();
     List<CompletableFuture<List<MoveView>>> ledgers =
         moves.stream()
             .map(MoveView::from)
             .distinct()
             .limit(NODES_MAX)
-            .map(from -> ledger(NodeName.of(from), why.id()))
+            .map(source -> fetchLedger(NodeName.of(source), explanation.id()))
             .toList();
-    return ClusterQueries.all(ledgers)
+    return ClusterQueries.allOf(ledgers)
         .thenCombine(
-            stays(job),
-            (lines, stays) ->
-                TaskExplainer.with(
-                    why, lines.stream().flatMap(List::stream).toList(), stays.orNull()));
+            fetchStayReason(job),
+            (entries, stayResponse) ->
+                TaskExplainer.withMigrationDetails(
+                    explanation,
+                    entries.stream().flatMap(List::stream).toList(),
+                    stayResponse.orNull()));
   }
 
   /** Wraps a nullable reason, so that the response is always a JSON object. */
-  record Answer(Stays stays) {
-    static final Answer NONE = new Answer(null);
+  record StayResponse(Stays stays) {
+    static final StayResponse NONE = new StayResponse(null);
 
     Stays orNull() {
       return stays;
     }
   }
 
-  private CompletableFuture<Answer> here(ProcessId id) {
-    return asking.scheduler(
-        view -> view.stay(id).map(MigrationExplainer::view).map(Answer::new).orElse(Answer.NONE));
+  private CompletableFuture<StayResponse> localStayReason(ProcessId id) {
+    return queries.queryScheduler(
+        view ->
+            view.stayDecision(id)
+                .map(MigrationExplainer::toView)
+                .map(StayResponse::new)
+                .orElse(StayResponse.NONE));
   }
 
-  private static Stays view(Stay stay) {
+  private static Stays toView(Stay stay) {
     return new Stays(
-        stay.reason().word(),
-        stay.sentence(),
-        stay.best() == null ? null : stay.best().value(),
-        stay.figures());
+        stay.reason().code(),
+        stay.message(),
+        stay.bestTarget() == null ? null : stay.bestTarget().value(),
+        stay.factors());
   }
 
-  private CompletableFuture<Answer> stays(JobView job) {
+  private CompletableFuture<StayResponse> fetchStayReason(JobView job) {
     if (!"running".equals(job.state()) || job.host() == null || job.id() == null) {
-      return CompletableFuture.completedFuture(Answer.NONE);
+      return CompletableFuture.completedFuture(StayResponse.NONE);
     }
     NodeName host = NodeName.of(job.host());
-    if (everywhere.isSelf(host)) {
-      return here(ProcessId.parse(job.id()));
+    if (clusterQueries.isSelf(host)) {
+      return localStayReason(ProcessId.parse(job.id()));
     }
-    return ask(
-        host, "/local/stays/" + job.id(), body -> Json.parse(body, Answer.class), Answer.NONE);
+    return fetchOrDefault(
+        host,
+        "/local/stays/" + job.id(),
+        body -> Json.parse(body, StayResponse.class),
+        StayResponse.NONE);
   }
 
-  private CompletableFuture<List<MoveView>> ledger(NodeName node, String id) {
-    if (everywhere.isSelf(node)) {
-      return asking.scheduler(view -> new ArrayList<>(view.moves(ProcessId.parse(id), LINES)));
+  private CompletableFuture<List<MoveView>> fetchLedger(NodeName node, String id) {
+    if (clusterQueries.isSelf(node)) {
+      return queries.queryScheduler(
+          view -> new ArrayList<>(view.moves(ProcessId.parse(id), LEDGER_ENTRIES_MAX)));
     }
-    return ask(
+    return fetchOrDefault(
         node,
-        "/local/moves?limit=" + LINES + "&id=" + id,
+        "/local/moves?limit=" + LEDGER_ENTRIES_MAX + "&id=" + id,
         body -> List.of(Json.parse(body, MoveView[].class)),
         List.of());
   }
 
-  private <T> CompletableFuture<T> ask(
-      NodeName node, String path, Function<byte[], T> read, T otherwise) {
+  private <T> CompletableFuture<T> fetchOrDefault(
+      NodeName node, String path, Function<byte[], T> parser, T fallback) {
     try {
-      return everywhere
-          .pass(node, ApiRequest.parse("GET", path, "", null, null), Duration.ZERO)
-          .thenApply(answer -> answer.status() == 200 ? read.apply(answer.body()) : otherwise)
-          .exceptionally(failure -> otherwise);
-    } catch (ApiException away) {
-      return CompletableFuture.completedFuture(otherwise);
+      return clusterQueries
+          .forward(node, ApiRequest.parse("GET", path, "", null, null), Duration.ZERO)
+          .thenApply(
+              response -> response.status() == 200 ? parser.apply(response.body()) : fallback)
+          .exceptionally(failure -> fallback);
+    } catch (ApiException e) {
+      return CompletableFuture.completedFuture(fallback);
     }
   }
 }

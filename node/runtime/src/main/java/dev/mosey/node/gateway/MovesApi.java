@@ -16,66 +16,72 @@ final class MovesApi {
   private static final int LIMIT_MAX = 1000;
   private static final int ROWS_PER_CALL = 100;
 
-  private final ActorQueries asking;
-  private final ClusterQueries everywhere;
+  private final ActorQueries queries;
+  private final ClusterQueries clusterQueries;
 
-  MovesApi(ActorQueries asking, ClusterQueries everywhere) {
-    this.asking = asking;
-    this.everywhere = everywhere;
+  MovesApi(ActorQueries queries, ClusterQueries clusterQueries) {
+    this.queries = queries;
+    this.clusterQueries = clusterQueries;
   }
 
   void register(Api api) {
-    api.on("GET", "moves", (request, none) -> moves(request), "limit", "id")
-        .on("GET", "local/moves", (request, none) -> here(request).thenApply(ApiResponse::ok));
+    api.route("GET", "moves", (request, captures) -> listMoves(request), "limit", "id")
+        .route(
+            "GET",
+            "local/moves",
+            (request, captures) -> localMoves(request).thenApply(ApiResponse::ok));
   }
 
-  private CompletableFuture<ApiResponse> moves(ApiRequest request) {
+  private CompletableFuture<ApiResponse> listMoves(ApiRequest request) {
     int limit = (int) request.number("limit", 100, 1, LIMIT_MAX);
-    List<CompletableFuture<Part>> parts = new ArrayList<>();
-    for (MembershipView.Node node : everywhere.nodes()) {
+    List<CompletableFuture<NodeResult>> futures = new ArrayList<>();
+    for (MembershipView.Node node : clusterQueries.nodes()) {
       String name = node.name().value();
-      if (everywhere.isSelf(node.name())) {
-        parts.add(here(request).thenApply(moves -> new Part(moves, null)));
+      if (clusterQueries.isSelf(node.name())) {
+        futures.add(localMoves(request).thenApply(moves -> new NodeResult(moves, null)));
       } else if (node.reachable()) {
-        ApiRequest part =
+        ApiRequest peerRequest =
             ApiRequest.parse("GET", "/local/moves", request.user(), null, null)
-                .with("limit", Integer.toString(Math.min(limit, ROWS_PER_CALL)))
-                .with("id", request.text("id").orElse(""));
-        parts.add(
-            everywhere
-                .pass(node.name(), part, Duration.ZERO)
+                .withParameter("limit", Integer.toString(Math.min(limit, ROWS_PER_CALL)))
+                .withParameter("id", request.text("id").orElse(""));
+        futures.add(
+            clusterQueries
+                .forward(node.name(), peerRequest, Duration.ZERO)
                 .thenApply(
-                    answer -> new Part(List.of(Json.parse(answer.body(), MoveView[].class)), null))
-                .exceptionally(failure -> new Part(List.of(), name)));
+                    response ->
+                        new NodeResult(
+                            List.of(Json.parse(response.body(), MoveView[].class)), null))
+                .exceptionally(failure -> new NodeResult(List.of(), name)));
       } else {
-        parts.add(CompletableFuture.completedFuture(new Part(List.of(), name)));
+        futures.add(CompletableFuture.completedFuture(new NodeResult(List.of(), name)));
       }
     }
-    return ClusterQueries.all(parts).thenApply(found -> ApiResponse.ok(merge(found, limit)));
+    return ClusterQueries.allOf(futures)
+        .thenApply(results -> ApiResponse.ok(merge(results, limit)));
   }
 
-  private record Part(List<MoveView> moves, String missing) {}
+  private record NodeResult(List<MoveView> moves, String missingNode) {}
 
-  private static Page<MoveView> merge(List<Part> parts, int limit) {
+  private static Page<MoveView> merge(List<NodeResult> results, int limit) {
     List<MoveView> moves =
-        parts.stream()
-            .flatMap(part -> part.moves().stream())
+        results.stream()
+            .flatMap(result -> result.moves().stream())
             .sorted(
                 Comparator.comparing(MoveView::at, Comparator.nullsLast(Comparator.reverseOrder())))
             .limit(limit)
             .toList();
-    List<String> missing =
-        parts.stream().map(Part::missing).filter(java.util.Objects::nonNull).toList();
+    List<String> missingNodes =
+        results.stream().map(NodeResult::missingNode).filter(java.util.Objects::nonNull).toList();
     return new Page<>(
         moves,
         null,
-        missing,
-        missing.stream().map(node -> "node " + node + " is not responding").toList());
+        missingNodes,
+        missingNodes.stream().map(node -> "node " + node + " is not responding").toList());
   }
 
-  private CompletableFuture<List<MoveView>> here(ApiRequest request) {
+  private CompletableFuture<List<MoveView>> localMoves(ApiRequest request) {
     int limit = (int) request.number("limit", 100, 1, LIMIT_MAX);
     ProcessId id = request.text("id").map(ProcessId::parse).orElse(null);
-    return asking.scheduler(view -> view.moves(id, limit));
+    return queries.queryScheduler(view -> view.moves(id, limit));
   }
 }

@@ -42,12 +42,12 @@ import java.util.stream.Collectors;
  * another node is forwarded to that node.
  */
 final class NodesApi {
-  private static final Duration MOVE_PATIENCE = Duration.ofSeconds(60);
+  private static final Duration MOVE_TIMEOUT = Duration.ofSeconds(60);
 
   /** How long a migrated task may still be counted as running on its source. */
-  private static final Duration COUNTED_WITHIN = Duration.ofSeconds(1);
+  private static final Duration RUNNING_COUNT_LAG = Duration.ofSeconds(1);
 
-  private static final long DEADLINE_MAX = 24 * 3600;
+  private static final long DEADLINE_SECONDS_MAX = 24 * 3600;
   private static final double SPEED_MIN = 0.01;
   private static final double SPEED_MAX = 100;
 
@@ -58,96 +58,115 @@ final class NodesApi {
    * @param features the features that this node supports
    * @param daemon shuts down or restarts the daemon, takes backups and adopts job records
    */
-  record Parts(NodeName self, FeaturesView.OfNode features, Gateway.Daemon daemon) {}
+  record Dependencies(NodeName self, FeaturesView.OfNode features, Gateway.Daemon daemon) {}
 
-  private record Verb(Double deadlineSeconds, Double speed, String directory, String host) {}
+  private record ActionOptions(
+      Double deadlineSeconds, Double speed, String directory, String host) {}
 
-  private record Own(String url, BooksId books) {}
+  private record LocalIdentity(String url, BooksId books) {}
 
-  private volatile Own own = new Own(null, null);
-  private final ActorQueries asking;
-  private final Parts parts;
-  private final ForgetNodeApi word;
-  private final ClusterQueries everywhere;
-  private final Executor blocking;
+  private volatile LocalIdentity localIdentity = new LocalIdentity(null, null);
+  private final ActorQueries queries;
+  private final Dependencies dependencies;
+  private final ForgetNodeApi forgetNodeApi;
+  private final ClusterQueries clusterQueries;
+  private final Executor blockingExecutor;
 
   NodesApi(
-      ActorQueries asking,
-      Parts parts,
-      ForgetNodeApi word,
-      ClusterQueries everywhere,
-      Executor blocking) {
-    this.asking = asking;
-    this.parts = parts;
-    this.word = word;
-    this.everywhere = everywhere;
-    this.blocking = blocking;
+      ActorQueries queries,
+      Dependencies dependencies,
+      ForgetNodeApi forgetNodeApi,
+      ClusterQueries clusterQueries,
+      Executor blockingExecutor) {
+    this.queries = queries;
+    this.dependencies = dependencies;
+    this.forgetNodeApi = forgetNodeApi;
+    this.clusterQueries = clusterQueries;
+    this.blockingExecutor = blockingExecutor;
   }
 
   /** Records the API's URL and the identity of the job records, once both are open. */
-  void opened(String url, BooksId books) {
-    own = new Own(url, books);
+  void onOpened(String url, BooksId books) {
+    localIdentity = new LocalIdentity(url, books);
   }
 
   void register(Api api) {
-    api.on("GET", "nodes", (request, none) -> nodes(), "limit", "after")
-        .on("GET", "nodes/best", (request, none) -> best(request), "memory_mb", "cores", "count")
-        .on("GET", "nodes/*", (request, name) -> node(NodeName.of(name.getFirst())))
-        .on(
+    api.route("GET", "nodes", (request, captures) -> listNodes(), "limit", "after")
+        .route(
+            "GET",
+            "nodes/best",
+            (request, captures) -> findBestNodes(request),
+            "memory_mb",
+            "cores",
+            "count")
+        .route("GET", "nodes/*", (request, captures) -> showNode(NodeName.of(captures.getFirst())))
+        .route(
             "POST",
             "nodes/*/*",
-            (request, path) -> verb(request, NodeName.of(path.get(0)), path.get(1)))
-        .on("GET", "status", (request, none) -> status());
+            (request, captures) ->
+                performAction(request, NodeName.of(captures.get(0)), captures.get(1)))
+        .route("GET", "status", (request, captures) -> status());
   }
 
   private CompletableFuture<ApiResponse> status() {
     Map<String, Object> status = new LinkedHashMap<>();
-    status.put("node", parts.self());
-    status.put("version", parts.features().version());
-    status.put("members", everywhere.nodes().stream().filter(MembershipView.Node::member).count());
-    status.put("cluster", everywhere.nodes().stream().map(MembershipView.Node::name).toList());
+    status.put("node", dependencies.self());
+    status.put("version", dependencies.features().version());
+    status.put(
+        "members", clusterQueries.nodes().stream().filter(MembershipView.Node::member).count());
+    status.put("cluster", clusterQueries.nodes().stream().map(MembershipView.Node::name).toList());
     return CompletableFuture.completedFuture(ApiResponse.ok(status));
   }
 
-  private CompletableFuture<ApiResponse> nodes() {
-    return views()
-        .thenApply(views -> ApiResponse.ok(new Page<>(views, null, null, everywhere.blocked())));
+  private CompletableFuture<ApiResponse> listNodes() {
+    return nodeViews()
+        .thenApply(
+            views ->
+                ApiResponse.ok(new Page<>(views, null, null, clusterQueries.blockedConnections())));
   }
 
-  private CompletableFuture<ApiResponse> node(NodeName name) {
-    everywhere.node(name);
-    return views()
+  private CompletableFuture<ApiResponse> showNode(NodeName name) {
+    clusterQueries.node(name);
+    return nodeViews()
         .thenApply(
             views ->
                 ApiResponse.ok(
                     views.stream()
-                        .filter(v -> v.name().equals(name.value()))
+                        .filter(view -> view.name().equals(name.value()))
                         .findFirst()
                         .orElseThrow()));
   }
 
-  private CompletableFuture<List<NodeView>> views() {
-    return asking
-        .loads(LoadSnapshot::of)
+  private CompletableFuture<List<NodeView>> nodeViews() {
+    return queries
+        .queryLoads(LoadSnapshot::of)
         .thenCombine(
-            asking
-                .scheduler(
+            queries
+                .queryScheduler(
                     view ->
-                        new Here(
-                            view.stay(), view.ownStay(), view.movesPay(), view.caution(), Map.of()))
-                .thenCombine(asking.home(HomeView::leftOut), Here::without),
-            (loads, here) ->
-                everywhere.nodes().stream().map(node -> view(node, loads, here)).toList());
+                        new LocalState(
+                            view.isMigrationDisabled(),
+                            view.isLocalMigrationDisabled(),
+                            view.migrationGainSummary(),
+                            view.marginFactor(),
+                            Map.of()))
+                .thenCombine(
+                    queries.queryHome(HomeView::excludedHosts), LocalState::withExcludedHosts),
+            (loads, localState) ->
+                clusterQueries.nodes().stream()
+                    .map(node -> toView(node, loads, localState))
+                    .toList());
   }
 
   /** A copy of the load monitor's state that is safe to use outside the actor. */
   record LoadSnapshot(
-      Map<NodeName, LoadReport> reports, List<String> unread, Map<String, Double> ages) {
+      Map<NodeName, LoadReport> reports, List<String> unreadableSources, Map<String, Double> ages) {
     static LoadSnapshot of(LoadView view) {
       return new LoadSnapshot(
           view.reports().stream()
-              .collect(Collectors.toMap(r -> r.host().node(), r -> r, (a, b) -> a)),
-          List.copyOf(view.unread()),
+              .collect(
+                  Collectors.toMap(report -> report.host().node(), report -> report, (a, b) -> a)),
+          List.copyOf(view.readErrors()),
           ages(view.metrics()));
     }
 
@@ -163,28 +182,29 @@ final class NodesApi {
   }
 
   /** The state reported by this node's scheduler and home. */
-  private record Here(
-      boolean stay,
-      boolean ownStay,
+  private record LocalState(
+      boolean keepsTasks,
+      boolean keepsOwnTasks,
       String movesPay,
       double caution,
-      Map<NodeName, String> leftOut) {
-    Here without(Map<NodeName, String> hosts) {
-      return new Here(stay, ownStay, movesPay, caution, hosts);
+      Map<NodeName, String> excludedHosts) {
+    LocalState withExcludedHosts(Map<NodeName, String> hosts) {
+      return new LocalState(keepsTasks, keepsOwnTasks, movesPay, caution, hosts);
     }
   }
 
-  private NodeView view(MembershipView.Node node, LoadSnapshot loads, Here scheduler) {
+  private NodeView toView(MembershipView.Node node, LoadSnapshot loads, LocalState localState) {
     LoadReport report = loads.reports().get(node.name());
-    boolean self = node.name().equals(parts.self());
-    boolean here = self || node.reachable();
-    BooksId books = self ? own.books() : node.hello() == null ? null : node.hello().books();
+    boolean isSelf = node.name().equals(dependencies.self());
+    boolean isUp = isSelf || node.reachable();
+    BooksId books =
+        isSelf ? localIdentity.books() : node.hello() == null ? null : node.hello().books();
     return new NodeView(
         node.name().value(),
-        here ? "up" : "away",
+        isUp ? "up" : "away",
         report == null ? null : report.mode(),
-        self ? scheduler.stay() : null,
-        self ? scheduler.ownStay() : null,
+        isSelf ? localState.keepsTasks() : null,
+        isSelf ? localState.keepsOwnTasks() : null,
         report == null ? null : report.load(),
         report == null ? null : report.speed(),
         report == null ? null : report.cores(),
@@ -197,163 +217,179 @@ final class NodesApi {
         report == null ? null : report.pressure(),
         report == null ? null : report.waiting(),
         report == null ? null : report.ageMillis() / 1000.0,
-        self ? own.url() : node.hello() == null ? null : node.hello().httpUrl(),
+        isSelf ? localIdentity.url() : node.hello() == null ? null : node.hello().httpUrl(),
         node.address(),
-        self ? parts.features().supervision() : null,
-        self ? loads.unread() : null,
+        isSelf ? dependencies.features().supervision() : null,
+        isSelf ? loads.unreadableSources() : null,
         NodeView.Books.of(books),
-        self ? parts.features().version() : null,
-        here || node.awaySinceMillis() == 0
+        isSelf ? dependencies.features().version() : null,
+        isUp || node.unreachableSinceMillis() == 0
             ? null
-            : Instant.ofEpochMilli(node.awaySinceMillis()).toString(),
-        self ? scheduler.movesPay() : null,
-        self ? loads.ages() : null,
-        scheduler.leftOut().get(node.name()),
-        self ? parts.features().labels() : node.has().labels(),
-        self ? parts.features().resources() : node.has().withoutLabels().amounts(),
-        here && report != null ? Mode.why(report.mode()) : null,
-        self ? scheduler.caution() : null);
+            : Instant.ofEpochMilli(node.unreachableSinceMillis()).toString(),
+        isSelf ? localState.movesPay() : null,
+        isSelf ? loads.ages() : null,
+        localState.excludedHosts().get(node.name()),
+        isSelf ? dependencies.features().labels() : node.resources().labels(),
+        isSelf ? dependencies.features().resources() : node.resources().withoutLabels().amounts(),
+        isUp && report != null ? Mode.explain(report.mode()) : null,
+        isSelf ? localState.caution() : null);
   }
 
-  private CompletableFuture<ApiResponse> best(ApiRequest request) {
-    double memory = request.number("memory_mb", 0, 0, Integer.MAX_VALUE);
+  private CompletableFuture<ApiResponse> findBestNodes(ApiRequest request) {
+    double memoryMb = request.number("memory_mb", 0, 0, Integer.MAX_VALUE);
     double cores = request.decimal("cores", 1, 0, 1_000_000);
     int count = (int) request.number("count", 1, 1, 1000);
-    return asking
-        .scheduler(view -> view.best(Resources.of(cores, memory), count, any -> true))
-        .thenApply(best -> ApiResponse.ok(Map.of("nodes", best)));
+    return queries
+        .queryScheduler(view -> view.bestNodes(Resources.of(cores, memoryMb), count, node -> true))
+        .thenApply(choices -> ApiResponse.ok(Map.of("nodes", choices)));
   }
 
-  private CompletableFuture<ApiResponse> verb(ApiRequest request, NodeName node, String verb) {
-    if (!everywhere.isSelf(node)) {
-      Verb options = options(request);
-      return everywhere.pass(
+  private CompletableFuture<ApiResponse> performAction(
+      ApiRequest request, NodeName node, String action) {
+    if (!clusterQueries.isSelf(node)) {
+      ActionOptions options = parseOptions(request);
+      return clusterQueries.forward(
           node, request, Duration.ofSeconds(options.deadlineSeconds().longValue() + 5));
     }
-    return switch (verb) {
-      case "block" -> mode(Mode.BLOCKED, null, null, "is blocked and accepts no new tasks");
+    return switch (action) {
+      case "block" -> changeMode(Mode.BLOCKED, null, null, "is blocked and accepts no new tasks");
       case "noblock", "undrain", "rejoin" ->
           setMode(Mode.OPEN, null, null)
-              .thenCompose(now -> word.trust(request))
-              .thenApply(deaf -> said("accepts new tasks" + notTold(deaf), List.of()));
+              .thenCompose(newMode -> forgetNodeApi.trust(request))
+              .thenApply(
+                  unnotifiedNodes ->
+                      actionResponse(
+                          "accepts new tasks" + describeUnnotified(unnotifiedNodes), List.of()));
       case "stay" ->
-          mode(null, true, null, "keeps its tasks: automatic migration from this node is off");
-      case "nostay" -> mode(null, false, null, "allows automatic migration of its tasks");
+          changeMode(
+              null, true, null, "keeps its tasks: automatic migration from this node is off");
+      case "nostay" -> changeMode(null, false, null, "allows automatic migration of its tasks");
       case "lstay" ->
-          mode(
+          changeMode(
               null,
               null,
               true,
               "keeps its own jobs: automatic migration from this node is off for them");
-      case "nolstay" -> mode(null, null, false, "allows automatic migration of its own jobs");
-      case "expel" -> evacuate("expel", id -> true, deadline(request));
+      case "nolstay" -> changeMode(null, null, false, "allows automatic migration of its own jobs");
+      case "expel" -> evacuate("expel", id -> true, requestedTimeout(request));
       case "isolate" -> isolate();
-      case "drain" -> drain(options(request), deadline(request));
+      case "drain" -> drain(parseOptions(request), requestedTimeout(request));
       case "shutdown" -> {
-        Duration drain = deadline(request);
-        yield soon(
-            () -> parts.daemon().shutDown().accept(drain),
+        Duration drainTimeout = requestedTimeout(request);
+        yield respondThenRun(
+            () -> dependencies.daemon().shutDown().accept(drainTimeout),
             "is draining and will shut down",
             Map.of());
       }
-      case "restart" -> restart(options(request).host());
-      case "backup" -> backup(options(request).directory());
-      case "setspeed" -> setSpeed(options(request).speed());
-      case "adopt" -> adopt(options(request).directory());
+      case "restart" -> restart(parseOptions(request).host());
+      case "backup" -> backup(parseOptions(request).directory());
+      case "setspeed" -> setSpeed(parseOptions(request).speed());
+      case "adopt" -> adopt(parseOptions(request).directory());
       default ->
           throw ApiException.notFound(
-              "unknown node action '" + verb + "'",
+              "unknown node action '" + action + "'",
               "valid actions: stay nostay lstay nolstay block noblock isolate rejoin expel drain"
                   + " undrain shutdown restart forget backup setspeed adopt");
     };
   }
 
   /** Returns how long tasks may take to leave this node, or null if the request does not say. */
-  private static Duration deadline(ApiRequest request) {
-    boolean said = request.body().length > 0 && request.json(Verb.class).deadlineSeconds() != null;
-    return said ? Duration.ofMillis((long) (options(request).deadlineSeconds() * 1000)) : null;
+  private static Duration requestedTimeout(ApiRequest request) {
+    boolean hasDeadline =
+        request.body().length > 0
+            && request.parseBody(ActionOptions.class).deadlineSeconds() != null;
+    return hasDeadline
+        ? Duration.ofMillis((long) (parseOptions(request).deadlineSeconds() * 1000))
+        : null;
   }
 
-  private static Verb options(ApiRequest request) {
-    Verb options =
-        request.body().length == 0 ? new Verb(null, null, null, null) : request.json(Verb.class);
+  private static ActionOptions parseOptions(ApiRequest request) {
+    ActionOptions options =
+        request.body().length == 0
+            ? new ActionOptions(null, null, null, null)
+            : request.parseBody(ActionOptions.class);
     if (options.deadlineSeconds() == null) {
-      return new Verb(60.0, options.speed(), options.directory(), options.host());
+      return new ActionOptions(60.0, options.speed(), options.directory(), options.host());
     }
-    if (!(options.deadlineSeconds() >= 0 && options.deadlineSeconds() <= DEADLINE_MAX)) {
+    if (!(options.deadlineSeconds() >= 0 && options.deadlineSeconds() <= DEADLINE_SECONDS_MAX)) {
       throw ApiException.badRequest(
-          "invalid deadline_seconds: expected a number from 0 to " + DEADLINE_MAX, null);
+          "invalid deadline_seconds: expected a number from 0 to " + DEADLINE_SECONDS_MAX, null);
     }
     return options;
   }
 
   private CompletableFuture<ApiResponse> restart(String host) {
-    if (host != null && !NetworkSettings.isOfThisMachine(host)) {
+    if (host != null && !NetworkSettings.isLocalAddress(host)) {
       throw ApiException.refused(
-          "'" + host + "' is not an address of node " + parts.self(),
+          "'" + host + "' is not an address of node " + dependencies.self(),
           "run 'ip address' on that node to list its addresses");
     }
-    return CompletableFuture.supplyAsync(() -> parts.daemon().foresight().apply(host), blocking)
+    return CompletableFuture.supplyAsync(
+            () -> dependencies.daemon().configCheck().apply(host), blockingExecutor)
         .thenCompose(
-            foreseen -> {
-              List<ConfigProblems.Problem> refusals =
-                  foreseen.map(ConfigProblems::refusals).orElse(List.of());
-              if (!refusals.isEmpty()) {
-                ConfigProblems.Problem first = refusals.getFirst();
+            problems -> {
+              List<ConfigProblems.Problem> errors =
+                  problems.map(ConfigProblems::errors).orElse(List.of());
+              if (!errors.isEmpty()) {
+                ConfigProblems.Problem firstError = errors.getFirst();
                 throw ApiException.refused(
                     "not restarting "
-                        + parts.self()
+                        + dependencies.self()
                         + " because it would fail to start: "
-                        + first.what(),
-                    first.hint());
+                        + firstError.message(),
+                    firstError.hint());
               }
-              return soon(
-                  () -> parts.daemon().restart().accept(host),
+              return respondThenRun(
+                  () -> dependencies.daemon().restart().accept(host),
                   "is restarting; its running commands keep running",
-                  Map.of("checked", foreseen.isPresent()));
+                  Map.of("checked", problems.isPresent()));
             });
   }
 
   private CompletableFuture<ApiResponse> backup(String directory) {
-    return with(
+    return runOnDirectory(
         directory,
         target -> {
-          parts.daemon().backup().accept(target);
+          dependencies.daemon().backup().accept(target);
           return "was backed up to " + target;
         });
   }
 
   private CompletableFuture<ApiResponse> adopt(String directory) {
-    return with(
+    return runOnDirectory(
         directory,
-        source -> "adopted the job records of " + parts.daemon().adoption().adopt(source));
+        source -> "adopted the job records of " + dependencies.daemon().adoption().adopt(source));
   }
 
   /** Runs a slow action on a directory in the blocking executor. */
-  private CompletableFuture<ApiResponse> with(String directory, Function<Path, String> work) {
-    Path path = absolute(directory);
+  private CompletableFuture<ApiResponse> runOnDirectory(
+      String directory, Function<Path, String> action) {
+    Path path = parseAbsolutePath(directory);
     return CompletableFuture.supplyAsync(
         () -> {
           try {
-            return said(work.apply(path), List.of());
-          } catch (StoreException refused) {
-            throw ApiException.refused(refused.getMessage(), refused.hint());
+            return actionResponse(action.apply(path), List.of());
+          } catch (StoreException e) {
+            throw ApiException.refused(e.getMessage(), e.hint());
           }
         },
-        blocking);
+        blockingExecutor);
   }
 
-  private Path absolute(String directory) {
+  private Path parseAbsolutePath(String directory) {
     try {
       Path path = directory == null ? null : Path.of(directory).normalize();
       if (path != null && path.isAbsolute() && path.getNameCount() > 0) {
         return path;
       }
-    } catch (InvalidPathException notOne) {
+    } catch (InvalidPathException e) {
       // Reported below.
     }
     throw ApiException.badRequest(
-        "invalid directory '" + directory + "': expected an absolute path on " + parts.self(),
+        "invalid directory '"
+            + directory
+            + "': expected an absolute path on "
+            + dependencies.self(),
         "send a JSON object such as {\"directory\": \"/backups/monday\"}");
   }
 
@@ -363,81 +399,96 @@ final class NodesApi {
           "invalid speed " + speed + ": expected a number from " + SPEED_MIN + " to " + SPEED_MAX,
           "send a JSON object such as {\"speed\": 1.5}");
     }
-    return asking
+    return queries
         .<LoadMonitor.Command, Double>ask(
-            asking.actors().loads(), replyTo -> new LoadMonitor.SetSpeed(speed, replyTo))
-        .thenApply(set -> said("now has speed " + set, List.of()));
+            queries.actors().loads(), replyTo -> new LoadMonitor.SetSpeed(speed, replyTo))
+        .thenApply(newSpeed -> actionResponse("now has speed " + newSpeed, List.of()));
   }
 
-  private CompletableFuture<ApiResponse> mode(
-      Mode mode, Boolean stay, Boolean ownStay, String message) {
-    return setMode(mode, stay, ownStay).thenApply(now -> said(message, List.of()));
+  private CompletableFuture<ApiResponse> changeMode(
+      Mode mode, Boolean keepsTasks, Boolean keepsOwnTasks, String message) {
+    return setMode(mode, keepsTasks, keepsOwnTasks)
+        .thenApply(newMode -> actionResponse(message, List.of()));
   }
 
-  private CompletableFuture<String> setMode(Mode mode, Boolean stay, Boolean ownStay) {
-    return asking.ask(
-        asking.actors().scheduler(),
-        replyTo -> new Scheduler.SetMode(mode, stay, ownStay, replyTo));
+  private CompletableFuture<String> setMode(Mode mode, Boolean keepsTasks, Boolean keepsOwnTasks) {
+    return queries.ask(
+        queries.actors().scheduler(),
+        replyTo -> new Scheduler.SetMode(mode, keepsTasks, keepsOwnTasks, replyTo));
   }
 
   /** Keeps this home's tasks on this node from now on, and expels all guests. */
   private CompletableFuture<ApiResponse> isolate() {
     return setMode(Mode.ISOLATED, null, null)
-        .thenCompose(now -> evacuate("isolate", id -> !id.home().equals(parts.self()), null));
+        .thenCompose(
+            newMode -> evacuate("isolate", id -> !id.home().equals(dependencies.self()), null));
   }
 
-  private ApiResponse said(String message, List<ProcessId> left) {
-    return said(message, left, Map.of());
+  private ApiResponse actionResponse(String message, List<ProcessId> remainingTasks) {
+    return actionResponse(message, remainingTasks, Map.of());
   }
 
-  private ApiResponse said(String message, List<ProcessId> left, Map<String, ?> more) {
-    Map<String, Object> all = new LinkedHashMap<>(more);
-    all.putAll(Map.of("node", parts.self(), "message", parts.self() + " " + message, "left", left));
-    return ApiResponse.ok(all);
+  private ApiResponse actionResponse(
+      String message, List<ProcessId> remainingTasks, Map<String, ?> extraFields) {
+    Map<String, Object> body = new LinkedHashMap<>(extraFields);
+    body.putAll(
+        Map.of(
+            "node",
+            dependencies.self(),
+            "message",
+            dependencies.self() + " " + message,
+            "left",
+            remainingTasks));
+    return ApiResponse.ok(body);
   }
 
   private CompletableFuture<ApiResponse> evacuate(
-      String reason, Predicate<ProcessId> whose, Duration patience) {
-    return evacuateNow(reason, whose, patience)
+      String reason, Predicate<ProcessId> filter, Duration timeout) {
+    return requestEvacuation(reason, filter, timeout)
         .thenApply(
-            done -> {
-              long moved = done.moves().stream().filter(m -> m.failed() == null).count();
-              return said(
-                  "migrated " + tasks(moved) + " to other nodes" + left(done),
-                  List.copyOf(done.left().keySet()));
+            evacuation -> {
+              long movedCount =
+                  evacuation.outcomes().stream().filter(move -> move.failure() == null).count();
+              return actionResponse(
+                  "migrated "
+                      + formatTaskCount(movedCount)
+                      + " to other nodes"
+                      + describeRemaining(evacuation),
+                  List.copyOf(evacuation.remainingTasks().keySet()));
             });
   }
 
-  private CompletableFuture<Scheduler.Evacuated> evacuateNow(
-      String reason, Predicate<ProcessId> whose, Duration patience) {
-    return asking
-        .within(patience == null ? MOVE_PATIENCE : MOVE_PATIENCE.plus(patience))
+  private CompletableFuture<Scheduler.EvacuationResult> requestEvacuation(
+      String reason, Predicate<ProcessId> filter, Duration timeout) {
+    return queries
+        .withTimeout(timeout == null ? MOVE_TIMEOUT : MOVE_TIMEOUT.plus(timeout))
         .ask(
-            asking.actors().scheduler(),
-            replyTo -> new Scheduler.Evacuate(reason, whose, patience, replyTo));
+            queries.actors().scheduler(),
+            replyTo -> new Scheduler.Evacuate(reason, filter, timeout, replyTo));
   }
 
-  private CompletableFuture<ApiResponse> drain(Verb options, Duration patience) {
+  private CompletableFuture<ApiResponse> drain(ActionOptions options, Duration timeout) {
     long deadline = System.nanoTime() + (long) (options.deadlineSeconds() * 1e9);
     return setMode(Mode.DRAINING, null, null)
-        .thenCompose(mode -> evacuateNow("drain", id -> true, patience))
+        .thenCompose(mode -> requestEvacuation("drain", id -> true, timeout))
         .thenCompose(
-            done -> {
-              long counted = System.nanoTime() + COUNTED_WITHIN.toNanos();
-              return runsAtMost(done.left().size(), counted)
-                  .thenCompose(_ -> runsAtMost(0, deadline))
-                  .thenApply(count -> drained(count, done));
+            evacuation -> {
+              long countDeadline = System.nanoTime() + RUNNING_COUNT_LAG.toNanos();
+              return awaitRunningAtMost(evacuation.remainingTasks().size(), countDeadline)
+                  .thenCompose(_ -> awaitRunningAtMost(0, deadline))
+                  .thenApply(count -> drainResponse(count, evacuation));
             });
   }
 
-  private ApiResponse drained(int running, Scheduler.Evacuated done) {
+  private ApiResponse drainResponse(int running, Scheduler.EvacuationResult evacuation) {
     return running == 0
-        ? said("is drained: no tasks are running", List.of())
-        : said(
-            "is still running " + tasks(running) + left(done), List.copyOf(done.left().keySet()));
+        ? actionResponse("is drained: no tasks are running", List.of())
+        : actionResponse(
+            "is still running " + formatTaskCount(running) + describeRemaining(evacuation),
+            List.copyOf(evacuation.remainingTasks().keySet()));
   }
 
-  private static String tasks(long count) {
+  private static String formatTaskCount(long count) {
     return count + (count == 1 ? " task" : " tasks");
   }
 
@@ -445,71 +496,80 @@ final class NodesApi {
    * Describes the tasks left after an evacuation, e.g. {@code ; 1 cannot migrate, 2 found no
    * available node}.
    */
-  static String left(Scheduler.Evacuated done) {
-    long fixed = done.left().values().stream().filter(StayReason.CANNOT_MOVE::equals).count();
-    long homeless = done.left().size() - fixed;
-    List<String> parts = new ArrayList<>();
-    if (fixed > 0) {
-      parts.add(fixed + " cannot migrate");
+  static String describeRemaining(Scheduler.EvacuationResult evacuation) {
+    long unmovableCount =
+        evacuation.remainingTasks().values().stream()
+            .filter(StayReason.CANNOT_MOVE::equals)
+            .count();
+    long unplacedCount = evacuation.remainingTasks().size() - unmovableCount;
+    List<String> phrases = new ArrayList<>();
+    if (unmovableCount > 0) {
+      phrases.add(unmovableCount + " cannot migrate");
     }
-    if (homeless > 0) {
-      parts.add(homeless + " found no available node");
+    if (unplacedCount > 0) {
+      phrases.add(unplacedCount + " found no available node");
     }
-    return parts.isEmpty() ? "" : "; " + String.join(", ", parts);
+    return phrases.isEmpty() ? "" : "; " + String.join(", ", phrases);
   }
 
   /**
-   * Waits until at most {@code most} tasks run on this node or the deadline passes. Returns the
-   * number still running.
+   * Waits until at most {@code maxRunning} tasks run on this node or the deadline passes. Returns
+   * the number still running.
    */
-  private CompletableFuture<Integer> runsAtMost(int most, long deadline) {
-    return asking
-        .loads(view -> view.reports().getFirst().running())
+  private CompletableFuture<Integer> awaitRunningAtMost(int maxRunning, long deadline) {
+    return queries
+        .queryLoads(view -> view.reports().getFirst().running())
         .thenCompose(
             running -> {
-              if (running <= most || System.nanoTime() >= deadline) {
+              if (running <= maxRunning || System.nanoTime() >= deadline) {
                 return CompletableFuture.completedFuture(running);
               }
               CompletableFuture<Void> pause = new CompletableFuture<>();
-              asking
+              queries
                   .system()
                   .scheduler()
                   .scheduleOnce(
                       Duration.ofMillis(200),
                       () -> pause.complete(null),
-                      asking.system().executionContext());
-              return pause.thenCompose(ignored -> runsAtMost(most, deadline));
+                      queries.system().executionContext());
+              return pause.thenCompose(ignored -> awaitRunningAtMost(maxRunning, deadline));
             });
   }
 
-  private static String notTold(List<String> deaf) {
-    return deaf.isEmpty() ? "" : "; these nodes were not notified: " + String.join(", ", deaf);
+  private static String describeUnnotified(List<String> unnotifiedNodes) {
+    return unnotifiedNodes.isEmpty()
+        ? ""
+        : "; these nodes were not notified: " + String.join(", ", unnotifiedNodes);
   }
 
   /** Describes where a task would be placed now, for {@code --dry-run}. */
-  CompletableFuture<Map<String, Object>> wouldGo(JobSpec spec) {
-    record Places(
-        List<BestNodes.Choice> best, List<Candidate> candidates, Optional<String> hopeless) {}
-    return asking
-        .scheduler(
+  CompletableFuture<Map<String, Object>> previewPlacement(JobSpec spec) {
+    record Preview(
+        List<BestNodes.Choice> choices,
+        List<Candidate> candidates,
+        Optional<String> unschedulableReason) {}
+    return queries
+        .queryScheduler(
             view ->
-                new Places(
-                    view.best(spec.resources(), 1, spec::mayRunOn),
+                new Preview(
+                    view.bestNodes(spec.resources(), 1, spec::mayRunOn),
                     view.candidates(null, spec, Map.of(), null),
-                    view.hopeless(spec)))
+                    view.explainUnschedulable(spec)))
         .thenApply(
-            places -> {
-              Map<String, Object> answer = new LinkedHashMap<>();
-              places.best().stream().findFirst().ifPresent(best -> answer.put("node", best.node()));
-              answer.put(
+            preview -> {
+              Map<String, Object> body = new LinkedHashMap<>();
+              preview.choices().stream()
+                  .findFirst()
+                  .ifPresent(choice -> body.put("node", choice.node()));
+              body.put(
                   "message",
-                  places.best().isEmpty()
+                  preview.choices().isEmpty()
                       ? "the job would wait: "
-                          + places.hopeless().orElse("no node has free capacity")
-                      : "the job would start on " + places.best().getFirst().node());
-              DirectoryRules.confinement(spec).ifPresent(note -> answer.put("note", note));
-              answer.put("nodes", places.candidates());
-              return answer;
+                          + preview.unschedulableReason().orElse("no node has free capacity")
+                      : "the job would start on " + preview.choices().getFirst().node());
+              DirectoryRules.singleNodeNotice(spec).ifPresent(note -> body.put("note", note));
+              body.put("nodes", preview.candidates());
+              return body;
             });
   }
 
@@ -517,15 +577,16 @@ final class NodesApi {
    * Returns the reason why none of the current nodes could ever run the job, or empty if one could,
    * now or later.
    */
-  CompletableFuture<Optional<String>> hopeless(JobSpec spec) {
-    return asking.scheduler(view -> view.hopeless(spec));
+  CompletableFuture<Optional<String>> unschedulableReason(JobSpec spec) {
+    return queries.queryScheduler(view -> view.explainUnschedulable(spec));
   }
 
-  private CompletableFuture<ApiResponse> soon(Runnable end, String line, Map<String, ?> more) {
-    asking
+  private CompletableFuture<ApiResponse> respondThenRun(
+      Runnable action, String message, Map<String, ?> extraFields) {
+    queries
         .system()
         .scheduler()
-        .scheduleOnce(Duration.ofMillis(100), end, asking.system().executionContext());
-    return CompletableFuture.completedFuture(said(line, List.of(), more));
+        .scheduleOnce(Duration.ofMillis(100), action, queries.system().executionContext());
+    return CompletableFuture.completedFuture(actionResponse(message, List.of(), extraFields));
   }
 }

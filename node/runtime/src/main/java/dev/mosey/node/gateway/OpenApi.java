@@ -12,7 +12,7 @@ import java.util.function.Function;
 
 /** Generates the OpenAPI document from the route table, so that no route can be missing from it. */
 final class OpenApi {
-  private static final String EVENTS =
+  private static final String EVENTS_DESCRIPTION =
       "Streams cluster-wide events as server-sent events. Each event has an ID, a type and a JSON"
           + " object with those of these fields that apply: event, at, node, job, tasks, count,"
           + " name, user, state, from, to, incarnation (the attempt number), exit, reason,"
@@ -49,7 +49,7 @@ final class OpenApi {
               "content",
               Map.of("text/event-stream", Map.of("schema", Map.of("type", "string")))),
           "default",
-          refused());
+          errorResponse());
 
   private OpenApi() {}
 
@@ -57,44 +57,47 @@ final class OpenApi {
    * Returns the OpenAPI 3.1 document for the routes. A route is {@code METHOD path}, with {@code *}
    * for a variable segment, and {@code parameters} returns its query parameters. Blocks briefly.
    */
-  static ApiResponse describe(List<String> entries, Function<String, Set<String>> parameters) {
-    RouteSchemas shapes = RouteSchemas.load();
+  static ApiResponse describe(List<String> routes, Function<String, Set<String>> parameters) {
+    RouteSchemas routeSchemas = RouteSchemas.load();
     Map<String, Object> paths = new TreeMap<>();
-    for (String entry : entries) {
-      String[] parts = entry.split(" ");
+    for (String route : routes) {
+      String[] parts = route.split(" ");
       if (!parts[1].startsWith("local/")) {
-        List<Map<String, Object>> variables = new ArrayList<>();
-        String path = "/mosey/v1/" + named(parts[1], variables);
-        for (String name : parameters.apply(entry)) {
-          variables.add(Map.of("name", name, "in", "query", "schema", Map.of("type", "string")));
+        List<Map<String, Object>> parameterSpecs = new ArrayList<>();
+        String path = "/mosey/v1/" + toPathTemplate(parts[1], parameterSpecs);
+        for (String name : parameters.apply(route)) {
+          parameterSpecs.add(
+              Map.of("name", name, "in", "query", "schema", Map.of("type", "string")));
         }
         Map<String, Object> operation = new LinkedHashMap<>();
         operation.put(
             "operationId",
             parts[0].toLowerCase(Locale.ROOT) + "_" + parts[1].replaceAll("[^a-z]+", "_"));
-        if (!variables.isEmpty()) {
-          operation.put("parameters", variables);
+        if (!parameterSpecs.isEmpty()) {
+          operation.put("parameters", parameterSpecs);
         }
-        shapes.takes(entry).ifPresent(body -> operation.put("requestBody", requestBody(body)));
+        routeSchemas
+            .requestSchema(route)
+            .ifPresent(body -> operation.put("requestBody", requestBody(body)));
         operation.put(
             "responses",
             parts[1].equals("events")
                 ? EVENTS_RESPONSES
-                : responses(parts[0], shapes.gives(entry).orElse(null)));
+                : responses(parts[0], routeSchemas.responseSchema(route).orElse(null)));
         if (parts[1].equals("events")) {
-          operation.put("description", EVENTS);
+          operation.put("description", EVENTS_DESCRIPTION);
           operation.put("parameters", List.of(LAST_EVENT_ID));
         }
-        methods(paths, path).put(parts[0].toLowerCase(Locale.ROOT), operation);
+        operationsAt(paths, path).put(parts[0].toLowerCase(Locale.ROOT), operation);
       }
     }
-    besides(paths);
+    addExtraPaths(paths);
     Map<String, Object> document = new LinkedHashMap<>();
     document.put("openapi", "3.1.0");
     document.put("info", Map.of("title", "Mosey", "version", "1"));
     document.put("paths", paths);
-    Map<String, Object> schemas = new TreeMap<>(shapes.schemas());
-    schemas.put("Problem", problem());
+    Map<String, Object> schemas = new TreeMap<>(routeSchemas.schemas());
+    schemas.put("Problem", problemSchema());
     document.put(
         "components",
         Map.of(
@@ -107,18 +110,19 @@ final class OpenApi {
   }
 
   @SuppressWarnings("unchecked")
-  private static Map<String, Object> methods(Map<String, Object> paths, String path) {
-    return (Map<String, Object>) paths.computeIfAbsent(path, p -> new TreeMap<String, Object>());
+  private static Map<String, Object> operationsAt(Map<String, Object> paths, String path) {
+    return (Map<String, Object>) paths.computeIfAbsent(path, key -> new TreeMap<String, Object>());
   }
 
-  private static String named(String pattern, List<Map<String, Object>> variables) {
+  private static String toPathTemplate(String pattern, List<Map<String, Object>> parameterSpecs) {
     StringBuilder path = new StringBuilder();
     for (String segment : pattern.split("/")) {
-      String name = variables.isEmpty() ? (pattern.startsWith("nodes") ? "name" : "id") : "verb";
+      String name =
+          parameterSpecs.isEmpty() ? (pattern.startsWith("nodes") ? "name" : "id") : "verb";
       path.append(path.isEmpty() ? "" : "/")
           .append(segment.equals("*") ? "{" + name + "}" : segment);
       if (segment.equals("*")) {
-        variables.add(
+        parameterSpecs.add(
             Map.of(
                 "name", name, "in", "path", "required", true, "schema", Map.of("type", "string")));
       }
@@ -128,12 +132,12 @@ final class OpenApi {
 
   /** A body is optional if its schema requires no properties. */
   private static Map<String, Object> requestBody(JsonNode schema) {
-    boolean needed =
+    boolean isRequired =
         !schema.has("properties") || schema.has("required") || schema.has("minProperties");
-    return Map.of("required", needed, "content", json(schema));
+    return Map.of("required", isRequired, "content", jsonContent(schema));
   }
 
-  private static Map<String, Object> json(JsonNode schema) {
+  private static Map<String, Object> jsonContent(JsonNode schema) {
     return Map.of("application/json", Map.of("schema", schema));
   }
 
@@ -142,14 +146,14 @@ final class OpenApi {
   }
 
   private static Map<String, Object> responses(String method, JsonNode schema) {
-    Map<String, Object> done = new LinkedHashMap<>(Map.of("description", "Success"));
+    Map<String, Object> success = new LinkedHashMap<>(Map.of("description", "Success"));
     if (schema != null) {
-      done.put("content", json(schema));
+      success.put("content", jsonContent(schema));
     }
-    return Map.of(method.equals("POST") ? "2XX" : "200", done, "default", refused());
+    return Map.of(method.equals("POST") ? "2XX" : "200", success, "default", errorResponse());
   }
 
-  private static Map<String, Object> refused() {
+  private static Map<String, Object> errorResponse() {
     return Map.of(
         "description",
         "Error",
@@ -160,11 +164,11 @@ final class OpenApi {
   }
 
   /** Adds the paths that are not in the route table: blobs and the public endpoints. */
-  private static void besides(Map<String, Object> paths) {
-    methods(paths, "/mosey/v1/blobs")
+  private static void addExtraPaths(Map<String, Object> paths) {
+    operationsAt(paths, "/mosey/v1/blobs")
         .put("put", Map.of("operationId", "put_blobs", "responses", responses("POST")));
     for (String method : List.of("head", "get")) {
-      methods(paths, "/mosey/v1/blobs/{sha256}")
+      operationsAt(paths, "/mosey/v1/blobs/{sha256}")
           .put(
               method,
               Map.of(
@@ -184,7 +188,7 @@ final class OpenApi {
                   "responses",
                   responses("GET")));
     }
-    Map<String, String> open =
+    Map<String, String> publicPaths =
         Map.of(
             "/", "Web page with the live cluster status; open /#token=TOKEN in a browser",
             "/alive", "Liveness probe: 200 while the daemon responds",
@@ -195,9 +199,9 @@ final class OpenApi {
                 "Health report: the status (ok, degraded, or not_ready with 503) and a list of"
                     + " problems",
             "/metrics", "Metrics in the Prometheus text format");
-    open.forEach(
+    publicPaths.forEach(
         (path, description) ->
-            methods(paths, path)
+            operationsAt(paths, path)
                 .put(
                     "get",
                     Map.of(
@@ -211,22 +215,22 @@ final class OpenApi {
                         responses("GET"))));
   }
 
-  private static Map<String, Object> problem() {
-    Map<String, Object> text = Map.of("type", "string");
+  private static Map<String, Object> problemSchema() {
+    Map<String, Object> stringSchema = Map.of("type", "string");
     return Map.of(
         "type",
         "object",
         "properties",
         Map.of(
             "type",
-            text,
+            stringSchema,
             "title",
-            text,
+            stringSchema,
             "status",
             Map.of("type", "integer"),
             "code",
-            text,
+            stringSchema,
             "hint",
-            text));
+            stringSchema));
   }
 }

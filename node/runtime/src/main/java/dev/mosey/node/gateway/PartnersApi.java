@@ -19,129 +19,141 @@ import java.util.stream.Collectors;
  * pool. Partner definitions are stored and replicated with the tunes.
  */
 final class PartnersApi {
-  private final ActorQueries asking;
+  private final ActorQueries queries;
   private final NodeName self;
 
-  PartnersApi(ActorQueries asking, NodeName self) {
-    this.asking = asking;
+  PartnersApi(ActorQueries queries, NodeName self) {
+    this.queries = queries;
     this.self = self;
   }
 
   /** Changes to a partner cluster. An absent field keeps its current value or gets the default. */
-  private record Wish(String nodes, Integer priority, Boolean mayGo, Boolean mayCome) {
-    boolean rules() {
+  private record PartnerUpdate(String nodes, Integer priority, Boolean mayGo, Boolean mayCome) {
+    boolean hasRuleFields() {
       return priority != null || mayGo != null || mayCome != null;
     }
   }
 
   void register(Api api) {
-    api.on("GET", "partners", (request, none) -> show(), "limit", "after")
-        .on(
+    api.route("GET", "partners", (request, captures) -> show(), "limit", "after")
+        .route(
             "PUT",
             "partners/*",
-            (request, name) ->
+            (request, captures) ->
                 read()
                     .thenCompose(
-                        now -> set(say(now, name.getFirst(), request.json(Wish.class)), request)))
-        .on(
+                        partners ->
+                            applyTunes(
+                                tunesForUpdate(
+                                    partners,
+                                    captures.getFirst(),
+                                    request.parseBody(PartnerUpdate.class)),
+                                request)))
+        .route(
             "DELETE",
             "partners/*",
-            (request, name) ->
-                read().thenCompose(now -> set(forget(now, name.getFirst()), request)));
+            (request, captures) ->
+                read()
+                    .thenCompose(
+                        partners ->
+                            applyTunes(tunesForRemoval(partners, captures.getFirst()), request)));
   }
 
   private CompletableFuture<Partners> read() {
-    return asking.loads(view -> new Tunes(view.tuneSet()).partners());
+    return queries.queryLoads(view -> new Tunes(view.tuneSet()).partners());
   }
 
   private CompletableFuture<ApiResponse> show() {
-    return read().thenApply(now -> ApiResponse.ok(Page.of(views(now))));
+    return read().thenApply(partners -> ApiResponse.ok(Page.of(toViews(partners))));
   }
 
-  private List<PartnerView> views(Partners now) {
-    String own = now.cluster(self);
+  private List<PartnerView> toViews(Partners partners) {
+    String localCluster = partners.clusterOf(self);
     List<PartnerView> views = new ArrayList<>();
-    for (String name : now.names()) {
-      Rule ours = now.rule(own, name);
-      Rule theirs = now.rule(name, own);
+    for (String name : partners.names()) {
+      Rule localRule = partners.rule(localCluster, name);
+      Rule partnerRule = partners.rule(name, localCluster);
       views.add(
           new PartnerView(
               name,
-              now.nodes(name),
-              name.equals(own),
-              now.says(own, name) ? ours.priority() : null,
-              ours.go(),
-              ours.come(),
-              now.says(name, own) ? theirs.priority() : null,
-              ours.go() && theirs.come(),
-              theirs.go() && ours.come()));
+              partners.nodes(name),
+              name.equals(localCluster),
+              partners.hasRule(localCluster, name) ? localRule.priority() : null,
+              localRule.allowsOutgoing(),
+              localRule.allowsIncoming(),
+              partners.hasRule(name, localCluster) ? partnerRule.priority() : null,
+              localRule.allowsOutgoing() && partnerRule.allowsIncoming(),
+              partnerRule.allowsOutgoing() && localRule.allowsIncoming()));
     }
     return views;
   }
 
-  private Map<String, String> say(Partners now, String name, Wish wish) {
-    String own = now.cluster(self);
+  private Map<String, String> tunesForUpdate(Partners partners, String name, PartnerUpdate update) {
+    String localCluster = partners.clusterOf(self);
     Map<String, String> values = new TreeMap<>();
-    if (wish.nodes() == null && !wish.rules()) {
+    if (update.nodes() == null && !update.hasRuleFields()) {
       throw ApiException.badRequest(
           "no settings given for cluster " + name, "set nodes, priority, may_go or may_come");
     }
-    if (wish.nodes() == null && !now.names().contains(name)) {
+    if (update.nodes() == null && !partners.names().contains(name)) {
       throw ApiException.refused(
           "no such cluster: " + name, "run 'setcl " + name + " --nodes LIST' to define it");
     }
-    if (wish.nodes() != null) {
-      values.put(Partners.nodesKey(name), wish.nodes());
+    if (update.nodes() != null) {
+      values.put(Partners.nodesKey(name), update.nodes());
     }
-    if (wish.rules()) {
-      Partners then = wish.nodes() == null ? now : named(name, wish.nodes());
-      if (name.equals(own) || then.cluster(self).equals(name)) {
+    if (update.hasRuleFields()) {
+      Partners updatedPartners =
+          update.nodes() == null ? partners : singlePartner(name, update.nodes());
+      if (name.equals(localCluster) || updatedPartners.clusterOf(self).equals(name)) {
         throw ApiException.refused(
             "cannot set rules for cluster " + name + " from its own node " + self,
             "rules apply to other clusters; use --node to set them from a node outside " + name);
       }
-      Rule before = now.says(own, name) ? now.rule(own, name) : null;
-      int usual = before == null ? Partners.PRIORITY_DEFAULT : before.priority();
+      Rule currentRule =
+          partners.hasRule(localCluster, name) ? partners.rule(localCluster, name) : null;
+      int defaultPriority =
+          currentRule == null ? Partners.PRIORITY_DEFAULT : currentRule.priority();
       values.put(
-          Partners.ruleKey(own, name),
+          Partners.ruleKey(localCluster, name),
           new Rule(
-                  wish.priority() == null ? usual : wish.priority(),
-                  or(wish.mayGo(), before == null || before.go()),
-                  or(wish.mayCome(), before == null || before.come()))
+                  update.priority() == null ? defaultPriority : update.priority(),
+                  orDefault(update.mayGo(), currentRule == null || currentRule.allowsOutgoing()),
+                  orDefault(update.mayCome(), currentRule == null || currentRule.allowsIncoming()))
               .text());
     }
     return values;
   }
 
-  private static Partners named(String name, String nodes) {
+  private static Partners singlePartner(String name, String nodes) {
     return Partners.of(Map.of(Partners.nodesKey(name), nodes));
   }
 
-  private static boolean or(Boolean wish, boolean usual) {
-    return wish == null ? usual : wish;
+  private static boolean orDefault(Boolean value, boolean defaultValue) {
+    return value == null ? defaultValue : value;
   }
 
   /**
    * Returns the tune updates that remove this cluster's rule for a partner. The partner itself is
    * also removed unless another cluster has a rule for it.
    */
-  private Map<String, String> forget(Partners now, String name) {
-    String own = now.cluster(self);
-    if (!now.names().contains(name)) {
+  private Map<String, String> tunesForRemoval(Partners partners, String name) {
+    String localCluster = partners.clusterOf(self);
+    if (!partners.names().contains(name)) {
       throw ApiException.notFound("no such cluster: " + name, "run 'setcl' to list the clusters");
     }
     Map<String, String> values = new TreeMap<>();
-    values.put(Partners.ruleKey(own, name), "");
-    if (name.equals(own)) {
+    values.put(Partners.ruleKey(localCluster, name), "");
+    if (name.equals(localCluster)) {
       values.clear();
     }
-    boolean others =
-        now.names().stream()
-            .filter(other -> !other.equals(own) && !other.equals(name))
-            .anyMatch(other -> now.says(other, name));
-    if (!others && !name.equals(Partners.MAIN)) {
+    boolean isReferenced =
+        partners.names().stream()
+            .filter(other -> !other.equals(localCluster) && !other.equals(name))
+            .anyMatch(other -> partners.hasRule(other, name));
+    if (!isReferenced && !name.equals(Partners.MAIN)) {
       values.put(Partners.nodesKey(name), "");
-      now.names().stream()
+      partners.names().stream()
           .filter(other -> !other.equals(name))
           .forEach(other -> values.put(Partners.ruleKey(name, other), ""));
     }
@@ -153,16 +165,17 @@ final class PartnersApi {
     return values;
   }
 
-  private CompletableFuture<ApiResponse> set(Map<String, String> values, ApiRequest request) {
-    return asking
-        .<LoadMonitor.Command, LoadMonitor.TunesAnswer>ask(
-            asking.actors().loads(),
+  private CompletableFuture<ApiResponse> applyTunes(
+      Map<String, String> values, ApiRequest request) {
+    return queries
+        .<LoadMonitor.Command, LoadMonitor.SetTunesResult>ask(
+            queries.actors().loads(),
             replyTo -> new LoadMonitor.SetTunes(values, request.user(), replyTo))
         .thenCompose(
-            answer -> {
-              if (!answer.refused().isEmpty()) {
+            reply -> {
+              if (!reply.errors().isEmpty()) {
                 throw ApiException.refused(
-                    answer.refused().values().stream().distinct().collect(Collectors.joining("; ")),
+                    reply.errors().values().stream().distinct().collect(Collectors.joining("; ")),
                     "run 'setcl --help' for the syntax of node lists and rules");
               }
               return show();

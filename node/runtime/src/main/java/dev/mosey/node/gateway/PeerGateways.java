@@ -25,21 +25,21 @@ final class PeerGateways {
 
   private static final String TOO_LARGE = "too_large";
 
-  private final Transport post;
+  private final Transport transport;
   private final Duration timeout;
-  private final AtomicLong calls = new AtomicLong();
-  private final Map<Long, CompletableFuture<ApiResponse>> pending = new ConcurrentHashMap<>();
+  private final AtomicLong lastCallId = new AtomicLong();
+  private final Map<Long, CompletableFuture<ApiResponse>> pendingCalls = new ConcurrentHashMap<>();
 
-  PeerGateways(Transport post, Duration timeout) {
-    this.post = post;
+  PeerGateways(Transport transport, Duration timeout) {
+    this.transport = transport;
     this.timeout = timeout;
   }
 
   /**
    * Sends a request to another node. Fails with a 503 {@link ApiException} on timeout. {@code
-   * patience} extends the timeout for long polls.
+   * extraTimeout} extends the timeout for long polls.
    */
-  CompletableFuture<ApiResponse> call(NodeName node, ApiRequest request, Duration patience) {
+  CompletableFuture<ApiResponse> call(NodeName node, ApiRequest request, Duration extraTimeout) {
     if (request.body().length > BODY_BYTES_MAX) {
       return CompletableFuture.failedFuture(
           new ApiException(
@@ -48,25 +48,25 @@ final class PeerGateways {
               "the request is too large to forward to node " + node,
               "send the request directly to that node"));
     }
-    long call = calls.incrementAndGet();
-    CompletableFuture<ApiResponse> answer = new CompletableFuture<>();
-    pending.put(call, answer);
-    post.send(
+    long callId = lastCallId.incrementAndGet();
+    CompletableFuture<ApiResponse> future = new CompletableFuture<>();
+    pendingCalls.put(callId, future);
+    transport.send(
         node,
         new Call(
-            call,
+            callId,
             request.user(),
             request.method(),
             request.target(),
-            request.key(),
+            request.idempotencyKey(),
             request.body().length == 0 ? null : request.body()));
-    return answer
-        .orTimeout(timeout.plus(patience).toMillis(), TimeUnit.MILLISECONDS)
+    return future
+        .orTimeout(timeout.plus(extraTimeout).toMillis(), TimeUnit.MILLISECONDS)
         .handle(
             (response, failure) -> {
-              pending.remove(call);
+              pendingCalls.remove(callId);
               if (failure instanceof TimeoutException) {
-                throw ApiException.away(
+                throw ApiException.unavailable(
                     "node " + node + " is not responding",
                     "run 'mosctl status' to see which nodes are up");
               }
@@ -75,11 +75,11 @@ final class PeerGateways {
   }
 
   /** Completes a pending call. Late replies are dropped. */
-  void answered(CallAnswer answer) {
-    CompletableFuture<ApiResponse> waiting = pending.get(answer.call());
-    if (waiting != null) {
-      waiting.complete(
-          new ApiResponse(answer.status(), answer.body() == null ? new byte[0] : answer.body()));
+  void onReply(CallAnswer reply) {
+    CompletableFuture<ApiResponse> future = pendingCalls.get(reply.call());
+    if (future != null) {
+      future.complete(
+          new ApiResponse(reply.status(), reply.body() == null ? new byte[0] : reply.body()));
     }
   }
 
@@ -87,14 +87,14 @@ final class PeerGateways {
    * Returns true if the peer's response was too large to send, so that a smaller page must be
    * requested.
    */
-  static boolean isTooLarge(ApiResponse answer) {
-    return answer.status() == 500
-        && Json.parse(answer.body(), Problem.class).code().equals(TOO_LARGE);
+  static boolean isTooLarge(ApiResponse response) {
+    return response.status() == 500
+        && Json.parse(response.body(), Problem.class).code().equals(TOO_LARGE);
   }
 
   /** Replies to another node's call. */
-  void answer(HostId caller, long call, ApiResponse response) {
-    ApiResponse sent =
+  void reply(HostId caller, long callId, ApiResponse response) {
+    ApiResponse boundedResponse =
         response.body().length <= BODY_BYTES_MAX
             ? response
             : ApiResponse.of(
@@ -104,6 +104,7 @@ final class PeerGateways {
                         "the response is too large to forward between nodes",
                         "query that node directly, or request a smaller page")
                     .problem());
-    post.send(caller.node(), new CallAnswer(call, sent.status(), sent.body()));
+    transport.send(
+        caller.node(), new CallAnswer(callId, boundedResponse.status(), boundedResponse.body()));
   }
 }

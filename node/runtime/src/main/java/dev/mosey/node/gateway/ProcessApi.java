@@ -37,110 +37,129 @@ import java.util.function.Function;
  */
 final class ProcessApi {
   /** The number of file entries that fit into one response between nodes. */
-  private static final int FILES_MOST = 200;
+  private static final int FILES_MAX = 200;
 
-  private static final int PART_MOST = 32 * 1024;
-  private static final Set<State> RUNS = EnumSet.of(State.RUNNING, State.FROZEN, State.MOVING);
-  private static final String[] PART = {"name", "offset", "limit"};
+  private static final int CHUNK_BYTES_MAX = 32 * 1024;
+  private static final Set<State> ON_HOST_STATES =
+      EnumSet.of(State.RUNNING, State.FROZEN, State.MOVING);
+  private static final String[] CHUNK_PARAMETERS = {"name", "offset", "limit"};
 
   /**
    * The parameter with the hash of the last delivered results image. Only files that finished since
    * then are returned.
    */
-  private static final String AFTER = "after";
+  private static final String AFTER_PARAMETER = "after";
 
   /** The number of images for which the cumulative set of delivered files is remembered. */
-  private static final int GIVEN_MOST = 1_000;
+  private static final int DELIVERED_IMAGES_MAX = 1_000;
 
-  private final ActorQueries asking;
+  private final ActorQueries queries;
   private final JobReader reader;
-  private final ClusterQueries everywhere;
+  private final ClusterQueries clusterQueries;
   private final TaskUsageHistories usage;
-  private final Path guests;
+  private final Path guestsDirectory;
   private final Users users;
   private final Gateway.Blobs blobs;
-  private final Executor blocking;
-  private final Map<String, Set<MatchingFiles.Named>> given =
+  private final Executor blockingExecutor;
+  private final Map<String, Set<MatchingFiles.FileEntry>> deliveredByImage =
       Collections.synchronizedMap(
           new LinkedHashMap<>() {
             private static final long serialVersionUID = 1L;
 
             @Override
             protected boolean removeEldestEntry(
-                Map.Entry<String, Set<MatchingFiles.Named>> eldest) {
-              return size() > GIVEN_MOST;
+                Map.Entry<String, Set<MatchingFiles.FileEntry>> eldest) {
+              return size() > DELIVERED_IMAGES_MAX;
             }
           });
 
   /**
    * Creates the API without registering its routes.
    *
-   * @param guests the parent of the directories of this node's guests
+   * @param guestsDirectory the parent of the directories of this node's guests
    * @param users reads files with a user's permissions
    */
   ProcessApi(
-      ActorQueries asking,
+      ActorQueries queries,
       JobReader reader,
-      ClusterQueries everywhere,
+      ClusterQueries clusterQueries,
       TaskUsageHistories usage,
-      Path guests,
+      Path guestsDirectory,
       Users users,
       Gateway.Blobs blobs,
-      Executor blocking) {
-    this.asking = asking;
+      Executor blockingExecutor) {
+    this.queries = queries;
     this.reader = reader;
-    this.everywhere = everywhere;
+    this.clusterQueries = clusterQueries;
     this.usage = usage;
-    this.guests = guests;
+    this.guestsDirectory = guestsDirectory;
     this.users = users;
     this.blobs = blobs;
-    this.blocking = blocking;
+    this.blockingExecutor = blockingExecutor;
   }
 
   void register(Api api) {
-    api.on("GET", "jobs/*/files", (request, id) -> files(api, request, id.getFirst()))
-        .on("GET", "jobs/*/file", (request, id) -> files(api, request, id.getFirst()), PART)
-        .on("GET", "jobs/*/finished", (request, id) -> finished(api, request, id.getFirst()), AFTER)
-        .on(
+    api.route(
+            "GET",
+            "jobs/*/files",
+            (request, captures) -> serveFiles(api, request, captures.getFirst()))
+        .route(
+            "GET",
+            "jobs/*/file",
+            (request, captures) -> serveFiles(api, request, captures.getFirst()),
+            CHUNK_PARAMETERS)
+        .route(
+            "GET",
+            "jobs/*/finished",
+            (request, captures) -> serveFinishedResults(api, request, captures.getFirst()),
+            AFTER_PARAMETER)
+        .route(
             "GET",
             "local/*/finished",
-            (request, id) -> packed(ProcessId.parse(id.getFirst()), request.text(AFTER).orElse("")),
-            AFTER)
-        .on("GET", "jobs/*/usage", (request, id) -> atHome(request, id.getFirst(), this::usage))
-        .on(
+            (request, captures) ->
+                serveLocalResults(
+                    ProcessId.parse(captures.getFirst()), request.text(AFTER_PARAMETER).orElse("")),
+            AFTER_PARAMETER)
+        .route(
+            "GET",
+            "jobs/*/usage",
+            (request, captures) -> routeToHome(request, captures.getFirst(), this::serveUsage))
+        .route(
             "GET",
             "processes/*/prospects",
-            (request, id) ->
-                atHome(
+            (request, captures) ->
+                routeToHome(
                     request,
-                    id.getFirst(),
-                    process ->
-                        process.host() == null
+                    captures.getFirst(),
+                    task ->
+                        task.host() == null
                             ? CompletableFuture.completedFuture(ApiResponse.ok(Page.of(List.of())))
-                            : ofHost(api, request, process)))
-        .on("GET", "local/*/files", this::guestFiles)
-        .on("GET", "local/*/file", this::guestFiles)
-        .on(
+                            : forwardToHost(api, request, task)))
+        .route("GET", "local/*/files", this::serveGuestFiles)
+        .route("GET", "local/*/file", this::serveGuestFiles)
+        .route(
             "GET",
             "local/*/prospects",
-            (request, id) ->
-                asking
-                    .scheduler(view -> view.prospects(ProcessId.parse(id.getFirst())))
-                    .thenApply(all -> ApiResponse.ok(Page.of(all))));
+            (request, captures) ->
+                queries
+                    .queryScheduler(
+                        view -> view.estimateMoves(ProcessId.parse(captures.getFirst())))
+                    .thenApply(estimates -> ApiResponse.ok(Page.of(estimates))));
   }
 
-  private CompletableFuture<ApiResponse> usage(JobView job) {
-    return CompletableFuture.completedFuture(ApiResponse.ok(usage.of(job)));
+  private CompletableFuture<ApiResponse> serveUsage(JobView job) {
+    return CompletableFuture.completedFuture(ApiResponse.ok(usage.historyOf(job)));
   }
 
-  private CompletableFuture<ApiResponse> files(Api api, ApiRequest request, String id) {
-    return atHome(
+  private CompletableFuture<ApiResponse> serveFiles(Api api, ApiRequest request, String id) {
+    return routeToHome(
         request,
         id,
         job ->
-            job.host() != null && RUNS.contains(State.of(job.state()))
-                ? ofHost(api, request, job)
-                : CompletableFuture.supplyAsync(() -> broughtHome(request, job), blocking));
+            job.host() != null && ON_HOST_STATES.contains(State.of(job.state()))
+                ? forwardToHost(api, request, job)
+                : CompletableFuture.supplyAsync(
+                    () -> serveFromSubmitDirectory(request, job), blockingExecutor));
   }
 
   /**
@@ -150,85 +169,94 @@ final class ProcessApi {
    * @param files the image; absent if no file is finished
    */
   @JsonInclude(JsonInclude.Include.NON_EMPTY)
-  record Finished(String host, Blob files) {
-    Optional<FinishedResults.Found> found() {
+  record FinishedImage(String host, Blob files) {
+    Optional<FinishedResults.ResultImage> toResults() {
       return files == null
           ? Optional.empty()
-          : Optional.of(new FinishedResults.Found(NodeName.of(host), files));
+          : Optional.of(new FinishedResults.ResultImage(NodeName.of(host), files));
     }
   }
 
-  private CompletableFuture<ApiResponse> finished(Api api, ApiRequest request, String id) {
-    return atHome(
+  private CompletableFuture<ApiResponse> serveFinishedResults(
+      Api api, ApiRequest request, String id) {
+    return routeToHome(
         request,
         id,
         job ->
-            job.host() != null && RUNS.contains(State.of(job.state()))
-                ? ofHost(api, request, job)
-                : CompletableFuture.completedFuture(ApiResponse.ok(new Finished(null, null))));
+            job.host() != null && ON_HOST_STATES.contains(State.of(job.state()))
+                ? forwardToHost(api, request, job)
+                : CompletableFuture.completedFuture(ApiResponse.ok(new FinishedImage(null, null))));
   }
 
-  private CompletableFuture<ApiResponse> packed(ProcessId id, String after) {
-    return asking
-        .scheduler(view -> view.guest(id).map(this::files))
+  private CompletableFuture<ApiResponse> serveLocalResults(ProcessId id, String previousImage) {
+    return queries
+        .queryScheduler(view -> view.guest(id).map(this::resultFilesOf))
         .thenApplyAsync(
-            found ->
+            resultFiles ->
                 ApiResponse.ok(
-                    new Finished(
-                        everywhere.self().value(),
-                        found.map(files -> pack(files, after)).orElse(null))),
-            blocking);
+                    new FinishedImage(
+                        clusterQueries.self().value(),
+                        resultFiles
+                            .map(files -> archiveFinishedFiles(files, previousImage))
+                            .orElse(null))),
+            blockingExecutor);
   }
 
-  private Blob pack(MatchingFiles files, String after) {
+  private Blob archiveFinishedFiles(MatchingFiles files, String previousImage) {
     String user = files.user();
     try {
-      Set<MatchingFiles.Named> known = given.getOrDefault(after, Set.of());
-      Set<MatchingFiles.Named> finished = FinishedFiles.of(files, known, Instant.now());
-      if (finished.isEmpty()) {
+      Set<MatchingFiles.FileEntry> deliveredFiles =
+          deliveredByImage.getOrDefault(previousImage, Set.of());
+      Set<MatchingFiles.FileEntry> finishedFiles =
+          FinishedFiles.find(files, deliveredFiles, Instant.now());
+      if (finishedFiles.isEmpty()) {
         return null;
       }
-      Map<String, Path> named = new TreeMap<>();
-      finished.forEach(each -> named.put(each.name(), files.directory().resolve(each.name())));
-      InputStream packing = users.as(user, () -> DirectoryImage.pack(named, blobs.files()));
-      try (InputStream image = users.reading(user, packing)) {
-        Blob packed = blobs.here().put(image);
-        Set<MatchingFiles.Named> all = new HashSet<>(known);
-        all.addAll(finished);
-        given.put(packed.sha256(), all);
-        return packed;
+      Map<String, Path> pathsByName = new TreeMap<>();
+      finishedFiles.forEach(
+          entry -> pathsByName.put(entry.name(), files.directory().resolve(entry.name())));
+      InputStream archive =
+          users.callAs(user, () -> DirectoryImage.pack(pathsByName, blobs.directoryLimits()));
+      try (InputStream image = users.wrapInput(user, archive)) {
+        Blob blob = blobs.store().put(image);
+        Set<MatchingFiles.FileEntry> allDeliveredFiles = new HashSet<>(deliveredFiles);
+        allDeliveredFiles.addAll(finishedFiles);
+        deliveredByImage.put(blob.sha256(), allDeliveredFiles);
+        return blob;
       }
-    } catch (IOException unreadable) {
-      throw new UncheckedIOException(unreadable);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
   }
 
   /** Runs the handler if this node is the job's home, and forwards the request otherwise. */
-  private CompletableFuture<ApiResponse> atHome(
-      ApiRequest request, String text, Function<JobView, CompletableFuture<ApiResponse>> answer) {
-    TaskSelection id = TaskSelection.parse(text);
-    if (!everywhere.isSelf(id.job().home())) {
-      return everywhere.pass(id.job().home(), request, Duration.ZERO);
+  private CompletableFuture<ApiResponse> routeToHome(
+      ApiRequest request,
+      String idText,
+      Function<JobView, CompletableFuture<ApiResponse>> handler) {
+    TaskSelection id = TaskSelection.parse(idText);
+    if (!clusterQueries.isSelf(id.job().home())) {
+      return clusterQueries.forward(id.job().home(), request, Duration.ZERO);
     }
     return reader
         .find(id.job(), id.first())
         .thenCompose(
-            found ->
-                answer.apply(
-                    found.orElseThrow(
+            job ->
+                handler.apply(
+                    job.orElseThrow(
                         () ->
                             ApiException.notFound(
-                                "no such job: " + text, "run 'mosq listall' to see job IDs"))));
+                                "no such job: " + idText, "run 'mosq listall' to see job IDs"))));
   }
 
   /** Forwards the request to the task's current or last host. */
-  private CompletableFuture<ApiResponse> ofHost(Api api, ApiRequest request, JobView job) {
+  private CompletableFuture<ApiResponse> forwardToHost(Api api, ApiRequest request, JobView job) {
     if (job.host() == null) {
       throw ApiException.refused(
           job.id() + " is not on any node (state: " + job.state() + ")",
           "try again when the job is running");
     }
-    ApiRequest there =
+    ApiRequest hostRequest =
         new ApiRequest(
             "GET",
             List.of("local", job.id(), request.path().getLast()),
@@ -237,67 +265,72 @@ final class ProcessApi {
             null,
             new byte[0]);
     NodeName host = NodeName.of(job.host());
-    return everywhere.isSelf(host)
-        ? api.handle(there)
-        : everywhere.pass(host, there, Duration.ZERO);
+    return clusterQueries.isSelf(host)
+        ? api.handle(hostRequest)
+        : clusterQueries.forward(host, hostRequest, Duration.ZERO);
   }
 
   /** Serves result files from the submit directory. Listings omit files that predate the job. */
-  private ApiResponse broughtHome(ApiRequest request, JobView job) {
+  private ApiResponse serveFromSubmitDirectory(ApiRequest request, JobView job) {
     List<String> patterns = job.out() == null ? List.of() : job.out();
-    return answer(
+    return filesResponse(
         request,
         new MatchingFiles(users, job.user(), Path.of(job.cwd()), patterns),
         job.submitted());
   }
 
-  private CompletableFuture<ApiResponse> guestFiles(ApiRequest request, List<String> id) {
-    return asking
-        .scheduler(view -> view.guest(ProcessId.parse(id.getFirst())).map(this::files))
-        .thenApplyAsync(found -> answer(request, found, Instant.EPOCH), blocking);
+  private CompletableFuture<ApiResponse> serveGuestFiles(
+      ApiRequest request, List<String> captures) {
+    return queries
+        .queryScheduler(
+            view -> view.guest(ProcessId.parse(captures.getFirst())).map(this::resultFilesOf))
+        .thenApplyAsync(
+            resultFiles -> filesResponse(request, resultFiles, Instant.EPOCH), blockingExecutor);
   }
 
-  private MatchingFiles files(GuestView guest) {
-    boolean alone = guest.spec().staging() != null;
+  private MatchingFiles resultFilesOf(GuestView guest) {
+    boolean isStaged = guest.spec().staging() != null;
     return new MatchingFiles(
         users,
         guest.spec().user(),
-        guest.workDirectory(guests),
-        alone ? guest.spec().staging().out() : List.of());
+        guest.workDirectory(guestsDirectory),
+        isStaged ? guest.spec().staging().out() : List.of());
   }
 
   /** Treats a guest that has just left as having no files. */
-  private static ApiResponse answer(
+  private static ApiResponse filesResponse(
       ApiRequest request, Optional<MatchingFiles> files, Instant since) {
-    MatchingFiles none = new MatchingFiles(Users.ONE, null, Path.of("/"), List.of());
-    return answer(request, files.orElse(none), since);
+    MatchingFiles noFiles = new MatchingFiles(Users.SINGLE_USER, null, Path.of("/"), List.of());
+    return filesResponse(request, files.orElse(noFiles), since);
   }
 
-  private static ApiResponse answer(ApiRequest request, MatchingFiles files, Instant since) {
+  private static ApiResponse filesResponse(ApiRequest request, MatchingFiles files, Instant since) {
     if (request.path().getLast().equals("file")) {
       String name = request.text("name").orElse("");
       long offset = request.number("offset", 0, 0, Long.MAX_VALUE);
-      int most = (int) request.number("limit", PART_MOST, 1, PART_MOST);
+      int maxBytes = (int) request.number("limit", CHUNK_BYTES_MAX, 1, CHUNK_BYTES_MAX);
       return ApiResponse.ok(
           files
-              .part(name, offset, most)
+              .readChunk(name, offset, maxBytes)
               .orElseThrow(
                   () ->
                       ApiException.notFound(
                           "the job has no output file '" + name + "'",
                           "only files that match the job's --out patterns are available")));
     }
-    List<MatchingFiles.Named> found = files.since(since);
-    int older = found.size() - FILES_MOST;
+    List<MatchingFiles.FileEntry> entries = files.modifiedSince(since);
+    int omittedCount = entries.size() - FILES_MAX;
     return ApiResponse.ok(
         new Page<>(
-            found.stream().limit(FILES_MOST).toList(),
+            entries.stream().limit(FILES_MAX).toList(),
             null,
             null,
-            older > 0
+            omittedCount > 0
                 ? List.of(
-                    older
-                        + (older == 1 ? " older file is not shown" : " older files are not shown"))
+                    omittedCount
+                        + (omittedCount == 1
+                            ? " older file is not shown"
+                            : " older files are not shown"))
                 : null));
   }
 }

@@ -14,65 +14,67 @@ import java.util.function.Supplier;
  * so that quick changes are seen promptly and long waits are cheap.
  */
 final class ProcessFollower {
-  private static final long PAUSE_LEAST_NANOS = Duration.ofMillis(4).toNanos();
-  private static final long PAUSE_MOST_NANOS = Duration.ofMillis(100).toNanos();
+  private static final long POLL_MIN_NANOS = Duration.ofMillis(4).toNanos();
+  private static final long POLL_MAX_NANOS = Duration.ofMillis(100).toNanos();
 
   /** Catches changes caused only by the passage of time, such as a host becoming unreachable. */
-  private static final long LOOK_AGAIN_NANOS = Duration.ofSeconds(2).toNanos();
+  private static final long RECHECK_NANOS = Duration.ofSeconds(2).toNanos();
 
-  private final ActorQueries asking;
+  private final ActorQueries queries;
 
-  ProcessFollower(ActorQueries asking) {
-    this.asking = asking;
+  ProcessFollower(ActorQueries queries) {
+    this.queries = queries;
   }
 
   /**
    * Repeats the query until its result satisfies the condition or the deadline passes, and returns
-   * the last result. {@code deadline} is a {@link System#nanoTime} value.
+   * the last result. {@code deadlineNanos} is a {@link System#nanoTime} value.
    */
-  <T> CompletableFuture<T> until(
-      ProcessId process,
-      Supplier<CompletableFuture<T>> question,
-      Predicate<T> wanted,
-      long deadline) {
-    return until(process, question, wanted, deadline, System.nanoTime());
+  <T> CompletableFuture<T> await(
+      ProcessId processId,
+      Supplier<CompletableFuture<T>> query,
+      Predicate<T> condition,
+      long deadlineNanos) {
+    return await(processId, query, condition, deadlineNanos, System.nanoTime());
   }
 
-  private <T> CompletableFuture<T> until(
-      ProcessId process,
-      Supplier<CompletableFuture<T>> question,
-      Predicate<T> wanted,
-      long deadline,
-      long begun) {
+  private <T> CompletableFuture<T> await(
+      ProcessId processId,
+      Supplier<CompletableFuture<T>> query,
+      Predicate<T> condition,
+      long deadlineNanos,
+      long startNanos) {
     // Subscribe before querying, so that a change in between is not missed.
-    CompletableFuture<Void> changed = new CompletableFuture<>();
-    asking.actors().home().tell(new Home.NextChange(process, changed));
-    return question
+    CompletableFuture<Void> nextChange = new CompletableFuture<>();
+    queries.actors().home().tell(new Home.NextChange(processId, nextChange));
+    return query
         .get()
-        .whenComplete((answer, failure) -> stopIf(failure != null, changed))
+        .whenComplete((result, failure) -> unsubscribeIf(failure != null, nextChange))
         .thenCompose(
-            answer -> {
-              long left = deadline - System.nanoTime();
-              boolean over = wanted.test(answer) || left <= 0;
-              stopIf(over, changed);
-              if (over) {
-                return CompletableFuture.completedFuture(answer);
+            result -> {
+              long remainingNanos = deadlineNanos - System.nanoTime();
+              boolean isDone = condition.test(result) || remainingNanos <= 0;
+              unsubscribeIf(isDone, nextChange);
+              if (isDone) {
+                return CompletableFuture.completedFuture(result);
               }
-              return changed
-                  .completeOnTimeout(null, Math.min(left, LOOK_AGAIN_NANOS), TimeUnit.NANOSECONDS)
-                  .exceptionallyCompose(elsewhere -> pause(System.nanoTime() - begun))
-                  .thenComposeAsync(now -> until(process, question, wanted, deadline, begun));
+              return nextChange
+                  .completeOnTimeout(
+                      null, Math.min(remainingNanos, RECHECK_NANOS), TimeUnit.NANOSECONDS)
+                  .exceptionallyCompose(notLocal -> backOff(System.nanoTime() - startNanos))
+                  .thenComposeAsync(
+                      ignored -> await(processId, query, condition, deadlineNanos, startNanos));
             });
   }
 
-  private static void stopIf(boolean over, CompletableFuture<Void> changed) {
-    if (over) {
-      changed.complete(null);
+  private static void unsubscribeIf(boolean isDone, CompletableFuture<Void> nextChange) {
+    if (isDone) {
+      nextChange.complete(null);
     }
   }
 
-  private static CompletableFuture<Void> pause(long waitedNanos) {
-    long next = Math.clamp(waitedNanos / 4, PAUSE_LEAST_NANOS, PAUSE_MOST_NANOS);
-    return new CompletableFuture<Void>().completeOnTimeout(null, next, TimeUnit.NANOSECONDS);
+  private static CompletableFuture<Void> backOff(long waitedNanos) {
+    long delayNanos = Math.clamp(waitedNanos / 4, POLL_MIN_NANOS, POLL_MAX_NANOS);
+    return new CompletableFuture<Void>().completeOnTimeout(null, delayNanos, TimeUnit.NANOSECONDS);
   }
 }

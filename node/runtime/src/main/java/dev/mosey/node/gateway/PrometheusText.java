@@ -12,7 +12,7 @@ import java.util.regex.Pattern;
  * of the other families, those that end in {@code _total} are counters and the rest are gauges.
  */
 final class PrometheusText {
-  private static final String UNKNOWN = "Not described.";
+  private static final String DEFAULT_HELP = "Not described.";
 
   /** The types of the families whose samples end in _bucket, _sum and _count. */
   private static final Map<String, String> COMPOUND_TYPES =
@@ -203,10 +203,13 @@ final class PrometheusText {
     for (Series series : sorted) {
       if (!series.family().equals(family)) {
         family = series.family();
-        text.append("# HELP " + family + " " + HELP.getOrDefault(family, UNKNOWN) + "\n");
+        text.append("# HELP " + family + " " + HELP.getOrDefault(family, DEFAULT_HELP) + "\n");
         text.append("# TYPE " + family + " " + typeOf(family) + "\n");
       }
-      text.append(series.text()).append(' ').append(number(values.get(series.text()))).append('\n');
+      text.append(series.text())
+          .append(' ')
+          .append(formatNumber(values.get(series.text())))
+          .append('\n');
     }
     return text.toString();
   }
@@ -215,7 +218,7 @@ final class PrometheusText {
     return COMPOUND_TYPES.getOrDefault(family, family.endsWith("_total") ? "counter" : "gauge");
   }
 
-  private static String number(double value) {
+  private static String formatNumber(double value) {
     if (Double.isInfinite(value)) {
       return value > 0 ? "+Inf" : "-Inf";
     }
@@ -225,16 +228,16 @@ final class PrometheusText {
   }
 
   /** Returns the series for a metric name with one label. */
-  static String with(String name, String label, String value) {
+  static String withLabel(String name, String label, String value) {
     return name + "{" + label(label, value) + "}";
   }
 
   /** Returns one label pair, with its value escaped. */
   static String label(String label, String value) {
-    return label + "=\"" + escaped(value) + "\"";
+    return label + "=\"" + escape(value) + "\"";
   }
 
-  private static String escaped(String value) {
+  private static String escape(String value) {
     return value.replace("\\", "\\\\").replace("\"", "\\\"").replace("\n", "\\n");
   }
 }

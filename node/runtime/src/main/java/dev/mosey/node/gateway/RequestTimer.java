@@ -35,7 +35,7 @@ final class RequestTimer {
   /** Runs the handler and records its duration, unless the request is a long poll or unknown. */
   CompletableFuture<ApiResponse> time(
       ApiRequest request, Supplier<CompletableFuture<ApiResponse>> handler) {
-    String route = api.entry(request).map(Api.Entry::name).orElse(null);
+    String route = api.findRoute(request).map(Api.RouteMatch::name).orElse(null);
     boolean isLongPoll = !request.text("wait").orElse("0").equals("0");
     if (route == null || isLongPoll || LONG_RUNNING.contains(route)) {
       return handler.get();

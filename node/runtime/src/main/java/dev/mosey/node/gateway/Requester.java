@@ -5,7 +5,7 @@ import dev.mosey.policy.right.Principal;
 /**
  * The sender of an API request.
  *
- * @param person the authenticated principal
+ * @param principal the authenticated principal
  * @param address the client's IP address
  */
-record Requester(Principal person, String address) {}
+record Requester(Principal principal, String address) {}

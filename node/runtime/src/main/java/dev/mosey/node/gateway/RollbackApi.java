@@ -15,43 +15,44 @@ final class RollbackApi {
   private static final String ROUTE = "local/exports/resume";
   private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
-  private final ClusterQueries cluster;
+  private final ClusterQueries clusterQueries;
   private final HomeExports exports;
-  private final Executor blocking;
+  private final Executor blockingExecutor;
 
-  RollbackApi(ClusterQueries cluster, HomeExports exports, Executor blocking) {
-    this.cluster = cluster;
+  RollbackApi(ClusterQueries clusterQueries, HomeExports exports, Executor blockingExecutor) {
+    this.clusterQueries = clusterQueries;
     this.exports = exports;
-    this.blocking = blocking;
+    this.blockingExecutor = blockingExecutor;
   }
 
   void register(Api api) {
-    api.on(
+    api.route(
         "POST",
         ROUTE,
-        (request, none) ->
-            here(Json.parse(request.body(), Resumption.class)).thenApply(ApiResponse::ok));
+        (request, captures) ->
+            rollBackLocally(Json.parse(request.body(), Resumption.class))
+                .thenApply(ApiResponse::ok));
   }
 
   /** Fails if the home is unreachable or returns an error. */
-  CompletableFuture<Resumption.Answer> ask(Resumption resumption) {
+  CompletableFuture<Resumption.Answer> requestRollback(Resumption resumption) {
     NodeName home = resumption.task().home();
-    if (cluster.isSelf(home)) {
-      return here(resumption);
+    if (clusterQueries.isSelf(home)) {
+      return rollBackLocally(resumption);
     }
     ApiRequest request = ApiRequest.parse("POST", "/" + ROUTE, "", null, Json.bytes(resumption));
     return CompletableFuture.completedFuture(home)
-        .thenCompose(node -> cluster.pass(node, request, TIMEOUT))
+        .thenCompose(node -> clusterQueries.forward(node, request, TIMEOUT))
         .thenApply(
-            answer -> {
-              if (answer.status() != 200) {
+            response -> {
+              if (response.status() != 200) {
                 throw new IllegalStateException("the rollback request to node " + home + " failed");
               }
-              return Json.parse(answer.body(), Resumption.Answer.class);
+              return Json.parse(response.body(), Resumption.Answer.class);
             });
   }
 
-  private CompletableFuture<Resumption.Answer> here(Resumption resumption) {
+  private CompletableFuture<Resumption.Answer> rollBackLocally(Resumption resumption) {
     return CompletableFuture.supplyAsync(
         () -> {
           try {
@@ -63,6 +64,6 @@ final class RollbackApi {
             throw new ApiException(503, "unavailable", e.getMessage(), null);
           }
         },
-        blocking);
+        blockingExecutor);
   }
 }

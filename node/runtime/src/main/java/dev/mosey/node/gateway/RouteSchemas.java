@@ -22,10 +22,10 @@ final class RouteSchemas {
   private static final Pattern REFERENCE = Pattern.compile("\"([a-z-]+)\\.json\"");
 
   private final Map<String, JsonNode> schemas = new TreeMap<>();
-  private final JsonNode entries;
+  private final JsonNode routes;
 
   private RouteSchemas() {
-    this.entries = read("interface.json");
+    this.routes = read("interface.json");
   }
 
   /** Loads the schemas from the class path. Blocks. */
@@ -37,13 +37,13 @@ final class RouteSchemas {
    * Returns the request schema of a route such as {@code POST jobs}, or empty if the route takes no
    * body.
    */
-  Optional<JsonNode> takes(String entry) {
-    return Optional.ofNullable(entries.path(entry).get("takes"));
+  Optional<JsonNode> requestSchema(String route) {
+    return Optional.ofNullable(routes.path(route).get("takes"));
   }
 
   /** Returns the response schema of a route, or empty if the response is not JSON. */
-  Optional<JsonNode> gives(String entry) {
-    return Optional.ofNullable(entries.path(entry).get("gives"));
+  Optional<JsonNode> responseSchema(String route) {
+    return Optional.ofNullable(routes.path(route).get("gives"));
   }
 
   /** Returns all referenced schemas by name. */
@@ -68,8 +68,8 @@ final class RouteSchemas {
         reference.appendReplacement(text, "\"#/components/schemas/" + name + "\"");
       }
       return Json.MAPPER.readTree(reference.appendTail(text).toString());
-    } catch (IOException damaged) {
-      throw new UncheckedIOException(damaged);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
   }
 }

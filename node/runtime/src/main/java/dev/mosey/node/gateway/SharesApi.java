@@ -13,56 +13,62 @@ import java.util.concurrent.CompletableFuture;
 /** Serves the fair-share report: each user's recent usage, summed over all homes. */
 final class SharesApi {
   /** The number of users in one response between nodes. */
-  private static final int PAGE = 200;
+  private static final int PAGE_SIZE = 200;
 
-  private final ActorQueries asking;
-  private final ClusterQueries everywhere;
+  private final ActorQueries queries;
+  private final ClusterQueries clusterQueries;
 
-  SharesApi(ActorQueries asking, ClusterQueries everywhere) {
-    this.asking = asking;
-    this.everywhere = everywhere;
+  SharesApi(ActorQueries queries, ClusterQueries clusterQueries) {
+    this.queries = queries;
+    this.clusterQueries = clusterQueries;
   }
 
   void register(Api api) {
-    api.on("GET", "shares", (request, none) -> all(request))
-        .on("GET", "local/shares", (request, none) -> page(request), "after");
+    api.route("GET", "shares", (request, captures) -> listShares(request))
+        .route("GET", "local/shares", (request, captures) -> listLocalPage(request), "after");
   }
 
-  private CompletableFuture<List<ShareView>> here() {
-    return asking.home(HomeView::shares);
+  private CompletableFuture<List<ShareView>> localShares() {
+    return queries.queryHome(HomeView::shares);
   }
 
-  private CompletableFuture<ApiResponse> page(ApiRequest request) {
+  private CompletableFuture<ApiResponse> listLocalPage(ApiRequest request) {
     String after = request.text("after").orElse("");
-    return here()
+    return localShares()
         .thenApply(
             shares ->
                 ApiResponse.ok(
                     shares.stream()
                         .filter(share -> share.user().compareTo(after) > 0)
                         .sorted(Comparator.comparing(ShareView::user))
-                        .limit(PAGE)
+                        .limit(PAGE_SIZE)
                         .toList()));
   }
 
-  private CompletableFuture<ApiResponse> all(ApiRequest request) {
-    return everywhere
-        .ofAll("/local/shares", request.user(), here(), ShareView[].class, PAGE, ShareView::user)
+  private CompletableFuture<ApiResponse> listShares(ApiRequest request) {
+    return clusterQueries
+        .gather(
+            "/local/shares",
+            request.user(),
+            localShares(),
+            ShareView[].class,
+            PAGE_SIZE,
+            ShareView::user)
         .thenApply(
             page ->
                 ApiResponse.ok(
-                    new Page<>(together(page.items()), null, page.incomplete(), page.notes())));
+                    new Page<>(mergeByUser(page.items()), null, page.incomplete(), page.notes())));
   }
 
   /** Merges the rows of all homes into one row per user, highest usage first. */
-  static List<ShareView> together(List<ShareView> ofHomes) {
+  static List<ShareView> mergeByUser(List<ShareView> homeShares) {
     Map<String, ShareView> byUser = new TreeMap<>();
-    double all = 0;
-    for (ShareView one : ofHomes) {
-      all += one.usedSeconds();
+    double totalSeconds = 0;
+    for (ShareView row : homeShares) {
+      totalSeconds += row.usedSeconds();
       byUser.merge(
-          one.user(),
-          one,
+          row.user(),
+          row,
           (a, b) ->
               new ShareView(
                   a.user(),
@@ -73,11 +79,11 @@ final class SharesApi {
                   a.limits() == null ? b.limits() : a.limits()));
     }
     List<ShareView> shares = new ArrayList<>();
-    for (ShareView one : byUser.values()) {
-      double share = all > 0 ? one.usedSeconds() / all : 0;
+    for (ShareView row : byUser.values()) {
+      double share = totalSeconds > 0 ? row.usedSeconds() / totalSeconds : 0;
       shares.add(
           new ShareView(
-              one.user(), one.usedSeconds(), share, one.running(), one.waiting(), one.limits()));
+              row.user(), row.usedSeconds(), share, row.running(), row.waiting(), row.limits()));
     }
     shares.sort(Comparator.comparingDouble(ShareView::usedSeconds).reversed());
     return shares;

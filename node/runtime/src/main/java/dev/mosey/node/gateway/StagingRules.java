@@ -13,8 +13,8 @@ import java.util.regex.PatternSyntaxException;
 /** Validates the file staging and notification options of a submit request. */
 final class StagingRules {
   private static final int PATTERNS_MAX = 100;
-  private static final int PATTERN_MAX = 250;
-  private static final int NOTICE_MAX = 2_000;
+  private static final int PATTERN_LENGTH_MAX = 250;
+  private static final int NOTIFY_LENGTH_MAX = 2_000;
 
   private StagingRules() {}
 
@@ -22,7 +22,7 @@ final class StagingRules {
    * Returns the files to stage in and out, or null if the job runs directly in its working
    * directory.
    */
-  static Staging staging(SubmitRequest request, Kind kind) {
+  static Staging parseStaging(SubmitRequest request, Kind kind) {
     List<String> out = request.out() == null ? List.of() : request.out();
     if (request.in() == null && out.isEmpty()) {
       return null;
@@ -39,30 +39,30 @@ final class StagingRules {
     }
     return new Staging(
         request.in(),
-        out.stream().map(StagingRules::pattern).toList(),
+        out.stream().map(StagingRules::normalizePattern).toList(),
         Boolean.TRUE.equals(request.requireOut()) ? true : null,
         Boolean.TRUE.equals(request.collect()) ? true : null);
   }
 
   /** Validates an output pattern and removes any leading {@code ./} or trailing slash. */
-  private static String pattern(String given) {
-    Path path = Path.of(given);
-    boolean leadsOut = path.isAbsolute() || path.normalize().startsWith("..");
-    if (given.isBlank() || given.length() > PATTERN_MAX || leadsOut) {
+  private static String normalizePattern(String rawPattern) {
+    Path path = Path.of(rawPattern);
+    boolean escapesDirectory = path.isAbsolute() || path.normalize().startsWith("..");
+    if (rawPattern.isBlank() || rawPattern.length() > PATTERN_LENGTH_MAX || escapesDirectory) {
       throw ApiException.refused(
           "invalid --out pattern '"
-              + given
+              + rawPattern
               + "': expected a relative path inside the job's directory, at most "
-              + PATTERN_MAX
+              + PATTERN_LENGTH_MAX
               + " characters",
           "use a pattern such as result.csv, 'plots/*.png' or plots");
     }
     String pattern = path.normalize().toString();
     try {
       FileSystems.getDefault().getPathMatcher("glob:" + pattern);
-    } catch (PatternSyntaxException malformed) {
+    } catch (PatternSyntaxException e) {
       throw ApiException.refused(
-          "invalid --out pattern '" + given + "': " + malformed.getDescription(),
+          "invalid --out pattern '" + rawPattern + "': " + e.getDescription(),
           "escape special characters with a backslash");
     }
     return pattern.isEmpty() ? "*" : pattern;
@@ -71,25 +71,25 @@ final class StagingRules {
   /**
    * Validates the command or URL to notify when the job finishes. Returns null if there is none.
    */
-  static String notice(String given) {
-    if (given == null) {
+  static String validateNotifyTarget(String target) {
+    if (target == null) {
       return null;
     }
-    boolean address = given.startsWith("http://") || given.startsWith("https://");
-    if (given.isBlank() || given.length() > NOTICE_MAX || address && !isAddress(given)) {
+    boolean isUrl = target.startsWith("http://") || target.startsWith("https://");
+    if (target.isBlank() || target.length() > NOTIFY_LENGTH_MAX || isUrl && !isValidUrl(target)) {
       throw ApiException.refused(
           "invalid value for --notify: expected a command or an http(s) URL of at most "
-              + NOTICE_MAX
+              + NOTIFY_LENGTH_MAX
               + " characters",
           "for example 'mail -s \"$MOSEY_ID $MOSEY_STATE\" ann' or https://example.org/finished");
     }
-    return given;
+    return target;
   }
 
-  private static boolean isAddress(String text) {
+  private static boolean isValidUrl(String text) {
     try {
       return new URI(text).getHost() != null;
-    } catch (URISyntaxException malformed) {
+    } catch (URISyntaxException e) {
       return false;
     }
   }

@@ -26,9 +26,9 @@ import java.util.List;
  */
 final class StreamingSubmit {
   /** The maximum total size of one job's task list. */
-  static final long LINES_BYTES_MAX = 256 << 20;
+  static final long TASK_LIST_BYTES_MAX = 256 << 20;
 
-  private static final String LINES = "entries";
+  private static final String ENTRIES = "entries";
   private static final String COMMANDS = "commands";
 
   /** Stores a stream as a blob and propagates the stream's exceptions. */
@@ -41,9 +41,9 @@ final class StreamingSubmit {
    * The request as read.
    *
    * @param body the request body; a stored task list is replaced by an {@code array} field
-   * @param lines the stored task list, or null if the whole body is within the normal limit
+   * @param taskList the stored task list, or null if the whole body is within the normal limit
    */
-  record Taken(byte[] body, Blob lines) {}
+  record Result(byte[] body, Blob taskList) {}
 
   private final long bodyBytesMax;
   private final Store store;
@@ -60,103 +60,104 @@ final class StreamingSubmit {
    * @return null if an oversized body is malformed, or is still too large without its task list
    * @throws ApiException if the task list is invalid or too large
    */
-  Taken read(InputStream from) throws IOException {
-    InputStream in = new Ending(from);
-    byte[] begin = in.readNBytes((int) bodyBytesMax + 1);
-    if (begin.length <= bodyBytesMax) {
-      return new Taken(begin, null);
+  Result read(InputStream source) throws IOException {
+    InputStream in = new StickyEofInputStream(source);
+    byte[] prefix = in.readNBytes((int) bodyBytesMax + 1);
+    if (prefix.length <= bodyBytesMax) {
+      return new Result(prefix, null);
     }
     try {
-      return split(new SequenceInputStream(new ByteArrayInputStream(begin), in));
-    } catch (JsonProcessingException | TooLarge refused) {
+      return extractTaskList(new SequenceInputStream(new ByteArrayInputStream(prefix), in));
+    } catch (JsonProcessingException | BodyTooLargeException e) {
       return null;
     } finally {
       in.transferTo(OutputStream.nullOutputStream());
     }
   }
 
-  private Taken split(InputStream all) throws IOException {
-    Blob lines = null;
+  private Result extractTaskList(InputStream in) throws IOException {
+    Blob taskList = null;
     int count = 0;
-    String wild = null;
-    ByteArrayOutputStream rest = new ByteArrayOutputStream();
-    try (JsonParser from = Json.MAPPER.createParser(all);
-        JsonGenerator to = Json.MAPPER.createGenerator(new Bounded(rest, bodyBytesMax))) {
+    String unsafeEntry = null;
+    ByteArrayOutputStream otherFields = new ByteArrayOutputStream();
+    try (JsonParser parser = Json.MAPPER.createParser(in);
+        JsonGenerator generator =
+            Json.MAPPER.createGenerator(new BoundedOutputStream(otherFields, bodyBytesMax))) {
       // The caller still has to drain the stream.
-      from.disable(JsonParser.Feature.AUTO_CLOSE_SOURCE);
-      if (from.nextToken() != JsonToken.START_OBJECT) {
+      parser.disable(JsonParser.Feature.AUTO_CLOSE_SOURCE);
+      if (parser.nextToken() != JsonToken.START_OBJECT) {
         return null;
       }
-      to.writeStartObject();
-      while (from.nextToken() == JsonToken.FIELD_NAME) {
-        String name = from.currentName();
-        boolean large = name.equals(LINES) || name.equals(COMMANDS);
-        if (from.nextToken() != JsonToken.START_ARRAY || !large) {
-          to.writeFieldName(name);
-          to.copyCurrentStructure(from);
-        } else if (lines != null) {
+      generator.writeStartObject();
+      while (parser.nextToken() == JsonToken.FIELD_NAME) {
+        String fieldName = parser.currentName();
+        boolean isTaskList = fieldName.equals(ENTRIES) || fieldName.equals(COMMANDS);
+        if (parser.nextToken() != JsonToken.START_ARRAY || !isTaskList) {
+          generator.writeFieldName(fieldName);
+          generator.copyCurrentStructure(parser);
+        } else if (taskList != null) {
           throw ApiException.badRequest(
-              "only one '" + LINES + "' or '" + COMMANDS + "' field is allowed", null);
+              "only one '" + ENTRIES + "' or '" + COMMANDS + "' field is allowed", null);
         } else {
-          Lines read = new Lines(name, from);
-          lines = store.put(read);
-          count = read.count;
-          wild = read.wild;
+          TaskListInputStream listStream = new TaskListInputStream(fieldName, parser);
+          taskList = store.put(listStream);
+          count = listStream.count;
+          unsafeEntry = listStream.unsafeEntry;
         }
       }
-      to.writeEndObject();
-      if (lines == null || from.nextToken() != null) {
+      generator.writeEndObject();
+      if (taskList == null || parser.nextToken() != null) {
         return null;
       }
     }
-    ObjectNode body = (ObjectNode) Json.MAPPER.readTree(rest.toByteArray());
-    if (wild != null) {
+    ObjectNode body = (ObjectNode) Json.MAPPER.readTree(otherFields.toByteArray());
+    if (unsafeEntry != null) {
       List<String> command = new ArrayList<>();
-      body.path("command").forEach(word -> command.add(word.asText()));
-      SubmitRules.refuseMisread(command, List.of(wild));
+      body.path("command").forEach(argument -> command.add(argument.asText()));
+      SubmitRules.rejectCodeInjection(command, List.of(unsafeEntry));
     }
     JsonNode array = body.path("array");
     if (array.isTextual() || array.isNull() || array.isMissingNode()) {
-      body.put("array", SubmitRules.array(array.textValue(), count).toString());
+      body.put("array", SubmitRules.parseArray(array.textValue(), count).toString());
     }
-    return new Taken(Json.bytes(body), lines);
+    return new Result(Json.bytes(body), taskList);
   }
 
   /** Keeps returning EOF, because Pekko's streams fail when they are read past their end. */
-  private static final class Ending extends FilterInputStream {
-    private boolean ended;
+  private static final class StickyEofInputStream extends FilterInputStream {
+    private boolean isAtEnd;
 
-    Ending(InputStream in) {
+    StickyEofInputStream(InputStream in) {
       super(in);
     }
 
     @Override
     public int read() throws IOException {
-      byte[] one = new byte[1];
-      return read(one, 0, 1) < 0 ? -1 : one[0] & 0xff;
+      byte[] buffer = new byte[1];
+      return read(buffer, 0, 1) < 0 ? -1 : buffer[0] & 0xff;
     }
 
     @Override
-    public int read(byte[] into, int at, int length) throws IOException {
-      int count = ended ? -1 : super.read(into, at, length);
-      ended = count < 0;
+    public int read(byte[] buffer, int offset, int length) throws IOException {
+      int count = isAtEnd ? -1 : super.read(buffer, offset, length);
+      isAtEnd = count < 0;
       return count;
     }
   }
 
   /** Thrown when the body exceeds the limit even without its task list. */
-  private static final class TooLarge extends IOException {
+  private static final class BodyTooLargeException extends IOException {
     private static final long serialVersionUID = 1L;
   }
 
   /** An output stream that fails once a byte limit is exceeded. */
-  private static final class Bounded extends OutputStream {
-    private final OutputStream to;
-    private long left;
+  private static final class BoundedOutputStream extends OutputStream {
+    private final OutputStream out;
+    private long remainingBytes;
 
-    Bounded(OutputStream to, long most) {
-      this.to = to;
-      this.left = most;
+    BoundedOutputStream(OutputStream out, long maxBytes) {
+      this.out = out;
+      this.remainingBytes = maxBytes;
     }
 
     @Override
@@ -165,112 +166,113 @@ final class StreamingSubmit {
     }
 
     @Override
-    public void write(byte[] bytes, int from, int length) throws IOException {
-      left -= length;
-      if (left < 0) {
-        throw new TooLarge();
+    public void write(byte[] bytes, int offset, int length) throws IOException {
+      remainingBytes -= length;
+      if (remainingBytes < 0) {
+        throw new BodyTooLargeException();
       }
-      to.write(bytes, from, length);
+      out.write(bytes, offset, length);
     }
   }
 
   /** Validates the array at the parser's position item by item and streams it as JSON. */
-  private static final class Lines extends InputStream {
-    private final String name;
-    private final JsonParser from;
-    private byte[] part = {'['};
-    private int given;
+  private static final class TaskListInputStream extends InputStream {
+    private final String fieldName;
+    private final JsonParser parser;
+    private byte[] chunk = {'['};
+    private int position;
     private int count;
-    private long bytes;
-    private boolean ended;
+    private long totalBytes;
+    private boolean isAtEnd;
 
     /**
      * The first entry that could be interpreted as code, or null. One such entry is enough to check
      * the command.
      */
-    private String wild;
+    private String unsafeEntry;
 
-    Lines(String name, JsonParser from) {
-      this.name = name;
-      this.from = from;
+    TaskListInputStream(String fieldName, JsonParser parser) {
+      this.fieldName = fieldName;
+      this.parser = parser;
     }
 
     @Override
     public int read() throws IOException {
-      byte[] one = new byte[1];
-      return read(one, 0, 1) < 0 ? -1 : one[0] & 0xff;
+      byte[] buffer = new byte[1];
+      return read(buffer, 0, 1) < 0 ? -1 : buffer[0] & 0xff;
     }
 
     @Override
-    public int read(byte[] into, int at, int length) throws IOException {
-      if (given == part.length) {
-        if (ended) {
+    public int read(byte[] buffer, int offset, int length) throws IOException {
+      if (position == chunk.length) {
+        if (isAtEnd) {
           return -1;
         }
-        part = next();
-        given = 0;
+        chunk = nextChunk();
+        position = 0;
       }
-      int step = Math.min(length, part.length - given);
-      System.arraycopy(part, given, into, at, step);
-      given += step;
-      return step;
+      int copyLength = Math.min(length, chunk.length - position);
+      System.arraycopy(chunk, position, buffer, offset, copyLength);
+      position += copyLength;
+      return copyLength;
     }
 
-    private byte[] next() throws IOException {
-      JsonToken token = from.nextToken();
+    private byte[] nextChunk() throws IOException {
+      JsonToken token = parser.nextToken();
       if (token == JsonToken.END_ARRAY) {
-        ended = true;
+        isAtEnd = true;
         return new byte[] {']'};
       }
-      byte[] element = name.equals(LINES) ? line(token) : command(token);
-      bytes += element.length;
-      if (bytes > LINES_BYTES_MAX) {
+      byte[] element = fieldName.equals(ENTRIES) ? readEntry(token) : readCommand(token);
+      totalBytes += element.length;
+      if (totalBytes > TASK_LIST_BYTES_MAX) {
         throw new ApiException(
             413,
             "too_large",
-            "the list of tasks exceeds the limit of " + LINES_BYTES_MAX + " bytes",
+            "the list of tasks exceeds the limit of " + TASK_LIST_BYTES_MAX + " bytes",
             "split the list into several jobs, or pass file names instead of the data");
       }
       if (count++ == 0) {
         return element;
       }
-      byte[] next = new byte[element.length + 1];
-      next[0] = ',';
-      System.arraycopy(element, 0, next, 1, element.length);
-      return next;
+      byte[] withComma = new byte[element.length + 1];
+      withComma[0] = ',';
+      System.arraycopy(element, 0, withComma, 1, element.length);
+      return withComma;
     }
 
-    private byte[] line(JsonToken token) throws IOException {
+    private byte[] readEntry(JsonToken token) throws IOException {
       if (token != JsonToken.VALUE_STRING) {
         throw malformed("a string");
       }
-      String line = text();
+      String line = readString();
       CommandArguments.checkLine(line, count + 1);
-      if (wild == null && !CommandTemplate.isTame(line)) {
-        wild = line;
+      if (unsafeEntry == null && !CommandTemplate.isTame(line)) {
+        unsafeEntry = line;
       }
       return Json.bytes(line);
     }
 
-    private byte[] command(JsonToken token) throws IOException {
-      List<String> words = new ArrayList<>();
-      while (token == JsonToken.START_ARRAY && from.nextToken() == JsonToken.VALUE_STRING) {
-        words.add(text());
+    private byte[] readCommand(JsonToken token) throws IOException {
+      List<String> arguments = new ArrayList<>();
+      while (token == JsonToken.START_ARRAY && parser.nextToken() == JsonToken.VALUE_STRING) {
+        arguments.add(readString());
       }
-      if (words.isEmpty() || from.currentToken() != JsonToken.END_ARRAY) {
+      if (arguments.isEmpty() || parser.currentToken() != JsonToken.END_ARRAY) {
         throw malformed("a non-empty array of strings");
       }
-      return Json.bytes(words);
+      return Json.bytes(arguments);
     }
 
-    private String text() throws IOException {
-      String text = from.getText();
-      SubmitRules.refuseZero(name, text);
+    private String readString() throws IOException {
+      String text = parser.getText();
+      SubmitRules.rejectNulCharacter(fieldName, text);
       return text;
     }
 
-    private ApiException malformed(String wanted) {
-      return ApiException.badRequest("'" + name + "[" + count + "]' must be " + wanted, null);
+    private ApiException malformed(String expected) {
+      return ApiException.badRequest(
+          "'" + fieldName + "[" + count + "]' must be " + expected, null);
     }
   }
 }

@@ -43,149 +43,161 @@ import java.util.stream.Stream;
  */
 final class SubmitApi {
   /** A job specification forwarded to its home. The node {@code from} has the job's blobs. */
-  record Forwarded(NodeName from, JobSpec spec, boolean held) {}
+  record ForwardedJob(NodeName from, JobSpec spec, boolean held) {}
 
-  /** An internal parameter that clients cannot set. See {@link #withLines}. */
-  private static final String LINES = "lines";
+  /** An internal parameter that clients cannot set. See {@link #withTaskList}. */
+  private static final String TASK_LIST_PARAMETER = "lines";
 
   /**
    * A specification is embedded in job records, messages and lists. This limit applies after its
    * large parts have become blobs.
    */
-  private static final int SPEC_BYTES_MOST = 256 * 1024;
+  private static final int SPEC_BYTES_MAX = 256 * 1024;
 
   private static final Resources ONE_CORE = Resources.of(Map.of(Resources.CORES, 1.0));
 
   private final NodeName self;
-  private final boolean keepsBooks;
+  private final boolean isHome;
   private final SubmitRules rules;
   private final Supplier<CompletableFuture<Tunes>> tunes;
   private final Gateway.Blobs blobs;
   private final JobsApi jobs;
   private final JobNumbers numbers;
-  private final ClusterQueries everywhere;
+  private final ClusterQueries clusterQueries;
   private final NodesApi nodes;
-  private final SubmitDirectoryCheck directories;
+  private final SubmitDirectoryCheck directoryCheck;
   private final InstantSource clock;
-  private final Executor blocking;
+  private final Executor blockingExecutor;
 
   SubmitApi(
       NodeName self,
-      boolean keepsBooks,
+      boolean isHome,
       SubmitRules rules,
       Supplier<CompletableFuture<Tunes>> tunes,
       Gateway.Blobs blobs,
       JobsApi jobs,
       JobNumbers numbers,
-      ClusterQueries everywhere,
+      ClusterQueries clusterQueries,
       NodesApi nodes,
-      SubmitDirectoryCheck directories,
+      SubmitDirectoryCheck directoryCheck,
       InstantSource clock,
-      Executor blocking) {
+      Executor blockingExecutor) {
     this.self = self;
-    this.keepsBooks = keepsBooks;
+    this.isHome = isHome;
     this.rules = rules;
     this.tunes = tunes;
     this.blobs = blobs;
     this.jobs = jobs;
     this.numbers = numbers;
-    this.everywhere = everywhere;
+    this.clusterQueries = clusterQueries;
     this.nodes = nodes;
-    this.directories = directories;
+    this.directoryCheck = directoryCheck;
     this.clock = clock;
-    this.blocking = blocking;
+    this.blockingExecutor = blockingExecutor;
   }
 
   void register(Api api) {
-    api.on("POST", "jobs", (request, none) -> submit(request), "home", "dry_run")
-        .on("POST", "local/jobs", (request, none) -> forwarded(request));
+    api.route("POST", "jobs", (request, captures) -> submit(request), "home", "dry_run")
+        .route("POST", "local/jobs", (request, captures) -> onForwardedJob(request));
   }
 
   private CompletableFuture<ApiResponse> submit(ApiRequest request) {
-    SubmitRequest wanted = request.json(SubmitRequest.class);
+    SubmitRequest submission = request.parseBody(SubmitRequest.class);
     return numbers
-        .dependencies(request, dependencies(wanted))
-        .map(named -> named.thenCompose(this::submit))
-        .orElseGet(() -> submit(request, wanted));
+        .resolveDependencies(request, dependencies(submission))
+        .map(resolvedRequest -> resolvedRequest.thenCompose(this::submit))
+        .orElseGet(() -> submit(request, submission));
   }
 
-  private static List<String> dependencies(SubmitRequest wanted) {
+  private static List<String> dependencies(SubmitRequest submission) {
     return Stream.of(
-            wanted.after(),
-            wanted.afterAny(),
-            wanted.afterEach() == null ? null : List.of(wanted.afterEach()))
+            submission.after(),
+            submission.afterAny(),
+            submission.afterEach() == null ? null : List.of(submission.afterEach()))
         .flatMap(ids -> ids == null ? Stream.empty() : ids.stream())
         .filter(Objects::nonNull)
         .toList();
   }
 
-  private CompletableFuture<ApiResponse> submit(ApiRequest request, SubmitRequest wanted) {
+  private CompletableFuture<ApiResponse> submit(ApiRequest request, SubmitRequest submission) {
     return tunes
         .get()
         .thenApplyAsync(
-            now ->
-                directories.apply(
-                    wanted, specify(wanted, request, rules.with(now)), now.partners()),
-            blocking)
+            currentTunes ->
+                directoryCheck.apply(
+                    submission,
+                    buildSpec(submission, request, rules.withTunes(currentTunes)),
+                    currentTunes.partners()),
+            blockingExecutor)
         .thenCompose(
-            checked ->
-                send(request, wanted, checked.spec())
-                    .thenApply(answer -> withWarning(answer, checked.warning())));
+            checkResult ->
+                sendToHome(request, submission, checkResult.spec())
+                    .thenApply(response -> withWarning(response, checkResult.warning())));
   }
 
-  private static ApiResponse withWarning(ApiResponse answer, String warning) {
-    if (warning == null || answer.status() >= 300) {
-      return answer;
+  private static ApiResponse withWarning(ApiResponse response, String warning) {
+    if (warning == null || response.status() >= 300) {
+      return response;
     }
-    ObjectNode body = Json.parse(answer.body(), ObjectNode.class).put("warning", warning);
-    return new ApiResponse(answer.status(), Json.bytes(body));
+    ObjectNode body = Json.parse(response.body(), ObjectNode.class).put("warning", warning);
+    return new ApiResponse(response.status(), Json.bytes(body));
   }
 
-  private JobSpec specify(SubmitRequest wanted, ApiRequest request, SubmitRules now) {
-    boolean dry = request.flag("dry_run");
-    CommandArguments.check(wanted);
-    JobSpec checked = now.specify(wanted, null, null, request.user(), clock.instant());
-    checked.after().forEach(after -> checkHome(after.job()));
-    checkFiles(wanted.in());
+  private JobSpec buildSpec(
+      SubmitRequest submission, ApiRequest request, SubmitRules currentRules) {
+    boolean isDryRun = request.flag("dry_run");
+    CommandArguments.check(submission);
+    JobSpec draftSpec =
+        currentRules.buildSpec(submission, null, null, request.user(), clock.instant());
+    draftSpec.after().forEach(dependency -> checkHome(dependency.job()));
+    checkFiles(submission.in());
     Blob env =
-        dry || wanted.env() == null ? null : blobs.here().put(Json.bytes(checked(wanted.env())));
+        isDryRun || submission.env() == null
+            ? null
+            : blobs.store().put(Json.bytes(validateEnvironment(submission.env())));
     Blob entries =
-        dry || wanted.listed() < 0
-            ? request.text(LINES).map(SubmitApi::kept).orElse(null)
+        isDryRun || submission.listed() < 0
+            ? request.text(TASK_LIST_PARAMETER).map(SubmitApi::parseBlobReference).orElse(null)
             : blobs
-                .here()
-                .put(Json.bytes(wanted.commands() == null ? wanted.entries() : wanted.commands()));
-    SubmitRequest kept = dry ? wanted : shortened(wanted);
-    JobSpec spec = now.specify(kept, env, entries, request.user(), clock.instant());
-    if (request.body().length > SPEC_BYTES_MOST && Json.bytes(spec).length > SPEC_BYTES_MOST) {
+                .store()
+                .put(
+                    Json.bytes(
+                        submission.commands() == null
+                            ? submission.entries()
+                            : submission.commands()));
+    SubmitRequest finalSubmission = isDryRun ? submission : wrapLongCommand(submission);
+    JobSpec spec =
+        currentRules.buildSpec(finalSubmission, env, entries, request.user(), clock.instant());
+    if (request.body().length > SPEC_BYTES_MAX && Json.bytes(spec).length > SPEC_BYTES_MAX) {
       throw ApiException.refused(
-          "the job specification exceeds the limit of " + SPEC_BYTES_MOST + " bytes",
+          "the job specification exceeds the limit of " + SPEC_BYTES_MAX + " bytes",
           "list fewer nodes and patterns, and put long values in a file");
     }
     return spec;
   }
 
   /** Replaces a long command with a wrapper script that is stored as a blob. */
-  private SubmitRequest shortened(SubmitRequest wanted) {
-    Optional<String> script = CommandArguments.script(wanted);
+  private SubmitRequest wrapLongCommand(SubmitRequest submission) {
+    Optional<String> script = CommandArguments.wrapperScript(submission);
     if (script.isEmpty()) {
-      return wanted;
+      return submission;
     }
-    Blob kept = blobs.here().put(script.get().getBytes(StandardCharsets.UTF_8));
-    ObjectNode same = Json.MAPPER.valueToTree(wanted);
-    same.set("command", Json.MAPPER.valueToTree(CommandArguments.besideScript(wanted.command())));
-    same.set("script", Json.MAPPER.valueToTree(kept));
-    return Json.parse(Json.bytes(same), SubmitRequest.class);
+    Blob scriptBlob = blobs.store().put(script.get().getBytes(StandardCharsets.UTF_8));
+    ObjectNode json = Json.MAPPER.valueToTree(submission);
+    json.set(
+        "command", Json.MAPPER.valueToTree(CommandArguments.wrapperCommand(submission.command())));
+    json.set("script", Json.MAPPER.valueToTree(scriptBlob));
+    return Json.parse(Json.bytes(json), SubmitRequest.class);
   }
 
   /** Returns a copy of the request that references a task list already in the blob store. */
-  static ApiRequest withLines(ApiRequest request, Blob lines) {
-    return request.with(LINES, lines.sha256() + " " + lines.bytes());
+  static ApiRequest withTaskList(ApiRequest request, Blob taskList) {
+    return request.withParameter(TASK_LIST_PARAMETER, taskList.sha256() + " " + taskList.bytes());
   }
 
-  private static Blob kept(String lines) {
-    String[] words = lines.split(" ");
-    return new Blob(words[0], Long.parseLong(words[1]));
+  private static Blob parseBlobReference(String reference) {
+    String[] fields = reference.split(" ");
+    return new Blob(fields[0], Long.parseLong(fields[1]));
   }
 
   /** Rejects input files that no host could unpack, because the job would stay pending forever. */
@@ -193,12 +205,12 @@ final class SubmitApi {
     if (in == null || !blobs.has(in)) {
       return;
     }
-    Path file = blobs.here().path(in.sha256());
+    Path file = blobs.store().path(in.sha256());
     try (InputStream bytes = new BufferedInputStream(Files.newInputStream(file))) {
-      DirectoryImage.check(bytes, blobs.files());
-    } catch (IOException refused) {
+      DirectoryImage.check(bytes, blobs.directoryLimits());
+    } catch (IOException e) {
       throw ApiException.refused(
-          "cannot accept the job's input files: " + refused.getMessage(),
+          "cannot accept the job's input files: " + e.getMessage(),
           "the limits are files-max and bytes-max in mosd.processes.checkpoint");
     }
   }
@@ -208,14 +220,14 @@ final class SubmitApi {
    * accepted, because it may return.
    */
   private void checkHome(JobId job) {
-    if (everywhere.nodes().stream().noneMatch(node -> node.name().equals(job.home()))) {
+    if (clusterQueries.nodes().stream().noneMatch(node -> node.name().equals(job.home()))) {
       throw ApiException.refused(
           "invalid dependency " + job + ": no such node: " + job.home(),
           "run 'mosctl status' to list the nodes");
     }
   }
 
-  private static Map<String, String> checked(Map<String, String> env) {
+  private static Map<String, String> validateEnvironment(Map<String, String> env) {
     env.forEach(
         (name, value) -> {
           if (name.isEmpty()
@@ -230,10 +242,10 @@ final class SubmitApi {
     return new TreeMap<>(env);
   }
 
-  private CompletableFuture<ApiResponse> send(
-      ApiRequest request, SubmitRequest wanted, JobSpec spec) {
+  private CompletableFuture<ApiResponse> sendToHome(
+      ApiRequest request, SubmitRequest submission, JobSpec spec) {
     if (request.flag("dry_run")) {
-      return nodes.wouldGo(spec).thenApply(ApiResponse::ok);
+      return nodes.previewPlacement(spec).thenApply(ApiResponse::ok);
     }
     for (Blob blob : blobsOf(spec)) {
       if (!blobs.has(blob)) {
@@ -243,50 +255,55 @@ final class SubmitApi {
       }
     }
     NodeName home = request.text("home").map(NodeName::of).orElse(self);
-    boolean held = Boolean.TRUE.equals(wanted.hold());
+    boolean held = Boolean.TRUE.equals(submission.hold());
     if (home.equals(self)) {
-      return take(request.key(), spec, held, false);
+      return submitLocally(request.idempotencyKey(), spec, held, false);
     }
-    ApiRequest onward =
+    ApiRequest homeRequest =
         new ApiRequest(
             "POST",
             List.of("local", "jobs"),
             Map.of(),
             request.user(),
-            request.key(),
-            Json.bytes(new Forwarded(self, spec, held)));
-    return everywhere.pass(home, onward, Duration.ZERO);
+            request.idempotencyKey(),
+            Json.bytes(new ForwardedJob(self, spec, held)));
+    return clusterQueries.forward(home, homeRequest, Duration.ZERO);
   }
 
-  private CompletableFuture<ApiResponse> forwarded(ApiRequest request) {
-    Forwarded forwarded = Json.parse(request.body(), Forwarded.class);
+  private CompletableFuture<ApiResponse> onForwardedJob(ApiRequest request) {
+    ForwardedJob forwardedJob = Json.parse(request.body(), ForwardedJob.class);
     List<CompletableFuture<?>> fetches = new ArrayList<>();
-    for (Blob blob : blobsOf(forwarded.spec())) {
+    for (Blob blob : blobsOf(forwardedJob.spec())) {
       if (!blobs.has(blob)) {
-        fetches.add(blobs.fetcher().fetch(forwarded.from(), blob).toCompletableFuture());
+        fetches.add(blobs.fetcher().fetch(forwardedJob.from(), blob).toCompletableFuture());
       }
     }
     return CompletableFuture.allOf(fetches.toArray(CompletableFuture[]::new))
-        .thenCompose(all -> take(request.key(), forwarded.spec(), forwarded.held(), true));
+        .thenCompose(
+            ignored ->
+                submitLocally(
+                    request.idempotencyKey(), forwardedJob.spec(), forwardedJob.held(), true));
   }
 
-  private CompletableFuture<ApiResponse> take(
-      String key, JobSpec spec, boolean held, boolean forAnother) {
-    if (!keepsBooks) {
-      return CompletableFuture.completedFuture(ApiResponse.elsewhere(home(key)));
+  private CompletableFuture<ApiResponse> submitLocally(
+      String idempotencyKey, JobSpec spec, boolean held, boolean isForwarded) {
+    if (!isHome) {
+      return CompletableFuture.completedFuture(ApiResponse.redirectTo(chooseHome(idempotencyKey)));
     }
-    return jobs.askHome(new BooksCommand.Submit(key, spec, held))
+    return jobs.askHome(new BooksCommand.Submit(idempotencyKey, spec, held))
         .thenCompose(
             reply -> {
-              BooksReply.Accepted accepted = accepted(reply);
-              if (forAnother && leavesFiles(spec)) {
+              BooksReply.Accepted accepted = requireAccepted(reply);
+              if (isForwarded && writesOutputFiles(spec)) {
                 String note =
                     "the job's home node is " + self + ", so its output files are written there";
                 Optional<String> notes =
-                    joined(Optional.of(note), DirectoryRules.confinement(spec));
-                return CompletableFuture.completedFuture(answer(accepted, notes.orElseThrow()));
+                    joinNotes(Optional.of(note), DirectoryRules.singleNodeNotice(spec));
+                return CompletableFuture.completedFuture(
+                    acceptedResponse(accepted, notes.orElseThrow()));
               }
-              return note(spec).thenApply(note -> answer(accepted, note.orElse(null)));
+              return placementNote(spec)
+                  .thenApply(note -> acceptedResponse(accepted, note.orElse(null)));
             });
   }
 
@@ -296,13 +313,14 @@ final class SubmitApi {
    * to the same home, and no second home accepts the job if that home or this node fails in
    * between.
    */
-  private NodeName home(String key) {
+  private NodeName chooseHome(String idempotencyKey) {
     List<NodeName> homes =
-        everywhere.nodes().stream()
-            .filter(node -> node.reachable() && node.keepsBooks())
+        clusterQueries.nodes().stream()
+            .filter(node -> node.reachable() && node.isHome())
             .map(MembershipView.Node::name)
             .toList();
-    return HomeSelector.of(homes, key == null ? UUID.randomUUID().toString() : key)
+    return HomeSelector.select(
+            homes, idempotencyKey == null ? UUID.randomUUID().toString() : idempotencyKey)
         .orElseThrow(
             () ->
                 ApiException.refused(
@@ -311,44 +329,44 @@ final class SubmitApi {
                         + " that stores jobs"));
   }
 
-  private static boolean leavesFiles(JobSpec spec) {
-    boolean brings = spec.staging() != null && !spec.staging().out().isEmpty();
-    return spec.stdoutFile() != null || spec.stderrFile() != null || brings;
+  private static boolean writesOutputFiles(JobSpec spec) {
+    boolean stagesOut = spec.staging() != null && !spec.staging().out().isEmpty();
+    return spec.stdoutFile() != null || spec.stderrFile() != null || stagesOut;
   }
 
   /**
    * Returns a placement note for the submitter. The scheduler is queried only for jobs with node or
    * resource constraints.
    */
-  private CompletableFuture<Optional<String>> note(JobSpec spec) {
+  private CompletableFuture<Optional<String>> placementNote(JobSpec spec) {
     boolean runsAnywhere =
         spec.on().isEmpty() && spec.excludedNodes().isEmpty() && spec.resources().equals(ONE_CORE);
     return runsAnywhere
         ? CompletableFuture.completedFuture(Optional.empty())
         : nodes
-            .hopeless(spec)
-            .thenApply(why -> why.map(text -> "no node can currently run this job: " + text))
-            .exceptionally(busy -> Optional.empty()) // The job has been accepted regardless.
-            .thenApply(hopeless -> joined(hopeless, DirectoryRules.confinement(spec)));
+            .unschedulableReason(spec)
+            .thenApply(reason -> reason.map(text -> "no node can currently run this job: " + text))
+            .exceptionally(failure -> Optional.empty()) // The job has been accepted regardless.
+            .thenApply(warning -> joinNotes(warning, DirectoryRules.singleNodeNotice(spec)));
   }
 
-  private static Optional<String> joined(Optional<String> first, Optional<String> second) {
+  private static Optional<String> joinNotes(Optional<String> first, Optional<String> second) {
     return Stream.concat(first.stream(), second.stream()).reduce((a, b) -> a + "; " + b);
   }
 
-  private static ApiResponse answer(BooksReply.Accepted accepted, String note) {
+  private static ApiResponse acceptedResponse(BooksReply.Accepted accepted, String note) {
     return ApiResponse.created(
-        new Accepted(
+        new SubmitResponse(
             accepted.id().toString(),
             accepted.id().home().value(),
-            accepted.repeated() ? true : null,
+            accepted.isDuplicate() ? true : null,
             note));
   }
 
-  private static BooksReply.Accepted accepted(BooksReply reply) {
+  private static BooksReply.Accepted requireAccepted(BooksReply reply) {
     return switch (reply) {
       case BooksReply.Accepted accepted -> accepted;
-      case BooksReply.Refused refused -> throw JobsApi.refusal(refused);
+      case BooksReply.Refused refusal -> throw JobsApi.toApiException(refusal);
       case BooksReply.Done done ->
           throw new IllegalStateException("unexpected reply to a submission: " + done);
       case BooksReply.Placed placed ->
@@ -362,13 +380,13 @@ final class SubmitApi {
    * @param repeated true if the job was already accepted with the same idempotency key
    * @param note a remark for the submitter, or null
    */
-  private record Accepted(String id, String home, Boolean repeated, String note) {}
+  private record SubmitResponse(String id, String home, Boolean repeated, String note) {}
 
   private static List<Blob> blobsOf(JobSpec spec) {
-    List<Blob> named = new ArrayList<>(spec.blobs());
+    List<Blob> jobBlobs = new ArrayList<>(spec.blobs());
     if (spec.entries() != null) {
-      named.add(spec.entries());
+      jobBlobs.add(spec.entries());
     }
-    return named;
+    return jobBlobs;
   }
 }

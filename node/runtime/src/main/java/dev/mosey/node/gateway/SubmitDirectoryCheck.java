@@ -37,11 +37,11 @@ final class SubmitDirectoryCheck {
    */
   record Result(JobSpec spec, String warning) {}
 
-  private final ClusterQueries cluster;
+  private final ClusterQueries clusterQueries;
   private final DirectoryVerifier verifier;
   private final ExportPlanner planner;
   private final Users users;
-  private final FilesMode setting;
+  private final FilesMode defaultMode;
   private final boolean isDeputy;
 
   /**
@@ -50,17 +50,17 @@ final class SubmitDirectoryCheck {
    * @param planner null if this node cannot serve files, because it is not the home of its jobs
    */
   SubmitDirectoryCheck(
-      ClusterQueries cluster,
+      ClusterQueries clusterQueries,
       DirectoryVerifier verifier,
       ExportPlanner planner,
       Users users,
-      FilesMode setting,
+      FilesMode defaultMode,
       boolean isDeputy) {
-    this.cluster = cluster;
+    this.clusterQueries = clusterQueries;
     this.verifier = verifier;
     this.planner = planner;
     this.users = users;
-    this.setting = setting;
+    this.defaultMode = defaultMode;
     this.isDeputy = isDeputy;
   }
 
@@ -71,26 +71,29 @@ final class SubmitDirectoryCheck {
    */
   Result apply(SubmitRequest request, JobSpec spec, Partners partners) {
     String path = pathToCheck(request, spec);
-    FilesMode requested = mode(request, path);
+    FilesMode requestedMode = requestedMode(request, path);
     if (path == null) {
       return new Result(spec, null);
     }
     Path cwd = Path.of(path).normalize();
-    Path home = homeOf(request, spec.user());
-    boolean isOwn =
+    Path homeDirectory = homeDirectoryOf(request, spec.user());
+    boolean isUserDirectory =
         request.cwdId() != null
-            || (requested == FilesMode.EXPORT && request.usesDirectory() != null)
-            || (home != null && cwd.startsWith(home.normalize()));
-    boolean needsProof = DirectoryRules.needsProof(requested, setting, cwd.toString(), isOwn);
-    if (!needsProof && named(request).isEmpty()) {
+            || (requestedMode == FilesMode.EXPORT && request.usesDirectory() != null)
+            || (homeDirectory != null && cwd.startsWith(homeDirectory.normalize()));
+    boolean needsProof =
+        DirectoryRules.needsProof(requestedMode, defaultMode, cwd.toString(), isUserDirectory);
+    if (!needsProof && requestedExports(request).isEmpty()) {
       return new Result(spec, null);
     }
-    Map<NodeName, Finding> findings = findings(request, spec, path);
-    boolean isHere =
-        findings.containsKey(cluster.self())
-            && findings.get(cluster.self()).verdict() == Verdict.SAME;
-    boolean wantsExports = (requested == null ? setting : requested) == FilesMode.EXPORT;
-    Exports exports = wantsExports ? exports(request, spec, isHere, home, cwd) : null;
+    Map<NodeName, Finding> findings = collectFindings(request, spec, path);
+    boolean isLocalDirectory =
+        findings.containsKey(clusterQueries.self())
+            && findings.get(clusterQueries.self()).verdict() == Verdict.SAME;
+    boolean wantsExports =
+        (requestedMode == null ? defaultMode : requestedMode) == FilesMode.EXPORT;
+    Exports exports =
+        wantsExports ? planExports(request, spec, isLocalDirectory, homeDirectory, cwd) : null;
     if (!needsProof && exports.workingDirectory() == null && !exports.named().isEmpty()) {
       // The working directory is local to each node, so only the requested exports must be
       // accessible.
@@ -110,29 +113,29 @@ final class SubmitDirectoryCheck {
     Map<NodeName, Verdict> verdicts = new TreeMap<>();
     findings.forEach((node, finding) -> verdicts.put(node, finding.verdict()));
     NodeName node =
-        verdicts.get(cluster.self()) == Verdict.SAME
-            ? cluster.self()
+        verdicts.get(clusterQueries.self()) == Verdict.SAME
+            ? clusterQueries.self()
             : verdicts.keySet().stream()
-                .filter(each -> verdicts.get(each) == Verdict.SAME)
+                .filter(host -> verdicts.get(host) == Verdict.SAME)
                 .findFirst()
                 .orElse(null);
-    Function<NodeName, String> cannotMount =
+    Function<NodeName, String> mountObstacle =
         host ->
             ExportRules.obstacle(
                 exports,
                 findings.get(host).ability(),
                 Op.PROTOCOL_VERSION,
-                !partners.cluster(host).equals(partners.cluster(node)));
+                !partners.clusterOf(host).equals(partners.clusterOf(node)));
     DirectoryOrigin origin =
         node == null
             ? null
             : DirectoryRules.origin(
-                node, path, findings.get(node).id(), verdicts, exports, cannotMount);
-    boolean isDefault = request.files() == null && named(request).isEmpty();
+                node, path, findings.get(node).id(), verdicts, exports, mountObstacle);
+    boolean isDefault = request.files() == null && requestedExports(request).isEmpty();
     boolean servesNamedNodes =
         origin != null
             && origin.isExported()
-            && spec.on().stream().allMatch(each -> origin.exclusionOf(each) == null);
+            && spec.on().stream().allMatch(host -> origin.exclusionOf(host) == null);
     if (!spec.on().isEmpty() && isDefault && !servesNamedNodes) {
       return new Result(
           spec, DirectoryRules.namedNodesWarning(spec, path, verdicts, origin).orElse(null));
@@ -143,7 +146,7 @@ final class SubmitDirectoryCheck {
     if (request.cwdId() == null && isDefault) {
       return new Result(
           spec,
-          cluster.self()
+          clusterQueries.self()
               + " has no directory "
               + path
               + ", so the job uses whatever its host has under that path");
@@ -154,7 +157,7 @@ final class SubmitDirectoryCheck {
             + " MOSEY_FILES=local");
   }
 
-  private static List<String> named(SubmitRequest request) {
+  private static List<String> requestedExports(SubmitRequest request) {
     return request.exports() == null ? List.of() : request.exports();
   }
 
@@ -162,16 +165,18 @@ final class SubmitDirectoryCheck {
    * Plans the job's exports. Returns null if exporting is not possible and the job requests no
    * exports.
    */
-  private Exports exports(
-      SubmitRequest request, JobSpec spec, boolean isHere, Path home, Path cwd) {
-    boolean isPossible = planner != null && isHere && spec.kind() == Kind.COMMAND;
-    if (!isPossible && !named(request).isEmpty()) {
+  private Exports planExports(
+      SubmitRequest request, JobSpec spec, boolean isLocalDirectory, Path homeDirectory, Path cwd) {
+    boolean isPossible = planner != null && isLocalDirectory && spec.kind() == Kind.COMMAND;
+    if (!isPossible && !requestedExports(request).isEmpty()) {
       throw ApiException.refused(
           "only a command that is submitted on its home node's machine can export directories",
           "send the files with 'mosq submit --in' and '--out'");
     }
     try {
-      return isPossible ? planner.plan(spec.user(), home, cwd, named(request)) : null;
+      return isPossible
+          ? planner.plan(spec.user(), homeDirectory, cwd, requestedExports(request))
+          : null;
     } catch (IllegalArgumentException | IOException e) {
       throw ApiException.refused(
           "cannot export the job's files: " + e.getMessage(),
@@ -181,16 +186,16 @@ final class SubmitDirectoryCheck {
 
   /** Returns null for a job that uses only its private staging directory. */
   private static String pathToCheck(SubmitRequest request, JobSpec spec) {
-    String used = request.usesDirectory();
-    if (used != null && (spec.staging() == null || !used.startsWith("/"))) {
+    String usedDirectory = request.usesDirectory();
+    if (usedDirectory != null && (spec.staging() == null || !usedDirectory.startsWith("/"))) {
       throw ApiException.refused(
           "'uses_directory' must be an absolute path, and needs 'in' or 'out'", null);
     }
-    return spec.staging() == null ? spec.cwd() : used;
+    return spec.staging() == null ? spec.cwd() : usedDirectory;
   }
 
-  private static FilesMode mode(SubmitRequest request, String path) {
-    boolean namesPaths = !named(request).isEmpty();
+  private static FilesMode requestedMode(SubmitRequest request, String path) {
+    boolean namesPaths = !requestedExports(request).isEmpty();
     if (request.files() == null && !namesPaths) {
       return null;
     }
@@ -212,10 +217,10 @@ final class SubmitDirectoryCheck {
   }
 
   private List<NodeName> reachableNodes() {
-    return cluster.nodes().stream()
+    return clusterQueries.nodes().stream()
         .filter(MembershipView.Node::reachable)
         .map(MembershipView.Node::name)
-        .filter(node -> !isDeputy || !cluster.isSelf(node))
+        .filter(node -> !isDeputy || !clusterQueries.isSelf(node))
         .toList();
   }
 
@@ -223,7 +228,7 @@ final class SubmitDirectoryCheck {
     return verifier.survey(user, path, verifier.idOf(user, path), reachableNodes()).join();
   }
 
-  private Map<NodeName, Finding> findings(SubmitRequest request, JobSpec spec, String path) {
+  private Map<NodeName, Finding> collectFindings(SubmitRequest request, JobSpec spec, String path) {
     List<NodeName> nodes = reachableNodes();
     String id = isDeputy ? null : verifier.idOf(spec.user(), path);
     if (id != null && (request.cwdId() == null || request.cwdId().equals(id))) {
@@ -241,13 +246,14 @@ final class SubmitDirectoryCheck {
           "repeat the request with 'cwd_marker', or without 'cwd_id'");
     }
     String marker = request.cwdMarker().isEmpty() ? null : request.cwdMarker();
-    return verifier.ask(nodes, new Evidence(spec.user(), path, request.cwdId(), marker, null));
+    return verifier.collectFindings(
+        nodes, new Evidence(spec.user(), path, request.cwdId(), marker, null));
   }
 
-  private Path homeOf(SubmitRequest request, String user) {
-    String sent = request.env() == null ? null : request.env().get("HOME");
-    if (sent != null && sent.startsWith("/")) {
-      return Path.of(sent);
+  private Path homeDirectoryOf(SubmitRequest request, String user) {
+    String homeVariable = request.env() == null ? null : request.env().get("HOME");
+    if (homeVariable != null && homeVariable.startsWith("/")) {
+      return Path.of(homeVariable);
     }
     try {
       Account account = users.account(user);

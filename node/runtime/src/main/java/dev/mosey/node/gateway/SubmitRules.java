@@ -34,17 +34,17 @@ import java.util.TreeMap;
  * @param leaseShort the default lease for tasks that are cheap to resume
  * @param leaseLong the default lease for commands that would lose their progress
  * @param graceDefault the default time between SIGTERM and SIGKILL
- * @param commandsMove the default migration mode for commands
+ * @param defaultMoveMode the default migration mode for commands
  * @param tunes the cluster's tunes; a lease set there overrides these defaults
  */
 record SubmitRules(
     Duration leaseShort,
     Duration leaseLong,
     Duration graceDefault,
-    MoveMode commandsMove,
+    MoveMode defaultMoveMode,
     Tunes tunes) {
   private static final int NAME_MAX = 200;
-  private static final int TERMINAL_MOST = 65_535;
+  private static final int TERMINAL_SIZE_MAX = 65_535;
   private static final int RETRY_MEMORY_MAX = 100;
   private static final int PRIORITY_MAX = 1_000_000;
   private static final double SECONDS_MAX = 10.0 * 365 * 24 * 3600;
@@ -59,12 +59,12 @@ record SubmitRules(
    * @param now the base for a begin time of the form {@code +SECONDS}
    * @throws ApiException 422 with a user-facing message if the request is invalid
    */
-  JobSpec specify(SubmitRequest request, Blob env, Blob entries, String user, Instant now) {
-    refuseNulls(request);
-    refuseZeros(request);
-    refuseMisread(orEmpty(request.command()), orEmpty(request.entries()));
-    refuseTwoCommands(request);
-    Kind kind = kind(request);
+  JobSpec buildSpec(SubmitRequest request, Blob env, Blob entries, String user, Instant now) {
+    rejectNulls(request);
+    rejectNulCharacters(request);
+    rejectCodeInjection(orEmpty(request.command()), orEmpty(request.entries()));
+    rejectConflictingCommands(request);
+    Kind kind = parseKind(request);
     List<String> command = request.shown();
     if (kind == Kind.COMMAND && (command.isEmpty() || command.getFirst().isEmpty())) {
       throw ApiException.refused(
@@ -75,56 +75,56 @@ record SubmitRules(
       throw ApiException.refused(
           "invalid working directory '" + request.cwd() + "': expected an absolute path", null);
     }
-    List<NodeName> on = nodes(request.on());
-    List<NodeName> not = nodes(request.not());
-    if (!on.isEmpty() && not.containsAll(on)) {
+    List<NodeName> allowedNodes = parseNodes(request.on());
+    List<NodeName> excludedNodes = parseNodes(request.not());
+    if (!allowedNodes.isEmpty() && excludedNodes.containsAll(allowedNodes)) {
       throw ApiException.refused(
           "no node can run the job: --not excludes every node in --on",
           "remove at least one of the --on nodes from --not");
     }
-    MoveMode move = move(request, kind);
+    MoveMode moveMode = parseMoveMode(request, kind);
     return new JobSpec(
         kind,
-        name(request),
+        validateName(request),
         request.user() == null || request.user().isBlank() ? user : request.user(),
         command,
         request.cwd(),
-        kind == Kind.COMMAND && move == MoveMode.LIVE
-            ? resources(request).withLabels(List.of(Resources.MOVES_ANY), 1)
-            : resources(request),
+        kind == Kind.COMMAND && moveMode == MoveMode.LIVE
+            ? parseResources(request).withLabels(List.of(Resources.MOVES_ANY), 1)
+            : parseResources(request),
         priority(request),
-        array(request.array(), request.listed()),
+        parseArray(request.array(), request.listed()),
         entries,
         env,
         request.stdin(),
-        absolute(request.stdoutFile(), "stdout_file"),
-        absolute(request.stderrFile(), "stderr_file"),
-        millis(request.timeLimitSeconds(), Duration.ZERO, "time_limit_seconds", 0),
-        millis(request.graceSeconds(), graceDefault, "grace_seconds", 0),
-        millis(request.leaseSeconds(), lease(move), "lease_seconds", 1),
-        within(request.retries(), 0, 1000, "retries"),
-        move,
+        requireAbsolute(request.stdoutFile(), "stdout_file"),
+        requireAbsolute(request.stderrFile(), "stderr_file"),
+        toMillis(request.timeLimitSeconds(), Duration.ZERO, "time_limit_seconds", 0),
+        toMillis(request.graceSeconds(), graceDefault, "grace_seconds", 0),
+        toMillis(request.leaseSeconds(), defaultLease(moveMode), "lease_seconds", 1),
+        requireInRange(request.retries(), 0, 1000, "retries"),
+        moveMode,
         request.attached() != null && request.nodeLoss() == null
             ? NodeLoss.FAIL
-            : nodeLoss(request.nodeLoss()),
+            : parseNodeLoss(request.nodeLoss()),
         Boolean.TRUE.equals(request.lock()),
-        on,
-        not,
-        after(request),
-        begin(request.begin(), now),
+        allowedNodes,
+        excludedNodes,
+        parseDependencies(request),
+        parseBeginTime(request.begin(), now),
         request.jar(),
         request.className(),
-        checkpoint(request.checkpointSeconds(), move),
-        attached(request, kind, move),
-        script(request, kind),
-        idleLimit(request, kind),
-        StagingRules.staging(request, kind),
-        StagingRules.notice(request.notice()),
-        slurm(request.slurm()),
-        retryMemory(request));
+        checkpointIntervalMillis(request.checkpointSeconds(), moveMode),
+        validateAttached(request, kind, moveMode),
+        validateScript(request, kind),
+        idleLimitMillis(request, kind),
+        StagingRules.parseStaging(request, kind),
+        StagingRules.validateNotifyTarget(request.notice()),
+        validateSlurm(request.slurm()),
+        validateRetryMemory(request));
   }
 
-  private static Double retryMemory(SubmitRequest request) {
+  private static Double validateRetryMemory(SubmitRequest request) {
     Double factor = request.retryMemory();
     if (factor == null) {
       return null;
@@ -137,7 +137,7 @@ record SubmitRules(
               + RETRY_MEMORY_MAX,
           "use 2 to double the memory request on each retry");
     }
-    if (resources(request).memoryMb() == 0) {
+    if (parseResources(request).memoryMb() == 0) {
       throw ApiException.refused(
           "retry_memory requires a memory request to multiply",
           "set --memory (resources.memory_mb in the HTTP API)");
@@ -145,13 +145,13 @@ record SubmitRules(
     return factor;
   }
 
-  SubmitRules with(Tunes now) {
-    return new SubmitRules(leaseShort, leaseLong, graceDefault, commandsMove, now);
+  SubmitRules withTunes(Tunes newTunes) {
+    return new SubmitRules(leaseShort, leaseLong, graceDefault, defaultMoveMode, newTunes);
   }
 
-  private Duration lease(MoveMode move) {
+  private Duration defaultLease(MoveMode moveMode) {
     Tune tune =
-        switch (move) {
+        switch (moveMode) {
           case LIVE -> Tune.LEASE_LIVE;
           case CHECKPOINT -> Tune.LEASE_CHECKPOINT;
           case RESTART -> Tune.LEASE_RESTART;
@@ -160,19 +160,19 @@ record SubmitRules(
     if (tunes.isSet(tune)) {
       return Duration.ofMillis(tunes.millis(tune));
     }
-    return move.moves() ? leaseShort : leaseLong;
+    return moveMode.moves() ? leaseShort : leaseLong;
   }
 
-  private static SlurmSpec slurm(SlurmSpec habits) {
-    String partition = habits == null ? null : habits.partition();
+  private static SlurmSpec validateSlurm(SlurmSpec slurmSpec) {
+    String partition = slurmSpec == null ? null : slurmSpec.partition();
     if (partition != null && !partition.matches("[\\w.,-]{1,200}")) {
       throw ApiException.refused("invalid partition name '" + partition + "'", null);
     }
-    return habits;
+    return slurmSpec;
   }
 
   /** Validates the script's name, which becomes a file name on the host. */
-  private static Blob script(SubmitRequest request, Kind kind) {
+  private static Blob validateScript(SubmitRequest request, Kind kind) {
     if (request.script() == null) {
       return null;
     }
@@ -189,52 +189,53 @@ record SubmitRules(
    * Idle limits do not apply to Java programs, because background activity of the JVM is
    * indistinguishable from work.
    */
-  private static long idleLimit(SubmitRequest request, Kind kind) {
+  private static long idleLimitMillis(SubmitRequest request, Kind kind) {
     if (request.idleLimitSeconds() != null
         && (kind != Kind.COMMAND || request.attached() != null)) {
       throw ApiException.refused(
           "--idle-limit works only for batch commands, not for attached jobs or Java programs",
           "use --time-limit instead");
     }
-    return millis(request.idleLimitSeconds(), Duration.ZERO, "idle_limit_seconds", 1);
+    return toMillis(request.idleLimitSeconds(), Duration.ZERO, "idle_limit_seconds", 1);
   }
 
-  private static Attached attached(SubmitRequest request, Kind kind, MoveMode move) {
+  private static Attached validateAttached(SubmitRequest request, Kind kind, MoveMode moveMode) {
     if (request.attached() == null) {
       return null;
     }
-    boolean one = kind == Kind.COMMAND && request.array() == null && request.listed() < 0;
-    if (!one || request.stdin() != null) {
+    boolean isSingleCommand =
+        kind == Kind.COMMAND && request.array() == null && request.listed() < 0;
+    if (!isSingleCommand || request.stdin() != null) {
       throw ApiException.refused(
           "an attached job must be a single command: not an array, a Java program or a job with a"
               + " stdin file",
           "omit 'attached' and follow the output with 'mosq logs -f'");
     }
     Attached.Terminal terminal = request.attached().terminal();
-    if (move.moves() && (move != MoveMode.LIVE || terminal != null)) {
+    if (moveMode.moves() && (moveMode != MoveMode.LIVE || terminal != null)) {
       throw ApiException.refused(
           "an attached job can migrate only with --move live and without a terminal",
           "change the migration mode, or submit a batch job and follow its output with 'mosq logs"
               + " -f'");
     }
     if (terminal != null) {
-      within(terminal.rows(), 0, TERMINAL_MOST, "attached.terminal.rows");
-      within(terminal.columns(), 0, TERMINAL_MOST, "attached.terminal.columns");
+      requireInRange(terminal.rows(), 0, TERMINAL_SIZE_MAX, "attached.terminal.rows");
+      requireInRange(terminal.columns(), 0, TERMINAL_SIZE_MAX, "attached.terminal.columns");
     }
     return request.attached();
   }
 
-  private static long checkpoint(Double seconds, MoveMode move) {
-    if (seconds != null && move != MoveMode.CHECKPOINT && move != MoveMode.LIVE) {
+  private static long checkpointIntervalMillis(Double seconds, MoveMode moveMode) {
+    if (seconds != null && moveMode != MoveMode.CHECKPOINT && moveMode != MoveMode.LIVE) {
       throw ApiException.refused(
           "periodic checkpoints require --move live or --move checkpoint",
           "use --move live, or --move checkpoint if the program saves its own state");
     }
-    return millis(seconds, Duration.ZERO, "checkpoint_seconds", 1);
+    return toMillis(seconds, Duration.ZERO, "checkpoint_seconds", 1);
   }
 
-  private static void refuseNulls(SubmitRequest request) {
-    lists(request)
+  private static void rejectNulls(SubmitRequest request) {
+    listFields(request)
         .forEach(
             (name, list) -> {
               if (list != null && list.stream().anyMatch(Objects::isNull)) {
@@ -243,7 +244,7 @@ record SubmitRules(
             });
   }
 
-  private static Map<String, List<String>> lists(SubmitRequest request) {
+  private static Map<String, List<String>> listFields(SubmitRequest request) {
     Map<String, List<String>> lists = new LinkedHashMap<>();
     lists.put("command", request.command());
     lists.put("entries", request.entries());
@@ -261,49 +262,51 @@ record SubmitRules(
    * Rejects NUL characters. Arguments, variables and paths cannot contain them, so the job could
    * never start.
    */
-  private static void refuseZeros(SubmitRequest request) {
-    Map<String, String> texts = new LinkedHashMap<>();
-    texts.put("name", request.name());
-    texts.put("user", request.user());
-    texts.put("cwd", request.cwd());
-    texts.put("uses_directory", request.usesDirectory());
-    texts.put("stdout_file", request.stdoutFile());
-    texts.put("stderr_file", request.stderrFile());
-    texts.put("class_name", request.className());
-    texts.put("notify", request.notice());
-    texts.forEach(SubmitRules::refuseZero);
-    lists(request).forEach((name, list) -> orEmpty(list).forEach(text -> refuseZero(name, text)));
+  private static void rejectNulCharacters(SubmitRequest request) {
+    Map<String, String> stringFields = new LinkedHashMap<>();
+    stringFields.put("name", request.name());
+    stringFields.put("user", request.user());
+    stringFields.put("cwd", request.cwd());
+    stringFields.put("uses_directory", request.usesDirectory());
+    stringFields.put("stdout_file", request.stdoutFile());
+    stringFields.put("stderr_file", request.stderrFile());
+    stringFields.put("class_name", request.className());
+    stringFields.put("notify", request.notice());
+    stringFields.forEach(SubmitRules::rejectNulCharacter);
+    listFields(request)
+        .forEach((name, list) -> orEmpty(list).forEach(text -> rejectNulCharacter(name, text)));
     if (request.commands() != null) {
       request
           .commands()
-          .forEach(each -> orEmpty(each).forEach(text -> refuseZero("commands", text)));
+          .forEach(
+              command -> orEmpty(command).forEach(text -> rejectNulCharacter("commands", text)));
     }
     Map<String, String> env = request.env() == null ? Map.of() : request.env();
     env.forEach(
         (name, value) -> {
-          refuseZero("env", name);
-          refuseZero("env", value);
+          rejectNulCharacter("env", name);
+          rejectNulCharacter("env", value);
         });
   }
 
   /** Requires {@code commands}, if present, to be the only definition of what each task runs. */
-  private static void refuseTwoCommands(SubmitRequest request) {
+  private static void rejectConflictingCommands(SubmitRequest request) {
     if (request.commands() == null) {
       return;
     }
-    boolean itself = request.command() == null && request.entries() == null;
-    if (!itself || request.jar() != null || request.attached() != null) {
+    boolean isOnlyDefinition = request.command() == null && request.entries() == null;
+    if (!isOnlyDefinition || request.jar() != null || request.attached() != null) {
       throw ApiException.refused(
           "'commands' cannot be combined with 'command', 'entries', 'jar' or 'attached'",
           "omit those fields: 'commands' gives the complete command of each task");
     }
-    if (request.commands().stream().anyMatch(each -> each == null || each.isEmpty())) {
+    if (request.commands().stream().anyMatch(command -> command == null || command.isEmpty())) {
       throw ApiException.refused("'commands' contains an empty command", null);
     }
   }
 
   /** Prevents code injection through entries such as file names. */
-  static void refuseMisread(List<String> command, List<String> entries) {
+  static void rejectCodeInjection(List<String> command, List<String> entries) {
     String entry = new CommandTemplate(command).misread(entries);
     if (entry != null) {
       throw ApiException.refused(
@@ -316,7 +319,7 @@ record SubmitRules(
     return list == null ? List.of() : list;
   }
 
-  static void refuseZero(String name, String text) {
+  static void rejectNulCharacter(String name, String text) {
     if (text != null && text.indexOf('\0') >= 0) {
       throw ApiException.refused(
           "'" + name + "' contains a NUL character",
@@ -324,15 +327,15 @@ record SubmitRules(
     }
   }
 
-  private static Kind kind(SubmitRequest request) {
-    String word =
+  private static Kind parseKind(SubmitRequest request) {
+    String value =
         request.kind() == null ? (request.jar() == null ? "command" : "java") : request.kind();
     Kind kind =
-        switch (word) {
+        switch (value) {
           case "command" -> Kind.COMMAND;
           case "java" -> Kind.JAVA;
           default ->
-              throw ApiException.refused("unknown job kind '" + word + "'", "use command or java");
+              throw ApiException.refused("unknown job kind '" + value + "'", "use command or java");
         };
     if (kind == Kind.JAVA
         && (request.jar() == null
@@ -349,16 +352,16 @@ record SubmitRules(
     return kind;
   }
 
-  private MoveMode move(SubmitRequest request, Kind kind) {
-    String word = request.move() == null ? "auto" : request.move().toLowerCase(Locale.ROOT);
-    boolean java = kind == Kind.JAVA;
-    return switch (word) {
+  private MoveMode parseMoveMode(SubmitRequest request, Kind kind) {
+    String value = request.move() == null ? "auto" : request.move().toLowerCase(Locale.ROOT);
+    boolean isJava = kind == Kind.JAVA;
+    return switch (value) {
       case "auto" ->
-          java ? MoveMode.LIVE : request.attached() == null ? commandsMove : MoveMode.NEVER;
+          isJava ? MoveMode.LIVE : request.attached() == null ? defaultMoveMode : MoveMode.NEVER;
       case "never" -> MoveMode.NEVER;
       case "restart" -> MoveMode.RESTART;
       case "checkpoint" -> {
-        if (java) {
+        if (isJava) {
           throw ApiException.refused(
               "--move checkpoint does not apply to Java programs, which migrate live",
               "omit --move");
@@ -373,17 +376,17 @@ record SubmitRules(
     };
   }
 
-  private static NodeLoss nodeLoss(String word) {
-    return switch (word == null ? "restart" : word) {
+  private static NodeLoss parseNodeLoss(String value) {
+    return switch (value == null ? "restart" : value) {
       case "restart" -> NodeLoss.RESTART;
       case "fail" -> NodeLoss.FAIL;
       default ->
           throw ApiException.refused(
-              "unknown node loss policy '" + word + "'", "use restart or fail");
+              "unknown node loss policy '" + value + "'", "use restart or fail");
     };
   }
 
-  private static String name(SubmitRequest request) {
+  private static String validateName(SubmitRequest request) {
     String name = request.name() == null ? "" : request.name();
     if (name.length() > NAME_MAX || name.chars().anyMatch(Character::isISOControl)) {
       throw ApiException.refused(
@@ -395,9 +398,10 @@ record SubmitRules(
     return name;
   }
 
-  private static Resources resources(SubmitRequest request) {
-    Map<String, Double> given = request.resources() == null ? Map.of() : request.resources();
-    given.forEach(
+  private static Resources parseResources(SubmitRequest request) {
+    Map<String, Double> requestedAmounts =
+        request.resources() == null ? Map.of() : request.resources();
+    requestedAmounts.forEach(
         (name, amount) -> {
           if (!Resources.isName(name)) {
             throw ApiException.refused(
@@ -413,7 +417,7 @@ record SubmitRules(
                 null);
           }
         });
-    Map<String, Double> amounts = new TreeMap<>(given);
+    Map<String, Double> amounts = new TreeMap<>(requestedAmounts);
     amounts.putIfAbsent(Resources.CORES, 1.0);
     for (String label : orEmpty(request.where())) {
       if (!Resources.isLabel(label)) {
@@ -431,10 +435,10 @@ record SubmitRules(
       return 0;
     }
     Integer priority = request.priority();
-    return priority == null ? 50 : within(priority, 0, PRIORITY_MAX, "priority");
+    return priority == null ? 50 : requireInRange(priority, 0, PRIORITY_MAX, "priority");
   }
 
-  private static int within(Integer value, int min, int max, String name) {
+  private static int requireInRange(Integer value, int min, int max, String name) {
     if (value == null) {
       return 0;
     }
@@ -449,24 +453,24 @@ record SubmitRules(
    * Returns the job's task indices, or null if the job is not an array.
    *
    * @param text the requested array specification, or null
-   * @param lines the length of the task list, or -1 if there is no list
+   * @param listLength the length of the task list, or -1 if there is no list
    */
-  static ArraySpec array(String text, int lines) {
-    if (lines == 0) {
+  static ArraySpec parseArray(String text, int listLength) {
+    if (listLength == 0) {
       throw ApiException.refused("nothing to run: the list of tasks is empty", null);
     }
     if (text == null) {
-      return lines < 0 ? null : new ArraySpec(1, lines, 1, 0);
+      return listLength < 0 ? null : new ArraySpec(1, listLength, 1, 0);
     }
     try {
       ArraySpec array = ArraySpec.parse(text);
-      if (lines >= 0 && array.size() != lines) {
+      if (listLength >= 0 && array.size() != listLength) {
         throw ApiException.refused(
             "the array has "
                 + array.size()
                 + " tasks, but the list has "
-                + lines
-                + (lines == 1 ? " line" : " lines"),
+                + listLength
+                + (listLength == 1 ? " line" : " lines"),
             null);
       }
       return array;
@@ -475,7 +479,7 @@ record SubmitRules(
     }
   }
 
-  private static String absolute(String path, String name) {
+  private static String requireAbsolute(String path, String name) {
     if (path != null && !path.startsWith("/")) {
       throw ApiException.refused(
           "invalid " + name + " '" + path + "': expected an absolute path", null);
@@ -483,9 +487,9 @@ record SubmitRules(
     return path;
   }
 
-  private static long millis(Double seconds, Duration absent, String name, double min) {
+  private static long toMillis(Double seconds, Duration defaultValue, String name, double min) {
     if (seconds == null) {
-      return absent.toMillis();
+      return defaultValue.toMillis();
     }
     if (!(seconds >= min && seconds <= SECONDS_MAX)) {
       throw ApiException.refused(
@@ -503,7 +507,7 @@ record SubmitRules(
     return Math.round(seconds * 1000);
   }
 
-  private static List<NodeName> nodes(List<String> names) {
+  private static List<NodeName> parseNodes(List<String> names) {
     try {
       return names == null ? List.of() : names.stream().map(NodeName::of).toList();
     } catch (IllegalArgumentException e) {
@@ -511,19 +515,21 @@ record SubmitRules(
     }
   }
 
-  private static List<After> after(SubmitRequest request) {
-    List<After> after = new ArrayList<>();
-    addAfter(after, After.Kind.OK, request.after());
-    addAfter(after, After.Kind.ANY, request.afterAny());
-    addAfter(
-        after, After.Kind.EACH, request.afterEach() == null ? null : List.of(request.afterEach()));
-    return after;
+  private static List<After> parseDependencies(SubmitRequest request) {
+    List<After> dependencies = new ArrayList<>();
+    addDependencies(dependencies, After.Kind.OK, request.after());
+    addDependencies(dependencies, After.Kind.ANY, request.afterAny());
+    addDependencies(
+        dependencies,
+        After.Kind.EACH,
+        request.afterEach() == null ? null : List.of(request.afterEach()));
+    return dependencies;
   }
 
-  private static void addAfter(List<After> after, After.Kind kind, List<String> ids) {
+  private static void addDependencies(List<After> dependencies, After.Kind kind, List<String> ids) {
     try {
       for (String id : ids == null ? List.<String>of() : ids) {
-        after.add(new After(kind, JobId.parse(id)));
+        dependencies.add(new After(kind, JobId.parse(id)));
       }
     } catch (IllegalArgumentException e) {
       throw ApiException.refused(
@@ -531,7 +537,7 @@ record SubmitRules(
     }
   }
 
-  private static long begin(String text, Instant now) {
+  private static long parseBeginTime(String text, Instant now) {
     if (text == null || text.isBlank()) {
       return 0;
     }

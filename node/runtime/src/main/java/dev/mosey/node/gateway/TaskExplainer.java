@@ -35,12 +35,12 @@ final class TaskExplainer {
    * The tolerance for matching a migration to its ledger entry. It covers clock skew between home
    * and host, and journal latency.
    */
-  private static final long SAME_MOVE_MILLIS = 10_000;
+  private static final long MATCH_TOLERANCE_MILLIS = 10_000;
 
   /** The number of per-node results that fit into one response between nodes. */
-  private static final int NODES_MOST = 200;
+  private static final int NODES_MAX = 200;
 
-  private static final Map<Cause, String> RELEASED_WORDS =
+  private static final Map<Cause, String> LEGACY_REASON_CODES =
       Map.of(
           Cause.HOSTS_DIED, "held",
           Cause.FROM_BACKUP, "held",
@@ -54,99 +54,106 @@ final class TaskExplainer {
    * Explains one task or job.
    *
    * @param nodes whether the task could run on each node now
-   * @param named the only node to show, or empty for all
+   * @param nodeFilter the only node to show, or empty for all
    */
-  static WhyView of(
+  static WhyView explain(
       JobView job,
-      Optional<PendingReason> waiting,
-      Optional<HomeView.Loss> loss,
+      Optional<PendingReason> pendingReason,
+      Optional<HomeView.HostLossImpact> loss,
       List<Candidate> nodes,
-      Optional<NodeName> named) {
-    Map<String, Double> figures = new TreeMap<>();
+      Optional<NodeName> nodeFilter) {
+    Map<String, Double> statistics = new TreeMap<>();
     String summary =
-        waiting.map(why -> waits(job, why, nodes, figures)).orElseGet(() -> runs(job, loss));
+        pendingReason
+            .map(reason -> describePending(job, reason, nodes, statistics))
+            .orElseGet(() -> describeTask(job, loss));
     return new WhyView(
         job.id(),
         job.state(),
         summary,
-        waiting.map(why -> releasedWord(why.cause())).orElse(job.state()),
-        only(named, nodes),
+        pendingReason.map(reason -> reasonCode(reason.cause())).orElse(job.state()),
+        selectNodes(nodeFilter, nodes),
         job.moves(),
-        loss.filter(l -> !l.atHome() && l.restarts()).map(HomeView.Loss::seconds).orElse(null),
-        figures,
+        loss.filter(hostLoss -> !hostLoss.atHome() && hostLoss.restarts())
+            .map(HomeView.HostLossImpact::recoverySeconds)
+            .orElse(null),
+        statistics,
         null);
   }
 
   /**
    * Adds the ledger details of past migrations and the balancer's latest decision.
    *
-   * @param lines the ledger entries from the task's previous hosts
-   * @param stays why the task is not migrating, or null if that is unknown or does not apply
+   * @param ledgerEntries the ledger entries from the task's previous hosts
+   * @param stayReason why the task is not migrating, or null if that is unknown or does not apply
    */
-  static WhyView with(WhyView why, List<MoveView> lines, WhyView.Stays stays) {
-    List<MoveView> moves = why.moves() == null ? List.of() : judged(why.moves(), lines);
-    StringBuilder summary = new StringBuilder(why.summary());
+  static WhyView withMigrationDetails(
+      WhyView explanation, List<MoveView> ledgerEntries, WhyView.Stays stayReason) {
+    List<MoveView> moves =
+        explanation.moves() == null ? List.of() : matchToLedger(explanation.moves(), ledgerEntries);
+    StringBuilder summary = new StringBuilder(explanation.summary());
     if (!moves.isEmpty()) {
-      summary.append("; ").append(sentence(moves.getLast()));
+      summary.append("; ").append(describeMove(moves.getLast()));
     }
-    if (stays != null) {
-      summary.append("; not migrating: ").append(stays.sentence());
+    if (stayReason != null) {
+      summary.append("; not migrating: ").append(stayReason.sentence());
     }
     return new WhyView(
-        why.id(),
-        why.state(),
+        explanation.id(),
+        explanation.state(),
         summary.toString(),
-        why.reason(),
-        why.nodes(),
+        explanation.reason(),
+        explanation.nodes(),
         moves,
-        why.recoverySeconds(),
-        why.figures(),
-        stays);
+        explanation.recoverySeconds(),
+        explanation.figures(),
+        stayReason);
   }
 
   /** Appends a remark to the summary, if there is one. */
-  static WhyView withRemark(WhyView why, Optional<String> remark) {
+  static WhyView withRemark(WhyView explanation, Optional<String> remark) {
     return new WhyView(
-        why.id(),
-        why.state(),
-        why.summary() + remark.map(text -> "; " + text).orElse(""),
-        why.reason(),
-        why.nodes(),
-        why.moves(),
-        why.recoverySeconds(),
-        why.figures(),
-        why.stays());
+        explanation.id(),
+        explanation.state(),
+        explanation.summary() + remark.map(text -> "; " + text).orElse(""),
+        explanation.reason(),
+        explanation.nodes(),
+        explanation.moves(),
+        explanation.recoverySeconds(),
+        explanation.figures(),
+        explanation.stays());
   }
 
   /** Replaces each migration with its ledger entry. Keeps the home's record if no entry matches. */
-  private static List<MoveView> judged(List<MoveView> moves, List<MoveView> lines) {
+  private static List<MoveView> matchToLedger(List<MoveView> moves, List<MoveView> ledgerEntries) {
     return moves.stream()
         .map(
             move ->
-                lines.stream()
-                    .filter(line -> line.from().equals(move.from()) && line.to().equals(move.to()))
-                    .filter(line -> "moved".equals(line.outcome()))
-                    .filter(line -> apart(line, move) <= SAME_MOVE_MILLIS)
-                    .min(Comparator.comparingLong(line -> apart(line, move)))
+                ledgerEntries.stream()
+                    .filter(
+                        entry -> entry.from().equals(move.from()) && entry.to().equals(move.to()))
+                    .filter(entry -> "moved".equals(entry.outcome()))
+                    .filter(entry -> millisBetween(entry, move) <= MATCH_TOLERANCE_MILLIS)
+                    .min(Comparator.comparingLong(entry -> millisBetween(entry, move)))
                     .orElse(move))
         .toList();
   }
 
-  private static long apart(MoveView line, MoveView move) {
-    return Math.abs(line.at().toEpochMilli() - move.at().toEpochMilli());
+  private static long millisBetween(MoveView entry, MoveView move) {
+    return Math.abs(entry.at().toEpochMilli() - move.at().toEpochMilli());
   }
 
   /**
    * Describes a migration, e.g. {@code migrated from alpha to gamma: predicted gain 41 s, paused 18
    * ms}.
    */
-  static String sentence(MoveView move) {
+  static String describeMove(MoveView move) {
     List<String> parts = new ArrayList<>();
     if (move.predictedGainSeconds() != null && move.predictedGainSeconds() > 0) {
-      parts.add("predicted gain " + seconds(move.predictedGainSeconds()));
+      parts.add("predicted gain " + formatSeconds(move.predictedGainSeconds()));
     }
     if (move.realisedGainSeconds() != null) {
-      parts.add("actual gain " + seconds(move.realisedGainSeconds()));
+      parts.add("actual gain " + formatSeconds(move.realisedGainSeconds()));
     }
     if (move.pauseSeconds() != null) {
       parts.add("paused " + Math.round(move.pauseSeconds() * 1_000) + " ms");
@@ -155,12 +162,12 @@ final class TaskExplainer {
         + move.from()
         + " to "
         + move.to()
-        + trigger(move.reason())
+        + describeTrigger(move.reason())
         + (parts.isEmpty() ? "" : ": " + String.join(", ", parts));
   }
 
   /** Renders the reason field of the migration log; load balancing needs no remark. */
-  private static String trigger(String reason) {
+  private static String describeTrigger(String reason) {
     return switch (reason) {
       case "balance" -> "";
       case "hand" -> " (manual)";
@@ -172,7 +179,7 @@ final class TaskExplainer {
     };
   }
 
-  private static String seconds(double seconds) {
+  private static String formatSeconds(double seconds) {
     return String.format(Locale.ROOT, Math.abs(seconds) < 9.95 ? "%.1f s" : "%.0f s", seconds);
   }
 
@@ -180,42 +187,43 @@ final class TaskExplainer {
    * Returns the value of the {@code reason} field. These values predate {@link Cause}, and scripts
    * depend on them.
    */
-  private static String releasedWord(Cause cause) {
-    return RELEASED_WORDS.getOrDefault(cause, cause.word());
+  private static String reasonCode(Cause cause) {
+    return LEGACY_REASON_CODES.getOrDefault(cause, cause.word());
   }
 
-  private static String waits(
-      JobView job, PendingReason why, List<Candidate> nodes, Map<String, Double> figures) {
-    if (why.cause() == Cause.ARRAY_LIMIT) {
-      figures.put("running", (double) why.running());
-      figures.put("bound", (double) why.bound());
+  private static String describePending(
+      JobView job, PendingReason reason, List<Candidate> nodes, Map<String, Double> statistics) {
+    if (reason.cause() == Cause.ARRAY_LIMIT) {
+      statistics.put("running", (double) reason.running());
+      statistics.put("bound", (double) reason.arrayLimit());
     }
-    if (why.cause() == Cause.QUEUED) {
-      figures.put("ahead", (double) why.ahead());
+    if (reason.cause() == Cause.QUEUED) {
+      statistics.put("ahead", (double) reason.jobsAhead());
       return job.id()
           + ": "
-          + PendingReasons.queued(why.ahead(), Map.of()).text()
+          + PendingReasons.queued(reason.jobsAhead(), Map.of()).text()
           + "; "
-          + capacity(why, nodes);
+          + describeCapacity(reason, nodes);
     }
-    boolean isHeld = releasedWord(why.cause()).equals(Cause.HELD.word());
+    boolean isHeld = reasonCode(reason.cause()).equals(Cause.HELD.word());
     String hint = isHeld ? "; run 'mosq release " + job.id() + "' to release it" : "";
-    return job.id() + ": " + why.reason().text() + hint;
+    return job.id() + ": " + reason.reason().text() + hint;
   }
 
-  private static String capacity(PendingReason why, List<Candidate> nodes) {
+  private static String describeCapacity(PendingReason reason, List<Candidate> nodes) {
     if (nodes.stream().anyMatch(Candidate::could)) {
       return "a node has free capacity";
     }
     if (nodes.isEmpty() || !nodes.stream().allMatch(Candidate::lasting)) {
-      return "no suitable node has free capacity" + kept(nodes);
+      return "no suitable node has free capacity" + describeReservation(nodes);
     }
-    Instant retryAt = Instant.ofEpochMilli(why.retryAtMillis()).truncatedTo(SECONDS);
-    return "no node can run it" + (why.retryAtMillis() == 0 ? "" : "; next attempt at " + retryAt);
+    Instant retryAt = Instant.ofEpochMilli(reason.retryAtMillis()).truncatedTo(SECONDS);
+    return "no node can run it"
+        + (reason.retryAtMillis() == 0 ? "" : "; next attempt at " + retryAt);
   }
 
   /** Describes the first node with a reservation, or returns an empty string. */
-  private static String kept(List<Candidate> nodes) {
+  private static String describeReservation(List<Candidate> nodes) {
     return nodes.stream()
         .filter(node -> node.keptFor() != null)
         .findFirst()
@@ -223,17 +231,19 @@ final class TaskExplainer {
         .orElse("");
   }
 
-  private static String runs(JobView job, Optional<HomeView.Loss> loss) {
-    int moves = job.moves() == null ? 0 : job.moves().size();
-    String moved =
-        moves == 0 ? "" : " after " + moves + (moves == 1 ? " migration" : " migrations");
+  private static String describeTask(JobView job, Optional<HomeView.HostLossImpact> loss) {
+    int moveCount = job.moves() == null ? 0 : job.moves().size();
+    String migrationText =
+        moveCount == 0
+            ? ""
+            : " after " + moveCount + (moveCount == 1 ? " migration" : " migrations");
     // "was cancelled: cancelled" would repeat itself.
-    boolean repeats = job.cause() == Cause.CANCELLED && "cancelled".equals(job.state());
-    String because =
-        job.reason() == null || repeats || isReasonInNote(job) ? "" : ": " + job.reason();
-    String then = loss.map(l -> "; " + then(job, l)).orElse("");
+    boolean isRedundant = job.cause() == Cause.CANCELLED && "cancelled".equals(job.state());
+    String reasonText =
+        job.reason() == null || isRedundant || isReasonInNote(job) ? "" : ": " + job.reason();
+    String recoveryText = loss.map(hostLoss -> "; " + describeRecovery(job, hostLoss)).orElse("");
     String note = job.note() == null ? "" : "; " + job.note();
-    return job.id() + " " + predicate(job) + moved + because + then + note;
+    return job.id() + " " + describeState(job) + migrationText + reasonText + recoveryText + note;
   }
 
   /** A restarted task keeps the reason for its interruption, which its note puts in context. */
@@ -251,91 +261,95 @@ final class TaskExplainer {
   }
 
   /** Describes the state, the host and a failure's exit status: {@code failed on beta with ...}. */
-  private static String predicate(JobView job) {
-    String where = job.host() == null ? "" : " on " + job.host();
+  private static String describeState(JobView job) {
+    String location = job.host() == null ? "" : " on " + job.host();
     return switch (job.state()) {
-      case "done" -> "succeeded" + where;
-      case "failed" -> "failed" + where + status(job.exit()) + failedTasks(job.tasks());
-      case "cancelled", "lost" -> "was " + job.state() + where;
+      case "done" -> "succeeded" + location;
+      case "failed" -> "failed" + location + describeExit(job.exit()) + failedTasks(job.tasks());
+      case "cancelled", "lost" -> "was " + job.state() + location;
       case "waiting" -> "is pending";
-      case "moving" -> "is migrating" + (job.host() == null ? "" : " (now" + where + ")");
-      case "unknown" -> "is in an unknown state" + where;
-      default -> "is " + job.state() + where;
+      case "moving" -> "is migrating" + (job.host() == null ? "" : " (now" + location + ")");
+      case "unknown" -> "is in an unknown state" + location;
+      default -> "is " + job.state() + location;
     };
   }
 
-  private static String status(Exit exit) {
+  private static String describeExit(Exit exit) {
     if (exit != null && exit.code() != null) {
       return " with exit code " + exit.code();
     }
     return exit == null || exit.signal() == null ? "" : " with signal " + exit.signal();
   }
 
-  private static String then(JobView job, HomeView.Loss loss) {
-    String again = loss.resumes() ? "resumes from its checkpoint" : "restarts";
-    String fate = loss.restarts() ? again : "is marked as lost";
+  private static String describeRecovery(JobView job, HomeView.HostLossImpact loss) {
+    String restartText = loss.resumes() ? "resumes from its checkpoint" : "restarts";
+    String outcome = loss.restarts() ? restartText : "is marked as lost";
     if (loss.atHome()) {
       return String.format(
           "if %1$s fails, the task %2$s when %1$s is back (a task on its home node has no lease)",
-          job.home(), fate);
+          job.home(), outcome);
     }
     String condition = "unknown".equals(job.state()) ? "remains unreachable" : "fails";
     return String.format(
-        Locale.ROOT, "if its host %s, the task %s within %.0f s", condition, fate, loss.seconds());
+        Locale.ROOT,
+        "if its host %s, the task %s within %.0f s",
+        condition,
+        outcome,
+        loss.recoverySeconds());
   }
 
   /**
    * Selects the requested node, or all nodes. If they do not fit into one response, keeps those
    * closest to being able to run the task.
    */
-  private static List<Candidate> only(Optional<NodeName> named, List<Candidate> nodes) {
-    if (named.isPresent()) {
-      return nodes.stream().filter(each -> named.get().value().equals(each.node())).toList();
+  private static List<Candidate> selectNodes(Optional<NodeName> nodeFilter, List<Candidate> nodes) {
+    if (nodeFilter.isPresent()) {
+      return nodes.stream().filter(node -> nodeFilter.get().value().equals(node.node())).toList();
     }
-    Comparator<Candidate> nearest = Comparator.comparing(Candidate::lasting);
-    return nodes.size() <= NODES_MOST
+    Comparator<Candidate> temporaryFirst = Comparator.comparing(Candidate::lasting);
+    return nodes.size() <= NODES_MAX
         ? nodes
         : nodes.stream()
-            .sorted(nearest.thenComparing(each -> !each.could()))
-            .limit(NODES_MOST)
+            .sorted(temporaryFirst.thenComparing(node -> !node.could()))
+            .limit(NODES_MAX)
             .toList();
   }
 
   /**
    * Explains the queue of one home.
    *
-   * @param first the explanation for the first pending task
-   * @param figures the queue's statistics
+   * @param head the explanation for the first pending task
+   * @param statistics the queue's statistics
    */
-  static WhyView ofHome(WhyView first, Map<String, Double> figures) {
-    long waiting = Math.round(figures.get("waiting"));
+  static WhyView explainHomeQueue(WhyView head, Map<String, Double> statistics) {
+    long pendingCount = Math.round(statistics.get("waiting"));
     String summary =
-        (waiting == 1 ? "1 task pending on " : waiting + " tasks pending on ")
-            + home(first)
+        (pendingCount == 1 ? "1 task pending on " : pendingCount + " tasks pending on ")
+            + homeOf(head)
             + ": "
-            + first.summary()
-            + nearest(first.nodes());
+            + head.summary()
+            + describeObstacle(head.nodes());
     return new WhyView(
-        first.id(),
-        first.state(),
+        head.id(),
+        head.state(),
         summary,
-        first.reason(),
-        first.nodes().size() >= NODES_MOST ? List.of() : first.nodes(),
+        head.reason(),
+        head.nodes().size() >= NODES_MAX ? List.of() : head.nodes(),
         null,
         null,
-        figures,
+        statistics,
         null);
   }
 
-  private static String home(WhyView first) {
-    return ProcessId.parse(first.id()).home().value();
+  private static String homeOf(WhyView head) {
+    return ProcessId.parse(head.id()).home().value();
   }
 
   /**
    * If no node can run the task now, describes the obstacle on one node, preferring a temporary
    * one.
    */
-  private static String nearest(List<Candidate> nodes) {
+  private static String describeObstacle(List<Candidate> nodes) {
     if (nodes.stream().anyMatch(node -> node.could() || node.keptFor() != null)) {
       return "";
     }
@@ -348,48 +362,59 @@ final class TaskExplainer {
   /**
    * Explains the queues of all homes.
    *
-   * @param homes the result of {@link #ofHome} for each home with pending tasks, and the homes that
-   *     did not respond
+   * @param homes the result of {@link #explainHomeQueue} for each home with pending tasks, and the
+   *     homes that did not respond
    * @param reports the load reports, shown if there is no single job whose candidate nodes could be
    *     listed
-   * @param named the only node to show, or empty for all
+   * @param nodeFilter the only node to show, or empty for all
    */
-  static WhyView queue(Page<WhyView> homes, List<LoadReport> reports, Optional<NodeName> named) {
+  static WhyView explainQueues(
+      Page<WhyView> homes, List<LoadReport> reports, Optional<NodeName> nodeFilter) {
     List<WhyView> queues = homes.items();
-    Map<String, Double> figures = new TreeMap<>(Map.of("waiting", 0.0, "startable", 0.0));
+    Map<String, Double> statistics = new TreeMap<>(Map.of("waiting", 0.0, "startable", 0.0));
     queues.forEach(
-        queue -> queue.figures().forEach((name, value) -> figures.merge(name, value, Double::sum)));
-    String nothing =
+        queue ->
+            queue.figures().forEach((name, value) -> statistics.merge(name, value, Double::sum)));
+    String emptySummary =
         homes.incomplete().isEmpty()
             ? "no pending tasks"
             : "no pending tasks on the reachable nodes";
-    List<Candidate> first = queues.size() == 1 ? queues.getFirst().nodes() : null;
+    List<Candidate> headCandidates = queues.size() == 1 ? queues.getFirst().nodes() : null;
     return new WhyView(
         null,
         null,
         queues.isEmpty()
-            ? nothing
+            ? emptySummary
             : queues.stream().map(WhyView::summary).collect(Collectors.joining("; ")),
         queues.isEmpty() ? "empty" : "queued",
-        only(named, first == null || first.isEmpty() ? slots(reports) : first),
+        selectNodes(
+            nodeFilter,
+            headCandidates == null || headCandidates.isEmpty()
+                ? slotUsage(reports)
+                : headCandidates),
         null,
         null,
-        figures,
+        statistics,
         null,
         queues.stream()
-            .map(each -> new OfHome(home(each), each.id(), each.reason(), each.summary()))
+            .map(queue -> new OfHome(homeOf(queue), queue.id(), queue.reason(), queue.summary()))
             .toList(),
         homes.incomplete().stream().sorted().toList());
   }
 
-  private static List<Candidate> slots(List<LoadReport> reports) {
+  private static List<Candidate> slotUsage(List<LoadReport> reports) {
     return reports.stream()
         .map(
-            r ->
+            report ->
                 new Candidate(
-                    r.host().node().value(),
-                    r.open() && r.running() < r.slots(),
-                    r.mode() + ", " + r.running() + " of " + r.slots() + " slots in use",
+                    report.host().node().value(),
+                    report.open() && report.running() < report.slots(),
+                    report.mode()
+                        + ", "
+                        + report.running()
+                        + " of "
+                        + report.slots()
+                        + " slots in use",
                     false))
         .toList();
   }

@@ -17,33 +17,36 @@ import java.util.Map;
  * @param state the name of a {@link State}
  */
 record TaskRange(String tasks, String state) {
-  private static final int MOST = 1000;
+  private static final int PAGE_SIZE = 1000;
 
-  private record Part(Run run, State state) {}
+  private record StateRange(Run positions, State state) {}
 
   /**
    * Returns a page of an array's task ranges, in order.
    *
    * @param states the task positions by state
-   * @param from the first position to include
+   * @param firstPosition the first position to include
    */
-  static Page<TaskRange> page(ArraySpec array, Map<State, TaskRangeSet> states, int from) {
-    List<Part> parts =
+  static Page<TaskRange> page(ArraySpec array, Map<State, TaskRangeSet> states, int firstPosition) {
+    List<StateRange> ranges =
         states.entrySet().stream()
             .flatMap(
-                entry -> entry.getValue().runs().stream().map(run -> new Part(run, entry.getKey())))
-            .filter(part -> part.run().from() >= from)
-            .sorted(Comparator.comparingInt(part -> part.run().from()))
-            .limit(MOST + 1)
+                entry ->
+                    entry.getValue().ranges().stream()
+                        .map(positions -> new StateRange(positions, entry.getKey())))
+            .filter(range -> range.positions().from() >= firstPosition)
+            .sorted(Comparator.comparingInt(range -> range.positions().from()))
+            .limit(PAGE_SIZE + 1)
             .toList();
-    String next = parts.size() > MOST ? Integer.toString(parts.getLast().run().from()) : null;
+    String next =
+        ranges.size() > PAGE_SIZE ? Integer.toString(ranges.getLast().positions().from()) : null;
     List<TaskRange> items =
-        parts.stream()
-            .limit(MOST)
+        ranges.stream()
+            .limit(PAGE_SIZE)
             .flatMap(
-                part ->
-                    array.indices(part.run().from(), part.run().to()).stream()
-                        .map(indices -> new TaskRange(indices, part.state().word())))
+                range ->
+                    array.indices(range.positions().from(), range.positions().to()).stream()
+                        .map(indices -> new TaskRange(indices, range.state().word())))
             .toList();
     return new Page<>(items, next, null, null);
   }

@@ -25,13 +25,13 @@ record TaskSelection(JobId job, int first, int last) {
     int dot = text.lastIndexOf('.');
     try {
       if (dash > dot && dot > 0 && text.indexOf('.') != dot) {
-        ProcessId from = ProcessId.parse(text.substring(0, dash));
-        int to = Integer.parseUnsignedInt(text.substring(dash + 1));
-        if (to < from.task()) {
+        ProcessId firstTask = ProcessId.parse(text.substring(0, dash));
+        int lastIndex = Integer.parseUnsignedInt(text.substring(dash + 1));
+        if (lastIndex < firstTask.task()) {
           throw ApiException.badRequest(
               "invalid range '" + text + "': the end is before the start", null);
         }
-        return new TaskSelection(from.jobId(), from.task(), to);
+        return new TaskSelection(firstTask.jobId(), firstTask.task(), lastIndex);
       }
       ProcessId id = ProcessId.parse(text);
       return id.isElement()
@@ -51,7 +51,7 @@ record TaskSelection(JobId job, int first, int last) {
   }
 
   /** Returns the ID of the first selected array task, or of the job's only task. */
-  ProcessId process() {
+  ProcessId processId() {
     return job.process(isWholeJob() ? ProcessId.SINGLE : first);
   }
 

@@ -28,12 +28,12 @@ import org.slf4j.LoggerFactory;
 final class TaskUsageHistories {
   private static final Logger LOG = LoggerFactory.getLogger(TaskUsageHistories.class);
   private static final ObjectMapper CBOR = Json.mapper(new CBORFactory());
-  private static final int PROCESSES_MOST = 2_000;
+  private static final int TASKS_MAX = 2_000;
 
   private final InstantSource clock;
   private final Path file;
-  private final Map<ProcessId, UsageHistory> curves = new HashMap<>();
-  private boolean changed;
+  private final Map<ProcessId, UsageHistory> histories = new HashMap<>();
+  private boolean isDirty;
 
   /** Loads the histories from the file, if it exists. */
   TaskUsageHistories(InstantSource clock, Path file) {
@@ -41,64 +41,64 @@ final class TaskUsageHistories {
     this.file = file;
     try {
       if (Files.exists(file)) {
-        CBOR.readValue(Files.readAllBytes(file), Kept.class)
+        CBOR.readValue(Files.readAllBytes(file), Snapshot.class)
             .curves()
-            .forEach((id, state) -> curves.put(ProcessId.parse(id), new UsageHistory(state)));
+            .forEach((id, state) -> histories.put(ProcessId.parse(id), new UsageHistory(state)));
       }
-    } catch (IOException | RuntimeException damaged) {
-      curves.clear();
-      failed(damaged);
+    } catch (IOException | RuntimeException e) {
+      histories.clear();
+      logFailure(e);
     }
   }
 
-  private record Kept(Map<String, UsageHistory.State> curves) {}
+  private record Snapshot(Map<String, UsageHistory.State> curves) {}
 
   /** Writes all histories to the file if anything has changed. Blocks. */
-  void keep() {
-    Map<String, UsageHistory.State> all = new TreeMap<>();
+  void flush() {
+    Map<String, UsageHistory.State> states = new TreeMap<>();
     synchronized (this) {
-      if (!changed) {
+      if (!isDirty) {
         return;
       }
-      changed = false;
-      curves.forEach((id, curve) -> all.put(id.toString(), curve.state()));
+      isDirty = false;
+      histories.forEach((id, history) -> states.put(id.toString(), history.state()));
     }
-    Path written = file.resolveSibling(file.getFileName() + ".new");
+    Path temporaryFile = file.resolveSibling(file.getFileName() + ".new");
     try {
-      Files.write(written, CBOR.writeValueAsBytes(new Kept(all)));
-      Files.move(written, file, ATOMIC_MOVE, REPLACE_EXISTING);
-    } catch (IOException full) {
-      failed(full);
+      Files.write(temporaryFile, CBOR.writeValueAsBytes(new Snapshot(states)));
+      Files.move(temporaryFile, file, ATOMIC_MOVE, REPLACE_EXISTING);
+    } catch (IOException e) {
+      logFailure(e);
     }
   }
 
-  private static void failed(Exception failure) {
+  private static void logFailure(Exception failure) {
     LOG.warn("event=usage-not-kept reason=\"{}\"", failure.toString());
   }
 
   /** Adds a sample for each running task. */
-  synchronized void add(Map<ProcessId, Report.Guest> running) {
-    if (curves.size() + running.size() > PROCESSES_MOST) {
-      curves.keySet().retainAll(running.keySet());
+  synchronized void add(Map<ProcessId, Report.Guest> runningTasks) {
+    if (histories.size() + runningTasks.size() > TASKS_MAX) {
+      histories.keySet().retainAll(runningTasks.keySet());
     }
-    running.forEach((id, guest) -> add(id, guest.cpuMillis(), guest.rssBytes()));
+    runningTasks.forEach((id, guest) -> add(id, guest.cpuMillis(), guest.rssBytes()));
   }
 
   private void add(ProcessId id, long cpuMillis, long rssBytes) {
-    if (curves.size() < PROCESSES_MOST || curves.containsKey(id)) {
-      curves
-          .computeIfAbsent(id, none -> new UsageHistory())
+    if (histories.size() < TASKS_MAX || histories.containsKey(id)) {
+      histories
+          .computeIfAbsent(id, key -> new UsageHistory())
           .add(clock.millis(), cpuMillis, rssBytes);
-      changed = true;
+      isDirty = true;
     }
   }
 
   /** Returns a task's history, first adding a current sample if the task is running. */
-  synchronized UsageHistory.Columns of(JobView job) {
+  synchronized UsageHistory.Columns historyOf(JobView job) {
     ProcessId id = ProcessId.parse(job.id());
     if (job.ended() == null && job.cpuSeconds() != null && job.rssBytes() != null) {
       add(id, Math.round(1_000 * job.cpuSeconds()), job.rssBytes());
     }
-    return curves.getOrDefault(id, new UsageHistory()).columns();
+    return histories.getOrDefault(id, new UsageHistory()).columns();
   }
 }

@@ -16,59 +16,60 @@ import java.util.stream.Collectors;
 
 /** Lists the tunes and updates them for the whole cluster. */
 final class TunesApi {
-  private final ActorQueries asking;
+  private final ActorQueries queries;
 
-  TunesApi(ActorQueries asking) {
-    this.asking = asking;
+  TunesApi(ActorQueries queries) {
+    this.queries = queries;
   }
 
   void register(Api api) {
-    api.on("GET", "tunes", (request, none) -> show(), "limit", "after")
-        .on("PATCH", "tunes", (request, none) -> change(request));
+    api.route("GET", "tunes", (request, captures) -> show(), "limit", "after")
+        .route("PATCH", "tunes", (request, captures) -> update(request));
   }
 
   private CompletableFuture<ApiResponse> show() {
-    return asking
-        .loads(view -> List.copyOf(view.tunes()))
+    return queries
+        .queryLoads(view -> List.copyOf(view.tunes()))
         .thenApply(tunes -> ApiResponse.ok(Page.of(tunes)));
   }
 
-  private CompletableFuture<ApiResponse> change(ApiRequest request) {
+  private CompletableFuture<ApiResponse> update(ApiRequest request) {
     Map<String, String> values = new TreeMap<>();
     request
-        .json(com.fasterxml.jackson.databind.JsonNode.class)
+        .parseBody(com.fasterxml.jackson.databind.JsonNode.class)
         .properties()
         .forEach(entry -> values.put(entry.getKey(), entry.getValue().asText()));
     if (values.isEmpty()) {
       throw ApiException.badRequest(
           "no tuning parameter given", "send a JSON object such as {\"differential\":\"0.3\"}");
     }
-    return asking
-        .<LoadMonitor.Command, LoadMonitor.TunesAnswer>ask(
-            asking.actors().loads(),
+    return queries
+        .<LoadMonitor.Command, LoadMonitor.SetTunesResult>ask(
+            queries.actors().loads(),
             replyTo -> new LoadMonitor.SetTunes(values, request.user(), replyTo))
         .thenCompose(
-            answer -> {
-              if (!answer.refused().isEmpty()) {
+            reply -> {
+              if (!reply.errors().isEmpty()) {
                 throw ApiException.refused(
-                    answer.refused().entrySet().stream()
-                        .map(refused -> refused.getKey() + ": " + refused.getValue())
+                    reply.errors().entrySet().stream()
+                        .map(rejection -> rejection.getKey() + ": " + rejection.getValue())
                         .collect(Collectors.joining("; ")),
-                    hint(answer.refused().keySet()));
+                    hint(reply.errors().keySet()));
               }
               return show();
             });
   }
 
   /** Suggests what the user may have meant by a rejected name that is not a tune. */
-  static String hint(Set<String> refused) {
-    for (String name : refused) {
-      if (Tune.named(name).isPresent() || Partners.isKey(name)) {
+  static String hint(Set<String> rejectedNames) {
+    for (String name : rejectedNames) {
+      if (Tune.findByName(name).isPresent() || Partners.isKey(name)) {
         continue;
       }
-      String near = Nearest.hint(name, Arrays.stream(Tune.values()).map(Tune::wireName).toList());
-      if (near != null) {
-        return near;
+      String suggestion =
+          Nearest.hint(name, Arrays.stream(Tune.values()).map(Tune::wireName).toList());
+      if (suggestion != null) {
+        return suggestion;
       }
       String setting = name.startsWith("mosd.") ? name : "mosd." + name;
       if (SettingsLoader.isSetting(setting)) {

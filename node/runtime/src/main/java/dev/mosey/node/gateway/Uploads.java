@@ -31,12 +31,12 @@ import org.apache.pekko.stream.javadsl.StreamConverters;
 final class Uploads {
   private final ActorSystem<?> system;
   private final Gateway.Blobs blobs;
-  private final Executor blocking;
+  private final Executor blockingExecutor;
 
-  Uploads(ActorSystem<?> system, Gateway.Blobs blobs, Executor blocking) {
+  Uploads(ActorSystem<?> system, Gateway.Blobs blobs, Executor blockingExecutor) {
     this.system = system;
     this.blobs = blobs;
-    this.blocking = blocking;
+    this.blockingExecutor = blockingExecutor;
   }
 
   /** Serves a blob request. {@code path} is relative to the API prefix. */
@@ -44,22 +44,22 @@ final class Uploads {
     String method = request.method().value();
     if (path.equals("/blobs") && method.equals("PUT")) {
       // Syncing a large blob can take a long time after its last byte arrives.
-      HttpServer.unhurried(request);
-      InputStream body = HttpServer.input(request, system);
-      return CompletableFuture.supplyAsync(() -> put(body), blocking);
+      HttpServer.disableTimeout(request);
+      InputStream body = HttpServer.bodyStream(request, system);
+      return CompletableFuture.supplyAsync(() -> put(body), blockingExecutor);
     }
     request.discardEntityBytes(system);
     if (path.startsWith("/blobs/") && method.equals("HEAD")) {
-      String name = path.substring("/blobs/".length());
+      String sha256 = path.substring("/blobs/".length());
       return CompletableFuture.completedStage(
           HttpResponse.create()
               .withStatus(
-                  blobs.here().size(name).isPresent() ? StatusCodes.OK : StatusCodes.NOT_FOUND));
+                  blobs.store().size(sha256).isPresent() ? StatusCodes.OK : StatusCodes.NOT_FOUND));
     }
     if (path.startsWith("/blobs/") && method.equals("GET")) {
       return get(request.getUri().query(), path.substring("/blobs/".length()));
     }
-    throw ApiException.notAllowed(
+    throw ApiException.methodNotAllowed(
         "/mosey/v1" + path, method, List.of(path.equals("/blobs") ? "PUT" : "GET"));
   }
 
@@ -68,38 +68,38 @@ final class Uploads {
    *
    * @return null if the body is too large even without the task list
    */
-  CompletionStage<StreamingSubmit.Taken> submit(HttpRequest request, long bodyBytesMax) {
-    HttpServer.unhurried(request);
-    InputStream body = HttpServer.input(request, system);
+  CompletionStage<StreamingSubmit.Result> readSubmit(HttpRequest request, long bodyBytesMax) {
+    HttpServer.disableTimeout(request);
+    InputStream body = HttpServer.bodyStream(request, system);
     return CompletableFuture.supplyAsync(
         () -> {
           try (body) {
-            return new StreamingSubmit(bodyBytesMax, blobs.here()::put).read(body);
-          } catch (IOException brokenOff) {
-            throw brokenOff(brokenOff);
+            return new StreamingSubmit(bodyBytesMax, blobs.store()::put).read(body);
+          } catch (IOException e) {
+            throw uploadInterrupted(e);
           }
         },
-        blocking);
+        blockingExecutor);
   }
 
-  private static ApiException brokenOff(IOException why) {
+  private static ApiException uploadInterrupted(IOException cause) {
     return ApiException.badRequest(
-        "the upload was interrupted: " + why.getMessage(), "retry the request");
+        "the upload was interrupted: " + cause.getMessage(), "retry the request");
   }
 
-  private CompletionStage<HttpResponse> get(Query query, String name) {
-    if (blobs.here().size(name).isPresent()) {
-      return CompletableFuture.completedStage(bytes(() -> blobs.here().open(name)));
+  private CompletionStage<HttpResponse> get(Query query, String sha256) {
+    if (blobs.store().size(sha256).isPresent()) {
+      return CompletableFuture.completedStage(streamResponse(() -> blobs.store().open(sha256)));
     }
     Optional<String> home = query.get("home");
     if (home.isEmpty()) {
-      throw gone(name, null);
+      throw blobNotFound(sha256, null);
     }
     try {
-      NodeName from = NodeName.of(home.get());
-      Blob blob = new Blob(name, Long.parseLong(query.get("bytes").orElse("")));
-      return CompletableFuture.supplyAsync(() -> passOn(from, blob), blocking);
-    } catch (IllegalArgumentException malformed) {
+      NodeName source = NodeName.of(home.get());
+      Blob blob = new Blob(sha256, Long.parseLong(query.get("bytes").orElse("")));
+      return CompletableFuture.supplyAsync(() -> relay(source, blob), blockingExecutor);
+    } catch (IllegalArgumentException e) {
       throw ApiException.badRequest(
           "invalid blob reference", "use the form /blobs/SHA256?home=alpha&bytes=123");
     }
@@ -109,44 +109,44 @@ final class Uploads {
    * Streams a blob from another node as it arrives. Fetching it completely first would delay the
    * response too long.
    */
-  private HttpResponse passOn(NodeName from, Blob blob) {
-    InputStream coming = new BufferedInputStream(blobs.fetcher().stream(from, blob));
+  private HttpResponse relay(NodeName source, Blob blob) {
+    InputStream in = new BufferedInputStream(blobs.fetcher().stream(source, blob));
     try {
-      coming.mark(1);
-      int first = coming.read();
-      coming.reset();
-      assert first >= 0 || blob.bytes() == 0;
-    } catch (IOException unreachable) {
-      throw gone(blob.sha256(), unreachable.getMessage());
+      in.mark(1);
+      int firstByte = in.read();
+      in.reset();
+      assert firstByte >= 0 || blob.bytes() == 0;
+    } catch (IOException e) {
+      throw blobNotFound(blob.sha256(), e.getMessage());
     }
-    return bytes(() -> coming);
+    return streamResponse(() -> in);
   }
 
-  private static ApiException gone(String name, String why) {
-    return ApiException.notFound("blob " + name + " is no longer available", why);
+  private static ApiException blobNotFound(String sha256, String hint) {
+    return ApiException.notFound("blob " + sha256 + " is no longer available", hint);
   }
 
-  private static HttpResponse bytes(Creator<InputStream> from) {
+  private static HttpResponse streamResponse(Creator<InputStream> source) {
     return HttpResponse.create()
         .withEntity(
             HttpEntities.create(
-                ContentTypes.APPLICATION_OCTET_STREAM, StreamConverters.fromInputStream(from)));
+                ContentTypes.APPLICATION_OCTET_STREAM, StreamConverters.fromInputStream(source)));
   }
 
   private HttpResponse put(InputStream body) {
     try (body) {
-      Blob blob = blobs.here().put(body);
+      Blob blob = blobs.store().put(body);
       return HttpResponse.create()
           .withStatus(StatusCodes.CREATED)
           .addHeader(RawHeader.create("Location", "/mosey/v1/blobs/" + blob.sha256()))
           .withEntity(ContentTypes.APPLICATION_JSON, Json.bytes(blob));
-    } catch (IOException brokenOff) {
-      throw brokenOff(brokenOff);
-    } catch (StoreException full) {
+    } catch (IOException e) {
+      throw uploadInterrupted(e);
+    } catch (StoreException e) {
       throw new ApiException(
           507,
           "no_space",
-          "cannot store the upload: " + full.getMessage(),
+          "cannot store the upload: " + e.getMessage(),
           "free disk space on the node, or raise mosd.store.blobs.bytes-max");
     }
   }

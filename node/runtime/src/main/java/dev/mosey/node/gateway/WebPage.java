@@ -31,9 +31,9 @@ import org.apache.pekko.http.javadsl.model.headers.RawHeader;
  */
 public final class WebPage {
   /** The URL prefix of the assets. The page itself is served at the root. */
-  static final String FOLDER = "/page/";
+  static final String ASSET_PREFIX = "/page/";
 
-  private static final String OWN = "/dev/mosey/node/page/";
+  private static final String RESOURCE_DIRECTORY = "/dev/mosey/node/page/";
   private static final String INDEX = "index.html";
 
   /** Maps the name under which a library file is imported to its WebJar and path. */
@@ -44,102 +44,111 @@ public final class WebPage {
           "uplot.css", "uplot dist/uPlot.min.css");
 
   /** Matches an asset name with an optional version prefix. */
-  private static final Pattern NAME =
+  private static final Pattern ASSET_NAME =
       Pattern.compile("(?:([0-9a-f]+)/)?([a-z]+\\.(?:html|js|css|svg))");
 
-  private static final Pattern NAMED = Pattern.compile("\"" + FOLDER + "([^\"]+)\"");
+  private static final Pattern ASSET_REFERENCE =
+      Pattern.compile("\"" + ASSET_PREFIX + "([^\"]+)\"");
 
-  private static final Map<String, ContentType> TYPES =
+  private static final Map<String, ContentType> CONTENT_TYPES =
       Map.of(
           "html", ContentTypes.TEXT_HTML_UTF8,
           "js", ContentTypes.parse("text/javascript; charset=UTF-8"),
           "css", ContentTypes.parse("text/css; charset=UTF-8"),
           "svg", ContentTypes.parse("image/svg+xml"));
 
-  private static final String POLICY =
+  private static final String CONTENT_SECURITY_POLICY =
       "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self';"
           + " img-src 'self' blob:; base-uri 'none'; form-action 'none'; frame-ancestors 'none';"
           + " require-trusted-types-for 'script'; trusted-types 'none'";
 
   private static final List<HttpHeader> HEADERS =
       List.of(
-          RawHeader.create("Content-Security-Policy", POLICY),
+          RawHeader.create("Content-Security-Policy", CONTENT_SECURITY_POLICY),
           RawHeader.create("X-Content-Type-Options", "nosniff"),
           RawHeader.create("X-Frame-Options", "DENY"),
           RawHeader.create("Referrer-Policy", "no-referrer"),
           RawHeader.create("Cross-Origin-Opener-Policy", "same-origin"),
           RawHeader.create("Cross-Origin-Resource-Policy", "same-origin"));
 
-  private static final HttpHeader ASK_AGAIN = RawHeader.create("Cache-Control", "no-cache");
-  private static final HttpHeader KEEP =
+  private static final HttpHeader NO_CACHE = RawHeader.create("Cache-Control", "no-cache");
+  private static final HttpHeader CACHE_FOREVER =
       RawHeader.create("Cache-Control", "max-age=31536000, immutable");
 
-  private record Part(byte[] bytes, ContentType type, String tag) {
-    Part(byte[] bytes, String name) {
-      this(bytes, TYPES.get(name.substring(name.indexOf('.') + 1)), '"' + digest(bytes) + '"');
+  private record Asset(byte[] bytes, ContentType type, String etag) {
+    Asset(byte[] bytes, String name) {
+      this(
+          bytes,
+          CONTENT_TYPES.get(name.substring(name.indexOf('.') + 1)),
+          '"' + digest(bytes) + '"');
     }
   }
 
-  private final Map<String, Part> parts = new ConcurrentHashMap<>();
-  private Part index;
+  private final Map<String, Asset> assets = new ConcurrentHashMap<>();
+  private Asset index;
 
   /** A hash of all assets that the page references; null until the page is first requested. */
   private volatile String version;
 
   /** Returns true if the path refers to the page or one of its assets. */
-  public static boolean isFor(String path) {
-    return path.equals("/") || path.startsWith(FOLDER);
+  public static boolean handles(String path) {
+    return path.equals("/") || path.startsWith(ASSET_PREFIX);
   }
 
   /**
    * Serves the page or an asset.
    *
-   * @param path a path that {@link #isFor} accepts
-   * @param known the ETag of the browser's cached copy, or null
+   * @param path a path that {@link #handles} accepts
+   * @param ifNoneMatch the ETag of the browser's cached copy, or null
    * @throws ApiException 404 if there is no such file
    */
-  public HttpResponse response(String path, String known) {
-    Matcher name = NAME.matcher(path.equals("/") ? INDEX : path.substring(FOLDER.length()));
-    Part part = name.matches() ? part(name.group(2)) : null;
-    if (part == null) {
+  public HttpResponse response(String path, String ifNoneMatch) {
+    Matcher matcher =
+        ASSET_NAME.matcher(path.equals("/") ? INDEX : path.substring(ASSET_PREFIX.length()));
+    Asset asset = matcher.matches() ? findAsset(matcher.group(2)) : null;
+    if (asset == null) {
       throw ApiException.notFound("no such file: " + path, "open / for the web page");
     }
-    boolean lasts = name.group(1) != null && name.group(1).equals(version);
-    HttpResponse answer =
+    boolean isImmutable = matcher.group(1) != null && matcher.group(1).equals(version);
+    HttpResponse response =
         HttpResponse.create()
             .addHeaders(HEADERS)
-            .addHeader(lasts ? KEEP : ASK_AGAIN)
-            .addHeader(RawHeader.create("ETag", part.tag()));
-    return part.tag().equals(known)
-        ? answer.withStatus(StatusCodes.NOT_MODIFIED)
-        : answer.withEntity(HttpEntities.create(part.type(), part.bytes()));
+            .addHeader(isImmutable ? CACHE_FOREVER : NO_CACHE)
+            .addHeader(RawHeader.create("ETag", asset.etag()));
+    return asset.etag().equals(ifNoneMatch)
+        ? response.withStatus(StatusCodes.NOT_MODIFIED)
+        : response.withEntity(HttpEntities.create(asset.type(), asset.bytes()));
   }
 
   /** Returns the asset, or null if it does not exist. */
-  private Part part(String name) {
-    return name.equals(INDEX) ? index() : parts.computeIfAbsent(name, WebPage::load);
+  private Asset findAsset(String name) {
+    return name.equals(INDEX) ? index() : assets.computeIfAbsent(name, WebPage::load);
   }
 
-  private synchronized Part index() {
+  private synchronized Asset index() {
     if (index == null) {
       String text = new String(load(INDEX).bytes(), StandardCharsets.UTF_8);
-      StringBuilder tags = new StringBuilder();
-      NAMED.matcher(text).results().forEach(named -> tags.append(part(named.group(1)).tag()));
-      version = digest(tags.toString().getBytes(StandardCharsets.UTF_8));
-      String versioned = NAMED.matcher(text).replaceAll('"' + FOLDER + version + "/$1\"");
-      index = new Part(versioned.getBytes(StandardCharsets.UTF_8), INDEX);
+      StringBuilder etags = new StringBuilder();
+      ASSET_REFERENCE
+          .matcher(text)
+          .results()
+          .forEach(reference -> etags.append(findAsset(reference.group(1)).etag()));
+      version = digest(etags.toString().getBytes(StandardCharsets.UTF_8));
+      String versionedHtml =
+          ASSET_REFERENCE.matcher(text).replaceAll('"' + ASSET_PREFIX + version + "/$1\"");
+      index = new Asset(versionedHtml.getBytes(StandardCharsets.UTF_8), INDEX);
     }
     return index;
   }
 
-  private static Part load(String name) {
-    try (InputStream in = WebPage.class.getResourceAsStream(place(name))) {
+  private static Asset load(String name) {
+    try (InputStream in = WebPage.class.getResourceAsStream(resourcePath(name))) {
       if (in == null) {
         return null;
       }
-      return new Part(in.readAllBytes(), name);
-    } catch (IOException damaged) {
-      throw new UncheckedIOException(damaged);
+      return new Asset(in.readAllBytes(), name);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
   }
 
@@ -147,25 +156,26 @@ public final class WebPage {
     try {
       byte[] digest = MessageDigest.getInstance("SHA-256").digest(bytes);
       return HexFormat.of().formatHex(digest, 0, 12);
-    } catch (NoSuchAlgorithmException impossible) {
-      throw new IllegalStateException(impossible);
+    } catch (NoSuchAlgorithmException e) {
+      throw new IllegalStateException(e);
     }
   }
 
-  private static String place(String name) throws IOException {
+  private static String resourcePath(String name) throws IOException {
     String library = LIBRARIES.get(name);
     if (library == null) {
-      return OWN + name;
+      return RESOURCE_DIRECTORY + name;
     }
-    String[] words = library.split(" ");
-    return "/META-INF/resources/webjars/%s/%s/%s".formatted(words[0], version(words[0]), words[1]);
+    String[] fields = library.split(" ");
+    return "/META-INF/resources/webjars/%s/%s/%s"
+        .formatted(fields[0], libraryVersion(fields[0]), fields[1]);
   }
 
   /** Reads a library's version from its JAR, so that the version is specified only in the POM. */
-  private static String version(String library) throws IOException {
-    String about = "/META-INF/maven/org.webjars.npm/" + library + "/pom.properties";
+  private static String libraryVersion(String library) throws IOException {
+    String propertiesPath = "/META-INF/maven/org.webjars.npm/" + library + "/pom.properties";
     Properties properties = new Properties();
-    try (InputStream in = WebPage.class.getResourceAsStream(about)) {
+    try (InputStream in = WebPage.class.getResourceAsStream(propertiesPath)) {
       if (in != null) {
         properties.load(in);
       }

@@ -21,13 +21,13 @@ import java.util.zip.CRC32;
  * loses nor duplicates a chunk.
  */
 final class AppendedFile {
-  private static final int PART_BYTES = 1 << 20;
+  private static final int CHUNK_BYTES = 1 << 20;
 
   /**
    * Locks that make recording the file size and appending a chunk atomic. There is one lock per
    * user, so that a slow file system does not block other users.
    */
-  private static final Map<String, Object> TURNS = new ConcurrentHashMap<>();
+  private static final Map<String, Object> LOCKS_BY_USER = new ConcurrentHashMap<>();
 
   private final OutputStore output;
   private final Users users;
@@ -35,28 +35,34 @@ final class AppendedFile {
   private final ProcessId id;
   private final int stream;
   private final Path file;
-  private final Path noteFile;
+  private final Path progressFile;
 
   /** The stream offset up to which output has been appended. */
-  private long at;
+  private long streamOffset;
 
-  private int seen = Integer.MAX_VALUE;
+  private int lastIncarnation = Integer.MAX_VALUE;
 
   /**
    * Describes the chunk that is about to be appended.
    *
-   * @param at the start of the chunk in the stream
-   * @param seen the attempt that wrote the chunk
-   * @param end the start of the chunk in the file
+   * @param streamOffset the start of the chunk in the stream
+   * @param incarnation the attempt that wrote the chunk
+   * @param fileOffset the start of the chunk in the file
    * @param length the chunk size in bytes
-   * @param sum the CRC-32 of the chunk
+   * @param checksum the CRC-32 of the chunk
    */
-  private record Note(long at, int seen, long end, int length, long sum) {
+  private record Progress(
+      long streamOffset, int incarnation, long fileOffset, int length, long checksum) {
     private static final int BYTES = 32;
 
-    ByteBuffer bytes() {
+    ByteBuffer toBuffer() {
       ByteBuffer bytes = ByteBuffer.allocate(BYTES);
-      bytes.putLong(at).putInt(seen).putLong(end).putInt(length).putLong(sum);
+      bytes
+          .putLong(streamOffset)
+          .putInt(incarnation)
+          .putLong(fileOffset)
+          .putInt(length)
+          .putLong(checksum);
       return bytes.flip();
     }
 
@@ -64,16 +70,20 @@ final class AppendedFile {
      * Parses a progress file. Returns null for invalid content, which is possible because the user
      * can write to the file.
      */
-    static Note of(byte[] saved) {
-      if (saved.length < BYTES) {
+    static Progress parse(byte[] content) {
+      if (content.length < BYTES) {
         return null;
       }
-      ByteBuffer bytes = ByteBuffer.wrap(saved);
-      Note note =
-          new Note(
+      ByteBuffer bytes = ByteBuffer.wrap(content);
+      Progress progress =
+          new Progress(
               bytes.getLong(), bytes.getInt(), bytes.getLong(), bytes.getInt(), bytes.getLong());
-      boolean fits = note.at >= 0 && note.end >= 0 && note.length >= 0 && note.length <= PART_BYTES;
-      return fits ? note : null;
+      boolean isValid =
+          progress.streamOffset >= 0
+              && progress.fileOffset >= 0
+              && progress.length >= 0
+              && progress.length <= CHUNK_BYTES;
+      return isValid ? progress : null;
     }
   }
 
@@ -85,97 +95,107 @@ final class AppendedFile {
     this.id = id;
     this.stream = stream;
     this.file = file;
-    this.noteFile = file.resolveSibling("." + file.getFileName() + "." + id + "." + stream);
-    users.run(user, this::goOn);
+    this.progressFile = file.resolveSibling("." + file.getFileName() + "." + id + "." + stream);
+    users.runAs(user, this::restoreProgress);
   }
 
   /** Restores the position that a previous daemon saved, if any. */
-  private void goOn() throws IOException {
-    try (InputStream in = Files.newInputStream(noteFile)) {
-      Note note = Note.of(in.readNBytes(Note.BYTES));
-      if (note != null) {
-        seen = note.seen;
-        at = note.at + (isThere(note) ? note.length : 0);
+  private void restoreProgress() throws IOException {
+    try (InputStream in = Files.newInputStream(progressFile)) {
+      Progress progress = Progress.parse(in.readNBytes(Progress.BYTES));
+      if (progress != null) {
+        lastIncarnation = progress.incarnation;
+        streamOffset = progress.streamOffset + (isChunkInFile(progress) ? progress.length : 0);
       }
-    } catch (NoSuchFileException none) {
+    } catch (NoSuchFileException e) {
       // Nothing has been appended yet.
     }
   }
 
-  private boolean isThere(Note note) throws IOException {
-    ByteBuffer bytes = ByteBuffer.allocate(note.length);
-    try (FileChannel written = FileChannel.open(file, StandardOpenOption.READ)) {
-      while (bytes.hasRemaining() && written.read(bytes, note.end + bytes.position()) > 0) {}
-    } catch (NoSuchFileException removed) {
+  private boolean isChunkInFile(Progress progress) throws IOException {
+    ByteBuffer bytes = ByteBuffer.allocate(progress.length);
+    try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ)) {
+      while (bytes.hasRemaining()
+          && channel.read(bytes, progress.fileOffset + bytes.position()) > 0) {}
+    } catch (NoSuchFileException e) {
       return false;
     }
-    return !bytes.hasRemaining() && sum(bytes.array()) == note.sum;
+    return !bytes.hasRemaining() && checksum(bytes.array()) == progress.checksum;
   }
 
-  private static long sum(byte[] bytes) {
-    CRC32 sum = new CRC32();
-    sum.update(bytes);
-    return sum.getValue();
+  private static long checksum(byte[] bytes) {
+    CRC32 crc = new CRC32();
+    crc.update(bytes);
+    return crc.getValue();
   }
 
   /**
    * Appends new output. If an attempt was abandoned since the last call, its remaining output is
    * appended first.
    *
-   * @param to the file, opened for appending
+   * @param channel the file, opened for appending
    * @return true if the home has truncated the output
    */
-  boolean grow(FileChannel to) throws IOException {
-    if (seen != Integer.MAX_VALUE && seen != output.state(id, stream).incarnation()) {
-      OutputStore.Chunk rest = output.readAttempt(id, seen, stream, at, PART_BYTES);
-      while (rest.from() == at && rest.bytes().length > 0) {
-        add(to, rest, seen);
-        rest = output.readAttempt(id, seen, stream, at, PART_BYTES);
+  boolean appendNewOutput(FileChannel channel) throws IOException {
+    if (lastIncarnation != Integer.MAX_VALUE
+        && lastIncarnation != output.state(id, stream).incarnation()) {
+      OutputStore.Chunk remainder =
+          output.readAttempt(id, lastIncarnation, stream, streamOffset, CHUNK_BYTES);
+      while (remainder.from() == streamOffset && remainder.bytes().length > 0) {
+        appendChunk(channel, remainder, lastIncarnation);
+        remainder = output.readAttempt(id, lastIncarnation, stream, streamOffset, CHUNK_BYTES);
       }
     }
-    OutputStore.Chunk next = next();
-    while (next.bytes().length > 0) {
-      add(to, next, next.incarnation());
-      next = next();
+    OutputStore.Chunk chunk = nextChunk();
+    while (chunk.bytes().length > 0) {
+      appendChunk(channel, chunk, chunk.incarnation());
+      chunk = nextChunk();
     }
-    return next.truncated();
+    return chunk.truncated();
   }
 
-  private OutputStore.Chunk next() {
-    return output.follow(id, Integer.MAX_VALUE, stream, at, seen, PART_BYTES);
+  private OutputStore.Chunk nextChunk() {
+    return output.follow(id, Integer.MAX_VALUE, stream, streamOffset, lastIncarnation, CHUNK_BYTES);
   }
 
-  private void add(FileChannel to, OutputStore.Chunk part, int incarnation) throws IOException {
-    ByteBuffer bytes = ByteBuffer.wrap(part.bytes());
-    seen = incarnation;
+  private void appendChunk(FileChannel channel, OutputStore.Chunk chunk, int incarnation)
+      throws IOException {
+    ByteBuffer bytes = ByteBuffer.wrap(chunk.bytes());
+    lastIncarnation = incarnation;
     try {
-      users.run(
+      users.runAs(
           user,
           () -> {
-            synchronized (TURNS.computeIfAbsent(user, any -> new Object())) {
-              note(new Note(part.from(), seen, to.size(), bytes.remaining(), sum(part.bytes())));
+            synchronized (LOCKS_BY_USER.computeIfAbsent(user, key -> new Object())) {
+              saveProgress(
+                  new Progress(
+                      chunk.from(),
+                      lastIncarnation,
+                      channel.size(),
+                      bytes.remaining(),
+                      checksum(chunk.bytes())));
               while (bytes.hasRemaining()) {
-                to.write(bytes);
+                channel.write(bytes);
               }
             }
           });
     } finally {
-      at = part.from() + bytes.position(); // A full disk can cause a partial write.
+      streamOffset = chunk.from() + bytes.position(); // A full disk can cause a partial write.
     }
   }
 
-  private void note(Note note) {
-    try (FileChannel to =
-        FileChannel.open(noteFile, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
-      to.write(note.bytes(), 0);
-    } catch (IOException onlyTheFileItself) {
+  private void saveProgress(Progress progress) {
+    try (FileChannel channel =
+        FileChannel.open(progressFile, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
+      channel.write(progress.toBuffer(), 0);
+    } catch (IOException e) {
       // The user can write to the output file but not to its directory. A restart may then
       // duplicate a chunk.
     }
   }
 
   /** Deletes the progress file. Call only after the end of the output is durably recorded. */
-  void forget() throws IOException {
-    users.as(user, () -> Files.deleteIfExists(noteFile));
+  void deleteProgressFile() throws IOException {
+    users.callAs(user, () -> Files.deleteIfExists(progressFile));
   }
 }

@@ -10,12 +10,12 @@ import org.apache.pekko.actor.typed.ActorRef;
  * @param replyTo the recipient of the reply, or null if no reply is expected
  */
 record BatchItem(BooksCommand command, ActorRef<BooksReply> replyTo) {
-  private static final long BYTES = 1024;
+  private static final long BASE_BYTES = 1024;
 
   /** Returns the approximate size of the command in memory and in a journal record. */
-  long bytes() {
+  long estimatedBytes() {
     return command instanceof BooksCommand.Submit submit && submit.spec() != null
-        ? BYTES + submit.spec().command().stream().mapToLong(String::length).sum()
-        : BYTES;
+        ? BASE_BYTES + submit.spec().command().stream().mapToLong(String::length).sum()
+        : BASE_BYTES;
   }
 }

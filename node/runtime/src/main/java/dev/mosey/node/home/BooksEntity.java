@@ -30,7 +30,7 @@ import org.apache.pekko.persistence.typed.javadsl.SignalHandler;
  */
 final class BooksEntity
     extends EventSourcedBehavior<BooksEntity.Command, BooksRecord, PersistentHomeState> {
-  private static final int SNAPSHOTS_KEPT = 2;
+  private static final int RETAINED_SNAPSHOTS = 2;
 
   /** The messages that the entity accepts. */
   sealed interface Command {}
@@ -39,53 +39,53 @@ final class BooksEntity
   record Write(long batch, BooksRecord record) implements Command {}
 
   /** Writes a snapshot, then sends {@link Home.Closed}. */
-  record Close(BooksRecord last) implements Command {}
+  record Close(BooksRecord finalRecord) implements Command {}
 
   /** Stops the entity. Changes that were applied but not persisted are discarded. */
   record Discard() implements Command {}
 
   private final ActorContext<Command> context;
-  private final HomeDependencies parts;
+  private final HomeDependencies dependencies;
   private final HomeSettings settings;
   private final ActorRef<Home.Command> home;
-  private final long historyAt;
+  private final long historyOffset;
 
   private BooksEntity(
       ActorContext<Command> context,
-      HomeDependencies parts,
+      HomeDependencies dependencies,
       ActorRef<Home.Command> home,
-      long historyAt) {
-    super(PersistenceId.ofUniqueId("home-" + parts.name()));
+      long historyOffset) {
+    super(PersistenceId.ofUniqueId("home-" + dependencies.name()));
     this.context = context;
-    this.parts = parts;
-    this.settings = parts.settings();
+    this.dependencies = dependencies;
+    this.settings = dependencies.settings();
     this.home = home;
-    this.historyAt = historyAt;
+    this.historyOffset = historyOffset;
   }
 
   /**
    * Creates the entity.
    *
-   * @param historyAt the sequence number of the last journal record that the history covers
+   * @param historyOffset the sequence number of the last journal record that the history covers
    */
   static Behavior<Command> create(
-      HomeDependencies parts, ActorRef<Home.Command> home, long historyAt) {
-    return Behaviors.setup(context -> new BooksEntity(context, parts, home, historyAt));
+      HomeDependencies dependencies, ActorRef<Home.Command> home, long historyOffset) {
+    return Behaviors.setup(context -> new BooksEntity(context, dependencies, home, historyOffset));
   }
 
   @Override
   public String journalPluginId() {
-    return parts.journalPlugin();
+    return dependencies.journalPlugin();
   }
 
   @Override
   public String snapshotPluginId() {
-    return parts.snapshotPlugin();
+    return dependencies.snapshotPlugin();
   }
 
   @Override
   public PersistentHomeState emptyState() {
-    return PersistentHomeState.empty(parts.name(), parts.limits(), historyAt);
+    return PersistentHomeState.empty(dependencies.name(), dependencies.limits(), historyOffset);
   }
 
   @Override
@@ -102,15 +102,16 @@ final class BooksEntity
       }
 
       @Override
-      public PersistentHomeState fromJournal(Object from) {
-        return PersistentHomeState.restore((HomeSnapshot) from, parts.limits(), historyAt);
+      public PersistentHomeState fromJournal(Object snapshot) {
+        return PersistentHomeState.restore(
+            (HomeSnapshot) snapshot, dependencies.limits(), historyOffset);
       }
     };
   }
 
   @Override
   public RetentionCriteria retentionCriteria() {
-    return RetentionCriteria.snapshotEvery(settings.snapshotRecords(), SNAPSHOTS_KEPT)
+    return RetentionCriteria.snapshotEvery(settings.snapshotRecords(), RETAINED_SNAPSHOTS)
         .withDeleteEventsOnSnapshot();
   }
 
@@ -126,7 +127,8 @@ final class BooksEntity
         .onSignal(
             RecoveryCompleted.instance(),
             state -> home.tell(new Home.Recovered(state, lastSequenceNumber(context))))
-        .onSignal(SnapshotCompleted.class, (state, completed) -> home.tell(new Home.Saved()))
+        .onSignal(
+            SnapshotCompleted.class, (state, completed) -> home.tell(new Home.SnapshotSaved()))
         .build();
   }
 
@@ -137,11 +139,11 @@ final class BooksEntity
           case Write(var batch, var record) ->
               Effect()
                   .persist(record)
-                  .thenRun((PersistentHomeState l) -> home.tell(new Home.Written(batch)));
-          case Close(var last) ->
+                  .thenRun((PersistentHomeState newState) -> home.tell(new Home.Written(batch)));
+          case Close(var finalRecord) ->
               Effect()
-                  .persist(last)
-                  .thenRun((PersistentHomeState saved) -> home.tell(new Home.Closed()))
+                  .persist(finalRecord)
+                  .thenRun((PersistentHomeState newState) -> home.tell(new Home.Closed()))
                   .thenStop();
           case Discard() -> Effect().stop().thenNoReply();
         };

@@ -24,7 +24,7 @@ final class BooksReplica {
   sealed interface Command {}
 
   /** The job records were opened. The replica takes ownership of these copies. */
-  record Opened(Books books, HomeLinks links, SortedMap<Long, List<HistoryRow>> unprojected)
+  record Opened(Books books, HomeLinks links, SortedMap<Long, List<HistoryRow>> unprojectedRows)
       implements Command {}
 
   /**
@@ -37,46 +37,46 @@ final class BooksReplica {
       implements Command {}
 
   /** A copy of the latest host state and fair-share usage. */
-  record Heard(HomeLinks links, Map<String, Double> shares) implements Command {}
+  record HostsUpdated(HomeLinks links, Map<String, Double> shares) implements Command {}
 
   /** The history now covers all journal records up to this one. */
   record Projected(long sequenceNumber) implements Command {}
 
   /** New output of these tasks is available. */
-  record Wrote(Set<ProcessId> processes) implements Command {}
+  record OutputWritten(Set<ProcessId> processIds) implements Command {}
 
   /** A query to run against the replica. */
-  record Look(Home.Read<?> read) implements Command {}
+  record Query(Home.Read<?> read) implements Command {}
 
   /** A request to be notified of the next change of a task. */
-  record Watch(Home.NextChange wish) implements Command {}
+  record Watch(Home.NextChange request) implements Command {}
 
   /** A pending watch request, with the task's state and host at the time of the request. */
-  private record Watcher(Home.NextChange wish, String seen) {
+  private record Watcher(Home.NextChange request, String initialState) {
     long job() {
-      return wish.process().job();
+      return request.processId().job();
     }
   }
 
   private final ActorContext<Command> context;
-  private final HomeDependencies parts;
-  private final List<Command> beforeOpening = new ArrayList<>();
+  private final HomeDependencies dependencies;
+  private final List<Command> deferredRequests = new ArrayList<>();
   private List<Watcher> watchers = new ArrayList<>();
   private Books books;
   private HomeLinks links;
-  private TreeMap<Long, List<HistoryRow>> unprojected = new TreeMap<>();
+  private TreeMap<Long, List<HistoryRow>> unprojectedRows = new TreeMap<>();
   private Map<String, Double> shares = Map.of();
 
-  private BooksReplica(ActorContext<Command> context, HomeDependencies parts) {
+  private BooksReplica(ActorContext<Command> context, HomeDependencies dependencies) {
     this.context = context;
-    this.parts = parts;
+    this.dependencies = dependencies;
   }
 
   /** Creates the replica, which defers all requests until the job records are opened. */
-  static Behavior<Command> create(HomeDependencies parts) {
+  static Behavior<Command> create(HomeDependencies dependencies) {
     return Behaviors.setup(
         context -> {
-          BooksReplica replica = new BooksReplica(context, parts);
+          BooksReplica replica = new BooksReplica(context, dependencies);
           return Behaviors.receive(Command.class).onAnyMessage(replica::receive).build();
         });
   }
@@ -86,95 +86,98 @@ final class BooksReplica {
       case Opened opened -> {
         books = opened.books;
         links = opened.links;
-        unprojected = new TreeMap<>(opened.unprojected);
-        changed(Set.of());
-        beforeOpening.forEach(this::receive);
-        beforeOpening.clear();
+        unprojectedRows = new TreeMap<>(opened.unprojectedRows);
+        notifyWatchers(Set.of());
+        deferredRequests.forEach(this::receive);
+        deferredRequests.clear();
       }
-      case Written written -> written(written);
-      case Heard heard -> {
-        links = heard.links;
-        shares = heard.shares;
-        timeIsNow();
-        changed(Set.of());
+      case Written batch -> onWritten(batch);
+      case HostsUpdated update -> {
+        links = update.links;
+        shares = update.shares;
+        updateTime();
+        notifyWatchers(Set.of());
       }
-      case Projected(var upTo) -> {
-        SortedMap<Long, List<HistoryRow>> done = unprojected.headMap(upTo + 1);
+      case Projected(var sequenceNumber) -> {
+        SortedMap<Long, List<HistoryRow>> projectedRows =
+            unprojectedRows.headMap(sequenceNumber + 1);
         Set<Long> jobs = new HashSet<>();
-        done.values().forEach(rows -> rows.forEach(row -> jobs.add(row.id().job())));
-        done.clear();
-        changed(jobs);
+        projectedRows.values().forEach(rows -> rows.forEach(row -> jobs.add(row.id().job())));
+        projectedRows.clear();
+        notifyWatchers(jobs);
       }
-      case Wrote(var processes) -> {
+      case OutputWritten(var processIds) -> {
         Set<Long> jobs = new HashSet<>();
-        processes.forEach(process -> jobs.add(process.job()));
-        changed(jobs);
+        processIds.forEach(processId -> jobs.add(processId.job()));
+        notifyWatchers(jobs);
       }
-      case Look look when books == null -> beforeOpening.add(look);
-      case Watch watch when books == null -> beforeOpening.add(watch);
-      case Look(var read) -> answer(read);
-      case Watch(var wish) when !wish.process().home().equals(books.home()) ->
-          wish.changed().cancel(false);
-      case Watch(var wish) -> watchers.add(new Watcher(wish, seen(view(), wish.process())));
+      case Query query when books == null -> deferredRequests.add(query);
+      case Watch watch when books == null -> deferredRequests.add(watch);
+      case Query(var read) -> runQuery(read);
+      case Watch(var request) when !request.processId().home().equals(books.home()) ->
+          request.changed().cancel(false);
+      case Watch(var request) ->
+          watchers.add(new Watcher(request, stateAndHost(view(), request.processId())));
     }
     return Behaviors.same();
   }
 
-  private void written(Written written) {
+  private void onWritten(Written batch) {
     Set<Long> jobs = new HashSet<>();
-    for (BooksEvent event : written.events) {
+    for (BooksEvent event : batch.events) {
       books.apply(event);
       jobs.add(event.job());
     }
-    timeIsNow();
-    if (!written.rows.isEmpty()) {
-      unprojected.put(written.sequenceNumber, written.rows);
+    updateTime();
+    if (!batch.rows.isEmpty()) {
+      unprojectedRows.put(batch.sequenceNumber, batch.rows);
     }
-    changed(jobs);
+    notifyWatchers(jobs);
   }
 
-  private void timeIsNow() {
+  private void updateTime() {
     if (books != null) {
-      books.timeIs(parts.now().epochMillis());
+      books.advanceTime(dependencies.now().epochMillis());
     }
   }
 
   private HomeView view() {
-    return new HomeView(books, links, unprojected, shares, parts);
+    return new HomeView(books, links, unprojectedRows, shares, dependencies);
   }
 
-  private <T> void answer(Home.Read<T> read) {
+  private <T> void runQuery(Home.Read<T> read) {
     try {
-      read.replyTo().tell(read.question().apply(view()));
-    } catch (RuntimeException bug) {
-      context.getLog().error("event=read-failed", bug);
+      read.replyTo().tell(read.query().apply(view()));
+    } catch (RuntimeException e) {
+      context.getLog().error("event=read-failed", e);
     }
   }
 
   /** Notifies the watchers of the given jobs, and those whose task has changed state or host. */
-  private void changed(Set<Long> jobs) {
+  private void notifyWatchers(Set<Long> jobs) {
     if (watchers.isEmpty()) {
       return;
     }
     HomeView view = view();
-    List<Watcher> left = new ArrayList<>();
+    List<Watcher> remaining = new ArrayList<>();
     for (Watcher watcher : watchers) {
-      if (watcher.wish.changed().isDone()) {
+      if (watcher.request.changed().isDone()) {
         continue;
       }
-      boolean same =
-          !jobs.contains(watcher.job()) && watcher.seen.equals(seen(view, watcher.wish.process()));
-      if (same) {
-        left.add(watcher);
+      boolean isUnchanged =
+          !jobs.contains(watcher.job())
+              && watcher.initialState.equals(stateAndHost(view, watcher.request.processId()));
+      if (isUnchanged) {
+        remaining.add(watcher);
       } else {
-        watcher.wish.changed().complete(null);
+        watcher.request.changed().complete(null);
       }
     }
-    watchers = left;
+    watchers = remaining;
   }
 
-  private static String seen(HomeView view, ProcessId process) {
-    return view.find(process.job(), process.task())
+  private static String stateAndHost(HomeView view, ProcessId processId) {
+    return view.find(processId.job(), processId.task())
         .map(job -> job.state() + " " + job.host())
         .orElse("");
   }

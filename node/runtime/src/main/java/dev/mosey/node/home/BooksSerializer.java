@@ -31,7 +31,7 @@ public final class BooksSerializer extends SerializerWithStringManifest
   /** The Pekko serializer ID. Must be unique within a node and must never change. */
   public static final int IDENTIFIER = 17_355_001;
 
-  private static final Map<String, Class<?>> TYPES =
+  private static final Map<String, Class<?>> TYPES_BY_MANIFEST =
       Map.of("books-record/1", BooksRecord.class, "books-snapshot/1", HomeSnapshot.class);
   private static final ObjectMapper MAPPER =
       Json.mapper(CBORFactory.builder().enable(CBORGenerator.Feature.STRINGREF).build());
@@ -45,7 +45,7 @@ public final class BooksSerializer extends SerializerWithStringManifest
 
   @Override
   public String manifest(Object value) {
-    for (Map.Entry<String, Class<?>> type : TYPES.entrySet()) {
+    for (Map.Entry<String, Class<?>> type : TYPES_BY_MANIFEST.entrySet()) {
       if (type.getValue().isInstance(value)) {
         return type.getKey();
       }
@@ -74,17 +74,17 @@ public final class BooksSerializer extends SerializerWithStringManifest
 
   @Override
   public Object read(InputStream in, String manifest) throws NotSerializableException {
-    Class<?> type = TYPES.get(manifest);
+    Class<?> type = TYPES_BY_MANIFEST.get(manifest);
     if (type == null) {
-      throw newer(manifest);
+      throw newerVersionError(manifest);
     }
     try {
       return READER.forType(type).readValue(in);
     } catch (InvalidTypeIdException e) {
-      throw newer(e.getTypeId());
+      throw newerVersionError(e.getTypeId());
     } catch (IOException e) {
-      if (e instanceof InvalidFormatException value && value.getTargetType().isEnum()) {
-        throw newer(value.getValue());
+      if (e instanceof InvalidFormatException formatError && formatError.getTargetType().isEnum()) {
+        throw newerVersionError(formatError.getValue());
       }
       throw (NotSerializableException)
           new NotSerializableException(
@@ -93,8 +93,8 @@ public final class BooksSerializer extends SerializerWithStringManifest
     }
   }
 
-  private static NotSerializableException newer(Object what) {
+  private static NotSerializableException newerVersionError(Object unknownName) {
     return new NotSerializableException(
-        "cannot read '" + what + "' in the journal: written by a newer version of Mosey");
+        "cannot read '" + unknownName + "' in the journal: written by a newer version of Mosey");
   }
 }

@@ -35,19 +35,19 @@ import org.slf4j.LoggerFactory;
  */
 final class CompletionNotifier implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(CompletionNotifier.class);
-  private static final int SIGNALLED = 128;
+  private static final int SIGNAL_EXIT_BASE = 128;
   private static final String PATH = "/usr/local/bin:/usr/bin:/bin";
 
   /** The exit status that the tools report for a task that did not exit on its own. */
-  private static final int OWN_FAILURE = 125;
+  private static final int MOSEY_FAILURE_STATUS = 125;
 
-  private static final int WELL = 2;
-  private static final int CLOSING_SECONDS = 2;
+  private static final int HTTP_SUCCESS_CLASS = 2;
+  private static final int CLOSE_TIMEOUT_SECONDS = 2;
 
   private final Supplier<HistoryStore> history;
-  private final HomeSettings.Notices settings;
+  private final HomeSettings.Notifications settings;
   private final Users users;
-  private final ExecutorService threads;
+  private final ExecutorService executor;
 
   /**
    * Creates an idle notifier.
@@ -55,91 +55,98 @@ final class CompletionNotifier implements AutoCloseable {
    * @param history supplies the current writable history store
    * @param users resolves the accounts under which commands run
    */
-  CompletionNotifier(Supplier<HistoryStore> history, HomeSettings.Notices settings, Users users) {
+  CompletionNotifier(
+      Supplier<HistoryStore> history, HomeSettings.Notifications settings, Users users) {
     this.history = history;
     this.settings = settings;
     this.users = users;
-    this.threads =
+    this.executor =
         Executors.newFixedThreadPool(
-            settings.atOnce(), Thread.ofVirtual().name("notice-", 1).factory());
+            settings.concurrency(), Thread.ofVirtual().name("notice-", 1).factory());
   }
 
   /** Sends the notifications that a previous session left undelivered. */
-  void begin() {
-    history.get().open().forEach(this::tell);
+  void sendPending() {
+    history.get().openEntries().forEach(this::sendIfRequested);
   }
 
   /** Sends the notification for a new history entry in the background, if the job requested one. */
-  void tell(HistoryStore.Entry entry) {
+  void sendIfRequested(HistoryStore.Entry entry) {
     JobView job = HistoryRow.viewOf(entry);
     if (job.notice() != null) {
-      threads.execute(() -> tell(entry, job));
+      executor.execute(() -> sendWithRetries(entry, job));
     }
   }
 
-  private void tell(HistoryStore.Entry entry, JobView job) {
-    JobView told = job.left(job.note(), job.files(), null);
+  private void sendWithRetries(HistoryStore.Entry entry, JobView job) {
+    JobView notifiedJob = job.left(job.note(), job.files(), null);
     try {
-      String failure = attempt(entry, job.notice(), told);
+      String failure = trySend(entry, job.notice(), notifiedJob);
       for (int attempt = 1; failure != null && attempt < settings.attempts(); attempt++) {
         // sleeps because there is no signal that the recipient has recovered
-        Thread.sleep(settings.pause().multipliedBy(attempt));
-        failure = attempt(entry, job.notice(), told);
+        Thread.sleep(settings.retryDelay().multipliedBy(attempt));
+        failure = trySend(entry, job.notice(), notifiedJob);
       }
       if (failure != null) {
         LOG.warn("event=not-notified job={} why=\"{}\"", job.id(), failure);
         String note = "--notify failed: " + failure;
-        told = told.left(job.note() == null ? note : job.note() + "; " + note, job.files(), null);
+        notifiedJob =
+            notifiedJob.left(
+                job.note() == null ? note : job.note() + "; " + note, job.files(), null);
       }
-    } catch (InterruptedException closing) {
+    } catch (InterruptedException e) {
       return;
     }
     try {
       history
           .get()
-          .replace(entry, HistoryRow.entryOf(entry.process(), entry.endedAtMillis(), told))
+          .replace(entry, HistoryRow.entryOf(entry.processId(), entry.endedAtMillis(), notifiedJob))
           .join();
-    } catch (StoreException | CompletionException notWritten) {
+    } catch (StoreException | CompletionException e) {
       // The notification will be sent again after the next restart.
-      LOG.warn("event=notice-not-noted job={} why=\"{}\"", job.id(), notWritten.getMessage());
+      LOG.warn("event=notice-not-noted job={} why=\"{}\"", job.id(), e.getMessage());
     }
   }
 
   /** Makes one delivery attempt. Returns null on success, or else the error message. */
-  private String attempt(HistoryStore.Entry entry, String notice, JobView job)
+  private String trySend(HistoryStore.Entry entry, String target, JobView job)
       throws InterruptedException {
     try {
-      return isAddress(notice) ? post(notice, job) : run(notice, job, status(entry, job));
+      return isWebhook(target)
+          ? postWebhook(target, job)
+          : runCommand(target, job, exitStatus(entry, job));
     } catch (IOException | RuntimeException e) {
       return e.getMessage() == null ? e.getClass().getSimpleName() : e.getMessage();
     }
   }
 
   /** True if the target is a webhook URL. Any other target is a shell command. */
-  private static boolean isAddress(String notice) {
-    return notice.startsWith("http://") || notice.startsWith("https://");
+  private static boolean isWebhook(String target) {
+    return target.startsWith("http://") || target.startsWith("https://");
   }
 
-  private String post(String address, JobView job) throws IOException, InterruptedException {
+  private String postWebhook(String url, JobView job) throws IOException, InterruptedException {
     HttpClient client = HttpClient.newBuilder().connectTimeout(settings.timeout()).build();
     try {
       HttpRequest request =
-          HttpRequest.newBuilder(URI.create(address))
+          HttpRequest.newBuilder(URI.create(url))
               .timeout(settings.timeout())
               .header("Content-Type", "application/json")
               .POST(HttpRequest.BodyPublishers.ofByteArray(Json.bytes(job)))
               .build();
       int status = client.send(request, HttpResponse.BodyHandlers.discarding()).statusCode();
-      return status / 100 == WELL ? null : "the webhook returned HTTP status " + status;
+      return status / 100 == HTTP_SUCCESS_CLASS
+          ? null
+          : "the webhook returned HTTP status " + status;
     } finally {
       client.shutdownNow();
     }
   }
 
-  private String run(String command, JobView job, int status)
+  private String runCommand(String command, JobView job, int status)
       throws IOException, InterruptedException {
     ProcessBuilder builder =
-        commandOf(job, List.of("sh", "-c", command))
+        processBuilder(job, List.of("sh", "-c", command))
             .redirectInput(new File("/dev/null"))
             .redirectOutput(ProcessBuilder.Redirect.DISCARD)
             .redirectError(ProcessBuilder.Redirect.DISCARD);
@@ -169,11 +176,12 @@ final class CompletionNotifier implements AutoCloseable {
    * Prepares the command to run as the job's user, in the job's working directory if that exists on
    * this node.
    */
-  private ProcessBuilder commandOf(JobView job, List<String> command) throws IOException {
+  private ProcessBuilder processBuilder(JobView job, List<String> command) throws IOException {
     Account account = users.account(job.user());
     if (account != null) {
       String directory = job.cwd() == null ? "" : job.cwd();
-      ProcessBuilder builder = new ProcessBuilder(Keepers.as(account, directory, command));
+      ProcessBuilder builder =
+          new ProcessBuilder(Keepers.commandAsUser(account, directory, command));
       // The daemon's environment may contain secrets.
       builder.environment().clear();
       builder.environment().putAll(WorkloadSpec.environmentOf(account, Map.of("PATH", PATH)));
@@ -190,44 +198,45 @@ final class CompletionNotifier implements AutoCloseable {
    * Returns the exit status of {@code mosq wait}. For an array, this is the highest status of its
    * tasks.
    */
-  private int status(HistoryStore.Entry entry, JobView job) {
+  private int exitStatus(HistoryStore.Entry entry, JobView job) {
     if (job.tasks() == null || job.state().equals(State.DONE.word())) {
-      return status(job);
+      return exitStatus(job);
     }
-    long number = entry.process().job();
-    int[] highest = {0};
+    long jobNumber = entry.processId().job();
+    int[] highestStatus = {0};
     history
         .get()
         .visit(
-            number - 1,
-            each -> {
-              boolean ours = each.process().job() == number;
-              if (ours && each.process().isElement()) {
-                highest[0] = Math.max(highest[0], status(HistoryRow.viewOf(each)));
+            jobNumber - 1,
+            taskEntry -> {
+              boolean isSameJob = taskEntry.processId().job() == jobNumber;
+              if (isSameJob && taskEntry.processId().isElement()) {
+                highestStatus[0] =
+                    Math.max(highestStatus[0], exitStatus(HistoryRow.viewOf(taskEntry)));
               }
-              return ours;
+              return isSameJob;
             });
-    return highest[0] == 0 ? OWN_FAILURE : highest[0];
+    return highestStatus[0] == 0 ? MOSEY_FAILURE_STATUS : highestStatus[0];
   }
 
-  private static int status(JobView task) {
-    boolean ended = task.exit() != null;
-    if (ended && task.exit().code() != null) {
+  private static int exitStatus(JobView task) {
+    boolean hasExit = task.exit() != null;
+    if (hasExit && task.exit().code() != null) {
       return task.exit().code();
     }
-    if (ended && task.exit().signal() != null && !task.state().equals(State.CANCELLED.word())) {
-      return SIGNALLED + task.exit().signal();
+    if (hasExit && task.exit().signal() != null && !task.state().equals(State.CANCELLED.word())) {
+      return SIGNAL_EXIT_BASE + task.exit().signal();
     }
-    return task.state().equals(State.DONE.word()) ? 0 : OWN_FAILURE;
+    return task.state().equals(State.DONE.word()) ? 0 : MOSEY_FAILURE_STATUS;
   }
 
   /** Interrupts deliveries in progress. They are retried after the next restart. */
   @Override
   public void close() {
-    threads.shutdownNow();
+    executor.shutdownNow();
     try {
-      threads.awaitTermination(CLOSING_SECONDS, TimeUnit.SECONDS);
-    } catch (InterruptedException impatient) {
+      executor.awaitTermination(CLOSE_TIMEOUT_SECONDS, TimeUnit.SECONDS);
+    } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
   }

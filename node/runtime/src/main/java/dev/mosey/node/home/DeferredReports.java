@@ -26,72 +26,75 @@ final class DeferredReports {
    * The number of timed-out reports, about half a second each, after which output counts as lost.
    * Hosts retransmit much sooner.
    */
-  static final int IN_VAIN_MAX = 60;
+  static final int TIMEOUTS_MAX = 60;
 
-  private record Waiting(Report report, long sinceMillis) {}
+  private record DeferredReport(Report report, long sinceMillis) {}
 
   private final OutputGate gate;
-  private final long mostMillis;
-  private final Consumer<Report> admit;
-  private final Map<NodeName, Waiting> waiting = new HashMap<>();
-  private final Map<ProcessId, Integer> inVain = new HashMap<>();
+  private final long timeoutMillis;
+  private final Consumer<Report> reportSink;
+  private final Map<NodeName, DeferredReport> deferredByHost = new HashMap<>();
+  private final Map<ProcessId, Integer> timeoutsByTask = new HashMap<>();
 
   /**
    * Creates an instance with no deferred reports.
    *
-   * @param mostMillis the maximum time for which a report is deferred
-   * @param admit receives the released reports
+   * @param timeoutMillis the maximum time for which a report is deferred
+   * @param reportSink receives the released reports
    */
   DeferredReports(
-      OutputGate.Written written,
-      Function<Image, ResultFiles.State> files,
-      long mostMillis,
-      Consumer<Report> admit) {
+      OutputGate.StoredOutput storedOutput,
+      Function<Image, ResultFiles.State> resultFilesState,
+      long timeoutMillis,
+      Consumer<Report> reportSink) {
     this.gate =
         new OutputGate(
-            (id, incarnation, ends) -> written.has(id, incarnation, ends) || isLost(id), files);
-    this.mostMillis = mostMillis;
-    this.admit = admit;
+            (id, incarnation, endOffsets) ->
+                storedOutput.isDurable(id, incarnation, endOffsets) || isLost(id),
+            resultFilesState);
+    this.timeoutMillis = timeoutMillis;
+    this.reportSink = reportSink;
   }
 
   private boolean isLost(ProcessId id) {
-    return inVain.getOrDefault(id, 0) >= IN_VAIN_MAX;
+    return timeoutsByTask.getOrDefault(id, 0) >= TIMEOUTS_MAX;
   }
 
-  void take(Report said, long nowMillis) {
-    Report report = gate.withoutLate(said);
+  void onReport(Report original, long nowMillis) {
+    Report report = gate.withoutOverdue(original);
     NodeName node = report.host().node();
-    if (gate.passes(report)) {
-      waiting.remove(node);
-      admit.accept(report);
+    if (gate.isComplete(report)) {
+      deferredByHost.remove(node);
+      reportSink.accept(report);
       return;
     }
-    Waiting before = waiting.get(node);
-    waiting.put(node, new Waiting(report, before == null ? nowMillis : before.sinceMillis));
+    DeferredReport previous = deferredByHost.get(node);
+    deferredByHost.put(
+        node, new DeferredReport(report, previous == null ? nowMillis : previous.sinceMillis));
   }
 
   /**
    * Releases the reports that are now complete. Timed-out reports are released with their
    * incomplete tasks shown as running.
    */
-  void look(long nowMillis) {
-    waiting
+  void releaseDue(long nowMillis) {
+    deferredByHost
         .values()
         .removeIf(
-            each -> {
-              if (!gate.passes(each.report)) {
-                if (nowMillis - each.sinceMillis < mostMillis) {
+            deferred -> {
+              if (!gate.isComplete(deferred.report)) {
+                if (nowMillis - deferred.sinceMillis < timeoutMillis) {
                   return false;
                 }
-                gate.incomplete(each.report).forEach(this::missed);
+                gate.incompleteTasks(deferred.report).forEach(this::recordTimeout);
               }
-              admit.accept(gate.withoutIncomplete(each.report));
+              reportSink.accept(gate.withoutIncomplete(deferred.report));
               return true;
             });
   }
 
-  private void missed(ProcessId id) {
-    if (inVain.merge(id, 1, Integer::sum) == IN_VAIN_MAX) {
+  private void recordTimeout(ProcessId id) {
+    if (timeoutsByTask.merge(id, 1, Integer::sum) == TIMEOUTS_MAX) {
       LOG.warn("event=output-lost id={} why=\"the host no longer has the missing output\"", id);
     }
   }
@@ -99,12 +102,12 @@ final class DeferredReports {
   /**
    * Resets the task's timeout count when output arrives, even if the output cannot be stored now.
    */
-  void comes(ProcessId id) {
-    inVain.remove(id);
+  void onOutputReceived(ProcessId id) {
+    timeoutsByTask.remove(id);
   }
 
   /** Called after the task's exit has been journaled. */
-  void ended(ProcessId id) {
-    inVain.remove(id);
+  void onTaskFinished(ProcessId id) {
+    timeoutsByTask.remove(id);
   }
 }

@@ -27,65 +27,65 @@ final class EarlyResults {
   private static final Logger LOG = LoggerFactory.getLogger(EarlyResults.class);
 
   /** The interval between polls for one task. */
-  private static final long PAUSE_MILLIS = 4_000;
+  private static final long POLL_INTERVAL_MILLIS = 4_000;
 
-  private static final int AT_ONCE = 4;
+  private static final int CONCURRENT_POLLS = 4;
 
-  private final HomeDependencies parts;
+  private final HomeDependencies dependencies;
   private final Map<ProcessId, Task> tasks = new ConcurrentHashMap<>();
 
   /** Runs the polls. Threads exist only while there is work. */
-  private final ExecutorService asking;
+  private final ExecutorService executor;
 
-  EarlyResults(HomeDependencies parts) {
-    this.parts = parts;
-    this.asking = parts.users().threads("early-", AT_ONCE);
+  EarlyResults(HomeDependencies dependencies) {
+    this.dependencies = dependencies;
+    this.executor = dependencies.users().newExecutor("early-", CONCURRENT_POLLS);
   }
 
   /** Starts tracking a new attempt, if the job requests result files. */
-  void begins(OutputStart start) {
+  void onTaskStarted(OutputStart start) {
     if (start.spec().staging() != null && !start.spec().staging().out().isEmpty()) {
-      tasks.compute(start.id(), (id, before) -> new Task(start, before));
+      tasks.compute(start.id(), (id, previous) -> new Task(start, previous));
     }
   }
 
   /** Polls the hosts of all tasks whose poll interval has elapsed. */
-  void look() {
-    long now = parts.bootClock().millis();
+  void poll() {
+    long now = dependencies.bootClock().millis();
     for (Task task : tasks.values()) {
-      if (now >= task.dueMillis && !task.isAsked.getAndSet(true)) {
-        asking.execute(task::look);
+      if (now >= task.nextPollMillis && !task.isPolling.getAndSet(true)) {
+        executor.execute(task::poll);
       }
     }
   }
 
   /** Stops early delivery for a task that has exited. Waits for a delivery in progress. */
-  void over(ProcessId id) {
+  void stopDelivery(ProcessId id) {
     Task task = tasks.get(id);
     if (task != null) {
-      task.end();
+      task.stop();
     }
   }
 
   /**
    * Deletes files that were delivered early but are not among the final results.
    *
-   * @param all the image of the final results, or null if they were not delivered
+   * @param finalResults the image of the final results, or null if they were not delivered
    */
-  void settle(ProcessId id, Blob all) {
+  void deleteStaleFiles(ProcessId id, Blob finalResults) {
     Task task = tasks.get(id);
-    if (task != null && all != null && !task.names.isEmpty()) {
-      task.settle(all);
+    if (task != null && finalResults != null && !task.deliveredFiles.isEmpty()) {
+      task.deleteStaleFiles(finalResults);
     }
   }
 
   /** Called after the task's exit has been journaled. */
-  void ended(ProcessId id) {
+  void onTaskFinished(ProcessId id) {
     tasks.remove(id);
   }
 
-  private Set<String> names(Blob files) throws IOException {
-    try (InputStream image = parts.blobs().open(files.sha256())) {
+  private Set<String> fileNames(Blob files) throws IOException {
+    try (InputStream image = dependencies.blobs().open(files.sha256())) {
       return DirectoryImage.files(image);
     }
   }
@@ -94,20 +94,20 @@ final class EarlyResults {
   private final class Task {
     private final OutputStart start;
     private final Path directory;
-    private final AtomicBoolean isAsked = new AtomicBoolean();
-    private volatile long dueMillis = parts.bootClock().millis() + PAUSE_MILLIS;
-    private Blob last;
-    private volatile boolean isOver;
+    private final AtomicBoolean isPolling = new AtomicBoolean();
+    private volatile long nextPollMillis = dependencies.bootClock().millis() + POLL_INTERVAL_MILLIS;
+    private Blob lastImage;
+    private volatile boolean isStopped;
 
     /** The files delivered early, including those of abandoned attempts. */
-    private final Set<String> names = new TreeSet<>();
+    private final Set<String> deliveredFiles = new TreeSet<>();
 
-    Task(OutputStart start, Task before) {
+    Task(OutputStart start, Task previous) {
       this.start = start;
       this.directory = Path.of(start.spec().cwd());
-      if (before != null) {
-        before.isOver = true;
-        names.addAll(before.names);
+      if (previous != null) {
+        previous.isStopped = true;
+        deliveredFiles.addAll(previous.deliveredFiles);
       }
     }
 
@@ -115,53 +115,59 @@ final class EarlyResults {
       return start.spec().user();
     }
 
-    void look() {
+    void poll() {
       try {
-        isOver |=
-            !parts
+        isStopped |=
+            !dependencies
                 .users()
                 // Without the directory, results stay on the home until fetched.
                 .hasDirectory(user(), directory);
-        if (isOver) {
+        if (isStopped) {
           return;
         }
-        Optional<FinishedResults.Found> found =
-            parts.results().find(start.id(), user(), last).toCompletableFuture().join();
-        if (found.isPresent() && !isOver) {
-          Blob files = found.get().files();
-          parts.fetcher().fetch(List.of(found.get().host()), files).toCompletableFuture().join();
-          put(files);
+        Optional<FinishedResults.ResultImage> results =
+            dependencies.results().find(start.id(), user(), lastImage).toCompletableFuture().join();
+        if (results.isPresent() && !isStopped) {
+          Blob files = results.get().files();
+          dependencies
+              .fetcher()
+              .fetch(List.of(results.get().host()), files)
+              .toCompletableFuture()
+              .join();
+          deliver(files);
         }
       } catch (IOException | RuntimeException e) {
         // The final delivery retries these files and reports any error.
         LOG.debug("event=results-not-early process={} why=\"{}\"", start.id(), e.toString());
       } finally {
-        dueMillis = parts.bootClock().millis() + PAUSE_MILLIS;
-        isAsked.set(false);
+        nextPollMillis = dependencies.bootClock().millis() + POLL_INTERVAL_MILLIS;
+        isPolling.set(false);
       }
     }
 
-    private synchronized void put(Blob files) throws IOException {
-      if (isOver) {
+    private synchronized void deliver(Blob files) throws IOException {
+      if (isStopped) {
         return;
       }
-      names.addAll(EarlyResults.this.names(files));
-      try (InputStream image = parts.blobs().open(files.sha256())) {
-        String apart = start.id() + "." + start.incarnation();
-        parts.users().run(user(), () -> DirectoryImage.unpackOver(image, directory, apart));
+      deliveredFiles.addAll(EarlyResults.this.fileNames(files));
+      try (InputStream image = dependencies.blobs().open(files.sha256())) {
+        String tempSuffix = start.id() + "." + start.incarnation();
+        dependencies
+            .users()
+            .runAs(user(), () -> DirectoryImage.unpackOver(image, directory, tempSuffix));
       }
-      last = files;
+      lastImage = files;
     }
 
-    synchronized void end() {
-      isOver = true;
+    synchronized void stop() {
+      isStopped = true;
     }
 
-    synchronized void settle(Blob all) {
+    synchronized void deleteStaleFiles(Blob finalResults) {
       try {
-        names.removeAll(EarlyResults.this.names(all));
-        for (String name : names) {
-          parts.users().as(user(), () -> Files.deleteIfExists(directory.resolve(name)));
+        deliveredFiles.removeAll(EarlyResults.this.fileNames(finalResults));
+        for (String name : deliveredFiles) {
+          dependencies.users().callAs(user(), () -> Files.deleteIfExists(directory.resolve(name)));
         }
       } catch (IOException | RuntimeException e) {
         LOG.debug("event=results-not-settled process={} why=\"{}\"", start.id(), e.toString());

@@ -36,59 +36,59 @@ import org.slf4j.LoggerFactory;
 final class EffectRunner {
   private static final Logger LOG = LoggerFactory.getLogger(EffectRunner.class);
 
-  private static final int COPIES_AT_ONCE = 4;
+  private static final int CONCURRENT_COPIES = 4;
 
-  private record Fetch(ProcessId process, int incarnation, Image image) {}
+  private record ImageFetch(ProcessId processId, int incarnation, Image image) {}
 
-  private record Input(long job, Blob blob) {}
+  private record JobInput(long job, Blob blob) {}
 
-  private final HomeDependencies parts;
-  private final Consumer<BooksCommand> learnt;
+  private final HomeDependencies dependencies;
+  private final Consumer<BooksCommand> commandSink;
   private final OutputCopies copies;
-  private final SlurmOutputFiles growing;
-  private final EarlyResults early;
+  private final SlurmOutputFiles slurmFiles;
+  private final EarlyResults earlyResults;
 
   /** Runs output deliveries. Threads exist only while there is work. */
-  private final ExecutorService copying;
+  private final ExecutorService copyExecutor;
 
-  private final TaskEntries lines;
+  private final TaskEntries taskEntries;
   private final JobHistory history;
-  private final Set<Fetch> fetching = ConcurrentHashMap.newKeySet();
-  private final Set<Input> checking = ConcurrentHashMap.newKeySet();
-  private final Set<JobId> asked = ConcurrentHashMap.newKeySet();
-  private final Set<JobId> asking = ConcurrentHashMap.newKeySet();
+  private final Set<ImageFetch> fetchesInFlight = ConcurrentHashMap.newKeySet();
+  private final Set<JobInput> checksInFlight = ConcurrentHashMap.newKeySet();
+  private final Set<JobId> unresolvedJobs = ConcurrentHashMap.newKeySet();
+  private final Set<JobId> queriesInFlight = ConcurrentHashMap.newKeySet();
   private long ordersSent;
 
   EffectRunner(
-      HomeDependencies parts,
+      HomeDependencies dependencies,
       OutputCopies copies,
-      SlurmOutputFiles growing,
-      EarlyResults early,
-      Consumer<BooksCommand> learnt) {
-    this.parts = parts;
-    this.learnt = learnt;
+      SlurmOutputFiles slurmFiles,
+      EarlyResults earlyResults,
+      Consumer<BooksCommand> commandSink) {
+    this.dependencies = dependencies;
+    this.commandSink = commandSink;
     this.copies = copies;
-    this.growing = growing;
-    this.copying = parts.users().threads("copy-", COPIES_AT_ONCE);
-    this.early = early;
-    this.lines = new TaskEntries(parts.blobs());
-    this.history = new JobHistory(parts.history().get(), parts.name());
+    this.slurmFiles = slurmFiles;
+    this.copyExecutor = dependencies.users().newExecutor("copy-", CONCURRENT_COPIES);
+    this.earlyResults = earlyResults;
+    this.taskEntries = new TaskEntries(dependencies.blobs());
+    this.history = new JobHistory(dependencies.history().get(), dependencies.name());
   }
 
   void run(HomeEffect effect) {
-    parts.passing().accept(effect);
+    dependencies.effectHook().accept(effect);
     switch (effect) {
       case HomeEffect.SendOrders send -> sendOrders(send);
       case HomeEffect.FetchImage fetch ->
-          fetch(new Fetch(fetch.process(), fetch.incarnation(), fetch.image()));
+          fetch(new ImageFetch(fetch.process(), fetch.incarnation(), fetch.image()));
       case HomeEffect.Deliver deliver -> deliver(deliver);
-      case HomeEffect.CheckImage(var process, var image) ->
-          check(
+      case HomeEffect.CheckImage(var processId, var image) ->
+          verifyBlob(
               image.blob(),
-              "checkpoint-damaged id=" + process,
-              why -> new BooksCommand.ImageDamaged(process, image.blob(), why));
+              "checkpoint-damaged id=" + processId,
+              reason -> new BooksCommand.ImageDamaged(processId, image.blob(), reason));
       case HomeEffect.CheckInputs(var job, var blobs) -> checkInputs(job, blobs);
-      case HomeEffect.AskDependency ask -> asked.add(ask.job());
+      case HomeEffect.AskDependency query -> unresolvedJobs.add(query.job());
       case HomeEffect.TrustChanged changed ->
           LOG.warn(
               "event=hosts-left-out hosts={}",
@@ -102,31 +102,31 @@ final class EffectRunner {
   /**
    * Queries the unresolved job dependencies again.
    *
-   * @param historyIsComplete true if all finished tasks are in the history
+   * @param isHistoryComplete true if all finished tasks are in the history
    */
-  void tick(boolean historyIsComplete) {
-    for (JobId job : asked) {
-      boolean here = job.home().equals(parts.name());
-      if ((!here || historyIsComplete) && asking.add(job)) {
-        ask(job, here);
+  void tick(boolean isHistoryComplete) {
+    for (JobId job : unresolvedJobs) {
+      boolean isLocal = job.home().equals(dependencies.name());
+      if ((!isLocal || isHistoryComplete) && queriesInFlight.add(job)) {
+        queryDependency(job, isLocal);
       }
     }
   }
 
-  private void ask(JobId job, boolean here) {
-    CompletionStage<Optional<BooksCommand.DependencyEnded>> answer =
-        here
-            ? CompletableFuture.supplyAsync(() -> Optional.of(history.dependency(job)))
-            : askAway(job);
-    answer.whenComplete(
-        (found, failure) -> {
+  private void queryDependency(JobId job, boolean isLocal) {
+    CompletionStage<Optional<BooksCommand.DependencyEnded>> response =
+        isLocal
+            ? CompletableFuture.supplyAsync(() -> Optional.of(history.dependencyOutcome(job)))
+            : queryRemoteDependency(job);
+    response.whenComplete(
+        (outcome, failure) -> {
           if (failure != null) {
             LOG.debug("event=dependency-unknown job={}", job, failure);
-          } else if (found.isPresent()) {
-            asked.remove(job);
-            learnt.accept(found.get());
+          } else if (outcome.isPresent()) {
+            unresolvedJobs.remove(job);
+            commandSink.accept(outcome.get());
           }
-          asking.remove(job);
+          queriesInFlight.remove(job);
         });
   }
 
@@ -134,73 +134,80 @@ final class EffectRunner {
    * Queries another home. Errors become a failed future, so that an unreachable or unknown home
    * causes a retry and not a crash.
    */
-  private CompletionStage<Optional<BooksCommand.DependencyEnded>> askAway(JobId job) {
+  private CompletionStage<Optional<BooksCommand.DependencyEnded>> queryRemoteDependency(JobId job) {
     try {
-      return parts.dependencies().find(job);
-    } catch (RuntimeException cannotBeAsked) {
-      return CompletableFuture.failedFuture(cannotBeAsked);
+      return dependencies.remoteDependencies().find(job);
+    } catch (RuntimeException e) {
+      return CompletableFuture.failedFuture(e);
     }
   }
 
-  private void fetch(Fetch fetch) {
-    if (!fetching.add(fetch)) {
+  private void fetch(ImageFetch fetch) {
+    if (!fetchesInFlight.add(fetch)) {
       return;
     }
     Image image = fetch.image;
-    parts
+    dependencies
         .fetcher()
         .fetch(List.of(image.at()), image.blob())
         .whenComplete(
             (blob, failure) -> {
-              fetching.remove(fetch);
-              learnt.accept(
+              fetchesInFlight.remove(fetch);
+              commandSink.accept(
                   failure == null
-                      ? new BooksCommand.ImageKept(fetch.process, fetch.incarnation, atHome(image))
-                      : new BooksCommand.ImageNotKept(
-                          fetch.process, fetch.incarnation, String.valueOf(failure.getMessage())));
+                      ? new BooksCommand.ImageStored(
+                          fetch.processId, fetch.incarnation, localImage(image))
+                      : new BooksCommand.ImageFetchFailed(
+                          fetch.processId,
+                          fetch.incarnation,
+                          String.valueOf(failure.getMessage())));
             });
   }
 
-  private void deliver(HomeEffect.Deliver what) {
-    JobSpec spec = what.spec();
-    boolean grows = spec.slurm() != null;
-    boolean collected = spec.staging() != null && spec.staging().collected() != null;
-    OutputCopies.Wanted wanted =
-        new OutputCopies.Wanted(
-            what.process(),
+  private void deliver(HomeEffect.Deliver delivery) {
+    JobSpec spec = delivery.spec();
+    boolean isSlurmJob = spec.slurm() != null;
+    boolean isCollected = spec.staging() != null && spec.staging().collected() != null;
+    OutputCopies.CopyRequest request =
+        new OutputCopies.CopyRequest(
+            delivery.process(),
             spec.user(),
-            grows ? null : spec.stdoutFile(),
-            grows ? null : spec.stderrFile(),
+            isSlurmJob ? null : spec.stdoutFile(),
+            isSlurmJob ? null : spec.stderrFile(),
             spec.cwd(),
-            collected && !Files.isDirectory(Path.of(spec.cwd())) ? null : what.files(),
+            isCollected && !Files.isDirectory(Path.of(spec.cwd())) ? null : delivery.files(),
             spec.env());
-    copying.execute(
+    copyExecutor.execute(
         () -> {
-          OutputCopies.Copied copied;
+          OutputCopies.CopyResult result;
           try {
-            String failure = grows ? growing.finish(what.process(), spec) : null;
-            early.over(what.process());
-            copied = copies.copy(wanted).and(failure);
-            early.settle(what.process(), copied.files() ? what.files() : null);
-          } catch (RuntimeException bug) {
-            LOG.error("event=not-delivered id={}", what.process(), bug);
-            copied = new OutputCopies.Copied("cannot copy the output: " + bug, false);
+            String failure = isSlurmJob ? slurmFiles.finish(delivery.process(), spec) : null;
+            earlyResults.stopDelivery(delivery.process());
+            result = copies.copy(request).withFailure(failure);
+            earlyResults.deleteStaleFiles(
+                delivery.process(), result.filesDelivered() ? delivery.files() : null);
+          } catch (RuntimeException e) {
+            LOG.error("event=not-delivered id={}", delivery.process(), e);
+            result = new OutputCopies.CopyResult("cannot copy the output: " + e, false);
           }
-          learnt.accept(
+          commandSink.accept(
               new BooksCommand.Delivered(
-                  what.process(), what.incarnation(), copied.failure(), copied.files()));
+                  delivery.process(),
+                  delivery.incarnation(),
+                  result.failure(),
+                  result.filesDelivered()));
         });
   }
 
   private void checkInputs(long job, List<Blob> blobs) {
     for (Blob blob : blobs) {
-      Input input = new Input(job, blob);
-      if (checking.add(input)) {
-        check(
+      JobInput input = new JobInput(job, blob);
+      if (checksInFlight.add(input)) {
+        verifyBlob(
                 blob,
-                "input-damaged job=" + new JobId(parts.name(), job),
-                why -> new BooksCommand.InputLost(job, blob))
-            .whenComplete((done, failure) -> checking.remove(input));
+                "input-damaged job=" + new JobId(dependencies.name(), job),
+                reason -> new BooksCommand.InputLost(job, blob))
+            .whenComplete((unused, failure) -> checksInFlight.remove(input));
       }
     }
   }
@@ -209,18 +216,18 @@ final class EffectRunner {
    * Verifies a blob in the background and deletes it if it is corrupt.
    *
    * @param event the log event for a corrupt blob
-   * @param lost turns the error message into the command that reports the loss
+   * @param lossCommand turns the error message into the command that reports the loss
    */
-  private CompletableFuture<Void> check(
-      Blob blob, String event, Function<String, BooksCommand> lost) {
+  private CompletableFuture<Void> verifyBlob(
+      Blob blob, String event, Function<String, BooksCommand> lossCommand) {
     return CompletableFuture.runAsync(
         () -> {
-          String damage = damage(blob);
-          if (damage != null) {
-            LOG.warn("event={} why=\"{}\"", event, damage);
+          String corruption = findCorruption(blob);
+          if (corruption != null) {
+            LOG.warn("event={} why=\"{}\"", event, corruption);
             // Otherwise a new upload with the same hash would be skipped as a duplicate.
-            parts.blobs().delete(blob.sha256());
-            learnt.accept(lost.apply(damage));
+            dependencies.blobs().delete(blob.sha256());
+            commandSink.accept(lossCommand.apply(corruption));
           }
         });
   }
@@ -229,33 +236,33 @@ final class EffectRunner {
    * Returns why the blob is missing or corrupt, or null if it is intact or the error may be
    * transient.
    */
-  private String damage(Blob blob) {
-    if (!parts.blobs().has(blob.sha256())) {
+  private String findCorruption(Blob blob) {
+    if (!dependencies.blobs().has(blob.sha256())) {
       return "the file is missing from the data directory";
     }
     try {
-      parts.blobs().verify(blob.sha256());
+      dependencies.blobs().verify(blob.sha256());
       return null;
     } catch (StoreException e) {
       return e.kind() == StoreException.Kind.CORRUPT ? e.getMessage() : null;
     }
   }
 
-  private Image atHome(Image image) {
+  private Image localImage(Image image) {
     return new Image(
         image.blob(),
         image.format(),
-        parts.name(),
+        dependencies.name(),
         image.stdout(),
         image.stderr(),
         image.takenAtMillis());
   }
 
   private void sendOrders(HomeEffect.SendOrders send) {
-    int bytesMax = parts.limits().ordersBytesMax();
-    for (Orders some : withEntries(send.orders())) {
-      for (Orders page : OrderPages.of(some, bytesMax, () -> ++ordersSent)) {
-        parts.post().send(send.to(), page);
+    int bytesMax = dependencies.limits().ordersBytesMax();
+    for (Orders message : withEntries(send.orders())) {
+      for (Orders page : OrderPages.split(message, bytesMax, () -> ++ordersSent)) {
+        dependencies.transport().send(send.host(), page);
       }
     }
   }
@@ -266,55 +273,55 @@ final class EffectRunner {
    */
   private List<Orders> withEntries(Orders orders) {
     if (orders.specs().values().stream()
-        .allMatch(spec -> spec.entries() == null && !hasList(spec))) {
+        .allMatch(spec -> spec.entries() == null && !hasMultipleRanges(spec))) {
       return List.of(orders);
     }
-    List<Order> filled = new ArrayList<>(orders.orders().size());
-    List<Orders> alone = new ArrayList<>();
-    Set<Long> broken = new HashSet<>();
+    List<Order> sharedOrders = new ArrayList<>(orders.orders().size());
+    List<Orders> messages = new ArrayList<>();
+    Set<Long> unreadableJobs = new HashSet<>();
     for (Order order : orders.orders()) {
       JobSpec spec =
           order instanceof Order.Start start ? orders.specs().get(start.id().job()) : null;
       if (spec == null || spec.entries() == null) {
-        filled.add(order);
+        sharedOrders.add(order);
         continue;
       }
       Order.Start start = (Order.Start) order;
       try {
-        TaskEntries.Entry entry = lines.of(spec, start.id());
+        TaskEntries.Entry entry = taskEntries.entryOf(spec, start.id());
         if (entry.command() == null) {
-          filled.add(with(start, entry.line()));
+          sharedOrders.add(withLine(start, entry.line()));
         } else {
-          JobSpec own = spec.ofTask(entry.command());
-          alone.add(with(orders, List.of(start), Map.of(start.id().job(), own)));
+          JobSpec taskSpec = spec.ofTask(entry.command());
+          messages.add(withOrders(orders, List.of(start), Map.of(start.id().job(), taskSpec)));
         }
-      } catch (RuntimeException unreadable) {
+      } catch (RuntimeException e) {
         // Never start a task with the wrong line. If the entries become readable, a later order
         // starts the task.
-        boolean gone = !parts.blobs().has(spec.entries().sha256());
-        if (gone) {
-          filled.add(
+        boolean isMissing = !dependencies.blobs().has(spec.entries().sha256());
+        if (isMissing) {
+          sharedOrders.add(
               Order.Stop.of(start.id(), start.incarnation(), 0, ExitReasons.INPUT_LINE_LOST));
         }
-        if (broken.add(start.id().job())) {
-          if (!gone) {
-            LOG.error("event=entries-unreadable job={}", start.id().jobId(), unreadable);
+        if (unreadableJobs.add(start.id().job())) {
+          if (!isMissing) {
+            LOG.error("event=entries-unreadable job={}", start.id().jobId(), e);
           }
           checkInputs(start.id().job(), List.of(spec.entries()));
         }
       }
     }
     Map<Long, JobSpec> specs = new HashMap<>(orders.specs());
-    specs.replaceAll((job, spec) -> hasList(spec) ? spec.ofTask(spec.command()) : spec);
-    alone.addFirst(with(orders, filled, specs));
-    return alone;
+    specs.replaceAll((job, spec) -> hasMultipleRanges(spec) ? spec.ofTask(spec.command()) : spec);
+    messages.addFirst(withOrders(orders, sharedOrders, specs));
+    return messages;
   }
 
-  private static boolean hasList(JobSpec spec) {
+  private static boolean hasMultipleRanges(JobSpec spec) {
     return spec.array() != null && spec.array().ranges().size() > 1;
   }
 
-  private static Order.Start with(Order.Start start, String line) {
+  private static Order.Start withLine(Order.Start start, String line) {
     return new Order.Start(
         start.id(),
         start.incarnation(),
@@ -325,7 +332,8 @@ final class EffectRunner {
         start.now());
   }
 
-  private static Orders with(Orders all, List<Order> orders, Map<Long, JobSpec> specs) {
-    return new Orders(all.books(), all.seq(), all.to(), all.answers(), orders, specs);
+  private static Orders withOrders(Orders original, List<Order> orders, Map<Long, JobSpec> specs) {
+    return new Orders(
+        original.books(), original.seq(), original.to(), original.answers(), orders, specs);
   }
 }

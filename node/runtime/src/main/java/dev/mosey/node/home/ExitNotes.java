@@ -15,17 +15,17 @@ final class ExitNotes {
   private ExitNotes() {}
 
   /** Returns the note as one line, or null if there is nothing to report. */
-  static String of(BooksEvent.Ended ended) {
-    Exit exit = ended.exit();
-    boolean done = ended.outcome() == Outcome.DONE;
+  static String of(BooksEvent.Ended event) {
+    Exit exit = event.exit();
+    boolean succeeded = event.outcome() == Outcome.DONE;
     String line =
         Stream.of(
                 // For a failed task, this reason is already shown with the exit status.
-                exit != null && done && exit.lacksFiles() ? exit.why() : null,
+                exit != null && succeeded && exit.lacksFiles() ? exit.why() : null,
                 exit == null || exit.endedWithIt() == null
                     ? null
                     : Exit.wereEndedWithIt(exit.endedWithIt()),
-                ended.delivery() == null ? null : ended.delivery().note())
+                event.delivery() == null ? null : event.delivery().note())
             .filter(Objects::nonNull)
             .collect(Collectors.joining("; "));
     return line.isEmpty() ? null : line;

@@ -10,54 +10,54 @@ import java.util.Map;
 
 /** Tracks which tasks with exports are placed where, for the home's file servers. */
 final class ExportPlacements {
-  private final Map<ProcessId, OutputStart> current = new HashMap<>();
+  private final Map<ProcessId, OutputStart> placements = new HashMap<>();
   private Home.PlacementListener listener;
   private boolean isComplete;
 
-  void listen(Home.PlacementListener next) {
-    listener = next;
-    current.values().forEach(this::report);
+  void listen(Home.PlacementListener newListener) {
+    listener = newListener;
+    placements.values().forEach(this::report);
     if (isComplete) {
-      listener.complete(task -> true);
+      listener.onAllReported(task -> true);
     }
   }
 
   private void report(OutputStart start) {
     if (listener != null) {
-      listener.placed(start.id(), start.incarnation(), start.host(), start.spec(), start.image());
+      listener.onPlaced(start.id(), start.incarnation(), start.host(), start.spec(), start.image());
     }
   }
 
   /** Reports what has changed, given the placements that may be new. */
   void update(Books books, List<OutputStart> candidates) {
-    for (OutputStart old : List.copyOf(current.values())) {
-      if (!isPlaced(books, old)) {
-        current.remove(old.id());
+    for (OutputStart placement : List.copyOf(placements.values())) {
+      if (!isPlaced(books, placement)) {
+        placements.remove(placement.id());
         if (listener != null) {
-          listener.removed(old.id());
+          listener.onRemoved(placement.id());
         }
       }
     }
     for (OutputStart start : candidates) {
       if (start.spec().exports() != null && isPlaced(books, start)) {
-        current.put(start.id(), start);
+        placements.put(start.id(), start);
         report(start);
       }
     }
     isComplete = true;
     if (listener != null) {
-      listener.complete(task -> isLive(books, task));
+      listener.onAllReported(task -> isLive(books, task));
     }
   }
 
   private static boolean isLive(Books books, ProcessId id) {
     TaskKey key = books.taskOf(id);
-    return key != null && books.job(id.job()).ending(key.position()) == null;
+    return key != null && books.job(id.job()).exitOf(key.position()) == null;
   }
 
   private static boolean isPlaced(Books books, OutputStart start) {
     TaskKey key = books.taskOf(start.id());
-    TaskState task = key == null ? null : books.job(key.job()).element(key.position());
+    TaskState task = key == null ? null : books.job(key.job()).taskState(key.position());
     return task != null && task.isPlaced() && task.incarnation() == start.incarnation();
   }
 }

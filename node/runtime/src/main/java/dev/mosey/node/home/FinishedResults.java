@@ -15,16 +15,16 @@ public interface FinishedResults {
    * @param host the node that stores the image
    * @param files the directory image with the files
    */
-  record Found(NodeName host, Blob files) {}
+  record ResultImage(NodeName host, Blob files) {}
 
   /**
    * Returns the result files that were completed since the previous query.
    *
    * @param user the owner of the task
-   * @param after the most recently received image, or null for all files; files in that image or an
-   *     earlier one are omitted
+   * @param previousImage the most recently received image, or null for all files; files in that
+   *     image or an earlier one are omitted
    * @return empty if there are no new files or the host did not respond; the caller polls again
    *     later
    */
-  CompletionStage<Optional<Found>> find(ProcessId id, String user, Blob after);
+  CompletionStage<Optional<ResultImage>> find(ProcessId id, String user, Blob previousImage);
 }

@@ -31,31 +31,34 @@ final class HistoryProjection implements AutoCloseable {
 
   private static final Batch STOP = new Batch(-1, List.of());
 
-  private final Supplier<HistoryStore> stores;
+  private final Supplier<HistoryStore> storeSupplier;
   private final OutputCopies copies;
-  private final LongConsumer reached;
-  private final Consumer<String> broken;
+  private final LongConsumer onProjected;
+  private final Consumer<String> onFatalError;
   private final BlockingQueue<Batch> queue = new LinkedBlockingQueue<>();
   private final Thread thread;
-  private final CompletionNotifier notices;
+  private final CompletionNotifier notifier;
   private volatile HistoryStore store;
-  private volatile boolean closing;
+  private volatile boolean isClosing;
 
   /**
    * Starts the writer thread.
    *
-   * @param parts the dependencies of the home
-   * @param reached called on the writer thread after each write, with the last sequence number
+   * @param dependencies the dependencies of the home
+   * @param onProjected called on the writer thread after each write, with the last sequence number
    *     covered
    */
-  HistoryProjection(HomeDependencies parts, LongConsumer reached) {
-    this.stores = parts.history();
-    this.copies = new OutputCopies(parts.output(), parts.blobs(), parts.users());
-    this.reached = reached;
-    this.broken = parts.broken();
-    this.store = stores.get();
-    this.notices = new CompletionNotifier(() -> store, parts.settings().notices(), parts.users());
-    notices.begin();
+  HistoryProjection(HomeDependencies dependencies, LongConsumer onProjected) {
+    this.storeSupplier = dependencies.history();
+    this.copies =
+        new OutputCopies(dependencies.output(), dependencies.blobs(), dependencies.users());
+    this.onProjected = onProjected;
+    this.onFatalError = dependencies.onFatalError();
+    this.store = storeSupplier.get();
+    this.notifier =
+        new CompletionNotifier(
+            () -> store, dependencies.settings().notifications(), dependencies.users());
+    notifier.sendPending();
     this.thread = Thread.ofPlatform().name("mosey-history").daemon().unstarted(this::run);
     thread.start();
   }
@@ -78,11 +81,11 @@ final class HistoryProjection implements AutoCloseable {
           write(group);
         }
       }
-    } catch (InterruptedException stopped) {
+    } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-    } catch (StoreException failed) {
-      LOG.error("event=history-broken why=\"{}\"", failed.getMessage(), failed);
-      broken.accept(failed.getMessage());
+    } catch (StoreException e) {
+      LOG.error("event=history-broken why=\"{}\"", e.getMessage(), e);
+      onFatalError.accept(e.getMessage());
     }
   }
 
@@ -96,38 +99,38 @@ final class HistoryProjection implements AutoCloseable {
         isAwaited |= entry.open() || row.isAwaited();
       }
     }
-    long upTo = group.getLast().sequenceNumber;
-    long patience = RETRY_MILLIS_MIN;
-    while (!put(entries, upTo, isAwaited)) {
-      if (closing) {
+    long sequenceNumber = group.getLast().sequenceNumber;
+    long backoffMillis = RETRY_MILLIS_MIN;
+    while (!tryPut(entries, sequenceNumber, isAwaited)) {
+      if (isClosing) {
         return;
       }
       // sleeps because there is no signal that disk space has been freed
-      Thread.sleep(patience);
-      patience = Math.min(2 * patience, RETRY_MILLIS_MAX);
-      store = stores.get();
+      Thread.sleep(backoffMillis);
+      backoffMillis = Math.min(2 * backoffMillis, RETRY_MILLIS_MAX);
+      store = storeSupplier.get();
     }
-    reached.accept(upTo);
-    entries.stream().filter(HistoryStore.Entry::open).forEach(notices::tell);
+    onProjected.accept(sequenceNumber);
+    entries.stream().filter(HistoryStore.Entry::open).forEach(notifier::sendIfRequested);
   }
 
   /**
    * Returns true once the entries are durable, or false if the write was rejected because the disk
    * or the write queue is full.
    */
-  private boolean put(List<HistoryStore.Entry> entries, long upTo, boolean isAwaited) {
+  private boolean tryPut(List<HistoryStore.Entry> entries, long sequenceNumber, boolean isAwaited) {
     try {
-      store.put(entries, upTo, isAwaited).join();
+      store.put(entries, sequenceNumber, isAwaited).join();
       return true;
-    } catch (CompletionException failed) {
-      if (failed.getCause() instanceof StoreException cause) {
-        if (cause.isForNow()) {
+    } catch (CompletionException e) {
+      if (e.getCause() instanceof StoreException cause) {
+        if (cause.isRetriable()) {
           LOG.warn("event=history-waits why=\"{}\"", cause.getMessage());
           return false;
         }
         throw cause;
       }
-      throw failed;
+      throw e;
     }
   }
 
@@ -137,13 +140,13 @@ final class HistoryProjection implements AutoCloseable {
    */
   @Override
   public void close() {
-    closing = true;
+    isClosing = true;
     queue.add(STOP);
     try {
       thread.join();
-    } catch (InterruptedException interrupted) {
+    } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
-    notices.close();
+    notifier.close();
   }
 }

@@ -39,13 +39,13 @@ public record HistoryRow(
   /**
    * Returns a copy with the given error note, undelivered result files and pending notification.
    */
-  HistoryRow left(String note, Blob files, String notice) {
-    JobView left = view.left(note, files, notice);
-    return new HistoryRow(id, endedAtMillis, left, stdoutFile, stderrFile, filesTo, env);
+  HistoryRow withPending(String note, Blob files, String notice) {
+    JobView updatedView = view.left(note, files, notice);
+    return new HistoryRow(id, endedAtMillis, updatedView, stdoutFile, stderrFile, filesTo, env);
   }
 
   /** True if output or result files must be copied to a destination that the user chose. */
-  boolean copies() {
+  boolean needsCopy() {
     return stdoutFile != null || stderrFile != null || filesTo != null;
   }
 
@@ -54,7 +54,7 @@ public record HistoryRow(
    * the copies, or the task counts of an array.
    */
   boolean isAwaited() {
-    return copies() || view.tasks() != null;
+    return needsCopy() || view.tasks() != null;
   }
 
   HistoryStore.Entry toEntry() {
@@ -67,8 +67,8 @@ public record HistoryRow(
    */
   static HistoryStore.Entry entryOf(ProcessId id, long endedAtMillis, JobView view) {
     try {
-      boolean open = view.files() != null || view.notice() != null;
-      return new HistoryStore.Entry(id, endedAtMillis, MAPPER.writeValueAsBytes(view), open);
+      boolean isOpen = view.files() != null || view.notice() != null;
+      return new HistoryStore.Entry(id, endedAtMillis, MAPPER.writeValueAsBytes(view), isOpen);
     } catch (IOException e) {
       throw new IllegalArgumentException("cannot serialize for the history: " + view, e);
     }
@@ -83,7 +83,8 @@ public record HistoryRow(
     try {
       return MAPPER.readValue(entry.content(), JobView.class);
     } catch (IOException e) {
-      throw new IllegalArgumentException("cannot read the history entry of " + entry.process(), e);
+      throw new IllegalArgumentException(
+          "cannot read the history entry of " + entry.processId(), e);
     }
   }
 
@@ -92,7 +93,7 @@ public record HistoryRow(
    *
    * @throws IOException if the entry is malformed
    */
-  static JsonParser fieldsOf(HistoryStore.Entry entry) throws IOException {
+  static JsonParser parserOf(HistoryStore.Entry entry) throws IOException {
     return FORMAT.createParser(entry.content());
   }
 }

@@ -25,8 +25,8 @@ import java.util.TreeMap;
  */
 final class HistoryRowWriter {
   private final Books books;
-  private BooksView measured;
-  private boolean writes = true;
+  private BooksView usageSource;
+  private boolean isEnabled = true;
   private List<HistoryRow> rows = new ArrayList<>();
 
   HistoryRowWriter(Books books) {
@@ -34,78 +34,80 @@ final class HistoryRowWriter {
   }
 
   /** Sets the source of the CPU times that hosts report. */
-  void measureWith(BooksView view) {
-    measured = view;
+  void setUsageSource(BooksView view) {
+    usageSource = view;
   }
 
   /** Enables or disables rows for subsequent events. */
-  void write(boolean wanted) {
-    writes = wanted;
+  void setEnabled(boolean enabled) {
+    isEnabled = enabled;
   }
 
   /** Returns and clears the rows built since the last call, in order. */
-  List<HistoryRow> take() {
-    List<HistoryRow> taken = List.copyOf(rows);
+  List<HistoryRow> drainRows() {
+    List<HistoryRow> result = List.copyOf(rows);
     rows = new ArrayList<>();
-    return taken;
+    return result;
   }
 
-  void before(BooksEvent event) {
-    if (writes && event instanceof BooksEvent.Ended ended) {
-      Job job = books.job(ended.job());
+  void beforeEvent(BooksEvent event) {
+    if (isEnabled && event instanceof BooksEvent.Ended endedEvent) {
+      Job job = books.job(endedEvent.job());
       if (job != null) {
-        write(job, ended);
+        addRows(job, endedEvent);
       }
     }
   }
 
-  private void write(Job job, BooksEvent.Ended ended) {
+  private void addRows(Job job, BooksEvent.Ended endedEvent) {
     JobViews views = new JobViews(books.home());
-    boolean delivered = ended.delivery() != null;
+    boolean isDelivered = endedEvent.delivery() != null;
     // A Slurm job that never ran gets no output file.
-    boolean written = delivered || job.spec().slurm() != null;
-    boolean copied =
-        !written && (job.spec().stdoutFile() != null || job.spec().stderrFile() != null);
-    int newly = 0;
-    for (Run run : ended.tasks()) {
-      newly += run.size();
-      for (int position = run.from(); position <= run.to(); position++) {
-        TaskState element = job.element(position);
-        Report.Guest guest = measured == null ? null : measured.guest(job, position);
-        JobView view = views.ended(job, position, element, ended, guest);
+    boolean isOutputWritten = isDelivered || job.spec().slurm() != null;
+    boolean needsCopy =
+        !isOutputWritten && (job.spec().stdoutFile() != null || job.spec().stderrFile() != null);
+    int newlyFinished = 0;
+    for (Run range : endedEvent.tasks()) {
+      newlyFinished += range.size();
+      for (int position = range.from(); position <= range.to(); position++) {
+        TaskState task = job.taskState(position);
+        Report.Guest guest = usageSource == null ? null : usageSource.guest(job, position);
+        JobView view = views.finishedTask(job, position, task, endedEvent, guest);
         ProcessId id = new ProcessId(books.home(), job.number(), job.indexOf(position));
         rows.add(
             new HistoryRow(
                 id,
-                ended.at(),
+                endedEvent.at(),
                 view,
-                written ? null : job.spec().stdoutFile(),
-                written ? null : job.spec().stderrFile(),
-                delivered || ended.files() == null ? null : job.spec().cwd(),
-                copied ? job.spec().env() : null));
+                isOutputWritten ? null : job.spec().stdoutFile(),
+                isOutputWritten ? null : job.spec().stderrFile(),
+                isDelivered || endedEvent.files() == null ? null : job.spec().cwd(),
+                needsCopy ? job.spec().env() : null));
       }
     }
-    if (job.spec().array() != null && job.endedCount() + newly >= job.size()) {
-      JobView whole = views.endedArray(job, ended, counts(job, ended, newly));
+    if (job.spec().array() != null && job.endedCount() + newlyFinished >= job.size()) {
+      JobView arrayView =
+          views.finishedArray(job, endedEvent, countByState(job, endedEvent, newlyFinished));
       ProcessId id = new ProcessId(books.home(), job.number(), ProcessId.SINGLE);
-      rows.add(new HistoryRow(id, ended.at(), whole, null, null, null, null));
+      rows.add(new HistoryRow(id, endedEvent.at(), arrayView, null, null, null, null));
     }
   }
 
-  private static Map<String, Long> counts(Job job, BooksEvent.Ended ended, int newly) {
+  private static Map<String, Long> countByState(
+      Job job, BooksEvent.Ended endedEvent, int newlyFinished) {
     Map<State, Long> counts = new EnumMap<>(State.class);
-    for (Map.Entry<RecordedExit, TaskRangeSet> entry : job.endings().entrySet()) {
+    for (Map.Entry<RecordedExit, TaskRangeSet> entry : job.tasksByExit().entrySet()) {
       counts.merge(
           JobViews.stateOf(entry.getKey().outcome()), (long) entry.getValue().size(), Long::sum);
     }
-    for (TaskState element : job.elements()) {
-      if (element.ending() != null) {
-        counts.merge(JobViews.stateOf(element.ending().outcome()), 1L, Long::sum);
+    for (TaskState task : job.taskStates()) {
+      if (task.ending() != null) {
+        counts.merge(JobViews.stateOf(task.ending().outcome()), 1L, Long::sum);
       }
     }
-    counts.merge(JobViews.stateOf(ended.outcome()), (long) newly, Long::sum);
-    Map<String, Long> words = new TreeMap<>();
-    counts.forEach((state, count) -> words.put(state.word(), count));
-    return words;
+    counts.merge(JobViews.stateOf(endedEvent.outcome()), (long) newlyFinished, Long::sum);
+    Map<String, Long> countsByName = new TreeMap<>();
+    counts.forEach((state, count) -> countsByName.put(state.word(), count));
+    return countsByName;
   }
 }

@@ -32,16 +32,16 @@ public final class HistoryTotals {
       List.of("user", "month", "day", "state", "home", "host", "name");
 
   private static final String NONE = "-";
-  private static final int MONTH = 7;
+  private static final int YEAR_MONTH_LENGTH = 7;
 
   /** The approximate JSON size of one group, excluding its keys. */
   private static final int SUM_BYTES = 110;
 
-  private static final int KEY_BYTES = 12;
+  private static final int KEY_OVERHEAD_BYTES = 12;
 
   private final HistoryStore store;
   private final NodeName home;
-  private final Bounds bounds;
+  private final Limits limits;
 
   /**
    * The limits of one partial result, which ends at the first job boundary after either limit is
@@ -50,12 +50,12 @@ public final class HistoryTotals {
    * @param rows the number of rows to scan
    * @param bytes the approximate JSON size of the totals
    */
-  public record Bounds(int rows, int bytes) {}
+  public record Limits(int rows, int bytes) {}
 
-  public HistoryTotals(HistoryStore store, NodeName home, Bounds bounds) {
+  public HistoryTotals(HistoryStore store, NodeName home, Limits limits) {
     this.store = store;
     this.home = home;
-    this.bounds = bounds;
+    this.limits = limits;
   }
 
   /**
@@ -64,49 +64,52 @@ public final class HistoryTotals {
    * @param sums one total per group
    * @param next the number of the last job counted, as a cursor for the next call; empty at the end
    */
-  public record Part(List<SumView> sums, Optional<Long> next) {}
+  public record PartialTotals(List<SumView> sums, Optional<Long> next) {}
 
   /**
    * Aggregates the next range of matching jobs, in job number order. The query's limit is ignored.
    *
    * @param keys a subset of {@link #KEYS}
-   * @param unwritten finished tasks that may not be in the store yet, read before this call
+   * @param unprojectedRows finished tasks that may not be in the store yet, read before this call
    * @param afterJob the cursor from the previous result, or 0 for the first call
    */
-  public Part part(HomeQuery query, List<String> keys, List<HistoryRow> unwritten, long afterJob) {
-    Counting counting = new Counting(query, keys);
-    Map<ProcessId, HistoryRow> missing =
-        unwritten.stream()
+  public PartialTotals aggregate(
+      HomeQuery query, List<String> keys, List<HistoryRow> unprojectedRows, long afterJob) {
+    Aggregator aggregator = new Aggregator(query, keys);
+    Map<ProcessId, HistoryRow> rowsNotInStore =
+        unprojectedRows.stream()
             .filter(row -> row.id().job() > afterJob)
             .collect(Collectors.toMap(HistoryRow::id, row -> row, (a, b) -> a, HashMap::new));
-    long[] last = {afterJob};
-    boolean[] more = {false};
-    int[] rows = {0};
+    long[] lastJob = {afterJob};
+    boolean[] hasMore = {false};
+    int[] rowCount = {0};
     store.visit(
         afterJob,
         entry -> {
-          long job = entry.process().job();
-          more[0] =
-              job != last[0] && (rows[0] >= bounds.rows() || counting.bytes >= bounds.bytes());
-          if (more[0]) {
+          long job = entry.processId().job();
+          hasMore[0] =
+              job != lastJob[0]
+                  && (rowCount[0] >= limits.rows() || aggregator.bytes >= limits.bytes());
+          if (hasMore[0]) {
             return false;
           }
-          rows[0]++;
-          last[0] = job;
-          missing.remove(entry.process());
-          counting.add(entry.process(), entry.endedAtMillis(), Fields.read(entry));
+          rowCount[0]++;
+          lastJob[0] = job;
+          rowsNotInStore.remove(entry.processId());
+          aggregator.add(entry.processId(), entry.endedAtMillis(), RowFields.read(entry));
           return true;
         });
-    for (HistoryRow row : missing.values()) {
-      if (!more[0] || row.id().job() <= last[0]) {
-        counting.add(row.id(), row.endedAtMillis(), Fields.of(row.view()));
+    for (HistoryRow row : rowsNotInStore.values()) {
+      if (!hasMore[0] || row.id().job() <= lastJob[0]) {
+        aggregator.add(row.id(), row.endedAtMillis(), RowFields.of(row.view()));
       }
     }
-    return new Part(counting.views(), more[0] ? Optional.of(last[0]) : Optional.empty());
+    return new PartialTotals(
+        aggregator.views(), hasMore[0] ? Optional.of(lastJob[0]) : Optional.empty());
   }
 
   /** The fields of a history row that aggregation needs. */
-  private static final class Fields {
+  private static final class RowFields {
     private String user = NONE;
     private String state = NONE;
     private String host = NONE;
@@ -115,70 +118,70 @@ public final class HistoryTotals {
     private long tasks = 1;
     private long failed;
 
-    static Fields read(HistoryStore.Entry entry) {
-      Fields fields = new Fields();
-      try (JsonParser row = HistoryRow.fieldsOf(entry)) {
-        boolean array = false;
-        row.nextToken();
-        for (String field = row.nextFieldName(); field != null; field = row.nextFieldName()) {
-          row.nextToken();
+    static RowFields read(HistoryStore.Entry entry) {
+      RowFields fields = new RowFields();
+      try (JsonParser parser = HistoryRow.parserOf(entry)) {
+        boolean isArray = false;
+        parser.nextToken();
+        for (String field = parser.nextFieldName(); field != null; field = parser.nextFieldName()) {
+          parser.nextToken();
           switch (field) {
-            case "user" -> fields.user = row.getText();
-            case "state" -> fields.state = row.getText();
-            case "host" -> fields.host = row.getText();
-            case "name" -> fields.name = row.getText();
-            case "cpu_seconds" -> fields.cpuSeconds = row.getDoubleValue();
+            case "user" -> fields.user = parser.getText();
+            case "state" -> fields.state = parser.getText();
+            case "host" -> fields.host = parser.getText();
+            case "name" -> fields.name = parser.getText();
+            case "cpu_seconds" -> fields.cpuSeconds = parser.getDoubleValue();
             case "tasks" -> {
-              array = true;
-              fields.tasks(row);
+              isArray = true;
+              fields.readTaskCounts(parser);
             }
-            default -> row.skipChildren();
+            default -> parser.skipChildren();
           }
         }
-        return array ? fields : fields.single();
+        return isArray ? fields : fields.asSingleTask();
       } catch (IOException e) {
         throw new IllegalArgumentException(
-            "cannot read the history entry of " + entry.process(), e);
+            "cannot read the history entry of " + entry.processId(), e);
       }
     }
 
-    private void tasks(JsonParser row) throws IOException {
+    private void readTaskCounts(JsonParser parser) throws IOException {
       tasks = 0;
-      for (String state = row.nextFieldName(); state != null; state = row.nextFieldName()) {
-        row.nextToken();
-        task(state, row.getLongValue());
+      for (String state = parser.nextFieldName(); state != null; state = parser.nextFieldName()) {
+        parser.nextToken();
+        addTasks(state, parser.getLongValue());
       }
-      if (row.currentToken() != JsonToken.END_OBJECT) {
+      if (parser.currentToken() != JsonToken.END_OBJECT) {
         throw new IOException("expected task counts by state");
       }
     }
 
-    private void task(String word, long count) {
+    private void addTasks(String stateName, long count) {
       tasks += count;
-      failed += isFailure(word) ? count : 0;
+      failed += isFailure(stateName) ? count : 0;
     }
 
-    private static boolean isFailure(String word) {
-      return word.equals(State.FAILED.word()) || word.equals(State.LOST.word());
+    private static boolean isFailure(String stateName) {
+      return stateName.equals(State.FAILED.word()) || stateName.equals(State.LOST.word());
     }
 
-    private Fields single() {
+    private RowFields asSingleTask() {
       failed = isFailure(state) ? 1 : 0;
       return this;
     }
 
-    static Fields of(JobView view) {
-      Fields fields = new Fields();
+    static RowFields of(JobView view) {
+      RowFields fields = new RowFields();
       fields.user = orNone(view.user());
       fields.state = view.state();
       fields.host = orNone(view.host());
       fields.name = orNone(view.name());
       fields.cpuSeconds = view.cpuSeconds() == null ? 0 : view.cpuSeconds();
       if (view.tasks() == null) {
-        return fields.single();
+        return fields.asSingleTask();
       }
       fields.tasks = 0;
-      view.tasks().forEach(fields::task);
+      view.tasks().forEach(fields::addTasks);
       return fields;
     }
 
@@ -188,7 +191,7 @@ public final class HistoryTotals {
   }
 
   /** Accumulates the totals per group. */
-  private final class Counting {
+  private final class Aggregator {
     private static final class Sum {
       private long jobs;
       private long tasks;
@@ -199,65 +202,65 @@ public final class HistoryTotals {
     private final HomeQuery query;
     private final List<String> keys;
     private final Set<String> states;
-    private final long since;
-    private final long until;
+    private final long sinceMillis;
+    private final long untilMillis;
     private final Map<List<String>, Sum> sums = new HashMap<>();
-    private final Map<Long, Sum> countedIn = new HashMap<>();
-    private final Map<Long, Double> ofElements = new HashMap<>();
+    private final Map<Long, Sum> sumByJob = new HashMap<>();
+    private final Map<Long, Double> taskCpuSecondsByJob = new HashMap<>();
     private int bytes;
-    private long day = Long.MIN_VALUE;
-    private String date;
+    private long cachedEpochDay = Long.MIN_VALUE;
+    private String cachedDate;
 
-    Counting(HomeQuery query, List<String> keys) {
+    Aggregator(HomeQuery query, List<String> keys) {
       this.query = query;
       this.keys = keys;
       this.states = query.states().stream().map(State::word).collect(Collectors.toSet());
-      this.since = millis(query.since(), Long.MIN_VALUE);
-      this.until = millis(query.until(), Long.MAX_VALUE);
+      this.sinceMillis = millis(query.since(), Long.MIN_VALUE);
+      this.untilMillis = millis(query.until(), Long.MAX_VALUE);
     }
 
-    private static long millis(Instant time, long absent) {
-      return time == null ? absent : time.toEpochMilli();
+    private static long millis(Instant time, long defaultMillis) {
+      return time == null ? defaultMillis : time.toEpochMilli();
     }
 
     /** Adds a row. An array task contributes only its CPU time, to the group of its array. */
-    void add(ProcessId id, long endedAtMillis, Fields row) {
+    void add(ProcessId id, long endedAtMillis, RowFields row) {
       if (id.isElement()) {
-        ofElements.merge(id.job(), row.cpuSeconds, Double::sum);
+        taskCpuSecondsByJob.merge(id.job(), row.cpuSeconds, Double::sum);
         return;
       }
-      if (endedAtMillis < since
-          || endedAtMillis >= until
+      if (endedAtMillis < sinceMillis
+          || endedAtMillis >= untilMillis
           || (!states.isEmpty() && !states.contains(row.state))
           || (query.user() != null && !query.user().equals(row.user))) {
         return;
       }
-      List<String> values = keys.stream().map(key -> value(key, endedAtMillis, row)).toList();
+      List<String> values = keys.stream().map(key -> groupValue(key, endedAtMillis, row)).toList();
       Sum sum = sums.get(values);
       if (sum == null) {
         sum = new Sum();
         sums.put(values, sum);
-        bytes += SUM_BYTES + values.stream().mapToInt(Counting::bytes).sum();
+        bytes += SUM_BYTES + values.stream().mapToInt(Aggregator::estimateBytes).sum();
       }
-      countedIn.put(id.job(), sum);
+      sumByJob.put(id.job(), sum);
       sum.jobs++;
       sum.tasks += row.tasks;
       sum.failed += row.failed;
       sum.cpuSeconds += row.cpuSeconds;
     }
 
-    private static int bytes(String value) {
-      return KEY_BYTES + value.getBytes(StandardCharsets.UTF_8).length;
+    private static int estimateBytes(String value) {
+      return KEY_OVERHEAD_BYTES + value.getBytes(StandardCharsets.UTF_8).length;
     }
 
-    private String value(String key, long endedAtMillis, Fields row) {
+    private String groupValue(String key, long endedAtMillis, RowFields row) {
       return switch (key) {
         case "user" -> row.user;
         case "state" -> row.state;
         case "host" -> row.host;
         case "name" -> row.name;
         case "home" -> home.value();
-        case "month" -> date(endedAtMillis).substring(0, MONTH);
+        case "month" -> date(endedAtMillis).substring(0, YEAR_MONTH_LENGTH);
         case "day" -> date(endedAtMillis);
         default -> throw new IllegalArgumentException("cannot group the history by '" + key + "'");
       };
@@ -265,25 +268,25 @@ public final class HistoryTotals {
 
     /** Returns the UTC date, caching the most recent one. */
     private String date(long millis) {
-      long number = Math.floorDiv(millis, 86_400_000L);
-      if (number != day) {
-        day = number;
-        date = LocalDate.ofInstant(Instant.ofEpochMilli(millis), ZoneOffset.UTC).toString();
+      long epochDay = Math.floorDiv(millis, 86_400_000L);
+      if (epochDay != cachedEpochDay) {
+        cachedEpochDay = epochDay;
+        cachedDate = LocalDate.ofInstant(Instant.ofEpochMilli(millis), ZoneOffset.UTC).toString();
       }
-      return date;
+      return cachedDate;
     }
 
     /** Returns the totals. Call only once, after all rows have been added. */
     List<SumView> views() {
-      countedIn.forEach((job, sum) -> sum.cpuSeconds += ofElements.getOrDefault(job, 0.0));
+      sumByJob.forEach((job, sum) -> sum.cpuSeconds += taskCpuSecondsByJob.getOrDefault(job, 0.0));
       List<SumView> views = new ArrayList<>();
       sums.forEach(
           (values, sum) -> {
-            TreeMap<String, String> named = new TreeMap<>();
+            TreeMap<String, String> groupValues = new TreeMap<>();
             for (int i = 0; i < keys.size(); i++) {
-              named.put(keys.get(i), values.get(i));
+              groupValues.put(keys.get(i), values.get(i));
             }
-            views.add(new SumView(named, sum.jobs, sum.tasks, sum.failed, sum.cpuSeconds));
+            views.add(new SumView(groupValues, sum.jobs, sum.tasks, sum.failed, sum.cpuSeconds));
           });
       return views;
     }

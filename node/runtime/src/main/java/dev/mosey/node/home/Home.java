@@ -30,8 +30,8 @@ public final class Home {
   private Home() {}
 
   /** Creates the home actor, which keeps the job records open until it receives {@link Stop}. */
-  public static Behavior<Command> create(HomeDependencies parts) {
-    return HomeActor.create(parts);
+  public static Behavior<Command> create(HomeDependencies dependencies) {
+    return HomeActor.create(dependencies);
   }
 
   /** The messages that the home actor accepts. */
@@ -44,23 +44,24 @@ public final class Home {
    * A user request. The home replies after the commit, or immediately if it refuses the request.
    * There is no reply if the node stops first; a retry must use the same idempotency key.
    */
-  public record Ask(BooksCommand command, ActorRef<BooksReply> replyTo) implements Command {}
+  public record Request(BooksCommand command, ActorRef<BooksReply> replyTo) implements Command {}
 
   /** A command from another component of this node. No reply is sent. */
-  public record Learnt(BooksCommand command) implements Command {}
+  public record InternalCommand(BooksCommand command) implements Command {}
 
   /**
    * Runs a query on the committed job records, which include all acknowledged requests. Writes do
    * not block the query. The function must not retain the view.
    */
-  public record Read<T>(Function<HomeView, T> question, ActorRef<T> replyTo) implements Command {}
+  public record Read<T>(Function<HomeView, T> query, ActorRef<T> replyTo) implements Command {}
 
   /**
    * Completes {@code changed} when the state, host, output or history entry of a task changes.
    * {@link ProcessId#SINGLE} watches the whole job. The caller can complete the future to stop
    * watching. The future is cancelled if the task belongs to another home.
    */
-  public record NextChange(ProcessId process, CompletableFuture<Void> changed) implements Command {}
+  public record NextChange(ProcessId processId, CompletableFuture<Void> changed)
+      implements Command {}
 
   /**
    * Per-user data from all other homes: past usage for fair-share ordering, and current allocation
@@ -73,13 +74,13 @@ public final class Home {
    * Subscribes {@code observer} to queue changes, starting with the current queue. The observer
    * runs on the home's thread and must not block.
    */
-  public record Observe(Consumer<Queue> observer) implements Command {}
+  public record SubscribeToQueue(Consumer<Queue> observer) implements Command {}
 
   /**
-   * Subscribes {@code follower} to the committed job events of this home, in order. The subscriber
-   * runs on the home's thread and must not block.
+   * Subscribes {@code subscriber} to the committed job events of this home, in order. The
+   * subscriber runs on the home's thread and must not block.
    */
-  public record Follow(Consumer<List<EventView>> follower) implements Command {}
+  public record SubscribeToEvents(Consumer<List<EventView>> subscriber) implements Command {}
 
   /** Registers the listener. */
   public record WatchPlacements(PlacementListener listener) implements Command {}
@@ -90,23 +91,23 @@ public final class Home {
    */
   public interface PlacementListener {
     /** An attempt has been placed. The image is null if it starts from the beginning. */
-    void placed(ProcessId task, int incarnation, String host, JobSpec spec, Image image);
+    void onPlaced(ProcessId task, int incarnation, String host, JobSpec spec, Image image);
 
     /** The attempt that was reported for this task has ended or has been superseded. */
-    void removed(ProcessId task);
+    void onRemoved(ProcessId task);
 
     /** All current placements have been reported. The predicate is valid only during the call. */
-    void complete(Predicate<ProcessId> isLive);
+    void onAllReported(Predicate<ProcessId> isLive);
   }
 
   /** Requests the ID of the job records. The home replies once they are open. */
-  public record WhenOpen(ActorRef<BooksId> replyTo) implements Command {}
+  public record AwaitOpen(ActorRef<BooksId> replyTo) implements Command {}
 
   /** Requests the samples of the home's latency histograms, keyed by series. Answered at once. */
   public record GetLatencies(ActorRef<Map<String, Double>> replyTo) implements Command {}
 
   /** Requests the home's status. The home replies immediately in every phase. */
-  public record Inspect(ActorRef<Condition> replyTo) implements Command {}
+  public record GetStatus(ActorRef<Status> replyTo) implements Command {}
 
   /**
    * The status of the home.
@@ -116,7 +117,7 @@ public final class Home {
    * @param pending the number of requests waiting for the next batch
    * @param lag the number of finished tasks that are not yet in the history
    */
-  public record Condition(boolean open, boolean closing, int pending, int lag) {}
+  public record Status(boolean open, boolean closing, int pending, int lag) {}
 
   /**
    * Commits the pending commands, writes a snapshot and stops the home. The reply is sent once
@@ -129,22 +130,22 @@ public final class Home {
    *
    * @param heads the first jobs that are eligible to start, in queue order
    * @param waiting the total number of pending tasks
-   * @param silent the hosts whose capacity offers are no longer valid; see {@link
+   * @param unreachableHosts the hosts whose capacity offers are no longer valid; see {@link
    *     dev.mosey.policy.home.HomeEffect.QueueChanged}
-   * @param used the fair-share usage at this home, for a bounded number of users
+   * @param usageByUser the fair-share usage at this home, for a bounded number of users
    * @param loads the allocation and demand at this home, for a bounded number of users; empty if no
    *     user limits are set
    */
   public record Queue(
       List<QueueHead> heads,
       long waiting,
-      Set<NodeName> silent,
-      Map<String, Double> used,
+      Set<NodeName> unreachableHosts,
+      Map<String, Double> usageByUser,
       Map<String, UserLoad> loads) {
     public Queue {
       heads = List.copyOf(heads);
-      silent = Set.copyOf(silent);
-      used = Map.copyOf(used);
+      unreachableHosts = Set.copyOf(unreachableHosts);
+      usageByUser = Map.copyOf(usageByUser);
       loads = Map.copyOf(loads);
     }
   }
@@ -153,34 +154,34 @@ public final class Home {
    * Reports whether the daemon has joined a cluster in this session. No host reports can arrive
    * before that.
    */
-  public record Joined(boolean has) implements Command {}
+  public record Joined(boolean hasJoined) implements Command {}
 
   /** The periodic timer for lease expiry and other timeouts. */
   record Tick() implements Command {}
 
   /** The entity has replayed the journal. From now on only the home actor mutates the state. */
-  record Recovered(PersistentHomeState state, long lastRecord) implements Command {}
+  record Recovered(PersistentHomeState state, long lastSequenceNumber) implements Command {}
 
   /** The events of this batch are durable. */
   record Written(long batch) implements Command {}
 
   /** The entity has stopped, on request or after a failed write. */
-  record EntityEnded() implements Command {}
+  record EntityStopped() implements Command {}
 
   /** The read replica has stopped because of a bug. */
-  record ReplicaEnded() implements Command {}
+  record ReplicaStopped() implements Command {}
 
   /** The backoff has elapsed and the job records should be reopened. */
   record Reopen() implements Command {}
 
   /** A snapshot is durable, so unreferenced blobs and output can be deleted. */
-  record Saved() implements Command {}
+  record SnapshotSaved() implements Command {}
 
   /** The final snapshot is durable. */
   record Closed() implements Command {}
 
   /** New output of these tasks is durable. */
-  record OutputSynced(Set<ProcessId> processes) implements Command {}
+  record OutputSynced(Set<ProcessId> processIds) implements Command {}
 
   /** The history now covers all journal records up to this one. */
   record Projected(long sequenceNumber) implements Command {}

@@ -61,26 +61,26 @@ final class HomeActor {
    * After copying host state for the replica, the home waits this multiple of the copy time before
    * it copies again.
    */
-  private static final int COPY_SHARE = 50;
+  private static final int COPY_PAUSE_FACTOR = 50;
 
-  private static final long USE_TOLD_EVERY_MILLIS = 5_000;
+  private static final long USAGE_PUBLISH_INTERVAL_MILLIS = 5_000;
 
   /**
    * Caps the pause between copies, because a copy can be slow merely because the thread was
    * descheduled.
    */
-  private static final long COPY_PAUSE_NANOS_MOST = 1_000_000_000;
+  private static final long COPY_PAUSE_NANOS_MAX = 1_000_000_000;
 
   private final ActorContext<Home.Command> context;
   private final TimerScheduler<Home.Command> timers;
-  private final HomeDependencies parts;
+  private final HomeDependencies dependencies;
   private final HomeSettings settings;
   private final PendingCommands pending;
-  private final OutputReceiver intake;
-  private final SlurmOutputFiles growing;
-  private final EarlyResults early;
+  private final OutputReceiver outputReceiver;
+  private final SlurmOutputFiles slurmFiles;
+  private final EarlyResults earlyResults;
   private final HistoryProjection projection;
-  private final DeferredReports withholding;
+  private final DeferredReports deferredReports;
   private final EffectRunner effects;
   private final StorageSweeper sweeper;
   private final ExportPlacements placements = new ExportPlacements();
@@ -105,156 +105,169 @@ final class HomeActor {
           86_400);
   private long commitStartNanos;
   private ActorRef<BooksReplica.Command> replica;
-  private boolean replicaHasBooks;
-  private final List<Consumer<Home.Queue>> observers = new ArrayList<>();
-  private final List<Consumer<List<EventView>>> followers = new ArrayList<>();
+  private boolean isReplicaInitialized;
+  private final List<Consumer<Home.Queue>> queueObservers = new ArrayList<>();
+  private final List<Consumer<List<EventView>>> eventSubscribers = new ArrayList<>();
   private final List<ActorRef<BooksId>> awaitingOpen = new ArrayList<>();
 
   private Phase phase = Phase.OPENING;
   private ActorRef<BooksEntity.Command> entity;
   private PersistentHomeState state;
-  private long lastRecord;
-  private boolean recovered;
-  private boolean opened;
-  private boolean reopened;
-  private long batches;
-  private long serial;
+  private long lastSequenceNumber;
+  private boolean isRecovered;
+  private boolean isOpen;
+  private boolean hasOpenedBefore;
+  private long batchCount;
+  private long idCounter;
   private List<BatchItem> inFlight;
-  private UncommittedBatch decided;
-  private boolean surveyWanted;
-  private long heardNanos = System.nanoTime();
-  private int oneByOne;
-  private Duration patience;
-  private long projected;
-  private long given;
-  private int lag;
+  private UncommittedBatch currentBatch;
+  private boolean isSweepRequested;
+  private long nextHostCopyNanos = System.nanoTime();
+  private int isolatedRetriesLeft;
+  private Duration reopenBackoff;
+  private long projectedSequenceNumber;
+  private long queuedSequenceNumber;
+  private int historyLag;
   private Map<String, Double> shares = Map.of();
-  private Map<String, UserLoad> loadsElsewhere = Map.of();
+  private Map<String, UserLoad> remoteUserLoads = Map.of();
   private long joinedMillis = Long.MIN_VALUE;
-  private boolean queueWanted;
-  private long useToldMillis;
+  private boolean isQueueStale;
+  private long usagePublishedMillis;
   private Home.Queue queue = new Home.Queue(List.of(), 0, Set.of(), Map.of(), Map.of());
-  private BooksId books;
-  private ActorRef<Done> stopping;
-  private boolean released;
+  private BooksId booksId;
+  private ActorRef<Done> stopReplyTo;
+  private boolean isReleased;
 
   private HomeActor(
       ActorContext<Home.Command> context,
       TimerScheduler<Home.Command> timers,
-      HomeDependencies parts) {
+      HomeDependencies dependencies) {
     this.context = context;
     this.timers = timers;
-    this.parts = parts;
-    this.settings = parts.settings();
+    this.dependencies = dependencies;
+    this.settings = dependencies.settings();
     this.pending = new PendingCommands(settings.pendingMax());
-    this.patience = settings.reopenLeast();
+    this.reopenBackoff = settings.reopenBackoffMin();
     ActorRef<Home.Command> self = context.getSelf();
-    OutputCopies copies = new OutputCopies(parts.output(), parts.blobs(), parts.users());
-    this.growing = new SlurmOutputFiles(parts.output(), copies, parts.users());
-    this.early = new EarlyResults(parts);
-    this.intake =
+    OutputCopies copies =
+        new OutputCopies(dependencies.output(), dependencies.blobs(), dependencies.users());
+    this.slurmFiles = new SlurmOutputFiles(dependencies.output(), copies, dependencies.users());
+    this.earlyResults = new EarlyResults(dependencies);
+    this.outputReceiver =
         new OutputReceiver(
-            parts.output(),
-            parts.post(),
+            dependencies.output(),
+            dependencies.transport(),
             settings.outputPendingMax(),
             new OutputReceiver.Listener() {
               @Override
-              public void synced(Set<ProcessId> processes) {
-                growing.synced(processes);
-                self.tell(new Home.OutputSynced(processes));
+              public void onSynced(Set<ProcessId> processIds) {
+                slurmFiles.onOutputSynced(processIds);
+                self.tell(new Home.OutputSynced(processIds));
               }
 
               @Override
-              public void broken(StoreException why) {
-                parts.broken().accept(why.getMessage());
+              public void onFatalError(StoreException cause) {
+                dependencies.onFatalError().accept(cause.getMessage());
               }
             });
-    this.projected = parts.history().get().position();
-    this.given = projected;
+    this.projectedSequenceNumber = dependencies.history().get().position();
+    this.queuedSequenceNumber = projectedSequenceNumber;
     this.projection =
-        new HistoryProjection(parts, position -> self.tell(new Home.Projected(position)));
-    ResultFiles files = new ResultFiles(parts, () -> self.tell(new Home.OutputSynced(Set.of())));
-    this.withholding =
+        new HistoryProjection(dependencies, position -> self.tell(new Home.Projected(position)));
+    ResultFiles files =
+        new ResultFiles(dependencies, () -> self.tell(new Home.OutputSynced(Set.of())));
+    this.deferredReports =
         new DeferredReports(
-            intake::has, files::state, settings.withheldMax().toMillis(), this::admit);
+            outputReceiver::isDurable,
+            files::state,
+            settings.exitDeferralMax().toMillis(),
+            this::enqueueReport);
     this.effects =
         new EffectRunner(
-            parts, copies, growing, early, command -> self.tell(new Home.Learnt(command)));
-    this.sweeper = new StorageSweeper(parts);
+            dependencies,
+            copies,
+            slurmFiles,
+            earlyResults,
+            command -> self.tell(new Home.InternalCommand(command)));
+    this.sweeper = new StorageSweeper(dependencies);
     spawnReplica();
   }
 
-  static Behavior<Home.Command> create(HomeDependencies parts) {
+  static Behavior<Home.Command> create(HomeDependencies dependencies) {
     return Behaviors.setup(
         context -> {
           context.setLoggerName(Home.class);
-          return Behaviors.withTimers(timers -> new HomeActor(context, timers, parts).start());
+          return Behaviors.withTimers(
+              timers -> new HomeActor(context, timers, dependencies).start());
         });
   }
 
   private Behavior<Home.Command> start() {
-    intake.start();
+    outputReceiver.start();
     timers.startTimerWithFixedDelay(new Home.Tick(), settings.tick());
-    spawn();
+    spawnEntity();
     return Behaviors.receive(Home.Command.class)
         .onAnyMessage(this::receive)
-        .onSignal(PostStop.class, stopped -> release())
+        .onSignal(PostStop.class, signal -> release())
         .build();
   }
 
   private Behavior<Home.Command> receive(Home.Command command) {
     switch (command) {
-      case Home.Received received -> onEnvelope(received.envelope());
-      case Home.Ask ask -> onAsk(ask);
-      case Home.Read<?> read -> replica.tell(new BooksReplica.Look(read));
-      case Home.NextChange wish -> replica.tell(new BooksReplica.Watch(wish));
-      case Home.SharesChanged changed -> {
-        queueWanted |= !shares.equals(changed.shares());
-        queueWanted |= !loadsElsewhere.equals(changed.loads());
-        shares = Map.copyOf(changed.shares());
-        loadsElsewhere = Map.copyOf(changed.loads());
-        tellMachine();
+      case Home.Received message -> onEnvelope(message.envelope());
+      case Home.Request request -> onRequest(request);
+      case Home.Read<?> read -> replica.tell(new BooksReplica.Query(read));
+      case Home.NextChange request -> replica.tell(new BooksReplica.Watch(request));
+      case Home.SharesChanged update -> {
+        isQueueStale |= !shares.equals(update.shares());
+        isQueueStale |= !remoteUserLoads.equals(update.loads());
+        shares = Map.copyOf(update.shares());
+        remoteUserLoads = Map.copyOf(update.loads());
+        updateClusterState();
       }
-      case Home.Joined joined -> {
-        joinedMillis = joined.has() ? parts.bootClock().millis() : Long.MAX_VALUE;
-        tellMachine();
+      case Home.Joined message -> {
+        joinedMillis = message.hasJoined() ? dependencies.bootClock().millis() : Long.MAX_VALUE;
+        updateClusterState();
       }
-      case Home.Observe observe -> {
-        observers.add(observe.observer());
-        observe.observer().accept(queue);
+      case Home.SubscribeToQueue subscription -> {
+        queueObservers.add(subscription.observer());
+        subscription.observer().accept(queue);
       }
-      case Home.Follow follow -> followers.add(follow.follower());
+      case Home.SubscribeToEvents subscription -> eventSubscribers.add(subscription.subscriber());
       case Home.WatchPlacements watch -> placements.listen(watch.listener());
-      case Home.Inspect inspect ->
-          inspect
+      case Home.GetStatus request ->
+          request
               .replyTo()
               .tell(
-                  new Home.Condition(
-                      opened && phase == Phase.OPEN, phase == Phase.CLOSING, pending.size(), lag));
-      case Home.GetLatencies get -> get.replyTo().tell(latencies());
-      case Home.WhenOpen when -> onWhenOpen(when.replyTo());
+                  new Home.Status(
+                      isOpen && phase == Phase.OPEN,
+                      phase == Phase.CLOSING,
+                      pending.size(),
+                      historyLag));
+      case Home.GetLatencies request -> request.replyTo().tell(latencies());
+      case Home.AwaitOpen request -> onAwaitOpen(request.replyTo());
       case Home.Stop stop -> onStop(stop.replyTo());
       case Home.Tick tick -> onTick();
-      case Home.Learnt learnt -> pending.add(new BatchItem(learnt.command(), null));
-      case Home.OutputSynced synced -> {
-        withholding.look(parts.bootClock().millis());
-        replica.tell(new BooksReplica.Wrote(synced.processes()));
+      case Home.InternalCommand message -> pending.add(new BatchItem(message.command(), null));
+      case Home.OutputSynced message -> {
+        deferredReports.releaseDue(dependencies.bootClock().millis());
+        replica.tell(new BooksReplica.OutputWritten(message.processIds()));
       }
-      case Home.Projected reached -> onProjected(reached.sequenceNumber());
-      case Home.Recovered done -> onRecovered(done);
-      case Home.Written written -> onWritten(written.batch());
-      case Home.Saved saved -> surveyWanted = true;
-      case Home.EntityEnded ended -> onEntityEnded();
-      case Home.ReplicaEnded ended -> spawnReplica();
-      case Home.Reopen reopen -> spawn();
-      case Home.Closed closed -> {
-        return end();
+      case Home.Projected message -> onProjected(message.sequenceNumber());
+      case Home.Recovered recovery -> onRecovered(recovery);
+      case Home.Written message -> onWritten(message.batch());
+      case Home.SnapshotSaved message -> isSweepRequested = true;
+      case Home.EntityStopped message -> onEntityStopped();
+      case Home.ReplicaStopped message -> spawnReplica();
+      case Home.Reopen reopen -> spawnEntity();
+      case Home.Closed message -> {
+        return stop();
       }
     }
     if (phase == Phase.CLOSING && entity == null) {
-      return end();
+      return stop();
     }
-    next();
+    startNextBatch();
     return Behaviors.same();
   }
 
@@ -268,10 +281,10 @@ final class HomeActor {
    * Passes cluster state to the state machine. The actor holds this state because it must survive
    * reopening the job records.
    */
-  private void tellMachine() {
+  private void updateClusterState() {
     if (state != null && state.machine() != null) {
-      state.machine().links().usersElsewhere(loadsElsewhere);
-      state.machine().links().joined(joinedMillis);
+      state.machine().links().setRemoteUserLoads(remoteUserLoads);
+      state.machine().links().setJoinedMillis(joinedMillis);
     }
   }
 
@@ -279,16 +292,16 @@ final class HomeActor {
     switch (envelope.message()) {
       case Report report -> {
         if (report.host().equals(envelope.from())) {
-          renew(report);
-          withholding.take(report, parts.bootClock().millis());
+          renewLeases(report);
+          deferredReports.onReport(report, dependencies.bootClock().millis());
         }
       }
       case Output output -> {
         // The current attempt is unknown until the job records are open. The host retransmits
         // dropped output.
-        if (opened) {
-          withholding.comes(output.id());
-          intake.take(envelope.from().node(), output);
+        if (isOpen) {
+          deferredReports.onOutputReceived(output.id());
+          outputReceiver.receive(envelope.from().node(), output);
         }
       }
       case WireMessage other ->
@@ -300,48 +313,52 @@ final class HomeActor {
    * Renews leases immediately, because the report itself may wait for a slow journal write or for
    * output.
    */
-  private void renew(Report report) {
-    if (opened && state != null) {
-      state.machine().renew(report, parts.now()).forEach(effects::run);
+  private void renewLeases(Report report) {
+    if (isOpen && state != null) {
+      state.machine().renew(report, dependencies.now()).forEach(effects::run);
     }
   }
 
-  private void admit(Report report) {
+  private void enqueueReport(Report report) {
     BatchItem item = new BatchItem(new BooksCommand.HostReport(report), null);
-    pending.put(new PendingCommands.Slot.OfHost(report.host().node()), item);
+    pending.put(new PendingCommands.Slot.HostReport(report.host().node()), item);
   }
 
-  private void onAsk(Home.Ask ask) {
-    BooksReply.Refused refused = objection(ask.command());
-    if (refused != null) {
-      ask.replyTo().tell(refused);
+  private void onRequest(Home.Request request) {
+    BooksReply.Refused refusal = checkAdmission(request.command());
+    if (refusal != null) {
+      request.replyTo().tell(refusal);
       return;
     }
-    if (!pending.offer(new BatchItem(keyed(ask.command()), ask.replyTo()))) {
-      ask.replyTo().tell(busy());
+    if (!pending.offer(new BatchItem(withIdempotencyKey(request.command()), request.replyTo()))) {
+      request.replyTo().tell(overloadRefusal());
     }
   }
 
-  private BooksReply.Refused busy() {
+  private BooksReply.Refused overloadRefusal() {
     return new BooksReply.Refused(
         "busy",
-        "node " + parts.name() + " is overloaded: " + pending.size() + " requests are queued",
+        "node "
+            + dependencies.name()
+            + " is overloaded: "
+            + pending.size()
+            + " requests are queued",
         "try again later");
   }
 
-  private BooksReply.Refused objection(BooksCommand command) {
+  private BooksReply.Refused checkAdmission(BooksCommand command) {
     if (phase == Phase.CLOSING) {
       return new BooksReply.Refused(
           "closing",
-          "node " + parts.name() + " is shutting down",
+          "node " + dependencies.name() + " is shutting down",
           "use another node, or try again after the restart");
     }
-    boolean newWork =
+    boolean isNewWork =
         command instanceof BooksCommand.Submit || command instanceof BooksCommand.Retry;
-    if (newWork && !parts.space().admitsNewWork()) {
+    if (isNewWork && !dependencies.diskSpace().admitsNewWork()) {
       return new BooksReply.Refused(
           "full",
-          "node " + parts.name() + " cannot accept new jobs: its disk is full",
+          "node " + dependencies.name() + " cannot accept new jobs: its disk is full",
           "free disk space on that node, or submit to another node");
     }
     return null;
@@ -351,147 +368,159 @@ final class HomeActor {
    * Gives a submit an idempotency key if it has none, so that a retried write does not duplicate
    * the job.
    */
-  private BooksCommand keyed(BooksCommand command) {
+  private BooksCommand withIdempotencyKey(BooksCommand command) {
     if (command instanceof BooksCommand.Submit submit && submit.key() == null) {
-      serial++;
+      idCounter++;
       return new BooksCommand.Submit(
-          "#" + parts.post().self().session() + "." + serial, submit.spec(), submit.held());
+          "#" + dependencies.transport().self().session() + "." + idCounter,
+          submit.spec(),
+          submit.held());
     }
     return command;
   }
 
-  private void onWhenOpen(ActorRef<BooksId> replyTo) {
-    if (opened) {
-      replyTo.tell(books);
+  private void onAwaitOpen(ActorRef<BooksId> replyTo) {
+    if (isOpen) {
+      replyTo.tell(booksId);
     } else {
       awaitingOpen.add(replyTo);
     }
   }
 
   private void onStop(ActorRef<Done> replyTo) {
-    stopping = replyTo;
+    stopReplyTo = replyTo;
     phase = Phase.CLOSING;
   }
 
   private void onTick() {
-    pending.put(new PendingCommands.Slot.Time(), new BatchItem(new BooksCommand.Tick(), null));
-    long now = parts.bootClock().millis();
-    if (now - useToldMillis >= USE_TOLD_EVERY_MILLIS) {
-      useToldMillis = now;
-      queueWanted = true; // Running tasks accrue usage even when the queue is unchanged.
+    pending.put(new PendingCommands.Slot.Tick(), new BatchItem(new BooksCommand.Tick(), null));
+    long now = dependencies.bootClock().millis();
+    if (now - usagePublishedMillis >= USAGE_PUBLISH_INTERVAL_MILLIS) {
+      usagePublishedMillis = now;
+      isQueueStale = true; // Running tasks accrue usage even when the queue is unchanged.
     }
-    withholding.look(parts.bootClock().millis());
-    effects.tick(projected >= given);
-    early.look();
+    deferredReports.releaseDue(dependencies.bootClock().millis());
+    effects.tick(projectedSequenceNumber >= queuedSequenceNumber);
+    earlyResults.poll();
     taskLog.closeWindows(now, this::isJobFinished);
-    surveyWanted |= sweeper.isDue();
-    publishHeard();
+    isSweepRequested |= sweeper.isDue();
+    publishHostState();
   }
 
-  private boolean isJobFinished(long number) {
+  private boolean isJobFinished(long jobNumber) {
     if (state == null) {
       return false;
     }
-    Job job = state.books().job(number);
+    Job job = state.books().job(jobNumber);
     // An uncommitted batch may have finished the job, in which case its log lines are still to
     // come.
-    return job == null || (job.isEnded() && (decided == null || !decided.changes(number)));
+    return job == null
+        || (job.isEnded() && (currentBatch == null || !currentBatch.affectsJob(jobNumber)));
   }
 
   private void onProjected(long position) {
-    projected = Math.max(projected, position);
-    replica.tell(new BooksReplica.Projected(projected));
-    if (projected >= given) {
-      lag = 0;
+    projectedSequenceNumber = Math.max(projectedSequenceNumber, position);
+    replica.tell(new BooksReplica.Projected(projectedSequenceNumber));
+    if (projectedSequenceNumber >= queuedSequenceNumber) {
+      historyLag = 0;
     }
   }
 
-  private void spawn() {
-    recovered = false;
-    opened = false;
+  private void spawnEntity() {
+    isRecovered = false;
+    isOpen = false;
     state = null;
     entity =
-        context.spawn(BooksEntity.create(parts, context.getSelf(), projected), "books-" + ++serial);
-    context.watchWith(entity, new Home.EntityEnded());
+        context.spawn(
+            BooksEntity.create(dependencies, context.getSelf(), projectedSequenceNumber),
+            "books-" + ++idCounter);
+    context.watchWith(entity, new Home.EntityStopped());
   }
 
-  private void onRecovered(Home.Recovered done) {
-    recovered = true;
-    state = done.state();
-    lastRecord = done.lastRecord();
-    state.projected(projected);
-    state.opened(
-        new HomeMachine(state.books(), parts.leaseRules(), parts.rules(), parts.now()),
-        parts.wallClock());
-    tellMachine();
-    OutputStart.all(state.books()).forEach(this::begins);
-    intake.knowsAll();
-    new TreeMap<>(state.unprojected()).forEach(this::project);
+  private void onRecovered(Home.Recovered recovery) {
+    isRecovered = true;
+    state = recovery.state();
+    lastSequenceNumber = recovery.lastSequenceNumber();
+    state.onProjected(projectedSequenceNumber);
+    state.onRecovered(
+        new HomeMachine(
+            state.books(), dependencies.leaseRules(), dependencies.rules(), dependencies.now()),
+        dependencies.wallClock());
+    updateClusterState();
+    OutputStart.allWriters(state.books()).forEach(this::onTaskStarted);
+    outputReceiver.onRecoveryComplete();
+    new TreeMap<>(state.unprojectedRows()).forEach(this::project);
   }
 
-  private void begins(OutputStart begin) {
-    if (begin.whole()) {
-      parts.output().keepWhole(begin.id());
+  private void onTaskStarted(OutputStart start) {
+    if (start.keepsFullOutput()) {
+      dependencies.output().keepFullOutput(start.id());
     }
-    intake.begins(begin.id(), begin.incarnation(), begin.stdout(), begin.stderr());
-    growing.begins(begin);
-    early.begins(begin);
+    outputReceiver.onTaskStarted(
+        start.id(), start.incarnation(), start.stdoutOffset(), start.stderrOffset());
+    slurmFiles.onTaskStarted(start);
+    earlyResults.onTaskStarted(start);
   }
 
   private void project(long sequenceNumber, List<HistoryRow> rows) {
-    if (sequenceNumber > given && !rows.isEmpty()) {
-      given = sequenceNumber;
+    if (sequenceNumber > queuedSequenceNumber && !rows.isEmpty()) {
+      queuedSequenceNumber = sequenceNumber;
       projection.add(sequenceNumber, rows);
     }
   }
 
   /** Starts the next batch if commands are pending and the previous batch is committed. */
-  private void next() {
-    if (!recovered || entity == null || inFlight != null || lag > settings.lagMax()) {
+  private void startNextBatch() {
+    if (!isRecovered
+        || entity == null
+        || inFlight != null
+        || historyLag > settings.historyLagMax()) {
       return;
     }
-    if (surveyWanted && opened) {
-      surveyWanted = false;
+    if (isSweepRequested && isOpen) {
+      isSweepRequested = false;
       sweeper.sweep(LiveReferences.of(state));
     }
-    if (!opened) {
-      decide(
+    if (!isOpen) {
+      processBatch(
           List.of(
               new BatchItem(
                   new BooksCommand.Open(
-                      parts.post().self(),
-                      parts.store().storeId(),
-                      parts.store().newEpoch() && !reopened,
-                      parts.store().fromBackup() && !reopened),
+                      dependencies.transport().self(),
+                      dependencies.store().storeId(),
+                      dependencies.store().needsNewEpoch() && !hasOpenedBefore,
+                      dependencies.store().fromBackup() && !hasOpenedBefore),
                   null)));
-    } else if (!pending.isEmpty() || queueWanted) {
-      decide(oneByOne > 0 ? pending.takeOne() : pending.take(settings.batchMax()));
+    } else if (!pending.isEmpty() || isQueueStale) {
+      processBatch(
+          isolatedRetriesLeft > 0 ? pending.takeOne() : pending.takeBatch(settings.batchMax()));
     } else if (phase == Phase.CLOSING) {
-      recovered = false;
-      entity.tell(new BooksEntity.Close(state.close(lastRecord + 1)));
+      isRecovered = false;
+      entity.tell(new BooksEntity.Close(state.close(lastSequenceNumber + 1)));
     }
   }
 
-  private void decide(List<BatchItem> items) {
+  private void processBatch(List<BatchItem> items) {
     inFlight = items;
-    batches++;
-    state.projected(projected);
+    batchCount++;
+    state.onProjected(projectedSequenceNumber);
     try {
-      decided = UncommittedBatch.of(items, state, lastRecord + 1, parts.now());
-    } catch (RuntimeException bug) {
+      currentBatch =
+          UncommittedBatch.apply(items, state, lastSequenceNumber + 1, dependencies.now());
+    } catch (RuntimeException error) {
       // The in-memory state has partial changes that were never persisted, so it must be discarded.
-      onPoisoned(bug);
+      onBatchFailed(error);
       state = null;
-      recovered = false;
+      isRecovered = false;
       entity.tell(new BooksEntity.Discard());
       return;
     }
-    if (decided.isWritten()) {
-      context.getSelf().tell(new Home.Written(batches));
+    if (currentBatch.hasNothingToWrite()) {
+      context.getSelf().tell(new Home.Written(batchCount));
     } else {
-      lastRecord++;
+      lastSequenceNumber++;
       commitStartNanos = System.nanoTime();
-      entity.tell(new BooksEntity.Write(batches, decided.record()));
+      entity.tell(new BooksEntity.Write(batchCount, currentBatch.record()));
     }
   }
 
@@ -499,116 +528,123 @@ final class HomeActor {
    * Completes a committed batch. The order matters: first update output tracking, then readers and
    * clients, then run the effects.
    */
-  private void onWritten(long batch) {
-    if (inFlight == null || batch != batches) {
+  private void onWritten(long batchNumber) {
+    if (inFlight == null || batchNumber != batchCount) {
       return;
     }
-    UncommittedBatch done = decided;
-    oneByOne = Math.max(0, oneByOne - inFlight.size());
+    UncommittedBatch committedBatch = currentBatch;
+    isolatedRetriesLeft = Math.max(0, isolatedRetriesLeft - inFlight.size());
     inFlight = null;
-    decided = null;
-    books = state.books().id();
-    lag = state.lag();
-    if (!done.isWritten()) {
-      patience = settings.reopenLeast();
+    currentBatch = null;
+    booksId = state.books().id();
+    historyLag = state.historyLag();
+    if (!committedBatch.hasNothingToWrite()) {
+      reopenBackoff = settings.reopenBackoffMin();
       commitDuration.observeSince(commitStartNanos);
       state.takeQueueWaits().forEach(queueWait::observe);
-      taskLog.write(state.takeLogEntries(), parts.bootClock().millis());
+      taskLog.write(state.takeLogEntries(), dependencies.bootClock().millis());
     }
-    for (HistoryRow row : done.rows()) {
-      intake.ended(row.id());
-      withholding.ended(row.id());
-      growing.ended(row.id());
-      early.ended(row.id());
+    for (HistoryRow row : committedBatch.rows()) {
+      outputReceiver.onTaskFinished(row.id());
+      deferredReports.onTaskFinished(row.id());
+      slurmFiles.onTaskFinished(row.id());
+      earlyResults.onTaskFinished(row.id());
     }
-    List<OutputStart> placed = OutputStart.of(state.books(), done.turn().events());
-    placed.forEach(this::begins);
-    if (!opened || !done.turn().events().isEmpty()) {
-      placements.update(state.books(), opened ? placed : OutputStart.all(state.books()));
+    List<OutputStart> starts = OutputStart.of(state.books(), committedBatch.result().events());
+    starts.forEach(this::onTaskStarted);
+    if (!isOpen || !committedBatch.result().events().isEmpty()) {
+      placements.update(state.books(), isOpen ? starts : OutputStart.allWriters(state.books()));
     }
-    project(done.sequenceNumber(), done.rows());
-    publish(done);
-    done.answer();
-    done.turn().effects().forEach(effects::run);
-    tell(done.news());
-    if (queueWanted || done.queueChanged().isPresent()) {
-      queueWanted = false;
+    project(committedBatch.sequenceNumber(), committedBatch.rows());
+    updateReplica(committedBatch);
+    committedBatch.sendReplies();
+    committedBatch.result().effects().forEach(effects::run);
+    publishEvents(committedBatch.jobEvents());
+    if (isQueueStale || committedBatch.queueChanged().isPresent()) {
+      isQueueStale = false;
       HomeLinks links = state.machine().links();
-      HomeView view = new HomeView(state.books(), links, state.unprojected(), shares, parts);
-      queue = view.queue(done.queueChanged().map(QueueChanged::silent).orElse(Set.of()));
-      observers.forEach(observer -> observer.accept(queue));
+      HomeView view =
+          new HomeView(state.books(), links, state.unprojectedRows(), shares, dependencies);
+      queue =
+          view.queue(
+              committedBatch.queueChanged().map(QueueChanged::unreachableHosts).orElse(Set.of()));
+      queueObservers.forEach(observer -> observer.accept(queue));
     }
-    if (!opened) {
+    if (!isOpen) {
       onOpened();
     }
   }
 
   /** Starts or restarts the read replica, which receives the job records with the next batch. */
   private void spawnReplica() {
-    replica = context.spawnAnonymous(BooksReplica.create(parts));
-    context.watchWith(replica, new Home.ReplicaEnded());
-    replicaHasBooks = false;
+    replica = context.spawnAnonymous(BooksReplica.create(dependencies));
+    context.watchWith(replica, new Home.ReplicaStopped());
+    isReplicaInitialized = false;
   }
 
   /**
    * Updates the replica. Must run before replies are sent, so that clients can read their own
    * writes.
    */
-  private void publish(UncommittedBatch done) {
-    replicaHasBooks &= opened;
-    if (replicaHasBooks && done.isWritten()) {
-      publishHeard();
+  private void updateReplica(UncommittedBatch batch) {
+    isReplicaInitialized &= isOpen;
+    if (isReplicaInitialized && batch.hasNothingToWrite()) {
+      publishHostState();
       return;
     }
-    if (replicaHasBooks) {
+    if (isReplicaInitialized) {
       replica.tell(
-          new BooksReplica.Written(done.turn().events(), done.sequenceNumber(), done.rows()));
+          new BooksReplica.Written(batch.result().events(), batch.sequenceNumber(), batch.rows()));
     } else {
       HomeLinks links = state.machine().links().copy();
       replica.tell(
-          new BooksReplica.Opened(state.books().copy(), links, new TreeMap<>(state.unprojected())));
-      replicaHasBooks = true;
+          new BooksReplica.Opened(
+              state.books().copy(), links, new TreeMap<>(state.unprojectedRows())));
+      isReplicaInitialized = true;
     }
-    publishHeard();
+    publishHostState();
   }
 
   /**
    * Sends host state to the replica, rate-limited so that copying takes a small share of the
    * actor's time.
    */
-  private void publishHeard() {
-    long begin = System.nanoTime();
-    if (state != null && begin >= heardNanos) {
+  private void publishHostState() {
+    long startNanos = System.nanoTime();
+    if (state != null && startNanos >= nextHostCopyNanos) {
       HomeLinks links = state.machine().links().copy();
-      long end = System.nanoTime();
-      heardNanos = end + Math.min(COPY_PAUSE_NANOS_MOST, COPY_SHARE * (end - begin));
-      replica.tell(new BooksReplica.Heard(links, shares));
+      long endNanos = System.nanoTime();
+      nextHostCopyNanos =
+          endNanos + Math.min(COPY_PAUSE_NANOS_MAX, COPY_PAUSE_FACTOR * (endNanos - startNanos));
+      replica.tell(new BooksReplica.HostsUpdated(links, shares));
     }
   }
 
-  private void tell(List<EventView> news) {
-    if (!news.isEmpty()) {
-      followers.forEach(follower -> follower.accept(news));
+  private void publishEvents(List<EventView> events) {
+    if (!events.isEmpty()) {
+      eventSubscribers.forEach(subscriber -> subscriber.accept(events));
     }
   }
 
   private void onOpened() {
-    opened = true;
-    if (reopened) {
+    isOpen = true;
+    if (hasOpenedBefore) {
       // The failed write may have been persisted without its events being published.
-      Instant now = Instant.ofEpochMilli(parts.now().epochMillis());
-      tell(List.of(EventView.reread(now, parts.name().value(), "the job records were reopened")));
+      Instant now = Instant.ofEpochMilli(dependencies.now().epochMillis());
+      publishEvents(
+          List.of(
+              EventView.reread(now, dependencies.name().value(), "the job records were reopened")));
     }
-    reopened = true;
-    queueWanted = true;
+    hasOpenedBefore = true;
+    isQueueStale = true;
     if (phase == Phase.OPENING) {
       phase = Phase.OPEN;
     }
-    if (parts.store().newEpoch()) {
-      parts.store().epochRaised().run();
+    if (dependencies.store().needsNewEpoch()) {
+      dependencies.store().onEpochRaised().run();
     }
-    context.getLog().info("event=books-open books={}", books);
-    awaitingOpen.forEach(waiting -> waiting.tell(books));
+    context.getLog().info("event=books-open books={}", booksId);
+    awaitingOpen.forEach(replyTo -> replyTo.tell(booksId));
     awaitingOpen.clear();
   }
 
@@ -616,9 +652,9 @@ final class HomeActor {
    * Handles a batch that threw an exception. Its commands are retried one at a time, and a command
    * that fails on its own is refused.
    */
-  private void onPoisoned(RuntimeException bug) {
-    context.getLog().error("event=batch-failed items={}", inFlight.size(), bug);
-    if (inFlight.size() == 1 && opened) {
+  private void onBatchFailed(RuntimeException error) {
+    context.getLog().error("event=batch-failed items={}", inFlight.size(), error);
+    if (inFlight.size() == 1 && isOpen) {
       if (inFlight.getFirst().replyTo() != null) {
         inFlight
             .getFirst()
@@ -627,39 +663,42 @@ final class HomeActor {
                 new BooksReply.Refused(
                     "internal",
                     "internal error on node "
-                        + parts.name()
+                        + dependencies.name()
                         + "; see event=batch-failed in its log",
                     null));
       }
       inFlight = null;
-    } else if (opened) {
-      oneByOne = inFlight.size();
+    } else if (isOpen) {
+      isolatedRetriesLeft = inFlight.size();
     }
   }
 
-  private void onEntityEnded() {
+  private void onEntityStopped() {
     entity = null;
-    recovered = false;
-    if (inFlight != null && opened) {
+    isRecovered = false;
+    if (inFlight != null && isOpen) {
       pending.putBack(inFlight);
     }
     inFlight = null;
-    decided = null;
+    currentBatch = null;
     state = null;
-    opened = false;
+    isOpen = false;
     if (phase != Phase.CLOSING) {
       phase = Phase.OPENING;
-      context.getLog().warn("event=books-closed reopen_in={}", patience);
-      timers.startSingleTimer(new Home.Reopen(), patience);
-      Duration longer = patience.multipliedBy(2);
-      patience = longer.compareTo(settings.reopenMost()) > 0 ? settings.reopenMost() : longer;
+      context.getLog().warn("event=books-closed reopen_in={}", reopenBackoff);
+      timers.startSingleTimer(new Home.Reopen(), reopenBackoff);
+      Duration doubledBackoff = reopenBackoff.multipliedBy(2);
+      reopenBackoff =
+          doubledBackoff.compareTo(settings.reopenBackoffMax()) > 0
+              ? settings.reopenBackoffMax()
+              : doubledBackoff;
     }
   }
 
-  private Behavior<Home.Command> end() {
+  private Behavior<Home.Command> stop() {
     release();
-    if (stopping != null) {
-      stopping.tell(Done.getInstance());
+    if (stopReplyTo != null) {
+      stopReplyTo.tell(Done.getInstance());
     }
     return Behaviors.stopped();
   }
@@ -669,10 +708,10 @@ final class HomeActor {
    * the next actor system creates a new home.
    */
   private Behavior<Home.Command> release() {
-    if (!released) {
-      released = true;
+    if (!isReleased) {
+      isReleased = true;
       projection.close();
-      intake.close();
+      outputReceiver.close();
       sweeper.close();
       taskLog.close();
     }

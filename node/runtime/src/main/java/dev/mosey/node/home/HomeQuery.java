@@ -10,24 +10,24 @@ import java.util.Set;
  *
  * @param states the states to include; empty for all
  * @param user the user to filter by, or null
- * @param elements true for one row per array task instead of one per array
- * @param ended true to list finished jobs after the active ones
- * @param newest true to sort newest first instead of in queue order
+ * @param expandArrays true for one row per array task instead of one per array
+ * @param includeFinished true to list finished jobs after the active ones
+ * @param newestFirst true to sort newest first instead of in queue order
  * @param since the earliest finish time (inclusive), or null
  * @param until the latest finish time (exclusive), or null
  * @param limit the maximum number of rows
- * @param after the cursor from the previous page, or null
+ * @param cursor the cursor from the previous page, or null
  */
 public record HomeQuery(
     Set<State> states,
     String user,
-    boolean elements,
-    boolean ended,
-    boolean newest,
+    boolean expandArrays,
+    boolean includeFinished,
+    boolean newestFirst,
     Instant since,
     Instant until,
     int limit,
-    String after) {
+    String cursor) {
   public HomeQuery {
     states = Set.copyOf(states);
   }
@@ -42,15 +42,15 @@ public record HomeQuery(
    *
    * @throws IllegalArgumentException if it is not a cursor for a listing of unfinished jobs
    */
-  public void checkPlace() {
-    if (after != null) {
-      ListCursor.parse(after);
+  public void validateCursor() {
+    if (cursor != null) {
+      ListCursor.parse(cursor);
     }
   }
 
   /** True if the job passes the state, user and latest finish time filters. */
-  boolean wants(JobView view) {
-    return (states.isEmpty() || isIn(view))
+  boolean matches(JobView view) {
+    return (states.isEmpty() || matchesState(view))
         && (user == null || user.equals(view.user()))
         && (until == null || view.ended() == null || view.ended().isBefore(until));
   }
@@ -59,13 +59,23 @@ public record HomeQuery(
    * True if the job is in a requested state. An array also matches each non-terminal state of any
    * of its tasks.
    */
-  private boolean isIn(JobView view) {
+  private boolean matchesState(JobView view) {
     return states.contains(JobHistory.stateOf(view))
         || (view.tasks() != null
-            && states.stream().anyMatch(s -> !s.isEnd() && view.tasks().containsKey(s.word())));
+            && states.stream()
+                .anyMatch(state -> !state.isEnd() && view.tasks().containsKey(state.word())));
   }
 
-  HomeQuery from(String place, int most) {
-    return new HomeQuery(states, user, elements, ended, newest, since, until, most, place);
+  HomeQuery withPage(String newCursor, int newLimit) {
+    return new HomeQuery(
+        states,
+        user,
+        expandArrays,
+        includeFinished,
+        newestFirst,
+        since,
+        until,
+        newLimit,
+        newCursor);
   }
 }

@@ -12,7 +12,7 @@ import java.util.List;
  * @param used the fair-share usage per user; absent in snapshots from older versions
  */
 public record HomeSnapshot(
-    BooksSnapshot books, List<Unprojected> unprojected, List<BooksSnapshot.UsedPart> used) {
+    BooksSnapshot books, List<UnprojectedRows> unprojected, List<BooksSnapshot.UsagePart> used) {
   /** Replaces null lists with empty ones. */
   public HomeSnapshot {
     unprojected = unprojected == null ? List.of() : List.copyOf(unprojected);
@@ -20,7 +20,7 @@ public record HomeSnapshot(
   }
 
   /** Creates a snapshot without fair-share usage. */
-  public HomeSnapshot(BooksSnapshot books, List<Unprojected> unprojected) {
+  public HomeSnapshot(BooksSnapshot books, List<UnprojectedRows> unprojected) {
     this(books, unprojected, List.of());
   }
 
@@ -30,8 +30,8 @@ public record HomeSnapshot(
    * @param sequenceNumber the sequence number of the record
    * @param rows the rows in order of completion
    */
-  public record Unprojected(long sequenceNumber, List<HistoryRow> rows) {
-    public Unprojected {
+  public record UnprojectedRows(long sequenceNumber, List<HistoryRow> rows) {
+    public UnprojectedRows {
       rows = List.copyOf(rows);
     }
   }

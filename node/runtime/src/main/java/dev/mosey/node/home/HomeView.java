@@ -39,42 +39,42 @@ import java.util.stream.Stream;
  * Home.Read} runs.
  */
 public final class HomeView {
-  private static final double MILLIS = 1000.0;
+  private static final double MILLIS_PER_SECOND = 1000.0;
 
   /** The maximum number of users whose usage is shared with other homes. */
-  private static final int USERS_TOLD = 32;
+  private static final int SHARED_USERS_MAX = 32;
 
   private final Books books;
-  private final SortedMap<Long, List<HistoryRow>> unprojected;
+  private final SortedMap<Long, List<HistoryRow>> unprojectedRows;
   private final BooksView view;
   private final Map<String, Double> shares;
-  private final HomeDependencies parts;
+  private final HomeDependencies dependencies;
   private final ClockReading now;
   private final JobViews views;
 
   HomeView(
       Books books,
       HomeLinks links,
-      SortedMap<Long, List<HistoryRow>> unprojected,
+      SortedMap<Long, List<HistoryRow>> unprojectedRows,
       Map<String, Double> shares,
-      HomeDependencies parts) {
+      HomeDependencies dependencies) {
     this.books = books;
-    this.unprojected = unprojected;
+    this.unprojectedRows = unprojectedRows;
     this.view = new BooksView(books, links);
     this.shares = shares;
-    this.parts = parts;
-    this.now = parts.now();
+    this.dependencies = dependencies;
+    this.now = dependencies.now();
     this.views = new JobViews(books.home());
   }
 
   /** Returns the first jobs that are eligible to start and the total number of pending tasks. */
-  public Home.Queue queue(Set<NodeName> silent) {
+  public Home.Queue queue(Set<NodeName> unreachableHosts) {
     return new Home.Queue(
-        view.heads(parts.settings().headsMax(), shares, now),
+        view.heads(dependencies.settings().queueHeadsMax(), shares, now),
         books.waitingTasks(),
-        silent,
-        view.used(USERS_TOLD, now),
-        view.loads(USERS_TOLD));
+        unreachableHosts,
+        view.fairShareWeights(SHARED_USERS_MAX, now),
+        view.loads(SHARED_USERS_MAX));
   }
 
   /** Returns each user's fair-share usage at this home. */
@@ -83,72 +83,73 @@ public final class HomeView {
   }
 
   /** Returns the first task in the queue, or empty if no task is pending. */
-  public Optional<ProcessId> first() {
-    return view.first(shares, now);
+  public Optional<ProcessId> firstInQueue() {
+    return view.firstPendingTask(shares, now);
   }
 
   /**
    * Returns the hosts that this home excludes because tasks keep failing there, with the reasons.
    */
-  public Map<NodeName, String> leftOut() {
-    return view.leftOut();
+  public Map<NodeName, String> excludedHosts() {
+    return view.excludedHosts();
   }
 
   /** Returns the number of pending tasks. */
-  public long waiting() {
+  public long pendingTaskCount() {
     return books.waitingTasks();
   }
 
   /** Returns the number of unfinished tasks. */
-  public long live() {
+  public long liveTaskCount() {
     return books.liveTasks();
   }
 
   /** Returns the most recently submitted job, which may have finished long ago. */
-  public Optional<JobId> newest() {
-    long newest = books.newestJob();
-    return newest == 0 ? Optional.empty() : Optional.of(new JobId(books.home(), newest));
+  public Optional<JobId> newestJob() {
+    long jobNumber = books.newestJob();
+    return jobNumber == 0 ? Optional.empty() : Optional.of(new JobId(books.home(), jobNumber));
   }
 
   /** Returns the last failed checkpoint of a task that is running. */
-  public Optional<Report.CheckpointFailure> checkpointFailure(long number, int element) {
-    Job job = books.job(number);
-    int position = job == null ? -1 : element == ProcessId.SINGLE ? 0 : job.positionOf(element);
+  public Optional<Report.CheckpointFailure> checkpointFailure(long jobNumber, int taskIndex) {
+    Job job = books.job(jobNumber);
+    int position = job == null ? -1 : taskIndex == ProcessId.SINGLE ? 0 : job.positionOf(taskIndex);
     return Optional.ofNullable(position < 0 ? null : view.guest(job, position))
         .map(Report.Guest::checkpointFailure);
   }
 
   /** Returns the job's spec, or empty if the job is not in the job records. */
-  public Optional<JobSpec> spec(long job) {
-    return Optional.ofNullable(books.job(job)).map(Job::spec);
+  public Optional<JobSpec> spec(long jobNumber) {
+    return Optional.ofNullable(books.job(jobNumber)).map(Job::spec);
   }
 
   /**
    * Looks up a job or task in the job records. For finished tasks, the history has more detail.
    *
-   * @param element the array index, or {@link ProcessId#SINGLE} for the whole job
+   * @param taskIndex the array index, or {@link ProcessId#SINGLE} for the whole job
    */
-  public Optional<JobView> find(long job, int element) {
-    Job found = books.job(job);
-    if (found == null) {
+  public Optional<JobView> find(long jobNumber, int taskIndex) {
+    Job job = books.job(jobNumber);
+    if (job == null) {
       return Optional.empty();
     }
-    if (element == ProcessId.SINGLE) {
-      JobView whole = views.job(found, view, now, reasonOf(found, 0));
-      boolean waits = State.WAITING.word().equals(whole.state());
-      return Optional.of(waits ? starting(whole, found, view.queue(shares, now)) : whole);
+    if (taskIndex == ProcessId.SINGLE) {
+      JobView jobView = views.job(job, view, now, reasonOf(job, 0));
+      boolean isPending = State.WAITING.word().equals(jobView.state());
+      return Optional.of(
+          isPending ? withEstimatedStart(jobView, job, view.queue(shares, now)) : jobView);
     }
-    int position = found.positionOf(element);
-    return position < 0 ? Optional.empty() : Optional.of(task(found, position));
+    int position = job.positionOf(taskIndex);
+    return position < 0 ? Optional.empty() : Optional.of(task(job, position));
   }
 
   /** Returns a job's tasks grouped by state, or empty if the job is not in the job records. */
-  public Optional<Map<JobView.State, TaskRangeSet>> tasks(long job) {
-    return Optional.ofNullable(books.job(job)).map(found -> view.tasks(found, now));
+  public Optional<Map<JobView.State, TaskRangeSet>> tasks(long jobNumber) {
+    return Optional.ofNullable(books.job(jobNumber)).map(job -> view.tasksByState(job, now));
   }
 
   /** Returns the arrays in the job records that have at least one finished task. */
-  public List<JobView> partlyEnded() {
+  public List<JobView> arraysWithFinishedTasks() {
     return books.jobs().stream()
         .filter(job -> job.spec().array() != null && job.endedCount() > 0)
         .map(job -> views.job(job, view, now, null))
@@ -156,15 +157,15 @@ public final class HomeView {
   }
 
   /** Returns the rows that are not yet in the history, newest first. */
-  public List<HistoryRow> unprojected() {
+  public List<HistoryRow> unprojectedRows() {
     List<HistoryRow> rows = new ArrayList<>();
-    unprojected.values().forEach(rows::addAll);
+    unprojectedRows.values().forEach(rows::addAll);
     return rows.reversed();
   }
 
   /** Returns a finished task or array that is not yet in the history. */
-  public Optional<JobView> unprojected(ProcessId id) {
-    return unprojected.values().stream()
+  public Optional<JobView> findUnprojected(ProcessId id) {
+    return unprojectedRows.values().stream()
         .flatMap(List::stream)
         .filter(row -> row.id().equals(id))
         .map(HistoryRow::view)
@@ -175,26 +176,26 @@ public final class HomeView {
    * True if the job is finished or unknown, and none of its rows are waiting to be written to the
    * history.
    */
-  public boolean isOver(long job) {
-    Job found = books.job(job);
-    return (found == null || found.isEnded())
-        && unprojected.values().stream()
+  public boolean isHistoryComplete(long jobNumber) {
+    Job job = books.job(jobNumber);
+    return (job == null || job.isEnded())
+        && unprojectedRows.values().stream()
             .flatMap(List::stream)
-            .noneMatch(row -> row.id().jobId().number() == job);
+            .noneMatch(row -> row.id().jobId().number() == jobNumber);
   }
 
   /**
    * True if a pending history row will add copy results or array task counts for this job or task.
    */
-  public boolean copies(long job, int element) {
-    return unprojected.values().stream()
+  public boolean hasPendingDetails(long jobNumber, int taskIndex) {
+    return unprojectedRows.values().stream()
         .flatMap(List::stream)
         .filter(HistoryRow::isAwaited)
         .map(HistoryRow::id)
         .anyMatch(
             id ->
-                id.jobId().number() == job
-                    && (element == ProcessId.SINGLE || id.task() == element));
+                id.jobId().number() == jobNumber
+                    && (taskIndex == ProcessId.SINGLE || id.task() == taskIndex));
   }
 
   private JobView task(Job job, int position) {
@@ -202,31 +203,31 @@ public final class HomeView {
   }
 
   private Reason reasonOf(Job job, int position) {
-    PendingReason why = view.why(job, position, shares, now);
-    return why == null ? null : why.reason();
+    PendingReason pendingReason = view.pendingReason(job, position, shares, now);
+    return pendingReason == null ? null : pendingReason.reason();
   }
 
   /** Returns why a task is pending, or empty if the task is not pending or is unknown. */
-  public Optional<PendingReason> why(long job, int element) {
-    Job found = books.job(job);
-    int position = found == null ? -1 : positionOf(found, element);
+  public Optional<PendingReason> pendingReason(long jobNumber, int taskIndex) {
+    Job job = books.job(jobNumber);
+    int position = job == null ? -1 : positionOf(job, taskIndex);
     return position < 0
         ? Optional.empty()
-        : Optional.ofNullable(view.why(found, position, shares, now));
+        : Optional.ofNullable(view.pendingReason(job, position, shares, now));
   }
 
   /**
    * Returns the task's position. For a whole array, uses the first pending task, or else the first
    * placed task.
    */
-  private static int positionOf(Job job, int element) {
-    if (element != ProcessId.SINGLE || job.spec().array() == null) {
-      return job.positionOf(element);
+  private static int positionOf(Job job, int taskIndex) {
+    if (taskIndex != ProcessId.SINGLE || job.spec().array() == null) {
+      return job.positionOf(taskIndex);
     }
     if (!job.waiting().isEmpty()) {
       return job.waiting().first(1, 1).getFirst().from();
     }
-    return job.elements().stream()
+    return job.taskStates().stream()
         .filter(TaskState::isPlaced)
         .mapToInt(TaskState::position)
         .min()
@@ -239,25 +240,26 @@ public final class HomeView {
    * @param atHome true if the task runs on its home and so has no lease
    * @param restarts true if the task is restarted instead of marked as lost
    * @param resumes true if the restart uses a checkpoint
-   * @param seconds the maximum time until the restart; 0 on the home, where the task waits for the
-   *     node to return
+   * @param recoverySeconds the maximum time until the restart; 0 on the home, where the task waits
+   *     for the node to return
    */
-  public record Loss(boolean atHome, boolean restarts, boolean resumes, double seconds) {}
+  public record HostLossImpact(
+      boolean atHome, boolean restarts, boolean resumes, double recoverySeconds) {}
 
   /** Returns the effect of losing the task's host, or empty if the task is not placed. */
-  public Optional<Loss> loss(long job, int element) {
-    Job found = books.job(job);
-    int position = found == null ? -1 : positionOf(found, element);
-    TaskState placed = position < 0 ? null : found.element(position);
-    if (placed == null || !placed.isPlaced()) {
+  public Optional<HostLossImpact> hostLossImpact(long jobNumber, int taskIndex) {
+    Job job = books.job(jobNumber);
+    int position = job == null ? -1 : positionOf(job, taskIndex);
+    TaskState task = position < 0 ? null : job.taskState(position);
+    if (task == null || !task.isPlaced()) {
       return Optional.empty();
     }
     return Optional.of(
-        new Loss(
-            placed.host().node().equals(books.home()),
-            found.spec().restartsWhenLost(),
-            placed.resumeFrom() != null,
-            view.recoveryMillis(found, position, now) / MILLIS));
+        new HostLossImpact(
+            task.host().node().equals(books.home()),
+            job.spec().restartsWhenLost(),
+            task.resumeFrom() != null,
+            view.recoveryMillis(job, position, now) / MILLIS_PER_SECOND));
   }
 
   /**
@@ -265,15 +267,15 @@ public final class HomeView {
    * none is running.
    */
   public double recoverySecondsMax() {
-    long longest = 0;
+    long maxMillis = 0;
     for (Job job : books.jobs()) {
       if (job.placedCount() > 0) {
-        for (TaskState element : job.elements()) {
-          longest = Math.max(longest, view.recoveryMillis(job, element.position(), now));
+        for (TaskState task : job.taskStates()) {
+          maxMillis = Math.max(maxMillis, view.recoveryMillis(job, task.position(), now));
         }
       }
     }
-    return longest / MILLIS;
+    return maxMillis / MILLIS_PER_SECOND;
   }
 
   /** Returns the last reported resource usage of all running tasks. */
@@ -282,10 +284,10 @@ public final class HomeView {
   }
 
   /** Returns the number of tasks in each state, across all jobs in the job records. */
-  public Map<State, Long> counts() {
+  public Map<State, Long> taskCountsByState() {
     Map<State, Long> counts = new EnumMap<>(State.class);
     for (Job job : books.jobs()) {
-      view.states(job, now)
+      view.countByState(job, now)
           .forEach((state, count) -> counts.merge(state, count.longValue(), Long::sum));
     }
     return counts;
@@ -301,10 +303,10 @@ public final class HomeView {
     metrics.put("mosey_home_books_opening", (double) books.id().opening());
     metrics.put(
         "mosey_home_history_lag_rows",
-        (double) unprojected.values().stream().mapToInt(List::size).sum());
+        (double) unprojectedRows.values().stream().mapToInt(List::size).sum());
     metrics.put("mosey_home_hosts", (double) books.hosts().size());
     metrics.put("mosey_home_recovery_seconds", recoverySecondsMax());
-    Map<State, Long> counts = counts();
+    Map<State, Long> counts = taskCountsByState();
     for (State state : State.values()) {
       metrics.put(
           "mosey_tasks{state=\"" + state.word() + "\"}",
@@ -321,102 +323,108 @@ public final class HomeView {
    * @throws IllegalArgumentException if the cursor is invalid
    */
   public Page<JobView> list(HomeQuery query) {
-    int limit = Math.min(query.limit(), parts.settings().pageMax());
-    ListCursor after = query.after() == null ? null : ListCursor.parse(query.after());
+    int limit = Math.min(query.limit(), dependencies.settings().pageMax());
+    ListCursor cursor = query.cursor() == null ? null : ListCursor.parse(query.cursor());
     List<JobView> items = new ArrayList<>();
-    ListCursor last = null;
+    ListCursor lastCursor = null;
     Map<Long, QueuePosition> queue =
         query.states().isEmpty() || query.states().contains(State.WAITING)
             ? view.queue(shares, now)
             : Map.of();
-    Iterator<Job> jobs = jobs(query, after).iterator();
+    Iterator<Job> jobs = jobsAfter(query, cursor).iterator();
     while (jobs.hasNext()) {
       Job job = jobs.next();
-      boolean isBegun = after != null && after.job() == job.number();
-      ListCursor place = isBegun ? after : ListCursor.of(job, query.newest());
-      if (!query.elements() || job.spec().array() == null) {
+      boolean isContinuation = cursor != null && cursor.job() == job.number();
+      ListCursor jobCursor = isContinuation ? cursor : ListCursor.of(job, query.newestFirst());
+      if (!query.expandArrays() || job.spec().array() == null) {
         if (items.size() == limit) {
-          return new Page<>(inTurn(items, queue, query), last.toString(), null, null);
+          return new Page<>(
+              sortByQueuePosition(items, queue, query), lastCursor.toString(), null, null);
         }
-        JobView item = starting(views.job(job, view, now, reason(job, queue, query)), job, queue);
-        if (query.wants(item)) {
+        JobView item =
+            withEstimatedStart(
+                views.job(job, view, now, reasonForListing(job, queue, query)), job, queue);
+        if (query.matches(item)) {
           items.add(item);
-          last = place;
+          lastCursor = jobCursor;
         }
         continue;
       }
-      int from = isBegun ? after.position() + 1 : 0;
-      for (int position = from; position < job.size(); position++) {
-        if (job.ending(position) != null) {
+      int firstPosition = isContinuation ? cursor.position() + 1 : 0;
+      for (int position = firstPosition; position < job.size(); position++) {
+        if (job.exitOf(position) != null) {
           continue;
         }
         if (items.size() == limit) {
-          return new Page<>(inTurn(items, queue, query), last.toString(), null, null);
+          return new Page<>(
+              sortByQueuePosition(items, queue, query), lastCursor.toString(), null, null);
         }
-        JobView item = views.task(job, position, view, now, brief(job, position, queue));
-        if (query.wants(item)) {
+        JobView item = views.task(job, position, view, now, briefReason(job, position, queue));
+        if (query.matches(item)) {
           items.add(item);
-          last = place.at(position);
+          lastCursor = jobCursor.withPosition(position);
         }
       }
     }
-    return new Page<>(inTurn(items, queue, query), null, null, null);
+    return new Page<>(sortByQueuePosition(items, queue, query), null, null, null);
   }
 
   /**
    * Returns the pending reason to list. A partly running array has one only if the query asks for
    * pending jobs.
    */
-  private Reason reason(Job job, Map<Long, QueuePosition> queue, HomeQuery query) {
-    boolean asked = job.placedCount() == 0 || query.states().contains(State.WAITING);
-    return asked ? brief(job, positionOf(job, ProcessId.SINGLE), queue) : null;
+  private Reason reasonForListing(Job job, Map<Long, QueuePosition> queue, HomeQuery query) {
+    boolean showsReason = job.placedCount() == 0 || query.states().contains(State.WAITING);
+    return showsReason ? briefReason(job, positionOf(job, ProcessId.SINGLE), queue) : null;
   }
 
-  private Reason brief(Job job, int position, Map<Long, QueuePosition> queue) {
-    Reason brief = view.blockedBy(job, position, now);
-    QueuePosition place = queue.get(job.number());
-    return brief == null && place != null && job.waiting().contains(position)
-        ? PendingReasons.queued(place.ahead(), Map.of())
-        : brief;
+  private Reason briefReason(Job job, int position, Map<Long, QueuePosition> queue) {
+    Reason blockingReason = view.blockedBy(job, position, now);
+    QueuePosition queuePosition = queue.get(job.number());
+    return blockingReason == null && queuePosition != null && job.waiting().contains(position)
+        ? PendingReasons.queued(queuePosition.jobsAhead(), Map.of())
+        : blockingReason;
   }
 
   /**
    * Sorts the queued jobs into queue order and leaves the other rows in place. A partly running
    * array counts as queued if the query asks for pending jobs.
    */
-  private static List<JobView> inTurn(
+  private static List<JobView> sortByQueuePosition(
       List<JobView> items, Map<Long, QueuePosition> queue, HomeQuery query) {
-    if (query.newest() || query.elements()) {
+    if (query.newestFirst() || query.expandArrays()) {
       return items;
     }
-    List<Integer> places = new ArrayList<>();
-    List<JobView> waiting = new ArrayList<>();
+    List<Integer> indices = new ArrayList<>();
+    List<JobView> queuedJobs = new ArrayList<>();
     for (int i = 0; i < items.size(); i++) {
       JobView item = items.get(i);
-      boolean waits = State.WAITING.word().equals(item.state());
-      if ((waits || query.states().contains(State.WAITING)) && queue.containsKey(number(item))) {
-        places.add(i);
-        waiting.add(item);
+      boolean isPending = State.WAITING.word().equals(item.state());
+      if ((isPending || query.states().contains(State.WAITING))
+          && queue.containsKey(jobNumber(item))) {
+        indices.add(i);
+        queuedJobs.add(item);
       }
     }
-    waiting.sort(Comparator.comparingInt(item -> queue.get(number(item)).ahead()));
+    queuedJobs.sort(Comparator.comparingInt(item -> queue.get(jobNumber(item)).jobsAhead()));
     List<JobView> result = new ArrayList<>(items);
-    for (int i = 0; i < places.size(); i++) {
-      result.set(places.get(i), waiting.get(i));
+    for (int i = 0; i < indices.size(); i++) {
+      result.set(indices.get(i), queuedJobs.get(i));
     }
     return result;
   }
 
-  private static long number(JobView item) {
+  private static long jobNumber(JobView item) {
     return JobId.parse(item.job()).number();
   }
 
   /** Adds the estimated start time to a job that is waiting for capacity or for its begin time. */
-  private JobView starting(JobView item, Job job, Map<Long, QueuePosition> queue) {
-    QueuePosition place = queue.get(job.number());
-    long begin = Math.max(job.spec().beginMillis(), place == null ? 0 : place.startMillis());
-    return begin > now.epochMillis() && State.WAITING.word().equals(item.state())
-        ? item.starting(Instant.ofEpochMilli(begin).truncatedTo(ChronoUnit.SECONDS))
+  private JobView withEstimatedStart(JobView item, Job job, Map<Long, QueuePosition> queue) {
+    QueuePosition queuePosition = queue.get(job.number());
+    long startMillis =
+        Math.max(job.spec().beginMillis(), queuePosition == null ? 0 : queuePosition.startMillis());
+    return startMillis > now.epochMillis() && State.WAITING.word().equals(item.state())
+        ? item.starting(Instant.ofEpochMilli(startMillis).truncatedTo(ChronoUnit.SECONDS))
         : item;
   }
 
@@ -424,31 +432,31 @@ public final class HomeView {
    * Returns the matching jobs after the cursor, in order. If the previous page ended within an
    * array, that array comes first.
    */
-  private Stream<Job> jobs(HomeQuery query, ListCursor after) {
+  private Stream<Job> jobsAfter(HomeQuery query, ListCursor cursor) {
     Stream<Job> jobs =
-        query.newest()
-            ? books.newest(after == null ? Long.MAX_VALUE : after.job())
-            : books.listed(after);
-    Job begun = after != null && after.isWithinJob() ? books.job(after.job()) : null;
-    if (begun != null && !begun.isEnded()) {
+        query.newestFirst()
+            ? books.newestFirst(cursor == null ? Long.MAX_VALUE : cursor.job())
+            : books.jobsInListOrder(cursor);
+    Job continuedJob = cursor != null && cursor.isWithinJob() ? books.job(cursor.job()) : null;
+    if (continuedJob != null && !continuedJob.isEnded()) {
       // The array's sort position may have changed since the previous page.
-      jobs = Stream.concat(Stream.of(begun), jobs.filter(job -> job != begun));
+      jobs = Stream.concat(Stream.of(continuedJob), jobs.filter(job -> job != continuedJob));
     }
-    return jobs.filter(job -> isWanted(job, query));
+    return jobs.filter(job -> matches(job, query));
   }
 
-  private boolean isWanted(Job job, HomeQuery query) {
+  private boolean matches(Job job, HomeQuery query) {
     if (query.user() != null && !query.user().equals(job.spec().user())) {
       return false;
     }
-    if (query.elements() || query.states().isEmpty()) {
+    if (query.expandArrays() || query.states().isEmpty()) {
       return true;
     }
     if (job.spec().array() == null) {
       return query.states().contains(view.state(job, 0, now));
     }
-    Map<State, Integer> states = view.states(job, now);
+    Map<State, Integer> states = view.countByState(job, now);
     return query.states().contains(JobViews.stateOf(states))
-        || query.states().stream().anyMatch(s -> !s.isEnd() && states.containsKey(s));
+        || query.states().stream().anyMatch(state -> !state.isEnd() && states.containsKey(state));
   }
 }

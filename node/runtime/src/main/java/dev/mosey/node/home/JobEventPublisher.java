@@ -22,146 +22,153 @@ import java.util.Locale;
  */
 final class JobEventPublisher {
   /** An event with more task ranges than this reports only the task count. */
-  private static final int RUNS_MAX = 20;
+  private static final int RANGES_MAX = 20;
 
   private final Books books;
-  private List<EventView> news = new ArrayList<>();
+  private List<EventView> events = new ArrayList<>();
 
   JobEventPublisher(Books books) {
     this.books = books;
   }
 
   /** Returns and clears the events collected since the last call, in order. */
-  List<EventView> take() {
-    List<EventView> taken = List.copyOf(news);
-    news = new ArrayList<>();
-    return taken;
+  List<EventView> drainEvents() {
+    List<EventView> result = List.copyOf(events);
+    events = new ArrayList<>();
+    return result;
   }
 
-  void before(BooksEvent event) {
+  void beforeEvent(BooksEvent event) {
     switch (event) {
       case BooksEvent.Submitted e -> {
-        Draft draft = new Draft("job-submitted", e.job(), e.spec(), e.at());
-        draft.state = e.held() ? "held" : "waiting";
-        draft.count = e.spec().array() == null ? 1 : e.spec().array().size();
-        draft.add();
+        EventBuilder builder = new EventBuilder("job-submitted", e.job(), e.spec(), e.at());
+        builder.state = e.held() ? "held" : "waiting";
+        builder.count = e.spec().array() == null ? 1 : e.spec().array().size();
+        builder.emit();
       }
-      case BooksEvent.Placed e -> placed(e);
-      case BooksEvent.Moved e -> moved(e);
-      case BooksEvent.Requeued e -> requeued(e);
-      case BooksEvent.Ended e -> ended(e);
+      case BooksEvent.Placed e -> onPlaced(e);
+      case BooksEvent.Moved e -> onMoved(e);
+      case BooksEvent.Requeued e -> onRequeued(e);
+      case BooksEvent.Ended e -> onEnded(e);
       case BooksEvent.Held e -> {
         String reason = e.why() == null ? "held" : "held: " + e.why();
-        changed(e.job(), e.at(), reason, "held", e.tasks());
+        addChangeEvent(e.job(), e.at(), reason, "held", e.tasks());
       }
-      case BooksEvent.Released e -> changed(e.job(), e.at(), "released", "waiting", e.tasks());
-      case BooksEvent.CancelAsked e -> changed(e.job(), e.at(), "cancelled", null, e.tasks());
-      case BooksEvent.Retried e -> changed(e.job(), e.at(), "retried", "waiting", e.tasks());
-      case BooksEvent.Ordered e -> changed(e.job(), 0, "ordered", null, null);
+      case BooksEvent.Released e ->
+          addChangeEvent(e.job(), e.at(), "released", "waiting", e.tasks());
+      case BooksEvent.CancelAsked e ->
+          addChangeEvent(e.job(), e.at(), "cancelled", null, e.tasks());
+      case BooksEvent.Retried e -> addChangeEvent(e.job(), e.at(), "retried", "waiting", e.tasks());
+      case BooksEvent.Ordered e -> addChangeEvent(e.job(), 0, "ordered", null, null);
       case BooksEvent.MoveAborted e -> {
         // The host's move ledger reports aborted migrations.
       }
-      case BooksEvent.Cleared e -> cleared(e);
+      case BooksEvent.Cleared e -> onCleared(e);
       case BooksEvent.ImageLost e ->
-          changed(e.job(), e.at(), e.why(), null, List.of(Run.of(e.task())));
+          addChangeEvent(e.job(), e.at(), e.why(), null, List.of(Run.of(e.task())));
       case BooksEvent.Opened e -> {}
       case BooksEvent.Checkpointed e -> {}
       case BooksEvent.DependencyMet e -> {}
     }
   }
 
-  private void placed(BooksEvent.Placed e) {
-    Draft draft = of("job-started", e.job(), e.at(), e.tasks());
-    if (draft != null) {
-      draft.state = "starting";
-      draft.to = name(e.host());
-      draft.incarnation = e.incarnation();
-      draft.add();
+  private void onPlaced(BooksEvent.Placed event) {
+    EventBuilder builder = newEvent("job-started", event.job(), event.at(), event.tasks());
+    if (builder != null) {
+      builder.state = "starting";
+      builder.to = nodeName(event.host());
+      builder.incarnation = event.incarnation();
+      builder.emit();
     }
   }
 
-  private void moved(BooksEvent.Moved e) {
-    Draft draft = of("job-moved", e.job(), e.at(), List.of(Run.of(e.task())));
-    if (draft != null) {
-      draft.state = "moving";
-      draft.from = name(e.from());
-      draft.to = name(e.to());
-      draft.incarnation = e.incarnation();
-      draft.reason = e.reason();
-      draft.pauseSeconds = e.pausedAt() <= 0 ? null : Math.max(0, e.at() - e.pausedAt()) / 1000.0;
-      draft.add();
+  private void onMoved(BooksEvent.Moved event) {
+    EventBuilder builder =
+        newEvent("job-moved", event.job(), event.at(), List.of(Run.of(event.task())));
+    if (builder != null) {
+      builder.state = "moving";
+      builder.from = nodeName(event.from());
+      builder.to = nodeName(event.to());
+      builder.incarnation = event.incarnation();
+      builder.reason = event.reason();
+      builder.pauseSeconds =
+          event.pausedAt() <= 0 ? null : Math.max(0, event.at() - event.pausedAt()) / 1000.0;
+      builder.emit();
     }
   }
 
-  private void requeued(BooksEvent.Requeued e) {
-    Draft draft = of("job-requeued", e.job(), e.at(), List.of(Run.of(e.task())));
-    if (draft != null) {
-      draft.state = "waiting";
-      draft.incarnation = e.incarnation();
-      draft.reason = e.why();
-      draft.cause = e.cause();
-      draft.add();
+  private void onRequeued(BooksEvent.Requeued event) {
+    EventBuilder builder =
+        newEvent("job-requeued", event.job(), event.at(), List.of(Run.of(event.task())));
+    if (builder != null) {
+      builder.state = "waiting";
+      builder.incarnation = event.incarnation();
+      builder.reason = event.why();
+      builder.cause = event.cause();
+      builder.emit();
     }
   }
 
   /** Publishes an event only if the task was held on suspicion of crashing its host. */
-  private void cleared(BooksEvent.Cleared e) {
-    Job job = books.job(e.job());
-    if (job != null && job.heldBack().contains(e.task())) {
+  private void onCleared(BooksEvent.Cleared event) {
+    Job job = books.job(event.job());
+    if (job != null && job.heldTasks().contains(event.task())) {
       String reason =
           "released: a host that seemed to have died under the task was only unreachable";
-      changed(e.job(), e.at(), reason, "waiting", List.of(Run.of(e.task())));
+      addChangeEvent(event.job(), event.at(), reason, "waiting", List.of(Run.of(event.task())));
     }
   }
 
-  private void ended(BooksEvent.Ended e) {
-    Draft draft = of("job-ended", e.job(), e.at(), e.tasks());
-    if (draft != null) {
-      draft.state = e.outcome().name().toLowerCase(Locale.ROOT);
-      draft.from = name(e.host());
-      draft.incarnation = e.incarnation() == 0 ? null : Integer.valueOf(e.incarnation());
-      draft.exit = e.exit();
-      draft.add();
+  private void onEnded(BooksEvent.Ended event) {
+    EventBuilder builder = newEvent("job-ended", event.job(), event.at(), event.tasks());
+    if (builder != null) {
+      builder.state = event.outcome().name().toLowerCase(Locale.ROOT);
+      builder.from = nodeName(event.host());
+      builder.incarnation = event.incarnation() == 0 ? null : Integer.valueOf(event.incarnation());
+      builder.exit = event.exit();
+      builder.emit();
     }
   }
 
-  private void changed(long number, long at, String reason, String state, List<Run> tasks) {
-    Draft draft = of("job-changed", number, at, tasks);
-    if (draft != null) {
-      draft.reason = reason;
-      draft.state = state;
-      draft.add();
+  private void addChangeEvent(
+      long jobNumber, long timeMillis, String reason, String state, List<Run> tasks) {
+    EventBuilder builder = newEvent("job-changed", jobNumber, timeMillis, tasks);
+    if (builder != null) {
+      builder.reason = reason;
+      builder.state = state;
+      builder.emit();
     }
   }
 
   /** Returns a builder for the event, or null if the job is not in the job records. */
-  private Draft of(String event, long number, long at, List<Run> tasks) {
-    Job job = books.job(number);
+  private EventBuilder newEvent(String type, long jobNumber, long timeMillis, List<Run> tasks) {
+    Job job = books.job(jobNumber);
     if (job == null) {
       return null;
     }
-    Draft draft = new Draft(event, number, job.spec(), at);
-    draft.count = tasks == null ? job.size() : tasks.stream().mapToInt(Run::size).sum();
-    boolean some = tasks != null && draft.count < job.size();
-    draft.tasks = some && tasks.size() <= RUNS_MAX ? indices(job.spec().array(), tasks) : null;
-    return draft;
+    EventBuilder builder = new EventBuilder(type, jobNumber, job.spec(), timeMillis);
+    builder.count = tasks == null ? job.size() : tasks.stream().mapToInt(Run::size).sum();
+    boolean isSubset = tasks != null && builder.count < job.size();
+    builder.tasks =
+        isSubset && tasks.size() <= RANGES_MAX ? formatIndices(job.spec().array(), tasks) : null;
+    return builder;
   }
 
-  private static String indices(ArraySpec array, List<Run> tasks) {
-    List<String> words = new ArrayList<>();
-    tasks.forEach(run -> words.addAll(array.indices(run.from(), run.to())));
-    return String.join(",", words);
+  private static String formatIndices(ArraySpec array, List<Run> tasks) {
+    List<String> ranges = new ArrayList<>();
+    tasks.forEach(range -> ranges.addAll(array.indices(range.from(), range.to())));
+    return String.join(",", ranges);
   }
 
-  private static String name(HostId host) {
+  private static String nodeName(HostId host) {
     return host == null ? null : host.node().value();
   }
 
-  private final class Draft {
+  private final class EventBuilder {
     private final String event;
     private final long job;
     private final JobSpec spec;
-    private final long at;
+    private final long timeMillis;
     private String tasks;
     private Integer count;
     private String state;
@@ -173,18 +180,18 @@ final class JobEventPublisher {
     private Cause cause;
     private Double pauseSeconds;
 
-    Draft(String event, long job, JobSpec spec, long at) {
+    EventBuilder(String event, long job, JobSpec spec, long timeMillis) {
       this.event = event;
       this.job = job;
       this.spec = spec;
-      this.at = at;
+      this.timeMillis = timeMillis;
     }
 
-    void add() {
-      news.add(
+    void emit() {
+      events.add(
           new EventView(
               event,
-              at == 0 ? null : Instant.ofEpochMilli(at),
+              timeMillis == 0 ? null : Instant.ofEpochMilli(timeMillis),
               books.home().value(),
               books.home() + "." + job,
               tasks,

@@ -21,15 +21,15 @@ import java.util.function.Function;
 /** Queries the finished jobs of this home. Thread-safe. The methods block on store reads. */
 public final class JobHistory {
   /** The maximum number of rows scanned for one page, however few of them match. */
-  private static final int ROWS_LOOKED_AT_MAX = 50_000;
+  private static final int SCANNED_ROWS_MAX = 50_000;
 
-  private static final int ROWS_AT_ONCE = 500;
+  private static final int ROWS_PER_READ = 500;
 
-  private static final HistoryTotals.Bounds SUMS =
-      new HistoryTotals.Bounds(ROWS_LOOKED_AT_MAX, 32 * 1024);
+  private static final HistoryTotals.Limits TOTALS_LIMITS =
+      new HistoryTotals.Limits(SCANNED_ROWS_MAX, 32 * 1024);
 
   /** The prefix of cursors that point into the rows not yet written to the store. */
-  private static final String UNWRITTEN = "+";
+  private static final String UNPROJECTED_CURSOR_PREFIX = "+";
 
   private final HistoryStore store;
   private final NodeName home;
@@ -45,7 +45,7 @@ public final class JobHistory {
    * @param views the matching rows
    * @param next the cursor for the next page; empty at the end
    */
-  public record Part(List<JobView> views, Optional<String> next) {}
+  public record HistoryPage(List<JobView> views, Optional<String> next) {}
 
   /** Returns a finished job or task. An array task is merged with the fields of its array. */
   public Optional<JobView> find(ProcessId id) {
@@ -55,130 +55,138 @@ public final class JobHistory {
   /**
    * Looks up a task that may not be in the store yet, or whose array may still be running.
    *
-   * @param unwritten the task's unwritten row, if any, read before this call
-   * @param live looks up a job in the job records
+   * @param unprojectedRow the task's unwritten row, if any, read before this call
+   * @param liveJobs looks up a job in the job records
    */
   public Optional<JobView> find(
-      ProcessId id, Optional<JobView> unwritten, Function<JobId, Optional<JobView>> live) {
-    Optional<JobView> row = unwritten.or(() -> store.get(id).map(HistoryRow::viewOf));
+      ProcessId id, Optional<JobView> unprojectedRow, Function<JobId, Optional<JobView>> liveJobs) {
+    Optional<JobView> row = unprojectedRow.or(() -> store.get(id).map(HistoryRow::viewOf));
     if (row.isEmpty() || !id.isElement()) {
       return row;
     }
-    return live.apply(id.jobId())
+    return liveJobs
+        .apply(id.jobId())
         .or(() -> find(id.jobId().process(ProcessId.SINGLE)))
         .map(job -> JobViews.merge(row.get(), job));
   }
 
-  boolean knows(ProcessId id) {
+  boolean contains(ProcessId id) {
     return store.get(id).isPresent();
   }
 
   /**
    * Returns a page of the stored rows that match the query.
    *
-   * @param after the cursor from the previous page, or null
-   * @param live looks up partly finished arrays in the job records
-   * @throws IllegalArgumentException if {@code after} is invalid
+   * @param cursor the cursor from the previous page, or null
+   * @param liveJobs looks up partly finished arrays in the job records
+   * @throws IllegalArgumentException if {@code cursor} is invalid
    */
-  public Part list(
-      HomeQuery query, String after, int limit, Function<JobId, Optional<JobView>> live) {
-    List<JobView> found = new ArrayList<>();
-    Map<JobId, Optional<JobView>> jobs = new HashMap<>();
-    Optional<String> place = Optional.ofNullable(after);
-    int looked = 0;
-    while (looked < ROWS_LOOKED_AT_MAX) {
-      int max = Math.min(ROWS_AT_ONCE, limit - found.size());
-      HistoryStore.Page page = store.page(place, max);
+  public HistoryPage list(
+      HomeQuery query, String cursor, int limit, Function<JobId, Optional<JobView>> liveJobs) {
+    List<JobView> matches = new ArrayList<>();
+    Map<JobId, Optional<JobView>> jobCache = new HashMap<>();
+    Optional<String> nextCursor = Optional.ofNullable(cursor);
+    int scannedRows = 0;
+    while (scannedRows < SCANNED_ROWS_MAX) {
+      int max = Math.min(ROWS_PER_READ, limit - matches.size());
+      HistoryStore.Page page = store.page(nextCursor, max);
       for (HistoryStore.Entry entry : page.entries()) {
-        looked++;
+        scannedRows++;
         if (query.since() != null && entry.endedAtMillis() < query.since().toEpochMilli()) {
-          return new Part(found, Optional.empty());
+          return new HistoryPage(matches, Optional.empty());
         }
-        view(entry.process(), HistoryRow.viewOf(entry), query, jobs, live)
-            .filter(query::wants)
-            .ifPresent(found::add);
+        viewForListing(entry.processId(), HistoryRow.viewOf(entry), query, jobCache, liveJobs)
+            .filter(query::matches)
+            .ifPresent(matches::add);
       }
-      place = page.next();
-      if (place.isEmpty() || found.size() >= limit) {
+      nextCursor = page.next();
+      if (nextCursor.isEmpty() || matches.size() >= limit) {
         break;
       }
     }
-    return new Part(found, place);
+    return new HistoryPage(matches, nextCursor);
   }
 
   /**
    * Returns a page that lists unwritten rows before stored ones, so that a task appears as soon as
    * its exit has been reported to clients.
    *
-   * @param unwritten the rows not yet in the store, newest first, read before this call
+   * @param unprojectedRows the rows not yet in the store, newest first, read before this call
    */
-  public Part list(
+  public HistoryPage list(
       HomeQuery query,
-      List<HistoryRow> unwritten,
-      String after,
+      List<HistoryRow> unprojectedRows,
+      String cursor,
       int limit,
-      Function<JobId, Optional<JobView>> live) {
-    if (after != null && !after.startsWith(UNWRITTEN)) {
-      return list(query, after, limit, live);
+      Function<JobId, Optional<JobView>> liveJobs) {
+    if (cursor != null && !cursor.startsWith(UNPROJECTED_CURSOR_PREFIX)) {
+      return list(query, cursor, limit, liveJobs);
     }
-    Map<String, JobView> found = new LinkedHashMap<>();
-    Map<JobId, Optional<JobView>> jobs = new HashMap<>();
-    int at = after == null ? 0 : number(after);
-    for (; at < unwritten.size(); at++) {
-      HistoryRow row = unwritten.get(at);
-      boolean old = query.since() != null && row.endedAtMillis() < query.since().toEpochMilli();
+    Map<String, JobView> matches = new LinkedHashMap<>();
+    Map<JobId, Optional<JobView>> jobCache = new HashMap<>();
+    int index = cursor == null ? 0 : parseCursorIndex(cursor);
+    for (; index < unprojectedRows.size(); index++) {
+      HistoryRow row = unprojectedRows.get(index);
+      boolean isTooOld =
+          query.since() != null && row.endedAtMillis() < query.since().toEpochMilli();
       Optional<JobView> view =
-          old
+          isTooOld
               ? Optional.empty()
-              : view(row.id(), row.view(), query, jobs, live).filter(query::wants);
-      if (view.isPresent() && found.size() == limit) {
+              : viewForListing(row.id(), row.view(), query, jobCache, liveJobs)
+                  .filter(query::matches);
+      if (view.isPresent() && matches.size() == limit) {
         // New rows only shift this row to a higher index, so the next page may repeat rows but
         // skips none.
-        return new Part(List.copyOf(found.values()), Optional.of(UNWRITTEN + at));
+        return new HistoryPage(
+            List.copyOf(matches.values()), Optional.of(UNPROJECTED_CURSOR_PREFIX + index));
       }
-      view.ifPresent(wanted -> found.put(wanted.id(), wanted));
+      view.ifPresent(match -> matches.put(match.id(), match));
     }
-    int room = limit - found.size();
-    if (room <= 0) {
-      return new Part(List.copyOf(found.values()), Optional.of(UNWRITTEN + at));
+    int remaining = limit - matches.size();
+    if (remaining <= 0) {
+      return new HistoryPage(
+          List.copyOf(matches.values()), Optional.of(UNPROJECTED_CURSOR_PREFIX + index));
     }
-    Part written = list(query, null, room, live);
-    written.views().forEach(view -> found.put(view.id(), view));
-    return new Part(List.copyOf(found.values()), written.next());
+    HistoryPage storedPage = list(query, null, remaining, liveJobs);
+    storedPage.views().forEach(view -> matches.put(view.id(), view));
+    return new HistoryPage(List.copyOf(matches.values()), storedPage.next());
   }
 
-  private static int number(String after) {
+  private static int parseCursorIndex(String cursor) {
     try {
-      return Integer.parseUnsignedInt(after.substring(UNWRITTEN.length()));
-    } catch (NumberFormatException malformed) {
-      throw new IllegalArgumentException("invalid history cursor '" + after + "'", malformed);
+      return Integer.parseUnsignedInt(cursor.substring(UNPROJECTED_CURSOR_PREFIX.length()));
+    } catch (NumberFormatException e) {
+      throw new IllegalArgumentException("invalid history cursor '" + cursor + "'", e);
     }
   }
 
   /**
-   * Aggregates matching jobs with {@link HistoryTotals#part}, limiting the result to what fits in
-   * one message between nodes.
+   * Aggregates matching jobs with {@link HistoryTotals#aggregate}, limiting the result to what fits
+   * in one message between nodes.
    */
-  public HistoryTotals.Part sums(
-      HomeQuery query, List<String> keys, List<HistoryRow> unwritten, long afterJob) {
-    return new HistoryTotals(store, home, SUMS).part(query, keys, unwritten, afterJob);
+  public HistoryTotals.PartialTotals totals(
+      HomeQuery query, List<String> keys, List<HistoryRow> unprojectedRows, long afterJob) {
+    return new HistoryTotals(store, home, TOTALS_LIMITS)
+        .aggregate(query, keys, unprojectedRows, afterJob);
   }
 
-  private Optional<JobView> view(
-      ProcessId process,
+  private Optional<JobView> viewForListing(
+      ProcessId processId,
       JobView row,
       HomeQuery query,
-      Map<JobId, Optional<JobView>> jobs,
-      Function<JobId, Optional<JobView>> live) {
-    if (!process.isElement()) {
-      boolean wanted = row.array() == null || !query.elements();
-      return wanted ? Optional.of(row) : Optional.empty();
+      Map<JobId, Optional<JobView>> jobCache,
+      Function<JobId, Optional<JobView>> liveJobs) {
+    if (!processId.isElement()) {
+      boolean isListed = row.array() == null || !query.expandArrays();
+      return isListed ? Optional.of(row) : Optional.empty();
     }
-    if (!query.elements()) {
+    if (!query.expandArrays()) {
       return Optional.empty();
     }
-    return jobs.computeIfAbsent(
-            process.jobId(), id -> live.apply(id).or(() -> find(id.process(ProcessId.SINGLE))))
+    return jobCache
+        .computeIfAbsent(
+            processId.jobId(),
+            id -> liveJobs.apply(id).or(() -> find(id.process(ProcessId.SINGLE))))
         .map(job -> JobViews.merge(row, job));
   }
 
@@ -186,20 +194,23 @@ public final class JobHistory {
    * Returns the outcome of a job that has left the job records. Both task lists are empty if the
    * job is unknown.
    */
-  public DependencyEnded dependency(JobId job) {
+  public DependencyEnded dependencyOutcome(JobId job) {
     Optional<JobView> row = find(job.process(ProcessId.SINGLE));
     if (row.isEmpty()) {
       return new DependencyEnded(job, null, List.of(), List.of());
     }
-    TaskRangeSet good = new TaskRangeSet();
-    TaskRangeSet bad = new TaskRangeSet();
-    tasks(row.get())
-        .forEach((state, runs) -> runs.runs().forEach((state == State.DONE ? good : bad)::add));
-    return new DependencyEnded(job, arrayOf(row.get()), good.runs(), bad.runs());
+    TaskRangeSet succeededTasks = new TaskRangeSet();
+    TaskRangeSet failedTasks = new TaskRangeSet();
+    tasksByState(row.get())
+        .forEach(
+            (state, ranges) ->
+                ranges.ranges().forEach((state == State.DONE ? succeededTasks : failedTasks)::add));
+    return new DependencyEnded(
+        job, arrayOf(row.get()), succeededTasks.ranges(), failedTasks.ranges());
   }
 
   /** Returns the tasks of a finished job, grouped by state. */
-  public Map<State, TaskRangeSet> tasks(JobView job) {
+  public Map<State, TaskRangeSet> tasksByState(JobView job) {
     Map<State, TaskRangeSet> tasks = new EnumMap<>(State.class);
     ArraySpec array = arrayOf(job);
     if (array == null || State.DONE == stateOf(job)) {
@@ -210,7 +221,7 @@ public final class JobHistory {
     for (int position = 0; position < array.size(); position++) {
       State state =
           find(id.process(array.indexAt(position))).map(JobHistory::stateOf).orElse(State.UNKNOWN);
-      tasks.computeIfAbsent(state, first -> new TaskRangeSet()).add(position);
+      tasks.computeIfAbsent(state, key -> new TaskRangeSet()).add(position);
     }
     return tasks;
   }

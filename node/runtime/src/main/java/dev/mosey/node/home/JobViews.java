@@ -37,14 +37,14 @@ import java.util.stream.Stream;
 
 /** Builds the API representation of jobs and tasks from the job records. */
 final class JobViews {
-  private static final double MILLIS = 1000.0;
+  private static final double MILLIS_PER_SECOND = 1000.0;
   private static final double MIB = 1 << 20;
 
   /**
    * The precedence of task states when deriving an array's state. Active states come before
    * terminal ones.
    */
-  private static final List<State> BY_WEIGHT =
+  private static final List<State> STATE_PRECEDENCE =
       List.of(
           State.RUNNING,
           State.MOVING,
@@ -75,7 +75,7 @@ final class JobViews {
 
   /** Derives the state of an array from the states of its tasks. */
   static State stateOf(Map<State, ? extends Number> states) {
-    for (State state : BY_WEIGHT) {
+    for (State state : STATE_PRECEDENCE) {
       if (states.containsKey(state)) {
         return state;
       }
@@ -88,76 +88,88 @@ final class JobViews {
     if (job.spec().array() == null) {
       return task(job, 0, view, now, reason);
     }
-    Map<State, Integer> states = view.states(job, now);
+    Map<State, Integer> states = view.countByState(job, now);
     Map<String, Long> counts = new TreeMap<>();
     states.forEach((state, count) -> counts.put(state.word(), count.longValue()));
     String id = home + "." + job.number();
     State state = stateOf(states);
-    Reason why = reason;
-    if (why == null) {
-      why = state == State.HELD ? job.holdReason() : state.isEnd() ? whyAll(job, null) : null;
+    Reason effectiveReason = reason;
+    if (effectiveReason == null) {
+      effectiveReason =
+          state == State.HELD
+              ? job.holdReason()
+              : state.isEnd() ? commonFailureReason(job, null) : null;
     }
-    return new Draft(job.spec())
-        .with(id, id, null)
-        .state(state.word(), why)
+    return new ViewBuilder(job.spec())
+        .ids(id, id, null)
+        .state(state.word(), effectiveReason)
         .priority(job.priority())
         .times(job.submittedAt(), 0, job.endedAt())
-        .expecting(view.expectedBytes(job))
-        .view(home, counts);
+        .expectedMemory(view.expectedMemoryBytes(job))
+        .build(home, counts);
   }
 
   /** Returns the view of one task. */
   JobView task(Job job, int position, BooksView view, ClockReading now, Reason reason) {
-    TaskState element = job.element(position);
-    RecordedExit ending = job.ending(position);
+    TaskState taskState = job.taskState(position);
+    RecordedExit recordedExit = job.exitOf(position);
     Report.Guest guest = view.guest(job, position);
-    Draft draft = draft(job, view.specOf(job, position), position).priority(job.priority());
-    Reason why = reason;
+    ViewBuilder builder =
+        newBuilder(job, view.specOf(job, position), position).priority(job.priority());
+    Reason effectiveReason = reason;
     State state = view.state(job, position, now);
-    if (why == null && element != null) {
-      why =
-          state == State.FROZEN && element.held() != null ? element.holdReason() : element.reason();
+    if (effectiveReason == null && taskState != null) {
+      effectiveReason =
+          state == State.FROZEN && taskState.held() != null
+              ? taskState.holdReason()
+              : taskState.reason();
     }
-    boolean rests = isForOwner(guest);
-    if (rests) {
-      why = InterruptionReasons.ownerActive(element.host().node());
+    boolean isSuspended = isSuspendedForOwner(guest);
+    if (isSuspended) {
+      effectiveReason = InterruptionReasons.ownerActive(taskState.host().node());
     }
-    if (ending != null && ending.exit() != null && ending.exit().cause() != null) {
-      why = ending.exit().reason();
+    if (recordedExit != null
+        && recordedExit.exit() != null
+        && recordedExit.exit().cause() != null) {
+      effectiveReason = recordedExit.exit().reason();
     }
-    draft.state(state.word(), why);
-    long started = element != null && element.isPlaced() ? element.sinceMillis() : 0;
-    long ended = 0;
-    if (ending != null) {
-      ended = element == null ? job.endedAt() : element.sinceMillis();
+    builder.state(state.word(), effectiveReason);
+    long startMillis = taskState != null && taskState.isPlaced() ? taskState.sinceMillis() : 0;
+    long endMillis = 0;
+    if (recordedExit != null) {
+      endMillis = taskState == null ? job.endedAt() : taskState.sinceMillis();
     }
-    draft.times(job.submittedAt(), started, ended).element(element).guest(guest);
-    draft.note(RecoveryNotes.of(job.spec(), element, guest));
-    if (ending != null) {
-      draft.ending(ending.exit(), ending.incarnation());
-    } else if (started > 0) {
-      draft.frozen = rests ? FrozenBy.OWNER.word() : draft.frozen;
-      long quiet = OutputInactivity.millis(guest, element.hostSinceMillis(), now.epochMillis());
+    builder.times(job.submittedAt(), startMillis, endMillis).taskState(taskState).guest(guest);
+    builder.note(RecoveryNotes.of(job.spec(), taskState, guest));
+    if (recordedExit != null) {
+      builder.exit(recordedExit.exit(), recordedExit.incarnation());
+    } else if (startMillis > 0) {
+      builder.frozenBy = isSuspended ? FrozenBy.OWNER.word() : builder.frozenBy;
+      long inactiveMillis =
+          OutputInactivity.inactiveMillis(guest, taskState.hostSinceMillis(), now.epochMillis());
       // The output of an attached program bypasses the home.
-      draft.quietSeconds = quiet == 0 || job.spec().attached() != null ? null : quiet / MILLIS;
-      draft.cantMove = cantMove(job.spec());
-      long recovery = view.recoveryMillisMost(job, position);
-      if (recovery > 0 && job.spec().restartsWhenLost()) {
-        draft.recoverySeconds = recovery / MILLIS;
+      builder.quietSeconds =
+          inactiveMillis == 0 || job.spec().attached() != null
+              ? null
+              : inactiveMillis / MILLIS_PER_SECOND;
+      builder.migrationBlocker = migrationBlocker(job.spec());
+      long recoveryMillis = view.recoveryMillisMax(job, position);
+      if (recoveryMillis > 0 && job.spec().restartsWhenLost()) {
+        builder.recoverySeconds = recoveryMillis / MILLIS_PER_SECOND;
       }
     }
-    return draft.view(home, null);
+    return builder.build(home, null);
   }
 
   /** True if the task is suspended because the owner of its host is active. */
-  private static boolean isForOwner(Report.Guest guest) {
+  private static boolean isSuspendedForOwner(Report.Guest guest) {
     return guest != null
         && guest.state() instanceof Report.GuestState.Running running
         && running.by() == FrozenBy.OWNER;
   }
 
   /** Returns why the job's spec prevents migration, or null if it does not. */
-  static String cantMove(JobSpec spec) {
+  static String migrationBlocker(JobSpec spec) {
     if (spec.attached() != null) {
       return JobView.ATTACHED;
     }
@@ -171,121 +183,124 @@ final class JobViews {
    * Returns the view of a finishing task for the history. An array task omits the fields that its
    * array's row holds.
    */
-  JobView ended(
-      Job job, int position, TaskState element, BooksEvent.Ended ended, Report.Guest guest) {
-    Draft draft = draft(job, job.spec(), position);
+  JobView finishedTask(
+      Job job, int position, TaskState taskState, BooksEvent.Ended event, Report.Guest guest) {
+    ViewBuilder builder = newBuilder(job, job.spec(), position);
     if (job.spec().array() == null) {
-      draft.priority(job.priority());
+      builder.priority(job.priority());
     } else {
-      draft.compact();
+      builder.compact();
     }
-    Reason why = ended.exit() == null ? null : ended.exit().reason();
-    return draft
-        .state(stateOf(ended.outcome()).word(), why)
-        .times(job.spec().array() == null ? job.submittedAt() : 0, ended.startedAt(), ended.at())
-        .element(element)
-        .host(ended.host())
+    Reason reason = event.exit() == null ? null : event.exit().reason();
+    return builder
+        .state(stateOf(event.outcome()).word(), reason)
+        .times(job.spec().array() == null ? job.submittedAt() : 0, event.startedAt(), event.at())
+        .taskState(taskState)
+        .host(event.host())
         .guest(guest)
         .rss(null)
-        .files(ended.files())
-        .note(RecoveryNotes.join(ExitNotes.of(ended), RecoveryNotes.of(job.spec(), element, guest)))
-        .ending(ended.exit(), ended.incarnation())
-        .view(home, null);
+        .files(event.files())
+        .note(
+            RecoveryNotes.join(ExitNotes.of(event), RecoveryNotes.of(job.spec(), taskState, guest)))
+        .exit(event.exit(), event.incarnation())
+        .build(home, null);
   }
 
   /** Returns the view of an array whose tasks have all finished. */
-  JobView endedArray(Job job, BooksEvent.Ended last, Map<String, Long> counts) {
+  JobView finishedArray(Job job, BooksEvent.Ended lastEvent, Map<String, Long> counts) {
     String id = home + "." + job.number();
     Map<State, Long> states = new TreeMap<>();
-    counts.forEach((word, count) -> states.put(State.of(word), count));
-    return new Draft(job.spec())
-        .with(id, id, null)
-        .state(stateOf(states).word(), whyAll(job, last))
+    counts.forEach((stateName, count) -> states.put(State.of(stateName), count));
+    return new ViewBuilder(job.spec())
+        .ids(id, id, null)
+        .state(stateOf(states).word(), commonFailureReason(job, lastEvent))
         .priority(job.priority())
-        .times(job.submittedAt(), 0, last.at())
+        .times(job.submittedAt(), 0, lastEvent.at())
         .note(RecoveryNotes.ofArray(id, job))
-        .view(home, counts);
+        .build(home, counts);
   }
 
   /**
    * Returns the reason shared by all unsuccessful tasks of an array, or null if the reasons differ.
    *
-   * @param last an exit event that is not yet applied to the job records, or null
+   * @param lastEvent an exit event that is not yet applied to the job records, or null
    */
-  private static Reason whyAll(Job job, BooksEvent.Ended last) {
+  private static Reason commonFailureReason(Job job, BooksEvent.Ended lastEvent) {
     Set<Reason> reasons = new HashSet<>();
     Stream.concat(
-            job.endings().keySet().stream(),
-            job.elements().stream().map(TaskState::ending).filter(Objects::nonNull))
-        .filter(ending -> ending.outcome() != Outcome.DONE)
-        .forEach(ending -> reasons.add(ending.exit() == null ? null : ending.exit().reason()));
-    if (last != null && last.outcome() != Outcome.DONE) {
-      reasons.add(last.exit() == null ? null : last.exit().reason());
+            job.tasksByExit().keySet().stream(),
+            job.taskStates().stream().map(TaskState::ending).filter(Objects::nonNull))
+        .filter(recordedExit -> recordedExit.outcome() != Outcome.DONE)
+        .forEach(
+            recordedExit ->
+                reasons.add(recordedExit.exit() == null ? null : recordedExit.exit().reason()));
+    if (lastEvent != null && lastEvent.outcome() != Outcome.DONE) {
+      reasons.add(lastEvent.exit() == null ? null : lastEvent.exit().reason());
     }
     return reasons.size() == 1 ? reasons.iterator().next() : null;
   }
 
   /** Combines the compact row of an array task with the shared fields of its array. */
-  static JobView merge(JobView element, JobView job) {
+  static JobView merge(JobView task, JobView job) {
     return new JobView(
-        element.id(),
-        element.job(),
-        element.task(),
+        task.id(),
+        task.job(),
+        task.task(),
         job.name(),
         job.kind(),
         job.command(),
-        element.state(),
-        element.reason(),
+        task.state(),
+        task.reason(),
         job.user(),
         job.priority(),
         job.resources(),
         job.home(),
-        element.host(),
-        element.incarnation(),
+        task.host(),
+        task.incarnation(),
         job.leaseSeconds(),
         job.submitted(),
-        element.started(),
-        element.ended(),
-        element.exit(),
-        element.restarts() == null ? Integer.valueOf(0) : element.restarts(),
-        element.cpuSeconds(),
-        element.rssBytes(),
+        task.started(),
+        task.ended(),
+        task.exit(),
+        task.restarts() == null ? Integer.valueOf(0) : task.restarts(),
+        task.cpuSeconds(),
+        task.rssBytes(),
         job.move(),
-        element.moves(),
+        task.moves(),
         null,
         null,
-        element.progress(),
+        task.progress(),
         job.cwd(),
         job.className(),
-        element.note(),
-        element.frozen(),
-        element.checkpoint(),
+        task.note(),
+        task.frozen(),
+        task.checkpoint(),
         job.where(),
-        element.cantMove(),
-        element.files(),
+        task.cantMove(),
+        task.files(),
         null,
-        element.recoverySeconds(),
+        task.recoverySeconds(),
         job.after(),
         null,
         job.out(),
-        element.quietSeconds(),
+        task.quietSeconds(),
         job.expectedMemoryMb(),
         job.timeLimitSeconds(),
         job.partition(),
-        element.attempts(),
+        task.attempts(),
         job.exports(),
-        element.cause());
+        task.cause());
   }
 
-  private Draft draft(Job job, JobSpec spec, int position) {
+  private ViewBuilder newBuilder(Job job, JobSpec spec, int position) {
     int index = job.indexOf(position);
     String jobId = home + "." + job.number();
     return index == ProcessId.SINGLE
-        ? new Draft(spec).with(jobId, jobId, null)
-        : new Draft(spec).with(jobId + "." + index, jobId, index);
+        ? new ViewBuilder(spec).ids(jobId, jobId, null)
+        : new ViewBuilder(spec).ids(jobId + "." + index, jobId, index);
   }
 
-  private static String word(Enum<?> value) {
+  private static String lowerCaseName(Enum<?> value) {
     return value == null ? null : value.name().toLowerCase(Locale.ROOT);
   }
 
@@ -294,37 +309,37 @@ final class JobViews {
   }
 
   private static JobView.Attempt attempt(TaskState.Attempt attempt) {
-    Long from = attempt.resumedFromMillis();
+    Long resumedFromMillis = attempt.resumedFromMillis();
     return new JobView.Attempt(
         attempt.host().value(),
         attempt.incarnation(),
         instant(attempt.startedAtMillis()),
         instant(attempt.endedAtMillis()),
         attempt.why(),
-        from == null ? null : instant(from),
-        from != null && from == 0 ? Boolean.TRUE : null,
+        resumedFromMillis == null ? null : instant(resumedFromMillis),
+        resumedFromMillis != null && resumedFromMillis == 0 ? Boolean.TRUE : null,
         attempt.cause());
   }
 
-  private static MoveView move(MoveRecord line) {
-    double pause = Math.max(0, line.atMillis() - line.pausedAtMillis()) / MILLIS;
+  private static MoveView move(MoveRecord move) {
+    double pauseSeconds = Math.max(0, move.atMillis() - move.pausedAtMillis()) / MILLIS_PER_SECOND;
     return new MoveView(
         null,
-        line.from().node().value(),
-        line.to().node().value(),
-        Instant.ofEpochMilli(line.atMillis()),
-        line.pausedAtMillis() <= 0 ? null : pause,
-        line.reason(),
-        line.gainSeconds(),
+        move.from().node().value(),
+        move.to().node().value(),
+        Instant.ofEpochMilli(move.atMillis()),
+        move.pausedAtMillis() <= 0 ? null : pauseSeconds,
+        move.reason(),
+        move.gainSeconds(),
         null,
         "moved",
         null);
   }
 
   /** Builds a {@link JobView}. */
-  private static final class Draft {
+  private static final class ViewBuilder {
     private final JobSpec spec;
-    private boolean whole = true;
+    private boolean hasJobFields = true;
     private String id;
     private String job;
     private Integer task;
@@ -333,9 +348,9 @@ final class JobViews {
     private Integer priority;
     private String host;
     private Integer incarnation;
-    private Instant submitted;
-    private Instant started;
-    private Instant ended;
+    private Instant submittedTime;
+    private Instant startTime;
+    private Instant endTime;
     private Exit exit;
     private Integer restarts;
     private Double cpuSeconds;
@@ -343,160 +358,164 @@ final class JobViews {
     private List<MoveView> moves;
     private List<JobView.Attempt> attempts;
     private String progress;
-    private String frozen;
+    private String frozenBy;
     private JobView.Checkpoint checkpoint;
-    private String cantMove;
+    private String migrationBlocker;
     private Double recoverySeconds;
     private Blob files;
     private String note;
     private Double quietSeconds;
     private Double expectedMemoryMb;
 
-    Draft(JobSpec spec) {
+    ViewBuilder(JobSpec spec) {
       this.spec = spec;
-      this.cantMove = spec.attached() == null ? null : JobView.ATTACHED;
+      this.migrationBlocker = spec.attached() == null ? null : JobView.ATTACHED;
     }
 
-    Draft with(String newId, String newJob, Integer newTask) {
+    ViewBuilder ids(String newId, String newJob, Integer newTask) {
       id = newId;
       job = newJob;
       task = newTask;
       return this;
     }
 
-    Draft compact() {
-      whole = false;
+    ViewBuilder compact() {
+      hasJobFields = false;
       return this;
     }
 
-    Draft state(String word, Reason why) {
-      state = word;
-      reason = why;
+    ViewBuilder state(String stateName, Reason newReason) {
+      state = stateName;
+      reason = newReason;
       return this;
     }
 
-    Draft priority(int value) {
+    ViewBuilder priority(int value) {
       priority = value;
       return this;
     }
 
-    Draft times(long submittedAt, long startedAt, long endedAt) {
-      submitted = instant(submittedAt);
-      started = instant(startedAt);
-      ended = instant(endedAt);
+    ViewBuilder times(long submittedAt, long startedAt, long endedAt) {
+      submittedTime = instant(submittedAt);
+      startTime = instant(startedAt);
+      endTime = instant(endedAt);
       return this;
     }
 
-    Draft element(TaskState element) {
-      if (element == null) {
-        restarts = whole ? 0 : null;
+    ViewBuilder taskState(TaskState taskState) {
+      if (taskState == null) {
+        restarts = hasJobFields ? 0 : null;
         return this;
       }
-      incarnation = element.incarnation();
-      restarts = whole || element.restarts() > 0 ? element.restarts() : null;
-      moves = element.moves().stream().map(JobViews::move).toList();
-      attempts = element.attempts().stream().map(JobViews::attempt).toList();
-      boolean is = state.equals(State.FROZEN.word());
-      frozen = is && element.frozen() != null ? element.frozen().word() : null;
-      Image kept = element.checkpoint();
+      incarnation = taskState.incarnation();
+      restarts = hasJobFields || taskState.restarts() > 0 ? taskState.restarts() : null;
+      moves = taskState.moves().stream().map(JobViews::move).toList();
+      attempts = taskState.attempts().stream().map(JobViews::attempt).toList();
+      boolean isFrozen = state.equals(State.FROZEN.word());
+      frozenBy = isFrozen && taskState.frozen() != null ? taskState.frozen().word() : null;
+      Image image = taskState.checkpoint();
       checkpoint =
-          kept == null
+          image == null
               ? null
               : new JobView.Checkpoint(
-                  Instant.ofEpochMilli(kept.takenAtMillis()), kept.blob().bytes());
-      return element.phase() == TaskState.Phase.WAITING ? this : host(element.host());
+                  Instant.ofEpochMilli(image.takenAtMillis()), image.blob().bytes());
+      return taskState.phase() == TaskState.Phase.WAITING ? this : host(taskState.host());
     }
 
-    Draft expecting(long bytes) {
+    ViewBuilder expectedMemory(long bytes) {
       expectedMemoryMb = bytes == 0 ? null : Math.ceil(bytes / MIB);
       return this;
     }
 
-    Draft host(HostId id) {
+    ViewBuilder host(HostId id) {
       if (id != null) {
         host = id.node().value();
       }
       return this;
     }
 
-    Draft guest(Report.Guest guest) {
+    ViewBuilder guest(Report.Guest guest) {
       if (guest != null) {
-        cpuSeconds = guest.cpuMillis() / MILLIS;
+        cpuSeconds = guest.cpuMillis() / MILLIS_PER_SECOND;
         rssBytes = guest.rssBytes();
         progress = guest.progress();
       }
       return this;
     }
 
-    Draft rss(Long bytes) {
+    ViewBuilder rss(Long bytes) {
       rssBytes = bytes;
       return this;
     }
 
-    Draft files(Blob left) {
-      files = left;
+    ViewBuilder files(Blob resultFiles) {
+      files = resultFiles;
       return this;
     }
 
-    Draft note(String line) {
-      note = line;
+    ViewBuilder note(String text) {
+      note = text;
       return this;
     }
 
-    Draft ending(Exit how, int last) {
-      exit = how;
-      incarnation = last == 0 ? null : Integer.valueOf(last);
+    ViewBuilder exit(Exit taskExit, int lastIncarnation) {
+      exit = taskExit;
+      incarnation = lastIncarnation == 0 ? null : Integer.valueOf(lastIncarnation);
       return this;
     }
 
-    JobView view(NodeName home, Map<String, Long> tasks) {
+    JobView build(NodeName home, Map<String, Long> tasks) {
       return new JobView(
           id,
           job,
           task,
-          whole ? spec.name() : null,
-          whole ? word(spec.kind() == null ? Kind.COMMAND : spec.kind()) : null,
-          whole ? spec.command() : null,
+          hasJobFields ? spec.name() : null,
+          hasJobFields ? lowerCaseName(spec.kind() == null ? Kind.COMMAND : spec.kind()) : null,
+          hasJobFields ? spec.command() : null,
           state,
           Reason.textOf(reason),
-          whole ? spec.user() : null,
+          hasJobFields ? spec.user() : null,
           priority,
-          whole ? spec.resources().withoutLabels().amounts() : null,
-          whole ? home.value() : null,
+          hasJobFields ? spec.resources().withoutLabels().amounts() : null,
+          hasJobFields ? home.value() : null,
           host,
           incarnation,
-          whole ? Double.valueOf(spec.leaseMillis() / MILLIS) : null,
-          submitted,
-          started,
-          ended,
+          hasJobFields ? Double.valueOf(spec.leaseMillis() / MILLIS_PER_SECOND) : null,
+          submittedTime,
+          startTime,
+          endTime,
           exit,
           restarts,
           cpuSeconds,
           rssBytes,
-          whole ? word(spec.move() == null ? MoveMode.NEVER : spec.move()) : null,
+          hasJobFields ? lowerCaseName(spec.move() == null ? MoveMode.NEVER : spec.move()) : null,
           moves,
-          whole && spec.array() != null && task == null ? spec.array().toString() : null,
+          hasJobFields && spec.array() != null && task == null ? spec.array().toString() : null,
           tasks,
           progress,
-          whole ? spec.cwd() : null,
-          whole ? spec.className() : null,
+          hasJobFields ? spec.cwd() : null,
+          hasJobFields ? spec.className() : null,
           note,
-          frozen,
+          frozenBy,
           checkpoint,
-          whole ? spec.resources().labels() : null,
-          cantMove,
+          hasJobFields ? spec.resources().labels() : null,
+          migrationBlocker,
           files,
-          whole && task == null ? spec.notice() : null,
+          hasJobFields && task == null ? spec.notice() : null,
           recoverySeconds,
-          whole ? spec.after().stream().map(each -> each.job().toString()).toList() : null,
+          hasJobFields
+              ? spec.after().stream().map(dependency -> dependency.job().toString()).toList()
+              : null,
           null,
-          whole && spec.staging() != null ? spec.staging().out() : null,
+          hasJobFields && spec.staging() != null ? spec.staging().out() : null,
           quietSeconds,
           expectedMemoryMb,
-          whole && spec.timeLimitMillis() > 0 ? spec.timeLimitMillis() / MILLIS : null,
-          whole && spec.slurm() != null ? spec.slurm().partition() : null,
+          hasJobFields && spec.timeLimitMillis() > 0
+              ? spec.timeLimitMillis() / MILLIS_PER_SECOND
+              : null,
+          hasJobFields && spec.slurm() != null ? spec.slurm().partition() : null,
           attempts,
-          whole && spec.exports() != null ? spec.exports().directories() : null,
+          hasJobFields && spec.exports() != null ? spec.exports().directories() : null,
           Reason.causeOf(reason));
     }
   }

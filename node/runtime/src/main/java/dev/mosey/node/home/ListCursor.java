@@ -6,19 +6,19 @@ import dev.mosey.policy.home.ListSortKey;
 /**
  * A position in a job listing. Its string form is the pagination cursor.
  *
- * @param waits 0 for running jobs, 1 for pending jobs
+ * @param stateGroup 0 for running jobs, 1 for pending jobs
  * @param priority lower values sort first
  * @param share always 0; older versions stored the user's fair-share usage here
  * @param rank lower values sort first
  * @param job the job number
  * @param position the task's position in the array, or -1
  */
-record ListCursor(int waits, int priority, double share, long rank, long job, int position)
+record ListCursor(int stateGroup, int priority, double share, long rank, long job, int position)
     implements ListSortKey {
-  private static final int PARTS = 6;
+  private static final int FIELD_COUNT = 6;
 
-  static ListCursor of(Job job, boolean newest) {
-    if (newest) {
+  static ListCursor of(Job job, boolean newestFirst) {
+    if (newestFirst) {
       return new ListCursor(0, 0, 0, -job.number(), job.number(), -1);
     }
     if (job.isRunning()) {
@@ -27,8 +27,8 @@ record ListCursor(int waits, int priority, double share, long rank, long job, in
     return new ListCursor(1, job.priority(), 0, job.rank(), job.number(), -1);
   }
 
-  ListCursor at(int newPosition) {
-    return new ListCursor(waits, priority, share, rank, job, newPosition);
+  ListCursor withPosition(int newPosition) {
+    return new ListCursor(stateGroup, priority, share, rank, job, newPosition);
   }
 
   /** True if the page ended within the tasks of an array. */
@@ -38,7 +38,7 @@ record ListCursor(int waits, int priority, double share, long rank, long job, in
 
   @Override
   public boolean isRunning() {
-    return waits == 0;
+    return stateGroup == 0;
   }
 
   @Override
@@ -54,7 +54,7 @@ record ListCursor(int waits, int priority, double share, long rank, long job, in
   static ListCursor parse(String text) {
     String[] parts = text.split("_", -1);
     try {
-      if (parts.length == PARTS) {
+      if (parts.length == FIELD_COUNT) {
         return new ListCursor(
             Integer.parseInt(parts[0]),
             Integer.parseInt(parts[1]),
@@ -63,7 +63,7 @@ record ListCursor(int waits, int priority, double share, long rank, long job, in
             Long.parseLong(parts[4]),
             Integer.parseInt(parts[5]));
       }
-    } catch (NumberFormatException malformed) {
+    } catch (NumberFormatException e) {
       // Reported below.
     }
     throw new IllegalArgumentException("invalid list cursor '" + text + "'");
@@ -71,7 +71,7 @@ record ListCursor(int waits, int priority, double share, long rank, long job, in
 
   @Override
   public String toString() {
-    return waits
+    return stateGroup
         + "_"
         + priority
         + "_"

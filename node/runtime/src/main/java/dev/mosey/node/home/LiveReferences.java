@@ -13,25 +13,26 @@ import java.util.Set;
  *
  * @param blobs the hashes of the blobs that the job records and unwritten history rows refer to
  * @param jobs the numbers of the jobs that are in the job records or have unwritten history rows
- * @param begun the started but unfinished tasks, whose output may still be appended to
+ * @param startedTasks the started but unfinished tasks, whose output may still be appended to
  * @param newestJob the highest job number assigned so far; later jobs are not covered
  */
-record LiveReferences(Set<String> blobs, Set<Long> jobs, Set<ProcessId> begun, long newestJob) {
+record LiveReferences(
+    Set<String> blobs, Set<Long> jobs, Set<ProcessId> startedTasks, long newestJob) {
   /** Collects the references of the current state. */
   static LiveReferences of(PersistentHomeState state) {
     Set<String> blobs = new HashSet<>();
-    state.books().blobsNeeded().forEach(blob -> blobs.add(blob.sha256()));
+    state.books().referencedBlobs().forEach(blob -> blobs.add(blob.sha256()));
     Set<Long> jobs = new HashSet<>();
-    Set<ProcessId> begun = new HashSet<>();
+    Set<ProcessId> startedTasks = new HashSet<>();
     for (Job job : state.books().jobs()) {
       jobs.add(job.number());
-      for (TaskState element : job.elements()) {
-        if (element.ending() == null) {
-          begun.add(state.books().processOf(new TaskKey(job.number(), element.position())));
+      for (TaskState task : job.taskStates()) {
+        if (task.ending() == null) {
+          startedTasks.add(state.books().processOf(new TaskKey(job.number(), task.position())));
         }
       }
     }
-    for (List<HistoryRow> rows : state.unprojected().values()) {
+    for (List<HistoryRow> rows : state.unprojectedRows().values()) {
       for (HistoryRow row : rows) {
         jobs.add(row.id().job());
         if (row.view().files() != null) {
@@ -42,6 +43,6 @@ record LiveReferences(Set<String> blobs, Set<Long> jobs, Set<ProcessId> begun, l
         }
       }
     }
-    return new LiveReferences(blobs, jobs, begun, state.books().nextJob() - 1);
+    return new LiveReferences(blobs, jobs, startedTasks, state.books().nextJob() - 1);
   }
 }

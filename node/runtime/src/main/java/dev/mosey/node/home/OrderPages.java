@@ -20,7 +20,7 @@ final class OrderPages {
   private static final int ORDER_BYTES = 160;
   private static final int IMAGE_BYTES = 320;
   private static final int SPEC_BYTES = 900;
-  private static final int WORD_BYTES = 8;
+  private static final int VALUE_OVERHEAD_BYTES = 8;
 
   /** UTF-8 needs at most three bytes for one char of a Java string. */
   private static final int CHAR_BYTES_MAX = 3;
@@ -28,11 +28,11 @@ final class OrderPages {
   private OrderPages() {}
 
   /**
-   * Splits the orders into pages, numbered in order by {@code numbers}.
+   * Splits the orders into pages, numbered in order by {@code sequenceNumbers}.
    *
    * @param bytesMax the maximum estimated size of a page; actual sizes are smaller
    */
-  static List<Orders> of(Orders orders, int bytesMax, LongSupplier numbers) {
+  static List<Orders> split(Orders orders, int bytesMax, LongSupplier sequenceNumbers) {
     List<Orders> pages = new ArrayList<>();
     List<Order> page = new ArrayList<>();
     Map<Long, JobSpec> specs = new HashMap<>();
@@ -40,82 +40,89 @@ final class OrderPages {
     for (Order order : orders.orders()) {
       long job = order.id().job();
       JobSpec spec = order instanceof Order.Start ? orders.specs().get(job) : null;
-      int more = bytes(order) + (spec == null || specs.containsKey(job) ? 0 : bytes(spec));
-      if (bytes + more > bytesMax && !page.isEmpty()) {
-        pages.add(page(orders, numbers, page, specs));
+      int orderBytes =
+          estimateBytes(order) + (spec == null || specs.containsKey(job) ? 0 : estimateBytes(spec));
+      if (bytes + orderBytes > bytesMax && !page.isEmpty()) {
+        pages.add(newPage(orders, sequenceNumbers, page, specs));
         page.clear();
         specs.clear();
         bytes = 0;
-        more = bytes(order) + (spec == null ? 0 : bytes(spec));
+        orderBytes = estimateBytes(order) + (spec == null ? 0 : estimateBytes(spec));
       }
       page.add(order);
       if (spec != null) {
         specs.put(job, spec);
       }
-      bytes += more;
+      bytes += orderBytes;
     }
     if (!page.isEmpty() || pages.isEmpty()) {
-      pages.add(page(orders, numbers, page, specs));
+      pages.add(newPage(orders, sequenceNumbers, page, specs));
     }
     return pages;
   }
 
-  private static Orders page(
-      Orders all, LongSupplier numbers, List<Order> orders, Map<Long, JobSpec> specs) {
-    return new Orders(all.books(), numbers.getAsLong(), all.to(), all.answers(), orders, specs);
+  private static Orders newPage(
+      Orders original, LongSupplier sequenceNumbers, List<Order> orders, Map<Long, JobSpec> specs) {
+    return new Orders(
+        original.books(),
+        sequenceNumbers.getAsLong(),
+        original.to(),
+        original.answers(),
+        orders,
+        specs);
   }
 
-  private static int bytes(Order order) {
+  private static int estimateBytes(Order order) {
     return switch (order) {
       case Order.Start start ->
-          ORDER_BYTES + (start.image() == null ? 0 : IMAGE_BYTES) + text(start.entry());
-      case Order.Stop stop -> ORDER_BYTES + text(stop.why());
-      case Order.MoveAborted aborted -> ORDER_BYTES + text(aborted.why());
-      case Order.PleaseMove move -> ORDER_BYTES + text(move.reason());
-      case Order.Signal signal -> ORDER_BYTES + text(signal.request());
+          ORDER_BYTES + (start.image() == null ? 0 : IMAGE_BYTES) + textBytes(start.entry());
+      case Order.Stop stop -> ORDER_BYTES + textBytes(stop.why());
+      case Order.MoveAborted aborted -> ORDER_BYTES + textBytes(aborted.why());
+      case Order.PleaseMove move -> ORDER_BYTES + textBytes(move.reason());
+      case Order.Signal signal -> ORDER_BYTES + textBytes(signal.request());
       case Order.Renew renew -> ORDER_BYTES;
       case Order.Moved moved -> ORDER_BYTES;
       case Order.Drop drop -> ORDER_BYTES;
       case Order.Freeze freeze -> ORDER_BYTES;
-      case Order.Save save -> ORDER_BYTES + text(save.request());
+      case Order.Save save -> ORDER_BYTES + textBytes(save.request());
     };
   }
 
-  private static int bytes(JobSpec spec) {
+  private static int estimateBytes(JobSpec spec) {
     int bytes =
         SPEC_BYTES
-            + text(spec.name())
-            + text(spec.user())
-            + text(spec.cwd())
-            + text(spec.stdoutFile())
-            + text(spec.stderrFile())
-            + text(spec.className())
-            + text(spec.notice())
-            + blob(spec.entries());
+            + textBytes(spec.name())
+            + textBytes(spec.user())
+            + textBytes(spec.cwd())
+            + textBytes(spec.stdoutFile())
+            + textBytes(spec.stderrFile())
+            + textBytes(spec.className())
+            + textBytes(spec.notice())
+            + blobBytes(spec.entries());
     for (Blob blob : spec.blobs()) {
-      bytes += blob(blob);
+      bytes += blobBytes(blob);
     }
-    for (String word : spec.command()) {
-      bytes += text(word);
+    for (String argument : spec.command()) {
+      bytes += textBytes(argument);
     }
     for (String pattern : spec.staging() == null ? List.<String>of() : spec.staging().out()) {
-      bytes += text(pattern);
+      bytes += textBytes(pattern);
     }
     for (String resource : spec.resources().amounts().keySet()) {
-      bytes += text(resource) + WORD_BYTES;
+      bytes += textBytes(resource) + VALUE_OVERHEAD_BYTES;
     }
     if (spec.origin() != null) {
       bytes += Json.bytes(spec.origin()).length;
     }
-    int named = spec.on().size() + spec.not().size() + spec.after().size();
-    return bytes + named * ORDER_BYTES;
+    int referenceCount = spec.on().size() + spec.not().size() + spec.after().size();
+    return bytes + referenceCount * ORDER_BYTES;
   }
 
-  private static int blob(Blob blob) {
+  private static int blobBytes(Blob blob) {
     return blob == null ? 0 : ORDER_BYTES;
   }
 
-  private static int text(String text) {
-    return text == null ? 0 : WORD_BYTES + text.length() * CHAR_BYTES_MAX;
+  private static int textBytes(String text) {
+    return text == null ? 0 : VALUE_OVERHEAD_BYTES + text.length() * CHAR_BYTES_MAX;
   }
 }

@@ -46,10 +46,10 @@ import org.slf4j.LoggerFactory;
 final class OutputCopies {
   private static final Logger LOG = LoggerFactory.getLogger(OutputCopies.class);
   private static final int CHUNK_BYTES = 1 << 20;
-  private static final Path NOTHING = Path.of("/dev/null");
+  private static final Path DEV_NULL = Path.of("/dev/null");
 
   /** The mode bits of a directory such as /tmp. */
-  private static final int STICKY_FOR_ALL = 01002;
+  private static final int STICKY_WORLD_WRITABLE = 01002;
 
   /** The same limit as in Linux. */
   private static final int LINKS_MAX = 40;
@@ -59,7 +59,7 @@ final class OutputCopies {
   private final Users users;
 
   /** The first task note of each array that has not finished yet. */
-  private final Map<JobId, String> ofArrays = new HashMap<>();
+  private final Map<JobId, String> firstNoteByArray = new HashMap<>();
 
   /**
    * The output and result files of a task, with their destinations.
@@ -67,16 +67,16 @@ final class OutputCopies {
    * @param user the owner of the task
    * @param stdoutFile the destination of stdout, or null
    * @param stderrFile the destination of stderr, or null
-   * @param filesTo the destination directory for result files
+   * @param resultDirectory the destination directory for result files
    * @param files the image of the result files, or null
    * @param env the submission environment, which holds the umask; may be null
    */
-  record Wanted(
+  record CopyRequest(
       ProcessId id,
       String user,
       String stdoutFile,
       String stderrFile,
-      String filesTo,
+      String resultDirectory,
       Blob files,
       Blob env) {}
 
@@ -84,11 +84,11 @@ final class OutputCopies {
    * The outcome of a copy.
    *
    * @param failure the error message, or null on success
-   * @param files true if the result files were delivered
+   * @param filesDelivered true if the result files were delivered
    */
-  record Copied(String failure, boolean files) {
-    Copied and(String other) {
-      return new Copied(joined(other, failure), files);
+  record CopyResult(String failure, boolean filesDelivered) {
+    CopyResult withFailure(String earlierFailure) {
+      return new CopyResult(joinNotes(earlierFailure, failure), filesDelivered);
     }
   }
 
@@ -106,14 +106,14 @@ final class OutputCopies {
    */
   HistoryRow copy(HistoryRow row) {
     if (row.view().tasks() != null) {
-      String ofElements = ofArrays.remove(row.id().jobId());
-      return row.left(
-          ofElements == null ? row.view().note() : ofElements, null, row.view().notice());
+      String firstTaskNote = firstNoteByArray.remove(row.id().jobId());
+      return row.withPending(
+          firstTaskNote == null ? row.view().note() : firstTaskNote, null, row.view().notice());
     }
     Blob files = row.filesTo() == null ? null : row.view().files();
-    Copied copied =
+    CopyResult result =
         copy(
-            new Wanted(
+            new CopyRequest(
                 row.id(),
                 row.view().user(),
                 row.stdoutFile(),
@@ -121,84 +121,91 @@ final class OutputCopies {
                 row.filesTo(),
                 files,
                 row.env()));
-    String note = joined(joined(row.view().note(), copied.failure), lost(row));
+    String note = joinNotes(joinNotes(row.view().note(), result.failure), truncationNote(row));
     if (note != null && row.id().isElement()) {
-      ofArrays.putIfAbsent(row.id().jobId(), "task " + row.id() + ": " + note);
+      firstNoteByArray.putIfAbsent(row.id().jobId(), "task " + row.id() + ": " + note);
     }
     // Undelivered result files are kept for the user to fetch.
-    return row.left(note, copied.files ? null : row.view().files(), row.view().notice());
+    return row.withPending(
+        note, result.filesDelivered ? null : row.view().files(), row.view().notice());
   }
 
   /** Copies the output and result files of a task. Thread-safe. */
-  Copied copy(Wanted wanted) {
-    String streams = copyStreams(wanted);
-    String files = wanted.files == null ? null : unpackFiles(wanted);
-    return new Copied(joined(streams, files), wanted.files != null && files == null);
+  CopyResult copy(CopyRequest request) {
+    String streamsError = copyStreams(request);
+    String filesError = request.files == null ? null : unpackFiles(request);
+    return new CopyResult(
+        joinNotes(streamsError, filesError), request.files != null && filesError == null);
   }
 
-  private static String joined(String one, String other) {
-    return one == null ? other : other == null ? one : one + "; " + other;
+  private static String joinNotes(String first, String second) {
+    return first == null ? second : second == null ? first : first + "; " + second;
   }
 
   /** Returns a note if a stream without a destination file was truncated, or else null. */
-  private String lost(HistoryRow row) {
-    boolean stdout = isCut(row.id(), OutputStore.STDOUT) && row.stdoutFile() == null;
-    boolean stderr = isCut(row.id(), OutputStore.STDERR) && row.stderrFile() == null;
-    return stdout || stderr
-        ? (stdout && stderr ? "stdout and stderr were" : stdout ? "stdout was" : "stderr was")
+  private String truncationNote(HistoryRow row) {
+    boolean isStdoutTruncated =
+        isTruncated(row.id(), OutputStore.STDOUT) && row.stdoutFile() == null;
+    boolean isStderrTruncated =
+        isTruncated(row.id(), OutputStore.STDERR) && row.stderrFile() == null;
+    return isStdoutTruncated || isStderrTruncated
+        ? (isStdoutTruncated && isStderrTruncated
+                ? "stdout and stderr were"
+                : isStdoutTruncated ? "stdout was" : "stderr was")
             + " truncated; use --stdout and --stderr to write the complete output to files"
         : null;
   }
 
-  private boolean isCut(ProcessId id, int stream) {
+  private boolean isTruncated(ProcessId id, int stream) {
     return output.state(id, stream).truncated();
   }
 
   /** Returns null on success, or else the error message. */
-  private String unpackFiles(Wanted row) {
-    Path directory = Path.of(row.filesTo());
-    try (InputStream image = blobs.open(row.files().sha256())) {
-      users.run(
-          row.user(),
+  private String unpackFiles(CopyRequest request) {
+    Path directory = Path.of(request.resultDirectory());
+    try (InputStream image = blobs.open(request.files().sha256())) {
+      users.runAs(
+          request.user(),
           () -> {
             if (!Files.isDirectory(directory)) {
-              throw new NoSuchFileException(row.filesTo());
+              throw new NoSuchFileException(request.resultDirectory());
             }
-            DirectoryImage.unpackOver(image, directory, row.id().toString());
+            DirectoryImage.unpackOver(image, directory, request.id().toString());
           });
       return null;
     } catch (IOException | RuntimeException e) {
-      LOG.warn("event=files-not-copied id={} to={} why=\"{}\"", row.id(), directory, e.toString());
+      LOG.warn(
+          "event=files-not-copied id={} to={} why=\"{}\"", request.id(), directory, e.toString());
       return "cannot copy the result files to "
           + directory
           + ": "
-          + which(directory, e)
+          + failedFilePrefix(directory, e)
           + reason(e)
           + "; run 'mosq logs "
-          + row.id()
+          + request.id()
           + " --to DIR' to fetch them";
     }
   }
 
   /** Returns a message prefix that names the file that failed, if the exception identifies one. */
-  private static String which(Path directory, Exception failure) {
-    return failure instanceof FileSystemException one && one.getOtherFile() != null
-        ? directory.relativize(Path.of(one.getOtherFile())) + ": "
+  private static String failedFilePrefix(Path directory, Exception failure) {
+    return failure instanceof FileSystemException fileError && fileError.getOtherFile() != null
+        ? directory.relativize(Path.of(fileError.getOtherFile())) + ": "
         : "";
   }
 
-  private String copyStreams(Wanted row) {
-    String stdout = nameOf(row.stdoutFile(), row.id());
-    String stderr = nameOf(row.stderrFile(), row.id());
+  private String copyStreams(CopyRequest request) {
+    String stdout = expandFileName(request.stdoutFile(), request.id());
+    String stderr = expandFileName(request.stderrFile(), request.id());
     List<String> failures = new ArrayList<>();
     if (stdout != null && stdout.equals(stderr)) {
-      write(row, stdout, failures, OutputStore.STDOUT, OutputStore.STDERR);
+      write(request, stdout, failures, OutputStore.STDOUT, OutputStore.STDERR);
     } else {
       if (stdout != null) {
-        write(row, stdout, failures, OutputStore.STDOUT);
+        write(request, stdout, failures, OutputStore.STDOUT);
       }
       if (stderr != null) {
-        write(row, stderr, failures, OutputStore.STDERR);
+        write(request, stderr, failures, OutputStore.STDERR);
       }
     }
     return failures.isEmpty()
@@ -206,7 +213,7 @@ final class OutputCopies {
         : "cannot copy the output to " + String.join("; cannot copy to ", failures);
   }
 
-  static String nameOf(String pattern, ProcessId id) {
+  static String expandFileName(String pattern, ProcessId id) {
     if (pattern == null || pattern.isEmpty()) {
       return null;
     }
@@ -215,22 +222,24 @@ final class OutputCopies {
     return id.isElement() && !pattern.contains("%t") ? name + "." + index : name;
   }
 
-  private void write(Wanted row, String name, List<String> failures, int... streams) {
-    ProcessId id = row.id();
-    String user = row.user();
+  private void write(CopyRequest request, String name, List<String> failures, int... streams) {
+    ProcessId id = request.id();
+    String user = request.user();
     try {
-      Integer umask = umask(row.env());
-      Place place = users.as(user, () -> place(user, Path.of(name), id, umask));
-      if (place == null) {
+      Integer umask = umask(request.env());
+      Destination destination =
+          users.callAs(user, () -> resolveDestination(user, Path.of(name), id, umask));
+      if (destination == null) {
         return;
       }
-      try (OutputStream out = users.writing(user, users.as(user, () -> opened(place)))) {
-        pour(id, out, streams);
+      try (OutputStream out =
+          users.wrapOutput(user, users.callAs(user, () -> openTempFile(destination)))) {
+        writeStreams(id, out, streams);
       } catch (IOException | StoreException e) {
-        users.as(user, () -> Files.deleteIfExists(place.part));
+        users.callAs(user, () -> Files.deleteIfExists(destination.tempFile));
         throw e;
       }
-      users.run(user, () -> finish(place));
+      users.runAs(user, () -> moveIntoPlace(destination));
     } catch (IOException | StoreException | IllegalArgumentException e) {
       LOG.warn("event=output-not-copied process={} to={} why=\"{}\"", id, name, e.toString());
       failures.add(name + ": " + reason(e));
@@ -241,43 +250,45 @@ final class OutputCopies {
    * The destination of a copy.
    *
    * @param target the final path
-   * @param part the temporary file, which is renamed so that readers never see partial content
+   * @param tempFile the temporary file, which is renamed so that readers never see partial content
    * @param mode the file mode, or null for the daemon's default
    */
-  private record Place(Path target, Path part, Integer mode) {}
+  private record Destination(Path target, Path tempFile, Integer mode) {}
 
   /** Returns null if the name resolves to /dev/null. */
-  private Place place(String user, Path name, ProcessId id, Integer umask) throws IOException {
-    Path target = file(user, name);
-    return target.equals(NOTHING)
+  private Destination resolveDestination(String user, Path name, ProcessId id, Integer umask)
+      throws IOException {
+    Path target = resolveFile(user, name);
+    return target.equals(DEV_NULL)
         ? null
-        : new Place(
+        : new Destination(
             target,
             target.resolveSibling("." + target.getFileName() + "." + id + ".part"),
             modeOf(target, umask));
   }
 
-  private static OutputStream opened(Place place) throws IOException {
-    Files.deleteIfExists(place.part);
+  private static OutputStream openTempFile(Destination destination) throws IOException {
+    Files.deleteIfExists(destination.tempFile);
     // Keep the file private until its final mode is set.
-    String first = place.mode == null ? "rw-rw-rw-" : "rw-------";
+    String initialPermissions = destination.mode == null ? "rw-rw-rw-" : "rw-------";
     Files.createFile(
-        place.part, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString(first)));
-    return Files.newOutputStream(place.part, StandardOpenOption.WRITE);
+        destination.tempFile,
+        PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString(initialPermissions)));
+    return Files.newOutputStream(destination.tempFile, StandardOpenOption.WRITE);
   }
 
-  private static void finish(Place place) throws IOException {
+  private static void moveIntoPlace(Destination destination) throws IOException {
     try {
-      if (place.mode != null) {
-        Files.setAttribute(place.part, "unix:mode", place.mode);
+      if (destination.mode != null) {
+        Files.setAttribute(destination.tempFile, "unix:mode", destination.mode);
       }
       Files.move(
-          place.part,
-          place.target,
+          destination.tempFile,
+          destination.target,
           StandardCopyOption.ATOMIC_MOVE,
           StandardCopyOption.REPLACE_EXISTING);
     } catch (IOException e) {
-      Files.deleteIfExists(place.part);
+      Files.deleteIfExists(destination.tempFile);
       throw e;
     }
   }
@@ -286,12 +297,12 @@ final class OutputCopies {
    * Resolves the name to a regular file, a nonexistent path or /dev/null, and rejects anything
    * else.
    */
-  private Path file(String user, Path name) throws IOException {
-    Path target = followed(user, name);
-    if (isThere(target) && !Files.isRegularFile(target) && !target.equals(NOTHING)) {
+  private Path resolveFile(String user, Path name) throws IOException {
+    Path target = followLinks(user, name);
+    if (exists(target) && !Files.isRegularFile(target) && !target.equals(DEV_NULL)) {
       // A pipe without a reader would block history writes for all users.
-      String what = Files.isDirectory(target) ? "is a directory" : "not a regular file";
-      throw new FileSystemException(name.toString(), null, what);
+      String problem = Files.isDirectory(target) ? "is a directory" : "not a regular file";
+      throw new FileSystemException(name.toString(), null, problem);
     }
     return target;
   }
@@ -300,33 +311,34 @@ final class OutputCopies {
    * Checks existence as the job's user. The usual access(2) check would use the daemon's
    * credentials.
    */
-  private static boolean isThere(Path file) throws IOException {
+  private static boolean exists(Path file) throws IOException {
     try {
       Files.readAttributes(file, BasicFileAttributes.class);
       return true;
-    } catch (NoSuchFileException none) {
+    } catch (NoSuchFileException e) {
       return false;
     }
   }
 
   /**
    * Opens a file for writing in place, so that readers see it grow. Returns null for /dev/null.
-   * Writes must go through {@link Users#as}.
+   * Writes must go through {@link Users#callAs}.
    *
-   * @param how options in addition to CREATE and WRITE
+   * @param extraOptions options in addition to CREATE and WRITE
    */
-  FileChannel inPlace(String user, Path name, Blob env, OpenOption... how) throws IOException {
+  FileChannel openInPlace(String user, Path name, Blob env, OpenOption... extraOptions)
+      throws IOException {
     Integer umask = umask(env);
-    Set<OpenOption> options = new HashSet<>(List.of(how));
+    Set<OpenOption> options = new HashSet<>(List.of(extraOptions));
     options.addAll(List.of(StandardOpenOption.CREATE, StandardOpenOption.WRITE));
-    return users.as(
+    return users.callAs(
         user,
         () -> {
-          Path target = file(user, name);
-          if (target.equals(NOTHING)) {
+          Path target = resolveFile(user, name);
+          if (target.equals(DEV_NULL)) {
             return null;
           }
-          Integer mode = isThere(target) ? null : modeOf(target, umask);
+          Integer mode = exists(target) ? null : modeOf(target, umask);
           FileChannel file = FileChannel.open(target, options);
           if (mode != null) {
             Files.setAttribute(target, "unix:mode", mode);
@@ -336,13 +348,13 @@ final class OutputCopies {
   }
 
   /** Follows symbolic links. The final target need not exist. */
-  private Path followed(String user, Path name) throws IOException {
+  private Path followLinks(String user, Path name) throws IOException {
     Path file = name;
     for (int links = 0; Files.isSymbolicLink(file); links++) {
       if (links == LINKS_MAX) {
         throw new FileSystemException(name.toString(), null, "too many levels of symbolic links");
       }
-      if (isPlanted(user, file)) {
+      if (isUntrustedLink(user, file)) {
         throw new FileSystemException(
             name.toString(), null, "refusing to follow another user's symbolic link");
       }
@@ -352,18 +364,18 @@ final class OutputCopies {
   }
 
   /** Applies the kernel's protected_symlinks rule, which a rename would bypass. */
-  private boolean isPlanted(String user, Path link) throws IOException {
+  private boolean isUntrustedLink(String user, Path link) throws IOException {
     Path directory = link.toAbsolutePath().getParent();
     int mode = (int) Files.getAttribute(directory, "unix:mode");
     Object owner = Files.getAttribute(link, "unix:uid", LinkOption.NOFOLLOW_LINKS);
     Account account = users.account(user);
-    Object own =
+    Object userId =
         account == null
             ? Files.getAttribute(Path.of("/proc/self"), "unix:uid")
-            : (Object) account.user();
-    return (mode & STICKY_FOR_ALL) == STICKY_FOR_ALL
+            : (Object) account.uid();
+    return (mode & STICKY_WORLD_WRITABLE) == STICKY_WORLD_WRITABLE
         && !owner.equals(Files.getAttribute(directory, "unix:uid"))
-        && !owner.equals(own);
+        && !owner.equals(userId);
   }
 
   /**
@@ -371,7 +383,7 @@ final class OutputCopies {
    * daemon's default.
    */
   private static Integer modeOf(Path target, Integer umask) throws IOException {
-    if (isThere(target)) {
+    if (exists(target)) {
       return (int) Files.getAttribute(target, "unix:mode") & 0777;
     }
     return umask == null ? null : 0666 & ~umask;
@@ -390,14 +402,14 @@ final class OutputCopies {
 
   static String reason(Exception failure) {
     return switch (failure) {
-      case NoSuchFileException none -> "no such directory";
-      case AccessDeniedException denied -> "permission denied";
-      case FileSystemException other when other.getReason() != null -> other.getReason();
-      case Exception other -> other.getMessage();
+      case NoSuchFileException e -> "no such directory";
+      case AccessDeniedException e -> "permission denied";
+      case FileSystemException e when e.getReason() != null -> e.getReason();
+      case Exception e -> e.getMessage();
     };
   }
 
-  private void pour(ProcessId id, OutputStream out, int... streams) throws IOException {
+  private void writeStreams(ProcessId id, OutputStream out, int... streams) throws IOException {
     for (int stream : streams) {
       long offset = 0;
       OutputStore.Chunk chunk = output.read(id, stream, offset, CHUNK_BYTES);

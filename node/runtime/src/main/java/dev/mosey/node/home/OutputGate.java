@@ -16,48 +16,50 @@ import java.util.function.Function;
  * its result files.
  */
 final class OutputGate {
-  private final Written written;
-  private final Function<Image, ResultFiles.State> files;
+  private final StoredOutput storedOutput;
+  private final Function<Image, ResultFiles.State> resultFilesState;
 
   /** Reports how much of an attempt's output is durable. */
-  interface Written {
+  interface StoredOutput {
     /**
      * True if both streams are durable up to the given offsets, or the rest will never be stored.
      */
-    boolean has(ProcessId id, int incarnation, OutputEnds ends);
+    boolean isDurable(ProcessId id, int incarnation, OutputEnds endOffsets);
   }
 
   /**
    * Creates the gate.
    *
-   * @param written reports the durable output
-   * @param files returns the transfer state of a task's result files
+   * @param storedOutput reports the durable output
+   * @param resultFilesState returns the transfer state of a task's result files
    */
-  OutputGate(Written written, Function<Image, ResultFiles.State> files) {
-    this.written = written;
-    this.files = files;
+  OutputGate(StoredOutput storedOutput, Function<Image, ResultFiles.State> resultFilesState) {
+    this.storedOutput = storedOutput;
+    this.resultFilesState = resultFilesState;
   }
 
   /**
    * Returns a copy of the report in which guests with overdue result files appear as still running.
    */
-  Report withoutLate(Report report) {
-    return report.guests().stream().noneMatch(this::isLate)
+  Report withoutOverdue(Report report) {
+    return report.guests().stream().noneMatch(this::isOverdue)
         ? report
         : report.with(
-            report.guests().stream().map(each -> isLate(each) ? asRunning(each) : each).toList());
+            report.guests().stream()
+                .map(guest -> isOverdue(guest) ? asRunning(guest) : guest)
+                .toList());
   }
 
-  private boolean isLate(Guest guest) {
+  private boolean isOverdue(Guest guest) {
     return guest.state() instanceof GuestState.Ended ended
         && ended.files() != null
-        && files.apply(ended.files()) == ResultFiles.State.LATE;
+        && resultFilesState.apply(ended.files()) == ResultFiles.State.OVERDUE;
   }
 
   /** True if all output that the report depends on is durable. */
-  boolean passes(Report report) {
+  boolean isComplete(Report report) {
     for (Guest guest : report.guests()) {
-      if (!passes(guest)) {
+      if (!isComplete(guest)) {
         return false;
       }
     }
@@ -65,8 +67,8 @@ final class OutputGate {
   }
 
   /** Returns the tasks whose output is incomplete. */
-  List<ProcessId> incomplete(Report report) {
-    return report.guests().stream().filter(guest -> !passes(guest)).map(Guest::id).toList();
+  List<ProcessId> incompleteTasks(Report report) {
+    return report.guests().stream().filter(guest -> !isComplete(guest)).map(Guest::id).toList();
   }
 
   /**
@@ -75,31 +77,32 @@ final class OutputGate {
   Report withoutIncomplete(Report report) {
     List<Guest> guests = new ArrayList<>(report.guests().size());
     for (Guest guest : report.guests()) {
-      guests.add(passes(guest) ? guest : asRunning(guest));
+      guests.add(isComplete(guest) ? guest : asRunning(guest));
     }
     return report.with(guests);
   }
 
-  private boolean passes(Guest guest) {
+  private boolean isComplete(Guest guest) {
     return switch (guest.state()) {
       case GuestState.Preparing preparing -> true;
       case GuestState.Running running ->
-          running.checkpoint() == null || has(guest, OutputEnds.NONE, running.checkpoint());
-      case GuestState.AsksToMove move -> has(guest, move.ends(), move.image());
-      case GuestState.Left left -> has(guest, left.ends(), left.image());
+          running.checkpoint() == null || isDurable(guest, OutputEnds.NONE, running.checkpoint());
+      case GuestState.AsksToMove move -> isDurable(guest, move.ends(), move.image());
+      case GuestState.Left left -> isDurable(guest, left.ends(), left.image());
       case GuestState.Refused refused -> true;
       case GuestState.Ended ended ->
-          has(guest, ended.ends(), null)
-              && (ended.files() == null || files.apply(ended.files()) == ResultFiles.State.HERE);
+          isDurable(guest, ended.ends(), null)
+              && (ended.files() == null
+                  || resultFilesState.apply(ended.files()) == ResultFiles.State.COMPLETE);
     };
   }
 
-  private boolean has(Guest guest, OutputEnds ends, Image image) {
-    OutputEnds said = ends == null ? OutputEnds.NONE : ends;
-    long stdout = Math.max(said.stdout(), image == null ? 0 : image.stdout());
-    long stderr = Math.max(said.stderr(), image == null ? 0 : image.stderr());
+  private boolean isDurable(Guest guest, OutputEnds endOffsets, Image image) {
+    OutputEnds reportedOffsets = endOffsets == null ? OutputEnds.NONE : endOffsets;
+    long stdout = Math.max(reportedOffsets.stdout(), image == null ? 0 : image.stdout());
+    long stderr = Math.max(reportedOffsets.stderr(), image == null ? 0 : image.stderr());
     return stdout == 0 && stderr == 0
-        || written.has(guest.id(), guest.incarnation(), new OutputEnds(stdout, stderr));
+        || storedOutput.isDurable(guest.id(), guest.incarnation(), new OutputEnds(stdout, stderr));
   }
 
   private static Guest asRunning(Guest guest) {

@@ -27,45 +27,48 @@ import org.slf4j.LoggerFactory;
  * Receives task output from hosts. One thread writes all queued chunks, syncs once, and only then
  * acknowledges them. Hosts retransmit unacknowledged chunks, so any chunk can be dropped safely.
  *
- * <p>Only one attempt of a task may write at a time. {@link #begins} sets that attempt and its
- * offsets; call it after the placement is journaled and before the host is notified. Thread-safe.
+ * <p>Only one attempt of a task may write at a time. {@link #onTaskStarted} sets that attempt and
+ * its offsets; call it after the placement is journaled and before the host is notified.
+ * Thread-safe.
  */
 final class OutputReceiver implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(OutputReceiver.class);
   private static final int GROUP_MAX = 1024;
-  private static final int HOLE_BYTES = 32_768;
+  private static final int ZERO_FILL_BYTES = 32_768;
 
   private sealed interface Work {
-    record Chunk(NodeName from, Output output) implements Work {}
+    record Chunk(NodeName host, Output output) implements Work {}
 
     record Begin(ProcessId id, int incarnation, long stdout, long stderr) implements Work {}
 
     record End(ProcessId id) implements Work {}
 
-    record Look(ProcessId id) implements Work {}
+    record LoadSizes(ProcessId id) implements Work {}
 
     record Stop() implements Work {}
   }
 
-  private record Stream(NodeName host, ProcessId id, int incarnation, int stream) {}
+  private record StreamKey(NodeName host, ProcessId id, int incarnation, int stream) {}
 
-  private record Durable(long stdout, long stderr) {
-    Durable with(int stream, long size) {
-      return stream == OutputStore.STDOUT ? new Durable(size, stderr) : new Durable(stdout, size);
+  private record DurableSizes(long stdout, long stderr) {
+    DurableSizes with(int stream, long size) {
+      return stream == OutputStore.STDOUT
+          ? new DurableSizes(size, stderr)
+          : new DurableSizes(stdout, size);
     }
   }
 
   /** Receives notifications from the writer thread. */
   interface Listener {
     /** Called after a sync with the tasks whose durable output size has been updated. */
-    void synced(Set<ProcessId> processes);
+    void onSynced(Set<ProcessId> processIds);
 
     /** Called once if the store becomes unwritable. */
-    void broken(StoreException why);
+    void onFatalError(StoreException cause);
   }
 
   private final OutputStore store;
-  private final Transport post;
+  private final Transport transport;
   private final long pendingBytesMax;
   private final Listener listener;
   private final BlockingQueue<Work> queue = new LinkedBlockingQueue<>();
@@ -77,26 +80,26 @@ final class OutputReceiver implements AutoCloseable {
    */
   private final Map<ProcessId, Integer> incarnations = new ConcurrentHashMap<>();
 
-  private volatile boolean knowsAll;
-  private final Map<ProcessId, Durable> durable = new ConcurrentHashMap<>();
+  private volatile boolean isRecoveryComplete;
+  private final Map<ProcessId, DurableSizes> durableSizes = new ConcurrentHashMap<>();
   private final Thread thread;
 
   /** The tasks for which a lookup of the stored output size is queued. */
-  private final Set<ProcessId> asked = ConcurrentHashMap.newKeySet();
+  private final Set<ProcessId> pendingLookups = ConcurrentHashMap.newKeySet();
 
   /** Truncations that were postponed because the disk is full. Writer thread only. */
-  private final Map<ProcessId, Work.Begin> owed = new HashMap<>();
+  private final Map<ProcessId, Work.Begin> pendingTruncations = new HashMap<>();
 
   /**
    * The offset of the last chunk that started beyond the end of each stream. Writer thread only.
    */
-  private final Map<Stream, Long> beyond = new HashMap<>();
+  private final Map<StreamKey, Long> lastGapOffsets = new HashMap<>();
 
-  private boolean warnedFull;
+  private boolean hasWarnedDiskFull;
 
-  OutputReceiver(OutputStore store, Transport post, long pendingBytesMax, Listener listener) {
+  OutputReceiver(OutputStore store, Transport transport, long pendingBytesMax, Listener listener) {
     this.store = store;
-    this.post = post;
+    this.transport = transport;
     this.pendingBytesMax = pendingBytesMax;
     this.listener = listener;
     this.thread = Thread.ofPlatform().name("mosey-output").daemon().unstarted(this::run);
@@ -112,31 +115,31 @@ final class OutputReceiver implements AutoCloseable {
    * Queues a chunk from a host. If the queue is full, the chunk is dropped and the host retransmits
    * it.
    */
-  void take(NodeName from, Output output) {
+  void receive(NodeName host, Output output) {
     int bytes = output.bytes().length;
     if (pendingBytes.addAndGet(bytes) > pendingBytesMax) {
       pendingBytes.addAndGet(-bytes);
       return;
     }
-    queue.add(new Work.Chunk(from, output));
+    queue.add(new Work.Chunk(host, output));
   }
 
   /** Makes this attempt the task's writer, and truncates the streams to the given offsets. */
-  void begins(ProcessId id, int incarnation, long stdout, long stderr) {
+  void onTaskStarted(ProcessId id, int incarnation, long stdout, long stderr) {
     incarnations.put(id, incarnation);
     queue.add(new Work.Begin(id, incarnation, stdout, stderr));
   }
 
   /**
-   * Signals that {@link #begins} has been called for every task that may write. Output of other
-   * tasks is no longer awaited.
+   * Signals that {@link #onTaskStarted} has been called for every task that may write. Output of
+   * other tasks is no longer awaited.
    */
-  void knowsAll() {
-    knowsAll = true;
+  void onRecoveryComplete() {
+    isRecoveryComplete = true;
   }
 
   /** Stops accepting output of a task whose exit has been journaled. */
-  void ended(ProcessId id) {
+  void onTaskFinished(ProcessId id) {
     incarnations.remove(id);
     queue.add(new Work.End(id));
   }
@@ -146,19 +149,21 @@ final class OutputReceiver implements AutoCloseable {
    * full or the attempt may no longer write. Never blocks: on a cache miss, the writer thread looks
    * up the sizes and notifies the listener.
    */
-  boolean has(ProcessId id, int incarnation, OutputEnds ends) {
-    Integer writes = incarnations.get(id);
-    if (writes == null ? knowsAll : incarnation < writes) {
+  boolean isDurable(ProcessId id, int incarnation, OutputEnds endOffsets) {
+    Integer currentIncarnation = incarnations.get(id);
+    if (currentIncarnation == null ? isRecoveryComplete : incarnation < currentIncarnation) {
       return true;
     }
-    if (ends.stdout() <= 0 && ends.stderr() <= 0) {
+    if (endOffsets.stdout() <= 0 && endOffsets.stderr() <= 0) {
       return true;
     }
-    Durable known = durable.get(id);
-    if (known == null && asked.add(id)) {
-      queue.add(new Work.Look(id));
+    DurableSizes sizes = durableSizes.get(id);
+    if (sizes == null && pendingLookups.add(id)) {
+      queue.add(new Work.LoadSizes(id));
     }
-    return known != null && ends.stdout() <= known.stdout && ends.stderr() <= known.stderr;
+    return sizes != null
+        && endOffsets.stdout() <= sizes.stdout
+        && endOffsets.stderr() <= sizes.stderr;
   }
 
   private void run() {
@@ -168,52 +173,52 @@ final class OutputReceiver implements AutoCloseable {
       group.clear();
       try {
         group.add(queue.take());
-      } catch (InterruptedException stopped) {
+      } catch (InterruptedException e) {
         return;
       }
       queue.drainTo(group, GROUP_MAX);
       running = group.stream().noneMatch(Work.Stop.class::isInstance);
       try {
         write(group);
-      } catch (StoreException failed) {
-        LOG.error("event=output-broken why=\"{}\"", failed.getMessage(), failed);
-        listener.broken(failed);
+      } catch (StoreException e) {
+        LOG.error("event=output-broken why=\"{}\"", e.getMessage(), e);
+        listener.onFatalError(e);
         return;
       }
     }
   }
 
-  private void warnFull(StoreException full) {
-    if (!warnedFull) {
-      LOG.warn("event=output-waits why=\"{}\"", full.getMessage());
+  private void warnDiskFull(StoreException e) {
+    if (!hasWarnedDiskFull) {
+      LOG.warn("event=output-waits why=\"{}\"", e.getMessage());
     }
-    warnedFull = true;
+    hasWarnedDiskFull = true;
   }
 
   private void write(List<Work> group) {
-    Map<Stream, OutputTaken> answers = new LinkedHashMap<>();
-    Set<ProcessId> looked = new HashSet<>();
+    Map<StreamKey, OutputTaken> acks = new LinkedHashMap<>();
+    Set<ProcessId> loadedTasks = new HashSet<>();
     for (Work work : group) {
       switch (work) {
         case Work.Chunk chunk -> {
           pendingBytes.addAndGet(-chunk.output.bytes().length);
-          OutputTaken answer = append(chunk.from, chunk.output);
-          if (answer != null) {
+          OutputTaken ack = append(chunk.host, chunk.output);
+          if (ack != null) {
             Output output = chunk.output;
-            answers.put(
-                new Stream(chunk.from, output.id(), output.incarnation(), output.stream()), answer);
+            acks.put(
+                new StreamKey(chunk.host, output.id(), output.incarnation(), output.stream()), ack);
           }
         }
-        case Work.Begin begin -> tryBegin(begin);
+        case Work.Begin begin -> tryBeginAttempt(begin);
         case Work.End end -> {
-          owed.remove(end.id);
-          beyond.keySet().removeIf(stream -> stream.id.equals(end.id));
-          durable.remove(end.id);
+          pendingTruncations.remove(end.id);
+          lastGapOffsets.keySet().removeIf(stream -> stream.id.equals(end.id));
+          durableSizes.remove(end.id);
         }
-        case Work.Look(var id) -> {
-          durable.computeIfAbsent(id, this::durableNow);
-          asked.remove(id);
-          looked.add(id);
+        case Work.LoadSizes(var id) -> {
+          durableSizes.computeIfAbsent(id, this::loadDurableSizes);
+          pendingLookups.remove(id);
+          loadedTasks.add(id);
         }
         case Work.Stop stop -> {
           // The run loop exits after this group.
@@ -221,33 +226,34 @@ final class OutputReceiver implements AutoCloseable {
       }
     }
     store.sync();
-    answer(answers);
-    if (!looked.isEmpty()) {
-      listener.synced(looked);
+    sendAcks(acks);
+    if (!loadedTasks.isEmpty()) {
+      listener.onSynced(loadedTasks);
     }
   }
 
-  private void answer(Map<Stream, OutputTaken> answers) {
-    Set<ProcessId> grown = new HashSet<>();
-    answers.forEach(
-        (stream, answer) -> {
-          if (answer.refused() == null) {
-            grown.add(answer.id());
-            durable.compute(
-                answer.id(),
-                (id, old) ->
-                    (old == null ? durableNow(id) : old).with(answer.stream(), answer.upTo()));
+  private void sendAcks(Map<StreamKey, OutputTaken> acks) {
+    Set<ProcessId> updatedTasks = new HashSet<>();
+    acks.forEach(
+        (stream, ack) -> {
+          if (ack.refused() == null) {
+            updatedTasks.add(ack.id());
+            durableSizes.compute(
+                ack.id(),
+                (id, previous) ->
+                    (previous == null ? loadDurableSizes(id) : previous)
+                        .with(ack.stream(), ack.upTo()));
           }
-          post.send(stream.host, answer);
+          transport.send(stream.host, ack);
         });
-    if (!grown.isEmpty()) {
-      warnedFull = false;
-      listener.synced(grown);
+    if (!updatedTasks.isEmpty()) {
+      hasWarnedDiskFull = false;
+      listener.onSynced(updatedTasks);
     }
   }
 
-  private Durable durableNow(ProcessId id) {
-    return new Durable(sizeOf(id, OutputStore.STDOUT), sizeOf(id, OutputStore.STDERR));
+  private DurableSizes loadDurableSizes(ProcessId id) {
+    return new DurableSizes(sizeOf(id, OutputStore.STDOUT), sizeOf(id, OutputStore.STDERR));
   }
 
   /** Returns the stored size, or the maximum value for a full stream, which will never grow. */
@@ -260,44 +266,46 @@ final class OutputReceiver implements AutoCloseable {
    * Stores a chunk. Returns the acknowledgement to send after the sync, or null to make the host
    * retransmit.
    */
-  private OutputTaken append(NodeName from, Output chunk) {
-    Integer current = incarnations.get(chunk.id());
-    if (current == null || chunk.incarnation() < current) {
-      return taken(
-          chunk, 0, current == null ? "the task has finished" : "superseded by a later attempt");
+  private OutputTaken append(NodeName host, Output chunk) {
+    Integer currentIncarnation = incarnations.get(chunk.id());
+    if (currentIncarnation == null || chunk.incarnation() < currentIncarnation) {
+      return newAck(
+          chunk,
+          0,
+          currentIncarnation == null ? "the task has finished" : "superseded by a later attempt");
     }
-    if (chunk.incarnation() > current) {
+    if (chunk.incarnation() > currentIncarnation) {
       return null;
     }
-    durable.computeIfAbsent(chunk.id(), this::durableNow);
-    OutputStore.Answer answer;
+    durableSizes.computeIfAbsent(chunk.id(), this::loadDurableSizes);
+    OutputStore.WriteResult result;
     try {
-      Work.Begin cut = owed.get(chunk.id());
-      if (cut != null) {
-        begin(cut);
+      Work.Begin truncation = pendingTruncations.get(chunk.id());
+      if (truncation != null) {
+        beginAttempt(truncation);
       }
-      answer = store(chunk, chunk.offset(), chunk.bytes());
-      if (answer == OutputStore.Answer.GAP && isFirstLeft(from, chunk)) {
-        leaveAHole(chunk);
-        answer = store(chunk, chunk.offset(), chunk.bytes());
+      result = store(chunk, chunk.offset(), chunk.bytes());
+      if (result == OutputStore.WriteResult.GAP && isOldestUnacknowledged(host, chunk)) {
+        fillGap(chunk);
+        result = store(chunk, chunk.offset(), chunk.bytes());
       }
-    } catch (StoreException full) {
-      if (full.kind() != StoreException.Kind.FULL) {
-        throw full;
+    } catch (StoreException e) {
+      if (e.kind() != StoreException.Kind.FULL) {
+        throw e;
       }
-      warnFull(full);
+      warnDiskFull(e);
       return null;
     }
     long end = chunk.offset() + chunk.bytes().length;
-    return switch (answer) {
+    return switch (result) {
       case STORED, DUPLICATE, GAP ->
-          taken(chunk, store.state(chunk.id(), chunk.stream()).size(), null);
-      case TRUNCATED -> taken(chunk, end, null);
-      case STALE -> taken(chunk, 0, "superseded by a later attempt");
+          newAck(chunk, store.state(chunk.id(), chunk.stream()).size(), null);
+      case TRUNCATED -> newAck(chunk, end, null);
+      case STALE -> newAck(chunk, 0, "superseded by a later attempt");
     };
   }
 
-  private OutputStore.Answer store(Output chunk, long offset, byte[] bytes) {
+  private OutputStore.WriteResult store(Output chunk, long offset, byte[] bytes) {
     return store.append(chunk.id(), chunk.incarnation(), chunk.stream(), offset, bytes);
   }
 
@@ -305,10 +313,10 @@ final class OutputReceiver implements AutoCloseable {
    * True if the same out-of-order chunk arrived twice in a row. Hosts retransmit only their oldest
    * unacknowledged chunk, so the host has no earlier data.
    */
-  private boolean isFirstLeft(NodeName from, Output chunk) {
-    Stream stream = new Stream(from, chunk.id(), chunk.incarnation(), chunk.stream());
-    if (Objects.equals(beyond.put(stream, chunk.offset()), chunk.offset())) {
-      beyond.remove(stream);
+  private boolean isOldestUnacknowledged(NodeName host, Output chunk) {
+    StreamKey stream = new StreamKey(host, chunk.id(), chunk.incarnation(), chunk.stream());
+    if (Objects.equals(lastGapOffsets.put(stream, chunk.offset()), chunk.offset())) {
+      lastGapOffsets.remove(stream);
       return true;
     }
     return false;
@@ -318,7 +326,7 @@ final class OutputReceiver implements AutoCloseable {
    * Fills the gap before the chunk with zeros, so that later output can be stored. A gap means that
    * acknowledged output was lost, for example by a restore from a backup.
    */
-  private void leaveAHole(Output chunk) {
+  private void fillGap(Output chunk) {
     long size = store.state(chunk.id(), chunk.stream()).size();
     LOG.warn(
         "event=output-lost id={} stream={} from={} to={}",
@@ -326,48 +334,49 @@ final class OutputReceiver implements AutoCloseable {
         chunk.stream(),
         size,
         chunk.offset());
-    OutputStore.Answer answer = OutputStore.Answer.STORED;
-    while (size < chunk.offset() && answer == OutputStore.Answer.STORED) {
-      int length = (int) Math.min(HOLE_BYTES, chunk.offset() - size);
-      answer = store(chunk, size, new byte[length]);
+    OutputStore.WriteResult result = OutputStore.WriteResult.STORED;
+    while (size < chunk.offset() && result == OutputStore.WriteResult.STORED) {
+      int length = (int) Math.min(ZERO_FILL_BYTES, chunk.offset() - size);
+      result = store(chunk, size, new byte[length]);
       size += length;
     }
   }
 
-  private static OutputTaken taken(Output chunk, long upTo, String refused) {
-    return new OutputTaken(chunk.id(), chunk.incarnation(), chunk.stream(), upTo, refused);
+  private static OutputTaken newAck(Output chunk, long endOffset, String refusalReason) {
+    return new OutputTaken(
+        chunk.id(), chunk.incarnation(), chunk.stream(), endOffset, refusalReason);
   }
 
-  private void tryBegin(Work.Begin begin) {
-    owed.put(begin.id, begin);
+  private void tryBeginAttempt(Work.Begin begin) {
+    pendingTruncations.put(begin.id, begin);
     try {
-      begin(begin);
-    } catch (StoreException full) {
-      if (full.kind() != StoreException.Kind.FULL) {
-        throw full;
+      beginAttempt(begin);
+    } catch (StoreException e) {
+      if (e.kind() != StoreException.Kind.FULL) {
+        throw e;
       }
-      warnFull(full);
+      warnDiskFull(e);
     }
   }
 
-  private void begin(Work.Begin begin) {
-    cut(begin, OutputStore.STDOUT, begin.stdout);
-    cut(begin, OutputStore.STDERR, begin.stderr);
-    owed.remove(begin.id);
+  private void beginAttempt(Work.Begin begin) {
+    truncate(begin, OutputStore.STDOUT, begin.stdout);
+    truncate(begin, OutputStore.STDERR, begin.stderr);
+    pendingTruncations.remove(begin.id);
   }
 
   /**
    * Truncates a stream for a new attempt. This is needed even if no bytes are removed, because it
    * fences off earlier attempts.
    */
-  private void cut(Work.Begin begin, int stream, long offset) {
+  private void truncate(Work.Begin begin, int stream, long offset) {
     OutputStore.StreamState state = store.state(begin.id, stream);
     if (state.incarnation() == 0 || state.incarnation() >= begin.incarnation) {
       return;
     }
     store.cut(begin.id, stream, Math.min(offset, state.size()), begin.incarnation);
-    durable.computeIfPresent(
-        begin.id, (id, known) -> known.with(stream, Math.min(offset, state.size())));
+    durableSizes.computeIfPresent(
+        begin.id, (id, sizes) -> sizes.with(stream, Math.min(offset, state.size())));
   }
 
   /** Writes the queued chunks and stops the writer thread. */
@@ -376,7 +385,7 @@ final class OutputReceiver implements AutoCloseable {
     queue.add(new Work.Stop());
     try {
       thread.join();
-    } catch (InterruptedException interrupted) {
+    } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
   }

@@ -17,8 +17,8 @@ import java.util.List;
  *
  * @param id the task
  * @param incarnation the attempt number
- * @param stdout the starting offset of stdout
- * @param stderr the starting offset of stderr
+ * @param stdoutOffset the starting offset of stdout
+ * @param stderrOffset the starting offset of stderr
  * @param spec the job's spec
  * @param host the node that runs the attempt
  * @param image the image from which the attempt resumes, or null
@@ -26,13 +26,13 @@ import java.util.List;
 record OutputStart(
     ProcessId id,
     int incarnation,
-    long stdout,
-    long stderr,
+    long stdoutOffset,
+    long stderrOffset,
     JobSpec spec,
     String host,
     Image image) {
   /** True if the output must be kept in full because it is copied to a file. */
-  boolean whole() {
+  boolean keepsFullOutput() {
     return spec.stdoutFile() != null || spec.stderrFile() != null;
   }
 
@@ -40,57 +40,57 @@ record OutputStart(
    * Returns the attempts that these events placed or migrated. The events must already be applied.
    */
   static List<OutputStart> of(Books books, List<BooksEvent> events) {
-    List<OutputStart> beginnings = new ArrayList<>();
+    List<OutputStart> starts = new ArrayList<>();
     for (BooksEvent event : events) {
       if (event instanceof BooksEvent.Placed placed) {
-        add(books.job(placed.job()), placed.tasks(), books.home(), beginnings);
+        add(books.job(placed.job()), placed.tasks(), books.home(), starts);
       } else if (event instanceof BooksEvent.Moved moved) {
-        List<Run> task = List.of(Run.of(moved.task()));
-        add(books.job(moved.job()), task, books.home(), beginnings);
+        List<Run> tasks = List.of(Run.of(moved.task()));
+        add(books.job(moved.job()), tasks, books.home(), starts);
       }
     }
-    return beginnings;
+    return starts;
   }
 
   /**
    * Returns all attempts that may write output, which the home must know before it accepts any.
    * This includes tasks requeued after lease expiry, whose last host may return with more output.
    */
-  static List<OutputStart> all(Books books) {
-    List<OutputStart> beginnings = new ArrayList<>();
+  static List<OutputStart> allWriters(Books books) {
+    List<OutputStart> starts = new ArrayList<>();
     for (Job job : books.jobs()) {
-      for (TaskState element : job.elements()) {
-        if (element.isPlaced() || element.lapsed()) {
-          beginnings.add(of(job, element, books.home()));
+      for (TaskState task : job.taskStates()) {
+        if (task.isPlaced() || task.lapsed()) {
+          starts.add(of(job, task, books.home()));
         }
       }
     }
-    return beginnings;
+    return starts;
   }
 
-  private static void add(Job job, List<Run> tasks, NodeName home, List<OutputStart> to) {
+  private static void add(Job job, List<Run> tasks, NodeName home, List<OutputStart> starts) {
     if (job == null) {
       return;
     }
-    for (Run run : tasks) {
-      for (int position = run.from(); position <= run.to(); position++) {
-        TaskState element = job.element(position);
-        if (element != null && element.isPlaced()) {
-          to.add(of(job, element, home));
+    for (Run range : tasks) {
+      for (int position = range.from(); position <= range.to(); position++) {
+        TaskState task = job.taskState(position);
+        if (task != null && task.isPlaced()) {
+          starts.add(of(job, task, home));
         }
       }
     }
   }
 
-  private static OutputStart of(Job job, TaskState element, NodeName home) {
-    Image image = element.image();
+  private static OutputStart of(Job job, TaskState task, NodeName home) {
+    Image image = task.image();
     return new OutputStart(
-        new ProcessId(home, job.number(), job.indexOf(element.position())),
-        element.incarnation(),
+        new ProcessId(home, job.number(), job.indexOf(task.position())),
+        task.incarnation(),
         image == null ? 0 : image.stdout(),
         image == null ? 0 : image.stderr(),
         job.spec(),
-        element.host() == null ? "" : element.host().node().value(),
+        task.host() == null ? "" : task.host().node().value(),
         image);
   }
 }

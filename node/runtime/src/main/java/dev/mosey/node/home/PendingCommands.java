@@ -17,34 +17,34 @@ final class PendingCommands {
   /** The key of a periodic command, which replaces its predecessor. */
   sealed interface Slot {
     /** The report of a host. */
-    record OfHost(NodeName node) implements Slot {}
+    record HostReport(NodeName node) implements Slot {}
 
     /** The timer tick. */
-    record Time() implements Slot {}
+    record Tick() implements Slot {}
   }
 
   static final long BYTES_MAX = 64L << 20;
 
   /** The size limit for the queued commands of one batch. The last command may exceed it. */
-  static final long TAKEN_BYTES_MAX = 4L << 20;
+  static final long BATCH_BYTES_MAX = 4L << 20;
 
-  private final int max;
-  private long bytes;
-  private final Map<Slot, BatchItem> newest = new LinkedHashMap<>();
+  private final int capacity;
+  private long queuedBytes;
+  private final Map<Slot, BatchItem> latestBySlot = new LinkedHashMap<>();
   private final Deque<BatchItem> queue = new ArrayDeque<>();
 
-  PendingCommands(int max) {
-    this.max = max;
+  PendingCommands(int capacity) {
+    this.capacity = capacity;
   }
 
   /** Replaces any earlier command in this slot. */
   void put(Slot slot, BatchItem item) {
-    newest.put(slot, item);
+    latestBySlot.put(slot, item);
   }
 
   /** Appends a command, or returns false if the queue is full. */
   boolean offer(BatchItem item) {
-    if (queue.size() >= max || bytes >= BYTES_MAX) {
+    if (queue.size() >= capacity || queuedBytes >= BYTES_MAX) {
       return false;
     }
     add(item);
@@ -53,20 +53,20 @@ final class PendingCommands {
 
   /** Appends a command regardless of the limits. Internal commands are bounded by their senders. */
   void add(BatchItem item) {
-    bytes += item.bytes();
+    queuedBytes += item.estimatedBytes();
     queue.add(item);
   }
 
   /** Returns commands to the front of the queue, preserving their order. */
   void putBack(List<BatchItem> items) {
     for (BatchItem item : items.reversed()) {
-      bytes += item.bytes();
+      queuedBytes += item.estimatedBytes();
       queue.addFirst(item);
     }
   }
 
   boolean isEmpty() {
-    return newest.isEmpty() && queue.isEmpty();
+    return latestBySlot.isEmpty() && queue.isEmpty();
   }
 
   /** Returns the number of queued commands, excluding periodic ones. */
@@ -78,28 +78,28 @@ final class PendingCommands {
    * Removes the next batch: first periodic commands, which free capacity, then queued commands.
    * Takes at most {@code count} of each kind.
    */
-  List<BatchItem> take(int count) {
-    List<BatchItem> taken = new ArrayList<>();
-    Iterator<BatchItem> oldest = newest.values().iterator();
-    while (oldest.hasNext() && taken.size() < count) {
-      taken.add(oldest.next());
-      oldest.remove();
+  List<BatchItem> takeBatch(int count) {
+    List<BatchItem> batch = new ArrayList<>();
+    Iterator<BatchItem> iterator = latestBySlot.values().iterator();
+    while (iterator.hasNext() && batch.size() < count) {
+      batch.add(iterator.next());
+      iterator.remove();
     }
-    long least = bytes - TAKEN_BYTES_MAX;
-    for (int i = 0; i < count && !queue.isEmpty() && bytes > least; i++) {
-      taken.add(poll());
+    long remainingBytesMin = queuedBytes - BATCH_BYTES_MAX;
+    for (int i = 0; i < count && !queue.isEmpty() && queuedBytes > remainingBytesMin; i++) {
+      batch.add(poll());
     }
-    return taken;
+    return batch;
   }
 
   /** Removes a single command, or returns an empty list if none is pending. */
   List<BatchItem> takeOne() {
-    return queue.isEmpty() ? take(1) : List.of(poll());
+    return queue.isEmpty() ? takeBatch(1) : List.of(poll());
   }
 
   private BatchItem poll() {
     BatchItem item = queue.poll();
-    bytes -= item.bytes();
+    queuedBytes -= item.estimatedBytes();
     return item;
   }
 }

@@ -24,88 +24,91 @@ import java.util.stream.DoubleStream;
  */
 final class PersistentHomeState {
   private final Books books;
-  private final long historyAt;
-  private final TreeMap<Long, List<HistoryRow>> unprojected = new TreeMap<>();
+  private final long historyOffset;
+  private final TreeMap<Long, List<HistoryRow>> rowsBySequenceNumber = new TreeMap<>();
   private final HistoryRowWriter rowWriter;
-  private final JobEventPublisher newsWriter;
+  private final JobEventPublisher eventPublisher;
   private final List<TaskLogEntry> logEntries = new ArrayList<>();
   private QueueWaitTracker queueWaits;
   private HomeMachine machine;
-  private BooksRecord turned;
-  private int unprojectedRows;
+  private BooksRecord appliedRecord;
+  private int unprojectedRowCount;
   private int eventsSinceSnapshot;
   private boolean closing;
 
-  private PersistentHomeState(Books books, long historyAt) {
+  private PersistentHomeState(Books books, long historyOffset) {
     this.books = books;
-    this.historyAt = historyAt;
+    this.historyOffset = historyOffset;
     this.rowWriter = new HistoryRowWriter(books);
-    this.newsWriter = new JobEventPublisher(books);
-    books.witness(this::before);
+    this.eventPublisher = new JobEventPublisher(books);
+    books.setEventListener(this::beforeEvent);
   }
 
   /**
    * Creates an empty state.
    *
-   * @param historyAt the last journal record that the history covers; no rows are built up to this
-   *     record
+   * @param historyOffset the last journal record that the history covers; no rows are built up to
+   *     this record
    */
-  static PersistentHomeState empty(NodeName home, BooksLimits limits, long historyAt) {
-    return new PersistentHomeState(new Books(home, limits), historyAt);
+  static PersistentHomeState empty(NodeName home, BooksLimits limits, long historyOffset) {
+    return new PersistentHomeState(new Books(home, limits), historyOffset);
   }
 
-  /** Restores the state from a snapshot. See {@link #empty} for {@code historyAt}. */
-  static PersistentHomeState restore(HomeSnapshot snapshot, BooksLimits limits, long historyAt) {
+  /** Restores the state from a snapshot. See {@link #empty} for {@code historyOffset}. */
+  static PersistentHomeState restore(
+      HomeSnapshot snapshot, BooksLimits limits, long historyOffset) {
     PersistentHomeState state =
-        new PersistentHomeState(Books.restore(snapshot.books(), limits), historyAt);
-    state.books.restoreUsed(snapshot.used());
-    for (HomeSnapshot.Unprojected part : snapshot.unprojected()) {
-      state.unprojected.put(part.sequenceNumber(), part.rows());
-      state.unprojectedRows += part.rows().size();
+        new PersistentHomeState(Books.restore(snapshot.books(), limits), historyOffset);
+    state.books.restoreUsage(snapshot.used());
+    for (HomeSnapshot.UnprojectedRows entry : snapshot.unprojected()) {
+      state.rowsBySequenceNumber.put(entry.sequenceNumber(), entry.rows());
+      state.unprojectedRowCount += entry.rows().size();
     }
     return state;
   }
 
   HomeSnapshot snapshot() {
     eventsSinceSnapshot = 0;
-    List<HomeSnapshot.Unprojected> rows = new ArrayList<>();
-    unprojected.forEach((number, list) -> rows.add(new HomeSnapshot.Unprojected(number, list)));
-    return new HomeSnapshot(books.snapshot(), rows, books.used());
+    List<HomeSnapshot.UnprojectedRows> rows = new ArrayList<>();
+    rowsBySequenceNumber.forEach(
+        (sequenceNumber, recordRows) ->
+            rows.add(new HomeSnapshot.UnprojectedRows(sequenceNumber, recordRows)));
+    return new HomeSnapshot(books.snapshot(), rows, books.usageSnapshot());
   }
 
   /** Ends recovery. From now on, batches change the job records. */
-  void opened(HomeMachine round, InstantSource wallClock) {
-    machine = round;
+  void onRecovered(HomeMachine newMachine, InstantSource wallClock) {
+    machine = newMachine;
     queueWaits = new QueueWaitTracker(books, wallClock::millis);
-    rowWriter.write(true);
-    rowWriter.measureWith(round.view());
+    rowWriter.setEnabled(true);
+    rowWriter.setUsageSource(newMachine.view());
   }
 
   /** Observes an event before it is applied. Replayed events only produce history rows. */
-  private void before(BooksEvent event) {
-    rowWriter.before(event);
+  private void beforeEvent(BooksEvent event) {
+    rowWriter.beforeEvent(event);
     if (machine != null) {
-      newsWriter.before(event);
-      queueWaits.before(event);
+      eventPublisher.beforeEvent(event);
+      queueWaits.beforeEvent(event);
       TaskLogEntries.of(event, books).ifPresent(logEntries::add);
     }
   }
 
   /** Returns and clears the events to publish after the current batch is committed. */
-  List<EventView> news() {
-    return newsWriter.take();
+  List<EventView> takeEvents() {
+    return eventPublisher.drainEvents();
   }
 
   /** Returns the log entries since the last call. They must not be logged before the commit. */
   List<TaskLogEntry> takeLogEntries() {
-    List<TaskLogEntry> taken = List.copyOf(logEntries);
+    List<TaskLogEntry> entries = List.copyOf(logEntries);
     logEntries.clear();
-    return taken;
+    return entries;
   }
 
   /** Returns the queue waits, in seconds, of the tasks that were placed since the last call. */
   DoubleStream takeQueueWaits() {
-    return queueWaits.take();
+    return queueWaits.drainWaits();
   }
 
   HomeMachine machine() {
@@ -117,49 +120,49 @@ final class PersistentHomeState {
   }
 
   /** Registers a record whose events a batch has already applied, and returns its history rows. */
-  List<HistoryRow> turned(BooksRecord record, long sequenceNumber) {
-    turned = record;
-    return written(record, sequenceNumber);
+  List<HistoryRow> onBatchApplied(BooksRecord record, long sequenceNumber) {
+    appliedRecord = record;
+    return collectRows(record, sequenceNumber);
   }
 
   /** The Pekko event handler. Applies the records that are replayed from the journal. */
   @SuppressWarnings("ReferenceEquality") // Identity marks the record that is already applied.
   PersistentHomeState onRecord(BooksRecord record, long sequenceNumber) {
-    if (turned == record) {
-      turned = null;
+    if (appliedRecord == record) {
+      appliedRecord = null;
       return this;
     }
-    rowWriter.write(sequenceNumber > historyAt);
+    rowWriter.setEnabled(sequenceNumber > historyOffset);
     for (BooksEvent event : record.events()) {
       books.apply(event);
     }
-    written(record, sequenceNumber);
+    collectRows(record, sequenceNumber);
     return this;
   }
 
-  private List<HistoryRow> written(BooksRecord record, long sequenceNumber) {
+  private List<HistoryRow> collectRows(BooksRecord record, long sequenceNumber) {
     eventsSinceSnapshot += record.events().size();
-    List<HistoryRow> rows = rowWriter.take();
+    List<HistoryRow> rows = rowWriter.drainRows();
     if (!rows.isEmpty()) {
-      unprojected.put(sequenceNumber, rows);
-      unprojectedRows += rows.size();
+      rowsBySequenceNumber.put(sequenceNumber, rows);
+      unprojectedRowCount += rows.size();
     }
     return rows;
   }
 
   /** Drops the rows up to this journal record, which are now in the history. */
-  void projected(long sequenceNumber) {
-    while (!unprojected.isEmpty() && unprojected.firstKey() <= sequenceNumber) {
-      unprojectedRows -= unprojected.pollFirstEntry().getValue().size();
+  void onProjected(long sequenceNumber) {
+    while (!rowsBySequenceNumber.isEmpty() && rowsBySequenceNumber.firstKey() <= sequenceNumber) {
+      unprojectedRowCount -= rowsBySequenceNumber.pollFirstEntry().getValue().size();
     }
   }
 
-  SortedMap<Long, List<HistoryRow>> unprojected() {
-    return unprojected;
+  SortedMap<Long, List<HistoryRow>> unprojectedRows() {
+    return rowsBySequenceNumber;
   }
 
-  int lag() {
-    return unprojectedRows;
+  int historyLag() {
+    return unprojectedRowCount;
   }
 
   int eventsSinceSnapshot() {
@@ -169,9 +172,9 @@ final class PersistentHomeState {
   /** Marks the state as closing and returns the record that triggers the final snapshot. */
   BooksRecord close(long sequenceNumber) {
     closing = true;
-    BooksRecord last = new BooksRecord(List.of());
-    turned(last, sequenceNumber);
-    return last;
+    BooksRecord finalRecord = new BooksRecord(List.of());
+    onBatchApplied(finalRecord, sequenceNumber);
+    return finalRecord;
   }
 
   boolean isClosing() {

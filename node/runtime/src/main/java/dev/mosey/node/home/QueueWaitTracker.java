@@ -38,58 +38,60 @@ final class QueueWaitTracker {
   }
 
   /** Must be called before the event is applied to the job records. */
-  void before(BooksEvent event) {
+  void beforeEvent(BooksEvent event) {
     Job job = books.job(event.job());
     if (job == null) {
       return;
     }
     switch (event) {
-      case BooksEvent.Placed e -> placed(job, e);
+      case BooksEvent.Placed e -> onPlaced(job, e);
       case BooksEvent.Released e -> unblock(job, e.tasks(), e.at());
       case BooksEvent.DependencyMet e -> unblock(job, e.tasks(), wallClock.getAsLong());
-      case BooksEvent.Cleared e when job.heldBack().contains(e.task()) ->
+      case BooksEvent.Cleared e when job.heldTasks().contains(e.task()) ->
           unblock(job, List.of(Run.of(e.task())), e.at());
-      case BooksEvent.Ended e when finishes(job, e) -> unblockedAt.remove(job.number());
+      case BooksEvent.Ended e when finishesJob(job, e) -> unblockedAt.remove(job.number());
       case BooksEvent other -> {}
     }
   }
 
   /** Returns the waits, in seconds, of the tasks that were placed since the last call. */
-  DoubleStream take() {
-    DoubleStream taken = waits.build();
+  DoubleStream drainWaits() {
+    DoubleStream result = waits.build();
     waits = DoubleStream.builder();
-    return taken;
+    return result;
   }
 
-  private static boolean finishes(Job job, BooksEvent.Ended ended) {
-    return job.endedCount() + ended.tasks().stream().mapToInt(Run::size).sum() >= job.size();
+  private static boolean finishesJob(Job job, BooksEvent.Ended event) {
+    return job.endedCount() + event.tasks().stream().mapToInt(Run::size).sum() >= job.size();
   }
 
   private void unblock(Job job, List<Run> tasks, long atMillis) {
     TreeMap<Integer, Long> times =
         unblockedAt.computeIfAbsent(job.number(), unused -> new TreeMap<>(Map.of(0, 0L)));
-    for (Run run : tasks == null ? List.of(new Run(0, job.size() - 1)) : tasks) {
-      int next = run.to() + 1;
+    for (Run range : tasks == null ? List.of(new Run(0, job.size() - 1)) : tasks) {
+      int next = range.to() + 1;
       times.put(next, times.floorEntry(next).getValue());
-      times.subMap(run.from(), next).clear();
-      times.put(run.from(), atMillis);
+      times.subMap(range.from(), next).clear();
+      times.put(range.from(), atMillis);
     }
   }
 
-  private void placed(Job job, BooksEvent.Placed placed) {
-    long jobSince = Math.max(openedAtMillis, Math.max(job.submittedAt(), job.spec().beginMillis()));
+  private void onPlaced(Job job, BooksEvent.Placed placed) {
+    long jobRunnableMillis =
+        Math.max(openedAtMillis, Math.max(job.submittedAt(), job.spec().beginMillis()));
     TreeMap<Integer, Long> times = unblockedAt.get(job.number());
-    for (Run run : placed.tasks()) {
-      for (int position = run.from(); position <= run.to(); position++) {
-        long since = jobSince;
+    for (Run range : placed.tasks()) {
+      for (int position = range.from(); position <= range.to(); position++) {
+        long runnableMillis = jobRunnableMillis;
         if (times != null) {
-          since = Math.max(since, times.floorEntry(position).getValue());
+          runnableMillis = Math.max(runnableMillis, times.floorEntry(position).getValue());
         }
-        TaskState task = job.element(position);
+        TaskState task = job.taskState(position);
         if (task != null) {
-          since = Math.max(since, Math.max(task.sinceMillis(), task.notBeforeMillis()));
+          runnableMillis =
+              Math.max(runnableMillis, Math.max(task.sinceMillis(), task.notBeforeMillis()));
         }
-        waits.add(Math.max(0, placed.at() - since) / 1e3);
+        waits.add(Math.max(0, placed.at() - runnableMillis) / 1e3);
       }
     }
   }

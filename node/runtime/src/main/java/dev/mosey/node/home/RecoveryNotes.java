@@ -20,24 +20,28 @@ final class RecoveryNotes {
   /** Returns the note of a task, or null. The task and the guest may be null. */
   static String of(JobSpec spec, TaskState task, Report.Guest guest) {
     return join(
-        task == null ? null : repetition(spec, task),
-        guest == null ? null : failure(guest.checkpointFailure()));
+        task == null ? null : repeatedWorkNote(spec, task),
+        guest == null ? null : checkpointFailureNote(guest.checkpointFailure()));
   }
 
   /** Returns the note of an array in which a task has repeated work, or null. */
   static String ofArray(String id, Job job) {
-    List<TaskState> repeated =
-        job.elements().stream().filter(task -> repetition(job.spec(), task) != null).toList();
-    if (repeated.isEmpty()) {
+    List<TaskState> repeatedTasks =
+        job.taskStates().stream()
+            .filter(task -> repeatedWorkNote(job.spec(), task) != null)
+            .toList();
+    if (repeatedTasks.isEmpty()) {
       return null;
     }
-    TaskState first = repeated.getFirst();
-    return (repeated.size() == 1 ? "" : repeated.size() + " tasks repeated work, for example ")
+    TaskState first = repeatedTasks.getFirst();
+    return (repeatedTasks.size() == 1
+            ? ""
+            : repeatedTasks.size() + " tasks repeated work, for example ")
         + id
         + "."
         + job.indexOf(first.position())
         + " "
-        + repetition(job.spec(), first);
+        + repeatedWorkNote(job.spec(), first);
   }
 
   /** Joins the parts that are not null; returns null if there are none. */
@@ -46,17 +50,18 @@ final class RecoveryNotes {
     return line.isEmpty() ? null : line;
   }
 
-  private static String repetition(JobSpec spec, TaskState task) {
+  private static String repeatedWorkNote(JobSpec spec, TaskState task) {
     for (TaskState.Attempt attempt : task.attempts().reversed()) {
-      Long from = attempt.resumedFromMillis();
+      Long resumedFromMillis = attempt.resumedFromMillis();
       if (attempt.interruption() == null) {
         return null;
       }
-      if (from == null || from > 0 && attempt.interruption() == TaskState.Interruption.SAVED) {
+      if (resumedFromMillis == null
+          || resumedFromMillis > 0 && attempt.interruption() == TaskState.Interruption.SAVED) {
         continue;
       }
       String cause = " (" + attempt.why() + ")";
-      if (from == 0) {
+      if (resumedFromMillis == 0) {
         return "restarted from the beginning"
             + cause
             + (spec.staging() == null
@@ -64,7 +69,7 @@ final class RecoveryNotes {
                 : "");
       }
       return "resumed from its checkpoint of "
-          + time(from)
+          + time(resumedFromMillis)
           + cause
           + (spec.staging() == null ? "; " + laterChanges(spec, attempt.host()) : "");
     }
@@ -86,15 +91,15 @@ final class RecoveryNotes {
         + " shares the directory";
   }
 
-  private static String failure(Report.CheckpointFailure failure) {
+  private static String checkpointFailureNote(Report.CheckpointFailure failure) {
     if (failure == null) {
       return null;
     }
-    String what =
+    String prefix =
         failure.count() == 1
             ? "a checkpoint failed at "
             : failure.count() + " checkpoints failed, the last at ";
-    return what + time(failure.atMillis()) + ": " + failure.why();
+    return prefix + time(failure.atMillis()) + ": " + failure.why();
   }
 
   private static Instant time(long epochMillis) {

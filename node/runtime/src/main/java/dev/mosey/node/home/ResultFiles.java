@@ -18,73 +18,73 @@ import org.slf4j.LoggerFactory;
  */
 final class ResultFiles {
   private static final Logger LOG = LoggerFactory.getLogger(ResultFiles.class);
-  private static final int REST_SECONDS = 5;
+  private static final int RETRY_DELAY_SECONDS = 5;
 
   /**
    * After a host has reported the files missing this many times, the exit is recorded without them.
    */
-  private static final int REFUSED_MAX = 5;
+  private static final int REFUSALS_MAX = 5;
 
   /** The transfer state of a task's result files. */
   enum State {
     /** The files are stored on this home, or are permanently lost. */
-    HERE,
+    COMPLETE,
     /** The transfer started recently, so the report can wait for it. */
-    SOON,
+    IN_PROGRESS,
     /** The transfer is taking longer than a report may be deferred. */
-    LATE
+    OVERDUE
   }
 
-  private record Fetch(long sinceMillis, int refused, boolean underWay) {}
+  private record Fetch(long sinceMillis, int refusals, boolean inProgress) {}
 
-  private final HomeDependencies parts;
-  private final Runnable arrived;
+  private final HomeDependencies dependencies;
+  private final Runnable onFetched;
   private final Map<Blob, Fetch> fetches = new ConcurrentHashMap<>();
 
   /**
    * Creates an instance with no transfers.
    *
-   * @param arrived called whenever a transfer completes
+   * @param onFetched called whenever a transfer completes
    */
-  ResultFiles(HomeDependencies parts, Runnable arrived) {
-    this.parts = parts;
-    this.arrived = arrived;
+  ResultFiles(HomeDependencies dependencies, Runnable onFetched) {
+    this.dependencies = dependencies;
+    this.onFetched = onFetched;
   }
 
   /** Returns the transfer state, and starts fetching the files if necessary. */
   State state(Image files) {
     Blob blob = files.blob();
-    Fetch known = fetches.get(blob);
-    boolean lost = known != null && known.refused >= REFUSED_MAX;
-    if (lost || parts.blobs().has(blob.sha256())) {
-      return State.HERE;
+    Fetch fetch = fetches.get(blob);
+    boolean isLost = fetch != null && fetch.refusals >= REFUSALS_MAX;
+    if (isLost || dependencies.blobs().has(blob.sha256())) {
+      return State.COMPLETE;
     }
-    long now = parts.bootClock().millis();
-    if (known == null || !known.underWay) {
-      known = new Fetch(known == null ? now : known.sinceMillis, refusals(known), true);
-      fetches.put(blob, known);
+    long now = dependencies.bootClock().millis();
+    if (fetch == null || !fetch.inProgress) {
+      fetch = new Fetch(fetch == null ? now : fetch.sinceMillis, refusals(fetch), true);
+      fetches.put(blob, fetch);
       fetch(files);
     }
-    return now - known.sinceMillis < parts.settings().withheldMax().toMillis()
-        ? State.SOON
-        : State.LATE;
+    return now - fetch.sinceMillis < dependencies.settings().exitDeferralMax().toMillis()
+        ? State.IN_PROGRESS
+        : State.OVERDUE;
   }
 
-  private static int refusals(Fetch known) {
-    return known == null ? 0 : known.refused;
+  private static int refusals(Fetch fetch) {
+    return fetch == null ? 0 : fetch.refusals;
   }
 
   private void fetch(Image files) {
-    parts
+    dependencies
         .fetcher()
         .fetch(List.of(files.at()), files.blob())
         .whenComplete(
             (blob, failure) -> {
               if (failure == null) {
                 fetches.remove(files.blob());
-                arrived.run();
+                onFetched.run();
               } else {
-                failed(files, failure);
+                onFetchFailed(files, failure);
               }
             });
   }
@@ -93,20 +93,20 @@ final class ResultFiles {
    * Records a failed transfer. After a delay, the next report that names the files triggers a
    * retry.
    */
-  private void failed(Image files, Throwable failure) {
+  private void onFetchFailed(Image files, Throwable failure) {
     Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
-    boolean gone = cause instanceof StreamException refused && refused.lasting();
+    boolean isMissing = cause instanceof StreamException streamError && streamError.isPermanent();
     LOG.warn(
         "event=files-not-here from={} blob={} why=\"{}\"",
         files.at(),
         files.blob().sha256(),
         cause.getMessage());
-    CompletableFuture.delayedExecutor(REST_SECONDS, TimeUnit.SECONDS)
+    CompletableFuture.delayedExecutor(RETRY_DELAY_SECONDS, TimeUnit.SECONDS)
         .execute(
             () ->
                 fetches.computeIfPresent(
                     files.blob(),
                     (blob, fetch) ->
-                        new Fetch(fetch.sinceMillis, fetch.refused + (gone ? 1 : 0), false)));
+                        new Fetch(fetch.sinceMillis, fetch.refusals + (isMissing ? 1 : 0), false)));
   }
 }

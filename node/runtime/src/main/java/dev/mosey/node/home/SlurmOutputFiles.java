@@ -32,8 +32,8 @@ import org.slf4j.LoggerFactory;
 final class SlurmOutputFiles {
   private static final Logger LOG = LoggerFactory.getLogger(SlurmOutputFiles.class);
   private static final int CHUNK_BYTES = 1 << 20;
-  private static final int AT_ONCE = 4;
-  private static final Pattern SIGN = Pattern.compile("%(\\d{0,2})([%AajJNnstux])");
+  private static final int CONCURRENT_WRITES = 4;
+  private static final Pattern PLACEHOLDER = Pattern.compile("%(\\d{0,2})([%AajJNnstux])");
 
   /** The array index that Slurm uses for a job that is not an array. */
   private static final String NO_INDEX = "4294967294";
@@ -44,41 +44,41 @@ final class SlurmOutputFiles {
   private final Map<ProcessId, Task> tasks = new ConcurrentHashMap<>();
 
   /** Runs the writes. Threads exist only while there is work. */
-  private final ExecutorService writing;
+  private final ExecutorService executor;
 
   SlurmOutputFiles(OutputStore output, OutputCopies copies, Users users) {
     this.output = output;
     this.copies = copies;
     this.users = users;
-    this.writing = users.threads("grow-", AT_ONCE);
+    this.executor = users.newExecutor("grow-", CONCURRENT_WRITES);
   }
 
   /** Starts writing the files of a new attempt, if the job is a Slurm job. */
-  void begins(OutputStart start) {
+  void onTaskStarted(OutputStart start) {
     if (start.spec().slurm() != null) {
       tasks.computeIfAbsent(start.id(), id -> new Task(id, start.spec(), start.host()));
-      synced(Set.of(start.id()));
+      onOutputSynced(Set.of(start.id()));
     }
   }
 
   /** Schedules a write for tasks that have new output. */
-  void synced(Set<ProcessId> processes) {
+  void onOutputSynced(Set<ProcessId> processIds) {
     if (tasks.isEmpty()) {
       return;
     }
-    for (ProcessId id : processes) {
+    for (ProcessId id : processIds) {
       Task task = tasks.get(id);
-      if (task != null && !task.isDue.getAndSet(true)) {
-        writing.execute(task::grow);
+      if (task != null && !task.isWriteScheduled.getAndSet(true)) {
+        executor.execute(task::writeNewOutput);
       }
     }
   }
 
   /** Called after the task's exit has been journaled. */
-  void ended(ProcessId id) {
+  void onTaskFinished(ProcessId id) {
     Task task = tasks.remove(id);
-    if (task != null && task.appends()) {
-      writing.execute(task::forget);
+    if (task != null && task.isAppendMode()) {
+      executor.execute(task::deleteProgressFiles);
     }
   }
 
@@ -87,26 +87,28 @@ final class SlurmOutputFiles {
    * message.
    */
   String finish(ProcessId id, JobSpec spec) {
-    return tasks.computeIfAbsent(id, any -> new Task(id, spec, id.home().value())).finish();
+    return tasks.computeIfAbsent(id, key -> new Task(id, spec, id.home().value())).finish();
   }
 
   /** Expands the placeholders in a file name as sbatch does. Returns null for a null pattern. */
-  static String nameOf(String pattern, ProcessId id, JobSpec spec, String host) {
+  static String expandFileName(String pattern, ProcessId id, JobSpec spec, String host) {
     if (pattern == null || pattern.contains("\\")) {
       return pattern == null ? null : pattern.replace("\\", "");
     }
-    return SIGN.matcher(pattern)
+    return PLACEHOLDER
+        .matcher(pattern)
         .replaceAll(
-            sign -> {
-              String value = value(sign.group(2).charAt(0), id, spec, host);
-              boolean padded = !sign.group(1).isEmpty() && value.matches("\\d+");
-              int missing = padded ? Integer.parseInt(sign.group(1)) - value.length() : 0;
-              return Matcher.quoteReplacement("0".repeat(Math.max(0, missing)) + value);
+            placeholder -> {
+              String value = placeholderValue(placeholder.group(2).charAt(0), id, spec, host);
+              boolean isPadded = !placeholder.group(1).isEmpty() && value.matches("\\d+");
+              int padding = isPadded ? Integer.parseInt(placeholder.group(1)) - value.length() : 0;
+              return Matcher.quoteReplacement("0".repeat(Math.max(0, padding)) + value);
             });
   }
 
-  private static String value(char sign, ProcessId id, JobSpec spec, String host) {
-    return switch (sign) {
+  private static String placeholderValue(
+      char placeholder, ProcessId id, JobSpec spec, String host) {
+    return switch (placeholder) {
       case 'A' -> Long.toString(JobNumber.of(id.jobId().process(ProcessId.SINGLE)));
       case 'a' -> id.isElement() ? Integer.toString(id.task()) : NO_INDEX;
       case 'j', 'J' -> Long.toString(JobNumber.of(id));
@@ -124,26 +126,26 @@ final class SlurmOutputFiles {
     private final ProcessId id;
     private final JobSpec spec;
     private final List<Target> targets = new ArrayList<>();
-    private final AtomicBoolean isDue = new AtomicBoolean();
-    private boolean isOver;
+    private final AtomicBoolean isWriteScheduled = new AtomicBoolean();
+    private boolean isFinished;
 
     Task(ProcessId id, JobSpec spec, String host) {
       this.id = id;
       this.spec = spec;
-      String out = nameOf(spec.stdoutFile(), id, spec, host);
-      String err = nameOf(spec.stderrFile(), id, spec, host);
-      if (out != null) {
-        targets.add(new Target(out, OutputStore.STDOUT));
+      String stdoutFile = expandFileName(spec.stdoutFile(), id, spec, host);
+      String stderrFile = expandFileName(spec.stderrFile(), id, spec, host);
+      if (stdoutFile != null) {
+        targets.add(new Target(stdoutFile, OutputStore.STDOUT));
       }
-      if (err != null && !err.equals(out)) {
-        targets.add(new Target(err, OutputStore.STDERR));
+      if (stderrFile != null && !stderrFile.equals(stdoutFile)) {
+        targets.add(new Target(stderrFile, OutputStore.STDERR));
       }
     }
 
-    synchronized void grow() {
-      isDue.set(false);
+    synchronized void writeNewOutput() {
+      isWriteScheduled.set(false);
       for (Target target : targets) {
-        if (!isOver) {
+        if (!isFinished) {
           String failure = write(target);
           if (failure != null) {
             LOG.debug("event=output-not-growing process={} why=\"{}\"", id, failure);
@@ -153,10 +155,10 @@ final class SlurmOutputFiles {
     }
 
     synchronized String finish() {
-      isOver = true;
+      isFinished = true;
       List<String> failures = new ArrayList<>();
       for (Target target : targets) {
-        target.at = 0;
+        target.streamOffset = 0;
         String failure = write(target);
         if (failure != null) {
           LOG.warn("event=output-not-copied process={} to={}", id, failure);
@@ -168,17 +170,17 @@ final class SlurmOutputFiles {
           : "cannot write the output to " + String.join("; cannot write to ", failures);
     }
 
-    private boolean appends() {
+    private boolean isAppendMode() {
       return Boolean.TRUE.equals(spec.slurm().append());
     }
 
     /** Returns null on success, or else the error message. */
     private String write(Target target) {
       try {
-        if (appends()) {
+        if (isAppendMode()) {
           append(target);
         } else {
-          replace(target);
+          overwrite(target);
         }
         return null;
       } catch (IOException | StoreException | IllegalArgumentException e) {
@@ -189,24 +191,24 @@ final class SlurmOutputFiles {
     private void append(Target target) throws IOException {
       Path path = Path.of(target.file);
       try (FileChannel file =
-          copies.inPlace(spec.user(), path, spec.env(), StandardOpenOption.APPEND)) {
+          copies.openInPlace(spec.user(), path, spec.env(), StandardOpenOption.APPEND)) {
         if (file == null) {
           return;
         }
-        if (target.appended.isEmpty()) {
-          target.appended.add(appended(target.stream, path));
+        if (target.appenders.isEmpty()) {
+          target.appenders.add(newAppender(target.stream, path));
         }
-        if (isWhole(target) && target.appended.size() == 1) {
-          target.appended.add(appended(OutputStore.STDERR, path));
+        if (shouldAppendStderr(target) && target.appenders.size() == 1) {
+          target.appenders.add(newAppender(OutputStore.STDERR, path));
         }
-        for (AppendedFile each : target.appended) {
-          boolean truncated = each.grow(file);
-          refuseLoss(truncated, output.state(id, target.stream).size());
+        for (AppendedFile appender : target.appenders) {
+          boolean truncated = appender.appendNewOutput(file);
+          failIfTruncated(truncated, output.state(id, target.stream).size());
         }
       }
     }
 
-    private AppendedFile appended(int stream, Path path) throws IOException {
+    private AppendedFile newAppender(int stream, Path path) throws IOException {
       return new AppendedFile(output, users, spec.user(), id, stream, path);
     }
 
@@ -214,21 +216,22 @@ final class SlurmOutputFiles {
      * True if stderr must now be appended to the stdout file, in case the host could not merge the
      * streams.
      */
-    private boolean isWhole(Target target) {
-      return isOver && targets.size() == 1 && target.stream == OutputStore.STDOUT;
+    private boolean shouldAppendStderr(Target target) {
+      return isFinished && targets.size() == 1 && target.stream == OutputStore.STDOUT;
     }
 
-    private void refuseLoss(boolean truncated, long kept) throws IOException {
-      if (isOver && truncated) {
-        throw new IOException("the home node had space for only the first " + kept + " bytes");
+    private void failIfTruncated(boolean truncated, long storedBytes) throws IOException {
+      if (isFinished && truncated) {
+        throw new IOException(
+            "the home node had space for only the first " + storedBytes + " bytes");
       }
     }
 
-    synchronized void forget() {
+    synchronized void deleteProgressFiles() {
       for (Target target : targets) {
-        for (AppendedFile each : target.appended) {
+        for (AppendedFile appender : target.appenders) {
           try {
-            each.forget();
+            appender.deleteProgressFile();
           } catch (IOException e) {
             LOG.debug("event=note-not-deleted process={}", id, e);
           }
@@ -236,46 +239,50 @@ final class SlurmOutputFiles {
       }
     }
 
-    private void replace(Target target) throws IOException {
+    private void overwrite(Target target) throws IOException {
       OutputStore.StreamState state = output.state(id, target.stream);
-      if (state.incarnation() != target.incarnation || state.size() < target.at) {
+      if (state.incarnation() != target.incarnation || state.size() < target.streamOffset) {
         target.incarnation = state.incarnation();
-        target.at = 0;
+        target.streamOffset = 0;
       }
-      try (FileChannel file = copies.inPlace(spec.user(), Path.of(target.file), spec.env())) {
+      try (FileChannel file = copies.openInPlace(spec.user(), Path.of(target.file), spec.env())) {
         if (file != null) {
-          boolean whole = target.at == 0;
-          target.at = pour(target.stream, file, target.at, 0);
-          long end = isWhole(target) ? pour(OutputStore.STDERR, file, 0, target.at) : target.at;
-          if (whole) {
-            users.as(spec.user(), () -> file.truncate(end));
+          boolean isFromStart = target.streamOffset == 0;
+          target.streamOffset = copyStream(target.stream, file, target.streamOffset, 0);
+          long end =
+              shouldAppendStderr(target)
+                  ? copyStream(OutputStore.STDERR, file, 0, target.streamOffset)
+                  : target.streamOffset;
+          if (isFromStart) {
+            users.callAs(spec.user(), () -> file.truncate(end));
           }
         }
       }
     }
 
     /**
-     * Copies a stream from offset {@code from} into the file, where the stream starts at {@code
-     * before}. Returns the end position in the file.
+     * Copies a stream from offset {@code startOffset} into the file, where the stream starts at
+     * {@code basePosition}. Returns the end position in the file.
      */
-    private long pour(int stream, FileChannel file, long from, long before) throws IOException {
-      long offset = from;
+    private long copyStream(int stream, FileChannel file, long startOffset, long basePosition)
+        throws IOException {
+      long offset = startOffset;
       OutputStore.Chunk chunk = output.read(id, stream, offset, CHUNK_BYTES);
       while (chunk.bytes().length > 0) {
         ByteBuffer bytes = ByteBuffer.wrap(chunk.bytes());
-        long at = before + offset;
-        users.run(
+        long filePosition = basePosition + offset;
+        users.runAs(
             spec.user(),
             () -> {
               while (bytes.hasRemaining()) {
-                file.write(bytes, at + bytes.position());
+                file.write(bytes, filePosition + bytes.position());
               }
             });
         offset += chunk.bytes().length;
         chunk = output.read(id, stream, offset, CHUNK_BYTES);
       }
-      refuseLoss(chunk.truncated(), offset);
-      return before + offset;
+      failIfTruncated(chunk.truncated(), offset);
+      return basePosition + offset;
     }
   }
 
@@ -283,11 +290,11 @@ final class SlurmOutputFiles {
   private static final class Target {
     private final String file;
     private final int stream;
-    private long at;
+    private long streamOffset;
     private int incarnation;
 
     /** In append mode, one appender for each stream that goes to this file. */
-    private final List<AppendedFile> appended = new ArrayList<>();
+    private final List<AppendedFile> appenders = new ArrayList<>();
 
     Target(String file, int stream) {
       this.file = file;

@@ -35,30 +35,30 @@ final class StorageSweeper implements AutoCloseable {
   /** Applies above three quarters, where frequent large checkpoints would soon fill the store. */
   private static final int NEARLY_FULL_DIVISOR = 60;
 
-  private static final int SWEEPS_PER_LIFE = 2;
+  private static final int SWEEPS_PER_GRACE_PERIOD = 2;
 
-  private record Mark(long atMillis, long generation) {}
+  private record GenerationMark(long atMillis, long generation) {}
 
-  private final HomeDependencies parts;
-  private final Deque<Mark> marks = new ArrayDeque<>();
-  private final ExecutorService thread =
+  private final HomeDependencies dependencies;
+  private final Deque<GenerationMark> marks = new ArrayDeque<>();
+  private final ExecutorService executor =
       Executors.newSingleThreadExecutor(Thread.ofPlatform().name("mosey-sweep").daemon().factory());
 
-  private final AtomicBoolean busy = new AtomicBoolean();
+  private final AtomicBoolean isSweeping = new AtomicBoolean();
   private long sweptAtMillis;
 
-  StorageSweeper(HomeDependencies parts) {
-    this.parts = parts;
-    mark();
+  StorageSweeper(HomeDependencies dependencies) {
+    this.dependencies = dependencies;
+    recordGeneration();
   }
 
-  private long spareMillis() {
-    long spared = parts.settings().sweepAfter().toMillis();
-    double used = parts.blobs().usedFraction();
-    if (used > 0.75) {
-      return spared / NEARLY_FULL_DIVISOR;
+  private long gracePeriodMillis() {
+    long graceMillis = dependencies.settings().sweepAfter().toMillis();
+    double usedFraction = dependencies.blobs().usedFraction();
+    if (usedFraction > 0.75) {
+      return graceMillis / NEARLY_FULL_DIVISOR;
     }
-    return used > 0.5 ? spared / HALF_FULL_DIVISOR : spared;
+    return usedFraction > 0.5 ? graceMillis / HALF_FULL_DIVISOR : graceMillis;
   }
 
   /**
@@ -66,92 +66,96 @@ final class StorageSweeper implements AutoCloseable {
    * rely on them.
    */
   boolean isDue() {
-    long pause = spareMillis() / SWEEPS_PER_LIFE;
-    return pause > 0 && !busy.get() && parts.bootClock().millis() - sweptAtMillis >= pause;
+    long intervalMillis = gracePeriodMillis() / SWEEPS_PER_GRACE_PERIOD;
+    return intervalMillis > 0
+        && !isSweeping.get()
+        && dependencies.bootClock().millis() - sweptAtMillis >= intervalMillis;
   }
 
-  private void mark() {
-    sweptAtMillis = parts.bootClock().millis();
-    marks.addLast(new Mark(sweptAtMillis, parts.blobs().generation()));
+  private void recordGeneration() {
+    sweptAtMillis = dependencies.bootClock().millis();
+    marks.addLast(new GenerationMark(sweptAtMillis, dependencies.blobs().generation()));
   }
 
-  /** Sweeps in the background, preserving everything in {@code keep}. */
-  void sweep(LiveReferences keep) {
-    long old = parts.bootClock().millis() - spareMillis();
-    Mark upTo = null;
-    while (!marks.isEmpty() && marks.peekFirst().atMillis <= old) {
-      upTo = marks.pollFirst();
+  /** Sweeps in the background, preserving everything in {@code references}. */
+  void sweep(LiveReferences references) {
+    long cutoffMillis = dependencies.bootClock().millis() - gracePeriodMillis();
+    GenerationMark expiredMark = null;
+    while (!marks.isEmpty() && marks.peekFirst().atMillis <= cutoffMillis) {
+      expiredMark = marks.pollFirst();
     }
-    mark();
-    long generation = upTo == null ? -1 : upTo.generation;
-    busy.set(true);
-    thread.execute(() -> sweep(keep, generation));
+    recordGeneration();
+    long generation = expiredMark == null ? -1 : expiredMark.generation;
+    isSweeping.set(true);
+    executor.execute(() -> sweep(references, generation));
   }
 
-  private void sweep(LiveReferences keep, long generation) {
+  private void sweep(LiveReferences references, long generation) {
     try {
-      long freed = 0;
+      long freedBytes = 0;
       if (generation >= 0) {
-        Set<String> names = new HashSet<>(keep.blobs());
-        names.addAll(parts.keptByOthers().get());
-        names.addAll(filesThatWait());
-        freed = parts.blobs().sweep(names, generation);
+        Set<String> retainedBlobs = new HashSet<>(references.blobs());
+        retainedBlobs.addAll(dependencies.pinnedBlobs().get());
+        retainedBlobs.addAll(unfetchedResultBlobs());
+        freedBytes = dependencies.blobs().sweep(retainedBlobs, generation);
       }
-      freed += delete(outputOfTheGone(keep));
-      freed += delete(outputOfTheOldest(keep));
-      LOG.debug("event=swept bytes={}", freed);
-    } catch (RuntimeException failed) {
-      LOG.warn("event=sweep-failed why=\"{}\"", failed.getMessage(), failed);
+      freedBytes += deleteOutput(findOrphanedOutput(references));
+      freedBytes += deleteOutput(selectOutputToEvict(references));
+      LOG.debug("event=swept bytes={}", freedBytes);
+    } catch (RuntimeException e) {
+      LOG.warn("event=sweep-failed why=\"{}\"", e.getMessage(), e);
     } finally {
-      busy.set(false);
+      isSweeping.set(false);
     }
   }
 
-  private long delete(List<ProcessId> gone) {
-    if (!gone.isEmpty()) {
-      parts.output().delete(gone);
+  private long deleteOutput(List<ProcessId> tasks) {
+    if (!tasks.isEmpty()) {
+      dependencies.output().delete(tasks);
     }
-    return parts.output().compact();
+    return dependencies.output().compact();
   }
 
-  private List<ProcessId> outputOfTheOldest(LiveReferences keep) {
-    OutputStore output = parts.output();
-    List<ProcessId> oldest = new ArrayList<>();
+  private List<ProcessId> selectOutputToEvict(LiveReferences references) {
+    OutputStore output = dependencies.output();
+    List<ProcessId> oldestTasks = new ArrayList<>();
     if (output.bytes() < output.bytesMax() / 5 * 4) {
-      return oldest;
+      return oldestTasks;
     }
-    HistoryStore history = parts.history().get();
-    long[] tooMuch = {output.bytes() - output.bytesMax() / 5 * 3};
-    history.visitByEnd(
-        process -> {
+    HistoryStore history = dependencies.history().get();
+    long[] excessBytes = {output.bytes() - output.bytesMax() / 5 * 3};
+    history.visitByEndTime(
+        processId -> {
           long size =
-              output.state(process, OutputStore.STDOUT).size()
-                  + output.state(process, OutputStore.STDERR).size();
-          if (size > 0 && !keep.begun().contains(process)) {
-            oldest.add(process);
-            tooMuch[0] -= size;
+              output.state(processId, OutputStore.STDOUT).size()
+                  + output.state(processId, OutputStore.STDERR).size();
+          if (size > 0 && !references.startedTasks().contains(processId)) {
+            oldestTasks.add(processId);
+            excessBytes[0] -= size;
           }
-          return tooMuch[0] > 0;
+          return excessBytes[0] > 0;
         });
-    LOG.info("event=output-crowded bytes={} deleted-of={}", output.bytes(), oldest.size());
-    oldest.forEach(process -> history.get(process).ifPresent(entry -> sayGone(history, entry)));
-    return oldest;
+    LOG.info("event=output-crowded bytes={} deleted-of={}", output.bytes(), oldestTasks.size());
+    oldestTasks.forEach(
+        processId -> history.get(processId).ifPresent(entry -> noteOutputDeleted(history, entry)));
+    return oldestTasks;
   }
 
-  private static void sayGone(HistoryStore history, HistoryStore.Entry entry) {
+  private static void noteOutputDeleted(HistoryStore history, HistoryStore.Entry entry) {
     JobView job = HistoryRow.viewOf(entry);
     String note = "the output was deleted to free space for newer jobs";
-    JobView without = job.left(added(job, note), job.files(), job.notice());
-    CompletableFuture<Void> replaced =
-        history.replace(entry, HistoryRow.entryOf(entry.process(), entry.endedAtMillis(), without));
-    replaced.exceptionally(
-        failed -> {
-          LOG.warn("event=note-not-written process={}", entry.process(), failed);
+    JobView updatedJob = job.left(appendNote(job, note), job.files(), job.notice());
+    CompletableFuture<Void> write =
+        history.replace(
+            entry, HistoryRow.entryOf(entry.processId(), entry.endedAtMillis(), updatedJob));
+    write.exceptionally(
+        e -> {
+          LOG.warn("event=note-not-written process={}", entry.processId(), e);
           return null;
         });
   }
 
-  private static String added(JobView job, String note) {
+  private static String appendNote(JobView job, String note) {
     return job.note() == null ? note : job.note() + "; " + note;
   }
 
@@ -159,48 +163,50 @@ final class StorageSweeper implements AutoCloseable {
    * Returns the blobs of result files that are waiting to be fetched, and expires those past their
    * retention.
    */
-  private Set<String> filesThatWait() {
-    HistoryStore history = parts.history().get();
-    long oldest = parts.wallClock().millis() - parts.settings().filesKept().toMillis();
-    Set<String> names = new HashSet<>();
-    for (HistoryStore.Entry entry : history.open()) {
+  private Set<String> unfetchedResultBlobs() {
+    HistoryStore history = dependencies.history().get();
+    long cutoffMillis =
+        dependencies.wallClock().millis() - dependencies.settings().fileRetention().toMillis();
+    Set<String> retainedBlobs = new HashSet<>();
+    for (HistoryStore.Entry entry : history.openEntries()) {
       JobView job = HistoryRow.viewOf(entry);
-      if (job.files() != null && entry.endedAtMillis() >= oldest) {
-        names.add(job.files().sha256());
+      if (job.files() != null && entry.endedAtMillis() >= cutoffMillis) {
+        retainedBlobs.add(job.files().sha256());
       } else if (job.files() != null) {
-        JobView without =
+        JobView updatedJob =
             job.left(
-                added(
+                appendNote(
                     job,
                     "the result files were deleted because they were not fetched in time"
                         + " (mosd.home.files-kept)"),
                 null,
                 job.notice());
         history
-            .replace(entry, HistoryRow.entryOf(entry.process(), entry.endedAtMillis(), without))
+            .replace(
+                entry, HistoryRow.entryOf(entry.processId(), entry.endedAtMillis(), updatedJob))
             .join();
       }
     }
-    return names;
+    return retainedBlobs;
   }
 
-  private List<ProcessId> outputOfTheGone(LiveReferences keep) {
-    JobHistory history = new JobHistory(parts.history().get(), parts.name());
-    NodeName home = parts.name();
-    List<ProcessId> gone = new ArrayList<>();
-    for (ProcessId process : parts.output().processes()) {
-      if (process.home().equals(home)
-          && process.job() <= keep.newestJob()
-          && !keep.jobs().contains(process.job())
-          && !history.knows(process)) {
-        gone.add(process);
+  private List<ProcessId> findOrphanedOutput(LiveReferences references) {
+    JobHistory history = new JobHistory(dependencies.history().get(), dependencies.name());
+    NodeName home = dependencies.name();
+    List<ProcessId> tasks = new ArrayList<>();
+    for (ProcessId processId : dependencies.output().processes()) {
+      if (processId.home().equals(home)
+          && processId.job() <= references.newestJob()
+          && !references.jobs().contains(processId.job())
+          && !history.contains(processId)) {
+        tasks.add(processId);
       }
     }
-    return gone;
+    return tasks;
   }
 
   @Override
   public void close() {
-    thread.shutdownNow();
+    executor.shutdownNow();
   }
 }

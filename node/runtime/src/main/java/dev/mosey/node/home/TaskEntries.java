@@ -21,10 +21,10 @@ import java.util.Map;
  * in order, so a window of upcoming entries is cached for recently placed jobs.
  */
 final class TaskEntries {
-  private static final int JOBS_KEPT = 8;
+  private static final int CACHED_JOBS_MAX = 8;
 
   private final BlobStore blobs;
-  private static final int CHARACTERS_KEPT = 4 << 20;
+  private static final int WINDOW_CHARS_MAX = 4 << 20;
 
   /**
    * The entry of one task.
@@ -38,17 +38,17 @@ final class TaskEntries {
     }
   }
 
-  private record Part(int first, List<Entry> lines) {
-    boolean has(int position) {
-      return position >= first && position - first < lines.size();
+  private record Window(int firstPosition, List<Entry> entries) {
+    boolean contains(int position) {
+      return position >= firstPosition && position - firstPosition < entries.size();
     }
   }
 
-  private final Map<String, Part> kept =
-      new LinkedHashMap<>(2 * JOBS_KEPT, 0.75f, true) {
+  private final Map<String, Window> cache =
+      new LinkedHashMap<>(2 * CACHED_JOBS_MAX, 0.75f, true) {
         @Override
-        protected boolean removeEldestEntry(Map.Entry<String, Part> eldest) {
-          return size() > JOBS_KEPT;
+        protected boolean removeEldestEntry(Map.Entry<String, Window> eldest) {
+          return size() > CACHED_JOBS_MAX;
         }
       };
 
@@ -61,47 +61,47 @@ final class TaskEntries {
    *
    * @throws RuntimeException if the blob is unreadable or has too few entries
    */
-  Entry of(JobSpec spec, ProcessId id) {
+  Entry entryOf(JobSpec spec, ProcessId id) {
     int position = spec.array() == null ? 0 : spec.array().positionOf(id.task());
-    String name = spec.entries().sha256();
-    Part part = kept.get(name);
-    if (part == null || !part.has(position)) {
-      part = read(name, position);
-      kept.put(name, part);
+    String sha256 = spec.entries().sha256();
+    Window window = cache.get(sha256);
+    if (window == null || !window.contains(position)) {
+      window = readWindow(sha256, position);
+      cache.put(sha256, window);
     }
-    return part.lines().get(position - part.first());
+    return window.entries().get(position - window.firstPosition());
   }
 
-  private Part read(String blob, int first) {
-    List<Entry> lines = new ArrayList<>();
+  private Window readWindow(String blob, int firstPosition) {
+    List<Entry> entries = new ArrayList<>();
     try (InputStream in = blobs.open(blob);
-        JsonParser from = Json.MAPPER.createParser(in)) {
+        JsonParser parser = Json.MAPPER.createParser(in)) {
       int position = 0;
       long characters = 0;
-      from.nextToken();
-      while (from.nextToken() != JsonToken.END_ARRAY && characters < CHARACTERS_KEPT) {
-        Entry entry = read(from);
-        if (position++ >= first) {
-          lines.add(entry);
+      parser.nextToken();
+      while (parser.nextToken() != JsonToken.END_ARRAY && characters < WINDOW_CHARS_MAX) {
+        Entry entry = readEntry(parser);
+        if (position++ >= firstPosition) {
+          entries.add(entry);
           characters += entry.length();
         }
       }
       // The checksum is verified only at the end of the blob.
       in.transferTo(OutputStream.nullOutputStream());
-      return new Part(first, lines);
+      return new Window(firstPosition, entries);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
   }
 
-  private static Entry read(JsonParser from) throws IOException {
-    if (from.currentToken() != JsonToken.START_ARRAY) {
-      return new Entry(from.getText(), null);
+  private static Entry readEntry(JsonParser parser) throws IOException {
+    if (parser.currentToken() != JsonToken.START_ARRAY) {
+      return new Entry(parser.getText(), null);
     }
-    List<String> words = new ArrayList<>();
-    while (from.nextToken() != JsonToken.END_ARRAY) {
-      words.add(from.getText());
+    List<String> arguments = new ArrayList<>();
+    while (parser.nextToken() != JsonToken.END_ARRAY) {
+      arguments.add(parser.getText());
     }
-    return new Entry(null, List.copyOf(words));
+    return new Entry(null, List.copyOf(arguments));
   }
 }

@@ -29,8 +29,8 @@ final class TaskLog {
 
   private static final class Window {
     private final long startMillis;
-    private int written;
-    private long suppressed;
+    private int writtenLines;
+    private long suppressedLines;
 
     Window(long startMillis) {
       this.startMillis = startMillis;
@@ -50,25 +50,25 @@ final class TaskLog {
   private boolean tryAcquire(TaskLogEntry entry, long nowMillis) {
     Key key = new Key(entry.task().jobId(), entry.event(), entry.cause(), entry.level());
     Window window = windows.computeIfAbsent(key, unused -> new Window(nowMillis));
-    if (window.written < (entry.level() == Level.WARN ? WARN_LINES_MAX : INFO_LINES_MAX)) {
-      window.written++;
+    if (window.writtenLines < (entry.level() == Level.WARN ? WARN_LINES_MAX : INFO_LINES_MAX)) {
+      window.writtenLines++;
       return true;
     }
-    window.suppressed++;
+    window.suppressedLines++;
     return false;
   }
 
   /** Closes the windows that have expired or whose job has finished, and logs their summaries. */
   void closeWindows(long nowMillis, LongPredicate isJobFinished) {
-    Iterator<Map.Entry<Key, Window>> open = windows.entrySet().iterator();
-    while (open.hasNext()) {
-      Map.Entry<Key, Window> next = open.next();
-      Key key = next.getKey();
-      Window window = next.getValue();
+    Iterator<Map.Entry<Key, Window>> iterator = windows.entrySet().iterator();
+    while (iterator.hasNext()) {
+      Map.Entry<Key, Window> entry = iterator.next();
+      Key key = entry.getKey();
+      Window window = entry.getValue();
       if (nowMillis - window.startMillis >= WINDOW_MILLIS
           || isJobFinished.test(key.job().number())) {
         summarise(key, window);
-        open.remove();
+        iterator.remove();
       }
     }
   }
@@ -80,13 +80,13 @@ final class TaskLog {
   }
 
   private static void summarise(Key key, Window window) {
-    if (window.suppressed > 0) {
+    if (window.suppressedLines > 0) {
       LOG.atLevel(key.level())
           .log(
               "event=task-lines-suppressed job={} kind={} lines={}{}",
               key.job(),
               key.event(),
-              window.suppressed,
+              window.suppressedLines,
               key.cause() == null ? "" : " cause=" + key.cause().word());
     }
   }

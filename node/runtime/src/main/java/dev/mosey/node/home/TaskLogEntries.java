@@ -88,8 +88,8 @@ final class TaskLogEntries {
 
   private static TaskLogEntry requeued(NodeName home, Job job, BooksEvent.Requeued e) {
     Subject subject = currentAttempt(home, job, e.task());
-    TaskState task = job.element(e.task());
-    if (e.proof() == Proof.REFUSED && task != null && task.cameByMove()) {
+    TaskState task = job.taskState(e.task());
+    if (e.proof() == Proof.REFUSED && task != null && task.arrivedByMigration()) {
       String details = "from=" + task.moves().getLast().from().node() + " requeued=true";
       return subject.entry(Level.WARN, "task-migration-failed", details, e.cause(), e.why());
     }
@@ -152,7 +152,7 @@ final class TaskLogEntries {
   }
 
   private static Subject currentAttempt(NodeName home, Job job, int position) {
-    TaskState task = job.element(position);
+    TaskState task = job.taskState(position);
     List<Run> tasks = List.of(Run.of(position));
     return task == null
         ? new Subject(home, job, tasks, 0, null)

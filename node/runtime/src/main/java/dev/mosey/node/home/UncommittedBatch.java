@@ -16,47 +16,52 @@ import java.util.Optional;
  * @param record the journal record, or null if nothing changed
  * @param sequenceNumber the sequence number of the record, or 0 if there is none
  * @param rows the rows for the history
- * @param news the events for subscribers
+ * @param jobEvents the events for subscribers
  */
 record UncommittedBatch(
     List<BatchItem> items,
-    BatchResult turn,
+    BatchResult result,
     BooksRecord record,
     long sequenceNumber,
     List<HistoryRow> rows,
-    List<EventView> news) {
-  /** Applies the commands to the state. The journal record, if any, is numbered {@code next}. */
-  static UncommittedBatch of(
-      List<BatchItem> items, PersistentHomeState state, long next, ClockReading now) {
-    BatchResult turn = state.machine().turn(items.stream().map(BatchItem::command).toList(), now);
-    if (turn.events().isEmpty()) {
-      return new UncommittedBatch(items, turn, null, 0, List.of(), List.of());
+    List<EventView> jobEvents) {
+  /**
+   * Applies the commands to the state. The journal record, if any, is numbered {@code
+   * nextSequenceNumber}.
+   */
+  static UncommittedBatch apply(
+      List<BatchItem> items, PersistentHomeState state, long nextSequenceNumber, ClockReading now) {
+    BatchResult result =
+        state.machine().processBatch(items.stream().map(BatchItem::command).toList(), now);
+    if (result.events().isEmpty()) {
+      return new UncommittedBatch(items, result, null, 0, List.of(), List.of());
     }
-    BooksRecord record = new BooksRecord(turn.events());
-    List<HistoryRow> rows = state.turned(record, next);
-    return new UncommittedBatch(items, turn, record, next, rows, state.news());
+    BooksRecord record = new BooksRecord(result.events());
+    List<HistoryRow> rows = state.onBatchApplied(record, nextSequenceNumber);
+    return new UncommittedBatch(
+        items, result, record, nextSequenceNumber, rows, state.takeEvents());
   }
 
   /** True if the batch produced no events and needs no write. */
-  boolean isWritten() {
+  boolean hasNothingToWrite() {
     return record == null;
   }
 
   /** True if the batch has an event for this job. */
-  boolean changes(long job) {
-    return turn.events().stream().anyMatch(event -> event.job() == job);
+  boolean affectsJob(long job) {
+    return result.events().stream().anyMatch(event -> event.job() == job);
   }
 
   Optional<QueueChanged> queueChanged() {
-    return turn.effects().stream()
+    return result.effects().stream()
         .filter(QueueChanged.class::isInstance)
         .map(QueueChanged.class::cast)
         .findFirst();
   }
 
-  void answer() {
+  void sendReplies() {
     for (int i = 0; i < items.size(); i++) {
-      BooksReply reply = turn.replies().get(i);
+      BooksReply reply = result.replies().get(i);
       if (items.get(i).replyTo() != null && reply != null) {
         items.get(i).replyTo().tell(reply);
       }

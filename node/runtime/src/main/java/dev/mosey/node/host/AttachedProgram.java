@@ -20,22 +20,25 @@ final class AttachedProgram implements Attachment.Program {
   /** The terminal's EOF character, Ctrl-D. */
   private static final byte[] END_OF_INPUT = {4};
 
-  private final KeeperWorkload body;
+  private final KeeperWorkload workload;
   private final boolean hasTerminal;
-  private final boolean readsItself;
-  private final SharedOutputCredit readers;
+  private final boolean hasDirectStdin;
+  private final SharedOutputCredit sharedCredit;
 
   /**
    * Wraps a started workload.
    *
-   * @param readers the shared output credit if the home also stores the output, otherwise null
+   * @param sharedCredit the shared output credit if the home also stores the output, otherwise null
    */
   AttachedProgram(
-      KeeperWorkload body, boolean hasTerminal, boolean readsItself, SharedOutputCredit readers) {
-    this.body = body;
+      KeeperWorkload workload,
+      boolean hasTerminal,
+      boolean hasDirectStdin,
+      SharedOutputCredit sharedCredit) {
+    this.workload = workload;
     this.hasTerminal = hasTerminal;
-    this.readsItself = readsItself;
-    this.readers = readers;
+    this.hasDirectStdin = hasDirectStdin;
+    this.sharedCredit = sharedCredit;
   }
 
   /**
@@ -44,15 +47,15 @@ final class AttachedProgram implements Attachment.Program {
    *
    * @return true if stdin was connected directly
    */
-  static boolean usePipes(
-      Attached wish, WorkloadSpec.Builder builder, Map<String, String> variables) {
-    Pipes pipes = wish.pipes();
+  static boolean connectLocalPipes(
+      Attached attached, WorkloadSpec.Builder builder, Map<String, String> variables) {
+    Pipes pipes = attached.pipes();
     if (pipes == null) {
       return false;
     }
     Path in = pipes.pathIn();
-    Path out = wish.goesHomeToo() ? null : pipes.pathOut();
-    Path err = wish.goesHomeToo() ? null : pipes.pathErr();
+    Path out = attached.goesHomeToo() ? null : pipes.pathOut();
+    Path err = attached.goesHomeToo() ? null : pipes.pathErr();
     if (in != null) {
       builder.stdinFile(in);
     }
@@ -66,8 +69,8 @@ final class AttachedProgram implements Attachment.Program {
   }
 
   @Override
-  public boolean readsItself() {
-    return readsItself;
+  public boolean hasDirectStdin() {
+    return hasDirectStdin;
   }
 
   @Override
@@ -77,7 +80,7 @@ final class AttachedProgram implements Attachment.Program {
 
   @Override
   public void resize(int rows, int columns) {
-    body.resize(rows, columns);
+    workload.resize(rows, columns);
   }
 
   /**
@@ -86,46 +89,46 @@ final class AttachedProgram implements Attachment.Program {
    */
   @Override
   public void signal(int number) {
-    body.signal(number == SIGTSTP && !hasTerminal ? SIGSTOP : number, Scope.GROUP);
+    workload.signal(number == SIGTSTP && !hasTerminal ? SIGSTOP : number, Scope.GROUP);
   }
 
   @Override
-  public void grant(int bytes) {
-    body.grantOutput(readers == null ? bytes : readers.client(bytes));
+  public void grantOutput(int bytes) {
+    workload.grantOutput(sharedCredit == null ? bytes : sharedCredit.onClientAck(bytes));
   }
 
   @Override
-  public int room() {
-    return body.room(WorkloadStream.STDIN);
+  public int inputCapacity() {
+    return workload.inputCapacity(WorkloadStream.STDIN);
   }
 
   @Override
   public void write(byte[] bytes) {
-    body.write(WorkloadStream.STDIN, bytes);
+    workload.write(WorkloadStream.STDIN, bytes);
   }
 
   @Override
-  public void end() {
+  public void closeInput() {
     if (!hasTerminal) {
-      body.end(WorkloadStream.STDIN);
-    } else if (room() > 0) {
+      workload.closeStream(WorkloadStream.STDIN);
+    } else if (inputCapacity() > 0) {
       write(END_OF_INPUT);
     }
   }
 
   @Override
-  public void unread(int stream) {
-    body.end(stream == 2 ? WorkloadStream.STDERR : WorkloadStream.STDOUT);
+  public void closeOutput(int stream) {
+    workload.closeStream(stream == 2 ? WorkloadStream.STDERR : WorkloadStream.STDOUT);
   }
 
   @Override
   public void hangUp() {
-    body.signal(SIGHUP, Scope.GROUP);
-    body.signal(SIGCONT, Scope.GROUP);
+    workload.signal(SIGHUP, Scope.GROUP);
+    workload.signal(SIGCONT, Scope.GROUP);
   }
 
   @Override
   public void kill() {
-    body.kill();
+    workload.kill();
   }
 }

@@ -26,7 +26,7 @@ final class BaseImages {
   private final BlobSource source;
   private final Path directory;
   private final Map<ProcessId, BaseCopy> copies = new HashMap<>();
-  private long number;
+  private long copyCount;
 
   /**
    * Creates an empty collection.
@@ -44,12 +44,12 @@ final class BaseImages {
    *
    * @return completes when the transfer stops, with the file, or with null if there is no copy
    */
-  synchronized CompletionStage<Path> bring(NodeName from, Offer offer) {
-    BaseCopy known = copies.get(offer.id());
-    if (offer.base() == null || known != null && known.base().equals(offer.base())) {
-      return known == null ? CompletableFuture.completedFuture(null) : known.done();
+  synchronized CompletionStage<Path> preCopy(NodeName sourceNode, Offer offer) {
+    BaseCopy existing = copies.get(offer.id());
+    if (offer.base() == null || existing != null && existing.base().equals(offer.base())) {
+      return existing == null ? CompletableFuture.completedFuture(null) : existing.completion();
     }
-    if (known != null) {
+    if (existing != null) {
       copies.remove(offer.id()).close();
     }
     try {
@@ -58,12 +58,13 @@ final class BaseImages {
       LOG.debug("event=no-base id={} reason=\"{}\"", offer.id(), ErrorMessages.of(e));
       return CompletableFuture.completedFuture(null);
     }
-    BaseCopy copy = source.copy(from, offer.base(), directory.resolve("base-" + ++number));
+    BaseCopy copy =
+        source.preCopy(sourceNode, offer.base(), directory.resolve("base-" + ++copyCount));
     if (copy == null) {
       return CompletableFuture.completedFuture(null);
     }
     copies.put(offer.id(), copy);
-    return copy.done();
+    return copy.completion();
   }
 
   /** Removes and returns the task's copy, which the caller must close; null if there is none. */
@@ -72,16 +73,16 @@ final class BaseImages {
   }
 
   /** Deletes the copies of tasks that are no longer expected. */
-  synchronized void keepOnly(Predicate<ProcessId> expected) {
+  synchronized void retainOnly(Predicate<ProcessId> isExpected) {
     copies
         .entrySet()
         .removeIf(
-            each -> {
-              boolean gone = !expected.test(each.getKey());
-              if (gone) {
-                each.getValue().close();
+            entry -> {
+              boolean isObsolete = !isExpected.test(entry.getKey());
+              if (isObsolete) {
+                entry.getValue().close();
               }
-              return gone;
+              return isObsolete;
             });
   }
 }

@@ -1,6 +1,6 @@
 package dev.mosey.node.host;
 
-import dev.mosey.node.host.WorkloadEvent.Packed;
+import dev.mosey.node.host.WorkloadEvent.StoredImage;
 import dev.mosey.node.user.Users;
 import dev.mosey.protocol.image.DirectoryImage;
 import dev.mosey.protocol.image.Trees;
@@ -23,18 +23,18 @@ import java.util.regex.Pattern;
  * holds a committed checkpoint while it is archived.
  */
 final class CheckpointDirectory {
-  private final WorkloadServices place;
+  private final WorkloadServices services;
   private final Users users;
   private final String user;
   private final Path path;
-  private final Path committed;
+  private final Path detachedPath;
 
-  CheckpointDirectory(WorkloadRequest order, WorkloadServices place) {
-    this.place = place;
-    this.users = place.files().users();
-    this.user = order.spec().user();
-    this.path = order.directory().resolve("checkpoint");
-    this.committed = order.directory().resolve("committed");
+  CheckpointDirectory(WorkloadRequest request, WorkloadServices services) {
+    this.services = services;
+    this.users = services.files().users();
+    this.user = request.spec().user();
+    this.path = request.directory().resolve("checkpoint");
+    this.detachedPath = request.directory().resolve("committed");
   }
 
   Path path() {
@@ -44,20 +44,20 @@ final class CheckpointDirectory {
   /** Replaces the directory's contents with the image, or clears it if the image is null. */
   void unpack(Blob image) throws IOException {
     if (image == null) {
-      users.run(user, this::empty);
+      users.runAs(user, this::clear);
       return;
     }
-    try (InputStream bytes = place.blobs().open(image.sha256())) {
-      users.run(
+    try (InputStream in = services.blobs().open(image.sha256())) {
+      users.runAs(
           user,
           () -> {
-            empty();
-            DirectoryImage.unpack(bytes, path, place.settings().checkpointBounds());
+            clear();
+            DirectoryImage.unpack(in, path, services.settings().checkpointBounds());
           });
     }
   }
 
-  private void empty() throws IOException {
+  private void clear() throws IOException {
     Trees.delete(path);
     Files.createDirectories(path);
   }
@@ -66,20 +66,21 @@ final class CheckpointDirectory {
    * Like {@link #unpack}, but skips large files whose names match, and returns their locations in
    * the image. The caller must already have verified the image.
    */
-  List<DirectoryImage.Left> unpackBut(Blob image, Pattern name, long bytesMin) throws IOException {
-    try (FileChannel bytes = place.blobs().read(image.sha256())) {
-      if (bytes == null) {
+  List<DirectoryImage.Left> unpackExcept(Blob image, Pattern skippedNames, long bytesMin)
+      throws IOException {
+    try (FileChannel channel = services.blobs().read(image.sha256())) {
+      if (channel == null) {
         throw new NoSuchFileException("the checkpoint is not stored on this node");
       }
-      return users.as(
+      return users.callAs(
           user,
           () -> {
-            empty();
+            clear();
             return DirectoryImage.unpack(
-                bytes,
+                channel,
                 path,
-                place.settings().checkpointBounds(),
-                (file, size) -> size >= bytesMin && name.matcher(file).matches());
+                services.settings().checkpointBounds(),
+                (file, size) -> size >= bytesMin && skippedNames.matcher(file).matches());
           });
     }
   }
@@ -88,16 +89,16 @@ final class CheckpointDirectory {
    * Moves a committed checkpoint out of the program's directory, so that it can no longer change.
    * Returns false if there is none.
    */
-  boolean takeAway() throws IOException {
-    return users.as(
+  boolean detachCommit() throws IOException {
+    return users.callAs(
         user,
         () -> {
-          Path commit = path.resolve(Checkpointer.COMMIT);
+          Path commit = path.resolve(Checkpointer.COMMIT_DIRECTORY);
           if (!Files.isDirectory(commit, LinkOption.NOFOLLOW_LINKS)) {
             return false;
           }
-          Trees.delete(committed);
-          Files.move(commit, committed, StandardCopyOption.ATOMIC_MOVE);
+          Trees.delete(detachedPath);
+          Files.move(commit, detachedPath, StandardCopyOption.ATOMIC_MOVE);
           return true;
         });
   }
@@ -105,34 +106,37 @@ final class CheckpointDirectory {
   /**
    * Archives the detached commit, or else the whole directory, into a blob.
    *
-   * @param named receives the blob as soon as it is readable, before it is durable
+   * @param onReadable receives the blob as soon as it is readable, before it is durable
    */
-  Packed pack(boolean takenAway, Consumer<Blob> named) throws IOException {
+  StoredImage archive(boolean isDetached, Consumer<Blob> onReadable) throws IOException {
     Blob blob;
-    DirectoryImage.Bounds bounds = place.settings().checkpointBounds();
-    Path packed = takenAway ? committed : path;
+    DirectoryImage.Bounds bounds = services.settings().checkpointBounds();
+    Path directory = isDetached ? detachedPath : path;
     try (InputStream image =
-        place
+        services
             .files()
-            .packed(user, () -> DirectoryImage.packWithTimes(Map.of("", packed), bounds))) {
-      blob = place.blobs().put(image, named);
+            .openAsUser(user, () -> DirectoryImage.packWithTimes(Map.of("", directory), bounds))) {
+      blob = services.blobs().put(image, onReadable);
     }
-    return new Packed(blob, DirectoryImage.FORMAT, -1, -1);
+    return new StoredImage(blob, DirectoryImage.FORMAT, -1, -1);
   }
 
   /** Adds a file to the committed checkpoint. */
-  void add(String name, byte[] content) throws IOException {
-    users.as(user, () -> Files.write(path.resolve(Checkpointer.COMMIT).resolve(name), content));
+  void addToCommit(String name, byte[] content) throws IOException {
+    users.callAs(
+        user,
+        () -> Files.write(path.resolve(Checkpointer.COMMIT_DIRECTORY).resolve(name), content));
   }
 
   /** Returns true if the committed checkpoint contains the file. */
-  boolean has(String name) throws IOException {
-    return users.as(user, () -> Files.exists(path.resolve(Checkpointer.COMMIT).resolve(name)));
+  boolean commitContains(String name) throws IOException {
+    return users.callAs(
+        user, () -> Files.exists(path.resolve(Checkpointer.COMMIT_DIRECTORY).resolve(name)));
   }
 
   /** Reads and deletes a file of the unpacked image; returns null if it does not exist. */
-  byte[] take(String name) throws IOException {
-    return users.as(
+  byte[] takeFile(String name) throws IOException {
+    return users.callAs(
         user,
         () -> {
           Path file = path.resolve(name);
@@ -145,13 +149,13 @@ final class CheckpointDirectory {
         });
   }
 
-  void forget() throws IOException {
-    users.run(user, () -> Trees.delete(committed));
+  void deleteDetached() throws IOException {
+    users.runAs(user, () -> Trees.delete(detachedPath));
   }
 
   /** Moves the detached commit back into the program's directory. */
-  void giveBack() throws IOException {
-    Path commit = path.resolve(Checkpointer.COMMIT);
-    users.as(user, () -> Files.move(committed, commit, StandardCopyOption.ATOMIC_MOVE));
+  void reattachCommit() throws IOException {
+    Path commit = path.resolve(Checkpointer.COMMIT_DIRECTORY);
+    users.callAs(user, () -> Files.move(detachedPath, commit, StandardCopyOption.ATOMIC_MOVE));
   }
 }

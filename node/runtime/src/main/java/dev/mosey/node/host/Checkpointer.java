@@ -1,6 +1,6 @@
 package dev.mosey.node.host;
 
-import dev.mosey.node.host.WorkloadEvent.Packed;
+import dev.mosey.node.host.WorkloadEvent.StoredImage;
 import dev.mosey.node.keeper.KeeperWorkload;
 import dev.mosey.node.keeper.KeeperWorkload.Scope;
 import dev.mosey.node.keeper.WorkloadExit;
@@ -18,52 +18,53 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Checkpoints and restores a command. This base class implements application-level checkpoints: on
- * SIGTERM the program saves its state to its checkpoint directory and exits with {@value #SAVED}.
- * The directory is archived, and the program is restarted from it on this or another node. A
- * running program can also commit a checkpoint by renaming a subdirectory to {@value #COMMIT}.
+ * SIGTERM the program saves its state to its checkpoint directory and exits with {@value
+ * #SAVED_EXIT_CODE}. The directory is archived, and the program is restarted from it on this or
+ * another node. A running program can also commit a checkpoint by renaming a subdirectory to
+ * {@value #COMMIT_DIRECTORY}.
  *
  * <p>Guarded by the caller's lock unless noted otherwise.
  */
 class Checkpointer {
   /** The exit code with which a program reports that it has written a checkpoint. */
-  static final int SAVED = 85;
+  static final int SAVED_EXIT_CODE = 85;
 
   /** The name under which a running program commits a checkpoint. */
-  static final String COMMIT = "commit";
+  static final String COMMIT_DIRECTORY = "commit";
 
-  private static final String STREAMS = "streams";
+  private static final String STREAMS_FILE = "streams";
 
   private static final Logger LOG = LoggerFactory.getLogger(Checkpointer.class);
   private static final int SIGTERM = 15;
 
-  final WorkloadRequest order;
-  final WorkloadServices place;
-  final Consumer<WorkloadEvent> tell;
+  final WorkloadRequest request;
+  final WorkloadServices services;
+  final Consumer<WorkloadEvent> events;
   final CheckpointDirectory checkpoints;
 
-  private boolean taking;
+  private boolean isArchiving;
 
-  Checkpointer(WorkloadRequest order, WorkloadServices place, Consumer<WorkloadEvent> tell) {
-    this.order = order;
-    this.place = place;
-    this.tell = tell;
-    this.checkpoints = new CheckpointDirectory(order, place);
+  Checkpointer(WorkloadRequest request, WorkloadServices services, Consumer<WorkloadEvent> events) {
+    this.request = request;
+    this.services = services;
+    this.events = events;
+    this.checkpoints = new CheckpointDirectory(request, services);
   }
 
   /**
    * Returns the checkpointer for the job's migration mode, or null if that mode has no checkpoints.
    */
   static Checkpointer of(
-      WorkloadRequest order, WorkloadServices place, Consumer<WorkloadEvent> tell) {
-    return switch (order.spec().move()) {
-      case CHECKPOINT -> new Checkpointer(order, place, tell);
-      case LIVE -> new CriuCheckpointer(order, place, tell);
+      WorkloadRequest request, WorkloadServices services, Consumer<WorkloadEvent> events) {
+    return switch (request.spec().move()) {
+      case CHECKPOINT -> new Checkpointer(request, services, events);
+      case LIVE -> new CriuCheckpointer(request, services, events);
       case NEVER, RESTART, UNKNOWN -> null;
     };
   }
 
   /** Returns why the command cannot be checkpointed on this node, or null if it can. */
-  String unable() {
+  String unsupportedReason() {
     return null;
   }
 
@@ -73,16 +74,16 @@ class Checkpointer {
   }
 
   /** Returns the value of {@code MOSEY_CHECKPOINT_DIR}, or null to leave it unset. */
-  Path told() {
+  Path exposedDirectory() {
     return checkpoints.path();
   }
 
-  boolean isSteered() {
+  boolean usesControlChannel() {
     return false;
   }
 
   /** Returns true if images include the staged working directory. */
-  boolean bringsFiles() {
+  boolean includesWorkDirectory() {
     return false;
   }
 
@@ -90,13 +91,13 @@ class Checkpointer {
    * Fills the checkpoint directory from the image, or clears it if the image is null. Blocks on
    * disk I/O and needs no lock.
    */
-  void lay(Blob image) throws IOException {
+  void prepareDirectory(Blob image) throws IOException {
     checkpoints.unpack(image);
   }
 
   /**
    * Prepares the files outside the image for the program to resume. Blocks; call after {@link
-   * #lay}.
+   * #prepareDirectory}.
    *
    * @return why the program must not resume, or null
    */
@@ -105,13 +106,14 @@ class Checkpointer {
   }
 
   /**
-   * Returns the attached client's stream state from the image, or null. Call after {@link #lay}.
+   * Returns the attached client's stream state from the image, or null. Call after {@link
+   * #prepareDirectory}.
    */
-  final StreamHandoverState streams() throws IOException {
-    byte[] came = checkpoints.take(STREAMS);
-    StreamHandoverState streams = came == null ? null : Json.parse(came, StreamHandoverState.class);
+  final StreamHandoverState takeStreamState() throws IOException {
+    byte[] json = checkpoints.takeFile(STREAMS_FILE);
+    StreamHandoverState streams = json == null ? null : Json.parse(json, StreamHandoverState.class);
     // The program could have forged the file to hijack another task's client.
-    return streams == null || !streams.id().equals(order.id()) ? null : streams;
+    return streams == null || !streams.id().equals(request.id()) ? null : streams;
   }
 
   /**
@@ -120,30 +122,31 @@ class Checkpointer {
    * program that has none.
    *
    * @param pid the main process, or 0 if not yet known
-   * @param blocks true if SIGTERM has been blocked long enough to be considered deliberate
+   * @param blocksSigterm true if SIGTERM has been blocked long enough to be considered deliberate
    * @return false if the program is not ready and the caller should retry
    */
-  boolean ask(KeeperWorkload running, long pid, boolean blocks) {
+  boolean requestSave(KeeperWorkload workload, long pid, boolean blocksSigterm) {
     if (pid == 0) {
       return false;
     }
-    SigtermHandling heeds = SigtermHandling.sigterm(pid);
-    if (heeds == SigtermHandling.NOT || heeds == SigtermHandling.BLOCKS && !blocks) {
+    SigtermHandling handling = SigtermHandling.of(pid);
+    if (handling == SigtermHandling.DEFAULT
+        || handling == SigtermHandling.BLOCKED && !blocksSigterm) {
       return false;
     }
-    running.signal(SIGTERM, Scope.GROUP);
+    workload.signal(SIGTERM, Scope.GROUP);
     return true;
   }
 
   /** Returns true if the exit that follows a save request indicates a complete checkpoint. */
   boolean hasSaved(WorkloadExit exit) {
-    return !exit.signalled() && exit.value() == SAVED;
+    return !exit.signalled() && exit.value() == SAVED_EXIT_CODE;
   }
 
   /** Takes a checkpoint of the running program, if one is available or due. */
-  void look(KeeperWorkload running) {
-    if (!taking) {
-      take(-1, -1);
+  void poll(KeeperWorkload workload) {
+    if (!isArchiving) {
+      archiveCommitAsync(-1, -1);
     }
   }
 
@@ -154,54 +157,55 @@ class Checkpointer {
    * @param stdout bytes written to stdout at the checkpoint, or -1 for all output reported so far
    * @param stderr the same for stderr
    */
-  final void take(long stdout, long stderr) {
-    taking = true;
-    place.blocking().execute(() -> takeCommitted(stdout, stderr));
+  final void archiveCommitAsync(long stdout, long stderr) {
+    isArchiving = true;
+    services.blockingExecutor().execute(() -> tryArchiveCommit(stdout, stderr));
   }
 
-  private void takeCommitted(long stdout, long stderr) {
+  private void tryArchiveCommit(long stdout, long stderr) {
     try {
-      takeAndPack(stdout, stderr);
+      archiveCommit(stdout, stderr);
     } catch (IOException | RuntimeException e) {
-      LOG.warn("event=checkpoint-not-taken id={} reason=\"{}\"", order.id(), ErrorMessages.of(e));
-      notTaken(ErrorMessages.of(e));
+      LOG.warn("event=checkpoint-not-taken id={} reason=\"{}\"", request.id(), ErrorMessages.of(e));
+      reportArchiveFailure(ErrorMessages.of(e));
     } finally {
-      taken();
+      onArchivingFinished();
     }
   }
 
-  private void takeAndPack(long stdout, long stderr) throws IOException {
+  private void archiveCommit(long stdout, long stderr) throws IOException {
     // The next commit must not replace the detached directory while it is being archived.
     synchronized (checkpoints) {
-      if (!checkpoints.takeAway()) {
+      if (!checkpoints.detachCommit()) {
         return;
       }
-      Packed packed = checkpoints.pack(true, named -> {});
-      tell.accept(
-          new WorkloadEvent.Checkpointed(new Packed(packed.blob(), format(), stdout, stderr)));
-      checkpoints.forget();
-      taken(packed.blob());
+      StoredImage checkpoint = checkpoints.archive(true, readableBlob -> {});
+      events.accept(
+          new WorkloadEvent.Checkpointed(
+              new StoredImage(checkpoint.blob(), format(), stdout, stderr)));
+      checkpoints.deleteDetached();
+      onArchived(checkpoint.blob());
     }
   }
 
   /** Reports a committed checkpoint that could not be archived. Called on any thread. */
-  private void notTaken(String why) {
-    tell.accept(new WorkloadEvent.CheckpointFailed(why));
+  private void reportArchiveFailure(String reason) {
+    events.accept(new WorkloadEvent.CheckpointFailed(reason));
   }
 
   /** Adds the variables that this kind of checkpoint needs to the program's environment. */
-  void addDefaults(Map<String, String> environment) {}
+  void addEnvironmentDefaults(Map<String, String> environment) {}
 
   /** Announces that the next image is stored, so that it may be restored much later. */
-  void willBeStored() {}
+  void prepareForStorage() {}
 
   /** Called on any thread after a checkpoint of the running program has been archived. */
-  void taken(Blob image) {}
+  void onArchived(Blob image) {}
 
   /**
    * Lets a subclass add files to the checkpoint of an exited program just before it is archived.
    */
-  void complete() throws IOException {}
+  void beforeArchive() throws IOException {}
 
   /** Returns the image format, which determines the nodes that can restore the image. */
   String format() {
@@ -209,13 +213,13 @@ class Checkpointer {
   }
 
   /** Returns how long the program has been paused by the current save request. */
-  long stoodMillis() {
+  long pausedMillis() {
     return 0;
   }
 
   /** Called on any thread when background archiving finishes, successfully or not. */
-  void taken() {
-    taking = false;
+  void onArchivingFinished() {
+    isArchiving = false;
   }
 
   /**
@@ -223,50 +227,56 @@ class Checkpointer {
    * thread.
    *
    * @param streams the attached client's stream state to include in the image, or null
-   * @param again restarts the program if archiving fails
+   * @param restart restarts the program if archiving fails
    */
-  final void packSaved(int request, StreamHandoverState streams, Runnable again) {
+  final void archiveAfterExit(int pauseId, StreamHandoverState streams, Runnable restart) {
     synchronized (checkpoints) {
-      pack(request, streams, again);
+      archiveOrRestart(pauseId, streams, restart);
     }
   }
 
-  private void pack(int request, StreamHandoverState streams, Runnable again) {
-    boolean commits = false;
+  private void archiveOrRestart(int pauseId, StreamHandoverState streams, Runnable restart) {
+    boolean hasCommit = false;
     try {
       if (streams != null) {
-        checkpoints.add(STREAMS, Json.bytes(streams));
+        checkpoints.addToCommit(STREAMS_FILE, Json.bytes(streams));
       }
-      complete();
+      beforeArchive();
       // If the program has committed by renaming, archive only the commit; otherwise the whole
       // directory.
-      commits = checkpoints.takeAway();
-      Blob blob = checkpoints.pack(commits, named -> tell.accept(packing(request, named))).blob();
-      Packed packed = new Packed(blob, format(), -1, -1);
-      tell.accept(new WorkloadEvent.Paused(request, packed, stoodMillis()));
+      hasCommit = checkpoints.detachCommit();
+      Blob blob =
+          checkpoints
+              .archive(
+                  hasCommit,
+                  readableBlob -> events.accept(imageReadableEvent(pauseId, readableBlob)))
+              .blob();
+      StoredImage checkpoint = new StoredImage(blob, format(), -1, -1);
+      events.accept(new WorkloadEvent.Paused(pauseId, checkpoint, pausedMillis()));
     } catch (IOException | RuntimeException e) {
       // The program has exited, so restart it on this node from the files in its directory.
-      if (commits) {
-        giveBack();
+      if (hasCommit) {
+        reattachCommit();
       }
-      tell.accept(
-          new WorkloadEvent.NotPaused(
-              request, "cannot store the checkpoint: " + ErrorMessages.of(e)));
-      again.run();
+      events.accept(
+          new WorkloadEvent.PauseFailed(
+              pauseId, "cannot store the checkpoint: " + ErrorMessages.of(e)));
+      restart.run();
     }
   }
 
   /** Creates the event that lets the target fetch the image while it is still being synced. */
-  private WorkloadEvent packing(int request, Blob named) {
-    return new WorkloadEvent.Packing(request, new Packed(named, format(), -1, -1));
+  private WorkloadEvent imageReadableEvent(int pauseId, Blob readableBlob) {
+    return new WorkloadEvent.ImageReadable(
+        pauseId, new StoredImage(readableBlob, format(), -1, -1));
   }
 
-  private void giveBack() {
+  private void reattachCommit() {
     try {
-      checkpoints.giveBack();
+      checkpoints.reattachCommit();
     } catch (IOException e) {
       LOG.warn(
-          "event=checkpoint-not-given-back id={} reason=\"{}\"", order.id(), ErrorMessages.of(e));
+          "event=checkpoint-not-given-back id={} reason=\"{}\"", request.id(), ErrorMessages.of(e));
     }
   }
 }

@@ -23,7 +23,7 @@ final class CommandLine {
   static final String PATH_DEFAULT = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 
   /** Linux reads no more than this many bytes of a shebang line. */
-  private static final int FIRST_LINE_MAX = 255;
+  private static final int SHEBANG_BYTES_MAX = 255;
 
   private CommandLine() {}
 
@@ -32,51 +32,51 @@ final class CommandLine {
    * submitted content is linked or copied under the script's original name, so that {@code $0} and
    * error messages show that name.
    *
-   * @param kept the stored script, readable by the job's user
+   * @param storedScript the stored script, readable by the job's user
    */
-  static List<String> ofScript(WorkloadRequest order, Path kept) throws IOException {
-    boolean travels = order.spec().move() == MoveMode.LIVE;
-    Path folder = travels ? CriuCheckpointer.travels(order) : order.directory();
-    Path script = folder.resolve("script").resolve(order.spec().command().getFirst());
+  static List<String> ofScript(WorkloadRequest request, Path storedScript) throws IOException {
+    boolean isLive = request.spec().move() == MoveMode.LIVE;
+    Path directory = isLive ? CriuCheckpointer.privateDirectory(request) : request.directory();
+    Path script = directory.resolve("script").resolve(request.spec().command().getFirst());
     Files.createDirectories(script.getParent());
     Files.deleteIfExists(script);
-    if (travels) {
-      Files.copy(kept, script);
+    if (isLive) {
+      Files.copy(storedScript, script);
     } else {
-      Files.createSymbolicLink(script, order.visible(kept.toAbsolutePath()));
+      Files.createSymbolicLink(script, request.visiblePath(storedScript.toAbsolutePath()));
     }
-    List<String> line = new ArrayList<>(deaf(order.spec().slurm()));
-    line.addAll(interpreter(kept));
-    line.add(order.visible(script).toString());
-    line.addAll(of(order).subList(1, order.spec().command().size()));
-    return line;
+    List<String> command = new ArrayList<>(ignoreSignalPrefix(request.spec().slurm()));
+    command.addAll(interpreter(storedScript));
+    command.add(request.visiblePath(script).toString());
+    command.addAll(of(request).subList(1, request.spec().command().size()));
+    return command;
   }
 
   /**
    * Returns a command prefix that makes the batch script ignore the Slurm warning signal, if that
    * signal is meant only for the steps started by srun.
    */
-  private static List<String> deaf(SlurmSpec wish) {
-    return wish == null || wish.signal() == null || Boolean.TRUE.equals(wish.batch())
+  private static List<String> ignoreSignalPrefix(SlurmSpec slurm) {
+    return slurm == null || slurm.signal() == null || Boolean.TRUE.equals(slurm.batch())
         ? List.of()
-        : List.of("/bin/sh", "-c", "trap '' " + wish.signal() + "; exec \"$0\" \"$@\"");
+        : List.of("/bin/sh", "-c", "trap '' " + slurm.signal() + "; exec \"$0\" \"$@\"");
   }
 
   /** Parses the shebang line into a program and at most one argument, the rest of the line. */
   private static List<String> interpreter(Path script) throws IOException {
-    String first;
+    String firstLine;
     try (InputStream in = Files.newInputStream(script)) {
-      String text = new String(in.readNBytes(FIRST_LINE_MAX), StandardCharsets.UTF_8);
-      first = text.lines().findFirst().orElse("");
+      String text = new String(in.readNBytes(SHEBANG_BYTES_MAX), StandardCharsets.UTF_8);
+      firstLine = text.lines().findFirst().orElse("");
     }
-    String named = first.startsWith("#!") ? first.substring(2).strip() : "";
-    return named.isEmpty() ? List.of("/bin/sh") : List.of(named.split("\\s+", 2));
+    String shebang = firstLine.startsWith("#!") ? firstLine.substring(2).strip() : "";
+    return shebang.isEmpty() ? List.of("/bin/sh") : List.of(shebang.split("\\s+", 2));
   }
 
   /** Returns the command, with {@code {}} replaced by the task's entry if it has one. */
-  static List<String> of(WorkloadRequest order) {
-    List<String> command = order.spec().command();
-    String entry = order.entry();
+  static List<String> of(WorkloadRequest request) {
+    List<String> command = request.spec().command();
+    String entry = request.entry();
     if (entry == null) {
       return command;
     }
@@ -89,11 +89,11 @@ final class CommandLine {
    * @param account the account to run as, or null for the daemon's user
    */
   static Map<String, String> environment(
-      WorkloadRequest order, String host, Path checkpoints, Account account) {
-    Map<String, String> environment = WorkloadSpec.environmentOf(account, order.environment());
+      WorkloadRequest request, String host, Path checkpointDirectory, Account account) {
+    Map<String, String> environment = WorkloadSpec.environmentOf(account, request.environment());
     environment.putIfAbsent("PATH", PATH_DEFAULT);
     environment.remove(ProgressPattern.VARIABLE); // Must not leak into nested submits.
-    ProcessId id = order.id();
+    ProcessId id = request.id();
     environment.put("MOSEY_ID", id.toString());
     environment.put("MOSEY_JOB", id.jobId().toString());
     if (id.isElement()) {
@@ -101,51 +101,51 @@ final class CommandLine {
     }
     environment.put("MOSEY_HOME", id.home().toString());
     environment.put("MOSEY_HOST", host);
-    environment.put("MOSEY_INCARNATION", Integer.toString(order.incarnation()));
-    if (checkpoints != null) {
-      environment.put("MOSEY_CHECKPOINT_DIR", order.visible(checkpoints).toString());
+    environment.put("MOSEY_INCARNATION", Integer.toString(request.incarnation()));
+    if (checkpointDirectory != null) {
+      environment.put("MOSEY_CHECKPOINT_DIR", request.visiblePath(checkpointDirectory).toString());
     }
-    if (order.entry() != null) {
-      environment.put("MOSEY_ENTRY", order.entry());
+    if (request.entry() != null) {
+      environment.put("MOSEY_ENTRY", request.entry());
     }
-    environment.putAll(DeviceVariables.of(order.devices()));
-    if (order.spec().slurm() != null) {
-      addSlurm(order, host, environment);
+    environment.putAll(DeviceVariables.of(request.devices()));
+    if (request.spec().slurm() != null) {
+      addSlurmVariables(request, host, environment);
     }
     return environment;
   }
 
-  private static String machine() {
+  private static String hostname() {
     try {
       return Files.readString(Path.of("/proc/sys/kernel/hostname")).strip();
-    } catch (IOException unknown) {
+    } catch (IOException e) {
       return "localhost";
     }
   }
 
   /** Adds the Slurm variables whose values only the host knows. */
-  private static void addSlurm(
-      WorkloadRequest order, String host, Map<String, String> environment) {
-    ProcessId id = order.id();
-    String number = Long.toString(JobNumber.of(id));
-    environment.put("SLURM_JOB_ID", number);
-    environment.put("SLURM_JOBID", number);
+  private static void addSlurmVariables(
+      WorkloadRequest request, String host, Map<String, String> environment) {
+    ProcessId id = request.id();
+    String jobNumber = Long.toString(JobNumber.of(id));
+    environment.put("SLURM_JOB_ID", jobNumber);
+    environment.put("SLURM_JOBID", jobNumber);
     if (id.isElement()) {
       environment.put("SLURM_ARRAY_JOB_ID", Long.toString(JobNumber.of(id.jobId().process(-1))));
       environment.put("SLURM_ARRAY_TASK_ID", Integer.toString(id.task()));
     }
     environment.put("SLURMD_NODENAME", host);
     // Distributed programs derive their rendezvous address from the node list, so use the hostname.
-    environment.put("SLURM_JOB_NODELIST", machine());
-    environment.put("SLURM_NODELIST", machine());
-    if (order.incarnation() > 1) {
-      environment.put("SLURM_RESTART_COUNT", Integer.toString(order.incarnation() - 1));
+    environment.put("SLURM_JOB_NODELIST", hostname());
+    environment.put("SLURM_NODELIST", hostname());
+    if (request.incarnation() > 1) {
+      environment.put("SLURM_RESTART_COUNT", Integer.toString(request.incarnation() - 1));
     }
-    if (!deaf(order.spec().slurm()).isEmpty()) {
-      environment.put("MOSEY_WARNED_BY", order.spec().slurm().signal().toString());
+    if (!ignoreSignalPrefix(request.spec().slurm()).isEmpty()) {
+      environment.put("MOSEY_WARNED_BY", request.spec().slurm().signal().toString());
     }
-    String stdout = order.spec().stdoutFile();
-    String stderr = order.spec().stderrFile();
+    String stdout = request.spec().stdoutFile();
+    String stderr = request.spec().stderrFile();
     if (stdout != null && (stderr == null || stderr.equals(stdout))) {
       environment.put(WorkloadSpec.STDERR, "/dev/stdout"); // Keeps the lines in order.
     }

@@ -2,7 +2,7 @@ package dev.mosey.node.host;
 
 import dev.mosey.node.files.daemon.TaskMount;
 import dev.mosey.node.files.wire.Outcome;
-import dev.mosey.node.host.WorkloadEvent.Packed;
+import dev.mosey.node.host.WorkloadEvent.StoredImage;
 import dev.mosey.node.keeper.KeeperException;
 import dev.mosey.node.keeper.KeeperWorkload;
 import dev.mosey.node.keeper.KeeperWorkload.Scope;
@@ -46,237 +46,249 @@ final class CommandWorkload implements Workload {
   private static final int SIGTERM = 15;
   private static final int SIGKILL = 9;
   private static final int SIGCONT = 18;
-  private static final int KILLED = 128 + SIGKILL;
+  private static final int KILLED_STATUS = 128 + SIGKILL;
 
   /** Peak memory below this is not reported as a default for later tasks of the array. */
-  private static final long LARGE_BYTES = 256 << 20;
+  private static final long REPORTED_PEAK_BYTES_MIN = 256 << 20;
 
-  private static final long HEED_PAUSE_NANOS = 5_000_000;
+  private static final long SAVE_RETRY_NANOS = 5_000_000;
 
   /**
    * The pause ID that means no pause; also used to report a failed checkpoint of a running task.
    */
-  private static final int NO_WISH = 0;
+  private static final int NO_PAUSE = 0;
 
-  private final WorkloadRequest order;
-  private final WorkloadServices place;
-  private final Consumer<WorkloadEvent> tell;
+  private final WorkloadRequest request;
+  private final WorkloadServices services;
+  private final Consumer<WorkloadEvent> events;
 
   /** Null if the job's migration mode has no checkpoints. */
-  private final Checkpointer saving;
+  private final Checkpointer checkpointer;
 
   /** The working directory of a job with staged files, otherwise null. */
-  private final WorkDirectory work;
+  private final WorkDirectory workDirectory;
 
   /** Null unless the command runs in a mount of its home's files. */
-  private final MountedFiles mounted;
+  private final MountedFiles mountedFiles;
 
-  private final ControlLines control = new ControlLines();
+  private final ControlLines controlLines = new ControlLines();
   private long leaseBootMillis;
-  private KeeperWorkload running;
-  private long cpuMillisBefore;
+  private KeeperWorkload keeperWorkload;
+  private long previousCpuMillis;
 
   /** The PID of the main process, or 0 until the keeper reports it. */
   private long pid;
 
-  /** The ID of the unanswered pause request, or {@link #NO_WISH}. */
-  private int pausing;
+  /** The ID of the unanswered pause request, or {@link #NO_PAUSE}. */
+  private int pendingPauseId;
 
   /**
    * True while the processes are stopped for a pause, which happens only without a checkpointer.
    */
-  private boolean held;
+  private boolean isPaused;
 
   /** True while the task is suspended because the machine's owner is active. */
-  private boolean rests;
+  private boolean isSuspended;
 
   /** The number of freeze requests that the keeper has not confirmed yet. */
-  private int freezes;
+  private int pendingFreezes;
 
   /** True after a save request. An exit caused by that request does not finish the task. */
-  private boolean asked;
+  private boolean isSaveRequested;
 
-  private boolean started;
+  private boolean isStartReported;
 
   /** True once the most recent spawn has passed any helper and reached the program. */
-  private boolean runs;
+  private boolean isProgramRunning;
 
   /** Null unless the job has a progress pattern. */
   private final ProgressTracker progress;
 
   /** Bytes written during this attempt, indexed by file descriptor. */
-  private final long[] written = new long[3];
+  private final long[] bytesWritten = new long[3];
 
-  private boolean lapsed;
-  private boolean discarded;
+  private boolean isLeaseExpired;
+  private boolean isDiscarded;
   private boolean isKilled;
 
   /** True if the program reads its client's stdin directly. */
-  private boolean readsItself;
+  private boolean hasDirectStdin;
 
   /** The exit status, held while the task's files are stored; null before the exit. */
-  private Exit over;
+  private Exit finalExit;
 
-  private boolean overByItself;
+  private boolean exitedUnprompted;
 
   /** Connects the streams to a client; null if output goes only to the home. */
   private Attachment attachment;
 
   /** The client's stream state between a checkpoint and the next spawn. */
-  private StreamHandoverState left;
+  private StreamHandoverState streamState;
 
   /** True while a dump waits for all pending input to reach the program's stdin pipe. */
   private boolean awaitsInput;
 
   /** Null unless output goes to both a client and the home. */
-  private final SharedOutputCredit readers;
+  private final SharedOutputCredit sharedCredit;
 
-  private final MemoryLimit memory;
+  private final MemoryLimit memoryLimit;
 
   /** The workload's cgroup directory, or null. */
-  private Path group;
+  private Path cgroup;
 
-  CommandWorkload(WorkloadRequest order, WorkloadServices place, Consumer<WorkloadEvent> tell) {
-    this.order = order;
-    this.place = place;
-    this.tell = tell;
-    this.saving = Checkpointer.of(order, place, tell);
-    boolean both = order.spec().attached() != null && order.spec().attached().goesHomeToo();
-    this.readers = both ? new SharedOutputCredit() : null;
-    this.memory = new MemoryLimit(order.spec().resources().memoryMb(), place.blocking(), tell);
-    this.work = order.spec().staging() == null ? null : new WorkDirectory(order, place);
-    this.progress = ProgressTracker.of(order, place);
-    this.mounted = order.files() == null ? null : new MountedFiles(order, this::killProcesses);
+  CommandWorkload(
+      WorkloadRequest request, WorkloadServices services, Consumer<WorkloadEvent> events) {
+    this.request = request;
+    this.services = services;
+    this.events = events;
+    this.checkpointer = Checkpointer.of(request, services, events);
+    boolean sharesOutput =
+        request.spec().attached() != null && request.spec().attached().goesHomeToo();
+    this.sharedCredit = sharesOutput ? new SharedOutputCredit() : null;
+    this.memoryLimit =
+        new MemoryLimit(request.spec().resources().memoryMb(), services.blockingExecutor(), events);
+    this.workDirectory =
+        request.spec().staging() == null ? null : new WorkDirectory(request, services);
+    this.progress = ProgressTracker.of(request, services);
+    this.mountedFiles =
+        request.files() == null ? null : new MountedFiles(request, this::killProcesses);
   }
 
   @Override
   public synchronized void start(long leaseBootMillis) {
     this.leaseBootMillis = leaseBootMillis;
-    Blob image = order.image() == null ? null : order.image().blob();
-    boolean needsDisk = saving != null || work != null || order.spec().script() != null;
+    Blob image = request.image() == null ? null : request.image().blob();
+    boolean needsDisk =
+        checkpointer != null || workDirectory != null || request.spec().script() != null;
     if (needsDisk) {
-      place.blocking().execute(() -> layAndSpawn(image, true));
+      services.blockingExecutor().execute(() -> prepareAndSpawn(image, true));
     } else {
       spawn();
     }
   }
 
   @Override
-  public synchronized HostHandoverState.Kept keep() {
-    return new HostHandoverState.Kept(
-        running == null ? 0 : running.id(),
+  public synchronized HostHandoverState.WorkloadState handoverState() {
+    return new HostHandoverState.WorkloadState(
+        keeperWorkload == null ? 0 : keeperWorkload.id(),
         pid,
-        cpuMillisBefore,
-        over,
-        overByItself,
-        readers == null ? 0 : readers.ahead(),
-        written[1],
-        written[2],
-        mounted == null ? null : mounted.mountId());
+        previousCpuMillis,
+        finalExit,
+        exitedUnprompted,
+        sharedCredit == null ? 0 : sharedCredit.clientLead(),
+        bytesWritten[1],
+        bytesWritten[2],
+        mountedFiles == null ? null : mountedFiles.mountId());
   }
 
   @Override
-  public synchronized String adopt(HostHandoverState.Kept kept, long leaseBootMillis) {
-    started = true;
-    runs = true;
-    cpuMillisBefore = kept.cpuMillis();
-    written[1] = kept.stdout();
-    written[2] = kept.stderr();
-    if (saving instanceof CriuCheckpointer live) {
-      live.adopted(kept.pid());
+  public synchronized String adopt(HostHandoverState.WorkloadState state, long leaseBootMillis) {
+    isStartReported = true;
+    isProgramRunning = true;
+    previousCpuMillis = state.cpuMillis();
+    bytesWritten[1] = state.stdout();
+    bytesWritten[2] = state.stderr();
+    if (checkpointer instanceof CriuCheckpointer criu) {
+      criu.onAdopted(state.pid());
     }
     this.leaseBootMillis = leaseBootMillis;
-    if (kept.ended() != null) {
-      leave(kept.ended(), kept.itself());
+    if (state.ended() != null) {
+      storeFilesAndReportExit(state.ended(), state.itself());
       return null;
     }
-    if (kept.body() == 0) {
+    if (state.body() == 0) {
       spawn();
       return null;
     }
-    pid = kept.pid();
-    running = place.keeper().adopt(kept.body(), new Listener());
-    group = place.keeper().groups().find(groupName());
-    lease(leaseBootMillis);
-    if (order.spec().attached() == null) {
+    pid = state.pid();
+    keeperWorkload = services.keeper().adopt(state.body(), new Listener());
+    cgroup = services.keeper().cgroups().find(cgroupName());
+    setLease(leaseBootMillis);
+    if (request.spec().attached() == null) {
       return null;
     }
-    if (readers != null) {
-      readers.ahead(kept.clientAhead());
+    if (sharedCredit != null) {
+      sharedCredit.restoreClientLead(state.clientAhead());
     }
-    attachment = place.attachments().adopt(order.id(), left -> program(running, left));
+    attachment =
+        services
+            .attachments()
+            .adopt(request.id(), directStdin -> attachedProgram(keeperWorkload, directStdin));
     return attachment == null
         ? "the task's stdin and output streams were lost when the host's daemon was replaced by"
             + " another version"
         : null;
   }
 
-  private AttachedProgram program(KeeperWorkload body, boolean ownInput) {
-    boolean hasTerminal = order.spec().attached().terminal() != null;
-    return new AttachedProgram(body, hasTerminal, ownInput, readers);
+  private AttachedProgram attachedProgram(KeeperWorkload workload, boolean directStdin) {
+    boolean hasTerminal = request.spec().attached().terminal() != null;
+    return new AttachedProgram(workload, hasTerminal, directStdin, sharedCredit);
   }
 
   /**
    * Prepares the directories and spawns the command. Input files are staged only for the first
    * spawn, so that a program resumed on this node keeps its changes to them.
    */
-  private void layAndSpawn(Blob image, boolean begins) {
+  private void prepareAndSpawn(Blob image, boolean isFirstSpawn) {
     try {
-      place.files().make(order);
-      boolean comes = saving != null && saving.bringsFiles() && image != null;
-      if (saving != null) {
-        saving.lay(image);
-        left = saving.streams();
-        WorkloadEvent.Refused refused = saving.prepareFiles(image);
-        if (refused != null) {
-          tell.accept(refused);
+      services.files().createGuestDirectory(request);
+      boolean imageHasFiles =
+          checkpointer != null && checkpointer.includesWorkDirectory() && image != null;
+      if (checkpointer != null) {
+        checkpointer.prepareDirectory(image);
+        streamState = checkpointer.takeStreamState();
+        WorkloadEvent.Refused refusal = checkpointer.prepareFiles(image);
+        if (refusal != null) {
+          events.accept(refusal);
           return;
         }
       }
-      if (work != null && begins && !comes) {
-        work.lay();
+      if (workDirectory != null && isFirstSpawn && !imageHasFiles) {
+        workDirectory.stageInputs();
       }
     } catch (IOException | RuntimeException e) {
-      tell.accept(WorkloadFactory.refusal(e));
+      events.accept(WorkloadFactory.refusal(e));
       return;
     }
     spawn();
   }
 
   private synchronized void spawn() {
-    if (discarded) {
+    if (isDiscarded) {
       return;
     }
-    JobSpec spec = order.spec();
+    JobSpec spec = request.spec();
     try {
-      Path told = saving == null ? null : saving.told();
-      Account account = place.files().users().account(spec.user());
+      Path checkpointDirectory = checkpointer == null ? null : checkpointer.exposedDirectory();
+      Account account = services.files().users().account(spec.user());
       Map<String, String> environment =
-          CommandLine.environment(order, place.node().toString(), told, account);
-      if (saving != null) {
-        saving.addDefaults(environment);
+          CommandLine.environment(
+              request, services.node().toString(), checkpointDirectory, account);
+      if (checkpointer != null) {
+        checkpointer.addEnvironmentDefaults(environment);
       }
       // The working directory may not exist until the image is restored.
-      boolean isThere = work != null && Files.isDirectory(work.path());
-      Path own = isThere ? work.path() : order.directory();
-      Path directory = work == null ? order.cwd() : order.visible(own);
-      group = place.keeper().groups().make(groupName(), spec.resources());
-      if (group != null) {
-        environment.put(WorkloadSpec.CGROUP, group.toString());
+      boolean hasWorkDirectory = workDirectory != null && Files.isDirectory(workDirectory.path());
+      Path taskDirectory = hasWorkDirectory ? workDirectory.path() : request.directory();
+      Path directory = workDirectory == null ? request.cwd() : request.visiblePath(taskDirectory);
+      cgroup = services.keeper().cgroups().create(cgroupName(), spec.resources());
+      if (cgroup != null) {
+        environment.put(WorkloadSpec.CGROUP, cgroup.toString());
       }
       // The submitted PWD still names the submitter's directory.
       environment.replace("PWD", directory.toString());
       boolean hasInputFile = spec.attached() == null && spec.stdin() != null;
-      Path input = hasInputFile ? place.files().lend(spec.user(), spec.stdin().sha256()) : null;
+      Path input =
+          hasInputFile ? services.files().exposeBlob(spec.user(), spec.stdin().sha256()) : null;
       WorkloadSpec.Builder builder =
           WorkloadSpec.of(command(directory, input))
               .environment(environment)
-              .directory(mounted == null ? directory : Path.of("/"))
-              .as(account)
-              .nice(place.settings().nice())
+              .directory(mountedFiles == null ? directory : Path.of("/"))
+              .runAs(account)
+              .nice(services.settings().nice())
               .leaseBootMillis(leaseBootMillis)
-              .outputCreditBytes(place.settings().outputWindowBytes());
-      if (reportsItsStart()) {
+              .outputCreditBytes(services.settings().outputWindowBytes());
+      if (usesHelper()) {
         builder.control();
       }
       if (spec.attached() != null) {
@@ -284,220 +296,223 @@ final class CommandWorkload implements Workload {
       } else if (input != null) {
         builder.stdinFile(input);
       }
-      control.clear();
+      controlLines.clear();
       pid = 0;
-      runs = false;
-      running = place.keeper().spawn(builder.build(), new Listener());
+      isProgramRunning = false;
+      keeperWorkload = services.keeper().spawn(builder.build(), new Listener());
     } catch (KeeperException e) {
       RefusalCode code =
           e.reason() == KeeperException.Reason.TOO_LARGE ? RefusalCode.NOT_ABLE : RefusalCode.FULL;
-      tell.accept(new WorkloadEvent.Refused(code, e.getMessage()));
+      events.accept(new WorkloadEvent.Refused(code, e.getMessage()));
     } catch (IllegalArgumentException e) {
-      tell.accept(new WorkloadEvent.Refused(RefusalCode.NOT_ABLE, ErrorMessages.of(e)));
+      events.accept(new WorkloadEvent.Refused(RefusalCode.NOT_ABLE, ErrorMessages.of(e)));
     } catch (IOException e) {
-      String what = spec.script() == null ? "" : "cannot prepare the job's script: ";
-      tell.accept(
-          new WorkloadEvent.Refused(WorkloadFactory.refusal(e).code(), what + ErrorMessages.of(e)));
+      String prefix = spec.script() == null ? "" : "cannot prepare the job's script: ";
+      events.accept(
+          new WorkloadEvent.Refused(
+              WorkloadFactory.refusal(e).code(), prefix + ErrorMessages.of(e)));
     }
   }
 
   private void attachStreams(WorkloadSpec.Builder builder, Map<String, String> environment) {
-    Attached attached = order.spec().attached();
+    Attached attached = request.spec().attached();
     Attached.Terminal terminal = attached.terminal();
-    if (saving != null) {
+    if (checkpointer != null) {
       builder.stdinPipe();
     } else if (terminal == null) {
-      readsItself = AttachedProgram.usePipes(attached, builder.stdinPipe(), environment);
+      hasDirectStdin =
+          AttachedProgram.connectLocalPipes(attached, builder.stdinPipe(), environment);
     } else {
       builder.terminal(terminal.rows(), terminal.columns(), terminal.stderrApart());
     }
-    builder.outputCreditBytes(place.attachments().windowBytes());
+    builder.outputCreditBytes(services.attachments().windowBytes());
   }
 
   private List<String> command(Path directory, Path input) throws IOException {
-    List<String> program = saving == null ? commandLine() : saving.command(commandLine());
-    return mounted == null
+    List<String> program =
+        checkpointer == null ? commandLine() : checkpointer.command(commandLine());
+    return mountedFiles == null
         ? program
-        : mounted.command(directory, input, saving instanceof CriuCheckpointer, program);
+        : mountedFiles.command(directory, input, checkpointer instanceof CriuCheckpointer, program);
   }
 
   /** Whether the program is started by a helper, which reports on the control channel. */
-  private boolean reportsItsStart() {
-    return mounted != null || (saving != null && saving.isSteered());
+  private boolean usesHelper() {
+    return mountedFiles != null || (checkpointer != null && checkpointer.usesControlChannel());
   }
 
   /** The mount has lost the attempt's files. The exit is then reported as a loss. */
   private synchronized void killProcesses() {
-    if (running != null) {
-      running.kill();
+    if (keeperWorkload != null) {
+      keeperWorkload.kill();
     }
   }
 
   @Override
-  public synchronized void willMoveTo(NodeName target) {
-    if (saving instanceof CriuCheckpointer live) {
-      live.willMoveTo(target);
+  public synchronized void setMigrationTarget(NodeName target) {
+    if (checkpointer instanceof CriuCheckpointer criu) {
+      criu.setMigrationTarget(target);
     }
   }
 
   @Override
   public boolean isBlockedOnFiles() {
-    return mounted != null && mounted.isBlocked();
+    return mountedFiles != null && mountedFiles.isBlocked();
   }
 
-  private String groupName() {
-    return order.id() + "-" + order.incarnation();
+  private String cgroupName() {
+    return request.id() + "-" + request.incarnation();
   }
 
   private List<String> commandLine() throws IOException {
-    Blob script = order.spec().script();
+    Blob script = request.spec().script();
     if (script == null) {
-      return CommandLine.of(order);
+      return CommandLine.of(request);
     }
-    String user = order.spec().user();
-    Path kept = place.files().lend(user, script.sha256());
-    return place.files().users().as(user, () -> CommandLine.ofScript(order, kept));
+    String user = request.spec().user();
+    Path storedScript = services.files().exposeBlob(user, script.sha256());
+    return services.files().users().callAs(user, () -> CommandLine.ofScript(request, storedScript));
   }
 
   @Override
-  public synchronized void lease(long leaseBootMillis) {
+  public synchronized void setLease(long leaseBootMillis) {
     this.leaseBootMillis = leaseBootMillis;
-    if (running == null) {
+    if (keeperWorkload == null) {
       return;
     }
     if (leaseBootMillis == 0) {
-      running.leaseFree();
+      keeperWorkload.clearLease();
     } else {
-      running.leaseUntil(leaseBootMillis);
+      keeperWorkload.leaseUntil(leaseBootMillis);
     }
   }
 
   @Override
   public synchronized void signal(int number) {
-    if (running != null && !(rests && number == SIGCONT)) {
-      running.signal(number, Scope.GROUP);
+    if (keeperWorkload != null && !(isSuspended && number == SIGCONT)) {
+      keeperWorkload.signal(number, Scope.GROUP);
     }
   }
 
   /** Runs {@code kill} in a shell: the keeper has no frame for this rare operation. */
   @Override
-  public synchronized void signalFirst(int number) {
-    if (running != null && pid > 0) {
-      place.blocking().execute(() -> kill(number, pid));
+  public synchronized void signalMainProcess(int number) {
+    if (keeperWorkload != null && pid > 0) {
+      services.blockingExecutor().execute(() -> sendSignal(number, pid));
     }
   }
 
-  private static void kill(int number, long pid) {
+  private static void sendSignal(int number, long pid) {
     try {
       new ProcessBuilder("/bin/sh", "-c", "kill -" + number + " " + pid)
           .redirectErrorStream(true)
           .redirectOutput(ProcessBuilder.Redirect.DISCARD)
           .start();
-    } catch (IOException noShell) {
-      LOG.warn("event=signal-not-sent pid={} why=\"{}\"", pid, noShell.getMessage());
+    } catch (IOException e) {
+      LOG.warn("event=signal-not-sent pid={} why=\"{}\"", pid, e.getMessage());
     }
   }
 
   @Override
   public synchronized void terminate() {
-    asked = false;
-    if (running == null) {
+    isSaveRequested = false;
+    if (keeperWorkload == null) {
       kill();
       return;
     }
-    rests = false;
-    running.thaw();
-    running.signal(SIGTERM, Scope.GROUP);
+    isSuspended = false;
+    keeperWorkload.thaw();
+    keeperWorkload.signal(SIGTERM, Scope.GROUP);
   }
 
   @Override
   public synchronized void kill() {
-    asked = false;
+    isSaveRequested = false;
     isKilled = true;
-    if (readers != null) {
-      readers.waitForHomeAlone();
+    if (sharedCredit != null) {
+      sharedCredit.ignoreClient();
     }
-    if (mounted != null) {
-      mounted.releaseAfterGrace();
+    if (mountedFiles != null) {
+      mountedFiles.releaseAfterGrace();
     }
-    if (running != null) {
-      running.kill();
-    } else if (over == null) {
-      discarded = true; // Prevents a spawn in progress after the exit is reported.
-      tell.accept(new WorkloadEvent.Ended(Exit.signal(SIGKILL), cpuMillisBefore, false));
-    }
-  }
-
-  @Override
-  public synchronized void willBeStored() {
-    if (saving != null) {
-      saving.willBeStored();
+    if (keeperWorkload != null) {
+      keeperWorkload.kill();
+    } else if (finalExit == null) {
+      isDiscarded = true; // Prevents a spawn in progress after the exit is reported.
+      events.accept(new WorkloadEvent.Exited(Exit.signal(SIGKILL), previousCpuMillis, false));
     }
   }
 
   @Override
-  public synchronized void pause(int request) {
-    if (running == null) {
-      tell.accept(new WorkloadEvent.NotPaused(request, "the task is not running"));
-    } else if (saving != null && saving.unable() != null) {
-      tell.accept(new WorkloadEvent.NotPaused(request, saving.unable()));
-    } else if (saving != null) {
-      pausing = request;
-      if (rests) {
-        running.thaw(); // It must run to checkpoint.
+  public synchronized void prepareForStorage() {
+    if (checkpointer != null) {
+      checkpointer.prepareForStorage();
+    }
+  }
+
+  @Override
+  public synchronized void pause(int pauseId) {
+    if (keeperWorkload == null) {
+      events.accept(new WorkloadEvent.PauseFailed(pauseId, "the task is not running"));
+    } else if (checkpointer != null && checkpointer.unsupportedReason() != null) {
+      events.accept(new WorkloadEvent.PauseFailed(pauseId, checkpointer.unsupportedReason()));
+    } else if (checkpointer != null) {
+      pendingPauseId = pauseId;
+      if (isSuspended) {
+        keeperWorkload.thaw(); // It must run to checkpoint.
       }
-      if (!askToSave(request, false)) {
-        place.blocking().execute(() -> askWhenItHeeds(request));
+      if (!tryRequestSave(pauseId, false)) {
+        services.blockingExecutor().execute(() -> requestSaveWhenReady(pauseId));
       }
     } else {
-      pausing = request;
-      held = true;
-      stand();
+      pendingPauseId = pauseId;
+      isPaused = true;
+      updateFrozenState();
     }
   }
 
   @Override
-  public synchronized void rest(boolean now) {
-    boolean changes = rests != now;
-    rests = now;
-    if (changes && runs && (saving == null || pausing == 0)) {
-      stand();
+  public synchronized void setSuspended(boolean suspended) {
+    boolean hasChanged = isSuspended != suspended;
+    isSuspended = suspended;
+    if (hasChanged && isProgramRunning && (checkpointer == null || pendingPauseId == 0)) {
+      updateFrozenState();
     }
   }
 
   /** Freezes the processes if the task is paused or suspended, and thaws them otherwise. */
-  private void stand() {
-    if (running == null) {
+  private void updateFrozenState() {
+    if (keeperWorkload == null) {
       return;
     }
-    if (held || rests) {
-      freezes++;
-      running.freeze();
+    if (isPaused || isSuspended) {
+      pendingFreezes++;
+      keeperWorkload.freeze();
     } else {
-      running.thaw();
+      keeperWorkload.thaw();
     }
   }
 
   /**
    * Requests a save if the program is ready for it.
    *
-   * @param blocks true if SIGTERM has been blocked long enough to be considered deliberate
+   * @param blocksSigterm true if SIGTERM has been blocked long enough to be considered deliberate
    * @return false if the caller should retry
    */
-  private synchronized boolean askToSave(int request, boolean blocks) {
-    if (pausing != request || running == null) {
+  private synchronized boolean tryRequestSave(int pauseId, boolean blocksSigterm) {
+    if (pendingPauseId != pauseId || keeperWorkload == null) {
       return true;
     }
-    asked = saving.ask(running, pid, blocks);
-    return asked;
+    isSaveRequested = checkpointer.requestSave(keeperWorkload, pid, blocksSigterm);
+    return isSaveRequested;
   }
 
   /** Retries until the request is sent, the program exits or the pause is cancelled. */
-  private void askWhenItHeeds(int request) {
-    SigtermMaskDetector block = SigtermMaskDetector.NONE;
-    while (!askToSave(request, block.isForGood())) {
-      LockSupport.parkNanos(HEED_PAUSE_NANOS);
-      block = block.lookingAt(pid());
+  private void requestSaveWhenReady(int pauseId) {
+    SigtermMaskDetector detector = SigtermMaskDetector.NONE;
+    while (!tryRequestSave(pauseId, detector.isPermanent())) {
+      LockSupport.parkNanos(SAVE_RETRY_NANOS);
+      detector = detector.sample(pid());
     }
   }
 
@@ -511,180 +526,187 @@ final class CommandWorkload implements Workload {
 
   /** Cancels the pause. If the program still saves and exits, it is restarted on this node. */
   @Override
-  public synchronized void unpause() {
-    boolean stood = saving == null && pausing != 0;
-    pausing = 0;
-    if (stood || rests) {
-      held = false;
-      stand();
+  public synchronized void cancelPause() {
+    boolean wasFreezing = checkpointer == null && pendingPauseId != 0;
+    pendingPauseId = 0;
+    if (wasFreezing || isSuspended) {
+      isPaused = false;
+      updateFrozenState();
     }
   }
 
   @Override
-  public synchronized void resume(Packed from) {
-    if (from != null) {
-      place.blocking().execute(() -> layAndSpawn(from.blob(), false));
+  public synchronized void resume(StoredImage checkpoint) {
+    if (checkpoint != null) {
+      services.blockingExecutor().execute(() -> prepareAndSpawn(checkpoint.blob(), false));
     } else {
-      held = false;
-      stand();
+      isPaused = false;
+      updateFrozenState();
     }
   }
 
   @Override
   public synchronized void checkpoint() {
-    if (running == null || pausing != 0) {
+    if (keeperWorkload == null || pendingPauseId != 0) {
       return;
     }
-    if (rests) {
-      tell.accept(new WorkloadEvent.NotPaused(NO_WISH, "the task is suspended"));
-    } else if (saving != null && saving.unable() != null) {
-      tell.accept(new WorkloadEvent.NotPaused(NO_WISH, saving.unable()));
-    } else if (saving instanceof CriuCheckpointer live) {
-      live.keep(running);
+    if (isSuspended) {
+      events.accept(new WorkloadEvent.PauseFailed(NO_PAUSE, "the task is suspended"));
+    } else if (checkpointer != null && checkpointer.unsupportedReason() != null) {
+      events.accept(new WorkloadEvent.PauseFailed(NO_PAUSE, checkpointer.unsupportedReason()));
+    } else if (checkpointer instanceof CriuCheckpointer criu) {
+      criu.requestCheckpoint(keeperWorkload);
     } else {
-      tick();
+      poll();
     }
   }
 
   @Override
-  public synchronized void grant(int bytes) {
-    if (running != null) {
-      running.grantOutput(readers == null ? bytes : readers.home(bytes));
+  public synchronized void grantOutput(int bytes) {
+    if (keeperWorkload != null) {
+      keeperWorkload.grantOutput(sharedCredit == null ? bytes : sharedCredit.onHomeAck(bytes));
     }
   }
 
   @Override
-  public boolean wantsLooks() {
-    return saving != null;
+  public boolean needsPolling() {
+    return checkpointer != null;
   }
 
   @Override
-  public synchronized void tick() {
-    if (saving != null && running != null && pausing == 0 && !rests) {
-      saving.look(running);
+  public synchronized void poll() {
+    if (checkpointer != null && keeperWorkload != null && pendingPauseId == 0 && !isSuspended) {
+      checkpointer.poll(keeperWorkload);
     }
   }
 
   @Override
   public synchronized void discard() {
-    discarded = true;
-    if (running != null) {
-      running.kill();
+    isDiscarded = true;
+    if (keeperWorkload != null) {
+      keeperWorkload.kill();
     }
-    if (mounted != null) {
-      mounted.release();
+    if (mountedFiles != null) {
+      mountedFiles.release();
     }
-    if (saving != null || work != null || order.spec().script() != null) {
-      place.blocking().execute(() -> place.files().delete(order.directory()));
+    if (checkpointer != null || workDirectory != null || request.spec().script() != null) {
+      services.blockingExecutor().execute(() -> services.files().delete(request.directory()));
     }
-    if (group != null) {
-      place.blocking().execute(() -> place.keeper().groups().remove(group));
+    if (cgroup != null) {
+      services.blockingExecutor().execute(() -> services.keeper().cgroups().remove(cgroup));
     }
   }
 
-  private synchronized void ended(WorkloadExit exit) {
-    running = null;
-    cpuMillisBefore += (exit.userMicros() + exit.systemMicros()) / 1000;
-    if (attachment != null && (discarded || lapsed)) {
+  private synchronized void handleExit(WorkloadExit exit) {
+    keeperWorkload = null;
+    previousCpuMillis += (exit.userMicros() + exit.systemMicros()) / 1000;
+    if (attachment != null && (isDiscarded || isLeaseExpired)) {
       attachment.close();
     }
-    if (discarded) {
+    if (isDiscarded) {
       return;
     }
-    boolean saved = asked && saving.hasSaved(exit);
+    boolean hasSaved = isSaveRequested && checkpointer.hasSaved(exit);
     // An exit after the pause was cancelled is the program's own, not a failed save.
-    boolean unsaved = asked && pausing != 0 && !saved && exit.hasHeard(SIGTERM);
-    asked = false;
-    if (saved && attachment != null) {
-      StreamHandoverState streams = attachment.leave(order.id());
-      left = streams == null ? null : streams.elsewhere();
+    boolean failedToSave =
+        isSaveRequested && pendingPauseId != 0 && !hasSaved && exit.mayHaveReceived(SIGTERM);
+    isSaveRequested = false;
+    if (hasSaved && attachment != null) {
+      StreamHandoverState streams = attachment.handOver(request.id());
+      streamState = streams == null ? null : streams.withEofUndelivered();
       attachment = null;
     }
-    if (saved && pausing != 0) {
-      int request = pausing;
-      pausing = 0;
-      afterFiles(() -> saving.packSaved(request, left, this::spawn));
-    } else if (saved) {
-      if (mounted == null) {
+    if (hasSaved && pendingPauseId != 0) {
+      int pauseId = pendingPauseId;
+      pendingPauseId = 0;
+      runAfterFlush(() -> checkpointer.archiveAfterExit(pauseId, streamState, this::spawn));
+    } else if (hasSaved) {
+      if (mountedFiles == null) {
         spawn();
       } else {
-        afterFiles(this::spawn);
+        runAfterFlush(this::spawn);
       }
-    } else if (lapsed) {
-      tell.accept(WorkloadEvent.Lost.leaseLapsed(cpuMillisBefore));
+    } else if (isLeaseExpired) {
+      events.accept(WorkloadEvent.Lost.leaseExpired(previousCpuMillis));
     } else {
-      boolean itself = WorkloadEvent.Ended.byItself(exit);
-      Exit how = WorkloadEvent.Ended.exit(exit);
-      if (unsaved && how.shellStatus() != KILLED) {
-        how = how.withReason(ExitReasons.NOT_SAVED);
+      boolean unprompted = WorkloadEvent.Exited.isUnprompted(exit);
+      Exit status = WorkloadEvent.Exited.toExit(exit);
+      if (failedToSave && status.shellStatus() != KILLED_STATUS) {
+        status = status.withReason(ExitReasons.NOT_SAVED);
       }
-      if (how.shellStatus() == KILLED && group != null && WorkloadCgroups.hasRunOut(group)) {
-        how = how.withReason(ExitReasons.memoryLimit(order.spec().resources().memoryMb()));
+      if (status.shellStatus() == KILLED_STATUS
+          && cgroup != null
+          && WorkloadCgroups.wasOomKilled(cgroup)) {
+        status = status.withReason(ExitReasons.memoryLimit(request.spec().resources().memoryMb()));
       }
-      if (exit.peakRssBytes() >= LARGE_BYTES) {
+      if (exit.peakRssBytes() >= REPORTED_PEAK_BYTES_MIN) {
         // The peak becomes the default memory request for later tasks of the array.
-        tell.accept(new WorkloadEvent.Usage(cpuMillisBefore, exit.peakRssBytes(), 0));
+        events.accept(new WorkloadEvent.Usage(previousCpuMillis, exit.peakRssBytes(), 0));
       }
-      if (work == null && mounted == null) {
-        tell.accept(new WorkloadEvent.Ended(how, cpuMillisBefore, itself));
+      if (workDirectory == null && mountedFiles == null) {
+        events.accept(new WorkloadEvent.Exited(status, previousCpuMillis, unprompted));
       } else {
-        leave(how, itself);
+        storeFilesAndReportExit(status, unprompted);
       }
     }
   }
 
   @Override
-  public synchronized void told(Exit exit) {
+  public synchronized void notifyClientOfExit(Exit exit) {
     if (attachment != null) {
-      attachment.ended(exit);
+      attachment.onExited(exit);
     }
   }
 
   /** Reports the exit once the task's writes and result files are stored. */
-  private synchronized void leave(Exit how, boolean itself) {
-    over = how;
-    overByItself = itself;
-    place
-        .blocking()
+  private synchronized void storeFilesAndReportExit(Exit status, boolean unprompted) {
+    finalExit = status;
+    exitedUnprompted = unprompted;
+    services
+        .blockingExecutor()
         .execute(
             () -> {
-              TaskMount.Result result = mounted == null ? null : mounted.finish().join();
+              TaskMount.Result result = mountedFiles == null ? null : mountedFiles.finish().join();
               if (result != null && result.outcome() == Outcome.LOST) {
-                reportLoss(how, result.reason());
+                reportLoss(status, result.reason());
                 return;
               }
-              Exit exit = result == null ? how : mounted.judge(how, result);
-              WorkDirectory.Left left =
-                  work == null ? new WorkDirectory.Left(exit, null) : work.leave(exit);
-              tell.accept(
-                  new WorkloadEvent.Ended(left.exit(), cpuMillisBefore, itself, left.files()));
+              Exit exit = result == null ? status : mountedFiles.finalExit(status, result);
+              WorkDirectory.Results results =
+                  workDirectory == null
+                      ? new WorkDirectory.Results(exit, null)
+                      : workDirectory.collectResults(exit);
+              events.accept(
+                  new WorkloadEvent.Exited(
+                      results.exit(), previousCpuMillis, unprompted, results.files()));
             });
   }
 
   /** Reports that writes were lost. A task killed by its host is reported as exited instead. */
-  private synchronized void reportLoss(Exit how, String reason) {
+  private synchronized void reportLoss(Exit status, String reason) {
     if (isKilled) {
-      tell.accept(
-          new WorkloadEvent.Ended(
-              Exit.signal(SIGKILL).withReason(how.reason()), cpuMillisBefore, false));
+      events.accept(
+          new WorkloadEvent.Exited(
+              Exit.signal(SIGKILL).withReason(status.reason()), previousCpuMillis, false));
       return;
     }
     if (attachment != null) {
       attachment.close();
     }
-    tell.accept(WorkloadEvent.Lost.of(reason, cpuMillisBefore));
+    events.accept(WorkloadEvent.Lost.of(reason, previousCpuMillis));
   }
 
   /** Runs the next step for a checkpointed program once its writes have reached the home. */
-  private void afterFiles(Runnable next) {
-    place
-        .blocking()
+  private void runAfterFlush(Runnable next) {
+    services
+        .blockingExecutor()
         .execute(
             () -> {
-              if (mounted == null || mounted.finish().join().outcome() == Outcome.DELIVERED) {
+              if (mountedFiles == null
+                  || mountedFiles.finish().join().outcome() == Outcome.DELIVERED) {
                 next.run();
               } else {
-                leave(Exit.code(0), false);
+                storeFilesAndReportExit(Exit.code(0), false);
               }
             });
   }
@@ -692,214 +714,215 @@ final class CommandWorkload implements Workload {
   /** Receives keeper events on the keeper's threads. */
   private final class Listener implements WorkloadListener {
     @Override
-    public void started(KeeperWorkload body, long startedPid) {
+    public void onStarted(KeeperWorkload workload, long startedPid) {
       synchronized (CommandWorkload.this) {
-        running = body;
+        keeperWorkload = workload;
         pid = startedPid;
       }
       // A helper reports the program's start on the control channel instead.
-      if (!reportsItsStart()) {
-        begun(body);
+      if (!usesHelper()) {
+        onProgramStarted(workload);
       }
     }
 
-    private void begun(KeeperWorkload body) {
+    private void onProgramStarted(KeeperWorkload workload) {
       synchronized (CommandWorkload.this) {
-        if (runs) {
+        if (isProgramRunning) {
           return;
         }
-        runs = true;
-        if (order.spec().attached() != null) {
-          AttachedProgram program = program(body, readsItself);
+        isProgramRunning = true;
+        if (request.spec().attached() != null) {
+          AttachedProgram program = attachedProgram(workload, hasDirectStdin);
           attachment =
-              left == null
-                  ? place.attachments().open(order.id(), program)
-                  : place.attachments().bring(left, program);
-          left = null;
+              streamState == null
+                  ? services.attachments().open(request.id(), program)
+                  : services.attachments().restore(streamState, program);
+          streamState = null;
         }
-        if (rests && pausing == 0) {
-          stand();
+        if (isSuspended && pendingPauseId == 0) {
+          updateFrozenState();
         }
-        if (started) {
+        if (isStartReported) {
           return;
         }
-        started = true;
+        isStartReported = true;
       }
-      tell.accept(new WorkloadEvent.Started());
+      events.accept(new WorkloadEvent.Started());
     }
 
     @Override
-    public void control(KeeperWorkload body, byte[] bytes) {
-      body.grantControl(bytes.length);
+    public void onControl(KeeperWorkload workload, byte[] bytes) {
+      workload.grantControl(bytes.length);
       synchronized (CommandWorkload.this) {
-        for (String line : control.add(bytes)) {
-          if (saving instanceof CriuCheckpointer live) {
-            hear(body, live, line);
-          } else if (HelperStatus.of(line) instanceof HelperStatus.NotStarted failed) {
-            notStarted(failed);
+        for (String line : controlLines.add(bytes)) {
+          if (checkpointer instanceof CriuCheckpointer criu) {
+            onHelperReply(workload, criu, line);
+          } else if (HelperStatus.parse(line) instanceof HelperStatus.NotStarted failure) {
+            onStartFailed(failure);
           } else {
-            begun(body);
+            onProgramStarted(workload);
           }
         }
       }
     }
 
-    private void hear(KeeperWorkload body, CriuCheckpointer live, String line) {
-      switch (HelperStatus.of(line)) {
-        case HelperStatus.Up up -> {
-          live.runs();
-          begun(body);
+    private void onHelperReply(KeeperWorkload workload, CriuCheckpointer criu, String line) {
+      switch (HelperStatus.parse(line)) {
+        case HelperStatus.Running running -> {
+          criu.onRunning();
+          onProgramStarted(workload);
         }
-        case HelperStatus.Plain plain -> {
-          live.cannot(plain.why());
-          begun(body);
+        case HelperStatus.NotMigratable notMigratable -> {
+          criu.markUnsupported(notMigratable.reason());
+          onProgramStarted(workload);
         }
-        case HelperStatus.Saved done -> live.saved();
-        case HelperStatus.Kept kept -> {
-          live.kept(true, written[1], written[2]);
+        case HelperStatus.Saved saved -> criu.onSaved();
+        case HelperStatus.Checkpointed checkpointed -> {
+          criu.onCheckpointFinished(true, bytesWritten[1], bytesWritten[2]);
           if (attachment != null) {
-            attachment.hold(false);
+            attachment.setInputHeld(false);
           }
         }
-        case HelperStatus.Input input -> {
+        case HelperStatus.AwaitingInput input -> {
           awaitsInput = true;
           if (attachment != null) {
-            attachment.hold(true);
+            attachment.setInputHeld(true);
           }
-          giveAll(body, live);
+          confirmInputIfDrained(workload, criu);
         }
-        case HelperStatus.Unable unable -> notSaved(live, unable.why());
-        case HelperStatus.NotStarted failed -> notStarted(failed);
+        case HelperStatus.DumpFailed failure -> onSaveFailed(criu, failure.reason());
+        case HelperStatus.NotStarted failure -> onStartFailed(failure);
       }
     }
 
-    private void notStarted(HelperStatus.NotStarted failed) {
-      discarded = true; // The helper's exit is not the program's.
-      boolean isFirstStart = order.image() == null && !started;
+    private void onStartFailed(HelperStatus.NotStarted failure) {
+      isDiscarded = true; // The helper's exit is not the program's.
+      boolean isFirstStart = request.image() == null && !isStartReported;
       RefusalCode code =
-          failed.code() == RefusalCode.RESTORE_FAILED && isFirstStart
+          failure.code() == RefusalCode.RESTORE_FAILED && isFirstStart
               ? RefusalCode.NOT_ABLE
-              : failed.code();
-      tell.accept(new WorkloadEvent.Refused(code, failed.why()));
+              : failure.code();
+      events.accept(new WorkloadEvent.Refused(code, failure.reason()));
     }
 
-    private void giveAll(KeeperWorkload body, CriuCheckpointer live) {
-      boolean isTaken = body.room(WorkloadStream.STDIN) == KeeperWorkload.INPUT_WINDOW_BYTES;
-      if (!awaitsInput || !isTaken) {
+    private void confirmInputIfDrained(KeeperWorkload workload, CriuCheckpointer criu) {
+      boolean isDrained =
+          workload.inputCapacity(WorkloadStream.STDIN) == KeeperWorkload.INPUT_WINDOW_BYTES;
+      if (!awaitsInput || !isDrained) {
         return;
       }
       awaitsInput = false;
-      live.hasAllInput(body);
+      criu.confirmInputDrained(workload);
     }
 
-    private void notSaved(CriuCheckpointer live, String why) {
-      asked = false;
+    private void onSaveFailed(CriuCheckpointer criu, String reason) {
+      isSaveRequested = false;
       awaitsInput = false;
-      live.kept(false, 0, 0);
+      criu.onCheckpointFinished(false, 0, 0);
       if (attachment != null) {
-        attachment.hold(false);
+        attachment.setInputHeld(false);
       }
-      tell.accept(new WorkloadEvent.NotPaused(pausing, why));
-      pausing = 0;
-      if (rests) {
-        stand();
+      events.accept(new WorkloadEvent.PauseFailed(pendingPauseId, reason));
+      pendingPauseId = 0;
+      if (isSuspended) {
+        updateFrozenState();
       }
     }
 
     @Override
-    public void output(KeeperWorkload body, WorkloadStream stream, byte[] bytes) {
+    public void onOutput(KeeperWorkload workload, WorkloadStream stream, byte[] bytes) {
       // Output can arrive before the helper's start notification.
-      begun(body);
-      Attachment attached = attachment();
-      int number = stream == WorkloadStream.STDERR ? 2 : 1;
-      written[number] += bytes.length;
+      onProgramStarted(workload);
+      Attachment currentAttachment = attachment();
+      int descriptor = stream == WorkloadStream.STDERR ? 2 : 1;
+      bytesWritten[descriptor] += bytes.length;
       if (progress != null) {
-        progress.wrote(number, bytes);
+        progress.onOutput(descriptor, bytes);
       }
-      if (attached != null) {
-        attached.output(number, bytes);
+      if (currentAttachment != null) {
+        currentAttachment.onOutput(descriptor, bytes);
       }
-      if (attached == null || readers != null) {
-        tell.accept(new WorkloadEvent.Output(number, bytes));
+      if (currentAttachment == null || sharedCredit != null) {
+        events.accept(new WorkloadEvent.Output(descriptor, bytes));
       }
     }
 
     @Override
-    public void room(KeeperWorkload body, WorkloadStream stream) {
-      Attachment attached = attachment();
-      if (attached != null) {
-        attached.roomForInput();
+    public void onInputConsumed(KeeperWorkload workload, WorkloadStream stream) {
+      Attachment currentAttachment = attachment();
+      if (currentAttachment != null) {
+        currentAttachment.onInputConsumed();
       }
       synchronized (CommandWorkload.this) {
-        if (saving instanceof CriuCheckpointer live) {
-          giveAll(body, live);
+        if (checkpointer instanceof CriuCheckpointer criu) {
+          confirmInputIfDrained(workload, criu);
         }
       }
     }
 
     @Override
-    public void stopped(KeeperWorkload body) {
-      Attachment attached = attachment();
-      if (attached != null) {
-        attached.stopped();
+    public void onStopped(KeeperWorkload workload) {
+      Attachment currentAttachment = attachment();
+      if (currentAttachment != null) {
+        currentAttachment.onStopped();
       }
     }
 
     @Override
-    public void exited(KeeperWorkload body, WorkloadExit exit) {
-      ended(exit);
+    public void onExited(KeeperWorkload workload, WorkloadExit exit) {
+      handleExit(exit);
     }
 
     @Override
-    public void refused(KeeperWorkload body, StartFailure refusal) {
-      tell.accept(WorkloadEvent.Refused.of(refusal));
+    public void onRefused(KeeperWorkload workload, StartFailure failure) {
+      events.accept(WorkloadEvent.Refused.of(failure));
     }
 
     @Override
-    public void lost(KeeperWorkload body, String reason) {
-      Attachment attached = attachment();
-      if (attached != null) {
-        attached.close();
+    public void onLost(KeeperWorkload workload, String reason) {
+      Attachment currentAttachment = attachment();
+      if (currentAttachment != null) {
+        currentAttachment.close();
       }
       synchronized (CommandWorkload.this) {
-        tell.accept(
-            lapsed
-                ? WorkloadEvent.Lost.leaseLapsed(cpuMillisBefore)
-                : WorkloadEvent.Lost.of(reason, cpuMillisBefore));
+        events.accept(
+            isLeaseExpired
+                ? WorkloadEvent.Lost.leaseExpired(previousCpuMillis)
+                : WorkloadEvent.Lost.of(reason, previousCpuMillis));
       }
     }
 
     @Override
-    public void frozen(KeeperWorkload body) {
-      int request;
+    public void onFrozen(KeeperWorkload workload) {
+      int pauseId;
       synchronized (CommandWorkload.this) {
         // Only the reply to the latest freeze counts, since earlier ones may have been thawed.
-        if (--freezes > 0 || pausing == 0 || saving != null) {
+        if (--pendingFreezes > 0 || pendingPauseId == 0 || checkpointer != null) {
           return;
         }
-        request = pausing;
-        pausing = 0;
+        pauseId = pendingPauseId;
+        pendingPauseId = 0;
       }
-      tell.accept(new WorkloadEvent.Paused(request, null));
+      events.accept(new WorkloadEvent.Paused(pauseId, null));
     }
 
     @Override
-    public void leaseLapsed(KeeperWorkload body) {
+    public void onLeaseExpired(KeeperWorkload workload) {
       synchronized (CommandWorkload.this) {
-        lapsed = true;
+        isLeaseExpired = true;
       }
     }
 
     @Override
-    public void usage(KeeperWorkload body, WorkloadUsage usage) {
-      String far = progress == null ? null : progress.news();
-      if (far != null) {
-        tell.accept(new WorkloadEvent.Progress(far));
+    public void onUsage(KeeperWorkload workload, WorkloadUsage usage) {
+      String progressLine = progress == null ? null : progress.poll();
+      if (progressLine != null) {
+        events.accept(new WorkloadEvent.Progress(progressLine));
       }
-      tell.accept(
+      events.accept(
           new WorkloadEvent.Usage(
-              cpuMillisBefore + usage.cpuMicros() / 1000, usage.rssBytes(), usage.processes()));
-      memory.look(usage.rssBytes(), CommandWorkload.this::pid);
+              previousCpuMillis + usage.cpuMicros() / 1000, usage.rssBytes(), usage.processes()));
+      memoryLimit.check(usage.rssBytes(), CommandWorkload.this::pid);
     }
   }
 }

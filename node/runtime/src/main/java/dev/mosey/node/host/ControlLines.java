@@ -7,23 +7,23 @@ import java.util.List;
 
 /** Splits a helper's control channel output into lines. */
 final class ControlLines {
-  private final ByteArrayOutputStream partial = new ByteArrayOutputStream();
+  private final ByteArrayOutputStream partialLine = new ByteArrayOutputStream();
 
   /** Returns the lines that these bytes complete. */
   List<String> add(byte[] bytes) {
     List<String> lines = new ArrayList<>();
     for (byte next : bytes) {
       if (next == '\n') {
-        lines.add(partial.toString(StandardCharsets.UTF_8));
-        partial.reset();
+        lines.add(partialLine.toString(StandardCharsets.UTF_8));
+        partialLine.reset();
       } else {
-        partial.write(next);
+        partialLine.write(next);
       }
     }
     return lines;
   }
 
   void clear() {
-    partial.reset();
+    partialLine.reset();
   }
 }

@@ -32,22 +32,22 @@ import java.util.regex.Pattern;
  */
 final class CriuCheckpointer extends Checkpointer {
   /** Matches CRIU's memory dump files. */
-  private static final Pattern PAGES = Pattern.compile("pages-\\d+\\.img");
+  private static final Pattern PAGES_FILES = Pattern.compile("pages-\\d+\\.img");
 
   /** Matches the file with the pages that have changed since the base image. */
-  private static final Pattern CHANGED = Pattern.compile("changed");
+  private static final Pattern CHANGED_PAGES_FILE = Pattern.compile("changed");
 
   /**
    * The file with an image's position in the home's undo log; see {@code node/keeper/live/mount.c}.
    */
-  private static final String MARK = "mark";
+  private static final String UNDO_MARK_FILE = "mark";
 
-  private static final long LEFT_BYTES_MIN = 1 << 20;
+  private static final long IN_PLACE_BYTES_MIN = 1 << 20;
 
   /** Smaller images are not used as a base, because sending them is as fast as comparing them. */
-  private static final long OLDER_BYTES_MIN = 8 << 20;
+  private static final long BASE_BYTES_MIN = 8 << 20;
 
-  private static final long SOON_NANOS = 10_000_000_000L;
+  private static final long REBASE_DELAY_NANOS = 10_000_000_000L;
 
   /** A job that can never be checkpointed is tried, and logged, at least this often. */
   private static final long RETRY_NANOS_MAX = 600_000_000_000L;
@@ -58,7 +58,7 @@ final class CriuCheckpointer extends Checkpointer {
    * Keeps common libraries from using what cannot be checkpointed, without changing their results:
    * io_uring in libuv (Julia, Node.js), and a helper daemon and the network transports in Open MPI.
    */
-  private static final Map<String, String> DEFAULTS =
+  private static final Map<String, String> ENVIRONMENT_DEFAULTS =
       Map.of(
           "UV_USE_IO_URING",
           "0",
@@ -71,154 +71,158 @@ final class CriuCheckpointer extends Checkpointer {
   private final CheckpointPace pace;
 
   /** Migrates with the program, which sees it under the same path on every node. */
-  private final Path travels;
+  private final Path privateDirectory;
 
   /** The most recent full (not incremental) image, or null if there is none. */
-  private volatile Blob whole;
+  private volatile Blob baseImage;
 
-  private volatile long wholeAtMillis;
+  private volatile long baseTakenAtMillis;
 
   /** True if the program was restored from an incremental image. */
-  private boolean cameByChanges;
+  private boolean wasRestoredIncrementally;
 
   /** True if the saved image contains only the changes since the base image. */
-  private volatile boolean builds;
+  private volatile boolean isIncremental;
 
   /** True if the running {@code mosd-live} can write incremental images. */
-  private boolean knowsChanges;
+  private boolean supportsIncremental;
 
-  private boolean runs;
-  private boolean saved;
+  private boolean isRunning;
+  private boolean isSaved;
 
   /** Why the program cannot be checkpointed on this node, or null. */
-  private String unable;
+  private String unsupportedReason;
 
   /** True if the most recently requested image includes the system libraries. */
-  private volatile boolean carries;
+  private volatile boolean includesLibraries;
 
   /** True if the next image may be restored after an update of the system libraries. */
-  private boolean isStored;
+  private boolean isForStorage;
 
   /** Whether the next host mounts the home's files too, so that the job can keep its locks. */
-  private boolean carriesLocks;
+  private boolean migratesLocks;
 
-  private int failuresInARow;
-  private long keepSinceNanos;
-  private volatile long saveSinceNanos;
-  private volatile boolean packing;
-  private long dueNanos;
+  private int consecutiveFailures;
+  private long checkpointStartNanos;
+  private volatile long saveStartNanos;
+  private volatile boolean isArchivingDump;
+  private long nextCheckpointNanos;
 
-  CriuCheckpointer(WorkloadRequest order, WorkloadServices place, Consumer<WorkloadEvent> tell) {
-    super(order, place, tell);
-    this.tools = place.settings().live();
+  CriuCheckpointer(
+      WorkloadRequest request, WorkloadServices services, Consumer<WorkloadEvent> events) {
+    super(request, services, events);
+    this.tools = services.settings().live();
     // Attached jobs get no periodic checkpoints: a restore would repeat output that the client has
     // already seen.
-    boolean alone = order.spec().attached() == null;
-    this.pace = alone ? place.settings().java().pace(order.spec()) : new CheckpointPace(0, 0);
-    this.travels = travels(order);
-    if (!order.devices().isEmpty()) {
-      unable =
+    boolean isDetached = request.spec().attached() == null;
+    this.pace =
+        isDetached ? services.settings().java().pace(request.spec()) : new CheckpointPace(0, 0);
+    this.privateDirectory = privateDirectory(request);
+    if (!request.devices().isEmpty()) {
+      unsupportedReason =
           "the job has been assigned a device ("
-              + String.join(", ", order.devices().keySet())
+              + String.join(", ", request.devices().keySet())
               + "), and a running program cannot switch to another device";
     }
-    if (order.image() != null) {
-      wholeAtMillis = order.image().wholeAtMillis();
+    if (request.image() != null) {
+      baseTakenAtMillis = request.image().wholeAtMillis();
     }
   }
 
   /** Returns the directory that migrates with the command. */
-  static Path travels(WorkloadRequest order) {
-    return order.directory().resolve("travels");
+  static Path privateDirectory(WorkloadRequest request) {
+    return request.directory().resolve("travels");
   }
 
   @Override
   List<String> command(List<String> program) throws IOException {
-    runs = saved = builds = false;
-    knowsChanges = true;
-    List<String> command = new ArrayList<>(tools.command(order::visible));
-    DirectoryOrigin origin = order.spec().origin();
+    isRunning = isSaved = isIncremental = false;
+    supportsIncremental = true;
+    List<String> command = new ArrayList<>(tools.command(request::visiblePath));
+    DirectoryOrigin origin = request.spec().origin();
     if (origin != null
-        && order.spec().staging() == null
-        && origin.path().equals(order.spec().cwd())) {
+        && request.spec().staging() == null
+        && origin.path().equals(request.spec().cwd())) {
       command.add("-s");
     }
-    if (order.files() != null) {
-      command.addAll(List.of("-m", order.files().mount().anyExport()));
+    if (request.files() != null) {
+      command.addAll(List.of("-m", request.files().mount().anyExport()));
     }
     command.addAll(
         List.of(
-            "-t", order.visible(travels).toString(), order.visible(checkpoints.path()).toString()));
+            "-t",
+            request.visiblePath(privateDirectory).toString(),
+            request.visiblePath(checkpoints.path()).toString()));
     command.addAll(program);
     return command;
   }
 
   @Override
-  void addDefaults(Map<String, String> environment) {
-    DEFAULTS.forEach(environment::putIfAbsent);
+  void addEnvironmentDefaults(Map<String, String> environment) {
+    ENVIRONMENT_DEFAULTS.forEach(environment::putIfAbsent);
   }
 
   @Override
-  void willBeStored() {
-    isStored = true;
+  void prepareForStorage() {
+    isForStorage = true;
   }
 
-  void willMoveTo(NodeName target) {
-    DirectoryOrigin origin = order.spec().origin();
-    carriesLocks =
+  void setMigrationTarget(NodeName target) {
+    DirectoryOrigin origin = request.spec().origin();
+    migratesLocks =
         target != null
-            && order.files() != null
+            && request.files() != null
             && !target.equals(origin.node())
             && !ExportRules.toMount(origin.exports(), origin.sharedWith().contains(target))
                 .isEmpty();
   }
 
   @Override
-  String unable() {
-    return unable;
+  String unsupportedReason() {
+    return unsupportedReason;
   }
 
   @Override
-  Path told() {
+  Path exposedDirectory() {
     return null;
   }
 
   @Override
-  boolean isSteered() {
+  boolean usesControlChannel() {
     return true;
   }
 
   @Override
-  boolean bringsFiles() {
+  boolean includesWorkDirectory() {
     return true;
   }
 
   @Override
-  void lay(Blob image) throws IOException {
+  void prepareDirectory(Blob image) throws IOException {
     if (image == null) {
-      super.lay(null);
-      users().as(user(), () -> Files.createDirectories(travels.resolve("tmp")));
+      super.prepareDirectory(null);
+      users().callAs(user(), () -> Files.createDirectories(privateDirectory.resolve("tmp")));
     } else {
       // The private directory is restored from the image.
-      users().run(user(), () -> Trees.delete(travels));
-      layBut(image);
+      users().runAs(user(), () -> Trees.delete(privateDirectory));
+      unpackExceptPages(image);
     }
   }
 
   @Override
   WorkloadEvent.Refused prepareFiles(Blob image) throws IOException {
-    byte[] mark = image == null ? null : checkpoints.take(MARK);
+    byte[] mark = image == null ? null : checkpoints.takeFile(UNDO_MARK_FILE);
     if (image == null
-        || order.spec().exports() == null
-        || (mark == null && order.files() == null)) {
+        || request.spec().exports() == null
+        || (mark == null && request.files() == null)) {
       return null;
     }
     String id = mark == null ? image.sha256() : new String(mark, StandardCharsets.US_ASCII);
     try {
       String obstacle =
-          place
+          services
               .rollback()
-              .apply(new Resumption(order.id(), order.incarnation(), id, mark != null))
+              .apply(new Resumption(request.id(), request.incarnation(), id, mark != null))
               .join()
               .obstacle();
       return obstacle == null
@@ -234,202 +238,211 @@ final class CriuCheckpointer extends Checkpointer {
   }
 
   private Users users() {
-    return place.files().users();
+    return services.files().users();
   }
 
   private String user() {
-    return order.spec().user();
+    return request.spec().user();
   }
 
   /**
    * Unpacks the image except for large memory files, which are read in place; see {@code
    * node/keeper/live/memory.c}.
    */
-  private void layBut(Blob image) throws IOException {
-    Blob older = place.blobs().older(image.sha256());
-    whole = older == null ? image : older;
-    cameByChanges = older != null;
-    List<DirectoryImage.Left> left =
-        checkpoints.unpackBut(image, older == null ? PAGES : CHANGED, LEFT_BYTES_MIN);
-    if (older != null) {
-      note("older", older, List.of());
+  private void unpackExceptPages(Blob image) throws IOException {
+    Blob base = services.blobs().baseImage(image.sha256());
+    baseImage = base == null ? image : base;
+    wasRestoredIncrementally = base != null;
+    List<DirectoryImage.Left> skippedFiles =
+        checkpoints.unpackExcept(
+            image, base == null ? PAGES_FILES : CHANGED_PAGES_FILE, IN_PLACE_BYTES_MIN);
+    if (base != null) {
+      writeIndex("older", base, List.of());
     }
-    if (!left.isEmpty()) {
-      note("pages", image, left);
+    if (!skippedFiles.isEmpty()) {
+      writeIndex("pages", image, skippedFiles);
     }
   }
 
-  private void note(String name, Blob in, List<DirectoryImage.Left> left) throws IOException {
-    StringBuilder lines = new StringBuilder(readable(in) + "\n");
-    for (DirectoryImage.Left file : left) {
+  private void writeIndex(String name, Blob image, List<DirectoryImage.Left> skippedFiles)
+      throws IOException {
+    StringBuilder lines = new StringBuilder(readablePath(image) + "\n");
+    for (DirectoryImage.Left file : skippedFiles) {
       lines.append(file.name() + " " + file.position() + " " + file.bytes() + "\n");
     }
-    users().as(user(), () -> Files.writeString(checkpoints.path().resolve(name), lines));
+    users().callAs(user(), () -> Files.writeString(checkpoints.path().resolve(name), lines));
   }
 
   /** Returns a path at which {@code mosd-live} can read the image. */
-  private Path readable(Blob image) throws IOException {
-    return order.visible(place.files().lend(user(), image.sha256()));
+  private Path readablePath(Blob image) throws IOException {
+    return request.visiblePath(services.files().exposeBlob(user(), image.sha256()));
   }
 
   @Override
-  boolean ask(KeeperWorkload running, long pid, boolean blocks) {
+  boolean requestSave(KeeperWorkload workload, long pid, boolean blocksSigterm) {
     // The program keeps running until the previous checkpoint has been archived.
-    if (!runs || keepSinceNanos != 0 || packing) {
+    if (!isRunning || checkpointStartNanos != 0 || isArchivingDump) {
       return false;
     }
-    saveSinceNanos = System.nanoTime();
-    Blob older = whole;
-    boolean builds = knowsChanges && older != null && older.bytes() >= OLDER_BYTES_MIN;
-    if (carriesLocks) {
-      order(running, "locks");
+    saveStartNanos = System.nanoTime();
+    Blob base = baseImage;
+    boolean useBase = supportsIncremental && base != null && base.bytes() >= BASE_BYTES_MIN;
+    if (migratesLocks) {
+      sendCommand(workload, "locks");
     }
-    pack(running, builds ? "save" + named(older) : "save", isStored);
-    isStored = false;
+    requestDump(workload, useBase ? "save" + baseArgument(base) : "save", isForStorage);
+    isForStorage = false;
     return true;
   }
 
   /**
    * Returns the argument of {@code save}, or "" for a slower full dump if the base image is gone.
    */
-  private String named(Blob older) {
+  private String baseArgument(Blob base) {
     try {
-      return " " + readable(older);
-    } catch (IOException gone) {
+      return " " + readablePath(base);
+    } catch (IOException e) {
       return "";
     }
   }
 
   @Override
   boolean hasSaved(WorkloadExit exit) {
-    return saved;
+    return isSaved;
   }
 
   @Override
-  void look(KeeperWorkload running) {
-    boolean isDue = pace.isOn() && System.nanoTime() - dueNanos >= 0;
-    if (runs && isDue) {
-      keep(running);
+  void poll(KeeperWorkload workload) {
+    boolean isDue = pace.isOn() && System.nanoTime() - nextCheckpointNanos >= 0;
+    if (isRunning && isDue) {
+      requestCheckpoint(workload);
     }
   }
 
   /** Requests a checkpoint of the running program, unless one is in progress. */
-  void keep(KeeperWorkload running) {
-    if (!runs || keepSinceNanos != 0 || packing) {
+  void requestCheckpoint(KeeperWorkload workload) {
+    if (!isRunning || checkpointStartNanos != 0 || isArchivingDump) {
       return;
     }
-    if (unable != null) {
-      kept(false, 0, 0);
-      tell.accept(new WorkloadEvent.CheckpointFailed(unable));
+    if (unsupportedReason != null) {
+      onCheckpointFinished(false, 0, 0);
+      events.accept(new WorkloadEvent.CheckpointFailed(unsupportedReason));
       return;
     }
-    keepSinceNanos = System.nanoTime();
-    pack(running, "keep", false);
+    checkpointStartNanos = System.nanoTime();
+    requestDump(workload, "keep", false);
   }
 
   /** An image includes the job's libraries if it is stored, or if another node has other builds. */
-  private void pack(KeeperWorkload running, String how, boolean forStorage) {
-    carries = forStorage || place.others().get().stream().anyMatch(kind()::isOtherBuildOf);
-    if (carries) {
-      order(running, "carry");
+  private void requestDump(KeeperWorkload workload, String command, boolean forStorage) {
+    includesLibraries =
+        forStorage
+            || services.peerCompatibility().get().stream()
+                .anyMatch(compatibility()::isOtherBuildOf);
+    if (includesLibraries) {
+      sendCommand(workload, "carry");
     }
-    order(running, how);
+    sendCommand(workload, command);
   }
 
   /** Notifies {@code mosd-live} that all pending input has reached the stdin pipe. */
-  void hasAllInput(KeeperWorkload running) {
-    order(running, "all");
+  void confirmInputDrained(KeeperWorkload workload) {
+    sendCommand(workload, "all");
   }
 
   @Override
   String format() {
-    String format = (carries ? kind().carried() : kind()).format();
+    String format =
+        (includesLibraries ? compatibility().withBundledLibraries() : compatibility()).format();
     // Nodes without incremental images read this format as a different C library and reject it.
-    return builds ? Image.building(format, wholeAtMillis) : format;
+    return isIncremental ? Image.building(format, baseTakenAtMillis) : format;
   }
 
-  private MachineCompatibility kind() {
-    return LiveProbe.of(tools).kind();
-  }
-
-  @Override
-  long stoodMillis() {
-    return (System.nanoTime() - saveSinceNanos) / 1_000_000;
+  private MachineCompatibility compatibility() {
+    return LiveProbe.of(tools).compatibility();
   }
 
   @Override
-  void taken() {
-    packing = false;
+  long pausedMillis() {
+    return (System.nanoTime() - saveStartNanos) / 1_000_000;
   }
 
   @Override
-  void taken(Blob image) {
-    whole = image;
-    wholeAtMillis = System.currentTimeMillis();
+  void onArchivingFinished() {
+    isArchivingDump = false;
   }
 
   @Override
-  void complete() throws IOException {
-    builds = checkpoints.has("changes");
-    if (builds) {
-      checkpoints.add(DirectoryImage.OLDER, DirectoryImage.older(whole));
+  void onArchived(Blob image) {
+    baseImage = image;
+    baseTakenAtMillis = System.currentTimeMillis();
+  }
+
+  @Override
+  void beforeArchive() throws IOException {
+    isIncremental = checkpoints.commitContains("changes");
+    if (isIncremental) {
+      checkpoints.addToCommit(DirectoryImage.OLDER, DirectoryImage.older(baseImage));
     }
   }
 
-  private static void order(KeeperWorkload running, String word) {
-    byte[] line = (word + "\n").getBytes(StandardCharsets.US_ASCII);
-    if (running.room(WorkloadStream.CONTROL) >= line.length) {
-      running.write(WorkloadStream.CONTROL, line);
+  private static void sendCommand(KeeperWorkload workload, String command) {
+    byte[] line = (command + "\n").getBytes(StandardCharsets.US_ASCII);
+    if (workload.inputCapacity(WorkloadStream.CONTROL) >= line.length) {
+      workload.write(WorkloadStream.CONTROL, line);
     }
   }
 
   /** Records that the program is running, and schedules its first checkpoint. */
-  void runs() {
-    runs = true;
+  void onRunning() {
+    isRunning = true;
     // After an incremental restore, take a full image soon, or each later increment would be
     // larger.
-    long wait = cameByChanges ? Math.min(SOON_NANOS, pace.intervalNanos()) : pace.intervalNanos();
-    dueNanos = System.nanoTime() + wait;
+    long delayNanos =
+        wasRestoredIncrementally
+            ? Math.min(REBASE_DELAY_NANOS, pace.intervalNanos())
+            : pace.intervalNanos();
+    nextCheckpointNanos = System.nanoTime() + delayNanos;
   }
 
   /**
    * Takes over a program from the previous daemon. Its {@code mosd-live} may be an older version.
    */
-  void adopted(long pid) {
+  void onAdopted(long pid) {
     try {
-      knowsChanges = Files.isSameFile(Path.of("/proc/" + pid + "/exe"), tools.starter());
-    } catch (IOException unknown) {
-      knowsChanges = false;
+      supportsIncremental = Files.isSameFile(Path.of("/proc/" + pid + "/exe"), tools.launcher());
+    } catch (IOException e) {
+      supportsIncremental = false;
     }
-    runs();
+    onRunning();
   }
 
   /** Records that the program runs but cannot be checkpointed. */
-  void cannot(String why) {
-    unable = why;
+  void markUnsupported(String reason) {
+    unsupportedReason = reason;
   }
 
   /** Records that the dump is complete and the program is about to exit. */
-  void saved() {
-    saved = true;
+  void onSaved() {
+    isSaved = true;
   }
 
   /**
    * Archives a committed checkpoint of the running program and schedules the next one, with backoff
    * after repeated failures.
    */
-  void kept(boolean committed, long stdout, long stderr) {
+  void onCheckpointFinished(boolean committed, long stdout, long stderr) {
     long now = System.nanoTime();
     if (committed) {
-      pace.took(now - keepSinceNanos);
-      packing = true;
-      take(stdout, stderr);
+      pace.took(now - checkpointStartNanos);
+      isArchivingDump = true;
+      archiveCommitAsync(stdout, stderr);
     }
-    keepSinceNanos = 0;
-    failuresInARow = committed ? 0 : failuresInARow + 1;
-    int doublings = Math.clamp(failuresInARow - FAILURES_BEFORE_BACKOFF, 0, 10);
+    checkpointStartNanos = 0;
+    consecutiveFailures = committed ? 0 : consecutiveFailures + 1;
+    int doublings = Math.clamp(consecutiveFailures - FAILURES_BEFORE_BACKOFF, 0, 10);
     long interval = pace.intervalNanos();
-    dueNanos =
+    nextCheckpointNanos =
         now
             + Math.max(
                 interval,

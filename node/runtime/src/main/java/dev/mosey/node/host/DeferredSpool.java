@@ -13,43 +13,44 @@ import java.util.Map;
  * and reruns it, which is safe because the earlier attempt is no longer running.
  */
 final class DeferredSpool {
-  private static final long WAIT_MILLIS = 1_000;
+  private static final long DELAY_MILLIS = 1_000;
 
-  private final HostStateStore memory;
-  private final Map<Key, Waiting> waiting = new LinkedHashMap<>();
+  private final HostStateStore stateStore;
+  private final Map<Key, PendingWrite> pendingWrites = new LinkedHashMap<>();
 
   private record Key(ProcessId id, int incarnation) {}
 
-  private record Waiting(Guest guest, long sinceMillis) {}
+  private record PendingWrite(Guest guest, long sinceMillis) {}
 
-  DeferredSpool(HostStateStore memory) {
-    this.memory = memory;
+  DeferredSpool(HostStateStore stateStore) {
+    this.stateStore = stateStore;
   }
 
   void put(Guest guest, long nowMillis) {
     Key key = new Key(guest.id(), guest.incarnation());
-    Waiting before = waiting.remove(key);
-    waiting.put(key, new Waiting(guest, before == null ? nowMillis : before.sinceMillis()));
+    PendingWrite previous = pendingWrites.remove(key);
+    pendingWrites.put(
+        key, new PendingWrite(guest, previous == null ? nowMillis : previous.sinceMillis()));
   }
 
   void drop(ProcessId id, int incarnation) {
-    waiting.remove(new Key(id, incarnation));
-    memory.drop(id, incarnation);
+    pendingWrites.remove(new Key(id, incarnation));
+    stateStore.drop(id, incarnation);
   }
 
   /** Removes and returns the guests whose delay has elapsed. */
-  List<Guest> due(long nowMillis) {
-    List<Guest> due = new ArrayList<>(0);
-    waiting
+  List<Guest> takeDue(long nowMillis) {
+    List<Guest> dueGuests = new ArrayList<>(0);
+    pendingWrites
         .values()
         .removeIf(
-            each -> {
-              boolean over = nowMillis - each.sinceMillis() >= WAIT_MILLIS;
-              if (over) {
-                due.add(each.guest());
+            write -> {
+              boolean isDue = nowMillis - write.sinceMillis() >= DELAY_MILLIS;
+              if (isDue) {
+                dueGuests.add(write.guest());
               }
-              return over;
+              return isDue;
             });
-    return due;
+    return dueGuests;
   }
 }

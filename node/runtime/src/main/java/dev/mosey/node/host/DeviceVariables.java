@@ -13,9 +13,9 @@ final class DeviceVariables {
   private static final String GPU = "gpu";
 
   /** The prefix of a GPU's name identifies its vendor; a name without one means NVIDIA. */
-  private static final String AMD = "rocr:";
+  private static final String AMD_PREFIX = "rocr:";
 
-  private static final String NVIDIA = "cuda:";
+  private static final String NVIDIA_PREFIX = "cuda:";
 
   private DeviceVariables() {}
 
@@ -24,13 +24,16 @@ final class DeviceVariables {
     Map<String, String> variables = new HashMap<>();
     devices.forEach(
         (resource, names) -> {
-          String own =
-              names.stream().map(DeviceVariables::bare).reduce((a, b) -> a + "," + b).get();
-          variables.put("MOSEY_" + resource.toUpperCase(Locale.ROOT), own);
-          if (resource.equals(GPU) && names.getFirst().startsWith(AMD)) {
-            variables.put("ROCR_VISIBLE_DEVICES", own);
+          String deviceList =
+              names.stream()
+                  .map(DeviceVariables::stripVendorPrefix)
+                  .reduce((a, b) -> a + "," + b)
+                  .get();
+          variables.put("MOSEY_" + resource.toUpperCase(Locale.ROOT), deviceList);
+          if (resource.equals(GPU) && names.getFirst().startsWith(AMD_PREFIX)) {
+            variables.put("ROCR_VISIBLE_DEVICES", deviceList);
           } else if (resource.equals(GPU)) {
-            variables.put("CUDA_VISIBLE_DEVICES", own);
+            variables.put("CUDA_VISIBLE_DEVICES", deviceList);
             // By default, CUDA numbers the devices fastest first.
             variables.put("CUDA_DEVICE_ORDER", "PCI_BUS_ID");
           }
@@ -38,7 +41,9 @@ final class DeviceVariables {
     return variables;
   }
 
-  private static String bare(String name) {
-    return name.startsWith(AMD) || name.startsWith(NVIDIA) ? name.substring(AMD.length()) : name;
+  private static String stripVendorPrefix(String name) {
+    return name.startsWith(AMD_PREFIX) || name.startsWith(NVIDIA_PREFIX)
+        ? name.substring(AMD_PREFIX.length())
+        : name;
   }
 }

@@ -41,15 +41,15 @@ import org.slf4j.LoggerFactory;
  */
 public final class DurableHostStateStore implements HostStateStore {
   private static final Logger LOG = LoggerFactory.getLogger(DurableHostStateStore.class);
-  private static final int PAGE = 256;
+  private static final int PAGE_SIZE = 256;
 
   private final Spool spool;
   private final AtomicFile file;
   private final JsonMapper json;
   private final Map<NodeName, BooksId> books = new TreeMap<>();
-  private final Map<Long, CompletableFuture<?>> underWay = new ConcurrentHashMap<>();
-  private final AtomicLong writes = new AtomicLong();
-  private boolean booksUnwritten;
+  private final Map<Long, CompletableFuture<?>> pendingWrites = new ConcurrentHashMap<>();
+  private final AtomicLong writeCounter = new AtomicLong();
+  private boolean hasUnwrittenBooks;
 
   /**
    * The stored form of a guest.
@@ -62,7 +62,7 @@ public final class DurableHostStateStore implements HostStateStore {
    * @param cutOff true if the lease expired while the host was awake
    * @param cause the code for {@code why}; absent in records of older versions
    */
-  private record Kept(
+  private record StoredGuest(
       ProcessId id,
       int incarnation,
       Image image,
@@ -93,8 +93,9 @@ public final class DurableHostStateStore implements HostStateStore {
         .ifPresent(
             text -> {
               try {
-                for (BooksId each : json.readValue(text, new TypeReference<List<BooksId>>() {})) {
-                  books.put(each.home(), each);
+                for (BooksId booksId :
+                    json.readValue(text, new TypeReference<List<BooksId>>() {})) {
+                  books.put(booksId.home(), booksId);
                 }
               } catch (IOException e) {
                 throw new UncheckedIOException(
@@ -112,8 +113,8 @@ public final class DurableHostStateStore implements HostStateStore {
   }
 
   @Override
-  public synchronized void remember(BooksId newer) {
-    books.put(newer.home(), newer);
+  public synchronized void saveBooks(BooksId booksId) {
+    books.put(booksId.home(), booksId);
     writeBooks();
   }
 
@@ -121,42 +122,42 @@ public final class DurableHostStateStore implements HostStateStore {
   private synchronized void writeBooks() {
     try {
       file.writeText(json.writeValueAsString(List.copyOf(books.values())));
-      booksUnwritten = false;
+      hasUnwrittenBooks = false;
     } catch (IOException e) {
       throw new UncheckedIOException(e);
-    } catch (StoreException refused) {
-      booksUnwritten = true;
-      LOG.warn("event=books-not-written reason=\"{}\"", refused.getMessage());
+    } catch (StoreException e) {
+      hasUnwrittenBooks = true;
+      LOG.warn("event=books-not-written reason=\"{}\"", e.getMessage());
     }
   }
 
   private synchronized void writeBooksIfNeeded() {
-    if (booksUnwritten) {
+    if (hasUnwrittenBooks) {
       writeBooks();
     }
   }
 
   @Override
-  public List<Guest> spooled() {
-    Map<String, Guest> newest = new TreeMap<>();
-    for (Spool.Entry entry : all()) {
+  public List<Guest> spooledGuests() {
+    Map<String, Guest> latestByAttempt = new TreeMap<>();
+    for (Spool.Entry entry : allEntries()) {
       if (entry.kind() == Spool.Kind.OUTPUT) {
         continue;
       }
-      newest.put(entry.process() + "-" + entry.incarnation(), guest(entry.content()));
+      latestByAttempt.put(entry.processId() + "-" + entry.incarnation(), decode(entry.content()));
     }
-    return List.copyOf(newest.values());
+    return List.copyOf(latestByAttempt.values());
   }
 
-  private List<Spool.Entry> all() {
+  private List<Spool.Entry> allEntries() {
     List<Spool.Entry> entries = new ArrayList<>();
     for (NodeName home : spool.homes()) {
-      long after = 0;
-      for (List<Spool.Entry> page = spool.pending(home, 0, PAGE);
+      long lastNumber = 0;
+      for (List<Spool.Entry> page = spool.pending(home, 0, PAGE_SIZE);
           !page.isEmpty();
-          page = spool.pending(home, after, PAGE)) {
+          page = spool.pending(home, lastNumber, PAGE_SIZE)) {
         entries.addAll(page);
-        after = page.getLast().number();
+        lastNumber = page.getLast().number();
       }
     }
     return entries;
@@ -164,25 +165,25 @@ public final class DurableHostStateStore implements HostStateStore {
 
   @Override
   public List<Output> output(ProcessId id, int incarnation) {
-    return all().stream()
-        .filter(each -> each.kind() == Spool.Kind.OUTPUT)
-        .filter(each -> each.process().equals(id) && each.incarnation() == incarnation)
-        .map(DurableHostStateStore::output)
+    return allEntries().stream()
+        .filter(entry -> entry.kind() == Spool.Kind.OUTPUT)
+        .filter(entry -> entry.processId().equals(id) && entry.incarnation() == incarnation)
+        .map(DurableHostStateStore::decodeOutput)
         .sorted(Comparator.comparingInt(Output::stream).thenComparingLong(Output::offset))
         .toList();
   }
 
-  private static Output output(Spool.Entry entry) {
+  private static Output decodeOutput(Spool.Entry entry) {
     ByteBuffer content = ByteBuffer.wrap(entry.content());
     int stream = content.get();
     long offset = content.getLong();
     byte[] bytes = new byte[content.remaining()];
     content.get(bytes);
-    return new Output(entry.process(), entry.incarnation(), stream, offset, bytes);
+    return new Output(entry.processId(), entry.incarnation(), stream, offset, bytes);
   }
 
   @Override
-  public void keep(Guest guest, List<Output> output) {
+  public void spool(Guest guest, List<Output> output) {
     writeBooksIfNeeded();
     ProcessId id = guest.id();
     int incarnation = guest.incarnation();
@@ -193,18 +194,18 @@ public final class DurableHostStateStore implements HostStateStore {
               .putLong(chunk.offset())
               .put(chunk.bytes())
               .array();
-      run(spool.add(id.home(), id, incarnation, Spool.Kind.OUTPUT, content, null), id);
+      trackWrite(spool.add(id.home(), id, incarnation, Spool.Kind.OUTPUT, content, null), id);
     }
     Blob blob = guest.image() == null ? null : guest.image().blob();
     Spool.Kind kind = guest.exit() != null ? Spool.Kind.EXIT : Spool.Kind.CHECKPOINT;
-    run(spool.add(id.home(), id, incarnation, kind, content(guest), blob), id);
+    trackWrite(spool.add(id.home(), id, incarnation, kind, encode(guest), blob), id);
   }
 
   /** Serializes a guest. Later versions must be able to read this format. */
-  byte[] content(Guest guest) {
+  byte[] encode(Guest guest) {
     try {
       return json.writeValueAsBytes(
-          new Kept(
+          new StoredGuest(
               guest.id(),
               guest.incarnation(),
               guest.image(),
@@ -226,19 +227,21 @@ public final class DurableHostStateStore implements HostStateStore {
   }
 
   /** Deserializes a guest. Fields that only a running guest needs are left empty. */
-  Guest guest(byte[] content) {
-    Kept kept;
+  Guest decode(byte[] content) {
+    StoredGuest record;
     try {
-      kept = json.readValue(content, Kept.class);
+      record = json.readValue(content, StoredGuest.class);
     } catch (IOException e) {
       throw new UncheckedIOException("cannot parse a task record in the host's spool", e);
     }
-    boolean ended = kept.exit() != null;
+    boolean hasExited = record.exit() != null;
     Guest.Phase phase =
-        !ended ? Guest.Phase.LEFT : kept.outputTaken() ? Guest.Phase.ENDED : Guest.Phase.DRAINING;
+        !hasExited
+            ? Guest.Phase.LEFT
+            : record.outputTaken() ? Guest.Phase.ENDED : Guest.Phase.DRAINING;
     return new Guest(
-        kept.id(),
-        kept.incarnation(),
+        record.id(),
+        record.incarnation(),
         null,
         phase,
         false,
@@ -248,22 +251,22 @@ public final class DurableHostStateStore implements HostStateStore {
         null,
         0,
         null,
-        kept.image(),
-        kept.ends(),
-        kept.exit(),
-        kept.outputTaken(),
+        record.image(),
+        record.ends(),
+        record.exit(),
+        record.outputTaken(),
         null,
-        Reason.of(kept.cause(), kept.why()),
+        Reason.of(record.cause(), record.why()),
         null,
-        kept.arrivedAtMillis(),
-        kept.startedAtMillis(),
-        kept.endedAtMillis(),
-        kept.cpuMillis(),
+        record.arrivedAtMillis(),
+        record.startedAtMillis(),
+        record.endedAtMillis(),
+        record.cpuMillis(),
         0,
-        kept.progress(),
+        record.progress(),
         0,
-        kept.cutOff(),
-        kept.frozen(),
+        record.cutOff(),
+        record.frozen(),
         Map.of(),
         0,
         null);
@@ -275,15 +278,15 @@ public final class DurableHostStateStore implements HostStateStore {
     if (spool.size() == 0) {
       return;
     }
-    run(spool.acknowledge(id, incarnation), id);
+    trackWrite(spool.acknowledge(id, incarnation), id);
   }
 
-  private void run(CompletableFuture<?> write, ProcessId id) {
-    long number = writes.incrementAndGet();
-    underWay.put(number, write);
+  private void trackWrite(CompletableFuture<?> write, ProcessId id) {
+    long number = writeCounter.incrementAndGet();
+    pendingWrites.put(number, write);
     write.whenComplete(
-        (done, failure) -> {
-          underWay.remove(number);
+        (ignored, failure) -> {
+          pendingWrites.remove(number);
           if (failure != null) {
             LOG.warn("event=not-spooled id={} reason=\"{}\"", id, ErrorMessages.of(failure));
           }
@@ -298,8 +301,8 @@ public final class DurableHostStateStore implements HostStateStore {
   @Override
   public void flush() {
     writeBooksIfNeeded();
-    for (CompletableFuture<?> write : List.copyOf(underWay.values())) {
-      write.exceptionally(failed -> null).join();
+    for (CompletableFuture<?> write : List.copyOf(pendingWrites.values())) {
+      write.exceptionally(failure -> null).join();
     }
   }
 }

@@ -14,18 +14,18 @@ import java.util.Map;
  * share one.
  */
 final class EnvironmentCache {
-  private static final int KEPT_MAX = 64;
+  private static final int ENTRIES_MAX = 64;
   private static final JsonMapper JSON = new JsonMapper();
   private static final TypeReference<Map<String, String>> TYPE = new TypeReference<>() {};
 
   private final BlobStore blobs;
-  private final Map<String, Map<String, String>> kept =
+  private final Map<String, Map<String, String>> cache =
       new LinkedHashMap<>(16, 0.75f, true) {
         private static final long serialVersionUID = 1L;
 
         @Override
         protected boolean removeEldestEntry(Map.Entry<String, Map<String, String>> eldest) {
-          return size() > KEPT_MAX;
+          return size() > ENTRIES_MAX;
         }
       };
 
@@ -33,9 +33,9 @@ final class EnvironmentCache {
     this.blobs = blobs;
   }
 
-  boolean has(Blob blob) {
-    synchronized (kept) {
-      return kept.containsKey(blob.sha256());
+  boolean isCached(Blob blob) {
+    synchronized (cache) {
+      return cache.containsKey(blob.sha256());
     }
   }
 
@@ -44,23 +44,23 @@ final class EnvironmentCache {
    *
    * @throws IOException if the blob is not a JSON object of strings
    */
-  Map<String, String> of(Blob blob) throws IOException {
+  Map<String, String> load(Blob blob) throws IOException {
     if (blob == null) {
       return Map.of();
     }
-    synchronized (kept) {
-      Map<String, String> known = kept.get(blob.sha256());
-      if (known != null) {
-        return known;
+    synchronized (cache) {
+      Map<String, String> cached = cache.get(blob.sha256());
+      if (cached != null) {
+        return cached;
       }
     }
-    Map<String, String> read;
+    Map<String, String> environment;
     try (InputStream in = blobs.open(blob.sha256())) {
-      read = Map.copyOf(JSON.readValue(in, TYPE));
+      environment = Map.copyOf(JSON.readValue(in, TYPE));
     }
-    synchronized (kept) {
-      kept.put(blob.sha256(), read);
+    synchronized (cache) {
+      cache.put(blob.sha256(), environment);
     }
-    return read;
+    return environment;
   }
 }

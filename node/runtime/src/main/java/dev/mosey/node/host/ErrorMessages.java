@@ -6,9 +6,9 @@ final class ErrorMessages {
 
   static String of(Throwable failure) {
     String message = failure.getMessage();
-    String kind = failure.getClass().getSimpleName();
-    boolean bare = message == null || failure instanceof java.nio.file.FileSystemException;
-    String text = message == null ? kind : bare ? kind + ": " + message : message;
+    String typeName = failure.getClass().getSimpleName();
+    boolean needsTypeName = message == null || failure instanceof java.nio.file.FileSystemException;
+    String text = message == null ? typeName : needsTypeName ? typeName + ": " + message : message;
     return text.replaceAll("\\s*\\R\\s*", " ");
   }
 }

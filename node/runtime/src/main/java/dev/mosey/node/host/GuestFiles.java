@@ -36,18 +36,18 @@ import org.slf4j.LoggerFactory;
  */
 final class GuestFiles {
   private static final Logger LOG = LoggerFactory.getLogger(GuestFiles.class);
-  private static final String LENT = "lent";
-  private static final String IMAGES = "images";
-  private static final String CONTENT = "content";
-  private static final String COPY = "copy";
+  private static final String EXPOSED_DIRECTORY = "lent";
+  private static final String IMAGES_DIRECTORY = "images";
+  private static final String LINK_NAME = "content";
+  private static final String COPY_NAME = "copy";
 
   /** Stale exposed blobs are deleted each time this many have been added. */
-  private static final int LENT_BETWEEN = 256;
+  private static final int EXPOSURES_PER_SWEEP = 256;
 
   private final Users users;
   private final Path root;
   private final BlobStore blobs;
-  private final AtomicLong lent = new AtomicLong();
+  private final AtomicLong exposedCount = new AtomicLong();
 
   GuestFiles(Users users, Path root, BlobStore blobs) {
     this.users = users;
@@ -60,48 +60,48 @@ final class GuestFiles {
   }
 
   /** Returns the guest's directory, which may not exist yet. */
-  Path of(ProcessId id, int incarnation) {
+  Path directoryOf(ProcessId id, int incarnation) {
     return root.resolve(id + "-" + incarnation);
   }
 
   /** Returns the directory for pre-copied base images. */
-  Path images() {
-    return isShared() ? root.resolve(IMAGES) : root;
+  Path imagesDirectory() {
+    return isShared() ? root.resolve(IMAGES_DIRECTORY) : root;
   }
 
   /** Returns the directory for files that all users' programs may read. */
-  Path common() {
+  Path commonDirectory() {
     return isShared() ? root : root.getParent();
   }
 
   private boolean isShared() {
-    return users != Users.ONE;
+    return users != Users.SINGLE_USER;
   }
 
   /**
    * Creates the directory layout and deletes the files of earlier sessions, except the directories
    * of adopted guests.
    */
-  void begin(Set<Path> runOn) {
+  void initialize(Set<Path> adoptedDirectories) {
     try {
       if (isShared()) {
         Files.createDirectories(root.getParent().getParent());
         if (Files.notExists(root.getParent())) {
-          make(root.getParent(), "rwx--x--x");
+          createDirectory(root.getParent(), "rwx--x--x");
         }
-        make(root, "rwx--x--x");
-        make(root.resolve(LENT), "rwx--x--x");
-        make(images(), "rwx------");
+        createDirectory(root, "rwx--x--x");
+        createDirectory(root.resolve(EXPOSED_DIRECTORY), "rwx--x--x");
+        createDirectory(imagesDirectory(), "rwx------");
       }
       if (!Files.isDirectory(root)) {
         return;
       }
-      in(root).stream()
-          .filter(each -> isOfGuest(each) && !runOn.contains(each))
+      list(root).stream()
+          .filter(path -> belongsToGuest(path) && !adoptedDirectories.contains(path))
           .forEach(this::delete);
       if (isShared()) {
-        in(images()).forEach(DirectoryCleanup::delete);
-        takeBack();
+        list(imagesDirectory()).forEach(DirectoryCleanup::delete);
+        sweepExposed();
       }
     } catch (IOException e) {
       LOG.warn("event=no-directories-of-guests reason=\"{}\"", ErrorMessages.of(e));
@@ -109,29 +109,29 @@ final class GuestFiles {
   }
 
   /** Only a shared cluster has entries that do not belong to a guest. */
-  private boolean isOfGuest(Path path) {
+  private boolean belongsToGuest(Path path) {
     String name = path.getFileName().toString();
     return !isShared()
         || Files.isDirectory(path, LinkOption.NOFOLLOW_LINKS)
             && !name.equals(UndoLogs.DIRECTORY)
-            && !name.equals(LENT)
-            && !name.equals(IMAGES);
+            && !name.equals(EXPOSED_DIRECTORY)
+            && !name.equals(IMAGES_DIRECTORY);
   }
 
-  private static void make(Path directory, String mode) throws IOException {
+  private static void createDirectory(Path directory, String mode) throws IOException {
     Files.createDirectories(directory);
     Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString(mode));
   }
 
-  private static List<Path> in(Path directory) throws IOException {
-    try (Stream<Path> all = Files.list(directory)) {
-      return all.toList();
+  private static List<Path> list(Path directory) throws IOException {
+    try (Stream<Path> entries = Files.list(directory)) {
+      return entries.toList();
     }
   }
 
   /** Creates the guest's directory. Must be called before anything is written there. */
-  void make(WorkloadRequest order) throws IOException {
-    users.makeDirectory(order.spec().user(), order.directory());
+  void createGuestDirectory(WorkloadRequest request) throws IOException {
+    users.makeDirectory(request.spec().user(), request.directory());
   }
 
   /** Deletes the directory recursively, and only logs a failure. */
@@ -146,61 +146,62 @@ final class GuestFiles {
   /**
    * Returns an image stream that is opened and read with the user's permissions.
    *
-   * @param image opens the stream
+   * @param opener opens the stream
    */
-  InputStream packed(String user, Users.Work<InputStream> image) throws IOException {
-    return users.reading(user, users.as(user, image));
+  InputStream openAsUser(String user, Users.FileOperation<InputStream> opener) throws IOException {
+    return users.wrapInput(user, users.callAs(user, opener));
   }
 
   /** Returns a path at which only this user's programs can open the blob, read-only. */
-  Path lend(String user, String sha256) throws IOException {
-    return lend(users.account(user), sha256);
+  Path exposeBlob(String user, String sha256) throws IOException {
+    return exposeBlob(users.account(user), sha256);
   }
 
   /** Exposes a blob to an account; null means the daemon's user. */
-  Path lend(Account account, String sha256) throws IOException {
+  Path exposeBlob(Account account, String sha256) throws IOException {
     Path blob = blobs.path(sha256);
     if (account == null) {
       return blob;
     }
-    String name = Integer.toUnsignedString(account.user()) + "-" + sha256;
-    Path place = root.resolve(LENT).resolve(name);
-    Path there = lent(place, blob);
-    if (there != null) {
-      return there;
+    String name = Integer.toUnsignedString(account.uid()) + "-" + sha256;
+    Path directory = root.resolve(EXPOSED_DIRECTORY).resolve(name);
+    Path existing = findExposed(directory, blob);
+    if (existing != null) {
+      return existing;
     }
-    delete(place);
-    long number = lent.incrementAndGet();
-    if (number % LENT_BETWEEN == 0) {
-      takeBack();
+    delete(directory);
+    long number = exposedCount.incrementAndGet();
+    if (number % EXPOSURES_PER_SWEEP == 0) {
+      sweepExposed();
     }
     // Build the directory where only root has access, and move it into place once it is complete.
-    Path made = images().resolve("lent-" + number);
+    Path tempDirectory = imagesDirectory().resolve("lent-" + number);
     Files.createDirectory(
-        made, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
-    String file = put(blob, made);
-    Files.setAttribute(made, "unix:gid", account.group());
-    Files.setAttribute(made, "unix:uid", account.user());
+        tempDirectory,
+        PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
+    String file = linkOrCopy(blob, tempDirectory);
+    Files.setAttribute(tempDirectory, "unix:gid", account.gid());
+    Files.setAttribute(tempDirectory, "unix:uid", account.uid());
     try {
-      Files.move(made, place, StandardCopyOption.ATOMIC_MOVE);
-    } catch (FileSystemException lentMeanwhile) {
-      DirectoryCleanup.delete(made); // Safe: no user could reach it.
+      Files.move(tempDirectory, directory, StandardCopyOption.ATOMIC_MOVE);
+    } catch (FileSystemException alreadyExposed) {
+      DirectoryCleanup.delete(tempDirectory); // Safe: no user could reach it.
     }
-    return place.resolve(file);
+    return directory.resolve(file);
   }
 
   /**
    * Hard-links the blob into the directory, or copies it across file systems. Returns the file
    * name.
    */
-  private static String put(Path blob, Path made) throws IOException {
-    Path content = made.resolve(CONTENT);
+  private static String linkOrCopy(Path blob, Path tempDirectory) throws IOException {
+    Path content = tempDirectory.resolve(LINK_NAME);
     try {
       Files.createLink(content, blob);
-    } catch (NoSuchFileException gone) {
-      throw gone;
-    } catch (FileSystemException elsewhere) {
-      content = made.resolve(COPY);
+    } catch (NoSuchFileException e) {
+      throw e;
+    } catch (FileSystemException crossDevice) {
+      content = tempDirectory.resolve(COPY_NAME);
       Files.copy(blob, content);
     }
     Files.setPosixFilePermissions(content, PosixFilePermissions.fromString("r--r--r--"));
@@ -210,22 +211,22 @@ final class GuestFiles {
   /**
    * Returns the exposed file, or null if there is none. The user may have deleted or replaced it.
    */
-  private static Path lent(Path place, Path blob) throws IOException {
-    Path copy = place.resolve(COPY);
+  private static Path findExposed(Path directory, Path blob) throws IOException {
+    Path copy = directory.resolve(COPY_NAME);
     if (Files.isRegularFile(copy, LinkOption.NOFOLLOW_LINKS)) {
       return copy;
     }
-    Path content = place.resolve(CONTENT);
-    boolean isThere = Files.isRegularFile(content, LinkOption.NOFOLLOW_LINKS);
-    return isThere && Files.isSameFile(content, blob) ? content : null;
+    Path content = directory.resolve(LINK_NAME);
+    boolean exists = Files.isRegularFile(content, LinkOption.NOFOLLOW_LINKS);
+    return exists && Files.isSameFile(content, blob) ? content : null;
   }
 
   /** Deletes exposed files whose blob is no longer in the store. */
-  private void takeBack() throws IOException {
-    for (Path place : in(root.resolve(LENT))) {
-      String name = place.getFileName().toString();
+  private void sweepExposed() throws IOException {
+    for (Path directory : list(root.resolve(EXPOSED_DIRECTORY))) {
+      String name = directory.getFileName().toString();
       if (!blobs.has(name.substring(name.indexOf('-') + 1))) {
-        delete(place);
+        delete(directory);
       }
     }
   }

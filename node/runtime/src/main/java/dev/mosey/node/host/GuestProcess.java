@@ -3,7 +3,7 @@ package dev.mosey.node.host;
 import dev.mosey.node.cluster.Transport;
 import dev.mosey.policy.end.ExitClassifier;
 import dev.mosey.policy.host.Guest;
-import dev.mosey.policy.host.HostEffect.StartBody;
+import dev.mosey.policy.host.HostEffect.StartWorkload;
 import dev.mosey.policy.host.HostInput;
 import dev.mosey.policy.host.IdleTracker;
 import dev.mosey.policy.reason.ExitReasons;
@@ -40,124 +40,124 @@ import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
  */
 final class GuestProcess {
   /** The most unread output that a workload can have: two pipes of at most 1 MiB each. */
-  static final int PIPES_BYTES = 2 << 20;
+  static final int PIPE_BUFFER_BYTES = 2 << 20;
 
   /** The default lead time of the Slurm warning signal before the time limit. */
-  private static final int WARNING_SECONDS = 60;
+  private static final int DEFAULT_WARNING_SECONDS = 60;
 
-  private record FromBody(WorkloadEvent event) implements ProcessCommand.Own {}
+  private record FromWorkload(WorkloadEvent event) implements ProcessCommand.Internal {}
 
-  private record ResendDue() implements ProcessCommand.Own {}
+  private record ResendDue() implements ProcessCommand.Internal {}
 
-  private record GraceOver(int stop) implements ProcessCommand.Own {}
+  private record GraceExpired(int stopId) implements ProcessCommand.Internal {}
 
-  private record PauseOver(int request) implements ProcessCommand.Own {}
+  private record PauseTimeout(int pauseId) implements ProcessCommand.Internal {}
 
-  private record OutputWaitOver(int request) implements ProcessCommand.Own {}
+  private record OutputWaitTimeout(int pauseId) implements ProcessCommand.Internal {}
 
-  private record TimeLimit() implements ProcessCommand.Own {}
+  private record TimeLimit() implements ProcessCommand.Internal {}
 
-  private record Warning(SlurmSpec wish) implements ProcessCommand.Own {}
+  private record TimeLimitWarning(SlurmSpec slurm) implements ProcessCommand.Internal {}
 
-  private record LookAtBody() implements ProcessCommand.Own {}
+  private record PollWorkload() implements ProcessCommand.Internal {}
 
   /**
    * Dependencies shared by all guest actors of a node.
    *
-   * @param post sends output to homes
-   * @param tell delivers inputs to this host's {@code HostMachine}
+   * @param transport sends output to homes
+   * @param hostInputs delivers inputs to this host's {@code HostMachine}
    * @param clock the wall clock
    * @param settings the host's limits
-   * @param memory detects kills by the kernel's OOM killer
-   * @param room buffer memory for output while homes are unreachable
+   * @param oomDetector detects kills by the kernel's OOM killer
+   * @param bufferPool buffer memory for output while homes are unreachable
    */
-  record Shared(
-      Transport post,
-      Consumer<HostInput> tell,
+  record Dependencies(
+      Transport transport,
+      Consumer<HostInput> hostInputs,
       InstantSource clock,
       HostSettings settings,
-      OomKillDetector memory,
-      OutputBufferPool room) {}
+      OomKillDetector oomDetector,
+      OutputBufferPool bufferPool) {}
 
-  private final Shared shared;
-  private final StartBody start;
+  private final Dependencies dependencies;
+  private final StartWorkload start;
   private final TimerScheduler<ProcessCommand> timers;
-  private final Consumer<WorkloadEvent> fromBody;
+  private final Consumer<WorkloadEvent> events;
   private final ProcessId id;
   private final int incarnation;
-  private final OutputEnds from;
+  private final OutputEnds startOffsets;
   private final Outbox outbox;
-  private final OutputSender homeward;
-  private final PauseTracker pausing;
-  private final TerminationTracker why;
-  private Workload body;
+  private final OutputSender outputSender;
+  private final PauseTracker pauseTracker;
+  private final TerminationTracker termination;
+  private Workload workload;
   private long deadlineBootMillis;
-  private int stops;
+  private int stopCount;
   private long cpuMillis;
   private long rssBytes;
   private String progress;
-  private long wroteAtMillis;
+  private long lastOutputAtMillis;
 
   /**
    * True while suspended for the machine's owner. This time does not count toward the time limit.
    */
-  private boolean rests;
+  private boolean isSuspended;
 
-  private long restedMillis;
-  private long restsSinceMillis;
+  private long suspendedMillis;
+  private long suspendedSinceMillis;
 
   /** The workload's start time on the monotonic clock, or 0 before the start. */
-  private long beganMillis;
+  private long startMonotonicMillis;
 
   /** Disabled until the workload has started. */
-  private IdleTracker idleness = new IdleTracker(0, 0);
+  private IdleTracker idleTracker = new IdleTracker(0, 0);
 
   private GuestProcess(
-      Shared shared,
-      StartBody start,
-      OutputEnds from,
-      OutputEnds taken,
+      Dependencies dependencies,
+      StartWorkload start,
+      OutputEnds startOffsets,
+      OutputEnds ackedOffsets,
       TimerScheduler<ProcessCommand> timers,
-      Consumer<WorkloadEvent> fromBody) {
-    this.shared = shared;
+      Consumer<WorkloadEvent> events) {
+    this.dependencies = dependencies;
     this.start = start;
     this.timers = timers;
-    this.fromBody = fromBody;
+    this.events = events;
     this.id = start.id();
     this.incarnation = start.incarnation();
     this.deadlineBootMillis = start.deadlineBootMillis();
-    this.from = from;
+    this.startOffsets = startOffsets;
     this.outbox =
         new Outbox(
             id,
             incarnation,
-            taken,
-            shared.settings().outputWindowBytes(),
-            shared.settings().outputResend().toMillis());
-    this.homeward =
-        new OutputSender(shared, id.home(), start.spec(), outbox, timers, new ResendDue());
-    this.pausing = new PauseTracker(shared, start, from, outbox);
-    this.why = new TerminationTracker(shared.memory());
+            ackedOffsets,
+            dependencies.settings().outputWindowBytes(),
+            dependencies.settings().outputResend().toMillis());
+    this.outputSender =
+        new OutputSender(dependencies, id.home(), start.spec(), outbox, timers, new ResendDue());
+    this.pauseTracker = new PauseTracker(dependencies, start, startOffsets, outbox);
+    this.termination = new TerminationTracker(dependencies.oomDetector());
   }
 
   /** Creates an actor that starts its workload on {@link ProcessCommand.Ready}. */
-  static Behavior<ProcessCommand> create(Shared shared, StartBody start) {
-    OutputEnds from = from(start);
+  static Behavior<ProcessCommand> create(Dependencies dependencies, StartWorkload start) {
+    OutputEnds startOffsets = startOffsets(start);
     return Behaviors.setup(
         context ->
             Behaviors.withTimers(
                 timers ->
                     new GuestProcess(
-                            shared,
+                            dependencies,
                             start,
-                            from,
-                            from,
+                            startOffsets,
+                            startOffsets,
                             timers,
-                            event -> context.getSelf().tell(new FromBody(event)))
+                            event -> context.getSelf().tell(new FromWorkload(event)))
                         .fetching()));
   }
 
-  private static OutputEnds from(StartBody start) {
+  private static OutputEnds startOffsets(StartWorkload start) {
     Image image = start.image();
     return image == null ? OutputEnds.NONE : new OutputEnds(image.stdout(), image.stderr());
   }
@@ -165,80 +165,92 @@ final class GuestProcess {
   /**
    * Creates an actor for a guest handed over by the previous daemon.
    *
-   * @param adopted called once the workload is registered with the keeper
+   * @param onAdopted called once the workload is registered with the keeper
    */
-  static Behavior<ProcessCommand> adopted(
-      Shared shared,
-      StartBody start,
-      HostHandoverState.Carried carried,
+  static Behavior<ProcessCommand> createAdopted(
+      Dependencies dependencies,
+      StartWorkload start,
+      HostHandoverState.GuestState state,
       ProcessCommand.Ready ready,
-      Runnable adopted) {
+      Runnable onAdopted) {
     return Behaviors.setup(
         context ->
             Behaviors.withTimers(
                 timers ->
                     new GuestProcess(
-                            shared,
+                            dependencies,
                             start,
-                            from(start),
-                            carried.taken(),
+                            startOffsets(start),
+                            state.taken(),
                             timers,
-                            event -> context.getSelf().tell(new FromBody(event)))
-                        .adopt(carried, ready, adopted)));
+                            event -> context.getSelf().tell(new FromWorkload(event)))
+                        .adopt(state, ready, onAdopted)));
   }
 
   private Behavior<ProcessCommand> adopt(
-      HostHandoverState.Carried carried, ProcessCommand.Ready ready, Runnable adopted) {
-    carried.output().forEach(each -> outbox.add(each.stream(), each.bytes()));
-    homeward.adopt();
-    wroteAtMillis = carried.guest().wroteAtMillis();
-    restedMillis = carried.restedMillis();
-    rests = carried.rests();
-    restsSinceMillis = millis();
-    body = ready.body().apply(fromBody);
-    body.rest(rests);
-    String unable = body.adopt(carried.body(), leaseOfBody());
-    if (unable != null) {
-      kill(InterruptionReasons.processLost(unable));
+      HostHandoverState.GuestState state, ProcessCommand.Ready ready, Runnable onAdopted) {
+    state.output().forEach(chunk -> outbox.add(chunk.stream(), chunk.bytes()));
+    outputSender.adopt();
+    lastOutputAtMillis = state.guest().wroteAtMillis();
+    suspendedMillis = state.restedMillis();
+    isSuspended = state.rests();
+    suspendedSinceMillis = monotonicMillis();
+    workload = ready.factory().apply(events);
+    workload.setSuspended(isSuspended);
+    String failure = workload.adopt(state.body(), workloadLease());
+    if (failure != null) {
+      kill(InterruptionReasons.processLost(failure));
     }
-    adopted.run();
-    watch(carried.guest().startedAtMillis());
-    why.asked(carried.stopped());
-    pausing.adopt(carried.guest().image(), carried.guest().phase() == Guest.Phase.FROZEN);
+    onAdopted.run();
+    startMonitoring(state.guest().startedAtMillis());
+    termination.recordStop(state.stopped());
+    pauseTracker.adopt(state.guest().image(), state.guest().phase() == Guest.Phase.FROZEN);
     // The elapsed part of the grace period is unknown, so the period restarts.
-    if (carried.guest().phase() == Guest.Phase.STOPPING) {
-      stop(new ProcessCommand.Stop(start.spec().graceMillis(), carried.stopped()));
+    if (state.guest().phase() == Guest.Phase.STOPPING) {
+      stop(new ProcessCommand.Stop(start.spec().graceMillis(), state.stopped()));
     }
     return running();
   }
 
-  private Behavior<ProcessCommand> handOver(ProcessCommand.HandOver wish) {
-    HostHandoverState.Carried carried =
-        new HostHandoverState.Carried(
-            wish.guest(), body.keep(), outbox.taken(), outbox.kept(), why.asked(), rests, rested());
-    wish.to().accept(carried);
+  private Behavior<ProcessCommand> handOver(ProcessCommand.HandOver command) {
+    HostHandoverState.GuestState state =
+        new HostHandoverState.GuestState(
+            command.guest(),
+            workload.handoverState(),
+            outbox.ackedOffsets(),
+            outbox.unackedOutput(),
+            termination.stopReason(),
+            isSuspended,
+            totalSuspendedMillis());
+    command.callback().accept(state);
     timers.cancelAll();
     return Behaviors.ignore();
   }
 
   /** Creates an actor that sends home a finished guest's output spooled by an earlier session. */
-  static Behavior<ProcessCommand> draining(Shared shared, Guest over, List<Output> output) {
-    StartBody start =
-        new StartBody(
-            over.id(),
-            over.incarnation(),
-            over.spec(),
-            over.startImage(),
-            over.entry(),
+  static Behavior<ProcessCommand> createDraining(
+      Dependencies dependencies, Guest guest, List<Output> output) {
+    StartWorkload start =
+        new StartWorkload(
+            guest.id(),
+            guest.incarnation(),
+            guest.spec(),
+            guest.startImage(),
+            guest.entry(),
             0,
             Map.of());
     return Behaviors.withTimers(
         timers -> {
           GuestProcess process =
               new GuestProcess(
-                  shared, start, from(start), Outbox.start(output), timers, event -> {});
-          output.forEach(each -> process.outbox.add(each.stream(), each.bytes()));
-          process.homeward.send();
+                  dependencies,
+                  start,
+                  startOffsets(start),
+                  Outbox.startOffsets(output),
+                  timers,
+                  event -> {});
+          output.forEach(chunk -> process.outbox.add(chunk.stream(), chunk.bytes()));
+          process.outputSender.send();
           return process.draining();
         });
   }
@@ -247,29 +259,31 @@ final class GuestProcess {
     return Behaviors.receiveMessage(
         message ->
             switch (message) {
-              case ProcessCommand.Ready ready -> begin(ready);
+              case ProcessCommand.Ready ready -> startWorkload(ready);
               case ProcessCommand.SetLease lease -> {
                 deadlineBootMillis = lease.deadlineBootMillis();
                 yield Behaviors.same();
               }
-              case ProcessCommand.Stop stop -> neverStarted(Exit.signal(15).withReason(stop.why()));
-              case ProcessCommand.Kill kill -> neverStarted(Exit.signal(9).withReason(kill.why()));
+              case ProcessCommand.Stop stop ->
+                  exitBeforeStart(Exit.signal(15).withReason(stop.reason()));
+              case ProcessCommand.Kill kill ->
+                  exitBeforeStart(Exit.signal(9).withReason(kill.reason()));
               case ProcessCommand.Pause ignored -> {
-                pausing.giveUp("the task is still starting");
+                pauseTracker.abort("the task is still starting");
                 yield Behaviors.same();
               }
-              case ProcessCommand.Rest rest -> {
-                rests = rest.rests();
+              case ProcessCommand.SetSuspended command -> {
+                isSuspended = command.suspended();
                 yield Behaviors.same();
               }
               case ProcessCommand.Resume ignored -> Behaviors.same();
               case ProcessCommand.Signal ignored -> Behaviors.same();
               case ProcessCommand.Checkpoint ignored -> Behaviors.same();
-              case ProcessCommand.Taken ignored -> Behaviors.same();
+              case ProcessCommand.OutputAcked ignored -> Behaviors.same();
               case ProcessCommand.HandOver ignored -> Behaviors.unhandled();
-              case ProcessCommand.Keep ignored -> Behaviors.unhandled();
+              case ProcessCommand.SpoolOutput ignored -> Behaviors.unhandled();
               case ProcessCommand.Forget ignored -> Behaviors.unhandled();
-              case ProcessCommand.Own ignored -> Behaviors.unhandled();
+              case ProcessCommand.Internal ignored -> Behaviors.unhandled();
             });
   }
 
@@ -277,26 +291,32 @@ final class GuestProcess {
    * Reports an exit for a guest stopped before its workload existed, since {@code HostMachine}
    * already counts it as started.
    */
-  private Behavior<ProcessCommand> neverStarted(Exit exit) {
-    shared.tell().accept(new HostInput.BodyEnded(id, incarnation, exit, from, now(), true));
+  private Behavior<ProcessCommand> exitBeforeStart(Exit exit) {
+    dependencies
+        .hostInputs()
+        .accept(
+            new HostInput.WorkloadExited(
+                id, incarnation, exit, startOffsets, wallClockMillis(), true));
     return Behaviors.stopped();
   }
 
-  private Behavior<ProcessCommand> begin(ProcessCommand.Ready ready) {
-    if (ready.failed() != null) {
-      return refused(ready.failed().code(), ready.failed().why());
+  private Behavior<ProcessCommand> startWorkload(ProcessCommand.Ready ready) {
+    if (ready.failure() != null) {
+      return onStartFailed(ready.failure().code(), ready.failure().reason());
     }
-    body = ready.body().apply(fromBody);
-    restsSinceMillis = millis();
-    body.rest(rests);
-    body.start(leaseOfBody());
+    workload = ready.factory().apply(events);
+    suspendedSinceMillis = monotonicMillis();
+    workload.setSuspended(isSuspended);
+    workload.start(workloadLease());
     return running();
   }
 
-  private Behavior<ProcessCommand> refused(RefusalCode code, String why) {
-    shared.tell().accept(new HostInput.BodyFailedToStart(id, incarnation, code, why));
-    if (body != null) {
-      body.discard();
+  private Behavior<ProcessCommand> onStartFailed(RefusalCode code, String reason) {
+    dependencies
+        .hostInputs()
+        .accept(new HostInput.WorkloadStartFailed(id, incarnation, code, reason));
+    if (workload != null) {
+      workload.discard();
     }
     return Behaviors.stopped();
   }
@@ -304,7 +324,7 @@ final class GuestProcess {
   /**
    * Returns the lease deadline in the form that {@link Workload} expects, where 0 means no lease.
    */
-  private long leaseOfBody() {
+  private long workloadLease() {
     return deadlineBootMillis == Long.MAX_VALUE ? 0 : deadlineBootMillis;
   }
 
@@ -312,254 +332,266 @@ final class GuestProcess {
     return Behaviors.receiveMessage(
         message ->
             switch (message) {
-              case FromBody from -> heard(from.event());
-              case ProcessCommand.Pause wish -> pause(wish.forMove(), wish.target());
-              case ProcessCommand.Rest rest -> rest(rest.rests());
+              case FromWorkload wrapper -> onWorkloadEvent(wrapper.event());
+              case ProcessCommand.Pause pause -> pause(pause.forMigration(), pause.target());
+              case ProcessCommand.SetSuspended command -> setSuspended(command.suspended());
               case ProcessCommand.Resume ignored -> resume();
               case ProcessCommand.Stop stop -> stop(stop);
-              case ProcessCommand.Kill kill -> kill(kill.why());
+              case ProcessCommand.Kill kill -> kill(kill.reason());
               case ProcessCommand.SetLease lease -> {
                 deadlineBootMillis = lease.deadlineBootMillis();
-                body.lease(leaseOfBody());
+                workload.setLease(workloadLease());
                 yield Behaviors.same();
               }
               case ProcessCommand.Signal signal -> {
-                why.signalled(signal.number());
-                body.signal(signal.number());
+                termination.recordSignal(signal.number());
+                workload.signal(signal.number());
                 yield Behaviors.same();
               }
               case ProcessCommand.Checkpoint ignored -> {
-                body.checkpoint();
+                workload.checkpoint();
                 yield Behaviors.same();
               }
-              case ProcessCommand.Taken taken -> {
-                grant(homeward.taken(taken.taken()));
-                pausing.tell(false, body);
+              case ProcessCommand.OutputAcked ack -> {
+                grantOutput(outputSender.onAck(ack.ack()));
+                pauseTracker.reportIfReady(false, workload);
                 yield Behaviors.same();
               }
               case ResendDue ignored -> {
-                homeward.sendAgain();
-                grant(homeward.more());
+                outputSender.resend();
+                grantOutput(outputSender.borrowCredit());
                 yield Behaviors.same();
               }
-              case GraceOver over -> over.stop() == stops ? kill(null) : Behaviors.same();
-              case PauseOver over -> {
-                pausing.over(over.request(), body);
+              case GraceExpired timeout ->
+                  timeout.stopId() == stopCount ? kill(null) : Behaviors.same();
+              case PauseTimeout timeout -> {
+                pauseTracker.onPauseTimeout(timeout.pauseId(), workload);
                 yield Behaviors.same();
               }
-              case OutputWaitOver over -> {
-                pausing.outputWaitOver(over.request(), body);
+              case OutputWaitTimeout timeout -> {
+                pauseTracker.onOutputWaitTimeout(timeout.pauseId(), workload);
                 yield Behaviors.same();
               }
               case TimeLimit ignored ->
                   stop(new ProcessCommand.Stop(start.spec().graceMillis(), ExitReasons.TIME_LIMIT));
-              case Warning(SlurmSpec wish) -> {
-                if (Boolean.TRUE.equals(wish.batch())) {
-                  body.signalFirst(wish.signal());
+              case TimeLimitWarning(SlurmSpec slurm) -> {
+                if (Boolean.TRUE.equals(slurm.batch())) {
+                  workload.signalMainProcess(slurm.signal());
                 } else {
-                  body.signal(wish.signal());
+                  workload.signal(slurm.signal());
                 }
                 yield Behaviors.same();
               }
-              case LookAtBody ignored -> {
-                body.tick();
+              case PollWorkload ignored -> {
+                workload.poll();
                 yield Behaviors.same();
               }
-              case ProcessCommand.Keep keep -> {
-                keep.to().accept(outbox.kept());
+              case ProcessCommand.SpoolOutput command -> {
+                command.callback().accept(outbox.unackedOutput());
                 yield Behaviors.same();
               }
-              case ProcessCommand.HandOver wish -> handOver(wish);
+              case ProcessCommand.HandOver handOver -> handOver(handOver);
               case ProcessCommand.Ready ignored -> Behaviors.unhandled();
               case ProcessCommand.Forget ignored -> Behaviors.unhandled();
-              case ProcessCommand.Own other -> Behaviors.unhandled();
+              case ProcessCommand.Internal other -> Behaviors.unhandled();
             });
   }
 
-  private Behavior<ProcessCommand> heard(WorkloadEvent event) {
+  private Behavior<ProcessCommand> onWorkloadEvent(WorkloadEvent event) {
     switch (event) {
-      case WorkloadEvent.Started ignored -> started();
-      case WorkloadEvent.Refused refused -> {
-        return refused(refused.code(), refused.why());
+      case WorkloadEvent.Started ignored -> onStarted();
+      case WorkloadEvent.Refused refusal -> {
+        return onStartFailed(refusal.code(), refusal.reason());
       }
       case WorkloadEvent.Output output -> {
-        idleness.wrote(millis());
-        wroteAtMillis = now();
-        int useless = outbox.add(output.stream(), output.bytes());
-        homeward.send();
-        grant(useless + homeward.more());
-        pausing.tell(false, body);
+        idleTracker.recordOutput(monotonicMillis());
+        lastOutputAtMillis = wallClockMillis();
+        int discardedBytes = outbox.add(output.stream(), output.bytes());
+        outputSender.send();
+        grantOutput(discardedBytes + outputSender.borrowCredit());
+        pauseTracker.reportIfReady(false, workload);
       }
-      case WorkloadEvent.Progress said -> {
-        progress = said.line();
-        measured();
+      case WorkloadEvent.Progress update -> {
+        progress = update.line();
+        reportUsage();
       }
       case WorkloadEvent.Usage usage -> {
-        shared.memory().look();
+        dependencies.oomDetector().poll();
         cpuMillis = usage.cpuMillis();
         rssBytes = usage.rssBytes();
-        measured();
+        reportUsage();
         if (usage.processes() == 0) {
           return Behaviors.same(); // Final usage after the exit.
         }
-        int most = shared.settings().processesMax();
-        if (most > 0 && usage.processes() > most) {
-          return kill(ExitReasons.processLimit(usage.processes(), most));
+        int processesMax = dependencies.settings().processesMax();
+        if (processesMax > 0 && usage.processes() > processesMax) {
+          return kill(ExitReasons.processLimit(usage.processes(), processesMax));
         }
         boolean couldWork =
-            outbox.empty() && !pausing.isWished() && !rests && !body.isBlockedOnFiles();
-        if (idleness.isOver(cpuMillis, couldWork, millis()) && why.asked() == null) {
+            outbox.isEmpty()
+                && !pauseTracker.isActive()
+                && !isSuspended
+                && !workload.isBlockedOnFiles();
+        if (idleTracker.checkIdleLimit(cpuMillis, couldWork, monotonicMillis())
+            && termination.stopReason() == null) {
           return stop(new ProcessCommand.Stop(start.spec().graceMillis(), ExitReasons.IDLE_LIMIT));
         }
       }
-      case WorkloadEvent.Exceeds(Reason limit) -> {
+      case WorkloadEvent.LimitExceeded(Reason limit) -> {
         return kill(limit);
       }
-      case WorkloadEvent.Packing packing -> pausing.packing(packing);
-      case WorkloadEvent.Paused paused -> paused(paused);
-      case WorkloadEvent.NotPaused failed -> pausing.failed(failed);
-      case WorkloadEvent.CheckpointFailed failed -> pausing.reportFailure(failed.why());
-      case WorkloadEvent.Checkpointed checkpoint -> pausing.saved(checkpoint);
-      case WorkloadEvent.Ended ended -> {
-        return ended(ended);
+      case WorkloadEvent.ImageReadable readable -> pauseTracker.onImageReadable(readable);
+      case WorkloadEvent.Paused paused -> onPaused(paused);
+      case WorkloadEvent.PauseFailed failure -> pauseTracker.onPauseFailed(failure);
+      case WorkloadEvent.CheckpointFailed failure -> pauseTracker.reportFailure(failure.reason());
+      case WorkloadEvent.Checkpointed checkpoint -> pauseTracker.onCheckpointed(checkpoint);
+      case WorkloadEvent.Exited exited -> {
+        return onExited(exited);
       }
       case WorkloadEvent.Lost lost -> {
-        HostInput.BodyLost gone =
-            new HostInput.BodyLost(id, incarnation, lost.why(), outbox.ends());
-        return over(lost.cpuMillis(), gone, outbox.empty());
+        HostInput.WorkloadLost input =
+            new HostInput.WorkloadLost(id, incarnation, lost.reason(), outbox.endOffsets());
+        return finish(lost.cpuMillis(), input, outbox.isEmpty());
       }
     }
     return Behaviors.same();
   }
 
-  private void started() {
-    shared.tell().accept(new HostInput.BodyStarted(id, incarnation, now()));
-    watch(now());
+  private void onStarted() {
+    dependencies
+        .hostInputs()
+        .accept(new HostInput.WorkloadStarted(id, incarnation, wallClockMillis()));
+    startMonitoring(wallClockMillis());
   }
 
-  private void watch(long startedAtMillis) {
+  private void startMonitoring(long startedAtMillis) {
     JobSpec spec = start.spec();
-    idleness = new IdleTracker(spec.idleLimitMillis(), millis());
-    beganMillis = millis() - Math.max(0, now() - startedAtMillis);
-    limit();
-    if (body.wantsLooks()) {
-      timers.startTimerWithFixedDelay(new LookAtBody(), shared.settings().checkpointPoll());
+    idleTracker = new IdleTracker(spec.idleLimitMillis(), monotonicMillis());
+    startMonotonicMillis = monotonicMillis() - Math.max(0, wallClockMillis() - startedAtMillis);
+    scheduleTimeLimit();
+    if (workload.needsPolling()) {
+      timers.startTimerWithFixedDelay(new PollWorkload(), dependencies.settings().checkpointPoll());
     }
   }
 
   /** Schedules the time limit and its warning, unless the task is suspended or has not started. */
-  private void limit() {
-    long most = start.spec().timeLimitMillis();
-    if (most > 0 && !rests && beganMillis != 0) {
-      long left = most + rested() - (millis() - beganMillis);
-      timers.startSingleTimer(new TimeLimit(), Duration.ofMillis(Math.max(1, left)));
-      warnBefore(start.spec().slurm(), left);
+  private void scheduleTimeLimit() {
+    long limitMillis = start.spec().timeLimitMillis();
+    if (limitMillis > 0 && !isSuspended && startMonotonicMillis != 0) {
+      long remainingMillis =
+          limitMillis + totalSuspendedMillis() - (monotonicMillis() - startMonotonicMillis);
+      timers.startSingleTimer(new TimeLimit(), Duration.ofMillis(Math.max(1, remainingMillis)));
+      scheduleWarning(start.spec().slurm(), remainingMillis);
     }
   }
 
   /** Returns the total time suspended for the machine's owner, including a current suspension. */
-  private long rested() {
-    return restedMillis + (rests ? millis() - restsSinceMillis : 0);
+  private long totalSuspendedMillis() {
+    return suspendedMillis + (isSuspended ? monotonicMillis() - suspendedSinceMillis : 0);
   }
 
-  private Behavior<ProcessCommand> rest(boolean now) {
-    if (now != rests) {
-      restedMillis = rested();
-      restsSinceMillis = millis();
-      rests = now;
+  private Behavior<ProcessCommand> setSuspended(boolean suspended) {
+    if (suspended != isSuspended) {
+      suspendedMillis = totalSuspendedMillis();
+      suspendedSinceMillis = monotonicMillis();
+      isSuspended = suspended;
       timers.cancel(new TimeLimit());
-      timers.cancel(new Warning(start.spec().slurm()));
-      limit();
+      timers.cancel(new TimeLimitWarning(start.spec().slurm()));
+      scheduleTimeLimit();
     }
-    body.rest(now);
+    workload.setSuspended(suspended);
     return Behaviors.same();
   }
 
-  private void warnBefore(SlurmSpec wish, long leftMillis) {
-    if (wish != null && wish.signal() != null) {
-      int seconds = wish.signalSeconds() == null ? WARNING_SECONDS : wish.signalSeconds();
-      long wait = Math.max(1, leftMillis - 1000L * seconds);
-      timers.startSingleTimer(new Warning(wish), Duration.ofMillis(wait));
+  private void scheduleWarning(SlurmSpec slurm, long remainingMillis) {
+    if (slurm != null && slurm.signal() != null) {
+      int seconds = slurm.signalSeconds() == null ? DEFAULT_WARNING_SECONDS : slurm.signalSeconds();
+      long delayMillis = Math.max(1, remainingMillis - 1000L * seconds);
+      timers.startSingleTimer(new TimeLimitWarning(slurm), Duration.ofMillis(delayMillis));
     }
   }
 
-  private void measured() {
-    shared
-        .tell()
+  private void reportUsage() {
+    dependencies
+        .hostInputs()
         .accept(
-            new HostInput.Measured(id, incarnation, cpuMillis, rssBytes, progress, wroteAtMillis));
+            new HostInput.UsageSampled(
+                id, incarnation, cpuMillis, rssBytes, progress, lastOutputAtMillis));
   }
 
-  private Behavior<ProcessCommand> pause(boolean forMove, NodeName target) {
-    int request = pausing.begin(forMove);
-    if (!forMove) {
-      body.willBeStored();
+  private Behavior<ProcessCommand> pause(boolean forMigration, NodeName target) {
+    int pauseId = pauseTracker.begin(forMigration);
+    if (!forMigration) {
+      workload.prepareForStorage();
     }
-    body.willMoveTo(target);
-    body.pause(request);
+    workload.setMigrationTarget(target);
+    workload.pause(pauseId);
     timers.startSingleTimer(
-        new PauseOver(request), Duration.ofMillis(Math.max(start.spec().graceMillis(), 1)));
+        new PauseTimeout(pauseId), Duration.ofMillis(Math.max(start.spec().graceMillis(), 1)));
     return Behaviors.same();
   }
 
-  private void paused(WorkloadEvent.Paused paused) {
-    if (!pausing.stands(paused)) {
-      body.resume(paused.packed()); // This pause was cancelled.
+  private void onPaused(WorkloadEvent.Paused paused) {
+    if (!pauseTracker.acceptPause(paused)) {
+      workload.resume(paused.image()); // This pause was cancelled.
       return;
     }
     // This timeout matters only if the home must have all output before the pause is reported.
     timers.startSingleTimer(
-        new OutputWaitOver(paused.request()), shared.settings().outputResend().multipliedBy(2));
-    pausing.tell(false, body);
+        new OutputWaitTimeout(paused.pauseId()),
+        dependencies.settings().outputResend().multipliedBy(2));
+    pauseTracker.reportIfReady(false, workload);
   }
 
   private Behavior<ProcessCommand> resume() {
-    pausing.end(body);
+    pauseTracker.resume(workload);
     return Behaviors.same();
   }
 
   private Behavior<ProcessCommand> stop(ProcessCommand.Stop stop) {
     if (stop.graceMillis() <= 0) {
-      return kill(stop.why());
+      return kill(stop.reason());
     }
-    why.asked(stop.why());
-    body.terminate();
-    timers.startSingleTimer(new GraceOver(++stops), Duration.ofMillis(stop.graceMillis()));
+    termination.recordStop(stop.reason());
+    workload.terminate();
+    timers.startSingleTimer(new GraceExpired(++stopCount), Duration.ofMillis(stop.graceMillis()));
     return Behaviors.same();
   }
 
-  private Behavior<ProcessCommand> kill(Reason because) {
-    why.killed(because);
-    body.kill();
+  private Behavior<ProcessCommand> kill(Reason reason) {
+    termination.recordKill(reason);
+    workload.kill();
     // The exit is reported after the last output. Grant enough credit that it does not wait for the
     // home.
-    body.grant(PIPES_BYTES);
+    workload.grantOutput(PIPE_BUFFER_BYTES);
     return Behaviors.same();
   }
 
-  private Behavior<ProcessCommand> ended(WorkloadEvent.Ended ended) {
-    boolean taken = outbox.empty();
-    Image files = ended.files() == null ? null : pausing.image(ended.files());
-    Exit exit = why.of(ended.exit(), ended.itself());
-    body.told(ExitClassifier.shown(exit));
-    return over(
-        ended.cpuMillis(),
-        new HostInput.BodyEnded(id, incarnation, exit, outbox.ends(), now(), taken, files),
-        taken);
+  private Behavior<ProcessCommand> onExited(WorkloadEvent.Exited exited) {
+    boolean isOutputAcked = outbox.isEmpty();
+    Image files = exited.files() == null ? null : pauseTracker.toImage(exited.files());
+    Exit exit = termination.explain(exited.exit(), exited.unprompted());
+    workload.notifyClientOfExit(ExitClassifier.forDisplay(exit));
+    return finish(
+        exited.cpuMillis(),
+        new HostInput.WorkloadExited(
+            id, incarnation, exit, outbox.endOffsets(), wallClockMillis(), isOutputAcked, files),
+        isOutputAcked);
   }
 
-  private Behavior<ProcessCommand> over(long cpuMillisInAll, HostInput end, boolean taken) {
+  private Behavior<ProcessCommand> finish(
+      long totalCpuMillis, HostInput finalInput, boolean isOutputAcked) {
     timers.cancelAll();
-    cpuMillis = Math.max(cpuMillis, cpuMillisInAll);
+    cpuMillis = Math.max(cpuMillis, totalCpuMillis);
     if (cpuMillis > 0) {
-      measured();
+      reportUsage();
     }
-    body.discard();
-    shared.tell().accept(end);
-    if (taken) {
+    workload.discard();
+    dependencies.hostInputs().accept(finalInput);
+    if (isOutputAcked) {
       return Behaviors.stopped();
     }
-    homeward.sendAgain();
+    outputSender.resend();
     return draining();
   }
 
@@ -567,51 +599,51 @@ final class GuestProcess {
     return Behaviors.receiveMessage(
         message ->
             switch (message) {
-              case ProcessCommand.Taken taken -> {
-                homeward.taken(taken.taken());
-                if (!outbox.empty()) {
+              case ProcessCommand.OutputAcked ack -> {
+                outputSender.onAck(ack.ack());
+                if (!outbox.isEmpty()) {
                   yield Behaviors.same();
                 }
-                shared.tell().accept(new HostInput.OutputTakenAll(id, incarnation));
+                dependencies.hostInputs().accept(new HostInput.OutputAcknowledged(id, incarnation));
                 yield Behaviors.stopped();
               }
               case ResendDue ignored -> {
-                homeward.sendAgain();
+                outputSender.resend();
                 yield Behaviors.same();
               }
-              case ProcessCommand.Keep keep -> {
-                keep.to().accept(outbox.kept());
+              case ProcessCommand.SpoolOutput command -> {
+                command.callback().accept(outbox.unackedOutput());
                 yield Behaviors.same();
               }
               case ProcessCommand.Forget ignored -> {
-                homeward.forget();
+                outputSender.discard();
                 yield Behaviors.stopped();
               }
               case ProcessCommand.HandOver ignored -> Behaviors.same();
               case ProcessCommand.Kill ignored -> Behaviors.same();
               case ProcessCommand.Ready ignored -> Behaviors.same();
               case ProcessCommand.Pause ignored -> Behaviors.same();
-              case ProcessCommand.Rest ignored -> Behaviors.same();
+              case ProcessCommand.SetSuspended ignored -> Behaviors.same();
               case ProcessCommand.Resume ignored -> Behaviors.same();
               case ProcessCommand.Stop ignored -> Behaviors.same();
               case ProcessCommand.SetLease ignored -> Behaviors.same();
               case ProcessCommand.Signal ignored -> Behaviors.same();
               case ProcessCommand.Checkpoint ignored -> Behaviors.same();
-              case ProcessCommand.Own ignored -> Behaviors.same();
+              case ProcessCommand.Internal ignored -> Behaviors.same();
             });
   }
 
-  private void grant(int bytes) {
+  private void grantOutput(int bytes) {
     if (bytes > 0) {
-      body.grant(bytes);
+      workload.grantOutput(bytes);
     }
   }
 
-  private static long millis() {
+  private static long monotonicMillis() {
     return System.nanoTime() / 1_000_000;
   }
 
-  private long now() {
-    return shared.clock().millis();
+  private long wallClockMillis() {
+    return dependencies.clock().millis();
   }
 }

@@ -15,30 +15,31 @@ import java.util.function.Function;
 /** Builds the snapshots of a host's guests that the scheduler and the load monitor use. */
 final class GuestViews {
   /** The baseline memory of a worker JVM, which is not part of any image. */
-  private static final long WORKER_BYTES = 64L << 20;
+  private static final long WORKER_OVERHEAD_BYTES = 64L << 20;
 
   private GuestViews() {}
 
   static ProcessHost.Guests of(
-      HostMachine guests,
-      ImageChangeRate changes,
+      HostMachine machine,
+      ImageChangeRate changeRate,
       boolean diskFull,
-      Function<Guest, ProcessHost.FileUse> files) {
+      Function<Guest, ProcessHost.FileUse> fileUse) {
     List<ProcessHost.GuestView> views = new ArrayList<>();
-    for (Guest guest : guests.all()) {
-      boolean rests = guest.phase() == Guest.Phase.RUNNING && guests.rests(guest);
-      Phase phase = rests ? Phase.RESTING : phase(guest.phase());
+    for (Guest guest : machine.allGuests()) {
+      boolean isSuspended =
+          guest.phase() == Guest.Phase.RUNNING && machine.isSuspendedForOwner(guest);
+      Phase phase = isSuspended ? Phase.SUSPENDED : phase(guest.phase());
       if (guest.spec() != null && phase != null) {
-        views.add(view(guest, phase, changes, files.apply(guest)));
+        views.add(view(guest, phase, changeRate, fileUse.apply(guest)));
       }
     }
-    guests.arrivals().forEach(arrival -> views.add(view(arrival)));
+    machine.incomingMigrations().forEach(arrival -> views.add(view(arrival)));
     return new ProcessHost.Guests(
         views,
-        guests.free().withoutLabels(),
-        guests.freeSlots(),
-        guests.ahead(),
-        guests.acceptedByHome(),
+        machine.freeResources().withoutLabels(),
+        machine.freeSlots(),
+        machine.freePrefetchSlots(),
+        machine.acceptedByHome(),
         diskFull);
   }
 
@@ -56,7 +57,7 @@ final class GuestViews {
   }
 
   private static ProcessHost.GuestView view(
-      Guest guest, Phase phase, ImageChangeRate changes, ProcessHost.FileUse files) {
+      Guest guest, Phase phase, ImageChangeRate changeRate, ProcessHost.FileUse fileUse) {
     long imageBytes = imageBytes(guest);
     return new ProcessHost.GuestView(
         guest.id(),
@@ -67,8 +68,8 @@ final class GuestViews {
         guest.cpuMillis(),
         guest.rssBytes(),
         imageBytes,
-        Math.min(imageBytes, changes.bytes(guest.id())),
-        files);
+        Math.min(imageBytes, changeRate.changedBytes(guest.id())),
+        fileUse);
   }
 
   /** Returns the size of the latest image, else of the start image, else an upper estimate. */
@@ -82,42 +83,42 @@ final class GuestViews {
     return switch (guest.spec().move()) {
       case NEVER, RESTART, UNKNOWN -> 0;
       case CHECKPOINT -> guest.rssBytes();
-      case LIVE -> Math.max(0, guest.rssBytes() - WORKER_BYTES);
+      case LIVE -> Math.max(0, guest.rssBytes() - WORKER_OVERHEAD_BYTES);
     };
   }
 
   private static ProcessHost.GuestView view(IncomingMigration arrival) {
-    long bytes = arrival.taking() == null ? 0 : arrival.taking().blob().bytes();
+    long bytes = arrival.sourceImage() == null ? 0 : arrival.sourceImage().blob().bytes();
     return new ProcessHost.GuestView(
         arrival.id(), arrival.incarnation(), arrival.spec(), Phase.ARRIVING, 0, 0, 0, bytes);
   }
 
   /** Returns the hashes of all blobs that guests and incoming migrations need. */
-  static Set<String> blobs(HostMachine guests) {
-    Set<String> names = new HashSet<>();
-    for (Guest guest : guests.all()) {
-      add(names, guest.spec());
-      add(names, guest.image());
-      add(names, guest.startImage());
+  static Set<String> blobsInUse(HostMachine machine) {
+    Set<String> hashes = new HashSet<>();
+    for (Guest guest : machine.allGuests()) {
+      addBlobs(hashes, guest.spec());
+      addBlobs(hashes, guest.image());
+      addBlobs(hashes, guest.startImage());
     }
-    for (IncomingMigration arrival : guests.arrivals()) {
-      add(names, arrival.spec());
-      add(names, arrival.image());
-      add(names, arrival.taking());
+    for (IncomingMigration arrival : machine.incomingMigrations()) {
+      addBlobs(hashes, arrival.spec());
+      addBlobs(hashes, arrival.image());
+      addBlobs(hashes, arrival.sourceImage());
     }
-    return names;
+    return hashes;
   }
 
-  private static void add(Set<String> names, JobSpec spec) {
+  private static void addBlobs(Set<String> hashes, JobSpec spec) {
     if (spec == null) {
       return;
     }
-    spec.blobs().forEach(blob -> names.add(blob.sha256()));
+    spec.blobs().forEach(blob -> hashes.add(blob.sha256()));
   }
 
-  private static void add(Set<String> names, Image image) {
+  private static void addBlobs(Set<String> hashes, Image image) {
     if (image != null) {
-      names.add(image.blob().sha256());
+      hashes.add(image.blob().sha256());
     }
   }
 }

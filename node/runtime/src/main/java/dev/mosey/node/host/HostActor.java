@@ -48,137 +48,142 @@ import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
  */
 final class HostActor {
   /** Gives four lease checks within the shortest lease of one second. */
-  private static final Duration TICK = Duration.ofMillis(250);
+  private static final Duration TICK_INTERVAL = Duration.ofMillis(250);
 
   private static final int TICKS_PER_USAGE = 4;
 
-  private record Told(HostInput input) implements Internal {}
+  private record MachineInput(HostInput input) implements Internal {}
 
-  private record Ticked() implements Internal {}
+  private record TimerTick() implements Internal {}
 
   private record ReportNow(NodeName home) implements Internal {}
 
-  private record TellChanges() implements Internal {}
+  private record NotifyWatchers() implements Internal {}
 
-  private record Adopted() implements Internal {}
+  private record GuestAdopted() implements Internal {}
 
-  private record Warmed(ProcessId id, String lacks) implements Internal {}
+  private record OfferPrepared(ProcessId id, String refusalReason) implements Internal {}
 
-  private record Gone(Key key, ActorRef<ProcessCommand> process) implements Internal {}
+  private record GuestActorStopped(Key key, ActorRef<ProcessCommand> actor) implements Internal {}
 
   private record Key(ProcessId id, int incarnation) {}
 
   private final ActorContext<Command> context;
   private final TimerScheduler<Command> timers;
-  private final ProcessHost.Parts parts;
-  private final HostMachine guests;
-  private final WorkloadFactory bodies;
-  private final GuestProcess.Shared shared;
-  private final Map<Key, ActorRef<ProcessCommand>> processes = new HashMap<>();
-  private final Map<ProcessId, List<ActorRef<MoveOutcome>>> moves = new HashMap<>();
+  private final ProcessHost.Dependencies dependencies;
+  private final HostMachine machine;
+  private final WorkloadFactory workloadFactory;
+  private final GuestProcess.Dependencies guestDependencies;
+  private final Map<Key, ActorRef<ProcessCommand>> guestActors = new HashMap<>();
+  private final Map<ProcessId, List<ActorRef<MoveOutcome>>> migrationWaiters = new HashMap<>();
   private final Map<NodeName, Long> reportedAtMillis = new HashMap<>();
   private final Set<NodeName> reportsScheduled = new HashSet<>();
 
   /** The latest migration offer per task whose reply waits for this node's preparations. */
-  private final Map<ProcessId, HostInput.OfferIn> warming = new HashMap<>();
+  private final Map<ProcessId, HostInput.OfferReceived> pendingOffers = new HashMap<>();
 
   private final List<ActorRef<ProcessHost.Guests>> watchers = new ArrayList<>();
-  private final DeferredSpool late;
+  private final DeferredSpool deferredSpool;
   private final OutgoingMessages outgoing;
-  private final HostHandover handing;
-  private ActorRef<Integer> shuttingDown;
+  private final HostHandover handover;
+  private ActorRef<Integer> shutdownReplyTo;
   private HostInput.Mode mode = HostInput.Mode.OPEN;
-  private boolean changesScheduled;
+  private boolean isNotificationScheduled;
   private int ticks;
-  private int toBeAdopted;
+  private int pendingAdoptions;
 
   private HostActor(
-      ActorContext<Command> context, TimerScheduler<Command> timers, ProcessHost.Parts parts) {
+      ActorContext<Command> context,
+      TimerScheduler<Command> timers,
+      ProcessHost.Dependencies dependencies) {
     this.context = context;
     this.timers = timers;
-    this.parts = parts;
-    this.bodies = new WorkloadFactory(parts, () -> context.getSelf().tell(new TellChanges()));
-    this.guests =
+    this.dependencies = dependencies;
+    this.workloadFactory =
+        new WorkloadFactory(dependencies, () -> context.getSelf().tell(new NotifyWatchers()));
+    this.machine =
         new HostMachine(
-            parts.post().self(),
-            parts.guests(),
-            parts.rules(),
-            parts.memory().spooled(),
-            parts.memory().books(),
-            parts.carried() == null
-                ? new HostMachine.Carried(parts.post().self().session(), List.of())
-                : parts.carried().guests());
-    this.shared =
-        new GuestProcess.Shared(
-            parts.post(),
-            input -> context.getSelf().tell(new Told(input)),
-            parts.clock(),
-            parts.settings(),
+            dependencies.transport().self(),
+            dependencies.guestSettings(),
+            dependencies.rules(),
+            dependencies.stateStore().spooledGuests(),
+            dependencies.stateStore().books(),
+            dependencies.handoverState() == null
+                ? new HostMachine.HandoverState(
+                    dependencies.transport().self().session(), List.of())
+                : dependencies.handoverState().guests());
+    this.guestDependencies =
+        new GuestProcess.Dependencies(
+            dependencies.transport(),
+            input -> context.getSelf().tell(new MachineInput(input)),
+            dependencies.clock(),
+            dependencies.settings(),
             new OomKillDetector(Path.of("/proc/vmstat")),
             OutputBufferPool.ofHeap());
-    this.late = new DeferredSpool(parts.memory());
+    this.deferredSpool = new DeferredSpool(dependencies.stateStore());
     this.outgoing =
         new OutgoingMessages(
-            parts, (id, incarnation) -> processes.containsKey(new Key(id, incarnation)));
-    this.handing =
-        new HostHandover(context, guests, parts.keeper(), parts.attachments(), this::tell);
+            dependencies, (id, incarnation) -> guestActors.containsKey(new Key(id, incarnation)));
+    this.handover =
+        new HostHandover(
+            context, machine, dependencies.keeper(), dependencies.attachments(), this::sendToGuest);
   }
 
-  static Behavior<Command> create(ProcessHost.Parts parts) {
+  static Behavior<Command> create(ProcessHost.Dependencies dependencies) {
     return Behaviors.setup(
         context ->
             Behaviors.withTimers(
                 timers -> {
                   context.setLoggerName(ProcessHost.class);
-                  return new HostActor(context, timers, parts).begin();
+                  return new HostActor(context, timers, dependencies).initialize();
                 }));
   }
 
-  private Behavior<Command> begin() {
-    timers.startTimerAtFixedRate(new Ticked(), TICK);
-    for (Guest spooled : parts.memory().spooled()) {
-      List<Output> output = parts.memory().output(spooled.id(), spooled.incarnation());
+  private Behavior<Command> initialize() {
+    timers.startTimerAtFixedRate(new TimerTick(), TICK_INTERVAL);
+    for (Guest guest : dependencies.stateStore().spooledGuests()) {
+      List<Output> output = dependencies.stateStore().output(guest.id(), guest.incarnation());
       if (!output.isEmpty()) {
-        adopt(
-            new Key(spooled.id(), spooled.incarnation()),
-            GuestProcess.draining(shared, spooled, output));
+        spawnGuestActor(
+            new Key(guest.id(), guest.incarnation()),
+            GuestProcess.createDraining(guestDependencies, guest, output));
       }
     }
-    if (parts.carried() != null) {
-      parts.carried().carried().forEach(this::adoptCarried);
+    if (dependencies.handoverState() != null) {
+      dependencies.handoverState().carried().forEach(this::adoptGuest);
     }
-    goOnIfAllAreAdopted();
-    handle(new HostInput.CapacityChanged(parts.capacity(), mode));
-    parts.keeper().heartbeat();
-    return running(parts.capacity());
+    resumeKeeperIfAllAdopted();
+    handle(new HostInput.CapacityChanged(dependencies.capacity(), mode));
+    dependencies.keeper().heartbeat();
+    return running(dependencies.capacity());
   }
 
-  private void adoptCarried(HostHandoverState.Carried carried) {
-    Guest guest = carried.guest();
-    HostEffect.StartBody start = HostEffect.StartBody.of(guest);
-    ProcessCommand.Ready ready = bodies.again(start, carried.body());
-    if (ready.failed() == null) {
-      toBeAdopted++;
-      Runnable adopted = () -> context.getSelf().tell(new Adopted());
-      adopt(
+  private void adoptGuest(HostHandoverState.GuestState state) {
+    Guest guest = state.guest();
+    HostEffect.StartWorkload start = HostEffect.StartWorkload.of(guest);
+    ProcessCommand.Ready ready = workloadFactory.createAdopted(start, state.body());
+    if (ready.failure() == null) {
+      pendingAdoptions++;
+      Runnable onAdopted = () -> context.getSelf().tell(new GuestAdopted());
+      spawnGuestActor(
           new Key(guest.id(), guest.incarnation()),
-          GuestProcess.adopted(shared, start, carried, ready, adopted));
+          GuestProcess.createAdopted(guestDependencies, start, state, ready, onAdopted));
     } else {
       handle(
-          new HostInput.BodyLost(
+          new HostInput.WorkloadLost(
               guest.id(),
               guest.incarnation(),
-              InterruptionReasons.processLost(ready.failed().why()),
-              carried.taken()));
+              InterruptionReasons.processLost(ready.failure().reason()),
+              state.taken()));
     }
   }
 
   /**
    * Once resumed, the keeper delivers events again and kills the workloads that were not adopted.
    */
-  private void goOnIfAllAreAdopted() {
-    if (toBeAdopted == 0) {
-      parts.keeper().goOn();
+  private void resumeKeeperIfAllAdopted() {
+    if (pendingAdoptions == 0) {
+      dependencies.keeper().resumeAfterHandover();
     }
   }
 
@@ -186,28 +191,30 @@ final class HostActor {
     return Behaviors.receiveMessage(
         message -> {
           switch (message) {
-            case ProcessHost.Received received -> received(received.envelope());
-            case Told told -> handle(told.input());
-            case Ticked ignored -> tick();
-            case Adopted ignored -> {
-              toBeAdopted--;
-              goOnIfAllAreAdopted();
+            case ProcessHost.Received received -> onEnvelope(received.envelope());
+            case MachineInput wrapper -> handle(wrapper.input());
+            case TimerTick ignored -> tick();
+            case GuestAdopted ignored -> {
+              pendingAdoptions--;
+              resumeKeeperIfAllAdopted();
             }
             case ReportNow report -> {
               reportsScheduled.remove(report.home());
               report(report.home());
             }
-            case TellChanges ignored -> tellChanges();
-            case Warmed warmed -> {
-              HostInput.OfferIn offer = warming.remove(warmed.id());
+            case NotifyWatchers ignored -> notifyWatchers();
+            case OfferPrepared prepared -> {
+              HostInput.OfferReceived offer = pendingOffers.remove(prepared.id());
               if (offer != null) {
-                handle(new HostInput.OfferIn(offer.source(), offer.offer(), warmed.lacks()));
+                handle(
+                    new HostInput.OfferReceived(
+                        offer.source(), offer.offer(), prepared.refusalReason()));
               }
             }
-            case Gone gone -> {
-              processes.remove(gone.key(), gone.process());
-              if (isLeft(gone.key())) {
-                reportSoon(gone.key().id().home());
+            case GuestActorStopped stopped -> {
+              guestActors.remove(stopped.key(), stopped.actor());
+              if (hasLeft(stopped.key())) {
+                reportSoon(stopped.key().id().home());
               }
             }
             case ProcessHost.MoveOut move -> moveOut(move);
@@ -215,32 +222,36 @@ final class HostActor {
               mode = changed.mode();
               handle(new HostInput.CapacityChanged(capacity, mode));
             }
-            case ProcessHost.OwnerNeeds(var all) -> handle(new HostInput.OwnerNeeds(all));
+            case ProcessHost.OwnerActivityChanged(var ownerActive) ->
+                handle(new HostInput.OwnerActivityChanged(ownerActive));
             case ProcessHost.MemberChanged changed ->
                 handle(
                     changed.reachable()
                         ? new HostInput.ReportDue(changed.node())
-                        : new HostInput.NodeAway(changed.node()));
+                        : new HostInput.NodeUnreachable(changed.node()));
             case ProcessHost.Watch watch -> {
               watchers.add(watch.watcher());
-              watch.watcher().tell(bodies.view(guests));
+              watch.watcher().tell(workloadFactory.view(machine));
             }
-            case ProcessHost.BlobsInUse ask -> ask.replyTo().tell(blobsInUse());
-            case ProcessHost.Freeze(var id, var by) -> handle(new HostInput.Freeze(id, by));
-            case ProcessHost.KeepRoom(var wish) -> handle(new HostInput.RoomKept(wish));
-            case ProcessHost.Forget(var home, var replyTo) -> {
+            case ProcessHost.BlobsInUse query -> query.replyTo().tell(blobsInUse());
+            case ProcessHost.Freeze(var id, var frozenBy) ->
+                handle(new HostInput.Freeze(id, frozenBy));
+            case ProcessHost.ReserveCapacity(var request) ->
+                handle(new HostInput.ReservationChanged(request));
+            case ProcessHost.ForgetHome(var home, var replyTo) -> {
               handle(new HostInput.HomeForgotten(home));
               replyTo.tell(Done.getInstance());
             }
-            case ProcessHost.Succeed(var books, var replyTo) -> replyTo.tell(succeed(books));
+            case ProcessHost.SupersedeBooks(var books, var replyTo) ->
+                replyTo.tell(forgetSupersededBooks(books));
             case ProcessHost.ShutDown shutDown -> shutDown(capacity, shutDown.replyTo());
-            case ProcessHost.HandOver wish -> {
+            case ProcessHost.HandOver request -> {
               handle(new HostInput.HandOver(InterruptionReasons.DAEMON_RESTART));
-              handing.begin(wish, bodies::close);
+              handover.begin(request, workloadFactory::close);
             }
             case HostHandover.Step step -> {
-              if (handing.take(step)) {
-                return handedOver();
+              if (handover.onStep(step)) {
+                return onHandedOver();
               }
             }
             case Internal other -> context.getLog().warn("event=unknown-message {}", other);
@@ -249,17 +260,17 @@ final class HostActor {
         });
   }
 
-  private void received(Envelope envelope) {
+  private void onEnvelope(Envelope envelope) {
     NodeName source = envelope.from().node();
     switch (envelope.message()) {
-      case OutputTaken taken ->
-          tell(taken.id(), taken.incarnation(), new ProcessCommand.Taken(taken));
-      case Orders orders -> handle(new HostInput.OrdersIn(orders));
-      case Offer offer -> offered(source, offer);
-      case OfferAnswer answer -> handle(new HostInput.OfferAnswerIn(answer));
-      case TakeImage take -> handle(new HostInput.TakeImageIn(source, take));
-      case ImageTaken taken -> handle(new HostInput.ImageTakenIn(taken));
-      case OfferWithdrawn withdrawn -> handle(new HostInput.OfferWithdrawnIn(withdrawn));
+      case OutputTaken ack ->
+          sendToGuest(ack.id(), ack.incarnation(), new ProcessCommand.OutputAcked(ack));
+      case Orders orders -> handle(new HostInput.OrdersReceived(orders));
+      case Offer offer -> onOffer(source, offer);
+      case OfferAnswer answer -> handle(new HostInput.OfferAnswerReceived(answer));
+      case TakeImage request -> handle(new HostInput.TakeImageReceived(source, request));
+      case ImageTaken ack -> handle(new HostInput.ImageTakenReceived(ack));
+      case OfferWithdrawn withdrawn -> handle(new HostInput.OfferWithdrawnReceived(withdrawn));
       case WireMessage other ->
           context.getLog().warn("event=unknown-message message={}", WireMessage.nameOf(other));
     }
@@ -269,248 +280,263 @@ final class HostActor {
    * Replies to an offer once this node has prepared everything that the guest needs. The guest
    * keeps running at the source until then.
    */
-  private void offered(NodeName source, Offer offer) {
-    HostInput.OfferIn input = new HostInput.OfferIn(source, offer, bodies.unable(offer.spec()));
-    if (input.unable() != null) {
+  private void onOffer(NodeName source, Offer offer) {
+    HostInput.OfferReceived input =
+        new HostInput.OfferReceived(source, offer, workloadFactory.refusalReason(offer.spec()));
+    if (input.unsuitableReason() != null) {
       handle(input);
-    } else if (warming.put(offer.id(), input) == null) {
-      CompletableFuture<Optional<String>> directory = bodies.directoryObstacle(offer.spec());
-      directory
+    } else if (pendingOffers.put(offer.id(), input) == null) {
+      CompletableFuture<Optional<String>> directoryCheck =
+          workloadFactory.directoryObstacle(offer.spec());
+      directoryCheck
           .thenCompose(
               obstacle ->
                   obstacle.isEmpty()
-                      ? bodies.expect(source, offer)
+                      ? workloadFactory.prepareForOffer(source, offer)
                       : CompletableFuture.<Void>completedFuture(null))
-          .orTimeout(parts.guests().offerMillis() * 3 / 4, TimeUnit.MILLISECONDS)
+          .orTimeout(
+              dependencies.guestSettings().offerTimeoutMillis() * 3 / 4, TimeUnit.MILLISECONDS)
           .whenComplete(
-              (done, failure) -> {
-                String lacks =
-                    directory
+              (ignored, failure) -> {
+                String refusalReason =
+                    directoryCheck
                         .getNow(
                             Optional.of("the node is still checking the job's working directory"))
-                        .orElseGet(() -> bodies.lacks(offer.spec(), failure));
-                context.getSelf().tell(new Warmed(offer.id(), lacks));
+                        .orElseGet(() -> workloadFactory.missingBlobsReason(offer.spec(), failure));
+                context.getSelf().tell(new OfferPrepared(offer.id(), refusalReason));
               });
     }
   }
 
-  private boolean succeed(BooksId books) {
-    boolean others =
-        guests.obeyed().stream()
-            .anyMatch(known -> known.home().equals(books.home()) && !books.isKnownAs(known));
-    if (others) {
+  private boolean forgetSupersededBooks(BooksId books) {
+    boolean hasSuperseded =
+        machine.knownBooksIds().stream()
+            .anyMatch(knownId -> knownId.home().equals(books.home()) && !books.isKnownAs(knownId));
+    if (hasSuperseded) {
       handle(new HostInput.HomeForgotten(books.home()));
     }
-    return others;
+    return hasSuperseded;
   }
 
   private void handle(HostInput input) {
-    ClockReading now = new ClockReading(parts.clock().millis(), parts.bootClock().millis());
-    for (HostEffect effect : guests.handle(input, now)) {
-      carryOut(effect);
+    ClockReading now =
+        new ClockReading(dependencies.clock().millis(), dependencies.bootClock().millis());
+    for (HostEffect effect : machine.handle(input, now)) {
+      execute(effect);
     }
-    handing.look();
+    handover.advance();
   }
 
   /** Flushes the spool and ignores all further messages, which are meant for the next daemon. */
-  private Behavior<Command> handedOver() {
-    for (Guest due : late.due(Long.MAX_VALUE)) {
-      keep(due);
+  private Behavior<Command> onHandedOver() {
+    for (Guest guest : deferredSpool.takeDue(Long.MAX_VALUE)) {
+      spool(guest);
     }
-    parts.memory().flush();
+    dependencies.stateStore().flush();
     timers.cancelAll();
     return Behaviors.ignore();
   }
 
-  private void carryOut(HostEffect effect) {
-    parts.passing().accept(effect);
+  private void execute(HostEffect effect) {
+    dependencies.effectObserver().accept(effect);
     switch (effect) {
-      case HostEffect.Send send -> parts.post().send(send.to(), outgoing.asSent(send.message()));
-      case HostEffect.ReportSoon soon -> reportSoon(soon.home());
-      case HostEffect.StartBody start -> start(start);
-      case HostEffect.PauseBody pause -> tell(pause.id(), pause.incarnation(), pauseOf(pause));
-      case HostEffect.SaveBody(var id, var incarnation) ->
-          tell(id, incarnation, new ProcessCommand.Checkpoint());
-      case HostEffect.RestBody(var id, var incarnation, var rests) ->
-          tell(id, incarnation, new ProcessCommand.Rest(rests));
-      case HostEffect.ResumeBody resume ->
-          tell(resume.id(), resume.incarnation(), new ProcessCommand.Resume());
-      case HostEffect.StopBody stop ->
-          tell(
+      case HostEffect.Send send ->
+          dependencies.transport().send(send.to(), outgoing.prepare(send.message()));
+      case HostEffect.ReportSoon report -> reportSoon(report.home());
+      case HostEffect.StartWorkload start -> startGuest(start);
+      case HostEffect.PauseWorkload pause ->
+          sendToGuest(pause.id(), pause.incarnation(), toPauseCommand(pause));
+      case HostEffect.CheckpointWorkload(var id, var incarnation) ->
+          sendToGuest(id, incarnation, new ProcessCommand.Checkpoint());
+      case HostEffect.SuspendWorkload(var id, var incarnation, var suspended) ->
+          sendToGuest(id, incarnation, new ProcessCommand.SetSuspended(suspended));
+      case HostEffect.ResumeWorkload resume ->
+          sendToGuest(resume.id(), resume.incarnation(), new ProcessCommand.Resume());
+      case HostEffect.StopWorkload stop ->
+          sendToGuest(
               stop.id(),
               stop.incarnation(),
-              new ProcessCommand.Stop(stop.graceMillis(), stop.why()));
-      case HostEffect.KillBody kill ->
-          tell(kill.id(), kill.incarnation(), new ProcessCommand.Kill(kill.why()));
+              new ProcessCommand.Stop(stop.graceMillis(), stop.reason()));
+      case HostEffect.KillWorkload kill ->
+          sendToGuest(kill.id(), kill.incarnation(), new ProcessCommand.Kill(kill.reason()));
       case HostEffect.SetLease lease ->
-          tell(
+          sendToGuest(
               lease.id(),
               lease.incarnation(),
               new ProcessCommand.SetLease(lease.deadlineBootMillis()));
-      case HostEffect.SignalBody signal ->
-          tell(signal.id(), signal.incarnation(), new ProcessCommand.Signal(signal.signal()));
+      case HostEffect.SignalWorkload signal ->
+          sendToGuest(
+              signal.id(), signal.incarnation(), new ProcessCommand.Signal(signal.signal()));
       case HostEffect.FetchImage fetch ->
-          bodies.fetch(fetch).thenAccept(input -> context.getSelf().tell(new Told(input)));
-      case HostEffect.SpoolPut put -> late.put(put.guest(), nowMillis());
+          workloadFactory
+              .fetch(fetch)
+              .thenAccept(input -> context.getSelf().tell(new MachineInput(input)));
+      case HostEffect.SpoolPut put -> deferredSpool.put(put.guest(), monotonicMillis());
       case HostEffect.SpoolDrop drop -> {
-        late.drop(drop.id(), drop.incarnation());
-        tell(drop.id(), drop.incarnation(), new ProcessCommand.Forget());
+        deferredSpool.drop(drop.id(), drop.incarnation());
+        sendToGuest(drop.id(), drop.incarnation(), new ProcessCommand.Forget());
       }
-      case HostEffect.RememberBooks books -> parts.memory().remember(books.books());
-      case HostEffect.MoveOver over -> moveOver(over);
+      case HostEffect.RememberBooks books -> dependencies.stateStore().saveBooks(books.books());
+      case HostEffect.MigrationFinished result -> onMigrationFinished(result);
       case HostEffect.GuestsChanged ignored -> {
-        if (!changesScheduled) {
-          changesScheduled = true;
-          timers.startSingleTimer(new TellChanges(), newsPause());
+        if (!isNotificationScheduled) {
+          isNotificationScheduled = true;
+          timers.startSingleTimer(new NotifyWatchers(), batchingDelay());
         }
       }
     }
   }
 
-  private ProcessCommand.Pause pauseOf(HostEffect.PauseBody pause) {
-    Guest guest = guests.guest(pause.id(), pause.incarnation());
+  private ProcessCommand.Pause toPauseCommand(HostEffect.PauseWorkload pause) {
+    Guest guest = machine.guest(pause.id(), pause.incarnation());
     boolean isMoving = guest != null && guest.move() != null;
     return new ProcessCommand.Pause(isMoving, isMoving ? guest.move().node() : null);
   }
 
-  private boolean isLeft(Key key) {
-    Guest guest = guests.guest(key.id(), key.incarnation());
+  private boolean hasLeft(Key key) {
+    Guest guest = machine.guest(key.id(), key.incarnation());
     return guest != null && guest.phase() == Guest.Phase.LEFT;
   }
 
-  private void tell(ProcessId id, int incarnation, ProcessCommand command) {
-    ActorRef<ProcessCommand> process = processes.get(new Key(id, incarnation));
-    if (process != null) {
-      process.tell(command);
+  private void sendToGuest(ProcessId id, int incarnation, ProcessCommand command) {
+    ActorRef<ProcessCommand> actor = guestActors.get(new Key(id, incarnation));
+    if (actor != null) {
+      actor.tell(command);
     }
   }
 
-  private void start(HostEffect.StartBody start) {
+  private void startGuest(HostEffect.StartWorkload start) {
     Key key = new Key(start.id(), start.incarnation());
-    ActorRef<ProcessCommand> process = adopt(key, GuestProcess.create(shared, start));
-    bodies.prepare(start, process::tell);
+    ActorRef<ProcessCommand> actor =
+        spawnGuestActor(key, GuestProcess.create(guestDependencies, start));
+    workloadFactory.prepare(start, actor::tell);
   }
 
-  private ActorRef<ProcessCommand> adopt(Key key, Behavior<ProcessCommand> behavior) {
-    ActorRef<ProcessCommand> process = context.spawnAnonymous(behavior);
-    context.watchWith(process, new Gone(key, process));
-    processes.put(key, process);
-    return process;
+  private ActorRef<ProcessCommand> spawnGuestActor(Key key, Behavior<ProcessCommand> behavior) {
+    ActorRef<ProcessCommand> actor = context.spawnAnonymous(behavior);
+    context.watchWith(actor, new GuestActorStopped(key, actor));
+    guestActors.put(key, actor);
+    return actor;
   }
 
   private void reportSoon(NodeName home) {
     if (reportsScheduled.contains(home)) {
       return;
     }
-    long pause = newsPause().toMillis();
-    long since = nowMillis() - reportedAtMillis.getOrDefault(home, -pause);
+    long delayMillis = batchingDelay().toMillis();
+    long elapsedMillis = monotonicMillis() - reportedAtMillis.getOrDefault(home, -delayMillis);
     reportsScheduled.add(home);
-    if (since >= pause) {
+    if (elapsedMillis >= delayMillis) {
       context.getSelf().tell(new ReportNow(home));
     } else {
-      timers.startSingleTimer(home, new ReportNow(home), Duration.ofMillis(pause - since));
+      timers.startSingleTimer(
+          home, new ReportNow(home), Duration.ofMillis(delayMillis - elapsedMillis));
     }
   }
 
   /** While prefetched tasks are queued, no slot is idle, so updates can be batched for longer. */
-  private Duration newsPause() {
-    return guests.waitsAhead()
-        ? parts.settings().reportPauseBusy()
-        : parts.settings().reportPause();
+  private Duration batchingDelay() {
+    return machine.hasPrefetchedGuests()
+        ? dependencies.settings().reportPauseBusy()
+        : dependencies.settings().reportPause();
   }
 
   private void report(NodeName home) {
-    reportedAtMillis.put(home, nowMillis());
+    reportedAtMillis.put(home, monotonicMillis());
     handle(new HostInput.ReportDue(home));
   }
 
-  private static long nowMillis() {
+  private static long monotonicMillis() {
     return System.nanoTime() / 1_000_000;
   }
 
   private void tick() {
-    parts.keeper().heartbeat();
+    dependencies.keeper().heartbeat();
     if (ticks++ % TICKS_PER_USAGE == 0) {
-      parts.keeper().requestUsage();
-      bodies.share(guests.all().stream().filter(Guest::bodyThere).count());
+      dependencies.keeper().requestUsage();
+      workloadFactory.updateSharedCpuWeight(
+          machine.allGuests().stream().filter(Guest::bodyThere).count());
     }
-    bodies.lookAtDisk();
+    workloadFactory.checkDiskSpace();
     handle(new HostInput.Tick());
-    bodies.expectOnly(id -> warming.containsKey(id) || guests.expects(id));
-    for (Guest due : late.due(nowMillis())) {
-      keep(due);
+    workloadFactory.retainExpected(
+        id -> pendingOffers.containsKey(id) || machine.hasIncomingMigration(id));
+    for (Guest guest : deferredSpool.takeDue(monotonicMillis())) {
+      spool(guest);
     }
-    endIfShutDown();
+    completeShutdownIfIdle();
   }
 
   /** Spools a finished guest. This is rare, since a reachable home records the exit first. */
-  private void keep(Guest guest) {
-    ActorRef<ProcessCommand> process = processes.get(new Key(guest.id(), guest.incarnation()));
-    if (process == null) {
-      parts.memory().keep(guest, List.of());
+  private void spool(Guest guest) {
+    ActorRef<ProcessCommand> actor = guestActors.get(new Key(guest.id(), guest.incarnation()));
+    if (actor == null) {
+      dependencies.stateStore().spool(guest, List.of());
     } else {
-      process.tell(new ProcessCommand.Keep(output -> parts.memory().keep(guest, output)));
+      actor.tell(
+          new ProcessCommand.SpoolOutput(output -> dependencies.stateStore().spool(guest, output)));
     }
   }
 
   private void moveOut(ProcessHost.MoveOut move) {
-    moves.computeIfAbsent(move.id(), each -> new ArrayList<>()).add(move.replyTo());
+    migrationWaiters.computeIfAbsent(move.id(), id -> new ArrayList<>()).add(move.replyTo());
     handle(
         new HostInput.MoveOut(
             move.id(), move.target(), move.reason(), move.predictedGainSeconds()));
   }
 
-  private void moveOver(HostEffect.MoveOver over) {
-    List<ActorRef<MoveOutcome>> waiting = moves.remove(over.id());
-    if (waiting == null) {
+  private void onMigrationFinished(HostEffect.MigrationFinished result) {
+    List<ActorRef<MoveOutcome>> waiters = migrationWaiters.remove(result.id());
+    if (waiters == null) {
       return;
     }
     MoveOutcome outcome =
         new MoveOutcome(
-            over.id(),
-            over.target(),
-            over.failed(),
-            over.isCheckpointFailure() ? StayReason.CANNOT_MOVE : null,
-            over.pauseMillis(),
-            over.imageBytes());
-    waiting.forEach(each -> each.tell(outcome));
+            result.id(),
+            result.target(),
+            result.failure(),
+            result.isCheckpointFailure() ? StayReason.CANNOT_MOVE : null,
+            result.pauseMillis(),
+            result.imageBytes());
+    waiters.forEach(waiter -> waiter.tell(outcome));
   }
 
-  private void tellChanges() {
-    changesScheduled = false;
-    ProcessHost.Guests view = bodies.view(guests);
-    watchers.forEach(each -> each.tell(view));
-    endIfShutDown();
+  private void notifyWatchers() {
+    isNotificationScheduled = false;
+    ProcessHost.Guests view = workloadFactory.view(machine);
+    watchers.forEach(watcher -> watcher.tell(view));
+    completeShutdownIfIdle();
   }
 
   private Set<String> blobsInUse() {
-    Set<String> names = GuestViews.blobs(guests);
-    names.addAll(parts.memory().blobs());
-    return names;
+    Set<String> hashes = GuestViews.blobsInUse(machine);
+    hashes.addAll(dependencies.stateStore().blobs());
+    return hashes;
   }
 
   private void shutDown(Capacity capacity, ActorRef<Integer> replyTo) {
-    shuttingDown = replyTo;
+    shutdownReplyTo = replyTo;
     mode = HostInput.Mode.BLOCKED;
     handle(new HostInput.CapacityChanged(capacity, mode));
-    handle(new HostInput.LeaveAll(InterruptionReasons.HOST_SHUTDOWN));
-    endIfShutDown();
+    handle(new HostInput.EvictAll(InterruptionReasons.HOST_SHUTDOWN));
+    completeShutdownIfIdle();
   }
 
   /** Confirms a shutdown once nothing is running and all unacknowledged state is on disk. */
-  private void endIfShutDown() {
-    if (shuttingDown == null) {
+  private void completeShutdownIfIdle() {
+    if (shutdownReplyTo == null) {
       return;
     }
-    if (guests.all().stream().anyMatch(each -> each.bodyThere() || each.phase().takesRoom())) {
+    if (machine.allGuests().stream()
+        .anyMatch(guest -> guest.bodyThere() || guest.phase().usesCapacity())) {
       return;
     }
-    for (Guest due : late.due(Long.MAX_VALUE)) {
-      keep(due);
+    for (Guest guest : deferredSpool.takeDue(Long.MAX_VALUE)) {
+      spool(guest);
     }
-    bodies.close();
-    parts.memory().flush();
-    shuttingDown.tell(guests.all().size());
-    shuttingDown = null;
+    workloadFactory.close();
+    dependencies.stateStore().flush();
+    shutdownReplyTo.tell(machine.allGuests().size());
+    shutdownReplyTo = null;
   }
 }

@@ -1,7 +1,7 @@
 package dev.mosey.node.host;
 
 import dev.mosey.node.host.ProcessHost.Command;
-import dev.mosey.node.host.ProcessHost.Handing;
+import dev.mosey.node.host.ProcessHost.HandoverResult;
 import dev.mosey.node.keeper.Keeper;
 import dev.mosey.node.keeper.KeeperHandoverState;
 import dev.mosey.node.stream.Attachments;
@@ -34,126 +34,128 @@ final class HostHandover {
   /** A message that advances the handover. */
   sealed interface Step extends ProcessHost.Internal {}
 
-  private record TooLate() implements Step {}
+  private record ReadyTimeout() implements Step {}
 
-  private record KeeperDone(KeeperHandoverState handed, String failed) implements Step {}
+  private record KeeperDone(KeeperHandoverState keeperState, String failure) implements Step {}
 
-  private record GuestDone(HostHandoverState.Carried carried) implements Step {}
+  private record GuestDone(HostHandoverState.GuestState state) implements Step {}
 
   /** Sends a command to a guest's actor. */
-  interface Tell {
-    void tell(ProcessId id, int incarnation, ProcessCommand command);
+  interface GuestSender {
+    void send(ProcessId id, int incarnation, ProcessCommand command);
   }
 
   private final ActorContext<Command> context;
-  private final HostMachine guests;
+  private final HostMachine machine;
   private final Keeper keeper;
   private final Attachments attachments;
-  private final Tell tell;
-  private final Map<ProcessId, HostHandoverState.Carried> done = new LinkedHashMap<>();
-  private ProcessHost.HandOver wish;
-  private Runnable beforeKeeper;
-  private KeeperHandoverState handed;
+  private final GuestSender guestSender;
+  private final Map<ProcessId, HostHandoverState.GuestState> guestStates = new LinkedHashMap<>();
+  private ProcessHost.HandOver request;
+  private Runnable beforeKeeperHandover;
+  private KeeperHandoverState keeperState;
   private List<StreamHandoverState> streams;
-  private boolean keeperAsked;
+  private boolean isKeeperHandoverStarted;
 
   HostHandover(
       ActorContext<Command> context,
-      HostMachine guests,
+      HostMachine machine,
       Keeper keeper,
       Attachments attachments,
-      Tell tell) {
+      GuestSender guestSender) {
     this.context = context;
-    this.guests = guests;
+    this.machine = machine;
     this.keeper = keeper;
     this.attachments = attachments;
-    this.tell = tell;
+    this.guestSender = guestSender;
   }
 
   /**
    * Starts the handover.
    *
-   * @param closing stops idle helper processes; runs just before the keeper is handed over
+   * @param cleanup stops idle helper processes; runs just before the keeper is handed over
    */
-  void begin(ProcessHost.HandOver asked, Runnable closing) {
-    wish = asked;
-    beforeKeeper = closing;
-    context.scheduleOnce(asked.ready(), context.getSelf(), new TooLate());
-    look();
+  void begin(ProcessHost.HandOver command, Runnable cleanup) {
+    request = command;
+    beforeKeeperHandover = cleanup;
+    context.scheduleOnce(command.readyTimeout(), context.getSelf(), new ReadyTimeout());
+    advance();
   }
 
   /** Hands over the keeper if the guests are ready. Must be called after every state change. */
-  void look() {
-    if (wish == null || keeperAsked || !guests.isReadyToHandOver()) {
+  void advance() {
+    if (request == null || isKeeperHandoverStarted || !machine.isReadyToHandOver()) {
       return;
     }
-    keeperAsked = true;
-    beforeKeeper.run();
-    Duration patience = wish.patience();
+    isKeeperHandoverStarted = true;
+    beforeKeeperHandover.run();
+    Duration timeout = request.takeoverTimeout();
     context.pipeToSelf(
-        CompletableFuture.supplyAsync(() -> keeper.handOver(patience)),
-        (kept, failure) ->
+        CompletableFuture.supplyAsync(() -> keeper.handOver(timeout)),
+        (state, failure) ->
             failure == null
-                ? new KeeperDone(kept, null)
-                : new KeeperDone(null, ErrorMessages.of(WorkloadFactory.cause(failure))));
+                ? new KeeperDone(state, null)
+                : new KeeperDone(null, ErrorMessages.of(WorkloadFactory.unwrap(failure))));
   }
 
   /** Processes a step, and returns true if the handover is complete. */
-  boolean take(Step step) {
+  boolean onStep(Step step) {
     switch (step) {
-      case TooLate ignored -> {
-        if (!keeperAsked) {
+      case ReadyTimeout ignored -> {
+        if (!isKeeperHandoverStarted) {
           refuse("timed out waiting for the tasks on this node to be ready for the new daemon");
         }
       }
-      case KeeperDone kept -> {
-        handed = kept.handed();
-        if (handed == null) {
-          refuse(kept.failed());
+      case KeeperDone result -> {
+        keeperState = result.keeperState();
+        if (keeperState == null) {
+          refuse(result.failure());
         } else {
-          streams = attachments.leave();
-          guests.carried().guests().forEach(this::ask);
+          streams = attachments.handOver();
+          machine.handoverState().guests().forEach(this::requestGuestState);
         }
       }
-      case GuestDone guest -> done.put(guest.carried().guest().id(), guest.carried());
+      case GuestDone guest -> guestStates.put(guest.state().guest().id(), guest.state());
     }
-    return handed != null && isComplete();
+    return keeperState != null && tryComplete();
   }
 
-  private void refuse(String why) {
-    if (wish != null) {
-      wish.replyTo().tell(new Handing(null, why));
+  private void refuse(String reason) {
+    if (request != null) {
+      request.replyTo().tell(new HandoverResult(null, reason));
     }
-    wish = null;
+    request = null;
   }
 
-  private void ask(Guest guest) {
+  private void requestGuestState(Guest guest) {
     ActorRef<Command> self = context.getSelf();
-    tell.tell(
+    guestSender.send(
         guest.id(),
         guest.incarnation(),
-        new ProcessCommand.HandOver(guest, carried -> self.tell(new GuestDone(carried))));
+        new ProcessCommand.HandOver(guest, state -> self.tell(new GuestDone(state))));
   }
 
   /**
    * Replies and returns true once all guests' states are collected. Guests that have exited
    * meanwhile are not awaited; their output reaches the home through the spool.
    */
-  private boolean isComplete() {
-    HostMachine.Carried carried = guests.carried();
-    List<ProcessId> wanted = carried.guests().stream().map(Guest::id).toList();
-    if (!done.keySet().containsAll(wanted)) {
+  private boolean tryComplete() {
+    HostMachine.HandoverState state = machine.handoverState();
+    List<ProcessId> expectedIds = state.guests().stream().map(Guest::id).toList();
+    if (!guestStates.keySet().containsAll(expectedIds)) {
       return false;
     }
-    HostHandoverState over =
+    HostHandoverState hostState =
         new HostHandoverState(
-            keeper.complete(handed),
-            carried.since(),
-            done.values().stream().filter(each -> wanted.contains(each.guest().id())).toList(),
+            keeper.completeHandover(keeperState),
+            state.oldestSession(),
+            guestStates.values().stream()
+                .filter(entry -> expectedIds.contains(entry.guest().id()))
+                .toList(),
             streams.stream()
-                .filter(each -> each.exit() != null || wanted.contains(each.id()))
+                .filter(entry -> entry.exit() != null || expectedIds.contains(entry.id()))
                 .toList());
-    wish.replyTo().tell(new Handing(over, null));
+    request.replyTo().tell(new HandoverResult(hostState, null));
     return true;
   }
 }

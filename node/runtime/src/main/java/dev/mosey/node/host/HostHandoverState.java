@@ -25,7 +25,7 @@ import java.util.List;
 public record HostHandoverState(
     KeeperHandoverState keeper,
     long since,
-    List<Carried> carried,
+    List<GuestState> carried,
     List<StreamHandoverState> streams) {
   public HostHandoverState {
     carried = List.copyOf(carried);
@@ -43,20 +43,25 @@ public record HostHandoverState(
    * @param rests true if the guest is suspended for the machine's owner
    * @param restedMillis the total time suspended
    */
-  public record Carried(
+  public record GuestState(
       Guest guest,
-      Kept body,
+      WorkloadState body,
       OutputEnds taken,
       List<Output> output,
       @JsonProperty("stop_reason") @JsonAlias("stopped") Reason stopped,
       boolean rests,
       long restedMillis) {
     /** Creates the state of a guest that has never been suspended. */
-    public Carried(Guest guest, Kept body, OutputEnds taken, List<Output> output, Reason stopped) {
-      this(guest, body, taken, output, stopped, false, 0);
+    public GuestState(
+        Guest guest,
+        WorkloadState workload,
+        OutputEnds ackedOffsets,
+        List<Output> output,
+        Reason stopped) {
+      this(guest, workload, ackedOffsets, output, stopped, false, 0);
     }
 
-    public Carried {
+    public GuestState {
       output = List.copyOf(output);
     }
   }
@@ -75,7 +80,7 @@ public record HostHandoverState(
    * @param stderr the same for stderr
    * @param mount the ID of the mount of the home's files, or null
    */
-  public record Kept(
+  public record WorkloadState(
       long body,
       long pid,
       long cpuMillis,
@@ -86,12 +91,12 @@ public record HostHandoverState(
       long stderr,
       String mount) {
     /** Creates the state of a workload that has not exited. */
-    public Kept(long body, long pid, long cpuMillis) {
-      this(body, pid, cpuMillis, null, false, 0, 0, 0, null);
+    public WorkloadState(long workload, long pid, long cpuMillis) {
+      this(workload, pid, cpuMillis, null, false, 0, 0, 0, null);
     }
   }
 
-  HostMachine.Carried guests() {
-    return new HostMachine.Carried(since, carried.stream().map(Carried::guest).toList());
+  HostMachine.HandoverState guests() {
+    return new HostMachine.HandoverState(since, carried.stream().map(GuestState::guest).toList());
   }
 }

@@ -20,7 +20,7 @@ import java.util.Set;
  * @param reportPause the minimum interval between reports to the same home
  * @param reportPauseBusy the same interval while tasks are queued on this node
  * @param outputWindowBytes the maximum unacknowledged output per task
- * @param outputAwayBytes the same limit while the home is unreachable; at least {@code
+ * @param outputSpoolBytes the same limit while the home is unreachable; at least {@code
  *     outputWindowBytes}
  * @param outputResend the timeout after which an unacknowledged chunk is resent
  * @param checkpointPoll the interval between checks for a committed checkpoint
@@ -36,7 +36,7 @@ public record HostSettings(
     Duration reportPause,
     Duration reportPauseBusy,
     int outputWindowBytes,
-    int outputAwayBytes,
+    int outputSpoolBytes,
     Duration outputResend,
     Duration checkpointPoll,
     DirectoryImage.Bounds checkpointBounds,
@@ -78,12 +78,12 @@ public record HostSettings(
      * Returns the mean time between failures used to adapt the interval, or 0 if the user chose an
      * interval.
      */
-    long lossMillis(JobSpec spec) {
+    long nodeLossMeanMillis(JobSpec spec) {
       return spec.checkpointMillis() > 0 ? 0 : nodeLossMean.toMillis();
     }
 
     CheckpointPace pace(JobSpec spec) {
-      return new CheckpointPace(intervalMillis(spec), lossMillis(spec));
+      return new CheckpointPace(intervalMillis(spec), nodeLossMeanMillis(spec));
     }
   }
 
@@ -104,57 +104,61 @@ public record HostSettings(
 
   /** Reads {@code mosd.processes}, and records invalid values as problems of the section. */
   public static HostSettings from(ConfigSection mosd) {
-    ConfigSection host = mosd.in("processes");
-    ConfigSection output = host.in("output");
-    ConfigSection checkpoint = host.in("checkpoint");
-    int away = (int) Math.min(output.bytes("spool-max", 0, Long.MAX_VALUE), 1 << 30);
-    int window = window(output, away);
-    Duration every = host.duration("report-every", Duration.ofMillis(50), Duration.ofSeconds(10));
+    ConfigSection host = mosd.subsection("processes");
+    ConfigSection output = host.subsection("output");
+    ConfigSection checkpoint = host.subsection("checkpoint");
+    int spoolBytes = (int) Math.min(output.bytes("spool-max", 0, Long.MAX_VALUE), 1 << 30);
+    int window = readWindow(output, spoolBytes);
+    Duration reportInterval =
+        host.duration("report-every", Duration.ofMillis(50), Duration.ofSeconds(10));
     return new HostSettings(
-        host.whole("nice", 0, 19),
-        host.whole("processes-max", 0, 1_000_000),
-        pause(host, "report-pause", every),
-        pause(host, "report-pause-busy", every),
+        host.integer("nice", 0, 19),
+        host.integer("processes-max", 0, 1_000_000),
+        readReportPause(host, "report-pause", reportInterval),
+        readReportPause(host, "report-pause-busy", reportInterval),
         window,
-        Math.max(window, away),
+        Math.max(window, spoolBytes),
         output.duration("resend", Duration.ofMillis(50), Duration.ofMinutes(10)),
         checkpoint.duration("poll", Duration.ofMillis(10), Duration.ofMinutes(10)),
         new DirectoryImage.Bounds(
-            checkpoint.whole("files-max", 1, Integer.MAX_VALUE),
+            checkpoint.integer("files-max", 1, Integer.MAX_VALUE),
             checkpoint.bytes("bytes-max", 1, Long.MAX_VALUE)),
         (int) host.bytes("image-inline", 0, 32 * 1024),
-        java(host.in("java")),
-        LiveTools.with(host.in("live").text("criu"), mosd.in("users").flag("shared")));
+        readJava(host.subsection("java")),
+        LiveTools.locate(
+            host.subsection("live").text("criu"), mosd.subsection("users").flag("shared")));
   }
 
   /** Returns the output window, capped at the buffer limit for an unreachable home. */
-  private static int window(ConfigSection output, int away) {
-    int least = 2 * OUTPUT_CHUNK_BYTES;
-    int window = (int) output.bytes("window", least, 16 << 20);
-    return Math.min(window, Math.max(least, away));
+  private static int readWindow(ConfigSection output, int spoolBytes) {
+    int windowMin = 2 * OUTPUT_CHUNK_BYTES;
+    int window = (int) output.bytes("window", windowMin, 16 << 20);
+    return Math.min(window, Math.max(windowMin, spoolBytes));
   }
 
-  private static Duration pause(ConfigSection host, String key, Duration most) {
+  private static Duration readReportPause(ConfigSection host, String key, Duration reportInterval) {
     Duration pause = host.duration(key, Duration.ZERO, Duration.ofSeconds(10));
-    if (pause.compareTo(most) > 0) {
-      host.refuse(
+    if (pause.compareTo(reportInterval) > 0) {
+      host.addError(
           key, key + " is longer than report-every", "lower " + key + " or raise report-every");
     }
     return pause;
   }
 
-  private static Java java(ConfigSection java) {
+  private static Java readJava(ConfigSection java) {
     String directory = java.text("trusted-directory");
     return new Java(
         java.text("command"),
         java.list("options"),
-        java.whole("idle-workers", 0, 64),
-        java.isAuto("workers-starting") ? halfOfTheCores() : java.whole("workers-starting", 1, 64),
+        java.integer("idle-workers", 0, 64),
+        java.isAuto("workers-starting")
+            ? halfOfTheCores()
+            : java.integer("workers-starting", 1, 64),
         java.duration("checkpoint-every", Duration.ZERO, Duration.ofDays(30)),
         java.duration("node-loss-mean", Duration.ofSeconds(1), Duration.ofDays(36_500)),
         Set.copyOf(java.list("trusted")),
         directory.isEmpty() ? null : Path.of(directory),
-        java.whole("in-process-threads", 1, 1_024));
+        java.integer("in-process-threads", 1, 1_024));
   }
 
   /** A starting JVM keeps two cores busy, because the JIT compiler runs alongside the program. */
@@ -168,6 +172,6 @@ public record HostSettings(
    * @throws IllegalArgumentException with a one-line message that lists every problem
    */
   public static HostSettings from(Config config) {
-    return ConfigSection.checked(config, HostSettings::from);
+    return ConfigSection.readOrThrow(config, HostSettings::from);
   }
 }

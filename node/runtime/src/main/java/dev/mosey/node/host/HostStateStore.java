@@ -21,13 +21,13 @@ public interface HostStateStore {
    * Replaces the stored job record ID of a home. The ID is durable on return or, on a full disk,
    * once space is available.
    */
-  void remember(BooksId books);
+  void saveBooks(BooksId books);
 
   /**
    * Returns the guests that have exited or left with an image, and await their home's
    * acknowledgement.
    */
-  List<Guest> spooled();
+  List<Guest> spooledGuests();
 
   /** Returns an attempt's spooled output, sorted by stream and offset. */
   List<Output> output(ProcessId id, int incarnation);
@@ -37,7 +37,7 @@ public interface HostStateStore {
    *
    * @param output the chunks in order; they replace any output stored for this attempt
    */
-  void keep(Guest guest, List<Output> output);
+  void spool(Guest guest, List<Output> output);
 
   /** Deletes an attempt that its home has recorded. */
   void drop(ProcessId id, int incarnation);

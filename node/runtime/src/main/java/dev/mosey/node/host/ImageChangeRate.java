@@ -30,21 +30,21 @@ final class ImageChangeRate {
   private static final int BLOCKS_MAX = 1_024;
 
   private final BlobStore blobs;
-  private final Executor blocking;
-  private final Runnable news;
-  private final Map<ProcessId, Blob> newest = new HashMap<>();
-  private final Map<ProcessId, Long> changed = new ConcurrentHashMap<>();
+  private final Executor blockingExecutor;
+  private final Runnable onChange;
+  private final Map<ProcessId, Blob> latestImages = new HashMap<>();
+  private final Map<ProcessId, Long> changedBytes = new ConcurrentHashMap<>();
 
   /**
    * Creates a tracker without measurements.
    *
-   * @param blocking runs the comparisons
-   * @param news called when a measurement changes
+   * @param blockingExecutor runs the comparisons
+   * @param onChange called when a measurement changes
    */
-  ImageChangeRate(BlobStore blobs, Executor blocking, Runnable news) {
+  ImageChangeRate(BlobStore blobs, Executor blockingExecutor, Runnable onChange) {
     this.blobs = blobs;
-    this.blocking = blocking;
-    this.news = news;
+    this.blockingExecutor = blockingExecutor;
+    this.onChange = onChange;
   }
 
   /**
@@ -53,38 +53,38 @@ final class ImageChangeRate {
    *
    * @param guests all guests of this host
    */
-  void look(Collection<Guest> guests) {
-    Set<ProcessId> here = new HashSet<>();
+  void update(Collection<Guest> guests) {
+    Set<ProcessId> presentIds = new HashSet<>();
     for (Guest guest : guests) {
-      here.add(guest.id());
+      presentIds.add(guest.id());
       Image image = guest.image() == null ? guest.startImage() : guest.image();
       if (image == null || guest.phase() != Guest.Phase.RUNNING) {
         continue;
       }
       Blob newer = image.blob();
-      Blob older = newest.put(guest.id(), newer);
+      Blob older = latestImages.put(guest.id(), newer);
       if (older != null && !older.equals(newer)) {
-        blocking.execute(() -> compare(guest.id(), newer, older));
+        blockingExecutor.execute(() -> compare(guest.id(), newer, older));
       }
     }
-    newest.keySet().retainAll(here);
-    changed.keySet().retainAll(here);
+    latestImages.keySet().retainAll(presentIds);
+    changedBytes.keySet().retainAll(presentIds);
   }
 
   /** Synchronized so that this background work runs one comparison at a time. */
   private synchronized void compare(ProcessId id, Blob newer, Blob older) {
     // An incremental image contains only changes and cannot be compared.
-    if (blobs.older(newer.sha256()) != null || blobs.older(older.sha256()) != null) {
+    if (blobs.baseImage(newer.sha256()) != null || blobs.baseImage(older.sha256()) != null) {
       return;
     }
-    try (FileChannel now = blobs.read(newer.sha256());
-        FileChannel before = blobs.read(older.sha256())) {
-      if (now == null || before == null) {
+    try (FileChannel newerFile = blobs.read(newer.sha256());
+        FileChannel olderFile = blobs.read(older.sha256())) {
+      if (newerFile == null || olderFile == null) {
         return;
       }
-      Long bytes = BlockDelta.count(now, before, BLOCKS_MAX);
-      if (!bytes.equals(changed.put(id, bytes))) {
-        news.run();
+      Long bytes = BlockDelta.estimateChangedBytes(newerFile, olderFile, BLOCKS_MAX);
+      if (!bytes.equals(changedBytes.put(id, bytes))) {
+        onChange.run();
       }
     } catch (IOException | StoreException e) {
       LOG.debug("event=images-not-compared id={} reason=\"{}\"", id, ErrorMessages.of(e));
@@ -94,7 +94,7 @@ final class ImageChangeRate {
   /**
    * Returns the bytes that differed in the last comparison, or {@link Long#MAX_VALUE} if unknown.
    */
-  long bytes(ProcessId id) {
-    return changed.getOrDefault(id, Long.MAX_VALUE);
+  long changedBytes(ProcessId id) {
+    return changedBytes.getOrDefault(id, Long.MAX_VALUE);
   }
 }

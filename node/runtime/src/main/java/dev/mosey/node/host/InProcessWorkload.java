@@ -1,6 +1,6 @@
 package dev.mosey.node.host;
 
-import dev.mosey.node.host.WorkloadEvent.Packed;
+import dev.mosey.node.host.WorkloadEvent.StoredImage;
 import dev.mosey.program.Context;
 import dev.mosey.program.worker.CheckpointPace;
 import dev.mosey.program.worker.ProgramException;
@@ -25,41 +25,44 @@ import java.util.function.Consumer;
  * small thread pool. A step cannot be interrupted, so the jar is also trusted to return.
  */
 final class InProcessWorkload implements Workload {
-  private static final long TURN_NANOS = 5_000_000;
+  private static final long SLICE_NANOS = 5_000_000;
   private static final int SIGKILL = 9;
   private static final int SIGTERM = 15;
 
-  private final WorkloadRequest order;
-  private final WorkloadServices place;
-  private final Executor steps;
-  private final Consumer<WorkloadEvent> tell;
+  private final WorkloadRequest request;
+  private final WorkloadServices services;
+  private final Executor stepExecutor;
+  private final Consumer<WorkloadEvent> events;
   private final CheckpointPace pace;
   private Stepper<?> stepper;
   private long checkpointAtNanos;
-  private long stdout;
-  private long stderr;
+  private long stdoutBytes;
+  private long stderrBytes;
   private long cpuNanos;
-  private String said;
+  private String reportedProgress;
   private String progress;
 
   private long leaseBootMillis;
-  private int credit;
-  private int pausing;
-  private boolean paused;
-  private boolean rests;
-  private boolean checkpointing;
-  private boolean scheduled;
-  private boolean over;
-  private int signalled;
+  private int outputCredit;
+  private int pendingPauseId;
+  private boolean isPaused;
+  private boolean isSuspended;
+  private boolean isCheckpointRequested;
+  private boolean isScheduled;
+  private boolean isFinished;
+  private int pendingSignal;
 
   InProcessWorkload(
-      WorkloadRequest order, WorkloadServices place, Executor steps, Consumer<WorkloadEvent> tell) {
-    this.order = order;
-    this.place = place;
-    this.steps = steps;
-    this.tell = tell;
-    this.pace = place.settings().java().pace(order.spec());
-    this.credit = place.settings().outputWindowBytes();
+      WorkloadRequest request,
+      WorkloadServices services,
+      Executor stepExecutor,
+      Consumer<WorkloadEvent> events) {
+    this.request = request;
+    this.services = services;
+    this.stepExecutor = stepExecutor;
+    this.events = events;
+    this.pace = services.settings().java().pace(request.spec());
+    this.outputCredit = services.settings().outputWindowBytes();
   }
 
   @Override
@@ -70,144 +73,145 @@ final class InProcessWorkload implements Workload {
   }
 
   private synchronized void schedule() {
-    if (scheduled || over || paused || credit <= 0 || stands()) {
+    if (isScheduled || isFinished || isPaused || outputCredit <= 0 || shouldStaySuspended()) {
       return;
     }
-    scheduled = true;
-    steps.execute(this::turn);
+    isScheduled = true;
+    stepExecutor.execute(this::runSlice);
   }
 
   /** A suspended program takes no steps, but is still scheduled to be loaded or checkpointed. */
-  private boolean stands() {
-    return rests && stepper != null && pausing == 0;
+  private boolean shouldStaySuspended() {
+    return isSuspended && stepper != null && pendingPauseId == 0;
   }
 
   /** Runs steps for one time slice, with exclusive access to the program. */
-  private void turn() {
-    long began = System.nanoTime();
+  private void runSlice() {
+    long startNanos = System.nanoTime();
     try {
       if (stepper == null) {
         load();
       }
-      while (System.nanoTime() - began < TURN_NANOS && goesOn()) {
+      while (System.nanoTime() - startNanos < SLICE_NANOS && handleRequests()) {
         OptionalInt status = stepper.step();
         if (status.isPresent()) {
-          end(new WorkloadEvent.Ended(Exit.code(status.getAsInt()), cpuMillis(began), true));
+          finish(
+              new WorkloadEvent.Exited(Exit.code(status.getAsInt()), cpuMillis(startNanos), true));
           return;
         }
       }
-      sayProgress();
+      reportProgress();
     } catch (ProgramException e) {
       print(2, "mosey: " + e.getMessage() + "\n");
-      end(new WorkloadEvent.Ended(Exit.code(e.status()), cpuMillis(began), true));
+      finish(new WorkloadEvent.Exited(Exit.code(e.status()), cpuMillis(startNanos), true));
       return;
-    } catch (Throwable thrown) {
-      print(2, Stepper.trace(thrown));
-      end(new WorkloadEvent.Ended(Exit.code(1), cpuMillis(began), true));
+    } catch (Throwable e) {
+      print(2, Stepper.trace(e));
+      finish(new WorkloadEvent.Exited(Exit.code(1), cpuMillis(startNanos), true));
       return;
     }
-    cpuNanos += System.nanoTime() - began;
+    cpuNanos += System.nanoTime() - startNanos;
     synchronized (this) {
-      scheduled = false;
-      if (signalled != 0) {
-        end(new WorkloadEvent.Ended(Exit.signal(signalled), cpuNanos / 1_000_000, false));
+      isScheduled = false;
+      if (pendingSignal != 0) {
+        finish(new WorkloadEvent.Exited(Exit.signal(pendingSignal), cpuNanos / 1_000_000, false));
       }
     }
     schedule();
   }
 
   private void load() throws Exception {
-    JobSpec spec = order.spec();
-    Path jar = place.blobs().path(spec.jar().sha256());
-    stepper = Stepper.load(jar, spec.className(), new Outside());
-    if (order.image() == null) {
-      stepper.start(CommandLine.of(order));
+    JobSpec spec = request.spec();
+    Path jar = services.blobs().path(spec.jar().sha256());
+    stepper = Stepper.load(jar, spec.className(), new ProgramContext());
+    if (request.image() == null) {
+      stepper.start(CommandLine.of(request));
     } else {
-      try (InputStream image = place.blobs().open(order.image().blob().sha256())) {
+      try (InputStream image = services.blobs().open(request.image().blob().sha256())) {
         stepper.resume(new BufferedInputStream(image, 1 << 16));
       }
     }
-    tell.accept(new WorkloadEvent.Started());
+    events.accept(new WorkloadEvent.Started());
   }
 
   /** Handles pending requests between two steps, and returns true if another step may run. */
-  private boolean goesOn() {
-    int pause;
-    boolean checkpoint;
+  private boolean handleRequests() {
+    int pauseId;
+    boolean needsCheckpoint;
     synchronized (this) {
-      if (over) {
+      if (isFinished) {
         return false;
       }
-      if (signalled != 0) {
-        end(new WorkloadEvent.Ended(Exit.signal(signalled), cpuNanos / 1_000_000, false));
+      if (pendingSignal != 0) {
+        finish(new WorkloadEvent.Exited(Exit.signal(pendingSignal), cpuNanos / 1_000_000, false));
         return false;
       }
-      if (leaseBootMillis != 0 && place.bootMillis().getAsLong() >= leaseBootMillis) {
-        end(WorkloadEvent.Lost.leaseLapsed(cpuNanos / 1_000_000));
+      if (leaseBootMillis != 0 && services.bootMillis().getAsLong() >= leaseBootMillis) {
+        finish(WorkloadEvent.Lost.leaseExpired(cpuNanos / 1_000_000));
         return false;
       }
-      pause = pausing;
-      pausing = 0;
-      boolean due = pace.isOn() && System.nanoTime() - checkpointAtNanos >= 0;
-      checkpoint = checkpointing || due;
-      checkpointing = false;
-      paused = pause != 0;
+      pauseId = pendingPauseId;
+      pendingPauseId = 0;
+      boolean isDue = pace.isOn() && System.nanoTime() - checkpointAtNanos >= 0;
+      needsCheckpoint = isCheckpointRequested || isDue;
+      isCheckpointRequested = false;
+      isPaused = pauseId != 0;
     }
-    if (pause != 0) {
-      pack(pause);
+    if (pauseId != 0) {
+      writeImage(pauseId);
       return false;
     }
-    if (checkpoint) {
-      pack(0);
+    if (needsCheckpoint) {
+      writeImage(0);
     }
-    return credit > 0 && !rests;
+    return outputCredit > 0 && !isSuspended;
   }
 
-  private void pack(int request) {
-    long began = System.nanoTime();
+  private void writeImage(int pauseId) {
+    long startNanos = System.nanoTime();
     try {
       ByteArrayOutputStream bytes = new ByteArrayOutputStream();
       stepper.pack(bytes);
-      Blob blob = place.blobs().put(bytes.toByteArray());
-      Packed packed = new Packed(blob, Stepper.FORMAT, stdout, stderr);
-      tell.accept(
-          request == 0
-              ? new WorkloadEvent.Checkpointed(packed)
-              : new WorkloadEvent.Paused(request, packed));
+      Blob blob = services.blobs().put(bytes.toByteArray());
+      StoredImage image = new StoredImage(blob, Stepper.FORMAT, stdoutBytes, stderrBytes);
+      events.accept(
+          pauseId == 0
+              ? new WorkloadEvent.Checkpointed(image)
+              : new WorkloadEvent.Paused(pauseId, image));
     } catch (ProgramException | IOException | RuntimeException e) {
       synchronized (this) {
-        paused = false;
+        isPaused = false;
       }
-      if (request != 0) {
-        tell.accept(new WorkloadEvent.NotPaused(request, ErrorMessages.of(e)));
+      if (pauseId != 0) {
+        events.accept(new WorkloadEvent.PauseFailed(pauseId, ErrorMessages.of(e)));
       }
     }
     long now = System.nanoTime();
-    pace.took(now - began);
+    pace.took(now - startNanos);
     checkpointAtNanos = now + pace.intervalNanos();
   }
 
-  private long cpuMillis(long beganNanos) {
-    return (cpuNanos + System.nanoTime() - beganNanos) / 1_000_000;
+  private long cpuMillis(long sliceStartNanos) {
+    return (cpuNanos + System.nanoTime() - sliceStartNanos) / 1_000_000;
   }
 
-  private synchronized void end(WorkloadEvent last) {
-    if (over) {
+  private synchronized void finish(WorkloadEvent finalEvent) {
+    if (isFinished) {
       return;
     }
-    over = true;
+    isFinished = true;
     if (stepper != null) {
       stepper.close();
     }
-    tell.accept(last);
+    events.accept(finalEvent);
   }
 
-  private void sayProgress() {
-    if (progress == null || progress.equals(said)) {
+  private void reportProgress() {
+    if (progress == null || progress.equals(reportedProgress)) {
       return;
     }
-    said = progress;
-    tell.accept(new WorkloadEvent.Progress(progress));
+    reportedProgress = progress;
+    events.accept(new WorkloadEvent.Progress(progress));
   }
 
   private void print(int stream, String text) {
@@ -216,18 +220,18 @@ final class InProcessWorkload implements Workload {
       return;
     }
     if (stream == 1) {
-      stdout += bytes.length;
+      stdoutBytes += bytes.length;
     } else {
-      stderr += bytes.length;
+      stderrBytes += bytes.length;
     }
     synchronized (this) {
-      credit -= bytes.length;
+      outputCredit -= bytes.length;
     }
-    tell.accept(new WorkloadEvent.Output(stream, bytes));
+    events.accept(new WorkloadEvent.Output(stream, bytes));
   }
 
   @Override
-  public synchronized void lease(long leaseBootMillis) {
+  public synchronized void setLease(long leaseBootMillis) {
     this.leaseBootMillis = leaseBootMillis;
   }
 
@@ -237,10 +241,10 @@ final class InProcessWorkload implements Workload {
     if (number != SIGTERM && number != SIGKILL) {
       return;
     }
-    signalled = number;
+    pendingSignal = number;
     // If a step is running, the exit is reported only after that step returns.
-    if (!scheduled || stepper == null) {
-      end(new WorkloadEvent.Ended(Exit.signal(number), cpuNanos / 1_000_000, false));
+    if (!isScheduled || stepper == null) {
+      finish(new WorkloadEvent.Exited(Exit.signal(number), cpuNanos / 1_000_000, false));
     }
   }
 
@@ -255,48 +259,48 @@ final class InProcessWorkload implements Workload {
   }
 
   @Override
-  public synchronized void pause(int request) {
-    pausing = request;
+  public synchronized void pause(int pauseId) {
+    pendingPauseId = pauseId;
     schedule();
   }
 
   @Override
-  public synchronized void rest(boolean now) {
-    rests = now;
+  public synchronized void setSuspended(boolean suspended) {
+    isSuspended = suspended;
     schedule();
   }
 
   @Override
-  public void unpause() {
+  public void cancelPause() {
     resume(null);
   }
 
   @Override
-  public synchronized void resume(Packed from) {
-    pausing = 0;
-    paused = false;
+  public synchronized void resume(StoredImage checkpoint) {
+    pendingPauseId = 0;
+    isPaused = false;
     schedule();
   }
 
   @Override
   public synchronized void checkpoint() {
-    checkpointing = true;
+    isCheckpointRequested = true;
   }
 
   @Override
-  public synchronized void grant(int bytes) {
-    credit += bytes;
+  public synchronized void grantOutput(int bytes) {
+    outputCredit += bytes;
     schedule();
   }
 
   @Override
   public synchronized void discard() {
-    over = true;
-    place.blocking().execute(() -> DirectoryCleanup.delete(order.directory()));
+    isFinished = true;
+    services.blockingExecutor().execute(() -> DirectoryCleanup.delete(request.directory()));
   }
 
   /** The context passed to the program. */
-  private final class Outside implements Context {
+  private final class ProgramContext implements Context {
     @Override
     public void print(String text) {
       InProcessWorkload.this.print(1, text);
@@ -315,32 +319,32 @@ final class InProcessWorkload implements Workload {
 
     @Override
     public String id() {
-      return order.id().toString();
+      return request.id().toString();
     }
 
     @Override
     public OptionalInt task() {
-      return order.id().isElement() ? OptionalInt.of(order.id().task()) : OptionalInt.empty();
+      return request.id().isElement() ? OptionalInt.of(request.id().task()) : OptionalInt.empty();
     }
 
     @Override
     public String entry() {
-      return order.entry();
+      return request.entry();
     }
 
     @Override
     public String host() {
-      return place.node().toString();
+      return services.node().toString();
     }
 
     @Override
     public int incarnation() {
-      return order.incarnation();
+      return request.incarnation();
     }
 
     @Override
     public Resources resources() {
-      return order.spec().resources().withoutLabels();
+      return request.spec().resources().withoutLabels();
     }
   }
 }

@@ -23,8 +23,8 @@ import java.util.random.RandomGenerator;
  * reading it, and starting a trivial workload. All methods block.
  */
 public final class LinkProbe {
-  private static final int STARTS = 3;
-  private static final double NANOS = 1e9;
+  private static final int START_SAMPLES = 3;
+  private static final double NANOS_PER_SECOND = 1e9;
 
   private final BlobStore blobs;
   private final BlobSource source;
@@ -48,7 +48,7 @@ public final class LinkProbe {
   }
 
   /** A stored test image and the time taken to store it. */
-  public record Written(Blob blob, double seconds) {}
+  public record WriteTiming(Blob blob, double seconds) {}
 
   /**
    * The times measured on the target node.
@@ -57,86 +57,87 @@ public final class LinkProbe {
    * @param readSeconds to read the image
    * @param startSeconds to start a workload
    */
-  public record Taken(double carrySeconds, double readSeconds, double startSeconds) {}
+  public record FetchTiming(double carrySeconds, double readSeconds, double startSeconds) {}
 
   /** Stores a random image of the given size. */
-  public Written write(int bytes) {
+  public WriteTiming measureWrite(int bytes) {
     byte[] image = new byte[bytes];
     random.get().nextBytes(image);
-    long begin = System.nanoTime();
+    long startNanos = System.nanoTime();
     Blob blob = blobs.put(image);
-    return new Written(blob, since(begin));
+    return new WriteTiming(blob, secondsSince(startNanos));
   }
 
   /**
    * Fetches a test image from another node, times the target's steps, and deletes the local copy.
    */
-  public Taken take(NodeName from, Blob blob) {
+  public FetchTiming measureFetch(NodeName sourceNode, Blob blob) {
     try {
-      long begin = System.nanoTime();
-      source.fetch(List.of(from), blob).toCompletableFuture().join();
-      double carry = since(begin);
-      begin = System.nanoTime();
+      long startNanos = System.nanoTime();
+      source.fetch(List.of(sourceNode), blob).toCompletableFuture().join();
+      double transferSeconds = secondsSince(startNanos);
+      startNanos = System.nanoTime();
       blobs.verify(blob.sha256());
-      return new Taken(carry, since(begin), start());
+      return new FetchTiming(transferSeconds, secondsSince(startNanos), medianStartSeconds());
     } finally {
-      forget(blob);
+      delete(blob);
     }
   }
 
   /** Deletes a test image. */
-  public void forget(Blob blob) {
+  public void delete(Blob blob) {
     blobs.delete(blob.sha256());
   }
 
-  private double start() {
-    double[] seconds = new double[STARTS];
-    for (int i = 0; i < STARTS; i++) {
-      long begin = System.nanoTime();
-      CompletableFuture<Long> started = new CompletableFuture<>();
+  private double medianStartSeconds() {
+    double[] seconds = new double[START_SAMPLES];
+    for (int i = 0; i < START_SAMPLES; i++) {
+      long startNanos = System.nanoTime();
+      CompletableFuture<Long> startedAtNanos = new CompletableFuture<>();
       keeper.spawn(
           WorkloadSpec.of("true").environment(Map.of("PATH", "/usr/bin:/bin")).build(),
-          new Starting(started));
-      seconds[i] = (started.join() - begin) / NANOS;
+          new StartListener(startedAtNanos));
+      seconds[i] = (startedAtNanos.join() - startNanos) / NANOS_PER_SECOND;
     }
     Arrays.sort(seconds);
-    return seconds[STARTS / 2];
+    return seconds[START_SAMPLES / 2];
   }
 
-  private static double since(long begin) {
-    return (System.nanoTime() - begin) / NANOS;
+  private static double secondsSince(long startNanos) {
+    return (System.nanoTime() - startNanos) / NANOS_PER_SECOND;
   }
 
   /** Records the time at which a workload starts. */
-  private record Starting(CompletableFuture<Long> at) implements WorkloadListener {
+  private record StartListener(CompletableFuture<Long> startedAtNanos) implements WorkloadListener {
     @Override
-    public void started(KeeperWorkload body, long pid) {
-      at.complete(System.nanoTime());
+    public void onStarted(KeeperWorkload workload, long pid) {
+      startedAtNanos.complete(System.nanoTime());
     }
 
     @Override
-    public void output(KeeperWorkload body, WorkloadStream stream, byte[] bytes) {
+    public void onOutput(KeeperWorkload workload, WorkloadStream stream, byte[] bytes) {
       // The test program prints nothing.
     }
 
     @Override
-    public void exited(KeeperWorkload body, WorkloadExit exit) {
+    public void onExited(KeeperWorkload workload, WorkloadExit exit) {
       // Only the start is timed.
     }
 
     @Override
-    public void refused(KeeperWorkload body, StartFailure refusal) {
-      at.completeExceptionally(
-          new IllegalStateException("cannot start the test program: " + refusal));
+    public void onRefused(KeeperWorkload workload, StartFailure failure) {
+      startedAtNanos.completeExceptionally(
+          new IllegalStateException("cannot start the test program: " + failure));
     }
 
     @Override
-    public void lost(KeeperWorkload body, String reason) {
-      at.completeExceptionally(new IllegalStateException("lost the test program: " + reason));
+    public void onLost(KeeperWorkload workload, String reason) {
+      startedAtNanos.completeExceptionally(
+          new IllegalStateException("lost the test program: " + reason));
     }
 
     @Override
-    public void leaseLapsed(KeeperWorkload body) {
+    public void onLeaseExpired(KeeperWorkload workload) {
       // The test program has no lease.
     }
   }

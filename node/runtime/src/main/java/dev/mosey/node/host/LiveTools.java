@@ -11,26 +11,29 @@ import java.util.stream.Stream;
 /**
  * The executables used for live migration of unmodified commands.
  *
- * @param starter the path of {@code mosd-live}
+ * @param launcher the path of {@code mosd-live}
  * @param guard the path of {@code mosd-guard}, the root of the dumped process tree
  * @param criu the name or path of CRIU
- * @param forUsers true if programs run as their submitters, who may lack some of root's privileges
+ * @param isMultiUser true if programs run as their submitters, who may lack some of root's
+ *     privileges
  */
-public record LiveTools(Path starter, Path guard, String criu, boolean forUsers) {
+public record LiveTools(Path launcher, Path guard, String criu, boolean isMultiUser) {
   /** Locates the tools of this installation. */
-  static LiveTools with(String criu, boolean forUsers) {
-    Path programs = Keepers.programs();
-    Path own = programs.resolve("criu").resolve("criu");
-    String found =
-        !criu.isEmpty() ? criu : own.toFile().canExecute() ? own.toString() : onPath("criu");
+  static LiveTools locate(String criu, boolean isMultiUser) {
+    Path programs = Keepers.nativeDirectory();
+    Path bundledCriu = programs.resolve("criu").resolve("criu");
+    String criuPath =
+        !criu.isEmpty()
+            ? criu
+            : bundledCriu.toFile().canExecute() ? bundledCriu.toString() : findOnPath("criu");
     return new LiveTools(
-        programs.resolve("mosd-live"), programs.resolve("mosd-guard"), found, forUsers);
+        programs.resolve("mosd-live"), programs.resolve("mosd-guard"), criuPath, isMultiUser);
   }
 
   /**
    * Searches the daemon's PATH. {@code mosd-live} itself searches only the system's directories.
    */
-  private static String onPath(String name) {
+  private static String findOnPath(String name) {
     return Stream.of(Objects.requireNonNullElse(System.getenv("PATH"), "").split(":"))
         .map(directory -> Path.of(directory, name))
         .filter(file -> file.isAbsolute() && Files.isExecutable(file))
@@ -40,7 +43,7 @@ public record LiveTools(Path starter, Path guard, String criu, boolean forUsers)
   }
 
   /** Returns true if the settings disable live migration. */
-  boolean isOff() {
+  boolean isDisabled() {
     return criu.equals("off");
   }
 
@@ -48,9 +51,13 @@ public record LiveTools(Path starter, Path guard, String criu, boolean forUsers)
    * Returns the start of a {@code mosd-live} command line, to which the caller appends further
    * options and the image directory.
    */
-  List<String> command(UnaryOperator<Path> visible) {
-    String criuPath = criu.startsWith("/") ? visible.apply(Path.of(criu)).toString() : criu;
+  List<String> command(UnaryOperator<Path> toVisiblePath) {
+    String criuPath = criu.startsWith("/") ? toVisiblePath.apply(Path.of(criu)).toString() : criu;
     return List.of(
-        visible.apply(starter).toString(), "-c", criuPath, "-g", visible.apply(guard).toString());
+        toVisiblePath.apply(launcher).toString(),
+        "-c",
+        criuPath,
+        "-g",
+        toVisiblePath.apply(guard).toString());
   }
 }

@@ -9,25 +9,25 @@ import java.util.function.LongSupplier;
 /** Reports a command that uses more memory than its job requested. */
 final class MemoryLimit {
   /** An exact measurement is slow and blocks the workload's allocations, so it is rate-limited. */
-  private static final long PAUSE_NANOS = 5_000_000_000L;
+  private static final long MEASURE_INTERVAL_NANOS = 5_000_000_000L;
 
   private static final double MIB = 1 << 20;
 
-  private final double mostMb;
-  private final Executor blocking;
-  private final Consumer<WorkloadEvent> tell;
-  private boolean looks;
-  private long lookedNanos = System.nanoTime() - PAUSE_NANOS;
+  private final double limitMb;
+  private final Executor blockingExecutor;
+  private final Consumer<WorkloadEvent> events;
+  private boolean isMeasuring;
+  private long measuredAtNanos = System.nanoTime() - MEASURE_INTERVAL_NANOS;
 
   /**
    * Creates a limit.
    *
-   * @param mostMb the requested memory; 0 means no limit
+   * @param limitMb the requested memory; 0 means no limit
    */
-  MemoryLimit(double mostMb, Executor blocking, Consumer<WorkloadEvent> tell) {
-    this.mostMb = mostMb;
-    this.blocking = blocking;
-    this.tell = tell;
+  MemoryLimit(double limitMb, Executor blockingExecutor, Consumer<WorkloadEvent> events) {
+    this.limitMb = limitMb;
+    this.blockingExecutor = blockingExecutor;
+    this.events = events;
   }
 
   /**
@@ -36,20 +36,21 @@ final class MemoryLimit {
    * @param rssBytes the summed RSS, which counts shared pages once per process
    * @param pid supplies the PID of the main process
    */
-  synchronized void look(long rssBytes, LongSupplier pid) {
-    boolean rests = looks || System.nanoTime() - lookedNanos < PAUSE_NANOS;
-    if (mostMb <= 0 || rssBytes / MIB <= mostMb || rests) {
+  synchronized void check(long rssBytes, LongSupplier pid) {
+    boolean isThrottled =
+        isMeasuring || System.nanoTime() - measuredAtNanos < MEASURE_INTERVAL_NANOS;
+    if (limitMb <= 0 || rssBytes / MIB <= limitMb || isThrottled) {
       return;
     }
-    looks = true;
-    blocking.execute(() -> looked(WorkloadMemory.of(pid.getAsLong()) / MIB));
+    isMeasuring = true;
+    blockingExecutor.execute(() -> onMeasured(WorkloadMemory.of(pid.getAsLong()) / MIB));
   }
 
-  private synchronized void looked(double usedMb) {
-    looks = false;
-    lookedNanos = System.nanoTime();
-    if (usedMb > mostMb) {
-      tell.accept(new WorkloadEvent.Exceeds(ExitReasons.memoryLimit(usedMb, mostMb)));
+  private synchronized void onMeasured(double usedMb) {
+    isMeasuring = false;
+    measuredAtNanos = System.nanoTime();
+    if (usedMb > limitMb) {
+      events.accept(new WorkloadEvent.LimitExceeded(ExitReasons.memoryLimit(usedMb, limitMb)));
     }
   }
 }

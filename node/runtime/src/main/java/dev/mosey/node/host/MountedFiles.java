@@ -21,25 +21,26 @@ final class MountedFiles {
   /** A shorter wait for the home is normal operation. */
   private static final long BLOCKED_MILLIS = 1_000;
 
-  private static final int OWN_FAILURE = 125;
+  private static final int STATUS_TOOL_FAILED = 125;
 
   /**
    * The mount in which a command runs.
    *
-   * @param beside for {@code mosq exec}, the task that the command joins; otherwise null
+   * @param joinedTask for {@code mosq exec}, the task that the command joins; otherwise null
    */
-  record Order(HostMount mount, TaskMount beside) {}
+  record MountRequest(HostMount mount, TaskMount joinedTask) {}
 
-  private final WorkloadRequest order;
+  private final WorkloadRequest request;
   private final TaskMount task;
-  private final boolean isOwn;
+  private final boolean ownsTaskMount;
 
   /** Registers the attempt with its mount until {@link #release}. */
-  MountedFiles(WorkloadRequest order, Runnable onLost) {
-    this.order = order;
-    this.isOwn = order.files().beside() == null;
-    AttemptKey key = new AttemptKey(order.id().toString(), order.incarnation());
-    this.task = isOwn ? order.files().mount().join(key, onLost) : order.files().beside();
+  MountedFiles(WorkloadRequest request, Runnable onLost) {
+    this.request = request;
+    this.ownsTaskMount = request.files().joinedTask() == null;
+    AttemptKey key = new AttemptKey(request.id().toString(), request.incarnation());
+    this.task =
+        ownsTaskMount ? request.files().mount().join(key, onLost) : request.files().joinedTask();
   }
 
   /**
@@ -48,15 +49,16 @@ final class MountedFiles {
    * @param input the file on standard input, or null
    */
   List<String> command(Path directory, Path input, boolean isLive, List<String> program) {
-    Exports exports = isOwn ? order.spec().exports() : null;
+    Exports exports = ownsTaskMount ? request.spec().exports() : null;
     boolean isExported =
-        exports != null && order.spec().staging() == null && exports.workingDirectory() != null;
-    Path inside = isExported ? Path.of(exports.workingDirectory()) : directory;
-    return task.mount().command(task.key(), inside, isLive ? input : null, isLive, program);
+        exports != null && request.spec().staging() == null && exports.workingDirectory() != null;
+    Path workingDirectory = isExported ? Path.of(exports.workingDirectory()) : directory;
+    return task.mount()
+        .command(task.key(), workingDirectory, isLive ? input : null, isLive, program);
   }
 
   String mountId() {
-    return isOwn ? task.mount().id() : null;
+    return ownsTaskMount ? task.mount().id() : null;
   }
 
   boolean isBlocked() {
@@ -65,17 +67,17 @@ final class MountedFiles {
 
   /** Completes when the writes of the exited processes have reached the home. Never fails. */
   CompletableFuture<TaskMount.Result> finish() {
-    return isOwn
+    return ownsTaskMount
         ? task.finish()
         : CompletableFuture.completedFuture(new TaskMount.Result(Outcome.DELIVERED, "", ""));
   }
 
   /** Returns the task's final exit status, which is a failure if the home rejected a write. */
-  Exit judge(Exit exit, TaskMount.Result result) {
-    boolean hasSucceeded = ExitClassifier.of(exit) == ExitClassifier.GOOD;
+  Exit finalExit(Exit exit, TaskMount.Result result) {
+    boolean hasSucceeded = ExitClassifier.of(exit) == ExitClassifier.SUCCESS;
     if (result.outcome() == Outcome.WRITE_FAILED) {
-      return (hasSucceeded ? Exit.code(OWN_FAILURE) : exit)
-          .withReason(ExitReasons.writeRejected(order.id().home(), result.reason()));
+      return (hasSucceeded ? Exit.code(STATUS_TOOL_FAILED) : exit)
+          .withReason(ExitReasons.writeRejected(request.id().home(), result.reason()));
     }
     if (!hasSucceeded
         && exit.cause() == null
@@ -92,7 +94,7 @@ final class MountedFiles {
   }
 
   void release() {
-    if (isOwn) {
+    if (ownsTaskMount) {
       task.release();
     }
   }

@@ -10,60 +10,60 @@ import java.util.concurrent.TimeUnit;
  * victim, so the counter must be polled to know when it increased.
  */
 final class OomKillDetector {
-  private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final long POLL_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /** A large process can take seconds to exit, especially under memory pressure. */
   private static final long RECENT_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   private static final String COUNTER = "oom_kill ";
 
-  private final Path counters;
-  private long kills;
-  private long lookedNanos;
-  private long grewNanos;
+  private final Path vmstat;
+  private long killCount;
+  private long polledAtNanos;
+  private long lastKillNanos;
 
   /**
    * Reads the current count as the baseline.
    *
-   * @param counters the path of {@code /proc/vmstat}
+   * @param vmstat the path of {@code /proc/vmstat}
    */
-  OomKillDetector(Path counters) {
-    this.counters = counters;
-    this.kills = read();
-    this.lookedNanos = System.nanoTime();
-    this.grewNanos = lookedNanos - RECENT_NANOS;
+  OomKillDetector(Path vmstat) {
+    this.vmstat = vmstat;
+    this.killCount = readKillCount();
+    this.polledAtNanos = System.nanoTime();
+    this.lastKillNanos = polledAtNanos - RECENT_NANOS;
   }
 
   /** Reads the counter, at most once per second. */
-  synchronized void look() {
-    if (System.nanoTime() - lookedNanos >= PAUSE_NANOS) {
-      lookNow();
+  synchronized void poll() {
+    if (System.nanoTime() - polledAtNanos >= POLL_INTERVAL_NANOS) {
+      pollNow();
     }
   }
 
-  synchronized boolean hasKilled() {
-    lookNow();
-    return lookedNanos - grewNanos < RECENT_NANOS;
+  synchronized boolean hasRecentKill() {
+    pollNow();
+    return polledAtNanos - lastKillNanos < RECENT_NANOS;
   }
 
-  private void lookNow() {
-    long now = read();
-    lookedNanos = System.nanoTime();
-    if (now > kills) {
-      grewNanos = lookedNanos;
+  private void pollNow() {
+    long count = readKillCount();
+    polledAtNanos = System.nanoTime();
+    if (count > killCount) {
+      lastKillNanos = polledAtNanos;
     }
-    kills = now;
+    killCount = count;
   }
 
   /** Returns 0 if the counter is unavailable. */
-  private long read() {
+  private long readKillCount() {
     try {
-      for (String line : Files.readAllLines(counters)) {
+      for (String line : Files.readAllLines(vmstat)) {
         if (line.startsWith(COUNTER)) {
           return Long.parseLong(line.substring(COUNTER.length()));
         }
       }
-    } catch (IOException | NumberFormatException unknown) {
+    } catch (IOException | NumberFormatException e) {
       return 0;
     }
     return 0;

@@ -24,12 +24,14 @@ final class Outbox {
   private final long resendMillis;
   private final Stream[] streams;
 
-  Outbox(ProcessId id, int incarnation, OutputEnds from, int windowBytes, long resendMillis) {
+  Outbox(
+      ProcessId id, int incarnation, OutputEnds startOffsets, int windowBytes, long resendMillis) {
     this.id = id;
     this.incarnation = incarnation;
     this.windowBytes = windowBytes;
     this.resendMillis = resendMillis;
-    this.streams = new Stream[] {new Stream(from.stdout()), new Stream(from.stderr())};
+    this.streams =
+        new Stream[] {new Stream(startOffsets.stdout()), new Stream(startOffsets.stderr())};
   }
 
   private record Chunk(long offset, byte[] bytes) {
@@ -39,29 +41,29 @@ final class Outbox {
   }
 
   private static final class Stream {
-    final Deque<Chunk> kept = new ArrayDeque<>();
-    long taken;
-    long sent;
-    long end;
+    final Deque<Chunk> chunks = new ArrayDeque<>();
+    long ackedOffset;
+    long sentOffset;
+    long endOffset;
 
     /** True once the home accepts no more output on this stream. */
-    boolean closed;
+    boolean isClosed;
 
     /**
      * The start of the resend timeout: the last acknowledgement, resend, or send into an empty
      * window.
      */
-    long movedAtMillis;
+    long lastActivityMillis;
 
     /**
      * True while an acknowledgement is overdue. Only the first chunk is resent until one arrives.
      */
-    boolean probing;
+    boolean isRetrying;
 
-    Stream(long from) {
-      taken = from;
-      sent = from;
-      end = from;
+    Stream(long startOffset) {
+      ackedOffset = startOffset;
+      sentOffset = startOffset;
+      endOffset = startOffset;
     }
   }
 
@@ -72,28 +74,29 @@ final class Outbox {
    * @return the number of bytes discarded because the home has closed the stream
    */
   int add(int stream, byte[] bytes) {
-    Stream to = streams[stream - 1];
-    long from = to.end;
-    to.end += bytes.length;
-    if (to.closed) {
-      to.taken = to.end;
-      to.sent = to.end;
+    Stream state = streams[stream - 1];
+    long startOffset = state.endOffset;
+    state.endOffset += bytes.length;
+    if (state.isClosed) {
+      state.ackedOffset = state.endOffset;
+      state.sentOffset = state.endOffset;
       return bytes.length;
     }
-    int at = 0;
-    Chunk last = to.kept.peekLast();
-    if (last != null && last.offset() >= to.sent) {
-      at = Math.min(bytes.length, HostSettings.OUTPUT_CHUNK_BYTES - last.bytes().length);
-      byte[] joined = Arrays.copyOf(last.bytes(), last.bytes().length + at);
-      System.arraycopy(bytes, 0, joined, last.bytes().length, at);
-      to.kept.removeLast();
-      to.kept.addLast(new Chunk(last.offset(), joined));
+    int position = 0;
+    Chunk last = state.chunks.peekLast();
+    if (last != null && last.offset() >= state.sentOffset) {
+      position = Math.min(bytes.length, HostSettings.OUTPUT_CHUNK_BYTES - last.bytes().length);
+      byte[] joined = Arrays.copyOf(last.bytes(), last.bytes().length + position);
+      System.arraycopy(bytes, 0, joined, last.bytes().length, position);
+      state.chunks.removeLast();
+      state.chunks.addLast(new Chunk(last.offset(), joined));
     }
-    while (at < bytes.length) {
-      int length = Math.min(bytes.length - at, HostSettings.OUTPUT_CHUNK_BYTES);
-      byte[] piece = length == bytes.length ? bytes : Arrays.copyOfRange(bytes, at, at + length);
-      to.kept.addLast(new Chunk(from + at, piece));
-      at += length;
+    while (position < bytes.length) {
+      int length = Math.min(bytes.length - position, HostSettings.OUTPUT_CHUNK_BYTES);
+      byte[] piece =
+          length == bytes.length ? bytes : Arrays.copyOfRange(bytes, position, position + length);
+      state.chunks.addLast(new Chunk(startOffset + position, piece));
+      position += length;
     }
     return 0;
   }
@@ -101,48 +104,50 @@ final class Outbox {
   /**
    * Records that the home has synced a stream up to the given offset.
    *
-   * @param closed true if the home accepts no more output
+   * @param isClosed true if the home accepts no more output
    * @return the number of bytes freed
    */
-  int taken(int stream, long upTo, boolean closed, long nowMillis) {
-    Stream of = streams[stream - 1];
-    long before = of.taken;
-    long reach = closed ? of.end : Math.min(upTo, of.end);
-    of.closed |= closed;
-    if (reach <= before) {
+  int acknowledge(int stream, long upTo, boolean isClosed, long nowMillis) {
+    Stream state = streams[stream - 1];
+    long previousOffset = state.ackedOffset;
+    long newOffset = isClosed ? state.endOffset : Math.min(upTo, state.endOffset);
+    state.isClosed |= isClosed;
+    if (newOffset <= previousOffset) {
       return 0;
     }
-    of.taken = reach;
-    while (!of.kept.isEmpty() && of.kept.peekFirst().end() <= reach) {
-      of.kept.removeFirst();
+    state.ackedOffset = newOffset;
+    while (!state.chunks.isEmpty() && state.chunks.peekFirst().end() <= newOffset) {
+      state.chunks.removeFirst();
     }
-    Chunk first = of.kept.peekFirst();
-    if (first != null && first.offset() < reach) {
-      int from = (int) (reach - first.offset());
-      of.kept.removeFirst();
-      of.kept.addFirst(
-          new Chunk(reach, Arrays.copyOfRange(first.bytes(), from, first.bytes().length)));
+    Chunk first = state.chunks.peekFirst();
+    if (first != null && first.offset() < newOffset) {
+      int ackedBytes = (int) (newOffset - first.offset());
+      state.chunks.removeFirst();
+      state.chunks.addFirst(
+          new Chunk(
+              newOffset, Arrays.copyOfRange(first.bytes(), ackedBytes, first.bytes().length)));
     }
     // The chunks sent after a lost chunk were probably lost too.
-    of.sent = of.probing ? reach : Math.max(of.sent, reach);
-    of.probing = false;
-    of.movedAtMillis = nowMillis;
-    return (int) (reach - before);
+    state.sentOffset = state.isRetrying ? newOffset : Math.max(state.sentOffset, newOffset);
+    state.isRetrying = false;
+    state.lastActivityMillis = nowMillis;
+    return (int) (newOffset - previousOffset);
   }
 
-  /** Returns the messages to send now. Call after every change and at {@link #dueMillis}. */
-  List<Output> toSend(long nowMillis) {
+  /** Returns the messages to send now. Call after every change and at {@link #resendAtMillis}. */
+  List<Output> pollMessages(long nowMillis) {
     List<Output> messages = new ArrayList<>(0);
     for (int number = 1; number <= streams.length; number++) {
       Stream stream = streams[number - 1];
-      boolean overdue =
-          stream.sent > stream.taken && nowMillis - stream.movedAtMillis >= resendMillis;
-      if (overdue) {
-        stream.probing = true;
-        stream.movedAtMillis = nowMillis;
-        messages.add(message(number, stream.kept.peekFirst()));
+      boolean isOverdue =
+          stream.sentOffset > stream.ackedOffset
+              && nowMillis - stream.lastActivityMillis >= resendMillis;
+      if (isOverdue) {
+        stream.isRetrying = true;
+        stream.lastActivityMillis = nowMillis;
+        messages.add(message(number, stream.chunks.peekFirst()));
       }
-      if (!stream.probing) {
+      if (!stream.isRetrying) {
         sendNew(number, stream, nowMillis, messages);
       }
     }
@@ -150,21 +155,21 @@ final class Outbox {
   }
 
   private void sendNew(int number, Stream stream, long nowMillis, List<Output> messages) {
-    for (Iterator<Chunk> chunks = stream.kept.iterator(); chunks.hasNext(); ) {
-      Chunk chunk = chunks.next();
-      if (chunk.offset() < stream.sent) {
+    for (Iterator<Chunk> iterator = stream.chunks.iterator(); iterator.hasNext(); ) {
+      Chunk chunk = iterator.next();
+      if (chunk.offset() < stream.sentOffset) {
         continue;
       }
-      long underWay = stream.sent - stream.taken;
-      boolean small = chunk.bytes().length < HostSettings.OUTPUT_CHUNK_BYTES / 2;
-      if (underWay > 0 && (small || underWay + chunk.bytes().length > windowBytes)) {
+      long inFlightBytes = stream.sentOffset - stream.ackedOffset;
+      boolean isSmall = chunk.bytes().length < HostSettings.OUTPUT_CHUNK_BYTES / 2;
+      if (inFlightBytes > 0 && (isSmall || inFlightBytes + chunk.bytes().length > windowBytes)) {
         return;
       }
       messages.add(message(number, chunk));
-      if (underWay == 0) {
-        stream.movedAtMillis = nowMillis;
+      if (inFlightBytes == 0) {
+        stream.lastActivityMillis = nowMillis;
       }
-      stream.sent = chunk.end();
+      stream.sentOffset = chunk.end();
     }
   }
 
@@ -173,67 +178,71 @@ final class Outbox {
   }
 
   /** Returns all unacknowledged output, sorted by stream and offset. */
-  List<Output> kept() {
+  List<Output> unackedOutput() {
     List<Output> messages = new ArrayList<>();
     for (int number = 1; number <= streams.length; number++) {
-      for (Chunk chunk : streams[number - 1].kept) {
+      for (Chunk chunk : streams[number - 1].chunks) {
         messages.add(message(number, chunk));
       }
     }
     return messages;
   }
 
-  OutputEnds taken() {
-    return new OutputEnds(streams[0].taken, streams[1].taken);
+  OutputEnds ackedOffsets() {
+    return new OutputEnds(streams[0].ackedOffset, streams[1].ackedOffset);
   }
 
-  /** Returns the first offset of each stream in a result of {@link #kept}. */
-  static OutputEnds start(List<Output> kept) {
-    long[] first = {0, 0};
-    for (int at = kept.size() - 1; at >= 0; at--) {
-      first[kept.get(at).stream() - 1] = kept.get(at).offset();
+  /** Returns the first offset of each stream in a result of {@link #unackedOutput}. */
+  static OutputEnds startOffsets(List<Output> chunks) {
+    long[] offsets = {0, 0};
+    for (int i = chunks.size() - 1; i >= 0; i--) {
+      offsets[chunks.get(i).stream() - 1] = chunks.get(i).offset();
     }
-    return new OutputEnds(first[0], first[1]);
+    return new OutputEnds(offsets[0], offsets[1]);
   }
 
   /**
    * Returns the time of the next resend on the caller's clock, or {@link Long#MAX_VALUE} if nothing
    * is in flight.
    */
-  long dueMillis() {
+  long resendAtMillis() {
     long due = Long.MAX_VALUE;
     for (Stream stream : streams) {
-      if (stream.sent > stream.taken) {
-        due = Math.min(due, stream.movedAtMillis + resendMillis);
+      if (stream.sentOffset > stream.ackedOffset) {
+        due = Math.min(due, stream.lastActivityMillis + resendMillis);
       }
     }
     return due;
   }
 
-  boolean isUnanswered() {
-    return streams[0].probing || streams[1].probing;
+  boolean isAckOverdue() {
+    return streams[0].isRetrying || streams[1].isRetrying;
   }
 
-  int bytes() {
-    return (int) (streams[0].end - streams[0].taken + streams[1].end - streams[1].taken);
+  int unackedBytes() {
+    return (int)
+        (streams[0].endOffset
+            - streams[0].ackedOffset
+            + streams[1].endOffset
+            - streams[1].ackedOffset);
   }
 
   /** Returns true if the home has acknowledged all output. */
-  boolean empty() {
-    return takenUpTo(ends());
+  boolean isEmpty() {
+    return isAckedUpTo(endOffsets());
   }
 
-  boolean takenUpTo(OutputEnds ends) {
-    return streams[0].taken >= ends.stdout() && streams[1].taken >= ends.stderr();
+  boolean isAckedUpTo(OutputEnds offsets) {
+    return streams[0].ackedOffset >= offsets.stdout() && streams[1].ackedOffset >= offsets.stderr();
   }
 
   /** Returns true if both streams have been written up to the given offsets. */
-  boolean reached(OutputEnds ends) {
-    return streams[0].end >= ends.stdout() && streams[1].end >= ends.stderr();
+  boolean isWrittenUpTo(OutputEnds offsets) {
+    return streams[0].endOffset >= offsets.stdout() && streams[1].endOffset >= offsets.stderr();
   }
 
   /** Returns the number of bytes written to each stream since the start of the task. */
-  OutputEnds ends() {
-    return new OutputEnds(streams[0].end, streams[1].end);
+  OutputEnds endOffsets() {
+    return new OutputEnds(streams[0].endOffset, streams[1].endOffset);
   }
 }

@@ -19,41 +19,42 @@ import org.slf4j.LoggerFactory;
 final class OutgoingMessages {
   private static final Logger LOG = LoggerFactory.getLogger(OutgoingMessages.class);
 
-  private final ProcessHost.Parts parts;
-  private final BiPredicate<ProcessId, Integer> speaks;
+  private final ProcessHost.Dependencies dependencies;
+  private final BiPredicate<ProcessId, Integer> hasPendingOutput;
 
   /**
    * Creates an instance for one host.
    *
-   * @param speaks tests whether an attempt still has output to deliver to its home
+   * @param hasPendingOutput tests whether an attempt still has output to deliver to its home
    */
-  OutgoingMessages(ProcessHost.Parts parts, BiPredicate<ProcessId, Integer> speaks) {
-    this.parts = parts;
-    this.speaks = speaks;
+  OutgoingMessages(
+      ProcessHost.Dependencies dependencies, BiPredicate<ProcessId, Integer> hasPendingOutput) {
+    this.dependencies = dependencies;
+    this.hasPendingOutput = hasPendingOutput;
   }
 
-  WireMessage asSent(WireMessage message) {
-    if (message instanceof TakeImage take && take.image() != null) {
-      return withInline(take);
+  WireMessage prepare(WireMessage message) {
+    if (message instanceof TakeImage request && request.image() != null) {
+      return withInlineImage(request);
     }
     if (message instanceof Report report) {
-      return withoutGaps(report).from(parts.machine());
+      return withoutOutputGaps(report).from(dependencies.machineId());
     }
-    return message instanceof Offer offer && offer.base() != null ? withWholeBase(offer) : message;
+    return message instanceof Offer offer && offer.base() != null ? withFullBase(offer) : message;
   }
 
   /** An incremental image cannot serve as a base, so this offers its own base image instead. */
-  private Offer withWholeBase(Offer offer) {
-    Blob older = parts.blobs().older(offer.base().sha256());
-    return older == null
+  private Offer withFullBase(Offer offer) {
+    Blob fullImage = dependencies.blobs().baseImage(offer.base().sha256());
+    return fullImage == null
         ? offer
         : new Offer(
             offer.id(),
             offer.incarnation(),
             offer.move(),
             offer.spec(),
-            offer.imageBytes() + older.bytes(),
-            older,
+            offer.imageBytes() + fullImage.bytes(),
+            fullImage,
             offer.byBalancer());
   }
 
@@ -62,38 +63,39 @@ final class OutgoingMessages {
    * next attempt appends to that output and would otherwise leave a gap. The guest does not
    * actually run meanwhile.
    */
-  private Report withoutGaps(Report report) {
-    if (report.guests().stream().noneMatch(this::leavesAGap)) {
+  private Report withoutOutputGaps(Report report) {
+    if (report.guests().stream().noneMatch(this::wouldLeaveOutputGap)) {
       return report;
     }
-    Report.GuestState.Running running = new Report.GuestState.Running(parts.clock().millis(), null);
+    Report.GuestState.Running running =
+        new Report.GuestState.Running(dependencies.clock().millis(), null);
     return report.with(
         report.guests().stream()
-            .map(guest -> leavesAGap(guest) ? guest.in(running) : guest)
+            .map(guest -> wouldLeaveOutputGap(guest) ? guest.in(running) : guest)
             .toList());
   }
 
-  private boolean leavesAGap(Report.Guest guest) {
+  private boolean wouldLeaveOutputGap(Report.Guest guest) {
     return guest.state() instanceof Report.GuestState.Left left
         && left.image() != null
-        && speaks.test(guest.id(), guest.incarnation());
+        && hasPendingOutput.test(guest.id(), guest.incarnation());
   }
 
   /** Embeds a small image in the message. */
-  private WireMessage withInline(TakeImage take) {
-    if (take.inline() != null) {
-      return take;
+  private WireMessage withInlineImage(TakeImage request) {
+    if (request.inline() != null) {
+      return request;
     }
-    Blob blob = take.image().blob();
-    if (blob.bytes() > parts.settings().imageInlineBytes()) {
-      return take;
+    Blob blob = request.image().blob();
+    if (blob.bytes() > dependencies.settings().imageInlineBytes()) {
+      return request;
     }
-    try (InputStream bytes = parts.blobs().open(blob.sha256())) {
+    try (InputStream in = dependencies.blobs().open(blob.sha256())) {
       return new TakeImage(
-          take.id(), take.incarnation(), take.move(), take.image(), bytes.readAllBytes());
+          request.id(), request.incarnation(), request.move(), request.image(), in.readAllBytes());
     } catch (IOException | RuntimeException e) {
       LOG.warn("event=image-unreadable reason=\"{}\"", ErrorMessages.of(e));
-      return take;
+      return request;
     }
   }
 }

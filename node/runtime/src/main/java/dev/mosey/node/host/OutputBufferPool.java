@@ -5,12 +5,12 @@ package dev.mosey.node.host;
  * are unreachable. Thread-safe.
  */
 final class OutputBufferPool {
-  private static final int SHARE_OF_HEAP = 16;
+  private static final int HEAP_DIVISOR = 16;
 
-  private long left;
+  private long availableBytes;
 
   OutputBufferPool(long bytes) {
-    left = bytes;
+    availableBytes = bytes;
   }
 
   /**
@@ -18,22 +18,22 @@ final class OutputBufferPool {
    * its size.
    */
   static OutputBufferPool ofHeap() {
-    return new OutputBufferPool(Runtime.getRuntime().maxMemory() / SHARE_OF_HEAP);
+    return new OutputBufferPool(Runtime.getRuntime().maxMemory() / HEAP_DIVISOR);
   }
 
   /** Reserves up to the requested number of bytes, and returns the number reserved. */
-  synchronized int take(int wanted) {
-    int given = Math.clamp(left, 0, wanted);
-    left -= given;
-    return given;
+  synchronized int reserve(int requestedBytes) {
+    int reservedBytes = Math.clamp(availableBytes, 0, requestedBytes);
+    availableBytes -= reservedBytes;
+    return reservedBytes;
   }
 
   /** Accounts for bytes reserved under the previous daemon, even if they exceed the budget. */
-  synchronized void taken(int bytes) {
-    left -= bytes;
+  synchronized void forceReserve(int bytes) {
+    availableBytes -= bytes;
   }
 
-  synchronized void giveBack(int bytes) {
-    left += bytes;
+  synchronized void release(int bytes) {
+    availableBytes += bytes;
   }
 }

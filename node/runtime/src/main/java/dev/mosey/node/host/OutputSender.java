@@ -12,39 +12,39 @@ import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
  * buffer space while the home is unreachable. Called only by its {@link GuestProcess}.
  */
 final class OutputSender {
-  private final GuestProcess.Shared shared;
+  private final GuestProcess.Dependencies dependencies;
   private final NodeName home;
   private final Outbox outbox;
   private final TimerScheduler<ProcessCommand> timers;
-  private final ProcessCommand due;
+  private final ProcessCommand resendMessage;
   private final int windowBytes;
-  private final int awayBytes;
-  private boolean scheduled;
+  private final int bufferBytesMax;
+  private boolean isResendScheduled;
 
   /** Credit beyond the window that was borrowed from the buffer pool and not yet returned. */
-  private int lent;
+  private int borrowedBytes;
 
   /**
    * Creates a sender.
    *
-   * @param due the timer message on which the actor must call {@link #sendAgain}
+   * @param resendMessage the timer message on which the actor must call {@link #resend}
    */
   OutputSender(
-      GuestProcess.Shared shared,
+      GuestProcess.Dependencies dependencies,
       NodeName home,
       JobSpec spec,
       Outbox outbox,
       TimerScheduler<ProcessCommand> timers,
-      ProcessCommand due) {
-    this.shared = shared;
+      ProcessCommand resendMessage) {
+    this.dependencies = dependencies;
     this.home = home;
     this.outbox = outbox;
     this.timers = timers;
-    this.due = due;
-    this.windowBytes = shared.settings().outputWindowBytes();
+    this.resendMessage = resendMessage;
+    this.windowBytes = dependencies.settings().outputWindowBytes();
     // An attached task gets no extra credit, because its client has a window of its own.
-    boolean attached = spec != null && spec.attached() != null;
-    this.awayBytes = attached ? windowBytes : shared.settings().outputAwayBytes();
+    boolean isAttached = spec != null && spec.attached() != null;
+    this.bufferBytesMax = isAttached ? windowBytes : dependencies.settings().outputSpoolBytes();
   }
 
   /**
@@ -52,62 +52,66 @@ final class OutputSender {
    * granted.
    */
   void adopt() {
-    lent = Math.max(0, outbox.bytes() - windowBytes);
-    shared.room().taken(lent);
+    borrowedBytes = Math.max(0, outbox.unackedBytes() - windowBytes);
+    dependencies.bufferPool().forceReserve(borrowedBytes);
     send();
   }
 
   /** Sends the chunks that fit into the window, and schedules the resend timer. */
   void send() {
-    for (Output message : outbox.toSend(millis())) {
-      shared.post().send(home, message);
+    for (Output message : outbox.pollMessages(monotonicMillis())) {
+      dependencies.transport().send(home, message);
     }
-    long at = outbox.dueMillis();
-    if (scheduled || at == Long.MAX_VALUE) {
+    long resendAtMillis = outbox.resendAtMillis();
+    if (isResendScheduled || resendAtMillis == Long.MAX_VALUE) {
       return;
     }
-    scheduled = true;
-    timers.startSingleTimer(due, Duration.ofMillis(Math.max(at - millis(), 1)));
+    isResendScheduled = true;
+    timers.startSingleTimer(
+        resendMessage, Duration.ofMillis(Math.max(resendAtMillis - monotonicMillis(), 1)));
   }
 
   /** Like {@link #send}, for use after the timer has fired or been cancelled. */
-  void sendAgain() {
-    scheduled = false;
+  void resend() {
+    isResendScheduled = false;
     send();
   }
 
   /** Returns extra credit in bytes if the home is not responding and the task has none left. */
-  int more() {
-    if (!outbox.isUnanswered() || outbox.bytes() < windowBytes + lent) {
+  int borrowCredit() {
+    if (!outbox.isAckOverdue() || outbox.unackedBytes() < windowBytes + borrowedBytes) {
       return 0;
     }
-    int more = shared.room().take(Math.min(windowBytes, awayBytes - windowBytes - lent));
-    lent += more;
-    return more;
+    int credit =
+        dependencies
+            .bufferPool()
+            .reserve(Math.min(windowBytes, bufferBytesMax - windowBytes - borrowedBytes));
+    borrowedBytes += credit;
+    return credit;
   }
 
   /** Processes an acknowledgement, and returns the credit to grant to the task. */
-  int taken(OutputTaken taken) {
-    boolean refused = taken.refused() != null;
-    int freed = outbox.taken(taken.stream(), taken.upTo(), refused, millis());
-    int more = freed - payBack(freed);
+  int onAck(OutputTaken ack) {
+    boolean isRefused = ack.refused() != null;
+    int freedBytes = outbox.acknowledge(ack.stream(), ack.upTo(), isRefused, monotonicMillis());
+    int credit = freedBytes - returnToPool(freedBytes);
     send();
-    return more;
+    return credit;
   }
 
   /** Returns the borrowed buffer space when the remaining output is discarded. */
-  void forget() {
-    payBack(lent);
+  void discard() {
+    returnToPool(borrowedBytes);
   }
 
-  private int payBack(int bytes) {
-    int back = Math.min(bytes, lent);
-    lent -= back;
-    shared.room().giveBack(back);
-    return back;
+  private int returnToPool(int bytes) {
+    int returnedBytes = Math.min(bytes, borrowedBytes);
+    borrowedBytes -= returnedBytes;
+    dependencies.bufferPool().release(returnedBytes);
+    return returnedBytes;
   }
 
-  private static long millis() {
+  private static long monotonicMillis() {
     return System.nanoTime() / 1_000_000;
   }
 }

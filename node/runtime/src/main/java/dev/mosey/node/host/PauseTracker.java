@@ -1,7 +1,7 @@
 package dev.mosey.node.host;
 
-import dev.mosey.node.host.WorkloadEvent.Packed;
-import dev.mosey.policy.host.HostEffect.StartBody;
+import dev.mosey.node.host.WorkloadEvent.StoredImage;
+import dev.mosey.policy.host.HostEffect.StartWorkload;
 import dev.mosey.policy.host.HostInput;
 import dev.mosey.protocol.job.Image;
 import dev.mosey.protocol.wire.Report.OutputEnds;
@@ -15,141 +15,151 @@ import org.slf4j.LoggerFactory;
 final class PauseTracker {
   private static final Logger LOG = LoggerFactory.getLogger(PauseTracker.class);
 
-  private final GuestProcess.Shared shared;
-  private final StartBody start;
-  private final OutputEnds from;
+  private final GuestProcess.Dependencies dependencies;
+  private final StartWorkload start;
+  private final OutputEnds startOffsets;
   private final Outbox outbox;
-  private int requests;
+  private int pauseCount;
 
   /** The ID of the current pause request, or 0 if there is none. */
-  private int wish;
+  private int currentPauseId;
 
   /** The checkpoint of the current pause, or null if there is none. */
-  private Packed packed;
+  private StoredImage checkpoint;
 
   /** The image of the current pause, set when it is first reported. */
   private Image image;
 
   /** How long the workload had already been paused when it reported the pause. */
-  private long stoodMillis;
+  private long pausedMillis;
 
-  private boolean outputFirst;
-  private boolean standing;
-  private boolean told;
+  private boolean needsOutputAck;
+  private boolean isPaused;
+  private boolean isReported;
 
   /** The timestamp of the latest image. */
-  private long packedAtMillis;
+  private long lastImageAtMillis;
 
   /**
    * Creates a tracker with no pause in progress.
    *
-   * @param from the output offsets at which this attempt started
+   * @param startOffsets the output offsets at which this attempt started
    * @param outbox holds this attempt's output
    */
-  PauseTracker(GuestProcess.Shared shared, StartBody start, OutputEnds from, Outbox outbox) {
-    this.shared = shared;
+  PauseTracker(
+      GuestProcess.Dependencies dependencies,
+      StartWorkload start,
+      OutputEnds startOffsets,
+      Outbox outbox) {
+    this.dependencies = dependencies;
     this.start = start;
-    this.from = from;
+    this.startOffsets = startOffsets;
     this.outbox = outbox;
   }
 
   /**
    * Starts a new pause request.
    *
-   * @param forMove true if another host resumes the task immediately, so the home must first have
-   *     all output
+   * @param forMigration true if another host resumes the task immediately, so the home must first
+   *     have all output
    * @return the request's ID
    */
-  int begin(boolean forMove) {
-    wish = ++requests;
-    outputFirst = forMove;
-    standing = false;
-    told = false;
-    packed = null;
+  int begin(boolean forMigration) {
+    currentPauseId = ++pauseCount;
+    needsOutputAck = forMigration;
+    isPaused = false;
+    isReported = false;
+    checkpoint = null;
     image = null;
-    return wish;
+    return currentPauseId;
   }
 
   /**
    * Restores the state handed over by the previous daemon.
    *
-   * @param last the latest image, or null
-   * @param stands true if the workload is frozen in place
+   * @param lastImage the latest image, or null
+   * @param isFrozen true if the workload is frozen in place
    */
-  void adopt(Image last, boolean stands) {
-    if (last != null) {
-      packedAtMillis = last.takenAtMillis();
+  void adopt(Image lastImage, boolean isFrozen) {
+    if (lastImage != null) {
+      lastImageAtMillis = lastImage.takenAtMillis();
     }
-    if (!stands) {
+    if (!isFrozen) {
       return;
     }
-    wish = ++requests;
-    standing = true;
-    told = true;
+    currentPauseId = ++pauseCount;
+    isPaused = true;
+    isReported = true;
   }
 
   /** Returns true if the workload is pausing or paused. */
-  boolean isWished() {
-    return wish != 0;
+  boolean isActive() {
+    return currentPauseId != 0;
   }
 
   /** Cancels the pause if the workload has not reached a safe point within its grace period. */
-  void over(int request, Workload body) {
-    if (request == wish && !standing) {
-      body.unpause();
-      String why =
+  void onPauseTimeout(int pauseId, Workload workload) {
+    if (pauseId == currentPauseId && !isPaused) {
+      workload.cancelPause();
+      String reason =
           "the task did not reach a safe point or finish its checkpoint within its --grace period";
-      reportFailure(why);
-      giveUp(why);
+      reportFailure(reason);
+      abort(reason);
     }
   }
 
-  void failed(WorkloadEvent.NotPaused failed) {
-    reportFailure(failed.why());
-    if (failed.request() == wish) {
-      giveUp(failed.why());
+  void onPauseFailed(WorkloadEvent.PauseFailed event) {
+    reportFailure(event.reason());
+    if (event.pauseId() == currentPauseId) {
+      abort(event.reason());
     }
   }
 
-  void reportFailure(String why) {
+  void reportFailure(String reason) {
     if (start.spec().move().saves()) {
-      LOG.warn("event=checkpoint-failed id={} reason=\"{}\"", start.id(), why);
-      shared.tell().accept(new HostInput.CheckpointFailed(start.id(), start.incarnation(), why));
+      LOG.warn("event=checkpoint-failed id={} reason=\"{}\"", start.id(), reason);
+      dependencies
+          .hostInputs()
+          .accept(new HostInput.CheckpointFailed(start.id(), start.incarnation(), reason));
     }
   }
 
   /** Abandons the current request and reports the reason to the host. */
-  void giveUp(String why) {
-    wish = 0;
-    shared.tell().accept(new HostInput.BodyPauseFailed(start.id(), start.incarnation(), why));
+  void abort(String reason) {
+    currentPauseId = 0;
+    dependencies
+        .hostInputs()
+        .accept(new HostInput.WorkloadPauseFailed(start.id(), start.incarnation(), reason));
   }
 
   /**
    * Announces a migration image early, so that the target can fetch it before it is durable here.
    */
-  void packing(WorkloadEvent.Packing packing) {
-    if (packing.request() != wish || !outputFirst) {
+  void onImageReadable(WorkloadEvent.ImageReadable event) {
+    if (event.pauseId() != currentPauseId || !needsOutputAck) {
       return;
     }
-    image = image(packing.packed());
-    shared.tell().accept(new HostInput.BodyPacked(start.id(), start.incarnation(), image));
+    image = toImage(event.image());
+    dependencies
+        .hostInputs()
+        .accept(new HostInput.WorkloadDumped(start.id(), start.incarnation(), image));
   }
 
   /** Records that the workload has paused. Returns false if the request is no longer current. */
-  boolean stands(WorkloadEvent.Paused paused) {
-    if (paused.request() != wish) {
+  boolean acceptPause(WorkloadEvent.Paused event) {
+    if (event.pauseId() != currentPauseId) {
       return false;
     }
-    standing = true;
-    packed = paused.packed();
-    stoodMillis = paused.stoodMillis();
+    isPaused = true;
+    checkpoint = event.image();
+    pausedMillis = event.pausedMillis();
     return true;
   }
 
   /** Stops waiting for the home to acknowledge the output. */
-  void outputWaitOver(int request, Workload body) {
-    if (request == wish) {
-      tell(true, body);
+  void onOutputWaitTimeout(int pauseId, Workload workload) {
+    if (pauseId == currentPauseId) {
+      reportIfReady(true, workload);
     }
   }
 
@@ -159,71 +169,76 @@ final class PauseTracker {
    * the next attempt starts. A guest that leaves for another reason, such as an expiring lease,
    * does not wait: {@link OutgoingMessages} delays the report of its departure instead.
    */
-  void tell(boolean waitedLongEnough, Workload body) {
-    if (!standing || told || wish == 0) {
+  void reportIfReady(boolean hasTimedOut, Workload workload) {
+    if (!isPaused || isReported || currentPauseId == 0) {
       return;
     }
-    OutputEnds ends = packed == null ? outbox.ends() : ends(packed);
-    boolean beginsAgain = packed == null;
-    if (!outbox.reached(ends)) {
+    OutputEnds offsets = checkpoint == null ? outbox.endOffsets() : outputOffsets(checkpoint);
+    boolean willRestart = checkpoint == null;
+    if (!outbox.isWrittenUpTo(offsets)) {
       return;
     }
-    if (outputFirst && !beginsAgain && !outbox.takenUpTo(ends)) {
-      if (waitedLongEnough) {
-        body.resume(packed);
-        standing = false;
-        giveUp("the home node is not accepting the job's output right now");
+    if (needsOutputAck && !willRestart && !outbox.isAckedUpTo(offsets)) {
+      if (hasTimedOut) {
+        workload.resume(checkpoint);
+        isPaused = false;
+        abort("the home node is not accepting the job's output right now");
       }
       return;
     }
-    told = true;
-    if (image == null && !beginsAgain) {
-      image = image(packed);
+    isReported = true;
+    if (image == null && !willRestart) {
+      image = toImage(checkpoint);
     }
-    long since = shared.clock().millis() - stoodMillis;
-    shared
-        .tell()
-        .accept(new HostInput.BodyPaused(start.id(), start.incarnation(), image, ends, since));
+    long pausedAtMillis = dependencies.clock().millis() - pausedMillis;
+    dependencies
+        .hostInputs()
+        .accept(
+            new HostInput.WorkloadPaused(
+                start.id(), start.incarnation(), image, offsets, pausedAtMillis));
   }
 
   /** Resumes a paused workload, or cancels a pending pause. */
-  void end(Workload body) {
-    wish = 0;
-    if (standing) {
-      body.resume(packed);
+  void resume(Workload workload) {
+    currentPauseId = 0;
+    if (isPaused) {
+      workload.resume(checkpoint);
     } else {
-      body.unpause();
+      workload.cancelPause();
     }
-    standing = false;
-    packed = null;
+    isPaused = false;
+    checkpoint = null;
   }
 
   /** Reports a checkpoint of a workload that keeps running. */
-  void saved(WorkloadEvent.Checkpointed checkpoint) {
-    Image saved = image(checkpoint.packed());
-    shared.tell().accept(new HostInput.BodyCheckpointed(start.id(), start.incarnation(), saved));
+  void onCheckpointed(WorkloadEvent.Checkpointed event) {
+    Image savedImage = toImage(event.image());
+    dependencies
+        .hostInputs()
+        .accept(new HostInput.WorkloadCheckpointed(start.id(), start.incarnation(), savedImage));
   }
 
   /**
    * Converts a checkpoint to a protocol image. Timestamps increase strictly even if the wall clock
    * is set back, because the home orders images by them.
    */
-  Image image(Packed of) {
-    OutputEnds ends = ends(of);
-    packedAtMillis = Math.max(shared.clock().millis(), packedAtMillis + 1);
+  Image toImage(StoredImage storedImage) {
+    OutputEnds offsets = outputOffsets(storedImage);
+    lastImageAtMillis = Math.max(dependencies.clock().millis(), lastImageAtMillis + 1);
     return new Image(
-        of.blob(),
-        of.format(),
-        shared.post().self().node(),
-        ends.stdout(),
-        ends.stderr(),
-        packedAtMillis);
+        storedImage.blob(),
+        storedImage.format(),
+        dependencies.transport().self().node(),
+        offsets.stdout(),
+        offsets.stderr(),
+        lastImageAtMillis);
   }
 
-  private OutputEnds ends(Packed of) {
-    if (of.stdout() < 0) {
-      return outbox.ends();
+  private OutputEnds outputOffsets(StoredImage storedImage) {
+    if (storedImage.stdout() < 0) {
+      return outbox.endOffsets();
     }
-    return new OutputEnds(from.stdout() + of.stdout(), from.stderr() + of.stderr());
+    return new OutputEnds(
+        startOffsets.stdout() + storedImage.stdout(), startOffsets.stderr() + storedImage.stderr());
   }
 }

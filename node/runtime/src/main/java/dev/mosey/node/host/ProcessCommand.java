@@ -12,38 +12,38 @@ import java.util.function.Function;
 /** The messages that a {@link GuestProcess} accepts. */
 sealed interface ProcessCommand {
   /** A message that the actor sends to itself. */
-  non-sealed interface Own extends ProcessCommand {}
+  non-sealed interface Internal extends ProcessCommand {}
 
   /**
    * Supplies the workload's factory once all blobs are local, or the failure that prevents a start.
    */
-  record Ready(Function<Consumer<WorkloadEvent>, Workload> body, WorkloadEvent.Refused failed)
+  record Ready(Function<Consumer<WorkloadEvent>, Workload> factory, WorkloadEvent.Refused failure)
       implements ProcessCommand {}
 
   /**
    * Brings the workload to a safe point.
    *
-   * @param forMove true if another host resumes the task immediately, so the home must first have
-   *     all output
+   * @param forMigration true if another host resumes the task immediately, so the home must first
+   *     have all output
    */
-  record Pause(boolean forMove, NodeName target) implements ProcessCommand {
+  record Pause(boolean forMigration, NodeName target) implements ProcessCommand {
     /** Creates a pause without a known target. */
-    Pause(boolean forMove) {
-      this(forMove, null);
+    Pause(boolean forMigration) {
+      this(forMigration, null);
     }
   }
 
   /** Suspends the workload for the machine's owner, or lifts the suspension. */
-  record Rest(boolean rests) implements ProcessCommand {}
+  record SetSuspended(boolean suspended) implements ProcessCommand {}
 
   /** Resumes the workload after a pause. */
   record Resume() implements ProcessCommand {}
 
   /** Sends SIGTERM, and SIGKILL after the grace period. */
-  record Stop(long graceMillis, Reason why) implements ProcessCommand {}
+  record Stop(long graceMillis, Reason reason) implements ProcessCommand {}
 
   /** Kills the workload immediately. Its output is still delivered if the home accepts it. */
-  record Kill(Reason why) implements ProcessCommand {}
+  record Kill(Reason reason) implements ProcessCommand {}
 
   /** Sets the lease deadline on the boot clock; {@link Long#MAX_VALUE} means no lease. */
   record SetLease(long deadlineBootMillis) implements ProcessCommand {}
@@ -55,14 +55,15 @@ sealed interface ProcessCommand {
   record Checkpoint() implements ProcessCommand {}
 
   /** The home has acknowledged output. */
-  record Taken(OutputTaken taken) implements ProcessCommand {}
+  record OutputAcked(OutputTaken ack) implements ProcessCommand {}
 
   /** Discards the remaining output, because the home has recorded the exit. */
   record Forget() implements ProcessCommand {}
 
   /** Requests the state for the next daemon. The actor ignores all later messages. */
-  record HandOver(Guest guest, Consumer<HostHandoverState.Carried> to) implements ProcessCommand {}
+  record HandOver(Guest guest, Consumer<HostHandoverState.GuestState> callback)
+      implements ProcessCommand {}
 
   /** Requests the unacknowledged output, so that it can be spooled to disk. */
-  record Keep(Consumer<List<Output>> to) implements ProcessCommand {}
+  record SpoolOutput(Consumer<List<Output>> callback) implements ProcessCommand {}
 }

@@ -14,8 +14,8 @@ import dev.mosey.policy.balance.BalanceDecision.Stay;
 import dev.mosey.policy.balance.MachineCompatibility;
 import dev.mosey.policy.balance.StayReason;
 import dev.mosey.policy.host.Capacity;
-import dev.mosey.policy.host.GuestsSettings;
 import dev.mosey.policy.host.HostInput.Mode;
+import dev.mosey.policy.host.HostPolicySettings;
 import dev.mosey.policy.lease.SafetyRules;
 import dev.mosey.protocol.id.BooksId;
 import dev.mosey.protocol.id.HostId;
@@ -44,9 +44,9 @@ import org.apache.pekko.actor.typed.Behavior;
 /** The factory and message protocol of the actor that runs the tasks placed on this node. */
 public final class ProcessHost {
   /** The name of the default parent of the nodes' data directories. */
-  private static final String STATE = "mosey";
+  private static final String STATE_DIRECTORY = "mosey";
 
-  private static final String GUESTS = ".guests";
+  private static final String GUESTS_SUFFIX = ".guests";
 
   private ProcessHost() {}
 
@@ -55,67 +55,69 @@ public final class ProcessHost {
    * cluster users cannot enter the data directory or its default parent, so a sibling directory is
    * used.
    */
-  public static Path directory(Path data, Users users) {
-    if (users == Users.ONE) {
-      return data.resolve("guests.d");
+  public static Path directory(Path dataDirectory, Users users) {
+    if (users == Users.SINGLE_USER) {
+      return dataDirectory.resolve("guests.d");
     }
-    Path folder = data.toAbsolutePath().getParent();
-    return folder.endsWith(STATE)
-        ? folder.resolveSibling(STATE + GUESTS).resolve(data.getFileName())
-        : folder.resolve(data.getFileName() + GUESTS);
+    Path parent = dataDirectory.toAbsolutePath().getParent();
+    return parent.endsWith(STATE_DIRECTORY)
+        ? parent
+            .resolveSibling(STATE_DIRECTORY + GUESTS_SUFFIX)
+            .resolve(dataDirectory.getFileName())
+        : parent.resolve(dataDirectory.getFileName() + GUESTS_SUFFIX);
   }
 
   /** Creates a node's process host. Leftover processes of earlier sessions must already be gone. */
-  public static Behavior<Command> create(Parts parts) {
-    return HostActor.create(parts);
+  public static Behavior<Command> create(Dependencies dependencies) {
+    return HostActor.create(dependencies);
   }
 
   /**
    * The dependencies of a process host.
    *
-   * @param post sends messages to homes and hosts
-   * @param machine distinguishes this machine from others that have used the node's name; may be
+   * @param transport sends messages to homes and hosts
+   * @param machineId distinguishes this machine from others that have used the node's name; may be
    *     null
    * @param keeper runs the workloads; the caller closes it
    * @param blobs this node's blob store
-   * @param source fetches blobs from other nodes
+   * @param blobSource fetches blobs from other nodes
    * @param attachments connects attached programs to their clients
-   * @param memory stores the state that survives a daemon restart
+   * @param stateStore stores the state that survives a daemon restart
    * @param bootClock the clock for leases
    * @param clock the wall clock
    * @param directory the parent of the guests' directories, cleared at startup; see {@link
    *     #directory}
    * @param capacity the node's slots and resources
    * @param settings the host's limits
-   * @param guests the timing of leases, reports and migrations
+   * @param guestSettings the timing of leases, reports and migrations
    * @param rules the rules that keep a task from running twice at once: {@link SafetyRules#SAFE}
-   * @param passing called with each effect before it is executed
-   * @param carried the state handed over by the previous daemon, or null
-   * @param others supplies the compatibility of the other nodes, with null for a node that reports
-   *     none
+   * @param effectObserver called with each effect before it is executed
+   * @param handoverState the state handed over by the previous daemon, or null
+   * @param peerCompatibility supplies the compatibility of the other nodes, with null for a node
+   *     that reports none
    * @param users the users that tasks run as
    * @param jobFiles gives tasks the files of their submitters
    * @param mounts the mounts of running tasks; null for a host without any
    * @param rollback asks a task's home to roll its files back; null for a host without mounts
    */
-  public record Parts(
-      Transport post,
-      String machine,
+  public record Dependencies(
+      Transport transport,
+      String machineId,
       Keeper keeper,
       BlobStore blobs,
-      BlobSource source,
+      BlobSource blobSource,
       Attachments attachments,
-      HostStateStore memory,
+      HostStateStore stateStore,
       BootClock bootClock,
       InstantSource clock,
       Path directory,
       Capacity capacity,
       HostSettings settings,
-      GuestsSettings guests,
+      HostPolicySettings guestSettings,
       SafetyRules rules,
-      Consumer<Object> passing,
-      HostHandoverState carried,
-      Supplier<List<MachineCompatibility>> others,
+      Consumer<Object> effectObserver,
+      HostHandoverState handoverState,
+      Supplier<List<MachineCompatibility>> peerCompatibility,
       Users users,
       JobFiles jobFiles,
       HostMounts mounts,
@@ -137,11 +139,11 @@ public final class ProcessHost {
           Watch,
           BlobsInUse,
           Freeze,
-          KeepRoom,
-          Forget,
-          Succeed,
+          ReserveCapacity,
+          ForgetHome,
+          SupersedeBooks,
           ModeChanged,
-          OwnerNeeds,
+          OwnerActivityChanged,
           MemberChanged,
           ShutDown,
           HandOver,
@@ -177,34 +179,34 @@ public final class ProcessHost {
   public record BlobsInUse(ActorRef<Set<String>> replyTo) implements Command {}
 
   /** Checkpoints a task and returns it to the queue. Ignored if it cannot be checkpointed now. */
-  public record Freeze(ProcessId id, FrozenBy by) implements Command {}
+  public record Freeze(ProcessId id, FrozenBy frozenBy) implements Command {}
 
   /**
    * Reserves capacity, which the balancers of other nodes then cannot use.
    *
-   * @param wish the reservation, or null to clear it
+   * @param reservation the reservation, or null to clear it
    */
-  public record KeepRoom(RoomWish wish) implements Command {}
+  public record ReserveCapacity(RoomWish reservation) implements Command {}
 
   /**
    * Forgets a permanently removed home, so that new job records are accepted under its name.
    *
    * @param replyTo notified once the change is durable, or deferred because the disk is full
    */
-  public record Forget(NodeName home, ActorRef<Done> replyTo) implements Command {}
+  public record ForgetHome(NodeName home, ActorRef<Done> replyTo) implements Command {}
 
   /**
    * Announces a home's current job records, so that this host forgets any others of that home.
    *
    * @param replyTo receives true if there were others
    */
-  public record Succeed(BooksId books, ActorRef<Boolean> replyTo) implements Command {}
+  public record SupersedeBooks(BooksId books, ActorRef<Boolean> replyTo) implements Command {}
 
   /** Sets whether the host accepts new guests. */
   public record ModeChanged(Mode mode) implements Command {}
 
   /** Sets whether the machine's owner is active, during which other homes' tasks are suspended. */
-  public record OwnerNeeds(boolean all) implements Command {}
+  public record OwnerActivityChanged(boolean isActive) implements Command {}
 
   /**
    * Reports a change in a node's reachability, on which the host sends a report or aborts
@@ -222,51 +224,53 @@ public final class ProcessHost {
    * Hands the guests over to the daemon that replaces this one, and evicts those that cannot be
    * handed over. After a refusal, the only useful message is {@link ShutDown}.
    *
-   * @param ready how long to wait for operations in progress
-   * @param patience how long the keeper waits for the next daemon
+   * @param readyTimeout how long to wait for operations in progress
+   * @param takeoverTimeout how long the keeper waits for the next daemon
    */
-  public record HandOver(Duration ready, Duration patience, ActorRef<Handing> replyTo)
+  public record HandOver(
+      Duration readyTimeout, Duration takeoverTimeout, ActorRef<HandoverResult> replyTo)
       implements Command {}
 
   /**
    * The reply to {@link HandOver}.
    *
-   * @param over the state for the next daemon, or null on failure
-   * @param refused why the handover failed, or null
+   * @param state the state for the next daemon, or null on failure
+   * @param failure why the handover failed, or null
    */
-  public record Handing(HostHandoverState over, String refused) {}
+  public record HandoverResult(HostHandoverState state, String failure) {}
 
   /**
    * The result of a migration.
    *
    * @param id the task
    * @param target the intended destination
-   * @param failed a one-line reason for the failure, or null if the home has recorded the migration
-   * @param stays the balancer's reason not to migrate, or null
+   * @param failure a one-line reason for the failure, or null if the home has recorded the
+   *     migration
+   * @param stayReason the balancer's reason not to migrate, or null
    * @param pauseMillis how long the task was paused at the source until the home reassigned it
    * @param imageBytes the size of the transferred image
    */
   public record MoveOutcome(
       ProcessId id,
       HostId target,
-      String failed,
-      StayReason stays,
+      String failure,
+      StayReason stayReason,
       double pauseMillis,
       long imageBytes) {
     /** Creates the result of a migration that was attempted. */
     public MoveOutcome(
-        ProcessId id, HostId target, String failed, double pauseMillis, long imageBytes) {
-      this(id, target, failed, null, pauseMillis, imageBytes);
+        ProcessId id, HostId target, String failure, double pauseMillis, long imageBytes) {
+      this(id, target, failure, null, pauseMillis, imageBytes);
     }
 
     /** Returns the result of a migration that was rejected before any transfer. */
-    public static MoveOutcome refused(ProcessId id, String why) {
-      return new MoveOutcome(id, null, why, 0, 0);
+    public static MoveOutcome refused(ProcessId id, String reason) {
+      return new MoveOutcome(id, null, reason, 0, 0);
     }
 
     /** Returns the result of a migration that the balancer rejected. */
     public static MoveOutcome refused(ProcessId id, Stay stay) {
-      return new MoveOutcome(id, null, stay.sentence(), stay.reason(), 0, 0);
+      return new MoveOutcome(id, null, stay.message(), stay.reason(), 0, 0);
     }
   }
 
@@ -279,7 +283,7 @@ public final class ProcessHost {
     /** Frozen in place. */
     FROZEN,
     /** Suspended for the machine's owner, but still able to migrate. */
-    RESTING,
+    SUSPENDED,
     /** Running while the migration target considers the offer. */
     OFFERED,
     /** Paused in order to leave this node. */
@@ -302,7 +306,7 @@ public final class ProcessHost {
    * @param rssBytes the resident memory
    * @param imageBytes the size of the latest image, or an estimate
    * @param dirtyBytes the bytes changed since the previous image; the full size if unknown
-   * @param files how the guest uses its home's files
+   * @param fileUse how the guest uses its home's files
    */
   public record GuestView(
       ProcessId id,
@@ -314,7 +318,7 @@ public final class ProcessHost {
       long rssBytes,
       long imageBytes,
       long dirtyBytes,
-      FileUse files) {
+      FileUse fileUse) {
     /** Creates a view of a guest whose rate of change is unknown. */
     public GuestView(
         ProcessId id,
@@ -341,11 +345,12 @@ public final class ProcessHost {
     /**
      * Returns the directory for staged files. Must match {@link WorkDirectory}.
      *
-     * @param guests this node's {@link ProcessHost#directory}
+     * @param guestsRoot this node's {@link ProcessHost#directory}
      */
-    public Path workDirectory(Path guests) {
-      Path own = guests.resolve(id + "-" + incarnation);
-      return (spec.move() == MoveMode.LIVE ? own.resolve("travels") : own).resolve("work");
+    public Path workDirectory(Path guestsRoot) {
+      Path guestDirectory = guestsRoot.resolve(id + "-" + incarnation);
+      return (spec.move() == MoveMode.LIVE ? guestDirectory.resolve("travels") : guestDirectory)
+          .resolve("work");
     }
   }
 
@@ -355,7 +360,8 @@ public final class ProcessHost {
    * @param guests all guests
    * @param free the unreserved resources
    * @param freeSlots how many more tasks the host would run
-   * @param ahead how many further tasks it would prefetch, because its current tasks are very short
+   * @param prefetchSlots how many further tasks it would prefetch, because its current tasks are
+   *     very short
    * @param placedByHome the number of attempts accepted from each home in this session; see {@code
    *     Invitation}
    * @param diskFull true if the host accepts no tasks because its disk is full
@@ -364,7 +370,7 @@ public final class ProcessHost {
       List<GuestView> guests,
       Resources free,
       int freeSlots,
-      int ahead,
+      int prefetchSlots,
       Map<NodeName, Long> placedByHome,
       boolean diskFull) {
     /** Creates a snapshot of a host whose disk is not full. */
@@ -372,13 +378,13 @@ public final class ProcessHost {
         List<GuestView> guests,
         Resources free,
         int freeSlots,
-        int ahead,
+        int prefetchSlots,
         Map<NodeName, Long> placedByHome) {
-      this(guests, free, freeSlots, ahead, placedByHome, false);
+      this(guests, free, freeSlots, prefetchSlots, placedByHome, false);
     }
 
     /** Returns the number of occupied slots. */
-    public int running() {
+    public int usedSlots() {
       return (int) guests.stream().filter(guest -> guest.phase() != Phase.LEFT).count();
     }
   }

@@ -17,7 +17,7 @@ final class ProgressTracker {
   private static final Logger LOG = LoggerFactory.getLogger(ProgressTracker.class);
 
   /** Large enough for the long description of its inputs that ffmpeg prints at startup. */
-  private static final int KEPT = 16 * 1024;
+  private static final int TAIL_BYTES = 16 * 1024;
 
   private final ProgressPattern pattern;
 
@@ -25,116 +25,124 @@ final class ProgressTracker {
    * The private directory, or null. The total is saved there, because a restored program does not
    * print it again.
    */
-  private final Path memory;
+  private final Path stateDirectory;
 
-  private final WorkloadServices place;
+  private final WorkloadServices services;
   private final String user;
-  private boolean recalls;
-  private final byte[][] ends = {new byte[0], new byte[0]};
+  private boolean isLoadingTotal;
+  private final byte[][] tails = {new byte[0], new byte[0]};
 
   /**
    * Marks the streams written since the last scan. Rescanning an unchanged one could yield stale
    * progress.
    */
-  private final boolean[] isNew = new boolean[2];
+  private final boolean[] hasNewOutput = new boolean[2];
 
-  private String said;
+  private String reportedProgress;
 
   private ProgressTracker(
-      ProgressPattern pattern, Path memory, WorkloadServices place, String user) {
+      ProgressPattern pattern, Path stateDirectory, WorkloadServices services, String user) {
     this.pattern = pattern;
-    this.memory = memory;
-    this.place = place;
+    this.stateDirectory = stateDirectory;
+    this.services = services;
     this.user = user;
   }
 
   /** Returns null if the job has no progress pattern, or an invalid one. */
-  static ProgressTracker of(WorkloadRequest order, WorkloadServices place) {
-    String text = order.environment().get(ProgressPattern.VARIABLE);
+  static ProgressTracker of(WorkloadRequest request, WorkloadServices services) {
+    String text = request.environment().get(ProgressPattern.VARIABLE);
     if (text == null || text.isEmpty()) {
       return null;
     }
     try {
-      Path memory = order.spec().movesAsItIs() ? CriuCheckpointer.travels(order) : null;
-      return new ProgressTracker(ProgressPattern.of(text), memory, place, order.spec().user());
-    } catch (IllegalArgumentException malformed) {
+      Path stateDirectory =
+          request.spec().movesAsItIs() ? CriuCheckpointer.privateDirectory(request) : null;
+      return new ProgressTracker(
+          ProgressPattern.of(text), stateDirectory, services, request.spec().user());
+    } catch (IllegalArgumentException e) {
       return null;
     }
   }
 
   /** Loads the saved total in the background if the total is still unknown. */
-  private void recall() {
-    if (memory == null || recalls || !Double.isNaN(pattern.total())) {
+  private void loadTotalAsync() {
+    if (stateDirectory == null || isLoadingTotal || !Double.isNaN(pattern.total())) {
       return;
     }
-    recalls = true;
-    place.blocking().execute(() -> recalled(read()));
+    isLoadingTotal = true;
+    services.blockingExecutor().execute(() -> onTotalLoaded(readTotal()));
   }
 
-  private double read() {
+  private double readTotal() {
     try {
-      return Double.parseDouble(place.files().users().as(user, () -> Files.readString(file())));
-    } catch (IOException | NumberFormatException unknown) {
+      return Double.parseDouble(
+          services.files().users().callAs(user, () -> Files.readString(totalFile())));
+    } catch (IOException | NumberFormatException e) {
       return Double.NaN;
     }
   }
 
-  private synchronized void recalled(double total) {
-    recalls = false;
+  private synchronized void onTotalLoaded(double total) {
+    isLoadingTotal = false;
     if (Double.isNaN(pattern.total()) && !Double.isNaN(total)) {
       pattern.total(total);
-      isNew[0] = isNew[1] = true; // Rescan with the total.
+      hasNewOutput[0] = hasNewOutput[1] = true; // Rescan with the total.
     }
   }
 
-  private void keep(double total) {
+  private void saveTotal(double total) {
     try {
-      place.files().users().as(user, () -> Files.writeString(file(), Double.toString(total)));
-    } catch (IOException notKept) {
-      LOG.debug("event=progress-not-kept path={} why=\"{}\"", file(), ErrorMessages.of(notKept));
+      services
+          .files()
+          .users()
+          .callAs(user, () -> Files.writeString(totalFile(), Double.toString(total)));
+    } catch (IOException e) {
+      LOG.debug("event=progress-not-kept path={} why=\"{}\"", totalFile(), ErrorMessages.of(e));
     }
   }
 
-  private Path file() {
-    return memory.resolve("progress");
+  private Path totalFile() {
+    return stateDirectory.resolve("progress");
   }
 
   /** Appends output to the tail of stream 1 (stdout) or 2 (stderr). */
-  synchronized void wrote(int stream, byte[] bytes) {
-    byte[] before = ends[stream - 1];
-    int kept = Math.max(0, Math.min(before.length, KEPT - bytes.length));
-    byte[] end =
+  synchronized void onOutput(int stream, byte[] bytes) {
+    byte[] oldTail = tails[stream - 1];
+    int retainedBytes = Math.max(0, Math.min(oldTail.length, TAIL_BYTES - bytes.length));
+    byte[] tail =
         Arrays.copyOfRange(
-            before, before.length - kept, before.length + Math.min(bytes.length, KEPT));
-    int added = end.length - kept;
-    System.arraycopy(bytes, bytes.length - added, end, kept, added);
-    ends[stream - 1] = end;
-    isNew[stream - 1] = true;
+            oldTail,
+            oldTail.length - retainedBytes,
+            oldTail.length + Math.min(bytes.length, TAIL_BYTES));
+    int addedBytes = tail.length - retainedBytes;
+    System.arraycopy(bytes, bytes.length - addedBytes, tail, retainedBytes, addedBytes);
+    tails[stream - 1] = tail;
+    hasNewOutput[stream - 1] = true;
   }
 
   /** Returns the progress if it has changed since the last call, otherwise null. */
-  synchronized String news() {
-    String now = null;
+  synchronized String poll() {
+    String progress = null;
     try {
-      recall();
+      loadTotalAsync();
       double total = pattern.total();
-      for (int i = 0; i < ends.length; i++) {
-        if (isNew[i]) {
-          isNew[i] = false;
-          now = pattern.read(new String(ends[i], StandardCharsets.ISO_8859_1));
+      for (int i = 0; i < tails.length; i++) {
+        if (hasNewOutput[i]) {
+          hasNewOutput[i] = false;
+          progress = pattern.read(new String(tails[i], StandardCharsets.ISO_8859_1));
         }
       }
-      if (memory != null && pattern.total() != total && !Double.isNaN(pattern.total())) {
-        double all = pattern.total();
-        place.blocking().execute(() -> keep(all));
+      if (stateDirectory != null && pattern.total() != total && !Double.isNaN(pattern.total())) {
+        double newTotal = pattern.total();
+        services.blockingExecutor().execute(() -> saveTotal(newTotal));
       }
-    } catch (IllegalStateException | NumberFormatException unknown) {
+    } catch (IllegalStateException | NumberFormatException e) {
       return null; // The last reported progress stays visible.
     }
-    if (now == null || now.equals(said)) {
+    if (progress == null || progress.equals(reportedProgress)) {
       return null;
     }
-    said = now;
-    return now;
+    reportedProgress = progress;
+    return progress;
   }
 }

@@ -5,43 +5,43 @@ package dev.mosey.node.host;
  * for bytes that both have acknowledged, so the slower one sets the pace. Thread-safe.
  */
 final class SharedOutputCredit {
-  private long client;
-  private long home;
-  private long given;
-  private boolean homeAlone;
+  private long clientBytes;
+  private long homeBytes;
+  private long grantedBytes;
+  private boolean isClientIgnored;
 
   /** Returns how many bytes the client is ahead of the home; negative if it is behind. */
-  synchronized long ahead() {
-    return client - home;
+  synchronized long clientLead() {
+    return clientBytes - homeBytes;
   }
 
   /** Restores the client's lead after a handover. */
-  synchronized void ahead(long bytes) {
-    client = Math.max(0, bytes);
-    home = Math.max(0, -bytes);
+  synchronized void restoreClientLead(long bytes) {
+    clientBytes = Math.max(0, bytes);
+    homeBytes = Math.max(0, -bytes);
   }
 
   /** Records bytes acknowledged by the client, and returns the credit to grant. */
-  synchronized int client(int bytes) {
-    client += bytes;
-    return next();
+  synchronized int onClientAck(int bytes) {
+    clientBytes += bytes;
+    return takeCredit();
   }
 
   /** Records bytes acknowledged by the home, and returns the credit to grant. */
-  synchronized int home(int bytes) {
-    home += bytes;
-    return next();
+  synchronized int onHomeAck(int bytes) {
+    homeBytes += bytes;
+    return takeCredit();
   }
 
   /** Stops waiting for the client, which must not delay a kill. */
-  synchronized void waitForHomeAlone() {
-    homeAlone = true;
+  synchronized void ignoreClient() {
+    isClientIgnored = true;
   }
 
-  private int next() {
-    long both = homeAlone ? home : Math.min(client, home);
-    int more = (int) Math.max(0, both - given);
-    given += more;
-    return more;
+  private int takeCredit() {
+    long ackedBytes = isClientIgnored ? homeBytes : Math.min(clientBytes, homeBytes);
+    int credit = (int) Math.max(0, ackedBytes - grantedBytes);
+    grantedBytes += credit;
+    return credit;
   }
 }

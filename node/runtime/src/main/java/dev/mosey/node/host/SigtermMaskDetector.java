@@ -10,35 +10,36 @@ import java.nio.file.Path;
  * briefly, like a shell that forks. A fork can take long on a busy machine, so samples do not count
  * while the process or its child is only waiting for a CPU.
  *
- * @param looks the number of samples counted
- * @param ticks the process's CPU time at the last counted sample
+ * @param samples the number of samples counted
+ * @param cpuTicks the process's CPU time at the last counted sample
  */
-record SigtermMaskDetector(int looks, long ticks) {
+record SigtermMaskDetector(int samples, long cpuTicks) {
   static final SigtermMaskDetector NONE = new SigtermMaskDetector(0, 0);
 
-  private static final int FOR_GOOD = 20;
+  private static final int PERMANENT_SAMPLES = 20;
 
   /** Field indices in /proc/PID/stat, counted from the state field. */
-  private static final int USER_TICKS = 11;
+  private static final int USER_TICKS_FIELD = 11;
 
-  private static final int SYSTEM_TICKS = 12;
+  private static final int SYSTEM_TICKS_FIELD = 12;
 
-  boolean isForGood() {
-    return looks >= FOR_GOOD;
+  boolean isPermanent() {
+    return samples >= PERMANENT_SAMPLES;
   }
 
   /** Takes another sample and returns the updated detector. */
-  SigtermMaskDetector lookingAt(long pid) {
-    if (SigtermHandling.sigterm(pid) != SigtermHandling.BLOCKS) {
+  SigtermMaskDetector sample(long pid) {
+    if (SigtermHandling.of(pid) != SigtermHandling.BLOCKED) {
       return NONE;
     }
     try {
       Path file = Path.of("/proc", Long.toString(pid), "stat");
       String stat = Files.readString(file, StandardCharsets.ISO_8859_1);
       String[] fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ");
-      long used = Long.parseLong(fields[USER_TICKS]) + Long.parseLong(fields[SYSTEM_TICKS]);
-      return stillBlocked(fields[0].charAt(0), used);
-    } catch (IOException gone) {
+      long usedTicks =
+          Long.parseLong(fields[USER_TICKS_FIELD]) + Long.parseLong(fields[SYSTEM_TICKS_FIELD]);
+      return withBlockedSample(fields[0].charAt(0), usedTicks);
+    } catch (IOException e) {
       return NONE;
     }
   }
@@ -47,8 +48,8 @@ record SigtermMaskDetector(int looks, long ticks) {
    * Returns the detector after a sample that found SIGTERM blocked, given the process state and CPU
    * time.
    */
-  SigtermMaskDetector stillBlocked(char state, long used) {
-    boolean starves = (state == 'R' || state == 'D') && used == ticks;
-    return starves ? this : new SigtermMaskDetector(looks + 1, used);
+  SigtermMaskDetector withBlockedSample(char state, long usedTicks) {
+    boolean isStarved = (state == 'R' || state == 'D') && usedTicks == cpuTicks;
+    return isStarved ? this : new SigtermMaskDetector(samples + 1, usedTicks);
   }
 }

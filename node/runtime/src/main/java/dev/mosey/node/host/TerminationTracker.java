@@ -12,51 +12,52 @@ import dev.mosey.protocol.job.Reason;
 final class TerminationTracker {
   private static final int SIGKILL = 9;
 
-  private final OomKillDetector memory;
-  private Reason asked;
-  private boolean killed;
+  private final OomKillDetector oomDetector;
+  private Reason stopReason;
+  private boolean wasKilled;
 
-  TerminationTracker(OomKillDetector memory) {
-    this.memory = memory;
+  TerminationTracker(OomKillDetector oomDetector) {
+    this.oomDetector = oomDetector;
   }
 
   /** Records a termination request. The first non-null reason wins. */
-  void asked(Reason why) {
-    if (asked == null) {
-      asked = why;
+  void recordStop(Reason reason) {
+    if (stopReason == null) {
+      stopReason = reason;
     }
   }
 
   /** Records a termination by SIGKILL. */
-  void killed(Reason why) {
-    asked(why);
-    killed = true;
+  void recordKill(Reason reason) {
+    recordStop(reason);
+    wasKilled = true;
   }
 
   /** Records a signal sent by a user. */
-  void signalled(int number) {
-    killed |= number == SIGKILL;
+  void recordSignal(int number) {
+    wasKilled |= number == SIGKILL;
   }
 
   /** Returns why the workload was asked to terminate, or null. */
-  Reason asked() {
-    return asked;
+  Reason stopReason() {
+    return stopReason;
   }
 
   /**
    * Adds the reason, if any, to an exit status. A SIGKILL that this host did not send is attributed
    * to a recent OOM kill; so is a shell's exit code for a child killed that way.
    *
-   * @param itself true if the workload certainly exited before any termination request reached it
+   * @param unprompted true if the workload certainly exited before any termination request reached
+   *     it
    */
-  Exit of(Exit exit, boolean itself) {
-    boolean sigkill = exit.shellStatus() == Exit.signal(SIGKILL).shellStatus();
-    if (sigkill && !killed && exit.cause() != null) {
+  Exit explain(Exit exit, boolean unprompted) {
+    boolean isSigkill = exit.shellStatus() == Exit.signal(SIGKILL).shellStatus();
+    if (isSigkill && !wasKilled && exit.cause() != null) {
       return exit; // The cgroup's reason is more precise.
     }
-    if (sigkill && !killed && memory.hasKilled()) {
+    if (isSigkill && !wasKilled && oomDetector.hasRecentKill()) {
       return exit.withReason(ExitReasons.OUT_OF_MEMORY);
     }
-    return ExitClassifier.said(exit, itself, asked);
+    return ExitClassifier.forReport(exit, unprompted, stopReason);
   }
 }

@@ -1,6 +1,6 @@
 package dev.mosey.node.host;
 
-import dev.mosey.node.host.WorkloadEvent.Packed;
+import dev.mosey.node.host.WorkloadEvent.StoredImage;
 import dev.mosey.policy.end.ExitClassifier;
 import dev.mosey.policy.reason.ExitReasons;
 import dev.mosey.protocol.image.DirectoryImage;
@@ -29,22 +29,23 @@ import java.util.TreeMap;
  */
 final class WorkDirectory {
   /** The exit code reported when the program succeeded but its result files cannot be stored. */
-  private static final int OWN_FAILURE = 125;
+  private static final int STATUS_TOOL_FAILED = 125;
 
   /** A command's exit status and its archived result files, which may be null. */
-  record Left(Exit exit, Packed files) {}
+  record Results(Exit exit, StoredImage files) {}
 
   private final Staging staging;
-  private final WorkloadServices place;
+  private final WorkloadServices services;
   private final String user;
   private final Path path;
 
-  WorkDirectory(WorkloadRequest order, WorkloadServices place) {
-    this.staging = order.spec().staging();
-    this.place = place;
-    this.user = order.spec().user();
-    boolean travels = order.spec().move() == MoveMode.LIVE;
-    this.path = (travels ? CriuCheckpointer.travels(order) : order.directory()).resolve("work");
+  WorkDirectory(WorkloadRequest request, WorkloadServices services) {
+    this.staging = request.spec().staging();
+    this.services = services;
+    this.user = request.spec().user();
+    boolean isLive = request.spec().move() == MoveMode.LIVE;
+    this.path =
+        (isLive ? CriuCheckpointer.privateDirectory(request) : request.directory()).resolve("work");
   }
 
   Path path() {
@@ -52,25 +53,25 @@ final class WorkDirectory {
   }
 
   /** Resets the directory to contain only the input files. */
-  void lay() throws IOException {
+  void stageInputs() throws IOException {
     if (staging.in() == null) {
-      place.files().users().run(user, this::empty);
+      services.files().users().runAs(user, this::clear);
       return;
     }
-    try (InputStream image = place.blobs().open(staging.in().sha256())) {
-      place
+    try (InputStream image = services.blobs().open(staging.in().sha256())) {
+      services
           .files()
           .users()
-          .run(
+          .runAs(
               user,
               () -> {
-                empty();
-                DirectoryImage.unpack(image, path, place.settings().checkpointBounds());
+                clear();
+                DirectoryImage.unpack(image, path, services.settings().checkpointBounds());
               });
     }
   }
 
-  private void empty() throws IOException {
+  private void clear() throws IOException {
     Trees.delete(path);
     Files.createDirectories(path);
   }
@@ -79,33 +80,39 @@ final class WorkDirectory {
    * Archives the result files. If that fails, the task fails regardless of its exit code, because
    * its results would be missing.
    */
-  Left leave(Exit exit) {
+  Results collectResults(Exit exit) {
     if (staging.out().isEmpty()) {
-      return new Left(exit, null);
+      return new Results(exit, null);
     }
-    List<String> missed = new ArrayList<>(staging.out());
-    DirectoryImage.Bounds bounds = place.settings().checkpointBounds();
+    List<String> unmatchedPatterns = new ArrayList<>(staging.out());
+    DirectoryImage.Bounds bounds = services.settings().checkpointBounds();
     try (InputStream image =
-        place.files().packed(user, () -> DirectoryImage.packWithTimes(named(missed), bounds))) {
-      Packed packed = new Packed(place.blobs().put(image), DirectoryImage.FORMAT, -1, -1);
-      return new Left(exit.cause() == null ? exit.without(missed) : exit, packed);
+        services
+            .files()
+            .openAsUser(
+                user, () -> DirectoryImage.packWithTimes(findResults(unmatchedPatterns), bounds))) {
+      StoredImage archive =
+          new StoredImage(services.blobs().put(image), DirectoryImage.FORMAT, -1, -1);
+      return new Results(exit.cause() == null ? exit.without(unmatchedPatterns) : exit, archive);
     } catch (IOException | RuntimeException e) {
-      Exit ended = ExitClassifier.of(exit) == ExitClassifier.GOOD ? Exit.code(OWN_FAILURE) : exit;
-      return new Left(ended.withReason(ExitReasons.resultsNotStored(ErrorMessages.of(e))), null);
+      Exit failedExit =
+          ExitClassifier.of(exit) == ExitClassifier.SUCCESS ? Exit.code(STATUS_TOOL_FAILED) : exit;
+      return new Results(
+          failedExit.withReason(ExitReasons.resultsNotStored(ErrorMessages.of(e))), null);
     }
   }
 
   /**
    * Returns the files that match the output patterns, keyed by relative name.
    *
-   * @param missed initially all patterns; those that match a file are removed
+   * @param unmatchedPatterns initially all patterns; those that match a file are removed
    */
-  private Map<String, Path> named(List<String> missed) throws IOException {
+  private Map<String, Path> findResults(List<String> unmatchedPatterns) throws IOException {
     Map<String, PathMatcher> patterns = new LinkedHashMap<>();
-    for (String each : staging.out()) {
-      patterns.put(each, FileSystems.getDefault().getPathMatcher("glob:" + each));
+    for (String glob : staging.out()) {
+      patterns.put(glob, FileSystems.getDefault().getPathMatcher("glob:" + glob));
     }
-    Map<String, Path> found = new TreeMap<>();
+    Map<String, Path> matches = new TreeMap<>();
     Files.walkFileTree(
         path,
         new SimpleFileVisitor<>() {
@@ -113,7 +120,7 @@ final class WorkDirectory {
           public FileVisitResult preVisitDirectory(Path directory, BasicFileAttributes attributes)
               throws IOException {
             if (!directory.equals(path)) {
-              look(directory);
+              addIfMatching(directory);
             }
             return FileVisitResult.CONTINUE;
           }
@@ -121,21 +128,21 @@ final class WorkDirectory {
           @Override
           public FileVisitResult visitFile(Path file, BasicFileAttributes attributes)
               throws IOException {
-            look(file);
+            addIfMatching(file);
             return FileVisitResult.CONTINUE;
           }
 
-          private void look(Path file) throws IOException {
+          private void addIfMatching(Path file) throws IOException {
             Path name = path.relativize(file);
             for (Map.Entry<String, PathMatcher> pattern : patterns.entrySet()) {
               if (!pattern.getValue().matches(name)) {
                 continue;
               }
-              missed.remove(pattern.getKey());
-              found.put(DirectoryImage.name(name), file);
+              unmatchedPatterns.remove(pattern.getKey());
+              matches.put(DirectoryImage.name(name), file);
             }
           }
         });
-    return found;
+    return matches;
   }
 }

@@ -49,16 +49,16 @@ final class WorkerJvm {
           .distinct()
           .collect(Collectors.joining(":"));
 
-  private static final String ARCHIVE = archiveName();
+  private static final String ARCHIVE_NAME = archiveName();
 
   /** Created by {@code libexec/make-caches}; may not exist. */
   private static final Path SHIPPED_ARCHIVE =
-      ClassLocation.of(Worker.class).resolveSibling("cache").resolve(ARCHIVE);
+      ClassLocation.of(Worker.class).resolveSibling("cache").resolve(ARCHIVE_NAME);
 
   private final Keeper keeper;
   private final HostSettings settings;
-  private final Path ownArchive;
-  private final AtomicBoolean training = new AtomicBoolean();
+  private final Path generatedArchive;
+  private final AtomicBoolean isTrainingStarted = new AtomicBoolean();
 
   /**
    * Creates the launcher without starting a JVM.
@@ -68,7 +68,7 @@ final class WorkerJvm {
   WorkerJvm(Keeper keeper, HostSettings settings, Path directory) {
     this.keeper = keeper;
     this.settings = settings;
-    this.ownArchive = directory.resolve(ARCHIVE);
+    this.generatedArchive = directory.resolve(ARCHIVE_NAME);
   }
 
   /**
@@ -76,66 +76,66 @@ final class WorkerJvm {
    * together.
    */
   private static String archiveName() {
-    StringBuilder made = new StringBuilder(Runtime.version().toString());
-    for (String each : CLASS_PATH.split(":")) {
-      File file = new File(each);
-      made.append(' ').append(file.getName()).append(' ').append(file.lastModified());
+    StringBuilder fingerprint = new StringBuilder(Runtime.version().toString());
+    for (String entry : CLASS_PATH.split(":")) {
+      File file = new File(entry);
+      fingerprint.append(' ').append(file.getName()).append(' ').append(file.lastModified());
     }
-    return "worker-%08x.jsa".formatted(made.toString().hashCode());
+    return "worker-%08x.jsa".formatted(fingerprint.toString().hashCode());
   }
 
   /** Returns the archive's path; the file may not exist yet. */
   Path archive() {
-    return Files.exists(SHIPPED_ARCHIVE) ? SHIPPED_ARCHIVE : ownArchive;
+    return Files.exists(SHIPPED_ARCHIVE) ? SHIPPED_ARCHIVE : generatedArchive;
   }
 
   /** Generates the archive in the background if it does not exist. */
-  void train() {
-    if (Files.exists(archive()) || !training.compareAndSet(false, true)) {
+  void ensureArchive() {
+    if (Files.exists(archive()) || !isTrainingStarted.compareAndSet(false, true)) {
       return;
     }
-    Path made = ownArchive.resolveSibling(ARCHIVE + ".new");
-    ArrayList<String> command = new ArrayList<>(java());
-    command.add("-XX:ArchiveClassesAtExit=" + made);
+    Path tempArchive = generatedArchive.resolveSibling(ARCHIVE_NAME + ".new");
+    ArrayList<String> command = new ArrayList<>(javaCommand());
+    command.add("-XX:ArchiveClassesAtExit=" + tempArchive);
     command.addAll(List.of("-cp", CLASS_PATH, Worker.class.getName(), Worker.TRAIN));
     try {
       WorkloadSpec.Builder spec =
-          WorkloadSpec.of(command).directory(ownArchive.getParent()).nice(settings.nice());
-      keeper.spawn(spec.build(), new Training(made));
+          WorkloadSpec.of(command).directory(generatedArchive.getParent()).nice(settings.nice());
+      keeper.spawn(spec.build(), new TrainingListener(tempArchive));
     } catch (KeeperException e) {
       LOG.debug("event=no-class-archive reason=\"{}\"", e.getMessage());
     }
   }
 
   /** Returns the launcher with options for a fast, silent start. */
-  private List<String> java() {
-    String named = settings.java().command();
+  private List<String> javaCommand() {
+    String launcher = settings.java().command();
     return List.of(
-        named.isEmpty()
+        launcher.isEmpty()
             ? Path.of(System.getProperty("java.home"), "bin", "java").toString()
-            : named,
+            : launcher,
         "-XX:+UseSerialGC",
         "-XX:-UsePerfData",
         "-Xlog:disable");
   }
 
   /** Returns the keeper's specification for a worker with the given profile. */
-  WorkloadSpec spec(WorkerPool.Kind kind, long leaseBootMillis, List<String> arguments) {
-    ArrayList<String> command = new ArrayList<>(java());
+  WorkloadSpec spec(WorkerPool.Profile profile, long leaseBootMillis, List<String> arguments) {
+    ArrayList<String> command = new ArrayList<>(javaCommand());
     Path archive = archive();
     if (Files.exists(archive)) {
       command.add("-XX:SharedArchiveFile=" + archive);
     }
-    if (kind.heapMb() > 0) {
-      command.add("-Xmx" + kind.heapMb() + "m");
+    if (profile.heapMb() > 0) {
+      command.add("-Xmx" + profile.heapMb() + "m");
     }
     command.addAll(settings.java().options());
     command.addAll(List.of("-cp", CLASS_PATH, Worker.class.getName()));
     command.addAll(arguments);
     return WorkloadSpec.of(command)
-        .as(kind.as())
-        .environment(kind.environment())
-        .directory(kind.directory())
+        .runAs(profile.account())
+        .environment(profile.environment())
+        .directory(profile.directory())
         .control()
         .nice(settings.nice())
         .leaseBootMillis(leaseBootMillis)
@@ -144,27 +144,27 @@ final class WorkerJvm {
   }
 
   /** Moves the archive into place after a successful training run. */
-  private final class Training implements WorkloadListener {
-    private final Path made;
+  private final class TrainingListener implements WorkloadListener {
+    private final Path tempArchive;
 
-    Training(Path made) {
-      this.made = made;
+    TrainingListener(Path tempArchive) {
+      this.tempArchive = tempArchive;
     }
 
     @Override
-    public void started(KeeperWorkload body, long pid) {}
+    public void onStarted(KeeperWorkload workload, long pid) {}
 
     @Override
-    public void output(KeeperWorkload body, WorkloadStream stream, byte[] bytes) {
-      body.grantOutput(bytes.length);
+    public void onOutput(KeeperWorkload workload, WorkloadStream stream, byte[] bytes) {
+      workload.grantOutput(bytes.length);
     }
 
     @Override
-    public void exited(KeeperWorkload body, WorkloadExit exit) {
+    public void onExited(KeeperWorkload workload, WorkloadExit exit) {
       try {
-        if (!exit.signalled() && exit.value() == 0 && Files.exists(made)) {
-          Files.setPosixFilePermissions(made, PosixFilePermissions.fromString("rw-r--r--"));
-          Files.move(made, ownArchive, StandardCopyOption.ATOMIC_MOVE);
+        if (!exit.signalled() && exit.value() == 0 && Files.exists(tempArchive)) {
+          Files.setPosixFilePermissions(tempArchive, PosixFilePermissions.fromString("rw-r--r--"));
+          Files.move(tempArchive, generatedArchive, StandardCopyOption.ATOMIC_MOVE);
         }
       } catch (IOException e) {
         LOG.debug("event=no-class-archive reason=\"{}\"", ErrorMessages.of(e));
@@ -172,12 +172,12 @@ final class WorkerJvm {
     }
 
     @Override
-    public void refused(KeeperWorkload body, StartFailure refusal) {}
+    public void onRefused(KeeperWorkload workload, StartFailure failure) {}
 
     @Override
-    public void lost(KeeperWorkload body, String reason) {}
+    public void onLost(KeeperWorkload workload, String reason) {}
 
     @Override
-    public void leaseLapsed(KeeperWorkload body) {}
+    public void onLeaseExpired(KeeperWorkload workload) {}
   }
 }

@@ -27,26 +27,26 @@ import org.slf4j.LoggerFactory;
 /**
  * Starts worker JVMs and keeps a few idle ones ready for array tasks and incoming migrations. A
  * running JVM's directory, environment and heap cannot change, so an idle worker serves only
- * programs with the same {@link Kind}.
+ * programs with the same {@link Profile}.
  */
 final class WorkerPool {
   private static final Logger LOG = LoggerFactory.getLogger(WorkerPool.class);
 
   /** The maximum number of workers reserved for incoming migrations; each uses about 40 MiB. */
-  private static final int PROMISED_MAX = 16;
+  private static final int RESERVED_MAX = 16;
 
-  private static final long PROMISE_SECONDS = 60;
+  private static final long RESERVATION_SECONDS = 60;
 
   private final Keeper keeper;
   private final HostSettings settings;
   private final WorkerJvm jvm;
   private final GuestFiles files;
-  private final Deque<Idle> idle = new ArrayDeque<>();
+  private final Deque<IdleWorker> idleWorkers = new ArrayDeque<>();
 
   /** Idle workers that are not spawned until others have finished starting. */
-  private final Deque<Idle> waiting = new ArrayDeque<>();
+  private final Deque<IdleWorker> startQueue = new ArrayDeque<>();
 
-  private int starting;
+  private int startingCount;
 
   /**
    * Creates an empty pool.
@@ -57,21 +57,21 @@ final class WorkerPool {
     this.keeper = keeper;
     this.settings = settings;
     this.files = files;
-    this.jvm = new WorkerJvm(keeper, settings, files.common());
+    this.jvm = new WorkerJvm(keeper, settings, files.commonDirectory());
   }
 
   /**
    * The properties that are fixed when a JVM starts.
    *
-   * @param as the account to run as, or null for the daemon's user
+   * @param account the account to run as, or null for the daemon's user
    * @param directory the working directory
    * @param environment the complete environment
    * @param heapMb the maximum heap size; 0 means the JVM's default
    * @param jar the program's jar, which an idle worker preloads
    * @param className the program's class
    */
-  record Kind(
-      Account as,
+  record Profile(
+      Account account,
       Path directory,
       Map<String, String> environment,
       long heapMb,
@@ -86,31 +86,32 @@ final class WorkerPool {
    * @param leaseBootMillis as in {@link Workload#start}
    * @throws KeeperException if no worker can be started
    */
-  KeeperWorkload take(ProcessId id, Kind kind, long leaseBootMillis, WorkloadListener listener) {
-    jvm.train();
-    Idle ready = takeIdle(id, kind);
-    if (ready != null) {
-      if (ready.adopt(listener)) {
+  KeeperWorkload acquire(
+      ProcessId id, Profile profile, long leaseBootMillis, WorkloadListener listener) {
+    jvm.ensureArchive();
+    IdleWorker worker = takeIdle(id, profile);
+    if (worker != null) {
+      if (worker.adopt(listener)) {
         if (leaseBootMillis != 0) {
-          ready.body.leaseUntil(leaseBootMillis);
+          worker.workload.leaseUntil(leaseBootMillis);
         }
-        return ready.body;
+        return worker.workload;
       }
-      ready.end();
+      worker.kill();
     }
-    return keeper.spawn(jvm.spec(kind, leaseBootMillis, List.of()), listener);
+    return keeper.spawn(jvm.spec(profile, leaseBootMillis, List.of()), listener);
   }
 
-  private synchronized Idle takeIdle(ProcessId id, Kind kind) {
-    Idle taken = null;
-    for (Idle each : idle) {
-      boolean better = taken == null || id.equals(each.promisedTo);
-      if (each.kind.equals(kind) && better) {
-        taken = each;
+  private synchronized IdleWorker takeIdle(ProcessId id, Profile profile) {
+    IdleWorker best = null;
+    for (IdleWorker candidate : idleWorkers) {
+      boolean isBetter = best == null || id.equals(candidate.reservedFor);
+      if (candidate.profile.equals(profile) && isBetter) {
+        best = candidate;
       }
     }
-    idle.remove(taken);
-    return taken;
+    idleWorkers.remove(best);
+    return best;
   }
 
   /**
@@ -119,58 +120,58 @@ final class WorkerPool {
    * skipped.
    */
   CompletableFuture<Void> readAhead(ProcessId id, Blob image) {
-    Idle promised = promised(id);
+    IdleWorker worker = reservedWorker(id);
     try {
-      return promised == null
+      return worker == null
           ? CompletableFuture.completedFuture(null)
-          : readAhead(id, files.lend(promised.kind.as(), image.sha256()));
-    } catch (IOException gone) {
+          : readAhead(id, files.exposeBlob(worker.profile.account(), image.sha256()));
+    } catch (IOException e) {
       return CompletableFuture.completedFuture(null);
     }
   }
 
-  private synchronized Idle promised(ProcessId id) {
-    Idle promised = null;
-    for (Idle each : idle) {
-      if (id.equals(each.promisedTo)) {
-        promised = each;
+  private synchronized IdleWorker reservedWorker(ProcessId id) {
+    IdleWorker worker = null;
+    for (IdleWorker candidate : idleWorkers) {
+      if (id.equals(candidate.reservedFor)) {
+        worker = candidate;
       }
     }
-    return promised;
+    return worker;
   }
 
   /** Reads ahead an image file that is not in the blob store. */
   CompletableFuture<Void> readAhead(ProcessId id, Path image) {
-    Idle promised = promised(id);
-    return promised == null
+    IdleWorker worker = reservedWorker(id);
+    return worker == null
         ? CompletableFuture.completedFuture(null)
-        : promised.read(new ToWorker.ReadAhead(image.toString()).bytes());
+        : worker.requestReadAhead(new ToWorker.ReadAhead(image.toString()).bytes());
   }
 
   /**
    * Ensures that a matching worker is idle, evicting the oldest idle worker if necessary. Completes
    * when the worker is ready or has failed.
    */
-  CompletableFuture<Void> warm(Kind kind) {
-    Idle added = new Idle(kind);
-    Idle given = null;
+  CompletableFuture<Void> prestart(Profile profile) {
+    IdleWorker worker = new IdleWorker(profile);
+    IdleWorker evicted = null;
     synchronized (this) {
       if (settings.java().idleWorkers() == 0) {
         return CompletableFuture.completedFuture(null);
       }
-      for (Idle each : idle) {
-        if (each.kind.equals(kind)) {
-          return each.settled;
+      for (IdleWorker candidate : idleWorkers) {
+        if (candidate.profile.equals(profile)) {
+          return candidate.readiness;
         }
       }
-      given = makeRoom();
-      idle.addLast(added);
+      evicted = evictIfFull();
+      idleWorkers.addLast(worker);
     }
-    if (given != null) {
-      given.end();
+    if (evicted != null) {
+      evicted.kill();
     }
-    start(added);
-    return added.settled;
+    start(worker);
+    return worker.readiness;
   }
 
   /**
@@ -179,151 +180,155 @@ final class WorkerPool {
    *
    * @param id the incoming task; repeated calls reuse its worker
    */
-  CompletableFuture<Void> promise(ProcessId id, Kind kind) {
-    Idle added = new Idle(kind);
+  CompletableFuture<Void> reserve(ProcessId id, Profile profile) {
+    IdleWorker worker = new IdleWorker(profile);
     synchronized (this) {
-      for (Idle each : idle) {
-        boolean free = each.promisedTo == null || each.promisedTo.equals(id);
-        if (each.kind.equals(kind) && free) {
-          each.promisedTo = id;
-          lapseLater(each);
-          return each.settled;
+      for (IdleWorker candidate : idleWorkers) {
+        boolean isAvailable = candidate.reservedFor == null || candidate.reservedFor.equals(id);
+        if (candidate.profile.equals(profile) && isAvailable) {
+          candidate.reservedFor = id;
+          scheduleExpiry(candidate);
+          return candidate.readiness;
         }
       }
-      boolean many = idle.stream().filter(each -> each.promisedTo != null).count() >= PROMISED_MAX;
-      if (settings.java().idleWorkers() == 0 || many) {
+      boolean isAtLimit =
+          idleWorkers.stream().filter(candidate -> candidate.reservedFor != null).count()
+              >= RESERVED_MAX;
+      if (settings.java().idleWorkers() == 0 || isAtLimit) {
         return CompletableFuture.completedFuture(null);
       }
-      added.promisedTo = id;
-      idle.addLast(added);
-      lapseLater(added);
+      worker.reservedFor = id;
+      idleWorkers.addLast(worker);
+      scheduleExpiry(worker);
     }
-    start(added);
-    return added.settled;
+    start(worker);
+    return worker.readiness;
   }
 
-  private void lapseLater(Idle promised) {
-    CompletableFuture.delayedExecutor(PROMISE_SECONDS, TimeUnit.SECONDS)
-        .execute(() -> lapse(promised));
+  private void scheduleExpiry(IdleWorker worker) {
+    CompletableFuture.delayedExecutor(RESERVATION_SECONDS, TimeUnit.SECONDS)
+        .execute(() -> expireReservation(worker));
   }
 
-  private void lapse(Idle promised) {
-    Idle given = null;
+  private void expireReservation(IdleWorker worker) {
+    IdleWorker evicted = null;
     synchronized (this) {
-      if (!idle.remove(promised)) {
+      if (!idleWorkers.remove(worker)) {
         return;
       }
-      promised.promisedTo = null;
+      worker.reservedFor = null;
       // An image that was read ahead is useless to other tasks and may be large.
-      given = promised.hasRead() ? promised : makeRoom();
-      if (given != promised) {
-        idle.addLast(promised);
+      evicted = worker.hasReadAhead() ? worker : evictIfFull();
+      if (evicted != worker) {
+        idleWorkers.addLast(worker);
       }
     }
-    if (given != null) {
-      given.end();
+    if (evicted != null) {
+      evicted.kill();
     }
   }
 
   /** Removes and returns the oldest unreserved worker if the pool is full, otherwise null. */
-  private Idle makeRoom() {
-    List<Idle> free = idle.stream().filter(each -> each.promisedTo == null).toList();
-    if (free.size() < settings.java().idleWorkers()) {
+  private IdleWorker evictIfFull() {
+    List<IdleWorker> unreserved =
+        idleWorkers.stream().filter(candidate -> candidate.reservedFor == null).toList();
+    if (unreserved.size() < settings.java().idleWorkers()) {
       return null;
     }
-    idle.remove(free.getFirst());
-    return free.getFirst();
+    idleWorkers.remove(unreserved.getFirst());
+    return unreserved.getFirst();
   }
 
   /**
    * Spawns or queues a worker. Starting more JVMs at once than the cores allow would delay all of
    * them.
    */
-  private void start(Idle added) {
+  private void start(IdleWorker worker) {
     synchronized (this) {
-      if (starting == settings.java().workersStarting()) {
-        waiting.addLast(added);
+      if (startingCount == settings.java().workersStarting()) {
+        startQueue.addLast(worker);
         return;
       }
-      starting++;
+      startingCount++;
     }
-    added.settled.thenRunAsync(this::startNext);
-    spawn(added);
+    worker.readiness.thenRunAsync(this::startNext);
+    spawn(worker);
   }
 
   private void startNext() {
-    Idle next;
+    IdleWorker next;
     synchronized (this) {
-      starting--;
+      startingCount--;
       do {
-        next = waiting.pollFirst();
-      } while (next != null && !idle.contains(next));
+        next = startQueue.pollFirst();
+      } while (next != null && !idleWorkers.contains(next));
     }
     if (next != null) {
       start(next);
     }
   }
 
-  private void spawn(Idle added) {
+  private void spawn(IdleWorker worker) {
     try {
-      added.began(keeper.spawn(jvm.spec(added.kind, 0, idleArguments(added.kind)), added));
+      worker.onSpawned(
+          keeper.spawn(jvm.spec(worker.profile, 0, idleArguments(worker.profile)), worker));
     } catch (KeeperException e) {
-      forget(added);
-      added.settled.complete(null);
+      remove(worker);
+      worker.readiness.complete(null);
       LOG.debug("event=no-idle-worker reason=\"{}\"", e.getMessage());
     }
   }
 
-  private static List<String> idleArguments(Kind kind) {
-    return List.of(Worker.IDLE, kind.jar().toString(), kind.className());
+  private static List<String> idleArguments(Profile profile) {
+    return List.of(Worker.IDLE, profile.jar().toString(), profile.className());
   }
 
-  private synchronized void forget(Idle gone) {
-    idle.remove(gone);
+  private synchronized void remove(IdleWorker worker) {
+    idleWorkers.remove(worker);
   }
 
   /** Kills the idle workers. */
   void close() {
-    List<Idle> all;
+    List<IdleWorker> workers;
     synchronized (this) {
-      all = List.copyOf(idle);
-      idle.clear();
+      workers = List.copyOf(idleWorkers);
+      idleWorkers.clear();
     }
-    all.forEach(Idle::end);
+    workers.forEach(IdleWorker::kill);
   }
 
   /** An idle worker JVM. After adoption, it forwards keeper events to the task's listener. */
-  private final class Idle implements WorkloadListener {
-    final Kind kind;
-    final CompletableFuture<Void> settled = new CompletableFuture<>();
-    private KeeperWorkload body;
+  private final class IdleWorker implements WorkloadListener {
+    final Profile profile;
+    final CompletableFuture<Void> readiness = new CompletableFuture<>();
+    private KeeperWorkload workload;
     private WorkloadListener listener;
-    private boolean over;
+    private boolean isFinished;
 
     /** Completes when the worker has read an image ahead; null if none was requested. */
-    private CompletableFuture<Void> read;
+    private CompletableFuture<Void> pendingRead;
 
     /** The incoming task, or null if unreserved. Guarded by the pool's lock. */
-    private ProcessId promisedTo;
+    private ProcessId reservedFor;
 
-    Idle(Kind kind) {
-      this.kind = kind;
+    IdleWorker(Profile profile) {
+      this.profile = profile;
     }
 
-    synchronized void began(KeeperWorkload spawned) {
-      body = spawned;
-      if (over) {
-        body.kill();
+    synchronized void onSpawned(KeeperWorkload newWorkload) {
+      workload = newWorkload;
+      if (isFinished) {
+        workload.kill();
       }
     }
 
     /** Assigns the worker to a listener. Returns false if the worker is not running. */
-    synchronized boolean adopt(WorkloadListener by) {
-      if (over || body == null) {
+    synchronized boolean adopt(WorkloadListener newListener) {
+      if (isFinished || workload == null) {
         return false;
       }
-      listener = by;
-      settle();
+      listener = newListener;
+      completeFutures();
       return true;
     }
 
@@ -331,123 +336,123 @@ final class WorkerPool {
      * Sends a read-ahead request if the worker is idle and the whole frame fits into the input
      * window.
      */
-    synchronized CompletableFuture<Void> read(byte[] frame) {
-      boolean free = !over && listener == null && body != null;
-      if (!free || body.room(WorkloadStream.CONTROL) < frame.length) {
+    synchronized CompletableFuture<Void> requestReadAhead(byte[] frame) {
+      boolean isIdle = !isFinished && listener == null && workload != null;
+      if (!isIdle || workload.inputCapacity(WorkloadStream.CONTROL) < frame.length) {
         return CompletableFuture.completedFuture(null);
       }
-      read = new CompletableFuture<>();
-      body.write(WorkloadStream.CONTROL, frame);
-      return read;
+      pendingRead = new CompletableFuture<>();
+      workload.write(WorkloadStream.CONTROL, frame);
+      return pendingRead;
     }
 
-    synchronized boolean hasRead() {
-      return read != null;
+    synchronized boolean hasReadAhead() {
+      return pendingRead != null;
     }
 
     /** Completes the pending futures once the worker is ready, adopted or gone. */
-    private synchronized void settle() {
+    private synchronized void completeFutures() {
       // Read the field first: a callback may start a new read-ahead, which must stay pending.
-      CompletableFuture<Void> asked = read;
-      settled.complete(null);
-      if (asked != null) {
-        asked.complete(null);
+      CompletableFuture<Void> earlierRead = pendingRead;
+      readiness.complete(null);
+      if (earlierRead != null) {
+        earlierRead.complete(null);
       }
     }
 
-    synchronized void end() {
-      over = true;
-      if (body != null) {
-        body.kill();
+    synchronized void kill() {
+      isFinished = true;
+      if (workload != null) {
+        workload.kill();
       }
-      settle();
+      completeFutures();
     }
 
     private synchronized WorkloadListener listener() {
       return listener;
     }
 
-    private synchronized WorkloadListener listenerOrOver() {
+    private synchronized WorkloadListener listenerOrFinish() {
       if (listener == null) {
-        over = true;
+        isFinished = true;
       }
-      settle();
+      completeFutures();
       return listener;
     }
 
     @Override
-    public void started(KeeperWorkload body, long pid) {}
+    public void onStarted(KeeperWorkload workload, long pid) {}
 
     @Override
-    public void output(KeeperWorkload body, WorkloadStream stream, byte[] bytes) {
-      WorkloadListener to = listener();
-      if (to != null) {
-        to.output(body, stream, bytes);
+    public void onOutput(KeeperWorkload workload, WorkloadStream stream, byte[] bytes) {
+      WorkloadListener delegate = listener();
+      if (delegate != null) {
+        delegate.onOutput(workload, stream, bytes);
       }
     }
 
     @Override
-    public void control(KeeperWorkload body, byte[] bytes) {
-      WorkloadListener to = listener();
-      if (to != null) {
-        to.control(body, bytes);
+    public void onControl(KeeperWorkload workload, byte[] bytes) {
+      WorkloadListener delegate = listener();
+      if (delegate != null) {
+        delegate.onControl(workload, bytes);
       } else {
-        body.grantControl(bytes.length); // An idle worker only sends Ready.
-        settle();
+        workload.grantControl(bytes.length); // An idle worker only sends Ready.
+        completeFutures();
       }
     }
 
     @Override
-    public void exited(KeeperWorkload body, WorkloadExit exit) {
-      WorkloadListener to = listenerOrOver();
-      if (to != null) {
-        to.exited(body, exit);
+    public void onExited(KeeperWorkload workload, WorkloadExit exit) {
+      WorkloadListener delegate = listenerOrFinish();
+      if (delegate != null) {
+        delegate.onExited(workload, exit);
       } else {
-        forget(this);
+        remove(this);
       }
     }
 
     @Override
-    public void refused(KeeperWorkload body, StartFailure refusal) {
-      WorkloadListener to = listenerOrOver();
-      if (to != null) {
-        to.refused(body, refusal);
+    public void onRefused(KeeperWorkload workload, StartFailure failure) {
+      WorkloadListener delegate = listenerOrFinish();
+      if (delegate != null) {
+        delegate.onRefused(workload, failure);
       } else {
-        forget(this);
+        remove(this);
       }
     }
 
     @Override
-    public void lost(KeeperWorkload body, String reason) {
-      WorkloadListener to = listenerOrOver();
-      if (to != null) {
-        to.lost(body, reason);
+    public void onLost(KeeperWorkload workload, String reason) {
+      WorkloadListener delegate = listenerOrFinish();
+      if (delegate != null) {
+        delegate.onLost(workload, reason);
       } else {
-        forget(this);
+        remove(this);
       }
     }
 
     @Override
-    public void leaseLapsed(KeeperWorkload body) {
-      WorkloadListener to = listener();
-      if (to != null) {
-        to.leaseLapsed(body);
+    public void onLeaseExpired(KeeperWorkload workload) {
+      WorkloadListener delegate = listener();
+      if (delegate != null) {
+        delegate.onLeaseExpired(workload);
       }
     }
 
     @Override
-    public void room(KeeperWorkload body, WorkloadStream stream) {
-      WorkloadListener to = listener();
-      if (to != null) {
-        to.room(body, stream);
+    public void onInputConsumed(KeeperWorkload workload, WorkloadStream stream) {
+      WorkloadListener delegate = listener();
+      if (delegate != null) {
+        delegate.onInputConsumed(workload, stream);
       }
     }
 
     @Override
-    public void usage(KeeperWorkload body, WorkloadUsage usage) {
-      WorkloadListener to = listener();
-      if (to != null) {
-        to.usage(body, usage);
+    public void onUsage(KeeperWorkload workload, WorkloadUsage usage) {
+      WorkloadListener delegate = listener();
+      if (delegate != null) {
+        delegate.onUsage(workload, usage);
       }
     }
   }

@@ -1,6 +1,6 @@
 package dev.mosey.node.host;
 
-import dev.mosey.node.host.WorkloadEvent.Packed;
+import dev.mosey.node.host.WorkloadEvent.StoredImage;
 import dev.mosey.node.keeper.KeeperException;
 import dev.mosey.node.keeper.KeeperWorkload;
 import dev.mosey.node.keeper.KeeperWorkload.Scope;
@@ -40,73 +40,74 @@ final class WorkerWorkload implements Workload {
   private static final Logger LOG = LoggerFactory.getLogger(WorkerWorkload.class);
 
   /** The request ID of a checkpoint without a pause. The worker's periodic checkpoints use 0. */
-  private static final int CHECKPOINT = -1;
+  private static final int CHECKPOINT_REQUEST_ID = -1;
 
   private static final int SIGTERM = 15;
 
-  private static final long ARRIVED_SECONDS = 1;
+  private static final long PRESTART_DELAY_SECONDS = 1;
 
-  private final WorkloadRequest order;
-  private final WorkloadServices place;
+  private final WorkloadRequest request;
+  private final WorkloadServices services;
   private final WorkerPool pool;
-  private final Consumer<WorkloadEvent> tell;
-  private final Path scratch;
-  private final Deque<byte[]> unsent = new ArrayDeque<>();
-  private final FromWorker.Assembler frames = new FromWorker.Assembler();
-  private KeeperWorkload running;
-  private boolean lapsed;
-  private boolean discarded;
+  private final Consumer<WorkloadEvent> events;
+  private final Path imageDirectory;
+  private final Deque<byte[]> sendQueue = new ArrayDeque<>();
+  private final FromWorker.Assembler assembler = new FromWorker.Assembler();
+  private KeeperWorkload keeperWorkload;
+  private boolean isLeaseExpired;
+  private boolean isDiscarded;
 
   /**
    * True while the JVM is frozen for a pause. The program takes no steps then, but could have other
    * threads.
    */
-  private boolean stopped;
+  private boolean isPaused;
 
   /** True while the task is suspended because the machine's owner is active. */
-  private boolean rests;
+  private boolean isSuspended;
 
   WorkerWorkload(
-      WorkloadRequest order,
-      WorkloadServices place,
+      WorkloadRequest request,
+      WorkloadServices services,
       WorkerPool pool,
-      Consumer<WorkloadEvent> tell) {
-    this.order = order;
-    this.place = place;
+      Consumer<WorkloadEvent> events) {
+    this.request = request;
+    this.services = services;
     this.pool = pool;
-    this.tell = tell;
-    this.scratch = order.directory().resolve("images");
+    this.events = events;
+    this.imageDirectory = request.directory().resolve("images");
   }
 
   /** Returns the worker profile that the job needs. */
-  static WorkerPool.Kind kind(JobSpec spec, Map<String, String> given, GuestFiles files)
-      throws IOException {
+  static WorkerPool.Profile profileOf(
+      JobSpec spec, Map<String, String> jobEnvironment, GuestFiles files) throws IOException {
     Account account = files.users().account(spec.user());
-    Path jar = files.lend(account, spec.jar().sha256());
-    Map<String, String> environment = WorkloadSpec.environmentOf(account, given);
+    Path jar = files.exposeBlob(account, spec.jar().sha256());
+    Map<String, String> environment = WorkloadSpec.environmentOf(account, jobEnvironment);
     environment.putIfAbsent("PATH", CommandLine.PATH_DEFAULT);
     environment.replace("PWD", spec.cwd());
     // Leave a quarter of the requested memory for the JVM's non-heap use.
     long memoryMb = (long) spec.resources().memoryMb();
     long heapMb = memoryMb == 0 ? 0 : Math.max(memoryMb * 3 / 4, 16);
-    return new WorkerPool.Kind(
+    return new WorkerPool.Profile(
         account, Path.of(spec.cwd()), environment, heapMb, jar, spec.className());
   }
 
   @Override
   public synchronized void start(long leaseBootMillis) {
     try {
-      place.files().make(order);
-      users().as(user(), () -> Files.createDirectories(scratch));
-      WorkerPool.Kind kind = kind(order.spec(), order.environment(), place.files());
-      Task task = task(kind.jar());
-      running = pool.take(order.id(), kind, leaseBootMillis, new Listener());
+      services.files().createGuestDirectory(request);
+      users().callAs(user(), () -> Files.createDirectories(imageDirectory));
+      WorkerPool.Profile profile =
+          profileOf(request.spec(), request.environment(), services.files());
+      Task task = buildTask(profile.jar());
+      keeperWorkload = pool.acquire(request.id(), profile, leaseBootMillis, new Listener());
       send(new ToWorker.Run(task));
-      warmer().execute(() -> pool.warm(kind));
+      prestartExecutor().execute(() -> pool.prestart(profile));
     } catch (KeeperException e) {
-      tell.accept(new WorkloadEvent.Refused(RefusalCode.FULL, e.getMessage()));
+      events.accept(new WorkloadEvent.Refused(RefusalCode.FULL, e.getMessage()));
     } catch (IOException | IllegalArgumentException e) {
-      tell.accept(new WorkloadEvent.Refused(RefusalCode.NOT_ABLE, ErrorMessages.of(e)));
+      events.accept(new WorkloadEvent.Refused(RefusalCode.NOT_ABLE, ErrorMessages.of(e)));
     }
   }
 
@@ -114,219 +115,225 @@ final class WorkerWorkload implements Workload {
    * Delays the next idle worker after a restore, so that it does not compete with this task for
    * CPU.
    */
-  private Executor warmer() {
-    return order.image() == null
-        ? place.blocking()
-        : CompletableFuture.delayedExecutor(ARRIVED_SECONDS, TimeUnit.SECONDS, place.blocking());
+  private Executor prestartExecutor() {
+    return request.image() == null
+        ? services.blockingExecutor()
+        : CompletableFuture.delayedExecutor(
+            PRESTART_DELAY_SECONDS, TimeUnit.SECONDS, services.blockingExecutor());
   }
 
   private Users users() {
-    return place.files().users();
+    return services.files().users();
   }
 
   private String user() {
-    return order.spec().user();
+    return request.spec().user();
   }
 
-  private Task task(Path jar) throws IOException {
-    JobSpec spec = order.spec();
-    HostSettings.Java java = place.settings().java();
-    Image image = order.image();
+  private Task buildTask(Path jar) throws IOException {
+    JobSpec spec = request.spec();
+    HostSettings.Java java = services.settings().java();
+    Image image = request.image();
     return new Task(
-        order.id().toString(),
-        order.id().task(),
-        order.entry(),
-        place.node().toString(),
-        order.incarnation(),
+        request.id().toString(),
+        request.id().task(),
+        request.entry(),
+        services.node().toString(),
+        request.incarnation(),
         spec.resources().withoutLabels(),
         jar.toString(),
         spec.className(),
-        CommandLine.of(order),
-        image == null ? null : place.files().lend(user(), image.blob().sha256()).toString(),
-        scratch.toString(),
+        CommandLine.of(request),
+        image == null
+            ? null
+            : services.files().exposeBlob(user(), image.blob().sha256()).toString(),
+        imageDirectory.toString(),
         java.intervalMillis(spec),
-        java.lossMillis(spec));
+        java.nodeLossMeanMillis(spec));
   }
 
   private synchronized void send(ToWorker message) {
-    unsent.addLast(message.bytes());
-    sendUnsent();
+    sendQueue.addLast(message.bytes());
+    flushSendQueue();
   }
 
-  private synchronized void sendUnsent() {
-    if (running == null) {
+  private synchronized void flushSendQueue() {
+    if (keeperWorkload == null) {
       return;
     }
-    while (!unsent.isEmpty()) {
-      byte[] next = unsent.peekFirst();
-      int room = running.room(WorkloadStream.CONTROL);
-      if (room == 0) {
+    while (!sendQueue.isEmpty()) {
+      byte[] frame = sendQueue.peekFirst();
+      int capacity = keeperWorkload.inputCapacity(WorkloadStream.CONTROL);
+      if (capacity == 0) {
         return;
       }
-      unsent.removeFirst();
-      if (next.length > room) {
-        unsent.addFirst(Arrays.copyOfRange(next, room, next.length));
-        next = Arrays.copyOf(next, room);
+      sendQueue.removeFirst();
+      if (frame.length > capacity) {
+        sendQueue.addFirst(Arrays.copyOfRange(frame, capacity, frame.length));
+        frame = Arrays.copyOf(frame, capacity);
       }
-      running.write(WorkloadStream.CONTROL, next);
+      keeperWorkload.write(WorkloadStream.CONTROL, frame);
     }
   }
 
   @Override
-  public synchronized void lease(long leaseBootMillis) {
-    if (running == null) {
+  public synchronized void setLease(long leaseBootMillis) {
+    if (keeperWorkload == null) {
       return;
     }
     if (leaseBootMillis == 0) {
-      running.leaseFree();
+      keeperWorkload.clearLease();
     } else {
-      running.leaseUntil(leaseBootMillis);
+      keeperWorkload.leaseUntil(leaseBootMillis);
     }
   }
 
   @Override
   public synchronized void signal(int number) {
-    if (running != null) {
-      running.signal(number, Scope.GROUP);
+    if (keeperWorkload != null) {
+      keeperWorkload.signal(number, Scope.GROUP);
     }
   }
 
   @Override
   public synchronized void terminate() {
-    rests = false;
-    stopped = false;
-    if (running != null) {
-      running.thaw();
+    isSuspended = false;
+    isPaused = false;
+    if (keeperWorkload != null) {
+      keeperWorkload.thaw();
     }
     signal(SIGTERM);
   }
 
   @Override
   public synchronized void kill() {
-    if (running != null) {
-      running.kill();
+    if (keeperWorkload != null) {
+      keeperWorkload.kill();
     }
   }
 
   @Override
-  public synchronized void rest(boolean now) {
-    boolean changes = rests != now;
-    rests = now;
-    if (changes) {
-      stand();
+  public synchronized void setSuspended(boolean suspended) {
+    boolean hasChanged = isSuspended != suspended;
+    isSuspended = suspended;
+    if (hasChanged) {
+      updateFrozenState();
     }
   }
 
-  private void stand() {
-    if (running != null && rests) {
-      running.freeze();
-    } else if (running != null && !stopped) {
-      running.thaw();
+  private void updateFrozenState() {
+    if (keeperWorkload != null && isSuspended) {
+      keeperWorkload.freeze();
+    } else if (keeperWorkload != null && !isPaused) {
+      keeperWorkload.thaw();
     }
   }
 
   @Override
-  public synchronized void pause(int request) {
-    if (rests && running != null) {
-      running.thaw(); // It must run to checkpoint.
+  public synchronized void pause(int pauseId) {
+    if (isSuspended && keeperWorkload != null) {
+      keeperWorkload.thaw(); // It must run to checkpoint.
     }
-    send(new ToWorker.Pack(request, true));
+    send(new ToWorker.Pack(pauseId, true));
   }
 
   @Override
-  public void unpause() {
+  public void cancelPause() {
     resume(null);
   }
 
   @Override
-  public synchronized void resume(Packed from) {
+  public synchronized void resume(StoredImage checkpoint) {
     thaw();
     send(new ToWorker.Continue());
-    standIfItRests();
+    freezeIfSuspended();
   }
 
   private synchronized void freeze() {
-    stopped = true;
-    if (running != null) {
-      running.freeze();
+    isPaused = true;
+    if (keeperWorkload != null) {
+      keeperWorkload.freeze();
     }
   }
 
   private synchronized void thaw() {
-    if (stopped && running != null) {
-      running.thaw();
+    if (isPaused && keeperWorkload != null) {
+      keeperWorkload.thaw();
     }
-    stopped = false;
+    isPaused = false;
   }
 
   @Override
   public void checkpoint() {
-    send(new ToWorker.Pack(CHECKPOINT, false));
+    send(new ToWorker.Pack(CHECKPOINT_REQUEST_ID, false));
   }
 
   @Override
-  public synchronized void grant(int bytes) {
-    if (running != null) {
-      running.grantOutput(bytes);
+  public synchronized void grantOutput(int bytes) {
+    if (keeperWorkload != null) {
+      keeperWorkload.grantOutput(bytes);
     }
   }
 
   @Override
   public synchronized void discard() {
-    discarded = true;
-    if (running != null) {
-      running.kill();
+    isDiscarded = true;
+    if (keeperWorkload != null) {
+      keeperWorkload.kill();
     }
-    place.blocking().execute(() -> place.files().delete(order.directory()));
+    services.blockingExecutor().execute(() -> services.files().delete(request.directory()));
   }
 
-  private void heard(FromWorker message) {
+  private void onWorkerMessage(FromWorker message) {
     switch (message) {
       case FromWorker.Ready ignored -> {}
       case FromWorker.Started ignored -> {
-        tell.accept(new WorkloadEvent.Started());
-        standIfItRests();
+        events.accept(new WorkloadEvent.Started());
+        freezeIfSuspended();
       }
-      case FromWorker.Progress progress -> tell.accept(new WorkloadEvent.Progress(progress.line()));
-      case FromWorker.Packed packed -> {
-        if (packed.request() > 0) {
+      case FromWorker.Progress progress ->
+          events.accept(new WorkloadEvent.Progress(progress.line()));
+      case FromWorker.Packed reply -> {
+        if (reply.request() > 0) {
           freeze();
         } // The image is already written, so there is no need to wait for the freeze.
-        place.blocking().execute(() -> keep(packed));
+        services.blockingExecutor().execute(() -> storeImage(reply));
       }
-      case FromWorker.NotPacked failed -> {
-        if (failed.request() > 0) {
-          tell.accept(new WorkloadEvent.NotPaused(failed.request(), failed.why()));
-          standIfItRests();
+      case FromWorker.NotPacked failure -> {
+        if (failure.request() > 0) {
+          events.accept(new WorkloadEvent.PauseFailed(failure.request(), failure.why()));
+          freezeIfSuspended();
         }
       }
     }
   }
 
-  private synchronized void standIfItRests() {
-    if (rests) {
-      stand();
+  private synchronized void freezeIfSuspended() {
+    if (isSuspended) {
+      updateFrozenState();
     }
   }
 
-  private void keep(FromWorker.Packed packed) {
+  private void storeImage(FromWorker.Packed reply) {
     try {
-      byte[] bytes = packed.bytes();
+      byte[] bytes = reply.bytes();
       Blob blob =
           bytes != null
-              ? place.blobs().put(bytes)
-              : take(Path.of(packed.path()), named -> packing(packed, named));
-      Packed kept = as(packed, blob);
-      tell.accept(
-          packed.request() > 0
-              ? new WorkloadEvent.Paused(packed.request(), kept)
-              : new WorkloadEvent.Checkpointed(kept));
+              ? services.blobs().put(bytes)
+              : importFile(
+                  Path.of(reply.path()), readableBlob -> reportImageReadable(reply, readableBlob));
+      StoredImage image = toStoredImage(reply, blob);
+      events.accept(
+          reply.request() > 0
+              ? new WorkloadEvent.Paused(reply.request(), image)
+              : new WorkloadEvent.Checkpointed(image));
     } catch (IOException | RuntimeException e) {
-      if (packed.request() > 0) {
+      if (reply.request() > 0) {
         resume(null);
-        tell.accept(new WorkloadEvent.NotPaused(packed.request(), ErrorMessages.of(e)));
+        events.accept(new WorkloadEvent.PauseFailed(reply.request(), ErrorMessages.of(e)));
       } else {
-        LOG.warn("event=checkpoint-not-kept id={} reason=\"{}\"", order.id(), ErrorMessages.of(e));
+        LOG.warn(
+            "event=checkpoint-not-kept id={} reason=\"{}\"", request.id(), ErrorMessages.of(e));
       }
     }
   }
@@ -335,106 +342,110 @@ final class WorkerWorkload implements Workload {
    * Moves an image file into the blob store. The worker chooses the path, so the file is read with
    * its user's permissions.
    */
-  private Blob take(Path file, Consumer<Blob> named) throws IOException {
-    if (users() == Users.ONE) {
-      return place.blobs().take(file, named);
+  private Blob importFile(Path file, Consumer<Blob> onReadable) throws IOException {
+    if (users() == Users.SINGLE_USER) {
+      return services.blobs().moveIn(file, onReadable);
     }
-    try (InputStream image = place.files().packed(user(), () -> Files.newInputStream(file))) {
-      return place.blobs().put(image, named);
+    try (InputStream image =
+        services.files().openAsUser(user(), () -> Files.newInputStream(file))) {
+      return services.blobs().put(image, onReadable);
     } finally {
-      users().as(user(), () -> Files.deleteIfExists(file));
+      users().callAs(user(), () -> Files.deleteIfExists(file));
     }
   }
 
-  private void packing(FromWorker.Packed packed, Blob named) {
-    if (packed.request() > 0) {
-      tell.accept(new WorkloadEvent.Packing(packed.request(), as(packed, named)));
+  private void reportImageReadable(FromWorker.Packed reply, Blob blob) {
+    if (reply.request() > 0) {
+      events.accept(new WorkloadEvent.ImageReadable(reply.request(), toStoredImage(reply, blob)));
     }
   }
 
-  private static Packed as(FromWorker.Packed packed, Blob blob) {
-    return new Packed(blob, Stepper.FORMAT, packed.stdout(), packed.stderr());
+  private static StoredImage toStoredImage(FromWorker.Packed reply, Blob blob) {
+    return new StoredImage(blob, Stepper.FORMAT, reply.stdout(), reply.stderr());
   }
 
-  private synchronized boolean gone() {
-    running = null;
-    return discarded;
+  private synchronized boolean detachAndCheckDiscarded() {
+    keeperWorkload = null;
+    return isDiscarded;
   }
 
   /** Receives keeper events on the keeper's threads. */
   private final class Listener implements WorkloadListener {
     @Override
-    public void started(KeeperWorkload body, long pid) {}
+    public void onStarted(KeeperWorkload workload, long pid) {}
 
     @Override
-    public void output(KeeperWorkload body, WorkloadStream stream, byte[] bytes) {
-      tell.accept(new WorkloadEvent.Output(stream == WorkloadStream.STDERR ? 2 : 1, bytes));
+    public void onOutput(KeeperWorkload workload, WorkloadStream stream, byte[] bytes) {
+      events.accept(new WorkloadEvent.Output(stream == WorkloadStream.STDERR ? 2 : 1, bytes));
     }
 
     @Override
-    public void control(KeeperWorkload body, byte[] bytes) {
+    public void onControl(KeeperWorkload workload, byte[] bytes) {
       try {
-        frames.take(bytes).forEach(WorkerWorkload.this::heard);
-        body.grantControl(bytes.length);
+        assembler.take(bytes).forEach(WorkerWorkload.this::onWorkerMessage);
+        workload.grantControl(bytes.length);
       } catch (IOException e) {
         LOG.warn(
-            "event=worker-unintelligible id={} reason=\"{}\"", order.id(), ErrorMessages.of(e));
-        body.kill();
+            "event=worker-unintelligible id={} reason=\"{}\"", request.id(), ErrorMessages.of(e));
+        workload.kill();
       }
     }
 
     @Override
-    public void room(KeeperWorkload body, WorkloadStream stream) {
-      sendUnsent();
+    public void onInputConsumed(KeeperWorkload workload, WorkloadStream stream) {
+      flushSendQueue();
     }
 
     @Override
-    public void exited(KeeperWorkload body, WorkloadExit exit) {
-      if (gone()) {
+    public void onExited(KeeperWorkload workload, WorkloadExit exit) {
+      if (detachAndCheckDiscarded()) {
         return;
       }
       long cpuMillis = (exit.userMicros() + exit.systemMicros()) / 1000;
-      tell.accept(
-          lapsed
-              ? WorkloadEvent.Lost.leaseLapsed(cpuMillis)
-              : new WorkloadEvent.Ended(
-                  WorkloadEvent.Ended.exit(exit), cpuMillis, WorkloadEvent.Ended.byItself(exit)));
+      events.accept(
+          isLeaseExpired
+              ? WorkloadEvent.Lost.leaseExpired(cpuMillis)
+              : new WorkloadEvent.Exited(
+                  WorkloadEvent.Exited.toExit(exit),
+                  cpuMillis,
+                  WorkloadEvent.Exited.isUnprompted(exit)));
     }
 
     @Override
-    public void refused(KeeperWorkload body, StartFailure refusal) {
-      gone();
+    public void onRefused(KeeperWorkload workload, StartFailure failure) {
+      detachAndCheckDiscarded();
       RefusalCode code =
-          refusal.reason() == StartFailure.Reason.DIRECTORY
+          failure.reason() == StartFailure.Reason.DIRECTORY
               ? RefusalCode.NO_DIRECTORY
-              : refusal.isTransient() ? RefusalCode.FULL : RefusalCode.NOT_ABLE;
-      tell.accept(WorkloadEvent.Refused.of(code, refusal));
+              : failure.isTransient() ? RefusalCode.FULL : RefusalCode.NOT_ABLE;
+      events.accept(WorkloadEvent.Refused.of(code, failure));
     }
 
     @Override
-    public void lost(KeeperWorkload body, String reason) {
-      if (!gone()) {
-        tell.accept(lapsed ? WorkloadEvent.Lost.leaseLapsed(0) : WorkloadEvent.Lost.of(reason, 0));
+    public void onLost(KeeperWorkload workload, String reason) {
+      if (!detachAndCheckDiscarded()) {
+        events.accept(
+            isLeaseExpired ? WorkloadEvent.Lost.leaseExpired(0) : WorkloadEvent.Lost.of(reason, 0));
       }
     }
 
     @Override
-    public void frozen(KeeperWorkload body) {
+    public void onFrozen(KeeperWorkload workload) {
       synchronized (WorkerWorkload.this) {
-        if (!stopped && !rests) {
-          body.thaw();
+        if (!isPaused && !isSuspended) {
+          workload.thaw();
         } // The thaw covers a resume that came before the freeze completed.
       }
     }
 
     @Override
-    public void leaseLapsed(KeeperWorkload body) {
-      lapsed = true;
+    public void onLeaseExpired(KeeperWorkload workload) {
+      isLeaseExpired = true;
     }
 
     @Override
-    public void usage(KeeperWorkload body, WorkloadUsage usage) {
-      tell.accept(
+    public void onUsage(KeeperWorkload workload, WorkloadUsage usage) {
+      events.accept(
           new WorkloadEvent.Usage(usage.cpuMicros() / 1000, usage.rssBytes(), usage.processes()));
     }
   }

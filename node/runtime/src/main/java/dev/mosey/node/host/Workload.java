@@ -1,6 +1,6 @@
 package dev.mosey.node.host;
 
-import dev.mosey.node.host.WorkloadEvent.Packed;
+import dev.mosey.node.host.WorkloadEvent.StoredImage;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.Exit;
 
@@ -18,48 +18,50 @@ interface Workload {
   void start(long leaseBootMillis);
 
   /** Sets the lease deadline on the boot clock; 0 removes the lease. */
-  void lease(long leaseBootMillis);
+  void setLease(long leaseBootMillis);
 
   /** Delivers a signal. */
   void signal(int number);
 
   /** Delivers a signal to the main process only. */
-  default void signalFirst(int number) {
+  default void signalMainProcess(int number) {
     signal(number);
   }
 
-  /** Sends SIGTERM. The exit is reported as {@link WorkloadEvent.Ended}. */
+  /** Sends SIGTERM. The exit is reported as {@link WorkloadEvent.Exited}. */
   void terminate();
 
-  /** Kills the program and its descendants. The exit is reported as {@link WorkloadEvent.Ended}. */
+  /**
+   * Kills the program and its descendants. The exit is reported as {@link WorkloadEvent.Exited}.
+   */
   void kill();
 
   /**
-   * Requests a safe point. {@link WorkloadEvent.Paused} or {@link WorkloadEvent.NotPaused} follows,
-   * unless the program exits first.
+   * Requests a safe point. {@link WorkloadEvent.Paused} or {@link WorkloadEvent.PauseFailed}
+   * follows, unless the program exits first.
    *
-   * @param request the ID to echo in the event
+   * @param pauseId the ID to echo in the event
    */
-  void pause(int request);
+  void pause(int pauseId);
 
   /** Announces that the image of the next pause is stored instead of migrated. */
-  default void willBeStored() {}
+  default void prepareForStorage() {}
 
   /**
    * Suspends the program or lifts the suspension. A suspended program may run briefly to serve a
    * pause, and is resumed in order to terminate.
    */
-  void rest(boolean now);
+  void setSuspended(boolean suspended);
 
   /** Cancels a pause request that has not been answered. */
-  default void unpause() {}
+  default void cancelPause() {}
 
   /**
    * Resumes the program on this node after {@link WorkloadEvent.Paused}.
    *
-   * @param from the image from that event, or null if the program was only stopped in place
+   * @param checkpoint the image from that event, or null if the program was only stopped in place
    */
-  void resume(Packed from);
+  void resume(StoredImage checkpoint);
 
   /**
    * Requests a checkpoint of the running program; {@link WorkloadEvent.Checkpointed} may follow.
@@ -67,21 +69,21 @@ interface Workload {
   void checkpoint();
 
   /** Grants credit for more output. */
-  void grant(int bytes);
+  void grantOutput(int bytes);
 
-  /** Returns true if {@link #tick} must be called periodically. */
-  default boolean wantsLooks() {
+  /** Returns true if {@link #poll} must be called periodically. */
+  default boolean needsPolling() {
     return false;
   }
 
   /** Polls for changes that raise no event, such as a committed checkpoint. */
-  default void tick() {}
+  default void poll() {}
 
   /**
    * Returns the state that the next daemon needs. Supported only by workloads that can outlive this
    * daemon.
    */
-  default HostHandoverState.Kept keep() {
+  default HostHandoverState.WorkloadState handoverState() {
     throw new UnsupportedOperationException(
         "this kind of task cannot be handed over to a new daemon");
   }
@@ -91,21 +93,22 @@ interface Workload {
    *
    * @return why the workload cannot continue and must be killed, or null
    */
-  default String adopt(HostHandoverState.Kept kept, long leaseBootMillis) {
+  default String adopt(HostHandoverState.WorkloadState state, long leaseBootMillis) {
     throw new UnsupportedOperationException(
         "this kind of task cannot be taken over from a previous daemon");
   }
 
   /**
-   * Sends the final exit status to an attached client. Call only after {@link WorkloadEvent.Ended}.
+   * Sends the final exit status to an attached client. Call only after {@link
+   * WorkloadEvent.Exited}.
    */
-  default void told(Exit exit) {}
+  default void notifyClientOfExit(Exit exit) {}
 
   /** Releases the workload's resources, and kills any remaining processes without an event. */
   void discard();
 
   /** Sets the target node of the next pause, or null if the pause is not for a migration. */
-  default void willMoveTo(NodeName target) {}
+  default void setMigrationTarget(NodeName target) {}
 
   /** Returns whether the program waits for its home's files, and so cannot work. */
   default boolean isBlockedOnFiles() {

@@ -14,11 +14,11 @@ sealed interface WorkloadEvent {
   record Started() implements WorkloadEvent {}
 
   /** The program could not be started. */
-  record Refused(RefusalCode code, String why) implements WorkloadEvent {
+  record Refused(RefusalCode code, String reason) implements WorkloadEvent {
     /** Converts the keeper's start failure of a command. */
-    static Refused of(StartFailure refusal) {
+    static Refused of(StartFailure failure) {
       RefusalCode code =
-          switch (refusal.reason()) {
+          switch (failure.reason()) {
             case FULL, NO_PROCESS, LEASE -> RefusalCode.FULL;
             case DIRECTORY -> RefusalCode.NO_DIRECTORY;
             case INPUT -> RefusalCode.NO_IMAGE;
@@ -26,17 +26,17 @@ sealed interface WorkloadEvent {
             case NOT_FOUND -> RefusalCode.NO_COMMAND;
             case NOT_EXECUTABLE -> RefusalCode.NOT_EXECUTABLE;
           };
-      return of(code, refusal);
+      return of(code, failure);
     }
 
     /**
      * Adds context to a directory error, because the system's error text does not name the
      * directory.
      */
-    static Refused of(RefusalCode code, StartFailure refusal) {
-      String what =
+    static Refused of(RefusalCode code, StartFailure failure) {
+      String prefix =
           code == RefusalCode.NO_DIRECTORY ? "cannot enter the job's working directory: " : "";
-      return new Refused(code, what + refusal.text());
+      return new Refused(code, prefix + failure.text());
     }
   }
 
@@ -50,67 +50,69 @@ sealed interface WorkloadEvent {
   record Usage(long cpuMillis, long rssBytes, int processes) implements WorkloadEvent {}
 
   /** The workload has exceeded a resource limit and must be killed. */
-  record Exceeds(Reason why) implements WorkloadEvent {}
+  record LimitExceeded(Reason reason) implements WorkloadEvent {}
 
   /**
-   * The image of a paused workload can be read; {@link Paused} or {@link NotPaused} follows. Sent
+   * The image of a paused workload can be read; {@link Paused} or {@link PauseFailed} follows. Sent
    * only if storing the image is slow.
    *
-   * @param request the ID of the pause request
-   * @param packed the image, which is not durable yet
+   * @param pauseId the ID of the pause request
+   * @param image the image, which is not durable yet
    */
-  record Packing(int request, Packed packed) implements WorkloadEvent {}
+  record ImageReadable(int pauseId, StoredImage image) implements WorkloadEvent {}
 
   /**
    * The workload has paused at a safe point.
    *
-   * @param request the ID of the pause request
-   * @param packed the image, or null if another node would restart the program from the beginning
-   * @param stoodMillis how long the workload has already been paused
+   * @param pauseId the ID of the pause request
+   * @param image the image, or null if another node would restart the program from the beginning
+   * @param pausedMillis how long the workload has already been paused
    */
-  record Paused(int request, Packed packed, long stoodMillis) implements WorkloadEvent {
+  record Paused(int pauseId, StoredImage image, long pausedMillis) implements WorkloadEvent {
     /** Creates the event for a workload that has just paused. */
-    Paused(int request, Packed packed) {
-      this(request, packed, 0);
+    Paused(int pauseId, StoredImage image) {
+      this(pauseId, image, 0);
     }
   }
 
   /** The pause failed, and the program keeps running or is about to resume. */
-  record NotPaused(int request, String why) implements WorkloadEvent {}
+  record PauseFailed(int pauseId, String reason) implements WorkloadEvent {}
 
   /** A checkpoint committed by the running program could not be stored. */
-  record CheckpointFailed(String why) implements WorkloadEvent {}
+  record CheckpointFailed(String reason) implements WorkloadEvent {}
 
   /** A checkpoint was stored, and the program keeps running. */
-  record Checkpointed(Packed packed) implements WorkloadEvent {}
+  record Checkpointed(StoredImage image) implements WorkloadEvent {}
 
   /**
    * The program has exited, and all its output has been reported.
    *
    * @param exit the exit status
    * @param cpuMillis the total CPU time
-   * @param itself true if the host certainly did not cause the exit
+   * @param unprompted true if the host certainly did not cause the exit
    * @param files the archived result files, or null
    */
-  record Ended(Exit exit, long cpuMillis, boolean itself, Packed files) implements WorkloadEvent {
+  record Exited(Exit exit, long cpuMillis, boolean unprompted, StoredImage files)
+      implements WorkloadEvent {
     private static final int SIGTERM = 15;
 
     /** Creates the event for a task without result files. */
-    Ended(Exit exit, long cpuMillis, boolean itself) {
-      this(exit, cpuMillis, itself, null);
+    Exited(Exit exit, long cpuMillis, boolean unprompted) {
+      this(exit, cpuMillis, unprompted, null);
     }
 
     /** Converts the keeper's exit status. */
-    static Exit exit(WorkloadExit told) {
-      Integer left = told.endedWithIt() == 0 ? null : Integer.valueOf(told.endedWithIt());
-      return told.signalled()
-          ? new Exit(null, told.value(), null, left)
-          : new Exit(told.value(), null, null, left);
+    static Exit toExit(WorkloadExit status) {
+      Integer leftoversKilled =
+          status.leftoversKilled() == 0 ? null : Integer.valueOf(status.leftoversKilled());
+      return status.signalled()
+          ? new Exit(null, status.value(), null, leftoversKilled)
+          : new Exit(status.value(), null, null, leftoversKilled);
     }
 
     /** A process with an exit code was not killed, so only SIGTERM could have prompted its exit. */
-    static boolean byItself(WorkloadExit told) {
-      return !told.signalled() && !told.hasHeard(SIGTERM);
+    static boolean isUnprompted(WorkloadExit status) {
+      return !status.signalled() && !status.mayHaveReceived(SIGTERM);
     }
   }
 
@@ -118,7 +120,7 @@ sealed interface WorkloadEvent {
    * The workload was lost through no fault of its own, for example because the keeper died. None of
    * its processes is still running.
    */
-  record Lost(Reason why, long cpuMillis) implements WorkloadEvent {
+  record Lost(Reason reason, long cpuMillis) implements WorkloadEvent {
 
     static Lost of(String error, long cpuMillis) {
       return new Lost(InterruptionReasons.processLost(error), cpuMillis);
@@ -128,7 +130,7 @@ sealed interface WorkloadEvent {
      * The keeper killed the workload when its lease expired. This counts as a loss even if a
      * renewal arrived at the same moment.
      */
-    static Lost leaseLapsed(long cpuMillis) {
+    static Lost leaseExpired(long cpuMillis) {
       return new Lost(InterruptionReasons.LEASE_NOT_RENEWED, cpuMillis);
     }
   }
@@ -142,5 +144,5 @@ sealed interface WorkloadEvent {
    *     so far
    * @param stderr the same for stderr
    */
-  record Packed(Blob blob, String format, long stdout, long stderr) {}
+  record StoredImage(Blob blob, String format, long stdout, long stderr) {}
 }

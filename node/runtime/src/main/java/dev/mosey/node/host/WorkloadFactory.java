@@ -10,7 +10,7 @@ import dev.mosey.node.user.Users;
 import dev.mosey.policy.balance.MachineCompatibility;
 import dev.mosey.policy.host.Guest;
 import dev.mosey.policy.host.HostEffect;
-import dev.mosey.policy.host.HostEffect.StartBody;
+import dev.mosey.policy.host.HostEffect.StartWorkload;
 import dev.mosey.policy.host.HostInput;
 import dev.mosey.policy.host.HostMachine;
 import dev.mosey.protocol.id.NodeName;
@@ -55,90 +55,94 @@ import org.slf4j.LoggerFactory;
 final class WorkloadFactory {
   private static final Logger LOG = LoggerFactory.getLogger(WorkloadFactory.class);
 
-  private static final int BROUGHT_MAX = 1_000;
-  private static final long OFFER_NANOS = Duration.ofMinutes(1).toNanos();
+  private static final int VERIFIED_ENTRIES_MAX = 1_000;
+  private static final long OFFER_RETENTION_NANOS = Duration.ofMinutes(1).toNanos();
 
-  private final ProcessHost.Parts parts;
-  private final ExecutorService blocking = Executors.newVirtualThreadPerTaskExecutor();
-  private final ExecutorService steps;
+  private final ProcessHost.Dependencies dependencies;
+  private final ExecutorService blockingExecutor = Executors.newVirtualThreadPerTaskExecutor();
+  private final ExecutorService stepExecutor;
   private final GuestFiles files;
-  private final WorkloadServices place;
+  private final WorkloadServices services;
   private final WorkerPool pool;
   private final EnvironmentCache environments;
-  private final BaseImages bases;
-  private final ImageChangeRate changes;
-  private final Set<String> trusted;
-  private final Runnable news;
+  private final BaseImages baseImages;
+  private final ImageChangeRate changeRate;
+  private final Set<String> trustedJars;
+  private final Runnable onChange;
 
-  private final AtomicBoolean looking = new AtomicBoolean();
+  private final AtomicBoolean isCheckingDisk = new AtomicBoolean();
   private volatile boolean diskFull;
 
   /** When each task was offered to this node, its home, because it mostly waited for files. */
-  private final Map<ProcessId, Long> returned = new ConcurrentHashMap<>();
+  private final Map<ProcessId, Long> returnedAtNanos = new ConcurrentHashMap<>();
 
   /**
    * Images that were verified while being fetched, and need no second check before their first use.
    */
-  private final Set<String> brought = ConcurrentHashMap.newKeySet();
+  private final Set<String> freshImages = ConcurrentHashMap.newKeySet();
 
   /** The verified job blobs, each with its file's modification time at verification. */
-  private final Map<String, FileTime> sound = new ConcurrentHashMap<>();
+  private final Map<String, FileTime> verifiedBlobs = new ConcurrentHashMap<>();
 
   /**
    * Creates the factory and deletes the guest directories of earlier sessions.
    *
-   * @param news called on any thread when the result of {@link #view} has changed
+   * @param onChange called on any thread when the result of {@link #view} has changed
    */
-  WorkloadFactory(ProcessHost.Parts parts, Runnable news) {
-    this.parts = parts;
-    this.news = news;
-    HostSettings.Java java = parts.settings().java();
-    this.steps =
+  WorkloadFactory(ProcessHost.Dependencies dependencies, Runnable onChange) {
+    this.dependencies = dependencies;
+    this.onChange = onChange;
+    HostSettings.Java java = dependencies.settings().java();
+    this.stepExecutor =
         Executors.newFixedThreadPool(
             java.inProcessThreads(), Thread.ofPlatform().daemon().name("program-", 1).factory());
-    this.files = new GuestFiles(parts.users(), parts.directory(), parts.blobs());
-    this.place =
+    this.files =
+        new GuestFiles(dependencies.users(), dependencies.directory(), dependencies.blobs());
+    this.services =
         new WorkloadServices(
-            parts.post().self().node(),
-            parts.keeper(),
-            parts.blobs(),
-            blocking,
-            parts.bootClock()::millis,
-            parts.settings(),
-            parts.attachments(),
-            parts.others(),
+            dependencies.transport().self().node(),
+            dependencies.keeper(),
+            dependencies.blobs(),
+            blockingExecutor,
+            dependencies.bootClock()::millis,
+            dependencies.settings(),
+            dependencies.attachments(),
+            dependencies.peerCompatibility(),
             files,
-            parts.rollback());
-    this.pool = new WorkerPool(parts.keeper(), parts.settings(), files);
-    this.environments = new EnvironmentCache(parts.blobs());
-    this.bases = new BaseImages(parts.source(), files.images());
-    this.changes = new ImageChangeRate(parts.blobs(), blocking, news);
-    this.trusted = new HashSet<>(java.trusted());
+            dependencies.rollback());
+    this.pool = new WorkerPool(dependencies.keeper(), dependencies.settings(), files);
+    this.environments = new EnvironmentCache(dependencies.blobs());
+    this.baseImages = new BaseImages(dependencies.blobSource(), files.imagesDirectory());
+    this.changeRate = new ImageChangeRate(dependencies.blobs(), blockingExecutor, onChange);
+    this.trustedJars = new HashSet<>(java.trusted());
     if (java.trustedDirectory() != null) {
-      addTrusted(java.trustedDirectory());
+      addTrustedJars(java.trustedDirectory());
     }
-    files.begin(ofThose(parts.carried()));
+    files.initialize(adoptedDirectories(dependencies.handoverState()));
   }
 
   /**
    * Returns the directories of the guests that were handed over, which are the only ones still in
    * use.
    */
-  private Set<Path> ofThose(HostHandoverState handed) {
-    Set<Path> used = new HashSet<>();
-    if (handed != null) {
-      handed
+  private Set<Path> adoptedDirectories(HostHandoverState handoverState) {
+    Set<Path> directories = new HashSet<>();
+    if (handoverState != null) {
+      handoverState
           .carried()
-          .forEach(each -> used.add(files.of(each.guest().id(), each.guest().incarnation())));
+          .forEach(
+              state ->
+                  directories.add(
+                      files.directoryOf(state.guest().id(), state.guest().incarnation())));
     }
-    return used;
+    return directories;
   }
 
-  private void addTrusted(Path directory) {
+  private void addTrustedJars(Path directory) {
     try (Stream<Path> jars = Files.list(directory)) {
       for (Path jar : (Iterable<Path>) jars::iterator) {
         MessageDigest digest = MessageDigest.getInstance("SHA-256");
-        trusted.add(HexFormat.of().formatHex(digest.digest(Files.readAllBytes(jar))));
+        trustedJars.add(HexFormat.of().formatHex(digest.digest(Files.readAllBytes(jar))));
       }
     } catch (IOException | NoSuchAlgorithmException e) {
       LOG.warn(
@@ -147,31 +151,31 @@ final class WorkloadFactory {
   }
 
   /** Returns a snapshot of the guests for the host's watchers. */
-  ProcessHost.Guests view(HostMachine guests) {
-    changes.look(guests.all());
-    if (!returned.isEmpty()) {
-      Set<ProcessId> here = new HashSet<>();
-      guests.all().forEach(guest -> here.add(guest.id()));
-      guests.arrivals().forEach(arrival -> here.add(arrival.id()));
-      returned
+  ProcessHost.Guests view(HostMachine machine) {
+    changeRate.update(machine.allGuests());
+    if (!returnedAtNanos.isEmpty()) {
+      Set<ProcessId> presentIds = new HashSet<>();
+      machine.allGuests().forEach(guest -> presentIds.add(guest.id()));
+      machine.incomingMigrations().forEach(arrival -> presentIds.add(arrival.id()));
+      returnedAtNanos
           .entrySet()
           .removeIf(
               offer ->
-                  !here.contains(offer.getKey())
-                      && System.nanoTime() - offer.getValue() > OFFER_NANOS);
+                  !presentIds.contains(offer.getKey())
+                      && System.nanoTime() - offer.getValue() > OFFER_RETENTION_NANOS);
     }
-    return GuestViews.of(guests, changes, diskFull, this::fileUse);
+    return GuestViews.of(machine, changeRate, diskFull, this::fileUse);
   }
 
   private ProcessHost.FileUse fileUse(Guest guest) {
     if (guest.spec().exports() == null) {
       return ProcessHost.FileUse.ORDINARY;
     }
-    TaskMount task = parts.mounts().find(guest.id());
+    TaskMount task = dependencies.mounts().find(guest.id());
     if (task != null && task.isMostlyWaiting()) {
       return ProcessHost.FileUse.WAITING;
     }
-    return returned.containsKey(guest.id())
+    return returnedAtNanos.containsKey(guest.id())
         ? ProcessHost.FileUse.RETURNED
         : ProcessHost.FileUse.ORDINARY;
   }
@@ -179,22 +183,22 @@ final class WorkloadFactory {
   /**
    * Checks the free disk space in the background, so that a hung disk does not block the caller.
    */
-  void lookAtDisk() {
-    if (!looking.compareAndSet(false, true)) {
+  void checkDiskSpace() {
+    if (!isCheckingDisk.compareAndSet(false, true)) {
       return;
     }
-    blocking.execute(
+    blockingExecutor.execute(
         () -> {
           try {
-            boolean full = !parts.blobs().hasRoom();
-            if (full == diskFull) {
+            boolean isFull = !dependencies.blobs().hasSpace();
+            if (isFull == diskFull) {
               return;
             }
-            LOG.warn("event={}", full ? "disk-full guests=none" : "disk-has-room");
-            diskFull = full;
-            news.run();
+            LOG.warn("event={}", isFull ? "disk-full guests=none" : "disk-has-room");
+            diskFull = isFull;
+            onChange.run();
           } finally {
-            looking.set(false);
+            isCheckingDisk.set(false);
           }
         });
   }
@@ -203,26 +207,27 @@ final class WorkloadFactory {
    * Scales the CPU weight of the daemon's cgroup, which all workloads without a resource request
    * share.
    */
-  void share(long bodies) {
-    if (parts.keeper().groups().why() == null) {
-      blocking.execute(() -> parts.keeper().groups().share(bodies));
+  void updateSharedCpuWeight(long workloadCount) {
+    if (dependencies.keeper().cgroups().unavailableReason() == null) {
+      blockingExecutor.execute(
+          () -> dependencies.keeper().cgroups().updateSharedWeight(workloadCount));
     }
   }
 
   /** Returns why this node cannot run the job, or null. Checked before accepting a migration. */
-  String unable(JobSpec spec) {
+  String refusalReason(JobSpec spec) {
     if (diskFull) {
       return "the node's disk is full";
     }
-    String unable = parts.users().unable(spec.user());
-    if (unable != null) {
-      return unable;
+    String reason = dependencies.users().refusalReason(spec.user());
+    if (reason != null) {
+      return reason;
     }
     return switch (spec.kind()) {
       case COMMAND, JAVA ->
           spec.staging() != null
                   || spec.exports() != null
-                  || parts.users().hasDirectory(spec.user(), Path.of(spec.cwd()))
+                  || dependencies.users().hasDirectory(spec.user(), Path.of(spec.cwd()))
               ? null
               : "no such directory: " + spec.cwd();
       case UNKNOWN -> "the node does not support this kind of job";
@@ -232,76 +237,82 @@ final class WorkloadFactory {
   /**
    * Fetches the blobs that a workload needs and then calls back, immediately if all are local.
    *
-   * @param tell receives {@link ProcessCommand.Ready}
+   * @param onReady receives {@link ProcessCommand.Ready}
    */
-  void prepare(StartBody start, Consumer<ProcessCommand> tell) {
-    parts
+  void prepare(StartWorkload start, Consumer<ProcessCommand> onReady) {
+    dependencies
         .jobFiles()
         .prepare(start.spec())
         .thenAccept(
             access -> {
-              if (access.obstacle() == null) {
-                fetchAndMake(start, access.mount(), tell);
+              if (access.failureReason() == null) {
+                fetchAndCreate(start, access.mount(), onReady);
               } else {
-                WorkloadEvent.Refused refused =
-                    new WorkloadEvent.Refused(RefusalCode.NO_DIRECTORY, access.obstacle());
-                tell.accept(new ProcessCommand.Ready(null, refused));
+                WorkloadEvent.Refused refusal =
+                    new WorkloadEvent.Refused(RefusalCode.NO_DIRECTORY, access.failureReason());
+                onReady.accept(new ProcessCommand.Ready(null, refusal));
               }
             });
   }
 
   /** Returns why this node cannot give the job its files, and mounts them if it can. */
   CompletableFuture<Optional<String>> directoryObstacle(JobSpec spec) {
-    return parts
+    return dependencies
         .jobFiles()
         .prepare(spec)
-        .thenApply(access -> Optional.ofNullable(access.obstacle()));
+        .thenApply(access -> Optional.ofNullable(access.failureReason()));
   }
 
-  private void fetchAndMake(StartBody start, HostMount mount, Consumer<ProcessCommand> tell) {
+  private void fetchAndCreate(
+      StartWorkload start, HostMount mount, Consumer<ProcessCommand> onReady) {
     JobSpec spec = start.spec();
     Blob image = start.image() == null ? null : start.image().blob();
-    String obstacle = start.image() == null ? null : obstacle(start.image());
+    String obstacle = start.image() == null ? null : restoreObstacle(start.image());
     if (obstacle != null) {
-      WorkloadEvent.Refused refused = new WorkloadEvent.Refused(RefusalCode.NOT_ABLE, obstacle);
-      tell.accept(new ProcessCommand.Ready(null, refused));
+      WorkloadEvent.Refused refusal = new WorkloadEvent.Refused(RefusalCode.NOT_ABLE, obstacle);
+      onReady.accept(new ProcessCommand.Ready(null, refusal));
       return;
     }
-    boolean unread = image != null && !brought.remove(image.sha256());
-    boolean known =
-        parts.users().isKnown(spec.user())
-            && spec.blobs().stream().allMatch(environments::has)
-            && missing(spec).isEmpty();
-    if (known && !unread) {
-      tell.accept(make(start, mount));
+    boolean needsVerification = image != null && !freshImages.remove(image.sha256());
+    boolean isCached =
+        dependencies.users().isCached(spec.user())
+            && spec.blobs().stream().allMatch(environments::isCached)
+            && missingBlobs(spec).isEmpty();
+    if (isCached && !needsVerification) {
+      onReady.accept(create(start, mount));
       return;
     }
-    CompletableFuture.runAsync(() -> spec.blobs().forEach(this::look), blocking)
-        .thenCompose(looked -> fetchAll(start.id().home(), missing(spec)))
+    CompletableFuture.runAsync(() -> spec.blobs().forEach(this::verifyIfChanged), blockingExecutor)
+        .thenCompose(ignored -> fetchAll(start.id().home(), missingBlobs(spec)))
         .thenRunAsync(
             () -> {
-              if (unread) {
+              if (needsVerification) {
                 verify(image);
               }
             },
-            blocking)
+            blockingExecutor)
         .whenCompleteAsync(
-            (done, failure) ->
-                tell.accept(
+            (ignored, failure) ->
+                onReady.accept(
                     failure == null
-                        ? make(start, mount)
+                        ? create(start, mount)
                         : new ProcessCommand.Ready(null, refusal(failure))),
-            blocking);
+            blockingExecutor);
   }
 
-  private List<Blob> missing(JobSpec spec) {
-    return spec.blobs().stream().filter(blob -> !parts.blobs().has(blob.sha256())).toList();
+  private List<Blob> missingBlobs(JobSpec spec) {
+    return spec.blobs().stream().filter(blob -> !dependencies.blobs().has(blob.sha256())).toList();
   }
 
-  private CompletableFuture<Void> fetchAll(NodeName from, List<Blob> blobs) {
+  private CompletableFuture<Void> fetchAll(NodeName sourceNode, List<Blob> blobs) {
     return CompletableFuture.allOf(
         blobs.stream()
-            .map(blob -> parts.source().fetch(List.of(from), blob).thenAccept(this::noteSound))
+            .map(
+                blob ->
+                    dependencies
+                        .blobSource()
+                        .fetch(List.of(sourceNode), blob)
+                        .thenAccept(this::markVerified))
             .map(CompletionStage::toCompletableFuture)
             .toArray(CompletableFuture[]::new));
   }
@@ -310,35 +321,36 @@ final class WorkloadFactory {
    * Verifies a local blob on first use and whenever its file has changed. A corrupt blob is
    * deleted, so that it can be fetched again from the home.
    */
-  private void look(Blob blob) {
-    FileTime checked = sound.get(blob.sha256());
-    if (!parts.blobs().has(blob.sha256()) || checked != null && checked.equals(changed(blob))) {
+  private void verifyIfChanged(Blob blob) {
+    FileTime verifiedTime = verifiedBlobs.get(blob.sha256());
+    if (!dependencies.blobs().has(blob.sha256())
+        || verifiedTime != null && verifiedTime.equals(modifiedTime(blob))) {
       return;
     }
     try {
       verify(blob);
-      noteSound(blob);
+      markVerified(blob);
     } catch (StoreException e) {
-      if (parts.blobs().has(blob.sha256())) {
+      if (dependencies.blobs().has(blob.sha256())) {
         throw e;
       }
     }
   }
 
-  private void noteSound(Blob blob) {
-    if (sound.size() >= BROUGHT_MAX) {
-      sound.clear();
+  private void markVerified(Blob blob) {
+    if (verifiedBlobs.size() >= VERIFIED_ENTRIES_MAX) {
+      verifiedBlobs.clear();
     }
-    FileTime changed = changed(blob);
-    if (changed != null) {
-      sound.put(blob.sha256(), changed);
+    FileTime modifiedTime = modifiedTime(blob);
+    if (modifiedTime != null) {
+      verifiedBlobs.put(blob.sha256(), modifiedTime);
     }
   }
 
-  private FileTime changed(Blob blob) {
+  private FileTime modifiedTime(Blob blob) {
     try {
-      return Files.getLastModifiedTime(parts.blobs().path(blob.sha256()));
-    } catch (IOException gone) {
+      return Files.getLastModifiedTime(dependencies.blobs().path(blob.sha256()));
+    } catch (IOException e) {
       return null;
     }
   }
@@ -348,11 +360,11 @@ final class WorkloadFactory {
    */
   private void verify(Blob blob) {
     try {
-      parts.blobs().verify(blob.sha256());
+      dependencies.blobs().verify(blob.sha256());
     } catch (StoreException e) {
       if (e.kind() == StoreException.Kind.CORRUPT) {
         LOG.warn("event=blob-damaged reason=\"{}\"", e.getMessage());
-        parts.blobs().delete(blob.sha256());
+        dependencies.blobs().delete(blob.sha256());
       }
       throw e;
     }
@@ -362,35 +374,38 @@ final class WorkloadFactory {
    * Returns the workload factory for a guest whose blobs are all local, or the reason it cannot
    * start.
    */
-  ProcessCommand.Ready make(StartBody start, HostMount mount) {
+  ProcessCommand.Ready create(StartWorkload start, HostMount mount) {
     JobSpec spec = start.spec();
-    WorkloadEvent.Refused refused = refusedFor(spec.user());
-    if (refused != null) {
-      return new ProcessCommand.Ready(null, refused);
+    WorkloadEvent.Refused refusal = checkUser(spec.user());
+    if (refusal != null) {
+      return new ProcessCommand.Ready(null, refusal);
     }
     try {
-      Map<String, String> environment = environments.of(spec.env());
+      Map<String, String> environment = environments.load(spec.env());
       Path cwd = Path.of(spec.cwd());
-      MountedFiles.Order mounted = mount == null ? null : new MountedFiles.Order(mount, null);
+      MountedFiles.MountRequest mountRequest =
+          mount == null ? null : new MountedFiles.MountRequest(mount, null);
       if (spec.attached() != null && spec.attached().beside() != null) {
         TaskMount task =
-            parts.mounts() == null ? null : parts.mounts().find(spec.attached().beside());
-        mounted = task == null ? null : new MountedFiles.Order(task.mount(), task);
-        String other = spec.attached().beside().toString();
-        Optional<WorkloadEnvironment> there =
-            WorkloadEnvironment.of(
-                "MOSEY_ID", other, parts.users().account(spec.user()), task != null);
-        if (there.isEmpty()) {
-          String why = other + " has no running process on " + place.node();
+            dependencies.mounts() == null
+                ? null
+                : dependencies.mounts().find(spec.attached().beside());
+        mountRequest = task == null ? null : new MountedFiles.MountRequest(task.mount(), task);
+        String targetId = spec.attached().beside().toString();
+        Optional<WorkloadEnvironment> target =
+            WorkloadEnvironment.find(
+                "MOSEY_ID", targetId, dependencies.users().account(spec.user()), task != null);
+        if (target.isEmpty()) {
+          String reason = targetId + " has no running process on " + services.node();
           return new ProcessCommand.Ready(
-              null, new WorkloadEvent.Refused(RefusalCode.NOT_ABLE, why));
+              null, new WorkloadEvent.Refused(RefusalCode.NOT_ABLE, reason));
         }
-        cwd = there.get().directory();
-        Map<String, String> its = new HashMap<>(there.get().environment());
-        its.putAll(environment);
-        environment = its;
+        cwd = target.get().directory();
+        Map<String, String> mergedEnvironment = new HashMap<>(target.get().environment());
+        mergedEnvironment.putAll(environment);
+        environment = mergedEnvironment;
       }
-      WorkloadRequest order =
+      WorkloadRequest request =
           new WorkloadRequest(
               start.id(),
               start.incarnation(),
@@ -400,140 +415,142 @@ final class WorkloadFactory {
               environment,
               cwd,
               start.devices(),
-              files.of(start.id(), start.incarnation()),
-              mounted);
-      return new ProcessCommand.Ready(maker(order), null);
+              files.directoryOf(start.id(), start.incarnation()),
+              mountRequest);
+      return new ProcessCommand.Ready(constructorFor(request), null);
     } catch (IOException | RuntimeException e) {
-      String why = "cannot read the job's environment: " + ErrorMessages.of(e);
-      return new ProcessCommand.Ready(null, new WorkloadEvent.Refused(RefusalCode.NO_IMAGE, why));
+      String reason = "cannot read the job's environment: " + ErrorMessages.of(e);
+      return new ProcessCommand.Ready(
+          null, new WorkloadEvent.Refused(RefusalCode.NO_IMAGE, reason));
     }
   }
 
-  private Function<Consumer<WorkloadEvent>, Workload> maker(WorkloadRequest order) {
-    return switch (order.spec().kind()) {
-      case COMMAND -> tell -> new CommandWorkload(order, place, tell);
+  private Function<Consumer<WorkloadEvent>, Workload> constructorFor(WorkloadRequest request) {
+    return switch (request.spec().kind()) {
+      case COMMAND -> events -> new CommandWorkload(request, services, events);
       case JAVA ->
-          isTrusted(order.spec())
-              ? tell -> new InProcessWorkload(order, place, steps, tell)
-              : tell -> new WorkerWorkload(order, place, pool, tell);
+          isTrusted(request.spec())
+              ? events -> new InProcessWorkload(request, services, stepExecutor, events)
+              : events -> new WorkerWorkload(request, services, pool, events);
       case UNKNOWN ->
           throw new IllegalArgumentException("the node does not support this kind of job");
     };
   }
 
   /**
-   * Like {@link #make}, for a guest handed over by the previous daemon. Fails if that daemon
+   * Like {@link #create}, for a guest handed over by the previous daemon. Fails if that daemon
    * started the program as a different user than this one would.
    *
-   * @param kept the workload's handover state
+   * @param state the workload's handover state
    */
-  ProcessCommand.Ready again(StartBody start, HostHandoverState.Kept kept) {
-    long pid = kept.pid();
+  ProcessCommand.Ready createAdopted(StartWorkload start, HostHandoverState.WorkloadState state) {
+    long pid = state.pid();
     HostMount mount =
-        kept.mount() == null ? null : parts.mounts().adopt(kept.mount(), start.spec());
-    ProcessCommand.Ready ready = make(start, mount);
+        state.mount() == null ? null : dependencies.mounts().adopt(state.mount(), start.spec());
+    ProcessCommand.Ready ready = create(start, mount);
     try {
-      boolean isStranger =
-          ready.failed() == null
+      boolean hasWrongUser =
+          ready.failure() == null
               && pid != 0
-              && !WorkloadEnvironment.isOf(parts.users().account(start.spec().user()), pid);
-      String why =
+              && !WorkloadEnvironment.runsAs(
+                  dependencies.users().account(start.spec().user()), pid);
+      String reason =
           "the task was started under a different user account than the new daemon would use";
-      return isStranger
-          ? new ProcessCommand.Ready(null, new WorkloadEvent.Refused(RefusalCode.NOT_ABLE, why))
+      return hasWrongUser
+          ? new ProcessCommand.Ready(null, new WorkloadEvent.Refused(RefusalCode.NOT_ABLE, reason))
           : ready;
-    } catch (IOException unknown) {
+    } catch (IOException e) {
       return new ProcessCommand.Ready(
-          null, new WorkloadEvent.Refused(RefusalCode.FULL, unknown.getMessage()));
+          null, new WorkloadEvent.Refused(RefusalCode.FULL, e.getMessage()));
     }
   }
 
   /** Returns null if the user's jobs can run on this node. */
-  private WorkloadEvent.Refused refusedFor(String user) {
+  private WorkloadEvent.Refused checkUser(String user) {
     try {
-      parts.users().account(user);
+      dependencies.users().account(user);
       return null;
-    } catch (UnknownUserException none) {
-      return new WorkloadEvent.Refused(RefusalCode.NO_USER, none.getMessage());
-    } catch (IOException notNow) {
-      return new WorkloadEvent.Refused(RefusalCode.FULL, notNow.getMessage());
+    } catch (UnknownUserException e) {
+      return new WorkloadEvent.Refused(RefusalCode.NO_USER, e.getMessage());
+    } catch (IOException e) {
+      return new WorkloadEvent.Refused(RefusalCode.FULL, e.getMessage());
     }
   }
 
   /** In-process code runs as the daemon's user, so no jar is trusted in a shared cluster. */
   private boolean isTrusted(JobSpec spec) {
-    return parts.users() == Users.ONE && trusted.contains(spec.jar().sha256());
+    return dependencies.users() == Users.SINGLE_USER && trustedJars.contains(spec.jar().sha256());
   }
 
   /**
    * Prepares for an offered task in order to shorten its downtime: fetches its blobs, starts a
    * worker and pre-copies the base image. The worker reads that image to load its classes and grow
    * its heap, which makes reading the final image ten times faster. Completes when all steps have
-   * finished; see {@link #lacks} for failures.
+   * finished; see {@link #missingBlobsReason} for failures.
    */
-  CompletionStage<Void> expect(NodeName source, Offer offer) {
+  CompletionStage<Void> prepareForOffer(NodeName source, Offer offer) {
     if (offer.forFiles()) {
-      returned.put(offer.id(), System.nanoTime());
+      returnedAtNanos.put(offer.id(), System.nanoTime());
     }
     boolean isLive = offer.spec().kind() == Kind.COMMAND && offer.spec().move() == MoveMode.LIVE;
     if (isLive && offer.base() != null) {
-      return warm(offer.id(), offer.spec())
-          .thenCombine(bring(source, offer.base()), (done, older) -> null);
+      return prefetch(offer.id(), offer.spec())
+          .thenCombine(fetchBaseImage(source, offer.base()), (ignored, baseImage) -> null);
     }
-    return warm(offer.id(), offer.spec())
-        .thenCombine(bases.bring(source, offer), (worker, base) -> base)
+    return prefetch(offer.id(), offer.spec())
+        .thenCombine(baseImages.preCopy(source, offer), (worker, base) -> base)
         .thenCompose(
             base ->
-                base == null || parts.users() != Users.ONE
+                base == null || dependencies.users() != Users.SINGLE_USER
                     ? CompletableFuture.completedFuture(null)
                     : pool.readAhead(offer.id(), base));
   }
 
   /** Fetches the base of the incremental image that will follow. */
-  private CompletionStage<Blob> bring(NodeName source, Blob older) {
-    return CompletableFuture.runAsync(() -> look(older), blocking)
-        .thenCompose(looked -> parts.source().fetch(List.of(source), older));
+  private CompletionStage<Blob> fetchBaseImage(NodeName source, Blob baseImage) {
+    return CompletableFuture.runAsync(() -> verifyIfChanged(baseImage), blockingExecutor)
+        .thenCompose(ignored -> dependencies.blobSource().fetch(List.of(source), baseImage));
   }
 
   /**
    * Returns why an offer must be refused because the job's blobs are unavailable, or null. A
    * timeout is not a reason, since the blobs may still arrive in time.
    *
-   * @param failure the failure of {@link #expect}, or null
+   * @param failure the failure of {@link #prepareForOffer}, or null
    */
-  String lacks(JobSpec spec, Throwable failure) {
-    boolean comes = failure == null || cause(failure) instanceof TimeoutException;
-    return comes || missing(spec).isEmpty()
+  String missingBlobsReason(JobSpec spec, Throwable failure) {
+    boolean mayStillArrive = failure == null || unwrap(failure) instanceof TimeoutException;
+    return mayStillArrive || missingBlobs(spec).isEmpty()
         ? null
-        : "the node cannot fetch the job's input files: " + ErrorMessages.of(cause(failure));
+        : "the node cannot fetch the job's input files: " + ErrorMessages.of(unwrap(failure));
   }
 
   /** Discards the base images of tasks that are no longer expected. */
-  void expectOnly(Predicate<ProcessId> coming) {
-    bases.keepOnly(coming);
+  void retainExpected(Predicate<ProcessId> isExpected) {
+    baseImages.retainOnly(isExpected);
   }
 
   /** Fetches an incoming task's blobs and reserves a worker for it. */
-  CompletionStage<Void> warm(ProcessId id, JobSpec spec) {
-    List<Blob> missing = missing(spec);
-    CompletableFuture<Void> here =
+  CompletionStage<Void> prefetch(ProcessId id, JobSpec spec) {
+    List<Blob> missing = missingBlobs(spec);
+    CompletableFuture<Void> blobsReady =
         missing.isEmpty()
             ? CompletableFuture.<Void>completedFuture(null)
             : fetchAll(id.home(), missing);
-    return here.thenComposeAsync(done -> warmWorker(id, spec), blocking);
+    return blobsReady.thenComposeAsync(ignored -> reserveWorker(id, spec), blockingExecutor);
   }
 
-  private CompletionStage<Void> warmWorker(ProcessId id, JobSpec spec) {
-    boolean inWorker =
+  private CompletionStage<Void> reserveWorker(ProcessId id, JobSpec spec) {
+    boolean needsWorker =
         switch (spec.kind()) {
           case JAVA -> !isTrusted(spec);
           case COMMAND, UNKNOWN -> false;
         };
-    if (!inWorker) {
+    if (!needsWorker) {
       return CompletableFuture.completedFuture(null);
     }
     try {
-      return pool.promise(id, WorkerWorkload.kind(spec, environments.of(spec.env()), files));
+      return pool.reserve(id, WorkerWorkload.profileOf(spec, environments.load(spec.env()), files));
     } catch (IOException e) {
       LOG.debug("event=no-idle-worker reason=\"{}\"", ErrorMessages.of(e));
       return CompletableFuture.completedFuture(null);
@@ -541,75 +558,77 @@ final class WorkloadFactory {
   }
 
   /** Returns why the image cannot be restored on this machine, or null. */
-  private String obstacle(Image image) {
-    MachineCompatibility needs = MachineCompatibility.ofImage(image.format());
-    return needs == null
+  private String restoreObstacle(Image image) {
+    MachineCompatibility requirements = MachineCompatibility.ofImage(image.format());
+    return requirements == null
         ? null
-        : needs.obstacle(place.node().value(), LiveProbe.of(place.settings().live()).kind());
+        : requirements.findIncompatibility(
+            services.node().value(), LiveProbe.of(services.settings().live()).compatibility());
   }
 
   /**
    * Fetches an image into the blob store, and returns the result as an input for {@code
    * HostMachine}.
    */
-  CompletionStage<HostInput> fetch(HostEffect.FetchImage wish) {
-    Image image = wish.image();
-    String obstacle = obstacle(image);
+  CompletionStage<HostInput> fetch(HostEffect.FetchImage request) {
+    Image image = request.image();
+    String obstacle = restoreObstacle(image);
     if (obstacle != null) {
       return CompletableFuture.completedFuture(
           new HostInput.ImageFetchFailed(
-              wish.id(), wish.incarnation(), RefusalCode.NOT_ABLE, obstacle));
+              request.id(), request.incarnation(), RefusalCode.NOT_ABLE, obstacle));
     }
-    return fetch(wish.id(), wish.from(), image, wish.inline())
+    return fetch(request.id(), request.from(), image, request.inline())
         .handle(
-            (done, failure) -> {
+            (ignored, failure) -> {
               if (failure != null) {
-                WorkloadEvent.Refused refused = refusal(failure);
+                WorkloadEvent.Refused refusal = refusal(failure);
                 return new HostInput.ImageFetchFailed(
-                    wish.id(), wish.incarnation(), refused.code(), refused.why());
+                    request.id(), request.incarnation(), refusal.code(), refusal.reason());
               }
-              readAhead(wish.id(), image);
+              readAhead(request.id(), image);
               return new HostInput.ImageFetched(
-                  wish.id(),
-                  wish.incarnation(),
+                  request.id(),
+                  request.incarnation(),
                   new Image(
                       image.blob(),
                       image.format(),
-                      place.node(),
+                      services.node(),
                       image.stdout(),
                       image.stderr(),
                       image.takenAtMillis()));
             });
   }
 
-  private CompletionStage<Blob> fetch(ProcessId id, NodeName from, Image image, byte[] inline) {
+  private CompletionStage<Blob> fetch(
+      ProcessId id, NodeName sourceNode, Image image, byte[] inline) {
     if (inline == null) {
-      boolean lay = parts.blobs().has(image.blob().sha256());
-      BaseCopy base = bases.take(id);
-      CompletionStage<Blob> brought =
+      boolean wasLocal = dependencies.blobs().has(image.blob().sha256());
+      BaseCopy base = baseImages.take(id);
+      CompletionStage<Blob> fetched =
           base == null
-              ? parts.source().fetch(List.of(from), image.blob())
-              : parts.source().fetch(List.of(from), image.blob(), base);
-      return brought.thenApply(blob -> lay ? blob : noteBrought(blob));
+              ? dependencies.blobSource().fetch(List.of(sourceNode), image.blob())
+              : dependencies.blobSource().fetch(List.of(sourceNode), image.blob(), base);
+      return fetched.thenApply(blob -> wasLocal ? blob : markFresh(blob));
     }
     return CompletableFuture.supplyAsync(
             () -> {
-              Blob stored = parts.blobs().put(inline);
+              Blob stored = dependencies.blobs().put(inline);
               if (stored.equals(image.blob())) {
-                return noteBrought(stored);
+                return markFresh(stored);
               }
               throw new IllegalArgumentException(
                   "the received checkpoint does not match its checksum");
             },
-            blocking)
-        .thenCompose(stored -> parts.source().fetch(List.of(from), stored));
+            blockingExecutor)
+        .thenCompose(stored -> dependencies.blobSource().fetch(List.of(sourceNode), stored));
   }
 
-  private Blob noteBrought(Blob blob) {
-    if (brought.size() >= BROUGHT_MAX) {
-      brought.clear();
+  private Blob markFresh(Blob blob) {
+    if (freshImages.size() >= VERIFIED_ENTRIES_MAX) {
+      freshImages.clear();
     }
-    brought.add(blob.sha256());
+    freshImages.add(blob.sha256());
     return blob;
   }
 
@@ -622,13 +641,14 @@ final class WorkloadFactory {
    * Converts a preparation failure. A full disk has its own code, so that the image is not blamed.
    */
   static WorkloadEvent.Refused refusal(Throwable failure) {
-    Throwable cause = cause(failure);
-    RefusalCode code = StoreException.isFull(cause) ? RefusalCode.NO_SPACE : RefusalCode.NO_IMAGE;
+    Throwable cause = unwrap(failure);
+    RefusalCode code =
+        StoreException.isDiskFull(cause) ? RefusalCode.NO_SPACE : RefusalCode.NO_IMAGE;
     return new WorkloadEvent.Refused(code, ErrorMessages.of(cause));
   }
 
   /** Removes the {@link CompletionException} wrapper, if any. */
-  static Throwable cause(Throwable failure) {
+  static Throwable unwrap(Throwable failure) {
     return failure instanceof CompletionException && failure.getCause() != null
         ? failure.getCause()
         : failure;
@@ -636,6 +656,6 @@ final class WorkloadFactory {
 
   void close() {
     pool.close();
-    steps.shutdown();
+    stepExecutor.shutdown();
   }
 }

@@ -31,10 +31,10 @@ record WorkloadRequest(
     Path cwd,
     Map<String, List<String>> devices,
     Path directory,
-    MountedFiles.Order files) {
+    MountedFiles.MountRequest files) {
 
   /** Returns the path under which the program finds a file of this host. */
-  Path visible(Path path) {
-    return files == null ? path : files.mount().visible(path.toAbsolutePath());
+  Path visiblePath(Path path) {
+    return files == null ? path : files.mount().visiblePath(path.toAbsolutePath());
   }
 }

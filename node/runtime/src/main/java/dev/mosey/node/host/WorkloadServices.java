@@ -19,12 +19,12 @@ import java.util.function.Supplier;
  * @param node this node's name
  * @param keeper runs OS processes
  * @param blobs stores images, jars and input files
- * @param blocking runs work that blocks on disk I/O
+ * @param blockingExecutor runs work that blocks on disk I/O
  * @param bootMillis the clock for leases
  * @param settings the host's limits
  * @param attachments connects attached programs to their clients
- * @param others supplies the compatibility of the other nodes, with null for a node that reports
- *     none
+ * @param peerCompatibility supplies the compatibility of the other nodes, with null for a node that
+ *     reports none
  * @param files manages the guests' directories
  * @param rollback asks a task's home to roll its files back
  */
@@ -32,10 +32,10 @@ record WorkloadServices(
     NodeName node,
     Keeper keeper,
     BlobStore blobs,
-    Executor blocking,
+    Executor blockingExecutor,
     LongSupplier bootMillis,
     HostSettings settings,
     Attachments attachments,
-    Supplier<List<MachineCompatibility>> others,
+    Supplier<List<MachineCompatibility>> peerCompatibility,
     GuestFiles files,
     Function<Resumption, CompletableFuture<Resumption.Answer>> rollback) {}

@@ -14,9 +14,10 @@ public final class ClassLocation {
    */
   public static Path of(Class<?> type) {
     String file = type.getName().replace('.', '/') + ".class";
-    String found = Objects.requireNonNull(type.getResource("/" + file), file).toString();
-    String place = found.substring(0, found.length() - file.length());
-    boolean jar = place.startsWith("jar:");
-    return Path.of(URI.create(jar ? place.substring("jar:".length(), place.length() - 2) : place));
+    String url = Objects.requireNonNull(type.getResource("/" + file), file).toString();
+    String location = url.substring(0, url.length() - file.length());
+    boolean isJar = location.startsWith("jar:");
+    return Path.of(
+        URI.create(isJar ? location.substring("jar:".length(), location.length() - 2) : location));
   }
 }

@@ -28,10 +28,10 @@ final class Frames {
   static final byte LIMIT_GROUP = (byte) 129;
 
   /** Carries the supplementary groups. */
-  private static final String GROUPS = "MOSEY_GROUPS";
+  private static final String GROUPS_VARIABLE = "MOSEY_GROUPS";
 
   /** Carries the user name and the program that opens the PAM session. */
-  private static final String SESSION = "MOSEY_SESSION";
+  private static final String SESSION_VARIABLE = "MOSEY_SESSION";
 
   static final byte HELLO = 1;
   static final byte HEARTBEAT = 2;
@@ -53,20 +53,21 @@ final class Frames {
   static final byte OUTPUT = 66;
   static final byte EXITED = 67;
   static final byte REFUSED = 68;
-  static final byte LEASE_LAPSED = 69;
+  static final byte LEASE_EXPIRED = 69;
   static final byte LOST = 70;
-  static final byte ROOM = 71;
+  static final byte INPUT_ACK = 71;
   static final byte USAGE = 72;
   static final byte ALIVE = 73;
   static final byte FROZEN = 74;
-  static final byte HANDED = 75;
-  static final byte HELD = 76;
+  static final byte HAND_OVER_ACK = 75;
+  static final byte INHERITED = 76;
   static final byte STOPPED = 77;
 
   /** Variables that only the daemon may set. They are removed from a job's environment. */
-  private static final Set<String> OURS = Set.of(OrphanSweep.VARIABLE, GROUPS, SESSION);
+  private static final Set<String> RESERVED_VARIABLES =
+      Set.of(OrphanSweep.FENCE_VARIABLE, GROUPS_VARIABLE, SESSION_VARIABLE);
 
-  private static final int KEPT_BYTES = 1 << 20;
+  private static final int RETAINED_BYTES_MAX = 1 << 20;
 
   private ByteBuffer buffer = ByteBuffer.allocate(16 << 10);
 
@@ -81,22 +82,22 @@ final class Frames {
   }
 
   void clear() {
-    if (buffer.capacity() > KEPT_BYTES) {
+    if (buffer.capacity() > RETAINED_BYTES_MAX) {
       buffer = ByteBuffer.allocate(16 << 10);
     }
     buffer.clear();
   }
 
-  private ByteBuffer frame(byte type, long body, int size) {
-    return room(HEADER_BYTES + size).putInt(size).put(type).putLong(body);
+  private ByteBuffer beginFrame(byte type, long workloadId, int size) {
+    return ensureCapacity(HEADER_BYTES + size).putInt(size).put(type).putLong(workloadId);
   }
 
-  private ByteBuffer room(int bytes) {
-    int needed = buffer.position() + bytes;
-    if (needed > buffer.capacity()) {
-      ByteBuffer larger =
-          ByteBuffer.wrap(Arrays.copyOf(buffer.array(), Math.max(needed, 2 * size())));
-      buffer = larger.position(buffer.position());
+  private ByteBuffer ensureCapacity(int bytes) {
+    int requiredBytes = buffer.position() + bytes;
+    if (requiredBytes > buffer.capacity()) {
+      ByteBuffer newBuffer =
+          ByteBuffer.wrap(Arrays.copyOf(buffer.array(), Math.max(requiredBytes, 2 * size())));
+      buffer = newBuffer.position(buffer.position());
     }
     return buffer;
   }
@@ -106,75 +107,77 @@ final class Frames {
     if (frames.length == 0) {
       return;
     }
-    room(frames.length).put(frames);
+    ensureCapacity(frames.length).put(frames);
   }
 
   void hello(KeeperSettings settings) {
-    frame(HELLO, 0, 24)
+    beginFrame(HELLO, 0, 24)
         .putInt(PROTOCOL_VERSION)
-        .putInt((int) settings.silenceLimit().toMillis())
-        .putInt(settings.bodiesMax())
+        .putInt((int) settings.heartbeatTimeout().toMillis())
+        .putInt(settings.workloadsMax())
         .putInt(settings.idleWardensMax())
         .putInt(settings.frameBytesMax())
-        .putInt((int) settings.killPatience().toMillis());
+        .putInt((int) settings.killTimeout().toMillis());
   }
 
-  void handOver(long patienceMillis) {
-    frame(HAND_OVER, 0, 4).putInt((int) patienceMillis);
+  void handOver(long timeoutMillis) {
+    beginFrame(HAND_OVER, 0, 4).putInt((int) timeoutMillis);
   }
 
-  void plain(byte type, long body) {
-    frame(type, body, 0);
+  void emptyFrame(byte type, long workloadId) {
+    beginFrame(type, workloadId, 0);
   }
 
-  void setLease(long body, long bootMillis) {
-    frame(SET_LEASE, body, 8).putLong(nanos(bootMillis));
+  void setLease(long workloadId, long bootMillis) {
+    beginFrame(SET_LEASE, workloadId, 8).putLong(nanos(bootMillis));
   }
 
-  void credit(long body, WorkloadStream stream, int bytes) {
-    frame(CREDIT, body, 5).put((byte) stream.code()).putInt(bytes);
+  void credit(long workloadId, WorkloadStream stream, int bytes) {
+    beginFrame(CREDIT, workloadId, 5).put((byte) stream.code()).putInt(bytes);
   }
 
-  void signal(long body, int number, KeeperWorkload.Scope scope) {
-    frame(SIGNAL, body, 2)
+  void signal(long workloadId, int number, KeeperWorkload.Scope scope) {
+    beginFrame(SIGNAL, workloadId, 2)
         .put((byte) number)
         .put((byte) (scope == KeeperWorkload.Scope.TREE ? 1 : 0));
   }
 
   /** Splits the input into frames of at most 64 KiB. */
-  void input(long body, WorkloadStream stream, byte[] bytes) {
-    for (int from = 0; from < bytes.length; from += CHUNK_BYTES) {
-      int size = Math.min(CHUNK_BYTES, bytes.length - from);
-      frame(INPUT, body, 1 + size).put((byte) stream.code()).put(bytes, from, size);
+  void input(long workloadId, WorkloadStream stream, byte[] bytes) {
+    for (int offset = 0; offset < bytes.length; offset += CHUNK_BYTES) {
+      int size = Math.min(CHUNK_BYTES, bytes.length - offset);
+      beginFrame(INPUT, workloadId, 1 + size).put((byte) stream.code()).put(bytes, offset, size);
     }
   }
 
-  void streamEnd(long body, WorkloadStream stream) {
-    frame(STREAM_END, body, 1).put((byte) stream.code());
+  void streamEnd(long workloadId, WorkloadStream stream) {
+    beginFrame(STREAM_END, workloadId, 1).put((byte) stream.code());
   }
 
-  void resize(long body, int rows, int columns) {
-    frame(RESIZE, body, 4).putShort((short) rows).putShort((short) columns);
+  void resize(long workloadId, int rows, int columns) {
+    beginFrame(RESIZE, workloadId, 4).putShort((short) rows).putShort((short) columns);
   }
 
-  void spawn(long body, byte[] payload) {
-    frame(SPAWN, body, payload.length).put(payload);
+  void spawn(long workloadId, byte[] payload) {
+    beginFrame(SPAWN, workloadId, payload.length).put(payload);
   }
 
   /** Encodes the payload of a SPAWN frame. The caller must check its size. */
   static byte[] spawnPayload(WorkloadSpec spec, String fence) {
     byte[] directory = bytes(spec.directory() == null ? "" : spec.directory().toString());
     byte[] stdin =
-        bytes(spec.stdin() instanceof WorkloadSpec.Input.FromFile f ? f.path().toString() : "");
+        bytes(
+            spec.stdin() instanceof WorkloadSpec.Input.FromFile file ? file.path().toString() : "");
     byte[][] arguments = spec.command().stream().map(Frames::bytes).toArray(byte[][]::new);
-    Stream<byte[]> given =
+    Stream<byte[]> jobVariables =
         spec.environment().entrySet().stream()
-            .filter(entry -> !OURS.contains(entry.getKey()))
+            .filter(entry -> !RESERVED_VARIABLES.contains(entry.getKey()))
             .map(Frames::variable);
-    Account as = spec.as();
-    byte[][] variables = Stream.concat(given, ours(as, fence)).toArray(byte[][]::new);
-    int limits = spec.limits().size() + (as == null ? 0 : 2);
-    long size = 34L + 9L * limits + directory.length + stdin.length;
+    Account account = spec.account();
+    byte[][] variables =
+        Stream.concat(jobVariables, reservedVariables(account, fence)).toArray(byte[][]::new);
+    int limitCount = spec.limits().size() + (account == null ? 0 : 2);
+    long size = 34L + 9L * limitCount + directory.length + stdin.length;
     for (byte[] text : arguments) {
       size += text.length;
     }
@@ -189,7 +192,7 @@ final class Frames {
     switch (spec.stdin()) {
       case WorkloadSpec.Input.FromPipe _ -> flags |= 1;
       case WorkloadSpec.Input.FromTerminal terminal -> {
-        flags |= terminal.stderrApart() ? 12 : 4;
+        flags |= terminal.separateStderr() ? 12 : 4;
         rows = terminal.rows();
         columns = terminal.columns();
       }
@@ -203,12 +206,12 @@ final class Frames {
         .put((byte) spec.nice())
         .putShort((short) rows)
         .putShort((short) columns)
-        .putInt(limits)
+        .putInt(limitCount)
         .putInt(arguments.length)
         .putInt(variables.length);
-    if (as != null) {
-      payload.put(LIMIT_USER).putLong(Integer.toUnsignedLong(as.user()));
-      payload.put(LIMIT_GROUP).putLong(Integer.toUnsignedLong(as.group()));
+    if (account != null) {
+      payload.put(LIMIT_USER).putLong(Integer.toUnsignedLong(account.uid()));
+      payload.put(LIMIT_GROUP).putLong(Integer.toUnsignedLong(account.gid()));
     }
     spec.limits().forEach((limit, value) -> payload.put((byte) limit.number()).putLong(value));
     payload.put(directory).put((byte) 0).put(stdin).put((byte) 0);
@@ -221,14 +224,16 @@ final class Frames {
     return payload.array();
   }
 
-  private static Stream<byte[]> ours(Account as, String fence) {
-    List<String> ours = new ArrayList<>();
-    if (as != null) {
-      ours.add(GROUPS + "=" + as.groupNumbers());
-      Keepers.sessions().ifPresent(by -> ours.add(SESSION + "=" + as.name() + "\n" + by));
+  private static Stream<byte[]> reservedVariables(Account account, String fence) {
+    List<String> variables = new ArrayList<>();
+    if (account != null) {
+      variables.add(GROUPS_VARIABLE + "=" + account.formatGroupIds());
+      Keepers.sessionHelper()
+          .ifPresent(
+              helper -> variables.add(SESSION_VARIABLE + "=" + account.name() + "\n" + helper));
     }
-    ours.add(OrphanSweep.VARIABLE + "=" + fence);
-    return ours.stream().map(Frames::bytes);
+    variables.add(OrphanSweep.FENCE_VARIABLE + "=" + fence);
+    return variables.stream().map(Frames::bytes);
   }
 
   private static byte[] variable(Map.Entry<String, String> entry) {

@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
 final class JavaKeeper implements Keeper {
   private static final Logger LOG = LoggerFactory.getLogger(JavaKeeper.class);
   private static final Duration WATCH_PERIOD = Duration.ofMillis(50);
-  private static final Duration END_PATIENCE = Duration.ofSeconds(20);
+  private static final Duration SHUTDOWN_TIMEOUT = Duration.ofSeconds(20);
   private static final String PATH_DEFAULT = "/usr/local/bin:/usr/bin:/bin";
 
   /** Maps a limit's name to its {@code ulimit} option letter, followed by the size of its unit. */
@@ -42,33 +42,33 @@ final class JavaKeeper implements Keeper {
 
   private final KeeperSettings settings;
   private final String fence;
-  private final Consumer<String> onEnd;
-  private final Path scratch;
+  private final Consumer<String> onExit;
+  private final Path fifoDirectory;
   private final Optional<Path> nice;
   private final Optional<Path> setsid;
-  private final ConcurrentHashMap<Long, JavaKeeperWorkload> bodies = new ConcurrentHashMap<>();
-  private final AtomicLong lastBody = new AtomicLong();
-  private final Thread atExit = new Thread(this::close, "keeper-at-exit");
+  private final ConcurrentHashMap<Long, JavaKeeperWorkload> workloads = new ConcurrentHashMap<>();
+  private final AtomicLong lastWorkloadId = new AtomicLong();
+  private final Thread shutdownHook = new Thread(this::close, "keeper-at-exit");
   private final Object startLock = new Object();
-  private volatile long heardNanos = System.nanoTime();
-  private volatile boolean ended;
+  private volatile long lastHeartbeatNanos = System.nanoTime();
+  private volatile boolean isClosed;
 
-  JavaKeeper(KeeperSettings settings, String fence, Consumer<String> onEnd) {
+  JavaKeeper(KeeperSettings settings, String fence, Consumer<String> onExit) {
     this.settings = settings;
     this.fence = fence;
-    this.onEnd = onEnd;
-    this.nice = lookUp("nice", PATH_DEFAULT);
-    this.setsid = lookUp("setsid", PATH_DEFAULT);
+    this.onExit = onExit;
+    this.nice = findOnPath("nice", PATH_DEFAULT);
+    this.setsid = findOnPath("setsid", PATH_DEFAULT);
     try {
-      this.scratch = Files.createTempDirectory("mosey-keeper");
+      this.fifoDirectory = Files.createTempDirectory("mosey-keeper");
     } catch (IOException e) {
       throw new KeeperException(
           KeeperException.Reason.ENDED,
           "cannot create a temporary directory for pipes: " + e.getMessage(),
           e);
     }
-    Runtime.getRuntime().addShutdownHook(atExit);
-    Thread.ofPlatform().daemon().name("keeper-watch").start(this::watch);
+    Runtime.getRuntime().addShutdownHook(shutdownHook);
+    Thread.ofPlatform().daemon().name("keeper-watch").start(this::watchdogLoop);
   }
 
   @Override
@@ -78,71 +78,72 @@ final class JavaKeeper implements Keeper {
 
   @Override
   public KeeperWorkload spawn(WorkloadSpec spec, WorkloadListener listener) {
-    JavaKeeperWorkload body =
-        new JavaKeeperWorkload(lastBody.incrementAndGet(), spec, listener, this::forget);
-    Optional<StartFailure> refusal = refusal(spec);
-    if (refusal.isPresent()) {
-      body.refuse(refusal.get());
-      return body;
+    JavaKeeperWorkload workload =
+        new JavaKeeperWorkload(lastWorkloadId.incrementAndGet(), spec, listener, this::unregister);
+    Optional<StartFailure> failure = checkStart(spec);
+    if (failure.isPresent()) {
+      workload.refuse(failure.get());
+      return workload;
     }
     synchronized (startLock) {
-      if (ended) {
+      if (isClosed) {
         throw new KeeperException(KeeperException.Reason.ENDED, "the task supervisor has stopped");
       }
-      bodies.put(body.id(), body);
+      workloads.put(workload.id(), workload);
       try {
-        body.start(prefix(spec), fence, scratch);
-        return body;
+        workload.start(commandPrefix(spec), fence, fifoDirectory);
+        return workload;
       } catch (IOException e) {
-        bodies.remove(body.id());
-        body.refuse(new StartFailure(StartFailure.Reason.NO_PROCESS, 0, e.getMessage()));
-        return body;
+        workloads.remove(workload.id());
+        workload.refuse(new StartFailure(StartFailure.Reason.NO_PROCESS, 0, e.getMessage()));
+        return workload;
       }
     }
   }
 
-  private void forget(JavaKeeperWorkload body) {
-    bodies.remove(body.id());
+  private void unregister(JavaKeeperWorkload workload) {
+    workloads.remove(workload.id());
   }
 
   /** Checks for start failures in advance, because they cannot be identified afterwards. */
-  private Optional<StartFailure> refusal(WorkloadSpec spec) {
-    if (bodies.size() >= settings.bodiesMax()) {
-      return refuse(
+  private Optional<StartFailure> checkStart(WorkloadSpec spec) {
+    if (workloads.size() >= settings.workloadsMax()) {
+      return startFailure(
           StartFailure.Reason.FULL,
           0,
           "the node is already running its maximum number of programs");
     }
     if (spec.leaseBootMillis() != 0 && spec.leaseBootMillis() <= BootClock.system().millis()) {
-      return refuse(StartFailure.Reason.LEASE, 0, "the lease expired before the task could start");
+      return startFailure(
+          StartFailure.Reason.LEASE, 0, "the lease expired before the task could start");
     }
     Path directory = spec.directory() == null ? Path.of("") : spec.directory();
     if (!Files.isDirectory(directory)) {
-      return refuse(StartFailure.Reason.DIRECTORY, ENOENT, "No such file or directory");
+      return startFailure(StartFailure.Reason.DIRECTORY, ENOENT, "No such file or directory");
     }
     if (spec.stdin() instanceof WorkloadSpec.Input.FromFile file
         && !Files.isReadable(directory.resolve(file.path()))) {
-      return refuse(StartFailure.Reason.INPUT, ENOENT, "No such file or directory");
+      return startFailure(StartFailure.Reason.INPUT, ENOENT, "No such file or directory");
     }
-    if (spec.as() != null) {
-      return refuse(
+    if (spec.account() != null) {
+      return startFailure(
           StartFailure.Reason.USER,
           0,
           "running as the job's user requires mosd-keeper, which is not installed");
     }
     if (spec.stdin() instanceof WorkloadSpec.Input.FromTerminal) {
-      return refuse(
+      return startFailure(
           StartFailure.Reason.LIMIT, 0, "a terminal requires mosd-keeper, which is not installed");
     }
     if (!spec.limits().isEmpty()) {
-      return refuse(
+      return startFailure(
           StartFailure.Reason.LIMIT,
           0,
           "resource limits require mosd-keeper, which is not installed");
     }
     for (var variable : spec.environment().entrySet()) {
       if (!ByteText.isText(variable.getKey() + variable.getValue())) {
-        return refuse(
+        return startFailure(
             StartFailure.Reason.LIMIT,
             0,
             "the environment variable "
@@ -150,34 +151,35 @@ final class JavaKeeper implements Keeper {
                 + " is not valid UTF-8; passing it requires mosd-keeper, which is not installed");
       }
     }
-    return programRefusal(spec, directory);
+    return checkProgram(spec, directory);
   }
 
-  private static Optional<StartFailure> programRefusal(WorkloadSpec spec, Path directory) {
+  private static Optional<StartFailure> checkProgram(WorkloadSpec spec, Path directory) {
     String program = spec.command().getFirst();
     if (program.contains("/")) {
       Path path = directory.resolve(program);
       if (!Files.exists(path)) {
-        return refuse(StartFailure.Reason.NOT_FOUND, ENOENT, "No such file or directory");
+        return startFailure(StartFailure.Reason.NOT_FOUND, ENOENT, "No such file or directory");
       }
       if (!isProgram(path)) {
-        return refuse(StartFailure.Reason.NOT_EXECUTABLE, EACCES, "Permission denied");
+        return startFailure(StartFailure.Reason.NOT_EXECUTABLE, EACCES, "Permission denied");
       }
       return Optional.empty();
     }
     String path = spec.environment().getOrDefault("PATH", PATH_DEFAULT);
-    if (lookUp(program, path).isPresent()) {
+    if (findOnPath(program, path).isPresent()) {
       return Optional.empty();
     }
-    for (String element : path.split(":", -1)) {
-      if (!program.isEmpty() && Files.exists(directory.resolve(element).resolve(program))) {
-        return refuse(StartFailure.Reason.NOT_EXECUTABLE, EACCES, "Permission denied");
+    for (String pathEntry : path.split(":", -1)) {
+      if (!program.isEmpty() && Files.exists(directory.resolve(pathEntry).resolve(program))) {
+        return startFailure(StartFailure.Reason.NOT_EXECUTABLE, EACCES, "Permission denied");
       }
     }
-    return refuse(StartFailure.Reason.NOT_FOUND, ENOENT, "No such file or directory");
+    return startFailure(StartFailure.Reason.NOT_FOUND, ENOENT, "No such file or directory");
   }
 
-  private static Optional<StartFailure> refuse(StartFailure.Reason reason, int errno, String text) {
+  private static Optional<StartFailure> startFailure(
+      StartFailure.Reason reason, int errno, String text) {
     return Optional.of(new StartFailure(reason, errno, text));
   }
 
@@ -185,12 +187,12 @@ final class JavaKeeper implements Keeper {
     return Files.isRegularFile(path) && Files.isExecutable(path);
   }
 
-  private static Optional<Path> lookUp(String program, String path) {
+  private static Optional<Path> findOnPath(String program, String path) {
     if (program.isEmpty()) {
       return Optional.empty();
     }
-    for (String element : path.split(":", -1)) {
-      Path candidate = Path.of(element).resolve(program);
+    for (String pathEntry : path.split(":", -1)) {
+      Path candidate = Path.of(pathEntry).resolve(program);
       if (isProgram(candidate)) {
         return Optional.of(candidate);
       }
@@ -199,103 +201,105 @@ final class JavaKeeper implements Keeper {
   }
 
   /** Returns the wrapper commands that set the priority, session, soft limits and umask. */
-  private List<String> prefix(WorkloadSpec spec) {
+  private List<String> commandPrefix(WorkloadSpec spec) {
     List<String> prefix = new ArrayList<>();
     if (spec.nice() > 0) {
       nice.ifPresent(
           path -> prefix.addAll(List.of(path.toString(), "-n", Integer.toString(spec.nice()))));
     }
     setsid.ifPresent(path -> prefix.add(path.toString()));
-    String first = softLimits(spec.environment().getOrDefault(WorkloadSpec.LIMITS, ""));
+    String setupScript = ulimitScript(spec.environment().getOrDefault(WorkloadSpec.LIMITS, ""));
     String umask = spec.environment().getOrDefault(WorkloadSpec.UMASK, "");
     if (umask.matches("[0-7]{1,4}")) {
-      first += "umask " + umask + "; ";
+      setupScript += "umask " + umask + "; ";
     }
-    if (!first.isEmpty()) {
-      prefix.addAll(List.of("/bin/sh", "-c", first + "exec \"$@\"", "sh"));
+    if (!setupScript.isEmpty()) {
+      prefix.addAll(List.of("/bin/sh", "-c", setupScript + "exec \"$@\"", "sh"));
     }
     return prefix;
   }
 
   /** Returns shell commands that set the soft limits, capped at the hard limits. */
-  private static String softLimits(String limits) {
+  private static String ulimitScript(String limits) {
     StringBuilder script = new StringBuilder();
     for (String limit : limits.split(" ")) {
       String[] parts = limit.split("=", 2);
-      String known = SHELL_LIMITS.get(parts[0]);
-      if (known == null || !parts[1].matches("\\d{1,18}|unlimited")) {
+      String option = SHELL_LIMITS.get(parts[0]);
+      if (option == null || !parts[1].matches("\\d{1,18}|unlimited")) {
         continue;
       }
-      long unit = Long.parseLong(known.substring(1));
+      long unit = Long.parseLong(option.substring(1));
       String value = parts[1].equals("unlimited") ? parts[1] : "" + Long.parseLong(parts[1]) / unit;
-      String set = "ulimit -S -" + known.charAt(0);
-      String most = "$(ulimit -H -" + known.charAt(0) + ")";
-      script.append(set + " " + value + " 2>/dev/null || " + set + " " + most + "; ");
+      String ulimit = "ulimit -S -" + option.charAt(0);
+      String hardLimit = "$(ulimit -H -" + option.charAt(0) + ")";
+      script.append(ulimit + " " + value + " 2>/dev/null || " + ulimit + " " + hardLimit + "; ");
     }
     return script.toString();
   }
 
   @Override
   public void heartbeat() {
-    heardNanos = System.nanoTime();
+    lastHeartbeatNanos = System.nanoTime();
   }
 
   @Override
   public void requestUsage() {
-    bodies.values().forEach(JavaKeeperWorkload::reportUsage);
+    workloads.values().forEach(JavaKeeperWorkload::reportUsage);
   }
 
-  private void watch() {
-    long looked = System.nanoTime();
-    while (!ended) {
+  private void watchdogLoop() {
+    long lastCheckNanos = System.nanoTime();
+    while (!isClosed) {
       LockSupport.parkNanos(WATCH_PERIOD.toNanos());
-      boolean stoodStill = System.nanoTime() - looked > settings.silenceLimit().toNanos() / 2;
-      looked = System.nanoTime();
+      boolean wasStalled =
+          System.nanoTime() - lastCheckNanos > settings.heartbeatTimeout().toNanos() / 2;
+      lastCheckNanos = System.nanoTime();
       // The whole JVM was stalled, including the sender of the heartbeats.
-      if (stoodStill) {
-        heardNanos = looked;
+      if (wasStalled) {
+        lastHeartbeatNanos = lastCheckNanos;
       }
-      if (System.nanoTime() - heardNanos > settings.silenceLimit().toNanos()) {
-        end("no heartbeat from the daemon for " + settings.silenceLimit().toMillis() + " ms");
+      if (System.nanoTime() - lastHeartbeatNanos > settings.heartbeatTimeout().toNanos()) {
+        shutDown(
+            "no heartbeat from the daemon for " + settings.heartbeatTimeout().toMillis() + " ms");
         return;
       }
       long now = BootClock.system().millis();
-      bodies.values().forEach(body -> body.enforceLease(now));
+      workloads.values().forEach(workload -> workload.enforceLease(now));
     }
   }
 
   @Override
   public void close() {
-    end("the task supervisor was shut down");
+    shutDown("the task supervisor was shut down");
     try {
-      if (Thread.currentThread() != atExit) {
-        Runtime.getRuntime().removeShutdownHook(atExit);
+      if (Thread.currentThread() != shutdownHook) {
+        Runtime.getRuntime().removeShutdownHook(shutdownHook);
       }
     } catch (IllegalStateException e) {
       LOG.debug("event=keeper-closed-at-exit"); // The JVM is already shutting down.
     }
   }
 
-  private void end(String reason) {
-    List<JavaKeeperWorkload> last;
+  private void shutDown(String reason) {
+    List<JavaKeeperWorkload> remaining;
     synchronized (startLock) {
-      if (ended) {
+      if (isClosed) {
         return;
       }
-      ended = true;
-      last = List.copyOf(bodies.values());
+      isClosed = true;
+      remaining = List.copyOf(workloads.values());
     }
-    last.forEach(body -> body.lose(reason));
-    long started = System.nanoTime();
-    while (!last.stream().allMatch(JavaKeeperWorkload::isReported)
-        && System.nanoTime() - started < END_PATIENCE.toNanos()) {
+    remaining.forEach(workload -> workload.killAsLost(reason));
+    long startNanos = System.nanoTime();
+    while (!remaining.stream().allMatch(JavaKeeperWorkload::isReported)
+        && System.nanoTime() - startNanos < SHUTDOWN_TIMEOUT.toNanos()) {
       LockSupport.parkNanos(WATCH_PERIOD.toNanos());
     }
     try {
-      Files.deleteIfExists(scratch);
+      Files.deleteIfExists(fifoDirectory);
     } catch (IOException e) {
-      LOG.debug("event=scratch-kept path={} reason=\"{}\"", scratch, e.getMessage());
+      LOG.debug("event=scratch-kept path={} reason=\"{}\"", fifoDirectory, e.getMessage());
     }
-    onEnd.accept(reason);
+    onExit.accept(reason);
   }
 }

@@ -29,10 +29,10 @@ import org.slf4j.LoggerFactory;
  */
 final class JavaKeeperWorkload implements KeeperWorkload {
   /** The environment variable that identifies all processes of the workload. */
-  private static final String MARK = "MOSEY_BODY";
+  private static final String MARKER_VARIABLE = "MOSEY_BODY";
 
   /** Variables addressed to the keeper, which are removed from the program's environment. */
-  private static final Set<String> KEEPERS =
+  private static final Set<String> KEEPER_VARIABLES =
       Set.of(
           WorkloadSpec.UMASK,
           WorkloadSpec.LIMITS,
@@ -46,48 +46,48 @@ final class JavaKeeperWorkload implements KeeperWorkload {
   /**
    * Java cannot pass descriptors above 2 to a child, so a shell opens them from two named pipes.
    */
-  private static final String OPEN_CONTROL = "exec 3<\"$1\" 4>\"$2\"; shift 2; exec \"$@\"";
+  private static final String OPEN_CONTROL_SCRIPT = "exec 3<\"$1\" 4>\"$2\"; shift 2; exec \"$@\"";
 
   private final long id;
   private final WorkloadSpec spec;
   private final WorkloadListener listener;
-  private final Consumer<JavaKeeperWorkload> onEnd;
+  private final Consumer<JavaKeeperWorkload> onExit;
   private final Credit outputCredit;
   private final Credit controlCredit;
-  private final Feeder stdin = new Feeder(WorkloadStream.STDIN);
-  private final Feeder control = new Feeder(WorkloadStream.CONTROL);
+  private final InputWriter stdin = new InputWriter(WorkloadStream.STDIN);
+  private final InputWriter control = new InputWriter(WorkloadStream.CONTROL);
   private final List<Thread> readers = new ArrayList<>();
-  private final Object callLock = new Object();
-  private String mark;
+  private final Object listenerLock = new Object();
+  private String marker;
   private Process process;
   private Path controlIn;
   private Path controlOut;
   private volatile long leaseBootMillis;
-  private volatile boolean lapsed;
-  private volatile boolean over;
-  private final Set<WorkloadStream> unread = ConcurrentHashMap.newKeySet();
-  private volatile boolean reported;
+  private volatile boolean isLeaseExpired;
+  private volatile boolean isFinished;
+  private final Set<WorkloadStream> closedOutputs = ConcurrentHashMap.newKeySet();
+  private volatile boolean isReported;
   private volatile String lostReason;
 
   JavaKeeperWorkload(
-      long id, WorkloadSpec spec, WorkloadListener listener, Consumer<JavaKeeperWorkload> onEnd) {
+      long id, WorkloadSpec spec, WorkloadListener listener, Consumer<JavaKeeperWorkload> onExit) {
     this.id = id;
     this.spec = spec;
     this.listener = listener;
-    this.onEnd = onEnd;
+    this.onExit = onExit;
     this.outputCredit = new Credit(spec.outputCreditBytes());
     this.controlCredit = new Credit(spec.controlCreditBytes());
     this.leaseBootMillis = spec.leaseBootMillis();
   }
 
-  void start(List<String> prefix, String fence, Path scratch) throws IOException {
-    mark = fence + "." + ProcessHandle.current().pid() + "." + id;
+  void start(List<String> prefix, String fence, Path fifoDirectory) throws IOException {
+    marker = fence + "." + ProcessHandle.current().pid() + "." + id;
     List<String> command = new ArrayList<>();
     if (spec.control()) {
-      Files.createDirectories(scratch); // A /tmp cleaner may have removed it.
-      controlIn = makeFifo(scratch.resolve(id + ".in"));
-      controlOut = makeFifo(scratch.resolve(id + ".out"));
-      command.addAll(List.of("/bin/sh", "-c", OPEN_CONTROL, "sh"));
+      Files.createDirectories(fifoDirectory); // A /tmp cleaner may have removed it.
+      controlIn = makeFifo(fifoDirectory.resolve(id + ".in"));
+      controlOut = makeFifo(fifoDirectory.resolve(id + ".out"));
+      command.addAll(List.of("/bin/sh", "-c", OPEN_CONTROL_SCRIPT, "sh"));
       command.addAll(List.of(controlIn.toString(), controlOut.toString()));
     }
     command.addAll(prefix);
@@ -98,9 +98,9 @@ final class JavaKeeperWorkload implements KeeperWorkload {
     }
     builder.environment().clear();
     builder.environment().putAll(spec.environment());
-    builder.environment().keySet().removeAll(KEEPERS);
-    builder.environment().put(OrphanSweep.VARIABLE, fence);
-    builder.environment().put(MARK, mark);
+    builder.environment().keySet().removeAll(KEEPER_VARIABLES);
+    builder.environment().put(OrphanSweep.FENCE_VARIABLE, fence);
+    builder.environment().put(MARKER_VARIABLE, marker);
     switch (spec.stdin()) {
       case WorkloadSpec.Input.FromPipe _, WorkloadSpec.Input.FromTerminal _ ->
           builder.redirectInput(ProcessBuilder.Redirect.PIPE);
@@ -111,9 +111,9 @@ final class JavaKeeperWorkload implements KeeperWorkload {
       case WorkloadSpec.Input.Nothing _ -> builder.redirectInput(Path.of("/dev/null").toFile());
     }
     process = builder.start();
-    call(() -> listener.started(this, process.pid()));
-    connect();
-    thread("wait", this::awaitEnd).start();
+    notifyListener(() -> listener.onStarted(this, process.pid()));
+    startStreamThreads();
+    newThread("wait", this::awaitExit).start();
   }
 
   private static Path makeFifo(Path path) throws IOException {
@@ -123,51 +123,52 @@ final class JavaKeeperWorkload implements KeeperWorkload {
     throw new IOException("cannot create the named pipe " + path);
   }
 
-  private void connect() {
-    reader("stdout", process::getInputStream, outputCredit, WorkloadStream.STDOUT);
-    reader("stderr", process::getErrorStream, outputCredit, WorkloadStream.STDERR);
+  private void startStreamThreads() {
+    startReader("stdout", process::getInputStream, outputCredit, WorkloadStream.STDOUT);
+    startReader("stderr", process::getErrorStream, outputCredit, WorkloadStream.STDERR);
     if (spec.stdin() instanceof WorkloadSpec.Input.FromPipe) {
-      thread("stdin", () -> stdin.run(process::getOutputStream)).start();
+      newThread("stdin", () -> stdin.run(process::getOutputStream)).start();
     }
     if (!spec.control()) {
       return;
     }
     // Opening a named pipe blocks until the peer opens it, so each thread opens its own.
-    reader(
+    startReader(
         "control",
         () -> new FileInputStream(controlOut.toFile()),
         controlCredit,
         WorkloadStream.CONTROL);
-    thread("control-in", () -> control.run(() -> new FileOutputStream(controlIn.toFile()))).start();
+    newThread("control-in", () -> control.run(() -> new FileOutputStream(controlIn.toFile())))
+        .start();
   }
 
-  private Thread thread(String name, Runnable task) {
+  private Thread newThread(String name, Runnable task) {
     return Thread.ofPlatform().daemon().name("body-" + id + "-" + name).unstarted(task);
   }
 
-  private void reader(
-      String name, Opening<InputStream> opening, Credit credit, WorkloadStream stream) {
-    Thread thread = thread(name, () -> read(opening, credit, stream));
+  private void startReader(
+      String name, StreamOpener<InputStream> opener, Credit credit, WorkloadStream stream) {
+    Thread thread = newThread(name, () -> readLoop(opener, credit, stream));
     readers.add(thread);
     thread.start();
   }
 
-  private void read(Opening<InputStream> opening, Credit credit, WorkloadStream stream) {
-    try (InputStream in = opening.open()) {
+  private void readLoop(StreamOpener<InputStream> opener, Credit credit, WorkloadStream stream) {
+    try (InputStream in = opener.open()) {
       byte[] chunk = new byte[CHUNK_BYTES];
       while (true) {
-        int got = in.read(chunk, 0, Math.min(chunk.length, credit.await()));
-        if (got < 0 || unread.contains(stream)) {
+        int count = in.read(chunk, 0, Math.min(chunk.length, credit.await()));
+        if (count < 0 || closedOutputs.contains(stream)) {
           return;
         }
-        credit.take(got);
-        byte[] bytes = Arrays.copyOf(chunk, got);
-        call(
+        credit.consume(count);
+        byte[] bytes = Arrays.copyOf(chunk, count);
+        notifyListener(
             () -> {
               if (stream == WorkloadStream.CONTROL) {
-                listener.control(this, bytes);
+                listener.onControl(this, bytes);
               } else {
-                listener.output(this, stream, bytes);
+                listener.onOutput(this, stream, bytes);
               }
             });
       }
@@ -178,12 +179,12 @@ final class JavaKeeperWorkload implements KeeperWorkload {
     }
   }
 
-  private void awaitEnd() {
+  private void awaitExit() {
     try {
       int status = process.waitFor();
-      OrphanSweep.Result swept = OrphanSweep.sweep(MARK, mark, false);
-      if (!swept.left().isEmpty()) {
-        LOG.error("event=survivors body={} processes=\"{}\"", id, swept.left());
+      OrphanSweep.Result sweepResult = OrphanSweep.sweep(MARKER_VARIABLE, marker, false);
+      if (!sweepResult.unkillable().isEmpty()) {
+        LOG.error("event=survivors body={} processes=\"{}\"", id, sweepResult.unkillable());
       }
       closeControl();
       if (lostReason == null) {
@@ -191,24 +192,24 @@ final class JavaKeeperWorkload implements KeeperWorkload {
           reader.join();
         }
       }
-      over = true;
+      isFinished = true;
       stdin.stop();
       control.stop();
-      onEnd.accept(this); // Free the slot before reporting the exit.
-      call(() -> report(status));
-      reported = true;
+      onExit.accept(this); // Free the slot before reporting the exit.
+      notifyListener(() -> reportExit(status));
+      isReported = true;
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
   }
 
-  private void report(int status) {
+  private void reportExit(int status) {
     if (lostReason != null) {
-      listener.lost(this, lostReason);
+      listener.onLost(this, lostReason);
     } else if (status > 128) {
-      listener.exited(this, new WorkloadExit(true, status - 128, 0, 0, 0));
+      listener.onExited(this, new WorkloadExit(true, status - 128, 0, 0, 0));
     } else {
-      listener.exited(this, new WorkloadExit(false, status, 0, 0, 0));
+      listener.onExited(this, new WorkloadExit(false, status, 0, 0, 0));
     }
   }
 
@@ -230,8 +231,8 @@ final class JavaKeeperWorkload implements KeeperWorkload {
   }
 
   /** Runs listener callbacks one at a time, and logs their exceptions. */
-  private void call(Runnable callback) {
-    synchronized (callLock) {
+  private void notifyListener(Runnable callback) {
+    synchronized (listenerLock) {
       try {
         callback.run();
       } catch (RuntimeException e) {
@@ -240,44 +241,44 @@ final class JavaKeeperWorkload implements KeeperWorkload {
     }
   }
 
-  void refuse(StartFailure refusal) {
-    over = true;
-    call(() -> listener.refused(this, refusal));
+  void refuse(StartFailure failure) {
+    isFinished = true;
+    notifyListener(() -> listener.onRefused(this, failure));
   }
 
   /** Kills the workload, which is then reported as lost with this reason. */
-  void lose(String reason) {
+  void killAsLost(String reason) {
     lostReason = reason;
     kill();
   }
 
   boolean isReported() {
-    return reported;
+    return isReported;
   }
 
   void enforceLease(long nowBootMillis) {
-    if (over || lapsed || leaseBootMillis == 0 || leaseBootMillis > nowBootMillis) {
+    if (isFinished || isLeaseExpired || leaseBootMillis == 0 || leaseBootMillis > nowBootMillis) {
       return;
     }
     if (process == null) {
       return;
     } // A workload that is still starting is killed on the next check.
-    lapsed = true;
-    call(() -> listener.leaseLapsed(this));
+    isLeaseExpired = true;
+    notifyListener(() -> listener.onLeaseExpired(this));
     kill();
   }
 
   void reportUsage() {
-    Map<Long, ProcessTable.Entry> processes = tree(ProcessTable.read());
-    if (over || processes.isEmpty()) {
+    Map<Long, ProcessTable.Entry> processes = processTree(ProcessTable.read());
+    if (isFinished || processes.isEmpty()) {
       return;
     }
     WorkloadUsage usage = ProcessTable.usage(processes.keySet());
-    call(() -> listener.usage(this, usage));
+    notifyListener(() -> listener.onUsage(this, usage));
   }
 
-  private Map<Long, ProcessTable.Entry> tree(ProcessTable table) {
-    return OrphanSweep.select(table, MARK, mark, Set.of());
+  private Map<Long, ProcessTable.Entry> processTree(ProcessTable table) {
+    return OrphanSweep.select(table, MARKER_VARIABLE, marker, Set.of());
   }
 
   @Override
@@ -294,13 +295,13 @@ final class JavaKeeperWorkload implements KeeperWorkload {
   }
 
   @Override
-  public void leaseFree() {
+  public void clearLease() {
     setLease(0);
   }
 
   private synchronized void setLease(long bootMillis) {
-    boolean late = leaseBootMillis != 0 && leaseBootMillis <= BootClock.system().millis();
-    if (!late) {
+    boolean hasExpired = leaseBootMillis != 0 && leaseBootMillis <= BootClock.system().millis();
+    if (!hasExpired) {
       leaseBootMillis = bootMillis;
     }
   }
@@ -314,43 +315,43 @@ final class JavaKeeperWorkload implements KeeperWorkload {
     if (number < 1 || number > 64) {
       throw new IllegalArgumentException("invalid signal number " + number);
     }
-    aside(
+    runAsync(
         () -> {
           // Without setsid the workload has no process group of its own, so fall back to the tree.
-          boolean group = scope == Scope.GROUP && SystemCalls.kill(-process.pid(), number);
-          if (!group) {
-            tree(ProcessTable.read()).keySet().forEach(pid -> SystemCalls.kill(pid, number));
+          boolean sentToGroup = scope == Scope.GROUP && SystemCalls.kill(-process.pid(), number);
+          if (!sentToGroup) {
+            processTree(ProcessTable.read()).keySet().forEach(pid -> SystemCalls.kill(pid, number));
           }
         });
   }
 
   @Override
   public void freeze() {
-    aside(
+    runAsync(
         () -> {
-          ProcessTable.freeze(this::tree);
-          call(() -> listener.frozen(this));
+          ProcessTable.freeze(this::processTree);
+          notifyListener(() -> listener.onFrozen(this));
         });
   }
 
   @Override
   public void thaw() {
-    aside(
+    runAsync(
         () ->
-            tree(ProcessTable.read())
+            processTree(ProcessTable.read())
                 .keySet()
                 .forEach(pid -> SystemCalls.kill(pid, SystemCalls.SIGCONT)));
   }
 
   @Override
   public void kill() {
-    aside(() -> OrphanSweep.sweep(MARK, mark, false));
+    runAsync(() -> OrphanSweep.sweep(MARKER_VARIABLE, marker, false));
   }
 
   /** Runs the task on a new thread, because scanning /proc is slow and callers must not block. */
-  private void aside(Runnable task) {
-    if (!over && process != null) {
-      thread("ask", task).start();
+  private void runAsync(Runnable task) {
+    if (!isFinished && process != null) {
+      newThread("ask", task).start();
     }
   }
 
@@ -365,26 +366,26 @@ final class JavaKeeperWorkload implements KeeperWorkload {
   }
 
   @Override
-  public int room(WorkloadStream stream) {
-    return feeder(stream).room();
+  public int inputCapacity(WorkloadStream stream) {
+    return inputWriter(stream).capacity();
   }
 
   @Override
   public void write(WorkloadStream stream, byte[] bytes) {
-    feeder(stream).write(bytes);
+    inputWriter(stream).write(bytes);
   }
 
   @Override
-  public void end(WorkloadStream stream) {
+  public void closeStream(WorkloadStream stream) {
     if (stream == WorkloadStream.STDIN || stream == WorkloadStream.CONTROL) {
-      feeder(stream).end();
+      inputWriter(stream).close();
     } else {
-      unread.add(stream);
+      closedOutputs.add(stream);
       outputCredit.grant(1); // Wakes a reader that waits for credit.
     }
   }
 
-  private Feeder feeder(WorkloadStream stream) {
+  private InputWriter inputWriter(WorkloadStream stream) {
     return switch (stream) {
       case STDIN -> stdin;
       case CONTROL -> control;
@@ -393,7 +394,7 @@ final class JavaKeeperWorkload implements KeeperWorkload {
   }
 
   /** Opens a stream; may block until the other end is opened. */
-  private interface Opening<T extends Closeable> {
+  private interface StreamOpener<T extends Closeable> {
     T open() throws IOException;
   }
 
@@ -414,86 +415,86 @@ final class JavaKeeperWorkload implements KeeperWorkload {
     }
 
     /** Two streams share one credit, so it can be overdrawn by one chunk. */
-    synchronized void take(int taken) {
-      bytes -= taken;
+    synchronized void consume(int count) {
+      bytes -= count;
     }
 
-    synchronized void grant(int more) {
-      if (more < 0) {
-        throw new IllegalArgumentException("cannot grant a negative credit of " + more + " bytes");
+    synchronized void grant(int count) {
+      if (count < 0) {
+        throw new IllegalArgumentException("cannot grant a negative credit of " + count + " bytes");
       }
-      bytes = Math.min(WorkloadSpec.CREDIT_BYTES_MAX, bytes + more);
+      bytes = Math.min(WorkloadSpec.CREDIT_BYTES_MAX, bytes + count);
       notifyAll();
     }
   }
 
   /** Queues input and writes it to one of the workload's streams. */
-  private final class Feeder {
+  private final class InputWriter {
     private final WorkloadStream stream;
-    private final Queue<byte[]> waiting = new ArrayDeque<>();
-    private int room = INPUT_WINDOW_BYTES;
-    private boolean ending;
+    private final Queue<byte[]> queue = new ArrayDeque<>();
+    private int capacity = INPUT_WINDOW_BYTES;
+    private boolean isClosing;
 
-    Feeder(WorkloadStream stream) {
+    InputWriter(WorkloadStream stream) {
       this.stream = stream;
     }
 
-    synchronized int room() {
-      return room;
+    synchronized int capacity() {
+      return capacity;
     }
 
     synchronized void write(byte[] bytes) {
-      if (bytes.length > room) {
+      if (bytes.length > capacity) {
         throw new IllegalStateException(
             "cannot write %d bytes to workload %d: only %d bytes are free in its input window"
-                .formatted(bytes.length, id, room));
+                .formatted(bytes.length, id, capacity));
       }
-      if (ending || over) {
+      if (isClosing || isFinished) {
         return;
       }
-      room -= bytes.length;
-      waiting.add(bytes);
+      capacity -= bytes.length;
+      queue.add(bytes);
       notifyAll();
     }
 
-    synchronized void end() {
-      ending = true;
+    synchronized void close() {
+      isClosing = true;
       notifyAll();
     }
 
     synchronized void stop() {
-      waiting.clear();
-      end();
+      queue.clear();
+      close();
     }
 
     private synchronized byte[] next() throws InterruptedException {
-      while (waiting.isEmpty() && !ending) {
+      while (queue.isEmpty() && !isClosing) {
         wait(TimeUnit.SECONDS.toMillis(1));
       }
-      return waiting.poll();
+      return queue.poll();
     }
 
-    private synchronized void taken(int bytes) {
-      room += bytes;
+    private synchronized void releaseCapacity(int bytes) {
+      capacity += bytes;
     }
 
-    void run(Opening<OutputStream> opening) {
-      boolean broken = false;
-      try (OutputStream out = opening.open()) {
+    void run(StreamOpener<OutputStream> opener) {
+      boolean isPipeBroken = false;
+      try (OutputStream out = opener.open()) {
         for (byte[] bytes = next(); bytes != null; bytes = next()) {
           try {
-            if (!broken) {
+            if (!isPipeBroken) {
               out.write(bytes);
             }
-            if (!broken) {
+            if (!isPipeBroken) {
               out.flush();
             }
           } catch (IOException e) {
-            broken = true; // Discard further input, so that the sender does not stall.
+            isPipeBroken = true; // Discard further input, so that the sender does not stall.
           }
-          taken(bytes.length);
-          if (!over) {
-            call(() -> listener.room(JavaKeeperWorkload.this, stream));
+          releaseCapacity(bytes.length);
+          if (!isFinished) {
+            notifyListener(() -> listener.onInputConsumed(JavaKeeperWorkload.this, stream));
           }
         }
       } catch (IOException e) {

@@ -33,7 +33,7 @@ public interface Keeper extends AutoCloseable {
 
   /**
    * Starts a workload. A failure may also be reported later through {@link
-   * WorkloadListener#refused}.
+   * WorkloadListener#onRefused}.
    *
    * @throws KeeperException if the keeper has exited, its queue is full, or the request is too
    *     large
@@ -47,20 +47,20 @@ public interface Keeper extends AutoCloseable {
   void heartbeat();
 
   /**
-   * Requests {@link WorkloadListener#usage} for all workloads, in a single scan of {@code /proc}.
+   * Requests {@link WorkloadListener#onUsage} for all workloads, in a single scan of {@code /proc}.
    */
   void requestUsage();
 
   Supervision supervision();
 
   /** Returns the cgroups for workloads that request memory or cores. */
-  default WorkloadCgroups groups() {
-    return WorkloadCgroups.none("the task supervisor does not support cgroups");
+  default WorkloadCgroups cgroups() {
+    return WorkloadCgroups.unavailable("the task supervisor does not support cgroups");
   }
 
   /**
    * Registers a listener for a workload of the previous daemon. Must be called before {@link
-   * #goOn}, which delivers the events held back during the handover.
+   * #resumeAfterHandover}, which delivers the events held back during the handover.
    */
   default KeeperWorkload adopt(long id, WorkloadListener listener) {
     throw new KeeperException(
@@ -68,17 +68,17 @@ public interface Keeper extends AutoCloseable {
   }
 
   /** Resumes event delivery after a handover, and kills the workloads that were not adopted. */
-  default void goOn() {}
+  default void resumeAfterHandover() {}
 
   /**
    * Stops delivering events, so that the next daemon can take over all workloads. A later {@link
    * #close} does nothing.
    *
-   * @param patience how long to wait for the next daemon's {@link #goOn} before killing the
-   *     workloads
+   * @param timeout how long to wait for the next daemon's {@link #resumeAfterHandover} before
+   *     killing the workloads
    * @throws KeeperException if the workloads cannot be handed over
    */
-  default KeeperHandoverState handOver(Duration patience) {
+  default KeeperHandoverState handOver(Duration timeout) {
     throw new KeeperException(
         KeeperException.Reason.ENDED,
         "tasks under " + supervision().text() + " cannot be handed over to a new daemon");
@@ -88,8 +88,8 @@ public interface Keeper extends AutoCloseable {
    * Adds the requests made since {@link #handOver} to the state, for the next daemon to send. Call
    * once no further requests can be made.
    */
-  default KeeperHandoverState complete(KeeperHandoverState handed) {
-    return handed;
+  default KeeperHandoverState completeHandover(KeeperHandoverState state) {
+    return state;
   }
 
   /** Kills all workloads, reports them as lost and stops the keeper. Blocks until they are gone. */

@@ -28,7 +28,8 @@ public record KeeperHandoverState(
     this(pid, toKeeper, fromKeeper, complaints, lastBody, null, null);
   }
 
-  KeeperHandoverState with(byte[] frames, Map<Long, Integer> left) {
-    return new KeeperHandoverState(pid, toKeeper, fromKeeper, complaints, lastBody, frames, left);
+  KeeperHandoverState withPending(byte[] frames, Map<Long, Integer> stdinCapacities) {
+    return new KeeperHandoverState(
+        pid, toKeeper, fromKeeper, complaints, lastBody, frames, stdinCapacities);
   }
 }

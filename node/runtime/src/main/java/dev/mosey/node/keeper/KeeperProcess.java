@@ -27,7 +27,7 @@ sealed interface KeeperProcess {
 
   InputStream fromKeeper();
 
-  InputStream complaints();
+  InputStream stderr();
 
   /** Completes when the keeper has exited. */
   CompletableFuture<?> onExit();
@@ -41,10 +41,10 @@ sealed interface KeeperProcess {
     try {
       onExit().get(seconds, TimeUnit.SECONDS);
       return true;
-    } catch (TimeoutException notYet) {
+    } catch (TimeoutException e) {
       return false;
-    } catch (ExecutionException impossible) {
-      throw new IllegalStateException(impossible);
+    } catch (ExecutionException e) {
+      throw new IllegalStateException(e);
     }
   }
 
@@ -56,53 +56,53 @@ sealed interface KeeperProcess {
    *
    * @throws IOException if they are not found in {@code /proc}
    */
-  default KeeperHandoverState handed(long lastBody) throws IOException {
-    Map<Integer, String> ours = pipes("self");
-    Map<Integer, String> its = pipes(Long.toString(pid()));
-    Set<String> shared = Set.copyOf(its.values());
-    int to = -1;
-    int from = -1;
-    int complaints = -1;
-    for (Map.Entry<Integer, String> each : ours.entrySet()) {
-      if (!shared.contains(each.getValue())) {
+  default KeeperHandoverState prepareHandover(long lastWorkloadId) throws IOException {
+    Map<Integer, String> daemonPipes = pipes("self");
+    Map<Integer, String> keeperPipes = pipes(Long.toString(pid()));
+    Set<String> keeperPipeNames = Set.copyOf(keeperPipes.values());
+    int writeFd = -1;
+    int readFd = -1;
+    int stderrFd = -1;
+    for (Map.Entry<Integer, String> pipe : daemonPipes.entrySet()) {
+      if (!keeperPipeNames.contains(pipe.getValue())) {
         continue;
       }
-      if (isWriteOnly(each.getKey())) {
-        to = each.getKey();
-      } else if (each.getValue().equals(its.get(STDERR))) {
-        complaints = each.getKey();
+      if (isWriteOnly(pipe.getKey())) {
+        writeFd = pipe.getKey();
+      } else if (pipe.getValue().equals(keeperPipes.get(STDERR))) {
+        stderrFd = pipe.getKey();
       } else {
-        from = each.getKey();
+        readFd = pipe.getKey();
       }
     }
-    if (to < 0 || from < 0 || complaints < 0) {
+    if (writeFd < 0 || readFd < 0 || stderrFd < 0) {
       throw new IOException("cannot find the pipes to mosd-keeper");
     }
     return new KeeperHandoverState(
         pid(),
-        SystemCalls.duplicate(to),
-        SystemCalls.duplicate(from),
-        SystemCalls.duplicate(complaints),
-        lastBody);
+        SystemCalls.duplicate(writeFd),
+        SystemCalls.duplicate(readFd),
+        SystemCalls.duplicate(stderrFd),
+        lastWorkloadId);
   }
 
   private static Map<Integer, String> pipes(String process) throws IOException {
     Map<Integer, String> pipes = new TreeMap<>();
     try (Stream<Path> descriptors = Files.list(Path.of("/proc", process, "fd"))) {
-      for (Path each : (Iterable<Path>) descriptors::iterator) {
-        String target = target(each);
+      for (Path descriptor : (Iterable<Path>) descriptors::iterator) {
+        String target = linkTarget(descriptor);
         if (target.startsWith("pipe:")) {
-          pipes.put(Integer.valueOf(each.getFileName().toString()), target);
+          pipes.put(Integer.valueOf(descriptor.getFileName().toString()), target);
         }
       }
     }
     return pipes;
   }
 
-  private static String target(Path descriptor) {
+  private static String linkTarget(Path descriptor) {
     try {
       return Files.readSymbolicLink(descriptor).toString();
-    } catch (IOException closedMeanwhile) {
+    } catch (IOException e) {
       return "";
     }
   }
@@ -134,7 +134,7 @@ sealed interface KeeperProcess {
     }
 
     @Override
-    public InputStream complaints() {
+    public InputStream stderr() {
       return process.getErrorStream();
     }
 
@@ -156,10 +156,10 @@ sealed interface KeeperProcess {
 
   /** A keeper inherited across an exec, and therefore still a child of this process. */
   record Adopted(
-      KeeperHandoverState as,
+      KeeperHandoverState state,
       OutputStream toKeeper,
       InputStream fromKeeper,
-      InputStream complaints,
+      InputStream stderr,
       CompletableFuture<?> onExit)
       implements KeeperProcess {
     /**
@@ -167,35 +167,35 @@ sealed interface KeeperProcess {
      *
      * @throws IOException if a descriptor is not open
      */
-    static Adopted of(KeeperHandoverState as) throws IOException {
-      FileOutputStream to = new FileOutputStream("/proc/self/fd/" + as.toKeeper());
-      FileInputStream from = new FileInputStream("/proc/self/fd/" + as.fromKeeper());
-      FileInputStream complaints = new FileInputStream("/proc/self/fd/" + as.complaints());
+    static Adopted of(KeeperHandoverState state) throws IOException {
+      FileOutputStream out = new FileOutputStream("/proc/self/fd/" + state.toKeeper());
+      FileInputStream in = new FileInputStream("/proc/self/fd/" + state.fromKeeper());
+      FileInputStream stderr = new FileInputStream("/proc/self/fd/" + state.complaints());
       // Close the inherited descriptors, or the keeper would never see EOF on its pipe.
-      SystemCalls.close(as.toKeeper());
-      SystemCalls.close(as.fromKeeper());
-      SystemCalls.close(as.complaints());
-      CompletableFuture<Object> ended = new CompletableFuture<>();
+      SystemCalls.close(state.toKeeper());
+      SystemCalls.close(state.fromKeeper());
+      SystemCalls.close(state.complaints());
+      CompletableFuture<Object> exitFuture = new CompletableFuture<>();
       Thread.ofPlatform()
           .daemon()
           .name("keeper-end")
           .start(
               () -> {
-                if (SystemCalls.waitFor(as.pid())) {
-                  ended.complete(as);
+                if (SystemCalls.waitFor(state.pid())) {
+                  exitFuture.complete(state);
                 } else {
-                  ProcessHandle.of(as.pid())
+                  ProcessHandle.of(state.pid())
                       .ifPresentOrElse(
-                          other -> other.onExit().thenAccept(ended::complete),
-                          () -> ended.complete(as));
+                          handle -> handle.onExit().thenAccept(exitFuture::complete),
+                          () -> exitFuture.complete(state));
                 }
               });
-      return new Adopted(as, to, from, complaints, ended);
+      return new Adopted(state, out, in, stderr, exitFuture);
     }
 
     @Override
     public long pid() {
-      return as.pid();
+      return state.pid();
     }
 
     @Override

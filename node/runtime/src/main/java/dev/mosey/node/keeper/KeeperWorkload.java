@@ -7,7 +7,7 @@ import dev.mosey.node.config.BootClock;
  * nothing once the workload has exited.
  */
 public interface KeeperWorkload {
-  /** The maximum unconsumed input per stream; see {@link #room}. */
+  /** The maximum unconsumed input per stream; see {@link #inputCapacity}. */
   int INPUT_WINDOW_BYTES = 256 << 10;
 
   /** The processes that a signal is sent to. */
@@ -29,7 +29,7 @@ public interface KeeperWorkload {
   void leaseUntil(long bootMillis);
 
   /** Lets the workload run without a lease. */
-  void leaseFree();
+  void clearLease();
 
   /**
    * Sends a signal.
@@ -39,7 +39,7 @@ public interface KeeperWorkload {
   void signal(int number, Scope scope);
 
   /**
-   * Stops all processes of the workload until {@link #thaw}. {@link WorkloadListener#frozen}
+   * Stops all processes of the workload until {@link #thaw}. {@link WorkloadListener#onFrozen}
    * confirms that they have stopped.
    */
   void freeze();
@@ -58,14 +58,14 @@ public interface KeeperWorkload {
 
   /**
    * Returns how many bytes {@link #write} accepts now: the window minus the unconsumed input. The
-   * value increases before {@link WorkloadListener#room} is called.
+   * value increases before {@link WorkloadListener#onInputConsumed} is called.
    */
-  int room(WorkloadStream stream);
+  int inputCapacity(WorkloadStream stream);
 
   /**
    * Sends bytes to stdin or the control channel. The array must not be modified afterwards.
    *
-   * @throws IllegalStateException if the length exceeds {@link #room}
+   * @throws IllegalStateException if the length exceeds {@link #inputCapacity}
    */
   void write(WorkloadStream stream, byte[] bytes);
 
@@ -81,5 +81,5 @@ public interface KeeperWorkload {
    * Closes a stream. Stdin and the control channel close after pending writes. Stdout and stderr
    * close immediately, so that writers get SIGPIPE. A terminal stays open.
    */
-  void end(WorkloadStream stream);
+  void closeStream(WorkloadStream stream);
 }

@@ -35,8 +35,8 @@ import org.slf4j.LoggerFactory;
  */
 final class NativeKeeper implements Keeper {
   private static final Logger LOG = LoggerFactory.getLogger(NativeKeeper.class);
-  private static final long START_SECONDS_MAX = 10;
-  private static final long END_SECONDS_MAX = 20;
+  private static final long START_TIMEOUT_SECONDS = 10;
+  private static final long EXIT_TIMEOUT_SECONDS = 20;
 
   /**
    * Up to this many heartbeats may be unanswered merely because the daemon's reader was delayed.
@@ -44,47 +44,47 @@ final class NativeKeeper implements Keeper {
   private static final long UNANSWERED_HEARTBEATS_MIN = 4;
 
   /** Limits the heartbeat rate, since each heartbeat wakes three threads and the keeper. */
-  private static final int HEARTBEATS = 10;
+  private static final int HEARTBEATS_PER_TIMEOUT = 10;
 
   private final KeeperSettings settings;
   private final String fence;
-  private final Consumer<String> onEnd;
+  private final Consumer<String> onExit;
   private final KeeperProcess process;
-  private final ConcurrentHashMap<Long, NativeKeeperWorkload> bodies = new ConcurrentHashMap<>();
-  private final AtomicLong lastBody = new AtomicLong();
-  private final CountDownLatch welcomed = new CountDownLatch(1);
-  private final CountDownLatch handed = new CountDownLatch(1);
-  private final AtomicBoolean closing = new AtomicBoolean();
+  private final ConcurrentHashMap<Long, NativeKeeperWorkload> workloads = new ConcurrentHashMap<>();
+  private final AtomicLong lastWorkloadId = new AtomicLong();
+  private final CountDownLatch welcomeReceived = new CountDownLatch(1);
+  private final CountDownLatch handoverAcked = new CountDownLatch(1);
+  private final AtomicBoolean isClosing = new AtomicBoolean();
   private final Thread reader;
 
   /** True if the keeper was inherited and has not yet received this daemon's HELLO. */
-  private boolean toBeGreeted;
+  private boolean needsHandshake;
 
   /** The state from the previous daemon, or null. */
-  private KeeperHandoverState before;
+  private KeeperHandoverState inheritedState;
 
   /** True once a handover has begun, after which the pipes must stay open. */
-  private volatile boolean handing;
+  private volatile boolean isHandingOver;
 
   private final Object queueLock = new Object();
   private Frames queue = new Frames();
-  private boolean ended;
+  private boolean isQueueClosed;
 
   /** Requests made after the handover began, which the next daemon sends. */
-  private final Frames unsaid = new Frames();
+  private final Frames deferredFrames = new Frames();
 
   private final AtomicLong heartbeatsUnanswered = new AtomicLong();
-  private volatile long answeredNanos = System.nanoTime();
-  private volatile long beatNanos = System.nanoTime();
-  private volatile String complaint = "";
+  private volatile long lastFrameNanos = System.nanoTime();
+  private volatile long lastHeartbeatNanos = System.nanoTime();
+  private volatile String lastError = "";
 
   private NativeKeeper(
-      KeeperSettings settings, String fence, Consumer<String> onEnd, KeeperProcess process) {
+      KeeperSettings settings, String fence, Consumer<String> onExit, KeeperProcess process) {
     this.settings = settings;
     this.fence = fence;
-    this.onEnd = onEnd;
+    this.onExit = onExit;
     this.process = process;
-    this.reader = daemonThread("keeper-reader", this::read);
+    this.reader = daemonThread("keeper-reader", this::readLoop);
   }
 
   /**
@@ -93,37 +93,38 @@ final class NativeKeeper implements Keeper {
    * @throws KeeperException if the keeper cannot be started or does not respond
    */
   static NativeKeeper start(
-      Path binary, KeeperSettings settings, String fence, Consumer<String> onEnd) {
+      Path binary, KeeperSettings settings, String fence, Consumer<String> onExit) {
     NativeKeeper keeper;
     try {
       ProcessBuilder builder = new ProcessBuilder(List.of(binary.toString()));
       // Lets an orphan sweep find a stopped keeper and all its descendants.
-      builder.environment().put(OrphanSweep.VARIABLE, fence);
+      builder.environment().put(OrphanSweep.FENCE_VARIABLE, fence);
       KeeperProcess.Started process = new KeeperProcess.Started(builder.start());
-      keeper = new NativeKeeper(settings, fence, onEnd, process);
+      keeper = new NativeKeeper(settings, fence, onExit, process);
     } catch (IOException e) {
       throw new KeeperException(
           KeeperException.Reason.ENDED, "cannot start " + binary + ": " + e.getMessage(), e);
     }
-    keeper.greet(binary.toString());
+    keeper.handshake(binary.toString());
     return keeper;
   }
 
   /**
-   * Takes over the previous daemon's keeper, which sends nothing until {@link #goOn}.
+   * Takes over the previous daemon's keeper, which sends nothing until {@link
+   * #resumeAfterHandover}.
    *
    * @throws KeeperException if that keeper is gone
    */
   static NativeKeeper adopt(
-      KeeperHandoverState handed, KeeperSettings settings, String fence, Consumer<String> onEnd) {
+      KeeperHandoverState state, KeeperSettings settings, String fence, Consumer<String> onExit) {
     try {
       NativeKeeper keeper =
-          new NativeKeeper(settings, fence, onEnd, KeeperProcess.Adopted.of(handed));
-      keeper.lastBody.set(handed.lastBody());
-      keeper.toBeGreeted = true;
-      keeper.before = handed;
-      if (handed.unsaid() != null) {
-        keeper.queue.add(handed.unsaid());
+          new NativeKeeper(settings, fence, onExit, KeeperProcess.Adopted.of(state));
+      keeper.lastWorkloadId.set(state.lastBody());
+      keeper.needsHandshake = true;
+      keeper.inheritedState = state;
+      if (state.unsaid() != null) {
+        keeper.queue.add(state.unsaid());
       }
       return keeper;
     } catch (IOException e) {
@@ -134,56 +135,58 @@ final class NativeKeeper implements Keeper {
     }
   }
 
-  private void greet(String name) {
+  private void handshake(String name) {
     queue.hello(settings);
-    daemonThread("keeper-writer", this::write).start();
-    daemonThread("keeper-complaints", this::readComplaints).start();
+    daemonThread("keeper-writer", this::writeLoop).start();
+    daemonThread("keeper-complaints", this::logStderr).start();
     reader.start();
     if (!awaitWelcome()) {
       process.destroyForcibly();
       throw new KeeperException(
-          KeeperException.Reason.ENDED, name + " is not responding: " + endReason());
+          KeeperException.Reason.ENDED, name + " is not responding: " + exitReason());
     }
   }
 
   @Override
   public KeeperWorkload adopt(long id, WorkloadListener listener) {
-    NativeKeeperWorkload body = new NativeKeeperWorkload(id, listener, this);
-    if (before != null && before.rooms() != null && before.rooms().containsKey(id)) {
-      body.stdinRoom(before.rooms().get(id));
+    NativeKeeperWorkload workload = new NativeKeeperWorkload(id, listener, this);
+    if (inheritedState != null
+        && inheritedState.rooms() != null
+        && inheritedState.rooms().containsKey(id)) {
+      workload.restoreStdinCapacity(inheritedState.rooms().get(id));
     }
-    bodies.put(id, body);
-    return body;
+    workloads.put(id, workload);
+    return workload;
   }
 
   @Override
-  public void goOn() {
-    if (!toBeGreeted) {
+  public void resumeAfterHandover() {
+    if (!needsHandshake) {
       return;
     }
-    toBeGreeted = false;
-    greet("mosd-keeper");
+    needsHandshake = false;
+    handshake("mosd-keeper");
   }
 
   @Override
-  public KeeperHandoverState handOver(Duration patience) {
+  public KeeperHandoverState handOver(Duration timeout) {
     synchronized (queueLock) {
-      if (ended) {
+      if (isQueueClosed) {
         throw new KeeperException(
             KeeperException.Reason.ENDED, "the task supervisor (mosd-keeper) has exited");
       }
-      queue.handOver(patience.toMillis());
-      handing = true;
-      ended = true; // The writer drains the queue, which ends with HAND_OVER.
+      queue.handOver(timeout.toMillis());
+      isHandingOver = true;
+      isQueueClosed = true; // The writer drains the queue, which ends with HAND_OVER.
       queueLock.notifyAll();
     }
     try {
-      if (!handed.await(END_SECONDS_MAX, TimeUnit.SECONDS)) {
+      if (!handoverAcked.await(EXIT_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
         throw new KeeperException(
             KeeperException.Reason.ENDED, "the task supervisor (mosd-keeper) is not responding");
       }
       reader.join();
-      return process.handed(lastBody.get());
+      return process.prepareHandover(lastWorkloadId.get());
     } catch (IOException e) {
       throw new KeeperException(KeeperException.Reason.ENDED, e.getMessage(), e);
     } catch (InterruptedException e) {
@@ -193,22 +196,23 @@ final class NativeKeeper implements Keeper {
   }
 
   @Override
-  public KeeperHandoverState complete(KeeperHandoverState left) {
-    Map<Long, Integer> rooms = new HashMap<>();
-    for (NativeKeeperWorkload body : bodies.values()) {
-      int room = body.room(WorkloadStream.STDIN);
-      if (room != KeeperWorkload.INPUT_WINDOW_BYTES) {
-        rooms.put(body.id(), room);
+  public KeeperHandoverState completeHandover(KeeperHandoverState state) {
+    Map<Long, Integer> stdinCapacities = new HashMap<>();
+    for (NativeKeeperWorkload workload : workloads.values()) {
+      int capacity = workload.inputCapacity(WorkloadStream.STDIN);
+      if (capacity != KeeperWorkload.INPUT_WINDOW_BYTES) {
+        stdinCapacities.put(workload.id(), capacity);
       }
     }
     synchronized (queueLock) {
-      return left.with(Arrays.copyOf(unsaid.array(), unsaid.size()), rooms);
+      return state.withPending(
+          Arrays.copyOf(deferredFrames.array(), deferredFrames.size()), stdinCapacities);
     }
   }
 
   private boolean awaitWelcome() {
     try {
-      return welcomed.await(START_SECONDS_MAX, TimeUnit.SECONDS) && process.isAlive();
+      return welcomeReceived.await(START_TIMEOUT_SECONDS, TimeUnit.SECONDS) && process.isAlive();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       return false;
@@ -240,10 +244,10 @@ final class NativeKeeper implements Keeper {
           "the command and its environment are too large: %d bytes (limit: %d)"
               .formatted(payload.length, settings.frameBytesMax()));
     }
-    NativeKeeperWorkload body =
-        new NativeKeeperWorkload(lastBody.incrementAndGet(), listener, this);
+    NativeKeeperWorkload workload =
+        new NativeKeeperWorkload(lastWorkloadId.incrementAndGet(), listener, this);
     synchronized (queueLock) {
-      if (ended) {
+      if (isQueueClosed) {
         throw new KeeperException(
             KeeperException.Reason.ENDED, "the task supervisor (mosd-keeper) has exited");
       }
@@ -252,91 +256,91 @@ final class NativeKeeper implements Keeper {
             KeeperException.Reason.BUSY,
             "too many requests are queued for mosd-keeper; try again later");
       }
-      bodies.put(body.id(), body);
-      queue.spawn(body.id(), payload);
+      workloads.put(workload.id(), workload);
+      queue.spawn(workload.id(), payload);
       queueLock.notifyAll();
     }
-    return body;
+    return workload;
   }
 
   /** Queues frames for the keeper, and kills the keeper if the queue grows too large. */
-  void send(Consumer<Frames> frames) {
+  void send(Consumer<Frames> encoder) {
     synchronized (queueLock) {
-      if (handing) {
-        frames.accept(unsaid);
+      if (isHandingOver) {
+        encoder.accept(deferredFrames);
       }
-      if (ended) {
+      if (isQueueClosed) {
         return;
       }
-      frames.accept(queue);
+      encoder.accept(queue);
       queueLock.notifyAll();
       if (queue.size() <= 2L * settings.queueBytesMax()) {
         return;
       }
-      ended = true;
+      isQueueClosed = true;
     }
-    giveUp("not reading requests");
+    killKeeper("not reading requests");
   }
 
   @Override
   public void heartbeat() {
     long now = System.nanoTime();
-    long limit = settings.silenceLimit().toNanos();
-    if (now - beatNanos < limit / HEARTBEATS || !process.isAlive()) {
+    long timeoutNanos = settings.heartbeatTimeout().toNanos();
+    if (now - lastHeartbeatNanos < timeoutNanos / HEARTBEATS_PER_TIMEOUT || !process.isAlive()) {
       return;
     }
-    boolean stoodStill = now - beatNanos > limit / 2;
-    beatNanos = now;
-    if (stoodStill) {
+    boolean wasStalled = now - lastHeartbeatNanos > timeoutNanos / 2;
+    lastHeartbeatNanos = now;
+    if (wasStalled) {
       // No heartbeats were sent during the stall, which may also have affected the keeper.
       heartbeatsUnanswered.set(0);
-      answeredNanos = now;
+      lastFrameNanos = now;
     }
     if (heartbeatsUnanswered.incrementAndGet() > UNANSWERED_HEARTBEATS_MIN
-        && now - answeredNanos > limit) {
-      giveUp("not answering heartbeats");
+        && now - lastFrameNanos > timeoutNanos) {
+      killKeeper("not answering heartbeats");
       return;
     }
-    send(frames -> frames.plain(Frames.HEARTBEAT, 0));
+    send(frames -> frames.emptyFrame(Frames.HEARTBEAT, 0));
   }
 
   @Override
   public void requestUsage() {
-    if (bodies.isEmpty()) {
+    if (workloads.isEmpty()) {
       return;
     }
-    send(frames -> frames.plain(Frames.STATS, 0));
+    send(frames -> frames.emptyFrame(Frames.STATS, 0));
   }
 
-  private void giveUp(String why) {
-    if (closing.getAndSet(true)) {
+  private void killKeeper(String reason) {
+    if (isClosing.getAndSet(true)) {
       return;
     }
-    complaint = "the daemon killed the task supervisor (mosd-keeper): " + why;
-    LOG.error("event=keeper-killed pid={} reason=\"{}\"", process.pid(), why);
+    lastError = "the daemon killed the task supervisor (mosd-keeper): " + reason;
+    LOG.error("event=keeper-killed pid={} reason=\"{}\"", process.pid(), reason);
     process.destroyForcibly();
   }
 
   @Override
   public void close() {
-    if (handed.getCount() == 0) {
+    if (handoverAcked.getCount() == 0) {
       return;
     }
-    closing.set(true);
+    isClosing.set(true);
     synchronized (queueLock) {
-      ended = true; // The writer drains the queue and closes the pipe, so the keeper exits.
+      isQueueClosed = true; // The writer drains the queue and closes the pipe, so the keeper exits.
       queueLock.notifyAll();
     }
     if (Thread.currentThread() == reader) {
       return;
     }
     try {
-      if (process.waitFor(END_SECONDS_MAX)) {
+      if (process.waitFor(EXIT_TIMEOUT_SECONDS)) {
         reader.join();
         return;
       }
       process.destroyForcibly();
-      reader.join(TimeUnit.SECONDS.toMillis(END_SECONDS_MAX));
+      reader.join(TimeUnit.SECONDS.toMillis(EXIT_TIMEOUT_SECONDS));
     } catch (InterruptedException e) {
       process.destroyForcibly();
       Thread.currentThread().interrupt();
@@ -345,29 +349,29 @@ final class NativeKeeper implements Keeper {
 
   // ---- threads ----
 
-  private void write() {
+  private void writeLoop() {
     OutputStream out = process.toKeeper();
     try {
       Frames spare = new Frames();
       while (true) {
-        Frames full;
+        Frames batch;
         synchronized (queueLock) {
-          while (queue.size() == 0 && !ended) {
+          while (queue.size() == 0 && !isQueueClosed) {
             queueLock.wait();
           }
           if (queue.size() == 0) {
-            if (!handing) {
+            if (!isHandingOver) {
               out.close();
             }
             return;
           }
-          full = queue;
+          batch = queue;
           queue = spare;
         }
-        out.write(full.array(), 0, full.size());
+        out.write(batch.array(), 0, batch.size());
         out.flush();
-        full.clear();
-        spare = full;
+        batch.clear();
+        spare = batch;
       }
     } catch (IOException e) {
       // The reader reports the exit.
@@ -377,11 +381,11 @@ final class NativeKeeper implements Keeper {
     }
   }
 
-  private void readComplaints() {
+  private void logStderr() {
     try (BufferedReader lines =
-        new BufferedReader(new InputStreamReader(process.complaints(), StandardCharsets.UTF_8))) {
+        new BufferedReader(new InputStreamReader(process.stderr(), StandardCharsets.UTF_8))) {
       for (String line = lines.readLine(); line != null; line = lines.readLine()) {
-        complaint = line;
+        lastError = line;
         LOG.warn("event=keeper-says text=\"{}\"", line);
       }
     } catch (IOException e) {
@@ -389,20 +393,20 @@ final class NativeKeeper implements Keeper {
     }
   }
 
-  private void read() {
+  private void readLoop() {
     InputStream in = process.fromKeeper();
     try {
       ByteBuffer buffer = ByteBuffer.allocate(4 * Frames.CHUNK_BYTES);
       while (true) {
-        int got = in.read(buffer.array(), buffer.position(), buffer.remaining());
-        if (got < 0) {
+        int count = in.read(buffer.array(), buffer.position(), buffer.remaining());
+        if (count < 0) {
           break;
         }
-        buffer.position(buffer.position() + got).flip();
-        while (nextFrame(buffer)) {
-          answeredNanos = System.nanoTime();
+        buffer.position(buffer.position() + count).flip();
+        while (handleNextFrame(buffer)) {
+          lastFrameNanos = System.nanoTime();
         }
-        if (handed.getCount() == 0) {
+        if (handoverAcked.getCount() == 0) {
           return;
         }
         buffer.compact();
@@ -411,14 +415,14 @@ final class NativeKeeper implements Keeper {
       LOG.debug("event=keeper-pipe-closed reason=\"{}\"", e.getMessage());
     } catch (RuntimeException e) {
       // After an exit, the JDK's process reaper also drains the pipe, which can split frames.
-      if (process.isAlive() && !closing.get()) {
+      if (process.isAlive() && !isClosing.get()) {
         LOG.error("event=keeper-garbled", e);
       }
     }
-    finish();
+    cleanUpAfterExit();
   }
 
-  private boolean nextFrame(ByteBuffer buffer) {
+  private boolean handleNextFrame(ByteBuffer buffer) {
     if (buffer.remaining() < Frames.HEADER_BYTES) {
       return false;
     }
@@ -445,29 +449,29 @@ final class NativeKeeper implements Keeper {
           throw new IllegalStateException(
               "mosd-keeper uses unsupported protocol version " + version);
         }
-        welcomed.countDown();
+        welcomeReceived.countDown();
       }
       case Frames.ALIVE -> heartbeatsUnanswered.set(0);
-      case Frames.HANDED -> handed.countDown();
-      case Frames.HELD -> {
-        if (!bodies.containsKey(id)) {
-          send(frames -> frames.plain(Frames.KILL, id));
+      case Frames.HAND_OVER_ACK -> handoverAcked.countDown();
+      case Frames.INHERITED -> {
+        if (!workloads.containsKey(id)) {
+          send(frames -> frames.emptyFrame(Frames.KILL, id));
         }
       }
       case Frames.EXITED, Frames.REFUSED, Frames.LOST -> {
-        NativeKeeperWorkload body = bodies.remove(id);
-        if (body != null) {
-          body.tell(type, payload);
-        } else if (!isOfBefore(id)) {
+        NativeKeeperWorkload workload = workloads.remove(id);
+        if (workload != null) {
+          workload.onFrame(type, payload);
+        } else if (!isInherited(id)) {
           throw new IllegalStateException(
               "mosd-keeper reported the exit of unknown workload " + id);
         }
       }
       default -> {
-        NativeKeeperWorkload body = bodies.get(id);
-        if (body != null) {
-          body.tell(type, payload);
-        } else if (!isOfBefore(id)) {
+        NativeKeeperWorkload workload = workloads.get(id);
+        if (workload != null) {
+          workload.onFrame(type, payload);
+        } else if (!isInherited(id)) {
           throw new IllegalStateException(
               "mosd-keeper sent frame type " + type + " for unknown workload " + id);
         }
@@ -478,17 +482,17 @@ final class NativeKeeper implements Keeper {
   /**
    * Returns true if a previous daemon started the workload, in which case it may have no listener.
    */
-  private boolean isOfBefore(long id) {
-    return process instanceof KeeperProcess.Adopted adopted && id <= adopted.as().lastBody();
+  private boolean isInherited(long id) {
+    return process instanceof KeeperProcess.Adopted adopted && id <= adopted.state().lastBody();
   }
 
-  private String endReason() {
-    return complaint.isEmpty() ? "the task supervisor (mosd-keeper) has exited" : complaint;
+  private String exitReason() {
+    return lastError.isEmpty() ? "the task supervisor (mosd-keeper) has exited" : lastError;
   }
 
-  private void finish() {
+  private void cleanUpAfterExit() {
     synchronized (queueLock) {
-      ended = true;
+      isQueueClosed = true;
       queueLock.notifyAll();
     }
     // The wardens kill their workloads when the keeper exits, so make sure that it does.
@@ -496,22 +500,22 @@ final class NativeKeeper implements Keeper {
     if (!process.onExit().isDone()) {
       awaitExit();
     }
-    OrphanSweep.Result swept = OrphanSweep.sweep(fence);
+    OrphanSweep.Result sweepResult = OrphanSweep.sweep(fence);
     String text =
-        closing.get() && complaint.isEmpty() ? "the task supervisor was shut down" : endReason();
-    if (!swept.left().isEmpty()) {
-      text += "; processes that could not be killed: " + swept.left();
-      LOG.error("event=survivors processes=\"{}\"", swept.left());
+        isClosing.get() && lastError.isEmpty() ? "the task supervisor was shut down" : exitReason();
+    if (!sweepResult.unkillable().isEmpty()) {
+      text += "; processes that could not be killed: " + sweepResult.unkillable();
+      LOG.error("event=survivors processes=\"{}\"", sweepResult.unkillable());
     }
     String reason = text;
-    for (NativeKeeperWorkload body : List.copyOf(bodies.values())) {
-      bodies.remove(body.id());
-      body.lost(reason);
+    for (NativeKeeperWorkload workload : List.copyOf(workloads.values())) {
+      workloads.remove(workload.id());
+      workload.reportLost(reason);
     }
-    if (welcomed.getCount() == 0) {
-      onEnd.accept(reason);
+    if (welcomeReceived.getCount() == 0) {
+      onExit.accept(reason);
     }
-    welcomed.countDown();
+    welcomeReceived.countDown();
   }
 
   private static void closeQuietly(OutputStream stream) {
@@ -524,11 +528,11 @@ final class NativeKeeper implements Keeper {
 
   private void awaitExit() {
     try {
-      if (process.waitFor(END_SECONDS_MAX)) {
+      if (process.waitFor(EXIT_TIMEOUT_SECONDS)) {
         return;
       }
       process.destroyForcibly();
-      process.waitFor(END_SECONDS_MAX);
+      process.waitFor(EXIT_TIMEOUT_SECONDS);
     } catch (InterruptedException e) {
       process.destroyForcibly();
       Thread.currentThread().interrupt();

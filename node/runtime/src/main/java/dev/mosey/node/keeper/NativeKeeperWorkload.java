@@ -16,8 +16,8 @@ final class NativeKeeperWorkload implements KeeperWorkload {
   private final long id;
   private final WorkloadListener listener;
   private final NativeKeeper keeper;
-  private final AtomicInteger stdinRoom = new AtomicInteger(INPUT_WINDOW_BYTES);
-  private final AtomicInteger controlRoom = new AtomicInteger(INPUT_WINDOW_BYTES);
+  private final AtomicInteger stdinCapacity = new AtomicInteger(INPUT_WINDOW_BYTES);
+  private final AtomicInteger controlCapacity = new AtomicInteger(INPUT_WINDOW_BYTES);
 
   NativeKeeperWorkload(long id, WorkloadListener listener, NativeKeeper keeper) {
     this.id = id;
@@ -39,7 +39,7 @@ final class NativeKeeperWorkload implements KeeperWorkload {
   }
 
   @Override
-  public void leaseFree() {
+  public void clearLease() {
     keeper.send(frames -> frames.setLease(id, 0));
   }
 
@@ -58,17 +58,17 @@ final class NativeKeeperWorkload implements KeeperWorkload {
 
   @Override
   public void freeze() {
-    keeper.send(frames -> frames.plain(Frames.FREEZE, id));
+    keeper.send(frames -> frames.emptyFrame(Frames.FREEZE, id));
   }
 
   @Override
   public void thaw() {
-    keeper.send(frames -> frames.plain(Frames.THAW, id));
+    keeper.send(frames -> frames.emptyFrame(Frames.THAW, id));
   }
 
   @Override
   public void kill() {
-    keeper.send(frames -> frames.plain(Frames.KILL, id));
+    keeper.send(frames -> frames.emptyFrame(Frames.KILL, id));
   }
 
   @Override
@@ -91,84 +91,85 @@ final class NativeKeeperWorkload implements KeeperWorkload {
   }
 
   @Override
-  public int room(WorkloadStream stream) {
-    return roomOf(stream).get();
+  public int inputCapacity(WorkloadStream stream) {
+    return capacityOf(stream).get();
   }
 
-  private AtomicInteger roomOf(WorkloadStream stream) {
+  private AtomicInteger capacityOf(WorkloadStream stream) {
     return switch (stream) {
-      case STDIN -> stdinRoom;
-      case CONTROL -> controlRoom;
+      case STDIN -> stdinCapacity;
+      case CONTROL -> controlCapacity;
       case STDOUT, STDERR -> throw new IllegalArgumentException(stream + " is not an input stream");
     };
   }
 
   @Override
   public void write(WorkloadStream stream, byte[] bytes) {
-    AtomicInteger room = roomOf(stream);
-    int before = room.getAndUpdate(free -> free < bytes.length ? free : free - bytes.length);
-    if (before < bytes.length) {
+    AtomicInteger capacity = capacityOf(stream);
+    int availableBytes =
+        capacity.getAndUpdate(free -> free < bytes.length ? free : free - bytes.length);
+    if (availableBytes < bytes.length) {
       throw new IllegalStateException(
           "cannot write %d bytes to workload %d: only %d bytes are free in its input window"
-              .formatted(bytes.length, id, before));
+              .formatted(bytes.length, id, availableBytes));
     }
     keeper.send(frames -> frames.input(id, stream, bytes));
   }
 
   @Override
-  public void end(WorkloadStream stream) {
+  public void closeStream(WorkloadStream stream) {
     keeper.send(frames -> frames.streamEnd(id, stream));
   }
 
   /** Passes a frame from the keeper to the listener. */
-  void tell(byte type, ByteBuffer payload) {
+  void onFrame(byte type, ByteBuffer payload) {
     try {
-      callBack(type, payload);
+      dispatch(type, payload);
     } catch (RuntimeException e) {
       // A bug in one listener must not stop the callbacks of other workloads.
       LOG.error("event=listener-failed body={}", id, e);
     }
   }
 
-  void lost(String reason) {
+  void reportLost(String reason) {
     try {
-      listener.lost(this, reason);
+      listener.onLost(this, reason);
     } catch (RuntimeException e) {
       LOG.error("event=listener-failed body={}", id, e);
     }
   }
 
-  private void callBack(byte type, ByteBuffer payload) {
+  private void dispatch(byte type, ByteBuffer payload) {
     switch (type) {
-      case Frames.STARTED -> listener.started(this, payload.getInt());
+      case Frames.STARTED -> listener.onStarted(this, payload.getInt());
       case Frames.OUTPUT -> {
         WorkloadStream stream = WorkloadStream.of(payload.get());
-        byte[] bytes = rest(payload);
+        byte[] bytes = remainingBytes(payload);
         if (stream == WorkloadStream.CONTROL) {
-          listener.control(this, bytes);
+          listener.onControl(this, bytes);
         } else {
-          listener.output(this, stream, bytes);
+          listener.onOutput(this, stream, bytes);
         }
       }
-      case Frames.EXITED -> listener.exited(this, exit(payload));
+      case Frames.EXITED -> listener.onExited(this, decodeExit(payload));
       case Frames.REFUSED ->
-          listener.refused(
+          listener.onRefused(
               this,
               StartFailure.of(
                   payload.getInt(),
                   payload.getInt(),
-                  new String(rest(payload), StandardCharsets.UTF_8)));
-      case Frames.LEASE_LAPSED -> listener.leaseLapsed(this);
-      case Frames.FROZEN -> listener.frozen(this);
-      case Frames.STOPPED -> listener.stopped(this);
-      case Frames.LOST -> listener.lost(this, "the task's supervisor process died");
-      case Frames.ROOM -> {
+                  new String(remainingBytes(payload), StandardCharsets.UTF_8)));
+      case Frames.LEASE_EXPIRED -> listener.onLeaseExpired(this);
+      case Frames.FROZEN -> listener.onFrozen(this);
+      case Frames.STOPPED -> listener.onStopped(this);
+      case Frames.LOST -> listener.onLost(this, "the task's supervisor process died");
+      case Frames.INPUT_ACK -> {
         WorkloadStream stream = WorkloadStream.of(payload.get());
-        roomOf(stream).addAndGet(payload.getInt());
-        listener.room(this, stream);
+        capacityOf(stream).addAndGet(payload.getInt());
+        listener.onInputConsumed(this, stream);
       }
       case Frames.USAGE ->
-          listener.usage(
+          listener.onUsage(
               this, new WorkloadUsage(payload.getLong(), payload.getLong(), payload.getInt()));
       default ->
           throw new IllegalStateException("unexpected frame type " + type + " from mosd-keeper");
@@ -176,8 +177,8 @@ final class NativeKeeperWorkload implements KeeperWorkload {
   }
 
   /** Decodes an EXITED frame. A keeper of an older version omits the last two fields. */
-  private static WorkloadExit exit(ByteBuffer payload) {
-    WorkloadExit told =
+  private static WorkloadExit decodeExit(ByteBuffer payload) {
+    WorkloadExit exit =
         new WorkloadExit(
             payload.getInt() == 1,
             payload.getInt(),
@@ -186,22 +187,22 @@ final class NativeKeeperWorkload implements KeeperWorkload {
             payload.getLong());
     return payload.hasRemaining()
         ? new WorkloadExit(
-            told.signalled(),
-            told.value(),
-            told.userMicros(),
-            told.systemMicros(),
-            told.peakRssBytes(),
+            exit.signalled(),
+            exit.value(),
+            exit.userMicros(),
+            exit.systemMicros(),
+            exit.peakRssBytes(),
             payload.getLong(),
             payload.getInt())
-        : told;
+        : exit;
   }
 
   /** Restores the free space in the stdin window after a handover. */
-  void stdinRoom(int room) {
-    stdinRoom.set(room);
+  void restoreStdinCapacity(int capacity) {
+    stdinCapacity.set(capacity);
   }
 
-  private static byte[] rest(ByteBuffer payload) {
+  private static byte[] remainingBytes(ByteBuffer payload) {
     byte[] bytes = new byte[payload.remaining()];
     payload.get(bytes);
     return bytes;

@@ -21,15 +21,15 @@ import java.util.TreeMap;
  */
 public final class OrphanSweep {
   /** The environment variable of every workload whose value identifies the data directory. */
-  public static final String VARIABLE = "MOSEY_FENCE";
+  public static final String FENCE_VARIABLE = "MOSEY_FENCE";
 
-  private static final Duration PATIENCE = Duration.ofSeconds(10);
+  private static final Duration KILL_TIMEOUT = Duration.ofSeconds(10);
 
   /**
    * Each round kills all that it finds, so this many rounds mean that something keeps starting
    * processes.
    */
-  private static final int HUNTS_MAX = 100;
+  private static final int ROUNDS_MAX = 100;
 
   private OrphanSweep() {}
 
@@ -37,9 +37,9 @@ public final class OrphanSweep {
    * The result of a sweep.
    *
    * @param found the processes found, sorted by PID
-   * @param left those that could not be killed within ten seconds
+   * @param unkillable those that could not be killed within ten seconds
    */
-  public record Result(List<Survivor> found, List<Survivor> left) {}
+  public record Result(List<Survivor> found, List<Survivor> unkillable) {}
 
   /**
    * An orphaned process.
@@ -51,7 +51,7 @@ public final class OrphanSweep {
 
   /** Kills all processes with this fence, except the current process and its ancestors. */
   public static Result sweep(String fence) {
-    return sweep(VARIABLE, fence, true);
+    return sweep(FENCE_VARIABLE, fence, true);
   }
 
   /**
@@ -60,37 +60,39 @@ public final class OrphanSweep {
    * @param thorough true to spend about 30 ms more searching for very short-lived processes
    */
   static Result sweep(String variable, String value, boolean thorough) {
-    Set<Long> spared = ProcessTable.selfAndAncestors();
+    Set<Long> excludedPids = ProcessTable.selfAndAncestors();
     TreeMap<Long, Survivor> found = new TreeMap<>();
     ProcessTable.Selection selection =
         table -> {
-          Map<Long, ProcessTable.Entry> selected = select(table, variable, value, spared);
+          Map<Long, ProcessTable.Entry> selected = select(table, variable, value, excludedPids);
           selected.keySet().forEach(pid -> found.computeIfAbsent(pid, OrphanSweep::survivor));
           return selected;
         };
-    boolean gone = ProcessTable.end(selection, PATIENCE);
-    for (int hunt = 0; thorough && gone && hunt < HUNTS_MAX; hunt++) {
-      if (!ProcessTable.stopNewest(variable, value, spared)) {
+    boolean allKilled = ProcessTable.killAll(selection, KILL_TIMEOUT);
+    for (int round = 0; thorough && allKilled && round < ROUNDS_MAX; round++) {
+      if (!ProcessTable.stopNewest(variable, value, excludedPids)) {
         break;
       }
-      gone = ProcessTable.end(selection, PATIENCE);
+      allKilled = ProcessTable.killAll(selection, KILL_TIMEOUT);
     }
-    if (gone) {
+    if (allKilled) {
       return new Result(List.copyOf(found.values()), List.of());
     }
-    Set<Long> left = selection.of(ProcessTable.read()).keySet();
+    Set<Long> remainingPids = selection.select(ProcessTable.read()).keySet();
     return new Result(
         List.copyOf(found.values()),
-        found.values().stream().filter(s -> left.contains(s.pid())).toList());
+        found.values().stream()
+            .filter(survivor -> remainingPids.contains(survivor.pid()))
+            .toList());
   }
 
   /** Returns the processes whose variable has this value, and their descendants. */
   static Map<Long, ProcessTable.Entry> select(
-      ProcessTable table, String variable, String value, Set<Long> spared) {
-    Set<Long> roots = table.marked(variable, value);
-    roots.removeAll(spared);
+      ProcessTable table, String variable, String value, Set<Long> excludedPids) {
+    Set<Long> roots = table.findByVariable(variable, value);
+    roots.removeAll(excludedPids);
     Map<Long, ProcessTable.Entry> selected = table.withDescendants(roots);
-    selected.keySet().removeAll(spared);
+    selected.keySet().removeAll(excludedPids);
     return selected;
   }
 

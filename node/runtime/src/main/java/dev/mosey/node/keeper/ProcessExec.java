@@ -8,7 +8,7 @@ import java.util.stream.IntStream;
  * parent, standard streams and children, including the keeper.
  */
 public final class ProcessExec {
-  private static final int FIRST_AFTER_STANDARD = 3;
+  private static final int FIRST_NONSTANDARD_FD = 3;
 
   private ProcessExec() {}
 
@@ -17,22 +17,23 @@ public final class ProcessExec {
    * pipes.
    *
    * @param command the executable's path and its arguments
-   * @param handed the keeper's handover state, or null
+   * @param keeperState the keeper's handover state, or null
    * @throws IllegalStateException if the exec fails
    */
-  public static void by(List<String> command, KeeperHandoverState handed) {
-    int next = FIRST_AFTER_STANDARD;
-    int[] kept =
-        handed == null
+  public static void exec(List<String> command, KeeperHandoverState keeperState) {
+    int nextFd = FIRST_NONSTANDARD_FD;
+    int[] inheritedFds =
+        keeperState == null
             ? new int[0]
-            : IntStream.of(handed.toKeeper(), handed.fromKeeper(), handed.complaints())
+            : IntStream.of(
+                    keeperState.toKeeper(), keeperState.fromKeeper(), keeperState.complaints())
                 .sorted()
                 .toArray();
-    for (int each : kept) {
-      SystemCalls.closeOnReplacement(next, each - 1);
-      next = each + 1;
+    for (int fd : inheritedFds) {
+      SystemCalls.setCloseOnExec(nextFd, fd - 1);
+      nextFd = fd + 1;
     }
-    SystemCalls.closeOnReplacement(next, Integer.MAX_VALUE);
+    SystemCalls.setCloseOnExec(nextFd, Integer.MAX_VALUE);
     SystemCalls.execute(command);
     throw new IllegalStateException("cannot exec " + command.getFirst() + " to replace the daemon");
   }

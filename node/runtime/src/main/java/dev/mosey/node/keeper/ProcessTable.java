@@ -20,7 +20,7 @@ import java.util.function.Predicate;
 /** A snapshot of the machine's processes from {@code /proc}, with methods to stop and kill them. */
 final class ProcessTable {
   private static final Path PROC = Path.of("/proc");
-  private static final long PAUSE_NANOS = 500_000;
+  private static final long RETRY_DELAY_NANOS = 500_000;
 
   /** The unit of CPU time in /proc. USER_HZ is 100 on every supported platform. */
   private static final long TICK_MICROS = 10_000;
@@ -31,22 +31,22 @@ final class ProcessTable {
   private static final int FREEZE_ROUNDS_MAX = 64;
 
   /** How often the newest PIDs are scanned, which takes about 30 ms in total. */
-  private static final int LOOKS_AT_NEWEST = 100;
+  private static final int NEWEST_SCANS = 100;
 
-  private static final int NEWEST = 24;
+  private static final int NEWEST_PID_COUNT = 24;
 
   /**
    * Several consecutive scans must be empty, because one can miss a process that forks meanwhile.
    */
-  private static final int LOOKS_IN_VAIN = 3;
+  private static final int EMPTY_SCANS_REQUIRED = 3;
 
   /** How often to retry reading the environment of a process in execve: half a second in total. */
-  private static final int LOOKS_AT_EXEC = 1000;
+  private static final int EXEC_RETRIES_MAX = 1000;
 
   /** Field indices in {@code /proc/PID/stat}, counted from the field after the name. */
-  private static final int STAT_MEMORY = 20;
+  private static final int STAT_VSIZE = 20;
 
-  private static final int STAT_ENVIRONMENT = 47;
+  private static final int STAT_ENV_START = 47;
 
   /**
    * One process.
@@ -58,13 +58,13 @@ final class ProcessTable {
       return state == 'Z' || state == 'X';
     }
 
-    boolean isCalm() {
+    boolean isStoppedOrDead() {
       return isDead() || state == 'T' || state == 't';
     }
   }
 
   /** A uid that no user has. */
-  static final int NOBODY = -1;
+  static final int NO_UID = -1;
 
   private final Map<Long, Entry> entries;
 
@@ -76,7 +76,7 @@ final class ProcessTable {
     TreeMap<Long, Entry> entries = new TreeMap<>();
     try (DirectoryStream<Path> directories = Files.newDirectoryStream(PROC, "[0-9]*")) {
       for (Path directory : directories) {
-        entry(directory).ifPresent(entry -> entries.put(entry.pid(), entry));
+        readEntry(directory).ifPresent(entry -> entries.put(entry.pid(), entry));
       }
     } catch (IOException | DirectoryIteratorException e) {
       throw new IllegalStateException("cannot read /proc: " + e.getMessage(), e);
@@ -84,46 +84,50 @@ final class ProcessTable {
     return new ProcessTable(entries);
   }
 
-  private static Optional<Entry> entry(Path directory) {
+  private static Optional<Entry> readEntry(Path directory) {
     try {
       String text = Files.readString(directory.resolve("stat"), StandardCharsets.ISO_8859_1);
       // The format is "PID (NAME) STATE PARENT ...", and the name may contain parentheses.
-      int name = text.lastIndexOf(')');
-      int parent = name + 4;
+      int nameEnd = text.lastIndexOf(')');
+      int parentStart = nameEnd + 4;
       return Optional.of(
           new Entry(
               Long.parseLong(directory.getFileName().toString()),
-              Long.parseLong(text.substring(parent, text.indexOf(' ', parent))),
-              text.charAt(name + 2)));
+              Long.parseLong(text.substring(parentStart, text.indexOf(' ', parentStart))),
+              text.charAt(nameEnd + 2)));
     } catch (IOException | IndexOutOfBoundsException | NumberFormatException e) {
       return Optional.empty(); // The process has exited.
     }
   }
 
   /** Returns the live processes whose initial environment has this variable and value. */
-  Set<Long> marked(String variable, String value) {
-    String wanted = variable + "=" + value;
-    Set<Long> found = new HashSet<>();
+  Set<Long> findByVariable(String variable, String value) {
+    String assignment = variable + "=" + value;
+    Set<Long> matches = new HashSet<>();
     for (Entry entry : entries.values()) {
-      if (!entry.isDead() && carries(entry.pid(), wanted)) {
-        found.add(entry.pid());
+      if (!entry.isDead() && environmentContains(entry.pid(), assignment)) {
+        matches.add(entry.pid());
       }
     }
-    return found;
+    return matches;
   }
 
   /** Returns true if the process's initial environment contains the {@code NAME=value} entry. */
-  private static boolean carries(long pid, String wanted) {
+  private static boolean environmentContains(long pid, String assignment) {
     try {
       Path path = PROC.resolve(Long.toString(pid)).resolve("environ");
       String text = new String(Files.readAllBytes(path), StandardCharsets.UTF_8);
-      for (int look = 0; text.isEmpty() && look < LOOKS_AT_EXEC && isInExec(pid); look++) {
-        LockSupport.parkNanos(PAUSE_NANOS);
+      for (int attempt = 0;
+          text.isEmpty() && attempt < EXEC_RETRIES_MAX && isInExec(pid);
+          attempt++) {
+        LockSupport.parkNanos(RETRY_DELAY_NANOS);
         text = new String(Files.readAllBytes(path), StandardCharsets.UTF_8);
       }
-      for (int at = text.indexOf(wanted); at >= 0; at = text.indexOf(wanted, at + 1)) {
-        int end = at + wanted.length();
-        if ((at == 0 || text.charAt(at - 1) == 0)
+      for (int index = text.indexOf(assignment);
+          index >= 0;
+          index = text.indexOf(assignment, index + 1)) {
+        int end = index + assignment.length();
+        if ((index == 0 || text.charAt(index - 1) == 0)
             && (end == text.length() || text.charAt(end) == 0)) {
           return true;
         }
@@ -136,16 +140,16 @@ final class ProcessTable {
 
   /** Returns true if the process's environment read as empty only because it was in execve. */
   private static boolean isInExec(long pid) throws IOException {
-    String[] fields = statistics(pid);
-    String end = fields[STAT_ENVIRONMENT + 1];
-    boolean empty = !end.equals("0") && end.equals(fields[STAT_ENVIRONMENT]);
-    return !fields[STAT_MEMORY].equals("0") && !empty;
+    String[] fields = statFields(pid);
+    String envEnd = fields[STAT_ENV_START + 1];
+    boolean isEmpty = !envEnd.equals("0") && envEnd.equals(fields[STAT_ENV_START]);
+    return !fields[STAT_VSIZE].equals("0") && !isEmpty;
   }
 
   /**
    * Returns the fields of {@code /proc/PID/stat} after the name, which may contain any character.
    */
-  private static String[] statistics(long pid) throws IOException {
+  private static String[] statFields(long pid) throws IOException {
     Path path = PROC.resolve(Long.toString(pid)).resolve("stat");
     String stat = Files.readString(path, StandardCharsets.ISO_8859_1);
     return stat.substring(stat.lastIndexOf(')') + 2).split(" ");
@@ -157,22 +161,22 @@ final class ProcessTable {
    *
    * @return true if a process was stopped; it will appear in the next snapshot
    */
-  static boolean stopNewest(String variable, String value, Set<Long> spared) {
-    String wanted = variable + "=" + value;
-    boolean stopped = false;
-    for (int look = 0; look < LOOKS_AT_NEWEST && !stopped; look++) {
-      long newest = newest();
-      for (long pid = newest + 2; pid > Math.max(1, newest - NEWEST); pid--) {
-        if (!spared.contains(pid) && carries(pid, wanted)) {
-          stopped |= SystemCalls.kill(pid, SystemCalls.SIGSTOP);
+  static boolean stopNewest(String variable, String value, Set<Long> excludedPids) {
+    String assignment = variable + "=" + value;
+    boolean hasStopped = false;
+    for (int attempt = 0; attempt < NEWEST_SCANS && !hasStopped; attempt++) {
+      long newestPid = newestPid();
+      for (long pid = newestPid + 2; pid > Math.max(1, newestPid - NEWEST_PID_COUNT); pid--) {
+        if (!excludedPids.contains(pid) && environmentContains(pid, assignment)) {
+          hasStopped |= SystemCalls.kill(pid, SystemCalls.SIGSTOP);
         }
       }
     }
-    return stopped;
+    return hasStopped;
   }
 
   /** Returns the most recently allocated PID. */
-  private static long newest() {
+  private static long newestPid() {
     try {
       String text = Files.readString(PROC.resolve("loadavg"), StandardCharsets.US_ASCII).strip();
       return Long.parseLong(text.substring(text.lastIndexOf(' ') + 1));
@@ -189,27 +193,27 @@ final class ProcessTable {
 
   /** Returns the roots and their descendants, excluding dead processes. */
   Map<Long, Entry> withDescendants(Set<Long> roots) {
-    Map<Long, Boolean> chosen = new HashMap<>();
-    roots.forEach(root -> chosen.put(root, true));
-    TreeMap<Long, Entry> found = new TreeMap<>();
+    Map<Long, Boolean> cache = new HashMap<>();
+    roots.forEach(root -> cache.put(root, true));
+    TreeMap<Long, Entry> matches = new TreeMap<>();
     for (Entry entry : entries.values()) {
-      if (isBelow(entry.pid(), chosen) && !entry.isDead()) {
-        found.put(entry.pid(), entry);
+      if (isInSubtree(entry.pid(), cache) && !entry.isDead()) {
+        matches.put(entry.pid(), entry);
       }
     }
-    return found;
+    return matches;
   }
 
-  private boolean isBelow(long pid, Map<Long, Boolean> known) {
-    Boolean before = known.get(pid);
-    if (before != null) {
-      return before;
+  private boolean isInSubtree(long pid, Map<Long, Boolean> cache) {
+    Boolean cached = cache.get(pid);
+    if (cached != null) {
+      return cached;
     }
-    known.put(pid, false); // Breaks cycles, which a non-atomic snapshot can contain.
+    cache.put(pid, false); // Breaks cycles, which a non-atomic snapshot can contain.
     Entry entry = entries.get(pid);
-    boolean below = entry != null && isBelow(entry.parent(), known);
-    known.put(pid, below);
-    return below;
+    boolean inSubtree = entry != null && isInSubtree(entry.parent(), cache);
+    cache.put(pid, inSubtree);
+    return inSubtree;
   }
 
   /** Sums the resource usage of the processes, skipping any that have exited. */
@@ -220,7 +224,7 @@ final class ProcessTable {
     for (long pid : pids) {
       try {
         Path directory = PROC.resolve(Long.toString(pid));
-        String[] fields = statistics(pid);
+        String[] fields = statFields(pid);
         for (int i = 11; i <= 14; i++) {
           ticks += Long.parseLong(fields[i]);
         } // The fields above are utime, stime, cutime and cstime.
@@ -238,8 +242,8 @@ final class ProcessTable {
     return new WorkloadUsage(ticks * TICK_MICROS, kilobytes << 10, count);
   }
 
-  /** Returns the process's real uid, or {@link #NOBODY} if it has exited. */
-  static int user(long pid) {
+  /** Returns the process's real uid, or {@link #NO_UID} if it has exited. */
+  static int uidOf(long pid) {
     try {
       Path status = PROC.resolve(Long.toString(pid)).resolve("status");
       for (String line : Files.readAllLines(status, StandardCharsets.ISO_8859_1)) {
@@ -247,20 +251,20 @@ final class ProcessTable {
           return Integer.parseUnsignedInt(line.split("\\s+")[1]);
         }
       }
-    } catch (IOException ended) {
+    } catch (IOException e) {
       // The process has exited.
     }
-    return NOBODY;
+    return NO_UID;
   }
 
   static Set<Long> selfAndAncestors() {
-    Set<Long> line = new HashSet<>();
+    Set<Long> pids = new HashSet<>();
     for (Optional<ProcessHandle> process = Optional.of(ProcessHandle.current());
         process.isPresent();
         process = process.get().parent()) {
-      line.add(process.get().pid());
+      pids.add(process.get().pid());
     }
-    return line;
+    return pids;
   }
 
   /**
@@ -273,14 +277,15 @@ final class ProcessTable {
   static Map<Long, Entry> freeze(Selection selection) {
     Map<Long, Entry> selected = Map.of();
     for (int round = 0; round < FREEZE_ROUNDS_MAX; round++) {
-      selected = selection.of(read());
-      List<Entry> awake = selected.values().stream().filter(Predicate.not(Entry::isCalm)).toList();
-      if (awake.isEmpty()) {
+      selected = selection.select(read());
+      List<Entry> running =
+          selected.values().stream().filter(Predicate.not(Entry::isStoppedOrDead)).toList();
+      if (running.isEmpty()) {
         break;
       }
-      awake.forEach(entry -> SystemCalls.kill(entry.pid(), SystemCalls.SIGSTOP));
+      running.forEach(entry -> SystemCalls.kill(entry.pid(), SystemCalls.SIGSTOP));
       if (round > 0) {
-        LockSupport.parkNanos(PAUSE_NANOS);
+        LockSupport.parkNanos(RETRY_DELAY_NANOS);
       }
     }
     return selected;
@@ -289,29 +294,29 @@ final class ProcessTable {
   /**
    * Stops and kills the selected processes until none is left.
    *
-   * @param patience how long to keep trying
+   * @param timeout how long to keep trying
    * @return true if all are gone
    */
-  static boolean end(Selection selection, Duration patience) {
-    long started = System.nanoTime();
-    int looksInVain = 0;
+  static boolean killAll(Selection selection, Duration timeout) {
+    long startNanos = System.nanoTime();
+    int emptyScans = 0;
     while (true) {
       Map<Long, Entry> selected = freeze(selection);
-      looksInVain = selected.isEmpty() ? looksInVain + 1 : 0;
-      if (looksInVain == LOOKS_IN_VAIN) {
+      emptyScans = selected.isEmpty() ? emptyScans + 1 : 0;
+      if (emptyScans == EMPTY_SCANS_REQUIRED) {
         return true;
       }
       selected.keySet().forEach(pid -> SystemCalls.kill(pid, SystemCalls.SIGKILL));
-      if (System.nanoTime() - started > patience.toNanos()) {
+      if (System.nanoTime() - startNanos > timeout.toNanos()) {
         return false;
       }
-      LockSupport.parkNanos(PAUSE_NANOS);
+      LockSupport.parkNanos(RETRY_DELAY_NANOS);
     }
   }
 
   /** Selects processes from a snapshot. */
   interface Selection {
     /** Returns the selected live processes by PID. */
-    Map<Long, Entry> of(ProcessTable table);
+    Map<Long, Entry> select(ProcessTable table);
   }
 }

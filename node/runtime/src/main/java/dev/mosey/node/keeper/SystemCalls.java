@@ -16,23 +16,23 @@ final class SystemCalls {
   static final int SIGSTOP = 19;
 
   private static final MethodHandle KILL =
-      function("kill", ValueLayout.JAVA_INT, ValueLayout.JAVA_INT);
+      downcall("kill", ValueLayout.JAVA_INT, ValueLayout.JAVA_INT);
   private static final MethodHandle MKFIFO =
-      function("mkfifo", ValueLayout.ADDRESS, ValueLayout.JAVA_INT);
-  private static final MethodHandle DUP = function("dup", ValueLayout.JAVA_INT);
-  private static final MethodHandle CLOSE = function("close", ValueLayout.JAVA_INT);
+      downcall("mkfifo", ValueLayout.ADDRESS, ValueLayout.JAVA_INT);
+  private static final MethodHandle DUP = downcall("dup", ValueLayout.JAVA_INT);
+  private static final MethodHandle CLOSE = downcall("close", ValueLayout.JAVA_INT);
   private static final MethodHandle EXECV =
-      function("execv", ValueLayout.ADDRESS, ValueLayout.ADDRESS);
+      downcall("execv", ValueLayout.ADDRESS, ValueLayout.ADDRESS);
   private static final MethodHandle CLOSE_RANGE =
-      function("close_range", ValueLayout.JAVA_INT, ValueLayout.JAVA_INT, ValueLayout.JAVA_INT);
+      downcall("close_range", ValueLayout.JAVA_INT, ValueLayout.JAVA_INT, ValueLayout.JAVA_INT);
   private static final int CLOSE_RANGE_CLOEXEC = 4;
-  private static final MethodHandle WAIT =
-      function("waitpid", ValueLayout.JAVA_INT, ValueLayout.ADDRESS, ValueLayout.JAVA_INT);
+  private static final MethodHandle WAITPID =
+      downcall("waitpid", ValueLayout.JAVA_INT, ValueLayout.ADDRESS, ValueLayout.JAVA_INT);
 
   private SystemCalls() {}
 
   @SuppressWarnings("restricted") // The signatures are fixed and covered by tests.
-  private static MethodHandle function(String name, MemoryLayout... arguments) {
+  private static MethodHandle downcall(String name, MemoryLayout... arguments) {
     Linker linker = Linker.nativeLinker();
     return linker.downcallHandle(
         linker.defaultLookup().findOrThrow(name),
@@ -71,15 +71,15 @@ final class SystemCalls {
 
   /** Waits for a child to exit. Returns false if the process is not a child of this one. */
   static boolean waitFor(long child) {
-    return call(() -> (int) WAIT.invokeExact((int) child, MemorySegment.NULL, 0)) == child;
+    return call(() -> (int) WAITPID.invokeExact((int) child, MemorySegment.NULL, 0)) == child;
   }
 
   /** Sets close-on-exec on an inclusive range of descriptors. */
-  static void closeOnReplacement(int from, int to) {
-    if (from > to) {
+  static void setCloseOnExec(int firstFd, int lastFd) {
+    if (firstFd > lastFd) {
       return;
     }
-    if (call(() -> (int) CLOSE_RANGE.invokeExact(from, to, CLOSE_RANGE_CLOEXEC)) != 0) {
+    if (call(() -> (int) CLOSE_RANGE.invokeExact(firstFd, lastFd, CLOSE_RANGE_CLOEXEC)) != 0) {
       throw new IllegalStateException("close_range failed");
     }
   }
@@ -97,13 +97,13 @@ final class SystemCalls {
     }
   }
 
-  private interface Call {
-    int made() throws Throwable;
+  private interface NativeCall {
+    int invoke() throws Throwable;
   }
 
-  private static int call(Call call) {
+  private static int call(NativeCall call) {
     try {
-      return call.made();
+      return call.invoke();
     } catch (RuntimeException | Error e) {
       throw e;
     } catch (Throwable e) {

@@ -27,29 +27,29 @@ public final class WorkloadCgroups {
   private static final Logger LOG = LoggerFactory.getLogger(WorkloadCgroups.class);
 
   /** The cgroup of the daemon, its keeper, and workloads without a resource request. */
-  private static final String DAEMON = "mosd";
+  private static final String DAEMON_CGROUP = "mosd";
 
-  private static final String PROCESSES = "cgroup.procs";
-  private static final String WEIGHT = "cpu.weight";
+  private static final String PROCS_FILE = "cgroup.procs";
+  private static final String WEIGHT_FILE = "cpu.weight";
 
   /** The kernel's default {@code cpu.weight}. */
-  private static final long WEIGHT_OF_CORE = 100;
+  private static final long WEIGHT_PER_CORE = 100;
 
-  private static final long WEIGHT_MOST = 10_000;
+  private static final long WEIGHT_MAX = 10_000;
 
   private final Path base;
-  private final String why;
-  private final Set<Path> left = new TreeSet<>();
-  private long sharing;
+  private final String unavailableReason;
+  private final Set<Path> pendingRemovals = new TreeSet<>();
+  private long sharedWorkloadCount;
 
-  private WorkloadCgroups(Path base, String why) {
+  private WorkloadCgroups(Path base, String unavailableReason) {
     this.base = base;
-    this.why = why;
+    this.unavailableReason = unavailableReason;
   }
 
   /** Returns an instance that creates no cgroups, for the given reason. */
-  public static WorkloadCgroups none(String why) {
-    return new WorkloadCgroups(null, why);
+  public static WorkloadCgroups unavailable(String unavailableReason) {
+    return new WorkloadCgroups(null, unavailableReason);
   }
 
   /**
@@ -60,85 +60,93 @@ public final class WorkloadCgroups {
    * @param nice the nice value of workloads
    */
   public static WorkloadCgroups open(String node, int nice) {
-    Set<Long> own =
+    Set<Long> daemonPids =
         ProcessHandle.current().descendants().map(ProcessHandle::pid).collect(Collectors.toSet());
-    own.add(ProcessHandle.current().pid());
-    boolean root = "root".equals(System.getProperty("user.name"));
-    return open(Path.of("/sys/fs/cgroup"), Path.of("/proc/self/cgroup"), own, root, node, nice);
+    daemonPids.add(ProcessHandle.current().pid());
+    boolean isRoot = "root".equals(System.getProperty("user.name"));
+    return open(
+        Path.of("/sys/fs/cgroup"), Path.of("/proc/self/cgroup"), daemonPids, isRoot, node, nice);
   }
 
   static WorkloadCgroups open(
-      Path top, Path membership, Set<Long> own, boolean root, String node, int nice) {
-    if (!Files.exists(top.resolve("cgroup.controllers"))) {
-      return none("cgroup v2 is not available");
+      Path mountPoint,
+      Path membershipFile,
+      Set<Long> daemonPids,
+      boolean isRoot,
+      String node,
+      int nice) {
+    if (!Files.exists(mountPoint.resolve("cgroup.controllers"))) {
+      return unavailable("cgroup v2 is not available");
     }
     try {
-      Path here = groupIn(top, membership);
+      Path currentGroup = currentCgroup(mountPoint, membershipFile);
       // Only the true root cgroup has no cgroup.type file; a container's root has one.
-      boolean atTop = here.equals(top) && !Files.exists(top.resolve("cgroup.type"));
-      if (!atTop && isOnly(here, own)) {
-        return within(here, own);
+      boolean isInRootGroup =
+          currentGroup.equals(mountPoint) && !Files.exists(mountPoint.resolve("cgroup.type"));
+      if (!isInRootGroup && isExclusive(currentGroup, daemonPids)) {
+        return openDelegated(currentGroup, daemonPids);
       }
-      if (!root) {
-        return none("the daemon has no cgroup of its own; run it as a systemd service");
+      if (!isRoot) {
+        return unavailable("the daemon has no cgroup of its own; run it as a systemd service");
       }
-      Path apart = top.resolve("mosey-" + node);
-      divide(top);
-      Files.createDirectories(apart);
-      divide(apart);
-      attempt(apart.resolve("cpu.weight.nice"), Integer.toString(nice));
-      return new WorkloadCgroups(apart, null).swept();
-    } catch (IOException | NumberFormatException refused) {
-      return none("cannot create cgroups for tasks: " + refused.getMessage());
+      Path nodeGroup = mountPoint.resolve("mosey-" + node);
+      enableControllers(mountPoint);
+      Files.createDirectories(nodeGroup);
+      enableControllers(nodeGroup);
+      tryWrite(nodeGroup.resolve("cpu.weight.nice"), Integer.toString(nice));
+      return new WorkloadCgroups(nodeGroup, null).removeStale();
+    } catch (IOException | NumberFormatException e) {
+      return unavailable("cannot create cgroups for tasks: " + e.getMessage());
     }
   }
 
   /** Returns this process's cgroup directory. */
-  private static Path groupIn(Path top, Path membership) throws IOException {
-    for (String line : Files.readAllLines(membership)) {
+  private static Path currentCgroup(Path mountPoint, Path membershipFile) throws IOException {
+    for (String line : Files.readAllLines(membershipFile)) {
       if (line.startsWith("0::/")) {
-        return top.resolve(line.substring("0::/".length())).normalize();
+        return mountPoint.resolve(line.substring("0::/".length())).normalize();
       }
     }
     throw new IOException("the daemon is not in any cgroup v2 group");
   }
 
-  private static boolean isOnly(Path group, Set<Long> own) throws IOException {
-    return Files.isWritable(group.resolve(PROCESSES))
-        && Files.readAllLines(group.resolve(PROCESSES)).stream()
-            .allMatch(line -> own.contains(Long.parseLong(line.strip())));
+  private static boolean isExclusive(Path group, Set<Long> daemonPids) throws IOException {
+    return Files.isWritable(group.resolve(PROCS_FILE))
+        && Files.readAllLines(group.resolve(PROCS_FILE)).stream()
+            .allMatch(line -> daemonPids.contains(Long.parseLong(line.strip())));
   }
 
-  private static WorkloadCgroups within(Path here, Set<Long> own) throws IOException {
-    boolean moved = here.endsWith(DAEMON); // By the previous daemon.
-    Path base = moved ? here.getParent() : here;
-    if (!moved) {
-      Files.createDirectories(base.resolve(DAEMON));
-      for (long pid : own) {
-        Files.writeString(base.resolve(DAEMON).resolve(PROCESSES), Long.toString(pid));
+  private static WorkloadCgroups openDelegated(Path currentGroup, Set<Long> daemonPids)
+      throws IOException {
+    boolean alreadyMoved = currentGroup.endsWith(DAEMON_CGROUP); // By the previous daemon.
+    Path base = alreadyMoved ? currentGroup.getParent() : currentGroup;
+    if (!alreadyMoved) {
+      Files.createDirectories(base.resolve(DAEMON_CGROUP));
+      for (long pid : daemonPids) {
+        Files.writeString(base.resolve(DAEMON_CGROUP).resolve(PROCS_FILE), Long.toString(pid));
       }
     }
-    divide(base);
-    return new WorkloadCgroups(base, null).swept();
+    enableControllers(base);
+    return new WorkloadCgroups(base, null).removeStale();
   }
 
   /** Enables the memory and CPU controllers for the cgroup's children. */
-  private static void divide(Path group) throws IOException {
+  private static void enableControllers(Path group) throws IOException {
     Files.writeString(group.resolve("cgroup.subtree_control"), "+memory");
-    attempt(group.resolve("cgroup.subtree_control"), "+cpu");
+    tryWrite(group.resolve("cgroup.subtree_control"), "+cpu");
   }
 
-  private static void attempt(Path file, String text) {
+  private static void tryWrite(Path file, String text) {
     try {
       Files.writeString(file, text);
-    } catch (IOException refused) {
-      LOG.debug("event=control-group-as-it-was file={} reason={}", file, refused.getMessage());
+    } catch (IOException e) {
+      LOG.debug("event=control-group-as-it-was file={} reason={}", file, e.getMessage());
     }
   }
 
   /** Returns why cgroups are unavailable, or null if they are in use. */
-  public String why() {
-    return why;
+  public String unavailableReason() {
+    return unavailableReason;
   }
 
   /**
@@ -147,39 +155,43 @@ public final class WorkloadCgroups {
    * @param name identifies the workload, also across a daemon handover
    * @return the cgroup's directory, or null if cgroups are unavailable or the workload needs none
    */
-  public synchronized Path make(String name, Resources asked) {
-    removeLeft();
-    if (base == null || asked.memoryMb() <= 0 && asked.cores() <= 1) {
+  public synchronized Path create(String name, Resources request) {
+    removePending();
+    if (base == null || request.memoryMb() <= 0 && request.cores() <= 1) {
       return null;
     }
     Path group = base.resolve(name);
     try {
       Files.createDirectories(group);
-      if (asked.memoryMb() > 0) {
+      if (request.memoryMb() > 0) {
         Files.writeString(
-            group.resolve("memory.max"), Long.toString((long) (asked.memoryMb() * (1 << 20))));
-        attempt(group.resolve("memory.swap.max"), "0");
-        attempt(group.resolve("memory.oom.group"), "1");
+            group.resolve("memory.max"), Long.toString((long) (request.memoryMb() * (1 << 20))));
+        tryWrite(group.resolve("memory.swap.max"), "0");
+        tryWrite(group.resolve("memory.oom.group"), "1");
       }
-      attempt(group.resolve(WEIGHT), Long.toString(weight(asked.cores())));
-      left.remove(group);
+      tryWrite(group.resolve(WEIGHT_FILE), Long.toString(weight(request.cores())));
+      pendingRemovals.remove(group);
       return group;
-    } catch (IOException refused) {
-      LOG.warn("event=no-control-group name={} reason=\"{}\"", name, refused.getMessage());
+    } catch (IOException e) {
+      LOG.warn("event=no-control-group name={} reason=\"{}\"", name, e.getMessage());
       remove(group);
       return null;
     }
   }
 
   private static long weight(double cores) {
-    return Math.clamp(Math.round(cores * WEIGHT_OF_CORE), 1, WEIGHT_MOST);
+    return Math.clamp(Math.round(cores * WEIGHT_PER_CORE), 1, WEIGHT_MAX);
   }
 
   /** Scales the CPU weight of the daemon's cgroup to the number of workloads that share it. */
-  public synchronized void share(long bodies) {
-    if (base != null && bodies != sharing && Files.isDirectory(base.resolve(DAEMON))) {
-      sharing = bodies;
-      attempt(base.resolve(DAEMON).resolve(WEIGHT), Long.toString(weight(1.0 + bodies)));
+  public synchronized void updateSharedWeight(long workloadCount) {
+    if (base != null
+        && workloadCount != sharedWorkloadCount
+        && Files.isDirectory(base.resolve(DAEMON_CGROUP))) {
+      sharedWorkloadCount = workloadCount;
+      tryWrite(
+          base.resolve(DAEMON_CGROUP).resolve(WEIGHT_FILE),
+          Long.toString(weight(1.0 + workloadCount)));
     }
   }
 
@@ -189,39 +201,39 @@ public final class WorkloadCgroups {
   }
 
   /** Returns true if the OOM killer has killed a process in the cgroup. */
-  public static boolean hasRunOut(Path group) {
+  public static boolean wasOomKilled(Path group) {
     try {
       return Files.readAllLines(group.resolve("memory.events")).stream()
           .anyMatch(line -> line.startsWith("oom_kill ") && !line.endsWith(" 0"));
-    } catch (IOException gone) {
+    } catch (IOException e) {
       return false;
     }
   }
 
   /** Removes the cgroup of a finished workload. */
   public synchronized void remove(Path group) {
-    left.add(group);
-    removeLeft();
+    pendingRemovals.add(group);
+    removePending();
   }
 
-  private WorkloadCgroups swept() throws IOException {
+  private WorkloadCgroups removeStale() throws IOException {
     try (DirectoryStream<Path> groups = Files.newDirectoryStream(base, Files::isDirectory)) {
-      groups.forEach(group -> left.add(group));
+      groups.forEach(group -> pendingRemovals.add(group));
     }
-    left.remove(base.resolve(DAEMON));
-    removeLeft();
-    left.clear(); // Cgroups still in use are removed when their workloads finish.
+    pendingRemovals.remove(base.resolve(DAEMON_CGROUP));
+    removePending();
+    pendingRemovals.clear(); // Cgroups still in use are removed when their workloads finish.
     return this;
   }
 
   /** A cgroup whose last process is still exiting is retried on the next call. */
-  private void removeLeft() {
-    left.removeIf(
+  private void removePending() {
+    pendingRemovals.removeIf(
         group -> {
           try {
             Files.deleteIfExists(group);
             return true;
-          } catch (IOException inUse) {
+          } catch (IOException e) {
             return false;
           }
         });

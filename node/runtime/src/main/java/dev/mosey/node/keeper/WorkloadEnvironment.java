@@ -20,51 +20,52 @@ public record WorkloadEnvironment(Path directory, Map<String, String> environmen
   /**
    * Returns true if the process runs as the given account or has exited.
    *
-   * @param as the account, or null for the keeper's user
+   * @param account the account, or null for the keeper's user
    */
-  public static boolean isOf(Account as, long pid) {
-    int user = ProcessTable.user(pid);
-    int expected = as == null ? ProcessTable.user(ProcessHandle.current().pid()) : as.user();
-    return user == ProcessTable.NOBODY || user == expected;
+  public static boolean runsAs(Account account, long pid) {
+    int uid = ProcessTable.uidOf(pid);
+    int expectedUid =
+        account == null ? ProcessTable.uidOf(ProcessHandle.current().pid()) : account.uid();
+    return uid == ProcessTable.NO_UID || uid == expectedUid;
   }
 
   /**
    * Finds the workload among the daemon's descendants that has the given variable.
    *
-   * @param as the required owner, since any user can set variables; null for the keeper's user
+   * @param account the required owner, since any user can set variables; null for the keeper's user
    * @param isOnMount true if the workload runs in a mount of its home's files, which the daemon
    *     must not access
    */
-  public static Optional<WorkloadEnvironment> of(
-      String variable, String value, Account as, boolean isOnMount) {
+  public static Optional<WorkloadEnvironment> find(
+      String variable, String value, Account account, boolean isOnMount) {
     ProcessTable table = ProcessTable.read();
-    Set<Long> found = table.marked(variable, value);
-    found.retainAll(table.withDescendants(Set.of(ProcessHandle.current().pid())).keySet());
-    return found.stream()
-        .filter(pid -> !found.contains(table.parent(pid)))
-        .filter(pid -> as == null || as.user() == ProcessTable.user(pid))
+    Set<Long> pids = table.findByVariable(variable, value);
+    pids.retainAll(table.withDescendants(Set.of(ProcessHandle.current().pid())).keySet());
+    return pids.stream()
+        .filter(pid -> !pids.contains(table.parent(pid)))
+        .filter(pid -> account == null || account.uid() == ProcessTable.uidOf(pid))
         .sorted()
         .findFirst()
-        .flatMap(pid -> of(pid, isOnMount));
+        .flatMap(pid -> read(pid, isOnMount));
   }
 
-  private static Optional<WorkloadEnvironment> of(long pid, boolean isOnMount) {
+  private static Optional<WorkloadEnvironment> read(long pid, boolean isOnMount) {
     try {
       Path process = Path.of("/proc/" + pid);
-      String all = Files.readString(process.resolve("environ"), StandardCharsets.ISO_8859_1);
+      String content = Files.readString(process.resolve("environ"), StandardCharsets.ISO_8859_1);
       Map<String, String> environment = new HashMap<>();
-      for (String each : all.split("\0")) {
-        int equals = each.indexOf('=');
-        if (equals > 0) {
-          byte[] bytes = each.substring(equals + 1).getBytes(StandardCharsets.ISO_8859_1);
-          environment.put(each.substring(0, equals), new String(bytes, StandardCharsets.UTF_8));
+      for (String entry : content.split("\0")) {
+        int separator = entry.indexOf('=');
+        if (separator > 0) {
+          byte[] bytes = entry.substring(separator + 1).getBytes(StandardCharsets.ISO_8859_1);
+          environment.put(entry.substring(0, separator), new String(bytes, StandardCharsets.UTF_8));
         }
       }
       Path cwd = process.resolve("cwd");
       return Optional.of(
           new WorkloadEnvironment(
-              isOnMount ? Files.readSymbolicLink(cwd) : directory(cwd), environment));
-    } catch (IOException gone) {
+              isOnMount ? Files.readSymbolicLink(cwd) : resolveDirectory(cwd), environment));
+    } catch (IOException e) {
       return Optional.empty();
     }
   }
@@ -73,8 +74,8 @@ public record WorkloadEnvironment(Path directory, Map<String, String> environmen
    * Returns the link's target, or the /proc link itself if the target path means something else in
    * the daemon's mount namespace.
    */
-  private static Path directory(Path link) throws IOException {
-    Path name = Files.readSymbolicLink(link);
-    return Files.exists(name) && Files.isSameFile(name, link) ? name : link;
+  private static Path resolveDirectory(Path link) throws IOException {
+    Path target = Files.readSymbolicLink(link);
+    return Files.exists(target) && Files.isSameFile(target, link) ? target : link;
   }
 }

@@ -8,8 +8,8 @@ package dev.mosey.node.keeper;
  * @param userMicros the user CPU time
  * @param systemMicros the system CPU time
  * @param peakRssBytes the largest RSS of any one process
- * @param heard bit n - 1 is set if signal n may have been sent before the main process exited
- * @param endedWithIt the number of programs that were still running at the exit and were killed
+ * @param sentSignals bit n - 1 is set if signal n may have been sent before the main process exited
+ * @param leftoversKilled the number of programs that were still running at the exit and were killed
  */
 public record WorkloadExit(
     boolean signalled,
@@ -17,19 +17,19 @@ public record WorkloadExit(
     long userMicros,
     long systemMicros,
     long peakRssBytes,
-    long heard,
-    int endedWithIt) {
-  private static final long ALL = -1;
+    long sentSignals,
+    int leftoversKilled) {
+  private static final long ALL_SIGNALS = -1;
 
   /** Creates an exit from a keeper that tracks neither sent signals nor leftover programs. */
   public WorkloadExit(
       boolean signalled, int value, long userMicros, long systemMicros, long peakRssBytes) {
-    this(signalled, value, userMicros, systemMicros, peakRssBytes, ALL, 0);
+    this(signalled, value, userMicros, systemMicros, peakRssBytes, ALL_SIGNALS, 0);
   }
 
   /** Returns true if the signal may have contributed to the exit. */
-  public boolean hasHeard(int signal) {
-    return (heard >>> (signal - 1) & 1) == 1;
+  public boolean mayHaveReceived(int signal) {
+    return (sentSignals >>> (signal - 1) & 1) == 1;
   }
 
   /** Returns the status as a shell reports it: the exit code, or 128 plus the signal number. */

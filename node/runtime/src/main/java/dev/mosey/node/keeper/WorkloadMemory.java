@@ -13,7 +13,7 @@ import java.util.regex.Pattern;
  * to walk every page for this, so {@link WorkloadUsage} reports the cheaper sum of RSS values.
  */
 public final class WorkloadMemory {
-  private static final Pattern SHARE = Pattern.compile("(?m)^Pss: +([0-9]+) kB");
+  private static final Pattern PSS_LINE = Pattern.compile("(?m)^Pss: +([0-9]+) kB");
 
   private WorkloadMemory() {}
 
@@ -31,18 +31,18 @@ public final class WorkloadMemory {
     // Orphans are reparented to the warden, so start from the warden if there is one.
     long root = parent == ProcessHandle.current().pid() ? pid : parent;
     long bytes = 0;
-    for (long each : table.withDescendants(Set.of(root)).keySet()) {
-      bytes += share(each);
+    for (long memberPid : table.withDescendants(Set.of(root)).keySet()) {
+      bytes += pssBytes(memberPid);
     }
     return bytes;
   }
 
-  private static long share(long pid) {
+  private static long pssBytes(long pid) {
     try {
       Path file = Path.of("/proc/" + pid + "/smaps_rollup");
-      Matcher found = SHARE.matcher(Files.readString(file, StandardCharsets.ISO_8859_1));
-      return found.find() ? Long.parseLong(found.group(1)) << 10 : 0;
-    } catch (IOException gone) {
+      Matcher matcher = PSS_LINE.matcher(Files.readString(file, StandardCharsets.ISO_8859_1));
+      return matcher.find() ? Long.parseLong(matcher.group(1)) << 10 : 0;
+    } catch (IOException e) {
       return 0; // The process has exited or changed its user.
     }
   }

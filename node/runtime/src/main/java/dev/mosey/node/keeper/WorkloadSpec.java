@@ -13,7 +13,7 @@ import java.util.Map;
  *
  * @param command the program and its arguments; a program without a slash is looked up in the
  *     {@code PATH} of {@code environment}
- * @param as the account to run as, or null for the keeper's user
+ * @param account the account to run as, or null for the keeper's user
  * @param environment the complete environment; the keeper adds {@code MOSEY_FENCE}
  * @param directory the absolute working directory, or null for the daemon's
  * @param stdin the source of standard input
@@ -28,7 +28,7 @@ import java.util.Map;
  */
 public record WorkloadSpec(
     List<String> command,
-    Account as,
+    Account account,
     Map<String, String> environment,
     Path directory,
     Input stdin,
@@ -63,22 +63,23 @@ public record WorkloadSpec(
   public static final String CGROUP = "MOSEY_CGROUP";
 
   /** Makes new files readable by everyone who can enter their directory. */
-  private static final String UMASK_USUAL = "0022";
+  private static final String UMASK_DEFAULT = "0022";
 
   /**
    * Returns the submitted environment, completed with the account's login variables.
    *
    * @param account null for the keeper's user, in which case nothing is added
    */
-  public static Map<String, String> environmentOf(Account account, Map<String, String> given) {
-    HashMap<String, String> environment = new HashMap<>(given);
+  public static Map<String, String> environmentOf(
+      Account account, Map<String, String> jobEnvironment) {
+    HashMap<String, String> environment = new HashMap<>(jobEnvironment);
     environment.keySet().removeAll(List.of(STDOUT, STDERR, CGROUP)); // Reserved for the daemon.
     if (account != null) {
       environment.put("USER", account.name());
       environment.put("LOGNAME", account.name());
       environment.putIfAbsent("HOME", account.home().toString());
       environment.putIfAbsent("SHELL", account.shell().isEmpty() ? "/bin/sh" : account.shell());
-      environment.putIfAbsent(UMASK, UMASK_USUAL);
+      environment.putIfAbsent(UMASK, UMASK_DEFAULT);
     }
     return environment;
   }
@@ -104,9 +105,9 @@ public record WorkloadSpec(
      *
      * @param rows the height, 0 (unknown) to 65535
      * @param columns the width, in the same range
-     * @param stderrApart true if stderr is a separate pipe
+     * @param separateStderr true if stderr is a separate pipe
      */
-    record FromTerminal(int rows, int columns, boolean stderrApart) implements Input {
+    record FromTerminal(int rows, int columns, boolean separateStderr) implements Input {
       public FromTerminal {
         if (rows >> 16 != 0 || columns >> 16 != 0) {
           throw new IllegalArgumentException(
@@ -156,16 +157,21 @@ public record WorkloadSpec(
         });
   }
 
-  private static void checkCredit(String what, int bytes) {
+  private static void checkCredit(String description, int bytes) {
     if (bytes < 0 || bytes > CREDIT_BYTES_MAX) {
       throw new IllegalArgumentException(
-          "invalid " + what + " credit of " + bytes + " bytes: expected 0 to " + CREDIT_BYTES_MAX);
+          "invalid "
+              + description
+              + " credit of "
+              + bytes
+              + " bytes: expected 0 to "
+              + CREDIT_BYTES_MAX);
     }
   }
 
-  private static void checkText(String what, String text) {
+  private static void checkText(String description, String text) {
     if (text.indexOf('\0') >= 0) {
-      throw new IllegalArgumentException(what + " contains a NUL byte");
+      throw new IllegalArgumentException(description + " contains a NUL byte");
     }
   }
 
@@ -184,7 +190,7 @@ public record WorkloadSpec(
     private static final int CREDIT_BYTES_DEFAULT = 256 << 10;
 
     private final List<String> command;
-    private Account as;
+    private Account account;
     private Map<String, String> environment = Map.of();
     private Path directory;
     private Input stdin = new Input.Nothing();
@@ -200,8 +206,8 @@ public record WorkloadSpec(
     }
 
     /** Sets the account to run as; null means the keeper's user. */
-    public Builder as(Account account) {
-      this.as = account;
+    public Builder runAs(Account account) {
+      this.account = account;
       return this;
     }
 
@@ -229,8 +235,8 @@ public record WorkloadSpec(
     }
 
     /** Connects stdin, stdout and optionally stderr to a terminal of the given size. */
-    public Builder terminal(int rows, int columns, boolean stderrApart) {
-      this.stdin = new Input.FromTerminal(rows, columns, stderrApart);
+    public Builder terminal(int rows, int columns, boolean separateStderr) {
+      this.stdin = new Input.FromTerminal(rows, columns, separateStderr);
       return this;
     }
 
@@ -274,7 +280,7 @@ public record WorkloadSpec(
     public WorkloadSpec build() {
       return new WorkloadSpec(
           command,
-          as,
+          account,
           environment,
           directory,
           stdin,

@@ -13,54 +13,56 @@ public final class Calibration {
    * The standard core's rate: roughly a 2020 server core with the C1 compiler, which the daemon's
    * launcher selects.
    */
-  static final double STANDARD_ROUNDS = 1_300;
+  static final double STANDARD_ROUNDS_PER_SECOND = 1_300;
 
-  private static final int WORDS = 1 << 16;
-  private static final int WARM_UP_STRETCHES = 25;
-  private static final int STRETCHES = 60;
-  private static final long STRETCH_NANOS = 12_000_000L;
-  private static final double LEAST = 0.01;
-  private static final double MOST = 100;
+  private static final int MEMORY_WORDS = 1 << 16;
+  private static final int WARM_UP_TRIALS = 25;
+  private static final int TRIALS = 60;
+  private static final long TRIAL_NANOS = 12_000_000L;
+  private static final double SPEED_MIN = 0.01;
+  private static final double SPEED_MAX = 100;
 
   private Calibration() {}
 
   /** Returns the relative speed, rounded to 0.05. Takes about one second of CPU time. */
   public static double measure() {
     ThreadMXBean threads = ManagementFactory.getThreadMXBean();
-    long[] memory = new long[WORDS];
-    double best = 0;
-    for (int stretch = 0; stretch < WARM_UP_STRETCHES + STRETCHES; stretch++) {
-      double rounds = rounds(threads, memory);
-      best = stretch < WARM_UP_STRETCHES ? 0 : Math.max(best, rounds);
+    long[] memory = new long[MEMORY_WORDS];
+    double bestRate = 0;
+    for (int trial = 0; trial < WARM_UP_TRIALS + TRIALS; trial++) {
+      double rate = measureRate(threads, memory);
+      bestRate = trial < WARM_UP_TRIALS ? 0 : Math.max(bestRate, rate);
     }
-    return Math.clamp(Math.rint(best / STANDARD_ROUNDS * 20) / 20, LEAST, MOST);
+    return Math.clamp(
+        Math.rint(bestRate / STANDARD_ROUNDS_PER_SECOND * 20) / 20, SPEED_MIN, SPEED_MAX);
   }
 
-  private static double rounds(ThreadMXBean threads, long[] memory) {
-    boolean counted = threads.isCurrentThreadCpuTimeSupported();
-    long start = counted ? threads.getCurrentThreadCpuTime() : System.nanoTime();
+  private static double measureRate(ThreadMXBean threads, long[] memory) {
+    boolean hasCpuTime = threads.isCurrentThreadCpuTimeSupported();
+    long startNanos = hasCpuTime ? threads.getCurrentThreadCpuTime() : System.nanoTime();
     long rounds = 0;
-    long spent;
+    long elapsedNanos;
     do {
-      if (round(memory, rounds) == 0.5) {
+      if (runRound(memory, rounds) == 0.5) {
         memory[0]++; // Never reached; stops the JIT from eliminating the computation.
       }
       rounds++;
-      spent = (counted ? threads.getCurrentThreadCpuTime() : System.nanoTime()) - start;
-    } while (spent < STRETCH_NANOS);
-    return rounds * 1e9 / spent;
+      elapsedNanos =
+          (hasCpuTime ? threads.getCurrentThreadCpuTime() : System.nanoTime()) - startNanos;
+    } while (elapsedNanos < TRIAL_NANOS);
+    return rounds * 1e9 / elapsedNanos;
   }
 
-  private static double round(long[] memory, long seed) {
+  private static double runRound(long[] memory, long seed) {
     long state = seed + 0x9E3779B97F4A7C15L;
     double sum = 0;
-    for (int i = 0; i < 4 * WORDS; i++) {
+    for (int i = 0; i < 4 * MEMORY_WORDS; i++) {
       state ^= state << 13;
       state ^= state >>> 7;
       state ^= state << 17;
-      int at = (int) (state & WORDS - 1);
-      memory[at] += state;
-      sum += (memory[at] >>> 11) * 0x1.0p-53;
+      int index = (int) (state & MEMORY_WORDS - 1);
+      memory[index] += state;
+      sum += (memory[index] >>> 11) * 0x1.0p-53;
     }
     return sum;
   }

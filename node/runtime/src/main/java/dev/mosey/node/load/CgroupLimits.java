@@ -16,109 +16,115 @@ import java.util.function.ToLongFunction;
  * process's cgroup and the root applies. Limits seldom change, so they are reread infrequently.
  */
 final class CgroupLimits implements AutoCloseable {
-  private final Path status;
-  private final Path systemRoot;
-  private final List<Path> unified = new ArrayList<>();
-  private final List<Path> cpu = new ArrayList<>();
-  private final List<Path> cpuset = new ArrayList<>();
-  private final List<Path> memory = new ArrayList<>();
-  private final Map<Path, LimitedCgroup> limited = new LinkedHashMap<>();
-  private final List<String> unreadLimits = new ArrayList<>();
-  private final List<String> unreadGroups;
+  private final Path statusFile;
+  private final Path cgroupRoot;
+  private final List<Path> unifiedGroups = new ArrayList<>();
+  private final List<Path> cpuGroups = new ArrayList<>();
+  private final List<Path> cpusetGroups = new ArrayList<>();
+  private final List<Path> memoryGroups = new ArrayList<>();
+  private final Map<Path, LimitedCgroup> limitedGroups = new LinkedHashMap<>();
+  private final List<String> limitErrors = new ArrayList<>();
+  private final List<String> discoveryErrors;
   private double cores;
 
   /**
    * Locates the cgroups and reads their limits.
    *
-   * @param processRoot usually {@code /proc}
-   * @param systemRoot usually {@code /sys/fs/cgroup}
+   * @param procRoot usually {@code /proc}
+   * @param cgroupRoot usually {@code /sys/fs/cgroup}
    */
-  CgroupLimits(Path processRoot, Path systemRoot) {
-    this.status = processRoot.resolve("self/status");
-    this.systemRoot = systemRoot;
-    String groups = text(processRoot.resolve("self/cgroup"));
+  CgroupLimits(Path procRoot, Path cgroupRoot) {
+    this.statusFile = procRoot.resolve("self/status");
+    this.cgroupRoot = cgroupRoot;
+    String groups = readText(procRoot.resolve("self/cgroup"));
     for (String line : groups == null ? List.<String>of() : groups.lines().toList()) {
       String[] parts = line.split(":", 3);
       if (parts.length == 3) {
-        find(parts[1], parts[2]);
+        addHierarchy(parts[1], parts[2]);
       }
     }
-    unreadGroups = List.copyOf(unreadLimits);
-    read();
+    discoveryErrors = List.copyOf(limitErrors);
+    refresh();
   }
 
-  private void find(String controllers, String group) {
+  private void addHierarchy(String controllers, String group) {
     if (controllers.isEmpty()) {
-      addGroups(systemRoot, group, unified);
-      addGroups(systemRoot.resolve("unified"), group, unified);
+      addGroups(cgroupRoot, group, unifiedGroups);
+      addGroups(cgroupRoot.resolve("unified"), group, unifiedGroups);
       return;
     }
     for (String controller : controllers.split(",")) {
-      List<Path> found =
+      List<Path> groups =
           switch (controller) {
-            case "cpu" -> cpu;
-            case "cpuset" -> cpuset;
-            case "memory" -> memory;
+            case "cpu" -> cpuGroups;
+            case "cpuset" -> cpusetGroups;
+            case "memory" -> memoryGroups;
             default -> null;
           };
-      if (found != null) {
-        addGroups(systemRoot.resolve(controller), group, found);
-        addGroups(systemRoot.resolve(controllers), group, found);
+      if (groups != null) {
+        addGroups(cgroupRoot.resolve(controller), group, groups);
+        addGroups(cgroupRoot.resolve(controllers), group, groups);
       }
     }
   }
 
   /** Adds the cgroup and all of its ancestors that are visible under the mount. */
-  private static void addGroups(Path mount, String group, List<Path> found) {
+  private static void addGroups(Path mount, String group, List<Path> groups) {
     Path path = mount.resolve(group.substring(group.startsWith("/") ? 1 : 0)).normalize();
     while (path != null && path.startsWith(mount)) {
-      if (Files.isDirectory(path) && !found.contains(path)) {
-        found.add(path);
+      if (Files.isDirectory(path) && !groups.contains(path)) {
+        groups.add(path);
       }
       path = path.getParent();
     }
   }
 
   /** Rereads the limits. */
-  void read() {
-    unreadLimits.clear();
-    unreadLimits.addAll(unreadGroups);
-    double tightest = allowed(text(status));
-    for (Path group : unified) {
-      double quota = quota(text(group.resolve("cpu.max")));
-      tightest = Math.min(tightest, quota);
-      tightest = Math.min(tightest, count(text(group.resolve("cpuset.cpus.effective"))));
-      long memoryBytes = bytes(text(group.resolve("memory.max")));
-      long swapBytes = bytes(text(group.resolve("memory.swap.max")));
-      limit(group, false, quota < Double.MAX_VALUE, memoryBytes, swapBytes);
+  void refresh() {
+    limitErrors.clear();
+    limitErrors.addAll(discoveryErrors);
+    double coreLimit = countAllowedCpus(readText(statusFile));
+    for (Path group : unifiedGroups) {
+      double quota = parseQuota(readText(group.resolve("cpu.max")));
+      coreLimit = Math.min(coreLimit, quota);
+      coreLimit = Math.min(coreLimit, countCpus(readText(group.resolve("cpuset.cpus.effective"))));
+      long memoryBytes = parseBytes(readText(group.resolve("memory.max")));
+      long swapBytes = parseBytes(readText(group.resolve("memory.swap.max")));
+      updateLimits(group, false, quota < Double.MAX_VALUE, memoryBytes, swapBytes);
     }
-    for (Path group : cpu) {
-      String quota = text(group.resolve("cpu.cfs_quota_us"));
-      String period = text(group.resolve("cpu.cfs_period_us"));
+    for (Path group : cpuGroups) {
+      String quota = readText(group.resolve("cpu.cfs_quota_us"));
+      String period = readText(group.resolve("cpu.cfs_period_us"));
       if (quota != null && period != null) {
-        tightest = Math.min(tightest, quota(quota + " " + period));
+        coreLimit = Math.min(coreLimit, parseQuota(quota + " " + period));
       }
     }
-    for (Path group : cpuset) {
-      tightest = Math.min(tightest, count(text(group.resolve("cpuset.effective_cpus"))));
+    for (Path group : cpusetGroups) {
+      coreLimit = Math.min(coreLimit, countCpus(readText(group.resolve("cpuset.effective_cpus"))));
     }
-    for (Path group : memory) {
-      long memoryBytes = bytes(text(group.resolve("memory.limit_in_bytes")));
-      long withSwap = bytes(text(group.resolve("memory.memsw.limit_in_bytes")));
-      boolean bounded = withSwap < LimitedCgroup.NO_LIMIT && memoryBytes <= withSwap;
-      limit(group, true, false, memoryBytes, bounded ? withSwap - memoryBytes : Long.MAX_VALUE);
+    for (Path group : memoryGroups) {
+      long memoryBytes = parseBytes(readText(group.resolve("memory.limit_in_bytes")));
+      long memoryAndSwapBytes = parseBytes(readText(group.resolve("memory.memsw.limit_in_bytes")));
+      boolean hasSwapLimit =
+          memoryAndSwapBytes < LimitedCgroup.NO_LIMIT && memoryBytes <= memoryAndSwapBytes;
+      updateLimits(
+          group,
+          true,
+          false,
+          memoryBytes,
+          hasSwapLimit ? memoryAndSwapBytes - memoryBytes : Long.MAX_VALUE);
     }
-    cores = tightest == Double.MAX_VALUE ? 0 : tightest;
+    cores = coreLimit == Double.MAX_VALUE ? 0 : coreLimit;
   }
 
-  private void limit(
-      Path group, boolean versionOne, boolean quota, long memoryBytes, long swapBytes) {
-    if (quota || Math.min(memoryBytes, swapBytes) < LimitedCgroup.NO_LIMIT) {
-      limited
-          .computeIfAbsent(group, path -> new LimitedCgroup(path, versionOne))
-          .limit(memoryBytes, swapBytes);
-    } else if (limited.containsKey(group)) {
-      limited.remove(group).close();
+  private void updateLimits(
+      Path group, boolean isV1, boolean hasQuota, long memoryBytes, long swapBytes) {
+    if (hasQuota || Math.min(memoryBytes, swapBytes) < LimitedCgroup.NO_LIMIT) {
+      limitedGroups
+          .computeIfAbsent(group, path -> new LimitedCgroup(path, isV1))
+          .setLimits(memoryBytes, swapBytes);
+    } else if (limitedGroups.containsKey(group)) {
+      limitedGroups.remove(group).close();
     }
   }
 
@@ -129,7 +135,7 @@ final class CgroupLimits implements AutoCloseable {
 
   /** Returns the memory limit in MiB, or {@link Long#MAX_VALUE} if there is none. */
   long memoryMb() {
-    return least(LimitedCgroup::memoryMb);
+    return minOverGroups(LimitedCgroup::memoryMb);
   }
 
   /**
@@ -137,12 +143,12 @@ final class CgroupLimits implements AutoCloseable {
    * unlimited.
    */
   long memoryFreeMb() {
-    return least(LimitedCgroup::memoryFreeMb);
+    return minOverGroups(LimitedCgroup::memoryFreeMb);
   }
 
   /** Returns the swap limit in MiB, or {@link Long#MAX_VALUE} if there is none. */
   long swapMb() {
-    return least(LimitedCgroup::swapMb);
+    return minOverGroups(LimitedCgroup::swapMb);
   }
 
   /**
@@ -150,11 +156,11 @@ final class CgroupLimits implements AutoCloseable {
    * unlimited.
    */
   long swapFreeMb() {
-    return least(LimitedCgroup::swapFreeMb);
+    return minOverGroups(LimitedCgroup::swapFreeMb);
   }
 
-  private long least(ToLongFunction<LimitedCgroup> figure) {
-    return limited.values().stream().mapToLong(figure).min().orElse(Long.MAX_VALUE);
+  private long minOverGroups(ToLongFunction<LimitedCgroup> metric) {
+    return limitedGroups.values().stream().mapToLong(metric).min().orElse(Long.MAX_VALUE);
   }
 
   /**
@@ -162,27 +168,27 @@ final class CgroupLimits implements AutoCloseable {
    * Processes stall at a cgroup's limit even if the machine has spare resources.
    */
   double pressure(String resource) {
-    return limited.values().stream()
+    return limitedGroups.values().stream()
         .mapToDouble(group -> group.pressure(resource))
         .max()
         .orElse(-1);
   }
 
   /** Returns an error message for each unreadable file. Such limits are treated as absent. */
-  List<String> unread() {
-    List<String> unread = new ArrayList<>(unreadLimits);
-    limited.values().forEach(group -> unread.addAll(group.unread()));
-    return unread;
+  List<String> readErrors() {
+    List<String> errors = new ArrayList<>(limitErrors);
+    limitedGroups.values().forEach(group -> errors.addAll(group.readErrors()));
+    return errors;
   }
 
   /** Returns null if the file is unreadable or missing, as in a cgroup without that controller. */
-  private String text(Path file) {
+  private String readText(Path file) {
     try {
       return Files.readString(file).strip();
-    } catch (NoSuchFileException usual) {
+    } catch (NoSuchFileException e) {
       return null;
-    } catch (IOException unreadable) {
-      unreadLimits.add(KernelFile.failure(file, unreadable));
+    } catch (IOException e) {
+      limitErrors.add(KernelFile.describeFailure(file, e));
       return null;
     }
   }
@@ -190,48 +196,51 @@ final class CgroupLimits implements AutoCloseable {
   /**
    * Parses a quota: {@code 150000 100000} is 1.5 cores; {@code max} and {@code -1} mean unlimited.
    */
-  private static double quota(String text) {
+  private static double parseQuota(String text) {
     if (text == null || text.startsWith("max") || text.startsWith("-1")) {
       return Double.MAX_VALUE;
     }
     String[] parts = text.split("\\s+");
-    double period = parts.length > 1 ? KernelText.number(parts[1]) : 100_000;
-    double quota = KernelText.number(parts[0]);
+    double period = parts.length > 1 ? KernelText.parseLong(parts[1]) : 100_000;
+    double quota = KernelText.parseLong(parts[0]);
     return quota > 0 && period > 0 ? quota / period : Double.MAX_VALUE;
   }
 
   /** Returns the number of CPUs in the affinity mask, as set by taskset or CPUAffinity=. */
-  private static double allowed(String status) {
-    String word = "Cpus_allowed_list:";
-    int at = status == null ? -1 : status.indexOf(word);
-    return at < 0
+  private static double countAllowedCpus(String status) {
+    String key = "Cpus_allowed_list:";
+    int index = status == null ? -1 : status.indexOf(key);
+    return index < 0
         ? Double.MAX_VALUE
-        : count(status.substring(at + word.length()).strip().lines().findFirst().orElse(""));
+        : countCpus(status.substring(index + key.length()).strip().lines().findFirst().orElse(""));
   }
 
   /** Counts the CPUs in a list: {@code 0-3,6} has five. An empty list means unlimited. */
-  private static double count(String list) {
+  private static double countCpus(String list) {
     if (list == null || list.isEmpty()) {
       return Double.MAX_VALUE;
     }
     long count = 0;
     for (String range : list.split(",")) {
-      String[] ends = range.split("-");
-      count += ends.length == 1 ? 1 : KernelText.number(ends[1]) - KernelText.number(ends[0]) + 1;
+      String[] bounds = range.split("-");
+      count +=
+          bounds.length == 1
+              ? 1
+              : KernelText.parseLong(bounds[1]) - KernelText.parseLong(bounds[0]) + 1;
     }
     return count > 0 ? (double) count : Double.MAX_VALUE;
   }
 
-  private static long bytes(String text) {
+  private static long parseBytes(String text) {
     if (text == null || text.startsWith("max")) {
       return Long.MAX_VALUE;
     }
-    long bytes = KernelText.number(text.strip());
+    long bytes = KernelText.parseLong(text.strip());
     return bytes < 0 ? Long.MAX_VALUE : bytes;
   }
 
   @Override
   public void close() {
-    limited.values().forEach(LimitedCgroup::close);
+    limitedGroups.values().forEach(LimitedCgroup::close);
   }
 }

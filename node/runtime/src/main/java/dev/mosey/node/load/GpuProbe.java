@@ -31,23 +31,23 @@ public record GpuProbe(List<String> names, Set<String> labels) {
   private static final Pattern MEMORY = Pattern.compile("(?<![0-9])([0-9]+) ?GB");
 
   /** The kernel's heap types for the GPU's own memory. */
-  private static final Set<String> OWN_MEMORY = Set.of("1", "2");
+  private static final Set<String> VRAM_HEAP_TYPES = Set.of("1", "2");
 
   private record Gpu(String id, String model, long gigabytes) {}
 
   /** Detects the GPUs under the given root directory, which is {@code /} except in tests. */
   public static GpuProbe of(Path root) {
-    List<Gpu> nvidia = nvidia(root);
-    return nvidia.isEmpty() ? of("rocr:", amd(root)) : of("cuda:", nvidia);
+    List<Gpu> nvidiaGpus = findNvidiaGpus(root);
+    return nvidiaGpus.isEmpty() ? of("rocr:", findAmdGpus(root)) : of("cuda:", nvidiaGpus);
   }
 
-  private static GpuProbe of(String maker, List<Gpu> gpus) {
+  private static GpuProbe of(String vendorPrefix, List<Gpu> gpus) {
     // A device list cannot mix indexes and UUIDs.
-    boolean named = gpus.stream().allMatch(gpu -> gpu.id() != null);
+    boolean allHaveIds = gpus.stream().allMatch(gpu -> gpu.id() != null);
     List<String> names = new ArrayList<>();
     Set<String> labels = new TreeSet<>();
     for (Gpu gpu : gpus) {
-      names.add(maker + (named ? gpu.id() : names.size()));
+      names.add(vendorPrefix + (allHaveIds ? gpu.id() : names.size()));
       if (!gpu.model().isEmpty()) {
         labels.add(gpu.model().replaceAll("[^A-Za-z0-9_.]+", "-"));
       }
@@ -58,55 +58,55 @@ public record GpuProbe(List<String> names, Set<String> labels) {
     return new GpuProbe(List.copyOf(names), Set.copyOf(labels));
   }
 
-  private static List<Gpu> nvidia(Path root) {
-    List<Gpu> found = new ArrayList<>();
-    for (Path gpu : in(root.resolve("proc/driver/nvidia/gpus"))) {
-      Map<String, String> told = told(gpu.resolve("information"), ":");
+  private static List<Gpu> findNvidiaGpus(Path root) {
+    List<Gpu> gpus = new ArrayList<>();
+    for (Path gpu : listSorted(root.resolve("proc/driver/nvidia/gpus"))) {
+      Map<String, String> properties = readProperties(gpu.resolve("information"), ":");
       // A container sees all GPUs in /proc, but can use only those with a device file.
-      Path device = root.resolve("dev/nvidia" + told.get("Device Minor"));
-      if (Files.exists(device) && !told.getOrDefault("GPU Excluded", "No").equals("Yes")) {
-        String id = told.getOrDefault("GPU UUID", "");
-        String model = told.getOrDefault("Model", "");
+      Path device = root.resolve("dev/nvidia" + properties.get("Device Minor"));
+      if (Files.exists(device) && !properties.getOrDefault("GPU Excluded", "No").equals("Yes")) {
+        String id = properties.getOrDefault("GPU UUID", "");
+        String model = properties.getOrDefault("Model", "");
         Matcher memory = MEMORY.matcher(model);
         // The UUID may contain question marks until the GPU is first used.
-        String known = UUID.matcher(id).matches() ? id : null;
-        found.add(new Gpu(known, model, memory.find() ? Long.parseLong(memory.group(1)) : 0));
+        String uuid = UUID.matcher(id).matches() ? id : null;
+        gpus.add(new Gpu(uuid, model, memory.find() ? Long.parseLong(memory.group(1)) : 0));
       }
     }
-    return found;
+    return gpus;
   }
 
-  private static List<Gpu> amd(Path root) {
-    List<Gpu> found = new ArrayList<>();
+  private static List<Gpu> findAmdGpus(Path root) {
+    List<Gpu> gpus = new ArrayList<>();
     if (!Files.exists(root.resolve("dev/kfd"))) {
-      return found;
+      return gpus;
     }
-    for (Path node : in(root.resolve("sys/class/kfd/kfd/topology/nodes"))) {
-      if (!text(node.resolve("gpu_id")).matches("0?")) { // CPU nodes have id 0.
-        String id = told(node.resolve("properties"), " ").getOrDefault("unique_id", "0");
+    for (Path node : listSorted(root.resolve("sys/class/kfd/kfd/topology/nodes"))) {
+      if (!readText(node.resolve("gpu_id")).matches("0?")) { // CPU nodes have id 0.
+        String id = readProperties(node.resolve("properties"), " ").getOrDefault("unique_id", "0");
         long bytes = 0;
-        for (Path bank : in(node.resolve("mem_banks"))) {
-          Map<String, String> told = told(bank.resolve("properties"), " ");
-          if (OWN_MEMORY.contains(told.get("heap_type"))) {
-            bytes += Long.parseLong(told.getOrDefault("size_in_bytes", "0"));
+        for (Path bank : listSorted(node.resolve("mem_banks"))) {
+          Map<String, String> properties = readProperties(bank.resolve("properties"), " ");
+          if (VRAM_HEAP_TYPES.contains(properties.get("heap_type"))) {
+            bytes += Long.parseLong(properties.getOrDefault("size_in_bytes", "0"));
           }
         }
-        found.add(
+        gpus.add(
             new Gpu(
                 id.equals("0") ? null : "GPU-%016x".formatted(Long.parseUnsignedLong(id)),
-                text(node.resolve("name")),
+                readText(node.resolve("name")),
                 Math.round(bytes / (double) (1 << 30))));
       }
     }
-    return found;
+    return gpus;
   }
 
   /** Lists a directory in numeric order. Returns an empty list if the directory is unreadable. */
-  private static List<Path> in(Path directory) {
+  private static List<Path> listSorted(Path directory) {
     List<Path> entries = new ArrayList<>();
-    try (DirectoryStream<Path> listed = Files.newDirectoryStream(directory)) {
-      listed.forEach(entries::add);
-    } catch (IOException none) {
+    try (DirectoryStream<Path> stream = Files.newDirectoryStream(directory)) {
+      stream.forEach(entries::add);
+    } catch (IOException e) {
       return List.of();
     }
     entries.sort(
@@ -115,21 +115,21 @@ public record GpuProbe(List<String> names, Set<String> labels) {
     return entries;
   }
 
-  private static Map<String, String> told(Path file, String separator) {
-    Map<String, String> told = new HashMap<>();
-    for (String line : text(file).split("\n")) {
-      int at = line.indexOf(separator);
-      if (at > 0) {
-        told.put(line.substring(0, at).strip(), line.substring(at + 1).strip());
+  private static Map<String, String> readProperties(Path file, String separator) {
+    Map<String, String> properties = new HashMap<>();
+    for (String line : readText(file).split("\n")) {
+      int index = line.indexOf(separator);
+      if (index > 0) {
+        properties.put(line.substring(0, index).strip(), line.substring(index + 1).strip());
       }
     }
-    return told;
+    return properties;
   }
 
-  private static String text(Path file) {
+  private static String readText(Path file) {
     try {
       return new String(Files.readAllBytes(file), StandardCharsets.UTF_8).strip();
-    } catch (IOException none) {
+    } catch (IOException e) {
       return "";
     }
   }

@@ -13,13 +13,13 @@ import java.nio.file.StandardOpenOption;
  */
 final class KernelFile implements AutoCloseable {
   private static final int BYTES_MAX = 16 * 1024;
-  private static final int RETRY_READINGS = 60;
+  private static final int SKIPPED_READS_AFTER_FAILURE = 60;
 
   private final Path path;
   private final ByteBuffer buffer = ByteBuffer.allocate(BYTES_MAX);
   private FileChannel channel;
   private String failure;
-  private int skip;
+  private int readsToSkip;
 
   KernelFile(Path path) {
     this.path = path;
@@ -27,8 +27,8 @@ final class KernelFile implements AutoCloseable {
 
   /** Returns the first 16 KiB of the file, or null if it cannot be read. */
   String read() {
-    if (skip > 0) {
-      skip--;
+    if (readsToSkip > 0) {
+      readsToSkip--;
       return null;
     }
     try {
@@ -36,23 +36,23 @@ final class KernelFile implements AutoCloseable {
         channel = FileChannel.open(path, StandardOpenOption.READ);
       }
       buffer.clear();
-      long at = 0;
+      long offset = 0;
       int count;
-      while (buffer.hasRemaining() && (count = channel.read(buffer, at)) > 0) {
-        at += count;
+      while (buffer.hasRemaining() && (count = channel.read(buffer, offset)) > 0) {
+        offset += count;
       }
       failure = null;
       return new String(buffer.array(), 0, buffer.position(), StandardCharsets.US_ASCII);
     } catch (IOException e) {
-      failure = failure(path, e);
-      skip = RETRY_READINGS;
+      failure = describeFailure(path, e);
+      readsToSkip = SKIPPED_READS_AFTER_FAILURE;
       close();
       return null;
     }
   }
 
   /** Formats a read failure as a one-line message for users. */
-  static String failure(Path path, IOException e) {
+  static String describeFailure(Path path, IOException e) {
     return path
         + ": "
         + switch (e) {
@@ -72,7 +72,7 @@ final class KernelFile implements AutoCloseable {
     if (channel != null) {
       try {
         channel.close();
-      } catch (IOException nothingWasWritten) {
+      } catch (IOException e) {
         // The file is read-only, so no data can be lost.
       }
       channel = null;

@@ -17,46 +17,45 @@ final class LimitedCgroup implements AutoCloseable {
 
   private static final long MIB = 1 << 20;
 
-  private final boolean versionOne;
-  private final KernelFile usage;
-  private final KernelFile statistics;
-  private final KernelFile swapUsage;
-  private final Map<String, KernelFile> pressures = new LinkedHashMap<>();
-  private long memoryBytes = NO_LIMIT;
-  private long swapBytes = NO_LIMIT;
+  private final boolean isV1;
+  private final KernelFile memoryUsageFile;
+  private final KernelFile memoryStatFile;
+  private final KernelFile swapUsageFile;
+  private final Map<String, KernelFile> pressureFiles = new LinkedHashMap<>();
+  private long memoryLimitBytes = NO_LIMIT;
+  private long swapLimitBytes = NO_LIMIT;
 
   /** Creates a reader for the v1 or v2 cgroup in the given directory. */
-  LimitedCgroup(Path group, boolean versionOne) {
-    this.versionOne = versionOne;
-    this.usage =
-        new KernelFile(group.resolve(versionOne ? "memory.usage_in_bytes" : "memory.current"));
-    this.statistics = new KernelFile(group.resolve("memory.stat"));
-    this.swapUsage =
-        new KernelFile(
-            group.resolve(versionOne ? "memory.memsw.usage_in_bytes" : "memory.swap.current"));
+  LimitedCgroup(Path group, boolean isV1) {
+    this.isV1 = isV1;
+    this.memoryUsageFile =
+        new KernelFile(group.resolve(isV1 ? "memory.usage_in_bytes" : "memory.current"));
+    this.memoryStatFile = new KernelFile(group.resolve("memory.stat"));
+    this.swapUsageFile =
+        new KernelFile(group.resolve(isV1 ? "memory.memsw.usage_in_bytes" : "memory.swap.current"));
     for (String resource : List.of("cpu", "memory", "io")) {
       Path file = group.resolve(resource + ".pressure");
       if (Files.exists(file)) {
-        pressures.put(resource, new KernelFile(file));
+        pressureFiles.put(resource, new KernelFile(file));
       }
     }
   }
 
   /** Sets the limits in bytes. {@link #NO_LIMIT} or more means unlimited. */
-  void limit(long memory, long swap) {
-    memoryBytes = memory;
-    swapBytes = swap;
+  void setLimits(long memoryLimit, long swapLimit) {
+    memoryLimitBytes = memoryLimit;
+    swapLimitBytes = swapLimit;
   }
 
   long memoryMb() {
-    return mebibytes(memoryBytes);
+    return limitToMb(memoryLimitBytes);
   }
 
   long swapMb() {
-    return mebibytes(swapBytes);
+    return limitToMb(swapLimitBytes);
   }
 
-  private static long mebibytes(long bytes) {
+  private static long limitToMb(long bytes) {
     return bytes >= NO_LIMIT ? Long.MAX_VALUE : bytes / MIB;
   }
 
@@ -65,31 +64,33 @@ final class LimitedCgroup implements AutoCloseable {
    * Long#MAX_VALUE} if unlimited.
    */
   long memoryFreeMb() {
-    String used = memoryBytes >= NO_LIMIT ? null : usage.read();
-    if (used == null) {
+    String usageText = memoryLimitBytes >= NO_LIMIT ? null : memoryUsageFile.read();
+    if (usageText == null) {
       return Long.MAX_VALUE;
     }
-    String text = statistics.read();
-    long cache =
+    String text = memoryStatFile.read();
+    long cacheBytes =
         text == null
             ? 0
             : Math.max(
-                KernelText.after(text, "inactive_file "),
-                KernelText.after(text, "total_inactive_file "));
-    return left(memoryBytes, KernelText.number(used) - Math.max(0, cache));
+                KernelText.valueAfter(text, "inactive_file "),
+                KernelText.valueAfter(text, "total_inactive_file "));
+    return headroomMb(memoryLimitBytes, KernelText.parseLong(usageText) - Math.max(0, cacheBytes));
   }
 
   /** Returns the headroom below the swap limit, or {@link Long#MAX_VALUE} if unlimited. */
   long swapFreeMb() {
-    String used = swapBytes >= NO_LIMIT ? null : swapUsage.read();
-    String memory = used == null || !versionOne ? "0" : usage.read(); // v1 reports memory + swap.
-    return used == null || memory == null
+    String usageText = swapLimitBytes >= NO_LIMIT ? null : swapUsageFile.read();
+    String memoryText =
+        usageText == null || !isV1 ? "0" : memoryUsageFile.read(); // v1 reports memory + swap.
+    return usageText == null || memoryText == null
         ? Long.MAX_VALUE
-        : left(swapBytes, KernelText.number(used) - KernelText.number(memory));
+        : headroomMb(
+            swapLimitBytes, KernelText.parseLong(usageText) - KernelText.parseLong(memoryText));
   }
 
-  private static long left(long limit, long used) {
-    return Math.max(0, limit - Math.max(0, used)) / MIB;
+  private static long headroomMb(long limitBytes, long usedBytes) {
+    return Math.max(0, limitBytes - Math.max(0, usedBytes)) / MIB;
   }
 
   /**
@@ -97,19 +98,20 @@ final class LimitedCgroup implements AutoCloseable {
    * unknown.
    */
   double pressure(String resource) {
-    KernelFile file = pressures.get(resource);
-    return file == null ? -1 : KernelText.pressure(file.read());
+    KernelFile file = pressureFiles.get(resource);
+    return file == null ? -1 : KernelText.parsePressure(file.read());
   }
 
   private List<KernelFile> files() {
-    List<KernelFile> files = new ArrayList<>(List.of(usage, statistics, swapUsage));
-    files.addAll(pressures.values());
+    List<KernelFile> files =
+        new ArrayList<>(List.of(memoryUsageFile, memoryStatFile, swapUsageFile));
+    files.addAll(pressureFiles.values());
     return files;
   }
 
   /** Returns an error message for each file whose last read failed. */
-  List<String> unread() {
-    return files().stream().map(KernelFile::failure).filter(why -> why != null).toList();
+  List<String> readErrors() {
+    return files().stream().map(KernelFile::failure).filter(error -> error != null).toList();
   }
 
   @Override

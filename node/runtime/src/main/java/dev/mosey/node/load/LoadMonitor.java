@@ -60,11 +60,11 @@ public final class LoadMonitor {
   /**
    * Reports the state of the local home's queue.
    *
-   * @param waiting the number of pending tasks
+   * @param pendingTasks the number of pending tasks
    * @param headPriority the priority of the first job, or 0 if the queue is empty
    * @param headSinceMillis when the first job was queued, in epoch milliseconds
    */
-  public record QueueChanged(long waiting, int headPriority, long headSinceMillis)
+  public record QueueChanged(long pendingTasks, int headPriority, long headSinceMillis)
       implements Command {
     /** Summarizes the home's queue. */
     public static QueueChanged of(Home.Queue queue) {
@@ -78,11 +78,11 @@ public final class LoadMonitor {
   }
 
   /** Reports each user's fair-share usage and running and pending work at the local home. */
-  public record UseChanged(Map<String, Double> users, Map<String, UserLoad> loads)
+  public record UsageChanged(Map<String, Double> usageByUser, Map<String, UserLoad> loads)
       implements Command {}
 
   /** Reports the job that the local home would start next, or null. */
-  public record NextChanged(NextJob next) implements Command {}
+  public record NextJobChanged(NextJob nextJob) implements Command {}
 
   /** Sets the mode that this node gossips. */
   public record ModeChanged(Mode mode) implements Command {}
@@ -98,26 +98,26 @@ public final class LoadMonitor {
    * @param user the requesting user, for the move ledger
    * @param replyTo receives the effective tunes and any validation errors
    */
-  public record SetTunes(Map<String, String> values, String user, ActorRef<TunesAnswer> replyTo)
+  public record SetTunes(Map<String, String> values, String user, ActorRef<SetTunesResult> replyTo)
       implements Command {}
 
   /** Sets and persists this node's CPU speed. The reply is sent once the speed is in effect. */
   public record SetSpeed(double speed, ActorRef<Double> replyTo) implements Command {}
 
   /** Queries the monitor's state. The function must be fast and must not retain the view. */
-  public record Read<T>(Function<LoadView, T> question, ActorRef<T> replyTo) implements Command {}
+  public record Read<T>(Function<LoadView, T> query, ActorRef<T> replyTo) implements Command {}
 
   /**
    * The result of a request to change tunes.
    *
    * @param tunes the tunes now in effect
-   * @param refused a one-line error per invalid tune; if not empty, nothing was changed
+   * @param errors a one-line error per invalid tune; if not empty, nothing was changed
    */
-  public record TunesAnswer(TuneSet tunes, Map<String, String> refused) {}
+  public record SetTunesResult(TuneSet tunes, Map<String, String> errors) {}
 
   private record Sample() implements Command {}
 
-  private record Step() implements Command {}
+  private record GossipTick() implements Command {}
 
   private record Refresh() implements Command {}
 
@@ -129,29 +129,29 @@ public final class LoadMonitor {
    * The dependencies of the load monitor.
    *
    * @param machine the probe to sample; closed when the actor stops
-   * @param kept the state that persists across restarts
-   * @param setSpeed the configured CPU speed; if empty, the speed is measured once
+   * @param stateFiles the state that persists across restarts
+   * @param configuredSpeed the configured CPU speed; if empty, the speed is measured once
    * @param calibration measures the speed; called at most once, on a dedicated thread
    * @param clock the monotonic clock, for report ages
-   * @param wall the wall clock, for times shown to users
+   * @param wallClock the wall clock, for times shown to users
    * @param random selects gossip recipients
-   * @param loads receives the load table after each significant change
-   * @param tunes receives the effective tunes at startup and on every change
-   * @param use receives the users' usage at all other homes when it changes
+   * @param loadListener receives the load table after each significant change
+   * @param tunesListener receives the effective tunes at startup and on every change
+   * @param usageListener receives the users' usage at all other homes when it changes
    */
-  public record Parts(
+  public record Dependencies(
       LoadSettings settings,
-      Transport post,
+      Transport transport,
       MachineProbe machine,
-      LoadStateFiles kept,
-      OptionalDouble setSpeed,
+      LoadStateFiles stateFiles,
+      OptionalDouble configuredSpeed,
       DoubleSupplier calibration,
       BootClock clock,
-      InstantSource wall,
+      InstantSource wallClock,
       RandomGenerator random,
-      Consumer<LoadSnapshot> loads,
-      Consumer<TuneSet> tunes,
-      BiConsumer<Map<String, Double>, Map<String, UserLoad>> use) {}
+      Consumer<LoadSnapshot> loadListener,
+      Consumer<TuneSet> tunesListener,
+      BiConsumer<Map<String, Double>, Map<String, UserLoad>> usageListener) {}
 
   /** The speed that is assumed until calibration completes. */
   private static final double STANDARD_SPEED = 1;
@@ -162,63 +162,68 @@ public final class LoadMonitor {
   /**
    * The number of peers that receive an urgent update immediately, in addition to regular gossip.
    */
-  private static final int TOLD_AT_ONCE = 3;
+  private static final int URGENT_FANOUT = 3;
 
   private final ActorContext<Command> context;
   private final TimerScheduler<Command> timers;
-  private final Parts parts;
+  private final Dependencies dependencies;
   private final NodeName self;
-  private final GossipPolicy gossip;
+  private final GossipPolicy gossipPolicy;
   private final LoadTable table;
-  private final LocalLoad own;
-  private final UsageTable use;
+  private final LocalLoad localLoad;
+  private final UsageTable usageTable;
   private Tunes tunes;
   private Set<NodeName> members;
   private Set<NodeName> unreachable = Set.of();
-  private NodeName lastTold;
-  private long lastStepMillis;
+  private NodeName lastRecipient;
+  private long lastGossipMillis;
   private long lastRefreshMillis;
-  private long lastEmptiedMillis;
+  private long lastIdleGossipMillis;
   private long gossipSent;
   private long gossipReceived;
   private long reportsMerged;
-  private long samples;
+  private long sampleCount;
 
   /** Creates the actor, which starts sampling and gossiping immediately. */
-  public static Behavior<Command> create(Parts parts) {
+  public static Behavior<Command> create(Dependencies dependencies) {
     return Behaviors.setup(
         context ->
-            Behaviors.withTimers(timers -> new LoadMonitor(context, timers, parts).running()));
+            Behaviors.withTimers(
+                timers -> new LoadMonitor(context, timers, dependencies).running()));
   }
 
-  private boolean speedSet;
+  private boolean isSpeedOverridden;
 
-  private LoadMonitor(ActorContext<Command> context, TimerScheduler<Command> timers, Parts parts) {
+  private LoadMonitor(
+      ActorContext<Command> context, TimerScheduler<Command> timers, Dependencies dependencies) {
     this.context = context;
     this.timers = timers;
-    this.parts = parts;
+    this.dependencies = dependencies;
     context.setLoggerName(LoadMonitor.class);
-    LoadSettings settings = parts.settings();
-    this.self = parts.post().self().node();
+    LoadSettings settings = dependencies.settings();
+    this.self = dependencies.transport().self().node();
     this.members = Set.of(self);
-    this.gossip =
+    this.gossipPolicy =
         new GossipPolicy(settings.averageAgeSteps(), settings.windowMin(), settings.windowMax());
     this.table = new LoadTable(settings.tableCapacity(), settings.urgentRepeats());
-    this.use = new UsageTable(parts.post().self());
-    this.tunes = new Tunes(parts.kept().tunes());
-    OptionalDouble speed = parts.setSpeed().isPresent() ? parts.setSpeed() : parts.kept().speed();
-    this.own =
+    this.usageTable = new UsageTable(dependencies.transport().self());
+    this.tunes = new Tunes(dependencies.stateFiles().loadTunes());
+    OptionalDouble speed =
+        dependencies.configuredSpeed().isPresent()
+            ? dependencies.configuredSpeed()
+            : dependencies.stateFiles().loadSpeed();
+    this.localLoad =
         new LocalLoad(
-            parts.post().self(),
+            dependencies.transport().self(),
             settings.cores(),
             speed.orElse(STANDARD_SPEED),
-            parts.machine().sample());
+            dependencies.machine().sample());
     timers.startTimerWithFixedDelay(new Sample(), settings.sampleInterval());
-    timers.startTimerWithFixedDelay(new Step(), settings.gossipInterval());
+    timers.startTimerWithFixedDelay(new GossipTick(), settings.gossipInterval());
     if (speed.isEmpty()) {
       timers.startSingleTimer(new Calibrate(), settings.calibrationDelay());
     }
-    parts.tunes().accept(tunes.set());
+    dependencies.tunesListener().accept(tunes.tuneSet());
     refresh();
   }
 
@@ -227,8 +232,8 @@ public final class LoadMonitor {
         .onAnyMessage(this::handle)
         .onSignal(
             PostStop.class,
-            stopped -> {
-              parts.machine().close();
+            signal -> {
+              dependencies.machine().close();
               return Behaviors.same();
             })
         .build();
@@ -236,248 +241,269 @@ public final class LoadMonitor {
 
   private Behavior<Command> handle(Command command) {
     switch (command) {
-      case Sample m -> sample();
-      case Step m -> step();
-      case Received m -> received(m.envelope());
-      case Refresh m -> refresh();
-      case GuestsChanged m -> guestsChanged(m.guests());
-      case QueueChanged m -> own.queue(m.waiting(), m.headPriority(), m.headSinceMillis());
-      case UseChanged m -> use.own(m.users(), m.loads());
-      case NextChanged m -> use.own(m.next());
-      case ModeChanged m -> {
-        own.mode(m.mode());
+      case Sample message -> sample();
+      case GossipTick message -> gossipStep();
+      case Received message -> onReceived(message.envelope());
+      case Refresh message -> refresh();
+      case GuestsChanged message -> onGuestsChanged(message.guests());
+      case QueueChanged message ->
+          localLoad.setQueue(
+              message.pendingTasks(), message.headPriority(), message.headSinceMillis());
+      case UsageChanged message ->
+          usageTable.updateLocalUsage(message.usageByUser(), message.loads());
+      case NextJobChanged message -> usageTable.updateLocalNextJob(message.nextJob());
+      case ModeChanged message -> {
+        localLoad.setMode(message.mode());
         refresh();
-        tellSome(); // Otherwise peers would keep using a closed node or avoiding an open one.
+        gossipUrgently(); // Otherwise peers would keep using a closed node or avoiding an open one.
       }
-      case MembersChanged m -> membersChanged(m);
-      case SetTunes m -> setTunes(m);
-      case Calibrate m -> calibrate();
-      case Calibrated m -> {
-        context.getLog().info("event=calibrated measured={}", m.speed());
-        if (!speedSet) {
-          parts.kept().set(m.speed());
-          own.speed(m.speed());
+      case MembersChanged message -> onMembersChanged(message);
+      case SetTunes message -> onSetTunes(message);
+      case Calibrate message -> calibrate();
+      case Calibrated message -> {
+        context.getLog().info("event=calibrated measured={}", message.speed());
+        if (!isSpeedOverridden) {
+          dependencies.stateFiles().saveSpeed(message.speed());
+          localLoad.setSpeed(message.speed());
           refresh();
         }
       }
-      case SetSpeed m -> {
-        speedSet = true;
-        parts.kept().set(m.speed());
-        own.speed(m.speed());
+      case SetSpeed message -> {
+        isSpeedOverridden = true;
+        dependencies.stateFiles().saveSpeed(message.speed());
+        localLoad.setSpeed(message.speed());
         refresh();
-        stepSoon();
-        m.replyTo().tell(m.speed());
+        maybeGossipEarly();
+        message.replyTo().tell(message.speed());
       }
-      case Read<?> m -> answer(m);
+      case Read<?> message -> onRead(message);
     }
     return Behaviors.same();
   }
 
-  private <T> void answer(Read<T> read) {
+  private <T> void onRead(Read<T> read) {
     LoadView view =
         new LoadView(
             self,
             table,
-            own,
+            localLoad,
             tunes,
-            gossip,
+            gossipPolicy,
             members.size(),
-            parts.settings().gossipInterval(),
-            parts.clock().millis(),
-            parts.wall().millis(),
+            dependencies.settings().gossipInterval(),
+            dependencies.clock().millis(),
+            dependencies.wallClock().millis(),
             Map.of(
-                "mosey_load_samples_total", (double) samples,
+                "mosey_load_samples_total", (double) sampleCount,
                 "mosey_gossip_sent_total", (double) gossipSent,
                 "mosey_gossip_received_total", (double) gossipReceived,
                 "mosey_gossip_reports_merged_total", (double) reportsMerged));
-    read.replyTo().tell(read.question().apply(view));
+    read.replyTo().tell(read.query().apply(view));
   }
 
   private void sample() {
-    samples++;
-    long now = parts.clock().millis();
-    MachineProbe.Sample sample = parts.machine().sample();
-    int siblings = 0;
-    int bodies = 0;
-    for (LoadReport report : table.all(now)) {
-      boolean here = sample.id() != null && sample.id().equals(report.machine());
-      if (here && answers(report.host().node()) && report.ageMillis() <= SIBLING_AGE_MAX_MILLIS) {
-        siblings++;
-        bodies += report.running();
+    sampleCount++;
+    long now = dependencies.clock().millis();
+    MachineProbe.Sample sample = dependencies.machine().sample();
+    int siblingCount = 0;
+    int siblingTasks = 0;
+    for (LoadReport report : table.reports(now)) {
+      boolean isSameMachine =
+          sample.machineId() != null && sample.machineId().equals(report.machine());
+      if (isSameMachine
+          && isReachablePeer(report.host().node())
+          && report.ageMillis() <= SIBLING_AGE_MAX_MILLIS) {
+        siblingCount++;
+        siblingTasks += report.running();
       }
     }
-    own.siblings(siblings, bodies);
-    own.sampled(sample);
+    localLoad.setSiblings(siblingCount, siblingTasks);
+    localLoad.onSample(sample);
     refresh();
-    if (use.takeChanged()) {
-      parts.use().accept(use.elsewhere(), use.loadsElsewhere());
+    if (usageTable.takeChanged()) {
+      dependencies.usageListener().accept(usageTable.remoteUsage(), usageTable.remoteLoads());
     }
   }
 
-  private boolean answers(NodeName name) {
+  private boolean isReachablePeer(NodeName name) {
     return !name.equals(self) && members.contains(name) && !unreachable.contains(name);
   }
 
-  private void guestsChanged(ProcessHost.Guests guests) {
-    boolean emptied = own.guests(guests);
-    long now = parts.clock().millis();
-    table.merge(own.report(parts.wall().millis()), now);
+  private void onGuestsChanged(ProcessHost.Guests guests) {
+    boolean becameIdle = localLoad.updateGuests(guests);
+    long now = dependencies.clock().millis();
+    table.merge(localLoad.nextReport(dependencies.wallClock().millis()), now);
     refreshSoon();
     // Rate-limited, because a node that runs only short tasks becomes idle constantly.
-    if (emptied && now - lastEmptiedMillis >= parts.settings().gossipInterval().toMillis()) {
-      lastEmptiedMillis = now;
-      tellSome();
+    if (becameIdle
+        && now - lastIdleGossipMillis >= dependencies.settings().gossipInterval().toMillis()) {
+      lastIdleGossipMillis = now;
+      gossipUrgently();
     } else {
-      stepSoon();
+      maybeGossipEarly();
     }
   }
 
   /** Publishes the load table to the scheduler as soon as the rate limit allows. */
   private void refreshSoon() {
-    long left =
-        lastRefreshMillis + parts.settings().newsPause().toMillis() - parts.clock().millis();
-    if (left <= 0) {
+    long delayMillis =
+        lastRefreshMillis
+            + dependencies.settings().updateIntervalMin().toMillis()
+            - dependencies.clock().millis();
+    if (delayMillis <= 0) {
       refresh();
     } else if (!timers.isTimerActive(Refresh.class)) {
-      timers.startSingleTimer(Refresh.class, new Refresh(), Duration.ofMillis(left));
+      timers.startSingleTimer(Refresh.class, new Refresh(), Duration.ofMillis(delayMillis));
     }
   }
 
   /** Creates a new local report, stores it and publishes the load table to the scheduler. */
   private void refresh() {
-    long now = parts.clock().millis();
-    long wall = parts.wall().millis();
-    LoadReport report = own.report(wall);
+    long now = dependencies.clock().millis();
+    long wallMillis = dependencies.wallClock().millis();
+    LoadReport report = localLoad.nextReport(wallMillis);
     table.merge(report, now);
     lastRefreshMillis = now;
     timers.cancel(Refresh.class);
-    List<LoadSnapshot.Known> others = new ArrayList<>();
-    for (LoadReport other : table.all(now)) {
-      NodeName name = other.host().node();
-      if (answers(name)) {
-        others.add(new LoadSnapshot.Known(other, table.knownMillis(name, now)));
+    List<LoadSnapshot.Peer> peers = new ArrayList<>();
+    for (LoadReport peerReport : table.reports(now)) {
+      NodeName name = peerReport.host().node();
+      if (isReachablePeer(name)) {
+        peers.add(new LoadSnapshot.Peer(peerReport, table.knownMillis(name, now)));
       }
     }
-    parts.loads().accept(new LoadSnapshot(report, own.belief(wall), others, use.all(), now));
+    dependencies
+        .loadListener()
+        .accept(
+            new LoadSnapshot(
+                report, localLoad.internalReport(wallMillis), peers, usageTable.snapshot(), now));
   }
 
-  private void step() {
-    List<NodeName> alive = new ArrayList<>();
+  private void gossipStep() {
+    List<NodeName> livePeers = new ArrayList<>();
     List<NodeName> suspects = new ArrayList<>();
     for (NodeName name : members) {
       if (!name.equals(self)) {
-        (unreachable.contains(name) ? suspects : alive).add(name);
+        (unreachable.contains(name) ? suspects : livePeers).add(name);
       }
     }
-    NodeName target = gossip.next(lastTold, alive, suspects, parts.random());
+    NodeName target =
+        gossipPolicy.nextRecipient(lastRecipient, livePeers, suspects, dependencies.random());
     if (target != null) {
-      lastTold = target;
-      tell(target);
+      lastRecipient = target;
+      sendGossip(target);
     }
   }
 
-  private void tell(NodeName target) {
-    long now = parts.clock().millis();
-    lastStepMillis = now;
+  private void sendGossip(NodeName target) {
+    long now = dependencies.clock().millis();
+    lastGossipMillis = now;
     gossipSent++;
-    parts
-        .post()
+    dependencies
+        .transport()
         .send(
             target,
             new Gossip(
-                gossip.window(table, self, members.size(), now),
-                tunes.set(),
-                use.window(parts.random())));
+                gossipPolicy.window(table, self, members.size(), now),
+                tunes.tuneSet(),
+                usageTable.window(dependencies.random())));
   }
 
   /** Gossips a change before the next regular step, unless the rate limit forbids it. */
-  private void stepSoon() {
-    if (parts.clock().millis() - lastStepMillis >= parts.settings().newsPause().toMillis()) {
-      step();
+  private void maybeGossipEarly() {
+    if (dependencies.clock().millis() - lastGossipMillis
+        >= dependencies.settings().updateIntervalMin().toMillis()) {
+      gossipStep();
     }
   }
 
-  private void received(Envelope envelope) {
+  private void onReceived(Envelope envelope) {
     switch (envelope.message()) {
-      case Gossip news -> heard(news);
+      case Gossip message -> onGossip(message);
       case WireMessage other ->
           context.getLog().warn("event=unknown-message message={}", WireMessage.nameOf(other));
     }
   }
 
-  private void heard(Gossip news) {
+  private void onGossip(Gossip message) {
     gossipReceived++;
-    long now = parts.clock().millis();
-    boolean room = false;
-    for (LoadReport report : news.window()) {
+    long now = dependencies.clock().millis();
+    boolean hasNewCapacity = false;
+    for (LoadReport report : message.window()) {
       NodeName name = report.host().node();
       if (!name.equals(self) && members.contains(name)) {
-        LoadReport before = table.get(name, now);
+        LoadReport previous = table.get(name, now);
         if (table.merge(report, now)) {
           reportsMerged++;
-          room |= before == null || makesRoom(before, report);
+          hasNewCapacity |= previous == null || mayFreeCapacity(previous, report);
         }
       }
     }
-    news.use().stream().filter(u -> members.contains(u.home().node())).forEach(use::merge);
-    if (room && own.runsAny()) {
+    message.use().stream()
+        .filter(usage -> members.contains(usage.home().node()))
+        .forEach(usageTable::merge);
+    if (hasNewCapacity && localLoad.hasRunningTasks()) {
       refreshSoon(); // Local tasks may benefit from the freed capacity, so do not wait.
     }
-    if (news.tunes().beats(tunes.set())) {
-      adopt(new Tunes(news.tunes()));
+    if (message.tunes().beats(tunes.tuneSet())) {
+      applyTunes(new Tunes(message.tunes()));
     }
   }
 
   /** True if one of the node's cores has become idle or the node's mode has changed. */
-  private static boolean makesRoom(LoadReport before, LoadReport now) {
-    return now.running() < Math.min(before.running(), now.cores())
-        || !now.mode().equals(before.mode());
+  private static boolean mayFreeCapacity(LoadReport previous, LoadReport current) {
+    return current.running() < Math.min(previous.running(), current.cores())
+        || !current.mode().equals(previous.mode());
   }
 
-  private void membersChanged(MembersChanged change) {
+  private void onMembersChanged(MembersChanged change) {
     members = new TreeSet<>(change.members());
     members.add(self);
     unreachable = Set.copyOf(change.unreachable());
     table.retain(members::contains);
-    use.retain(members::contains);
+    usageTable.retain(members::contains);
     refresh();
-    step();
+    gossipStep();
   }
 
-  private void setTunes(SetTunes wish) {
-    Map<String, String> refused = tunes.refusals(wish.values());
-    if (refused.isEmpty()) {
-      adopt(tunes.with(wish.values(), self, wish.user()));
-      tellSome();
+  private void onSetTunes(SetTunes request) {
+    Map<String, String> errors = tunes.validate(request.values());
+    if (errors.isEmpty()) {
+      applyTunes(tunes.with(request.values(), self, request.user()));
+      gossipUrgently();
     }
-    wish.replyTo().tell(new TunesAnswer(tunes.set(), refused));
+    request.replyTo().tell(new SetTunesResult(tunes.tuneSet(), errors));
   }
 
-  private void tellSome() {
-    List<NodeName> alive = new ArrayList<>(members.stream().filter(this::answers).toList());
-    Collections.shuffle(alive, parts.random());
-    alive.stream().limit(TOLD_AT_ONCE).forEach(this::tell);
+  private void gossipUrgently() {
+    List<NodeName> livePeers =
+        new ArrayList<>(members.stream().filter(this::isReachablePeer).toList());
+    Collections.shuffle(livePeers, dependencies.random());
+    livePeers.stream().limit(URGENT_FANOUT).forEach(this::sendGossip);
   }
 
-  private void adopt(Tunes changed) {
-    tunes = changed;
-    parts.kept().keep(changed.set());
-    parts.tunes().accept(changed.set());
+  private void applyTunes(Tunes newTunes) {
+    tunes = newTunes;
+    dependencies.stateFiles().saveTunes(newTunes.tuneSet());
+    dependencies.tunesListener().accept(newTunes.tuneSet());
     context
         .getLog()
         .info(
             "event=tunes version={} by={} values={}",
-            changed.set().version(),
-            changed.set().by(),
-            changed.set().values());
+            newTunes.tuneSet().version(),
+            newTunes.tuneSet().by(),
+            newTunes.tuneSet().values());
   }
 
   /** Calibrates on a dedicated thread, because a second of CPU work would block the dispatcher. */
   private void calibrate() {
-    ActorRef<Command> me = context.getSelf();
+    ActorRef<Command> selfRef = context.getSelf();
     Thread thread =
         new Thread(
-            () -> me.tell(new Calibrated(parts.kept().machineSpeed(parts.calibration()))),
+            () ->
+                selfRef.tell(
+                    new Calibrated(
+                        dependencies.stateFiles().loadOrMeasureSpeed(dependencies.calibration()))),
             "calibration");
     thread.setPriority(Thread.MIN_PRIORITY);
     thread.setDaemon(true);

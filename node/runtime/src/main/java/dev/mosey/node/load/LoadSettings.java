@@ -8,7 +8,8 @@ import java.time.Duration;
  *
  * @param sampleInterval the time between samples of the machine
  * @param gossipInterval the time between gossip steps
- * @param newsPause the minimum time between event-triggered updates to peers or the scheduler
+ * @param updateIntervalMin the minimum time between event-triggered updates to peers or the
+ *     scheduler
  * @param averageAgeSteps the target average age of reports, in gossip steps
  * @param windowMin the minimum number of reports per message
  * @param windowMax the maximum number of reports per message
@@ -20,7 +21,7 @@ import java.time.Duration;
 public record LoadSettings(
     Duration sampleInterval,
     Duration gossipInterval,
-    Duration newsPause,
+    Duration updateIntervalMin,
     double averageAgeSteps,
     int windowMin,
     int windowMax,
@@ -28,7 +29,7 @@ public record LoadSettings(
     int urgentRepeats,
     int cores,
     Duration calibrationDelay) {
-  private static final int WINDOW_MOST = 160;
+  private static final int WINDOW_LIMIT = 160;
 
   /** Parses the section and records invalid values as configuration problems. */
   public static LoadSettings read(ConfigSection section) {
@@ -38,14 +39,14 @@ public record LoadSettings(
             section.duration("gossip-interval", Duration.ofMillis(50), Duration.ofMinutes(1)),
             section.duration("news-pause", Duration.ofMillis(10), Duration.ofMinutes(1)),
             section.number("gossip-average-age", 1, 10_000),
-            section.whole("gossip-window-min", 1, WINDOW_MOST),
-            section.whole("gossip-window-max", 1, WINDOW_MOST),
-            section.whole("table-capacity", 16, 1 << 20),
-            section.whole("urgent-repeats", 0, 127),
-            section.isAuto("cores") ? 0 : section.whole("cores", 1, 100_000),
+            section.integer("gossip-window-min", 1, WINDOW_LIMIT),
+            section.integer("gossip-window-max", 1, WINDOW_LIMIT),
+            section.integer("table-capacity", 16, 1 << 20),
+            section.integer("urgent-repeats", 0, 127),
+            section.isAuto("cores") ? 0 : section.integer("cores", 1, 100_000),
             section.duration("calibration-delay", Duration.ZERO, Duration.ofHours(1)));
     if (settings.windowMax < settings.windowMin) {
-      section.refuse(
+      section.addError(
           section.isSet("gossip-window-max") ? "gossip-window-max" : "gossip-window-min",
           "gossip-window-max is smaller than gossip-window-min",
           "set both, or neither");

@@ -7,23 +7,27 @@ import java.util.List;
 /**
  * An immutable snapshot of the load table.
  *
- * @param own this node's report as sent to peers
- * @param belief this node's report with its internal load, which drives outgoing migrations
- * @param others the other reachable members, with report ages as of the snapshot
- * @param use the fair-share usage at all homes
+ * @param exportedReport this node's report as sent to peers
+ * @param internalReport this node's report with its internal load, which drives outgoing migrations
+ * @param peers the other reachable members, with report ages as of the snapshot
+ * @param usage the fair-share usage at all homes
  * @param atMillis the time of the snapshot on the boot clock
  */
 public record LoadSnapshot(
-    LoadReport own, LoadReport belief, List<Known> others, ClusterUsage use, long atMillis) {
+    LoadReport exportedReport,
+    LoadReport internalReport,
+    List<Peer> peers,
+    ClusterUsage usage,
+    long atMillis) {
   public LoadSnapshot {
-    others = List.copyOf(others);
+    peers = List.copyOf(peers);
   }
 
   /**
    * The load of another node.
    *
    * @param report the node's latest report
-   * @param forMillis how long the node has been known in its current session
+   * @param knownMillis how long the node has been known in its current session
    */
-  public record Known(LoadReport report, long forMillis) {}
+  public record Peer(LoadReport report, long knownMillis) {}
 }

@@ -31,51 +31,52 @@ import org.slf4j.LoggerFactory;
 public final class LoadStateFiles {
   private static final Logger LOG = LoggerFactory.getLogger(LoadStateFiles.class);
 
-  private final AtomicFile tunes;
-  private final AtomicFile speed;
-  private final Path machineSpeed;
+  private final AtomicFile tunesFile;
+  private final AtomicFile speedFile;
+  private final Path machineSpeedFile;
 
   /**
    * Locates the state files.
    *
    * @param dataDirectory this node's data directory, which must exist
-   * @param shared the directory shared by the user's nodes, possibly across machines
+   * @param sharedDirectory the directory shared by the user's nodes, possibly across machines
    * @param hostName this machine's host name
    */
-  public LoadStateFiles(Path dataDirectory, Path shared, String hostName) {
-    this.tunes = new AtomicFile(dataDirectory.resolve("tunes"));
-    this.speed = new AtomicFile(dataDirectory.resolve("speed"));
-    this.machineSpeed = shared.resolve("speed-" + hostName.replaceAll("[^A-Za-z0-9.-]", "_"));
+  public LoadStateFiles(Path dataDirectory, Path sharedDirectory, String hostName) {
+    this.tunesFile = new AtomicFile(dataDirectory.resolve("tunes"));
+    this.speedFile = new AtomicFile(dataDirectory.resolve("speed"));
+    this.machineSpeedFile =
+        sharedDirectory.resolve("speed-" + hostName.replaceAll("[^A-Za-z0-9.-]", "_"));
   }
 
   /** Returns the saved tunes, or the defaults. */
-  TuneSet tunes() {
-    return read(tunes)
+  TuneSet loadTunes() {
+    return read(tunesFile)
         .map(
             text -> {
               try {
                 return Json.MAPPER.readValue(text, TuneSet.class);
-              } catch (JsonProcessingException odd) {
-                LOG.warn("event=tunes-unreadable file={} tunes=defaults", tunes.path());
+              } catch (JsonProcessingException e) {
+                LOG.warn("event=tunes-unreadable file={} tunes=defaults", tunesFile.path());
                 return null;
               }
             })
         .orElse(TuneSet.DEFAULTS);
   }
 
-  void keep(TuneSet set) {
-    write(tunes, new String(Json.bytes(set), UTF_8));
+  void saveTunes(TuneSet tuneSet) {
+    write(tunesFile, new String(Json.bytes(tuneSet), UTF_8));
   }
 
   /** Returns the speed saved by an earlier run or by another node on this machine. */
-  OptionalDouble speed() {
-    OptionalDouble own = number(read(speed).orElse(""));
-    if (own.isPresent()) {
-      return own;
+  OptionalDouble loadSpeed() {
+    OptionalDouble nodeSpeed = parseSpeed(read(speedFile).orElse(""));
+    if (nodeSpeed.isPresent()) {
+      return nodeSpeed;
     }
     try {
-      return number(Files.readString(machineSpeed));
-    } catch (IOException none) {
+      return parseSpeed(Files.readString(machineSpeedFile));
+    } catch (IOException e) {
       return OptionalDouble.empty();
     }
   }
@@ -85,33 +86,33 @@ public final class LoadStateFiles {
    * lock while another node measures; otherwise thirty nodes starting together would use 30 s of
    * CPU time.
    */
-  double machineSpeed(DoubleSupplier measure) {
-    OptionalDouble known = OptionalDouble.empty();
-    try (FileChannel file = FileChannel.open(machineSpeed, CREATE, READ, WRITE)) {
+  double loadOrMeasureSpeed(DoubleSupplier calibration) {
+    OptionalDouble speed = OptionalDouble.empty();
+    try (FileChannel file = FileChannel.open(machineSpeedFile, CREATE, READ, WRITE)) {
       file.lock();
-      known = number(new String(Channels.newInputStream(file).readAllBytes(), UTF_8));
-      if (known.isEmpty()) {
-        known = OptionalDouble.of(measure.getAsDouble());
-        file.truncate(0).write(UTF_8.encode(known.getAsDouble() + "\n"));
+      speed = parseSpeed(new String(Channels.newInputStream(file).readAllBytes(), UTF_8));
+      if (speed.isEmpty()) {
+        speed = OptionalDouble.of(calibration.getAsDouble());
+        file.truncate(0).write(UTF_8.encode(speed.getAsDouble() + "\n"));
       }
-    } catch (IOException failed) {
-      LOG.warn("event=file-not-kept file={} reason={}", machineSpeed, failed.getMessage());
+    } catch (IOException e) {
+      LOG.warn("event=file-not-kept file={} reason={}", machineSpeedFile, e.getMessage());
     }
-    return known.orElseGet(measure);
+    return speed.orElseGet(calibration);
   }
 
   /** Saves this node's speed, whether measured or set manually. */
-  void set(double wanted) {
-    write(speed, wanted + "\n");
+  void saveSpeed(double speed) {
+    write(speedFile, speed + "\n");
   }
 
-  private static OptionalDouble number(String text) {
+  private static OptionalDouble parseSpeed(String text) {
     try {
       double number = Double.parseDouble(text.strip());
       return number > 0 && Double.isFinite(number)
           ? OptionalDouble.of(number)
           : OptionalDouble.empty();
-    } catch (NumberFormatException odd) {
+    } catch (NumberFormatException e) {
       return OptionalDouble.empty();
     }
   }
@@ -119,8 +120,8 @@ public final class LoadStateFiles {
   private static Optional<String> read(AtomicFile file) {
     try {
       return file.readText();
-    } catch (StoreException damaged) {
-      LOG.warn("event=file-unreadable file={} reason={}", file.path(), damaged.getMessage());
+    } catch (StoreException e) {
+      LOG.warn("event=file-unreadable file={} reason={}", file.path(), e.getMessage());
       return Optional.empty();
     }
   }
@@ -128,8 +129,8 @@ public final class LoadStateFiles {
   private static void write(AtomicFile file, String text) {
     try {
       file.writeText(text);
-    } catch (StoreException failed) {
-      LOG.warn("event=file-not-kept file={} reason={}", file.path(), failed.getMessage());
+    } catch (StoreException e) {
+      LOG.warn("event=file-not-kept file={} reason={}", file.path(), e.getMessage());
     }
   }
 }

@@ -19,16 +19,16 @@ import java.util.TreeMap;
 public record LoadView(
     NodeName self,
     LoadTable table,
-    LocalLoad owned,
-    Tunes inForce,
-    GossipPolicy gossip,
-    int members,
+    LocalLoad localLoad,
+    Tunes effectiveTunes,
+    GossipPolicy gossipPolicy,
+    int memberCount,
     Duration gossipInterval,
     long bootMillis,
     long wallMillis,
     Map<String, Double> counters) {
   /** Returns this node's latest report. */
-  public LoadReport own() {
+  public LoadReport localReport() {
     return table.get(self, bootMillis);
   }
 
@@ -36,13 +36,13 @@ public record LoadView(
    * Returns the load used for this node's own decisions, which rises slowly and falls immediately.
    * 1.0 means one runnable process per core.
    */
-  public double ownLoad() {
-    return owned.belief(wallMillis).load();
+  public double internalLoad() {
+    return localLoad.internalReport(wallMillis).load();
   }
 
   /** Returns all reports with their current ages: this node's first, then the others by name. */
   public List<LoadReport> reports() {
-    List<LoadReport> reports = new ArrayList<>(table.all(bootMillis));
+    List<LoadReport> reports = new ArrayList<>(table.reports(bootMillis));
     reports.sort(
         Comparator.comparing((LoadReport report) -> !report.host().node().equals(self))
             .thenComparing(LoadReport::host));
@@ -53,52 +53,52 @@ public record LoadView(
    * Returns the last reported pending task count of a home, even an unreachable one, or 0 if
    * unknown.
    */
-  public long waitingAt(NodeName home) {
-    return table.waitingAt(home);
+  public long pendingTasksAt(NodeName home) {
+    return table.pendingTasksAt(home);
   }
 
   /** Returns the effective tunes in the form that is gossiped. */
   public TuneSet tuneSet() {
-    return inForce.set();
+    return effectiveTunes.tuneSet();
   }
 
   /**
    * Returns all tunes with their value, unit, default, range and description, in declaration order.
    */
   public List<TuneView> tunes() {
-    return inForce.views();
+    return effectiveTunes.views();
   }
 
   /** Returns a one-line error for each kernel file that could not be read. */
-  public List<String> unread() {
-    return owned.unread();
+  public List<String> readErrors() {
+    return localLoad.readErrors();
   }
 
   /** Counters and gauges by their Prometheus name, {@code mosey_...}. */
   public Map<String, Double> metrics() {
-    LoadReport report = own();
+    LoadReport report = localReport();
     Map<String, Double> metrics = new TreeMap<>(counters);
     metrics.put("mosey_load", report.load());
-    metrics.put("mosey_load_own", ownLoad());
+    metrics.put("mosey_load_own", internalLoad());
     metrics.put("mosey_load_foreign", report.foreign());
     metrics.put("mosey_speed", report.speed());
     metrics.put("mosey_cores", (double) report.cores());
     metrics.put("mosey_memory_free_mebibytes", (double) report.memoryFreeMb());
     metrics.put("mosey_swap_free_mebibytes", (double) report.swapFreeMb());
     metrics.put("mosey_load_table_nodes", (double) table.size());
-    metrics.put("mosey_load_age_average_seconds", averageAgeOfOthersMillis() / 1_000);
+    metrics.put("mosey_load_age_average_seconds", averagePeerAgeMillis() / 1_000);
     metrics.put("mosey_load_age_max_seconds", table.maximalAgeMillis(bootMillis) / 1_000.0);
     metrics.put("mosey_load_age_expected_seconds", expectedAgeSeconds());
-    metrics.put("mosey_gossip_window_reports", (double) gossip.windowSize(members));
-    metrics.put("mosey_tunes_version", (double) inForce.set().version());
+    metrics.put("mosey_gossip_window_reports", (double) gossipPolicy.windowSize(memberCount));
+    metrics.put("mosey_tunes_version", (double) effectiveTunes.tuneSet().version());
     return metrics;
   }
 
   /**
    * Excludes the local report, which is always fresh and would skew the average in a small cluster.
    */
-  private double averageAgeOfOthersMillis() {
-    LoadReport report = own();
+  private double averagePeerAgeMillis() {
+    LoadReport report = localReport();
     if (report == null || table.size() < 2) {
       return 0;
     }
@@ -110,9 +110,10 @@ public record LoadView(
    * Returns the average report age that the gossip formula predicts for the current window size.
    */
   private double expectedAgeSeconds() {
-    return members < 2
+    return memberCount < 2
         ? 0
-        : GossipFormulas.averageAge(Math.min(gossip.windowSize(members), members), members)
+        : GossipFormulas.averageAge(
+                Math.min(gossipPolicy.windowSize(memberCount), memberCount), memberCount)
             * gossipInterval.toMillis()
             / 1_000;
   }

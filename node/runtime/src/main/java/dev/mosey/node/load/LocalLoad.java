@@ -22,23 +22,23 @@ import java.util.Set;
  */
 final class LocalLoad {
   /** The weight of the newest run queue sample. Samples are instantaneous and need smoothing. */
-  private static final double NEWEST = 0.25;
+  private static final double SMOOTHING_FACTOR = 0.25;
 
-  private static final Set<Phase> NO_LOAD =
-      EnumSet.of(Phase.OFFERED, Phase.MOVING, Phase.LEFT, Phase.FROZEN, Phase.RESTING);
+  private static final Set<Phase> PHASES_WITHOUT_LOAD =
+      EnumSet.of(Phase.OFFERED, Phase.MOVING, Phase.LEFT, Phase.FROZEN, Phase.SUSPENDED);
 
   private final HostId self;
-  private final int fixedCores;
+  private final int configuredCores;
   private MachineProbe.Sample sample;
   private Guests guests = new Guests(List.of(), Resources.NONE, 0, 0, Map.of());
   private double speed;
-  private int siblings;
+  private int siblingCount;
   private double siblingsDemand;
   private double runnable = -1;
-  private SmoothedLoads bodies = SmoothedLoads.NONE;
-  private SmoothedLoads foreign = SmoothedLoads.NONE;
+  private SmoothedLoads guestLoads = SmoothedLoads.NONE;
+  private SmoothedLoads externalLoads = SmoothedLoads.NONE;
   private Mode mode = Mode.OPEN;
-  private long waiting;
+  private long pendingTasks;
   private int headPriority;
   private long headSinceMillis;
   private long seq;
@@ -46,32 +46,32 @@ final class LocalLoad {
   /**
    * Starts with zero load.
    *
-   * @param fixedCores the configured core count; 0 detects it
+   * @param configuredCores the configured core count; 0 detects it
    */
-  LocalLoad(HostId self, int fixedCores, double speed, MachineProbe.Sample first) {
+  LocalLoad(HostId self, int configuredCores, double speed, MachineProbe.Sample initialSample) {
     this.self = self;
-    this.fixedCores = fixedCores;
+    this.configuredCores = configuredCores;
     this.speed = speed;
-    this.sample = first;
+    this.sample = initialSample;
   }
 
-  void speed(double measured) {
-    speed = measured;
+  void setSpeed(double newSpeed) {
+    speed = newSpeed;
   }
 
-  void mode(Mode changed) {
-    mode = changed;
+  void setMode(Mode newMode) {
+    mode = newMode;
   }
 
-  void queue(long waitingNow, int priority, long sinceMillis) {
-    waiting = waitingNow;
+  void setQueue(long pendingCount, int priority, long sinceMillis) {
+    pendingTasks = pendingCount;
     headPriority = priority;
     headSinceMillis = sinceMillis;
   }
 
   /** Sets the number of other nodes on this machine and the CPU demand of their workloads. */
-  void siblings(int count, double demand) {
-    siblings = count;
+  void setSiblings(int count, double demand) {
+    siblingCount = count;
     siblingsDemand = demand;
   }
 
@@ -79,34 +79,39 @@ final class LocalLoad {
    * Applies a change in the guests without waiting for a sample. Returns true if the last one just
    * left.
    */
-  boolean guests(Guests changed) {
-    boolean ran = runsAny();
-    guests = changed;
-    bodies = bodies.atOnce(bodiesLoad());
-    return ran && !runsAny();
+  boolean updateGuests(Guests newGuests) {
+    boolean wasRunning = hasRunningTasks();
+    guests = newGuests;
+    guestLoads = guestLoads.withImmediateChange(currentGuestLoad());
+    return wasRunning && !hasRunningTasks();
   }
 
-  boolean runsAny() {
-    return guests.running() > 0;
+  boolean hasRunningTasks() {
+    return guests.usedSlots() > 0;
   }
 
   /** Updates the smoothed loads with the periodic sample. */
-  void sampled(MachineProbe.Sample next) {
-    sample = next;
-    runnable = runnable < 0 ? next.runnable() : runnable + NEWEST * (next.runnable() - runnable);
-    bodies = bodies.next(bodiesLoad());
-    double others = MachineShare.foreign(runnable, demand(), siblingsDemand);
-    foreign = foreign.next(MachineShare.foreignLoad(others, next.cores(), speed));
+  void onSample(MachineProbe.Sample newSample) {
+    sample = newSample;
+    runnable =
+        runnable < 0
+            ? newSample.runnable()
+            : runnable + SMOOTHING_FACTOR * (newSample.runnable() - runnable);
+    guestLoads = guestLoads.withSample(currentGuestLoad());
+    double externalDemand = MachineShare.externalDemand(runnable, demand(), siblingsDemand);
+    externalLoads =
+        externalLoads.withSample(
+            MachineShare.externalLoad(externalDemand, newSample.cores(), speed));
   }
 
-  private double bodiesLoad() {
+  private double currentGuestLoad() {
     return Loads.load(demand(), cores(), speed);
   }
 
   private double demand() {
     double demand = 0;
     for (GuestView guest : guests.guests()) {
-      if (!NO_LOAD.contains(guest.phase())) {
+      if (!PHASES_WITHOUT_LOAD.contains(guest.phase())) {
         demand += Loads.demand(guest.spec().resources());
       }
     }
@@ -114,49 +119,58 @@ final class LocalLoad {
   }
 
   private int cores() {
-    return fixedCores > 0
-        ? fixedCores
-        : MachineShare.cores(sample.cores(), sample.limitCores(), siblings + 1);
+    return configuredCores > 0
+        ? configuredCores
+        : MachineShare.cores(sample.cores(), sample.limitCores(), siblingCount + 1);
   }
 
   /** Creates the report for peers, with the next sequence number. */
-  LoadReport report(long wallMillis) {
-    return report(++seq, bodies.exported() + foreign.exported(), foreign.exported(), wallMillis);
+  LoadReport nextReport(long wallMillis) {
+    return buildReport(
+        ++seq,
+        guestLoads.exported() + externalLoads.exported(),
+        externalLoads.exported(),
+        wallMillis);
   }
 
   /** Creates a report with the internal load. This report must not be sent to peers. */
-  LoadReport belief(long wallMillis) {
-    return report(seq, bodies.own() + foreign.own(), foreign.own(), wallMillis);
+  LoadReport internalReport(long wallMillis) {
+    return buildReport(
+        seq,
+        guestLoads.internal() + externalLoads.internal(),
+        externalLoads.internal(),
+        wallMillis);
   }
 
-  private LoadReport report(long number, double load, double foreignLoad, long wallMillis) {
-    int occupied = guests.running();
+  private LoadReport buildReport(
+      long sequenceNumber, double load, double externalLoad, long wallMillis) {
+    int usedSlots = guests.usedSlots();
     return new LoadReport(
         self,
-        number,
+        sequenceNumber,
         0,
         load,
         speed,
         cores(),
-        occupied + guests.freeSlots(),
-        occupied,
+        usedSlots + guests.freeSlots(),
+        usedSlots,
         guests.free(),
         sample.memoryTotalMb(),
         sample.memoryFreeMb(),
         sample.pressureCpu(),
         sample.pressureMemory(),
         sample.pressureIo(),
-        guests.diskFull() && mode == Mode.OPEN ? "full" : mode.word(),
-        waiting,
+        guests.diskFull() && mode == Mode.OPEN ? "full" : mode.externalName(),
+        pendingTasks,
         headPriority,
         headSinceMillis == 0 ? 0 : Math.max(1, wallMillis - headSinceMillis),
-        sample.id(),
-        foreignLoad,
+        sample.machineId(),
+        externalLoad,
         sample.swapTotalMb(),
         sample.swapFreeMb());
   }
 
-  List<String> unread() {
-    return sample.unread();
+  List<String> readErrors() {
+    return sample.readErrors();
   }
 }

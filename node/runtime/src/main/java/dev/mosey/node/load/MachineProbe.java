@@ -26,8 +26,8 @@ public interface MachineProbe extends AutoCloseable {
    *     unknown
    * @param pressureMemory the corresponding memory pressure
    * @param pressureIo the corresponding I/O pressure
-   * @param id an id shared by all nodes on the same kernel, or null if unknown
-   * @param unread a one-line error for each file that could not be read
+   * @param machineId an id shared by all nodes on the same kernel, or null if unknown
+   * @param readErrors a one-line error for each file that could not be read
    */
   record Sample(
       int runnable,
@@ -40,10 +40,10 @@ public interface MachineProbe extends AutoCloseable {
       double pressureCpu,
       double pressureMemory,
       double pressureIo,
-      String id,
-      List<String> unread) {
+      String machineId,
+      List<String> readErrors) {
     public Sample {
-      unread = List.copyOf(unread);
+      readErrors = List.copyOf(readErrors);
     }
   }
 }

@@ -28,19 +28,19 @@ import java.util.regex.Pattern;
  */
 public final class UserActivityProbe {
   /** The command name of the session leader on terminals that Mosey creates. */
-  private static final String WARDEN = "(mosd-warden)";
+  private static final String WARDEN_COMM = "(mosd-warden)";
 
-  private static final Pattern HINT =
+  private static final Pattern IDLE_HINT =
       Pattern.compile("IdleHint=(yes|no)\\s+IdleSinceHint=(\\d+)\\s*");
 
   private static final Pattern DESKTOP = Pattern.compile("(?m)^TYPE=(x11|wayland)$");
   private static final Pattern ACTIVE = Pattern.compile("(?m)^ACTIVE=1$");
-  private static final long PATIENCE_MILLIS = 1_000;
-  private static final int TERMINALS_FIRST_MAJOR = 136;
+  private static final long COMMAND_TIMEOUT_MILLIS = 1_000;
+  private static final int PTS_FIRST_MAJOR = 136;
 
   private final Path devices;
   private final Path root;
-  private final String manager;
+  private final String sessionCommand;
   private final InstantSource clock;
 
   /**
@@ -48,7 +48,7 @@ public final class UserActivityProbe {
    */
   private final Map<Path, Terminal> terminals = new HashMap<>();
 
-  private record Terminal(FileTime made, FileTime read, boolean person) {}
+  private record Terminal(FileTime createdAt, FileTime accessedAt, boolean isUserTerminal) {}
 
   /**
    * Creates a probe for the local machine.
@@ -63,47 +63,49 @@ public final class UserActivityProbe {
    * Creates a probe with replaceable sources, for tests.
    *
    * @param root the directory that contains {@code proc} and {@code run}
-   * @param manager the command that queries login sessions
+   * @param sessionCommand the command that queries login sessions
    */
-  UserActivityProbe(Path devices, Path root, String manager, InstantSource clock) {
+  UserActivityProbe(Path devices, Path root, String sessionCommand, InstantSource clock) {
     this.devices = devices;
     this.root = root;
-    this.manager = manager;
+    this.sessionCommand = sessionCommand;
     this.clock = clock;
   }
 
   /** Returns the time since the last user activity, or {@link Long#MAX_VALUE} if none was found. */
   public long idleMillis() {
-    long last = Long.MIN_VALUE;
-    for (Path device : in(devices, "{tty[0-9]*,console}")) {
-      last = Math.max(last, readAt(device));
+    long lastActivityMillis = Long.MIN_VALUE;
+    for (Path device : listMatching(devices, "{tty[0-9]*,console}")) {
+      lastActivityMillis = Math.max(lastActivityMillis, accessTimeMillis(device));
     }
-    for (Path device : in(devices.resolve("input"), "*")) {
-      last = Math.max(last, readAt(device));
+    for (Path device : listMatching(devices.resolve("input"), "*")) {
+      lastActivityMillis = Math.max(lastActivityMillis, accessTimeMillis(device));
     }
-    List<Path> open = in(devices.resolve("pts"), "[0-9]*");
-    terminals.keySet().retainAll(new HashSet<>(open));
-    for (Path device : open) {
-      last = Math.max(last, typedAt(device));
+    List<Path> pseudoTerminals = listMatching(devices.resolve("pts"), "[0-9]*");
+    terminals.keySet().retainAll(new HashSet<>(pseudoTerminals));
+    for (Path device : pseudoTerminals) {
+      lastActivityMillis = Math.max(lastActivityMillis, lastInputMillis(device));
     }
-    last = Math.max(last, desktopsUsedAt());
-    return last == Long.MIN_VALUE ? Long.MAX_VALUE : Math.max(0, clock.millis() - last);
+    lastActivityMillis = Math.max(lastActivityMillis, lastDesktopActivityMillis());
+    return lastActivityMillis == Long.MIN_VALUE
+        ? Long.MAX_VALUE
+        : Math.max(0, clock.millis() - lastActivityMillis);
   }
 
-  private static List<Path> in(Path directory, String names) {
-    List<Path> found = new ArrayList<>();
-    try (DirectoryStream<Path> entries = Files.newDirectoryStream(directory, names)) {
-      entries.forEach(found::add);
-    } catch (IOException | DirectoryIteratorException none) {
+  private static List<Path> listMatching(Path directory, String glob) {
+    List<Path> paths = new ArrayList<>();
+    try (DirectoryStream<Path> entries = Files.newDirectoryStream(directory, glob)) {
+      entries.forEach(paths::add);
+    } catch (IOException | DirectoryIteratorException e) {
       return List.of();
     }
-    return found;
+    return paths;
   }
 
-  private static long readAt(Path device) {
+  private static long accessTimeMillis(Path device) {
     try {
       return ((FileTime) Files.getAttribute(device, "lastAccessTime")).toMillis();
-    } catch (IOException gone) {
+    } catch (IOException e) {
       return Long.MIN_VALUE;
     }
   }
@@ -112,31 +114,34 @@ public final class UserActivityProbe {
    * Returns the time of the last user input on a pseudo-terminal. Scans for the terminal's owner
    * only after new input, which is infrequent.
    */
-  private long typedAt(Path device) {
+  private long lastInputMillis(Path device) {
     try {
-      FileTime made = (FileTime) Files.getAttribute(device, "unix:ctime");
-      FileTime read = (FileTime) Files.getAttribute(device, "lastAccessTime");
-      Terminal known = terminals.get(device);
-      boolean same = known != null && known.made().equals(made);
-      boolean person = same && known.read().equals(read) ? known.person() : !isOfProgram(device);
-      terminals.put(device, new Terminal(made, read, person));
-      return person ? read.toMillis() : Long.MIN_VALUE;
-    } catch (IOException gone) {
+      FileTime createdAt = (FileTime) Files.getAttribute(device, "unix:ctime");
+      FileTime accessedAt = (FileTime) Files.getAttribute(device, "lastAccessTime");
+      Terminal cached = terminals.get(device);
+      boolean isSameTerminal = cached != null && cached.createdAt().equals(createdAt);
+      boolean isUserTerminal =
+          isSameTerminal && cached.accessedAt().equals(accessedAt)
+              ? cached.isUserTerminal()
+              : !isTaskTerminal(device);
+      terminals.put(device, new Terminal(createdAt, accessedAt, isUserTerminal));
+      return isUserTerminal ? accessedAt.toMillis() : Long.MIN_VALUE;
+    } catch (IOException e) {
       return Long.MIN_VALUE;
     }
   }
 
-  private boolean isOfProgram(Path device) throws IOException {
-    int number = Integer.parseInt(device.toRealPath().getFileName().toString());
+  private boolean isTaskTerminal(Path device) throws IOException {
+    int ptsIndex = Integer.parseInt(device.toRealPath().getFileName().toString());
     // Encode the device number like the tty_nr field of /proc/PID/stat.
-    int wanted = (TERMINALS_FIRST_MAJOR + (number >> 8)) << 8 | number & 0xff;
-    for (Path process : in(root.resolve("proc"), "[0-9]*")) {
-      String stat = text(process.resolve("stat"));
-      int name = stat.indexOf(WARDEN);
-      if (name > 0) {
+    int deviceNumber = (PTS_FIRST_MAJOR + (ptsIndex >> 8)) << 8 | ptsIndex & 0xff;
+    for (Path process : listMatching(root.resolve("proc"), "[0-9]*")) {
+      String stat = readText(process.resolve("stat"));
+      int commIndex = stat.indexOf(WARDEN_COMM);
+      if (commIndex > 0) {
         // The fields are state, ppid, pgrp, session and tty_nr.
-        String[] fields = stat.substring(name + WARDEN.length()).strip().split(" ", 6);
-        if (fields.length == 6 && fields[4].equals(Integer.toString(wanted))) {
+        String[] fields = stat.substring(commIndex + WARDEN_COMM.length()).strip().split(" ", 6);
+        if (fields.length == 6 && fields[4].equals(Integer.toString(deviceNumber))) {
           return true;
         }
       }
@@ -145,10 +150,10 @@ public final class UserActivityProbe {
   }
 
   /** Queries the session manager. If the command times out, desktops are ignored for this poll. */
-  private long desktopsUsedAt() {
+  private long lastDesktopActivityMillis() {
     Set<String> desktops = new HashSet<>();
-    for (Path session : in(root.resolve("run/systemd/sessions"), "*")) {
-      String text = text(session);
+    for (Path session : listMatching(root.resolve("run/systemd/sessions"), "*")) {
+      String text = readText(session);
       if (DESKTOP.matcher(text).find() && ACTIVE.matcher(text).find()) {
         desktops.add(session.getFileName().toString());
       }
@@ -158,31 +163,34 @@ public final class UserActivityProbe {
     }
     List<String> command =
         new ArrayList<>(
-            List.of(manager, "show-session", "--property=IdleHint", "--property=IdleSinceHint"));
+            List.of(
+                sessionCommand, "show-session", "--property=IdleHint", "--property=IdleSinceHint"));
     command.addAll(desktops);
-    return usedAt(output(command));
+    return parseLastActivityMillis(runCommand(command));
   }
 
-  private long usedAt(String hints) {
-    long last = Long.MIN_VALUE;
-    Matcher each = HINT.matcher(hints);
-    while (each.find()) {
-      long since = Long.parseLong(each.group(2)) / 1_000;
-      last = Math.max(last, each.group(1).equals("no") ? clock.millis() : since);
+  private long parseLastActivityMillis(String hints) {
+    long lastActivityMillis = Long.MIN_VALUE;
+    Matcher matcher = IDLE_HINT.matcher(hints);
+    while (matcher.find()) {
+      long idleSinceMillis = Long.parseLong(matcher.group(2)) / 1_000;
+      lastActivityMillis =
+          Math.max(
+              lastActivityMillis, matcher.group(1).equals("no") ? clock.millis() : idleSinceMillis);
     }
-    return last;
+    return lastActivityMillis;
   }
 
-  private static String output(List<String> command) {
+  private static String runCommand(List<String> command) {
     try {
       Process process =
           new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.DISCARD).start();
       process.getOutputStream().close();
-      if (process.waitFor(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)) {
+      if (process.waitFor(COMMAND_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)) {
         return new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
       }
       process.destroyForcibly();
-    } catch (IOException none) {
+    } catch (IOException e) {
       return "";
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
@@ -190,10 +198,10 @@ public final class UserActivityProbe {
     return "";
   }
 
-  private static String text(Path file) {
+  private static String readText(Path file) {
     try {
       return new String(Files.readAllBytes(file), StandardCharsets.ISO_8859_1);
-    } catch (IOException gone) {
+    } catch (IOException e) {
       return "";
     }
   }

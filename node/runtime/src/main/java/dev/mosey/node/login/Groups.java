@@ -13,25 +13,25 @@ import org.slf4j.LoggerFactory;
  */
 final class Groups {
   private static final Logger LOG = LoggerFactory.getLogger(Groups.class);
-  private static final long PATIENCE_SECONDS = 5;
+  private static final long TIMEOUT_SECONDS = 5;
 
   private Groups() {}
 
   /** Returns true if the user belongs to the group. Returns false if the lookup fails. */
-  static boolean has(String group, String user) {
+  static boolean hasMember(String group, String user) {
     try {
-      Process id =
+      Process process =
           new ProcessBuilder("id", "-Gnz", "--", user)
               .redirectError(ProcessBuilder.Redirect.DISCARD)
               .start();
-      id.getOutputStream().close();
-      String said = new String(id.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-      boolean ended = id.waitFor(PATIENCE_SECONDS, TimeUnit.SECONDS);
-      return ended && id.exitValue() == 0 && List.of(said.split("\0")).contains(group);
-    } catch (IOException untold) {
-      LOG.warn("event=groups-unknown user={} reason=\"{}\"", user, untold.getMessage());
+      process.getOutputStream().close();
+      String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+      boolean hasExited = process.waitFor(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+      return hasExited && process.exitValue() == 0 && List.of(output.split("\0")).contains(group);
+    } catch (IOException e) {
+      LOG.warn("event=groups-unknown user={} reason=\"{}\"", user, e.getMessage());
       return false;
-    } catch (InterruptedException ending) {
+    } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       return false;
     }

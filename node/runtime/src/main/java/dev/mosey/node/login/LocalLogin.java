@@ -37,12 +37,12 @@ public final class LocalLogin implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(LocalLogin.class);
 
   /** A client that sends no request within this time is disconnected. */
-  private static final Duration PATIENCE = Duration.ofSeconds(5);
+  private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
   /** Keeps one user from locking others out. */
-  private static final int EACH_MOST = 16;
+  private static final int CONNECTIONS_PER_USER_MAX = 16;
 
-  private static final int LINE_MOST = 64;
+  private static final int LINE_BYTES_MAX = 64;
   private static final long RETRY_MILLIS = 200;
   private static final int BAD_REQUEST = 400;
 
@@ -50,7 +50,7 @@ public final class LocalLogin implements AutoCloseable {
   @FunctionalInterface
   public interface Signer {
     /** Returns a token for the user that expires at the given time. */
-    String sign(String user, boolean administrator, Instant until);
+    String sign(String user, boolean isAdministrator, Instant expiresAt);
   }
 
   /**
@@ -61,18 +61,18 @@ public final class LocalLogin implements AutoCloseable {
    * @param node this node's name
    * @param url the API URL for programs on this machine
    */
-  public record Parts(
+  public record Dependencies(
       Signer signer, String administrators, String node, String url, InstantSource clock) {}
 
   private final ServerSocketChannel server;
-  private final Parts parts;
+  private final Dependencies dependencies;
   private final Thread listener =
       Thread.ofPlatform().daemon().name("local-login").unstarted(this::serve);
-  private final Map<String, Integer> open = new ConcurrentHashMap<>();
+  private final Map<String, Integer> connectionsByUser = new ConcurrentHashMap<>();
 
-  private LocalLogin(ServerSocketChannel server, Parts parts) {
+  private LocalLogin(ServerSocketChannel server, Dependencies dependencies) {
     this.server = server;
-    this.parts = parts;
+    this.dependencies = dependencies;
   }
 
   /**
@@ -80,39 +80,39 @@ public final class LocalLogin implements AutoCloseable {
    *
    * @throws IOException with a user-facing message
    */
-  public static LocalLogin open(Path socket, Parts parts) throws IOException {
+  public static LocalLogin open(Path socket, Dependencies dependencies) throws IOException {
     Path directory = socket.getParent();
     if (!Files.exists(directory)) {
       Files.createDirectories(
           directory,
           PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwxr-xr-x")));
     }
-    Set<PosixFilePermission> others = Files.getPosixFilePermissions(directory);
-    Object self = Files.getAttribute(Path.of("/proc/self"), "unix:uid");
-    if (!self.equals(Files.getAttribute(directory, "unix:uid"))
-        || others.contains(PosixFilePermission.GROUP_WRITE)
-        || others.contains(PosixFilePermission.OTHERS_WRITE)) {
+    Set<PosixFilePermission> permissions = Files.getPosixFilePermissions(directory);
+    Object daemonUid = Files.getAttribute(Path.of("/proc/self"), "unix:uid");
+    if (!daemonUid.equals(Files.getAttribute(directory, "unix:uid"))
+        || permissions.contains(PosixFilePermission.GROUP_WRITE)
+        || permissions.contains(PosixFilePermission.OTHERS_WRITE)) {
       throw new IOException(
           "the login socket's directory "
               + directory
               + " must be owned by the daemon's user and writable only by that user");
     }
-    if (Files.exists(socket, LinkOption.NOFOLLOW_LINKS) && isAnswered(socket)) {
+    if (Files.exists(socket, LinkOption.NOFOLLOW_LINKS) && hasListener(socket)) {
       throw new IOException("the login socket " + socket + " is in use by another node");
     }
     Files.deleteIfExists(socket);
     ServerSocketChannel server = ServerSocketChannel.open(StandardProtocolFamily.UNIX);
     server.bind(UnixDomainSocketAddress.of(socket));
     Files.setPosixFilePermissions(socket, PosixFilePermissions.fromString("rw-rw-rw-"));
-    LocalLogin login = new LocalLogin(server, parts);
+    LocalLogin login = new LocalLogin(server, dependencies);
     login.listener.start();
     return login;
   }
 
-  private static boolean isAnswered(Path socket) {
+  private static boolean hasListener(Path socket) {
     try (SocketChannel channel = SocketChannel.open(UnixDomainSocketAddress.of(socket))) {
       return channel.isConnected();
-    } catch (IOException nobody) {
+    } catch (IOException e) {
       return false;
     }
   }
@@ -121,11 +121,11 @@ public final class LocalLogin implements AutoCloseable {
     while (server.isOpen()) {
       try {
         SocketChannel channel = server.accept();
-        Thread.ofVirtual().name("login").start(() -> talk(channel));
-      } catch (ClosedChannelException ended) {
+        Thread.ofVirtual().name("login").start(() -> handleConnection(channel));
+      } catch (ClosedChannelException e) {
         return;
-      } catch (IOException failed) {
-        LOG.warn("event=login-fails reason=\"{}\"", failed.toString());
+      } catch (IOException e) {
+        LOG.warn("event=login-fails reason=\"{}\"", e.toString());
         pause();
       }
     }
@@ -136,38 +136,38 @@ public final class LocalLogin implements AutoCloseable {
       // sleeps because the connection is still pending: without a free descriptor, accept would
       // spin
       Thread.sleep(RETRY_MILLIS);
-    } catch (InterruptedException ending) {
+    } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
   }
 
-  private void talk(SocketChannel channel) {
+  private void handleConnection(SocketChannel channel) {
     try (channel) {
       String user = channel.getOption(ExtendedSocketOptions.SO_PEERCRED).user().getName();
       try {
-        if (open.merge(user, 1, Integer::sum) <= EACH_MOST) {
-          CompletableFuture.delayedExecutor(PATIENCE.toMillis(), TimeUnit.MILLISECONDS)
+        if (connectionsByUser.merge(user, 1, Integer::sum) <= CONNECTIONS_PER_USER_MAX) {
+          CompletableFuture.delayedExecutor(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
               .execute(() -> close(channel));
-          channel.write(ByteBuffer.wrap(Json.bytes(answer(user, line(channel)))));
+          channel.write(ByteBuffer.wrap(Json.bytes(issueToken(user, readLine(channel)))));
         }
       } finally {
-        open.computeIfPresent(user, (name, count) -> count == 1 ? null : count - 1);
+        connectionsByUser.computeIfPresent(user, (name, count) -> count == 1 ? null : count - 1);
       }
-    } catch (IOException | RuntimeException gone) {
-      LOG.debug("event=login-broken reason=\"{}\"", gone.toString());
+    } catch (IOException | RuntimeException e) {
+      LOG.debug("event=login-broken reason=\"{}\"", e.toString());
     }
   }
 
   private static void close(SocketChannel channel) {
     try {
       channel.close();
-    } catch (IOException closed) {
+    } catch (IOException e) {
       // The connection is being discarded anyway.
     }
   }
 
-  private static String line(SocketChannel channel) throws IOException {
-    ByteBuffer line = ByteBuffer.allocate(LINE_MOST);
+  private static String readLine(SocketChannel channel) throws IOException {
+    ByteBuffer line = ByteBuffer.allocate(LINE_BYTES_MAX);
     while (line.hasRemaining() && channel.read(line) >= 0) {
       if (line.position() > 0 && line.get(line.position() - 1) == '\n') {
         break;
@@ -176,7 +176,7 @@ public final class LocalLogin implements AutoCloseable {
     return new String(line.array(), 0, line.position(), StandardCharsets.US_ASCII).strip();
   }
 
-  private Object answer(String user, String line) {
+  private Object issueToken(String user, String line) {
     long seconds = line.matches("\\d{1,9}") ? Long.parseLong(line) : 0;
     if (seconds < 1 || seconds > Pass.LONGEST.toSeconds()) {
       return Problem.of(
@@ -185,23 +185,30 @@ public final class LocalLogin implements AutoCloseable {
           "invalid token lifetime: expected 1 s to " + Pass.LONGEST.toDays() + " days",
           "send the lifetime in seconds on a single line");
     }
-    boolean administrator =
+    boolean isAdministrator =
         user.equals("root")
-            || !parts.administrators().isEmpty() && Groups.has(parts.administrators(), user);
-    Instant until = parts.clock().instant().plusSeconds(seconds);
-    String token = parts.signer().sign(user, administrator, until);
-    LOG.info("event=login user={} administrator={} until={}", user, administrator, until);
-    return new Pass(user, administrator, token, until.getEpochSecond(), parts.node(), parts.url());
+            || !dependencies.administrators().isEmpty()
+                && Groups.hasMember(dependencies.administrators(), user);
+    Instant expiresAt = dependencies.clock().instant().plusSeconds(seconds);
+    String token = dependencies.signer().sign(user, isAdministrator, expiresAt);
+    LOG.info("event=login user={} administrator={} until={}", user, isAdministrator, expiresAt);
+    return new Pass(
+        user,
+        isAdministrator,
+        token,
+        expiresAt.getEpochSecond(),
+        dependencies.node(),
+        dependencies.url());
   }
 
   @Override
   public void close() {
     try {
       server.close(); // The socket file stays, so that tools know that the node may return.
-      listener.join(PATIENCE); // The kernel accepts connections until the listener leaves accept().
-    } catch (IOException closed) {
-      LOG.debug("event=login-ends reason=\"{}\"", closed.toString());
-    } catch (InterruptedException ending) {
+      listener.join(TIMEOUT); // The kernel accepts connections until the listener leaves accept().
+    } catch (IOException e) {
+      LOG.debug("event=login-ends reason=\"{}\"", e.toString());
+    } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
   }

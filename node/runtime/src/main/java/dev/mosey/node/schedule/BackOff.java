@@ -11,35 +11,35 @@ import java.util.Map;
 final class BackOff<K> {
   private static final int DOUBLINGS_MAX = 20;
 
-  private final long firstMillis;
-  private final long mostMillis;
-  private final Map<K, Failed> failed = new HashMap<>();
+  private final long initialDelayMillis;
+  private final long maxDelayMillis;
+  private final Map<K, FailureState> failures = new HashMap<>();
 
-  private record Failed(int times, long untilMillis) {}
+  private record FailureState(int count, long untilMillis) {}
 
-  BackOff(Duration first, Duration most) {
-    this.firstMillis = first.toMillis();
-    this.mostMillis = most.toMillis();
+  BackOff(Duration initialDelay, Duration maxDelay) {
+    this.initialDelayMillis = initialDelay.toMillis();
+    this.maxDelayMillis = maxDelay.toMillis();
   }
 
-  void failed(K key, long nowMillis) {
-    if (holds(key, nowMillis)) {
+  void recordFailure(K key, long nowMillis) {
+    if (isBackingOff(key, nowMillis)) {
       return;
     }
-    Failed before = failed.get(key);
-    int times = before == null ? 0 : Math.min(DOUBLINGS_MAX, before.times());
-    long pause = Math.min(mostMillis, firstMillis << times);
-    failed.put(key, new Failed(times + 1, nowMillis + pause));
+    FailureState previous = failures.get(key);
+    int doublings = previous == null ? 0 : Math.min(DOUBLINGS_MAX, previous.count());
+    long delayMillis = Math.min(maxDelayMillis, initialDelayMillis << doublings);
+    failures.put(key, new FailureState(doublings + 1, nowMillis + delayMillis));
     // Drop long-expired entries to keep the map small.
-    failed.values().removeIf(old -> nowMillis - old.untilMillis() > 2 * mostMillis);
+    failures.values().removeIf(state -> nowMillis - state.untilMillis() > 2 * maxDelayMillis);
   }
 
-  void succeeded(K key) {
-    failed.remove(key);
+  void recordSuccess(K key) {
+    failures.remove(key);
   }
 
-  boolean holds(K key, long nowMillis) {
-    Failed known = failed.get(key);
-    return known != null && nowMillis < known.untilMillis();
+  boolean isBackingOff(K key, long nowMillis) {
+    FailureState state = failures.get(key);
+    return state != null && nowMillis < state.untilMillis();
   }
 }

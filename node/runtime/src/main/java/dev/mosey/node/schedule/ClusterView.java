@@ -24,73 +24,76 @@ import java.util.stream.Collectors;
 
 /** The scheduler's view of the cluster: members, their loads, and in-flight tasks. */
 final class ClusterView {
-  private static final int UNDERWAY_MAX = 20_000;
+  private static final int IN_FLIGHT_MAX = 20_000;
 
   /** After this time, either gossip has delivered a newer report or the host is unresponsive. */
-  private static final long HEARD_MILLIS = 10_000;
+  private static final long PROBE_EXPIRY_MILLIS = 10_000;
 
   private final NodeName self;
-  private final InFlightLoad<Object> underway;
-  private final Function<NodeName, Resources> has;
+  private final InFlightLoad<Object> inFlight;
+  private final Function<NodeName, Resources> resourceLookup;
   private Set<NodeName> members = Set.of();
   private Set<NodeName> unreachable = Set.of();
   private LoadSnapshot loads;
   private Guests guests;
   private Partners partners = Partners.NONE;
   private boolean isolated;
-  private boolean opensToItself;
-  private final Map<NodeName, Heard> heard = new HashMap<>();
+  private boolean admitsLocalJobs;
+  private final Map<NodeName, ProbeResult> probeResults = new HashMap<>();
 
   /** A load report received in response to a probe. */
-  private record Heard(LoadReport report, long atMillis) {
-    LoadReport at(long nowMillis) {
+  private record ProbeResult(LoadReport report, long atMillis) {
+    LoadReport reportAt(long nowMillis) {
       return report.aged(Math.max(0, nowMillis - atMillis));
     }
 
-    boolean newerThan(LoadReport other) {
-      long here = report.host().session();
-      long there = other.host().session();
-      return here > there || here == there && report.seq() >= other.seq();
+    boolean isAtLeastAsNewAs(LoadReport other) {
+      long session = report.host().session();
+      long otherSession = other.host().session();
+      return session > otherSession || session == otherSession && report.seq() >= other.seq();
     }
   }
 
-  ClusterView(NodeName self, ScheduleSettings settings, Function<NodeName, Resources> has) {
+  ClusterView(
+      NodeName self, ScheduleSettings settings, Function<NodeName, Resources> resourceLookup) {
     this.self = self;
-    this.has = has;
-    this.underway =
+    this.resourceLookup = resourceLookup;
+    this.inFlight =
         new InFlightLoad<>(
-            settings.visibleAfter().toMillis(), settings.movePatience().toMillis(), UNDERWAY_MAX);
+            settings.visibleAfter().toMillis(),
+            settings.migrationTimeout().toMillis(),
+            IN_FLIGHT_MAX);
   }
 
-  void members(Set<NodeName> all, Set<NodeName> silent) {
-    members = Set.copyOf(all);
-    unreachable = Set.copyOf(silent);
+  void setMembers(Set<NodeName> newMembers, Set<NodeName> newUnreachable) {
+    members = Set.copyOf(newMembers);
+    unreachable = Set.copyOf(newUnreachable);
   }
 
   /** Returns the node's labels and named resources. */
-  Resources has(NodeName node) {
-    return has.apply(node);
+  Resources resourcesOf(NodeName node) {
+    return resourceLookup.apply(node);
   }
 
   /**
    * Returns the requirements for restoring a live checkpoint taken on the node, or null if unknown.
    */
-  MachineCompatibility needsAt(NodeName node) {
-    MachineCompatibility kind = MachineCompatibility.in(has(node));
-    return kind == null ? null : kind.carried();
+  MachineCompatibility restoreRequirements(NodeName node) {
+    MachineCompatibility compatibility = MachineCompatibility.fromResources(resourcesOf(node));
+    return compatibility == null ? null : compatibility.withBundledLibraries();
   }
 
-  void loads(LoadSnapshot newest) {
-    loads = newest;
+  void setLoads(LoadSnapshot snapshot) {
+    loads = snapshot;
   }
 
   /** Sets the local guests, which are more current than this node's load report. */
-  void guests(Guests changed) {
-    guests = changed;
+  void setGuests(Guests newGuests) {
+    guests = newGuests;
   }
 
-  void partners(Partners changed) {
-    partners = changed;
+  void setPartners(Partners newPartners) {
+    partners = newPartners;
   }
 
   /** Returns the pool's partner clusters and their rules. */
@@ -101,91 +104,93 @@ final class ClusterView {
   /**
    * Sets which tasks this node exchanges with others.
    *
-   * @param now true if the local home's tasks run only here and no other tasks are accepted
-   * @param toItself true if the node accepts its own home's tasks although it reports itself as
+   * @param isIsolated true if the local home's tasks run only here and no other tasks are accepted
+   * @param admitsLocal true if the node accepts its own home's tasks although it reports itself as
    *     closed
    */
-  void isolated(boolean now, boolean toItself) {
-    isolated = now;
-    opensToItself = toItself;
+  void setIsolation(boolean isIsolated, boolean admitsLocal) {
+    isolated = isIsolated;
+    admitsLocalJobs = admitsLocal;
   }
 
   /**
    * Returns why the node accepts no guests, or null if it is open or reports no specific reason.
    */
-  String closedFor(NodeName node) {
+  String closedReason(NodeName node) {
     return loads == null
         ? null
-        : loads.others().stream()
-            .filter(known -> known.report().host().node().equals(node))
+        : loads.peers().stream()
+            .filter(peer -> peer.report().host().node().equals(node))
             .findFirst()
-            .map(known -> Mode.why(known.report().mode()))
+            .map(peer -> Mode.explain(peer.report().mode()))
             .orElse(null);
   }
 
   /** Returns the nodes on which the home's jobs must not run. */
-  Set<NodeName> forbidden(NodeName home) {
-    if (partners.none() && !isolated) {
+  Set<NodeName> forbiddenHosts(NodeName home) {
+    if (partners.isEmpty() && !isolated) {
       return Set.of();
     }
-    return hosts().stream().filter(host -> !allows(home, host)).collect(Collectors.toSet());
+    return hosts().stream().filter(host -> !isAllowed(home, host)).collect(Collectors.toSet());
   }
 
   /** True if the home's jobs may run on the host. */
-  boolean allows(NodeName home, NodeName host) {
-    return refusal(home, host) == null;
+  boolean isAllowed(NodeName home, NodeName host) {
+    return denialReason(home, host) == null;
   }
 
   /** Returns why the home's jobs must not run on the host, or null if they may. */
-  String refusal(NodeName home, NodeName host) {
+  String denialReason(NodeName home, NodeName host) {
     return isolated && home.equals(self) != host.equals(self)
         ? self
             + " is isolated and exchanges no tasks with other nodes; undo this with 'mosctl rejoin'"
-        : partners.refusal(home, host);
+        : partners.denialReason(home, host);
   }
 
   /** Records the load report from a host's response to a probe. */
-  void heard(LoadReport report, long nowMillis) {
-    heard.values().removeIf(old -> nowMillis - old.atMillis() > HEARD_MILLIS);
-    heard.put(report.host().node(), new Heard(report, nowMillis));
+  void recordProbeResult(LoadReport report, long nowMillis) {
+    probeResults.values().removeIf(result -> nowMillis - result.atMillis() > PROBE_EXPIRY_MILLIS);
+    probeResults.put(report.host().node(), new ProbeResult(report, nowMillis));
   }
 
   /** Returns this node's report including later arrivals, or null before the first report. */
-  LoadReport own(long nowMillis) {
+  LoadReport localReport(long nowMillis) {
     return loads == null
         ? null
-        : counted(loads.own()).aged(Math.max(0, nowMillis - loads.atMillis()));
+        : withRecentArrivals(loads.exportedReport())
+            .aged(Math.max(0, nowMillis - loads.atMillis()));
   }
 
   /**
    * Adds the load of tasks that arrived after the report. Readers infer departures from the task
    * count.
    */
-  private LoadReport counted(LoadReport own) {
+  private LoadReport withRecentArrivals(LoadReport localReport) {
     if (guests == null) {
-      return own;
+      return localReport;
     }
-    int running = guests.running();
-    double come = Math.max(0, running - own.running()) * Loads.USUAL_DEMAND;
-    double load = own.load() + Loads.load(come, own.cores(), own.speed());
-    return own.counting(load, running, guests.free());
+    int running = guests.usedSlots();
+    double addedDemand = Math.max(0, running - localReport.running()) * Loads.DEFAULT_DEMAND;
+    double load =
+        localReport.load() + Loads.load(addedDemand, localReport.cores(), localReport.speed());
+    return localReport.counting(load, running, guests.free());
   }
 
   /** Returns the fair-share usage and each home's next job. */
-  ClusterUsage use() {
-    return loads == null ? ClusterUsage.NONE : loads.use();
+  ClusterUsage usage() {
+    return loads == null ? ClusterUsage.NONE : loads.usage();
   }
 
-  boolean known() {
+  boolean hasLoads() {
     return loads != null;
   }
 
-  InFlightLoad<Object> underway() {
-    return underway;
+  InFlightLoad<Object> inFlight() {
+    return inFlight;
   }
 
   /** True for this node and for reachable members. */
-  boolean answers(NodeName name) {
+  boolean isReachable(NodeName name) {
     return name.equals(self) || members.contains(name) && !unreachable.contains(name);
   }
 
@@ -194,12 +199,12 @@ final class ClusterView {
     Set<NodeName> hosts = new TreeSet<>(members);
     hosts.add(self);
     if (loads != null) {
-      if (loads.own().hostsNothing()) {
+      if (loads.exportedReport().hostsNothing()) {
         hosts.remove(self);
       }
-      for (LoadSnapshot.Known known : loads.others()) {
-        if (known.report().hostsNothing()) {
-          hosts.remove(known.report().host().node());
+      for (LoadSnapshot.Peer peer : loads.peers()) {
+        if (peer.report().hostsNothing()) {
+          hosts.remove(peer.report().host().node());
         }
       }
     }
@@ -207,50 +212,51 @@ final class ClusterView {
   }
 
   /** Returns the reports of the other reachable members. */
-  List<LoadReport> others() {
-    List<LoadReport> others = new ArrayList<>();
+  List<LoadReport> peerReports() {
+    List<LoadReport> reports = new ArrayList<>();
     if (loads != null) {
-      for (LoadSnapshot.Known known : loads.others()) {
-        if (answers(known.report().host().node())) {
-          others.add(known.report());
+      for (LoadSnapshot.Peer peer : loads.peers()) {
+        if (isReachable(peer.report().host().node())) {
+          reports.add(peer.report());
         }
       }
     }
-    return others;
+    return reports;
   }
 
   /** Returns all node states for placement. This node comes first, with its exported load. */
-  Map<NodeName, NodeState> exported(long nowMillis) {
-    return states(loads == null ? null : counted(loads.own()), nowMillis);
+  Map<NodeName, NodeState> placementStates(long nowMillis) {
+    return states(loads == null ? null : withRecentArrivals(loads.exportedReport()), nowMillis);
   }
 
   /** Returns all node states for migration. This node comes first, with its internal load. */
-  Map<NodeName, NodeState> believed(long nowMillis) {
-    return states(loads == null ? null : loads.belief(), nowMillis);
+  Map<NodeName, NodeState> migrationStates(long nowMillis) {
+    return states(loads == null ? null : loads.internalReport(), nowMillis);
   }
 
-  private Map<NodeName, NodeState> states(LoadReport own, long nowMillis) {
-    if (own == null) {
+  private Map<NodeName, NodeState> states(LoadReport localReport, long nowMillis) {
+    if (localReport == null) {
       return Map.of();
     }
-    long since = Math.max(0, nowMillis - loads.atMillis());
+    long elapsedMillis = Math.max(0, nowMillis - loads.atMillis());
     List<LoadReport> reports = new ArrayList<>();
-    List<Long> known = new ArrayList<>();
-    reports.add((opensToItself ? own.opened() : own).aged(since));
-    known.add(Long.MAX_VALUE / 2);
-    for (LoadSnapshot.Known other : loads.others()) {
-      if (answers(other.report().host().node())) {
-        Heard said = heard.get(other.report().host().node());
-        boolean newer = said != null && said.newerThan(other.report());
-        reports.add(newer ? said.at(nowMillis) : other.report().aged(since));
-        known.add(other.forMillis() + since);
+    List<Long> knownMillis = new ArrayList<>();
+    reports.add((admitsLocalJobs ? localReport.opened() : localReport).aged(elapsedMillis));
+    knownMillis.add(Long.MAX_VALUE / 2);
+    for (LoadSnapshot.Peer peer : loads.peers()) {
+      if (isReachable(peer.report().host().node())) {
+        ProbeResult probeResult = probeResults.get(peer.report().host().node());
+        boolean useProbe = probeResult != null && probeResult.isAtLeastAsNewAs(peer.report());
+        reports.add(useProbe ? probeResult.reportAt(nowMillis) : peer.report().aged(elapsedMillis));
+        knownMillis.add(peer.knownMillis() + elapsedMillis);
       }
     }
     Map<NodeName, NodeState> states = new LinkedHashMap<>();
-    NodeState.comparable(reports, known)
-        .forEach(state -> states.put(state.name(), state.having(has(state.name()))));
-    Map<NodeName, NodeState> with = underway.over(states, nowMillis);
-    states.replaceAll((name, state) -> with.get(name));
+    NodeState.fromReports(reports, knownMillis)
+        .forEach(
+            state -> states.put(state.name(), state.withTotalResources(resourcesOf(state.name()))));
+    Map<NodeName, NodeState> withInFlight = inFlight.applyTo(states, nowMillis);
+    states.replaceAll((name, state) -> withInFlight.get(name));
     return states;
   }
 }

@@ -1,7 +1,7 @@
 package dev.mosey.node.schedule;
 
 import dev.mosey.node.host.ProcessHost.MoveOutcome;
-import dev.mosey.node.schedule.Scheduler.Evacuated;
+import dev.mosey.node.schedule.Scheduler.EvacuationResult;
 import dev.mosey.policy.balance.BalanceDecision;
 import dev.mosey.policy.balance.BalanceDecision.Departure;
 import dev.mosey.policy.balance.BalanceDecision.Stay;
@@ -24,24 +24,28 @@ final class EvacuationProgress {
   private static final int ATTEMPTS_MAX = 3;
 
   /** The reasons that waiting cannot resolve. */
-  private static final Set<StayReason> FOR_GOOD =
+  private static final Set<StayReason> PERMANENT_REASONS =
       Set.of(StayReason.CANNOT_MOVE, StayReason.OTHER_MACHINES);
 
   final String reason;
-  private final Predicate<ProcessId> whose;
-  private final long untilMillis;
-  private final ActorRef<Evacuated> replyTo;
+  private final Predicate<ProcessId> taskFilter;
+  private final long deadlineMillis;
+  private final ActorRef<EvacuationResult> replyTo;
   private final Map<ProcessId, Integer> attempts = new HashMap<>();
   private final List<MoveOutcome> outcomes = new ArrayList<>();
 
   /**
-   * {@code untilMillis} is on the boot clock. Tasks that have no target by then stay on this node.
+   * {@code deadlineMillis} is on the boot clock. Tasks that have no target by then stay on this
+   * node.
    */
   EvacuationProgress(
-      String reason, Predicate<ProcessId> whose, long untilMillis, ActorRef<Evacuated> replyTo) {
+      String reason,
+      Predicate<ProcessId> taskFilter,
+      long deadlineMillis,
+      ActorRef<EvacuationResult> replyTo) {
     this.reason = reason;
-    this.whose = whose;
-    this.untilMillis = untilMillis;
+    this.taskFilter = taskFilter;
+    this.deadlineMillis = deadlineMillis;
     this.replyTo = replyTo;
   }
 
@@ -49,48 +53,54 @@ final class EvacuationProgress {
    * Starts the next migrations. Returns true once the evacuation is over and the reply has been
    * sent.
    *
-   * @param moves the local tasks and their active migrations
+   * @param migrations the local tasks and their active migrations
    * @param planner selects targets for the given tasks
-   * @param most the maximum number of migrations to start
-   * @param begin starts a migration
+   * @param limit the maximum number of migrations to start
+   * @param startMigration starts a migration
    */
-  boolean step(
-      OutgoingMigrations moves,
+  boolean advance(
+      OutgoingMigrations migrations,
       Function<List<ProcessId>, BalanceDecision> planner,
-      int most,
+      int limit,
       long nowMillis,
-      Consumer<Departure> begin) {
-    List<ProcessId> here = moves.here().stream().filter(whose).toList();
+      Consumer<Departure> startMigration) {
+    List<ProcessId> localTasks = migrations.localTasks().stream().filter(taskFilter).toList();
     BalanceDecision plan =
-        planner.apply(here.stream().filter(id -> !moves.isMoving(id) && mayTry(id)).toList());
-    for (Departure departure : plan.departures().stream().limit(Math.max(0, most)).toList()) {
+        planner.apply(
+            localTasks.stream()
+                .filter(id -> !migrations.isMigrating(id) && hasAttemptsLeft(id))
+                .toList());
+    for (Departure departure : plan.departures().stream().limit(Math.max(0, limit)).toList()) {
       attempts.merge(departure.id(), 1, Integer::sum);
-      begin.accept(departure);
+      startMigration.accept(departure);
     }
-    boolean hopeful =
-        nowMillis < untilMillis
-            && plan.stays().values().stream().anyMatch(stay -> !FOR_GOOD.contains(stay.reason()));
-    if (!moves.moving().isEmpty() || hopeful) {
+    boolean shouldRetry =
+        nowMillis < deadlineMillis
+            && plan.stays().values().stream()
+                .anyMatch(stay -> !PERMANENT_REASONS.contains(stay.reason()));
+    if (!migrations.migratingTasks().isEmpty() || shouldRetry) {
       return false;
     }
-    SortedMap<ProcessId, StayReason> left = new TreeMap<>();
-    for (ProcessId id : here) {
+    SortedMap<ProcessId, StayReason> remainingTasks = new TreeMap<>();
+    for (ProcessId id : localTasks) {
       Stay stay = plan.stays().get(id);
-      boolean cannotBeSaved =
+      boolean cannotCheckpoint =
           outcomes.stream()
-              .anyMatch(tried -> tried.id().equals(id) && tried.stays() == StayReason.CANNOT_MOVE);
-      StayReason afterAttempts = cannotBeSaved ? StayReason.CANNOT_MOVE : StayReason.NO_ROOM;
-      left.put(id, stay == null ? afterAttempts : stay.reason());
+              .anyMatch(
+                  outcome ->
+                      outcome.id().equals(id) && outcome.stayReason() == StayReason.CANNOT_MOVE);
+      StayReason fallbackReason = cannotCheckpoint ? StayReason.CANNOT_MOVE : StayReason.NO_ROOM;
+      remainingTasks.put(id, stay == null ? fallbackReason : stay.reason());
     }
-    replyTo.tell(new Evacuated(List.copyOf(outcomes), left));
+    replyTo.tell(new EvacuationResult(List.copyOf(outcomes), remainingTasks));
     return true;
   }
 
-  private boolean mayTry(ProcessId id) {
+  private boolean hasAttemptsLeft(ProcessId id) {
     return attempts.getOrDefault(id, 0) < ATTEMPTS_MAX;
   }
 
-  void ended(MoveOutcome outcome) {
+  void onMigrationFinished(MoveOutcome outcome) {
     if (attempts.containsKey(outcome.id())) {
       outcomes.add(outcome);
     }

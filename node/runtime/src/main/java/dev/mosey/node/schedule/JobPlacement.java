@@ -47,31 +47,31 @@ final class JobPlacement {
   /**
    * The number of in-flight starts tracked per host. The host's report already includes older ones.
    */
-  private static final int FLIGHTS_MAX = 1_000;
+  private static final int IN_FLIGHT_MAX = 1_000;
 
   private final NodeName self;
   private final ScheduleSettings settings;
-  private final QueueStallDetector standstill = new QueueStallDetector();
-  private final HeldOffers credits;
-  private PendingPlacements asked;
-  private LoadProbes enquiring;
+  private final QueueStallDetector stallDetector = new QueueStallDetector();
+  private final HeldOffers offers;
+  private PendingPlacements pendingPlacements;
+  private LoadProbes probes;
 
   /** The starts that each host has not yet reported as accepted, oldest first. */
-  private final Map<NodeName, Deque<Start>> flights = new HashMap<>();
+  private final Map<NodeName, Deque<Start>> inFlightByHost = new HashMap<>();
 
   private List<QueueHead> heads = List.of();
-  private List<QueueHead> blocked = List.of();
-  private long placed;
-  private long rounds;
-  private long invitations;
-  private long acceptedHere;
-  private final WarmHosts warm = new WarmHosts();
-  private final RecentPlacements given = new RecentPlacements();
-  private final ReservationRequests wishes = new ReservationRequests();
-  private final NextJobSelector line = new NextJobSelector();
-  private NodeName wishedAt;
-  private Enquiry wished;
-  private long wishedMillis;
+  private List<QueueHead> blockedHeads = List.of();
+  private long placedCount;
+  private long roundCount;
+  private long offersReceived;
+  private long localAcceptedCount;
+  private final WarmHosts warmHosts = new WarmHosts();
+  private final RecentPlacements recentPlacements = new RecentPlacements();
+  private final ReservationRequests reservationRequests = new ReservationRequests();
+  private final NextJobSelector nextJobSelector = new NextJobSelector();
+  private NodeName reservationHost;
+  private Enquiry reservationEnquiry;
+  private long reservationSentMillis;
 
   /** Identifies one in-flight start. */
   private record Start(long number) {}
@@ -79,17 +79,18 @@ final class JobPlacement {
   JobPlacement(NodeName self, ScheduleSettings settings) {
     this.self = self;
     this.settings = settings;
-    this.credits =
-        new HeldOffers(settings.invitationAgeMax().toMillis(), settings.placingMax().toMillis());
-    beginAnew();
+    this.offers =
+        new HeldOffers(
+            settings.invitationAgeMax().toMillis(), settings.placementTimeout().toMillis());
+    reset();
   }
 
   /** Discards all offers, probes and pending placements. Hosts resend their offers periodically. */
-  private void beginAnew() {
-    credits.forget();
-    asked = new PendingPlacements(settings.placingMax().toMillis());
-    enquiring = new LoadProbes(self, settings);
-    flights.clear();
+  private void reset() {
+    offers.clearOffers();
+    pendingPlacements = new PendingPlacements(settings.placementTimeout().toMillis());
+    probes = new LoadProbes(self, settings);
+    inFlightByHost.clear();
   }
 
   /**
@@ -99,80 +100,81 @@ final class JobPlacement {
    *
    * @return the stalled queue head, if a warning is due
    */
-  Optional<QueueHead> standsStill(ClusterView picture, long nowMillis) {
-    QueueHead next = heads.isEmpty() ? null : heads.getFirst();
-    boolean hasRoom = next != null && hasRoom(next, picture, nowMillis);
-    if (!standstill.look(hasRoom ? next : null, nowMillis)) {
+  Optional<QueueHead> resetIfStalled(ClusterView cluster, long nowMillis) {
+    QueueHead head = heads.isEmpty() ? null : heads.getFirst();
+    boolean hasCapacity = head != null && hasCapacity(head, cluster, nowMillis);
+    if (!stallDetector.check(hasCapacity ? head : null, nowMillis)) {
       return Optional.empty();
     }
-    beginAnew();
-    return Optional.of(next);
+    reset();
+    return Optional.of(head);
   }
 
   /** Uses the same criteria as {@code mosq why}. */
-  private boolean hasRoom(QueueHead head, ClusterView picture, long nowMillis) {
-    List<OfferedCapacity> rooms = new ArrayList<>(rooms(picture, nowMillis));
-    rooms.removeIf(room -> !picture.allows(self, room.state().name()));
-    rooms.removeIf(room -> head.avoids(room.state()));
-    rooms.removeIf(room -> head.shun().contains(room.state().name()));
-    return PlacementObstacles.explain(head.id(), head.spec(), Map.of(), rooms).stream()
+  private boolean hasCapacity(QueueHead head, ClusterView cluster, long nowMillis) {
+    List<OfferedCapacity> capacities = new ArrayList<>(capacities(cluster, nowMillis));
+    capacities.removeIf(capacity -> !cluster.isAllowed(self, capacity.state().name()));
+    capacities.removeIf(capacity -> head.excludes(capacity.state()));
+    capacities.removeIf(capacity -> head.failedNodes().contains(capacity.state().name()));
+    return PlacementObstacles.explain(head.id(), head.spec(), Map.of(), capacities).stream()
         .anyMatch(Candidate::could);
   }
 
   /**
    * Returns how long the job has been stalled at the head of the queue, or 0 if it is not stalled.
    */
-  long stoodStillMillis(JobId job, long nowMillis) {
-    return standstill.millis(job, nowMillis);
+  long stalledMillis(JobId job, long nowMillis) {
+    return stallDetector.stalledMillis(job, nowMillis);
   }
 
-  void queue(Scheduler.QueueChanged changed) {
-    changed.silent().forEach(credits::fellSilent);
-    heads = List.copyOf(changed.heads());
-    asked.seen(heads);
+  void onQueueChanged(Scheduler.QueueChanged update) {
+    update.unresponsiveHosts().forEach(offers::markUnresponsive);
+    heads = List.copyOf(update.heads());
+    pendingPlacements.onQueueChanged(heads);
   }
 
   /** Returns the job that would start in the next free slot, or null. */
-  NextJob next() {
-    return line.of(heads);
+  NextJob nextJob() {
+    return nextJobSelector.select(heads);
   }
 
-  boolean invited(Invitation invitation, ClusterView picture, long nowMillis) {
+  boolean onInvitation(Invitation invitation, ClusterView cluster, long nowMillis) {
     NodeName host = invitation.host().node();
     if (!host.equals(self)) {
-      invitations++;
+      offersReceived++;
     }
-    boolean stands = credits.accept(invitation, nowMillis);
-    enquiring.answered(host);
-    if (stands && invitation.load() != null) {
-      picture.heard(invitation.load(), nowMillis);
-      accepted(host, credits.flights(host), picture);
+    boolean isCurrent = offers.accept(invitation, nowMillis);
+    probes.onResponse(host);
+    if (isCurrent && invitation.load() != null) {
+      cluster.recordProbeResult(invitation.load(), nowMillis);
+      trimInFlight(host, offers.inFlightCount(host), cluster);
     }
-    return stands;
+    return isCurrent;
   }
 
   /**
    * Stops counting the tasks that this node has accepted as in flight, because they are now guests.
    */
-  void guests(Guests changed, ClusterView picture) {
-    picture.guests(changed);
-    long accepted = changed.placedByHome().getOrDefault(self, 0L);
-    int left = flights.getOrDefault(self, new ArrayDeque<>()).size();
-    accepted(self, (int) Math.max(0, left - (accepted - acceptedHere)), picture);
-    acceptedHere = accepted;
+  void onGuestsChanged(Guests guests, ClusterView cluster) {
+    cluster.setGuests(guests);
+    long acceptedCount = guests.placedByHome().getOrDefault(self, 0L);
+    int inFlightCount = inFlightByHost.getOrDefault(self, new ArrayDeque<>()).size();
+    trimInFlight(
+        self, (int) Math.max(0, inFlightCount - (acceptedCount - localAcceptedCount)), cluster);
+    localAcceptedCount = acceptedCount;
   }
 
   /**
-   * Drops all but the newest {@code left} in-flight starts, because the host has accepted the
-   * others.
+   * Drops all but the newest {@code inFlightCount} in-flight starts, because the host has accepted
+   * the others.
    */
-  private void accepted(NodeName host, int left, ClusterView picture) {
-    Deque<Start> starts = flights.getOrDefault(host, new ArrayDeque<>());
-    while (starts.size() > left) {
-      picture.underway().remove(starts.removeFirst());
+  private void trimInFlight(NodeName host, int inFlightCount, ClusterView cluster) {
+    Deque<Start> starts = inFlightByHost.getOrDefault(host, new ArrayDeque<>());
+    while (starts.size() > inFlightCount) {
+      cluster.inFlight().remove(starts.removeFirst());
     }
     if (starts.isEmpty()) {
-      flights.remove(host);
+      inFlightByHost.remove(host);
     }
   }
 
@@ -180,81 +182,88 @@ final class JobPlacement {
    * Probes hosts for their current load if the next round needs it. Returns true if any probe was
    * sent.
    */
-  boolean enquire(
-      Transport post,
-      ClusterView picture,
+  boolean sendProbes(
+      Transport transport,
+      ClusterView cluster,
       BalancePolicy policy,
       RandomGenerator random,
       long nowMillis) {
-    List<QueueHead> open = heads.isEmpty() ? heads : asked.without(heads, nowMillis);
-    if (open.isEmpty()) {
+    List<QueueHead> unplacedHeads =
+        heads.isEmpty() ? heads : pendingPlacements.excludeFrom(heads, nowMillis);
+    if (unplacedHeads.isEmpty()) {
       return false;
     }
-    Set<NodeName> invited = new HashSet<>(credits.now(nowMillis).keySet());
-    invited.removeAll(picture.forbidden(self));
+    Set<NodeName> hostsWithOffer = new HashSet<>(offers.credits(nowMillis).keySet());
+    hostsWithOffer.removeAll(cluster.forbiddenHosts(self));
     List<NodeName> hosts =
-        enquiring.begin(
-            open,
-            picture.exported(nowMillis),
-            invited::contains,
-            given.counts(nowMillis).values().stream().mapToInt(Integer::intValue).sum(),
+        probes.startRound(
+            unplacedHeads,
+            cluster.placementStates(nowMillis),
+            hostsWithOffer::contains,
+            recentPlacements.counts(nowMillis).values().stream().mapToInt(Integer::intValue).sum(),
             policy,
             random,
             nowMillis);
-    hosts.forEach(host -> post.send(host, host.equals(wishedAt) ? wished : new Enquiry()));
+    hosts.forEach(
+        host ->
+            transport.send(
+                host, host.equals(reservationHost) ? reservationEnquiry : new Enquiry()));
     return !hosts.isEmpty();
   }
 
   /** True while probe responses are outstanding and have not timed out. */
-  boolean enquires(long nowMillis) {
-    return enquiring.waits(nowMillis);
+  boolean isAwaitingProbes(long nowMillis) {
+    return probes.isWaiting(nowMillis);
   }
 
   Map<String, Double> metrics() {
     return Map.of(
-        "mosey_tasks_placed_total", (double) placed,
-        "mosey_placing_rounds_total", (double) rounds,
-        "mosey_queue_blocked_jobs", (double) blocked.size(),
-        "mosey_enquiries_sent_total", (double) enquiring.sent(),
-        "mosey_invitations_received_total", (double) invitations);
+        "mosey_tasks_placed_total", (double) placedCount,
+        "mosey_placing_rounds_total", (double) roundCount,
+        "mosey_queue_blocked_jobs", (double) blockedHeads.size(),
+        "mosey_enquiries_sent_total", (double) probes.sentCount(),
+        "mosey_invitations_received_total", (double) offersReceived);
   }
 
   /** Matches pending tasks with offered capacity and records the assignments as in flight. */
-  List<Assignment> round(
-      ClusterView picture, BalancePolicy policy, RandomGenerator random, long nowMillis) {
-    credits.retain(picture::answers);
+  List<Assignment> runRound(
+      ClusterView cluster, BalancePolicy policy, RandomGenerator random, long nowMillis) {
+    offers.retain(cluster::isReachable);
     if (heads.isEmpty()) {
-      blocked = List.of();
+      blockedHeads = List.of();
       return List.of();
     }
-    rounds++;
-    List<QueueHead> open = asked.without(heads, nowMillis);
-    boolean full = open.stream().anyMatch(head -> head.now() || !head.shun().isEmpty());
-    List<OfferedCapacity> rooms = new ArrayList<>();
-    for (OfferedCapacity room : rooms(picture, nowMillis)) {
-      if (picture.allows(self, room.state().name())
-          && room.state().open()
-          && !credits.isSilent(room.state().name())
-          && (full || room.kept() != null || room.slots() + room.ahead() > 0)) {
-        rooms.add(room);
+    roundCount++;
+    List<QueueHead> unplacedHeads = pendingPlacements.excludeFrom(heads, nowMillis);
+    boolean includeFullHosts =
+        unplacedHeads.stream().anyMatch(head -> head.runsNow() || !head.failedNodes().isEmpty());
+    List<OfferedCapacity> capacities = new ArrayList<>();
+    for (OfferedCapacity capacity : capacities(cluster, nowMillis)) {
+      if (cluster.isAllowed(self, capacity.state().name())
+          && capacity.state().open()
+          && !offers.isUnresponsive(capacity.state().name())
+          && (includeFullHosts
+              || capacity.reservation() != null
+              || capacity.slots() + capacity.prefetchSlots() > 0)) {
+        capacities.add(capacity);
       }
     }
     Placement.Matches matches =
         Placement.match(
             policy,
             self,
-            open,
-            rooms,
+            unplacedHeads,
+            capacities,
             settings.lookAhead(),
             random,
-            wishes,
-            given.counts(nowMillis),
-            (spec, host) -> warm.isWarm(spec, host, nowMillis));
-    blocked = matches.blocked();
-    line.placed(open, matches.assignments());
-    asked.add(matches.assignments(), nowMillis);
+            reservationRequests,
+            recentPlacements.counts(nowMillis),
+            (spec, host) -> warmHosts.isWarm(spec, host, nowMillis));
+    blockedHeads = matches.blockedHeads();
+    nextJobSelector.recordAssignments(unplacedHeads, matches.assignments());
+    pendingPlacements.add(matches.assignments(), nowMillis);
     for (Assignment assignment : matches.assignments()) {
-      use(assignment, picture, nowMillis);
+      recordAssignment(assignment, cluster, nowMillis);
     }
     return matches.assignments();
   }
@@ -263,109 +272,121 @@ final class JobPlacement {
    * Finds the blocked jobs that all eligible nodes have rejected, so that the home can fail them. A
    * member that has not reported its load yet still counts as eligible.
    */
-  List<BooksCommand.NoHostLeft> hopeless(ClusterView picture) {
-    List<BooksCommand.NoHostLeft> hopeless = new ArrayList<>();
-    for (QueueHead head : blocked) {
-      if (head.avoid().isEmpty()) {
+  List<BooksCommand.NoHostLeft> findUnschedulable(ClusterView cluster) {
+    List<BooksCommand.NoHostLeft> commands = new ArrayList<>();
+    for (QueueHead head : blockedHeads) {
+      if (head.excludedNodes().isEmpty()) {
         continue;
       }
-      Set<NodeName> candidates = new TreeSet<>(picture.hosts());
+      Set<NodeName> candidates = new TreeSet<>(cluster.hosts());
       if (!head.spec().on().isEmpty()) {
         candidates = new TreeSet<>(head.spec().on());
       }
       candidates.removeAll(head.spec().excludedNodes());
-      candidates.removeIf(host -> head.spec().resources().lackedBy(picture.has(host)) != null);
-      candidates.removeAll(picture.forbidden(self));
-      if (!candidates.isEmpty() && head.avoid().containsAll(candidates)) {
-        hopeless.add(new BooksCommand.NoHostLeft(head.id().number(), candidates));
+      candidates.removeIf(
+          host -> head.spec().resources().lackedBy(cluster.resourcesOf(host)) != null);
+      candidates.removeAll(cluster.forbiddenHosts(self));
+      if (!candidates.isEmpty() && head.excludedNodes().containsAll(candidates)) {
+        commands.add(new BooksCommand.NoHostLeft(head.id().number(), candidates));
       }
     }
-    return hopeless;
+    return commands;
   }
 
   /**
    * Finds the blocked tasks whose images no member could restore, so that they don't wait forever.
    */
-  List<BooksCommand.NoHostFitsImage> withoutSuitableHost(ClusterView picture) {
-    List<BooksCommand.NoHostFitsImage> found = new ArrayList<>();
-    for (QueueHead head : blocked) {
-      if (head.needs() == null) {
+  List<BooksCommand.NoHostFitsImage> findUnrestorable(ClusterView cluster) {
+    List<BooksCommand.NoHostFitsImage> commands = new ArrayList<>();
+    for (QueueHead head : blockedHeads) {
+      if (head.requiredMachine() == null) {
         continue;
       }
       List<String> obstacles = new ArrayList<>();
-      for (NodeName host : picture.hosts()) {
-        MachineCompatibility kind = MachineCompatibility.in(picture.has(host));
-        if (kind != null && head.spec().mayRunOn(host)) {
-          obstacles.add(head.needs().obstacle(host.value(), kind));
+      for (NodeName host : cluster.hosts()) {
+        MachineCompatibility compatibility =
+            MachineCompatibility.fromResources(cluster.resourcesOf(host));
+        if (compatibility != null && head.spec().mayRunOn(host)) {
+          obstacles.add(head.requiredMachine().findIncompatibility(host.value(), compatibility));
         }
       }
       if (!obstacles.isEmpty() && !obstacles.contains(null)) {
-        found.add(
+        commands.add(
             new BooksCommand.NoHostFitsImage(
                 head.id().number(), head.tasks(), obstacles.getFirst()));
       }
     }
-    return found;
+    return commands;
   }
 
   /**
    * Returns the reservation requests and withdrawals to send for the first job that fits nowhere. A
    * request is sent when it changes, and renewed periodically so that it does not expire.
    */
-  Map<NodeName, Enquiry> wishes(ClusterView picture, SchedulerTime now) {
-    List<OfferedCapacity> rooms = List.of();
-    if (!blocked.isEmpty() && !ReservationRequests.isUsual(blocked.getFirst().spec().resources())) {
-      rooms =
-          rooms(picture, now.boot()).stream()
-              .filter(room -> picture.allows(self, room.state().name()))
-              .filter(room -> !credits.isSilent(room.state().name()))
+  Map<NodeName, Enquiry> reservationUpdates(ClusterView cluster, SchedulerTime now) {
+    List<OfferedCapacity> capacities = List.of();
+    if (!blockedHeads.isEmpty()
+        && !ReservationRequests.fitsAnySlot(blockedHeads.getFirst().spec().resources())) {
+      capacities =
+          capacities(cluster, now.bootMillis()).stream()
+              .filter(capacity -> cluster.isAllowed(self, capacity.state().name()))
+              .filter(capacity -> !offers.isUnresponsive(capacity.state().name()))
               .toList();
     }
-    ReservationRequests.Wish wish = wishes.next(self, blocked, rooms).orElse(null);
+    ReservationRequests.Request request =
+        reservationRequests.nextRequest(self, blockedHeads, capacities).orElse(null);
     Map<NodeName, Enquiry> enquiries = new HashMap<>();
-    if (wishedAt != null && (wish == null || !wish.host().equals(wishedAt))) {
-      enquiries.put(wishedAt, new Enquiry());
+    if (reservationHost != null && (request == null || !request.host().equals(reservationHost))) {
+      enquiries.put(reservationHost, new Enquiry());
     }
-    if (wish == null) {
-      wishedAt = null;
-      wished = null;
+    if (request == null) {
+      reservationHost = null;
+      reservationEnquiry = null;
       return enquiries;
     }
-    boolean same = wish.host().equals(wishedAt) && wish.head().id().equals(wished.wish().job());
-    if (!same || now.boot() - wishedMillis >= settings.invitationInterval().toMillis() / 2) {
-      QueueHead head = wish.head();
-      long waited = Math.max(0, now.wall() - head.sinceMillis());
-      wishedAt = wish.host();
-      wishedMillis = now.boot();
-      wished =
+    boolean isUnchanged =
+        request.host().equals(reservationHost)
+            && request.head().id().equals(reservationEnquiry.wish().job());
+    if (!isUnchanged
+        || now.bootMillis() - reservationSentMillis
+            >= settings.invitationInterval().toMillis() / 2) {
+      QueueHead head = request.head();
+      long waitedMillis = Math.max(0, now.wallMillis() - head.sinceMillis());
+      reservationHost = request.host();
+      reservationSentMillis = now.bootMillis();
+      reservationEnquiry =
           new Enquiry(
               new RoomWish(
-                  head.id(), head.spec().resources(), head.priority(), waited, head.spec().user()));
-      enquiries.put(wishedAt, wished);
+                  head.id(),
+                  head.spec().resources(),
+                  head.priority(),
+                  waitedMillis,
+                  head.spec().user()));
+      enquiries.put(reservationHost, reservationEnquiry);
     }
     return enquiries;
   }
 
-  private void use(Assignment assignment, ClusterView picture, long nowMillis) {
+  private void recordAssignment(Assignment assignment, ClusterView cluster, long nowMillis) {
     QueueHead head =
         heads.stream()
-            .filter(each -> each.id().number() == assignment.job())
+            .filter(candidate -> candidate.id().number() == assignment.job())
             .findFirst()
             .orElseThrow();
     Resources request = head.spec().resources();
     NodeName host = assignment.host().node();
-    if (head.now()) {
-      given.add(host, assignment.size(), nowMillis);
+    if (head.runsNow()) {
+      recentPlacements.add(host, assignment.size(), nowMillis);
     }
-    warm.add(head.spec(), host, nowMillis);
-    credits.used(host, head.id(), head.spec(), assignment.size(), nowMillis);
+    warmHosts.add(head.spec(), host, nowMillis);
+    offers.recordPlacement(host, head.id(), head.spec(), assignment.size(), nowMillis);
     for (int i = 0; i < assignment.size(); i++) {
-      placed++;
-      Start start = new Start(placed);
-      picture.underway().add(start, host, request, nowMillis);
-      Deque<Start> starts = flights.computeIfAbsent(host, name -> new ArrayDeque<>());
+      placedCount++;
+      Start start = new Start(placedCount);
+      cluster.inFlight().add(start, host, request, nowMillis);
+      Deque<Start> starts = inFlightByHost.computeIfAbsent(host, name -> new ArrayDeque<>());
       starts.addLast(start);
-      if (starts.size() > FLIGHTS_MAX) {
+      if (starts.size() > IN_FLIGHT_MAX) {
         starts.removeFirst();
       }
     }
@@ -375,34 +396,38 @@ final class JobPlacement {
    * Combines each host's known load with its remaining offer. A host without a load report from its
    * current session counts as idle.
    */
-  List<OfferedCapacity> rooms(ClusterView picture, long nowMillis) {
-    Map<NodeName, NodeState> states = picture.exported(nowMillis);
-    List<OfferedCapacity> rooms = new ArrayList<>();
-    credits
-        .now(nowMillis)
+  List<OfferedCapacity> capacities(ClusterView cluster, long nowMillis) {
+    Map<NodeName, NodeState> states = cluster.placementStates(nowMillis);
+    List<OfferedCapacity> capacities = new ArrayList<>();
+    offers
+        .credits(nowMillis)
         .forEach(
             (name, credit) -> {
               NodeState state = states.get(name);
               if (state == null || state.host().session() < credit.host().session()) {
-                state = idle(credit).having(picture.has(name));
+                state = idleState(credit).withTotalResources(cluster.resourcesOf(name));
               }
               if (state.host().equals(credit.host())) {
-                rooms.add(
+                capacities.add(
                     new OfferedCapacity(
-                        state, credit.slots(), credit.free(), credit.ahead(), credit.kept()));
+                        state,
+                        credit.slots(),
+                        credit.free(),
+                        credit.prefetchSlots(),
+                        credit.reservation()));
               }
             });
     // Include hosts without an offer, with zero capacity, so that `mosq why` can list them.
     states.forEach(
         (name, state) -> {
-          if (rooms.stream().noneMatch(room -> room.state().name().equals(name))) {
-            rooms.add(new OfferedCapacity(state, 0, Resources.NONE, 0));
+          if (capacities.stream().noneMatch(capacity -> capacity.state().name().equals(name))) {
+            capacities.add(new OfferedCapacity(state, 0, Resources.NONE, 0));
           }
         });
-    return rooms;
+    return capacities;
   }
 
-  private static NodeState idle(Credit credit) {
+  private static NodeState idleState(Credit credit) {
     return new NodeState(
         credit.host(),
         0,

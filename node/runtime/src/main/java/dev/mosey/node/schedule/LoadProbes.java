@@ -18,21 +18,21 @@ import java.util.random.RandomGenerator;
  */
 final class LoadProbes {
   /** The minimum time before a host that did not respond is probed again. */
-  private static final long AGAIN_MILLIS = 500;
+  private static final long RETRY_MILLIS = 500;
 
   private final NodeName self;
-  private final int most;
-  private final long patienceMillis;
-  private final Set<NodeName> open = new HashSet<>();
-  private final Map<NodeName, Long> askedMillis = new HashMap<>();
-  private boolean asked;
-  private long untilMillis;
-  private long sent;
+  private final int probesMax;
+  private final long timeoutMillis;
+  private final Set<NodeName> awaitedHosts = new HashSet<>();
+  private final Map<NodeName, Long> probedAtMillis = new HashMap<>();
+  private boolean justProbed;
+  private long deadlineMillis;
+  private long sentCount;
 
   LoadProbes(NodeName self, ScheduleSettings settings) {
     this.self = self;
-    this.most = settings.enquiries();
-    this.patienceMillis = settings.enquiryPatience().toMillis();
+    this.probesMax = settings.probesMax();
+    this.timeoutMillis = settings.probeTimeout().toMillis();
   }
 
   /**
@@ -40,69 +40,70 @@ final class LoadProbes {
    * while a round is in progress, directly after one (placement must then proceed), or if the known
    * loads suffice.
    *
-   * @param ofLate the number of recent immediate placements, which count as one burst with the next
-   *     task although they arrive separately
+   * @param recentPlacements the number of recent immediate placements, which count as one burst
+   *     with the next task although they arrive separately
    */
-  List<NodeName> begin(
+  List<NodeName> startRound(
       List<QueueHead> heads,
       Map<NodeName, NodeState> states,
-      Predicate<NodeName> invited,
-      int ofLate,
+      Predicate<NodeName> hasOffer,
+      int recentPlacements,
       BalancePolicy policy,
       RandomGenerator random,
       long nowMillis) {
-    if (most == 0 || waits(nowMillis)) {
+    if (probesMax == 0 || isWaiting(nowMillis)) {
       return List.of();
     }
-    open.clear();
-    if (asked) {
-      asked = false;
+    awaitedHosts.clear();
+    if (justProbed) {
+      justProbed = false;
       return List.of();
     }
-    askedMillis.values().removeIf(at -> nowMillis - at > AGAIN_MILLIS);
+    probedAtMillis.values().removeIf(sentAtMillis -> nowMillis - sentAtMillis > RETRY_MILLIS);
     QueueHead head = heads.getFirst();
     List<NodeState> candidates =
         states.values().stream()
             .filter(state -> state.open() && head.spec().mayRunOn(state.name()))
-            .filter(state -> !head.avoids(state))
+            .filter(state -> !head.excludes(state))
             .toList();
-    int tasks = (heads.size() > 1 ? heads.size() : head.count()) + (head.now() ? ofLate : 0);
-    List<NodeName> whom =
-        ProbeSelector.whom(
+    int taskCount =
+        (heads.size() > 1 ? heads.size() : head.count()) + (head.runsNow() ? recentPlacements : 0);
+    List<NodeName> targets =
+        ProbeSelector.select(
                 policy,
                 self,
                 candidates,
-                invited,
+                hasOffer,
                 head.spec().resources(),
-                tasks,
-                head.now(),
-                most,
+                taskCount,
+                head.runsNow(),
+                probesMax,
                 random)
             .stream()
-            .filter(name -> !askedMillis.containsKey(name))
+            .filter(name -> !probedAtMillis.containsKey(name))
             .toList();
-    for (NodeName name : whom) {
-      open.add(name);
-      askedMillis.put(name, nowMillis);
+    for (NodeName name : targets) {
+      awaitedHosts.add(name);
+      probedAtMillis.put(name, nowMillis);
     }
-    asked = !whom.isEmpty();
-    untilMillis = nowMillis + patienceMillis;
-    sent += whom.size();
-    return whom;
+    justProbed = !targets.isEmpty();
+    deadlineMillis = nowMillis + timeoutMillis;
+    sentCount += targets.size();
+    return targets;
   }
 
   /** True while responses are outstanding and have not timed out. */
-  boolean waits(long nowMillis) {
-    return !open.isEmpty() && nowMillis < untilMillis;
+  boolean isWaiting(long nowMillis) {
+    return !awaitedHosts.isEmpty() && nowMillis < deadlineMillis;
   }
 
-  void answered(NodeName host) {
-    open.remove(host);
-    askedMillis.remove(host);
+  void onResponse(NodeName host) {
+    awaitedHosts.remove(host);
+    probedAtMillis.remove(host);
   }
 
   /** Returns the total number of probes sent. */
-  long sent() {
-    return sent;
+  long sentCount() {
+    return sentCount;
   }
 }

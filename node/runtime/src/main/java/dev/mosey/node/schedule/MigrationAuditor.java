@@ -3,7 +3,7 @@ package dev.mosey.node.schedule;
 import dev.mosey.policy.balance.BalanceDecision.Departure;
 import dev.mosey.policy.balance.MoveAudit;
 import dev.mosey.policy.balance.MoveGain;
-import dev.mosey.policy.balance.MoveGain.Verdict;
+import dev.mosey.policy.balance.MoveGain.Evaluation;
 import dev.mosey.policy.balance.NodeState;
 import dev.mosey.policy.load.Loads;
 import dev.mosey.protocol.api.MoveView;
@@ -26,25 +26,29 @@ import org.slf4j.LoggerFactory;
  */
 final class MigrationAuditor {
   private static final Logger LOG = LoggerFactory.getLogger(MigrationAuditor.class);
-  private static final int WATCHED_MAX = 64;
-  private static final long ASK_MILLIS = 5_000;
+  private static final int TRACKED_MAX = 64;
+  private static final long POLL_INTERVAL_MILLIS = 5_000;
 
   private final MoveLedger ledger;
-  private final Map<ProcessId, Watched> watched = new LinkedHashMap<>();
-  private MoveAudit audit = MoveAudit.TRUSTING;
-  private long judged;
+  private final Map<ProcessId, TrackedMigration> migrations = new LinkedHashMap<>();
+  private MoveAudit audit = MoveAudit.INITIAL;
+  private long evaluatedCount;
   private double predictedSeconds;
   private double realisedSeconds;
 
   /** A migration's gain so far, its ledger entry, and when the task's home was last polled. */
-  private record Watched(
-      MoveGain gain, MoveView line, NodeName target, Resources request, long askedMillis) {
-    Watched with(MoveGain newer) {
-      return new Watched(newer, line, target, request, askedMillis);
+  private record TrackedMigration(
+      MoveGain gain,
+      MoveView ledgerEntry,
+      NodeName target,
+      Resources request,
+      long polledAtMillis) {
+    TrackedMigration withGain(MoveGain newGain) {
+      return new TrackedMigration(newGain, ledgerEntry, target, request, polledAtMillis);
     }
 
-    Watched asked(long nowMillis) {
-      return new Watched(gain, line, target, request, nowMillis);
+    TrackedMigration polledAt(long nowMillis) {
+      return new TrackedMigration(gain, ledgerEntry, target, request, nowMillis);
     }
   }
 
@@ -53,15 +57,16 @@ final class MigrationAuditor {
   }
 
   /** Starts tracking a completed migration, if it was predicted to save time. */
-  void moved(Departure departure, MoveView line, double pauseSeconds, long bootMillis) {
-    if (departure.gainSeconds() > 0 && watched.size() < WATCHED_MAX) {
-      double remaining =
-          departure.figures().getOrDefault("resident_seconds", departure.gainSeconds());
-      watched.put(
+  void track(Departure departure, MoveView ledgerEntry, double downtimeSeconds, long bootMillis) {
+    if (departure.gainSeconds() > 0 && migrations.size() < TRACKED_MAX) {
+      double remainingSeconds =
+          departure.factors().getOrDefault("resident_seconds", departure.gainSeconds());
+      migrations.put(
           departure.id(),
-          new Watched(
-              MoveGain.made(departure.gainSeconds(), remaining, pauseSeconds, bootMillis),
-              line,
+          new TrackedMigration(
+              MoveGain.start(
+                  departure.gainSeconds(), remainingSeconds, downtimeSeconds, bootMillis),
+              ledgerEntry,
               departure.target(),
               departure.request(),
               bootMillis));
@@ -74,24 +79,30 @@ final class MigrationAuditor {
    * @param self this node with its internal load
    * @param states all reachable nodes
    */
-  void look(NodeState self, Map<NodeName, NodeState> states, SchedulerTime now) {
-    changed(audit.at(now.boot()));
-    double given =
-        watched.values().stream().mapToDouble(each -> Loads.demand(each.request())).sum();
-    double load = Loads.afterArrival(self.load(), given, self.cores(), self.speed());
-    double here = Loads.slowness(load, self.speed());
-    for (Map.Entry<ProcessId, Watched> entry : List.copyOf(watched.entrySet())) {
-      Watched each = entry.getValue();
-      NodeState there = states.get(each.target());
-      if (there == null) {
-        judge(entry.getKey(), each.gain().judged(), now);
+  void sampleLoads(NodeState self, Map<NodeName, NodeState> states, SchedulerTime now) {
+    updateAudit(audit.decay(now.bootMillis()));
+    double migratedDemand =
+        migrations.values().stream()
+            .mapToDouble(migration -> Loads.demand(migration.request()))
+            .sum();
+    double loadWithoutMigrations =
+        Loads.afterArrival(self.load(), migratedDemand, self.cores(), self.speed());
+    double sourceSlowdown = Loads.slowdown(loadWithoutMigrations, self.speed());
+    for (Map.Entry<ProcessId, TrackedMigration> entry : List.copyOf(migrations.entrySet())) {
+      TrackedMigration migration = entry.getValue();
+      NodeState target = states.get(migration.target());
+      if (target == null) {
+        recordEvaluation(entry.getKey(), migration.gain().evaluateRunning(), now);
         continue;
       }
       MoveGain gain =
-          each.gain().seen(here, Loads.slowness(there.load(), there.speed()), now.boot());
-      watched.put(entry.getKey(), each.with(gain));
-      if (gain.due(now.boot())) {
-        judge(entry.getKey(), gain.judged(), now);
+          migration
+              .gain()
+              .withSample(
+                  sourceSlowdown, Loads.slowdown(target.load(), target.speed()), now.bootMillis());
+      migrations.put(entry.getKey(), migration.withGain(gain));
+      if (gain.isDue(now.bootMillis())) {
+        recordEvaluation(entry.getKey(), gain.evaluateRunning(), now);
       }
     }
   }
@@ -99,90 +110,97 @@ final class MigrationAuditor {
   /**
    * Returns the tasks whose status should be polled from their homes now, and marks them as polled.
    */
-  List<ProcessId> toAsk(long bootMillis) {
-    List<ProcessId> ask = new ArrayList<>();
-    watched.replaceAll(
-        (id, each) -> {
-          if (bootMillis - each.askedMillis() < ASK_MILLIS) {
-            return each;
+  List<ProcessId> takeTasksToPoll(long bootMillis) {
+    List<ProcessId> dueTasks = new ArrayList<>();
+    migrations.replaceAll(
+        (id, migration) -> {
+          if (bootMillis - migration.polledAtMillis() < POLL_INTERVAL_MILLIS) {
+            return migration;
           }
-          ask.add(id);
-          return each.asked(bootMillis);
+          dueTasks.add(id);
+          return migration.polledAt(bootMillis);
         });
-    return ask;
+    return dueTasks;
   }
 
   /** Evaluates the migration if the home reports that the task has finished or left the target. */
-  void fate(ProcessId id, TaskOutcome fate, SchedulerTime now) {
-    Watched each = watched.get(id);
-    if (each == null) {
+  void onTaskOutcome(ProcessId id, TaskOutcome outcome, SchedulerTime now) {
+    TrackedMigration migration = migrations.get(id);
+    if (migration == null) {
       return;
     }
-    if (fate.endedMillis() > 0) {
-      judge(id, each.gain().ended(now.boot() - (now.wall() - fate.endedMillis())), now);
-    } else if (!each.target().equals(fate.host())) {
-      judge(id, each.gain().ended(now.boot()), now);
+    if (outcome.finishedAtMillis() > 0) {
+      recordEvaluation(
+          id,
+          migration
+              .gain()
+              .evaluateFinished(now.bootMillis() - (now.wallMillis() - outcome.finishedAtMillis())),
+          now);
+    } else if (!migration.target().equals(outcome.host())) {
+      recordEvaluation(id, migration.gain().evaluateFinished(now.bootMillis()), now);
     }
   }
 
-  private void judge(ProcessId id, Verdict verdict, SchedulerTime now) {
-    Watched each = watched.remove(id);
-    judged++;
-    predictedSeconds += verdict.predictedSeconds();
-    realisedSeconds += verdict.realisedSeconds();
-    MoveView line = each.line();
-    Map<String, Double> figures = new TreeMap<>(line.figures());
-    figures.put("watched_seconds", verdict.watchedSeconds());
-    figures.put("gain_due_seconds", verdict.predictedSeconds());
+  private void recordEvaluation(ProcessId id, Evaluation evaluation, SchedulerTime now) {
+    TrackedMigration migration = migrations.remove(id);
+    evaluatedCount++;
+    predictedSeconds += evaluation.predictedSeconds();
+    realisedSeconds += evaluation.realisedSeconds();
+    MoveView ledgerEntry = migration.ledgerEntry();
+    Map<String, Double> factors = new TreeMap<>(ledgerEntry.figures());
+    factors.put("watched_seconds", evaluation.observedSeconds());
+    factors.put("gain_due_seconds", evaluation.predictedSeconds());
     ledger.append(
         new MoveView(
-            line.id(),
-            line.from(),
-            line.to(),
-            line.at(),
-            line.pauseSeconds(),
-            line.reason(),
-            line.predictedGainSeconds(),
-            verdict.realisedSeconds(),
-            line.outcome(),
-            figures));
-    changed(audit.judged(verdict.predictedSeconds(), verdict.realisedSeconds(), now.boot()));
+            ledgerEntry.id(),
+            ledgerEntry.from(),
+            ledgerEntry.to(),
+            ledgerEntry.at(),
+            ledgerEntry.pauseSeconds(),
+            ledgerEntry.reason(),
+            ledgerEntry.predictedGainSeconds(),
+            evaluation.realisedSeconds(),
+            ledgerEntry.outcome(),
+            factors));
+    updateAudit(
+        audit.withSample(
+            evaluation.predictedSeconds(), evaluation.realisedSeconds(), now.bootMillis()));
   }
 
-  private void changed(MoveAudit newer) {
-    double before = audit.caution();
-    audit = newer;
-    if (newer.caution() != before) {
+  private void updateAudit(MoveAudit newAudit) {
+    double previousFactor = audit.marginFactor();
+    audit = newAudit;
+    if (newAudit.marginFactor() != previousFactor) {
       LOG.info(
           "event={} before={} now={} why={}",
-          newer.caution() > before ? "moves-cautious" : "moves-trusted",
-          before,
-          newer.caution(),
-          newer.sentence());
+          newAudit.marginFactor() > previousFactor ? "moves-cautious" : "moves-trusted",
+          previousFactor,
+          newAudit.marginFactor(),
+          newAudit.summary());
     }
   }
 
   /** Returns the current multiplier for the gain that a migration requires. */
-  double caution() {
-    return audit.caution();
+  double marginFactor() {
+    return audit.marginFactor();
   }
 
   /** Returns a one-line summary for users. */
-  String sentence() {
-    return audit.sentence();
+  String summary() {
+    return audit.summary();
   }
 
   Map<String, Double> metrics() {
     return Map.of(
         "mosey_moves_judged_total",
-        (double) judged,
+        (double) evaluatedCount,
         "mosey_moves_watched",
-        (double) watched.size(),
+        (double) migrations.size(),
         "mosey_moves_gain_predicted_seconds",
         predictedSeconds,
         "mosey_moves_gain_realised_seconds",
         realisedSeconds,
         "mosey_moves_caution",
-        audit.caution());
+        audit.marginFactor());
   }
 }

@@ -25,13 +25,13 @@ import org.slf4j.LoggerFactory;
  */
 public final class MigrationCostFile {
   private static final Logger LOG = LoggerFactory.getLogger(MigrationCostFile.class);
-  private static final Duration KEPT = Duration.ofDays(7);
-  private static final long WRITTEN_EVERY_MILLIS = 10_000;
+  private static final Duration RETENTION = Duration.ofDays(7);
+  private static final long WRITE_INTERVAL_MILLIS = 10_000;
 
   private final AtomicFile file;
   private final Map<NodeName, Cost> costs = new TreeMap<>();
-  private boolean changed;
-  private long writtenMillis = -WRITTEN_EVERY_MILLIS;
+  private boolean dirty;
+  private long lastWriteMillis = -WRITE_INTERVAL_MILLIS;
 
   /**
    * The measured costs of migrating to one node.
@@ -45,7 +45,7 @@ public final class MigrationCostFile {
    */
   record Cost(
       double setupSeconds, long moves, Instant measured, LinkMeasurement link, Instant linked) {
-    boolean isAny() {
+    boolean hasData() {
       return measured != null && setupSeconds >= 0 || link != null && linked != null;
     }
 
@@ -64,15 +64,15 @@ public final class MigrationCostFile {
           measured);
     }
 
-    Cost since(Instant oldest) {
-      boolean moved = measured != null && !measured.isBefore(oldest);
-      boolean seen = linked != null && !linked.isBefore(oldest);
+    Cost expireBefore(Instant cutoff) {
+      boolean isSetupFresh = measured != null && !measured.isBefore(cutoff);
+      boolean isLinkFresh = linked != null && !linked.isBefore(cutoff);
       return new Cost(
-          moved ? setupSeconds : 0,
-          moved ? moves : 0,
-          moved ? measured : null,
-          seen ? link : null,
-          seen ? linked : null);
+          isSetupFresh ? setupSeconds : 0,
+          isSetupFresh ? moves : 0,
+          isSetupFresh ? measured : null,
+          isLinkFresh ? link : null,
+          isLinkFresh ? linked : null);
     }
   }
 
@@ -84,31 +84,31 @@ public final class MigrationCostFile {
     try {
       String text = file.readText().orElse("{}");
       costs.putAll(Json.MAPPER.readValue(text, new TypeReference<Map<NodeName, Cost>>() {}));
-      costs.values().removeIf(cost -> !cost.isAny());
-    } catch (StoreException damaged) {
-      LOG.warn("event=file-unreadable file={} reason=\"{}\"", file.path(), damaged.getMessage());
-    } catch (JsonProcessingException odd) {
+      costs.values().removeIf(cost -> !cost.hasData());
+    } catch (StoreException e) {
+      LOG.warn("event=file-unreadable file={} reason=\"{}\"", file.path(), e.getMessage());
+    } catch (JsonProcessingException e) {
       LOG.warn("event=file-unreadable file={} costs=forgotten", file.path());
     }
   }
 
   /** Returns the unexpired setup times in seconds, by target. */
-  Map<NodeName, Double> setups(Instant now) {
-    Map<NodeName, Double> setups = new TreeMap<>();
-    all(now)
+  Map<NodeName, Double> setupTimes(Instant now) {
+    Map<NodeName, Double> setupTimes = new TreeMap<>();
+    currentCosts(now)
         .forEach(
             (node, cost) -> {
               if (cost.measured() != null) {
-                setups.put(node, cost.setupSeconds());
+                setupTimes.put(node, cost.setupSeconds());
               }
             });
-    return setups;
+    return setupTimes;
   }
 
   /** Returns the unexpired link measurements by target. */
   Map<NodeName, LinkMeasurement> links(Instant now) {
     Map<NodeName, LinkMeasurement> links = new TreeMap<>();
-    all(now)
+    currentCosts(now)
         .forEach(
             (node, cost) -> {
               if (cost.link() != null) {
@@ -119,48 +119,50 @@ public final class MigrationCostFile {
   }
 
   /** Drops expired values and returns the rest. */
-  Map<NodeName, Cost> all(Instant now) {
-    costs.replaceAll((node, cost) -> cost.since(now.minus(KEPT)));
-    costs.values().removeIf(cost -> !cost.isAny());
+  Map<NodeName, Cost> currentCosts(Instant now) {
+    costs.replaceAll((node, cost) -> cost.expireBefore(now.minus(RETENTION)));
+    costs.values().removeIf(cost -> !cost.hasData());
     return Collections.unmodifiableMap(costs);
   }
 
   /** Records the setup time after a migration. The next {@link #write} persists it. */
-  void measured(NodeName target, double setupSeconds, Instant now) {
+  void recordMigration(NodeName target, double setupSeconds, Instant now) {
     costs.merge(
         target,
         new Cost(setupSeconds, 1, now, null, null),
-        (old, one) -> new Cost(setupSeconds, old.moves() + 1, now, old.link(), old.linked()));
-    changed = true;
+        (previous, unused) ->
+            new Cost(setupSeconds, previous.moves() + 1, now, previous.link(), previous.linked()));
+    dirty = true;
   }
 
   /** Records a link measurement. The next {@link #write} persists it. */
-  void linked(NodeName target, LinkMeasurement link, Instant now) {
+  void recordLink(NodeName target, LinkMeasurement link, Instant now) {
     costs.merge(
         target,
         new Cost(0, 0, null, link, now),
-        (old, one) -> new Cost(old.setupSeconds(), old.moves(), old.measured(), link, now));
-    changed = true;
+        (previous, unused) ->
+            new Cost(previous.setupSeconds(), previous.moves(), previous.measured(), link, now));
+    dirty = true;
   }
 
   /** Writes pending changes, at most once every ten seconds. */
   void write(long bootMillis) {
-    if (changed && bootMillis - writtenMillis >= WRITTEN_EVERY_MILLIS) {
-      writtenMillis = bootMillis;
+    if (dirty && bootMillis - lastWriteMillis >= WRITE_INTERVAL_MILLIS) {
+      lastWriteMillis = bootMillis;
       write();
     }
   }
 
   /** Writes pending changes immediately. */
   void write() {
-    if (!changed) {
+    if (!dirty) {
       return;
     }
-    changed = false;
+    dirty = false;
     try {
       file.writeText(new String(Json.bytes(costs), StandardCharsets.UTF_8) + "\n");
-    } catch (StoreException failed) {
-      LOG.warn("event=file-not-kept file={} reason=\"{}\"", file.path(), failed.getMessage());
+    } catch (StoreException e) {
+      LOG.warn("event=file-not-kept file={} reason=\"{}\"", file.path(), e.getMessage());
     }
   }
 }

@@ -33,14 +33,14 @@ public final class MoveLedger implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(MoveLedger.class);
 
   private final Path file;
-  private final Path full;
+  private final Path rotatedFile;
   private final long bytesMax;
   private final int linesMax;
   private final ArrayDeque<MoveView> tail = new ArrayDeque<>();
   private Consumer<MoveView> observer = move -> {};
   private OutputStream out;
-  private long bytes;
-  private boolean failing;
+  private long fileBytes;
+  private boolean lastWriteFailed;
 
   /**
    * Opens the ledger and loads its most recent entries.
@@ -51,40 +51,40 @@ public final class MoveLedger implements AutoCloseable {
    */
   public MoveLedger(Path directory, long bytesMax, int linesMax) {
     this.file = directory.resolve("moves.jsonl");
-    this.full = directory.resolve("moves.1.jsonl");
+    this.rotatedFile = directory.resolve("moves.1.jsonl");
     this.bytesMax = bytesMax;
     this.linesMax = linesMax;
-    load(full);
+    load(rotatedFile);
     load(file);
   }
 
   private void load(Path path) {
     try (Stream<String> lines = Files.lines(path, StandardCharsets.UTF_8)) {
       lines.forEach(this::loadLine);
-    } catch (NoSuchFileException none) {
+    } catch (NoSuchFileException e) {
       // The file has not been created yet.
-    } catch (IOException | RuntimeException unreadable) {
-      LOG.warn("event=ledger-unreadable file={} reason={}", path, unreadable.getMessage());
+    } catch (IOException | RuntimeException e) {
+      LOG.warn("event=ledger-unreadable file={} reason={}", path, e.getMessage());
     }
   }
 
   /** Parses a line, ignoring one that a crash has truncated. */
   private void loadLine(String line) {
     try {
-      remember(Json.MAPPER.readValue(line, MoveView.class));
-    } catch (JsonProcessingException cutOff) {
+      addToTail(Json.MAPPER.readValue(line, MoveView.class));
+    } catch (JsonProcessingException e) {
       LOG.debug("event=ledger-line-skipped");
     }
   }
 
   /** Caches an entry. An entry with a realised gain replaces the migration's original entry. */
-  private void remember(MoveView move) {
+  private void addToTail(MoveView move) {
     if (move.realisedGainSeconds() != null) {
       tail.removeIf(
-          first ->
-              Objects.equals(first.id(), move.id())
-                  && Objects.equals(first.at(), move.at())
-                  && Objects.equals(first.to(), move.to()));
+          original ->
+              Objects.equals(original.id(), move.id())
+                  && Objects.equals(original.at(), move.at())
+                  && Objects.equals(original.to(), move.to()));
     }
     tail.addLast(move);
     while (tail.size() > linesMax) {
@@ -104,32 +104,32 @@ public final class MoveLedger implements AutoCloseable {
   /** Appends an entry and notifies the observer. */
   public void append(MoveView move) {
     observer.accept(move);
-    remember(move);
+    addToTail(move);
     byte[] line = Json.bytes(move);
     try {
-      open(line.length + 1);
+      openOrRotate(line.length + 1);
       out.write(line);
       out.write('\n');
       out.flush();
-      bytes += line.length + 1;
-      failing = false;
+      fileBytes += line.length + 1;
+      lastWriteFailed = false;
     } catch (IOException e) {
-      if (!failing) {
+      if (!lastWriteFailed) {
         LOG.warn("event=ledger-not-written file={} reason={}", file, e.getMessage());
       }
-      failing = true;
+      lastWriteFailed = true;
       close();
     }
   }
 
-  private void open(int more) throws IOException {
+  private void openOrRotate(int bytesToWrite) throws IOException {
     if (out == null) {
-      bytes = Files.exists(file) ? Files.size(file) : 0;
+      fileBytes = Files.exists(file) ? Files.size(file) : 0;
     }
-    if (bytes > 0 && bytes + more > bytesMax) {
+    if (fileBytes > 0 && fileBytes + bytesToWrite > bytesMax) {
       close();
-      Files.move(file, full, StandardCopyOption.REPLACE_EXISTING);
-      bytes = 0;
+      Files.move(file, rotatedFile, StandardCopyOption.REPLACE_EXISTING);
+      fileBytes = 0;
     }
     if (out == null) {
       out = Files.newOutputStream(file, StandardOpenOption.CREATE, StandardOpenOption.APPEND);
@@ -138,15 +138,15 @@ public final class MoveLedger implements AutoCloseable {
 
   /** Returns a task's most recent entries, newest first. A null {@code id} selects all tasks. */
   public List<MoveView> tail(ProcessId id, int limit) {
-    List<MoveView> found = new ArrayList<>();
-    Iterator<MoveView> newest = tail.descendingIterator();
-    while (newest.hasNext() && found.size() < limit) {
-      MoveView move = newest.next();
+    List<MoveView> entries = new ArrayList<>();
+    Iterator<MoveView> newestFirst = tail.descendingIterator();
+    while (newestFirst.hasNext() && entries.size() < limit) {
+      MoveView move = newestFirst.next();
       if (id == null || id.toString().equals(move.id())) {
-        found.add(move);
+        entries.add(move);
       }
     }
-    return found;
+    return entries;
   }
 
   @Override
@@ -154,8 +154,8 @@ public final class MoveLedger implements AutoCloseable {
     if (out != null) {
       try {
         out.close();
-      } catch (IOException lost) {
-        LOG.debug("event=ledger-not-closed", lost);
+      } catch (IOException e) {
+        LOG.debug("event=ledger-not-closed", e);
       }
       out = null;
     }

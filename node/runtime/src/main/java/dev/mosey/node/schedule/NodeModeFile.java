@@ -14,7 +14,7 @@ public final class NodeModeFile {
   private static final Logger LOG = LoggerFactory.getLogger(NodeModeFile.class);
 
   private static final String STAY = "stay";
-  private static final String OWN_STAY = "lstay";
+  private static final String LOCAL_STAY = "lstay";
 
   private final AtomicFile file;
 
@@ -27,59 +27,64 @@ public final class NodeModeFile {
    * The node settings that an operator can switch at run time.
    *
    * @param mode determines which tasks the node accepts
-   * @param stay true if no task may migrate away automatically
-   * @param ownStay true if the local home's tasks may not migrate away automatically
+   * @param migrationDisabled true if no task may migrate away automatically
+   * @param localMigrationDisabled true if the local home's tasks may not migrate away automatically
    */
-  record Switches(Mode mode, boolean stay, boolean ownStay) {
+  record Switches(Mode mode, boolean migrationDisabled, boolean localMigrationDisabled) {
     static final Switches DEFAULT = new Switches(Mode.OPEN, false, false);
 
     /** True if the node offers capacity to any home. */
-    boolean invites() {
-      return mode == Mode.OPEN || isolated();
+    boolean offersCapacity() {
+      return mode == Mode.OPEN || isIsolated();
     }
 
-    boolean isolated() {
+    boolean isIsolated() {
       return mode == Mode.ISOLATED;
     }
 
     /** Returns a copy with the request's non-null values applied. */
-    Switches with(Scheduler.SetMode wish) {
+    Switches with(Scheduler.SetMode request) {
       return new Switches(
-          wish.mode() == null ? mode : wish.mode(),
-          wish.stay() == null ? stay : wish.stay(),
-          wish.ownStay() == null ? ownStay : wish.ownStay());
+          request.mode() == null ? mode : request.mode(),
+          request.migrationDisabled() == null ? migrationDisabled : request.migrationDisabled(),
+          request.localMigrationDisabled() == null
+              ? localMigrationDisabled
+              : request.localMigrationDisabled());
     }
 
     @Override
     public String toString() {
-      return mode.word()
-          + (stay
+      return mode.externalName()
+          + (migrationDisabled
               ? "; tasks will not migrate away"
-              : ownStay ? "; its own tasks will not migrate away" : "");
+              : localMigrationDisabled ? "; its own tasks will not migrate away" : "");
     }
   }
 
   Switches read() {
     try {
-      List<String> words = List.of(file.readText().orElse("").strip().split(" "));
+      List<String> tokens = List.of(file.readText().orElse("").strip().split(" "));
       return Arrays.stream(Mode.values())
-          .filter(mode -> mode.word().equals(words.getFirst()))
-          .map(mode -> new Switches(mode, words.contains(STAY), words.contains(OWN_STAY)))
+          .filter(mode -> mode.externalName().equals(tokens.getFirst()))
+          .map(mode -> new Switches(mode, tokens.contains(STAY), tokens.contains(LOCAL_STAY)))
           .findFirst()
           .orElse(Switches.DEFAULT);
-    } catch (StoreException damaged) {
-      LOG.warn("event=file-unreadable file={} reason={}", file.path(), damaged.getMessage());
+    } catch (StoreException e) {
+      LOG.warn("event=file-unreadable file={} reason={}", file.path(), e.getMessage());
       return Switches.DEFAULT;
     }
   }
 
-  void keep(Switches switches) {
+  void write(Switches switches) {
     try {
-      String stay = switches.stay() ? " " + STAY : "";
+      String staySuffix = switches.migrationDisabled() ? " " + STAY : "";
       file.writeText(
-          switches.mode().word() + stay + (switches.ownStay() ? " " + OWN_STAY : "") + "\n");
-    } catch (StoreException failed) {
-      LOG.warn("event=file-not-kept file={} reason={}", file.path(), failed.getMessage());
+          switches.mode().externalName()
+              + staySuffix
+              + (switches.localMigrationDisabled() ? " " + LOCAL_STAY : "")
+              + "\n");
+    } catch (StoreException e) {
+      LOG.warn("event=file-not-kept file={} reason={}", file.path(), e.getMessage());
     }
   }
 }

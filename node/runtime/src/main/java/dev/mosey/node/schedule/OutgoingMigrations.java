@@ -47,14 +47,14 @@ import org.slf4j.LoggerFactory;
  */
 final class OutgoingMigrations {
   private static final Logger LOG = LoggerFactory.getLogger(Scheduler.class);
-  private static final Set<Phase> NOT_ACCEPTED =
-      EnumSet.of(Phase.RUNNING, Phase.RESTING, Phase.OFFERED);
+  private static final Set<Phase> PHASES_BEFORE_ACCEPTANCE =
+      EnumSet.of(Phase.RUNNING, Phase.SUSPENDED, Phase.OFFERED);
 
   /** The phases in which a migration can be planned for a guest. */
-  private static final Set<Phase> SETTLED = EnumSet.of(Phase.RUNNING, Phase.RESTING);
+  private static final Set<Phase> SETTLED_PHASES = EnumSet.of(Phase.RUNNING, Phase.SUSPENDED);
 
   /** The averaging window of the kernel's pressure metric (PSI avg10). */
-  private static final long PRESSURE_MILLIS = 10_000;
+  private static final long PRESSURE_WINDOW_MILLIS = 10_000;
 
   private static final Duration RETURN_WINDOW = Duration.ofSeconds(30);
   private static final Duration RETURN_BACK_OFF_MAX = Duration.ofHours(1);
@@ -62,34 +62,34 @@ final class OutgoingMigrations {
   private final NodeName self;
   private final ScheduleSettings settings;
   private final MoveLedger ledger;
-  private final MigrationAuditor audit;
-  private final BackOff<ProcessId> processes;
-  private final BackOff<NodeName> targets;
+  private final MigrationAuditor auditor;
+  private final BackOff<ProcessId> taskBackOff;
+  private final BackOff<NodeName> targetBackOff;
 
   /** Targets that declined an automatic migration. They remain eligible for evacuations. */
-  private final BackOff<NodeName> declining;
+  private final BackOff<NodeName> declineBackOff;
 
   /**
    * Tasks that came back right after they had left, as they do when the target cannot restore them.
    */
-  private final BackOff<ProcessId> returning;
+  private final BackOff<ProcessId> returnBackOff;
 
-  private final Map<ProcessId, Departed> departed = new HashMap<>();
+  private final Map<ProcessId, RecentDeparture> recentDepartures = new HashMap<>();
 
-  private record Departed(int incarnation, long atMillis) {}
+  private record RecentDeparture(int incarnation, long atMillis) {}
 
-  private final Map<ProcessId, Moving> moving = new LinkedHashMap<>();
+  private final Map<ProcessId, ActiveMigration> activeMigrations = new LinkedHashMap<>();
   private Map<ProcessId, GuestView> guests = Map.of();
   private Map<ProcessId, Stay> stays = Map.of();
   private final MigrationCostFile costs;
   private Tunes tunes;
-  private Map<NodeName, Double> measured;
+  private Map<NodeName, Double> setupByTarget;
   private Map<NodeName, LinkMeasurement> links;
-  private long begun;
-  private long done;
-  private long failed;
-  private long rounds;
-  private double pauseSeconds;
+  private long startedCount;
+  private long completedCount;
+  private long failedCount;
+  private long roundCount;
+  private double totalDowntimeSeconds;
   private final Histogram downtime =
       new Histogram(
           "mosey_migration_downtime_seconds",
@@ -106,23 +106,23 @@ final class OutgoingMigrations {
           15,
           60,
           300);
-  private long leftForMemoryAtMillis = -PRESSURE_MILLIS;
+  private long lastMemoryReliefMillis = -PRESSURE_WINDOW_MILLIS;
 
   /**
    * A migration in progress.
    *
    * @param departure the decision to migrate
-   * @param sinceMillis the start time on the boot clock
+   * @param startedAtMillis the start time on the boot clock
    * @param automatic true if the balancer started the migration, which counts against its
    *     concurrency limit
-   * @param askers the actors to notify of the outcome
+   * @param requesters the actors to notify of the outcome
    */
-  record Moving(
+  record ActiveMigration(
       Departure departure,
-      long sinceMillis,
+      long startedAtMillis,
       boolean automatic,
-      List<ActorRef<MoveOutcome>> askers) {
-    boolean forMemory() {
+      List<ActorRef<MoveOutcome>> requesters) {
+    boolean isMemoryRelief() {
       return departure.reason().equals(Departure.MEMORY);
     }
   }
@@ -135,21 +135,21 @@ final class OutgoingMigrations {
       Instant now) {
     this.self = self;
     this.costs = costs;
-    this.measured = costs.setups(now);
+    this.setupByTarget = costs.setupTimes(now);
     this.links = costs.links(now);
     this.settings = settings;
     this.ledger = ledger;
-    this.audit = new MigrationAuditor(ledger);
-    this.processes = new BackOff<>(settings.backOff(), settings.backOffMax());
-    this.targets = new BackOff<>(settings.backOff(), settings.backOffMax());
-    this.returning = new BackOff<>(RETURN_WINDOW, RETURN_BACK_OFF_MAX);
-    this.declining = new BackOff<>(settings.backOff(), settings.backOffMax());
+    this.auditor = new MigrationAuditor(ledger);
+    this.taskBackOff = new BackOff<>(settings.backOff(), settings.backOffMax());
+    this.targetBackOff = new BackOff<>(settings.backOff(), settings.backOffMax());
+    this.returnBackOff = new BackOff<>(RETURN_WINDOW, RETURN_BACK_OFF_MAX);
+    this.declineBackOff = new BackOff<>(settings.backOff(), settings.backOffMax());
   }
 
-  void guests(ProcessHost.Guests changed) {
-    Map<ProcessId, GuestView> now = new TreeMap<>();
-    changed.guests().forEach(guest -> now.put(guest.id(), guest));
-    guests = now;
+  void setGuests(ProcessHost.Guests newGuests) {
+    Map<ProcessId, GuestView> guestsById = new TreeMap<>();
+    newGuests.guests().forEach(guest -> guestsById.put(guest.id(), guest));
+    guests = guestsById;
   }
 
   GuestView guest(ProcessId id) {
@@ -157,24 +157,24 @@ final class OutgoingMigrations {
   }
 
   /** Returns all guests as last reported by the host. */
-  List<GuestView> views() {
+  List<GuestView> guestViews() {
     return List.copyOf(guests.values());
   }
 
   /** Returns the tasks on this node, excluding those that are still arriving or have left. */
-  List<ProcessId> here() {
+  List<ProcessId> localTasks() {
     return guests.values().stream()
         .filter(guest -> guest.phase() != Phase.LEFT && guest.phase() != Phase.ARRIVING)
         .map(GuestView::id)
         .toList();
   }
 
-  Set<ProcessId> moving() {
-    return Set.copyOf(moving.keySet());
+  Set<ProcessId> migratingTasks() {
+    return Set.copyOf(activeMigrations.keySet());
   }
 
-  boolean isMoving(ProcessId id) {
-    return moving.containsKey(id);
+  boolean isMigrating(ProcessId id) {
+    return activeMigrations.containsKey(id);
   }
 
   Map<ProcessId, Stay> stays() {
@@ -183,62 +183,65 @@ final class OutgoingMigrations {
 
   /** Runs one balancing round and returns the migrations to start. */
   List<Departure> balance(
-      ClusterView picture,
+      ClusterView cluster,
       BalancePolicy policy,
       Tunes tunes,
       Switches switches,
       RandomGenerator random,
       SchedulerTime now) {
-    costs.write(now.boot());
-    keepUnderWay(picture, now);
-    noteReturns(now.boot());
-    Map<NodeName, NodeState> states = picture.believed(now.boot());
-    NodeState own = states.get(self);
-    if (own != null) {
-      audit.look(own, states, now);
+    costs.write(now.bootMillis());
+    renewInFlight(cluster, now);
+    backOffReturnedTasks(now.bootMillis());
+    Map<NodeName, NodeState> states = cluster.migrationStates(now.bootMillis());
+    NodeState localState = states.get(self);
+    if (localState != null) {
+      auditor.sampleLoads(localState, states, now);
     }
-    if (own == null || guests.isEmpty()) {
+    if (localState == null || guests.isEmpty()) {
       stays = Map.of();
       return List.of();
     }
-    rounds++;
-    Map<ProcessId, Stay> staying = ownStaying(switches);
+    roundCount++;
+    Map<ProcessId, Stay> newStays = pinnedLocalTasks(switches);
     guests.values().stream()
-        .filter(guest -> guest.phase() == Phase.RESTING)
-        .forEach(guest -> staying.put(guest.id(), Stay.because(StayReason.FOR_OWNER)));
-    guestsThatAre(ProcessHost.FileUse.RETURNED)
-        .forEach(id -> staying.putIfAbsent(id, Stay.because(StayReason.NEAR_FILES)));
-    long automatic = moving.values().stream().filter(Moving::automatic).count();
-    List<NodeState> peers = peers(states, now.boot());
-    List<NodeState> willing =
-        peers.stream().filter(peer -> !declining.holds(peer.name(), now.boot())).toList();
-    BalanceInput situation =
+        .filter(guest -> guest.phase() == Phase.SUSPENDED)
+        .forEach(guest -> newStays.put(guest.id(), Stay.because(StayReason.FOR_OWNER)));
+    guestsWithFileUse(ProcessHost.FileUse.RETURNED)
+        .forEach(id -> newStays.putIfAbsent(id, Stay.because(StayReason.NEAR_FILES)));
+    long automaticCount =
+        activeMigrations.values().stream().filter(ActiveMigration::automatic).count();
+    List<NodeState> peers = peers(states, now.bootMillis());
+    List<NodeState> acceptingPeers =
+        peers.stream()
+            .filter(peer -> !declineBackOff.isBackingOff(peer.name(), now.bootMillis()))
+            .toList();
+    BalanceInput input =
         new BalanceInput(
-            relieved(own, now.boot()),
-            willing,
-            here().stream()
-                .filter(id -> !staying.containsKey(id))
-                .map(id -> candidate(guests.get(id), picture, now))
+            withDepartingMemoryFreed(localState, now.bootMillis()),
+            acceptingPeers,
+            localTasks().stream()
+                .filter(id -> !newStays.containsKey(id))
+                .map(id -> candidate(guests.get(id), cluster, now))
                 .toList(),
-            price(tunes),
-            (int) Math.max(0, settings.movesUnderWay() - automatic),
-            switches.stay(),
-            audit.caution(),
-            guestsThatAre(ProcessHost.FileUse.WAITING));
-    BalanceDecision decision = policy.decide(situation, random);
-    staying.putAll(decision.stays());
-    if (willing.size() < peers.size()) {
-      staying.replaceAll(
+            costModel(tunes),
+            (int) Math.max(0, settings.concurrentMigrationsMax() - automaticCount),
+            switches.migrationDisabled(),
+            auditor.marginFactor(),
+            guestsWithFileUse(ProcessHost.FileUse.WAITING));
+    BalanceDecision decision = policy.decide(input, random);
+    newStays.putAll(decision.stays());
+    if (acceptingPeers.size() < peers.size()) {
+      newStays.replaceAll(
           (id, stay) ->
               stay.reason() == StayReason.NO_FRESH_PEER ? Stay.because(StayReason.NO_ROOM) : stay);
     }
-    stays = staying;
+    stays = newStays;
     return decision.departures();
   }
 
-  private Set<ProcessId> guestsThatAre(ProcessHost.FileUse use) {
+  private Set<ProcessId> guestsWithFileUse(ProcessHost.FileUse fileUse) {
     return guests.values().stream()
-        .filter(guest -> guest.files() == use)
+        .filter(guest -> guest.fileUse() == fileUse)
         .map(GuestView::id)
         .collect(Collectors.toSet());
   }
@@ -247,13 +250,15 @@ final class OutgoingMigrations {
    * Backs off tasks that returned soon after leaving. Their attempt number has grown by at least
    * two: one for the refused restore, and one for the start from the queue.
    */
-  private void noteReturns(long bootMillis) {
-    departed.values().removeIf(left -> bootMillis - left.atMillis() > RETURN_WINDOW.toMillis());
+  private void backOffReturnedTasks(long bootMillis) {
+    recentDepartures
+        .values()
+        .removeIf(departure -> bootMillis - departure.atMillis() > RETURN_WINDOW.toMillis());
     for (GuestView guest : guests.values()) {
-      Departed left = departed.get(guest.id());
-      if (left != null && guest.incarnation() > left.incarnation() + 1) {
-        departed.remove(guest.id());
-        returning.failed(guest.id(), bootMillis);
+      RecentDeparture departure = recentDepartures.get(guest.id());
+      if (departure != null && guest.incarnation() > departure.incarnation() + 1) {
+        recentDepartures.remove(guest.id());
+        returnBackOff.recordFailure(guest.id(), bootMillis);
       }
     }
   }
@@ -262,19 +267,19 @@ final class OutgoingMigrations {
    * Estimates the task's migration to each peer. Returns an empty list if the task is not on this
    * node.
    */
-  List<MoveEstimate> prospects(
-      ProcessId id, ClusterView picture, BalancePolicy policy, SchedulerTime now) {
-    Map<NodeName, NodeState> states = picture.believed(now.boot());
+  List<MoveEstimate> estimateMoves(
+      ProcessId id, ClusterView cluster, BalancePolicy policy, SchedulerTime now) {
+    Map<NodeName, NodeState> states = cluster.migrationStates(now.bootMillis());
     GuestView guest = guests.get(id);
-    NodeState own = states.get(self);
-    return guest == null || own == null || tunes == null
+    NodeState localState = states.get(self);
+    return guest == null || localState == null || tunes == null
         ? List.of()
-        : policy.prospects(
+        : policy.estimateMoves(
             new BalanceInput(
-                own,
-                peers(states, now.boot()),
-                List.of(candidate(guest, picture, now)),
-                price(tunes),
+                localState,
+                peers(states, now.bootMillis()),
+                List.of(candidate(guest, cluster, now)),
+                costModel(tunes),
                 1,
                 false));
   }
@@ -282,29 +287,29 @@ final class OutgoingMigrations {
   /**
    * Counts the memory of departing tasks as free, so that one shortage does not evict extra tasks.
    */
-  private NodeState relieved(NodeState own, long bootMillis) {
-    long bytes = 0;
-    boolean pressureTells = bootMillis - leftForMemoryAtMillis >= PRESSURE_MILLIS;
-    for (Moving move : moving.values()) {
-      GuestView guest = guests.get(move.departure().id());
-      bytes += guest == null ? 0 : guest.rssBytes();
-      pressureTells &= !move.forMemory();
+  private NodeState withDepartingMemoryFreed(NodeState localState, long bootMillis) {
+    long departingBytes = 0;
+    boolean isPressureCurrent = bootMillis - lastMemoryReliefMillis >= PRESSURE_WINDOW_MILLIS;
+    for (ActiveMigration migration : activeMigrations.values()) {
+      GuestView guest = guests.get(migration.departure().id());
+      departingBytes += guest == null ? 0 : guest.rssBytes();
+      isPressureCurrent &= !migration.isMemoryRelief();
     }
-    return own.relieved(bytes >> 20, pressureTells);
+    return localState.withMemoryFreed(departingBytes >> 20, isPressureCurrent);
   }
 
-  private Map<ProcessId, Stay> ownStaying(Switches switches) {
-    Map<ProcessId, Stay> staying = new TreeMap<>();
-    if (switches.ownStay()) {
-      here().stream()
+  private Map<ProcessId, Stay> pinnedLocalTasks(Switches switches) {
+    Map<ProcessId, Stay> newStays = new TreeMap<>();
+    if (switches.localMigrationDisabled()) {
+      localTasks().stream()
           .filter(id -> id.home().equals(self))
-          .forEach(id -> staying.put(id, Stay.because(StayReason.NODE_STAYS)));
+          .forEach(id -> newStays.put(id, Stay.because(StayReason.NODE_STAYS)));
     }
-    return staying;
+    return newStays;
   }
 
-  private MoveCosts price(Tunes inForce) {
-    return MoveCosts.of(inForce, measured, links);
+  private MoveCosts costModel(Tunes effectiveTunes) {
+    return MoveCosts.of(effectiveTunes, setupByTarget, links);
   }
 
   /** Returns the stored migration costs and link measurements. */
@@ -313,10 +318,10 @@ final class OutgoingMigrations {
   }
 
   /** Records a new measurement of the link to a node. */
-  void linked(NodeName target, LinkMeasurement link, SchedulerTime now) {
-    Instant at = Instant.ofEpochMilli(now.wall());
-    costs.linked(target, link, at);
-    links = costs.links(at);
+  void onLinkMeasured(NodeName target, LinkMeasurement link, SchedulerTime now) {
+    Instant measuredAt = Instant.ofEpochMilli(now.wallMillis());
+    costs.recordLink(target, link, measuredAt);
+    links = costs.links(measuredAt);
   }
 
   /**
@@ -324,64 +329,69 @@ final class OutgoingMigrations {
    * may have to fetch and load a program before it reserves capacity, and until then even its
    * newest report omits the task.
    */
-  private void keepUnderWay(ClusterView picture, SchedulerTime now) {
-    for (Moving move : moving.values()) {
-      Departure departure = move.departure();
+  private void renewInFlight(ClusterView cluster, SchedulerTime now) {
+    for (ActiveMigration migration : activeMigrations.values()) {
+      Departure departure = migration.departure();
       GuestView guest = guests.get(departure.id());
-      if (guest != null && NOT_ACCEPTED.contains(guest.phase())) {
-        picture.underway().add(departure.id(), departure.target(), departure.request(), now.boot());
+      if (guest != null && PHASES_BEFORE_ACCEPTANCE.contains(guest.phase())) {
+        cluster
+            .inFlight()
+            .add(departure.id(), departure.target(), departure.request(), now.bootMillis());
       }
     }
   }
 
   /** Selects targets for the tasks regardless of gain, for drain, expel and manual migration. */
-  BalanceDecision evacuate(
+  BalanceDecision planEvacuation(
       List<ProcessId> ids,
-      ClusterView picture,
+      ClusterView cluster,
       BalancePolicy policy,
       Tunes tunes,
       String reason,
       SchedulerTime now) {
     return Evacuation.plan(
         policy,
-        peers(picture.exported(now.boot()), now.boot()),
-        ids.stream().map(id -> candidate(guests.get(id), picture, now)).toList(),
-        price(tunes),
+        peers(cluster.placementStates(now.bootMillis()), now.bootMillis()),
+        ids.stream().map(id -> candidate(guests.get(id), cluster, now)).toList(),
+        costModel(tunes),
         tunes.millis(Tune.REPORT_AGE_MAX),
         reason);
   }
 
   private List<NodeState> peers(Map<NodeName, NodeState> states, long bootMillis) {
     return states.values().stream()
-        .filter(state -> !state.name().equals(self) && !targets.holds(state.name(), bootMillis))
+        .filter(
+            state ->
+                !state.name().equals(self) && !targetBackOff.isBackingOff(state.name(), bootMillis))
         .toList();
   }
 
-  private Candidate candidate(GuestView guest, ClusterView picture, SchedulerTime now) {
-    List<NodeName> not = new ArrayList<>(guest.spec().excludedNodes());
-    not.addAll(picture.forbidden(guest.id().home()));
-    long resident = Math.max(0, now.wall() - guest.arrivedAtMillis());
+  private Candidate candidate(GuestView guest, ClusterView cluster, SchedulerTime now) {
+    List<NodeName> excludedNodes = new ArrayList<>(guest.spec().excludedNodes());
+    excludedNodes.addAll(cluster.forbiddenHosts(guest.id().home()));
+    long residentMillis = Math.max(0, now.wallMillis() - guest.arrivedAtMillis());
     return new Candidate(
         guest.id(),
         guest.spec().resources(),
-        resident,
+        residentMillis,
         guest.incarnation() == 1,
         guest.rssBytes(),
         guest.imageBytes(),
         guest.spec().movesBy(),
         guest.spec().lock(),
-        SETTLED.contains(guest.phase()) && !moving.containsKey(guest.id()),
-        processes.holds(guest.id(), now.boot()) || returning.holds(guest.id(), now.boot()),
+        SETTLED_PHASES.contains(guest.phase()) && !activeMigrations.containsKey(guest.id()),
+        taskBackOff.isBackingOff(guest.id(), now.bootMillis())
+            || returnBackOff.isBackingOff(guest.id(), now.bootMillis()),
         guest.spec().on(),
-        not,
-        busyCores(guest, resident),
+        excludedNodes,
+        busyCores(guest, residentMillis),
         guest.dirtyBytes(),
-        needs(guest, picture));
+        restoreRequirements(guest, cluster));
   }
 
   /** Returns the requirements for a machine to restore the guest, or null if there are none. */
-  private MachineCompatibility needs(GuestView guest, ClusterView picture) {
-    return guest.spec().movesAsItIs() ? picture.needsAt(self) : null;
+  private MachineCompatibility restoreRequirements(GuestView guest, ClusterView cluster) {
+    return guest.spec().movesAsItIs() ? cluster.restoreRequirements(self) : null;
   }
 
   /** A workload that runs inside the daemon reports no memory, and its CPU usage is unknown too. */
@@ -392,11 +402,11 @@ final class OutgoingMigrations {
   }
 
   /** Records the start of a migration. */
-  void begun(
+  void onStarted(
       Departure departure,
       boolean automatic,
-      ActorRef<MoveOutcome> asker,
-      ClusterView picture,
+      ActorRef<MoveOutcome> requester,
+      ClusterView cluster,
       SchedulerTime now) {
     LOG.info(
         "event=move id={} to={} reason={} gain={}s cost={}s",
@@ -405,187 +415,198 @@ final class OutgoingMigrations {
         departure.reason(),
         Math.round(departure.gainSeconds() * 100) / 100.0,
         Math.round(departure.costSeconds() * 100) / 100.0);
-    begun++;
-    List<ActorRef<MoveOutcome>> askers = new ArrayList<>();
-    if (asker != null) {
-      askers.add(asker);
+    startedCount++;
+    List<ActorRef<MoveOutcome>> requesters = new ArrayList<>();
+    if (requester != null) {
+      requesters.add(requester);
     }
-    moving.put(departure.id(), new Moving(departure, now.boot(), automatic, askers));
-    picture.underway().add(departure.id(), departure.target(), departure.request(), now.boot());
+    activeMigrations.put(
+        departure.id(), new ActiveMigration(departure, now.bootMillis(), automatic, requesters));
+    cluster
+        .inFlight()
+        .add(departure.id(), departure.target(), departure.request(), now.bootMillis());
   }
 
   /**
    * Records a migration's outcome in the ledger and notifies the requesters. Ignores unknown
    * migrations.
    */
-  void ended(MoveOutcome outcome, ClusterView picture, Tunes tunes, SchedulerTime now) {
-    Moving ended = moving.remove(outcome.id());
-    if (ended == null) {
+  void onFinished(MoveOutcome outcome, ClusterView cluster, Tunes tunes, SchedulerTime now) {
+    ActiveMigration migration = activeMigrations.remove(outcome.id());
+    if (migration == null) {
       return;
     }
     LOG.info(
         "event=move-ended id={} to={} failed={} pause={}ms",
         outcome.id(),
         outcome.target(),
-        outcome.failed(),
+        outcome.failure(),
         outcome.pauseMillis());
-    Departure departure = ended.departure();
-    if (outcome.failed() == null) {
-      done++;
-      leftForMemoryAtMillis = ended.forMemory() ? now.boot() : leftForMemoryAtMillis;
-      pauseSeconds += outcome.pauseMillis() / 1_000;
+    Departure departure = migration.departure();
+    if (outcome.failure() == null) {
+      completedCount++;
+      lastMemoryReliefMillis =
+          migration.isMemoryRelief() ? now.bootMillis() : lastMemoryReliefMillis;
+      totalDowntimeSeconds += outcome.pauseMillis() / 1_000;
       downtime.observe(outcome.pauseMillis() / 1_000);
-      processes.succeeded(outcome.id());
-      targets.succeeded(departure.target());
-      declining.succeeded(departure.target());
-      measured =
-          price(tunes)
-              .measuredTo(
+      taskBackOff.recordSuccess(outcome.id());
+      targetBackOff.recordSuccess(departure.target());
+      declineBackOff.recordSuccess(departure.target());
+      setupByTarget =
+          costModel(tunes)
+              .withMeasurement(
                   departure.target(),
                   outcome.imageBytes(),
                   dirtyBytes(outcome),
                   outcome.pauseMillis() / 1_000)
-              .measured();
-      Double setup = measured.get(departure.target());
-      if (setup != null) {
-        costs.measured(departure.target(), setup, Instant.ofEpochMilli(now.wall()));
+              .setupByTarget();
+      Double setupSeconds = setupByTarget.get(departure.target());
+      if (setupSeconds != null) {
+        costs.recordMigration(
+            departure.target(), setupSeconds, Instant.ofEpochMilli(now.wallMillis()));
       }
-      GuestView left = guests.get(outcome.id());
-      if (left != null && ended.automatic()) {
-        departed.put(outcome.id(), new Departed(left.incarnation(), now.boot()));
+      GuestView guest = guests.get(outcome.id());
+      if (guest != null && migration.automatic()) {
+        recentDepartures.put(
+            outcome.id(), new RecentDeparture(guest.incarnation(), now.bootMillis()));
       }
-      Map<ProcessId, GuestView> rest = new TreeMap<>(guests);
-      rest.remove(outcome.id());
-      guests = rest;
+      Map<ProcessId, GuestView> remainingGuests = new TreeMap<>(guests);
+      remainingGuests.remove(outcome.id());
+      guests = remainingGuests;
     } else {
-      failed++;
-      processes.failed(outcome.id(), now.boot());
-      boolean declined = outcome.target() != null && outcome.pauseMillis() == 0;
-      if (outcome.stays() != StayReason.CANNOT_MOVE) {
-        (ended.automatic() && declined ? declining : targets)
-            .failed(departure.target(), now.boot());
+      failedCount++;
+      taskBackOff.recordFailure(outcome.id(), now.bootMillis());
+      boolean wasDeclined = outcome.target() != null && outcome.pauseMillis() == 0;
+      if (outcome.stayReason() != StayReason.CANNOT_MOVE) {
+        (migration.automatic() && wasDeclined ? declineBackOff : targetBackOff)
+            .recordFailure(departure.target(), now.bootMillis());
       }
-      picture.underway().remove(outcome.id());
+      cluster.inFlight().remove(outcome.id());
     }
-    MoveView line = line(outcome, departure, now);
-    ledger.append(line);
-    if (outcome.failed() == null) {
-      audit.moved(departure, line, outcome.pauseMillis() / 1_000, now.boot());
+    MoveView entry = ledgerEntry(outcome, departure, now);
+    ledger.append(entry);
+    if (outcome.failure() == null) {
+      auditor.track(departure, entry, outcome.pauseMillis() / 1_000, now.bootMillis());
     }
-    ended.askers().forEach(asker -> asker.tell(outcome));
+    migration.requesters().forEach(requester -> requester.tell(outcome));
   }
 
   /** Returns the changed bytes of the transferred image, or its full size if they are unknown. */
   private long dirtyBytes(MoveOutcome outcome) {
     GuestView guest = guests.get(outcome.id());
-    boolean known = guest != null && guest.dirtyBytes() < guest.imageBytes();
-    return known ? Math.min(guest.dirtyBytes(), outcome.imageBytes()) : outcome.imageBytes();
+    boolean isKnown = guest != null && guest.dirtyBytes() < guest.imageBytes();
+    return isKnown ? Math.min(guest.dirtyBytes(), outcome.imageBytes()) : outcome.imageBytes();
   }
 
-  private MoveView line(MoveOutcome outcome, Departure departure, SchedulerTime now) {
-    Map<String, Double> figures = new HashMap<>(departure.figures());
-    figures.put("cost_seconds", departure.costSeconds());
+  private MoveView ledgerEntry(MoveOutcome outcome, Departure departure, SchedulerTime now) {
+    Map<String, Double> factors = new HashMap<>(departure.factors());
+    factors.put("cost_seconds", departure.costSeconds());
     return new MoveView(
         outcome.id().toString(),
         self.value(),
         departure.target().value(),
-        Instant.ofEpochMilli(now.wall()),
-        outcome.failed() == null ? outcome.pauseMillis() / 1_000 : null,
+        Instant.ofEpochMilli(now.wallMillis()),
+        outcome.failure() == null ? outcome.pauseMillis() / 1_000 : null,
         departure.reason(),
         departure.gainSeconds(),
         null,
-        outcome.failed() == null ? "moved" : outcome.failed(),
-        new TreeMap<>(figures));
+        outcome.failure() == null ? "moved" : outcome.failure(),
+        new TreeMap<>(factors));
   }
 
   /**
    * Applies new tunes. A change made on this node is recorded in the ledger, so that the gains
    * before and after it can be compared. The initial tunes predate this run and are not recorded.
    */
-  void tuned(Tunes newer, SchedulerTime now) {
-    String changes = tunes == null ? "" : newer.changesSince(tunes);
-    boolean here = self.equals(newer.set().by());
-    if (!changes.isEmpty() && here && newer.set().beats(tunes.set())) {
+  void onTunesChanged(Tunes newTunes, SchedulerTime now) {
+    String changes = tunes == null ? "" : newTunes.changesSince(tunes);
+    boolean isLocalChange = self.equals(newTunes.tuneSet().by());
+    if (!changes.isEmpty() && isLocalChange && newTunes.tuneSet().beats(tunes.tuneSet())) {
       ledger.append(
           MoveView.tuned(
               self.value(),
-              Instant.ofEpochMilli(now.wall()),
-              changes + (newer.set().user() == null ? "" : ", by " + newer.set().user()),
-              newer.set().version()));
+              Instant.ofEpochMilli(now.wallMillis()),
+              changes
+                  + (newTunes.tuneSet().user() == null ? "" : ", by " + newTunes.tuneSet().user()),
+              newTunes.tuneSet().version()));
     }
-    tunes = newer;
+    tunes = newTunes;
   }
 
   /** Returns a failure outcome for each migration that has timed out. */
-  List<MoveOutcome> silent(long bootMillis) {
-    return moving.values().stream()
-        .filter(move -> bootMillis - move.sinceMillis() > settings.movePatience().toMillis())
+  List<MoveOutcome> findTimedOut(long bootMillis) {
+    return activeMigrations.values().stream()
+        .filter(
+            migration ->
+                bootMillis - migration.startedAtMillis() > settings.migrationTimeout().toMillis())
         .map(
-            move ->
+            migration ->
                 MoveOutcome.refused(
-                    move.departure().id(), "timed out waiting for the result of the migration"))
+                    migration.departure().id(),
+                    "timed out waiting for the result of the migration"))
         .toList();
   }
 
-  MigrationAuditor audit() {
-    return audit;
+  MigrationAuditor auditor() {
+    return auditor;
   }
 
   /**
    * Validates a manual migration request. Returns the refusal, or null if the request may proceed.
    */
-  MoveOutcome refusal(Scheduler.Move wish, ClusterView picture) {
-    GuestView guest = guests.get(wish.id());
+  MoveOutcome validateRequest(Scheduler.Move request, ClusterView cluster) {
+    GuestView guest = guests.get(request.id());
     if (guest == null || guest.phase() == Phase.LEFT) {
       // The home lists the task on this node, so it is about to arrive or has just left.
-      return MoveOutcome.refused(wish.id(), Stay.because(StayReason.NOT_SETTLED));
+      return MoveOutcome.refused(request.id(), Stay.because(StayReason.NOT_SETTLED));
     }
     if (!guest.spec().movesBy().moves()) {
-      return MoveOutcome.refused(wish.id(), Stay.because(StayReason.CANNOT_MOVE));
+      return MoveOutcome.refused(request.id(), Stay.because(StayReason.CANNOT_MOVE));
     }
-    if (isMoving(wish.id()) || !SETTLED.contains(guest.phase())) {
-      return MoveOutcome.refused(wish.id(), Stay.because(StayReason.NOT_SETTLED));
+    if (isMigrating(request.id()) || !SETTLED_PHASES.contains(guest.phase())) {
+      return MoveOutcome.refused(request.id(), Stay.because(StayReason.NOT_SETTLED));
     }
-    if (self.equals(wish.target())) {
-      return MoveOutcome.refused(wish.id(), "the task is already running on " + self);
+    if (self.equals(request.target())) {
+      return MoveOutcome.refused(request.id(), "the task is already running on " + self);
     }
-    if (wish.target() != null && !picture.answers(wish.target())) {
+    if (request.target() != null && !cluster.isReachable(request.target())) {
       return MoveOutcome.refused(
-          wish.id(), wish.target() + " is unreachable or not a cluster member");
+          request.id(), request.target() + " is unreachable or not a cluster member");
     }
-    if (wish.target() == null) {
+    if (request.target() == null) {
       boolean isAtOrigin =
           guest.spec().origin() != null && guest.spec().origin().node().equals(self);
-      return DirectoryRules.confinement(guest.spec())
+      return DirectoryRules.singleNodeNotice(guest.spec())
           .filter(
-              line ->
+              reason ->
                   isAtOrigin
-                      && picture.hosts().stream()
+                      && cluster.hosts().stream()
                           .noneMatch(host -> !host.equals(self) && guest.spec().mayRunOn(host)))
-          .map(line -> MoveOutcome.refused(wish.id(), line))
+          .map(reason -> MoveOutcome.refused(request.id(), reason))
           .orElse(null);
     }
-    String excluded = DirectoryRules.exclusion(guest.spec().origin(), wish.target());
-    if (excluded != null) {
-      return MoveOutcome.refused(wish.id(), wish.target() + ": " + excluded);
+    String exclusion = DirectoryRules.exclusion(guest.spec().origin(), request.target());
+    if (exclusion != null) {
+      return MoveOutcome.refused(request.id(), request.target() + ": " + exclusion);
     }
-    MachineCompatibility needs = needs(guest, picture);
-    MachineCompatibility there = MachineCompatibility.in(picture.has(wish.target()));
-    String refusal = picture.refusal(wish.id().home(), wish.target());
-    if (refusal == null && needs != null && there != null) {
-      refusal = needs.obstacle(wish.target().value(), there);
+    MachineCompatibility requirements = restoreRequirements(guest, cluster);
+    MachineCompatibility targetMachine =
+        MachineCompatibility.fromResources(cluster.resourcesOf(request.target()));
+    String refusal = cluster.denialReason(request.id().home(), request.target());
+    if (refusal == null && requirements != null && targetMachine != null) {
+      refusal = requirements.findIncompatibility(request.target().value(), targetMachine);
     }
-    return refusal == null ? null : MoveOutcome.refused(wish.id(), refusal);
+    return refusal == null ? null : MoveOutcome.refused(request.id(), refusal);
   }
 
   Map<String, Double> metrics() {
-    Map<String, Double> metrics = new TreeMap<>(audit.metrics());
-    metrics.put("mosey_balance_rounds_total", (double) rounds);
-    metrics.put("mosey_moves_begun_total", (double) begun);
-    metrics.put("mosey_moves_done_total", (double) done);
-    metrics.put("mosey_moves_failed_total", (double) failed);
-    metrics.put("mosey_moves_under_way", (double) moving.size());
-    metrics.put("mosey_move_pause_seconds_total", pauseSeconds);
+    Map<String, Double> metrics = new TreeMap<>(auditor.metrics());
+    metrics.put("mosey_balance_rounds_total", (double) roundCount);
+    metrics.put("mosey_moves_begun_total", (double) startedCount);
+    metrics.put("mosey_moves_done_total", (double) completedCount);
+    metrics.put("mosey_moves_failed_total", (double) failedCount);
+    metrics.put("mosey_moves_under_way", (double) activeMigrations.size());
+    metrics.put("mosey_move_pause_seconds_total", totalDowntimeSeconds);
     metrics.putAll(downtime.samples());
     links.forEach(
         (node, link) -> {

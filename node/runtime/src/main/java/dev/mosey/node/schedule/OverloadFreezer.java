@@ -21,8 +21,8 @@ final class OverloadFreezer {
 
   private final NodeName self;
   private final FreezeRules rules;
-  private FreezePolicy freezer = FreezePolicy.CALM;
-  private int room = Integer.MAX_VALUE;
+  private FreezePolicy policy = FreezePolicy.INITIAL;
+  private int admissionLimit = Integer.MAX_VALUE;
 
   OverloadFreezer(NodeName self, FreezeRules rules) {
     this.self = self;
@@ -30,57 +30,57 @@ final class OverloadFreezer {
   }
 
   /** Returns how many more tasks the node may accept, or {@link Integer#MAX_VALUE} for no limit. */
-  int room() {
-    return room;
+  int admissionLimit() {
+    return admissionLimit;
   }
 
   /**
    * Runs one round and returns true if the admission limit has changed. Called after the balancer,
    * so that migration is tried before freezing.
    */
-  boolean round(
-      ClusterView picture,
+  boolean runRound(
+      ClusterView cluster,
       List<GuestView> guests,
       Tunes tunes,
       long nowMillis,
       Consumer<ProcessHost.Command> host) {
-    if (!rules.byLoad() && !rules.byMemory()) {
+    if (!rules.freezesOnLoad() && !rules.freezesOnMemory()) {
       return false;
     }
-    NodeState own = picture.believed(nowMillis).get(self);
-    if (own == null) {
+    NodeState localState = cluster.migrationStates(nowMillis).get(self);
+    if (localState == null) {
       return false;
     }
-    MemoryThresholds memory = MemoryThresholds.of(tunes);
+    MemoryThresholds thresholds = MemoryThresholds.of(tunes);
     FreezePolicy.State state =
         new FreezePolicy.State(
-            own.load(),
-            Loads.load(1, own.cores(), own.speed()),
-            memory.isShort(own),
-            memory.isPlenty(own));
-    FreezePolicy.Step step = freezer.round(rules, state, running(guests), nowMillis);
-    freezer = step.next();
-    if (step.freeze() != null) {
+            localState.load(),
+            Loads.load(1, localState.cores(), localState.speed()),
+            thresholds.isShort(localState),
+            thresholds.hasRecovered(localState));
+    FreezePolicy.Step step = policy.decide(rules, state, runningGuests(guests), nowMillis);
+    policy = step.next();
+    if (step.victim() != null) {
       LOG.info(
           "event=freezing id={} by={} load={} memory_free_mb={} memory_pressure={}",
-          step.freeze(),
-          step.by().word(),
-          own.load(),
-          own.memoryFreeMb(),
-          own.memoryPressure());
-      host.accept(new ProcessHost.Freeze(step.freeze(), step.by()));
+          step.victim(),
+          step.cause().word(),
+          localState.load(),
+          localState.memoryFreeMb(),
+          localState.memoryPressure());
+      host.accept(new ProcessHost.Freeze(step.victim(), step.cause()));
     }
-    int before = room;
-    room = freezer.room(rules, state);
-    return room != before;
+    int previousLimit = admissionLimit;
+    admissionLimit = policy.admissionLimit(rules, state);
+    return admissionLimit != previousLimit;
   }
 
-  private static List<FreezePolicy.Running> running(List<GuestView> guests) {
+  private static List<FreezePolicy.RunningGuest> runningGuests(List<GuestView> guests) {
     return guests.stream()
         .filter(guest -> guest.phase() == Phase.RUNNING)
         .map(
             guest ->
-                new FreezePolicy.Running(
+                new FreezePolicy.RunningGuest(
                     guest.id(),
                     guest.spec().priority(),
                     guest.spec().move().saves() && !guest.spec().lock(),

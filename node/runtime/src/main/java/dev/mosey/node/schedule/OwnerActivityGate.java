@@ -24,47 +24,47 @@ final class OwnerActivityGate {
   private static final Logger LOG = LoggerFactory.getLogger(OwnerActivityGate.class);
 
   /** The delay before a guest's migration is retried. */
-  private static final long AGAIN_MILLIS = 15_000;
+  private static final long RETRY_MILLIS = 15_000;
 
   private final NodeName self;
   private final GuestAdmission.Rules rules;
-  private final Map<ProcessId, Long> sent = new HashMap<>();
-  private GuestAdmission door;
+  private final Map<ProcessId, Long> lastAttemptMillis = new HashMap<>();
+  private GuestAdmission admission;
 
   OwnerActivityGate(NodeName self, GuestAdmission.Rules rules) {
     this.self = self;
     this.rules = rules;
-    this.door = rules.none() ? GuestAdmission.OPEN : GuestAdmission.UNKNOWN;
+    this.admission = rules.isAlwaysOpen() ? GuestAdmission.OPEN : GuestAdmission.UNKNOWN;
   }
 
   boolean isOpen() {
-    return door.isOpen();
+    return admission.isOpen();
   }
 
   boolean admits(NodeName home) {
-    return door.isOpen() || home.equals(self);
+    return admission.isOpen() || home.equals(self);
   }
 
   /** Returns the node's effective mode, given the mode that the operator has set. */
-  Mode mode(Mode switched) {
-    return switched == Mode.OPEN ? door.mode() : switched;
+  Mode effectiveMode(Mode configuredMode) {
+    return configuredMode == Mode.OPEN ? admission.mode() : configuredMode;
   }
 
   /**
    * Updates the gate from an observation of the machine. Returns true if the gate's mode has
    * changed.
    */
-  boolean look(GuestAdmission.Seen seen, long nowMillis) {
-    Mode before = door.mode();
-    door = door.look(rules, seen, nowMillis);
-    if (door.mode() == before) {
+  boolean update(GuestAdmission.Sample observation, long nowMillis) {
+    Mode previousMode = admission.mode();
+    admission = admission.update(rules, observation, nowMillis);
+    if (admission.mode() == previousMode) {
       return false;
     }
     LOG.info(
         "event=door mode={} idle={}s own_load={}",
-        door.mode().word(),
-        seen.idleMillis() / 1_000,
-        seen.ownLoad());
+        admission.mode().externalName(),
+        observation.idleMillis() / 1_000,
+        observation.ownerLoad());
     return true;
   }
 
@@ -72,31 +72,35 @@ final class OwnerActivityGate {
    * Migrates guests that have been suspended for long enough.
    *
    * @param planner selects targets for the given tasks and reason
-   * @param most the maximum number of migrations to start
-   * @param begin starts a migration
+   * @param limit the maximum number of migrations to start
+   * @param startMigration starts a migration
    */
-  void round(
-      OutgoingMigrations moves,
+  void evictSuspendedGuests(
+      OutgoingMigrations migrations,
       BiFunction<List<ProcessId>, String, BalanceDecision> planner,
-      int most,
-      Consumer<Departure> begin,
+      int limit,
+      Consumer<Departure> startMigration,
       long nowMillis) {
-    sent.values().removeIf(at -> nowMillis - at > AGAIN_MILLIS);
-    if (!door.sendsAway(rules, nowMillis)) {
+    lastAttemptMillis.values().removeIf(attemptMillis -> nowMillis - attemptMillis > RETRY_MILLIS);
+    if (!admission.shouldEvict(rules, nowMillis)) {
       return;
     }
-    List<ProcessId> wait =
-        moves.here().stream()
-            .filter(id -> !id.home().equals(self) && !moves.isMoving(id) && !sent.containsKey(id))
-            .filter(id -> moves.guest(id).spec().move().saves())
+    List<ProcessId> candidates =
+        migrations.localTasks().stream()
+            .filter(
+                id ->
+                    !id.home().equals(self)
+                        && !migrations.isMigrating(id)
+                        && !lastAttemptMillis.containsKey(id))
+            .filter(id -> migrations.guest(id).spec().move().saves())
             .toList();
-    if (wait.isEmpty() || most <= 0) {
+    if (candidates.isEmpty() || limit <= 0) {
       return;
     }
-    List<Departure> departures = planner.apply(wait, FrozenBy.OWNER.word()).departures();
-    for (Departure departure : departures.subList(0, Math.min(most, departures.size()))) {
-      sent.put(departure.id(), nowMillis);
-      begin.accept(departure);
+    List<Departure> departures = planner.apply(candidates, FrozenBy.OWNER.word()).departures();
+    for (Departure departure : departures.subList(0, Math.min(limit, departures.size()))) {
+      lastAttemptMillis.put(departure.id(), nowMillis);
+      startMigration.accept(departure);
     }
   }
 }

@@ -9,7 +9,7 @@ import dev.mosey.policy.balance.BalanceDecision.Departure;
 import dev.mosey.policy.partner.Partners;
 import dev.mosey.policy.partner.PreemptionPolicy;
 import dev.mosey.policy.partner.PreemptionPolicy.Claim;
-import dev.mosey.policy.partner.PreemptionPolicy.Running;
+import dev.mosey.policy.partner.PreemptionPolicy.RunningGuest;
 import dev.mosey.policy.partner.PreemptionPolicy.Step;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
@@ -37,28 +37,29 @@ final class Preemptor {
    * A preempted guest that is still here after this time failed to leave and may be preempted
    * again.
    */
-  private static final long TOLD_MILLIS = 15_000;
+  private static final long RETRY_MILLIS = 15_000;
 
   private final NodeName self;
   private final PreemptionPolicy.Rules rules;
-  private final Map<ProcessId, Long> told = new HashMap<>();
+  private final Map<ProcessId, Long> preemptedAtMillis = new HashMap<>();
   private Guests guests;
-  private PreemptionPolicy state = PreemptionPolicy.CALM;
-  private int invited = Integer.MAX_VALUE;
+  private PreemptionPolicy state = PreemptionPolicy.INITIAL;
+  private int precedenceMax = Integer.MAX_VALUE;
 
   Preemptor(NodeName self, PreemptionPolicy.Rules rules) {
     this.self = self;
     this.rules = rules;
   }
 
-  void guests(Guests changed) {
-    guests = changed;
+  void setGuests(Guests newGuests) {
+    guests = newGuests;
   }
 
   /** True if the home may use this node and no home with better precedence is waiting. */
-  boolean admits(ClusterView picture, NodeName home) {
-    return picture.allows(home, self)
-        && (picture.partners().none() || picture.partners().precedence(home, self) <= invited);
+  boolean admits(ClusterView cluster, NodeName home) {
+    return cluster.isAllowed(home, self)
+        && (cluster.partners().isEmpty()
+            || cluster.partners().precedence(home, self) <= precedenceMax);
   }
 
   /**
@@ -66,70 +67,73 @@ final class Preemptor {
    * its home. Returns true if the precedence required for capacity offers has changed.
    *
    * @param planner selects targets for the given tasks and reason
-   * @param begin starts a migration
+   * @param startMigration starts a migration
    * @param host receives the freeze commands for victims without a target
    */
-  boolean round(
-      ClusterView picture,
-      OutgoingMigrations moves,
+  boolean runRound(
+      ClusterView cluster,
+      OutgoingMigrations migrations,
       BiFunction<List<ProcessId>, String, BalanceDecision> planner,
-      Consumer<Departure> begin,
+      Consumer<Departure> startMigration,
       Consumer<ProcessHost.Command> host,
       long nowMillis) {
-    int before = invited;
-    if (guests == null || picture.partners().none()) {
-      state = PreemptionPolicy.CALM;
-      invited = Integer.MAX_VALUE;
-      return before != invited;
+    int previousMax = precedenceMax;
+    if (guests == null || cluster.partners().isEmpty()) {
+      state = PreemptionPolicy.INITIAL;
+      precedenceMax = Integer.MAX_VALUE;
+      return previousMax != precedenceMax;
     }
-    told.keySet().retainAll(moves.here());
-    told.values().removeIf(at -> nowMillis - at > TOLD_MILLIS);
-    List<Running> running = new ArrayList<>();
-    for (ProcessId id : moves.here()) {
-      running.add(running(moves.guest(id), picture.partners(), moves.isMoving(id)));
+    preemptedAtMillis.keySet().retainAll(migrations.localTasks());
+    preemptedAtMillis.values().removeIf(timeMillis -> nowMillis - timeMillis > RETRY_MILLIS);
+    List<RunningGuest> runningGuests = new ArrayList<>();
+    for (ProcessId id : migrations.localTasks()) {
+      runningGuests.add(
+          toRunningGuest(migrations.guest(id), cluster.partners(), migrations.isMigrating(id)));
     }
     Step step =
-        state.round(rules, guests.freeSlots(), claims(picture, nowMillis), running, nowMillis);
+        state.decide(
+            rules, guests.freeSlots(), claims(cluster, nowMillis), runningGuests, nowMillis);
     state = step.next();
-    invited = step.invited();
-    Set<ProcessId> stay = new TreeSet<>(step.leave());
-    for (ProcessId id : step.leave()) {
-      told.put(id, nowMillis);
-      LOG.info("event=leaves id={} for=owners precedence={}", id, invited);
+    precedenceMax = step.precedenceMax();
+    Set<ProcessId> tasksToFreeze = new TreeSet<>(step.victims());
+    for (ProcessId id : step.victims()) {
+      preemptedAtMillis.put(id, nowMillis);
+      LOG.info("event=leaves id={} for=owners precedence={}", id, precedenceMax);
     }
-    if (!stay.isEmpty()) {
-      for (Departure departure : planner.apply(step.leave(), FrozenBy.OWNER.word()).departures()) {
-        stay.remove(departure.id());
-        begin.accept(departure);
+    if (!tasksToFreeze.isEmpty()) {
+      for (Departure departure :
+          planner.apply(step.victims(), FrozenBy.OWNER.word()).departures()) {
+        tasksToFreeze.remove(departure.id());
+        startMigration.accept(departure);
       }
     }
-    stay.forEach(id -> host.accept(new ProcessHost.Freeze(id, FrozenBy.OWNER)));
-    return before != invited;
+    tasksToFreeze.forEach(id -> host.accept(new ProcessHost.Freeze(id, FrozenBy.OWNER)));
+    return previousMax != precedenceMax;
   }
 
-  private Running running(GuestView guest, Partners partners, boolean moves) {
-    return new Running(
+  private RunningGuest toRunningGuest(GuestView guest, Partners partners, boolean isMigrating) {
+    return new RunningGuest(
         guest.id(),
         partners.precedence(guest.id().home(), self),
         guest.phase() == Phase.RUNNING && guest.spec().move().saves(),
-        moves || told.containsKey(guest.id()),
+        isMigrating || preemptedAtMillis.containsKey(guest.id()),
         guest.imageBytes());
   }
 
-  private List<Claim> claims(ClusterView picture, long nowMillis) {
-    List<LoadReport> homes = new ArrayList<>(picture.others());
-    LoadReport own = picture.own(nowMillis);
-    if (own != null) {
-      homes.add(own);
+  private List<Claim> claims(ClusterView cluster, long nowMillis) {
+    List<LoadReport> reports = new ArrayList<>(cluster.peerReports());
+    LoadReport localReport = cluster.localReport(nowMillis);
+    if (localReport != null) {
+      reports.add(localReport);
     }
     List<Claim> claims = new ArrayList<>();
-    for (LoadReport report : homes) {
+    for (LoadReport report : reports) {
       NodeName home = report.host().node();
-      if (report.waiting() > 0 && picture.allows(home, self)) {
+      if (report.waiting() > 0 && cluster.isAllowed(home, self)) {
         claims.add(
             new Claim(
                 home,
-                picture.partners().precedence(home, self),
+                cluster.partners().precedence(home, self),
                 report.waiting(),
                 report.headAgeMillis(),
                 guests.placedByHome().getOrDefault(home, 0L)));

@@ -9,8 +9,8 @@ import dev.mosey.policy.gossip.ClusterUsage;
 import dev.mosey.policy.place.BackfillReservation;
 import dev.mosey.policy.place.FreeCapacity;
 import dev.mosey.policy.place.HomeFairShare;
+import dev.mosey.policy.place.HomeFairShare.Allocation;
 import dev.mosey.policy.place.HomeFairShare.Claim;
-import dev.mosey.policy.place.HomeFairShare.Division;
 import dev.mosey.policy.place.HomeFairShare.Share;
 import dev.mosey.policy.place.OfferRecipients;
 import dev.mosey.protocol.id.HostId;
@@ -35,190 +35,210 @@ import java.util.random.RandomGenerator;
 final class ResourceOffers {
   private final HostId self;
   private final ScheduleSettings settings;
-  private final BackfillReservation keeping;
-  private final HomeFairShare turns;
+  private final BackfillReservation backfill;
+  private final HomeFairShare fairShare;
   private Guests guests;
-  private NextJob nextHere;
-  private long waitingHere;
-  private boolean held;
-  private RoomWish kept;
-  private boolean repeat;
-  private final Map<NodeName, Invitation> told = new HashMap<>();
-  private Set<NodeName> invited = Set.of();
+  private NextJob localNextJob;
+  private long localPendingTasks;
+  private boolean holdsCapacity;
+  private RoomWish publishedReservation;
+  private boolean resendAll;
+  private final Map<NodeName, Invitation> lastOffers = new HashMap<>();
+  private Set<NodeName> recipients = Set.of();
   private long seq;
-  private long sent;
+  private long sentCount;
 
   ResourceOffers(HostId self, ScheduleSettings settings) {
     this.self = self;
     this.settings = settings;
-    this.keeping = new BackfillReservation(settings.invitationAgeMax().toMillis());
-    this.turns = new HomeFairShare(self.node(), keeping);
+    this.backfill = new BackfillReservation(settings.invitationAgeMax().toMillis());
+    this.fairShare = new HomeFairShare(self.node(), backfill);
   }
 
-  void guests(Guests changed) {
-    guests = changed;
+  void setGuests(Guests newGuests) {
+    guests = newGuests;
   }
 
   /**
    * Sets a home's reservation request, or withdraws it if null. Returns true if the reserved job
    * changed.
    */
-  boolean wish(NodeName home, RoomWish wish, SchedulerTime now) {
-    return keeping.wish(home, wish, now.boot());
+  boolean setReservationRequest(NodeName home, RoomWish request, SchedulerTime now) {
+    return backfill.setRequest(home, request, now.bootMillis());
   }
 
   /** Sets the local home's next job (null if none) and its number of pending tasks. */
-  void queue(NextJob next, long waiting) {
-    nextHere = next;
-    waitingHere = waiting;
+  void setLocalQueue(NextJob nextJob, long pendingTasks) {
+    localNextJob = nextJob;
+    localPendingTasks = pendingTasks;
   }
 
   /** True if capacity is held for the home that is next in fair-share order. */
-  boolean isHeld() {
-    return held;
+  boolean isHoldingCapacity() {
+    return holdsCapacity;
   }
 
-  private Division divide(List<LoadReport> others, ClusterUsage use, int room, SchedulerTime now) {
+  private Allocation allocate(
+      List<LoadReport> peerReports, ClusterUsage usage, int admissionLimit, SchedulerTime now) {
     List<Claim> claims = new ArrayList<>();
-    if (nextHere != null) {
-      claims.add(new Claim(self.node(), nextHere, waitingHere, placed(self.node())));
+    if (localNextJob != null) {
+      claims.add(
+          new Claim(self.node(), localNextJob, localPendingTasks, acceptedCount(self.node())));
     }
-    for (LoadReport report : others) {
+    for (LoadReport report : peerReports) {
       NodeName home = report.host().node();
-      NextJob next = use.next(report);
-      if (next != null) {
-        claims.add(new Claim(home, next, report.waiting(), placed(home)));
+      NextJob nextJob = usage.nextJob(report);
+      if (nextJob != null) {
+        claims.add(new Claim(home, nextJob, report.waiting(), acceptedCount(home)));
       }
     }
-    FreeCapacity free = new FreeCapacity(slots(room), guests.free(), ahead(room));
-    Division division =
-        room > 0
-            ? turns.divide(free, () -> running(now), claims, use, now.boot())
-            : Division.CLOSED;
-    held = division.held();
-    return division;
+    FreeCapacity capacity =
+        new FreeCapacity(
+            offeredSlots(admissionLimit), guests.free(), prefetchSlots(admissionLimit));
+    Allocation allocation =
+        admissionLimit > 0
+            ? fairShare.allocate(capacity, () -> runningTasks(now), claims, usage, now.bootMillis())
+            : Allocation.CLOSED;
+    holdsCapacity = allocation.holdsCapacity();
+    return allocation;
   }
 
-  private static List<LoadReport> admitted(ClusterView picture, Predicate<NodeName> admits) {
-    return picture.others().stream().filter(report -> admits.test(report.host().node())).toList();
-  }
-
-  private long placed(NodeName home) {
-    return guests.placedByHome().getOrDefault(home, 0L);
-  }
-
-  private List<BackfillReservation.Running> running(SchedulerTime now) {
-    return guests.guests().stream()
-        .filter(guest -> guest.phase() != Phase.LEFT)
-        .map(guest -> BackfillReservation.Running.of(guest.spec(), cameAt(guest, now), now.wall()))
+  private static List<LoadReport> admittedPeers(
+      ClusterView cluster, Predicate<NodeName> isAdmitted) {
+    return cluster.peerReports().stream()
+        .filter(report -> isAdmitted.test(report.host().node()))
         .toList();
   }
 
-  private static long cameAt(GuestView guest, SchedulerTime now) {
-    return guest.phase() == Phase.ARRIVING ? now.wall() : guest.arrivedAtMillis();
+  private long acceptedCount(NodeName home) {
+    return guests.placedByHome().getOrDefault(home, 0L);
+  }
+
+  private List<BackfillReservation.RunningTask> runningTasks(SchedulerTime now) {
+    return guests.guests().stream()
+        .filter(guest -> guest.phase() != Phase.LEFT)
+        .map(
+            guest ->
+                BackfillReservation.RunningTask.of(
+                    guest.spec(), arrivalMillis(guest, now), now.wallMillis()))
+        .toList();
+  }
+
+  private static long arrivalMillis(GuestView guest, SchedulerTime now) {
+    return guest.phase() == Phase.ARRIVING ? now.wallMillis() : guest.arrivedAtMillis();
   }
 
   /** Sends the active reservation to the host if it has changed. */
-  void tell(Consumer<ProcessHost.Command> host, SchedulerTime now) {
-    RoomWish first =
-        keeping
-            .first(now.boot())
-            .map(wish -> new RoomWish(wish.job(), wish.request(), wish.priority(), 0))
+  void publishReservation(Consumer<ProcessHost.Command> host, SchedulerTime now) {
+    RoomWish reservation =
+        backfill
+            .activeRequest(now.bootMillis())
+            .map(request -> new RoomWish(request.job(), request.request(), request.priority(), 0))
             .orElse(null);
-    if (!Objects.equals(first, kept)) {
-      kept = first;
-      host.accept(new ProcessHost.KeepRoom(first));
+    if (!Objects.equals(reservation, publishedReservation)) {
+      publishedReservation = reservation;
+      host.accept(new ProcessHost.ReserveCapacity(reservation));
     }
   }
 
   /** Makes the next round resend all offers, even unchanged ones. */
-  void repeat() {
-    repeat = true;
+  void requestResend() {
+    resendAll = true;
   }
 
-  long sent() {
-    return sent;
+  long sentCount() {
+    return sentCount;
   }
 
   /**
    * Responds to a home's probe. Does nothing until this node's guests and load are known.
    *
-   * @param room as for {@link #round}
+   * @param admissionLimit as for {@link #nextOffers}
    */
-  void answer(
+  void respondToProbe(
       NodeName home,
-      ClusterView picture,
-      int room,
-      Predicate<NodeName> admits,
+      ClusterView cluster,
+      int admissionLimit,
+      Predicate<NodeName> isAdmitted,
       SchedulerTime now,
-      Transport post) {
-    LoadReport own = picture.own(now.boot());
-    if (guests == null || own == null) {
+      Transport transport) {
+    LoadReport localReport = cluster.localReport(now.bootMillis());
+    if (guests == null || localReport == null) {
       return;
     }
-    Division division =
-        admits.test(home)
-            ? divide(admitted(picture, admits), picture.use(), room, now)
-            : Division.CLOSED;
-    Invitation answer = invitation(home, division.of(home), own);
-    told.computeIfPresent(home, (name, last) -> answer);
-    post.send(home, answer);
+    Allocation allocation =
+        isAdmitted.test(home)
+            ? allocate(admittedPeers(cluster, isAdmitted), cluster.usage(), admissionLimit, now)
+            : Allocation.CLOSED;
+    Invitation response = createInvitation(home, allocation.shareOf(home), localReport);
+    lastOffers.computeIfPresent(home, (name, lastOffer) -> response);
+    transport.send(home, response);
   }
 
-  private Invitation invitation(NodeName home, Share share, LoadReport load) {
-    sent++;
+  private Invitation createInvitation(NodeName home, Share share, LoadReport load) {
+    sentCount++;
     return new Invitation(
-        self, ++seq, placed(home), share.free(), share.slots(), share.ahead(), load, share.kept());
+        self,
+        ++seq,
+        acceptedCount(home),
+        share.free(),
+        share.slots(),
+        share.prefetchSlots(),
+        load,
+        share.reservation());
   }
 
-  private int slots(int room) {
-    return guests.diskFull() ? 0 : Math.min(room, guests.freeSlots());
+  private int offeredSlots(int admissionLimit) {
+    return guests.diskFull() ? 0 : Math.min(admissionLimit, guests.freeSlots());
   }
 
   /** Prefetching is disabled while an admission limit applies or the disk is full. */
-  private int ahead(int room) {
-    return room == Integer.MAX_VALUE && !guests.diskFull() ? guests.ahead() : 0;
+  private int prefetchSlots(int admissionLimit) {
+    return admissionLimit == Integer.MAX_VALUE && !guests.diskFull() ? guests.prefetchSlots() : 0;
   }
 
   /**
    * Returns the offers to send now, by home; empty until the host has reported its free capacity.
-   * An idle home whose last offer is still adequate gets none, unless {@link #repeat} was called.
+   * An idle home whose last offer is still adequate gets none, unless {@link #resendAll} was
+   * called.
    *
-   * @param room the maximum number of tasks to offer regardless of free capacity; {@link
+   * @param admissionLimit the maximum number of tasks to offer regardless of free capacity; {@link
    *     Integer#MAX_VALUE} for no limit
-   * @param admits selects the homes that may receive offers
+   * @param isAdmitted selects the homes that may receive offers
    */
-  Map<NodeName, Invitation> round(
-      ClusterView picture,
-      int room,
-      Predicate<NodeName> admits,
+  Map<NodeName, Invitation> nextOffers(
+      ClusterView cluster,
+      int admissionLimit,
+      Predicate<NodeName> isAdmitted,
       SchedulerTime now,
       RandomGenerator random) {
     if (guests == null) {
       return Map.of();
     }
-    List<LoadReport> others = admitted(picture, admits);
-    Division division = divide(others, picture.use(), room, now);
-    List<NodeName> names = others.stream().map(report -> report.host().node()).toList();
+    List<LoadReport> peerReports = admittedPeers(cluster, isAdmitted);
+    Allocation allocation = allocate(peerReports, cluster.usage(), admissionLimit, now);
+    List<NodeName> names = peerReports.stream().map(report -> report.host().node()).toList();
     Map<NodeName, Share> shares =
         OfferRecipients.choose(
-            self.node(), division, names, invited, settings.invitations(), random);
+            self.node(), allocation, names, recipients, settings.offerRecipientsMax(), random);
     Map<NodeName, Invitation> invitations = new LinkedHashMap<>();
-    Set<NodeName> inviting = new TreeSet<>();
+    Set<NodeName> newRecipients = new TreeSet<>();
     shares.forEach(
         (home, share) -> {
-          boolean own = home.equals(self.node());
-          if (repeat || own || isNews(home, share, division.claimed().containsKey(home))) {
-            invitations.put(home, invitation(home, share, null));
+          boolean isLocal = home.equals(self.node());
+          if (resendAll
+              || isLocal
+              || needsUpdate(home, share, allocation.sharesByHome().containsKey(home))) {
+            invitations.put(home, createInvitation(home, share, null));
           }
-          if (!share.isEmpty() && !own) {
-            inviting.add(home);
+          if (!share.isEmpty() && !isLocal) {
+            newRecipients.add(home);
           }
         });
-    invited = inviting;
-    told.putAll(invitations);
-    told.keySet().retainAll(shares.keySet());
-    repeat = false;
+    recipients = newRecipients;
+    lastOffers.putAll(invitations);
+    lastOffers.keySet().retainAll(shares.keySet());
+    resendAll = false;
     return invitations;
   }
 
@@ -226,13 +246,13 @@ final class ResourceOffers {
    * True if the home needs a new offer. An idle home only needs to know whether any capacity is
    * free.
    */
-  private boolean isNews(NodeName home, Share share, boolean claims) {
-    Invitation last = told.get(home);
-    return last == null
-        || last.placed() != placed(home)
-        || share.kept() != null
-        || last.kept() != null
-        || share.isEmpty() != (last.slots() + last.ahead() == 0)
-        || claims && !share.isEmpty();
+  private boolean needsUpdate(NodeName home, Share share, boolean hasPendingWork) {
+    Invitation lastOffer = lastOffers.get(home);
+    return lastOffer == null
+        || lastOffer.placed() != acceptedCount(home)
+        || share.reservation() != null
+        || lastOffer.kept() != null
+        || share.isEmpty() != (lastOffer.slots() + lastOffer.ahead() == 0)
+        || hasPendingWork && !share.isEmpty();
   }
 }

@@ -69,10 +69,11 @@ public final class Scheduler {
    * Reports the state of the local home's queue.
    *
    * @param heads a bounded prefix of the queue, in order
-   * @param waiting the total number of pending tasks
-   * @param silent the unresponsive hosts, whose offers are no longer valid
+   * @param pendingTasks the total number of pending tasks
+   * @param unresponsiveHosts the unresponsive hosts, whose offers are no longer valid
    */
-  public record QueueChanged(List<QueueHead> heads, long waiting, Set<NodeName> silent)
+  public record QueueChanged(
+      List<QueueHead> heads, long pendingTasks, Set<NodeName> unresponsiveHosts)
       implements Command {}
 
   /** Reports the tasks on this node. */
@@ -101,17 +102,22 @@ public final class Scheduler {
       implements Command {}
 
   /** Reports a new measurement of the link to another node. */
-  public record LinkMeasured(NodeName to, LinkMeasurement link) implements Command {}
+  public record LinkMeasured(NodeName target, LinkMeasurement link) implements Command {}
 
   /**
    * Changes and persists this node's switches. Null leaves a value unchanged.
    *
    * @param mode determines which tasks the node accepts
-   * @param stay true to stop the balancer from migrating any task away
-   * @param ownStay true to stop the balancer from migrating the local home's tasks away
+   * @param migrationDisabled true to stop the balancer from migrating any task away
+   * @param localMigrationDisabled true to stop the balancer from migrating the local home's tasks
+   *     away
    * @param replyTo receives a one-line description of the new state
    */
-  public record SetMode(Mode mode, Boolean stay, Boolean ownStay, ActorRef<String> replyTo)
+  public record SetMode(
+      Mode mode,
+      Boolean migrationDisabled,
+      Boolean localMigrationDisabled,
+      ActorRef<String> replyTo)
       implements Command {}
 
   /**
@@ -119,110 +125,121 @@ public final class Scheduler {
    * drain}.
    *
    * @param reason the reason for the move ledger
-   * @param whose selects the tasks to migrate
-   * @param patience how long to wait for capacity on other nodes; null for the default
+   * @param taskFilter selects the tasks to migrate
+   * @param timeout how long to wait for capacity on other nodes; null for the default
    * @param replyTo notified when no more tasks can be migrated
    */
   public record Evacuate(
-      String reason, Predicate<ProcessId> whose, Duration patience, ActorRef<Evacuated> replyTo)
+      String reason,
+      Predicate<ProcessId> taskFilter,
+      Duration timeout,
+      ActorRef<EvacuationResult> replyTo)
       implements Command {
     /** Uses the default timeout. */
-    public Evacuate(String reason, Predicate<ProcessId> whose, ActorRef<Evacuated> replyTo) {
-      this(reason, whose, null, replyTo);
+    public Evacuate(
+        String reason, Predicate<ProcessId> taskFilter, ActorRef<EvacuationResult> replyTo) {
+      this(reason, taskFilter, null, replyTo);
     }
   }
 
   /** Queries the scheduler's state. The function must be fast and must not retain the view. */
-  public record Read<T>(Function<SchedulerView, T> question, ActorRef<T> replyTo)
-      implements Command {}
+  public record Read<T>(Function<SchedulerView, T> query, ActorRef<T> replyTo) implements Command {}
 
   /**
    * The result of an evacuation.
    *
-   * @param moves the outcome of each attempted migration
-   * @param left the tasks that remain on this node, with the reasons
+   * @param outcomes the outcome of each attempted migration
+   * @param remainingTasks the tasks that remain on this node, with the reasons
    */
-  public record Evacuated(
-      List<ProcessHost.MoveOutcome> moves, SortedMap<ProcessId, StayReason> left) {}
+  public record EvacuationResult(
+      List<ProcessHost.MoveOutcome> outcomes, SortedMap<ProcessId, StayReason> remainingTasks) {}
 
   /** Reports the time since the last user activity, or {@link Long#MAX_VALUE} if none was found. */
-  public record KeyboardSeen(long idleMillis) implements Command {}
+  public record IdleTimeSampled(long idleMillis) implements Command {}
 
   private record PlaceNow() implements Command {}
 
-  private record InviteNow() implements Command {}
+  private record SendOffers() implements Command {}
 
-  private record TurnOver() implements Command {}
+  private record HoldExpired() implements Command {}
 
-  private record Repeat() implements Command {}
+  private record ResendOffers() implements Command {}
 
-  private record Round() implements Command {}
+  private record BalanceTick() implements Command {}
 
-  private record MoveEnded(MoveOutcome outcome) implements Command {}
+  private record MigrationFinished(MoveOutcome outcome) implements Command {}
 
-  private record FateKnown(ProcessId id, Optional<TaskOutcome> fate) implements Command {}
+  private record TaskOutcomeReceived(ProcessId id, Optional<TaskOutcome> outcome)
+      implements Command {}
 
   private final ActorContext<Command> context;
   private final TimerScheduler<Command> timers;
-  private final SchedulerDependencies parts;
+  private final SchedulerDependencies dependencies;
   private final NodeName self;
-  private final ClusterView picture;
-  private final JobPlacement placing;
-  private final ResourceOffers inviting;
-  private final OutgoingMigrations moves;
-  private final OverloadFreezer freezing;
-  private final Preemptor owners;
-  private final OwnerActivityGate door;
+  private final ClusterView cluster;
+  private final JobPlacement placement;
+  private final ResourceOffers offers;
+  private final OutgoingMigrations migrations;
+  private final OverloadFreezer freezer;
+  private final Preemptor preemptor;
+  private final OwnerActivityGate ownerGate;
   private final List<EvacuationProgress> evacuations = new ArrayList<>();
-  private final ActorRef<MoveOutcome> outcomes;
+  private final ActorRef<MoveOutcome> outcomeAdapter;
   private Tunes tunes = Tunes.DEFAULTS;
   private BalancePolicy policy = BalancePolicy.of(tunes);
   private Switches switches;
-  private NextJob next;
-  private boolean placeAsked;
-  private boolean inviteAsked;
-  private long invitedAtMillis;
+  private NextJob nextJob;
+  private boolean isPlacementScheduled;
+  private boolean isOfferRoundScheduled;
+  private long lastOfferMillis;
 
   /** Creates the actor, which starts its rounds immediately. */
-  public static Behavior<Command> create(SchedulerDependencies parts) {
+  public static Behavior<Command> create(SchedulerDependencies dependencies) {
     return Behaviors.setup(
-        context -> Behaviors.withTimers(timers -> new Scheduler(context, timers, parts).running()));
+        context ->
+            Behaviors.withTimers(timers -> new Scheduler(context, timers, dependencies).running()));
   }
 
   private Scheduler(
-      ActorContext<Command> context, TimerScheduler<Command> timers, SchedulerDependencies parts) {
+      ActorContext<Command> context,
+      TimerScheduler<Command> timers,
+      SchedulerDependencies dependencies) {
     this.context = context;
     this.timers = timers;
-    this.parts = parts;
+    this.dependencies = dependencies;
     context.setLoggerName(Scheduler.class);
-    ScheduleSettings settings = parts.settings();
-    this.self = parts.post().self().node();
-    this.picture = new ClusterView(self, settings, parts.has());
-    this.placing = new JobPlacement(self, settings);
-    this.inviting = new ResourceOffers(parts.post().self(), settings);
-    this.freezing = new OverloadFreezer(self, settings.freeze());
-    this.owners = new Preemptor(self, settings.owners());
-    this.door = new OwnerActivityGate(self, settings.door());
-    this.moves =
+    ScheduleSettings settings = dependencies.settings();
+    this.self = dependencies.transport().self().node();
+    this.cluster = new ClusterView(self, settings, dependencies.resourceLookup());
+    this.placement = new JobPlacement(self, settings);
+    this.offers = new ResourceOffers(dependencies.transport().self(), settings);
+    this.freezer = new OverloadFreezer(self, settings.freeze());
+    this.preemptor = new Preemptor(self, settings.preemption());
+    this.ownerGate = new OwnerActivityGate(self, settings.admission());
+    this.migrations =
         new OutgoingMigrations(
-            self, settings, parts.ledger(), parts.costs(), parts.wall().instant());
-    this.outcomes = context.messageAdapter(MoveOutcome.class, MoveEnded::new);
-    this.switches = parts.kept().read();
-    timers.startTimerWithFixedDelay(new Repeat(), settings.invitationInterval());
+            self,
+            settings,
+            dependencies.ledger(),
+            dependencies.costs(),
+            dependencies.wallClock().instant());
+    this.outcomeAdapter = context.messageAdapter(MoveOutcome.class, MigrationFinished::new);
+    this.switches = dependencies.modeFile().read();
+    timers.startTimerWithFixedDelay(new ResendOffers(), settings.invitationInterval());
     startRounds();
-    tellMode();
+    publishMode();
   }
 
   private void startRounds() {
-    timers.startTimerWithFixedDelay(new Round(), Duration.ofMillis(tunes.millis(Tune.ROUND)));
+    timers.startTimerWithFixedDelay(new BalanceTick(), Duration.ofMillis(tunes.millis(Tune.ROUND)));
   }
 
-  private void tellMode() {
-    Mode mode = door.mode(switches.mode());
-    picture.isolated(switches.isolated(), mode != Mode.OPEN && mode.admitsOwn());
-    parts.host().accept(new ProcessHost.OwnerNeeds(!door.isOpen()));
-    parts.host().accept(new ProcessHost.ModeChanged(mode));
-    parts.mode().accept(mode);
+  private void publishMode() {
+    Mode mode = ownerGate.effectiveMode(switches.mode());
+    cluster.setIsolation(switches.isIsolated(), mode != Mode.OPEN && mode.admitsLocalTasks());
+    dependencies.host().accept(new ProcessHost.OwnerActivityChanged(!ownerGate.isOpen()));
+    dependencies.host().accept(new ProcessHost.ModeChanged(mode));
+    dependencies.modeListener().accept(mode);
   }
 
   private Behavior<Command> running() {
@@ -230,9 +247,9 @@ public final class Scheduler {
         .onAnyMessage(this::handle)
         .onSignal(
             PostStop.class,
-            stopped -> {
-              parts.ledger().close();
-              parts.costs().write();
+            signal -> {
+              dependencies.ledger().close();
+              dependencies.costs().write();
               return Behaviors.same();
             })
         .build();
@@ -240,83 +257,102 @@ public final class Scheduler {
 
   private Behavior<Command> handle(Command command) {
     switch (command) {
-      case Received m -> received(m.envelope());
-      case QueueChanged m -> queueChanged(m);
-      case GuestsChanged m -> {
-        moves.guests(m.guests());
-        inviting.guests(m.guests());
-        placing.guests(m.guests(), picture);
-        owners.guests(m.guests());
-        inviteSoon();
-        evacuate();
+      case Received message -> onReceived(message.envelope());
+      case QueueChanged message -> onQueueChanged(message);
+      case GuestsChanged message -> {
+        migrations.setGuests(message.guests());
+        offers.setGuests(message.guests());
+        placement.onGuestsChanged(message.guests(), cluster);
+        preemptor.setGuests(message.guests());
+        scheduleOffers();
+        advanceEvacuations();
       }
-      case LoadsChanged m -> picture.loads(m.loads());
-      case TunesChanged m -> tunesChanged(m.tunes());
-      case MembersChanged m -> {
-        picture.members(m.members(), m.unreachable());
-        inviteSoon();
-        placeSoon();
+      case LoadsChanged message -> cluster.setLoads(message.loads());
+      case TunesChanged message -> onTunesChanged(message.tunes());
+      case MembersChanged message -> {
+        cluster.setMembers(message.members(), message.unreachable());
+        scheduleOffers();
+        schedulePlacement();
       }
-      case KeyboardSeen m -> keyboardSeen(m.idleMillis());
-      case PlaceNow m -> place();
-      case InviteNow m -> invite();
-      case TurnOver m -> inviteSoon();
-      case Repeat m -> inviteAll();
-      case Round m -> round();
-      case MoveEnded m -> ended(m.outcome());
-      case FateKnown m -> m.fate().ifPresent(fate -> moves.audit().fate(m.id(), fate, now()));
-      case Move m -> move(m);
-      case LinkMeasured m -> moves.linked(m.to(), m.link(), now());
-      case SetMode m -> setMode(m);
-      case Evacuate m -> {
-        Duration patience =
-            m.patience() == null ? parts.settings().evacuationPatience() : m.patience();
-        long until = now().boot() + patience.toMillis();
-        evacuations.add(new EvacuationProgress(m.reason(), m.whose(), until, m.replyTo()));
-        parts.mode().accept(Mode.DRAINING); // Stop peers from sending tasks here.
-        inviteSoon();
-        evacuate();
+      case IdleTimeSampled message -> onIdleTimeSampled(message.idleMillis());
+      case PlaceNow message -> runPlacement();
+      case SendOffers message -> sendOffers();
+      case HoldExpired message -> scheduleOffers();
+      case ResendOffers message -> resendOffers();
+      case BalanceTick message -> runBalanceRound();
+      case MigrationFinished message -> onMigrationFinished(message.outcome());
+      case TaskOutcomeReceived message ->
+          message
+              .outcome()
+              .ifPresent(
+                  outcome -> migrations.auditor().onTaskOutcome(message.id(), outcome, now()));
+      case Move message -> onMove(message);
+      case LinkMeasured message ->
+          migrations.onLinkMeasured(message.target(), message.link(), now());
+      case SetMode message -> onSetMode(message);
+      case Evacuate message -> {
+        Duration timeout =
+            message.timeout() == null
+                ? dependencies.settings().evacuationTimeout()
+                : message.timeout();
+        long deadlineMillis = now().bootMillis() + timeout.toMillis();
+        evacuations.add(
+            new EvacuationProgress(
+                message.reason(), message.taskFilter(), deadlineMillis, message.replyTo()));
+        dependencies.modeListener().accept(Mode.DRAINING); // Stop peers from sending tasks here.
+        scheduleOffers();
+        advanceEvacuations();
       }
-      case Read<?> m -> answer(m);
+      case Read<?> message -> onRead(message);
     }
     return Behaviors.same();
   }
 
-  private void queueChanged(QueueChanged changed) {
-    placing.queue(changed);
-    NextJob before = next;
-    next = placing.next();
-    inviting.queue(next, changed.waiting());
-    if (!Objects.equals(next, before)) {
-      parts.next().accept(next);
-      inviteSoon();
+  private void onQueueChanged(QueueChanged update) {
+    placement.onQueueChanged(update);
+    NextJob previousJob = nextJob;
+    nextJob = placement.nextJob();
+    offers.setLocalQueue(nextJob, update.pendingTasks());
+    if (!Objects.equals(nextJob, previousJob)) {
+      dependencies.nextJobListener().accept(nextJob);
+      scheduleOffers();
     }
-    placeSoon();
+    schedulePlacement();
   }
 
   private SchedulerTime now() {
-    return new SchedulerTime(parts.clock().millis(), parts.wall().millis());
+    return new SchedulerTime(dependencies.clock().millis(), dependencies.wallClock().millis());
   }
 
-  private <T> void answer(Read<T> read) {
+  private <T> void onRead(Read<T> read) {
     SchedulerView view =
         new SchedulerView(
-            switches, parts.ledger(), moves, placing, inviting, picture, policy, self, now());
-    read.replyTo().tell(read.question().apply(view));
+            switches,
+            dependencies.ledger(),
+            migrations,
+            placement,
+            offers,
+            cluster,
+            policy,
+            self,
+            now());
+    read.replyTo().tell(read.query().apply(view));
   }
 
-  private void received(Envelope envelope) {
-    NodeName from = envelope.from().node();
-    long now = parts.clock().millis();
+  private void onReceived(Envelope envelope) {
+    NodeName sender = envelope.from().node();
+    long now = dependencies.clock().millis();
     switch (envelope.message()) {
-      case Invitation invitation when invitation.host().node().equals(from) -> {
-        if (placing.invited(invitation, picture, now)) {
-          placeSoon();
+      case Invitation invitation when invitation.host().node().equals(sender) -> {
+        if (placement.onInvitation(invitation, cluster, now)) {
+          schedulePlacement();
         }
       }
       case Enquiry enquiry -> {
-        wished(from, admits(from) && room() > 0 ? enquiry.wish() : null);
-        inviting.answer(from, picture, room(), this::admits, now(), parts.post());
+        onReservationRequest(
+            sender, admits(sender) && admissionLimit() > 0 ? enquiry.wish() : null);
+        offers.respondToProbe(
+            sender, cluster, admissionLimit(), this::admits, now(), dependencies.transport());
       }
       case WireMessage other ->
           context.getLog().warn("event=unknown-message message={}", WireMessage.nameOf(other));
@@ -324,166 +360,175 @@ public final class Scheduler {
   }
 
   private boolean admits(NodeName home) {
-    return door.admits(home) && owners.admits(picture, home);
+    return ownerGate.admits(home) && preemptor.admits(cluster, home);
   }
 
-  private void keyboardSeen(long idleMillis) {
-    long now = parts.clock().millis();
-    LoadReport own = picture.own(now);
-    LocalDateTime clock = LocalDateTime.ofInstant(parts.wall().instant(), ZoneId.systemDefault());
-    double ownLoad = own == null ? 0 : own.foreign();
-    if (door.look(new GuestAdmission.Seen(clock, idleMillis, ownLoad), now)) {
-      tellMode();
-      inviteAll();
+  private void onIdleTimeSampled(long idleMillis) {
+    long now = dependencies.clock().millis();
+    LoadReport localReport = cluster.localReport(now);
+    LocalDateTime localTime =
+        LocalDateTime.ofInstant(dependencies.wallClock().instant(), ZoneId.systemDefault());
+    double ownerLoad = localReport == null ? 0 : localReport.foreign();
+    if (ownerGate.update(new GuestAdmission.Sample(localTime, idleMillis, ownerLoad), now)) {
+      publishMode();
+      resendOffers();
     }
   }
 
   /** Applies a home's reservation request, and promptly updates the offers that it affects. */
-  private void wished(NodeName home, RoomWish wish) {
-    if (inviting.wish(home, wish, now())) {
-      inviteSoon();
+  private void onReservationRequest(NodeName home, RoomWish request) {
+    if (offers.setReservationRequest(home, request, now())) {
+      scheduleOffers();
     }
   }
 
   /** Returns how many more tasks are admitted; {@link Integer#MAX_VALUE} means as many as fit. */
-  private int room() {
-    return switches.invites() && evacuations.isEmpty() ? freezing.room() : 0;
+  private int admissionLimit() {
+    return switches.offersCapacity() && evacuations.isEmpty() ? freezer.admissionLimit() : 0;
   }
 
   /** Schedules a single placement round after the messages that are already in the mailbox. */
-  private void placeSoon() {
-    if (!placeAsked) {
-      placeAsked = true;
+  private void schedulePlacement() {
+    if (!isPlacementScheduled) {
+      isPlacementScheduled = true;
       context.getSelf().tell(new PlaceNow());
     }
   }
 
-  private void place() {
-    placeAsked = false;
-    long now = parts.clock().millis();
-    if (placing.enquire(parts.post(), picture, policy, parts.random(), now)) {
-      timers.startSingleTimer(new PlaceNow(), parts.settings().enquiryPatience());
+  private void runPlacement() {
+    isPlacementScheduled = false;
+    long now = dependencies.clock().millis();
+    if (placement.sendProbes(
+        dependencies.transport(), cluster, policy, dependencies.random(), now)) {
+      timers.startSingleTimer(new PlaceNow(), dependencies.settings().probeTimeout());
     }
-    if (placing.enquires(now)) {
+    if (placement.isAwaitingProbes(now)) {
       return; // The last probe response or the timeout triggers the next round.
     }
-    List<Assignment> assignments = placing.round(picture, policy, parts.random(), now);
+    List<Assignment> assignments = placement.runRound(cluster, policy, dependencies.random(), now);
     if (!assignments.isEmpty()) {
-      parts.home().accept(new BooksCommand.Place(assignments));
+      dependencies.home().accept(new BooksCommand.Place(assignments));
     }
-    placing.hopeless(picture).forEach(parts.home());
-    placing.withoutSuitableHost(picture).forEach(parts.home());
-    placing
-        .wishes(picture, now())
+    placement.findUnschedulable(cluster).forEach(dependencies.home());
+    placement.findUnrestorable(cluster).forEach(dependencies.home());
+    placement
+        .reservationUpdates(cluster, now())
         .forEach(
             (host, enquiry) -> {
               if (host.equals(self)) {
-                wished(self, enquiry.wish());
+                onReservationRequest(self, enquiry.wish());
               } else {
-                parts.post().send(host, enquiry);
+                dependencies.transport().send(host, enquiry);
               }
             });
   }
 
-  private void inviteAll() {
-    long now = parts.clock().millis();
-    placing
-        .standsStill(picture, now)
+  private void resendOffers() {
+    long now = dependencies.clock().millis();
+    placement
+        .resetIfStalled(cluster, now)
         .ifPresent(
-            next -> {
-              long seconds = placing.stoodStillMillis(next.id(), now) / 1_000;
-              context.getLog().warn("event=stands-still id={} seconds={}", next.id(), seconds);
+            head -> {
+              long seconds = placement.stalledMillis(head.id(), now) / 1_000;
+              context.getLog().warn("event=stands-still id={} seconds={}", head.id(), seconds);
             });
-    invitedAtMillis = 0;
-    inviting.repeat();
-    inviteSoon();
-    placeSoon();
+    lastOfferMillis = 0;
+    offers.requestResend();
+    scheduleOffers();
+    schedulePlacement();
   }
 
-  private void inviteSoon() {
-    if (!inviteAsked) {
-      inviteAsked = true;
-      long pause =
-          invitedAtMillis + parts.settings().invitationPause().toMillis() - parts.clock().millis();
-      if (pause > 0) {
-        timers.startSingleTimer(new InviteNow(), Duration.ofMillis(pause));
+  private void scheduleOffers() {
+    if (!isOfferRoundScheduled) {
+      isOfferRoundScheduled = true;
+      long delayMillis =
+          lastOfferMillis
+              + dependencies.settings().invitationPause().toMillis()
+              - dependencies.clock().millis();
+      if (delayMillis > 0) {
+        timers.startSingleTimer(new SendOffers(), Duration.ofMillis(delayMillis));
       } else {
-        context.getSelf().tell(new InviteNow());
+        context.getSelf().tell(new SendOffers());
       }
     }
   }
 
-  private void invite() {
-    inviteAsked = false;
-    long now = parts.clock().millis();
-    inviting.tell(parts.host(), now());
-    inviting
-        .round(picture, room(), this::admits, now(), parts.random())
+  private void sendOffers() {
+    isOfferRoundScheduled = false;
+    long now = dependencies.clock().millis();
+    offers.publishReservation(dependencies.host(), now());
+    offers
+        .nextOffers(cluster, admissionLimit(), this::admits, now(), dependencies.random())
         .forEach(
             (home, invitation) -> {
-              invitedAtMillis = now;
+              lastOfferMillis = now;
               if (!home.equals(self)) {
-                parts.post().send(home, invitation);
-              } else if (placing.invited(invitation, picture, now)) {
-                placeSoon();
+                dependencies.transport().send(home, invitation);
+              } else if (placement.onInvitation(invitation, cluster, now)) {
+                schedulePlacement();
               }
             });
-    if (inviting.isHeld() && !timers.isTimerActive(new TurnOver())) {
-      timers.startSingleTimer(new TurnOver(), Duration.ofMillis(HomeFairShare.PATIENCE_MILLIS));
+    if (offers.isHoldingCapacity() && !timers.isTimerActive(new HoldExpired())) {
+      timers.startSingleTimer(
+          new HoldExpired(), Duration.ofMillis(HomeFairShare.HOLD_TIMEOUT_MILLIS));
     }
   }
 
-  private void tunesChanged(TuneSet changed) {
-    tunes = new Tunes(changed);
-    moves.tuned(tunes, now());
+  private void onTunesChanged(TuneSet tuneSet) {
+    tunes = new Tunes(tuneSet);
+    migrations.onTunesChanged(tunes, now());
     policy = BalancePolicy.of(tunes);
-    picture.partners(tunes.partners());
+    cluster.setPartners(tunes.partners());
     startRounds();
-    inviteSoon();
-    placeSoon();
+    scheduleOffers();
+    schedulePlacement();
   }
 
-  private void round() {
+  private void runBalanceRound() {
     SchedulerTime now = now();
-    policy = policy.seeing(picture.exported(now.boot()).values(), now.boot());
-    moves.silent(now.boot()).forEach(this::ended);
-    if (picture.known() && evacuations.isEmpty()) {
-      moves
-          .balance(picture, policy, tunes, switches, parts.random(), now)
-          .forEach(departure -> begin(departure, true, null));
-      boolean room = freezing.round(picture, moves.views(), tunes, now.boot(), parts.host());
-      if (owners.round(
-              picture,
-              moves,
-              this::leavesFor,
-              out -> begin(out, false, null),
-              parts.host(),
-              now.boot())
-          || room) {
-        inviteSoon(); // Do not make pending tasks wait for the periodic resend.
+    policy = policy.observe(cluster.placementStates(now.bootMillis()).values(), now.bootMillis());
+    migrations.findTimedOut(now.bootMillis()).forEach(this::onMigrationFinished);
+    if (cluster.hasLoads() && evacuations.isEmpty()) {
+      migrations
+          .balance(cluster, policy, tunes, switches, dependencies.random(), now)
+          .forEach(departure -> startMigration(departure, true, null));
+      boolean limitChanged =
+          freezer.runRound(
+              cluster, migrations.guestViews(), tunes, now.bootMillis(), dependencies.host());
+      if (preemptor.runRound(
+              cluster,
+              migrations,
+              this::planEvacuation,
+              departure -> startMigration(departure, false, null),
+              dependencies.host(),
+              now.bootMillis())
+          || limitChanged) {
+        scheduleOffers(); // Do not make pending tasks wait for the periodic resend.
       }
     }
-    for (ProcessId id : moves.audit().toAsk(now.boot())) {
+    for (ProcessId id : migrations.auditor().takeTasksToPoll(now.bootMillis())) {
       context.pipeToSelf(
-          parts.fates().apply(id),
-          (fate, failure) -> new FateKnown(id, failure == null ? fate : Optional.empty()));
+          dependencies.outcomeLookup().apply(id),
+          (outcome, failure) ->
+              new TaskOutcomeReceived(id, failure == null ? outcome : Optional.empty()));
     }
-    door.round(
-        moves,
-        this::leavesFor,
-        parts.settings().movesUnderWay() - moves.moving().size(),
-        out -> begin(out, false, null),
-        now.boot());
-    evacuate();
+    ownerGate.evictSuspendedGuests(
+        migrations,
+        this::planEvacuation,
+        dependencies.settings().concurrentMigrationsMax() - migrations.migratingTasks().size(),
+        departure -> startMigration(departure, false, null),
+        now.bootMillis());
+    advanceEvacuations();
   }
 
-  private BalanceDecision leavesFor(List<ProcessId> ids, String reason) {
-    return moves.evacuate(ids, picture, policy, tunes, reason, now());
+  private BalanceDecision planEvacuation(List<ProcessId> ids, String reason) {
+    return migrations.planEvacuation(ids, cluster, policy, tunes, reason, now());
   }
 
-  private void begin(Departure departure, boolean automatic, ActorRef<MoveOutcome> asker) {
-    moves.begun(departure, automatic, asker, picture, now());
-    parts
+  private void startMigration(
+      Departure departure, boolean automatic, ActorRef<MoveOutcome> requester) {
+    migrations.onStarted(departure, automatic, requester, cluster, now());
+    dependencies
         .host()
         .accept(
             new ProcessHost.MoveOut(
@@ -491,60 +536,61 @@ public final class Scheduler {
                 departure.target(),
                 departure.reason(),
                 departure.gainSeconds(),
-                outcomes));
+                outcomeAdapter));
   }
 
-  private void ended(MoveOutcome outcome) {
-    moves.ended(outcome, picture, tunes, now());
-    evacuations.forEach(evacuation -> evacuation.ended(outcome));
-    evacuate();
+  private void onMigrationFinished(MoveOutcome outcome) {
+    migrations.onFinished(outcome, cluster, tunes, now());
+    evacuations.forEach(evacuation -> evacuation.onMigrationFinished(outcome));
+    advanceEvacuations();
   }
 
-  private void move(Move wish) {
-    MoveOutcome refusal = moves.refusal(wish, picture);
+  private void onMove(Move request) {
+    MoveOutcome refusal = migrations.validateRequest(request, cluster);
     if (refusal != null) {
-      wish.replyTo().tell(refusal);
+      request.replyTo().tell(refusal);
       return;
     }
-    if (wish.target() != null) {
-      Resources request = moves.guest(wish.id()).spec().resources();
-      begin(
-          new Departure(wish.id(), wish.target(), request, wish.reason(), 0, 0, Map.of()),
+    if (request.target() != null) {
+      Resources resources = migrations.guest(request.id()).spec().resources();
+      startMigration(
+          new Departure(
+              request.id(), request.target(), resources, request.reason(), 0, 0, Map.of()),
           false,
-          wish.replyTo());
+          request.replyTo());
       return;
     }
-    BalanceDecision plan = leavesFor(List.of(wish.id()), wish.reason());
+    BalanceDecision plan = planEvacuation(List.of(request.id()), request.reason());
     if (plan.departures().isEmpty()) {
-      wish.replyTo().tell(MoveOutcome.refused(wish.id(), plan.stays().get(wish.id())));
+      request.replyTo().tell(MoveOutcome.refused(request.id(), plan.stays().get(request.id())));
     } else {
-      begin(plan.departures().getFirst(), false, wish.replyTo());
+      startMigration(plan.departures().getFirst(), false, request.replyTo());
     }
   }
 
-  private void setMode(SetMode wish) {
-    switches = switches.with(wish);
-    parts.kept().keep(switches);
-    tellMode();
-    inviteAll();
-    placeSoon();
-    wish.replyTo().tell(self + " is " + switches);
+  private void onSetMode(SetMode request) {
+    switches = switches.with(request);
+    dependencies.modeFile().write(switches);
+    publishMode();
+    resendOffers();
+    schedulePlacement();
+    request.replyTo().tell(self + " is " + switches);
   }
 
   /** Advances all evacuations and replies to those that have finished. */
-  private void evacuate() {
-    if (evacuations.removeIf(this::evacuated) && evacuations.isEmpty()) {
-      parts.mode().accept(door.mode(switches.mode()));
-      inviteSoon();
+  private void advanceEvacuations() {
+    if (evacuations.removeIf(this::advanceEvacuation) && evacuations.isEmpty()) {
+      dependencies.modeListener().accept(ownerGate.effectiveMode(switches.mode()));
+      scheduleOffers();
     }
   }
 
-  private boolean evacuated(EvacuationProgress evacuation) {
-    return evacuation.step(
-        moves,
-        ids -> leavesFor(ids, evacuation.reason),
-        parts.settings().movesUnderWay() - moves.moving().size(),
-        now().boot(),
-        out -> begin(out, false, null));
+  private boolean advanceEvacuation(EvacuationProgress evacuation) {
+    return evacuation.advance(
+        migrations,
+        ids -> planEvacuation(ids, evacuation.reason),
+        dependencies.settings().concurrentMigrationsMax() - migrations.migratingTasks().size(),
+        now().bootMillis(),
+        departure -> startMigration(departure, false, null));
   }
 }

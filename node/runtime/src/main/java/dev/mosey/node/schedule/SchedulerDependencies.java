@@ -20,30 +20,31 @@ import java.util.random.RandomGenerator;
  * The dependencies of the scheduler.
  *
  * @param ledger the move ledger; closed when the actor stops
- * @param kept persists the node's mode and switches
+ * @param modeFile persists the node's mode and switches
  * @param costs the measured migration costs
  * @param clock the monotonic clock, for ages and timeouts
- * @param wall the wall clock, for times shown to users
+ * @param wallClock the wall clock, for times shown to users
  * @param random used to break ties
  * @param home receives placement commands
  * @param host receives migration commands and mode changes
- * @param mode receives this node's mode at startup and on every change
- * @param next receives the local home's next job, or null, when it changes
- * @param fates queries a task's home for its status; empty if the home does not know the task
- * @param has returns a node's labels and named resources
+ * @param modeListener receives this node's mode at startup and on every change
+ * @param nextJobListener receives the local home's next job, or null, when it changes
+ * @param outcomeLookup queries a task's home for its status; empty if the home does not know the
+ *     task
+ * @param resourceLookup returns a node's labels and named resources
  */
 public record SchedulerDependencies(
     ScheduleSettings settings,
-    Transport post,
+    Transport transport,
     MoveLedger ledger,
-    NodeModeFile kept,
+    NodeModeFile modeFile,
     MigrationCostFile costs,
     BootClock clock,
-    InstantSource wall,
+    InstantSource wallClock,
     RandomGenerator random,
     Consumer<BooksCommand> home,
     Consumer<ProcessHost.Command> host,
-    Consumer<Mode> mode,
-    Consumer<NextJob> next,
-    Function<ProcessId, CompletionStage<Optional<TaskOutcome>>> fates,
-    Function<NodeName, Resources> has) {}
+    Consumer<Mode> modeListener,
+    Consumer<NextJob> nextJobListener,
+    Function<ProcessId, CompletionStage<Optional<TaskOutcome>>> outcomeLookup,
+    Function<NodeName, Resources> resourceLookup) {}

@@ -3,7 +3,7 @@ package dev.mosey.node.schedule;
 /**
  * A simultaneous reading of both clocks.
  *
- * @param boot milliseconds on the boot clock, for ages and timeouts
- * @param wall epoch milliseconds, for times that users and other machines see
+ * @param bootMillis milliseconds on the boot clock, for ages and timeouts
+ * @param wallMillis epoch milliseconds, for times that users and other machines see
  */
-record SchedulerTime(long boot, long wall) {}
+record SchedulerTime(long bootMillis, long wallMillis) {}

@@ -35,28 +35,32 @@ import java.util.function.Predicate;
 public record SchedulerView(
     Switches switches,
     MoveLedger ledger,
-    OutgoingMigrations owned,
-    JobPlacement placing,
-    ResourceOffers inviting,
-    ClusterView picture,
+    OutgoingMigrations migrations,
+    JobPlacement placement,
+    ResourceOffers offers,
+    ClusterView cluster,
     BalancePolicy policy,
     NodeName self,
     SchedulerTime now) {
   /** Returns the known costs of migrating from this node to each other node. */
   public List<LinkView> links() {
-    return owned.costs().all(Instant.ofEpochMilli(now.wall())).entrySet().stream()
+    return migrations
+        .costs()
+        .currentCosts(Instant.ofEpochMilli(now.wallMillis()))
+        .entrySet()
+        .stream()
         .map(entry -> entry.getValue().view(self.value(), entry.getKey().value()))
         .toList();
   }
 
   /** True if the balancer may not migrate any task away from this node. */
-  public boolean stay() {
-    return switches.stay();
+  public boolean isMigrationDisabled() {
+    return switches.migrationDisabled();
   }
 
   /** True if the balancer may not migrate the local home's tasks away from this node. */
-  public boolean ownStay() {
-    return switches.ownStay();
+  public boolean isLocalMigrationDisabled() {
+    return switches.localMigrationDisabled();
   }
 
   /**
@@ -69,79 +73,87 @@ public record SchedulerView(
   }
 
   /** Returns why a task on this node did not migrate in the last balancing round. */
-  public Optional<Stay> stay(ProcessId id) {
-    return Optional.ofNullable(owned.stays().get(id));
+  public Optional<Stay> stayDecision(ProcessId id) {
+    return Optional.ofNullable(migrations.stays().get(id));
   }
 
   /** Returns the task if it is on this node. */
   public Optional<GuestView> guest(ProcessId id) {
-    return Optional.ofNullable(owned.guest(id));
+    return Optional.ofNullable(migrations.guest(id));
   }
 
   /** Estimates the gain and cost of migrating the task to each other node. */
-  public List<MoveEstimate> prospects(ProcessId id) {
-    return owned.prospects(id, picture, policy, now);
+  public List<MoveEstimate> estimateMoves(ProcessId id) {
+    return migrations.estimateMoves(id, cluster, policy, now);
   }
 
   /**
    * Explains for each node whether a pending task of the job could start there now.
    *
    * @param job the job's id, or null if it has not been submitted
-   * @param refused the reasons given by nodes that rejected the job for a missing requirement
-   * @param needs the requirements for restoring the task's image, or null if there are none
+   * @param rejections the reasons given by nodes that rejected the job for a missing requirement
+   * @param requirements the requirements for restoring the task's image, or null if there are none
    */
   public List<WhyView.Candidate> candidates(
-      JobId job, JobSpec spec, Map<NodeName, Reason> refused, MachineCompatibility needs) {
-    Map<NodeName, Reason> all = new HashMap<>(refused);
-    for (OfferedCapacity room : rooms()) {
-      String obstacle = needs == null ? null : needs.obstacle(room.state());
-      String forbidden = picture.refusal(self, room.state().name());
-      if (forbidden != null) {
-        all.put(room.state().name(), NodeReasons.forbidden(forbidden));
+      JobId job,
+      JobSpec spec,
+      Map<NodeName, Reason> rejections,
+      MachineCompatibility requirements) {
+    Map<NodeName, Reason> reasons = new HashMap<>(rejections);
+    for (OfferedCapacity capacity : capacities()) {
+      String obstacle =
+          requirements == null ? null : requirements.findIncompatibility(capacity.state());
+      String denialReason = cluster.denialReason(self, capacity.state().name());
+      if (denialReason != null) {
+        reasons.put(capacity.state().name(), NodeReasons.forbidden(denialReason));
       } else if (obstacle != null) {
-        all.put(room.state().name(), NodeReasons.incompatible(obstacle));
+        reasons.put(capacity.state().name(), NodeReasons.incompatible(obstacle));
       }
     }
-    long stoodStill = job == null ? 0 : placing.stoodStillMillis(job, now.boot());
-    return PlacementObstacles.explain(job, spec, all, rooms()).stream()
-        .map(each -> each.could() && stoodStill > 0 ? triedAnew(each, stoodStill) : each)
-        .map(this::closed)
+    long stalledMillis = job == null ? 0 : placement.stalledMillis(job, now.bootMillis());
+    return PlacementObstacles.explain(job, spec, reasons, capacities()).stream()
+        .map(
+            candidate ->
+                candidate.could() && stalledMillis > 0
+                    ? withStallNote(candidate, stalledMillis)
+                    : candidate)
+        .map(this::withClosedReason)
         .toList();
   }
 
   /**
    * Returns the requirements for restoring a live checkpoint taken on the node, or null if unknown.
    */
-  public MachineCompatibility needsAt(NodeName node) {
-    return picture.needsAt(node);
+  public MachineCompatibility restoreRequirements(NodeName node) {
+    return cluster.restoreRequirements(node);
   }
 
   /** Adds the specific reason why the candidate's node is closed, if the node reports one. */
-  private WhyView.Candidate closed(WhyView.Candidate each) {
-    String why =
-        each.cause() == Cause.NODE_CLOSED && !each.lasting()
-            ? picture.closedFor(NodeName.of(each.node()))
+  private WhyView.Candidate withClosedReason(WhyView.Candidate candidate) {
+    String reason =
+        candidate.cause() == Cause.NODE_CLOSED && !candidate.lasting()
+            ? cluster.closedReason(NodeName.of(candidate.node()))
             : null;
-    return why == null
-        ? each
+    return reason == null
+        ? candidate
         : new WhyView.Candidate(
-            each.node(),
+            candidate.node(),
             false,
-            NodeReasons.closed(why).text(),
+            NodeReasons.closed(reason).text(),
             false,
-            each.keptFor(),
-            each.cause());
+            candidate.keptFor(),
+            candidate.cause());
   }
 
-  private static WhyView.Candidate triedAnew(WhyView.Candidate could, long stoodStillMillis) {
-    String since =
-        ", but the task has not started for " + stoodStillMillis / 1_000 + " s; retrying placement";
-    return new WhyView.Candidate(could.node(), true, could.why() + since, false);
+  private static WhyView.Candidate withStallNote(WhyView.Candidate candidate, long stalledMillis) {
+    String note =
+        ", but the task has not started for " + stalledMillis / 1_000 + " s; retrying placement";
+    return new WhyView.Candidate(candidate.node(), true, candidate.why() + note, false);
   }
 
-  private List<OfferedCapacity> rooms() {
-    return placing.rooms(picture, now.boot()).stream()
-        .sorted(Comparator.comparing(room -> room.state().name()))
+  private List<OfferedCapacity> capacities() {
+    return placement.capacities(cluster, now.bootMillis()).stream()
+        .sorted(Comparator.comparing(capacity -> capacity.state().name()))
         .toList();
   }
 
@@ -149,46 +161,49 @@ public record SchedulerView(
    * Explains why no node could run the job even when idle. Returns empty if one could, or if an
    * allowed node has not reported yet.
    */
-  public Optional<String> hopeless(JobSpec spec) {
-    List<OfferedCapacity> rooms = rooms();
-    Set<NodeName> unknown = new TreeSet<>(picture.hosts());
-    rooms.forEach(room -> unknown.remove(room.state().name()));
-    boolean mayTurnOut = unknown.stream().anyMatch(spec::mayRunOn);
-    return mayTurnOut ? Optional.empty() : PlacementObstacles.hopeless(spec, rooms);
+  public Optional<String> explainUnschedulable(JobSpec spec) {
+    List<OfferedCapacity> capacities = capacities();
+    Set<NodeName> unreportedHosts = new TreeSet<>(cluster.hosts());
+    capacities.forEach(capacity -> unreportedHosts.remove(capacity.state().name()));
+    boolean mayFitUnreportedHost = unreportedHosts.stream().anyMatch(spec::mayRunOn);
+    return mayFitUnreportedHost
+        ? Optional.empty()
+        : PlacementObstacles.explainUnschedulable(spec, capacities);
   }
 
   /**
    * Predicts and explains where {@code count} new tasks would be placed. Returns fewer choices if
    * capacity runs out.
    *
-   * @param allowed selects the nodes to consider
+   * @param nodeFilter selects the nodes to consider
    */
-  public List<BestNodes.Choice> best(Resources request, int count, Predicate<NodeName> allowed) {
+  public List<BestNodes.Choice> bestNodes(
+      Resources request, int count, Predicate<NodeName> nodeFilter) {
     return BestNodes.choose(
         policy,
-        picture.exported(now.boot()).values().stream()
-            .filter(state -> allowed.test(state.name()))
-            .filter(state -> picture.allows(self, state.name()))
+        cluster.placementStates(now.bootMillis()).values().stream()
+            .filter(state -> nodeFilter.test(state.name()))
+            .filter(state -> cluster.isAllowed(self, state.name()))
             .toList(),
         request,
         count);
   }
 
   /** Returns a one-line summary of this node's realised migration gains. */
-  public String movesPay() {
-    return owned.audit().sentence();
+  public String migrationGainSummary() {
+    return migrations.auditor().summary();
   }
 
   /** The factor by which a migration must exceed the usual gain; 1 unless recent ones lost time. */
-  public double caution() {
-    return owned.audit().caution();
+  public double marginFactor() {
+    return migrations.auditor().marginFactor();
   }
 
   /** Counters and gauges by their Prometheus name, {@code mosey_...}. */
   public Map<String, Double> metrics() {
-    Map<String, Double> metrics = new TreeMap<>(owned.metrics());
-    metrics.putAll(placing.metrics());
-    metrics.put("mosey_invitations_sent_total", (double) inviting.sent());
+    Map<String, Double> metrics = new TreeMap<>(migrations.metrics());
+    metrics.putAll(placement.metrics());
+    metrics.put("mosey_invitations_sent_total", (double) offers.sentCount());
     return metrics;
   }
 }

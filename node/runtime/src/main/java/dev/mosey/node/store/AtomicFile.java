@@ -49,9 +49,10 @@ public final class AtomicFile {
     try {
       disk.delete(temporary);
       try (Disk.DiskFile file = disk.create(temporary)) {
-        byte[] head = header.getBytes(StandardCharsets.US_ASCII);
-        ByteBuffer whole = ByteBuffer.allocate(head.length + content.length).put(head).put(content);
-        file.write(whole.flip(), 0);
+        byte[] headerBytes = header.getBytes(StandardCharsets.US_ASCII);
+        ByteBuffer buffer =
+            ByteBuffer.allocate(headerBytes.length + content.length).put(headerBytes).put(content);
+        file.write(buffer.flip(), 0);
         file.sync();
       }
       disk.rename(temporary, path);
@@ -72,25 +73,27 @@ public final class AtomicFile {
    * @throws StoreException CORRUPT if the header or checksum is invalid
    */
   public Optional<byte[]> read() {
-    byte[] whole;
+    byte[] fileBytes;
     try {
-      Optional<byte[]> read = disk.readWhole(path);
-      if (read.isEmpty()) {
+      Optional<byte[]> storedBytes = disk.readAllBytes(path);
+      if (storedBytes.isEmpty()) {
         return Optional.empty();
       }
-      whole = read.get();
+      fileBytes = storedBytes.get();
     } catch (IOException e) {
       throw StoreException.io("read", path, e);
     }
-    int end = 0;
-    while (end < Math.min(whole.length, HEADER_BYTES_MAX) && whole[end] != '\n') {
-      end++;
+    int headerEnd = 0;
+    while (headerEnd < Math.min(fileBytes.length, HEADER_BYTES_MAX)
+        && fileBytes[headerEnd] != '\n') {
+      headerEnd++;
     }
-    Matcher header = HEADER.matcher(new String(whole, 0, end, StandardCharsets.US_ASCII));
+    Matcher header = HEADER.matcher(new String(fileBytes, 0, headerEnd, StandardCharsets.US_ASCII));
     if (!header.matches()) {
       throw StoreException.corrupt(path.toString(), "invalid header line", null);
     }
-    byte[] content = Arrays.copyOfRange(whole, Math.min(end + 1, whole.length), whole.length);
+    byte[] content =
+        Arrays.copyOfRange(fileBytes, Math.min(headerEnd + 1, fileBytes.length), fileBytes.length);
     if (content.length != Long.parseLong(header.group(2))
         || (int) crcOf(content) != Integer.parseUnsignedInt(header.group(1), 16)) {
       throw StoreException.corrupt(path.toString(), "checksum mismatch", null);

@@ -37,9 +37,9 @@ import java.util.zip.CRC32C;
  */
 public final class Backup {
   private static final List<String> STORES = List.of("books", "blobs", "output");
-  private static final String MANIFEST = "backup";
-  private static final String PENDING = "restore";
-  private static final String INCOMING = "incoming";
+  private static final String MANIFEST_FILE = "backup";
+  private static final String PENDING_RESTORE_FILE = "restore";
+  private static final String INCOMING_DIRECTORY = "incoming";
 
   private Backup() {}
 
@@ -65,7 +65,7 @@ public final class Backup {
       new AtomicFile(temporary.resolve("identity"))
           .writeText(store.directory().identity().toText());
       syncTree(temporary);
-      new AtomicFile(temporary.resolve(MANIFEST)).writeText(manifest(temporary));
+      new AtomicFile(temporary.resolve(MANIFEST_FILE)).writeText(manifest(temporary));
       Disk.real().rename(temporary, target);
       Disk.real().syncDirectory(target.toAbsolutePath().getParent());
     } catch (IOException e) {
@@ -114,8 +114,8 @@ public final class Backup {
           @Override
           public FileVisitResult visitFile(Path file, BasicFileAttributes attributes)
               throws IOException {
-            try (Disk.DiskFile open = Disk.real().open(file)) {
-              open.sync();
+            try (Disk.DiskFile diskFile = Disk.real().open(file)) {
+              diskFile.sync();
             }
             return FileVisitResult.CONTINUE;
           }
@@ -132,7 +132,7 @@ public final class Backup {
   /**
    * Restores a backup into a data directory. Call before {@link DataDirectory#open}. The previous
    * stores are kept in {@code replaced-TIME}, and the identity is marked as {@link
-   * DataDirectoryIdentity#restored}.
+   * DataDirectoryIdentity#isRestored}.
    *
    * @param now becomes part of the new epoch and session
    * @throws StoreException CORRUPT if the backup is damaged (nothing has changed), IN_USE,
@@ -140,18 +140,19 @@ public final class Backup {
    */
   public static void restore(Path dataDirectory, Path backup, Instant now) {
     DataDirectory.prepare(dataDirectory, DataDirectory.FileSystemType.real());
-    try (DirectoryLock _ = DirectoryLock.take(dataDirectory)) {
+    try (DirectoryLock _ = DirectoryLock.acquire(dataDirectory)) {
       finishRestore(dataDirectory);
-      DataDirectoryIdentity identity = check(backup);
-      Path incoming = dataDirectory.resolve(INCOMING);
-      deleteTree(incoming);
-      copyTree(backup, incoming);
-      syncTree(incoming);
-      Instant at = now;
-      while (Files.exists(replaced(dataDirectory, at))) {
-        at = at.plusSeconds(1);
+      DataDirectoryIdentity identity = verify(backup);
+      Path incomingDirectory = dataDirectory.resolve(INCOMING_DIRECTORY);
+      deleteTree(incomingDirectory);
+      copyTree(backup, incomingDirectory);
+      syncTree(incomingDirectory);
+      Instant restoreTime = now;
+      while (Files.exists(replacedDirectory(dataDirectory, restoreTime))) {
+        restoreTime = restoreTime.plusSeconds(1);
       }
-      new AtomicFile(dataDirectory.resolve(PENDING)).writeText(identity.restoredAt(at).toText());
+      new AtomicFile(dataDirectory.resolve(PENDING_RESTORE_FILE))
+          .writeText(identity.withRestoredAt(restoreTime).toText());
       finishRestore(dataDirectory);
     } catch (IOException e) {
       throw StoreException.io("restore from " + backup + " into", dataDirectory, e);
@@ -159,14 +160,14 @@ public final class Backup {
   }
 
   /** Verifies every file against the manifest and returns the backup's identity. */
-  private static DataDirectoryIdentity check(Path backup) throws IOException {
+  private static DataDirectoryIdentity verify(Path backup) throws IOException {
     String manifest =
-        new AtomicFile(backup.resolve(MANIFEST))
+        new AtomicFile(backup.resolve(MANIFEST_FILE))
             .readText()
             .orElseThrow(
                 () ->
                     StoreException.refused(
-                        "no backup in " + backup + ": the file " + MANIFEST + " is missing",
+                        "no backup in " + backup + ": the file " + MANIFEST_FILE + " is missing",
                         "specify the directory that the backup was written to"));
     for (String line : manifest.lines().toList()) {
       String[] parts = line.split("\t", -1);
@@ -187,39 +188,39 @@ public final class Backup {
 
   /** Performs the remaining steps 3 to 5 of a committed restore, if there is one. */
   static void finishRestore(Path dataDirectory) {
-    AtomicFile pending = new AtomicFile(dataDirectory.resolve(PENDING));
-    Optional<String> identity = pending.readText();
+    AtomicFile pendingFile = new AtomicFile(dataDirectory.resolve(PENDING_RESTORE_FILE));
+    Optional<String> identity = pendingFile.readText();
     if (identity.isEmpty()) {
       return;
     }
     Optional<Instant> restoredAt =
-        DataDirectoryIdentity.parse(identity.get(), pending.path().toString()).restoredAt();
-    Path incoming = dataDirectory.resolve(INCOMING);
-    Path replaced = replaced(dataDirectory, restoredAt.orElseThrow());
+        DataDirectoryIdentity.parse(identity.get(), pendingFile.path().toString()).restoredAt();
+    Path incomingDirectory = dataDirectory.resolve(INCOMING_DIRECTORY);
+    Path replacedDirectory = replacedDirectory(dataDirectory, restoredAt.orElseThrow());
     try {
-      Files.createDirectories(replaced);
+      Files.createDirectories(replacedDirectory);
       for (String store : STORES) {
-        Path place = dataDirectory.resolve(store);
+        Path storePath = dataDirectory.resolve(store);
         // A store that is no longer in incoming/ has already been moved into place.
-        if (!Files.exists(incoming.resolve(store))) {
+        if (!Files.exists(incomingDirectory.resolve(store))) {
           continue;
         }
-        if (Files.exists(place)) {
-          Disk.real().rename(place, replaced.resolve(store));
+        if (Files.exists(storePath)) {
+          Disk.real().rename(storePath, replacedDirectory.resolve(store));
         }
-        Disk.real().rename(incoming.resolve(store), place);
+        Disk.real().rename(incomingDirectory.resolve(store), storePath);
       }
       Disk.real().syncDirectory(dataDirectory);
       new AtomicFile(dataDirectory.resolve("identity")).writeText(identity.get());
-      Files.deleteIfExists(pending.path());
+      Files.deleteIfExists(pendingFile.path());
       Disk.real().syncDirectory(dataDirectory);
-      deleteTree(incoming);
+      deleteTree(incomingDirectory);
     } catch (IOException e) {
       throw StoreException.io("finish the restore in", dataDirectory, e);
     }
   }
 
-  private static Path replaced(Path dataDirectory, Instant restoredAt) {
+  private static Path replacedDirectory(Path dataDirectory, Instant restoredAt) {
     return dataDirectory.resolve("replaced-" + restoredAt.getEpochSecond());
   }
 

@@ -17,30 +17,30 @@ final class Ballast {
   private final Path file;
   private final long bytes;
   private final RandomGenerator random;
-  private boolean held;
+  private boolean isAllocated;
 
   Ballast(Path file, long bytes, RandomGenerator random) {
     this.file = file;
     this.bytes = bytes;
     this.random = random;
-    this.held = sizeOnDisk() >= bytes;
+    this.isAllocated = sizeOnDisk() >= bytes;
   }
 
   private long sizeOnDisk() {
     try {
       return Files.size(file);
-    } catch (IOException absent) {
+    } catch (IOException e) {
       return -1;
     }
   }
 
-  synchronized boolean held() {
-    return held;
+  synchronized boolean isAllocated() {
+    return isAllocated;
   }
 
   /** Creates the file if it is missing. Gives up without an error if the disk is full. */
-  synchronized void take() {
-    if (held || bytes == 0) {
+  synchronized void allocate() {
+    if (isAllocated || bytes == 0) {
       return;
     }
     Disk disk = Disk.real();
@@ -48,16 +48,17 @@ final class Ballast {
       disk.delete(file);
       try (Disk.DiskFile out = disk.create(file)) {
         byte[] chunk = new byte[CHUNK_BYTES];
-        for (long at = 0; at < bytes; at += CHUNK_BYTES) {
+        for (long position = 0; position < bytes; position += CHUNK_BYTES) {
           random.nextBytes(chunk);
-          out.write(ByteBuffer.wrap(chunk, 0, (int) Math.min(CHUNK_BYTES, bytes - at)), at);
+          out.write(
+              ByteBuffer.wrap(chunk, 0, (int) Math.min(CHUNK_BYTES, bytes - position)), position);
         }
         out.sync();
       }
-      held = true;
+      isAllocated = true;
     } catch (IOException e) {
       release();
-      if (!StoreException.saysFull(e.getMessage())) {
+      if (!StoreException.isDiskFullMessage(e.getMessage())) {
         throw StoreException.io("write", file, e);
       }
     }
@@ -66,7 +67,7 @@ final class Ballast {
   synchronized void release() {
     try {
       Files.deleteIfExists(file);
-      held = false;
+      isAllocated = false;
     } catch (IOException e) {
       throw StoreException.io("delete", file, e);
     }

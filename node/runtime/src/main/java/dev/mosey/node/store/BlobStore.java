@@ -22,7 +22,7 @@ import java.util.function.Consumer;
  */
 public interface BlobStore extends AutoCloseable {
   /** Images smaller than this are never incremental. */
-  long BUILDS_BYTES_MIN = 64 << 10;
+  long INCREMENTAL_BYTES_MIN = 64 << 10;
 
   /**
    * Stores the content of the stream durably. Does not close the stream.
@@ -36,11 +36,11 @@ public interface BlobStore extends AutoCloseable {
   /**
    * Stores the content of the stream durably, and reports its hash as early as possible.
    *
-   * @param named as for {@link #take}
+   * @param onHashed as for {@link #moveIn}
    */
-  default Blob put(InputStream bytes, Consumer<Blob> named) throws IOException {
+  default Blob put(InputStream bytes, Consumer<Blob> onHashed) throws IOException {
     Blob blob = put(bytes);
-    named.accept(blob);
+    onHashed.accept(blob);
     return blob;
   }
 
@@ -54,13 +54,13 @@ public interface BlobStore extends AutoCloseable {
    * Moves the file into the store durably. The source is removed even on failure. Fails like {@link
    * #put(InputStream)}.
    *
-   * @param named called as soon as the hash is known. The blob is then available through {@link
+   * @param onHashed called as soon as the hash is known. The blob is then available through {@link
    *     #read}, but may not survive a crash yet, so no durable record may refer to it
    */
-  default Blob take(Path file, Consumer<Blob> named) throws IOException {
+  default Blob moveIn(Path file, Consumer<Blob> onHashed) throws IOException {
     try {
       Blob blob = put(file);
-      named.accept(blob);
+      onHashed.accept(blob);
       return blob;
     } finally {
       Files.deleteIfExists(file);
@@ -74,7 +74,7 @@ public interface BlobStore extends AutoCloseable {
   default FileChannel read(String sha256) throws IOException {
     try {
       return has(sha256) ? FileChannel.open(path(sha256), StandardOpenOption.READ) : null;
-    } catch (NoSuchFileException gone) {
+    } catch (NoSuchFileException e) {
       return null;
     }
   }
@@ -97,8 +97,8 @@ public interface BlobStore extends AutoCloseable {
    * Returns the base image of an incremental image, or null for any other blob. The two are
    * retained together.
    */
-  default Blob older(String sha256) {
-    if (size(sha256).orElse(0) < BUILDS_BYTES_MIN) {
+  default Blob baseImage(String sha256) {
+    if (size(sha256).orElse(0) < INCREMENTAL_BYTES_MIN) {
       return null;
     }
     try (FileChannel image = read(sha256)) {
@@ -109,15 +109,15 @@ public interface BlobStore extends AutoCloseable {
   }
 
   /** Returns the given hashes plus those of their base images. */
-  default Set<String> withOlder(Set<String> names) {
-    Set<String> all = new HashSet<>(names);
-    for (String name : names) {
-      Blob older = older(name);
-      if (older != null) {
-        all.add(older.sha256());
+  default Set<String> withBaseImages(Set<String> hashes) {
+    Set<String> result = new HashSet<>(hashes);
+    for (String sha256 : hashes) {
+      Blob base = baseImage(sha256);
+      if (base != null) {
+        result.add(base.sha256());
       }
     }
-    return all;
+    return result;
   }
 
   /**
@@ -150,12 +150,12 @@ public interface BlobStore extends AutoCloseable {
   /**
    * Deletes unreferenced blobs.
    *
-   * @param keep the hashes of the referenced blobs
-   * @param upTo the newest {@link #generation} to delete; blobs stored later may have references
-   *     that {@code keep} does not include
+   * @param referenced the hashes of the referenced blobs
+   * @param maxGeneration the newest {@link #generation} to delete; blobs stored later may have
+   *     references that {@code referenced} does not include
    * @return the number of bytes freed
    */
-  long sweep(Set<String> keep, long upTo);
+  long sweep(Set<String> referenced, long maxGeneration);
 
   /** Returns all blobs, sorted by hash. */
   List<Blob> list();
@@ -169,7 +169,7 @@ public interface BlobStore extends AutoCloseable {
   }
 
   /** True if the disk has space for new blobs. May block on disk I/O. */
-  default boolean hasRoom() {
+  default boolean hasSpace() {
     return true;
   }
 

@@ -19,14 +19,14 @@ import java.util.function.Supplier;
  */
 public interface BooksStore extends AutoCloseable {
   /** The delay before retrying a commit that was refused because the write queue is full. */
-  long BUSY_PAUSE_NANOS = 20_000_000L;
+  long BUSY_RETRY_NANOS = 20_000_000L;
 
   /**
    * Makes the changes durable.
    *
    * @return a future that completes after the sync, or fails with a StoreException: REFUSED (the
-   *     queue is full), FULL, or the error reported by {@link #broken}, in which case the outcome
-   *     is unknown until the next start
+   *     queue is full), FULL, or the error reported by {@link #fatalError}, in which case the
+   *     outcome is unknown until the next start
    */
   CompletableFuture<Void> commit(Commit commit);
 
@@ -38,10 +38,10 @@ public interface BooksStore extends AutoCloseable {
   default void commitAll(List<Commit> commits) {
     List<CompletableFuture<Void>> pending = commits.stream().map(this::commit).toList();
     for (int i = 0; i < pending.size(); i++) {
-      CompletableFuture<Void> done = pending.get(i);
+      CompletableFuture<Void> future = pending.get(i);
       while (true) {
         try {
-          done.join();
+          future.join();
           break;
         } catch (CompletionException e) {
           if (!(e.getCause() instanceof StoreException cause)) {
@@ -50,8 +50,8 @@ public interface BooksStore extends AutoCloseable {
           if (cause.kind() != StoreException.Kind.REFUSED) {
             throw cause;
           }
-          LockSupport.parkNanos(BUSY_PAUSE_NANOS);
-          done = commit(commits.get(i));
+          LockSupport.parkNanos(BUSY_RETRY_NANOS);
+          future = commit(commits.get(i));
         }
       }
     }
@@ -64,7 +64,7 @@ public interface BooksStore extends AutoCloseable {
    * Returns a future that completes with the error if the store permanently stops writing. The
    * caller should then shut down.
    */
-  CompletableFuture<StoreException> broken();
+  CompletableFuture<StoreException> fatalError();
 
   Optional<byte[]> get(Family family, byte[] key);
 
@@ -78,7 +78,7 @@ public interface BooksStore extends AutoCloseable {
    * Visits the keys in [{@code from}, {@code to}) in descending order until the visitor returns
    * false.
    */
-  void scanDown(Family family, byte[] from, byte[] to, BiPredicate<byte[], byte[]> visitor);
+  void scanReverse(Family family, byte[] from, byte[] to, BiPredicate<byte[], byte[]> visitor);
 
   /** Runs a read on the reader pool after all earlier commits have completed. */
   <T> CompletableFuture<T> readAfterWrites(Supplier<T> read);
@@ -87,13 +87,13 @@ public interface BooksStore extends AutoCloseable {
    * True if the home may grant task leases now. A shared store returns false once its writer lease
    * has expired, even if the database is unreachable.
    */
-  boolean holdsRight();
+  boolean holdsWriterLease();
 
   /**
    * True if another node is known to have taken over the job records. They can then be requested
    * back.
    */
-  default boolean isTaken() {
+  default boolean isTakenOver() {
     return false;
   }
 

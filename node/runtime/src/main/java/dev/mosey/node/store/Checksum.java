@@ -13,25 +13,28 @@ final class Checksum {
 
   private Checksum() {}
 
-  static byte[] seal(byte[] key, byte[] value) {
-    return ByteBuffer.allocate(BYTES + value.length).putInt(of(key, value, 0)).put(value).array();
+  static byte[] prepend(byte[] key, byte[] value) {
+    return ByteBuffer.allocate(BYTES + value.length)
+        .putInt(compute(key, value, 0))
+        .put(value)
+        .array();
   }
 
   /** Returns the value without its checksum, or null if the checksum does not match. */
-  static byte[] open(byte[] key, byte[] sealed) {
-    if (sealed.length < BYTES) {
+  static byte[] verifyAndStrip(byte[] key, byte[] storedValue) {
+    if (storedValue.length < BYTES) {
       return null;
     }
-    if (ByteBuffer.wrap(sealed).getInt() != of(key, sealed, BYTES)) {
+    if (ByteBuffer.wrap(storedValue).getInt() != compute(key, storedValue, BYTES)) {
       return null;
     }
-    return Arrays.copyOfRange(sealed, BYTES, sealed.length);
+    return Arrays.copyOfRange(storedValue, BYTES, storedValue.length);
   }
 
-  private static int of(byte[] key, byte[] value, int from) {
+  private static int compute(byte[] key, byte[] value, int offset) {
     CRC32C crc = new CRC32C();
     crc.update(key);
-    crc.update(value, from, value.length - from);
+    crc.update(value, offset, value.length - offset);
     return (int) crc.getValue();
   }
 }

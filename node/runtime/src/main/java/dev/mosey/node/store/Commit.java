@@ -32,16 +32,16 @@ public final class Commit {
     final int code;
 
     /** The RocksDB column family, or null if the family exists only in shared stores. */
-    final String column;
+    final String columnFamily;
 
     /** Returns the families of the embedded store. */
     static List<Family> embedded() {
-      return Arrays.stream(values()).filter(family -> family.column != null).toList();
+      return Arrays.stream(values()).filter(family -> family.columnFamily != null).toList();
     }
 
-    Family(int code, String column) {
+    Family(int code, String columnFamily) {
       this.code = code;
-      this.column = column;
+      this.columnFamily = columnFamily;
     }
   }
 
@@ -53,12 +53,12 @@ public final class Commit {
 
   private final List<Operation> operations = new ArrayList<>(2);
   private long bytes;
-  private boolean unhurried;
+  private boolean isDeferrable;
 
   /** Sets a value, which is stored with a checksum of the key and value. */
   public Commit put(Family family, byte[] key, byte[] value) {
     bytes += key.length + value.length + OPERATION_BYTES;
-    operations.add(new Operation(family, key, Checksum.seal(key, value), null));
+    operations.add(new Operation(family, key, Checksum.prepend(key, value), null));
     return this;
   }
 
@@ -86,13 +86,13 @@ public final class Commit {
   /**
    * Allows the writer to delay this commit briefly, so that it can share a sync with a later one.
    */
-  public Commit unhurried() {
-    unhurried = true;
+  public Commit deferrable() {
+    isDeferrable = true;
     return this;
   }
 
-  boolean isUnhurried() {
-    return unhurried;
+  boolean isDeferrable() {
+    return isDeferrable;
   }
 
   public boolean isEmpty() {

@@ -78,7 +78,7 @@ public final class DataDirectory implements AutoCloseable {
           "fuse.smbnetfs");
 
   private final Path path;
-  private final String place;
+  private final String location;
   private final DirectoryLock lock;
   private final AtomicFile identityFile;
   private final DiskSpaceMonitor space;
@@ -93,7 +93,7 @@ public final class DataDirectory implements AutoCloseable {
       boolean isNew,
       DiskSpaceMonitor space) {
     this.path = path;
-    this.place = placeOf(path);
+    this.location = locationOf(path);
     this.lock = lock;
     this.identityFile = identityFile;
     this.identity = identity;
@@ -133,19 +133,19 @@ public final class DataDirectory implements AutoCloseable {
       RandomGenerator random,
       FileSystemType fileSystemType) {
     prepare(path, fileSystemType);
-    DirectoryLock lock = DirectoryLock.take(path);
+    DirectoryLock lock = DirectoryLock.acquire(path);
     try {
       Backup.finishRestore(path);
       AtomicFile file = new AtomicFile(path.resolve("identity"));
       Optional<DataDirectoryIdentity> identity =
           file.readText().map(text -> DataDirectoryIdentity.parse(text, file.path().toString()));
-      DataDirectoryIdentity next = next(path, name, identity, random);
-      file.writeText(next.toText());
+      DataDirectoryIdentity nextIdentity = nextIdentity(path, name, identity, random);
+      file.writeText(nextIdentity.toText());
       Ballast ballast = new Ballast(path.resolve("ballast"), settings.ballastBytes(), random);
       DiskSpaceMonitor space =
           new DiskSpaceMonitor(
               () -> path.toFile().getUsableSpace(), System::nanoTime, ballast, settings);
-      return new DataDirectory(path, lock, file, next, identity.isEmpty(), space);
+      return new DataDirectory(path, lock, file, nextIdentity, identity.isEmpty(), space);
     } catch (RuntimeException e) {
       closeQuietly(lock);
       throw e;
@@ -181,14 +181,17 @@ public final class DataDirectory implements AutoCloseable {
   private static String typeOf(Path path, FileSystemType fileSystemType) {
     try {
       return fileSystemType.of(path);
-    } catch (IOException unknown) {
+    } catch (IOException e) {
       return "";
     }
   }
 
-  private static DataDirectoryIdentity next(
-      Path path, NodeName name, Optional<DataDirectoryIdentity> found, RandomGenerator random) {
-    if (found.isEmpty()) {
+  private static DataDirectoryIdentity nextIdentity(
+      Path path,
+      NodeName name,
+      Optional<DataDirectoryIdentity> storedIdentity,
+      RandomGenerator random) {
+    if (storedIdentity.isEmpty()) {
       if (Files.exists(path.resolve("books"))) {
         throw StoreException.corrupt(
             path.resolve("identity").toString(),
@@ -197,9 +200,9 @@ public final class DataDirectory implements AutoCloseable {
       }
       String storeId = "%016x".formatted(random.nextLong());
       return new DataDirectoryIdentity(
-          name, storeId, 1, Optional.of(placeOf(path)), Optional.empty());
+          name, storeId, 1, Optional.of(locationOf(path)), Optional.empty());
     }
-    DataDirectoryIdentity identity = found.get();
+    DataDirectoryIdentity identity = storedIdentity.get();
     if (!identity.name().equals(name)) {
       throw new StoreException(
           StoreException.Kind.UNSUITABLE,
@@ -209,20 +212,23 @@ public final class DataDirectory implements AutoCloseable {
               + ", or specify another directory with --data DIR",
           null);
     }
-    DataDirectoryIdentity next = identity.withSession(identity.session() + 1);
-    return next.place().isEmpty() ? next.withPlace(placeOf(path)) : next;
+    DataDirectoryIdentity nextIdentity = identity.withSession(identity.session() + 1);
+    return nextIdentity.location().isEmpty()
+        ? nextIdentity.withLocation(locationOf(path))
+        : nextIdentity;
   }
 
   /**
    * Returns a hash of the machine ID, path and inode. Hashing keeps the machine ID confidential.
    * The device number is omitted because it can change between boots, especially in containers.
    */
-  private static String placeOf(Path path) {
+  private static String locationOf(Path path) {
     try {
       Path file = Path.of("/etc/machine-id");
-      String machine = Files.isReadable(file) ? Files.readString(file).strip() : "";
-      String where = machine + " " + path.toRealPath() + " " + Files.getAttribute(path, "unix:ino");
-      UUID digest = UUID.nameUUIDFromBytes(where.getBytes(StandardCharsets.UTF_8));
+      String machineId = Files.isReadable(file) ? Files.readString(file).strip() : "";
+      String description =
+          machineId + " " + path.toRealPath() + " " + Files.getAttribute(path, "unix:ino");
+      UUID digest = UUID.nameUUIDFromBytes(description.getBytes(StandardCharsets.UTF_8));
       return "%016x".formatted(digest.getMostSignificantBits());
     } catch (IOException e) {
       throw StoreException.io("determine the identity of the data directory", path, e);
@@ -262,10 +268,10 @@ public final class DataDirectory implements AutoCloseable {
    *
    * @throws StoreException FAILED if the directory cannot be read
    */
-  public String fence() {
+  public String fenceId() {
     try {
-      Object file = Files.readAttributes(path, BasicFileAttributes.class).fileKey();
-      return identity().storeId() + "-" + Integer.toHexString(file.toString().hashCode());
+      Object fileKey = Files.readAttributes(path, BasicFileAttributes.class).fileKey();
+      return identity().storeId() + "-" + Integer.toHexString(fileKey.toString().hashCode());
     } catch (IOException e) {
       throw StoreException.io("determine the identity of the data directory", path, e);
     }
@@ -275,36 +281,36 @@ public final class DataDirectory implements AutoCloseable {
    * Returns an ID that distinguishes nodes with the same name. It differs for another directory,
    * for a copy of this one, and after a move.
    */
-  public String mark() {
-    return identity().storeId() + "-" + place;
+  public String instanceId() {
+    return identity().storeId() + "-" + location;
   }
 
   /**
    * True if the directory was moved or copied since its node last joined a cluster; the original
-   * may still be running. Stays true across restarts until {@link #settle} is called.
+   * may still be running. Stays true across restarts until {@link #confirmLocation} is called.
    */
-  public synchronized boolean isElsewhere() {
-    return !identity.place().equals(Optional.of(place));
+  public synchronized boolean isRelocated() {
+    return !identity.location().equals(Optional.of(location));
   }
 
   /** Records the current location in the identity. Call once the node has joined the cluster. */
-  public synchronized void settle() {
-    if (!isElsewhere()) {
+  public synchronized void confirmLocation() {
+    if (!isRelocated()) {
       return;
     }
-    DataDirectoryIdentity settled = identity.withPlace(place);
-    identityFile.writeText(settled.toText());
-    identity = settled;
+    DataDirectoryIdentity newIdentity = identity.withLocation(location);
+    identityFile.writeText(newIdentity.toText());
+    identity = newIdentity;
   }
 
   /** Durably raises the session number to at least the given value. */
-  synchronized void raiseSession(long least) {
-    if (identity.session() >= least) {
+  synchronized void raiseSession(long minSession) {
+    if (identity.session() >= minSession) {
       return;
     }
-    DataDirectoryIdentity raised = identity.withSession(least);
-    identityFile.writeText(raised.toText());
-    identity = raised;
+    DataDirectoryIdentity newIdentity = identity.withSession(minSession);
+    identityFile.writeText(newIdentity.toText());
+    identity = newIdentity;
   }
 
   /** True if this session created the directory's identity. */
@@ -318,12 +324,12 @@ public final class DataDirectory implements AutoCloseable {
 
   /** Clears the restored flag. Call once the job records have durably received their new epoch. */
   public synchronized void clearRestored() {
-    if (!identity.restored()) {
+    if (!identity.isRestored()) {
       return;
     }
-    DataDirectoryIdentity cleared = identity.withoutRestored();
-    identityFile.writeText(cleared.toText());
-    identity = cleared;
+    DataDirectoryIdentity newIdentity = identity.withoutRestored();
+    identityFile.writeText(newIdentity.toText());
+    identity = newIdentity;
   }
 
   /** Returns a small state file in this directory, such as the list of known members. */

@@ -15,8 +15,8 @@ import java.util.Optional;
  * @param session increases with every start of a node with this name. It never repeats, even after
  *     a restore or with an empty directory, because {@link NodeStore#open} raises it to the current
  *     time
- * @param place the directory's location when its node last joined a cluster (see {@link
- *     DataDirectory#isElsewhere}); empty if written by an older version
+ * @param location the directory's location when its node last joined a cluster (see {@link
+ *     DataDirectory#isRelocated}); empty if written by an older version
  * @param restoredAt the time of a restore from a backup, until {@link DataDirectory#clearRestored}
  *     is called. While it is set, the job records must be opened with a higher epoch that is at
  *     least {@code restoredAt} in Unix seconds, so that two restores of one backup never share an
@@ -26,28 +26,28 @@ public record DataDirectoryIdentity(
     NodeName name,
     String storeId,
     long session,
-    Optional<String> place,
+    Optional<String> location,
     Optional<Instant> restoredAt) {
 
   /** True if the directory was restored and the job records still need a new epoch. */
-  public boolean restored() {
+  public boolean isRestored() {
     return restoredAt.isPresent();
   }
 
-  DataDirectoryIdentity withSession(long next) {
-    return new DataDirectoryIdentity(name, storeId, next, place, restoredAt);
+  DataDirectoryIdentity withSession(long newSession) {
+    return new DataDirectoryIdentity(name, storeId, newSession, location, restoredAt);
   }
 
-  DataDirectoryIdentity withPlace(String here) {
-    return new DataDirectoryIdentity(name, storeId, session, Optional.of(here), restoredAt);
+  DataDirectoryIdentity withLocation(String newLocation) {
+    return new DataDirectoryIdentity(name, storeId, session, Optional.of(newLocation), restoredAt);
   }
 
-  DataDirectoryIdentity restoredAt(Instant now) {
-    return new DataDirectoryIdentity(name, storeId, session, place, Optional.of(now));
+  DataDirectoryIdentity withRestoredAt(Instant now) {
+    return new DataDirectoryIdentity(name, storeId, session, location, Optional.of(now));
   }
 
   DataDirectoryIdentity withoutRestored() {
-    return new DataDirectoryIdentity(name, storeId, session, place, Optional.empty());
+    return new DataDirectoryIdentity(name, storeId, session, location, Optional.empty());
   }
 
   String toText() {
@@ -56,8 +56,8 @@ public record DataDirectoryIdentity(
             name,
             storeId,
             session,
-            place.map(where -> "place=" + where + "\n").orElse(""),
-            restoredAt.map(at -> "restored=" + at.getEpochSecond() + "\n").orElse(""));
+            location.map(value -> "place=" + value + "\n").orElse(""),
+            restoredAt.map(time -> "restored=" + time.getEpochSecond() + "\n").orElse(""));
   }
 
   static DataDirectoryIdentity parse(String text, String file) {
@@ -65,9 +65,9 @@ public record DataDirectoryIdentity(
     text.lines()
         .forEach(
             line -> {
-              int equals = line.indexOf('=');
-              if (equals > 0) {
-                fields.put(line.substring(0, equals), line.substring(equals + 1));
+              int separatorIndex = line.indexOf('=');
+              if (separatorIndex > 0) {
+                fields.put(line.substring(0, separatorIndex), line.substring(separatorIndex + 1));
               }
             });
     try {

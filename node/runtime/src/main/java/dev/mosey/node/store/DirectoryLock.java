@@ -21,7 +21,7 @@ final class DirectoryLock implements Closeable {
    * The directories locked by this JVM. This set is checked first, because closing a second channel
    * on the lock file would silently release the POSIX record lock held by the first.
    */
-  private static final Set<Path> HELD = new HashSet<>();
+  private static final Set<Path> LOCKED_DIRECTORIES = new HashSet<>();
 
   private final Path directory;
   private final FileChannel channel;
@@ -33,12 +33,12 @@ final class DirectoryLock implements Closeable {
     this.lock = lock;
   }
 
-  static DirectoryLock take(Path directory) {
+  static DirectoryLock acquire(Path directory) {
     Path file = directory.resolve("lock");
-    synchronized (HELD) {
+    synchronized (LOCKED_DIRECTORIES) {
       try {
-        Path real = directory.toRealPath();
-        if (HELD.contains(real)) {
+        Path realPath = directory.toRealPath();
+        if (LOCKED_DIRECTORIES.contains(realPath)) {
           throw inUse(directory, "process " + ProcessHandle.current().pid());
         }
         FileChannel channel =
@@ -53,8 +53,8 @@ final class DirectoryLock implements Closeable {
         String pid = ProcessHandle.current().pid() + "\n";
         channel.truncate(0);
         channel.write(ByteBuffer.wrap(pid.getBytes(StandardCharsets.US_ASCII)), 0);
-        HELD.add(real);
-        return new DirectoryLock(real, channel, lock);
+        LOCKED_DIRECTORIES.add(realPath);
+        return new DirectoryLock(realPath, channel, lock);
       } catch (IOException e) {
         throw StoreException.io("lock", file, e);
       }
@@ -71,12 +71,12 @@ final class DirectoryLock implements Closeable {
 
   @Override
   public void close() throws IOException {
-    synchronized (HELD) {
+    synchronized (LOCKED_DIRECTORIES) {
       try {
         lock.release();
         channel.close();
       } finally {
-        HELD.remove(directory);
+        LOCKED_DIRECTORIES.remove(directory);
       }
     }
   }

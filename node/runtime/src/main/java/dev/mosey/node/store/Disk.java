@@ -48,10 +48,10 @@ interface Disk {
   }
 
   /** Returns the content of a file, or empty if the file does not exist. */
-  default Optional<byte[]> readWhole(Path file) throws IOException {
+  default Optional<byte[]> readAllBytes(Path file) throws IOException {
     try {
       return Optional.of(Files.readAllBytes(file));
-    } catch (NoSuchFileException absent) {
+    } catch (NoSuchFileException e) {
       return Optional.empty();
     }
   }

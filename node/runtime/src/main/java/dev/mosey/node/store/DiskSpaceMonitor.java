@@ -13,7 +13,7 @@ public final class DiskSpaceMonitor {
   /** How full the disk is. */
   public enum Level {
     /** There is enough free space. */
-    ROOMY,
+    NORMAL,
     /** New jobs, images and input files are refused. */
     LOW,
     /** The ballast is released. The remaining space is for recording the exits of running tasks. */
@@ -22,17 +22,17 @@ public final class DiskSpaceMonitor {
     FULL
   }
 
-  private static final long LOOK_EVERY_NANOS = 50_000_000L;
-  private static final long LOOK_EVERY_BYTES = 1 << 20;
+  private static final long CHECK_INTERVAL_NANOS = 50_000_000L;
+  private static final long CHECK_INTERVAL_BYTES = 1 << 20;
 
   private final LongSupplier usableBytes;
   private final LongSupplier nanoClock;
   private final Ballast ballast;
   private final StoreSettings.Space settings;
-  private long lookedAt;
-  private long usable;
-  private long announcedSince;
-  private volatile Level level = Level.ROOMY;
+  private long lastCheckNanos;
+  private long lastUsableBytes;
+  private long bytesSinceCheck;
+  private volatile Level level = Level.NORMAL;
 
   DiskSpaceMonitor(
       LongSupplier usableBytes,
@@ -43,7 +43,7 @@ public final class DiskSpaceMonitor {
     this.nanoClock = nanoClock;
     this.ballast = ballast;
     this.settings = settings;
-    look();
+    checkDisk();
   }
 
   /** For stores without a data directory, in tests and benchmarks. */
@@ -64,33 +64,34 @@ public final class DiskSpaceMonitor {
 
   /** True if new work may be accepted. Checks the disk if the last reading is stale. */
   public boolean admitsNewWork() {
-    return announce(0) == Level.ROOMY;
+    return beforeWrite(0) == Level.NORMAL;
   }
 
   /** Accounts for an upcoming write and returns the resulting level. */
-  synchronized Level announce(long bytes) {
-    if (nanoClock.getAsLong() - lookedAt >= LOOK_EVERY_NANOS
-        || announcedSince + bytes >= LOOK_EVERY_BYTES
-        || level != Level.ROOMY) {
-      look();
+  synchronized Level beforeWrite(long bytes) {
+    if (nanoClock.getAsLong() - lastCheckNanos >= CHECK_INTERVAL_NANOS
+        || bytesSinceCheck + bytes >= CHECK_INTERVAL_BYTES
+        || level != Level.NORMAL) {
+      checkDisk();
     }
-    announcedSince += bytes;
-    return levelOf(usable - announcedSince);
+    bytesSinceCheck += bytes;
+    return levelOf(lastUsableBytes - bytesSinceCheck);
   }
 
-  private void look() {
-    lookedAt = nanoClock.getAsLong();
-    announcedSince = 0;
-    usable = usableBytes.getAsLong();
-    if (usable < settings.criticalBytes() && ballast.held()) {
+  private void checkDisk() {
+    lastCheckNanos = nanoClock.getAsLong();
+    bytesSinceCheck = 0;
+    lastUsableBytes = usableBytes.getAsLong();
+    if (lastUsableBytes < settings.criticalBytes() && ballast.isAllocated()) {
       ballast.release();
-      usable = usableBytes.getAsLong();
+      lastUsableBytes = usableBytes.getAsLong();
     }
-    if (!ballast.held() && usable >= settings.reserveBytes() + settings.ballastBytes()) {
-      ballast.take();
-      usable = usableBytes.getAsLong();
+    if (!ballast.isAllocated()
+        && lastUsableBytes >= settings.reserveBytes() + settings.ballastBytes()) {
+      ballast.allocate();
+      lastUsableBytes = usableBytes.getAsLong();
     }
-    level = levelOf(usable);
+    level = levelOf(lastUsableBytes);
   }
 
   private Level levelOf(long bytes) {
@@ -98,12 +99,12 @@ public final class DiskSpaceMonitor {
       return Level.FULL;
     }
     // Space freed by the ballast is reserved for recording exits, however large it is.
-    if (settings.ballastBytes() > 0 && !ballast.held()) {
+    if (settings.ballastBytes() > 0 && !ballast.isAllocated()) {
       return Level.CRITICAL;
     }
     if (bytes < settings.criticalBytes()) {
       return Level.CRITICAL;
     }
-    return bytes < settings.reserveBytes() ? Level.LOW : Level.ROOMY;
+    return bytes < settings.reserveBytes() ? Level.LOW : Level.NORMAL;
   }
 }

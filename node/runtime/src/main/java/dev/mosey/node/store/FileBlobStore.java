@@ -32,30 +32,30 @@ import java.util.function.Consumer;
  * file, renames it and syncs the directory before it returns.
  */
 public final class FileBlobStore implements BlobStore {
-  private static final long SYNC_EVERY_BYTES = 256 << 20;
+  private static final long SYNC_INTERVAL_BYTES = 256 << 20;
   private static final int CHUNK_BYTES = 1 << 16;
 
-  private record Kept(long size, long generation) {}
+  private record IndexEntry(long size, long generation) {}
 
   private final Disk disk;
   private final Path root;
   private final Path incoming;
   private final long bytesMax;
   private final DiskSpaceMonitor space;
-  private final Map<String, Kept> kept = new ConcurrentHashMap<>();
+  private final Map<String, IndexEntry> index = new ConcurrentHashMap<>();
 
   /** The temporary files of blobs that are hashed but not yet durable. */
-  private final Map<String, Path> early = new ConcurrentHashMap<>();
+  private final Map<String, Path> unsyncedFiles = new ConcurrentHashMap<>();
 
   private final AtomicLong generation = new AtomicLong();
-  private final AtomicLong bytes = new AtomicLong();
-  private final AtomicLong temporaries = new AtomicLong();
+  private final AtomicLong totalBytes = new AtomicLong();
+  private final AtomicLong tempFileCounter = new AtomicLong();
 
-  /** Held during a delete and for the whole of a backup. Acquire before {@link #placement}. */
-  private final Object deletion = new Object();
+  /** Held during a delete and for the whole of a backup. Acquire before {@link #renameLock}. */
+  private final Object deletionLock = new Object();
 
   /** Held while a file is deleted or renamed into place. */
-  private final Object placement = new Object();
+  private final Object renameLock = new Object();
 
   private FileBlobStore(Disk disk, Path root, long bytesMax, DiskSpaceMonitor space) {
     this.disk = disk;
@@ -103,8 +103,8 @@ public final class FileBlobStore implements BlobStore {
               continue;
             }
             long size = Files.size(file);
-            kept.put(name, new Kept(size, 0));
-            bytes.addAndGet(size);
+            index.put(name, new IndexEntry(size, 0));
+            totalBytes.addAndGet(size);
           }
         }
       }
@@ -118,17 +118,17 @@ public final class FileBlobStore implements BlobStore {
   @Override
   public Blob put(byte[] content) {
     String name = HexFormat.of().formatHex(sha256().digest(content));
-    synchronized (placement) {
-      Kept known = kept.get(name);
-      if (known != null && known.generation() > 0 && space.admitsNewWork()) {
-        kept.put(name, new Kept(known.size(), generation.incrementAndGet()));
-        return new Blob(name, known.size());
+    synchronized (renameLock) {
+      IndexEntry entry = index.get(name);
+      if (entry != null && entry.generation() > 0 && space.admitsNewWork()) {
+        index.put(name, new IndexEntry(entry.size(), generation.incrementAndGet()));
+        return new Blob(name, entry.size());
       }
     }
     try {
       return put(new ByteArrayInputStream(content));
-    } catch (IOException impossible) {
-      throw new IllegalStateException("unexpected I/O error reading a byte array", impossible);
+    } catch (IOException e) {
+      throw new IllegalStateException("unexpected I/O error reading a byte array", e);
     }
   }
 
@@ -141,16 +141,16 @@ public final class FileBlobStore implements BlobStore {
 
   @Override
   public Blob put(InputStream in) throws IOException {
-    return put(in, named -> {});
+    return put(in, unused -> {});
   }
 
   @Override
-  public Blob put(InputStream in, Consumer<Blob> named) throws IOException {
+  public Blob put(InputStream in, Consumer<Blob> onHashed) throws IOException {
     if (!space.admitsNewWork()) {
       throw StoreException.full(root.toString(), null);
     }
-    Path temporary = incoming.resolve("put-" + temporaries.incrementAndGet());
-    long reserved = 0;
+    Path temporary = incoming.resolve("put-" + tempFileCounter.incrementAndGet());
+    long reservedBytes = 0;
     Blob blob = null;
     try (Disk.DiskFile file = create(temporary)) {
       MessageDigest digest = sha256();
@@ -158,64 +158,64 @@ public final class FileBlobStore implements BlobStore {
       byte[] chunk = new byte[CHUNK_BYTES];
       for (int count = in.read(chunk); count >= 0; count = in.read(chunk)) {
         reserve(count);
-        reserved += count;
+        reservedBytes += count;
         digest.update(chunk, 0, count);
         write(file, chunk, count, size);
         size += count;
         // Sync incrementally, so that the sender does not wait for one long sync at the end.
-        if (size / SYNC_EVERY_BYTES > (size - count) / SYNC_EVERY_BYTES) {
+        if (size / SYNC_INTERVAL_BYTES > (size - count) / SYNC_INTERVAL_BYTES) {
           file.sync();
         }
       }
       String name = HexFormat.of().formatHex(digest.digest());
       blob = new Blob(name, size);
-      early.put(name, temporary);
-      named.accept(blob);
-      boolean added = place(file, temporary, name, size);
-      if (added) {
-        reserved = 0;
+      unsyncedFiles.put(name, temporary);
+      onHashed.accept(blob);
+      boolean wasAdded = moveIntoPlace(file, temporary, name, size);
+      if (wasAdded) {
+        reservedBytes = 0;
       }
       return blob;
     } finally {
       if (blob != null) {
-        early.remove(blob.sha256(), temporary);
+        unsyncedFiles.remove(blob.sha256(), temporary);
       }
-      bytes.addAndGet(-reserved);
+      totalBytes.addAndGet(-reservedBytes);
       disk.delete(temporary);
     }
   }
 
   @Override
-  public Blob take(Path source, Consumer<Blob> named) throws IOException {
-    Path temporary = incoming.resolve("put-" + temporaries.incrementAndGet());
+  public Blob moveIn(Path source, Consumer<Blob> onHashed) throws IOException {
+    Path temporary = incoming.resolve("put-" + tempFileCounter.incrementAndGet());
     try {
       if (!space.admitsNewWork()) {
         throw StoreException.full(root.toString(), null);
       }
       disk.rename(source, temporary);
-    } catch (AtomicMoveNotSupportedException onAnotherFileSystem) {
-      return BlobStore.super.take(source, named);
+    } catch (AtomicMoveNotSupportedException e) {
+      return BlobStore.super.moveIn(source, onHashed);
     } catch (IOException | RuntimeException e) {
       disk.delete(source);
       throw e;
     }
-    long reserved = 0;
+    long reservedBytes = 0;
     Blob blob = null;
     try (Disk.DiskFile file = disk.open(temporary)) {
       reserve(file.size());
-      reserved = file.size();
-      blob = new Blob(hash(temporary), reserved);
-      early.put(blob.sha256(), temporary);
-      named.accept(blob);
-      if (place(file, temporary, blob.sha256(), reserved)) {
-        reserved = 0;
+      reservedBytes = file.size();
+      blob = new Blob(hash(temporary), reservedBytes);
+      unsyncedFiles.put(blob.sha256(), temporary);
+      onHashed.accept(blob);
+      if (moveIntoPlace(file, temporary, blob.sha256(), reservedBytes)) {
+        reservedBytes = 0;
       }
       return blob;
     } finally {
       if (blob != null) {
-        early.remove(blob.sha256(), temporary);
+        unsyncedFiles.remove(blob.sha256(), temporary);
       }
-      bytes.addAndGet(-reserved);
+      totalBytes.addAndGet(-reservedBytes);
       disk.delete(temporary);
     }
   }
@@ -235,8 +235,8 @@ public final class FileBlobStore implements BlobStore {
   @Override
   public FileChannel read(String sha256) throws IOException {
     // The lock excludes renames, so the blob is at either its temporary or its final path.
-    synchronized (placement) {
-      Path temporary = early.get(sha256);
+    synchronized (renameLock) {
+      Path temporary = unsyncedFiles.get(sha256);
       if (temporary != null && Files.exists(temporary)) {
         return FileChannel.open(temporary, StandardOpenOption.READ);
       }
@@ -252,22 +252,22 @@ public final class FileBlobStore implements BlobStore {
     }
   }
 
-  private void write(Disk.DiskFile file, byte[] chunk, int count, long at) {
+  private void write(Disk.DiskFile file, byte[] chunk, int count, long position) {
     try {
-      file.write(ByteBuffer.wrap(chunk, 0, count), at);
+      file.write(ByteBuffer.wrap(chunk, 0, count), position);
     } catch (IOException e) {
       throw StoreException.io("write", file.path(), e);
     }
   }
 
   private void reserve(long count) {
-    long now = bytes.addAndGet(count);
-    if (now <= bytesMax) {
+    long newTotal = totalBytes.addAndGet(count);
+    if (newTotal <= bytesMax) {
       return;
     }
-    bytes.addAndGet(-count);
+    totalBytes.addAndGet(-count);
     throw StoreException.refused(
-        "the blob store is full: " + (now - count) + " of " + bytesMax + " bytes are used",
+        "the blob store is full: " + (newTotal - count) + " of " + bytesMax + " bytes are used",
         "remove finished jobs, or raise mosd.store.blobs.bytes-max");
   }
 
@@ -275,30 +275,30 @@ public final class FileBlobStore implements BlobStore {
    * Syncs the file and renames it into place, unless the blob already exists. Returns true if the
    * blob was added.
    */
-  private boolean place(Disk.DiskFile file, Path temporary, String name, long size) {
+  private boolean moveIntoPlace(Disk.DiskFile file, Path temporary, String name, long size) {
     Path target = path(name);
     try {
-      boolean synced = !kept.containsKey(name);
-      if (synced) {
+      boolean syncBeforeLock = !index.containsKey(name);
+      if (syncBeforeLock) {
         file.sync();
       }
-      synchronized (placement) {
-        boolean known = kept.containsKey(name);
-        if (!known) {
+      synchronized (renameLock) {
+        boolean exists = index.containsKey(name);
+        if (!exists) {
           if (!Files.isDirectory(target.getParent())) {
             Files.createDirectories(target.getParent());
             disk.syncDirectory(root);
           }
           // The blob may have been deleted since the check above.
-          if (!synced) {
+          if (!syncBeforeLock) {
             file.sync();
           }
           disk.rename(temporary, target);
         }
         // Needed for existing blobs too: a file found after a crash may not be durable yet.
         disk.syncDirectory(target.getParent());
-        kept.put(name, new Kept(size, generation.incrementAndGet()));
-        return !known;
+        index.put(name, new IndexEntry(size, generation.incrementAndGet()));
+        return !exists;
       }
     } catch (IOException e) {
       throw StoreException.io("write", target, e);
@@ -307,12 +307,12 @@ public final class FileBlobStore implements BlobStore {
 
   @Override
   public boolean has(String sha256) {
-    return kept.containsKey(sha256);
+    return index.containsKey(sha256);
   }
 
   @Override
   public OptionalLong size(String sha256) {
-    Kept entry = kept.get(sha256);
+    IndexEntry entry = index.get(sha256);
     return entry == null ? OptionalLong.empty() : OptionalLong.of(entry.size());
   }
 
@@ -328,10 +328,10 @@ public final class FileBlobStore implements BlobStore {
   public InputStream open(String sha256) {
     try {
       if (has(sha256)) {
-        return new Checked(Files.newInputStream(path(sha256)), sha256);
+        return new VerifyingInputStream(Files.newInputStream(path(sha256)), sha256);
       }
-    } catch (NoSuchFileException gone) {
-      throw StoreException.corrupt(path(sha256).toString(), "the blob file is missing", gone);
+    } catch (NoSuchFileException e) {
+      throw StoreException.corrupt(path(sha256).toString(), "the blob file is missing", e);
     } catch (IOException e) {
       throw StoreException.io("read", path(sha256), e);
     }
@@ -345,9 +345,9 @@ public final class FileBlobStore implements BlobStore {
     } catch (IOException e) {
       throw StoreException.io("read", path(sha256), e);
     }
-    Blob older = older(sha256);
-    if (older != null) {
-      verify(older.sha256());
+    Blob base = baseImage(sha256);
+    if (base != null) {
+      verify(base.sha256());
     }
   }
 
@@ -360,11 +360,11 @@ public final class FileBlobStore implements BlobStore {
    * Deletes the blob unless it was stored after the given generation. Returns the bytes freed (at
    * least 1), or 0 if nothing was deleted.
    */
-  private long delete(String sha256, long upTo) {
-    synchronized (deletion) {
-      synchronized (placement) {
-        Kept entry = kept.get(sha256);
-        if (entry == null || entry.generation() > upTo) {
+  private long delete(String sha256, long maxGeneration) {
+    synchronized (deletionLock) {
+      synchronized (renameLock) {
+        IndexEntry entry = index.get(sha256);
+        if (entry == null || entry.generation() > maxGeneration) {
           return 0;
         }
         try {
@@ -372,15 +372,15 @@ public final class FileBlobStore implements BlobStore {
         } catch (IOException e) {
           throw StoreException.io("delete", path(sha256), e);
         }
-        kept.remove(sha256);
-        bytes.addAndGet(-entry.size());
+        index.remove(sha256);
+        totalBytes.addAndGet(-entry.size());
         return Math.max(1, entry.size());
       }
     }
   }
 
   @Override
-  public boolean hasRoom() {
+  public boolean hasSpace() {
     return space.admitsNewWork();
   }
 
@@ -390,33 +390,33 @@ public final class FileBlobStore implements BlobStore {
   }
 
   @Override
-  public long sweep(Set<String> keep, long upTo) {
-    long freed = 0;
-    Set<String> all = withOlder(keep);
-    for (String name : List.copyOf(kept.keySet())) {
-      if (!all.contains(name)) {
-        freed += delete(name, upTo);
+  public long sweep(Set<String> referenced, long maxGeneration) {
+    long freedBytes = 0;
+    Set<String> retained = withBaseImages(referenced);
+    for (String name : List.copyOf(index.keySet())) {
+      if (!retained.contains(name)) {
+        freedBytes += delete(name, maxGeneration);
       }
     }
-    return freed;
+    return freedBytes;
   }
 
   @Override
   public List<Blob> list() {
     List<Blob> blobs = new ArrayList<>();
-    kept.forEach((name, entry) -> blobs.add(new Blob(name, entry.size())));
+    index.forEach((name, entry) -> blobs.add(new Blob(name, entry.size())));
     blobs.sort(Comparator.comparing(Blob::sha256));
     return blobs;
   }
 
   @Override
   public long bytes() {
-    return bytes.get();
+    return totalBytes.get();
   }
 
   @Override
   public double usedFraction() {
-    return (double) bytes.get() / bytesMax;
+    return (double) totalBytes.get() / bytesMax;
   }
 
   /** An action to run while deletion is suspended. */
@@ -425,7 +425,7 @@ public final class FileBlobStore implements BlobStore {
   }
 
   void withoutDeletion(Action action) throws IOException {
-    synchronized (deletion) {
+    synchronized (deletionLock) {
       action.run();
     }
   }
@@ -453,20 +453,20 @@ public final class FileBlobStore implements BlobStore {
   }
 
   /** Hashes the bytes as they are read, and verifies the hash at the end of the stream. */
-  private final class Checked extends FilterInputStream {
+  private final class VerifyingInputStream extends FilterInputStream {
     private final String name;
     private final MessageDigest digest = sha256();
-    private boolean compared;
+    private boolean isVerified;
 
-    Checked(InputStream in, String name) {
+    VerifyingInputStream(InputStream in, String name) {
       super(in);
       this.name = name;
     }
 
     @Override
     public int read() throws IOException {
-      byte[] one = new byte[1];
-      return read(one, 0, 1) < 0 ? -1 : Byte.toUnsignedInt(one[0]);
+      byte[] buffer = new byte[1];
+      return read(buffer, 0, 1) < 0 ? -1 : Byte.toUnsignedInt(buffer[0]);
     }
 
     @Override
@@ -475,8 +475,8 @@ public final class FileBlobStore implements BlobStore {
       if (count > 0) {
         digest.update(target, offset, count);
       }
-      if (count < 0 && !compared) {
-        compared = true;
+      if (count < 0 && !isVerified) {
+        isVerified = true;
         if (!HexFormat.of().formatHex(digest.digest()).equals(name)) {
           throw StoreException.corrupt(
               path(name).toString(),

@@ -25,19 +25,20 @@ final class GroupCommitWriter implements AutoCloseable {
     void write(List<Commit> group);
   }
 
-  private record Waiting(Commit commit, CompletableFuture<Void> done) {}
+  private record PendingCommit(Commit commit, CompletableFuture<Void> future) {}
 
-  private static final Waiting STOP = new Waiting(new Commit(), new CompletableFuture<>());
+  private static final PendingCommit STOP =
+      new PendingCommit(new Commit(), new CompletableFuture<>());
 
   private final Sink sink;
   private final StoreSettings.Books settings;
   private final String name;
-  private final LinkedBlockingQueue<Waiting> queue;
+  private final LinkedBlockingQueue<PendingCommit> queue;
   private final AtomicLong queuedBytes = new AtomicLong();
-  private final CompletableFuture<StoreException> broken = new CompletableFuture<>();
+  private final CompletableFuture<StoreException> fatalError = new CompletableFuture<>();
   private final Thread thread;
   private volatile boolean closed;
-  private volatile boolean ended;
+  private volatile boolean isTerminated;
 
   GroupCommitWriter(String name, Sink sink, StoreSettings.Books settings) {
     this.name = name;
@@ -49,34 +50,35 @@ final class GroupCommitWriter implements AutoCloseable {
   }
 
   /** Returns a future that completes with the error that stopped the writer permanently. */
-  CompletableFuture<StoreException> broken() {
-    return broken;
+  CompletableFuture<StoreException> fatalError() {
+    return fatalError;
   }
 
   CompletableFuture<Void> write(Commit commit) {
-    if (broken.isDone()) {
-      return CompletableFuture.failedFuture(refusal());
+    if (fatalError.isDone()) {
+      return CompletableFuture.failedFuture(brokenException());
     }
     if (closed) {
       return CompletableFuture.failedFuture(closedException());
     }
     if (queuedBytes.addAndGet(commit.bytes()) > settings.queueBytesMax()) {
       queuedBytes.addAndGet(-commit.bytes());
-      return CompletableFuture.failedFuture(busy());
+      return CompletableFuture.failedFuture(busyException());
     }
-    Waiting waiting = new Waiting(commit, new CompletableFuture<>());
-    if (!queue.offer(waiting)) {
+    PendingCommit pending = new PendingCommit(commit, new CompletableFuture<>());
+    if (!queue.offer(pending)) {
       queuedBytes.addAndGet(-commit.bytes());
-      return CompletableFuture.failedFuture(busy());
+      return CompletableFuture.failedFuture(busyException());
     }
     // The writer may have exited and drained its queue between the check above and the offer.
-    if (ended && queue.remove(waiting)) {
-      waiting.done.completeExceptionally(broken.isDone() ? refusal() : closedException());
+    if (isTerminated && queue.remove(pending)) {
+      pending.future.completeExceptionally(
+          fatalError.isDone() ? brokenException() : closedException());
     }
-    return waiting.done;
+    return pending.future;
   }
 
-  private StoreException busy() {
+  private StoreException busyException() {
     return StoreException.refused(
         "the store is busy: "
             + queue.size()
@@ -91,8 +93,8 @@ final class GroupCommitWriter implements AutoCloseable {
         StoreException.Kind.BROKEN, "the store in " + name + " is closed", null, null);
   }
 
-  private StoreException refusal() {
-    StoreException cause = broken.join();
+  private StoreException brokenException() {
+    StoreException cause = fatalError.join();
     return new StoreException(
         StoreException.Kind.BROKEN,
         "the store in " + name + " stopped accepting writes after an error: " + cause.getMessage(),
@@ -102,25 +104,26 @@ final class GroupCommitWriter implements AutoCloseable {
 
   private void run() {
     try {
-      List<Waiting> group = new ArrayList<>();
+      List<PendingCommit> group = new ArrayList<>();
       while (true) {
         group.clear();
-        boolean stop = take(group);
+        boolean shouldStop = collectGroup(group);
         if (!group.isEmpty()) {
           writeGroup(group);
         }
-        if (stop || broken.isDone()) {
+        if (shouldStop || fatalError.isDone()) {
           break;
         }
       }
     } catch (InterruptedException e) {
-      broken.complete(closedException());
+      fatalError.complete(closedException());
     } finally {
-      ended = true;
-      List<Waiting> left = new ArrayList<>();
-      queue.drainTo(left);
-      for (Waiting waiting : left) {
-        waiting.done.completeExceptionally(broken.isDone() ? refusal() : closedException());
+      isTerminated = true;
+      List<PendingCommit> remaining = new ArrayList<>();
+      queue.drainTo(remaining);
+      for (PendingCommit pending : remaining) {
+        pending.future.completeExceptionally(
+            fatalError.isDone() ? brokenException() : closedException());
       }
     }
   }
@@ -129,37 +132,38 @@ final class GroupCommitWriter implements AutoCloseable {
    * Waits for a commit and collects the others that are queued. While all of them are deferrable,
    * waits briefly for more. Returns true if the writer must stop after this group.
    */
-  private boolean take(List<Waiting> group) throws InterruptedException {
+  private boolean collectGroup(List<PendingCommit> group) throws InterruptedException {
     long bytes = 0;
-    boolean hurried = false;
-    Waiting next = queue.take();
-    long latest = System.nanoTime() + settings.patience().toNanos();
+    boolean isUrgent = false;
+    PendingCommit next = queue.take();
+    long deadlineNanos = System.nanoTime() + settings.linger().toNanos();
     while (next != null) {
       if (next.equals(STOP)) {
         return true;
       }
       group.add(next);
       bytes += next.commit.bytes();
-      hurried |= !next.commit.isUnhurried();
+      isUrgent |= !next.commit.isDeferrable();
       if (group.size() >= settings.groupMax() || bytes >= settings.groupBytesMax()) {
         return false;
       }
       next = queue.poll();
-      if (next == null && !hurried) {
-        next = queue.poll(latest - System.nanoTime(), TimeUnit.NANOSECONDS);
+      if (next == null && !isUrgent) {
+        next = queue.poll(deadlineNanos - System.nanoTime(), TimeUnit.NANOSECONDS);
       }
     }
     return false;
   }
 
-  private void writeGroup(List<Waiting> group) {
-    List<Commit> commits = group.stream().map(Waiting::commit).filter(c -> !c.isEmpty()).toList();
+  private void writeGroup(List<PendingCommit> group) {
+    List<Commit> commits =
+        group.stream().map(PendingCommit::commit).filter(commit -> !commit.isEmpty()).toList();
     StoreException failure = null;
-    boolean tried = false;
+    boolean wasAttempted = false;
     try {
       if (!commits.isEmpty()) {
         sink.admit(commits.stream().mapToLong(Commit::bytes).sum());
-        tried = true;
+        wasAttempted = true;
         sink.write(commits);
       }
     } catch (StoreException e) {
@@ -169,15 +173,15 @@ final class GroupCommitWriter implements AutoCloseable {
           new StoreException(
               StoreException.Kind.FAILED, "cannot write to " + name + ": " + e, null, e);
     }
-    if (failure != null && tried) {
-      broken.complete(failure);
+    if (failure != null && wasAttempted) {
+      fatalError.complete(failure);
     }
-    for (Waiting waiting : group) {
-      queuedBytes.addAndGet(-waiting.commit.bytes());
+    for (PendingCommit pending : group) {
+      queuedBytes.addAndGet(-pending.commit.bytes());
       if (failure == null) {
-        waiting.done.complete(null);
+        pending.future.complete(null);
       } else {
-        waiting.done.completeExceptionally(failure);
+        pending.future.completeExceptionally(failure);
       }
     }
   }

@@ -25,7 +25,7 @@ import java.util.function.Predicate;
  */
 public final class HistoryStore {
   private static final byte BY_ID = 1;
-  private static final byte BY_END = 2;
+  private static final byte BY_END_TIME = 2;
   private static final byte OPEN = 3;
   private static final int ID_BYTES = Long.BYTES + Integer.BYTES;
   private static final int PAGE_MAX = 10_000;
@@ -47,10 +47,10 @@ public final class HistoryStore {
    * @param open true if work such as a notification is outstanding, so that the entry is indexed as
    *     open; always false in entries read from the store
    */
-  public record Entry(ProcessId process, long endedAtMillis, byte[] content, boolean open) {
+  public record Entry(ProcessId processId, long endedAtMillis, byte[] content, boolean open) {
     /** Creates an entry with no outstanding work. */
-    public Entry(ProcessId process, long endedAtMillis, byte[] content) {
-      this(process, endedAtMillis, content, false);
+    public Entry(ProcessId processId, long endedAtMillis, byte[] content) {
+      this(processId, endedAtMillis, content, false);
     }
   }
 
@@ -72,9 +72,9 @@ public final class HistoryStore {
         .get(Family.META, positionKey)
         .map(ByteBuffer::wrap)
         .ifPresent(
-            stored -> {
-              position = stored.getLong();
-              count = stored.getLong();
+            buffer -> {
+              position = buffer.getLong();
+              count = buffer.getLong();
             });
   }
 
@@ -97,59 +97,63 @@ public final class HistoryStore {
    * @return a future as for {@link BooksStore#commit}. After a failure, the cached position is
    *     invalid and the caller must create a new HistoryStore
    */
-  public synchronized CompletableFuture<Void> put(List<Entry> batch, long upTo, boolean isAwaited) {
-    if (upTo <= position) {
+  public synchronized CompletableFuture<Void> put(
+      List<Entry> batch, long newPosition, boolean isAwaited) {
+    if (newPosition <= position) {
       return store.barrier();
     }
     Commit commit = new Commit();
-    Set<ProcessId> added = new HashSet<>();
+    Set<ProcessId> addedIds = new HashSet<>();
     for (Entry entry : batch) {
-      checkHome(entry.process());
-      byte[] key = key(entry.process());
-      Optional<Entry> old =
-          store.get(Family.HISTORY, key).map(value -> decode(entry.process(), value));
-      old.ifPresent(o -> commit.delete(Family.HISTORY, endKey(o.endedAtMillis(), o.process())));
-      if (old.isEmpty() && added.add(entry.process())) {
+      checkHome(entry.processId());
+      byte[] key = key(entry.processId());
+      Optional<Entry> existing =
+          store.get(Family.HISTORY, key).map(value -> decode(entry.processId(), value));
+      existing.ifPresent(
+          previous ->
+              commit.delete(
+                  Family.HISTORY, endTimeKey(previous.endedAtMillis(), previous.processId())));
+      if (existing.isEmpty() && addedIds.add(entry.processId())) {
         count++;
       }
       commit.put(Family.HISTORY, key, encode(entry));
-      mark(commit, entry, old.isPresent());
-      commit.put(Family.HISTORY, endKey(entry.endedAtMillis(), entry.process()), new byte[0]);
+      updateOpenIndex(commit, entry, existing.isPresent());
+      commit.put(Family.HISTORY, endTimeKey(entry.endedAtMillis(), entry.processId()), new byte[0]);
     }
-    position = upTo;
+    position = newPosition;
     if (count > entriesMax) {
       deleteOldest(commit, Long.MAX_VALUE, count - entriesMax);
     }
     savePosition(commit);
-    return store.commit(isAwaited ? commit : commit.unhurried());
+    return store.commit(isAwaited ? commit : commit.deferrable());
   }
 
-  private void mark(Commit commit, Entry entry, boolean maybeOpen) {
-    byte[] mark = key(OPEN, entry.process());
+  private void updateOpenIndex(Commit commit, Entry entry, boolean maybeOpen) {
+    byte[] openKey = key(OPEN, entry.processId());
     if (entry.open()) {
-      commit.put(Family.HISTORY, mark, new byte[0]);
+      commit.put(Family.HISTORY, openKey, new byte[0]);
     } else if (maybeOpen) {
-      commit.delete(Family.HISTORY, mark);
+      commit.delete(Family.HISTORY, openKey);
     }
   }
 
   /** Returns all open entries, in job order. */
-  public List<Entry> open() {
+  public List<Entry> openEntries() {
     List<Entry> entries = new ArrayList<>();
-    for (ProcessId process : openOnes()) {
-      get(process).ifPresent(entries::add);
+    for (ProcessId processId : openTaskIds()) {
+      get(processId).ifPresent(entries::add);
     }
     return entries;
   }
 
-  private Set<ProcessId> openOnes() {
-    Set<ProcessId> processes = new LinkedHashSet<>();
+  private Set<ProcessId> openTaskIds() {
+    Set<ProcessId> processIds = new LinkedHashSet<>();
     store.scan(
         Family.HISTORY,
         startOf(OPEN),
         startOf((byte) (OPEN + 1)),
-        (key, value) -> processes.add(processOf(key)));
-    return processes;
+        (key, value) -> processIds.add(processOf(key)));
+    return processIds;
   }
 
   /**
@@ -158,19 +162,20 @@ public final class HistoryStore {
    *
    * @return a future as for {@link BooksStore#commit}
    */
-  public synchronized CompletableFuture<Void> replace(Entry old, Entry now) {
-    Optional<Entry> there = get(old.process());
-    if (there.isEmpty() || !Arrays.equals(there.get().content(), old.content())) {
+  public synchronized CompletableFuture<Void> replace(Entry expected, Entry replacement) {
+    Optional<Entry> current = get(expected.processId());
+    if (current.isEmpty() || !Arrays.equals(current.get().content(), expected.content())) {
       return store.barrier();
     }
-    Commit commit = new Commit().put(Family.HISTORY, key(now.process()), encode(now));
-    mark(commit, now, true);
+    Commit commit =
+        new Commit().put(Family.HISTORY, key(replacement.processId()), encode(replacement));
+    updateOpenIndex(commit, replacement, true);
     return store.commit(commit);
   }
 
-  private void checkHome(ProcessId process) {
-    if (!process.home().equals(home)) {
-      throw new IllegalArgumentException(process + " does not belong to home node " + home);
+  private void checkHome(ProcessId processId) {
+    if (!processId.home().equals(home)) {
+      throw new IllegalArgumentException(processId + " does not belong to home node " + home);
     }
   }
 
@@ -179,24 +184,24 @@ public final class HistoryStore {
     commit.put(Family.META, positionKey, value);
   }
 
-  public Optional<Entry> get(ProcessId process) {
-    checkHome(process);
-    return store.get(Family.HISTORY, key(process)).map(value -> decode(process, value));
+  public Optional<Entry> get(ProcessId processId) {
+    checkHome(processId);
+    return store.get(Family.HISTORY, key(processId)).map(value -> decode(processId, value));
   }
 
   /**
    * Returns a page of entries, most recently finished first.
    *
-   * @param next the cursor from the previous page; empty for the first page
+   * @param cursor the cursor from the previous page; empty for the first page
    * @param max the page size, from 1 to 10,000
    * @throws IllegalArgumentException if the cursor is invalid
    */
-  public Page page(Optional<String> next, int max) {
+  public Page page(Optional<String> cursor, int max) {
     int limit = Math.clamp(max, 1, PAGE_MAX);
-    byte[] from = startOf(BY_END);
-    byte[] to = next.map(this::parseNext).orElseGet(() -> startOf((byte) (BY_END + 1)));
+    byte[] from = startOf(BY_END_TIME);
+    byte[] to = cursor.map(this::parseCursor).orElseGet(() -> startOf((byte) (BY_END_TIME + 1)));
     List<byte[]> keys = new ArrayList<>();
-    store.scanDown(
+    store.scanReverse(
         Family.HISTORY,
         from,
         to,
@@ -211,9 +216,9 @@ public final class HistoryStore {
     if (keys.size() < limit) {
       return new Page(entries, Optional.empty());
     }
-    byte[] last = keys.getLast();
-    String place = HexFormat.of().formatHex(last, prefix.length + 1, last.length);
-    return new Page(entries, Optional.of(place));
+    byte[] lastKey = keys.getLast();
+    String nextCursor = HexFormat.of().formatHex(lastKey, prefix.length + 1, lastKey.length);
+    return new Page(entries, Optional.of(nextCursor));
   }
 
   /**
@@ -225,26 +230,26 @@ public final class HistoryStore {
     store.scan(
         Family.HISTORY,
         from.put(prefix).put(BY_ID).putLong(afterJob + 1).array(),
-        startOf(BY_END),
+        startOf(BY_END_TIME),
         (key, value) -> visitor.test(decode(processOf(key), value)));
   }
 
   /** Visits finished tasks, oldest first, until the visitor returns false. */
-  public void visitByEnd(Predicate<ProcessId> visitor) {
+  public void visitByEndTime(Predicate<ProcessId> visitor) {
     store.scan(
         Family.HISTORY,
-        startOf(BY_END),
-        startOf((byte) (BY_END + 1)),
+        startOf(BY_END_TIME),
+        startOf((byte) (BY_END_TIME + 1)),
         (key, value) -> visitor.test(processOf(key)));
   }
 
-  private byte[] parseNext(String text) {
+  private byte[] parseCursor(String text) {
     if (!text.matches("[0-9a-f]{40}")) {
       throw new IllegalArgumentException("invalid history cursor '" + text + "'");
     }
     return ByteBuffer.allocate(prefix.length + 1 + Long.BYTES + ID_BYTES)
         .put(prefix)
-        .put(BY_END)
+        .put(BY_END_TIME)
         .put(HexFormat.of().parseHex(text))
         .array();
   }
@@ -255,7 +260,7 @@ public final class HistoryStore {
    * @return a future that completes with the number of deleted entries once the deletion is durable
    */
   public synchronized CompletableFuture<Long> prune(long endedBeforeMillis) {
-    CompletableFuture<Long> all = CompletableFuture.completedFuture(0L);
+    CompletableFuture<Long> total = CompletableFuture.completedFuture(0L);
     long deleted = PRUNE_BATCH;
     while (deleted == PRUNE_BATCH) {
       Commit commit = new Commit();
@@ -264,12 +269,12 @@ public final class HistoryStore {
         break;
       }
       savePosition(commit);
-      long these = deleted;
-      CompletableFuture<Void> done = store.commit(commit);
-      all = all.thenCombine(done, (sum, nothing) -> sum + these);
-      done.join();
+      long batchCount = deleted;
+      CompletableFuture<Void> future = store.commit(commit);
+      total = total.thenCombine(future, (sum, unused) -> sum + batchCount);
+      future.join();
     }
-    return all;
+    return total;
   }
 
   /**
@@ -279,64 +284,64 @@ public final class HistoryStore {
     List<byte[]> keys = new ArrayList<>();
     store.scan(
         Family.HISTORY,
-        startOf(BY_END),
-        endKeyBefore(endedBeforeMillis),
+        startOf(BY_END_TIME),
+        endTimeUpperBound(endedBeforeMillis),
         (key, value) -> {
           keys.add(key);
           return keys.size() < max;
         });
-    Set<ProcessId> open = keys.isEmpty() ? Set.of() : openOnes();
+    Set<ProcessId> openIds = keys.isEmpty() ? Set.of() : openTaskIds();
     for (byte[] key : keys) {
-      ProcessId process = processOf(key);
+      ProcessId processId = processOf(key);
       commit.delete(Family.HISTORY, key);
-      commit.delete(Family.HISTORY, key(process));
-      if (open.contains(process)) {
-        commit.delete(Family.HISTORY, key(OPEN, process));
+      commit.delete(Family.HISTORY, key(processId));
+      if (openIds.contains(processId)) {
+        commit.delete(Family.HISTORY, key(OPEN, processId));
       }
     }
     count -= keys.size();
     return keys.size();
   }
 
-  private byte[] startOf(byte part) {
-    return ByteBuffer.allocate(prefix.length + 1).put(prefix).put(part).array();
+  private byte[] startOf(byte keyType) {
+    return ByteBuffer.allocate(prefix.length + 1).put(prefix).put(keyType).array();
   }
 
-  private byte[] key(ProcessId process) {
-    return key(BY_ID, process);
+  private byte[] key(ProcessId processId) {
+    return key(BY_ID, processId);
   }
 
-  private byte[] key(byte part, ProcessId process) {
+  private byte[] key(byte keyType, ProcessId processId) {
     return ByteBuffer.allocate(prefix.length + 1 + ID_BYTES)
         .put(prefix)
-        .put(part)
-        .putLong(process.job())
-        .putInt(process.task())
+        .put(keyType)
+        .putLong(processId.job())
+        .putInt(processId.task())
         .array();
   }
 
-  private byte[] endKey(long endedAtMillis, ProcessId process) {
+  private byte[] endTimeKey(long endedAtMillis, ProcessId processId) {
     return ByteBuffer.allocate(prefix.length + 1 + Long.BYTES + ID_BYTES)
         .put(prefix)
-        .put(BY_END)
+        .put(BY_END_TIME)
         .putLong(endedAtMillis)
-        .putLong(process.job())
-        .putInt(process.task())
+        .putLong(processId.job())
+        .putInt(processId.task())
         .array();
   }
 
-  private byte[] endKeyBefore(long endedBeforeMillis) {
+  private byte[] endTimeUpperBound(long endedBeforeMillis) {
     return ByteBuffer.allocate(prefix.length + 1 + Long.BYTES)
         .put(prefix)
-        .put(BY_END)
+        .put(BY_END_TIME)
         .putLong(endedBeforeMillis)
         .array();
   }
 
   /** Extracts the task ID, which is the suffix of every kind of key. */
   private ProcessId processOf(byte[] key) {
-    ByteBuffer numbers = ByteBuffer.wrap(key, key.length - ID_BYTES, ID_BYTES);
-    return new ProcessId(home, numbers.getLong(), numbers.getInt());
+    ByteBuffer buffer = ByteBuffer.wrap(key, key.length - ID_BYTES, ID_BYTES);
+    return new ProcessId(home, buffer.getLong(), buffer.getInt());
   }
 
   private static byte[] encode(Entry entry) {
@@ -346,11 +351,11 @@ public final class HistoryStore {
         .array();
   }
 
-  private static Entry decode(ProcessId process, byte[] value) {
+  private static Entry decode(ProcessId processId, byte[] value) {
     ByteBuffer buffer = ByteBuffer.wrap(value);
     long endedAt = buffer.getLong();
     byte[] content = new byte[buffer.remaining()];
     buffer.get(content);
-    return new Entry(process, endedAt, content);
+    return new Entry(processId, endedAt, content);
   }
 }

@@ -8,22 +8,22 @@ import java.util.function.Supplier;
  * of the node's data directory, while any node can open a shared store.
  *
  * @param storeId the identity of the job records
- * @param newEpoch true if the job records need a new epoch, because they were restored or last
+ * @param needsNewEpoch true if the job records need a new epoch, because they were restored or last
  *     opened by another machine
  * @param fromBackup true if the job records are older than the last known write
- * @param epochRaised must be called once the new epoch is durable
- * @param wantedBy supplies the node that requests the job records back from a deputy, or an empty
- *     string
+ * @param onEpochRaised must be called once the new epoch is durable
+ * @param requestedBy supplies the node that requests the job records back from a deputy, or an
+ *     empty string
  * @param blobs the home's blobs
  * @param guestBlobs the view of the blobs for guests on this node, whose writes stay local
  */
 public record HomeStore(
     NodeName name,
     String storeId,
-    boolean newEpoch,
+    boolean needsNewEpoch,
     boolean fromBackup,
-    Runnable epochRaised,
-    Supplier<String> wantedBy,
+    Runnable onEpochRaised,
+    Supplier<String> requestedBy,
     BooksStore books,
     OutputStore output,
     BlobStore blobs,
@@ -35,7 +35,7 @@ public record HomeStore(
    * Opens a fresh history store, which is needed after a failed put invalidates the cached
    * position.
    */
-  public HistoryStore history() {
+  public HistoryStore openHistory() {
     return new HistoryStore(books, name, settings.books());
   }
 

@@ -22,7 +22,7 @@ final class LastSeenWrite {
   private final AtomicFile file;
   private final PostgresStore books;
   private final boolean fromBackup;
-  private long seen;
+  private long lastSeenMicros;
 
   /**
    * Compares the recorded time with the newly opened job records, and starts tracking their writes.
@@ -31,28 +31,28 @@ final class LastSeenWrite {
     this.file = file;
     this.books = books;
     // Ignore a time recorded for another store ID; the database may have been recreated.
-    String mark = books.storeId() + " ";
-    seen =
+    String prefix = books.storeId() + " ";
+    lastSeenMicros =
         file.readText()
-            .filter(text -> text.startsWith(mark))
-            .map(text -> Long.parseLong(text.substring(mark.length()).strip()))
+            .filter(text -> text.startsWith(prefix))
+            .map(text -> Long.parseLong(text.substring(prefix.length()).strip()))
             .orElse(0L);
-    fromBackup = books.written() < seen;
+    fromBackup = books.lastWriteMicros() < lastSeenMicros;
     if (fromBackup) {
       LOG.warn(
           "event=older-books store={} written={} seen={}: the database was restored from a"
               + " backup",
           books.storeId(),
-          time(books.written()),
-          time(seen));
+          time(books.lastWriteMicros()),
+          time(lastSeenMicros));
       // Mark the other homes too: a deputy, which has no recorded time, may open their job records
       // first.
-      if (seen != UNTIL_NEW_EPOCH) {
-        books.othersAreFromBackup(seen);
+      if (lastSeenMicros != UNTIL_NEW_EPOCH) {
+        books.markOtherHomesRestored(lastSeenMicros);
       }
-      remember(UNTIL_NEW_EPOCH);
+      save(UNTIL_NEW_EPOCH);
     }
-    books.witness(this::look);
+    books.setWriteObserver(this::recordLastWrite);
   }
 
   private static Instant time(long micros) {
@@ -62,28 +62,28 @@ final class LastSeenWrite {
   /**
    * True if the job records, when opened, were older than the last write that this node had seen.
    */
-  boolean fromBackup() {
+  boolean isFromBackup() {
     return fromBackup;
   }
 
   /** Accepts the restored job records as current once their new epoch is durable. */
-  synchronized void epochRaised() {
-    seen = 0;
-    look();
+  synchronized void onEpochRaised() {
+    lastSeenMicros = 0;
+    recordLastWrite();
   }
 
-  private synchronized void look() {
+  private synchronized void recordLastWrite() {
     try {
-      if (books.written() > seen) {
-        remember(books.written());
+      if (books.lastWriteMicros() > lastSeenMicros) {
+        save(books.lastWriteMicros());
       }
-    } catch (StoreException full) {
-      LOG.warn("event=last-write-not-remembered why=\"{}\"", full.getMessage());
+    } catch (StoreException e) {
+      LOG.warn("event=last-write-not-remembered why=\"{}\"", e.getMessage());
     }
   }
 
-  private void remember(long written) {
-    file.writeText(books.storeId() + " " + written + "\n");
-    seen = written;
+  private void save(long writeMicros) {
+    file.writeText(books.storeId() + " " + writeMicros + "\n");
+    lastSeenMicros = writeMicros;
   }
 }

@@ -21,26 +21,26 @@ public final class NodeStore implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(NodeStore.class);
 
   private final DataDirectory directory;
-  private final RocksStore local;
-  private final FileBlobStore files;
-  private final Optional<SharedStore> shared;
+  private final RocksStore localStore;
+  private final FileBlobStore localBlobs;
+  private final Optional<SharedStore> sharedStore;
   private final HomeStore home;
   private final HistoryStore history;
   private final Spool spool;
 
   private NodeStore(
       DataDirectory directory,
-      RocksStore local,
-      FileBlobStore files,
-      Optional<SharedStore> shared,
+      RocksStore localStore,
+      FileBlobStore localBlobs,
+      Optional<SharedStore> sharedStore,
       HomeStore home,
       Spool spool) {
     this.directory = directory;
-    this.local = local;
-    this.files = files;
-    this.shared = shared;
+    this.localStore = localStore;
+    this.localBlobs = localBlobs;
+    this.sharedStore = sharedStore;
     this.home = home;
-    this.history = home.history();
+    this.history = home.openHistory();
     this.spool = spool;
   }
 
@@ -60,8 +60,8 @@ public final class NodeStore implements AutoCloseable {
    * Opens or creates the stores of a node.
    *
    * @param path the data directory
-   * @param sharing selects the embedded store or a database for the job records
-   * @param deputyBy the node that started this daemon as a deputy for an unreachable home
+   * @param sharedSettings selects the embedded store or a database for the job records
+   * @param deputyParent the node that started this daemon as a deputy for an unreachable home
    * @param restoreFrom a backup to restore before anything is opened
    * @param now the current time. The session number is raised to at least this value in Unix
    *     seconds, so that it exceeds the sessions of any lost data directory of this node
@@ -72,80 +72,89 @@ public final class NodeStore implements AutoCloseable {
       Path path,
       NodeName name,
       StoreSettings settings,
-      SharedSettings sharing,
-      Optional<NodeName> deputyBy,
+      SharedSettings sharedSettings,
+      Optional<NodeName> deputyParent,
       Optional<Path> restoreFrom,
       Instant now,
       RandomGenerator random) {
-    if (restoreFrom.isPresent() && sharing.shared()) {
+    if (restoreFrom.isPresent() && sharedSettings.shared()) {
       throw StoreException.refused(
           "--restore-from works only with the embedded store, but this node keeps its job records"
               + " in a database",
           "restore the database with PostgreSQL's tools, or set mosd.store.kind = embedded");
     }
     restoreFrom.ifPresent(backup -> Backup.restore(path, backup, now));
-    Opened opened = new Opened();
+    OpenResources resources = new OpenResources();
     try {
       DataDirectory directory =
-          opened.add(DataDirectory.open(path, name, settings.space(), random));
+          resources.add(DataDirectory.open(path, name, settings.space(), random));
       directory.raiseSession(now.getEpochSecond());
-      RocksStore local = opened.add(RocksStore.open(directory, settings.books()));
-      if (sharing.shared()) {
-        StoreConversion.checkNoneLeft(local, name);
+      RocksStore localStore = resources.add(RocksStore.open(directory, settings.books()));
+      if (sharedSettings.shared()) {
+        StoreConversion.checkNoLocalRecords(localStore, name);
       } else {
-        StoreConversion.check(local, name, SharedSettings.POSTGRESQL);
+        StoreConversion.checkUsable(localStore, name, SharedSettings.POSTGRESQL);
       }
-      FileBlobStore files = FileBlobStore.open(directory, settings.blobs());
-      Optional<SharedStore> shared =
-          sharing.shared()
+      FileBlobStore localBlobs = FileBlobStore.open(directory, settings.blobs());
+      Optional<SharedStore> sharedStore =
+          sharedSettings.shared()
               ? Optional.of(
-                  opened.add(
-                      SharedStore.open(sharing, settings, directory, files, deputyBy, random)))
+                  resources.add(
+                      SharedStore.open(
+                          sharedSettings, settings, directory, localBlobs, deputyParent, random)))
               : Optional.empty();
       HomeStore home =
-          opened.add(
-              shared.isPresent()
-                  ? shared.get().openHome(name, shared.get().openPatience())
-                  : embedded(directory, local, files, settings));
+          resources.add(
+              sharedStore.isPresent()
+                  ? sharedStore.get().openHome(name, sharedStore.get().openTimeout())
+                  : openEmbedded(directory, localStore, localBlobs, settings));
       return new NodeStore(
-          directory, local, files, shared, home, new Spool(local, settings.spool()));
+          directory,
+          localStore,
+          localBlobs,
+          sharedStore,
+          home,
+          new Spool(localStore, settings.spool()));
     } catch (RuntimeException e) {
-      opened.close();
+      resources.close();
       throw e;
     }
   }
 
-  private static HomeStore embedded(
-      DataDirectory directory, RocksStore local, FileBlobStore files, StoreSettings settings) {
+  private static HomeStore openEmbedded(
+      DataDirectory directory,
+      RocksStore localStore,
+      FileBlobStore localBlobs,
+      StoreSettings settings) {
     return new HomeStore(
         directory.identity().name(),
         directory.identity().storeId(),
-        directory.identity().restored(),
-        directory.identity().restored(),
+        directory.identity().isRestored(),
+        directory.identity().isRestored(),
         directory::clearRestored,
         () -> "",
-        local,
+        localStore,
         SegmentOutputStore.open(directory, settings.output()),
-        files,
-        files,
+        localBlobs,
+        localBlobs,
         settings);
   }
 
   /** Tracks the resources to close if a later one fails to open. */
-  private static final class Opened {
-    private final ArrayDeque<AutoCloseable> all = new ArrayDeque<>();
+  private static final class OpenResources {
+    private final ArrayDeque<AutoCloseable> resources = new ArrayDeque<>();
 
-    <T extends AutoCloseable> T add(T opened) {
-      all.push(opened);
-      return opened;
+    <T extends AutoCloseable> T add(T resource) {
+      resources.push(resource);
+      return resource;
     }
 
     void close() {
-      for (AutoCloseable each : all) {
+      for (AutoCloseable resource : resources) {
         try {
-          each.close();
-        } catch (Exception alsoBroken) {
-          LOG.debug("event=not-closed what={}", each.getClass(), alsoBroken);
+          resource.close();
+        } catch (Exception e) {
+          LOG.debug("event=not-closed what={}", resource.getClass(), e);
         }
       }
     }
@@ -162,7 +171,7 @@ public final class NodeStore implements AutoCloseable {
 
   /** Returns the shared store, if this node is configured to use a database. */
   public Optional<SharedStore> shared() {
-    return shared;
+    return sharedStore;
   }
 
   /**
@@ -192,8 +201,8 @@ public final class NodeStore implements AutoCloseable {
    * Opens a fresh history store, which is needed after a failed put invalidates the cached
    * position.
    */
-  public HistoryStore historyAgain() {
-    return home.history();
+  public HistoryStore reopenHistory() {
+    return home.openHistory();
   }
 
   /** Returns the buffer for data that is waiting to be sent to other homes. */
@@ -203,15 +212,15 @@ public final class NodeStore implements AutoCloseable {
 
   /** Returns the local RocksDB store, for backups. */
   RocksStore localBooks() {
-    return local;
+    return localStore;
   }
 
   FileBlobStore blobFiles() {
-    return files;
+    return localBlobs;
   }
 
   SegmentOutputStore outputFiles() {
-    if (home.output() instanceof SegmentOutputStore output && shared.isEmpty()) {
+    if (home.output() instanceof SegmentOutputStore output && sharedStore.isEmpty()) {
       return output;
     }
     throw StoreException.refused(
@@ -223,10 +232,10 @@ public final class NodeStore implements AutoCloseable {
   @Override
   public void close() {
     try (directory;
-        local;
-        files) {
+        localStore;
+        localBlobs) {
       home.close();
-      shared.ifPresent(SharedStore::close);
+      sharedStore.ifPresent(SharedStore::close);
     }
   }
 }

@@ -7,14 +7,14 @@ import java.util.concurrent.ConcurrentHashMap;
 
 /** Tracks the size limit for each task's output streams. Thread-safe. */
 final class OutputLimits {
-  private final long usual;
-  private final Set<ProcessId> whole = ConcurrentHashMap.newKeySet();
+  private final long defaultLimitBytes;
+  private final Set<ProcessId> unlimitedTasks = ConcurrentHashMap.newKeySet();
 
-  OutputLimits(long usual) {
-    this.usual = usual;
+  OutputLimits(long defaultLimitBytes) {
+    this.defaultLimitBytes = defaultLimitBytes;
   }
 
-  static void check(int stream) {
+  static void checkStream(int stream) {
     if (stream < OutputStore.STDOUT || stream > OutputStore.STDERR) {
       throw new IllegalArgumentException(
           "no such stream: " + stream + "; expected 1 (stdout) or 2 (stderr)");
@@ -22,16 +22,16 @@ final class OutputLimits {
   }
 
   /** Removes the limit, so that all output of the task is stored. */
-  void lift(ProcessId process) {
-    whole.add(process);
+  void removeLimit(ProcessId processId) {
+    unlimitedTasks.add(processId);
   }
 
-  void forget(Collection<ProcessId> processes) {
-    processes.forEach(whole::remove);
+  void forget(Collection<ProcessId> processIds) {
+    processIds.forEach(unlimitedTasks::remove);
   }
 
   /** Returns the maximum number of bytes stored for each stream of the task. */
-  long of(ProcessId process) {
-    return whole.contains(process) ? Long.MAX_VALUE : usual;
+  long limitOf(ProcessId processId) {
+    return unlimitedTasks.contains(processId) ? Long.MAX_VALUE : defaultLimitBytes;
   }
 }

@@ -10,43 +10,44 @@ final class OutputReader {
   private OutputReader() {}
 
   /**
-   * Reads up to {@code max} contiguous bytes. If {@code from} is in a gap, reading starts after the
-   * gap.
+   * Reads up to {@code maxBytes} contiguous bytes. If {@code offset} is in a gap, reading starts
+   * after the gap.
    */
-  static OutputStore.Chunk read(StreamLog log, int attempt, long from, int max) throws IOException {
+  static OutputStore.Chunk read(StreamLog log, int attempt, long offset, int maxBytes)
+      throws IOException {
     StreamLog.View view = log.view(attempt);
-    long start = Math.max(0, Math.min(from, view.size()));
+    long start = Math.max(0, Math.min(offset, view.size()));
     List<byte[]> parts = new ArrayList<>();
     int total = 0;
-    for (StreamLog.Piece piece : view.pieces()) {
-      long end = piece.offset() + piece.length();
-      long at = start + total;
-      if (end <= at) {
+    for (StreamLog.Extent extent : view.extents()) {
+      long end = extent.offset() + extent.length();
+      long position = start + total;
+      if (end <= position) {
         continue;
       }
-      if (piece.offset() > at) {
+      if (extent.offset() > position) {
         if (total > 0) {
           break;
         }
         // The bytes in the gap were discarded.
-        start = piece.offset();
-        at = start;
+        start = extent.offset();
+        position = start;
       }
-      int skip = (int) (at - piece.offset());
-      int count = (int) Math.min(piece.length() - skip, max - total);
+      int skip = (int) (position - extent.offset());
+      int count = (int) Math.min(extent.length() - skip, maxBytes - total);
       if (count <= 0) {
         break;
       }
-      byte[] data = piece.entry().segment().readData(piece.entry().position());
+      byte[] data = extent.entry().segment().readData(extent.entry().position());
       parts.add(Arrays.copyOfRange(data, skip, skip + count));
       total += count;
     }
-    byte[] whole = new byte[total];
-    int at = 0;
+    byte[] result = new byte[total];
+    int position = 0;
     for (byte[] part : parts) {
-      System.arraycopy(part, 0, whole, at, part.length);
-      at += part.length;
+      System.arraycopy(part, 0, result, position, part.length);
+      position += part.length;
     }
-    return new OutputStore.Chunk(start, whole, view.size(), view.truncated(), log.incarnation());
+    return new OutputStore.Chunk(start, result, view.size(), view.truncated(), log.incarnation());
   }
 }

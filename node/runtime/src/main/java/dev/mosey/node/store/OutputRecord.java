@@ -23,7 +23,7 @@ import java.util.zip.CRC32C;
  */
 record OutputRecord(
     Kind kind,
-    ProcessId process,
+    ProcessId processId,
     int stream,
     int incarnation,
     int ordinal,
@@ -65,7 +65,7 @@ record OutputRecord(
   /** A decoded record header. */
   record Header(
       Kind kind,
-      int home,
+      int homeLength,
       int incarnation,
       int ordinal,
       long offset,
@@ -73,25 +73,25 @@ record OutputRecord(
       int stream,
       int bodyCrc) {
     int bodyBytes() {
-      return home + ID_NUMBERS_BYTES + length;
+      return homeLength + ID_NUMBERS_BYTES + length;
     }
   }
 
-  static int idBytes(ProcessId process) {
-    return process.home().value().length() + ID_NUMBERS_BYTES;
+  static int idBytes(ProcessId processId) {
+    return processId.home().value().length() + ID_NUMBERS_BYTES;
   }
 
   /** Returns the size of the record, including its header. */
   int recordBytes() {
-    return HEADER_BYTES + idBytes(process) + length;
+    return HEADER_BYTES + idBytes(processId) + length;
   }
 
   /** Encodes the record with {@code length} bytes of data, starting at {@code from}. */
   ByteBuffer encode(byte[] data, int from) {
-    byte[] home = process.home().value().getBytes(StandardCharsets.US_ASCII);
+    byte[] home = processId.home().value().getBytes(StandardCharsets.US_ASCII);
     ByteBuffer buffer = ByteBuffer.allocate(recordBytes());
     buffer.position(HEADER_BYTES);
-    buffer.put(home).putLong(process.job()).putInt(process.task()).put(data, from, length);
+    buffer.put(home).putLong(processId.job()).putInt(processId.task()).put(data, from, length);
     int bodyCrc = crcOf(buffer.array(), HEADER_BYTES, buffer.position() - HEADER_BYTES);
     buffer.flip();
     buffer.putShort(0, MAGIC).put(2, kind.code).put(3, (byte) home.length);
@@ -102,27 +102,27 @@ record OutputRecord(
 
   /** Decodes the header at the buffer's position. Returns null if it is corrupt. */
   static Header decodeHeader(ByteBuffer buffer) {
-    int at = buffer.position();
-    if (buffer.getInt(at + 32) != crcOf(buffer.array(), buffer.arrayOffset() + at, 32)) {
+    int start = buffer.position();
+    if (buffer.getInt(start + 32) != crcOf(buffer.array(), buffer.arrayOffset() + start, 32)) {
       return null;
     }
-    Kind kind = Kind.of(buffer.get(at + 2));
-    if (buffer.getShort(at) != MAGIC || kind == null) {
+    Kind kind = Kind.of(buffer.get(start + 2));
+    if (buffer.getShort(start) != MAGIC || kind == null) {
       return null;
     }
     return new Header(
         kind,
-        buffer.get(at + 3),
-        buffer.getInt(at + 4),
-        buffer.getInt(at + 8),
-        buffer.getLong(at + 12),
-        buffer.getInt(at + 20),
-        buffer.get(at + 24),
-        buffer.getInt(at + 28));
+        buffer.get(start + 3),
+        buffer.getInt(start + 4),
+        buffer.getInt(start + 8),
+        buffer.getLong(start + 12),
+        buffer.getInt(start + 20),
+        buffer.get(start + 24),
+        buffer.getInt(start + 28));
   }
 
   /** True if the body at the buffer's position matches the checksum in the header. */
-  static boolean isBodyRight(Header header, ByteBuffer buffer) {
+  static boolean isBodyValid(Header header, ByteBuffer buffer) {
     return bodyCrc(header, buffer) == header.bodyCrc();
   }
 
@@ -134,22 +134,22 @@ record OutputRecord(
   /**
    * Decodes the body at the buffer's position. Returns null if it is corrupt.
    *
-   * @param homes interns node names, so that records share one instance
+   * @param nameCache interns node names, so that records share one instance
    */
   static OutputRecord decodeBody(
-      Header header, ByteBuffer buffer, long position, Map<String, NodeName> homes) {
-    if (!isBodyRight(header, buffer)) {
+      Header header, ByteBuffer buffer, long position, Map<String, NodeName> nameCache) {
+    if (!isBodyValid(header, buffer)) {
       return null;
     }
-    int at = buffer.arrayOffset() + buffer.position();
-    String home = new String(buffer.array(), at, header.home(), StandardCharsets.US_ASCII);
-    int numbers = buffer.position() + header.home();
+    int start = buffer.arrayOffset() + buffer.position();
+    String home = new String(buffer.array(), start, header.homeLength(), StandardCharsets.US_ASCII);
+    int idPosition = buffer.position() + header.homeLength();
     return new OutputRecord(
         header.kind(),
         new ProcessId(
-            homes.computeIfAbsent(home, NodeName::of),
-            buffer.getLong(numbers),
-            buffer.getInt(numbers + Long.BYTES)),
+            nameCache.computeIfAbsent(home, NodeName::of),
+            buffer.getLong(idPosition),
+            buffer.getInt(idPosition + Long.BYTES)),
         header.stream(),
         header.incarnation(),
         header.ordinal(),

@@ -24,7 +24,7 @@ public interface OutputStore extends AutoCloseable {
   int APPEND_BYTES_MAX = 1 << 20;
 
   /** The result of an append or a cut. */
-  enum Answer {
+  enum WriteResult {
     /** The data was written and is durable after the next sync. */
     STORED,
     /** The data was already present and is durable after the next sync. */
@@ -73,35 +73,35 @@ public interface OutputStore extends AutoCloseable {
    *
    * @throws StoreException FULL, BROKEN or FAILED; REFUSED beyond {@link #APPEND_BYTES_MAX}
    */
-  Answer append(ProcessId process, int incarnation, int stream, long offset, byte[] bytes);
+  WriteResult append(ProcessId processId, int incarnation, int stream, long offset, byte[] bytes);
 
   /**
    * Rewinds a stream to an offset and rejects further writes by attempts before {@code
    * incarnation}. Idempotent.
    */
-  Answer cut(ProcessId process, int stream, long offset, int incarnation);
+  WriteResult cut(ProcessId processId, int stream, long offset, int incarnation);
 
   /**
    * Exempts a task from the per-stream size limit, because its output will be copied to files and
    * must be complete. The store's total limit still applies. Must be called again after a restart.
    */
-  void keepWhole(ProcessId process);
+  void keepFullOutput(ProcessId processId);
 
   /** Blocks until all earlier appends are durable. Concurrent callers share one sync. */
   void sync();
 
   /**
-   * Reads up to {@code max} bytes.
+   * Reads up to {@code maxBytes} bytes.
    *
    * @throws StoreException CORRUPT with file and offset
    */
-  default Chunk read(ProcessId process, int stream, long from, int max) {
-    return readAttempt(process, Integer.MAX_VALUE, stream, from, max);
+  default Chunk read(ProcessId processId, int stream, long from, int maxBytes) {
+    return readAttempt(processId, Integer.MAX_VALUE, stream, from, maxBytes);
   }
 
   /** Reads the stream as it was when the given attempt ended. */
-  default Chunk readAttempt(ProcessId process, int attempt, int stream, long from, int max) {
-    return follow(process, attempt, stream, from, Integer.MAX_VALUE, max);
+  default Chunk readAttempt(ProcessId processId, int attempt, int stream, long from, int maxBytes) {
+    return follow(processId, attempt, stream, from, Integer.MAX_VALUE, maxBytes);
   }
 
   /**
@@ -110,16 +110,22 @@ public interface OutputStore extends AutoCloseable {
    *
    * @param attempt reads the stream as of the end of this attempt; {@link Integer#MAX_VALUE} for
    *     the current stream
-   * @param seen the attempt of the last {@link Chunk} read; {@link Integer#MAX_VALUE} for the first
-   *     read
+   * @param lastSeenIncarnation the attempt of the last {@link Chunk} read; {@link
+   *     Integer#MAX_VALUE} for the first read
    */
-  Chunk follow(ProcessId process, int attempt, int stream, long from, int seen, int max);
+  Chunk follow(
+      ProcessId processId,
+      int attempt,
+      int stream,
+      long from,
+      int lastSeenIncarnation,
+      int maxBytes);
 
   /** Returns the stream's size, latest attempt and cuts. */
-  StreamState state(ProcessId process, int stream);
+  StreamState state(ProcessId processId, int stream);
 
   /** Deletes the output of these tasks. {@link #compact} reclaims the space. */
-  void delete(Collection<ProcessId> processes);
+  void delete(Collection<ProcessId> processIds);
 
   /** Returns all tasks with stored output. */
   Set<ProcessId> processes();

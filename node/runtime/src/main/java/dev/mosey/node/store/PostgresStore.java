@@ -37,16 +37,16 @@ import org.slf4j.LoggerFactory;
 public final class PostgresStore implements BooksStore {
   private static final Logger LOG = LoggerFactory.getLogger(PostgresStore.class);
   private static final BootClock CLOCK = BootClock.system();
-  private static final int PAGE_FIRST = 4;
+  private static final int INITIAL_PAGE_ROWS = 4;
   private static final int PAGE_GROWTH = 4;
-  private static final int PAGE_MAX = 512;
+  private static final int PAGE_ROWS_MAX = 512;
   private static final long PAGE_BYTES = 8 << 20;
 
   /** The maximum number of rows deleted per statement, which bounds the statement's duration. */
-  static final int SLICE = 64;
+  static final int DELETE_SLICE_ROWS = 64;
 
-  private static final int RENEWALS_PER_RIGHT = 4;
-  private static final long CLOSE_PATIENCE_MILLIS = 5_000;
+  private static final int RENEWALS_PER_LEASE = 4;
+  private static final long CLOSE_TIMEOUT_MILLIS = 5_000;
 
   private static final String PUT =
       "insert into mosey_entry (home, family, key, value) values (?, ?, ?, ?)"
@@ -58,7 +58,7 @@ public final class PostgresStore implements BooksStore {
   private static final String SLICE_END =
       "select key from mosey_entry where home = ? and family = ? and key >= ? and key < ?"
           + " order by key limit 1 offset "
-          + SLICE;
+          + DELETE_SLICE_ROWS;
   private static final String GET =
       "select value from mosey_entry where home = ? and family = ? and key = ?";
   private static final String SCAN =
@@ -67,21 +67,21 @@ public final class PostgresStore implements BooksStore {
 
   private final SharedDatabase database;
   private final NodeName home;
-  private final String place;
-  private final WriterLease right;
+  private final String description;
+  private final WriterLease lease;
   private final GroupCommitWriter writer;
   private final ExecutorService readers;
   private final ScheduledExecutorService renewer;
   private volatile long closedAtMillis = Long.MAX_VALUE;
-  private volatile Runnable witness = () -> {};
+  private volatile Runnable writeObserver = () -> {};
 
   private PostgresStore(
-      SharedDatabase database, NodeName home, WriterLease right, StoreSettings.Books settings) {
+      SharedDatabase database, NodeName home, WriterLease lease, StoreSettings.Books settings) {
     this.database = database;
     this.home = home;
-    this.place = "the job records of " + home + " in " + database.name();
-    this.right = right;
-    this.writer = new GroupCommitWriter(place, new Sink(), settings);
+    this.description = "the job records of " + home + " in " + database.name();
+    this.lease = lease;
+    this.writer = new GroupCommitWriter(description, new Sink(), settings);
     this.readers =
         Executors.newFixedThreadPool(
             settings.readers(),
@@ -89,42 +89,42 @@ public final class PostgresStore implements BooksStore {
     this.renewer =
         Executors.newScheduledThreadPool(
             2, Thread.ofPlatform().name("mosey-store-right-", 0).daemon().factory());
-    long every = database.settings().right().toMillis() / RENEWALS_PER_RIGHT;
-    repeat(() -> renew(every), every);
+    long intervalMillis = database.settings().writerLease().toMillis() / RENEWALS_PER_LEASE;
+    schedulePeriodically(() -> renewLease(intervalMillis), intervalMillis);
     // A separate task, because the observer writes to a possibly slow local disk and must not delay
     // lease renewal.
-    repeat(() -> witness.run(), every);
+    schedulePeriodically(() -> writeObserver.run(), intervalMillis);
   }
 
-  private void repeat(Runnable what, long everyMillis) {
+  private void schedulePeriodically(Runnable task, long intervalMillis) {
     ScheduledFuture<?> unused =
-        renewer.scheduleWithFixedDelay(what, everyMillis, everyMillis, TimeUnit.MILLISECONDS);
+        renewer.scheduleWithFixedDelay(task, intervalMillis, intervalMillis, TimeUnit.MILLISECONDS);
   }
 
   /**
    * Opens the job records of a home once the previous writer's lease has expired.
    *
-   * @param opener the node that requests the lease
-   * @param patience how long to wait for the lease
+   * @param candidate the node that requests the lease
+   * @param timeout how long to wait for the lease
    * @throws StoreException IN_USE if another node keeps the lease, or another kind if the database
    *     is unusable
    */
   static PostgresStore open(
       SharedDatabase database,
       NodeName home,
-      WriterLease.Opener opener,
+      WriterLease.Candidate candidate,
       StoreSettings.Books settings,
-      Duration patience,
+      Duration timeout,
       RandomGenerator random) {
-    WriterLease right = WriterLease.open(database, home, opener, patience, random);
-    return new PostgresStore(database, home, right, settings);
+    WriterLease lease = WriterLease.acquire(database, home, candidate, timeout, random);
+    return new PostgresStore(database, home, lease, settings);
   }
 
   /**
    * Returns the identity of the job records, which does not change when another machine opens them.
    */
   public String storeId() {
-    return right.storeId();
+    return lease.storeId();
   }
 
   /**
@@ -132,45 +132,45 @@ public final class PostgresStore implements BooksStore {
    * machine.
    */
   long session() {
-    return right.session();
+    return lease.session();
   }
 
   /**
    * True if the job records need a new epoch, because they were restored or last opened by another
    * machine.
    */
-  boolean newEpoch() {
-    return right.newEpoch();
+  boolean needsNewEpoch() {
+    return lease.needsNewEpoch();
   }
 
   /** Records that the new epoch is durable. */
-  void epochRaised() {
-    right.epochRaised();
+  void onEpochRaised() {
+    lease.onEpochRaised();
   }
 
-  /** Returns the time of the last write; see {@link WriterLease#written}. */
-  long written() {
-    return right.written();
+  /** Returns the time of the last write; see {@link WriterLease#lastWriteMicros}. */
+  long lastWriteMicros() {
+    return lease.lastWriteMicros();
   }
 
   /**
    * Marks the unopened job records of other homes as restored from a backup, for their next writer.
    *
-   * @param since the time of a lost write; homes written to since the restore have a later time and
-   *     are not marked
+   * @param lostWriteMicros the time of a lost write; homes written to since the restore have a
+   *     later time and are not marked
    */
-  void othersAreFromBackup(long since) {
-    database.repeat(
+  void markOtherHomesRestored(long lostWriteMicros) {
+    database.executeWithRetry(
         "mark older job records",
-        this::goesOn,
+        this::shouldRetry,
         connection -> {
-          try (PreparedStatement mark =
+          try (PreparedStatement statement =
               connection.prepareStatement(
                   "update mosey_home set written = -1 where name <> ? and written < ?"
                       + " and right_until < clock_timestamp()")) {
-            mark.setString(1, home.value());
-            mark.setLong(2, since);
-            mark.executeUpdate();
+            statement.setString(1, home.value());
+            statement.setLong(2, lostWriteMicros);
+            statement.executeUpdate();
           }
           connection.commit();
           return null;
@@ -178,20 +178,21 @@ public final class PostgresStore implements BooksStore {
   }
 
   /**
-   * Sets a callback that reads {@link #written}. It runs periodically and after the final write.
+   * Sets a callback that reads {@link #lastWriteMicros}. It runs periodically and after the final
+   * write.
    */
-  void witness(Runnable looks) {
-    witness = looks;
+  void setWriteObserver(Runnable observer) {
+    writeObserver = observer;
   }
 
   /** Returns the fencing token, which counts how often the job records have been opened. */
-  public long fence() {
-    return right.fence();
+  public long fencingToken() {
+    return lease.fencingToken();
   }
 
   /** Returns the node that has requested these job records, or an empty string. */
-  public String wantedBy() {
-    return right.wantedBy();
+  public String requestedBy() {
+    return lease.requestedBy();
   }
 
   @Override
@@ -205,43 +206,44 @@ public final class PostgresStore implements BooksStore {
   }
 
   @Override
-  public CompletableFuture<StoreException> broken() {
-    return writer.broken().copy();
+  public CompletableFuture<StoreException> fatalError() {
+    return writer.fatalError().copy();
   }
 
   @Override
-  public boolean isTaken() {
-    return right.isTaken();
+  public boolean isTakenOver() {
+    return lease.isTakenOver();
   }
 
   @Override
-  public boolean holdsRight() {
-    return right.holds() && !writer.broken().isDone();
+  public boolean holdsWriterLease() {
+    return lease.isHeld() && !writer.fatalError().isDone();
   }
 
   /** Renews the writer lease, unless a recent write has already done so. */
-  private void renew(long everyMillis) {
-    if (right.leftMillis() > (RENEWALS_PER_RIGHT - 1) * everyMillis || writer.broken().isDone()) {
+  private void renewLease(long intervalMillis) {
+    if (lease.remainingMillis() > (RENEWALS_PER_LEASE - 1) * intervalMillis
+        || writer.fatalError().isDone()) {
       return;
     }
     try {
-      right.renewed(
-          database.once(
+      lease.onRenewalCommitted(
+          database.execute(
               connection -> {
-                WriterLease.Renewal renewal = right.renew(connection, false);
+                WriterLease.Renewal renewal = lease.renew(connection, false);
                 connection.commit();
                 return renewal;
               }));
-    } catch (SQLException away) {
-      LOG.debug("event=right-not-renewed home={}", home, away);
-    } catch (StoreException fenced) {
-      LOG.error("event=fenced home={} why=\"{}\"", home, fenced.getMessage());
-      writer.broken().complete(fenced);
+    } catch (SQLException e) {
+      LOG.debug("event=right-not-renewed home={}", home, e);
+    } catch (StoreException e) {
+      LOG.error("event=fenced home={} why=\"{}\"", home, e.getMessage());
+      writer.fatalError().complete(e);
     }
   }
 
-  private boolean goesOn() {
-    return CLOCK.millis() - closedAtMillis < CLOSE_PATIENCE_MILLIS;
+  private boolean shouldRetry() {
+    return CLOCK.millis() - closedAtMillis < CLOSE_TIMEOUT_MILLIS;
   }
 
   private final class Sink implements GroupCommitWriter.Sink {
@@ -252,12 +254,12 @@ public final class PostgresStore implements BooksStore {
 
     @Override
     public void write(List<Commit> group) {
-      right.renewed(
-          database.repeat(
+      lease.onRenewalCommitted(
+          database.executeWithRetry(
               "write job records of " + home,
-              PostgresStore.this::goesOn,
+              PostgresStore.this::shouldRetry,
               connection -> {
-                WriterLease.Renewal renewal = right.renew(connection, true);
+                WriterLease.Renewal renewal = lease.renew(connection, true);
                 apply(connection, group);
                 connection.commit();
                 return renewal;
@@ -266,34 +268,34 @@ public final class PostgresStore implements BooksStore {
   }
 
   private void apply(Connection connection, List<Commit> group) throws SQLException {
-    try (Batches batches = new Batches(connection)) {
+    try (StatementBatcher batcher = new StatementBatcher(connection)) {
       for (Commit commit : group) {
         for (Operation operation : commit.operations()) {
           if (operation.end() != null) {
-            batches.flush();
+            batcher.flush();
             deleteRange(connection, operation);
           } else {
-            batches.add(operation.value() != null ? PUT : DELETE, operation);
+            batcher.add(operation.value() != null ? PUT : DELETE, operation);
           }
         }
       }
-      batches.flush();
+      batcher.flush();
     }
   }
 
   private void deleteRange(Connection connection, Operation operation) throws SQLException {
-    try (PreparedStatement find = connection.prepareStatement(SLICE_END);
+    try (PreparedStatement findSliceEnd = connection.prepareStatement(SLICE_END);
         PreparedStatement delete = connection.prepareStatement(DELETE_RANGE)) {
       byte[] from = operation.key();
       while (from != null) {
-        bind(find, operation.family(), from, operation.end());
-        byte[] next;
-        try (ResultSet row = find.executeQuery()) {
-          next = row.next() ? row.getBytes(1) : null;
+        bind(findSliceEnd, operation.family(), from, operation.end());
+        byte[] nextKey;
+        try (ResultSet row = findSliceEnd.executeQuery()) {
+          nextKey = row.next() ? row.getBytes(1) : null;
         }
-        bind(delete, operation.family(), from, next == null ? operation.end() : next);
+        bind(delete, operation.family(), from, nextKey == null ? operation.end() : nextKey);
         delete.executeUpdate();
-        from = next;
+        from = nextKey;
       }
     }
   }
@@ -307,20 +309,20 @@ public final class PostgresStore implements BooksStore {
   }
 
   /** Executes operations in order, sending consecutive ones with the same SQL as one JDBC batch. */
-  private final class Batches implements AutoCloseable {
+  private final class StatementBatcher implements AutoCloseable {
     private final Connection connection;
     private PreparedStatement statement;
     private String sql = "";
 
-    Batches(Connection connection) {
+    StatementBatcher(Connection connection) {
       this.connection = connection;
     }
 
-    void add(String form, Operation operation) throws SQLException {
-      if (!form.equals(sql)) {
+    void add(String operationSql, Operation operation) throws SQLException {
+      if (!operationSql.equals(sql)) {
         flush();
-        sql = form;
-        statement = connection.prepareStatement(form);
+        sql = operationSql;
+        statement = connection.prepareStatement(operationSql);
       }
       statement.setString(1, home.value());
       statement.setInt(2, operation.family().code);
@@ -349,24 +351,24 @@ public final class PostgresStore implements BooksStore {
     }
   }
 
-  private <T> T reading(SharedDatabase.Work<T> work) {
+  private <T> T readWithRetry(SharedDatabase.Work<T> work) {
     if (closedAtMillis != Long.MAX_VALUE) {
-      throw closed();
+      throw closedException();
     }
-    long until = CLOCK.millis() + database.settings().statementPatience().toMillis();
-    return database.repeat(
+    long deadlineMillis = CLOCK.millis() + database.settings().statementTimeout().toMillis();
+    return database.executeWithRetry(
         "read job records of " + home,
-        () -> CLOCK.millis() < until && closedAtMillis == Long.MAX_VALUE,
+        () -> CLOCK.millis() < deadlineMillis && closedAtMillis == Long.MAX_VALUE,
         work);
   }
 
-  private StoreException closed() {
-    return new StoreException(StoreException.Kind.BROKEN, place + " are closed", null, null);
+  private StoreException closedException() {
+    return new StoreException(StoreException.Kind.BROKEN, description + " are closed", null, null);
   }
 
   @Override
   public Optional<byte[]> get(Family family, byte[] key) {
-    return reading(
+    return readWithRetry(
         connection -> {
           try (PreparedStatement statement = connection.prepareStatement(GET)) {
             statement.setString(1, home.value());
@@ -374,7 +376,7 @@ public final class PostgresStore implements BooksStore {
             statement.setBytes(3, key);
             try (ResultSet row = statement.executeQuery()) {
               return row.next()
-                  ? Optional.of(unseal(family, key, row.getBytes(1)))
+                  ? Optional.of(verifyChecksum(family, key, row.getBytes(1)))
                   : Optional.empty();
             }
           }
@@ -385,31 +387,32 @@ public final class PostgresStore implements BooksStore {
 
   @Override
   public void scan(Family family, byte[] from, byte[] to, BiPredicate<byte[], byte[]> visitor) {
-    byte[] next = from;
-    for (int limit = PAGE_FIRST; ; ) {
-      List<Entry> page = page(family, next, to, "asc", limit);
+    byte[] nextKey = from;
+    for (int limit = INITIAL_PAGE_ROWS; ; ) {
+      List<Entry> page = readPage(family, nextKey, to, "asc", limit);
       for (Entry entry : page) {
-        if (!visitor.test(entry.key, unseal(family, entry.key, entry.value))) {
+        if (!visitor.test(entry.key, verifyChecksum(family, entry.key, entry.value))) {
           return;
         }
       }
       if (page.size() < limit) {
         return;
       }
-      byte[] last = page.getLast().key;
+      byte[] lastKey = page.getLast().key;
       // Appending a zero byte gives the next possible key.
-      next = Arrays.copyOf(last, last.length + 1);
-      limit = grown(limit, page);
+      nextKey = Arrays.copyOf(lastKey, lastKey.length + 1);
+      limit = nextPageSize(limit, page);
     }
   }
 
   @Override
-  public void scanDown(Family family, byte[] from, byte[] to, BiPredicate<byte[], byte[]> visitor) {
+  public void scanReverse(
+      Family family, byte[] from, byte[] to, BiPredicate<byte[], byte[]> visitor) {
     byte[] end = to;
     for (int limit = 1; ; ) {
-      List<Entry> page = page(family, from, end, "desc", limit);
+      List<Entry> page = readPage(family, from, end, "desc", limit);
       for (Entry entry : page) {
-        if (!visitor.test(entry.key, unseal(family, entry.key, entry.value))) {
+        if (!visitor.test(entry.key, verifyChecksum(family, entry.key, entry.value))) {
           return;
         }
       }
@@ -417,23 +420,23 @@ public final class PostgresStore implements BooksStore {
         return;
       }
       end = page.getLast().key;
-      limit = grown(limit, page);
+      limit = nextPageSize(limit, page);
     }
   }
 
   /** Sizes the next page from the average row size of this one, to bound memory use. */
-  private static int grown(int limit, List<Entry> page) {
+  private static int nextPageSize(int limit, List<Entry> page) {
     long bytes = page.stream().mapToLong(entry -> entry.value.length).sum();
-    long fitting = PAGE_BYTES * page.size() / Math.max(1, bytes);
-    return (int) Math.clamp(fitting, 1, Math.min(PAGE_MAX, (long) limit * PAGE_GROWTH));
+    long rowsThatFit = PAGE_BYTES * page.size() / Math.max(1, bytes);
+    return (int) Math.clamp(rowsThatFit, 1, Math.min(PAGE_ROWS_MAX, (long) limit * PAGE_GROWTH));
   }
 
   /**
    * Reads a whole page before any row is visited, so that the read can be retried after a
    * connection failure.
    */
-  private List<Entry> page(Family family, byte[] from, byte[] to, String order, int limit) {
-    return reading(
+  private List<Entry> readPage(Family family, byte[] from, byte[] to, String order, int limit) {
+    return readWithRetry(
         connection -> {
           try (PreparedStatement statement =
               connection.prepareStatement(SCAN + order + " limit " + limit)) {
@@ -449,22 +452,22 @@ public final class PostgresStore implements BooksStore {
         });
   }
 
-  private byte[] unseal(Family family, byte[] key, byte[] stored) {
-    byte[] value = Checksum.open(key, stored);
+  private byte[] verifyChecksum(Family family, byte[] key, byte[] storedValue) {
+    byte[] value = Checksum.verifyAndStrip(key, storedValue);
     if (value != null) {
       return value;
     }
     throw new StoreException(
         StoreException.Kind.CORRUPT,
         "corrupt record in %s: checksum mismatch for %s %s"
-            .formatted(place, family, HexFormat.of().formatHex(key)),
+            .formatted(description, family, HexFormat.of().formatHex(key)),
         "nothing was skipped or changed; restore the database from a backup",
         null);
   }
 
   @Override
   public <T> CompletableFuture<T> readAfterWrites(Supplier<T> read) {
-    return barrier().thenApplyAsync(nothing -> read.get(), readers);
+    return barrier().thenApplyAsync(unused -> read.get(), readers);
   }
 
   @Override
@@ -475,13 +478,13 @@ public final class PostgresStore implements BooksStore {
     renewer.shutdownNow();
     closedAtMillis = CLOCK.millis();
     writer.close();
-    witness.run();
+    writeObserver.run();
     readers.shutdown();
     try {
-      if (!writer.broken().isDone()) {
-        database.once(this::giveBack);
+      if (!writer.fatalError().isDone()) {
+        database.execute(this::releaseLease);
       }
-    } catch (SQLException away) {
+    } catch (SQLException e) {
       LOG.info(
           "event=right-not-given-back home={}: could not release the lease on the job records; it"
               + " will expire",
@@ -489,8 +492,8 @@ public final class PostgresStore implements BooksStore {
     }
   }
 
-  private Void giveBack(Connection connection) throws SQLException {
-    right.giveBack(connection);
+  private Void releaseLease(Connection connection) throws SQLException {
+    lease.release(connection);
     return null;
   }
 }

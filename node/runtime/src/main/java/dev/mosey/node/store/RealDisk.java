@@ -29,7 +29,7 @@ enum RealDisk implements Disk {
     if (!Files.exists(file)) {
       throw new IOException("no such file");
     }
-    return new Plain(file, new RandomAccessFile(file.toFile(), "rw"));
+    return new LocalFile(file, new RandomAccessFile(file.toFile(), "rw"));
   }
 
   @Override
@@ -69,7 +69,7 @@ enum RealDisk implements Disk {
     }
   }
 
-  private record Plain(Path path, RandomAccessFile file) implements DiskFile {
+  private record LocalFile(Path path, RandomAccessFile file) implements DiskFile {
     @Override
     public long size() throws IOException {
       return file.length();
@@ -90,8 +90,8 @@ enum RealDisk implements Disk {
       synchronized (file) {
         file.seek(position);
         while (bytes.hasRemaining()) {
-          int at = bytes.arrayOffset() + bytes.position();
-          int count = file.read(bytes.array(), at, bytes.remaining());
+          int offset = bytes.arrayOffset() + bytes.position();
+          int count = file.read(bytes.array(), offset, bytes.remaining());
           if (count < 0) {
             break;
           }

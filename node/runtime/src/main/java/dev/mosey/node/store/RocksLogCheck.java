@@ -39,13 +39,13 @@ final class RocksLogCheck {
       for (Path file : files) {
         String name = file.getFileName().toString();
         if (name.matches("[0-9]+\\.log") || name.startsWith("MANIFEST-")) {
-          cut(file, check(file));
+          truncate(file, check(file));
         }
       }
     }
   }
 
-  private static void cut(Path file, long length) throws IOException {
+  private static void truncate(Path file, long length) throws IOException {
     try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
       if (length < channel.size()) {
         channel.truncate(length).force(true);
@@ -61,56 +61,58 @@ final class RocksLogCheck {
    */
   static long check(Path file) throws IOException {
     byte[] content = Files.readAllBytes(file);
-    int zerosFrom = content.length;
-    while (zerosFrom > 0 && content[zerosFrom - 1] == 0) {
-      zerosFrom--;
+    int zeroTailStart = content.length;
+    while (zeroTailStart > 0 && content[zeroTailStart - 1] == 0) {
+      zeroTailStart--;
     }
-    int at = 0;
-    while (at < content.length) {
-      int blockEnd = at - at % BLOCK_BYTES + BLOCK_BYTES;
-      if (blockEnd - at < HEADER_BYTES) {
-        at = blockEnd;
+    int position = 0;
+    while (position < content.length) {
+      int blockEnd = position - position % BLOCK_BYTES + BLOCK_BYTES;
+      if (blockEnd - position < HEADER_BYTES) {
+        position = blockEnd;
         continue;
       }
-      if (content.length - at < HEADER_BYTES || zerosFrom <= at) {
+      if (content.length - position < HEADER_BYTES || zeroTailStart <= position) {
         return content.length;
       }
       // No payload consists only of zeros, so the write was torn within the header.
-      if (zerosFrom <= at + HEADER_BYTES) {
-        return at;
+      if (zeroTailStart <= position + HEADER_BYTES) {
+        return position;
       }
-      ByteBuffer header = ByteBuffer.wrap(content, at, HEADER_BYTES).order(ByteOrder.LITTLE_ENDIAN);
+      ByteBuffer header =
+          ByteBuffer.wrap(content, position, HEADER_BYTES).order(ByteOrder.LITTLE_ENDIAN);
       int crc = unmask(header.getInt());
       int length = Short.toUnsignedInt(header.getShort());
-      int covered = at + HEADER_BYTES - 1;
+      int checksumStart = position + HEADER_BYTES - 1;
       if (isRecyclable(header.get())) {
-        throw damaged(file, at, "type");
+        throw corruption(file, position, "type");
       }
-      int end = at + HEADER_BYTES + length;
+      int end = position + HEADER_BYTES + length;
       if (end > blockEnd) {
-        throw damaged(file, at, "length");
+        throw corruption(file, position, "length");
       }
       if (end > content.length) {
-        if (someLengthFits(content, covered, crc)) {
-          throw damaged(file, at, "length");
+        if (matchesAtAnyLength(content, checksumStart, crc)) {
+          throw corruption(file, position, "length");
         }
         return content.length;
       }
-      int actual = crcOf(content, covered, end);
-      if (actual != crc) {
-        if (!TornTail.isTorn(zerosFrom, end, end - covered, actual ^ crc)
-            || someLengthFits(content, covered, crc)) {
-          throw damaged(file, at, "checksum");
+      int actualCrc = crcOf(content, checksumStart, end);
+      if (actualCrc != crc) {
+        if (!TornTail.isTorn(zeroTailStart, end, end - checksumStart, actualCrc ^ crc)
+            || matchesAtAnyLength(content, checksumStart, crc)) {
+          throw corruption(file, position, "checksum");
         }
-        return at;
+        return position;
       }
-      at = end;
+      position = end;
     }
     return content.length;
   }
 
-  private static StoreException damaged(Path file, int at, String what) {
-    return StoreException.corrupt(file.toString(), "invalid " + what + " at byte " + at, null);
+  private static StoreException corruption(Path file, int position, String field) {
+    return StoreException.corrupt(
+        file.toString(), "invalid " + field + " at byte " + position, null);
   }
 
   private static int unmask(int masked) {
@@ -128,11 +130,11 @@ final class RocksLogCheck {
     return (int) crc.getValue();
   }
 
-  private static boolean someLengthFits(byte[] content, int from, int wanted) {
+  private static boolean matchesAtAnyLength(byte[] content, int from, int expectedCrc) {
     CRC32C crc = new CRC32C();
     for (int i = from; i < content.length; i++) {
       crc.update(content[i]);
-      if ((int) crc.getValue() == wanted) {
+      if ((int) crc.getValue() == expectedCrc) {
         return true;
       }
     }

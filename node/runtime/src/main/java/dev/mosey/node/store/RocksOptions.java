@@ -24,12 +24,12 @@ final class RocksOptions implements AutoCloseable {
   private final DBOptions database;
   private final Cache cache;
   private final BloomFilter filter = new BloomFilter(BLOOM_BITS_PER_KEY);
-  private final List<ColumnFamilyDescriptor> columns = new ArrayList<>();
+  private final List<ColumnFamilyDescriptor> columnFamilies = new ArrayList<>();
   private final Statistics statistics;
 
-  RocksOptions(StoreSettings.Books settings, boolean counting) {
+  RocksOptions(StoreSettings.Books settings, boolean withStatistics) {
     cache = new LRUCache(settings.cacheBytes());
-    statistics = counting ? new Statistics() : null;
+    statistics = withStatistics ? new Statistics() : null;
     database =
         new DBOptions()
             .setCreateIfMissing(true)
@@ -39,7 +39,7 @@ final class RocksOptions implements AutoCloseable {
             .setWalRecoveryMode(WALRecoveryMode.TolerateCorruptedTailRecords)
             .setMaxOpenFiles(settings.openFilesMax())
             // Keep unsynced data in the process, so that a crash loses it as a power failure would.
-            .setManualWalFlush(!settings.synced())
+            .setManualWalFlush(!settings.syncEnabled())
             .setMaxTotalWalSize(settings.logBytesMax())
             .setMaxBackgroundJobs(2)
             .setMaxLogFileSize(INFO_LOG_BYTES)
@@ -52,9 +52,9 @@ final class RocksOptions implements AutoCloseable {
       database.setStatistics(statistics);
     }
     for (Family family : Family.embedded()) {
-      columns.add(
+      columnFamilies.add(
           new ColumnFamilyDescriptor(
-              family.column.getBytes(StandardCharsets.US_ASCII),
+              family.columnFamily.getBytes(StandardCharsets.US_ASCII),
               new ColumnFamilyOptions()
                   .setWriteBufferSize(settings.memtableBytes())
                   .setCompressionType(CompressionType.NO_COMPRESSION)
@@ -67,8 +67,8 @@ final class RocksOptions implements AutoCloseable {
     return database;
   }
 
-  List<ColumnFamilyDescriptor> columns() {
-    return columns;
+  List<ColumnFamilyDescriptor> columnFamilies() {
+    return columnFamilies;
   }
 
   Statistics statistics() {
@@ -77,7 +77,7 @@ final class RocksOptions implements AutoCloseable {
 
   @Override
   public void close() {
-    columns.forEach(column -> column.getOptions().close());
+    columnFamilies.forEach(column -> column.getOptions().close());
     database.close();
     filter.close();
     cache.close();

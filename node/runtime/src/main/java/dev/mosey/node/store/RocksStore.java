@@ -40,8 +40,8 @@ public final class RocksStore implements BooksStore {
   private final RocksDB database;
   private final RocksOptions options;
   private final Map<Family, ColumnFamilyHandle> handles = new EnumMap<>(Family.class);
-  private final WriteOptions synced;
-  private final ReadOptions reading = new ReadOptions().setVerifyChecksums(true);
+  private final WriteOptions writeOptions;
+  private final ReadOptions readOptions = new ReadOptions().setVerifyChecksums(true);
   private final DiskSpaceMonitor space;
   private final GroupCommitWriter writer;
   private final ExecutorService readers;
@@ -50,7 +50,7 @@ public final class RocksStore implements BooksStore {
    * Reads hold the read lock and close holds the write lock, because reading a closed database
    * crashes the JVM.
    */
-  private final ReentrantReadWriteLock openness = new ReentrantReadWriteLock();
+  private final ReentrantReadWriteLock closeLock = new ReentrantReadWriteLock();
 
   private boolean closed;
 
@@ -60,13 +60,14 @@ public final class RocksStore implements BooksStore {
     this.directory = directory;
     this.options = options;
     this.space = space;
-    this.synced = new WriteOptions().setSync(settings.synced());
-    List<ColumnFamilyHandle> opened = new ArrayList<>();
+    this.writeOptions = new WriteOptions().setSync(settings.syncEnabled());
+    List<ColumnFamilyHandle> openedHandles = new ArrayList<>();
     this.database =
-        RocksDB.open(options.database(), directory.toString(), options.columns(), opened);
-    Iterator<ColumnFamilyHandle> handle = opened.iterator();
+        RocksDB.open(
+            options.database(), directory.toString(), options.columnFamilies(), openedHandles);
+    Iterator<ColumnFamilyHandle> iterator = openedHandles.iterator();
     for (Family family : Family.embedded()) {
-      handles.put(family, handle.next());
+      handles.put(family, iterator.next());
     }
     this.writer = new GroupCommitWriter(directory.toString(), new Sink(), settings);
     this.readers =
@@ -86,7 +87,10 @@ public final class RocksStore implements BooksStore {
   }
 
   static RocksStore open(
-      Path directory, StoreSettings.Books settings, DiskSpaceMonitor space, boolean counting) {
+      Path directory,
+      StoreSettings.Books settings,
+      DiskSpaceMonitor space,
+      boolean withStatistics) {
     NativeLibrary.load();
     try {
       Files.createDirectories(directory);
@@ -95,12 +99,12 @@ public final class RocksStore implements BooksStore {
     } catch (IOException e) {
       throw StoreException.io("open", directory, e);
     }
-    RocksOptions options = new RocksOptions(settings, counting);
+    RocksOptions options = new RocksOptions(settings, withStatistics);
     try {
       return new RocksStore(directory, options, settings, space);
     } catch (RocksDBException e) {
       options.close();
-      throw explain(directory, e);
+      throw toStoreException(directory, e);
     }
   }
 
@@ -115,8 +119,8 @@ public final class RocksStore implements BooksStore {
   }
 
   @Override
-  public CompletableFuture<StoreException> broken() {
-    return writer.broken().copy();
+  public CompletableFuture<StoreException> fatalError() {
+    return writer.fatalError().copy();
   }
 
   @Override
@@ -124,10 +128,12 @@ public final class RocksStore implements BooksStore {
     return whileOpen(
         () -> {
           try {
-            byte[] stored = database.get(handles.get(family), reading, key);
-            return stored == null ? Optional.empty() : Optional.of(unseal(family, key, stored));
+            byte[] storedValue = database.get(handles.get(family), readOptions, key);
+            return storedValue == null
+                ? Optional.empty()
+                : Optional.of(verifyChecksum(family, key, storedValue));
           } catch (RocksDBException e) {
-            throw explain(directory, e);
+            throw toStoreException(directory, e);
           }
         });
   }
@@ -138,61 +144,63 @@ public final class RocksStore implements BooksStore {
         family,
         iterator -> iterator.seek(from),
         RocksIterator::next,
-        (key, stored) -> {
+        (key, storedValue) -> {
           if (Arrays.compareUnsigned(key, to) >= 0) {
             return false;
           }
-          return visitor.test(key, unseal(family, key, stored));
+          return visitor.test(key, verifyChecksum(family, key, storedValue));
         });
   }
 
   @Override
-  public void scanDown(Family family, byte[] from, byte[] to, BiPredicate<byte[], byte[]> visitor) {
+  public void scanReverse(
+      Family family, byte[] from, byte[] to, BiPredicate<byte[], byte[]> visitor) {
     iterate(
         family,
         iterator -> iterator.seekForPrev(to),
         RocksIterator::prev,
-        (key, stored) -> {
+        (key, storedValue) -> {
           if (Arrays.equals(key, to)) {
             return true;
           }
           if (Arrays.compareUnsigned(key, from) < 0) {
             return false;
           }
-          return visitor.test(key, unseal(family, key, stored));
+          return visitor.test(key, verifyChecksum(family, key, storedValue));
         });
   }
 
-  private interface Step {
-    void on(RocksIterator iterator);
+  private interface IteratorStep {
+    void apply(RocksIterator iterator);
   }
 
-  private void iterate(Family family, Step seek, Step step, BiPredicate<byte[], byte[]> visitor) {
+  private void iterate(
+      Family family, IteratorStep seek, IteratorStep step, BiPredicate<byte[], byte[]> visitor) {
     whileOpen(
         () -> {
-          try (RocksIterator iterator = database.newIterator(handles.get(family), reading)) {
-            seek.on(iterator);
+          try (RocksIterator iterator = database.newIterator(handles.get(family), readOptions)) {
+            seek.apply(iterator);
             while (iterator.isValid() && visitor.test(iterator.key(), iterator.value())) {
-              step.on(iterator);
+              step.apply(iterator);
             }
             // A corrupt block invalidates the iterator, which would otherwise look like the end of
             // the data.
             iterator.status();
             return null;
           } catch (RocksDBException e) {
-            throw explain(directory, e);
+            throw toStoreException(directory, e);
           }
         });
   }
 
   @Override
   public <T> CompletableFuture<T> readAfterWrites(Supplier<T> read) {
-    return barrier().thenApplyAsync(nothing -> read.get(), readers);
+    return barrier().thenApplyAsync(unused -> read.get(), readers);
   }
 
   /** Always true, because the directory lock excludes other writers. */
   @Override
-  public boolean holdsRight() {
+  public boolean holdsWriterLease() {
     return true;
   }
 
@@ -200,11 +208,11 @@ public final class RocksStore implements BooksStore {
   void flush() {
     whileOpen(
         () -> {
-          try (FlushOptions waiting = new FlushOptions().setWaitForFlush(true)) {
-            database.flush(waiting, List.copyOf(handles.values()));
+          try (FlushOptions flushOptions = new FlushOptions().setWaitForFlush(true)) {
+            database.flush(flushOptions, List.copyOf(handles.values()));
             return null;
           } catch (RocksDBException e) {
-            throw explain(directory, e);
+            throw toStoreException(directory, e);
           }
         });
   }
@@ -217,20 +225,20 @@ public final class RocksStore implements BooksStore {
             checkpoint.createCheckpoint(target.toString());
             return null;
           } catch (RocksDBException e) {
-            throw explain(target, e);
+            throw toStoreException(target, e);
           }
         });
   }
 
   /** Returns the number of write-ahead log syncs, or 0 if statistics are disabled. */
-  long syncs() {
+  long syncCount() {
     return options.statistics() == null
         ? 0
         : options.statistics().getTickerCount(TickerType.WAL_FILE_SYNCED);
   }
 
   private <T> T whileOpen(Supplier<T> action) {
-    openness.readLock().lock();
+    closeLock.readLock().lock();
     try {
       if (closed) {
         throw new StoreException(
@@ -238,7 +246,7 @@ public final class RocksStore implements BooksStore {
       }
       return action.get();
     } finally {
-      openness.readLock().unlock();
+      closeLock.readLock().unlock();
     }
   }
 
@@ -246,7 +254,7 @@ public final class RocksStore implements BooksStore {
   private final class Sink implements GroupCommitWriter.Sink {
     @Override
     public void admit(long bytes) {
-      if (space.announce(bytes) == DiskSpaceMonitor.Level.FULL) {
+      if (space.beforeWrite(bytes) == DiskSpaceMonitor.Level.FULL) {
         throw new StoreException(
             StoreException.Kind.FULL,
             "disk full: suspended writes to " + directory,
@@ -263,9 +271,9 @@ public final class RocksStore implements BooksStore {
             add(batch, operation);
           }
         }
-        database.write(synced, batch);
+        database.write(writeOptions, batch);
       } catch (RocksDBException e) {
-        throw explain(directory, e);
+        throw toStoreException(directory, e);
       }
     }
   }
@@ -281,22 +289,22 @@ public final class RocksStore implements BooksStore {
     }
   }
 
-  private byte[] unseal(Family family, byte[] key, byte[] stored) {
-    byte[] value = Checksum.open(key, stored);
+  private byte[] verifyChecksum(Family family, byte[] key, byte[] storedValue) {
+    byte[] value = Checksum.verifyAndStrip(key, storedValue);
     if (value != null) {
       return value;
     }
     throw StoreException.corrupt(
         directory.toString(),
-        "checksum mismatch for " + family.column + " " + RowKeys.describe(key),
+        "checksum mismatch for " + family.columnFamily + " " + RowKeys.describe(key),
         null);
   }
 
-  private static StoreException explain(Path directory, RocksDBException e) {
+  private static StoreException toStoreException(Path directory, RocksDBException e) {
     Status status = e.getStatus();
     String message = String.valueOf(e.getMessage()).replace('\n', ' ');
     if (status != null && status.getSubCode() == Status.SubCode.NoSpace
-        || StoreException.saysFull(message)) {
+        || StoreException.isDiskFullMessage(message)) {
       return StoreException.full(directory.toString(), e);
     }
     if (message.contains("lock hold by current process") || message.contains("LOCK: ")) {
@@ -322,7 +330,7 @@ public final class RocksStore implements BooksStore {
   public void close() {
     writer.close();
     readers.shutdown();
-    openness.writeLock().lock();
+    closeLock.writeLock().lock();
     try {
       if (closed) {
         return;
@@ -331,11 +339,11 @@ public final class RocksStore implements BooksStore {
       database.cancelAllBackgroundWork(true);
       handles.values().forEach(ColumnFamilyHandle::close);
       database.close();
-      synced.close();
-      reading.close();
+      writeOptions.close();
+      readOptions.close();
       options.close();
     } finally {
-      openness.writeLock().unlock();
+      closeLock.writeLock().unlock();
     }
   }
 }

@@ -27,7 +27,7 @@ public final class RowKeys {
   }
 
   /** Returns the exclusive upper bound of all keys with the prefix. */
-  public static byte[] after(byte[] prefix) {
+  public static byte[] upperBound(byte[] prefix) {
     byte[] end = prefix.clone();
     end[end.length - 1]++;
     return end;
@@ -43,9 +43,9 @@ public final class RowKeys {
    * form.
    */
   static String describe(byte[] key) {
-    int zero = key.length - Long.BYTES - 1;
-    if (zero > 0 && key[zero] == 0) {
-      return new String(key, 0, zero, StandardCharsets.UTF_8) + " #" + number(key);
+    int separatorIndex = key.length - Long.BYTES - 1;
+    if (separatorIndex > 0 && key[separatorIndex] == 0) {
+      return new String(key, 0, separatorIndex, StandardCharsets.UTF_8) + " #" + number(key);
     }
     return HexFormat.of().formatHex(key);
   }

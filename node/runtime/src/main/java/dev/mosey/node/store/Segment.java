@@ -33,7 +33,7 @@ final class Segment implements Closeable {
   private long syncedSize;
   private long liveBytes;
   private boolean full;
-  private boolean ragged;
+  private boolean hasPartialWrite;
   private volatile boolean indexed;
 
   private Segment(Disk disk, int number, Disk.DiskFile file, long size) {
@@ -52,7 +52,7 @@ final class Segment implements Closeable {
   }
 
   /** Returns the segment numbers in order, and removes sidecars left over from deleted segments. */
-  static List<Integer> numbers(Disk disk, Path directory) throws IOException {
+  static List<Integer> listNumbers(Disk disk, Path directory) throws IOException {
     List<Integer> numbers = new ArrayList<>();
     Set<String> names = Set.copyOf(disk.list(directory));
     for (String name : names) {
@@ -82,7 +82,7 @@ final class Segment implements Closeable {
    *
    * @throws StoreException CORRUPT with file and offset
    */
-  static Segment open(Disk disk, Path directory, int number, Consumer<OutputRecord> records)
+  static Segment open(Disk disk, Path directory, int number, Consumer<OutputRecord> consumer)
       throws IOException {
     Disk.DiskFile file = disk.open(fileOf(directory, number));
     Segment segment = new Segment(disk, number, file, file.size());
@@ -92,9 +92,9 @@ final class Segment implements Closeable {
         segment.full = true;
         segment.indexed = true;
         segment.syncedSize = segment.size;
-        sidecar.forEach(records);
+        sidecar.forEach(consumer);
       } else {
-        segment.openUnindexed(records);
+        segment.openUnindexed(consumer);
       }
       return segment;
     } catch (IOException | RuntimeException e) {
@@ -103,13 +103,13 @@ final class Segment implements Closeable {
     }
   }
 
-  private void openUnindexed(Consumer<OutputRecord> records) throws IOException {
+  private void openUnindexed(Consumer<OutputRecord> consumer) throws IOException {
     if (size < FILE_HEADER.length) {
       file.truncate(0);
       file.write(ByteBuffer.wrap(FILE_HEADER), 0);
       size = FILE_HEADER.length;
     }
-    long end = scan(records);
+    long end = scan(consumer);
     if (end < size) {
       file.truncate(end);
     }
@@ -128,7 +128,7 @@ final class Segment implements Closeable {
     return liveBytes;
   }
 
-  void addLive(long bytes) {
+  void addLiveBytes(long bytes) {
     liveBytes += bytes;
   }
 
@@ -156,12 +156,12 @@ final class Segment implements Closeable {
   long append(ByteBuffer record) throws IOException {
     long position = size;
     int bytes = record.remaining();
-    if (ragged) {
+    if (hasPartialWrite) {
       file.truncate(position);
     }
-    ragged = true;
+    hasPartialWrite = true;
     file.write(record, position);
-    ragged = false;
+    hasPartialWrite = false;
     size += bytes;
     return position;
   }
@@ -171,8 +171,8 @@ final class Segment implements Closeable {
     file.sync();
   }
 
-  void synced(long upTo) {
-    syncedSize = Math.max(syncedSize, upTo);
+  void markSynced(long syncedBytes) {
+    syncedSize = Math.max(syncedSize, syncedBytes);
   }
 
   /** Writes the index of a full, synced segment. */
@@ -185,29 +185,29 @@ final class Segment implements Closeable {
         scan(
             record -> {
               try {
-                writeIndexed(out, record, homes);
+                writeIndexEntry(out, record, homes);
               } catch (IOException e) {
                 throw new IllegalStateException("unexpected I/O error writing a byte array", e);
               }
             });
     if (end < size) {
-      throw damaged("length", end);
+      throw corruption("length", end);
     }
     new AtomicFile(disk, sidecarOf(file.path().getParent(), number)).write(bytes.toByteArray());
     indexed = true;
   }
 
-  private static void writeIndexed(
+  private static void writeIndexEntry(
       DataOutputStream out, OutputRecord record, Map<String, Integer> homes) throws IOException {
     out.writeByte(record.kind().code);
-    String home = record.process().home().value();
-    Integer known = homes.putIfAbsent(home, homes.size());
-    out.writeShort(known == null ? -1 : known);
-    if (known == null) {
+    String home = record.processId().home().value();
+    Integer homeIndex = homes.putIfAbsent(home, homes.size());
+    out.writeShort(homeIndex == null ? -1 : homeIndex);
+    if (homeIndex == null) {
       out.writeUTF(home);
     }
-    out.writeLong(record.process().job());
-    out.writeInt(record.process().task());
+    out.writeLong(record.processId().job());
+    out.writeInt(record.processId().task());
     out.writeByte(record.stream());
     out.writeInt(record.incarnation());
     out.writeInt(record.ordinal());
@@ -223,15 +223,15 @@ final class Segment implements Closeable {
   private List<OutputRecord> readSidecar() throws IOException {
     byte[] content;
     try {
-      Optional<byte[]> read =
+      Optional<byte[]> sidecar =
           new AtomicFile(disk, sidecarOf(file.path().getParent(), number)).read();
-      if (read.isEmpty()) {
+      if (sidecar.isEmpty()) {
         return null;
       }
-      content = read.get();
-    } catch (StoreException damaged) {
-      if (damaged.kind() != StoreException.Kind.CORRUPT) {
-        throw damaged;
+      content = sidecar.get();
+    } catch (StoreException e) {
+      if (e.kind() != StoreException.Kind.CORRUPT) {
+        throw e;
       }
       return scanComplete();
     }
@@ -245,7 +245,7 @@ final class Segment implements Closeable {
     List<OutputRecord> records = new ArrayList<>();
     List<NodeName> homes = new ArrayList<>();
     while (in.available() > 0) {
-      records.add(readIndexed(in, homes));
+      records.add(readIndexEntry(in, homes));
     }
     return records;
   }
@@ -255,22 +255,22 @@ final class Segment implements Closeable {
     List<OutputRecord> records = new ArrayList<>();
     long end = scan(records::add);
     if (end < size) {
-      throw damaged("length", end);
+      throw corruption("length", end);
     }
     return records;
   }
 
-  private static OutputRecord readIndexed(DataInputStream in, List<NodeName> homes)
+  private static OutputRecord readIndexEntry(DataInputStream in, List<NodeName> homes)
       throws IOException {
     OutputRecord.Kind kind = OutputRecord.Kind.of(in.readByte());
-    int home = in.readShort();
-    if (home < 0) {
-      home = homes.size();
+    int homeIndex = in.readShort();
+    if (homeIndex < 0) {
+      homeIndex = homes.size();
       homes.add(NodeName.of(in.readUTF()));
     }
     return new OutputRecord(
         kind,
-        new ProcessId(homes.get(home), in.readLong(), in.readInt()),
+        new ProcessId(homes.get(homeIndex), in.readLong(), in.readInt()),
         in.readByte(),
         in.readInt(),
         in.readInt(),
@@ -280,54 +280,57 @@ final class Segment implements Closeable {
   }
 
   /** Passes all records to the consumer and returns the end position of the last complete one. */
-  long scan(Consumer<OutputRecord> records) throws IOException {
+  long scan(Consumer<OutputRecord> consumer) throws IOException {
     Window window = new Window();
-    ByteBuffer head = window.at(0, FILE_HEADER.length);
+    ByteBuffer headerBytes = window.seek(0, FILE_HEADER.length);
     for (int i = 0; i < FILE_HEADER.length; i++) {
-      if (head.get(head.position() + i) != FILE_HEADER[i]) {
-        throw damaged("file header", 0);
+      if (headerBytes.get(headerBytes.position() + i) != FILE_HEADER[i]) {
+        throw corruption("file header", 0);
       }
     }
-    long at = FILE_HEADER.length;
+    long position = FILE_HEADER.length;
     Map<String, NodeName> homes = new HashMap<>();
-    while (size - at >= OutputRecord.HEADER_BYTES) {
+    while (size - position >= OutputRecord.HEADER_BYTES) {
       OutputRecord.Header header =
-          OutputRecord.decodeHeader(window.at(at, OutputRecord.HEADER_BYTES));
+          OutputRecord.decodeHeader(window.seek(position, OutputRecord.HEADER_BYTES));
       if (header == null) {
         // No body starts with a zero byte, so the write was torn within the header.
-        if (zerosFrom(window) <= at + OutputRecord.HEADER_BYTES) {
-          return at;
+        if (findZeroTail(window) <= position + OutputRecord.HEADER_BYTES) {
+          return position;
         }
-        throw damaged("header", at);
+        throw corruption("header", position);
       }
-      long body = at + OutputRecord.HEADER_BYTES;
-      if (body + header.bodyBytes() > size) {
-        return at;
+      long bodyPosition = position + OutputRecord.HEADER_BYTES;
+      if (bodyPosition + header.bodyBytes() > size) {
+        return position;
       }
       OutputRecord record =
-          OutputRecord.decodeBody(header, window.at(body, header.bodyBytes()), at, homes);
+          OutputRecord.decodeBody(
+              header, window.seek(bodyPosition, header.bodyBytes()), position, homes);
       if (record == null) {
-        int difference =
-            header.bodyCrc() ^ OutputRecord.bodyCrc(header, window.at(body, header.bodyBytes()));
-        long zeros = zerosFrom(window);
-        if (TornTail.isTorn(zeros, body + header.bodyBytes(), header.bodyBytes(), difference)) {
-          return at;
+        int crcDifference =
+            header.bodyCrc()
+                ^ OutputRecord.bodyCrc(header, window.seek(bodyPosition, header.bodyBytes()));
+        long zeroTailStart = findZeroTail(window);
+        if (TornTail.isTorn(
+            zeroTailStart, bodyPosition + header.bodyBytes(), header.bodyBytes(), crcDifference)) {
+          return position;
         }
-        throw damaged("checksum", at);
+        throw corruption("checksum", position);
       }
-      records.accept(record);
-      at = body + header.bodyBytes();
+      consumer.accept(record);
+      position = bodyPosition + header.bodyBytes();
     }
-    return at;
+    return position;
   }
 
   /** Returns the position of the file's trailing zeros, which a power failure can leave. */
-  private long zerosFrom(Window window) throws IOException {
+  private long findZeroTail(Window window) throws IOException {
     for (long end = size; end > 0; ) {
       int count = (int) Math.min(end, WINDOW_BYTES);
-      ByteBuffer last = window.at(end - count, count);
+      ByteBuffer tail = window.seek(end - count, count);
       for (int i = count - 1; i >= 0; i--) {
-        if (last.get(last.position() + i) != 0) {
+        if (tail.get(tail.position() + i) != 0) {
           return end - count + i + 1;
         }
       }
@@ -336,9 +339,9 @@ final class Segment implements Closeable {
     return 0;
   }
 
-  private StoreException damaged(String what, long at) {
+  private StoreException corruption(String field, long position) {
     return StoreException.corrupt(
-        file.path().toString(), "invalid " + what + " at byte " + at, null);
+        file.path().toString(), "invalid " + field + " at byte " + position, null);
   }
 
   /** Reads and verifies the data of the record at the given position. */
@@ -347,10 +350,10 @@ final class Segment implements Closeable {
     ByteBuffer body = ByteBuffer.allocate(header.bodyBytes());
     file.read(body, position + OutputRecord.HEADER_BYTES);
     if (body.hasRemaining()) {
-      throw damaged("length", position);
+      throw corruption("length", position);
     }
-    if (!OutputRecord.isBodyRight(header, body.flip())) {
-      throw damaged("checksum", position);
+    if (!OutputRecord.isBodyValid(header, body.flip())) {
+      throw corruption("checksum", position);
     }
     byte[] data = new byte[header.length()];
     body.get(header.bodyBytes() - header.length(), data);
@@ -358,12 +361,12 @@ final class Segment implements Closeable {
   }
 
   private OutputRecord.Header headerAt(long position) throws IOException {
-    ByteBuffer head = ByteBuffer.allocate(OutputRecord.HEADER_BYTES);
-    file.read(head, position);
+    ByteBuffer headerBytes = ByteBuffer.allocate(OutputRecord.HEADER_BYTES);
+    file.read(headerBytes, position);
     OutputRecord.Header header =
-        head.hasRemaining() ? null : OutputRecord.decodeHeader(head.flip());
+        headerBytes.hasRemaining() ? null : OutputRecord.decodeHeader(headerBytes.flip());
     if (header == null) {
-      throw damaged("header", position);
+      throw corruption("header", position);
     }
     return header;
   }
@@ -386,7 +389,7 @@ final class Segment implements Closeable {
      * Returns the buffer, positioned at the given file position with at least {@code count} bytes
      * remaining.
      */
-    ByteBuffer at(long position, int count) throws IOException {
+    ByteBuffer seek(long position, int count) throws IOException {
       if (position < start || position + count > start + buffer.limit()) {
         if (count > buffer.capacity()) {
           buffer = ByteBuffer.allocate(count);
@@ -396,7 +399,7 @@ final class Segment implements Closeable {
         file.read(buffer, position);
         buffer.flip();
         if (buffer.limit() < count) {
-          throw damaged("length", position);
+          throw corruption("length", position);
         }
       }
       return buffer.position((int) (position - start));

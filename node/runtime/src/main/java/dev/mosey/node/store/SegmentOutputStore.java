@@ -23,10 +23,10 @@ import java.util.concurrent.locks.ReentrantReadWriteLock;
  */
 public final class SegmentOutputStore implements OutputStore {
   /** The live fraction below which a segment is compacted once the store is half full. */
-  private static final double COMPACT_CROWDED = 0.9;
+  private static final double HALF_FULL_COMPACT_BELOW = 0.9;
 
-  private static final byte[] NOTHING = {};
-  private static final int STREAMS = 2;
+  private static final byte[] NO_DATA = {};
+  private static final int STREAM_COUNT = 2;
 
   private final Disk disk;
   private final Path directory;
@@ -34,30 +34,30 @@ public final class SegmentOutputStore implements OutputStore {
   private final DiskSpaceMonitor space;
   private final TreeMap<Integer, Segment> segments = new TreeMap<>();
   private final Map<ProcessId, StreamLog[]> logs = new HashMap<>();
-  private final OutputLimits bounds;
+  private final OutputLimits limits;
   private Segment active;
-  private long bytes;
-  private long written;
+  private long totalBytes;
+  private long appendCount;
   private final AtomicBoolean directoryChanged = new AtomicBoolean(true);
-  private StoreException broken;
+  private StoreException fatalError;
 
   /** Guards the fields above. Segment reads hold the read lock. */
   private final ReentrantReadWriteLock lock = new ReentrantReadWriteLock();
 
   /** Held during a sync. Acquire before {@link #lock}. */
-  private final Object syncing = new Object();
+  private final Object syncLock = new Object();
 
-  private long synced;
+  private long syncedAppendCount;
 
-  /** Held during a compaction and for the whole of a backup. Acquire before {@link #syncing}. */
-  private final Object deletion = new Object();
+  /** Held during a compaction and for the whole of a backup. Acquire before {@link #syncLock}. */
+  private final Object deletionLock = new Object();
 
   private SegmentOutputStore(
       Disk disk, Path directory, StoreSettings.Output settings, DiskSpaceMonitor space) {
     this.disk = disk;
     this.directory = directory;
     this.settings = settings;
-    this.bounds = new OutputLimits(settings.streamBytesMax());
+    this.limits = new OutputLimits(settings.streamBytesMax());
     this.space = space;
   }
 
@@ -88,22 +88,22 @@ public final class SegmentOutputStore implements OutputStore {
   }
 
   private void load() throws IOException {
-    Set<ProcessId> deleted = new HashSet<>();
-    for (int number : Segment.numbers(disk, directory)) {
-      List<OutputRecord> found = new ArrayList<>();
-      Segment segment = Segment.open(disk, directory, number, found::add);
+    Set<ProcessId> deletedTasks = new HashSet<>();
+    for (int number : Segment.listNumbers(disk, directory)) {
+      List<OutputRecord> records = new ArrayList<>();
+      Segment segment = Segment.open(disk, directory, number, records::add);
       segments.put(number, segment);
-      bytes += segment.size();
-      for (OutputRecord record : found) {
+      totalBytes += segment.size();
+      for (OutputRecord record : records) {
         if (record.kind() == OutputRecord.Kind.DELETED) {
-          deleted.add(record.process());
+          deletedTasks.add(record.processId());
         } else {
-          log(record.process(), record.stream()).load(entryOf(record, segment));
+          logOrCreate(record.processId(), record.stream()).load(entryOf(record, segment));
         }
       }
     }
-    logs.keySet().removeAll(deleted);
-    logs.forEach(this::settle);
+    logs.keySet().removeAll(deletedTasks);
+    logs.forEach(this::finishLoading);
     for (Segment segment : segments.values()) {
       if (segment != segments.lastEntry().getValue()) {
         segment.markFull();
@@ -114,15 +114,15 @@ public final class SegmentOutputStore implements OutputStore {
     }
   }
 
-  private void settle(ProcessId process, StreamLog[] streams) {
+  private void finishLoading(ProcessId processId, StreamLog[] streams) {
     for (StreamLog log : streams) {
       if (log == null) {
         continue;
       }
-      log.loaded();
-      log.forgetCut(settings.cutBytesMax());
+      log.finishLoading();
+      log.trimCutData(settings.cutBytesMax());
       for (StreamLog.Entry entry : log.entries()) {
-        entry.segment().addLive(recordBytes(process, entry));
+        entry.segment().addLiveBytes(recordBytes(processId, entry));
       }
     }
   }
@@ -138,13 +138,13 @@ public final class SegmentOutputStore implements OutputStore {
         record.position());
   }
 
-  private static long recordBytes(ProcessId process, StreamLog.Entry entry) {
-    return (long) OutputRecord.HEADER_BYTES + OutputRecord.idBytes(process) + entry.length();
+  private static long recordBytes(ProcessId processId, StreamLog.Entry entry) {
+    return (long) OutputRecord.HEADER_BYTES + OutputRecord.idBytes(processId) + entry.length();
   }
 
-  private StreamLog log(ProcessId process, int stream) {
-    OutputLimits.check(stream);
-    StreamLog[] streams = logs.computeIfAbsent(process, any -> new StreamLog[STREAMS]);
+  private StreamLog logOrCreate(ProcessId processId, int stream) {
+    OutputLimits.checkStream(stream);
+    StreamLog[] streams = logs.computeIfAbsent(processId, key -> new StreamLog[STREAM_COUNT]);
     if (streams[stream - 1] == null) {
       streams[stream - 1] = new StreamLog();
     }
@@ -152,80 +152,91 @@ public final class SegmentOutputStore implements OutputStore {
   }
 
   /** Returns the stream's log, or a temporary empty one if the stream is unknown. */
-  private StreamLog peek(ProcessId process, int stream) {
-    OutputLimits.check(stream);
-    StreamLog[] streams = logs.get(process);
+  private StreamLog logOrEmpty(ProcessId processId, int stream) {
+    OutputLimits.checkStream(stream);
+    StreamLog[] streams = logs.get(processId);
     return streams == null || streams[stream - 1] == null ? new StreamLog() : streams[stream - 1];
   }
 
   @Override
-  public Answer append(ProcessId process, int incarnation, int stream, long offset, byte[] data) {
+  public WriteResult append(
+      ProcessId processId, int incarnation, int stream, long offset, byte[] data) {
     if (data.length > APPEND_BYTES_MAX || offset < 0) {
       throw StoreException.refused(
-          "cannot append " + data.length + " bytes at offset " + offset + " to " + process,
+          "cannot append " + data.length + " bytes at offset " + offset + " to " + processId,
           "append at most " + APPEND_BYTES_MAX + " bytes, at an offset of 0 or more");
     }
     lock.writeLock().lock();
     try {
-      StreamLog log = peek(process, stream);
+      StreamLog log = logOrEmpty(processId, stream);
       if (incarnation < log.incarnation()) {
-        return Answer.STALE;
+        return WriteResult.STALE;
       }
       if (offset + data.length <= log.size()) {
-        return Answer.DUPLICATE;
+        return WriteResult.DUPLICATE;
       }
       if (log.truncated()) {
-        return Answer.TRUNCATED;
+        return WriteResult.TRUNCATED;
       }
       if (offset > log.size()) {
-        return Answer.GAP;
+        return WriteResult.GAP;
       }
       int skip = (int) (log.size() - offset);
-      long room = bytes >= settings.bytesMax() ? 0 : bounds.of(process) - log.size();
-      int length = (int) Math.clamp(room, 0L, (long) data.length - skip);
+      long availableBytes =
+          totalBytes >= settings.bytesMax() ? 0 : limits.limitOf(processId) - log.size();
+      int length = (int) Math.clamp(availableBytes, 0L, (long) data.length - skip);
       OutputRecord.Kind kind = OutputRecord.Kind.DATA;
       if (length > 0) {
-        write(kind, process, stream, incarnation, log.size(), data, skip, length);
+        write(kind, processId, stream, incarnation, log.size(), data, skip, length);
       }
       if (length == data.length - skip) {
-        return Answer.STORED;
+        return WriteResult.STORED;
       }
       kind = OutputRecord.Kind.TRUNCATED;
-      write(kind, process, stream, incarnation, peek(process, stream).size(), NOTHING, 0, 0);
-      return Answer.TRUNCATED;
+      write(
+          kind,
+          processId,
+          stream,
+          incarnation,
+          logOrEmpty(processId, stream).size(),
+          NO_DATA,
+          0,
+          0);
+      return WriteResult.TRUNCATED;
     } finally {
       lock.writeLock().unlock();
     }
   }
 
   @Override
-  public void keepWhole(ProcessId process) {
-    bounds.lift(process);
+  public void keepFullOutput(ProcessId processId) {
+    limits.removeLimit(processId);
   }
 
   @Override
-  public Answer cut(ProcessId process, int stream, long offset, int incarnation) {
+  public WriteResult cut(ProcessId processId, int stream, long offset, int incarnation) {
     lock.writeLock().lock();
     try {
-      StreamLog log = peek(process, stream);
+      StreamLog log = logOrEmpty(processId, stream);
       List<Cut> cuts = log.cuts();
       if (incarnation == log.incarnation()
           && !cuts.isEmpty()
           && cuts.getLast().incarnation() == incarnation
           && cuts.getLast().offset() == offset) {
-        return Answer.DUPLICATE;
+        return WriteResult.DUPLICATE;
       }
       if (incarnation <= log.incarnation()) {
-        return Answer.STALE;
+        return WriteResult.STALE;
       }
       if (offset < 0 || offset > log.size()) {
-        return Answer.GAP;
+        return WriteResult.GAP;
       }
-      write(OutputRecord.Kind.CUT, process, stream, incarnation, offset, NOTHING, 0, 0);
-      for (StreamLog.Entry entry : log(process, stream).forgetCut(settings.cutBytesMax())) {
-        entry.segment().addLive(-recordBytes(process, entry));
+      write(OutputRecord.Kind.CUT, processId, stream, incarnation, offset, NO_DATA, 0, 0);
+      for (StreamLog.Entry entry :
+          logOrCreate(processId, stream).trimCutData(settings.cutBytesMax())) {
+        entry.segment().addLiveBytes(-recordBytes(processId, entry));
       }
-      return Answer.STORED;
+      return WriteResult.STORED;
     } finally {
       lock.writeLock().unlock();
     }
@@ -234,30 +245,30 @@ public final class SegmentOutputStore implements OutputStore {
   /** Appends a record and adds it to the index. Requires the write lock. */
   private void write(
       OutputRecord.Kind kind,
-      ProcessId process,
+      ProcessId processId,
       int stream,
       int incarnation,
       long offset,
       byte[] data,
       int from,
       int length) {
-    int ordinal = peek(process, stream).nextOrdinal();
+    int ordinal = logOrEmpty(processId, stream).nextOrdinal();
     OutputRecord record =
-        new OutputRecord(kind, process, stream, incarnation, ordinal, offset, length, 0);
-    if (space.announce(record.recordBytes()) == DiskSpaceMonitor.Level.FULL) {
+        new OutputRecord(kind, processId, stream, incarnation, ordinal, offset, length, 0);
+    if (space.beforeWrite(record.recordBytes()) == DiskSpaceMonitor.Level.FULL) {
       throw StoreException.full(directory.toString(), null);
     }
     long position = appendRaw(record.encode(data, from));
     StreamLog.Entry entry =
         new StreamLog.Entry(kind, ordinal, incarnation, offset, length, active, position);
-    log(process, stream).add(entry);
-    active.addLive(record.recordBytes());
+    logOrCreate(processId, stream).add(entry);
+    active.addLiveBytes(record.recordBytes());
   }
 
   /** Requires the write lock. */
   private long appendRaw(ByteBuffer record) {
-    if (broken != null) {
-      throw broken;
+    if (fatalError != null) {
+      throw fatalError;
     }
     try {
       if (active == null || active.size() >= settings.segmentBytes()) {
@@ -265,8 +276,8 @@ public final class SegmentOutputStore implements OutputStore {
       }
       int length = record.remaining();
       long position = active.append(record);
-      bytes += length;
-      written++;
+      totalBytes += length;
+      appendCount++;
       return position;
     } catch (IOException e) {
       throw StoreException.io("write output to", directory, e);
@@ -275,22 +286,22 @@ public final class SegmentOutputStore implements OutputStore {
 
   private void roll() throws IOException {
     int number = segments.isEmpty() ? 1 : segments.lastKey() + 1;
-    Segment next = Segment.create(disk, directory, number);
+    Segment segment = Segment.create(disk, directory, number);
     if (active != null) {
       active.markFull();
     }
-    active = next;
-    segments.put(number, next);
-    bytes += next.size();
+    active = segment;
+    segments.put(number, segment);
+    totalBytes += segment.size();
     directoryChanged.set(true);
   }
 
   @Override
   public void sync() {
-    long wanted = whileReading(() -> written);
-    synchronized (syncing) {
+    long targetCount = withReadLock(() -> appendCount);
+    synchronized (syncLock) {
       // Sync at least once after opening, because a crash may have left unsynced bytes.
-      if (synced >= wanted && !anyNeedsSync()) {
+      if (syncedAppendCount >= targetCount && !anyNeedsSync()) {
         return;
       }
       syncNow();
@@ -298,57 +309,57 @@ public final class SegmentOutputStore implements OutputStore {
   }
 
   private boolean anyNeedsSync() {
-    return whileReading(
+    return withReadLock(
         () -> directoryChanged.get() || segments.values().stream().anyMatch(Segment::needsSync));
   }
 
-  private record Due(Segment segment, long size, boolean full) {}
+  private record SegmentSnapshot(Segment segment, long size, boolean full) {}
 
   private void syncNow() {
-    List<Due> due = new ArrayList<>();
-    long upTo = whileWriting(() -> collectDue(due));
+    List<SegmentSnapshot> snapshots = new ArrayList<>();
+    long targetCount = withWriteLock(() -> collectUnsynced(snapshots));
     boolean syncDirectory = directoryChanged.getAndSet(false);
     try {
-      for (Due each : due) {
-        each.segment.sync();
+      for (SegmentSnapshot snapshot : snapshots) {
+        snapshot.segment.sync();
       }
       if (syncDirectory) {
         disk.syncDirectory(directory);
       }
-      for (Due each : due) {
-        if (each.full && !each.segment.isIndexed()) {
-          each.segment.writeSidecar();
+      for (SegmentSnapshot snapshot : snapshots) {
+        if (snapshot.full && !snapshot.segment.isIndexed()) {
+          snapshot.segment.writeSidecar();
         }
       }
     } catch (IOException | RuntimeException e) {
-      throw broken(e);
+      throw markBroken(e);
     }
-    whileWriting(
+    withWriteLock(
         () -> {
-          for (Due each : due) {
-            each.segment.synced(each.size);
+          for (SegmentSnapshot snapshot : snapshots) {
+            snapshot.segment.markSynced(snapshot.size);
           }
-          return synced = upTo;
+          return syncedAppendCount = targetCount;
         });
   }
 
-  private long collectDue(List<Due> due) {
-    if (broken != null) {
-      throw broken;
+  private long collectUnsynced(List<SegmentSnapshot> snapshots) {
+    if (fatalError != null) {
+      throw fatalError;
     }
     for (Segment segment : segments.values()) {
       if (segment.needsSync()) {
-        due.add(new Due(segment, segment.size(), segment.isFull()));
+        snapshots.add(new SegmentSnapshot(segment, segment.size(), segment.isFull()));
       }
     }
-    return written;
+    return appendCount;
   }
 
   /** Stops the store after a failed sync, because a retry cannot reveal what was lost. */
-  private StoreException broken(Exception cause) {
-    return whileWriting(
+  private StoreException markBroken(Exception cause) {
+    return withWriteLock(
         () ->
-            broken =
+            fatalError =
                 new StoreException(
                     StoreException.Kind.BROKEN,
                     "the output store in "
@@ -360,65 +371,75 @@ public final class SegmentOutputStore implements OutputStore {
   }
 
   @Override
-  public Chunk follow(ProcessId process, int attempt, int stream, long from, int seen, int max) {
-    return whileReading(
+  public Chunk follow(
+      ProcessId processId,
+      int attempt,
+      int stream,
+      long from,
+      int lastSeenIncarnation,
+      int maxBytes) {
+    return withReadLock(
         () -> {
-          StreamLog log = peek(process, stream);
+          StreamLog log = logOrEmpty(processId, stream);
           try {
-            return OutputReader.read(log, attempt, Math.min(from, log.cutBack(seen, attempt)), max);
+            return OutputReader.read(
+                log,
+                attempt,
+                Math.min(from, log.lowestCutOffset(lastSeenIncarnation, attempt)),
+                maxBytes);
           } catch (IOException e) {
-            throw StoreException.io("read output of " + process + " in", directory, e);
+            throw StoreException.io("read output of " + processId + " in", directory, e);
           }
         });
   }
 
   @Override
-  public StreamState state(ProcessId process, int stream) {
-    return whileReading(
+  public StreamState state(ProcessId processId, int stream) {
+    return withReadLock(
         () -> {
-          StreamLog log = peek(process, stream);
+          StreamLog log = logOrEmpty(processId, stream);
           return new StreamState(log.size(), log.incarnation(), log.truncated(), log.cuts());
         });
   }
 
-  private interface Reading<T> {
+  private interface LockedAction<T> {
     T run();
   }
 
-  private <T> T whileWriting(Reading<T> writing) {
+  private <T> T withWriteLock(LockedAction<T> action) {
     lock.writeLock().lock();
     try {
-      return writing.run();
+      return action.run();
     } finally {
       lock.writeLock().unlock();
     }
   }
 
-  private <T> T whileReading(Reading<T> reading) {
+  private <T> T withReadLock(LockedAction<T> action) {
     lock.readLock().lock();
     try {
-      return reading.run();
+      return action.run();
     } finally {
       lock.readLock().unlock();
     }
   }
 
   @Override
-  public void delete(Collection<ProcessId> processes) {
-    bounds.forget(processes);
+  public void delete(Collection<ProcessId> processIds) {
+    limits.forget(processIds);
     lock.writeLock().lock();
     try {
-      for (ProcessId process : processes) {
-        StreamLog[] streams = logs.get(process);
+      for (ProcessId processId : processIds) {
+        StreamLog[] streams = logs.get(processId);
         if (streams == null) {
           continue;
         }
-        appendRaw(tombstone(process).encode(NOTHING, 0));
-        logs.remove(process);
+        appendRaw(tombstone(processId).encode(NO_DATA, 0));
+        logs.remove(processId);
         for (StreamLog log : streams) {
           if (log != null) {
             for (StreamLog.Entry entry : log.entries()) {
-              entry.segment().addLive(-recordBytes(process, entry));
+              entry.segment().addLiveBytes(-recordBytes(processId, entry));
             }
           }
         }
@@ -428,33 +449,34 @@ public final class SegmentOutputStore implements OutputStore {
     }
   }
 
-  private static OutputRecord tombstone(ProcessId process) {
-    return new OutputRecord(OutputRecord.Kind.DELETED, process, STDOUT, 0, 0, 0, 0, 0);
+  private static OutputRecord tombstone(ProcessId processId) {
+    return new OutputRecord(OutputRecord.Kind.DELETED, processId, STDOUT, 0, 0, 0, 0, 0);
   }
 
   @Override
   public Set<ProcessId> processes() {
-    return whileReading(() -> Set.copyOf(logs.keySet()));
+    return withReadLock(() -> Set.copyOf(logs.keySet()));
   }
 
   @Override
   public long compact() {
-    long freed = 0;
-    synchronized (deletion) {
-      for (Segment segment : mostlyDead()) {
-        freed += compact(segment);
+    long freedBytes = 0;
+    synchronized (deletionLock) {
+      for (Segment segment : compactionCandidates()) {
+        freedBytes += compact(segment);
       }
     }
-    return freed;
+    return freedBytes;
   }
 
-  private List<Segment> mostlyDead() {
-    double live = bytes() < settings.bytesMax() / 2 ? settings.compactBelow() : COMPACT_CROWDED;
-    return whileReading(
+  private List<Segment> compactionCandidates() {
+    double liveFraction =
+        bytes() < settings.bytesMax() / 2 ? settings.compactBelow() : HALF_FULL_COMPACT_BELOW;
+    return withReadLock(
         () ->
             segments.values().stream()
                 .filter(segment -> segment.isIndexed())
-                .filter(s -> s.liveBytes() < s.size() * live)
+                .filter(segment -> segment.liveBytes() < segment.size() * liveFraction)
                 .toList());
   }
 
@@ -463,13 +485,13 @@ public final class SegmentOutputStore implements OutputStore {
    * duplicates.
    */
   private long compact(Segment segment) {
-    long before;
+    long bytesBefore;
     lock.writeLock().lock();
     try {
-      before = bytes;
+      bytesBefore = totalBytes;
       // Tombstones are needed only while an older segment may hold the deleted records.
-      boolean oldest = segments.firstKey() == segment.number();
-      segment.scan(record -> copyIfWanted(record, segment, !oldest));
+      boolean isOldest = segments.firstKey() == segment.number();
+      segment.scan(record -> copyIfLive(record, segment, !isOldest));
     } catch (IOException e) {
       throw StoreException.io("compact", segment.path(), e);
     } finally {
@@ -479,12 +501,12 @@ public final class SegmentOutputStore implements OutputStore {
     lock.writeLock().lock();
     try {
       segments.remove(segment.number());
-      bytes -= segment.size();
+      totalBytes -= segment.size();
       segment.close();
       disk.delete(Segment.sidecarOf(directory, segment.number()));
       disk.delete(segment.path());
       disk.syncDirectory(directory);
-      return before - bytes;
+      return bytesBefore - totalBytes;
     } catch (IOException e) {
       throw StoreException.io("delete", segment.path(), e);
     } finally {
@@ -492,31 +514,31 @@ public final class SegmentOutputStore implements OutputStore {
     }
   }
 
-  private void copyIfWanted(OutputRecord record, Segment from, boolean keepDeletions) {
-    ProcessId process = record.process();
+  private void copyIfLive(OutputRecord record, Segment source, boolean keepTombstones) {
+    ProcessId processId = record.processId();
     if (record.kind() == OutputRecord.Kind.DELETED) {
-      if (keepDeletions) {
-        appendRaw(tombstone(process).encode(NOTHING, 0));
+      if (keepTombstones) {
+        appendRaw(tombstone(processId).encode(NO_DATA, 0));
       }
       return;
     }
-    StreamLog log = peek(process, record.stream());
+    StreamLog log = logOrEmpty(processId, record.stream());
     StreamLog.Entry entry = log.find(record.ordinal());
-    if (entry == null || entry.segment() != from) {
+    if (entry == null || entry.segment() != source) {
       return;
     }
     try {
-      long position = appendRaw(record.encode(from.readData(record.position()), 0));
-      log.moved(record.ordinal(), active, position);
-      active.addLive(record.recordBytes());
+      long position = appendRaw(record.encode(source.readData(record.position()), 0));
+      log.relocate(record.ordinal(), active, position);
+      active.addLiveBytes(record.recordBytes());
     } catch (IOException e) {
-      throw StoreException.io("compact", from.path(), e);
+      throw StoreException.io("compact", source.path(), e);
     }
   }
 
   @Override
   public long bytes() {
-    return whileReading(() -> bytes);
+    return withReadLock(() -> totalBytes);
   }
 
   @Override
@@ -525,7 +547,7 @@ public final class SegmentOutputStore implements OutputStore {
   }
 
   void withoutDeletion(FileBlobStore.Action action) throws IOException {
-    synchronized (deletion) {
+    synchronized (deletionLock) {
       action.run();
     }
   }
@@ -534,20 +556,24 @@ public final class SegmentOutputStore implements OutputStore {
   void copyTo(Path target) throws IOException {
     Files.createDirectories(target);
     sync();
-    List<Due> due =
-        whileReading(
+    List<SegmentSnapshot> snapshots =
+        withReadLock(
             () ->
-                segments.values().stream().map(s -> new Due(s, s.size(), s.isIndexed())).toList());
-    for (Due each : due) {
-      Path copy = Segment.fileOf(target, each.segment.number());
-      Files.copy(each.segment.path(), copy);
+                segments.values().stream()
+                    .map(
+                        segment ->
+                            new SegmentSnapshot(segment, segment.size(), segment.isIndexed()))
+                    .toList());
+    for (SegmentSnapshot snapshot : snapshots) {
+      Path copy = Segment.fileOf(target, snapshot.segment.number());
+      Files.copy(snapshot.segment.path(), copy);
       try (Disk.DiskFile file = disk.open(copy)) {
         // The copy may end with a partially written record.
-        file.truncate(each.size);
+        file.truncate(snapshot.size);
       }
-      Path sidecar = Segment.sidecarOf(directory, each.segment.number());
-      if (each.full) {
-        Files.copy(sidecar, Segment.sidecarOf(target, each.segment.number()));
+      Path sidecar = Segment.sidecarOf(directory, snapshot.segment.number());
+      if (snapshot.full) {
+        Files.copy(sidecar, Segment.sidecarOf(target, snapshot.segment.number()));
       }
     }
   }
@@ -556,7 +582,7 @@ public final class SegmentOutputStore implements OutputStore {
   @Override
   public void close() {
     try {
-      if (broken == null) {
+      if (fatalError == null) {
         sync();
       }
     } finally {
@@ -572,7 +598,7 @@ public final class SegmentOutputStore implements OutputStore {
       }
       segments.clear();
       logs.clear();
-      broken =
+      fatalError =
           new StoreException(
               StoreException.Kind.BROKEN,
               "the output store in " + directory + " is closed",

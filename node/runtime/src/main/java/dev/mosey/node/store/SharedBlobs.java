@@ -30,32 +30,32 @@ import java.util.function.Consumer;
  * store.
  */
 final class SharedBlobs implements BlobStore {
-  private static final int PIECE_BYTES = 256 * 1024;
+  private static final int CHUNK_BYTES = 256 * 1024;
 
   /** The maximum number of bytes deleted per commit, because other commits wait meanwhile. */
-  private static final long DELETED_BYTES = 64 << 20;
+  private static final long DELETE_BATCH_BYTES = 64 << 20;
 
   /** The maximum number of uncommitted chunks per upload. */
-  private static final int PIECES_WAITING_MAX = 16;
+  private static final int CHUNKS_IN_FLIGHT_MAX = 16;
 
-  private static final byte[] MARKS = RowKeys.prefix("blob");
-  private static final byte[] INCOMING = RowKeys.prefix("incoming-blob");
+  private static final byte[] COMPLETE_PREFIX = RowKeys.prefix("blob");
+  private static final byte[] INCOMPLETE_PREFIX = RowKeys.prefix("incoming-blob");
 
-  private record Kept(long size, long generation) {}
+  private record IndexEntry(long size, long generation) {}
 
   private final FileBlobStore cache;
   private final BooksStore store;
   private final long bytesMax;
-  private final Map<String, Kept> kept = new ConcurrentHashMap<>();
-  private final AtomicLong bytes = new AtomicLong();
+  private final Map<String, IndexEntry> index = new ConcurrentHashMap<>();
+  private final AtomicLong totalBytes = new AtomicLong();
 
   /** Deletions in progress. An upload of the same blob waits for its deletion to finish. */
-  private final Map<String, CompletableFuture<Void>> leaving = new ConcurrentHashMap<>();
+  private final Map<String, CompletableFuture<Void>> pendingDeletions = new ConcurrentHashMap<>();
 
   /**
    * Held while a marker is written or deleted, so that the store and the index see the same order.
    */
-  private final Object marking = new Object();
+  private final Object markerLock = new Object();
 
   /** Loads the index and deletes incomplete blobs. */
   SharedBlobs(FileBlobStore cache, BooksStore store, StoreSettings.Blobs settings) {
@@ -64,31 +64,32 @@ final class SharedBlobs implements BlobStore {
     this.bytesMax = settings.bytesMax();
     store.scan(
         Family.META,
-        MARKS,
-        RowKeys.after(MARKS),
+        COMPLETE_PREFIX,
+        RowKeys.upperBound(COMPLETE_PREFIX),
         (key, value) -> {
           long size = ByteBuffer.wrap(value).getLong();
-          kept.put(nameIn(key, MARKS), new Kept(size, 0));
-          bytes.addAndGet(size);
+          index.put(nameIn(key, COMPLETE_PREFIX), new IndexEntry(size, 0));
+          totalBytes.addAndGet(size);
           return true;
         });
-    List<String> unfinished = new ArrayList<>();
+    List<String> incompleteBlobs = new ArrayList<>();
     store.scan(
         Family.META,
-        INCOMING,
-        RowKeys.after(INCOMING),
-        (key, value) -> unfinished.add(nameIn(key, INCOMING)));
-    for (String name : unfinished) {
-      if (!kept.containsKey(name)) {
-        deletePieces(name);
+        INCOMPLETE_PREFIX,
+        RowKeys.upperBound(INCOMPLETE_PREFIX),
+        (key, value) -> incompleteBlobs.add(nameIn(key, INCOMPLETE_PREFIX)));
+    for (String name : incompleteBlobs) {
+      if (!index.containsKey(name)) {
+        deleteChunks(name);
       }
-      join(store.commit(new Commit().delete(Family.META, keyOf(INCOMING, name))));
+      join(store.commit(new Commit().delete(Family.META, keyOf(INCOMPLETE_PREFIX, name))));
     }
   }
 
   /** True if a key in the META family is a blob marker. */
-  static boolean isMark(byte[] key) {
-    return StoreConversion.startsWith(key, MARKS) || StoreConversion.startsWith(key, INCOMING);
+  static boolean isMarker(byte[] key) {
+    return StoreConversion.startsWith(key, COMPLETE_PREFIX)
+        || StoreConversion.startsWith(key, INCOMPLETE_PREFIX);
   }
 
   private static String nameIn(byte[] key, byte[] prefix) {
@@ -101,28 +102,28 @@ final class SharedBlobs implements BlobStore {
   }
 
   /** Deletes from the last chunk backwards, so that the remainder can be found after a crash. */
-  private void deletePieces(String name) {
+  private void deleteChunks(String name) {
     byte[] prefix = RowKeys.prefix(name);
-    long[] last = new long[] {-1};
-    store.scanDown(
+    long[] lastOffset = new long[] {-1};
+    store.scanReverse(
         Family.BLOBS,
         prefix,
-        RowKeys.after(prefix),
+        RowKeys.upperBound(prefix),
         (key, value) -> {
-          last[0] = RowKeys.number(key);
+          lastOffset[0] = RowKeys.number(key);
           return false;
         });
-    for (long end = last[0] + 1; end > 0; end -= DELETED_BYTES) {
-      byte[] from = RowKeys.numbered(prefix, Math.max(0, end - DELETED_BYTES));
+    for (long end = lastOffset[0] + 1; end > 0; end -= DELETE_BATCH_BYTES) {
+      byte[] from = RowKeys.numbered(prefix, Math.max(0, end - DELETE_BATCH_BYTES));
       join(
           store.commit(
               new Commit().deleteRange(Family.BLOBS, from, RowKeys.numbered(prefix, end))));
     }
   }
 
-  private static void join(CompletableFuture<Void> done) {
+  private static void join(CompletableFuture<Void> future) {
     try {
-      done.join();
+      future.join();
     } catch (CompletionException e) {
       throw e.getCause() instanceof StoreException cause ? cause : e;
     }
@@ -130,17 +131,17 @@ final class SharedBlobs implements BlobStore {
 
   @Override
   public Blob put(InputStream in) throws IOException {
-    return keep(cache.put(in));
+    return ensureUploaded(cache.put(in));
   }
 
   @Override
   public Blob put(byte[] content) {
-    return keep(cache.put(content));
+    return ensureUploaded(cache.put(content));
   }
 
   @Override
   public Blob put(Path file) throws IOException {
-    return keep(cache.put(file));
+    return ensureUploaded(cache.put(file));
   }
 
   @Override
@@ -155,11 +156,11 @@ final class SharedBlobs implements BlobStore {
     return has(sha256);
   }
 
-  private Blob keep(Blob blob) {
+  private Blob ensureUploaded(Blob blob) {
     if (!touch(blob.sha256())) {
-      if (bytes.get() + blob.bytes() > bytesMax) {
+      if (totalBytes.get() + blob.bytes() > bytesMax) {
         throw StoreException.refused(
-            "the blob store is full: " + bytes + " of " + bytesMax + " bytes are used",
+            "the blob store is full: " + totalBytes + " of " + bytesMax + " bytes are used",
             "remove finished jobs, or raise mosd.store.blobs.bytes-max");
       }
       upload(blob);
@@ -169,76 +170,80 @@ final class SharedBlobs implements BlobStore {
 
   /** Protects the blob from sweeps in progress. Returns true if the blob exists. */
   private boolean touch(String name) {
-    return kept.computeIfPresent(name, (any, found) -> new Kept(found.size, cache.generation()))
+    return index.computeIfPresent(
+            name, (key, entry) -> new IndexEntry(entry.size, cache.generation()))
         != null;
   }
 
   private void upload(Blob blob) {
     String name = blob.sha256();
-    CompletableFuture<Void> begun = null;
-    while (begun == null) {
-      leaving.getOrDefault(name, CompletableFuture.completedFuture(null)).join();
-      synchronized (marking) {
-        if (!leaving.containsKey(name)) {
-          begun = store.commit(new Commit().put(Family.META, keyOf(INCOMING, name), new byte[0]));
+    CompletableFuture<Void> startCommit = null;
+    while (startCommit == null) {
+      pendingDeletions.getOrDefault(name, CompletableFuture.completedFuture(null)).join();
+      synchronized (markerLock) {
+        if (!pendingDeletions.containsKey(name)) {
+          startCommit =
+              store.commit(
+                  new Commit().put(Family.META, keyOf(INCOMPLETE_PREFIX, name), new byte[0]));
         }
       }
     }
-    join(begun);
+    join(startCommit);
     byte[] prefix = RowKeys.prefix(name);
-    Queue<CompletableFuture<Void>> waiting = new ArrayDeque<>();
+    Queue<CompletableFuture<Void>> chunkCommits = new ArrayDeque<>();
     try (InputStream in = cache.open(name)) {
-      long at = 0;
-      for (byte[] piece = in.readNBytes(PIECE_BYTES);
-          piece.length > 0;
-          piece = in.readNBytes(PIECE_BYTES)) {
-        if (waiting.size() == PIECES_WAITING_MAX) {
-          join(waiting.remove());
+      long position = 0;
+      for (byte[] chunk = in.readNBytes(CHUNK_BYTES);
+          chunk.length > 0;
+          chunk = in.readNBytes(CHUNK_BYTES)) {
+        if (chunkCommits.size() == CHUNKS_IN_FLIGHT_MAX) {
+          join(chunkCommits.remove());
         }
-        waiting.add(
-            store.commit(new Commit().put(Family.BLOBS, RowKeys.numbered(prefix, at), piece)));
-        at += piece.length;
+        chunkCommits.add(
+            store.commit(
+                new Commit().put(Family.BLOBS, RowKeys.numbered(prefix, position), chunk)));
+        position += chunk.length;
       }
     } catch (IOException e) {
       throw StoreException.io("read", cache.path(name), e);
     }
-    while (!waiting.isEmpty()) {
-      join(waiting.remove());
+    while (!chunkCommits.isEmpty()) {
+      join(chunkCommits.remove());
     }
-    CompletableFuture<Void> marked;
-    synchronized (marking) {
+    CompletableFuture<Void> markerCommit;
+    synchronized (markerLock) {
       byte[] size = ByteBuffer.allocate(Long.BYTES).putLong(blob.bytes()).array();
-      marked =
+      markerCommit =
           store.commit(
               new Commit()
-                  .put(Family.META, keyOf(MARKS, name), size)
-                  .delete(Family.META, keyOf(INCOMING, name)));
-      Kept before = kept.put(name, new Kept(blob.bytes(), cache.generation()));
-      if (before == null) {
-        bytes.addAndGet(blob.bytes());
+                  .put(Family.META, keyOf(COMPLETE_PREFIX, name), size)
+                  .delete(Family.META, keyOf(INCOMPLETE_PREFIX, name)));
+      IndexEntry previous = index.put(name, new IndexEntry(blob.bytes(), cache.generation()));
+      if (previous == null) {
+        totalBytes.addAndGet(blob.bytes());
       }
     }
-    join(marked);
+    join(markerCommit);
   }
 
   @Override
   public boolean has(String sha256) {
-    return kept.containsKey(sha256);
+    return index.containsKey(sha256);
   }
 
   @Override
   public OptionalLong size(String sha256) {
-    Kept found = kept.get(sha256);
-    return found == null ? OptionalLong.empty() : OptionalLong.of(found.size());
+    IndexEntry entry = index.get(sha256);
+    return entry == null ? OptionalLong.empty() : OptionalLong.of(entry.size());
   }
 
   /** Downloads the blob from the shared store if it is not cached. */
   @Override
   public Path path(String sha256) {
     if (!cache.has(sha256) && has(sha256)) {
-      try (Pieces in = new Pieces(sha256)) {
-        Blob brought = cache.put(in);
-        if (!brought.sha256().equals(sha256)) {
+      try (ChunkInputStream in = new ChunkInputStream(sha256)) {
+        Blob downloaded = cache.put(in);
+        if (!downloaded.sha256().equals(sha256)) {
           throw new StoreException(
               StoreException.Kind.CORRUPT,
               "the blob " + sha256 + " in the shared store is corrupt: checksum mismatch",
@@ -253,11 +258,11 @@ final class SharedBlobs implements BlobStore {
   }
 
   @Override
-  public Blob older(String sha256) {
+  public Blob baseImage(String sha256) {
     if (cache.has(sha256) || !has(sha256)) {
-      return cache.older(sha256);
+      return cache.baseImage(sha256);
     }
-    try (Pieces in = new Pieces(sha256)) {
+    try (ChunkInputStream in = new ChunkInputStream(sha256)) {
       return DirectoryImage.older(in);
     } catch (IOException e) {
       throw StoreException.io("read", cache.path(sha256), e);
@@ -296,33 +301,33 @@ final class SharedBlobs implements BlobStore {
    * Marks the blob as incomplete before deleting its chunks, so that startup finishes the deletion
    * after a crash.
    */
-  private long deleteUpTo(String name, long upTo) {
-    CompletableFuture<Void> unmarked;
-    CompletableFuture<Void> gone = new CompletableFuture<>();
+  private long deleteUpTo(String name, long maxGeneration) {
+    CompletableFuture<Void> markerCommit;
+    CompletableFuture<Void> deletion = new CompletableFuture<>();
     long size;
-    synchronized (marking) {
-      Kept found = kept.get(name);
-      if (found == null || found.generation > upTo || !kept.remove(name, found)) {
+    synchronized (markerLock) {
+      IndexEntry entry = index.get(name);
+      if (entry == null || entry.generation > maxGeneration || !index.remove(name, entry)) {
         return 0;
       }
-      size = found.size;
-      bytes.addAndGet(-size);
-      leaving.put(name, gone);
-      unmarked =
+      size = entry.size;
+      totalBytes.addAndGet(-size);
+      pendingDeletions.put(name, deletion);
+      markerCommit =
           store.commit(
               new Commit()
-                  .delete(Family.META, keyOf(MARKS, name))
-                  .put(Family.META, keyOf(INCOMING, name), new byte[0]));
+                  .delete(Family.META, keyOf(COMPLETE_PREFIX, name))
+                  .put(Family.META, keyOf(INCOMPLETE_PREFIX, name), new byte[0]));
     }
     try {
-      join(unmarked);
-      deletePieces(name);
-      join(store.commit(new Commit().delete(Family.META, keyOf(INCOMING, name))));
+      join(markerCommit);
+      deleteChunks(name);
+      join(store.commit(new Commit().delete(Family.META, keyOf(INCOMPLETE_PREFIX, name))));
     } finally {
-      synchronized (marking) {
-        leaving.remove(name);
+      synchronized (markerLock) {
+        pendingDeletions.remove(name);
       }
-      gone.complete(null);
+      deletion.complete(null);
     }
     return Math.max(1, size);
   }
@@ -334,34 +339,34 @@ final class SharedBlobs implements BlobStore {
 
   /** Also sweeps the cache, which is refilled on demand. */
   @Override
-  public long sweep(Set<String> keep, long upTo) {
-    long freed = 0;
-    Set<String> all = withOlder(keep);
-    for (String name : List.copyOf(kept.keySet())) {
-      if (!all.contains(name)) {
-        freed += deleteUpTo(name, upTo);
+  public long sweep(Set<String> referenced, long maxGeneration) {
+    long freedBytes = 0;
+    Set<String> retained = withBaseImages(referenced);
+    for (String name : List.copyOf(index.keySet())) {
+      if (!retained.contains(name)) {
+        freedBytes += deleteUpTo(name, maxGeneration);
       }
     }
-    cache.sweep(keep, upTo);
-    return freed;
+    cache.sweep(referenced, maxGeneration);
+    return freedBytes;
   }
 
   @Override
   public List<Blob> list() {
     List<Blob> blobs = new ArrayList<>();
-    kept.forEach((name, found) -> blobs.add(new Blob(name, found.size)));
+    index.forEach((name, entry) -> blobs.add(new Blob(name, entry.size)));
     blobs.sort(Comparator.comparing(Blob::sha256));
     return blobs;
   }
 
   @Override
   public long bytes() {
-    return bytes.get();
+    return totalBytes.get();
   }
 
   @Override
   public double usedFraction() {
-    return Math.max((double) bytes.get() / bytesMax, cache.usedFraction());
+    return Math.max((double) totalBytes.get() / bytesMax, cache.usedFraction());
   }
 
   /** Does nothing, because this class keeps no resources open. */
@@ -372,11 +377,11 @@ final class SharedBlobs implements BlobStore {
    * Returns the view for guests, which writes only locally and downloads the home's blobs on
    * demand.
    */
-  BlobStore ofGuests() {
-    return new OfGuests();
+  BlobStore guestView() {
+    return new GuestView();
   }
 
-  private final class OfGuests implements BlobStore {
+  private final class GuestView implements BlobStore {
     @Override
     public Blob put(InputStream in) throws IOException {
       return cache.put(in);
@@ -393,19 +398,19 @@ final class SharedBlobs implements BlobStore {
     }
 
     @Override
-    public Blob put(InputStream in, Consumer<Blob> named) throws IOException {
-      return cache.put(in, named);
+    public Blob put(InputStream in, Consumer<Blob> onHashed) throws IOException {
+      return cache.put(in, onHashed);
     }
 
     @Override
-    public Blob take(Path file, Consumer<Blob> named) throws IOException {
-      return cache.take(file, named);
+    public Blob moveIn(Path file, Consumer<Blob> onHashed) throws IOException {
+      return cache.moveIn(file, onHashed);
     }
 
     @Override
     public FileChannel read(String sha256) throws IOException {
-      FileChannel here = cache.read(sha256);
-      return here == null ? BlobStore.super.read(sha256) : here;
+      FileChannel cachedFile = cache.read(sha256);
+      return cachedFile == null ? BlobStore.super.read(sha256) : cachedFile;
     }
 
     @Override
@@ -415,8 +420,8 @@ final class SharedBlobs implements BlobStore {
 
     @Override
     public OptionalLong size(String sha256) {
-      OptionalLong here = cache.size(sha256);
-      return here.isPresent() ? here : SharedBlobs.this.size(sha256);
+      OptionalLong cachedSize = cache.size(sha256);
+      return cachedSize.isPresent() ? cachedSize : SharedBlobs.this.size(sha256);
     }
 
     @Override
@@ -445,8 +450,8 @@ final class SharedBlobs implements BlobStore {
     }
 
     @Override
-    public long sweep(Set<String> keep, long upTo) {
-      return cache.sweep(keep, upTo);
+    public long sweep(Set<String> referenced, long maxGeneration) {
+      return cache.sweep(referenced, maxGeneration);
     }
 
     @Override
@@ -465,8 +470,8 @@ final class SharedBlobs implements BlobStore {
     }
 
     @Override
-    public boolean hasRoom() {
-      return cache.hasRoom();
+    public boolean hasSpace() {
+      return cache.hasSpace();
     }
 
     @Override
@@ -476,30 +481,30 @@ final class SharedBlobs implements BlobStore {
   }
 
   /** Reads a blob from the shared store, one chunk at a time. */
-  private final class Pieces extends InputStream {
+  private final class ChunkInputStream extends InputStream {
     private final byte[] prefix;
-    private ByteBuffer piece = ByteBuffer.allocate(0);
-    private long at;
-    private boolean ended;
+    private ByteBuffer chunk = ByteBuffer.allocate(0);
+    private long position;
+    private boolean isAtEnd;
 
-    Pieces(String name) {
+    ChunkInputStream(String name) {
       this.prefix = RowKeys.prefix(name);
     }
 
     private boolean hasMore() {
-      if (piece.hasRemaining() || ended) {
-        return !ended;
+      if (chunk.hasRemaining() || isAtEnd) {
+        return !isAtEnd;
       }
-      Optional<byte[]> found = store.get(Family.BLOBS, RowKeys.numbered(prefix, at));
-      ended = found.isEmpty();
-      piece = ByteBuffer.wrap(found.orElse(new byte[0]));
-      at += piece.remaining();
-      return !ended;
+      Optional<byte[]> nextChunk = store.get(Family.BLOBS, RowKeys.numbered(prefix, position));
+      isAtEnd = nextChunk.isEmpty();
+      chunk = ByteBuffer.wrap(nextChunk.orElse(new byte[0]));
+      position += chunk.remaining();
+      return !isAtEnd;
     }
 
     @Override
     public int read() {
-      return hasMore() ? Byte.toUnsignedInt(piece.get()) : -1;
+      return hasMore() ? Byte.toUnsignedInt(chunk.get()) : -1;
     }
 
     @Override
@@ -510,8 +515,8 @@ final class SharedBlobs implements BlobStore {
       if (!hasMore()) {
         return -1;
       }
-      int count = Math.min(length, piece.remaining());
-      piece.get(target, offset, count);
+      int count = Math.min(length, chunk.remaining());
+      chunk.get(target, offset, count);
       return count;
     }
   }

@@ -24,22 +24,23 @@ final class SharedDatabase implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(SharedDatabase.class);
 
   /** SQLSTATE classes that indicate a bug or misconfiguration, which a retry cannot fix. */
-  private static final Set<String> LASTING = Set.of("0A", "22", "23", "3D", "3F", "42");
+  private static final Set<String> PERMANENT_ERROR_CLASSES =
+      Set.of("0A", "22", "23", "3D", "3F", "42");
 
-  private static final Set<String> LOGIN = Set.of("28");
-  private static final long PAUSE_MILLIS_MIN = 50;
-  private static final long PAUSE_MILLIS_MAX = 2_000;
+  private static final Set<String> LOGIN_ERROR_CLASSES = Set.of("28");
+  private static final long BACKOFF_MILLIS_MIN = 50;
+  private static final long BACKOFF_MILLIS_MAX = 2_000;
 
   /** The advisory lock that serializes table creation across nodes. */
   private static final long SCHEMA_LOCK = 0x6d6f736579L;
 
   private final SharedSettings settings;
   private final HikariDataSource pool;
-  private volatile boolean opening = true;
+  private volatile boolean isOpening = true;
 
   /** An operation on a pooled connection. */
   interface Work<T> {
-    T with(Connection connection) throws SQLException;
+    T run(Connection connection) throws SQLException;
   }
 
   private SharedDatabase(SharedSettings settings, HikariDataSource pool) {
@@ -56,16 +57,16 @@ final class SharedDatabase implements AutoCloseable {
   static SharedDatabase open(SharedSettings settings) {
     SharedDatabase database = new SharedDatabase(settings, new HikariDataSource(config(settings)));
     try {
-      long until = System.nanoTime() + settings.openPatience().toNanos();
-      database.repeat(
+      long deadlineNanos = System.nanoTime() + settings.openTimeout().toNanos();
+      database.executeWithRetry(
           "open",
-          () -> System.nanoTime() < until,
+          () -> System.nanoTime() < deadlineNanos,
           connection -> {
-            database.check(connection);
+            database.checkDurability(connection);
             database.createTables(connection);
             return null;
           });
-      database.opening = false;
+      database.isOpening = false;
       return database;
     } catch (RuntimeException e) {
       database.close();
@@ -80,8 +81,8 @@ final class SharedDatabase implements AutoCloseable {
     config.setPassword(settings.password());
     config.setMaximumPoolSize(settings.connections());
     config.setMinimumIdle(1);
-    config.setConnectionTimeout(Math.max(250, settings.connectPatience().toMillis()));
-    config.setValidationTimeout(Math.max(250, settings.connectPatience().toMillis()));
+    config.setConnectionTimeout(Math.max(250, settings.connectTimeout().toMillis()));
+    config.setValidationTimeout(Math.max(250, settings.connectTimeout().toMillis()));
     config.setAutoCommit(false);
     // Otherwise the pool queries its first connection, and fails permanently if that connection
     // breaks.
@@ -89,7 +90,7 @@ final class SharedDatabase implements AutoCloseable {
     // The database may be down at startup. The retry loop handles that, not the pool.
     config.setInitializationFailTimeout(-1);
     config.setJdbcUrl(urlOf(settings));
-    config.setConnectionInitSql(sessionOf(settings));
+    config.setConnectionInitSql(connectionInitSql(settings));
     // Commits the init SQL, which the first rollback would otherwise undo.
     config.setIsolateInternalQueries(true);
     return config;
@@ -100,30 +101,30 @@ final class SharedDatabase implements AutoCloseable {
    * last value wins.
    */
   private static String urlOf(SharedSettings settings) {
-    String connect = seconds(settings.connectPatience().toMillis());
+    String connectSeconds = seconds(settings.connectTimeout().toMillis());
     return settings.url()
         + (settings.url().contains("?") ? "&" : "?")
         + "ApplicationName=mosey&tcpKeepAlive=true&connectTimeout="
-        + connect
+        + connectSeconds
         + "&loginTimeout="
-        + connect
+        + connectSeconds
         + "&socketTimeout="
-        + seconds(settings.statementPatience().toMillis() * 3 / 2);
+        + seconds(settings.statementTimeout().toMillis() * 3 / 2);
   }
 
   /**
    * Returns the SQL that overrides URL, role and database defaults on each connection. Startup
    * options cannot be used, because PgBouncer rejects or drops them.
    */
-  private static String sessionOf(SharedSettings settings) {
-    long right = settings.right().toMillis();
+  private static String connectionInitSql(SharedSettings settings) {
+    long leaseMillis = settings.writerLease().toMillis();
     return "set search_path = %s; set statement_timeout = %d; set lock_timeout = %d;"
             .formatted(
                 settings.schema(),
-                settings.statementPatience().toMillis(),
-                Math.max(1000, right / 2))
+                settings.statementTimeout().toMillis(),
+                Math.max(1000, leaseMillis / 2))
         // A hung writer must not keep its home's row locked.
-        + " set idle_in_transaction_session_timeout = %d;".formatted(right)
+        + " set idle_in_transaction_session_timeout = %d;".formatted(leaseMillis)
         // Stronger settings, which wait for replicas, are left as they are.
         + " select set_config('synchronous_commit', 'on', false)"
         + " where current_setting('synchronous_commit') in ('off', 'local')";
@@ -133,7 +134,7 @@ final class SharedDatabase implements AutoCloseable {
     return String.valueOf(Math.max(1, (millis + 999) / 1000));
   }
 
-  private void check(Connection connection) throws SQLException {
+  private void checkDurability(Connection connection) throws SQLException {
     try (Statement statement = connection.createStatement();
         ResultSet row =
             statement.executeQuery(
@@ -152,21 +153,21 @@ final class SharedDatabase implements AutoCloseable {
   private void createTables(Connection connection) throws SQLException {
     try (Statement statement = connection.createStatement()) {
       statement.execute("select pg_advisory_xact_lock(" + SCHEMA_LOCK + ")");
-      try (ResultSet found =
+      try (ResultSet rows =
           statement.executeQuery(
               "select from pg_attribute where attname = 'written' and attrelid = to_regclass('"
                   + settings.schema()
                   + ".mosey_home')")) {
-        if (found.next()) {
+        if (rows.next()) {
           connection.commit();
           return;
         }
       }
       // "if not exists" requires the CREATE privilege even if the schema exists.
-      try (ResultSet found =
+      try (ResultSet rows =
           statement.executeQuery(
               "select from pg_namespace where nspname = '" + settings.schema() + "'")) {
-        if (!found.next()) {
+        if (!rows.next()) {
           statement.execute("create schema " + settings.schema());
         }
       }
@@ -212,15 +213,15 @@ final class SharedDatabase implements AutoCloseable {
   }
 
   /** Runs the work once. The transaction is rolled back unless the work commits it. */
-  <T> T once(Work<T> work) throws SQLException {
+  <T> T execute(Work<T> work) throws SQLException {
     try (Connection connection = pool.getConnection()) {
-      return work.with(connection);
+      return work.run(connection);
     }
   }
 
   /** Decides whether to keep retrying. */
-  interface Patience {
-    boolean lasts();
+  interface RetryCondition {
+    boolean shouldRetry();
   }
 
   /**
@@ -229,37 +230,37 @@ final class SharedDatabase implements AutoCloseable {
    *
    * @throws StoreException after a permanent error, or when the retry condition becomes false
    */
-  <T> T repeat(String what, Patience patience, Work<T> work) {
-    long pause = PAUSE_MILLIS_MIN;
-    long since = System.nanoTime();
-    boolean said = false;
+  <T> T executeWithRetry(String operation, RetryCondition retryCondition, Work<T> work) {
+    long backoffMillis = BACKOFF_MILLIS_MIN;
+    long startNanos = System.nanoTime();
+    boolean hasWarned = false;
     while (true) {
       try {
-        T result = once(work);
-        if (said) {
+        T result = execute(work);
+        if (hasWarned) {
           LOG.info(
               "event=database-back what={} away_ms={}",
-              what,
-              (System.nanoTime() - since) / 1000000);
+              operation,
+              (System.nanoTime() - startNanos) / 1000000);
         }
         return result;
       } catch (SQLException e) {
-        boolean wrongLogin = opening && LOGIN.contains(stateClass(e));
-        if (isLasting(e) || wrongLogin || !patience.lasts()) {
-          throw explain(e);
+        boolean isLoginRejected = isOpening && LOGIN_ERROR_CLASSES.contains(stateClass(e));
+        if (isPermanent(e) || isLoginRejected || !retryCondition.shouldRetry()) {
+          throw toStoreException(e);
         }
-        if (!said) {
-          LOG.warn("event=database-away what={} why=\"{}\": retrying", what, line(e));
+        if (!hasWarned) {
+          LOG.warn("event=database-away what={} why=\"{}\": retrying", operation, rootMessage(e));
         }
-        said = true;
+        hasWarned = true;
       }
-      LockSupport.parkNanos(pause * 1_000_000);
-      pause = Math.min(2 * pause, PAUSE_MILLIS_MAX);
+      LockSupport.parkNanos(backoffMillis * 1_000_000);
+      backoffMillis = Math.min(2 * backoffMillis, BACKOFF_MILLIS_MAX);
     }
   }
 
-  private static boolean isLasting(SQLException e) {
-    return LASTING.contains(stateClass(e));
+  private static boolean isPermanent(SQLException e) {
+    return PERMANENT_ERROR_CLASSES.contains(stateClass(e));
   }
 
   private static String stateClass(SQLException e) {
@@ -272,35 +273,40 @@ final class SharedDatabase implements AutoCloseable {
   }
 
   /** Converts an SQL error to a one-line message with a hint. */
-  StoreException explain(SQLException e) {
-    if (LOGIN.contains(stateClass(e)) || stateClass(e).equals("3D")) {
+  StoreException toStoreException(SQLException e) {
+    if (LOGIN_ERROR_CLASSES.contains(stateClass(e)) || stateClass(e).equals("3D")) {
       return new StoreException(
           StoreException.Kind.UNSUITABLE,
-          "cannot log in to the database " + name() + " as " + settings.user() + ": " + line(e),
+          "cannot log in to the database "
+              + name()
+              + " as "
+              + settings.user()
+              + ": "
+              + rootMessage(e),
           "check mosd.store.postgresql.url, user and password-file",
           e);
     }
-    if (isLasting(e)) {
+    if (isPermanent(e)) {
       return new StoreException(
           StoreException.Kind.FAILED,
-          "the database " + name() + " rejected a statement: " + line(e),
+          "the database " + name() + " rejected a statement: " + rootMessage(e),
           "grant the database user all privileges on schema " + settings.schema(),
           e);
     }
     return new StoreException(
         StoreException.Kind.FAILED,
-        "the database " + name() + " is unavailable: " + line(e),
+        "the database " + name() + " is unavailable: " + rootMessage(e),
         "check that the database is running and reachable from this node; no acknowledged data was"
             + " lost",
         e);
   }
 
-  private static String line(SQLException e) {
-    Throwable last = e;
-    while (last.getCause() instanceof SQLException cause) {
-      last = cause;
+  private static String rootMessage(SQLException e) {
+    Throwable rootCause = e;
+    while (rootCause.getCause() instanceof SQLException cause) {
+      rootCause = cause;
     }
-    return String.valueOf(last.getMessage()).lines().findFirst().orElse("no reason given");
+    return String.valueOf(rootCause.getMessage()).lines().findFirst().orElse("no reason given");
   }
 
   @Override

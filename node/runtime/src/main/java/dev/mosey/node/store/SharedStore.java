@@ -28,15 +28,15 @@ public final class SharedStore implements AutoCloseable {
   private final FileBlobStore cache;
   private final RandomGenerator random;
   private final NodeName node;
-  private final Optional<NodeName> deputyBy;
-  private final String holder;
+  private final Optional<NodeName> deputyParent;
+  private final String holderId;
 
   private SharedStore(
       SharedDatabase database,
       StoreSettings settings,
       DataDirectory directory,
       FileBlobStore cache,
-      Optional<NodeName> deputyBy,
+      Optional<NodeName> deputyParent,
       RandomGenerator random) {
     this.database = database;
     this.settings = settings;
@@ -44,26 +44,26 @@ public final class SharedStore implements AutoCloseable {
     this.cache = cache;
     this.random = random;
     this.node = directory.identity().name();
-    this.deputyBy = deputyBy;
-    this.holder = holder(directory.path());
+    this.deputyParent = deputyParent;
+    this.holderId = holderId(directory.path());
   }
 
   /**
    * Connects to the database.
    *
    * @param cache this node's local blobs
-   * @param deputyBy the node that started this daemon as a deputy for an unreachable home
+   * @param deputyParent the node that started this daemon as a deputy for an unreachable home
    * @throws StoreException if the database is unusable
    */
   static SharedStore open(
-      SharedSettings shared,
+      SharedSettings sharedSettings,
       StoreSettings settings,
       DataDirectory directory,
       FileBlobStore cache,
-      Optional<NodeName> deputyBy,
+      Optional<NodeName> deputyParent,
       RandomGenerator random) {
     return new SharedStore(
-        SharedDatabase.open(shared), settings, directory, cache, deputyBy, random);
+        SharedDatabase.open(sharedSettings), settings, directory, cache, deputyParent, random);
   }
 
   /**
@@ -71,7 +71,7 @@ public final class SharedStore implements AutoCloseable {
    * the same ID, the directory lock proves that its process has exited. A copy of the directory has
    * a different ID.
    */
-  private static String holder(Path directory) {
+  private static String holderId(Path directory) {
     try {
       return InetAddress.getLocalHost().getHostName()
           + " "
@@ -86,14 +86,14 @@ public final class SharedStore implements AutoCloseable {
   /**
    * Opens the storage of a home.
    *
-   * @param patience how long to wait for the writer lease
+   * @param timeout how long to wait for the writer lease
    * @throws StoreException IN_USE if another node keeps the lease
    */
-  public HomeStore openHome(NodeName home, Duration patience) {
-    PostgresStore books = openBooks(home, patience);
+  public HomeStore openHome(NodeName home, Duration timeout) {
+    PostgresStore books = openBooks(home, timeout);
     try {
-      StoreConversion.check(books, home, SharedSettings.EMBEDDED);
-      LastSeenWrite seen = new LastSeenWrite(directory.file("seen"), books);
+      StoreConversion.checkUsable(books, home, SharedSettings.EMBEDDED);
+      LastSeenWrite lastSeenWrite = new LastSeenWrite(directory.file("seen"), books);
       SegmentOutputStore output =
           SegmentOutputStore.open(
               new StoreBackedDisk(books), OUTPUT, settings.output(), directory.space());
@@ -101,17 +101,17 @@ public final class SharedStore implements AutoCloseable {
       return new HomeStore(
           home,
           books.storeId(),
-          books.newEpoch() || seen.fromBackup(),
-          seen.fromBackup(),
+          books.needsNewEpoch() || lastSeenWrite.isFromBackup(),
+          lastSeenWrite.isFromBackup(),
           () -> {
-            books.epochRaised();
-            seen.epochRaised();
+            books.onEpochRaised();
+            lastSeenWrite.onEpochRaised();
           },
-          books::wantedBy,
+          books::requestedBy,
           books,
           output,
           blobs,
-          blobs.ofGuests(),
+          blobs.guestView(),
           settings);
     } catch (RuntimeException e) {
       books.close();
@@ -119,12 +119,13 @@ public final class SharedStore implements AutoCloseable {
     }
   }
 
-  PostgresStore openBooks(NodeName home, Duration patience) {
+  PostgresStore openBooks(NodeName home, Duration timeout) {
     long session = directory.identity().session();
-    WriterLease.Opener opener =
-        new WriterLease.Opener(deputyBy.orElse(node), holder, deputyBy.isEmpty(), session);
+    WriterLease.Candidate candidate =
+        new WriterLease.Candidate(
+            deputyParent.orElse(node), holderId, deputyParent.isEmpty(), session);
     PostgresStore books =
-        PostgresStore.open(database, home, opener, settings.books(), patience, random);
+        PostgresStore.open(database, home, candidate, settings.books(), timeout, random);
     directory.raiseSession(books.session());
     return books;
   }
@@ -134,18 +135,18 @@ public final class SharedStore implements AutoCloseable {
    *
    * @throws StoreException if the database is unavailable
    */
-  public List<NodeName> orphans(Duration longer) {
+  public List<NodeName> orphanedHomes(Duration gracePeriod) {
     try {
-      return database.once(
+      return database.execute(
           connection -> {
-            try (PreparedStatement ask =
+            try (PreparedStatement statement =
                 connection.prepareStatement(
                     "select name from mosey_home where name <> ? and fence > 0 and right_until"
                         + " < clock_timestamp() - make_interval(secs => ?) order by name")) {
-              ask.setString(1, node.value());
-              ask.setDouble(2, longer.toMillis() / 1000.0);
+              statement.setString(1, node.value());
+              statement.setDouble(2, gracePeriod.toMillis() / 1000.0);
               List<NodeName> names = new ArrayList<>();
-              try (ResultSet row = ask.executeQuery()) {
+              try (ResultSet row = statement.executeQuery()) {
                 while (row.next()) {
                   names.add(NodeName.of(row.getString(1)));
                 }
@@ -153,14 +154,14 @@ public final class SharedStore implements AutoCloseable {
               return names;
             }
           });
-    } catch (SQLException away) {
-      throw database.explain(away);
+    } catch (SQLException e) {
+      throw database.toStoreException(e);
     }
   }
 
   /** Returns how long startup waits for the writer lease. A deputy does not wait. */
-  Duration openPatience() {
-    return deputyBy.isPresent() ? Duration.ZERO : database.settings().openPatience();
+  Duration openTimeout() {
+    return deputyParent.isPresent() ? Duration.ZERO : database.settings().openTimeout();
   }
 
   @Override

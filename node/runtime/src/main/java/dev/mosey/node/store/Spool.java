@@ -22,7 +22,7 @@ import java.util.function.Predicate;
  */
 public final class Spool {
   private static final byte[] PREFIX = RowKeys.prefix("spool");
-  private static final int EXIT_SHARE = 10;
+  private static final int EXIT_HEADROOM_DIVISOR = 10;
 
   /** The type of an entry. */
   public enum Kind {
@@ -60,42 +60,47 @@ public final class Spool {
   public record Entry(
       long number,
       NodeName home,
-      ProcessId process,
+      ProcessId processId,
       int incarnation,
       Kind kind,
       byte[] content,
       Blob blob) {}
 
   /** The in-memory metadata of an entry, whose content stays on disk. */
-  private record Waiting(
-      NodeName home, ProcessId process, int incarnation, Blob blob, long bytes, boolean durable) {}
+  private record IndexEntry(
+      NodeName home,
+      ProcessId processId,
+      int incarnation,
+      Blob blob,
+      long bytes,
+      boolean durable) {}
 
   private final BooksStore store;
   private final long bytesMax;
-  private final TreeMap<Long, Waiting> waiting = new TreeMap<>();
+  private final TreeMap<Long, IndexEntry> index = new TreeMap<>();
   private long lastNumber;
   private long bytes;
 
   /** Opens the spool and indexes the stored entries. */
-  public Spool(BooksStore store, StoreSettings.Spooled settings) {
+  public Spool(BooksStore store, StoreSettings.SpoolLimits settings) {
     this.store = store;
     this.bytesMax = settings.bytesMax();
     store.scan(
         Family.SPOOL,
         PREFIX,
-        RowKeys.after(PREFIX),
+        RowKeys.upperBound(PREFIX),
         (key, value) -> {
-          remember(decode(RowKeys.number(key), value), true);
+          addToIndex(decode(RowKeys.number(key), value), true);
           return true;
         });
   }
 
-  private void remember(Entry entry, boolean durable) {
+  private void addToIndex(Entry entry, boolean durable) {
     long size = entry.content().length;
-    waiting.put(
+    index.put(
         entry.number(),
-        new Waiting(
-            entry.home(), entry.process(), entry.incarnation(), entry.blob(), size, durable));
+        new IndexEntry(
+            entry.home(), entry.processId(), entry.incarnation(), entry.blob(), size, durable));
     lastNumber = Math.max(lastNumber, entry.number());
     bytes += size;
   }
@@ -108,9 +113,9 @@ public final class Spool {
    *     StoreException REFUSED if the spool is full, or as {@link BooksStore#commit} does
    */
   public synchronized CompletableFuture<Long> add(
-      NodeName home, ProcessId process, int incarnation, Kind kind, byte[] content, Blob blob) {
-    long max = kind == Kind.EXIT ? bytesMax + bytesMax / EXIT_SHARE : bytesMax;
-    if (bytes + content.length > max) {
+      NodeName home, ProcessId processId, int incarnation, Kind kind, byte[] content, Blob blob) {
+    long limitBytes = kind == Kind.EXIT ? bytesMax + bytesMax / EXIT_HEADROOM_DIVISOR : bytesMax;
+    if (bytes + content.length > limitBytes) {
       return CompletableFuture.failedFuture(
           StoreException.refused(
               "the spool is full: "
@@ -121,50 +126,55 @@ public final class Spool {
               "wait until the home nodes are reachable again, or raise"
                   + " mosd.store.spool.bytes-max"));
     }
-    Entry entry = new Entry(lastNumber + 1, home, process, incarnation, kind, content, blob);
-    remember(entry, false);
+    Entry entry = new Entry(lastNumber + 1, home, processId, incarnation, kind, content, blob);
+    addToIndex(entry, false);
     Commit commit = new Commit();
     commit.put(Family.SPOOL, RowKeys.numbered(PREFIX, entry.number()), encode(entry));
     return store
         .commit(commit)
         .handle(
-            (nothing, failure) -> {
-              settle(entry.number(), failure);
+            (unused, failure) -> {
+              onCommitCompleted(entry.number(), failure);
               return entry.number();
             });
   }
 
-  private synchronized void settle(long number, Throwable failure) {
-    Waiting known = waiting.get(number);
-    if (known == null) {
+  private synchronized void onCommitCompleted(long number, Throwable failure) {
+    IndexEntry entry = index.get(number);
+    if (entry == null) {
       return;
     }
     if (failure != null) {
-      waiting.remove(number);
-      bytes -= known.bytes();
+      index.remove(number);
+      bytes -= entry.bytes();
       throw failure instanceof RuntimeException e ? e : new IllegalStateException(failure);
     }
-    waiting.put(
+    index.put(
         number,
-        new Waiting(
-            known.home(), known.process(), known.incarnation(), known.blob(), known.bytes(), true));
+        new IndexEntry(
+            entry.home(),
+            entry.processId(),
+            entry.incarnation(),
+            entry.blob(),
+            entry.bytes(),
+            true));
   }
 
   /**
    * Returns the durable entries for a home, in order.
    *
-   * @param after the exclusive lower bound of the entry numbers; 0 for all
+   * @param afterNumber the exclusive lower bound of the entry numbers; 0 for all
    * @param max the maximum number of entries
    */
-  public List<Entry> pending(NodeName home, long after, int max) {
+  public List<Entry> pending(NodeName home, long afterNumber, int max) {
     List<Long> numbers = new ArrayList<>();
     synchronized (this) {
-      for (Map.Entry<Long, Waiting> each : waiting.tailMap(after, false).entrySet()) {
+      for (Map.Entry<Long, IndexEntry> candidate : index.tailMap(afterNumber, false).entrySet()) {
         if (numbers.size() >= max) {
           break;
         }
-        if (each.getValue().durable() && each.getValue().home().equals(home)) {
-          numbers.add(each.getKey());
+        if (candidate.getValue().durable() && candidate.getValue().home().equals(home)) {
+          numbers.add(candidate.getKey());
         }
       }
     }
@@ -179,12 +189,12 @@ public final class Spool {
 
   /** Returns the distinct homes that have pending entries. */
   public synchronized List<NodeName> homes() {
-    return waiting.values().stream().map(Waiting::home).distinct().sorted().toList();
+    return index.values().stream().map(IndexEntry::home).distinct().sorted().toList();
   }
 
   /** Returns the blobs that entries refer to, which a sweep must retain. */
   public synchronized List<Blob> blobs() {
-    return waiting.values().stream().map(Waiting::blob).filter(blob -> blob != null).toList();
+    return index.values().stream().map(IndexEntry::blob).filter(blob -> blob != null).toList();
   }
 
   /**
@@ -192,26 +202,28 @@ public final class Spool {
    * once the removal is durable.
    */
   public CompletableFuture<Void> acknowledge(Collection<Long> numbers) {
-    return drop(each -> numbers.contains(each), any -> true);
+    return removeIf(candidate -> numbers.contains(candidate), unused -> true);
   }
 
   /** Removes a task's entries up to and including the given attempt. */
-  public CompletableFuture<Void> acknowledge(ProcessId process, int incarnation) {
-    return drop(
-        any -> true, each -> each.process().equals(process) && each.incarnation() <= incarnation);
+  public CompletableFuture<Void> acknowledge(ProcessId processId, int incarnation) {
+    return removeIf(
+        unused -> true,
+        candidate ->
+            candidate.processId().equals(processId) && candidate.incarnation() <= incarnation);
   }
 
-  private synchronized CompletableFuture<Void> drop(
-      Predicate<Long> number, Predicate<Waiting> entry) {
+  private synchronized CompletableFuture<Void> removeIf(
+      Predicate<Long> numberFilter, Predicate<IndexEntry> entryFilter) {
     Commit commit = new Commit();
-    Iterator<Map.Entry<Long, Waiting>> entries = waiting.entrySet().iterator();
+    Iterator<Map.Entry<Long, IndexEntry>> entries = index.entrySet().iterator();
     while (entries.hasNext()) {
-      Map.Entry<Long, Waiting> each = entries.next();
-      if (!number.test(each.getKey()) || !entry.test(each.getValue())) {
+      Map.Entry<Long, IndexEntry> candidate = entries.next();
+      if (!numberFilter.test(candidate.getKey()) || !entryFilter.test(candidate.getValue())) {
         continue;
       }
-      commit.delete(Family.SPOOL, RowKeys.numbered(PREFIX, each.getKey()));
-      bytes -= each.getValue().bytes();
+      commit.delete(Family.SPOOL, RowKeys.numbered(PREFIX, candidate.getKey()));
+      bytes -= candidate.getValue().bytes();
       entries.remove();
     }
     return store.commit(commit);
@@ -224,24 +236,24 @@ public final class Spool {
 
   /** Returns the number of pending entries. */
   public synchronized int size() {
-    return waiting.size();
+    return index.size();
   }
 
   private static byte[] encode(Entry entry) {
     byte[] home = entry.home().value().getBytes(StandardCharsets.US_ASCII);
-    byte[] process = entry.process().toString().getBytes(StandardCharsets.US_ASCII);
+    byte[] processId = entry.processId().toString().getBytes(StandardCharsets.US_ASCII);
     byte[] blob =
         entry.blob() == null
             ? new byte[0]
             : (entry.blob().sha256() + entry.blob().bytes()).getBytes(StandardCharsets.US_ASCII);
     return ByteBuffer.allocate(
-            4 + home.length + process.length + blob.length + 4 + entry.content().length)
+            4 + home.length + processId.length + blob.length + 4 + entry.content().length)
         .put(entry.kind().code)
         .put((byte) home.length)
-        .put((byte) process.length)
+        .put((byte) processId.length)
         .put((byte) blob.length)
         .put(home)
-        .put(process)
+        .put(processId)
         .put(blob)
         .putInt(entry.incarnation())
         .put(entry.content())
@@ -254,16 +266,16 @@ public final class Spool {
     int homeBytes = buffer.get();
     int processBytes = buffer.get();
     int blobBytes = buffer.get();
-    NodeName home = NodeName.of(text(buffer, homeBytes));
-    ProcessId process = ProcessId.parse(text(buffer, processBytes));
-    String blob = text(buffer, blobBytes);
+    NodeName home = NodeName.of(readAscii(buffer, homeBytes));
+    ProcessId processId = ProcessId.parse(readAscii(buffer, processBytes));
+    String blob = readAscii(buffer, blobBytes);
     int incarnation = buffer.getInt();
     byte[] content = new byte[buffer.remaining()];
     buffer.get(content);
     return new Entry(
         number,
         home,
-        process,
+        processId,
         incarnation,
         kind,
         content,
@@ -272,7 +284,7 @@ public final class Spool {
             : new Blob(blob.substring(0, 64), Long.parseLong(blob.substring(64))));
   }
 
-  private static String text(ByteBuffer buffer, int length) {
+  private static String readAscii(ByteBuffer buffer, int length) {
     byte[] bytes = new byte[length];
     buffer.get(bytes);
     return new String(bytes, StandardCharsets.US_ASCII);

@@ -19,7 +19,7 @@ import java.util.TreeSet;
  * writer lease as the job records.
  */
 final class StoreBackedDisk implements Disk {
-  private static final int PIECE_BYTES = 256 * 1024;
+  private static final int CHUNK_BYTES = 256 * 1024;
   private static final int COMMIT_BYTES = 4 << 20;
 
   private final BooksStore store;
@@ -37,7 +37,7 @@ final class StoreBackedDisk implements Disk {
     if (sizeOf(file) > 0) {
       throw new FileAlreadyExistsException(file.toString());
     }
-    return new Stored(file, 0);
+    return new StoredFile(file, 0);
   }
 
   @Override
@@ -46,18 +46,18 @@ final class StoreBackedDisk implements Disk {
     if (size == 0) {
       throw new NoSuchFileException(file.toString());
     }
-    return new Stored(file, size);
+    return new StoredFile(file, size);
   }
 
   private long sizeOf(Path file) {
     byte[] prefix = prefix(file);
     long[] size = new long[1];
-    store.scanDown(
+    store.scanReverse(
         Family.FILES,
         prefix,
-        RowKeys.after(prefix),
-        (key, piece) -> {
-          size[0] = RowKeys.number(key) + piece.length;
+        RowKeys.upperBound(prefix),
+        (key, chunk) -> {
+          size[0] = RowKeys.number(key) + chunk.length;
           return false;
         });
     return size[0];
@@ -66,29 +66,29 @@ final class StoreBackedDisk implements Disk {
   @Override
   public void rename(Path from, Path to) {
     Commit commit = new Commit();
-    deleteInto(commit, to);
+    addDeletion(commit, to);
     byte[] source = prefix(from);
     byte[] target = prefix(to);
     store.scan(
         Family.FILES,
         source,
-        RowKeys.after(source),
-        (key, piece) -> {
-          commit.put(Family.FILES, RowKeys.numbered(target, RowKeys.number(key)), piece);
+        RowKeys.upperBound(source),
+        (key, chunk) -> {
+          commit.put(Family.FILES, RowKeys.numbered(target, RowKeys.number(key)), chunk);
           return true;
         });
-    deleteInto(commit, from);
+    addDeletion(commit, from);
     store.commitAll(List.of(commit));
   }
 
-  private static void deleteInto(Commit commit, Path file) {
-    commit.deleteRange(Family.FILES, prefix(file), RowKeys.after(prefix(file)));
+  private static void addDeletion(Commit commit, Path file) {
+    commit.deleteRange(Family.FILES, prefix(file), RowKeys.upperBound(prefix(file)));
   }
 
   @Override
   public void delete(Path file) {
     Commit commit = new Commit();
-    deleteInto(commit, file);
+    addDeletion(commit, file);
     store.commitAll(List.of(commit));
   }
 
@@ -106,59 +106,60 @@ final class StoreBackedDisk implements Disk {
     byte[] end = (directory + "0").getBytes(StandardCharsets.UTF_8);
     byte[] from = start;
     while (from != null) {
-      String[] found = new String[1];
+      String[] nextName = new String[1];
       store.scan(
           Family.FILES,
           from,
           end,
-          (key, piece) -> {
+          (key, chunk) -> {
             int length = key.length - Long.BYTES - 1 - start.length;
-            found[0] = new String(key, start.length, length, StandardCharsets.UTF_8);
+            nextName[0] = new String(key, start.length, length, StandardCharsets.UTF_8);
             return false;
           });
-      if (found[0] != null) {
-        names.add(found[0]);
+      if (nextName[0] != null) {
+        names.add(nextName[0]);
       }
-      from = found[0] == null ? null : RowKeys.after(prefix(directory.resolve(found[0])));
+      from =
+          nextName[0] == null ? null : RowKeys.upperBound(prefix(directory.resolve(nextName[0])));
     }
     return List.copyOf(names);
   }
 
   @Override
-  public Optional<byte[]> readWhole(Path file) {
+  public Optional<byte[]> readAllBytes(Path file) {
     byte[] prefix = prefix(file);
-    List<byte[]> pieces = new ArrayList<>();
+    List<byte[]> chunks = new ArrayList<>();
     store.scan(
         Family.FILES,
         prefix,
-        RowKeys.after(prefix),
-        (key, piece) -> {
-          pieces.add(piece);
+        RowKeys.upperBound(prefix),
+        (key, chunk) -> {
+          chunks.add(chunk);
           return true;
         });
-    if (pieces.isEmpty()) {
+    if (chunks.isEmpty()) {
       return Optional.empty();
     }
-    ByteBuffer whole = ByteBuffer.allocate(pieces.stream().mapToInt(piece -> piece.length).sum());
-    pieces.forEach(whole::put);
-    return Optional.of(whole.array());
+    ByteBuffer content = ByteBuffer.allocate(chunks.stream().mapToInt(chunk -> chunk.length).sum());
+    chunks.forEach(content::put);
+    return Optional.of(content.array());
   }
 
   /**
-   * An open file whose first {@link #stored} bytes are in the store, with the rest in {@link
+   * An open file whose first {@link #storedBytes} bytes are in the store, with the rest in {@link
    * #tail}.
    */
-  private final class Stored implements DiskFile {
+  private final class StoredFile implements DiskFile {
     private final Path path;
     private final byte[] prefix;
-    private long stored;
+    private long storedBytes;
     private byte[] tail = new byte[1024];
     private int tailLength;
 
-    Stored(Path path, long size) {
+    StoredFile(Path path, long size) {
       this.path = path;
       this.prefix = prefix(path);
-      this.stored = size;
+      this.storedBytes = size;
     }
 
     @Override
@@ -168,7 +169,7 @@ final class StoreBackedDisk implements Disk {
 
     @Override
     public synchronized long size() {
-      return stored + tailLength;
+      return storedBytes + tailLength;
     }
 
     @Override
@@ -191,29 +192,29 @@ final class StoreBackedDisk implements Disk {
 
     @Override
     public int read(ByteBuffer bytes, long position) {
-      long inStore;
-      byte[] rest;
+      long storedSize;
+      byte[] tailBytes;
       synchronized (this) {
-        inStore = stored;
-        int from = (int) Math.clamp(position - stored, 0L, tailLength);
-        long end = position + bytes.remaining() - stored;
-        rest = Arrays.copyOfRange(tail, from, (int) Math.clamp(end, (long) from, tailLength));
+        storedSize = storedBytes;
+        int from = (int) Math.clamp(position - storedBytes, 0L, tailLength);
+        long end = position + bytes.remaining() - storedBytes;
+        tailBytes = Arrays.copyOfRange(tail, from, (int) Math.clamp(end, (long) from, tailLength));
       }
-      int before = bytes.remaining();
-      if (position < inStore) {
+      int requestedBytes = bytes.remaining();
+      if (position < storedSize) {
         readStored(bytes, position);
       }
-      bytes.put(rest, 0, Math.min(rest.length, bytes.remaining()));
-      return before - bytes.remaining();
+      bytes.put(tailBytes, 0, Math.min(tailBytes.length, bytes.remaining()));
+      return requestedBytes - bytes.remaining();
     }
 
     private void readStored(ByteBuffer bytes, long position) {
       long[] start = new long[] {position};
-      store.scanDown(
+      store.scanReverse(
           Family.FILES,
           prefix,
           RowKeys.numbered(prefix, position + 1),
-          (key, piece) -> {
+          (key, chunk) -> {
             start[0] = RowKeys.number(key);
             return false;
           });
@@ -221,11 +222,11 @@ final class StoreBackedDisk implements Disk {
           Family.FILES,
           RowKeys.numbered(prefix, start[0]),
           RowKeys.numbered(prefix, position + bytes.remaining()),
-          (key, piece) -> {
+          (key, chunk) -> {
             int skip = (int) Math.max(0, position - RowKeys.number(key));
-            int count = Math.min(piece.length - skip, bytes.remaining());
+            int count = Math.min(chunk.length - skip, bytes.remaining());
             if (count > 0) {
-              bytes.put(piece, skip, count);
+              bytes.put(chunk, skip, count);
             }
             return true;
           });
@@ -233,52 +234,57 @@ final class StoreBackedDisk implements Disk {
 
     @Override
     public synchronized void truncate(long length) {
-      if (length >= stored) {
-        tailLength = (int) Math.min(tailLength, length - stored);
+      if (length >= storedBytes) {
+        tailLength = (int) Math.min(tailLength, length - storedBytes);
         return;
       }
       Commit commit = new Commit();
-      store.scanDown(
+      store.scanReverse(
           Family.FILES,
           prefix,
           RowKeys.numbered(prefix, length),
-          (key, piece) -> {
-            int keep = (int) (length - RowKeys.number(key));
-            if (keep < piece.length) {
-              commit.put(Family.FILES, key, Arrays.copyOf(piece, keep));
+          (key, chunk) -> {
+            int retainedBytes = (int) (length - RowKeys.number(key));
+            if (retainedBytes < chunk.length) {
+              commit.put(Family.FILES, key, Arrays.copyOf(chunk, retainedBytes));
             }
             return false;
           });
-      commit.deleteRange(Family.FILES, RowKeys.numbered(prefix, length), RowKeys.after(prefix));
+      commit.deleteRange(
+          Family.FILES, RowKeys.numbered(prefix, length), RowKeys.upperBound(prefix));
       store.commitAll(List.of(commit));
-      stored = length;
+      storedBytes = length;
       tailLength = 0;
     }
 
     @Override
     public void sync() {
-      byte[] due;
-      long at;
+      byte[] unsyncedBytes;
+      long position;
       synchronized (this) {
-        due = Arrays.copyOf(tail, tailLength);
-        at = stored;
+        unsyncedBytes = Arrays.copyOf(tail, tailLength);
+        position = storedBytes;
       }
-      if (due.length == 0) {
+      if (unsyncedBytes.length == 0) {
         return;
       }
       List<Commit> commits = new ArrayList<>();
-      for (int from = 0; from < due.length; from += PIECE_BYTES) {
+      for (int from = 0; from < unsyncedBytes.length; from += CHUNK_BYTES) {
         if (commits.isEmpty() || commits.getLast().bytes() >= COMMIT_BYTES) {
           commits.add(new Commit());
         }
-        byte[] piece = Arrays.copyOfRange(due, from, Math.min(due.length, from + PIECE_BYTES));
-        commits.getLast().put(Family.FILES, RowKeys.numbered(prefix, at + from), piece);
+        byte[] chunk =
+            Arrays.copyOfRange(
+                unsyncedBytes, from, Math.min(unsyncedBytes.length, from + CHUNK_BYTES));
+        commits.getLast().put(Family.FILES, RowKeys.numbered(prefix, position + from), chunk);
       }
       store.commitAll(commits);
       synchronized (this) {
-        stored += due.length;
-        tailLength -= due.length;
-        tail = Arrays.copyOfRange(tail, due.length, due.length + Math.max(1024, tailLength));
+        storedBytes += unsyncedBytes.length;
+        tailLength -= unsyncedBytes.length;
+        tail =
+            Arrays.copyOfRange(
+                tail, unsyncedBytes.length, unsyncedBytes.length + Math.max(1024, tailLength));
       }
     }
 

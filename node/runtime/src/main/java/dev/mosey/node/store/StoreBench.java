@@ -30,13 +30,13 @@ public final class StoreBench {
   private static final int SAMPLES_MAX = 2_000_000;
 
   private final Path directory;
-  private final Duration perRow;
+  private final Duration durationPerRow;
   private final List<Row> rows = new ArrayList<>();
 
   /** Creates a benchmark that runs each measurement for the given duration. */
-  public StoreBench(Path directory, Duration perRow) {
+  public StoreBench(Path directory, Duration durationPerRow) {
     this.directory = directory;
-    this.perRow = perRow;
+    this.durationPerRow = durationPerRow;
   }
 
   /**
@@ -73,7 +73,7 @@ public final class StoreBench {
   public List<Row> run() {
     try {
       Files.createDirectories(directory);
-      disk();
+      measureDisk();
     } catch (IOException e) {
       throw StoreException.io("run the benchmark in", directory, e);
     }
@@ -85,38 +85,38 @@ public final class StoreBench {
             Optional.empty(),
             Instant.EPOCH,
             new Random(1))) {
-      events(store, 100, perRow.dividedBy(2));
+      measureEvents(store, 100, durationPerRow.dividedBy(2));
       rows.removeLast();
       for (int inFlight : new int[] {1, 16, 100, 1000}) {
-        events(store, inFlight, perRow);
+        measureEvents(store, inFlight, durationPerRow);
       }
-      output(store, 1);
-      output(store, 100);
+      measureOutput(store, 1);
+      measureOutput(store, 100);
     }
     return List.copyOf(rows);
   }
 
-  private void disk() throws IOException {
+  private void measureDisk() throws IOException {
     Samples samples = new Samples();
     try (Disk.DiskFile file = Disk.real().create(directory.resolve("disk"))) {
       ByteBuffer block = ByteBuffer.allocate(4096);
-      for (long at = 0; samples.goOn(); at += block.capacity()) {
-        long begun = System.nanoTime();
-        file.write(block.clear(), at);
+      for (long position = 0; samples.shouldContinue(); position += block.capacity()) {
+        long startNanos = System.nanoTime();
+        file.write(block.clear(), position);
         file.sync();
-        samples.add(System.nanoTime() - begun);
+        samples.add(System.nanoTime() - startNanos);
       }
     }
-    rows.add(samples.row("disk: 4 KiB appended and synced"));
+    rows.add(samples.toRow("disk: 4 KiB appended and synced"));
   }
 
-  private void events(NodeStore store, int inFlight, Duration duration) {
+  private void measureEvents(NodeStore store, int inFlight, Duration duration) {
     byte[] prefix = RowKeys.prefix("bench-" + inFlight + "-" + duration.toMillis());
     Semaphore permits = new Semaphore(inFlight);
     Samples samples = new Samples(duration);
-    for (long number = 1; samples.goOn(); number++) {
+    for (long number = 1; samples.shouldContinue(); number++) {
       permits.acquireUninterruptibly();
-      long begun = System.nanoTime();
+      long startNanos = System.nanoTime();
       byte[] key = RowKeys.numbered(prefix, number);
       Commit commit = new Commit().put(Family.EVENTS, key, new byte[EVENT_BYTES]);
       CompletableFuture<Void> unused =
@@ -124,53 +124,54 @@ public final class StoreBench {
               .books()
               .commit(commit)
               .whenComplete(
-                  (nothing, failure) -> {
+                  (result, failure) -> {
                     if (failure == null) {
-                      samples.add(System.nanoTime() - begun);
+                      samples.add(System.nanoTime() - startNanos);
                     }
                     permits.release();
                   });
     }
     permits.acquireUninterruptibly(inFlight);
-    rows.add(samples.row("events of 200 bytes, " + inFlight + " in flight"));
+    rows.add(samples.toRow("events of 200 bytes, " + inFlight + " in flight"));
   }
 
-  /** Appends one line each for many tasks, and syncs after every {@code perSync} appends. */
-  private void output(NodeStore store, int perSync) {
+  /** Appends one line each for many tasks, and syncs after every {@code appendsPerSync} appends. */
+  private void measureOutput(NodeStore store, int appendsPerSync) {
     Samples samples = new Samples();
-    long job = perSync * 1_000_000_000L;
+    long job = appendsPerSync * 1_000_000_000L;
     byte[] bytes = new byte[OUTPUT_BYTES];
-    while (samples.goOn()) {
-      long begun = System.nanoTime();
-      for (int i = 0; i < perSync; i++) {
-        ProcessId process = new ProcessId(NodeName.of("bench"), ++job, ProcessId.SINGLE);
-        store.output().append(process, 1, OutputStore.STDOUT, 0, bytes);
+    while (samples.shouldContinue()) {
+      long startNanos = System.nanoTime();
+      for (int i = 0; i < appendsPerSync; i++) {
+        ProcessId processId = new ProcessId(NodeName.of("bench"), ++job, ProcessId.SINGLE);
+        store.output().append(processId, 1, OutputStore.STDOUT, 0, bytes);
       }
       store.output().sync();
-      for (int i = 0; i < perSync; i++) {
-        samples.add(System.nanoTime() - begun);
+      for (int i = 0; i < appendsPerSync; i++) {
+        samples.add(System.nanoTime() - startNanos);
       }
     }
-    rows.add(samples.row("output of a new process, " + perSync + " per sync"));
+    rows.add(samples.toRow("output of a new process, " + appendsPerSync + " per sync"));
   }
 
   /** The latency samples of one measurement. Any thread may add samples. */
   private final class Samples {
     private final long[] nanos = new long[SAMPLES_MAX];
     private final AtomicInteger count = new AtomicInteger();
-    private final long begun = System.nanoTime();
-    private final long end;
+    private final long startNanos = System.nanoTime();
+    private final long deadlineNanos;
 
     Samples() {
-      this(perRow);
+      this(durationPerRow);
     }
 
     Samples(Duration duration) {
-      end = begun + duration.toNanos();
+      deadlineNanos = startNanos + duration.toNanos();
     }
 
-    boolean goOn() {
-      return (count.get() == 0 || System.nanoTime() < end) && count.get() < SAMPLES_MAX - 10_000;
+    boolean shouldContinue() {
+      return (count.get() == 0 || System.nanoTime() < deadlineNanos)
+          && count.get() < SAMPLES_MAX - 10_000;
     }
 
     void add(long sample) {
@@ -180,8 +181,8 @@ public final class StoreBench {
       }
     }
 
-    Row row(String name) {
-      double seconds = (System.nanoTime() - begun) / 1e9;
+    Row toRow(String name) {
+      double seconds = (System.nanoTime() - startNanos) / 1e9;
       long[] sorted = Arrays.copyOf(nanos, Math.min(count.get(), SAMPLES_MAX));
       Arrays.sort(sorted);
       if (sorted.length == 0) {

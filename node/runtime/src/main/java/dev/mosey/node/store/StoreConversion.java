@@ -30,20 +30,20 @@ import java.util.random.RandomGenerator;
  * An interrupted conversion can safely be run again.
  */
 public final class StoreConversion {
-  private static final byte[] MARK = RowKeys.prefix("conversion");
+  private static final byte[] MARKER_KEY = RowKeys.prefix("conversion");
   static final byte UNFINISHED = 1;
-  private static final byte GONE = 2;
-  private static final List<Family> BOOKS =
+  private static final byte MOVED = 2;
+  private static final List<Family> COPIED_FAMILIES =
       List.of(Family.META, Family.EVENTS, Family.SNAPSHOTS, Family.HISTORY);
   private static final int COMMIT_BYTES = 1 << 20;
-  private static final int PIECE_BYTES = 1 << 20;
-  private static final byte[] FIRST = {};
-  private static final byte[] LAST = {-1, -1, -1, -1, -1, -1, -1, -1, -1};
+  private static final int CHUNK_BYTES = 1 << 20;
+  private static final byte[] MIN_KEY = {};
+  private static final byte[] MAX_KEY = {-1, -1, -1, -1, -1, -1, -1, -1, -1};
 
   private StoreConversion() {}
 
   /** The number and total size of the copied items. */
-  public record Counted(long number, long bytes) {}
+  public record Totals(long count, long bytes) {}
 
   /**
    * The source or target of a conversion.
@@ -60,28 +60,30 @@ public final class StoreConversion {
    * @return the verified totals, by kind of data
    * @throws StoreException if the conversion fails; the source data is unchanged
    */
-  public static Map<String, Counted> run(
+  public static Map<String, Totals> run(
       Path path,
       NodeName name,
       StoreSettings settings,
-      SharedSettings sharing,
+      SharedSettings sharedSettings,
       boolean toDatabase,
       RandomGenerator random) {
     try (DataDirectory directory = DataDirectory.open(path, name, settings.space(), random);
-        RocksStore local = RocksStore.open(directory, settings.books());
-        FileBlobStore files = FileBlobStore.open(directory, settings.blobs());
-        SharedStore shared =
-            SharedStore.open(sharing, settings, directory, files, Optional.empty(), random);
-        PostgresStore books = shared.openBooks(name, shared.openPatience())) {
-      Side embedded = new Side("the data directory", local, files, Disk.real(), directory.output());
-      Side inDatabase =
+        RocksStore localStore = RocksStore.open(directory, settings.books());
+        FileBlobStore localBlobs = FileBlobStore.open(directory, settings.blobs());
+        SharedStore sharedStore =
+            SharedStore.open(
+                sharedSettings, settings, directory, localBlobs, Optional.empty(), random);
+        PostgresStore books = sharedStore.openBooks(name, sharedStore.openTimeout())) {
+      Side embedded =
+          new Side("the data directory", localStore, localBlobs, Disk.real(), directory.output());
+      Side database =
           new Side(
               "the database",
               books,
-              new SharedBlobs(files, books, settings.blobs()),
+              new SharedBlobs(localBlobs, books, settings.blobs()),
               new StoreBackedDisk(books),
               SharedStore.OUTPUT);
-      return toDatabase ? carry(embedded, inDatabase, name) : carry(inDatabase, embedded, name);
+      return toDatabase ? transfer(embedded, database, name) : transfer(database, embedded, name);
     } catch (IOException e) {
       throw StoreException.io("convert the store of", path, e);
     } catch (CompletionException e) {
@@ -89,67 +91,70 @@ public final class StoreConversion {
     }
   }
 
-  static Map<String, Counted> carry(Side from, Side to, NodeName name) throws IOException {
-    boolean unfinished = mark(to.books) == UNFINISHED;
-    if (mark(from.books) == UNFINISHED || mark(from.books) == GONE && !unfinished) {
+  static Map<String, Totals> transfer(Side from, Side to, NodeName name) throws IOException {
+    boolean isTargetUnfinished = readMarker(to.books) == UNFINISHED;
+    if (readMarker(from.books) == UNFINISHED
+        || readMarker(from.books) == MOVED && !isTargetUnfinished) {
       throw StoreException.refused(
           "the job records of " + name + " are no longer in " + from.name,
           "set mosd.store.kind to use " + to.name + ", which holds them");
     }
-    if (!unfinished && mark(to.books) != GONE && holdsBooks(to.books)) {
+    if (!isTargetUnfinished && readMarker(to.books) != MOVED && hasJobRecords(to.books)) {
       throw StoreException.refused(
           to.name + " already holds job records of " + name,
           "nothing was changed; check which node wrote those records before you delete them");
     }
     clear(to);
-    TreeMap<String, Counted> counted = new TreeMap<>();
-    for (Family family : BOOKS) {
+    TreeMap<String, Totals> totals = new TreeMap<>();
+    for (Family family : COPIED_FAMILIES) {
       copy(from.books, to.books, family);
     }
-    for (Family family : BOOKS) {
+    for (Family family : COPIED_FAMILIES) {
       if (family != Family.META) {
-        counted.put(
+        totals.put(
             family.name().toLowerCase(Locale.ROOT),
-            same(family + " of " + name, count(from.books, family), count(to.books, family)));
+            requireEqual(
+                family + " of " + name, count(from.books, family), count(to.books, family)));
       }
     }
     copyOutput(from, to);
-    counted.put("output", same("output of " + name, countOutput(from), countOutput(to)));
+    totals.put("output", requireEqual("output of " + name, countOutput(from), countOutput(to)));
     for (Blob blob : from.blobs.list()) {
-      carry(blob.sha256(), from, to);
+      transfer(blob.sha256(), from, to);
     }
-    counted.put("blobs", same("blobs of " + name, count(from.blobs), count(to.blobs, from.blobs)));
-    setMark(from.books, GONE);
-    to.books.commit(new Commit().delete(Family.META, MARK)).join();
-    return counted;
+    totals.put(
+        "blobs", requireEqual("blobs of " + name, count(from.blobs), count(to.blobs, from.blobs)));
+    writeMarker(from.books, MOVED);
+    to.books.commit(new Commit().delete(Family.META, MARKER_KEY)).join();
+    return totals;
   }
 
   /** True if the store contains journal records or snapshots. */
-  private static boolean holdsBooks(BooksStore books) {
-    return count(books, Family.EVENTS).number > 0 || count(books, Family.SNAPSHOTS).number > 0;
+  private static boolean hasJobRecords(BooksStore books) {
+    return count(books, Family.EVENTS).count > 0 || count(books, Family.SNAPSHOTS).count > 0;
   }
 
-  private static byte mark(BooksStore books) {
-    return books.get(Family.META, MARK).map(value -> value[0]).orElse((byte) 0);
+  private static byte readMarker(BooksStore books) {
+    return books.get(Family.META, MARKER_KEY).map(value -> value[0]).orElse((byte) 0);
   }
 
-  static void setMark(BooksStore books, byte mark) {
-    books.commit(new Commit().put(Family.META, MARK, new byte[] {mark})).join();
+  static void writeMarker(BooksStore books, byte marker) {
+    books.commit(new Commit().put(Family.META, MARKER_KEY, new byte[] {marker})).join();
   }
 
   /**
    * Throws if the job records were moved to the other store or their conversion is unfinished.
    *
-   * @param elsewhere the value of {@code mosd.store.kind} for the other store
+   * @param otherKind the value of {@code mosd.store.kind} for the other store
    */
-  static void check(BooksStore books, NodeName name, String elsewhere) {
-    byte mark = mark(books);
-    if (mark == GONE) {
+  static void checkUsable(BooksStore books, NodeName name, String otherKind) {
+    byte marker = readMarker(books);
+    if (marker == MOVED) {
       throw StoreException.refused(
-          "the job records of " + name + " were moved to the '" + elsewhere + "' store",
-          "set mosd.store.kind = " + elsewhere + ", or move them back with 'mosd --convert-store'");
+          "the job records of " + name + " were moved to the '" + otherKind + "' store",
+          "set mosd.store.kind = " + otherKind + ", or move them back with 'mosd --convert-store'");
     }
-    if (mark == UNFINISHED) {
+    if (marker == UNFINISHED) {
       throw StoreException.refused(
           "conversion of the job records of " + name + " is incomplete",
           "run 'mosd --convert-store' again to restart the conversion");
@@ -160,11 +165,11 @@ public final class StoreConversion {
    * Throws if job records are still on the local disk, so that the node does not start with empty
    * ones in the database.
    */
-  static void checkNoneLeft(BooksStore local, NodeName name) {
-    if (mark(local) == UNFINISHED) {
-      check(local, name, SharedSettings.POSTGRESQL);
+  static void checkNoLocalRecords(BooksStore localStore, NodeName name) {
+    if (readMarker(localStore) == UNFINISHED) {
+      checkUsable(localStore, name, SharedSettings.POSTGRESQL);
     }
-    if (mark(local) != GONE && holdsBooks(local)) {
+    if (readMarker(localStore) != MOVED && hasJobRecords(localStore)) {
       throw StoreException.refused(
           "the data directory of " + name + " has job records that are not in the database",
           "move them with 'mosd --convert-store postgresql', or set mosd.store.kind ="
@@ -173,19 +178,19 @@ public final class StoreConversion {
   }
 
   private static void clear(Side to) throws IOException {
-    setMark(to.books, UNFINISHED);
+    writeMarker(to.books, UNFINISHED);
     Commit commit = new Commit();
-    for (Family family : BOOKS) {
+    for (Family family : COPIED_FAMILIES) {
       if (family != Family.META) {
-        commit.deleteRange(family, FIRST, LAST);
+        commit.deleteRange(family, MIN_KEY, MAX_KEY);
       }
     }
     to.books.scan(
         Family.META,
-        FIRST,
-        LAST,
+        MIN_KEY,
+        MAX_KEY,
         (key, value) -> {
-          if (carried(Family.META, key)) {
+          if (shouldCopy(Family.META, key)) {
             commit.delete(Family.META, key);
           }
           return true;
@@ -199,8 +204,8 @@ public final class StoreConversion {
   }
 
   /** False for conversion and blob markers, which are specific to their store. */
-  private static boolean carried(Family family, byte[] key) {
-    return family != Family.META || !startsWith(key, MARK) && !SharedBlobs.isMark(key);
+  private static boolean shouldCopy(Family family, byte[] key) {
+    return family != Family.META || !startsWith(key, MARKER_KEY) && !SharedBlobs.isMarker(key);
   }
 
   static boolean startsWith(byte[] key, byte[] prefix) {
@@ -212,10 +217,10 @@ public final class StoreConversion {
     Commit[] commit = new Commit[] {new Commit()};
     from.scan(
         family,
-        FIRST,
-        LAST,
+        MIN_KEY,
+        MAX_KEY,
         (key, value) -> {
-          if (carried(family, key)) {
+          if (shouldCopy(family, key)) {
             commit[0].put(family, key, value);
           }
           if (commit[0].bytes() >= COMMIT_BYTES) {
@@ -227,31 +232,31 @@ public final class StoreConversion {
     to.commit(commit[0]).join();
   }
 
-  private static Counted count(BooksStore books, Family family) {
-    long[] counted = new long[2];
+  private static Totals count(BooksStore books, Family family) {
+    long[] totals = new long[2];
     books.scan(
         family,
-        FIRST,
-        LAST,
+        MIN_KEY,
+        MAX_KEY,
         (key, value) -> {
-          if (!carried(family, key)) {
+          if (!shouldCopy(family, key)) {
             return true;
           }
-          counted[0]++;
-          counted[1] += value.length;
+          totals[0]++;
+          totals[1] += value.length;
           return true;
         });
-    return new Counted(counted[0], counted[1]);
+    return new Totals(totals[0], totals[1]);
   }
 
-  private static Counted same(String what, Counted from, Counted to) {
+  private static Totals requireEqual(String description, Totals from, Totals to) {
     if (from.equals(to)) {
       return to;
     }
     throw new StoreException(
         StoreException.Kind.FAILED,
         "incomplete copy of %s: the source has %d (%d bytes), the target has %d (%d bytes)"
-            .formatted(what, from.number, from.bytes, to.number, to.bytes),
+            .formatted(description, from.count, from.bytes, to.count, to.bytes),
         "the source is unchanged; run the conversion again, and report a bug if it fails again",
         null);
   }
@@ -262,10 +267,10 @@ public final class StoreConversion {
       try (Disk.DiskFile source = from.disk.open(from.outputDirectory.resolve(file));
           Disk.DiskFile target = to.disk.create(to.outputDirectory.resolve(file))) {
         long size = source.size();
-        for (long at = 0; at < size; at += PIECE_BYTES) {
-          ByteBuffer piece = ByteBuffer.allocate((int) Math.min(PIECE_BYTES, size - at));
-          source.read(piece, at);
-          target.write(piece.flip(), at);
+        for (long position = 0; position < size; position += CHUNK_BYTES) {
+          ByteBuffer chunk = ByteBuffer.allocate((int) Math.min(CHUNK_BYTES, size - position));
+          source.read(chunk, position);
+          target.write(chunk.flip(), position);
           target.sync();
         }
       }
@@ -273,34 +278,36 @@ public final class StoreConversion {
     to.disk.syncDirectory(to.outputDirectory);
   }
 
-  private static Counted countOutput(Side side) throws IOException {
-    long number = 0;
+  private static Totals countOutput(Side side) throws IOException {
+    long count = 0;
     long bytes = 0;
     for (String file : side.disk.list(side.outputDirectory)) {
-      try (Disk.DiskFile open = side.disk.open(side.outputDirectory.resolve(file))) {
-        number++;
-        bytes += open.size();
+      try (Disk.DiskFile diskFile = side.disk.open(side.outputDirectory.resolve(file))) {
+        count++;
+        bytes += diskFile.size();
       }
     }
-    return new Counted(number, bytes);
+    return new Totals(count, bytes);
   }
 
   /** Copies a blob through the local cache that both sides share, and verifies its hash. */
-  private static void carry(String blob, Side from, Side to) {
+  private static void transfer(String blob, Side from, Side to) {
     from.blobs.path(blob);
     to.blobs.obtain(blob);
     to.blobs.verify(blob);
   }
 
-  private static Counted count(BlobStore blobs) {
-    return new Counted(blobs.list().size(), blobs.bytes());
+  private static Totals count(BlobStore blobs) {
+    return new Totals(blobs.list().size(), blobs.bytes());
   }
 
   /**
    * Counts only the blobs that the source also has, because the target may hold blobs of guests.
    */
-  private static Counted count(BlobStore blobs, BlobStore wanted) {
-    List<Blob> here = wanted.list().stream().filter(blob -> blobs.has(blob.sha256())).toList();
-    return new Counted(here.size(), here.stream().mapToLong(blob -> blob.bytes()).sum());
+  private static Totals count(BlobStore blobs, BlobStore source) {
+    List<Blob> copiedBlobs =
+        source.list().stream().filter(blob -> blobs.has(blob.sha256())).toList();
+    return new Totals(
+        copiedBlobs.size(), copiedBlobs.stream().mapToLong(blob -> blob.bytes()).sum());
   }
 }

@@ -62,27 +62,27 @@ public final class StoreException extends RuntimeException {
     return hint;
   }
 
-  static StoreException corrupt(String where, String what, Throwable cause) {
+  static StoreException corrupt(String location, String problem, Throwable cause) {
     return new StoreException(
         Kind.CORRUPT,
-        "corrupt record in " + where + ": " + what,
+        "corrupt record in " + location + ": " + problem,
         "nothing was skipped or changed; restore a backup with --restore-from DIR",
         cause);
   }
 
   /** Returns a CORRUPT exception for a missing part of the job records. */
-  public static StoreException missing(String what) {
-    return corrupt("the job records", what + " is missing", null);
+  public static StoreException missing(String item) {
+    return corrupt("the job records", item + " is missing", null);
   }
 
   static StoreException refused(String message, String hint) {
     return new StoreException(Kind.REFUSED, message, hint, null);
   }
 
-  static StoreException full(String where, Throwable cause) {
+  static StoreException full(String location, Throwable cause) {
     return new StoreException(
         Kind.FULL,
-        "disk full: cannot write to " + where,
+        "disk full: cannot write to " + location,
         "free some space on this disk, then restart the node (with --restore-from DIR if files are"
             + " corrupt); no acknowledged data was lost",
         cause);
@@ -90,7 +90,7 @@ public final class StoreException extends RuntimeException {
 
   /** Wraps an I/O error as FULL if the disk is full, or else as FAILED. */
   static StoreException io(String action, Path path, IOException cause) {
-    if (saysFull(cause.getMessage())) {
+    if (isDiskFullMessage(cause.getMessage())) {
       return full(path.toString(), cause);
     }
     return new StoreException(
@@ -101,17 +101,17 @@ public final class StoreException extends RuntimeException {
   }
 
   /** True if nothing was written and a retry may succeed, because the disk or a queue is full. */
-  public boolean isForNow() {
+  public boolean isRetriable() {
     return kind == Kind.FULL || kind == Kind.REFUSED;
   }
 
   /** True if the exception, of any type, indicates a full disk. */
-  public static boolean isFull(Throwable failure) {
+  public static boolean isDiskFull(Throwable failure) {
     return failure instanceof StoreException e && e.kind == Kind.FULL
-        || saysFull(failure.getMessage());
+        || isDiskFullMessage(failure.getMessage());
   }
 
-  static boolean saysFull(String message) {
+  static boolean isDiskFullMessage(String message) {
     if (message == null) {
       return false;
     }

@@ -9,7 +9,8 @@ import java.time.Duration;
  * The limits of a node's stores, with sizes in bytes. See {@code store-reference.conf} for defaults
  * and tuning advice.
  */
-public record StoreSettings(Space space, Books books, Blobs blobs, Output output, Spooled spool) {
+public record StoreSettings(
+    Space space, Books books, Blobs blobs, Output output, SpoolLimits spool) {
 
   /** The ballast size and the free-space thresholds. */
   public record Space(long ballastBytes, long reserveBytes, long criticalBytes, long floorBytes) {}
@@ -17,22 +18,22 @@ public record StoreSettings(Space space, Books books, Blobs blobs, Output output
   /**
    * The settings of RocksDB and the group commit writer.
    *
-   * @param patience how long a deferrable commit waits to share a sync with others
-   * @param synced true if commits wait for the sync; false only in fault-injection tests
+   * @param linger how long a deferrable commit waits to share a sync with others
+   * @param syncEnabled true if commits wait for the sync; false only in fault-injection tests
    */
   public record Books(
       int queueMax,
       long queueBytesMax,
       int groupMax,
       long groupBytesMax,
-      Duration patience,
+      Duration linger,
       long memtableBytes,
       long cacheBytes,
       long logBytesMax,
       int openFilesMax,
       int readers,
       long historyMax,
-      boolean synced) {}
+      boolean syncEnabled) {}
 
   /** The limit of the blob store. */
   public record Blobs(long bytesMax) {}
@@ -46,7 +47,7 @@ public record StoreSettings(Space space, Books books, Blobs blobs, Output output
       double compactBelow) {}
 
   /** The limit of the spool. */
-  public record Spooled(long bytesMax) {}
+  public record SpoolLimits(long bytesMax) {}
 
   /** Returns the default settings. */
   public static StoreSettings defaults() {
@@ -55,43 +56,45 @@ public record StoreSettings(Space space, Books books, Blobs blobs, Output output
 
   /** Reads {@code mosd.store} and reports invalid values to the section. */
   public static StoreSettings from(ConfigSection mosd) {
-    ConfigSection store = mosd.in("store");
+    ConfigSection store = mosd.subsection("store");
     return new StoreSettings(
-        space(store.in("space")),
-        books(store.in("books"), mosd.in("unsafe").flag("sync")),
-        new Blobs(store.in("blobs").bytes("bytes-max", 0, Long.MAX_VALUE)),
-        output(store.in("output")),
-        new Spooled(store.in("spool").bytes("bytes-max", 0, Long.MAX_VALUE)));
+        space(store.subsection("space")),
+        books(store.subsection("books"), mosd.subsection("unsafe").flag("sync")),
+        new Blobs(store.subsection("blobs").bytes("bytes-max", 0, Long.MAX_VALUE)),
+        output(store.subsection("output")),
+        new SpoolLimits(store.subsection("spool").bytes("bytes-max", 0, Long.MAX_VALUE)));
   }
 
   private static Space space(ConfigSection space) {
-    Space read =
+    Space settings =
         new Space(
             space.bytes("ballast", 0, Long.MAX_VALUE),
             space.bytes("reserve", 0, Long.MAX_VALUE),
             space.bytes("critical", 0, Long.MAX_VALUE),
             space.bytes("floor", 0, Long.MAX_VALUE));
-    if (read.criticalBytes < read.floorBytes || read.reserveBytes < read.criticalBytes) {
-      space.refuse("critical", "mosd.store.space must satisfy floor <= critical <= reserve", null);
+    if (settings.criticalBytes < settings.floorBytes
+        || settings.reserveBytes < settings.criticalBytes) {
+      space.addError(
+          "critical", "mosd.store.space must satisfy floor <= critical <= reserve", null);
     }
-    return read;
+    return settings;
   }
 
-  private static Books books(ConfigSection books, boolean synced) {
-    int most = Integer.MAX_VALUE;
+  private static Books books(ConfigSection books, boolean syncEnabled) {
+    int max = Integer.MAX_VALUE;
     return new Books(
-        books.whole("queue-max", 1, most),
+        books.integer("queue-max", 1, max),
         books.bytes("queue-bytes-max", 0, Long.MAX_VALUE),
-        books.whole("group-max", 1, most),
+        books.integer("group-max", 1, max),
         books.bytes("group-bytes-max", 0, Long.MAX_VALUE),
         books.duration("patience", Duration.ZERO, Duration.ofSeconds(1)),
         books.bytes("memtable", 64 * 1024, Long.MAX_VALUE),
         books.bytes("cache", 0, Long.MAX_VALUE),
         books.bytes("log-max", 0, Long.MAX_VALUE),
-        books.whole("open-files-max", 32, most),
-        books.whole("readers", 1, 1_024),
-        books.whole("history-max", 1, most),
-        synced);
+        books.integer("open-files-max", 32, max),
+        books.integer("readers", 1, 1_024),
+        books.integer("history-max", 1, max),
+        syncEnabled);
   }
 
   private static Output output(ConfigSection output) {
@@ -109,6 +112,6 @@ public record StoreSettings(Space space, Books books, Blobs blobs, Output output
    * @throws IllegalArgumentException with a one-line list of all invalid values
    */
   public static StoreSettings from(Config config) {
-    return ConfigSection.checked(config, StoreSettings::from);
+    return ConfigSection.readOrThrow(config, StoreSettings::from);
   }
 }

@@ -25,10 +25,10 @@ final class StreamLog {
   }
 
   /** A range of the stream, stored in the first {@code length} bytes of an entry's data. */
-  record Piece(long offset, long length, Entry entry) {}
+  record Extent(long offset, long length, Entry entry) {}
 
   /** The stream as of a given attempt. */
-  record View(List<Piece> pieces, long size, boolean truncated) {}
+  record View(List<Extent> extents, long size, boolean truncated) {}
 
   private Entry[] entries = new Entry[1];
   private int count;
@@ -62,8 +62,8 @@ final class StreamLog {
   }
 
   /**
-   * Adds an entry without applying it. Entries may come in any order; call {@link #loaded} after
-   * the last one.
+   * Adds an entry without applying it. Entries may come in any order; call {@link #finishLoading}
+   * after the last one.
    */
   void load(Entry entry) {
     if (count == entries.length) {
@@ -73,25 +73,25 @@ final class StreamLog {
   }
 
   /** Sorts and applies the loaded entries. Returns the duplicates that were dropped. */
-  List<Entry> loaded() {
-    List<Entry> twice = new ArrayList<>();
+  List<Entry> finishLoading() {
+    List<Entry> duplicates = new ArrayList<>();
     if (count > 1) {
       Arrays.sort(entries, 0, count, Comparator.comparingInt(Entry::ordinal));
-      int kept = 1;
+      int retainedCount = 1;
       for (int i = 1; i < count; i++) {
-        if (entries[i].ordinal() == entries[kept - 1].ordinal()) {
-          twice.add(entries[i]);
+        if (entries[i].ordinal() == entries[retainedCount - 1].ordinal()) {
+          duplicates.add(entries[i]);
         } else {
-          entries[kept++] = entries[i];
+          entries[retainedCount++] = entries[i];
         }
       }
-      Arrays.fill(entries, kept, count, null);
-      count = kept;
+      Arrays.fill(entries, retainedCount, count, null);
+      count = retainedCount;
     }
     for (Entry entry : entries()) {
       apply(entry);
     }
-    return twice;
+    return duplicates;
   }
 
   private void apply(Entry entry) {
@@ -109,16 +109,23 @@ final class StreamLog {
 
   /** Returns the entry with this ordinal, or null. */
   Entry find(int ordinal) {
-    int at = indexOf(entries(), ordinal);
-    return at < 0 ? null : entries[at];
+    int index = indexOf(entries(), ordinal);
+    return index < 0 ? null : entries[index];
   }
 
   /** Updates an entry's location after compaction. */
-  void moved(int ordinal, Segment to, long position) {
-    int at = indexOf(entries(), ordinal);
-    Entry old = entries[at];
-    entries[at] =
-        new Entry(old.kind(), ordinal, old.incarnation(), old.offset(), old.length(), to, position);
+  void relocate(int ordinal, Segment segment, long position) {
+    int index = indexOf(entries(), ordinal);
+    Entry entry = entries[index];
+    entries[index] =
+        new Entry(
+            entry.kind(),
+            ordinal,
+            entry.incarnation(),
+            entry.offset(),
+            entry.length(),
+            segment,
+            position);
   }
 
   /** Binary search in a list sorted by ordinal. Returns -1 if there is no match. */
@@ -127,11 +134,11 @@ final class StreamLog {
     int high = sorted.size() - 1;
     while (low <= high) {
       int middle = (low + high) >>> 1;
-      int there = sorted.get(middle).ordinal();
-      if (there == ordinal) {
+      int middleOrdinal = sorted.get(middle).ordinal();
+      if (middleOrdinal == ordinal) {
         return middle;
       }
-      if (there < ordinal) {
+      if (middleOrdinal < ordinal) {
         low = middle + 1;
       } else {
         high = middle - 1;
@@ -144,113 +151,113 @@ final class StreamLog {
    * Drops the oldest cut-off data until at most {@code bytesMax} of it remains. Returns the dropped
    * entries.
    */
-  List<Entry> forgetCut(long bytesMax) {
-    List<Entry> wanted = new ArrayList<>();
-    for (Piece piece : view(Integer.MAX_VALUE).pieces()) {
-      wanted.add(piece.entry());
+  List<Entry> trimCutData(long bytesMax) {
+    List<Entry> liveEntries = new ArrayList<>();
+    for (Extent extent : view(Integer.MAX_VALUE).extents()) {
+      liveEntries.add(extent.entry());
     }
-    List<Entry> cut = new ArrayList<>();
+    List<Entry> cutEntries = new ArrayList<>();
     long bytes = 0;
     for (Entry entry : entries()) {
-      if (entry.kind() != OutputRecord.Kind.DATA || indexOf(wanted, entry.ordinal()) >= 0) {
+      if (entry.kind() != OutputRecord.Kind.DATA || indexOf(liveEntries, entry.ordinal()) >= 0) {
         continue;
       }
-      cut.add(entry);
+      cutEntries.add(entry);
       bytes += entry.length();
     }
-    List<Entry> forgotten = new ArrayList<>();
-    for (Entry entry : cut) {
+    List<Entry> droppedEntries = new ArrayList<>();
+    for (Entry entry : cutEntries) {
       if (bytes <= bytesMax) {
         break;
       }
-      forgotten.add(entry);
+      droppedEntries.add(entry);
       bytes -= entry.length();
     }
-    if (!forgotten.isEmpty()) {
-      remove(forgotten);
+    if (!droppedEntries.isEmpty()) {
+      remove(droppedEntries);
     }
-    return forgotten;
+    return droppedEntries;
   }
 
-  private void remove(List<Entry> forgotten) {
-    int kept = 0;
+  private void remove(List<Entry> droppedEntries) {
+    int retainedCount = 0;
     for (int i = 0; i < count; i++) {
-      if (indexOf(forgotten, entries[i].ordinal()) < 0) {
-        entries[kept++] = entries[i];
+      if (indexOf(droppedEntries, entries[i].ordinal()) < 0) {
+        entries[retainedCount++] = entries[i];
       }
     }
-    Arrays.fill(entries, kept, count, null);
-    count = kept;
+    Arrays.fill(entries, retainedCount, count, null);
+    count = retainedCount;
   }
 
   /** Returns the stream as it was when {@code attempt} ended. */
   View view(int attempt) {
-    List<Piece> pieces = new ArrayList<>();
+    List<Extent> extents = new ArrayList<>();
     long end = 0;
-    boolean full = false;
+    boolean isTruncated = false;
     for (Entry entry : entries()) {
       if (entry.incarnation() > attempt) {
         break;
       }
       switch (entry.kind()) {
         case DATA -> {
-          pieces.add(new Piece(entry.offset(), entry.length(), entry));
+          extents.add(new Extent(entry.offset(), entry.length(), entry));
           end = entry.end();
         }
         case CUT -> {
           end = entry.offset();
-          full = false;
-          cutPieces(pieces, end);
+          isTruncated = false;
+          truncateExtents(extents, end);
         }
-        case TRUNCATED -> full = true;
+        case TRUNCATED -> isTruncated = true;
         case DELETED ->
             throw new IllegalStateException("unexpected deletion record in a stream log");
       }
     }
-    return new View(pieces, end, full);
+    return new View(extents, end, isTruncated);
   }
 
-  private static void cutPieces(List<Piece> pieces, long end) {
-    while (!pieces.isEmpty() && pieces.getLast().offset() >= end) {
-      pieces.removeLast();
+  private static void truncateExtents(List<Extent> extents, long end) {
+    while (!extents.isEmpty() && extents.getLast().offset() >= end) {
+      extents.removeLast();
     }
-    if (pieces.isEmpty()) {
+    if (extents.isEmpty()) {
       return;
     }
-    Piece last = pieces.getLast();
+    Extent last = extents.getLast();
     if (last.offset() + last.length() > end) {
-      pieces.set(pieces.size() - 1, new Piece(last.offset(), end - last.offset(), last.entry()));
+      extents.set(extents.size() - 1, new Extent(last.offset(), end - last.offset(), last.entry()));
     }
   }
 
   /**
-   * Returns the lowest offset to which an attempt after {@code seen} and up to {@code attempt}
-   * rewound the stream, or the maximum long if none did. Cut records are kept even after the
-   * cut-off data is dropped.
+   * Returns the lowest offset to which an attempt after {@code lastSeenIncarnation} and up to
+   * {@code attempt} rewound the stream, or the maximum long if none did. Cut records are kept even
+   * after the cut-off data is dropped.
    */
-  long cutBack(int seen, int attempt) {
-    long least = Long.MAX_VALUE;
+  long lowestCutOffset(int lastSeenIncarnation, int attempt) {
+    long minOffset = Long.MAX_VALUE;
     for (Entry entry : entries()) {
       if (entry.kind() == OutputRecord.Kind.CUT
-          && entry.incarnation() > seen
+          && entry.incarnation() > lastSeenIncarnation
           && entry.incarnation() <= attempt) {
-        least = Math.min(least, entry.offset());
+        minOffset = Math.min(minOffset, entry.offset());
       }
     }
-    return least;
+    return minOffset;
   }
 
   List<OutputStore.Cut> cuts() {
     List<OutputStore.Cut> cuts = new ArrayList<>();
-    long before = 0;
+    long sizeBefore = 0;
     for (Entry entry : entries()) {
       if (entry.kind() == OutputRecord.Kind.CUT) {
-        cuts.add(new OutputStore.Cut(entry.offset(), before, entry.incarnation()));
+        cuts.add(new OutputStore.Cut(entry.offset(), sizeBefore, entry.incarnation()));
       }
       if (entry.kind() == OutputRecord.Kind.DATA) {
-        before = entry.end();
+        sizeBefore = entry.end();
       } else if (entry.kind() == OutputRecord.Kind.CUT) {
-        before = entry.offset();
+        sizeBefore = entry.offset();
       }
     }
     return cuts;

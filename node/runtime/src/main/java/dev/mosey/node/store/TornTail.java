@@ -11,9 +11,9 @@ final class TornTail {
   private static final int POLYNOMIAL = 0x82F63B78;
 
   /** The CRC lookup table. The table below maps the top byte of each entry back to its index. */
-  private static final int[] ADDED = new int[256];
+  private static final int[] CRC_TABLE = new int[256];
 
-  private static final int[] BYTE_OF_HIGHEST = new int[256];
+  private static final int[] INDEX_BY_TOP_BYTE = new int[256];
 
   static {
     for (int value = 0; value < 256; value++) {
@@ -21,8 +21,8 @@ final class TornTail {
       for (int bit = 0; bit < 8; bit++) {
         crc = crc >>> 1 ^ (crc & 1) * POLYNOMIAL;
       }
-      ADDED[value] = crc;
-      BYTE_OF_HIGHEST[crc >>> 24] = value;
+      CRC_TABLE[value] = crc;
+      INDEX_BY_TOP_BYTE[crc >>> 24] = value;
     }
   }
 
@@ -31,30 +31,30 @@ final class TornTail {
   /**
    * True if a record with a checksum mismatch is torn and not corrupt.
    *
-   * @param zerosFrom the position of the file's trailing zeros
+   * @param zeroTailStart the position of the file's trailing zeros
    * @param end the end position of the record
-   * @param covered the number of bytes before {@code end} that the checksum covers
-   * @param difference the XOR of the stored and computed checksums
+   * @param coveredBytes the number of bytes before {@code end} that the checksum covers
+   * @param crcDifference the XOR of the stored and computed checksums
    */
-  static boolean isTorn(long zerosFrom, long end, long covered, int difference) {
-    return zerosFrom < end && !isOneByte(covered, difference);
+  static boolean isTorn(long zeroTailStart, long end, long coveredBytes, int crcDifference) {
+    return zeroTailStart < end && !isSingleByteError(coveredBytes, crcDifference);
   }
 
   /**
    * True if one wrong byte in the checksum or the data explains the mismatch. Runs the CRC
    * backwards until the difference fits in a byte.
    */
-  private static boolean isOneByte(long covered, int difference) {
+  private static boolean isSingleByteError(long coveredBytes, int crcDifference) {
     for (int shift = 0; shift < Integer.SIZE; shift += Byte.SIZE) {
-      if ((difference & ~(0xff << shift)) == 0) {
+      if ((crcDifference & ~(0xff << shift)) == 0) {
         return true;
       }
     }
-    int left = difference;
-    for (long i = 0; i < covered; i++) {
-      int value = BYTE_OF_HIGHEST[left >>> 24];
-      left = (left ^ ADDED[value]) << 8 | value;
-      if (left >>> 8 == 0) {
+    int remainder = crcDifference;
+    for (long i = 0; i < coveredBytes; i++) {
+      int value = INDEX_BY_TOP_BYTE[remainder >>> 24];
+      remainder = (remainder ^ CRC_TABLE[value]) << 8 | value;
+      if (remainder >>> 8 == 0) {
         return true;
       }
     }

@@ -28,51 +28,52 @@ final class WriterLease {
   private static final long POLL_MILLIS = 100;
 
   /** The allowed drift between the local clock and the database clock, as a fraction. */
-  private static final double DRIFT = 0.02;
+  private static final double CLOCK_DRIFT_MAX = 0.02;
 
-  private static final String NEXT_WRITTEN =
+  private static final String NEXT_WRITE_TIME_SQL =
       "greatest(written + 1, (extract(epoch from clock_timestamp()) * 1000000)::bigint)";
 
   private final NodeName home;
   private final String storeId;
-  private final long fence;
-  private final boolean newEpoch;
+  private final long fencingToken;
+  private final boolean needsNewEpoch;
   private final long session;
-  private final long rightMillis;
-  private final String renewal;
+  private final long leaseMillis;
+  private final String expirySql;
   private volatile long validUntilMillis;
-  private volatile long written;
-  private volatile boolean givenBack;
-  private volatile boolean taken;
-  private volatile boolean epochRaised;
-  private volatile String wantedBy = "";
+  private volatile long lastWriteMicros;
+  private volatile boolean isReleased;
+  private volatile boolean isTakenOver;
+  private volatile boolean isEpochRaised;
+  private volatile String requestedBy = "";
 
-  private WriterLease(NodeName home, Tried opened, Duration right, long askedAtMillis) {
+  private WriterLease(
+      NodeName home, AcquireResult result, Duration duration, long requestedAtMillis) {
     this.home = home;
-    this.storeId = opened.storeId;
-    this.fence = opened.fence;
-    this.newEpoch = opened.newEpoch;
-    this.session = opened.session;
-    this.written = opened.written;
-    this.rightMillis = (long) (right.toMillis() * (1 - DRIFT));
-    this.renewal = "clock_timestamp() + interval '" + right.toMillis() + " milliseconds'";
-    this.validUntilMillis = askedAtMillis + rightMillis;
+    this.storeId = result.storeId;
+    this.fencingToken = result.fencingToken;
+    this.needsNewEpoch = result.needsNewEpoch;
+    this.session = result.session;
+    this.lastWriteMicros = result.lastWriteMicros;
+    this.leaseMillis = (long) (duration.toMillis() * (1 - CLOCK_DRIFT_MAX));
+    this.expirySql = "clock_timestamp() + interval '" + duration.toMillis() + " milliseconds'";
+    this.validUntilMillis = requestedAtMillis + leaseMillis;
   }
 
   /**
    * A node that requests the lease.
    *
    * @param node the node's name
-   * @param asks true if the node may ask a deputy to release the lease, which only the home's own
-   *     node does
+   * @param mayRequestRelease true if the node may ask a deputy to release the lease, which only the
+   *     home's own node does
    * @param session the session number in the node's data directory
-   * @param holder a unique ID that also distinguishes copies of a data directory. A previous holder
-   *     with the same ID is known to have exited, so its lease need not expire first
+   * @param holderId a unique ID that also distinguishes copies of a data directory. A previous
+   *     holder with the same ID is known to have exited, so its lease need not expire first
    */
-  record Opener(NodeName node, String holder, boolean asks, long session) {
+  record Candidate(NodeName node, String holderId, boolean mayRequestRelease, long session) {
     /** Creates a candidate that may request a release and has no previous session. */
-    Opener(NodeName node, String holder) {
-      this(node, holder, true, 0);
+    Candidate(NodeName node, String holderId) {
+      this(node, holderId, true, 0);
     }
   }
 
@@ -81,41 +82,45 @@ final class WriterLease {
    *
    * @throws StoreException IN_USE if another node still holds the lease after the timeout
    */
-  static WriterLease open(
+  static WriterLease acquire(
       SharedDatabase database,
       NodeName home,
-      Opener opener,
-      Duration patience,
+      Candidate candidate,
+      Duration timeout,
       RandomGenerator random) {
-    long until = System.nanoTime() + patience.toNanos();
+    long deadlineNanos = System.nanoTime() + timeout.toNanos();
     String newStoreId = "%016x".formatted(random.nextLong());
-    boolean said = false;
+    boolean hasLogged = false;
     while (true) {
-      long askedAt = CLOCK.millis();
-      Tried tried =
-          database.repeat(
+      long requestedAtMillis = CLOCK.millis();
+      AcquireResult result =
+          database.executeWithRetry(
               "open job records of " + home,
-              () -> System.nanoTime() < until,
-              connection -> tryOpen(connection, database, home, opener, newStoreId));
-      if (tried.fence > 0) {
-        LOG.info("event=books-opened home={} fence={} store={}", home, tried.fence, tried.storeId);
-        return new WriterLease(home, tried, database.settings().right(), askedAt);
+              () -> System.nanoTime() < deadlineNanos,
+              connection -> tryAcquire(connection, database, home, candidate, newStoreId));
+      if (result.fencingToken > 0) {
+        LOG.info(
+            "event=books-opened home={} fence={} store={}",
+            home,
+            result.fencingToken,
+            result.storeId);
+        return new WriterLease(home, result, database.settings().writerLease(), requestedAtMillis);
       }
-      if (System.nanoTime() >= until) {
+      if (System.nanoTime() >= deadlineNanos) {
         throw new StoreException(
             StoreException.Kind.IN_USE,
-            "the job records of " + home + " are in use by node " + tried.node,
+            "the job records of " + home + " are in use by node " + result.node,
             "stop that node first, or start this node under a different name with --name",
             null);
       }
-      if (!said) {
+      if (!hasLogged) {
         LOG.info(
             "event=books-held home={} by={}: waiting for the holder's lease on the job records to"
                 + " expire",
             home,
-            tried.node);
+            result.node);
       }
-      said = true;
+      hasLogged = true;
       LockSupport.parkNanos(POLL_MILLIS * 1_000_000);
     }
   }
@@ -124,160 +129,175 @@ final class WriterLease {
    * The result of one attempt to acquire the lease. The fencing token is 0 if another node holds
    * it.
    */
-  private record Tried(
-      long fence, String storeId, String node, boolean newEpoch, long written, long session) {
-    Tried at(long otherFence, long newSession) {
-      return new Tried(otherFence, storeId, node, newEpoch, written, newSession);
+  private record AcquireResult(
+      long fencingToken,
+      String storeId,
+      String node,
+      boolean needsNewEpoch,
+      long lastWriteMicros,
+      long session) {
+    AcquireResult withTokenAndSession(long newToken, long newSession) {
+      return new AcquireResult(newToken, storeId, node, needsNewEpoch, lastWriteMicros, newSession);
     }
   }
 
-  private static Tried tryOpen(
+  private static AcquireResult tryAcquire(
       Connection connection,
       SharedDatabase database,
       NodeName home,
-      Opener opener,
+      Candidate candidate,
       String newStoreId)
       throws SQLException {
-    String until =
+    String expirySql =
         "clock_timestamp() + interval '"
-            + database.settings().right().toMillis()
+            + database.settings().writerLease().toMillis()
             + " milliseconds'";
-    try (PreparedStatement create =
+    try (PreparedStatement insert =
         connection.prepareStatement(
             "insert into mosey_home (name, store_id, fence, holder, node, right_until)"
                 + " values (?, ?, 0, '', '', clock_timestamp()) on conflict do nothing")) {
-      create.setString(1, home.value());
-      create.setString(2, newStoreId);
-      create.executeUpdate();
+      insert.setString(1, home.value());
+      insert.setString(2, newStoreId);
+      insert.executeUpdate();
     }
-    Tried found;
-    boolean free;
-    try (PreparedStatement look =
+    AcquireResult current;
+    boolean isAvailable;
+    try (PreparedStatement select =
         connection.prepareStatement(
             "select fence, store_id, node, right_until <= clock_timestamp() or holder = ?,"
                 + " new_epoch or holder not in ('', ?), written from mosey_home where name = ?")) {
-      look.setString(1, opener.holder);
-      look.setString(2, opener.holder);
-      look.setString(3, home.value());
-      try (ResultSet row = look.executeQuery()) {
+      select.setString(1, candidate.holderId);
+      select.setString(2, candidate.holderId);
+      select.setString(3, home.value());
+      try (ResultSet row = select.executeQuery()) {
         row.next();
-        found =
-            new Tried(
+        current =
+            new AcquireResult(
                 row.getLong(1),
                 row.getString(2),
                 row.getString(3),
                 row.getBoolean(5),
                 row.getLong(6),
                 0);
-        free = row.getBoolean(4);
+        isAvailable = row.getBoolean(4);
       }
     }
-    Tried tried = free ? take(connection, found, home, opener, until) : found.at(0, 0);
-    if (!free && opener.asks) {
-      ask(connection, found, home, opener);
+    AcquireResult result =
+        isAvailable
+            ? takeOver(connection, current, home, candidate, expirySql)
+            : current.withTokenAndSession(0, 0);
+    if (!isAvailable && candidate.mayRequestRelease) {
+      requestRelease(connection, current, home, candidate);
     }
     connection.commit();
-    return tried;
+    return result;
   }
 
   /** Takes the lease if the fencing token has not changed since the row was read. */
-  private static Tried take(
-      Connection connection, Tried found, NodeName home, Opener opener, String until)
+  private static AcquireResult takeOver(
+      Connection connection,
+      AcquireResult current,
+      NodeName home,
+      Candidate candidate,
+      String expirySql)
       throws SQLException {
-    try (PreparedStatement take =
+    try (PreparedStatement update =
         connection.prepareStatement(
             "update mosey_home set fence = fence + 1, wanted_by = '',"
                 + " new_epoch = new_epoch or holder not in ('', ?), holder = ?, node = ?,"
                 + " session = greatest(session, ?) + 1, right_until = "
-                + until
+                + expirySql
                 + " where name = ? and fence = ? and (right_until <= clock_timestamp()"
                 + " or holder = ?) returning session")) {
-      take.setString(1, opener.holder);
-      take.setString(2, opener.holder);
-      take.setString(3, opener.node.value());
-      take.setLong(4, opener.session);
-      take.setString(5, home.value());
-      take.setLong(6, found.fence);
-      take.setString(7, opener.holder);
-      try (ResultSet row = take.executeQuery()) {
-        return row.next() ? found.at(found.fence + 1, row.getLong(1)) : found.at(0, 0);
+      update.setString(1, candidate.holderId);
+      update.setString(2, candidate.holderId);
+      update.setString(3, candidate.node.value());
+      update.setLong(4, candidate.session);
+      update.setString(5, home.value());
+      update.setLong(6, current.fencingToken);
+      update.setString(7, candidate.holderId);
+      try (ResultSet row = update.executeQuery()) {
+        return row.next()
+            ? current.withTokenAndSession(current.fencingToken + 1, row.getLong(1))
+            : current.withTokenAndSession(0, 0);
       }
     }
   }
 
-  private static void ask(Connection connection, Tried found, NodeName home, Opener opener)
+  private static void requestRelease(
+      Connection connection, AcquireResult current, NodeName home, Candidate candidate)
       throws SQLException {
-    try (PreparedStatement ask =
+    try (PreparedStatement update =
         connection.prepareStatement(
             "update mosey_home set wanted_by = ? where name = ? and node <> ? and fence = ?")) {
-      ask.setString(1, opener.node.value());
-      ask.setString(2, home.value());
-      ask.setString(3, opener.node.value());
-      ask.setLong(4, found.fence);
-      ask.executeUpdate();
+      update.setString(1, candidate.node.value());
+      update.setString(2, home.value());
+      update.setString(3, candidate.node.value());
+      update.setLong(4, current.fencingToken);
+      update.executeUpdate();
     }
   }
 
   /**
    * A renewal that takes effect when its transaction commits.
    *
-   * @param begunAtMillis the boot clock time at which the renewal started
-   * @param written the time of the last write; see {@link WriterLease#written}
+   * @param startMillis the boot clock time at which the renewal started
+   * @param lastWriteMicros the time of the last write; see {@link WriterLease#lastWriteMicros}
    */
-  record Renewal(long begunAtMillis, long written) {}
+  record Renewal(long startMillis, long lastWriteMicros) {}
 
   /**
    * Renews the lease within a transaction, which blocks takeovers until the transaction ends. Call
-   * {@link #renewed} after the commit.
+   * {@link #onRenewalCommitted} after the commit.
    *
-   * @param writes true if the transaction modifies the job records
+   * @param isWrite true if the transaction modifies the job records
    * @throws StoreException FENCED if another node has taken over
    */
-  Renewal renew(Connection connection, boolean writes) throws SQLException {
-    long begun = CLOCK.millis();
+  Renewal renew(Connection connection, boolean isWrite) throws SQLException {
+    long startMillis = CLOCK.millis();
     try (PreparedStatement statement =
         connection.prepareStatement(
             "update mosey_home set right_until = "
-                + renewal
+                + expirySql
                 + ", new_epoch = new_epoch and not ?, written = "
-                + (writes ? NEXT_WRITTEN : "written")
+                + (isWrite ? NEXT_WRITE_TIME_SQL : "written")
                 + " where name = ? and fence = ? returning wanted_by, written")) {
-      statement.setBoolean(1, epochRaised);
+      statement.setBoolean(1, isEpochRaised);
       statement.setString(2, home.value());
-      statement.setLong(3, fence);
+      statement.setLong(3, fencingToken);
       try (ResultSet row = statement.executeQuery()) {
         if (!row.next()) {
-          throw fenced();
+          throw markFenced();
         }
-        wantedBy = row.getString(1);
-        return new Renewal(begun, row.getLong(2));
+        requestedBy = row.getString(1);
+        return new Renewal(startMillis, row.getLong(2));
       }
     }
   }
 
   /** Extends the local deadline after the renewal's transaction has committed. */
-  synchronized void renewed(Renewal renewal) {
-    validUntilMillis = Math.max(validUntilMillis, renewal.begunAtMillis + rightMillis);
-    written = Math.max(written, renewal.written);
+  synchronized void onRenewalCommitted(Renewal renewal) {
+    validUntilMillis = Math.max(validUntilMillis, renewal.startMillis + leaseMillis);
+    lastWriteMicros = Math.max(lastWriteMicros, renewal.lastWriteMicros);
   }
 
   /** Releases the lease, so that the next holder need not wait. Has no effect after a takeover. */
-  void giveBack(Connection connection) throws SQLException {
-    givenBack = true;
+  void release(Connection connection) throws SQLException {
+    isReleased = true;
     try (PreparedStatement statement =
         connection.prepareStatement(
             "update mosey_home set right_until = clock_timestamp(),"
                 + " new_epoch = new_epoch and not ? where name = ? and fence = ?")) {
-      statement.setBoolean(1, epochRaised);
+      statement.setBoolean(1, isEpochRaised);
       statement.setString(2, home.value());
-      statement.setLong(3, fence);
+      statement.setLong(3, fencingToken);
       statement.executeUpdate();
       connection.commit();
     }
   }
 
-  private StoreException fenced() {
-    taken = true;
+  private StoreException markFenced() {
+    isTakenOver = true;
     return new StoreException(
         StoreException.Kind.FENCED,
         "the job records of " + home + " were taken over by another daemon",
@@ -288,25 +308,25 @@ final class WriterLease {
   /**
    * True if the lease is still valid according to the boot clock, which includes time in suspend.
    */
-  boolean holds() {
-    return !givenBack && leftMillis() > 0;
+  boolean isHeld() {
+    return !isReleased && remainingMillis() > 0;
   }
 
   /** True if a renewal has found that another node took over. */
-  boolean isTaken() {
-    return taken;
+  boolean isTakenOver() {
+    return isTakenOver;
   }
 
   /** Returns the remaining lease time, which is zero or negative after expiry. */
-  long leftMillis() {
+  long remainingMillis() {
     return validUntilMillis - CLOCK.millis();
   }
 
   /**
    * Returns the node that had requested the job records as of the last renewal, or an empty string.
    */
-  String wantedBy() {
-    return wantedBy;
+  String requestedBy() {
+    return requestedBy;
   }
 
   /**
@@ -321,21 +341,21 @@ final class WriterLease {
    * True if the job records need a new epoch, because they were restored or last opened by another
    * machine.
    */
-  boolean newEpoch() {
-    return newEpoch;
+  boolean needsNewEpoch() {
+    return needsNewEpoch;
   }
 
   /** Records that the new epoch is durable. The next renewal clears the flag in the database. */
-  void epochRaised() {
-    epochRaised = true;
+  void onEpochRaised() {
+    isEpochRaised = true;
   }
 
   /**
    * Returns the time of the last write by any holder, as of this holder's last commit. The value is
    * in microseconds of the database clock, adjusted to be strictly increasing.
    */
-  long written() {
-    return written;
+  long lastWriteMicros() {
+    return lastWriteMicros;
   }
 
   /** Returns the identity of the job records. */
@@ -343,7 +363,7 @@ final class WriterLease {
     return storeId;
   }
 
-  long fence() {
-    return fence;
+  long fencingToken() {
+    return fencingToken;
   }
 }

@@ -19,20 +19,20 @@ public final class AttachedStreams {
   private static final int BUFFER_BYTES = 256 * 1024;
 
   private final Predicate<NodeName> isSelf;
-  private final Attachments here;
-  private final BlobFetcher elsewhere;
+  private final Attachments attachments;
+  private final BlobFetcher fetcher;
 
   /**
    * Creates an instance that connects on demand.
    *
    * @param isSelf tests whether a name refers to this node
-   * @param here the attached programs on this node
-   * @param elsewhere connects to other nodes
+   * @param attachments the attached programs on this node
+   * @param fetcher connects to other nodes
    */
-  public AttachedStreams(Predicate<NodeName> isSelf, Attachments here, BlobFetcher elsewhere) {
+  public AttachedStreams(Predicate<NodeName> isSelf, Attachments attachments, BlobFetcher fetcher) {
     this.isSelf = isSelf;
-    this.here = here;
-    this.elsewhere = elsewhere;
+    this.attachments = attachments;
+    this.fetcher = fetcher;
   }
 
   /**
@@ -40,23 +40,29 @@ public final class AttachedStreams {
    * disconnects.
    *
    * @param waitMillis how long the host waits for the program to start
-   * @param stdout the stdout bytes that the client already has
-   * @param stderr the stderr bytes that the client already has
+   * @param stdoutOffset the stdout bytes that the client already has
+   * @param stderrOffset the stderr bytes that the client already has
    * @return false if the program was not found
    * @throws IOException if the connection to the host or the client breaks
    */
-  public boolean output(
-      NodeName host, ProcessId id, long waitMillis, long stdout, long stderr, OutputStream to)
+  public boolean streamOutput(
+      NodeName host,
+      ProcessId id,
+      long waitMillis,
+      long stdoutOffset,
+      long stderrOffset,
+      OutputStream out)
       throws IOException, InterruptedException {
     if (isSelf.test(host)) {
-      return here.output(id, waitMillis, stdout, stderr, to);
+      return attachments.streamOutput(id, waitMillis, stdoutOffset, stderrOffset, out);
     }
-    String line = COMMAND + "OUT " + id + " " + waitMillis + " " + stdout + " " + stderr;
-    try (BlobConnectionPool.Duplex link = open(host, line)) {
-      if (link == null) {
+    String line =
+        COMMAND + "OUT " + id + " " + waitMillis + " " + stdoutOffset + " " + stderrOffset;
+    try (BlobConnectionPool.Duplex connection = open(host, line)) {
+      if (connection == null) {
         return false;
       }
-      copy(link.in(), to);
+      copy(connection.in(), out);
       return true;
     }
   }
@@ -68,16 +74,17 @@ public final class AttachedStreams {
    * @return false if the program was not found
    * @throws IOException if a connection breaks
    */
-  public boolean input(NodeName host, ProcessId id, long waitMillis, InputStream from)
+  public boolean streamInput(NodeName host, ProcessId id, long waitMillis, InputStream in)
       throws IOException, InterruptedException {
     if (isSelf.test(host)) {
-      return here.input(id, waitMillis, from);
+      return attachments.streamInput(id, waitMillis, in);
     }
-    try (BlobConnectionPool.Duplex link = open(host, COMMAND + "IN " + id + " " + waitMillis)) {
-      if (link == null) {
+    try (BlobConnectionPool.Duplex connection =
+        open(host, COMMAND + "IN " + id + " " + waitMillis)) {
+      if (connection == null) {
         return false;
       }
-      copy(from, link.out());
+      copy(in, connection.out());
       return true;
     }
   }
@@ -85,39 +92,38 @@ public final class AttachedStreams {
   /** Throws a distinct exception type, so that callers know that no stream data was consumed. */
   private BlobConnectionPool.Duplex open(NodeName host, String line) throws StreamException {
     try {
-      return elsewhere.open(host, line);
-    } catch (IOException failed) {
-      throw new StreamException(
-          "node " + host + " is unreachable: " + failed.getMessage(), false, failed);
+      return fetcher.open(host, line);
+    } catch (IOException e) {
+      throw new StreamException("node " + host + " is unreachable: " + e.getMessage(), false, e);
     }
   }
 
-  private static void copy(InputStream from, OutputStream to) throws IOException {
+  private static void copy(InputStream in, OutputStream out) throws IOException {
     byte[] bytes = new byte[BUFFER_BYTES];
-    for (int count = from.read(bytes); count >= 0; count = from.read(bytes)) {
-      to.write(bytes, 0, count);
-      to.flush();
+    for (int count = in.read(bytes); count >= 0; count = in.read(bytes)) {
+      out.write(bytes, 0, count);
+      out.flush();
     }
   }
 
   /** Serves another node's connection, given its ATTACH line. */
-  static void serve(Attachments here, String line, InputStream in, OutputStream out)
+  static void serve(Attachments attachments, String line, InputStream in, OutputStream out)
       throws IOException, InterruptedException {
-    String[] words = line.split(" ");
+    String[] fields = line.split(" ");
     try {
-      ProcessId id = ProcessId.parse(words[2]);
-      Attachment attachment = here.await(id, Math.min(Long.parseLong(words[3]), 10_000));
+      ProcessId id = ProcessId.parse(fields[2]);
+      Attachment attachment = attachments.await(id, Math.min(Long.parseLong(fields[3]), 10_000));
       if (attachment == null) {
         BlobServer.send(out, "NO not found");
         return;
       }
       BlobServer.send(out, "OK");
-      if (words[1].equals("IN")) {
-        Attachments.feed(attachment, in);
+      if (fields[1].equals("IN")) {
+        Attachments.forwardFrames(attachment, in);
       } else {
-        attachment.follow(Long.parseLong(words[4]), Long.parseLong(words[5]), out);
+        attachment.streamOutput(Long.parseLong(fields[4]), Long.parseLong(fields[5]), out);
       }
-    } catch (IllegalArgumentException | ArrayIndexOutOfBoundsException malformed) {
+    } catch (IllegalArgumentException | ArrayIndexOutOfBoundsException e) {
       BlobServer.send(out, "NO malformed ATTACH request");
     }
   }

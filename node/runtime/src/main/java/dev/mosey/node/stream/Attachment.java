@@ -36,25 +36,25 @@ public final class Attachment {
     boolean hasTerminal();
 
     /** Returns true if the program reads its client's stdin directly, so input is not forwarded. */
-    boolean readsItself();
+    boolean hasDirectStdin();
 
     /** Resizes the program's terminal, if it has one. */
     void resize(int rows, int columns);
 
     /** Grants credit for more output. */
-    void grant(int bytes);
+    void grantOutput(int bytes);
 
     /** Returns how many bytes of input the program accepts now. */
-    int room();
+    int inputCapacity();
 
-    /** Writes at most {@link #room} bytes to stdin. */
+    /** Writes at most {@link #inputCapacity} bytes to stdin. */
     void write(byte[] bytes);
 
     /** Signals EOF on stdin. */
-    void end();
+    void closeInput();
 
     /** Closes stream 1 (stdout) or 2 (stderr), so that writers get SIGPIPE. */
-    void unread(int stream);
+    void closeOutput(int stream);
 
     /** Sends SIGHUP, because the client is gone. */
     void hangUp();
@@ -66,162 +66,165 @@ public final class Attachment {
   /**
    * The timeouts of an attachment.
    *
-   * @param patienceMillis how long a program keeps running without a client
+   * @param clientTimeoutMillis how long a program keeps running without a client
    * @param graceMillis how long a program may take to exit after SIGHUP
-   * @param keptMillis how long an exit status is retained for the client
-   * @param aliveMillis the interval between keepalive frames
+   * @param retentionMillis how long an exit status is retained for the client
+   * @param keepaliveMillis the interval between keepalive frames
    */
-  record Times(long patienceMillis, long graceMillis, long keptMillis, long aliveMillis) {
+  record Timeouts(
+      long clientTimeoutMillis, long graceMillis, long retentionMillis, long keepaliveMillis) {
     /** Clients and hosts consider a stream broken after several missed keepalives. */
-    private static final long ALIVE_MILLIS = 5_000;
+    private static final long KEEPALIVE_MILLIS = 5_000;
 
-    static Times of(StreamSettings.Attached settings) {
-      return new Times(
-          settings.patience().toMillis(),
+    static Timeouts of(StreamSettings.Attached settings) {
+      return new Timeouts(
+          settings.clientTimeout().toMillis(),
           settings.grace().toMillis(),
-          settings.kept().toMillis(),
-          ALIVE_MILLIS);
+          settings.retention().toMillis(),
+          KEEPALIVE_MILLIS);
     }
   }
 
-  private static final int STREAMS = 2;
+  private static final int STREAM_COUNT = 2;
 
   /** The minimum client timeout after a handover, since a restart can be slow on a busy node. */
-  private static final long RETURN_MILLIS = 60_000;
+  private static final long RECONNECT_TIMEOUT_MILLIS = 60_000;
 
   private final Program program;
-  private final Times times;
-  private final Runnable forget;
+  private final Timeouts timeouts;
+  private final Runnable unregister;
 
   /** Unacknowledged output by sequence number. */
-  private final TreeMap<Long, StreamHandoverState.Chunk> kept = new TreeMap<>();
+  private final TreeMap<Long, StreamHandoverState.Chunk> outputChunks = new TreeMap<>();
 
-  private final long[] ends = new long[STREAMS];
-  private final long[] acknowledged = new long[STREAMS];
-  private final Deque<byte[]> input = new ArrayDeque<>();
-  private long arrived;
+  private final long[] endOffsets = new long[STREAM_COUNT];
+  private final long[] ackedOffsets = new long[STREAM_COUNT];
+  private final Deque<byte[]> inputQueue = new ArrayDeque<>();
+  private long nextSequence;
   private long inputReceived;
-  private long inputGiven;
-  private long inputWaits;
-  private boolean inputEnds;
-  private boolean inputEnded;
-  private long stops;
-  private int readers;
-  private int clients;
-  private boolean detached;
-  private boolean unread;
+  private long inputDelivered;
+  private long inputQueuedBytes;
+  private boolean isEofReceived;
+  private boolean isEofDelivered;
+  private long stopCount;
+  private int currentReaderId;
+  private int clientCount;
+  private boolean isDetached;
+  private boolean isOutputDiscarded;
 
   /** True while input is held back for a checkpoint. */
-  private boolean held;
+  private boolean isInputHeld;
 
   private Exit exit;
-  private boolean exitTold;
-  private boolean over;
+  private boolean isExitSent;
+  private boolean isClosed;
 
   /** True once the state has been handed over and the client must reconnect. */
-  private boolean left;
+  private boolean isHandedOver;
 
-  private long patienceMillis;
+  private long clientTimeoutMillis;
 
-  Attachment(Program program, Times times, Runnable forget) {
+  Attachment(Program program, Timeouts timeouts, Runnable unregister) {
     this.program = program;
-    this.times = times;
-    this.forget = forget;
-    this.patienceMillis = times.patienceMillis();
+    this.timeouts = timeouts;
+    this.unregister = unregister;
+    this.clientTimeoutMillis = timeouts.clientTimeoutMillis();
   }
 
   /** Starts the thread that enforces the timeouts. */
-  Attachment begin() {
-    Thread.ofVirtual().name("attachment-watch").start(this::watch);
+  Attachment start() {
+    Thread.ofVirtual().name("attachment-watch").start(this::enforceTimeouts);
     return this;
   }
 
   /** Restores the state from a previous daemon or host. */
-  synchronized void goOn(StreamHandoverState from) {
-    patienceMillis = from.unread() ? 0 : Math.max(patienceMillis, RETURN_MILLIS);
-    from.output().forEach(chunk -> kept.put(arrived++, chunk));
-    ends[0] = from.stdout();
-    ends[1] = from.stderr();
-    input.addAll(from.input());
-    inputWaits = from.input().stream().mapToLong(bytes -> bytes.length).sum();
-    inputReceived = from.inputReceived();
-    inputGiven = inputReceived - inputWaits;
-    inputEnds = from.inputEnds();
-    inputEnded = from.inputEnded();
-    stops = from.stops();
-    detached = from.detached();
-    unread = from.unread();
-    exit = from.exit();
-    give();
+  synchronized void restore(StreamHandoverState state) {
+    clientTimeoutMillis =
+        state.unread() ? 0 : Math.max(clientTimeoutMillis, RECONNECT_TIMEOUT_MILLIS);
+    state.output().forEach(chunk -> outputChunks.put(nextSequence++, chunk));
+    endOffsets[0] = state.stdout();
+    endOffsets[1] = state.stderr();
+    inputQueue.addAll(state.input());
+    inputQueuedBytes = state.input().stream().mapToLong(bytes -> bytes.length).sum();
+    inputReceived = state.inputReceived();
+    inputDelivered = inputReceived - inputQueuedBytes;
+    isEofReceived = state.inputEnds();
+    isEofDelivered = state.inputEnded();
+    stopCount = state.stops();
+    isDetached = state.detached();
+    isOutputDiscarded = state.unread();
+    exit = state.exit();
+    deliverInput();
   }
 
   /**
    * Disconnects all clients and returns the state needed to resume the streams, or null if already
    * closed.
    */
-  public synchronized StreamHandoverState leave(ProcessId id) {
-    if (over) {
+  public synchronized StreamHandoverState handOver(ProcessId id) {
+    if (isClosed) {
       return null;
     }
-    left = true;
-    over = true;
+    isHandedOver = true;
+    isClosed = true;
     notifyAll();
     return new StreamHandoverState(
         id,
-        List.copyOf(kept.values()),
-        ends[0],
-        ends[1],
-        List.copyOf(input),
+        List.copyOf(outputChunks.values()),
+        endOffsets[0],
+        endOffsets[1],
+        List.copyOf(inputQueue),
         inputReceived,
-        inputEnds,
-        inputEnded,
+        isEofReceived,
+        isEofDelivered,
         program.hasTerminal(),
-        program.readsItself(),
-        stops,
-        detached,
-        unread,
+        program.hasDirectStdin(),
+        stopCount,
+        isDetached,
+        isOutputDiscarded,
         exit);
   }
 
   /** Buffers output that the program wrote to stream 1 (stdout) or 2 (stderr). */
-  public synchronized void output(int stream, byte[] bytes) {
-    if (over) {
+  public synchronized void onOutput(int stream, byte[] bytes) {
+    if (isClosed) {
       return;
     }
-    if (unread) {
-      program.grant(bytes.length);
+    if (isOutputDiscarded) {
+      program.grantOutput(bytes.length);
       return;
     }
-    kept.put(arrived++, new StreamHandoverState.Chunk(stream - 1, ends[stream - 1], bytes));
-    ends[stream - 1] += bytes.length;
+    outputChunks.put(
+        nextSequence++, new StreamHandoverState.Chunk(stream - 1, endOffsets[stream - 1], bytes));
+    endOffsets[stream - 1] += bytes.length;
     notifyAll();
   }
 
   /** Called when the program can accept more input. */
-  public synchronized void roomForInput() {
-    give();
+  public synchronized void onInputConsumed() {
+    deliverInput();
   }
 
   /**
    * Notifies the client that the program has stopped, for example by Ctrl-Z, so that it can restore
    * its terminal.
    */
-  public synchronized void stopped() {
-    stops++;
+  public synchronized void onStopped() {
+    stopCount++;
     notifyAll();
   }
 
   /** Records the exit. Must be called after the last output. */
-  public synchronized void ended(Exit how) {
-    exit = how;
-    input.clear();
+  public synchronized void onExited(Exit status) {
+    exit = status;
+    inputQueue.clear();
     notifyAll();
   }
 
   /** Closes and unregisters the attachment without sending an exit status. */
   public synchronized void close() {
-    over = true;
-    forget.run();
+    isClosed = true;
+    unregister.run();
     notifyAll();
   }
 
@@ -229,32 +232,32 @@ public final class Attachment {
    * Terminates the program if its client stays disconnected, and closes the attachment once the
    * exit is delivered or its retention expires.
    */
-  private synchronized void watch() {
+  private synchronized void enforceTimeouts() {
     try {
-      boolean hungUp = false;
-      while (exit == null && !over) {
-        if (!hungUp && (clients > 0 || detached)) {
+      boolean sentHangup = false;
+      while (exit == null && !isClosed) {
+        if (!sentHangup && (clientCount > 0 || isDetached)) {
           wait();
-        } else if (hungUp || waitedInVain(patienceMillis)) {
-          if (hungUp) {
+        } else if (sentHangup || awaitClientTimeout(clientTimeoutMillis)) {
+          if (sentHangup) {
             program.kill();
           } else {
             program.hangUp();
           }
           dropOutput();
-          awaitEnd(hungUp ? Long.MAX_VALUE / 2_000_000 : times.graceMillis());
-          hungUp = true;
+          awaitExit(sentHangup ? Long.MAX_VALUE / 2_000_000 : timeouts.graceMillis());
+          sentHangup = true;
         }
       }
-      long until = System.nanoTime() + times.keptMillis() * 1_000_000;
-      while (!over && !(exitTold && kept.isEmpty())) {
-        long left = (until - System.nanoTime()) / 1_000_000;
-        if (left <= 0) {
+      long deadlineNanos = System.nanoTime() + timeouts.retentionMillis() * 1_000_000;
+      while (!isClosed && !(isExitSent && outputChunks.isEmpty())) {
+        long remainingMillis = (deadlineNanos - System.nanoTime()) / 1_000_000;
+        if (remainingMillis <= 0) {
           break;
         }
-        wait(left);
+        wait(remainingMillis);
       }
-    } catch (InterruptedException ended) {
+    } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
     close();
@@ -262,33 +265,34 @@ public final class Attachment {
 
   /** Discards all buffered and future output, because the client will not return. */
   private void dropOutput() {
-    unread = true;
-    int held = kept.values().stream().mapToInt(chunk -> chunk.bytes().length).sum();
-    kept.clear();
-    if (held > 0 && exit == null) {
-      program.grant(held);
+    isOutputDiscarded = true;
+    int bufferedBytes =
+        outputChunks.values().stream().mapToInt(chunk -> chunk.bytes().length).sum();
+    outputChunks.clear();
+    if (bufferedBytes > 0 && exit == null) {
+      program.grantOutput(bufferedBytes);
     }
   }
 
-  private void awaitEnd(long millis) throws InterruptedException {
-    long until = System.nanoTime() + millis * 1_000_000;
-    while (exit == null && !over) {
-      long left = (until - System.nanoTime()) / 1_000_000;
-      if (left <= 0) {
+  private void awaitExit(long millis) throws InterruptedException {
+    long deadlineNanos = System.nanoTime() + millis * 1_000_000;
+    while (exit == null && !isClosed) {
+      long remainingMillis = (deadlineNanos - System.nanoTime()) / 1_000_000;
+      if (remainingMillis <= 0) {
         return;
       }
-      wait(left);
+      wait(remainingMillis);
     }
   }
 
-  private boolean waitedInVain(long millis) throws InterruptedException {
-    long until = System.nanoTime() + millis * 1_000_000;
-    while (clients == 0 && !detached && exit == null && !over) {
-      long left = (until - System.nanoTime()) / 1_000_000;
-      if (left <= 0) {
+  private boolean awaitClientTimeout(long millis) throws InterruptedException {
+    long deadlineNanos = System.nanoTime() + millis * 1_000_000;
+    while (clientCount == 0 && !isDetached && exit == null && !isClosed) {
+      long remainingMillis = (deadlineNanos - System.nanoTime()) / 1_000_000;
+      if (remainingMillis <= 0) {
         return true;
       }
-      wait(left);
+      wait(remainingMillis);
     }
     return false;
   }
@@ -297,139 +301,142 @@ public final class Attachment {
    * Sends output from the given offsets until the program exits or another client takes over.
    * Blocks while the client is not reading.
    *
-   * @param stdout the bytes that the client already has, or -1 to send all buffered output
-   * @param stderr the same for stderr
+   * @param stdoutOffset the bytes that the client already has, or -1 to send all buffered output
+   * @param stderrOffset the same for stderr
    * @return true if the exit status was sent
    */
-  boolean follow(long stdout, long stderr, OutputStream to) throws IOException {
-    int me = enter(stdout, stderr);
-    long[] from = {stdout, stderr};
+  boolean streamOutput(long stdoutOffset, long stderrOffset, OutputStream out) throws IOException {
+    int readerId = registerReader(stdoutOffset, stderrOffset);
+    long[] startOffsets = {stdoutOffset, stderrOffset};
     FrameBatch batch = new FrameBatch();
-    batch.add(AttachFrame.of(AttachFrame.INPUT_AT, program.readsItself() ? -1 : received()));
-    long toldStops = stops();
+    batch.add(
+        AttachFrame.of(AttachFrame.INPUT_AT, program.hasDirectStdin() ? -1 : inputReceived()));
+    long sentStopCount = stopCount();
     if (program.hasTerminal()) {
-      batch.add(AttachFrame.of(AttachFrame.TERMINAL, toldStops));
+      batch.add(AttachFrame.of(AttachFrame.TERMINAL, sentStopCount));
     }
-    long next = 0;
-    long toldTaken = -1;
+    long sequence = 0;
+    long sentInputOffset = -1;
     while (true) {
-      if (batch.isFull() || !isNews(next, toldTaken, toldStops)) {
-        send(batch, to);
+      if (batch.isFull() || !hasUpdate(sequence, sentInputOffset, sentStopCount)) {
+        send(batch, out);
       }
       StreamHandoverState.Chunk chunk;
-      long taken;
-      long stopped;
-      Exit end;
+      long inputOffset;
+      long currentStopCount;
+      Exit exitStatus;
       synchronized (this) {
-        Map.Entry<Long, StreamHandoverState.Chunk> found =
-            awaitNews(me, next, toldTaken, toldStops);
-        if (me != readers || over) {
+        Map.Entry<Long, StreamHandoverState.Chunk> entry =
+            awaitUpdate(readerId, sequence, sentInputOffset, sentStopCount);
+        if (readerId != currentReaderId || isClosed) {
           return false;
         }
-        chunk = found == null ? null : found.getValue();
-        if (found != null) {
-          next = found.getKey() + 1;
+        chunk = entry == null ? null : entry.getValue();
+        if (entry != null) {
+          sequence = entry.getKey() + 1;
         }
-        taken = inputGiven;
-        stopped = stops;
-        end = found == null ? exit : null;
+        inputOffset = inputDelivered;
+        currentStopCount = stopCount;
+        exitStatus = entry == null ? exit : null;
       }
-      if (taken != toldTaken) {
-        batch.add(AttachFrame.of(AttachFrame.INPUT_TAKEN, taken));
-        toldTaken = taken;
+      if (inputOffset != sentInputOffset) {
+        batch.add(AttachFrame.of(AttachFrame.INPUT_TAKEN, inputOffset));
+        sentInputOffset = inputOffset;
       }
       if (chunk != null) {
-        put(chunk, from[chunk.stream()], batch);
-      } else if (end != null) {
-        batch.add(new AttachFrame(AttachFrame.EXIT, 0, Json.bytes(end)));
-        send(batch, to);
-        told();
+        addOutputFrames(chunk, startOffsets[chunk.stream()], batch);
+      } else if (exitStatus != null) {
+        batch.add(new AttachFrame(AttachFrame.EXIT, 0, Json.bytes(exitStatus)));
+        send(batch, out);
+        markExitSent();
         return true;
-      } else if (stopped != toldStops) {
-        batch.add(AttachFrame.of(AttachFrame.STOPPED, stopped));
-        toldStops = stopped;
+      } else if (currentStopCount != sentStopCount) {
+        batch.add(AttachFrame.of(AttachFrame.STOPPED, currentStopCount));
+        sentStopCount = currentStopCount;
       } else {
         batch.add(AttachFrame.of(AttachFrame.ALIVE, 0));
       }
     }
   }
 
-  private static void send(FrameBatch batch, OutputStream to) throws IOException {
-    batch.writeTo(to);
-    to.flush();
+  private static void send(FrameBatch batch, OutputStream out) throws IOException {
+    batch.writeTo(out);
+    out.flush();
   }
 
-  private synchronized boolean isNews(long next, long toldTaken, long toldStops) {
-    return kept.ceilingKey(next) != null || isOtherNews(toldTaken, toldStops);
+  private synchronized boolean hasUpdate(long sequence, long sentInputOffset, long sentStopCount) {
+    return outputChunks.ceilingKey(sequence) != null
+        || hasStatusUpdate(sentInputOffset, sentStopCount);
   }
 
-  private boolean isOtherNews(long toldTaken, long toldStops) {
-    return exit != null || inputGiven != toldTaken || stops != toldStops;
+  private boolean hasStatusUpdate(long sentInputOffset, long sentStopCount) {
+    return exit != null || inputDelivered != sentInputOffset || stopCount != sentStopCount;
   }
 
-  private synchronized long stops() {
-    return stops;
+  private synchronized long stopCount() {
+    return stopCount;
   }
 
-  private synchronized long received() {
+  private synchronized long inputReceived() {
     return inputReceived;
   }
 
-  private synchronized int enter(long stdout, long stderr) throws IOException {
-    if (stdout > ends[0] || stderr > ends[1]) {
+  private synchronized int registerReader(long stdoutOffset, long stderrOffset) throws IOException {
+    if (stdoutOffset > endOffsets[0] || stderrOffset > endOffsets[1]) {
       throw new IOException("the client asked to resume beyond the end of the task's output");
     }
-    readers++;
+    currentReaderId++;
     notifyAll();
-    return readers;
+    return currentReaderId;
   }
 
-  private synchronized void told() {
-    exitTold = true;
+  private synchronized void markExitSent() {
+    isExitSent = true;
     notifyAll();
   }
 
   /** Waits for the next chunk. Returns null on any other update, or when a keepalive is due. */
-  private Map.Entry<Long, StreamHandoverState.Chunk> awaitNews(
-      int me, long next, long toldTaken, long toldStops) {
-    long until = System.nanoTime() + times.aliveMillis() * 1_000_000;
+  private Map.Entry<Long, StreamHandoverState.Chunk> awaitUpdate(
+      int readerId, long sequence, long sentInputOffset, long sentStopCount) {
+    long deadlineNanos = System.nanoTime() + timeouts.keepaliveMillis() * 1_000_000;
     try {
-      while (me == readers && !over) {
-        Map.Entry<Long, StreamHandoverState.Chunk> found = kept.ceilingEntry(next);
-        if (found != null) {
-          return found;
+      while (readerId == currentReaderId && !isClosed) {
+        Map.Entry<Long, StreamHandoverState.Chunk> entry = outputChunks.ceilingEntry(sequence);
+        if (entry != null) {
+          return entry;
         }
-        long left = (until - System.nanoTime()) / 1_000_000;
-        if (isOtherNews(toldTaken, toldStops) || left <= 0) {
+        long remainingMillis = (deadlineNanos - System.nanoTime()) / 1_000_000;
+        if (hasStatusUpdate(sentInputOffset, sentStopCount) || remainingMillis <= 0) {
           return null;
         }
-        wait(left);
+        wait(remainingMillis);
       }
-    } catch (InterruptedException ended) {
+    } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      over = true;
+      isClosed = true;
     }
     return null;
   }
 
-  private static void put(StreamHandoverState.Chunk chunk, long from, FrameBatch to) {
+  private static void addOutputFrames(
+      StreamHandoverState.Chunk chunk, long startOffset, FrameBatch batch) {
     int kind = chunk.stream() == 0 ? AttachFrame.STDOUT : AttachFrame.STDERR;
-    int skip = Math.clamp(from - chunk.offset(), 0, chunk.bytes().length);
-    for (int at = skip; at < chunk.bytes().length; at += AttachFrame.BYTES_MAX) {
-      int count = Math.min(AttachFrame.BYTES_MAX, chunk.bytes().length - at);
-      to.add(kind, chunk.offset() + at, chunk.bytes(), at, count);
+    int skip = Math.clamp(startOffset - chunk.offset(), 0, chunk.bytes().length);
+    for (int position = skip; position < chunk.bytes().length; position += AttachFrame.BYTES_MAX) {
+      int count = Math.min(AttachFrame.BYTES_MAX, chunk.bytes().length - position);
+      batch.add(kind, chunk.offset() + position, chunk.bytes(), position, count);
     }
   }
 
-  synchronized void come() {
-    clients++;
-    detached = false;
-    patienceMillis = times.patienceMillis();
+  synchronized void onClientConnected() {
+    clientCount++;
+    isDetached = false;
+    clientTimeoutMillis = timeouts.clientTimeoutMillis();
     notifyAll();
   }
 
-  synchronized void gone() {
-    clients--;
+  synchronized void onClientDisconnected() {
+    clientCount--;
     notifyAll();
   }
 
@@ -438,18 +445,18 @@ public final class Attachment {
    *
    * @throws IOException if input arrives out of sequence
    */
-  synchronized void take(AttachFrame frame) throws IOException {
-    if (left) {
+  synchronized void handleFrame(AttachFrame frame) throws IOException {
+    if (isHandedOver) {
       throw new IOException("the host's daemon is restarting");
     }
     switch (frame.kind()) {
-      case AttachFrame.STDIN -> takeInput(frame);
+      case AttachFrame.STDIN -> queueInput(frame);
       case AttachFrame.STDIN_END -> {
         if (frame.number() != inputReceived) {
-          throw outOfStep();
+          throw outOfSequence();
         }
-        inputEnds = true;
-        give();
+        isEofReceived = true;
+        deliverInput();
       }
       case AttachFrame.SIGNAL -> {
         if (frame.number() >= 1 && frame.number() <= 64 && exit == null) {
@@ -464,11 +471,11 @@ public final class Attachment {
       case AttachFrame.STDERR_TAKEN -> acknowledge(1, frame.number());
       case AttachFrame.UNREAD -> {
         if ((frame.number() == 1 || frame.number() == 2) && exit == null) {
-          program.unread((int) frame.number());
+          program.closeOutput((int) frame.number());
         }
       }
-      case AttachFrame.DETACH -> detached = true;
-      case AttachFrame.STAY -> detached = false;
+      case AttachFrame.DETACH -> isDetached = true;
+      case AttachFrame.STAY -> isDetached = false;
       default -> {
         // A keepalive, or a frame type of a newer version.
       }
@@ -476,78 +483,80 @@ public final class Attachment {
     notifyAll();
   }
 
-  private static IOException outOfStep() {
+  private static IOException outOfSequence() {
     return new IOException("stdin data arrived out of sequence");
   }
 
-  private void takeInput(AttachFrame frame) throws IOException {
+  private void queueInput(AttachFrame frame) throws IOException {
     byte[] bytes = frame.bytes();
     long end = frame.number() + bytes.length;
-    if (frame.number() > inputReceived || frame.number() < 0 || inputEnds && end > inputReceived) {
-      throw outOfStep();
+    if (frame.number() > inputReceived
+        || frame.number() < 0
+        || isEofReceived && end > inputReceived) {
+      throw outOfSequence();
     }
-    int fresh = (int) Math.min(bytes.length, end - inputReceived);
-    if (fresh <= 0) {
+    int newBytes = (int) Math.min(bytes.length, end - inputReceived);
+    if (newBytes <= 0) {
       return;
     }
-    inputReceived += fresh;
+    inputReceived += newBytes;
     if (exit != null) {
       return;
     }
-    if (inputWaits + fresh > 2L * AttachFrame.INPUT_WINDOW_BYTES) {
+    if (inputQueuedBytes + newBytes > 2L * AttachFrame.INPUT_WINDOW_BYTES) {
       throw new IOException("stdin data exceeds the flow-control window");
     }
-    input.add(
-        fresh == bytes.length
+    inputQueue.add(
+        newBytes == bytes.length
             ? bytes
-            : Arrays.copyOfRange(bytes, bytes.length - fresh, bytes.length));
-    inputWaits += fresh;
-    give();
+            : Arrays.copyOfRange(bytes, bytes.length - newBytes, bytes.length));
+    inputQueuedBytes += newBytes;
+    deliverInput();
   }
 
   /** Holds back input from the program, or releases it. */
-  public synchronized void hold(boolean on) {
-    held = on;
-    give();
+  public synchronized void setInputHeld(boolean isHeld) {
+    isInputHeld = isHeld;
+    deliverInput();
   }
 
-  private void give() {
-    while (!held && exit == null && !input.isEmpty()) {
-      int room = program.room();
-      if (room <= 0) {
+  private void deliverInput() {
+    while (!isInputHeld && exit == null && !inputQueue.isEmpty()) {
+      int capacity = program.inputCapacity();
+      if (capacity <= 0) {
         return;
       }
-      byte[] first = input.poll();
-      if (first.length > room) {
-        input.addFirst(Arrays.copyOfRange(first, room, first.length));
-        first = Arrays.copyOf(first, room);
+      byte[] chunk = inputQueue.poll();
+      if (chunk.length > capacity) {
+        inputQueue.addFirst(Arrays.copyOfRange(chunk, capacity, chunk.length));
+        chunk = Arrays.copyOf(chunk, capacity);
       }
-      program.write(first);
-      inputGiven += first.length;
-      inputWaits -= first.length;
+      program.write(chunk);
+      inputDelivered += chunk.length;
+      inputQueuedBytes -= chunk.length;
       notifyAll();
     }
-    if (!held && inputEnds && !inputEnded && exit == null) {
-      inputEnded = true;
-      program.end();
+    if (!isInputHeld && isEofReceived && !isEofDelivered && exit == null) {
+      isEofDelivered = true;
+      program.closeInput();
     }
   }
 
   private void acknowledge(int stream, long upTo) {
-    acknowledged[stream] = Math.max(acknowledged[stream], Math.min(upTo, ends[stream]));
-    int freed = 0;
-    for (Iterator<StreamHandoverState.Chunk> chunks = kept.values().iterator();
+    ackedOffsets[stream] = Math.max(ackedOffsets[stream], Math.min(upTo, endOffsets[stream]));
+    int freedBytes = 0;
+    for (Iterator<StreamHandoverState.Chunk> chunks = outputChunks.values().iterator();
         chunks.hasNext(); ) {
       StreamHandoverState.Chunk chunk = chunks.next();
-      if (chunk.end() <= acknowledged[chunk.stream()]) {
-        freed += chunk.bytes().length;
+      if (chunk.end() <= ackedOffsets[chunk.stream()]) {
+        freedBytes += chunk.bytes().length;
         chunks.remove();
       } else if (chunk.stream() == stream) {
         break;
       }
     }
-    if (freed > 0 && exit == null) {
-      program.grant(freed);
+    if (freedBytes > 0 && exit == null) {
+      program.grantOutput(freedBytes);
     }
   }
 }

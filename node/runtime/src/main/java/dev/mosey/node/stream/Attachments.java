@@ -15,31 +15,31 @@ import java.util.function.Function;
 
 /** The registry of the attached programs that run on this node. */
 public final class Attachments {
-  private final Attachment.Times times;
+  private final Attachment.Timeouts timeouts;
   private final int windowBytes;
-  private final Map<ProcessId, Attachment> all = new HashMap<>();
+  private final Map<ProcessId, Attachment> attachments = new HashMap<>();
 
   /** The stream states from the previous daemon whose workloads have not been adopted yet. */
-  private final Map<ProcessId, StreamHandoverState> left = new HashMap<>();
+  private final Map<ProcessId, StreamHandoverState> inheritedStates = new HashMap<>();
 
   /** Creates an empty registry. */
   public Attachments(StreamSettings.Attached settings) {
-    this(Attachment.Times.of(settings), settings.windowBytes());
+    this(Attachment.Timeouts.of(settings), settings.windowBytes());
   }
 
   /** Creates a registry with the streams that the previous daemon handed over. */
-  public Attachments(StreamSettings.Attached settings, List<StreamHandoverState> before) {
+  public Attachments(StreamSettings.Attached settings, List<StreamHandoverState> states) {
     this(settings);
-    for (StreamHandoverState each : before) {
-      left.put(each.id(), each);
-      if (each.exit() != null) {
-        adopt(each.id(), readsItself -> new ExitedProgram(each));
+    for (StreamHandoverState state : states) {
+      inheritedStates.put(state.id(), state);
+      if (state.exit() != null) {
+        adopt(state.id(), hasDirectStdin -> new ExitedProgram(state));
       }
     }
   }
 
-  Attachments(Attachment.Times times, int windowBytes) {
-    this.times = times;
+  Attachments(Attachment.Timeouts timeouts, int windowBytes) {
+    this.timeouts = timeouts;
     this.windowBytes = windowBytes;
   }
 
@@ -54,49 +54,49 @@ public final class Attachments {
   }
 
   private synchronized Attachment add(
-      ProcessId id, Attachment.Program program, StreamHandoverState from) {
+      ProcessId id, Attachment.Program program, StreamHandoverState state) {
     Attachment[] holder = new Attachment[1];
-    holder[0] = new Attachment(program, times, () -> forget(id, holder));
+    holder[0] = new Attachment(program, timeouts, () -> unregister(id, holder));
     // Restore the state before publishing the attachment.
-    if (from != null) {
-      holder[0].goOn(from);
+    if (state != null) {
+      holder[0].restore(state);
     }
-    all.put(id, holder[0]);
+    attachments.put(id, holder[0]);
     notifyAll();
-    return holder[0].begin();
+    return holder[0].start();
   }
 
   /**
    * Reconnects a program from the previous daemon to its streams.
    *
-   * @param program creates the program, given whether it reads its client's stdin directly
+   * @param programFactory creates the program, given whether it reads its client's stdin directly
    * @return null if the program's streams were not handed over
    */
   public synchronized Attachment adopt(
-      ProcessId id, Function<Boolean, Attachment.Program> program) {
-    StreamHandoverState from = left.remove(id);
-    return from == null ? null : add(id, program.apply(from.readsItself()), from);
+      ProcessId id, Function<Boolean, Attachment.Program> programFactory) {
+    StreamHandoverState state = inheritedStates.remove(id);
+    return state == null ? null : add(id, programFactory.apply(state.readsItself()), state);
   }
 
   /** Registers a program restored from a checkpoint, with the stream state from its image. */
-  public synchronized Attachment bring(StreamHandoverState from, Attachment.Program program) {
-    return add(from.id(), program, from);
+  public synchronized Attachment restore(StreamHandoverState state, Attachment.Program program) {
+    return add(state.id(), program, state);
   }
 
   /** Disconnects all clients and returns the stream states for the next daemon. */
-  public List<StreamHandoverState> leave() {
-    Map<ProcessId, Attachment> present;
+  public List<StreamHandoverState> handOver() {
+    Map<ProcessId, Attachment> snapshot;
     synchronized (this) {
-      present = Map.copyOf(all);
+      snapshot = Map.copyOf(attachments);
     }
-    List<StreamHandoverState> each = new ArrayList<>();
-    present.forEach((id, attachment) -> each.add(attachment.leave(id)));
-    each.removeIf(Objects::isNull);
-    return each;
+    List<StreamHandoverState> states = new ArrayList<>();
+    snapshot.forEach((id, attachment) -> states.add(attachment.handOver(id)));
+    states.removeIf(Objects::isNull);
+    return states;
   }
 
-  private synchronized void forget(ProcessId id, Attachment[] which) {
-    all.remove(id, which[0]);
+  private synchronized void unregister(ProcessId id, Attachment[] holder) {
+    attachments.remove(id, holder[0]);
   }
 
   /**
@@ -105,31 +105,32 @@ public final class Attachments {
    * @return null on timeout
    */
   synchronized Attachment await(ProcessId id, long millis) throws InterruptedException {
-    long until = System.nanoTime() + millis * 1_000_000;
-    while (!all.containsKey(id)) {
-      long left = (until - System.nanoTime()) / 1_000_000;
-      if (left <= 0) {
+    long deadlineNanos = System.nanoTime() + millis * 1_000_000;
+    while (!attachments.containsKey(id)) {
+      long remainingMillis = (deadlineNanos - System.nanoTime()) / 1_000_000;
+      if (remainingMillis <= 0) {
         return null;
       }
-      wait(left);
+      wait(remainingMillis);
     }
-    return all.get(id);
+    return attachments.get(id);
   }
 
   /**
    * Sends a program's output to its client until the program exits or the client disconnects.
    *
-   * @param stdout the stdout bytes that the client already has
-   * @param stderr the stderr bytes that the client already has
+   * @param stdoutOffset the stdout bytes that the client already has
+   * @param stderrOffset the stderr bytes that the client already has
    * @return false if the program is not on this node
    */
-  public boolean output(ProcessId id, long waitMillis, long stdout, long stderr, OutputStream to)
+  public boolean streamOutput(
+      ProcessId id, long waitMillis, long stdoutOffset, long stderrOffset, OutputStream out)
       throws IOException, InterruptedException {
     Attachment attachment = await(id, waitMillis);
     if (attachment == null) {
       return false;
     }
-    attachment.follow(stdout, stderr, to);
+    attachment.streamOutput(stdoutOffset, stderrOffset, out);
     return true;
   }
 
@@ -138,28 +139,28 @@ public final class Attachments {
    *
    * @return false if the program is not on this node
    */
-  public boolean input(ProcessId id, long waitMillis, InputStream from)
+  public boolean streamInput(ProcessId id, long waitMillis, InputStream in)
       throws IOException, InterruptedException {
     Attachment attachment = await(id, waitMillis);
     if (attachment == null) {
       return false;
     }
-    feed(attachment, from);
+    forwardFrames(attachment, in);
     return true;
   }
 
   /** Passes the client's frames to the attachment until the client disconnects. */
-  static void feed(Attachment attachment, InputStream from) throws IOException {
-    attachment.come();
+  static void forwardFrames(Attachment attachment, InputStream in) throws IOException {
+    attachment.onClientConnected();
     try {
-      DataInputStream frames = new DataInputStream(from);
+      DataInputStream frames = new DataInputStream(in);
       for (AttachFrame frame = AttachFrame.read(frames);
           frame != null;
           frame = AttachFrame.read(frames)) {
-        attachment.take(frame);
+        attachment.handleFrame(frame);
       }
     } finally {
-      attachment.gone();
+      attachment.onClientDisconnected();
     }
   }
 }

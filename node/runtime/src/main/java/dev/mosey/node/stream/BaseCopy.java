@@ -24,26 +24,26 @@ public final class BaseCopy implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(BaseCopy.class);
 
   /** Opens the base image for reading. */
-  interface Opening {
+  interface StreamOpener {
     InputStream open() throws IOException;
   }
 
-  private final NodeName from;
+  private final NodeName sourceNode;
   private final Blob base;
   private final Path file;
-  private final CompletableFuture<Long> read = new CompletableFuture<>();
-  private final CompletableFuture<Path> done = new CompletableFuture<>();
-  private volatile boolean stopped;
+  private final CompletableFuture<Long> finalLength = new CompletableFuture<>();
+  private final CompletableFuture<Path> completion = new CompletableFuture<>();
+  private volatile boolean isStopped;
 
-  BaseCopy(NodeName from, Blob base, Path file) {
-    this.from = from;
+  BaseCopy(NodeName sourceNode, Blob base, Path file) {
+    this.sourceNode = sourceNode;
     this.base = base;
     this.file = file;
   }
 
   /** Returns the node that has the base image and will have the newer one. */
-  NodeName from() {
-    return from;
+  NodeName sourceNode() {
+    return sourceNode;
   }
 
   /** Returns the blob being copied. */
@@ -56,50 +56,50 @@ public final class BaseCopy implements AutoCloseable {
   }
 
   /** Completes when the transfer stops: with the file, or with null if the copy is incomplete. */
-  public CompletionStage<Path> done() {
-    return done.copy();
+  public CompletionStage<Path> completion() {
+    return completion.copy();
   }
 
   /** Copies the base image to the file. Blocks. */
-  void bring(Opening opening) {
-    long known = 0;
+  void transfer(StreamOpener opener) {
+    long copiedBytes = 0;
     try (FileChannel out =
         FileChannel.open(file, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
-      try (InputStream in = opening.open()) {
+      try (InputStream in = opener.open()) {
         byte[] chunk = new byte[BlockDelta.BLOCK_BYTES];
-        for (int count = in.read(chunk); count >= 0 && !stopped; count = in.read(chunk)) {
+        for (int count = in.read(chunk); count >= 0 && !isStopped; count = in.read(chunk)) {
           ByteBuffer bytes = ByteBuffer.wrap(chunk, 0, count);
           while (bytes.hasRemaining()) {
             out.write(bytes);
           }
-          known += count;
+          copiedBytes += count;
         }
       } finally {
-        read.complete(known);
+        finalLength.complete(copiedBytes);
       }
       // Sync before the downtime starts, so that only the delta has to be synced then.
-      if (!stopped) {
+      if (!isStopped) {
         out.force(false);
       }
     } catch (IOException | StoreException e) {
-      LOG.debug("event=base-incomplete bytes={} of={}", known, base.bytes(), e);
+      LOG.debug("event=base-incomplete bytes={} of={}", copiedBytes, base.bytes(), e);
     } finally {
-      read.complete(known);
-      done.complete(known == base.bytes() ? file : null);
+      finalLength.complete(copiedBytes);
+      completion.complete(copiedBytes == base.bytes() ? file : null);
     }
   }
 
   /** Stops the transfer after the current block, and returns the number of bytes copied. */
   long stop() {
-    stopped = true;
-    return read.join();
+    isStopped = true;
+    return finalLength.join();
   }
 
   /** Stops the transfer and deletes the file. */
   @Override
   public void close() {
-    stopped = true;
-    done.thenRun(
+    isStopped = true;
+    completion.thenRun(
         () -> {
           try {
             Files.deleteIfExists(file);

@@ -25,24 +25,24 @@ import javax.net.ssl.SSLSocket;
 /** Opens connections to blob servers and reuses them for later transfers. */
 public final class BlobConnectionPool implements AutoCloseable {
   /** Several keepalive intervals. */
-  static final int DUPLEX_SILENCE_MILLIS = 30_000;
+  static final int DUPLEX_TIMEOUT_MILLIS = 30_000;
 
   private final Function<NodeName, Optional<StreamEndpoint>> addresses;
-  private final Supplier<SSLContext> key;
+  private final Supplier<SSLContext> sslContext;
   private final StreamSettings settings;
-  private final Map<InetSocketAddress, Deque<Link>> idle = new HashMap<>();
+  private final Map<InetSocketAddress, Deque<Connection>> idleConnections = new HashMap<>();
   private boolean closed;
 
   BlobConnectionPool(
       Function<NodeName, Optional<StreamEndpoint>> addresses,
-      Supplier<SSLContext> key,
+      Supplier<SSLContext> sslContext,
       StreamSettings settings) {
     this.addresses = addresses;
-    this.key = key;
+    this.sslContext = sslContext;
     this.settings = settings;
   }
 
-  private record Link(
+  private record Connection(
       InetSocketAddress address, Socket socket, InputStream in, long idleSinceNanos) {}
 
   /**
@@ -52,63 +52,67 @@ public final class BlobConnectionPool implements AutoCloseable {
    * @throws IOException if the node is unreachable
    */
   Transfer get(NodeName node, Blob blob, long offset) throws IOException {
-    return ask(node, "GET " + blob.sha256() + " " + offset, blob.bytes() - offset);
+    return startTransfer(node, "GET " + blob.sha256() + " " + offset, blob.bytes() - offset);
   }
 
   /**
    * Requests the {@link BlockDelta} between a blob and its base.
    *
-   * @param known the length of the local prefix of the base
+   * @param baseBytes the length of the local prefix of the base
    * @throws StreamException if the node refuses
    * @throws IOException if the node is unreachable
    */
-  Transfer differences(NodeName node, Blob blob, Blob older, long known) throws IOException {
-    String line = "DIFFERENCES " + blob.sha256() + " " + older.sha256() + " " + known;
-    return ask(node, line, blob.bytes());
+  Transfer getDelta(NodeName node, Blob blob, Blob base, long baseBytes) throws IOException {
+    String line = "DIFFERENCES " + blob.sha256() + " " + base.sha256() + " " + baseBytes;
+    return startTransfer(node, line, blob.bytes());
   }
 
-  private Transfer ask(NodeName node, String line, long bytes) throws IOException {
-    StreamEndpoint place =
+  private Transfer startTransfer(NodeName node, String line, long expectedBytes)
+      throws IOException {
+    StreamEndpoint endpoint =
         addresses
             .apply(node)
             .orElseThrow(
                 () -> new StreamException("the address of " + node + " is unknown", false, null));
-    for (Link kept = takeIdle(place.address()); kept != null; kept = takeIdle(place.address())) {
+    for (Connection pooled = takeIdle(endpoint.address());
+        pooled != null;
+        pooled = takeIdle(endpoint.address())) {
       try {
-        return request(node, kept, line, bytes);
+        return request(node, pooled, line, expectedBytes);
       } catch (StreamException e) {
         throw e;
-      } catch (IOException stale) {
-        close(kept); // The peer may have closed this idle connection; try another.
+      } catch (IOException e) {
+        close(pooled); // The peer may have closed this idle connection; try another.
       }
     }
-    return request(node, connect(node, place), line, bytes);
+    return request(node, connect(node, endpoint), line, expectedBytes);
   }
 
-  private Link connect(NodeName node, StreamEndpoint place) throws IOException {
-    InetSocketAddress address = place.address();
-    ReadAheadSocket plain = new ReadAheadSocket();
+  private Connection connect(NodeName node, StreamEndpoint endpoint) throws IOException {
+    InetSocketAddress address = endpoint.address();
+    ReadAheadSocket tcpSocket = new ReadAheadSocket();
     try {
-      plain.connect(
+      tcpSocket.connect(
           new InetSocketAddress(address.getHostString(), address.getPort()),
-          (int) settings.stall().toMillis());
-      if (place.shared()) {
-        plain.getOutputStream().write(StreamEndpoint.MARK);
+          (int) settings.stallTimeout().toMillis());
+      if (endpoint.shared()) {
+        tcpSocket.getOutputStream().write(StreamEndpoint.MARK);
       }
-      plain.setSoTimeout((int) settings.stall().toMillis());
-      plain.setTcpNoDelay(true);
+      tcpSocket.setSoTimeout((int) settings.stallTimeout().toMillis());
+      tcpSocket.setTcpNoDelay(true);
       SSLSocket socket =
           (SSLSocket)
-              key.get()
+              sslContext
+                  .get()
                   .getSocketFactory()
-                  .createSocket(plain, address.getHostString(), address.getPort(), true);
+                  .createSocket(tcpSocket, address.getHostString(), address.getPort(), true);
       socket.startHandshake();
-      return new Link(address, socket, plain.buffered(socket), 0);
+      return new Connection(address, socket, tcpSocket.buffered(socket), 0);
     } catch (SSLException e) {
-      plain.close();
-      throw refused(node, e);
+      tcpSocket.close();
+      throw classifyTlsFailure(node, e);
     } catch (IOException e) {
-      plain.close();
+      tcpSocket.close();
       throw e;
     }
   }
@@ -121,26 +125,26 @@ public final class BlobConnectionPool implements AutoCloseable {
    * @throws IOException if the node is unreachable
    */
   Duplex open(NodeName node, String line) throws IOException {
-    StreamEndpoint place =
+    StreamEndpoint endpoint =
         addresses
             .apply(node)
             .orElseThrow(
                 () -> new StreamException("the address of " + node + " is unknown", false, null));
-    Link link = connect(node, place);
+    Connection connection = connect(node, endpoint);
     boolean accepted = false;
     try {
-      link.socket().setSoTimeout(DUPLEX_SILENCE_MILLIS);
-      OutputStream out = link.socket().getOutputStream();
+      connection.socket().setSoTimeout(DUPLEX_TIMEOUT_MILLIS);
+      OutputStream out = connection.socket().getOutputStream();
       out.write((line + "\n").getBytes(StandardCharsets.US_ASCII));
-      String answer = BlobServer.readLine(link.in());
-      if (answer == null) {
+      String reply = BlobServer.readLine(connection.in());
+      if (reply == null) {
         throw new EOFException("connection closed by the remote node");
       }
-      accepted = answer.equals("OK");
-      return accepted ? new Duplex(link.socket(), link.in(), out) : null;
+      accepted = reply.equals("OK");
+      return accepted ? new Duplex(connection.socket(), connection.in(), out) : null;
     } finally {
       if (!accepted) {
-        close(link);
+        close(connection);
       }
     }
   }
@@ -153,83 +157,90 @@ public final class BlobConnectionPool implements AutoCloseable {
     }
   }
 
-  private Transfer request(NodeName node, Link link, String line, long bytes) throws IOException {
+  private Transfer request(NodeName node, Connection connection, String line, long expectedBytes)
+      throws IOException {
     try {
-      link.socket().getOutputStream().write((line + "\n").getBytes(StandardCharsets.US_ASCII));
-      String answer = BlobServer.readLine(link.in());
-      if (answer == null) {
+      connection
+          .socket()
+          .getOutputStream()
+          .write((line + "\n").getBytes(StandardCharsets.US_ASCII));
+      String reply = BlobServer.readLine(connection.in());
+      if (reply == null) {
         throw new EOFException("connection closed by the remote node");
       }
-      if (answer.startsWith("NO ")) {
-        giveBack(link);
+      if (reply.startsWith("NO ")) {
+        release(connection);
         throw new StreamException(
-            node + " cannot send the requested file: " + answer.substring(3), true, null);
+            node + " cannot send the requested file: " + reply.substring(3), true, null);
       }
-      if (!answer.equals("OK " + bytes)) {
-        close(link);
+      if (!reply.equals("OK " + expectedBytes)) {
+        close(connection);
         throw new StreamException(
             node + " reported an unexpected size for the requested file", true, null);
       }
-      return new Transfer(link);
+      return new Transfer(connection);
     } catch (StreamException e) {
       throw e;
     } catch (SSLException e) {
-      close(link);
+      close(connection);
       // With TLS 1.3 the client learns only now that its certificate was refused.
-      throw refused(node, e);
+      throw classifyTlsFailure(node, e);
     } catch (IOException e) {
-      close(link);
+      close(connection);
       throw e;
     }
   }
 
   /** Classifies a TLS failure: a key mismatch is permanent, but an interrupted handshake is not. */
-  private static IOException refused(NodeName node, SSLException failure) {
-    boolean lasting = String.valueOf(failure.getMessage()).contains("Received fatal alert");
+  private static IOException classifyTlsFailure(NodeName node, SSLException failure) {
+    boolean isPermanent = String.valueOf(failure.getMessage()).contains("Received fatal alert");
     for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
-      lasting |= cause instanceof GeneralSecurityException;
+      isPermanent |= cause instanceof GeneralSecurityException;
     }
-    return lasting
+    return isPermanent
         ? new StreamException(
             node + " has a different cluster key: " + failure.getMessage(), true, failure)
         : failure;
   }
 
-  private synchronized Link takeIdle(InetSocketAddress address) {
-    Deque<Link> links = idle.get(address);
-    if (links == null) {
+  private synchronized Connection takeIdle(InetSocketAddress address) {
+    Deque<Connection> connections = idleConnections.get(address);
+    if (connections == null) {
       return null;
     }
     long now = System.nanoTime();
-    Link fresh = null;
-    while (fresh == null && !links.isEmpty()) {
-      Link next = links.pop();
+    Connection usable = null;
+    while (usable == null && !connections.isEmpty()) {
+      Connection candidate = connections.pop();
       // Within half the server's idle timeout, the connection should still be open.
-      if (now - next.idleSinceNanos() < settings.idle().toNanos() / 2) {
-        fresh = next;
+      if (now - candidate.idleSinceNanos() < settings.idleTimeout().toNanos() / 2) {
+        usable = candidate;
       } else {
-        close(next);
+        close(candidate);
       }
     }
-    if (links.isEmpty()) {
-      idle.remove(address);
+    if (connections.isEmpty()) {
+      idleConnections.remove(address);
     }
-    return fresh;
+    return usable;
   }
 
-  private synchronized void giveBack(Link link) {
+  private synchronized void release(Connection connection) {
     if (closed) {
-      close(link);
+      close(connection);
       return;
     }
-    idle.computeIfAbsent(link.address(), each -> new ArrayDeque<>())
-        .push(new Link(link.address(), link.socket(), link.in(), System.nanoTime()));
+    idleConnections
+        .computeIfAbsent(connection.address(), address -> new ArrayDeque<>())
+        .push(
+            new Connection(
+                connection.address(), connection.socket(), connection.in(), System.nanoTime()));
   }
 
-  private static void close(Link link) {
+  private static void close(Connection connection) {
     try {
-      link.socket().close();
-    } catch (IOException alreadyBroken) {
+      connection.socket().close();
+    } catch (IOException e) {
       // The connection is discarded anyway.
     }
   }
@@ -237,21 +248,21 @@ public final class BlobConnectionPool implements AutoCloseable {
   @Override
   public synchronized void close() {
     closed = true;
-    idle.values().forEach(links -> links.forEach(BlobConnectionPool::close));
-    idle.clear();
+    idleConnections.values().forEach(connections -> connections.forEach(BlobConnectionPool::close));
+    idleConnections.clear();
   }
 
   /** A blob transfer in progress. */
   final class Transfer implements AutoCloseable {
-    private Link link;
+    private Connection connection;
 
-    private Transfer(Link link) {
-      this.link = link;
+    private Transfer(Connection connection) {
+      this.connection = connection;
     }
 
     /** Reads at least one byte, or throws at EOF. */
-    int read(byte[] into, int at, int length) throws IOException {
-      int count = link.in().read(into, at, length);
+    int read(byte[] buffer, int offset, int length) throws IOException {
+      int count = connection.in().read(buffer, offset, length);
       if (count < 0) {
         throw new EOFException("connection closed by the remote node");
       }
@@ -260,23 +271,23 @@ public final class BlobConnectionPool implements AutoCloseable {
 
     /** Returns the raw stream, for a self-delimiting response. */
     DataInputStream in() {
-      return new DataInputStream(link.in());
+      return new DataInputStream(connection.in());
     }
 
     /** Returns the connection to the pool. Call only after reading the whole response. */
-    void done() {
-      if (link != null) {
-        giveBack(link);
+    void finish() {
+      if (connection != null) {
+        release(connection);
       }
-      link = null;
+      connection = null;
     }
 
     @Override
     public void close() {
-      if (link != null) {
-        BlobConnectionPool.close(link);
+      if (connection != null) {
+        BlobConnectionPool.close(connection);
       }
-      link = null;
+      connection = null;
     }
   }
 }

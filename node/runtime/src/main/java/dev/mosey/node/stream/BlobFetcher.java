@@ -39,135 +39,135 @@ public final class BlobFetcher implements BlobSource, AutoCloseable {
   private final BlobStore blobs;
   private final StreamSettings settings;
   private final BlobConnectionPool connections;
-  private final Semaphore places;
-  private final Semaphore placesOfBases;
-  private final Map<Blob, CompletableFuture<Blob>> underWay = new ConcurrentHashMap<>();
+  private final Semaphore fetchPermits;
+  private final Semaphore preCopyPermits;
+  private final Map<Blob, CompletableFuture<Blob>> activeFetches = new ConcurrentHashMap<>();
 
   /**
    * Creates a fetcher that connects on demand.
    *
    * @param addresses returns a node's stream endpoint, or empty if it is unknown
-   * @param key supplies the TLS context with the cluster key for each new connection
+   * @param sslContext supplies the TLS context with the cluster key for each new connection
    */
   public BlobFetcher(
       Function<NodeName, Optional<StreamEndpoint>> addresses,
-      Supplier<SSLContext> key,
+      Supplier<SSLContext> sslContext,
       BlobStore blobs,
       StreamSettings settings) {
     this.blobs = blobs;
     this.settings = settings;
-    this.connections = new BlobConnectionPool(addresses, key, settings);
-    this.places = new Semaphore(settings.fetchesMax());
-    this.placesOfBases = new Semaphore(settings.fetchesMax());
+    this.connections = new BlobConnectionPool(addresses, sslContext, settings);
+    this.fetchPermits = new Semaphore(settings.fetchesMax());
+    this.preCopyPermits = new Semaphore(settings.fetchesMax());
   }
 
   /** {@link #fetch(List, Blob)} with one source. */
-  public CompletionStage<Blob> fetch(NodeName from, Blob blob) {
-    return fetch(List.of(from), blob);
+  public CompletionStage<Blob> fetch(NodeName source, Blob blob) {
+    return fetch(List.of(source), blob);
   }
 
   /**
    * Streams a blob without storing it. Reads block, and the last bytes are returned only if the
    * checksum matches.
    */
-  public InputStream stream(NodeName from, Blob blob) {
-    return new Checked(new Resuming(from, blob), blob);
+  public InputStream stream(NodeName source, Blob blob) {
+    return new VerifyingStream(new ResumingStream(source, blob), blob);
   }
 
   @Override
-  public CompletionStage<Blob> fetch(List<NodeName> from, Blob blob) {
-    return fetchOnce(blob, () -> fetchFromAny(from, blob))
-        .thenCompose(here -> withOlder(from, here));
+  public CompletionStage<Blob> fetch(List<NodeName> sources, Blob blob) {
+    return fetchOnce(blob, () -> fetchFromAny(sources, blob))
+        .thenCompose(storedBlob -> fetchBaseIfNeeded(sources, storedBlob));
   }
 
   @Override
-  public CompletionStage<Blob> fetch(List<NodeName> from, Blob blob, BaseCopy base) {
+  public CompletionStage<Blob> fetch(List<NodeName> sources, Blob blob, BaseCopy base) {
     CompletionStage<Blob> fetched =
         fetchOnce(
             blob,
             () -> {
-              if (!fetchDifferences(blob, base)) {
-                fetchFromAny(from, blob);
+              if (!tryFetchDelta(blob, base)) {
+                fetchFromAny(sources, blob);
               }
             });
     return fetched
-        .whenComplete((done, failure) -> base.close())
-        .thenCompose(here -> withOlder(from, here));
+        .whenComplete((ignored, failure) -> base.close())
+        .thenCompose(storedBlob -> fetchBaseIfNeeded(sources, storedBlob));
   }
 
   /** Also fetches the base of an incremental image, which cannot be restored without it. */
-  private CompletionStage<Blob> withOlder(List<NodeName> from, Blob image) {
-    Blob older = blobs.older(image.sha256());
-    return older == null || blobs.has(older.sha256())
+  private CompletionStage<Blob> fetchBaseIfNeeded(List<NodeName> sources, Blob image) {
+    Blob base = blobs.baseImage(image.sha256());
+    return base == null || blobs.has(base.sha256())
         ? CompletableFuture.completedFuture(image)
-        : fetch(from, older).thenApply(here -> image);
+        : fetch(sources, base).thenApply(storedBlob -> image);
   }
 
   @Override
-  public BaseCopy copy(NodeName from, Blob base, Path file) {
+  public BaseCopy preCopy(NodeName source, Blob base, Path file) {
     // Skip the pre-copy instead of queueing it, since waiting would delay the actual transfer.
-    if (!placesOfBases.tryAcquire()) {
+    if (!preCopyPermits.tryAcquire()) {
       return null;
     }
-    BaseCopy copy = new BaseCopy(from, base, file);
+    BaseCopy copy = new BaseCopy(source, base, file);
     Thread.ofVirtual()
         .name("blob-base")
         .start(
             () -> {
               try {
-                copy.bring(() -> openAnywhere(from, base));
+                copy.transfer(() -> openLocalOrRemote(source, base));
               } finally {
-                placesOfBases.release();
+                preCopyPermits.release();
               }
             });
     return copy;
   }
 
-  private InputStream openAnywhere(NodeName from, Blob base) {
-    return blobs.has(base.sha256()) ? blobs.open(base.sha256()) : new Resuming(from, base);
+  private InputStream openLocalOrRemote(NodeName source, Blob base) {
+    return blobs.has(base.sha256()) ? blobs.open(base.sha256()) : new ResumingStream(source, base);
   }
 
-  private interface Fetching {
+  private interface FetchAction {
     void run() throws IOException, InterruptedException;
   }
 
-  private CompletionStage<Blob> fetchOnce(Blob blob, Fetching how) {
+  private CompletionStage<Blob> fetchOnce(Blob blob, FetchAction action) {
     if (blobs.has(blob.sha256())) {
       return CompletableFuture.completedFuture(blob);
     }
-    CompletableFuture<Blob> mine = new CompletableFuture<>();
-    CompletableFuture<Blob> other = underWay.putIfAbsent(blob, mine);
-    if (other != null) {
-      return other.copy();
+    CompletableFuture<Blob> result = new CompletableFuture<>();
+    CompletableFuture<Blob> existing = activeFetches.putIfAbsent(blob, result);
+    if (existing != null) {
+      return existing.copy();
     }
-    Thread.ofVirtual().name("blob-fetch").start(() -> run(how, blob, mine));
-    return mine.copy();
+    Thread.ofVirtual().name("blob-fetch").start(() -> run(action, blob, result));
+    return result.copy();
   }
 
-  private void run(Fetching how, Blob blob, CompletableFuture<Blob> result) {
+  private void run(FetchAction action, Blob blob, CompletableFuture<Blob> result) {
     try {
-      places.acquire();
+      fetchPermits.acquire();
       try {
-        how.run();
+        action.run();
       } finally {
-        places.release();
+        fetchPermits.release();
       }
-      underWay.remove(blob, result);
+      activeFetches.remove(blob, result);
       result.complete(blob);
     } catch (Throwable failure) {
-      underWay.remove(blob, result);
+      activeFetches.remove(blob, result);
       result.completeExceptionally(failure);
     }
   }
 
-  private void fetchFromAny(List<NodeName> from, Blob blob)
+  private void fetchFromAny(List<NodeName> sources, Blob blob)
       throws IOException, InterruptedException {
-    if (from.isEmpty()) {
+    if (sources.isEmpty()) {
       throw new StreamException("no node is known to have the requested file", true, null);
     }
-    StreamException last = null;
-    StringBuilder said = new StringBuilder();
-    for (NodeName node : from) {
+    StreamException lastFailure = null;
+    StringBuilder messages = new StringBuilder();
+    for (NodeName node : sources) {
       if (blobs.obtain(blob.sha256())) {
         return;
       }
@@ -175,38 +175,38 @@ public final class BlobFetcher implements BlobSource, AutoCloseable {
         fetchFrom(node, blob);
         return;
       } catch (StreamException e) {
-        said.append(said.isEmpty() ? "" : "; ").append(e.getMessage());
-        last = e;
+        messages.append(messages.isEmpty() ? "" : "; ").append(e.getMessage());
+        lastFailure = e;
       }
     }
-    throw new StreamException(said.toString(), last.lasting(), last);
+    throw new StreamException(messages.toString(), lastFailure.isPermanent(), lastFailure);
   }
 
   /** Returns false on any failure, and the caller then fetches the whole blob. */
-  private boolean fetchDifferences(Blob blob, BaseCopy base) {
-    long known = base.stop();
-    if (known == 0) {
+  private boolean tryFetchDelta(Blob blob, BaseCopy base) {
+    long baseBytes = base.stop();
+    if (baseBytes == 0) {
       return false;
     }
     try {
       try (BlobConnectionPool.Transfer transfer =
-              connections.differences(base.from(), blob, base.base(), known);
+              connections.getDelta(base.sourceNode(), blob, base.base(), baseBytes);
           FileChannel file = FileChannel.open(base.file(), StandardOpenOption.WRITE)) {
         BlockDelta.apply(transfer.in(), file, blob.bytes());
-        transfer.done();
+        transfer.finish();
       }
-      if (blobs.take(base.file(), named -> {}).equals(blob)) {
+      if (blobs.moveIn(base.file(), readableBlob -> {}).equals(blob)) {
         return true;
       }
-      LOG.warn("event=differences-wrong from={} blob={}", base.from(), blob.sha256());
+      LOG.warn("event=differences-wrong from={} blob={}", base.sourceNode(), blob.sha256());
     } catch (IOException | StoreException e) {
-      LOG.debug("event=differences-not-had from={}", base.from(), e);
+      LOG.debug("event=differences-not-had from={}", base.sourceNode(), e);
     }
     return false;
   }
 
   private void fetchFrom(NodeName node, Blob blob) throws IOException {
-    try (Resuming source = new Resuming(node, blob)) {
+    try (ResumingStream source = new ResumingStream(node, blob)) {
       Blob stored = blobs.put(source);
       if (!stored.equals(blob)) {
         // Nothing refers to the wrong blob, so the store's next sweep deletes it.
@@ -229,40 +229,40 @@ public final class BlobFetcher implements BlobSource, AutoCloseable {
   }
 
   /** Verifies the blob's checksum before returning its last bytes. */
-  private static final class Checked extends FilterInputStream {
+  private static final class VerifyingStream extends FilterInputStream {
     private final Blob blob;
     private final MessageDigest digest = sha256();
-    private long left;
+    private long remainingBytes;
 
-    Checked(InputStream in, Blob blob) {
+    VerifyingStream(InputStream in, Blob blob) {
       super(in);
       this.blob = blob;
-      this.left = blob.bytes();
+      this.remainingBytes = blob.bytes();
     }
 
     private static MessageDigest sha256() {
       try {
         return MessageDigest.getInstance("SHA-256");
-      } catch (NoSuchAlgorithmException missing) {
-        throw new IllegalStateException("SHA-256 is not available in this JDK", missing);
+      } catch (NoSuchAlgorithmException e) {
+        throw new IllegalStateException("SHA-256 is not available in this JDK", e);
       }
     }
 
     @Override
     public int read() throws IOException {
-      byte[] one = new byte[1];
-      return read(one, 0, 1) < 0 ? -1 : one[0] & 0xff;
+      byte[] buffer = new byte[1];
+      return read(buffer, 0, 1) < 0 ? -1 : buffer[0] & 0xff;
     }
 
     @Override
-    public int read(byte[] into, int at, int length) throws IOException {
-      int count = super.read(into, at, length);
+    public int read(byte[] buffer, int start, int length) throws IOException {
+      int count = super.read(buffer, start, length);
       if (count <= 0) {
         return count;
       }
-      digest.update(into, at, count);
-      left -= count;
-      if (left == 0 && !HexFormat.of().formatHex(digest.digest()).equals(blob.sha256())) {
+      digest.update(buffer, start, count);
+      remainingBytes -= count;
+      if (remainingBytes == 0 && !HexFormat.of().formatHex(digest.digest()).equals(blob.sha256())) {
         throw new StreamException(
             "the received data does not match the checksum " + blob.sha256(), true, null);
       }
@@ -271,41 +271,41 @@ public final class BlobFetcher implements BlobSource, AutoCloseable {
   }
 
   /** Reads a blob, reconnecting at the current offset after a failure. */
-  private final class Resuming extends InputStream {
+  private final class ResumingStream extends InputStream {
     private final NodeName node;
     private final Blob blob;
     private long offset;
     private int failures;
     private BlobConnectionPool.Transfer transfer;
 
-    Resuming(NodeName node, Blob blob) {
+    ResumingStream(NodeName node, Blob blob) {
       this.node = node;
       this.blob = blob;
     }
 
     @Override
     public int read() throws IOException {
-      byte[] one = new byte[1];
-      return read(one, 0, 1) < 0 ? -1 : one[0] & 0xff;
+      byte[] buffer = new byte[1];
+      return read(buffer, 0, 1) < 0 ? -1 : buffer[0] & 0xff;
     }
 
     @Override
-    public int read(byte[] into, int at, int length) throws IOException {
+    public int read(byte[] buffer, int start, int length) throws IOException {
       while (true) {
         try {
           if (transfer == null) {
             transfer = connections.get(node, blob, offset);
           }
           if (offset == blob.bytes()) {
-            transfer.done();
+            transfer.finish();
             return -1;
           }
-          int count = transfer.read(into, at, (int) Math.min(length, blob.bytes() - offset));
+          int count = transfer.read(buffer, start, (int) Math.min(length, blob.bytes() - offset));
           offset += count;
           failures = 0;
           return count;
         } catch (StreamException e) {
-          if (e.lasting()) {
+          if (e.isPermanent()) {
             throw e;
           }
           retry(e);

@@ -42,25 +42,25 @@ public final class BlobServer implements AutoCloseable {
   static final int LINE_BYTES_MAX = 256;
 
   private static final Logger LOG = LoggerFactory.getLogger(BlobServer.class);
-  private static final Pattern REQUEST = Pattern.compile("GET ([0-9a-f]{64}) ([0-9]{1,18})");
-  private static final Pattern COMPARISON =
+  private static final Pattern GET_REQUEST = Pattern.compile("GET ([0-9a-f]{64}) ([0-9]{1,18})");
+  private static final Pattern DELTA_REQUEST =
       Pattern.compile("DIFFERENCES ([0-9a-f]{64}) ([0-9a-f]{64}) ([0-9]{1,18})");
   private static final int CHUNK_BYTES = 64 * 1024;
 
-  private static final long ACCEPT_PAUSE_NANOS = 100_000_000;
+  private static final long ACCEPT_RETRY_NANOS = 100_000_000;
 
   /** Large enough for all hosts to connect at once, as when an array starts. */
   private static final int BACKLOG = 1024;
 
-  private final Supplier<SSLContext> key;
+  private final Supplier<SSLContext> sslContext;
   private final BlobStore blobs;
   private final StreamSettings settings;
-  private ServerSocket listening;
-  private final Semaphore places;
-  private final Set<Socket> open = ConcurrentHashMap.newKeySet();
+  private ServerSocket serverSocket;
+  private final Semaphore requestPermits;
+  private final Set<Socket> openSockets = ConcurrentHashMap.newKeySet();
   private final Attachments attachments;
   private volatile boolean closed;
-  private volatile Service files;
+  private volatile Service fileService;
 
   /** Takes over a connection after its first line, until the connection ends. */
   public interface Service {
@@ -73,37 +73,43 @@ public final class BlobServer implements AutoCloseable {
   public static final String FILES = "FILES ";
 
   private BlobServer(
-      Supplier<SSLContext> key, BlobStore blobs, StreamSettings settings, Attachments attachments) {
-    this.key = key;
+      Supplier<SSLContext> sslContext,
+      BlobStore blobs,
+      StreamSettings settings,
+      Attachments attachments) {
+    this.sslContext = sslContext;
     this.blobs = blobs;
     this.settings = settings;
     this.attachments = attachments;
-    this.places = new Semaphore(settings.connectionsMax());
+    this.requestPermits = new Semaphore(settings.connectionsMax());
   }
 
   /**
    * Creates a server without a port of its own, which receives connections through {@link #serve}.
    */
   public static BlobServer create(
-      Supplier<SSLContext> key, BlobStore blobs, StreamSettings settings, Attachments attachments) {
-    return new BlobServer(key, blobs, settings, attachments);
+      Supplier<SSLContext> sslContext,
+      BlobStore blobs,
+      StreamSettings settings,
+      Attachments attachments) {
+    return new BlobServer(sslContext, blobs, settings, attachments);
   }
 
   /**
    * Creates a server that listens on its own port.
    *
    * @param address the address to bind; port 0 selects a free port
-   * @param key supplies the TLS context with the cluster key for each connection
+   * @param sslContext supplies the TLS context with the cluster key for each connection
    * @param attachments the attached programs of this node
    * @throws UncheckedIOException if the address cannot be bound
    */
   public static BlobServer start(
       InetSocketAddress address,
-      Supplier<SSLContext> key,
+      Supplier<SSLContext> sslContext,
       BlobStore blobs,
       StreamSettings settings,
       Attachments attachments) {
-    BlobServer server = create(key, blobs, settings, attachments);
+    BlobServer server = create(sslContext, blobs, settings, attachments);
     server.listen(address);
     return server;
   }
@@ -115,15 +121,15 @@ public final class BlobServer implements AutoCloseable {
    * @throws UncheckedIOException if the address cannot be bound
    */
   public synchronized InetSocketAddress listen(InetSocketAddress address) {
-    if (listening != null) {
+    if (serverSocket != null) {
       return address();
     }
     try {
       ServerSocket socket = new ServerSocket();
       socket.setReuseAddress(true);
       socket.bind(address, BACKLOG);
-      listening = socket;
-      Thread.ofVirtual().name("blob-server").start(() -> accept(socket));
+      serverSocket = socket;
+      Thread.ofVirtual().name("blob-server").start(() -> acceptLoop(socket));
       return address();
     } catch (IOException e) {
       throw new UncheckedIOException(
@@ -133,7 +139,7 @@ public final class BlobServer implements AutoCloseable {
 
   /** Passes connections that begin with {@link #FILES} to a service. */
   public void serveFiles(Service service) {
-    files = service;
+    fileService = service;
   }
 
   /** Returns the attached programs of this node. */
@@ -143,62 +149,63 @@ public final class BlobServer implements AutoCloseable {
 
   /** Returns the bound address. */
   public synchronized InetSocketAddress address() {
-    return (InetSocketAddress) listening.getLocalSocketAddress();
+    return (InetSocketAddress) serverSocket.getLocalSocketAddress();
   }
 
-  private void accept(ServerSocket listening) {
+  private void acceptLoop(ServerSocket serverSocket) {
     while (!closed) {
       try {
-        serve(listening.accept());
+        serve(serverSocket.accept());
       } catch (IOException e) {
         if (!closed) {
           LOG.warn("event=blob-accept-failed reason=\"{}\"", e.getMessage());
         }
         // Avoid spinning when file descriptors are exhausted.
-        LockSupport.parkNanos(ACCEPT_PAUSE_NANOS);
+        LockSupport.parkNanos(ACCEPT_RETRY_NANOS);
       }
     }
-    closeQuietly(listening);
+    closeQuietly(serverSocket);
   }
 
-  private Socket secure(Socket plain) throws IOException {
-    SSLSocket socket = (SSLSocket) key.get().getSocketFactory().createSocket(plain, null, true);
-    socket.setSSLParameters(ClusterKey.serving(socket.getSSLParameters()));
+  private Socket wrapInTls(Socket tcpSocket) throws IOException {
+    SSLSocket socket =
+        (SSLSocket) sslContext.get().getSocketFactory().createSocket(tcpSocket, null, true);
+    socket.setSSLParameters(ClusterKey.configureServer(socket.getSSLParameters()));
     return socket;
   }
 
   /** Serves a connection on a new virtual thread. */
   public void serve(Socket socket) {
-    open.add(socket);
-    Thread.ofVirtual().name("blob-connection").start(() -> converse(socket));
+    openSockets.add(socket);
+    Thread.ofVirtual().name("blob-connection").start(() -> handleConnection(socket));
   }
 
-  private void converse(Socket plain) {
-    try (plain;
-        Socket socket = secure(plain)) {
+  private void handleConnection(Socket tcpSocket) {
+    try (tcpSocket;
+        Socket socket = wrapInTls(tcpSocket)) {
       socket.setTcpNoDelay(true);
-      socket.setSoTimeout((int) settings.idle().toMillis());
+      socket.setSoTimeout((int) settings.idleTimeout().toMillis());
       BufferedInputStream in = new BufferedInputStream(socket.getInputStream(), LINE_BYTES_MAX);
       OutputStream out = socket.getOutputStream();
       for (String line = readLine(in); line != null; line = readLine(in)) {
         if (line.startsWith(AttachedStreams.COMMAND)) {
-          socket.setSoTimeout(BlobConnectionPool.DUPLEX_SILENCE_MILLIS);
+          socket.setSoTimeout(BlobConnectionPool.DUPLEX_TIMEOUT_MILLIS);
           AttachedStreams.serve(attachments, line, in, out);
           return;
         }
-        if (line.startsWith(FILES) && files != null) {
-          socket.setSoTimeout(BlobConnectionPool.DUPLEX_SILENCE_MILLIS);
-          files.serve(line, in, out, plain);
+        if (line.startsWith(FILES) && fileService != null) {
+          socket.setSoTimeout(BlobConnectionPool.DUPLEX_TIMEOUT_MILLIS);
+          fileService.serve(line, in, out, tcpSocket);
           return;
         }
         // A permit covers one request, because hundreds of hosts keep idle connections.
-        places.acquire();
+        requestPermits.acquire();
         try {
-          if (!answer(line, out)) {
+          if (!handleRequest(line, out)) {
             return;
           }
         } finally {
-          places.release();
+          requestPermits.release();
         }
       }
     } catch (IOException e) {
@@ -207,55 +214,55 @@ public final class BlobServer implements AutoCloseable {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } finally {
-      open.remove(plain);
+      openSockets.remove(tcpSocket);
     }
   }
 
   /** Serves one request, and returns true if the connection can be reused. */
-  private boolean answer(String line, OutputStream out) throws IOException {
-    Matcher comparison = COMPARISON.matcher(line);
-    if (comparison.matches()) {
-      return compare(
-          comparison.group(1), comparison.group(2), Long.parseLong(comparison.group(3)), out);
+  private boolean handleRequest(String line, OutputStream out) throws IOException {
+    Matcher deltaRequest = DELTA_REQUEST.matcher(line);
+    if (deltaRequest.matches()) {
+      return sendDelta(
+          deltaRequest.group(1), deltaRequest.group(2), Long.parseLong(deltaRequest.group(3)), out);
     }
-    Matcher request = REQUEST.matcher(line);
+    Matcher request = GET_REQUEST.matcher(line);
     if (!request.matches()) {
       send(out, "NO malformed request");
       return false;
     }
-    String name = request.group(1);
+    String sha256 = request.group(1);
     long offset = Long.parseLong(request.group(2));
-    try (FileChannel file = blobs.read(name)) {
+    try (FileChannel file = blobs.read(sha256)) {
       if (file == null) {
         send(out, "NO not found");
         return true;
       }
-      long left = file.size() - offset;
-      if (left < 0) {
+      long remainingBytes = file.size() - offset;
+      if (remainingBytes < 0) {
         send(out, "NO the file has only " + file.size() + " bytes");
         return true;
       }
-      send(out, "OK " + left);
+      send(out, "OK " + remainingBytes);
       ByteBuffer chunk = ByteBuffer.allocate(CHUNK_BYTES);
-      for (long at = offset; left > 0; ) {
+      for (long position = offset; remainingBytes > 0; ) {
         chunk.clear();
-        int count = file.read(chunk, at);
+        int count = file.read(chunk, position);
         if (count < 0) {
           return false;
         } // An early EOF means that the blob was deleted and truncated; the client retries.
-        out.write(chunk.array(), 0, (int) Math.min(count, left));
-        at += count;
-        left -= count;
+        out.write(chunk.array(), 0, (int) Math.min(count, remainingBytes));
+        position += count;
+        remainingBytes -= count;
       }
       out.flush();
       return true;
     }
   }
 
-  private boolean compare(String name, String older, long known, OutputStream out)
+  private boolean sendDelta(String sha256, String baseSha256, long baseBytes, OutputStream out)
       throws IOException {
-    try (FileChannel file = blobs.read(name);
-        FileChannel before = blobs.read(older)) {
+    try (FileChannel file = blobs.read(sha256);
+        FileChannel baseFile = blobs.read(baseSha256)) {
       if (file == null) {
         send(out, "NO not found");
         return true;
@@ -263,9 +270,9 @@ public final class BlobServer implements AutoCloseable {
       send(out, "OK " + file.size());
       DataOutputStream buffered =
           new DataOutputStream(new BufferedOutputStream(out, 4 * CHUNK_BYTES));
-      long differing = BlockDelta.write(file, before, known, buffered);
+      long changedBytes = BlockDelta.write(file, baseFile, baseBytes, buffered);
       buffered.flush();
-      LOG.debug("event=differences-sent bytes={} of={}", differing, file.size());
+      LOG.debug("event=differences-sent bytes={} of={}", changedBytes, file.size());
       return true;
     }
   }
@@ -301,9 +308,9 @@ public final class BlobServer implements AutoCloseable {
   @Override
   public synchronized void close() {
     closed = true;
-    if (listening != null) {
-      closeQuietly(listening);
+    if (serverSocket != null) {
+      closeQuietly(serverSocket);
     }
-    open.forEach(BlobServer::closeQuietly);
+    openSockets.forEach(BlobServer::closeQuietly);
   }
 }

@@ -12,20 +12,20 @@ public interface BlobSource {
   /**
    * Fetches a blob unless it is already local.
    *
-   * @param from the nodes to try, in order
+   * @param sources the nodes to try, in order
    * @return completes when the blob is verified and durable; fails with a one-line message that
    *     lists each node's error
    */
-  CompletionStage<Blob> fetch(List<NodeName> from, Blob blob);
+  CompletionStage<Blob> fetch(List<NodeName> sources, Blob blob);
 
   /**
    * Fetches a blob by transferring only its differences from a pre-copied base.
    *
    * @param base always closed by this method
    */
-  default CompletionStage<Blob> fetch(List<NodeName> from, Blob blob, BaseCopy base) {
+  default CompletionStage<Blob> fetch(List<NodeName> sources, Blob blob, BaseCopy base) {
     base.close();
-    return fetch(from, blob);
+    return fetch(sources, blob);
   }
 
   /**
@@ -34,7 +34,7 @@ public interface BlobSource {
    * @param file the destination, which must not exist
    * @return null if no pre-copy can be started now
    */
-  default BaseCopy copy(NodeName from, Blob base, Path file) {
+  default BaseCopy preCopy(NodeName source, Blob base, Path file) {
     return null;
   }
 }

@@ -20,10 +20,10 @@ public final class BlockDelta {
    */
   private static final int PAGE_BYTES = 4 * 1024;
 
-  private static final long END = -1;
+  private static final long END_MARKER = -1;
 
   /** In an unchanged region, an empty record is sent at this interval as a keepalive. */
-  private static final long SILENCE_BYTES = 4L << 20;
+  private static final long KEEPALIVE_BYTES = 4L << 20;
 
   private BlockDelta() {}
 
@@ -31,54 +31,59 @@ public final class BlockDelta {
    * Writes the delta.
    *
    * @param older the base, or null to send everything
-   * @param known the length of the base's prefix that the receiver has
+   * @param baseBytes the length of the base's prefix that the receiver has
    * @return the number of changed bytes, at page granularity
    */
-  static long write(FileChannel newer, FileChannel older, long known, DataOutputStream out)
+  static long write(FileChannel newer, FileChannel older, long baseBytes, DataOutputStream out)
       throws IOException {
-    ByteBuffer now = ByteBuffer.allocateDirect(BLOCK_BYTES);
-    ByteBuffer before = ByteBuffer.allocateDirect(BLOCK_BYTES);
+    ByteBuffer newBlock = ByteBuffer.allocateDirect(BLOCK_BYTES);
+    ByteBuffer oldBlock = ByteBuffer.allocateDirect(BLOCK_BYTES);
     byte[] bytes = new byte[BLOCK_BYTES];
-    long differing = 0;
-    for (long at = 0; fill(now, newer, at, Long.MAX_VALUE); at += BLOCK_BYTES) {
-      boolean isKnown = older != null && fill(before, older, at, known);
-      int length = now.remaining();
-      now.get(bytes, 0, length);
-      now.flip();
-      long sent = 0;
-      for (int from = 0; from < length; ) {
-        int to = from;
-        while (to < length && !(isKnown && isSame(now, before, to, length))) {
-          to += PAGE_BYTES;
+    long changedBytes = 0;
+    for (long position = 0;
+        readBlock(newBlock, newer, position, Long.MAX_VALUE);
+        position += BLOCK_BYTES) {
+      boolean hasOldBlock = older != null && readBlock(oldBlock, older, position, baseBytes);
+      int length = newBlock.remaining();
+      newBlock.get(bytes, 0, length);
+      newBlock.flip();
+      long sentBytes = 0;
+      for (int runStart = 0; runStart < length; ) {
+        int runEnd = runStart;
+        while (runEnd < length
+            && !(hasOldBlock && isSamePage(newBlock, oldBlock, runEnd, length))) {
+          runEnd += PAGE_BYTES;
         }
-        to = Math.min(to, length);
-        if (to > from) {
-          put(out, at + from, bytes, from, to - from);
+        runEnd = Math.min(runEnd, length);
+        if (runEnd > runStart) {
+          writeRecord(out, position + runStart, bytes, runStart, runEnd - runStart);
         }
-        sent += to - from;
-        from = to + PAGE_BYTES;
+        sentBytes += runEnd - runStart;
+        runStart = runEnd + PAGE_BYTES;
       }
-      differing += sent;
-      if (sent == 0 && at % SILENCE_BYTES == 0) {
-        put(out, at, bytes, 0, 0);
+      changedBytes += sentBytes;
+      if (sentBytes == 0 && position % KEEPALIVE_BYTES == 0) {
+        writeRecord(out, position, bytes, 0, 0);
         out.flush();
       }
     }
-    out.writeLong(END);
-    return differing;
+    out.writeLong(END_MARKER);
+    return changedBytes;
   }
 
-  private static void put(DataOutputStream out, long at, byte[] bytes, int from, int count)
-      throws IOException {
-    out.writeLong(at);
+  private static void writeRecord(
+      DataOutputStream out, long position, byte[] bytes, int offset, int count) throws IOException {
+    out.writeLong(position);
     out.writeInt(count);
-    out.write(bytes, from, count);
+    out.write(bytes, offset, count);
   }
 
   /** Compares the page at the given offset, which may be a partial last page. */
-  private static boolean isSame(ByteBuffer now, ByteBuffer before, int at, int length) {
-    int count = Math.min(PAGE_BYTES, length - at);
-    return at + count <= before.limit() && now.slice(at, count).equals(before.slice(at, count));
+  private static boolean isSamePage(
+      ByteBuffer newBlock, ByteBuffer oldBlock, int position, int length) {
+    int count = Math.min(PAGE_BYTES, length - position);
+    return position + count <= oldBlock.limit()
+        && newBlock.slice(position, count).equals(oldBlock.slice(position, count));
   }
 
   /**
@@ -86,32 +91,35 @@ public final class BlockDelta {
    *
    * @param blocksMax the maximum number of blocks to compare; larger files are sampled evenly
    */
-  public static long count(FileChannel newer, FileChannel older, int blocksMax) throws IOException {
-    ByteBuffer now = ByteBuffer.allocateDirect(BLOCK_BYTES);
-    ByteBuffer before = ByteBuffer.allocateDirect(BLOCK_BYTES);
-    long every = Math.ceilDiv(newer.size(), (long) BLOCK_BYTES * blocksMax);
-    long differing = 0;
-    for (long at = 0; fill(now, newer, at, Long.MAX_VALUE); at += every * BLOCK_BYTES) {
-      boolean isKnown = fill(before, older, at, Long.MAX_VALUE);
-      int length = now.remaining();
+  public static long estimateChangedBytes(FileChannel newer, FileChannel older, int blocksMax)
+      throws IOException {
+    ByteBuffer newBlock = ByteBuffer.allocateDirect(BLOCK_BYTES);
+    ByteBuffer oldBlock = ByteBuffer.allocateDirect(BLOCK_BYTES);
+    long stride = Math.ceilDiv(newer.size(), (long) BLOCK_BYTES * blocksMax);
+    long changedBytes = 0;
+    for (long position = 0;
+        readBlock(newBlock, newer, position, Long.MAX_VALUE);
+        position += stride * BLOCK_BYTES) {
+      boolean hasOldBlock = readBlock(oldBlock, older, position, Long.MAX_VALUE);
+      int length = newBlock.remaining();
       for (int page = 0; page < length; page += PAGE_BYTES) {
-        boolean same = isKnown && isSame(now, before, page, length);
-        differing += same ? 0 : Math.min(PAGE_BYTES, length - page) * every;
+        boolean isUnchanged = hasOldBlock && isSamePage(newBlock, oldBlock, page, length);
+        changedBytes += isUnchanged ? 0 : Math.min(PAGE_BYTES, length - page) * stride;
       }
     }
-    return Math.min(differing, newer.size());
+    return Math.min(changedBytes, newer.size());
   }
 
   /**
    * Reads the block at the given position, stopping at {@code end} or EOF. Returns false if it is
    * empty.
    */
-  private static boolean fill(ByteBuffer block, FileChannel from, long at, long end)
+  private static boolean readBlock(ByteBuffer block, FileChannel channel, long position, long end)
       throws IOException {
-    block.clear().limit(Math.clamp(end - at, 0, BLOCK_BYTES));
+    block.clear().limit(Math.clamp(end - position, 0, BLOCK_BYTES));
     int count = 0;
     while (block.hasRemaining() && count >= 0) {
-      count = from.read(block, at + block.position());
+      count = channel.read(block, position + block.position());
     }
     return block.flip().hasRemaining();
   }
@@ -123,16 +131,16 @@ public final class BlockDelta {
    */
   static void apply(DataInputStream in, FileChannel file, long length) throws IOException {
     byte[] bytes = new byte[BLOCK_BYTES];
-    for (long at = in.readLong(); at != END; at = in.readLong()) {
+    for (long position = in.readLong(); position != END_MARKER; position = in.readLong()) {
       int count = in.readInt();
-      if (at < 0 || count < 0 || count > BLOCK_BYTES || at > length - count) {
+      if (position < 0 || count < 0 || count > BLOCK_BYTES || position > length - count) {
         throw new IOException(
-            "invalid block in a delta transfer: " + count + " bytes at offset " + at);
+            "invalid block in a delta transfer: " + count + " bytes at offset " + position);
       }
       in.readFully(bytes, 0, count);
       ByteBuffer block = ByteBuffer.wrap(bytes, 0, count);
       while (block.hasRemaining()) {
-        file.write(block, at + block.position());
+        file.write(block, position + block.position());
       }
     }
     if (file.size() < length) {

@@ -4,9 +4,9 @@ package dev.mosey.node.stream;
  * A no-op stand-in for a program that exited before a handover, and whose client still needs its
  * last output and exit status.
  */
-record ExitedProgram(boolean hasTerminal, boolean readsItself) implements Attachment.Program {
-  ExitedProgram(StreamHandoverState left) {
-    this(left.terminal(), left.readsItself());
+record ExitedProgram(boolean hasTerminal, boolean hasDirectStdin) implements Attachment.Program {
+  ExitedProgram(StreamHandoverState state) {
+    this(state.terminal(), state.readsItself());
   }
 
   @Override
@@ -16,10 +16,10 @@ record ExitedProgram(boolean hasTerminal, boolean readsItself) implements Attach
   public void resize(int rows, int columns) {}
 
   @Override
-  public void grant(int bytes) {}
+  public void grantOutput(int bytes) {}
 
   @Override
-  public int room() {
+  public int inputCapacity() {
     return 0;
   }
 
@@ -27,10 +27,10 @@ record ExitedProgram(boolean hasTerminal, boolean readsItself) implements Attach
   public void write(byte[] bytes) {}
 
   @Override
-  public void end() {}
+  public void closeInput() {}
 
   @Override
-  public void unread(int stream) {}
+  public void closeOutput(int stream) {}
 
   @Override
   public void hangUp() {}

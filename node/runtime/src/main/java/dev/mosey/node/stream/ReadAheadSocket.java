@@ -27,17 +27,17 @@ final class ReadAheadSocket extends Socket {
    * Returns a stream that reads all available records at once from the TLS socket layered on this
    * one.
    */
-  InputStream buffered(Socket secure) throws IOException {
-    InputStream below = getInputStream();
-    InputStream eager =
-        new FilterInputStream(secure.getInputStream()) {
+  InputStream buffered(Socket tlsSocket) throws IOException {
+    InputStream rawInput = getInputStream();
+    InputStream tlsInput =
+        new FilterInputStream(tlsSocket.getInputStream()) {
           @Override
           public int available() throws IOException {
             // A partly received record counts as available, since the rest is already in transit.
-            int ready = super.available();
-            return ready > 0 ? ready : below.available();
+            int decryptedBytes = super.available();
+            return decryptedBytes > 0 ? decryptedBytes : rawInput.available();
           }
         };
-    return new BufferedInputStream(eager, BUFFER_BYTES);
+    return new BufferedInputStream(tlsInput, BUFFER_BYTES);
   }
 }

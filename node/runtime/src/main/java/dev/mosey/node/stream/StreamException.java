@@ -9,18 +9,18 @@ import java.io.IOException;
 public final class StreamException extends IOException {
   private static final long serialVersionUID = 1L;
 
-  private final boolean lasting;
+  private final boolean isPermanent;
 
   /**
-   * @param lasting true if retrying the same node would fail in the same way
+   * @param isPermanent true if retrying the same node would fail in the same way
    */
-  StreamException(String message, boolean lasting, Throwable cause) {
+  StreamException(String message, boolean isPermanent, Throwable cause) {
     super(message, cause);
-    this.lasting = lasting;
+    this.isPermanent = isPermanent;
   }
 
   /** Returns true if retrying the same node would fail in the same way. */
-  public boolean lasting() {
-    return lasting;
+  public boolean isPermanent() {
+    return isPermanent;
   }
 }

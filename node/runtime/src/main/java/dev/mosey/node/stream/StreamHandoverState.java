@@ -38,7 +38,7 @@ public record StreamHandoverState(
     boolean unread,
     Exit exit) {
   /** Returns a copy for a restored program, whose new stdin pipe has not received EOF yet. */
-  public StreamHandoverState elsewhere() {
+  public StreamHandoverState withEofUndelivered() {
     return new StreamHandoverState(
         id,
         output,

@@ -10,28 +10,30 @@ import java.time.Duration;
  * in {@code host-reference.conf}.
  *
  * @param connectionsMax the number of blob requests served concurrently, 1 to 4096
- * @param idle the time without a request after which a connection is closed
- * @param stall the time without progress after which a transfer reconnects
+ * @param idleTimeout the time without a request after which a connection is closed
+ * @param stallTimeout the time without progress after which a transfer reconnects
  * @param fetchesMax the number of blobs fetched concurrently, 1 to 256
  * @param attempts the number of consecutive failures after which a fetch is abandoned, 1 to 100
  * @param attached the limits for attached programs
  */
 public record StreamSettings(
     int connectionsMax,
-    Duration idle,
-    Duration stall,
+    Duration idleTimeout,
+    Duration stallTimeout,
     int fetchesMax,
     int attempts,
     Attached attached) {
   /**
    * Limits for programs with an attached client, from the section {@code attached}.
    *
-   * @param patience how long a program keeps running without its client, 1 s to 1 day
+   * @param clientTimeout how long a program keeps running without its client, 1 s to 1 day
    * @param grace how long a program may take to exit after SIGHUP, 0 to 1 hour
-   * @param kept how long the exit status and last output are retained for the client, 1 s to 1 day
+   * @param retention how long the exit status and last output are retained for the client, 1 s to 1
+   *     day
    * @param windowBytes the unacknowledged output at which a program blocks, 64 KiB to 1 GiB
    */
-  public record Attached(Duration patience, Duration grace, Duration kept, int windowBytes) {
+  public record Attached(
+      Duration clientTimeout, Duration grace, Duration retention, int windowBytes) {
     private static Attached from(ConfigSection section) {
       Duration second = Duration.ofSeconds(1);
       Duration day = Duration.ofDays(1);
@@ -50,15 +52,15 @@ public record StreamSettings(
 
   /** Reads {@code mosd.stream}, and records invalid values as problems of the section. */
   public static StreamSettings from(ConfigSection mosd) {
-    ConfigSection section = mosd.in("stream");
-    Duration least = Duration.ofMillis(100);
+    ConfigSection section = mosd.subsection("stream");
+    Duration timeoutMin = Duration.ofMillis(100);
     return new StreamSettings(
-        section.whole("connections-max", 1, 4096),
-        section.duration("idle", least, Duration.ofDays(1)),
-        section.duration("stall", least, Duration.ofDays(1)),
-        section.whole("fetches-max", 1, 256),
-        section.whole("attempts", 1, 100),
-        Attached.from(section.in("attached")));
+        section.integer("connections-max", 1, 4096),
+        section.duration("idle", timeoutMin, Duration.ofDays(1)),
+        section.duration("stall", timeoutMin, Duration.ofDays(1)),
+        section.integer("fetches-max", 1, 256),
+        section.integer("attempts", 1, 100),
+        Attached.from(section.subsection("attached")));
   }
 
   /**
@@ -67,6 +69,6 @@ public record StreamSettings(
    * @throws IllegalArgumentException with a one-line message that lists every problem
    */
   public static StreamSettings from(Config config) {
-    return ConfigSection.checked(config, StreamSettings::from);
+    return ConfigSection.readOrThrow(config, StreamSettings::from);
   }
 }

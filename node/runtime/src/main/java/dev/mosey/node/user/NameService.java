@@ -20,31 +20,31 @@ import java.util.List;
 final class NameService {
   /** A pointer to a NUL-terminated string. */
   @SuppressWarnings("restricted") // libc guarantees the terminating NUL
-  private static final AddressLayout TEXT =
+  private static final AddressLayout C_STRING =
       ValueLayout.ADDRESS.withTargetLayout(
           MemoryLayout.sequenceLayout(Integer.MAX_VALUE, ValueLayout.JAVA_BYTE));
 
   // The layout of struct passwd: name, password, UID, GID, GECOS, home directory, shell.
   private static final int PASSWD_BYTES = 48;
-  private static final int USER_AT = 16;
-  private static final int GROUP_AT = 20;
-  private static final int HOME_AT = 32;
-  private static final int SHELL_AT = 40;
+  private static final int UID_OFFSET = 16;
+  private static final int GID_OFFSET = 20;
+  private static final int HOME_OFFSET = 32;
+  private static final int SHELL_OFFSET = 40;
 
   private static final int BUFFER_BYTES = 64 << 10;
-  private static final int GROUPS_FIRST = 64;
+  private static final int GROUPS_INITIAL_CAPACITY = 64;
   private static final int GROUPS_MAX = 4096;
 
-  private static final MethodHandle FIND =
-      function(
+  private static final MethodHandle GETPWNAM_R =
+      linkFunction(
           "getpwnam_r",
           ValueLayout.ADDRESS,
           ValueLayout.ADDRESS,
           ValueLayout.ADDRESS,
           ValueLayout.JAVA_LONG,
           ValueLayout.ADDRESS);
-  private static final MethodHandle GROUPS =
-      function(
+  private static final MethodHandle GETGROUPLIST =
+      linkFunction(
           "getgrouplist",
           ValueLayout.ADDRESS,
           ValueLayout.JAVA_INT,
@@ -54,7 +54,7 @@ final class NameService {
   private NameService() {}
 
   @SuppressWarnings("restricted") // two fixed signatures, checked by the tests
-  private static MethodHandle function(String name, MemoryLayout... arguments) {
+  private static MethodHandle linkFunction(String name, MemoryLayout... arguments) {
     Linker linker = Linker.nativeLinker();
     return linker.downcallHandle(
         linker.defaultLookup().findOrThrow(name),
@@ -68,26 +68,27 @@ final class NameService {
    */
   static Account find(String name) throws IOException {
     try (Arena arena = Arena.ofConfined()) {
-      MemorySegment text = arena.allocateFrom(name);
-      MemorySegment found = arena.allocate(PASSWD_BYTES, Long.BYTES);
+      MemorySegment nativeName = arena.allocateFrom(name);
+      MemorySegment passwd = arena.allocate(PASSWD_BYTES, Long.BYTES);
       MemorySegment buffer = arena.allocate(BUFFER_BYTES);
       MemorySegment result = arena.allocate(ValueLayout.ADDRESS);
-      int error = (int) FIND.invokeExact(text, found, buffer, (long) BUFFER_BYTES, result);
-      boolean isThere = !result.get(ValueLayout.ADDRESS, 0).equals(MemorySegment.NULL);
-      if (error != 0 && !isUnknown(error)) {
+      int error =
+          (int) GETPWNAM_R.invokeExact(nativeName, passwd, buffer, (long) BUFFER_BYTES, result);
+      boolean isFound = !result.get(ValueLayout.ADDRESS, 0).equals(MemorySegment.NULL);
+      if (error != 0 && !isNotFoundError(error)) {
         throw new IOException("cannot look up user " + name + ": errno " + error);
       }
-      if (!isThere) {
+      if (!isFound) {
         return null;
       }
-      int group = found.get(ValueLayout.JAVA_INT, GROUP_AT);
+      int gid = passwd.get(ValueLayout.JAVA_INT, GID_OFFSET);
       return new Account(
           name,
-          found.get(ValueLayout.JAVA_INT, USER_AT),
-          group,
-          groups(arena, text, group),
-          Path.of(found.get(TEXT, HOME_AT).getString(0)),
-          found.get(TEXT, SHELL_AT).getString(0));
+          passwd.get(ValueLayout.JAVA_INT, UID_OFFSET),
+          gid,
+          findGroups(arena, nativeName, gid),
+          Path.of(passwd.get(C_STRING, HOME_OFFSET).getString(0)),
+          passwd.get(C_STRING, SHELL_OFFSET).getString(0));
     } catch (IOException | RuntimeException | Error e) {
       throw e;
     } catch (Throwable e) {
@@ -99,21 +100,22 @@ final class NameService {
    * Returns true for the errors by which some sources report an unknown name: ENOENT, ESRCH, EBADF
    * and EPERM.
    */
-  private static boolean isUnknown(int error) {
+  private static boolean isNotFoundError(int error) {
     return error == 2 || error == 3 || error == 9 || error == 1;
   }
 
-  private static List<Integer> groups(Arena arena, MemorySegment name, int group) throws Throwable {
+  private static List<Integer> findGroups(Arena arena, MemorySegment name, int gid)
+      throws Throwable {
     MemorySegment count = arena.allocate(ValueLayout.JAVA_INT);
-    for (int room = GROUPS_FIRST; room <= GROUPS_MAX; room *= 4) {
-      MemorySegment numbers = arena.allocate(ValueLayout.JAVA_INT, room);
-      count.set(ValueLayout.JAVA_INT, 0, room);
-      if ((int) GROUPS.invokeExact(name, group, numbers, count) >= 0) {
-        List<Integer> found = new ArrayList<>();
+    for (int capacity = GROUPS_INITIAL_CAPACITY; capacity <= GROUPS_MAX; capacity *= 4) {
+      MemorySegment buffer = arena.allocate(ValueLayout.JAVA_INT, capacity);
+      count.set(ValueLayout.JAVA_INT, 0, capacity);
+      if ((int) GETGROUPLIST.invokeExact(name, gid, buffer, count) >= 0) {
+        List<Integer> groupIds = new ArrayList<>();
         for (int i = 0; i < count.get(ValueLayout.JAVA_INT, 0); i++) {
-          found.add(numbers.getAtIndex(ValueLayout.JAVA_INT, i));
+          groupIds.add(buffer.getAtIndex(ValueLayout.JAVA_INT, i));
         }
-        return found;
+        return groupIds;
       }
     }
     throw new IOException("the user belongs to more than " + GROUPS_MAX + " groups");

@@ -27,95 +27,95 @@ public final class SystemUsers implements Users {
   private static final Logger LOG = LoggerFactory.getLogger(SystemUsers.class);
 
   /** Older cache entries are refreshed, because users and group memberships can change. */
-  private static final long FRESH_NANOS = Duration.ofSeconds(10).toNanos();
+  private static final long REFRESH_AFTER_NANOS = Duration.ofSeconds(10).toNanos();
 
   /** Older cache entries are not used; the caller waits for a new lookup. */
-  private static final long LAST_NANOS = Duration.ofMinutes(5).toNanos();
+  private static final long EXPIRE_AFTER_NANOS = Duration.ofMinutes(5).toNanos();
 
-  private static final long PATIENCE_NANOS = Duration.ofSeconds(30).toNanos();
-  private static final long AT_ONCE_NANOS = Duration.ofMillis(500).toNanos();
-  private static final Set<PosixFilePermission> ITS_OWN =
+  private static final long LOOKUP_TIMEOUT_NANOS = Duration.ofSeconds(30).toNanos();
+  private static final long SHORT_TIMEOUT_NANOS = Duration.ofMillis(500).toNanos();
+  private static final Set<PosixFilePermission> OWNER_ONLY =
       PosixFilePermissions.fromString("rwx------");
-  private static final int KNOWN_MAX = 10_000;
+  private static final int CACHE_SIZE_MAX = 10_000;
 
   /**
    * A cached lookup result.
    *
    * @param account the account, or null if there is no such user
    */
-  private record Known(Account account, long atNanos) {
+  private record CacheEntry(Account account, long loadedAtNanos) {
     long ageNanos() {
-      return System.nanoTime() - atNanos;
+      return System.nanoTime() - loadedAtNanos;
     }
   }
 
-  private final boolean rootToo;
+  private final boolean allowsRootJobs;
   private final UserThreads threads;
-  private final Map<String, Known> known = new ConcurrentHashMap<>();
-  private final Map<String, CompletableFuture<Account>> asking = new ConcurrentHashMap<>();
+  private final Map<String, CacheEntry> cache = new ConcurrentHashMap<>();
+  private final Map<String, CompletableFuture<Account>> pendingLookups = new ConcurrentHashMap<>();
 
   /**
    * Creates an instance with an empty cache.
    *
-   * @param rootToo whether jobs submitted by root may run
-   * @param patience how long a file operation may go without progress
+   * @param allowsRootJobs whether jobs submitted by root may run
+   * @param stallTimeout how long a file operation may go without progress
    */
-  public SystemUsers(boolean rootToo, Duration patience) {
-    this.rootToo = rootToo;
-    this.threads = new UserThreads(patience);
+  public SystemUsers(boolean allowsRootJobs, Duration stallTimeout) {
+    this.allowsRootJobs = allowsRootJobs;
+    this.threads = new UserThreads(stallTimeout);
   }
 
   @Override
-  public boolean isKnown(String user) {
-    Known last = known.get(user);
-    return last != null && last.ageNanos() < LAST_NANOS;
+  public boolean isCached(String user) {
+    CacheEntry entry = cache.get(user);
+    return entry != null && entry.ageNanos() < EXPIRE_AFTER_NANOS;
   }
 
   @Override
   public Account account(String user) throws IOException {
-    Account account = find(user, PATIENCE_NANOS);
-    String refused = refused(user, account);
-    if (refused != null) {
-      throw new UnknownUserException(refused);
+    Account account = find(user, LOOKUP_TIMEOUT_NANOS);
+    String reason = checkAccount(user, account);
+    if (reason != null) {
+      throw new UnknownUserException(reason);
     }
     return account;
   }
 
   @Override
-  public String unable(String user) {
+  public String refusalReason(String user) {
     try {
-      return refused(user, find(user, AT_ONCE_NANOS));
-    } catch (IOException unknown) {
-      return unknown.getMessage();
+      return checkAccount(user, find(user, SHORT_TIMEOUT_NANOS));
+    } catch (IOException e) {
+      return e.getMessage();
     }
   }
 
-  private String refused(String user, Account account) {
+  private String checkAccount(String user, Account account) {
     if (account == null) {
       return "no such user: " + user;
     }
-    return account.isRoot() && !rootToo ? "the node does not run jobs as root" : null;
+    return account.isRoot() && !allowsRootJobs ? "the node does not run jobs as root" : null;
   }
 
   /**
    * Returns the account, or null if there is none. A stale cached account is returned while it is
    * being refreshed.
    */
-  private Account find(String user, long patienceNanos) throws IOException {
-    Known last = known.get(user);
-    if (last != null && last.ageNanos() < FRESH_NANOS) {
-      return last.account;
+  private Account find(String user, long timeoutNanos) throws IOException {
+    CacheEntry entry = cache.get(user);
+    if (entry != null && entry.ageNanos() < REFRESH_AFTER_NANOS) {
+      return entry.account;
     }
-    CompletableFuture<Account> asked = asking.computeIfAbsent(user, this::ask);
-    if (last != null && last.account != null && last.ageNanos() < LAST_NANOS) {
-      return last.account;
+    CompletableFuture<Account> lookup = pendingLookups.computeIfAbsent(user, this::startLookup);
+    if (entry != null && entry.account != null && entry.ageNanos() < EXPIRE_AFTER_NANOS) {
+      return entry.account;
     }
     try {
-      return asked.get(patienceNanos, TimeUnit.NANOSECONDS);
-    } catch (TimeoutException late) {
-      throw new IOException("timed out looking up user " + user, late);
-    } catch (ExecutionException failed) {
-      throw new IOException(failed.getCause().getMessage(), failed);
+      return lookup.get(timeoutNanos, TimeUnit.NANOSECONDS);
+    } catch (TimeoutException e) {
+      throw new IOException("timed out looking up user " + user, e);
+    } catch (ExecutionException e) {
+      throw new IOException(e.getCause().getMessage(), e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new InterruptedIOException("interrupted");
@@ -123,8 +123,8 @@ public final class SystemUsers implements Users {
   }
 
   /** Looks the user up on a separate thread, because a directory service can be slow. */
-  private CompletableFuture<Account> ask(String user) {
-    CompletableFuture<Account> answer = new CompletableFuture<>();
+  private CompletableFuture<Account> startLookup(String user) {
+    CompletableFuture<Account> future = new CompletableFuture<>();
     Thread.ofPlatform()
         .daemon()
         .name("user-names")
@@ -132,31 +132,31 @@ public final class SystemUsers implements Users {
             () -> {
               try {
                 Account account = NameService.find(user);
-                if (known.size() >= KNOWN_MAX) {
-                  known.clear();
+                if (cache.size() >= CACHE_SIZE_MAX) {
+                  cache.clear();
                 }
-                known.put(user, new Known(account, System.nanoTime()));
-                answer.complete(account);
-              } catch (IOException | RuntimeException silent) {
-                LOG.warn("event=user-not-found user={} why=\"{}\"", user, silent.getMessage());
-                answer.completeExceptionally(silent);
+                cache.put(user, new CacheEntry(account, System.nanoTime()));
+                future.complete(account);
+              } catch (IOException | RuntimeException e) {
+                LOG.warn("event=user-not-found user={} why=\"{}\"", user, e.getMessage());
+                future.completeExceptionally(e);
               } finally {
-                asking.remove(user);
+                pendingLookups.remove(user);
               }
             });
-    return answer;
+    return future;
   }
 
   @Override
-  public <T> T as(String user, Work<T> work) throws IOException {
-    return threads.as(account(user), work);
+  public <T> T callAs(String user, FileOperation<T> operation) throws IOException {
+    return threads.callAs(account(user), operation);
   }
 
   @Override
   public boolean hasDirectory(String user, Path directory) {
     try {
-      return threads.as(account(user), AT_ONCE_NANOS, () -> Files.isDirectory(directory));
-    } catch (IOException unknown) {
+      return threads.callAs(account(user), SHORT_TIMEOUT_NANOS, () -> Files.isDirectory(directory));
+    } catch (IOException e) {
       return false;
     }
   }
@@ -167,13 +167,13 @@ public final class SystemUsers implements Users {
     if (Files.exists(directory, LinkOption.NOFOLLOW_LINKS)) {
       return;
     }
-    Files.createDirectory(directory, PosixFilePermissions.asFileAttribute(ITS_OWN));
-    give(directory, account);
+    Files.createDirectory(directory, PosixFilePermissions.asFileAttribute(OWNER_ONLY));
+    changeOwner(directory, account);
   }
 
-  private static void give(Path directory, Account account) throws IOException {
-    Files.setAttribute(directory, "unix:gid", account.group(), LinkOption.NOFOLLOW_LINKS);
-    Files.setAttribute(directory, "unix:uid", account.user(), LinkOption.NOFOLLOW_LINKS);
+  private static void changeOwner(Path directory, Account account) throws IOException {
+    Files.setAttribute(directory, "unix:gid", account.gid(), LinkOption.NOFOLLOW_LINKS);
+    Files.setAttribute(directory, "unix:uid", account.uid(), LinkOption.NOFOLLOW_LINKS);
   }
 
   /**
@@ -185,10 +185,10 @@ public final class SystemUsers implements Users {
     if (Files.notExists(directory, LinkOption.NOFOLLOW_LINKS)) {
       return;
     }
-    int user = (int) Files.getAttribute(directory, "unix:uid", LinkOption.NOFOLLOW_LINKS);
-    int group = (int) Files.getAttribute(directory, "unix:gid", LinkOption.NOFOLLOW_LINKS);
-    threads.as(
-        UserThreads.nameless(user, group),
+    int uid = (int) Files.getAttribute(directory, "unix:uid", LinkOption.NOFOLLOW_LINKS);
+    int gid = (int) Files.getAttribute(directory, "unix:gid", LinkOption.NOFOLLOW_LINKS);
+    threads.callAs(
+        UserThreads.accountForIds(uid, gid),
         () -> {
           Trees.empty(directory);
           return null;

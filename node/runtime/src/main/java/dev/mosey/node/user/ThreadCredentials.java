@@ -25,20 +25,20 @@ final class ThreadCredentials {
   private static final int CAPABILITY_WORDS = 6;
 
   /** Given this invalid ID, setfsuid and setfsgid change nothing and return the current ID. */
-  private static final int ASK = -1;
+  private static final int QUERY_ID = -1;
 
-  private static final MethodHandle USER = function("setfsuid", ValueLayout.JAVA_INT);
-  private static final MethodHandle GROUP = function("setfsgid", ValueLayout.JAVA_INT);
-  private static final MethodHandle ALLOWED =
-      function("capget", ValueLayout.ADDRESS, ValueLayout.ADDRESS);
-  private static final MethodHandle ALLOW =
-      function("capset", ValueLayout.ADDRESS, ValueLayout.ADDRESS);
-  private static final MethodHandle CALL = call();
+  private static final MethodHandle SETFSUID = linkFunction("setfsuid", ValueLayout.JAVA_INT);
+  private static final MethodHandle SETFSGID = linkFunction("setfsgid", ValueLayout.JAVA_INT);
+  private static final MethodHandle CAPGET =
+      linkFunction("capget", ValueLayout.ADDRESS, ValueLayout.ADDRESS);
+  private static final MethodHandle CAPSET =
+      linkFunction("capset", ValueLayout.ADDRESS, ValueLayout.ADDRESS);
+  private static final MethodHandle SYSCALL = linkSyscall();
 
   private ThreadCredentials() {}
 
   @SuppressWarnings("restricted") // fixed signatures, checked by the tests
-  private static MethodHandle function(String name, MemoryLayout... arguments) {
+  private static MethodHandle linkFunction(String name, MemoryLayout... arguments) {
     Linker linker = Linker.nativeLinker();
     return linker.downcallHandle(
         linker.defaultLookup().findOrThrow(name),
@@ -46,7 +46,7 @@ final class ThreadCredentials {
   }
 
   @SuppressWarnings("restricted") // fixed signature, checked by the tests
-  private static MethodHandle call() {
+  private static MethodHandle linkSyscall() {
     Linker linker = Linker.nativeLinker();
     return linker.downcallHandle(
         linker.defaultLookup().findOrThrow("syscall"),
@@ -59,7 +59,7 @@ final class ThreadCredentials {
   }
 
   /** Returns the system call number of {@code setgroups}, or 0 on an unknown architecture. */
-  private static long setgroups() {
+  private static long setgroupsSyscallNumber() {
     return switch (System.getProperty("os.arch")) {
       case "amd64" -> 116;
       case "aarch64", "riscv64" -> 159;
@@ -72,11 +72,15 @@ final class ThreadCredentials {
   /**
    * Switches to a user's credentials. The daemon must run as root.
    *
-   * @throws IOException if the switch fails; {@link #giveBack} must still be called
+   * @throws IOException if the switch fails; {@link #restore} must still be called
    */
-  static void take(int user, int group, List<Integer> groups) throws IOException {
-    boolean taken = setGroups(groups) && set(GROUP, group) && set(USER, user) && allow(user == 0);
-    if (!taken) {
+  static void assume(int uid, int gid, List<Integer> groups) throws IOException {
+    boolean succeeded =
+        setGroups(groups)
+            && setFsId(SETFSGID, gid)
+            && setFsId(SETFSUID, uid)
+            && setCapabilities(uid == 0);
+    if (!succeeded) {
       throw new IOException("cannot access files as another user: the daemon must run as root");
     }
   }
@@ -85,18 +89,22 @@ final class ThreadCredentials {
    * Restores the daemon's credentials. Returns false on failure, in which case the thread must
    * exit.
    */
-  static boolean giveBack() {
-    return allow(true) && set(USER, 0) && set(GROUP, 0) && setGroups(List.of());
+  static boolean restore() {
+    return setCapabilities(true)
+        && setFsId(SETFSUID, 0)
+        && setFsId(SETFSGID, 0)
+        && setGroups(List.of());
   }
 
   private static boolean setGroups(List<Integer> groups) {
     try (Arena arena = Arena.ofConfined()) {
-      MemorySegment numbers = arena.allocate(ValueLayout.JAVA_INT, Math.max(1, groups.size()));
+      MemorySegment groupIds = arena.allocate(ValueLayout.JAVA_INT, Math.max(1, groups.size()));
       for (int i = 0; i < groups.size(); i++) {
-        numbers.setAtIndex(ValueLayout.JAVA_INT, i, groups.get(i));
+        groupIds.setAtIndex(ValueLayout.JAVA_INT, i, groups.get(i));
       }
-      long number = setgroups();
-      return number != 0 && (long) CALL.invokeExact(number, (long) groups.size(), numbers) == 0;
+      long syscallNumber = setgroupsSyscallNumber();
+      return syscallNumber != 0
+          && (long) SYSCALL.invokeExact(syscallNumber, (long) groups.size(), groupIds) == 0;
     } catch (RuntimeException | Error e) {
       throw e;
     } catch (Throwable e) {
@@ -105,10 +113,10 @@ final class ThreadCredentials {
   }
 
   /** Sets the ID and reads it back, because setfsuid and setfsgid do not report errors. */
-  private static boolean set(MethodHandle call, int number) {
+  private static boolean setFsId(MethodHandle setter, int id) {
     try {
-      int before = (int) call.invokeExact(number);
-      return before == number || (int) call.invokeExact(ASK) == number;
+      int previousId = (int) setter.invokeExact(id);
+      return previousId == id || (int) setter.invokeExact(QUERY_ID) == id;
     } catch (RuntimeException | Error e) {
       throw e;
     } catch (Throwable e) {
@@ -117,19 +125,19 @@ final class ThreadCredentials {
   }
 
   /** Makes either all permitted capabilities effective, or none. */
-  private static boolean allow(boolean all) {
+  private static boolean setCapabilities(boolean enabled) {
     try (Arena arena = Arena.ofConfined()) {
       MemorySegment header = arena.allocate(ValueLayout.JAVA_INT, 2);
       header.set(ValueLayout.JAVA_INT, 0, CAPABILITY_VERSION);
-      MemorySegment sets = arena.allocate(ValueLayout.JAVA_INT, CAPABILITY_WORDS);
-      if ((int) ALLOWED.invokeExact(header, sets) != 0) {
+      MemorySegment masks = arena.allocate(ValueLayout.JAVA_INT, CAPABILITY_WORDS);
+      if ((int) CAPGET.invokeExact(header, masks) != 0) {
         return false;
       }
-      for (int set = 0; set < CAPABILITY_WORDS; set += 3) {
-        int allowed = sets.getAtIndex(ValueLayout.JAVA_INT, set + 1);
-        sets.setAtIndex(ValueLayout.JAVA_INT, set, all ? allowed : 0);
+      for (int index = 0; index < CAPABILITY_WORDS; index += 3) {
+        int permittedMask = masks.getAtIndex(ValueLayout.JAVA_INT, index + 1);
+        masks.setAtIndex(ValueLayout.JAVA_INT, index, enabled ? permittedMask : 0);
       }
-      return (int) ALLOW.invokeExact(header, sets) == 0;
+      return (int) CAPSET.invokeExact(header, masks) == 0;
     } catch (RuntimeException | Error e) {
       throw e;
     } catch (Throwable e) {

@@ -9,7 +9,7 @@ import java.io.IOException;
 public final class UnknownUserException extends IOException {
   private static final long serialVersionUID = 1L;
 
-  UnknownUserException(String why) {
-    super(why);
+  UnknownUserException(String message) {
+    super(message);
   }
 }

@@ -1,6 +1,6 @@
 package dev.mosey.node.user;
 
-import dev.mosey.node.user.Users.Work;
+import dev.mosey.node.user.Users.FileOperation;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.lang.management.ManagementFactory;
@@ -25,134 +25,139 @@ import java.util.concurrent.atomic.AtomicInteger;
  * gets a timeout.
  */
 final class UserThreads {
-  private static final int AT_ONCE = 4;
+  private static final int THREADS_PER_USER = 4;
 
   /** A user with this many stuck operations cannot start new ones. */
   private static final int STUCK_MAX = 2;
 
   /** Shorter timeouts are not extended, even if the operation is making progress. */
-  private static final long SHORT_NANOS = 1_000_000_000;
+  private static final long SHORT_TIMEOUT_NANOS = 1_000_000_000;
 
-  private final long patienceNanos;
-  private final ExecutorService threads = Executors.newCachedThreadPool(Acting::new);
-  private final Map<Integer, Lane> lanes = new ConcurrentHashMap<>();
+  private final long timeoutNanos;
+  private final ExecutorService executor = Executors.newCachedThreadPool(WorkerThread::new);
+  private final Map<Integer, UserLimiter> limiters = new ConcurrentHashMap<>();
 
-  UserThreads(Duration patience) {
-    this.patienceNanos = patience.toNanos();
+  UserThreads(Duration timeout) {
+    this.timeoutNanos = timeout.toNanos();
   }
 
   /**
    * One user's concurrency limit, and the number of operations that timed out but are still
    * running.
    */
-  private record Lane(Semaphore places, AtomicInteger stuck) {}
+  private record UserLimiter(Semaphore permits, AtomicInteger stuckCount) {}
 
   /** A pool thread and the account whose credentials it currently has. */
-  private static final class Acting extends Thread {
+  private static final class WorkerThread extends Thread {
     private Account account;
 
-    Acting(Runnable work) {
-      super(work, "user-files");
+    WorkerThread(Runnable operation) {
+      super(operation, "user-files");
       setDaemon(true);
     }
   }
 
-  static Account nameless(int user, int group) {
-    return new Account("#" + user, user, group, List.of(), Path.of("/"), "");
+  static Account accountForIds(int uid, int gid) {
+    return new Account("#" + uid, uid, gid, List.of(), Path.of("/"), "");
   }
 
-  <T> T as(Account account, Work<T> work) throws IOException {
-    return as(account, patienceNanos, work);
+  <T> T callAs(Account account, FileOperation<T> operation) throws IOException {
+    return callAs(account, timeoutNanos, operation);
   }
 
-  <T> T as(Account account, long patienceNanos, Work<T> work) throws IOException {
-    if (Thread.currentThread() instanceof Acting acting && acting.account != null) {
-      if (acting.account.user() != account.user()) {
+  <T> T callAs(Account account, long timeoutNanos, FileOperation<T> operation) throws IOException {
+    if (Thread.currentThread() instanceof WorkerThread worker && worker.account != null) {
+      if (worker.account.uid() != account.uid()) {
         throw new IllegalStateException(
-            "this thread is already acting as user " + acting.account.name());
+            "this thread is already acting as user " + worker.account.name());
       }
-      return work.done();
+      return operation.execute();
     }
-    Lane lane =
-        lanes.computeIfAbsent(
-            account.user(), user -> new Lane(new Semaphore(AT_ONCE), new AtomicInteger()));
-    CompletableFuture<Acting> begun = new CompletableFuture<>();
-    CompletableFuture<T> done = new CompletableFuture<>();
+    UserLimiter limiter =
+        limiters.computeIfAbsent(
+            account.uid(),
+            uid -> new UserLimiter(new Semaphore(THREADS_PER_USER), new AtomicInteger()));
+    CompletableFuture<WorkerThread> workerFuture = new CompletableFuture<>();
+    CompletableFuture<T> resultFuture = new CompletableFuture<>();
     try {
-      boolean hangs = lane.stuck.get() >= STUCK_MAX;
-      if (hangs || !lane.places.tryAcquire(patienceNanos, TimeUnit.NANOSECONDS)) {
+      boolean isStuck = limiter.stuckCount.get() >= STUCK_MAX;
+      if (isStuck || !limiter.permits.tryAcquire(timeoutNanos, TimeUnit.NANOSECONDS)) {
         throw new IOException(
             "earlier file operations of user " + account.name() + " are still blocked");
       }
-      threads.execute(
+      executor.execute(
           () -> {
             try {
-              act(account, work, begun, done);
+              runOperation(account, operation, workerFuture, resultFuture);
             } finally {
-              lane.places.release();
+              limiter.permits.release();
             }
           });
-      return await(begun.get(), done, patienceNanos);
-    } catch (TimeoutException late) {
-      lane.stuck.incrementAndGet();
-      done.whenComplete((result, failure) -> lane.stuck.decrementAndGet());
+      return await(workerFuture.get(), resultFuture, timeoutNanos);
+    } catch (TimeoutException e) {
+      limiter.stuckCount.incrementAndGet();
+      resultFuture.whenComplete((result, failure) -> limiter.stuckCount.decrementAndGet());
       throw new IOException(
-          "file access timed out; the path may be a named pipe or on a hung file system", late);
+          "file access timed out; the path may be a named pipe or on a hung file system", e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new InterruptedIOException("interrupted");
     } catch (ExecutionException e) {
-      throw failure(e.getCause());
+      throw propagate(e.getCause());
     }
   }
 
-  private static <T> void act(
-      Account account, Work<T> work, CompletableFuture<Acting> begun, CompletableFuture<T> done) {
-    Acting acting = (Acting) Thread.currentThread();
-    acting.account = account;
-    begun.complete(acting);
+  private static <T> void runOperation(
+      Account account,
+      FileOperation<T> operation,
+      CompletableFuture<WorkerThread> workerFuture,
+      CompletableFuture<T> resultFuture) {
+    WorkerThread worker = (WorkerThread) Thread.currentThread();
+    worker.account = account;
+    workerFuture.complete(worker);
     T result = null;
     Throwable failure = null;
     try {
-      ThreadCredentials.take(account.user(), account.group(), account.groups());
-      result = work.done();
+      ThreadCredentials.assume(account.uid(), account.gid(), account.groups());
+      result = operation.execute();
     } catch (Throwable e) { // Every failure is passed to the caller.
       failure = e;
     }
-    boolean isItself = ThreadCredentials.giveBack();
-    acting.account = null;
+    boolean isRestored = ThreadCredentials.restore();
+    worker.account = null;
     if (failure == null) {
-      done.complete(result);
+      resultFuture.complete(result);
     } else {
-      done.completeExceptionally(failure);
+      resultFuture.completeExceptionally(failure);
     }
-    if (!isItself) {
+    if (!isRestored) {
       // The pool replaces this thread.
       throw new IllegalStateException("cannot restore the daemon's credentials");
     }
   }
 
-  private static <T> T await(Acting acting, CompletableFuture<T> done, long patienceNanos)
+  private static <T> T await(
+      WorkerThread worker, CompletableFuture<T> resultFuture, long timeoutNanos)
       throws TimeoutException, InterruptedException, ExecutionException {
-    ThreadMXBean threads = ManagementFactory.getThreadMXBean();
-    long used = -1;
+    ThreadMXBean threadBean = ManagementFactory.getThreadMXBean();
+    long lastCpuNanos = -1;
     while (true) {
       try {
-        return done.get(patienceNanos, TimeUnit.NANOSECONDS);
-      } catch (TimeoutException late) {
+        return resultFuture.get(timeoutNanos, TimeUnit.NANOSECONDS);
+      } catch (TimeoutException e) {
         // Keep waiting while the thread uses CPU time, as in a large copy. A blocked thread uses
         // none.
-        long now = threads.getThreadCpuTime(acting.threadId());
-        if (now == used || patienceNanos < SHORT_NANOS) {
-          throw late;
+        long cpuNanos = threadBean.getThreadCpuTime(worker.threadId());
+        if (cpuNanos == lastCpuNanos || timeoutNanos < SHORT_TIMEOUT_NANOS) {
+          throw e;
         }
-        used = now;
+        lastCpuNanos = cpuNanos;
       }
     }
   }
 
   /** Rethrows an operation's unchecked failure, or returns any other failure as an IOException. */
-  private static IOException failure(Throwable cause) {
+  private static IOException propagate(Throwable cause) {
     return switch (cause) {
       case IOException e -> e;
       case RuntimeException e -> throw e;

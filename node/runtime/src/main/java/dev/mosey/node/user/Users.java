@@ -12,30 +12,30 @@ import java.util.concurrent.Executors;
 
 /**
  * Accesses files on behalf of a node's users. Every operation on a file that a user has named or
- * could have replaced must go through {@link #as}, so that the daemon gives no user more access
+ * could have replaced must go through {@link #callAs}, so that the daemon gives no user more access
  * than that user already has.
  */
 public interface Users {
   /** Single-user mode, in which everything runs as the daemon's user. */
-  Users ONE = new OnePerson();
+  Users SINGLE_USER = new SingleUser();
 
   /** A file operation that returns a result. */
   @FunctionalInterface
-  interface Work<T> {
-    T done() throws IOException;
+  interface FileOperation<T> {
+    T execute() throws IOException;
   }
 
   /** A file operation without a result. */
   @FunctionalInterface
-  interface Deed {
-    void done() throws IOException;
+  interface FileAction {
+    void execute() throws IOException;
   }
 
   /**
    * Returns true if a lookup result for the user is cached, so that the other methods normally do
    * not wait for the name service.
    */
-  boolean isKnown(String user);
+  boolean isCached(String user);
 
   /**
    * Returns the account under which the user's jobs run, or null if they run as the daemon's user.
@@ -46,7 +46,7 @@ public interface Users {
   Account account(String user) throws IOException;
 
   /** Returns the reason why the user cannot run jobs on this machine, or null if the user can. */
-  String unable(String user);
+  String refusalReason(String user);
 
   /**
    * Runs the operation with the user's file permissions instead of the daemon's.
@@ -54,7 +54,7 @@ public interface Users {
    * @throws IOException if the operation fails, the user does not exist, or the operation makes no
    *     progress within the timeout
    */
-  <T> T as(String user, Work<T> work) throws IOException;
+  <T> T callAs(String user, FileOperation<T> operation) throws IOException;
 
   /**
    * Returns true if the path is a directory that is visible to the user. Returns false if the check
@@ -72,12 +72,12 @@ public interface Users {
   /** Recursively deletes a directory created by {@link #makeDirectory}, if it exists. */
   void deleteDirectory(Path directory) throws IOException;
 
-  /** Like {@link #as}, for an operation without a result. */
-  default void run(String user, Deed deed) throws IOException {
-    as(
+  /** Like {@link #callAs}, for an operation without a result. */
+  default void runAs(String user, FileAction action) throws IOException {
+    callAs(
         user,
         () -> {
-          deed.done();
+          action.execute();
           return null;
         });
   }
@@ -86,21 +86,21 @@ public interface Users {
    * Wraps a stream so that it is read with the user's permissions, while the caller keeps the
    * daemon's.
    */
-  default InputStream reading(String user, InputStream in) {
+  default InputStream wrapInput(String user, InputStream in) {
     return new FilterInputStream(in) {
       @Override
       public int read() throws IOException {
-        return as(user, in::read);
+        return callAs(user, in::read);
       }
 
       @Override
-      public int read(byte[] into, int at, int length) throws IOException {
-        return as(user, () -> in.read(into, at, length));
+      public int read(byte[] buffer, int offset, int length) throws IOException {
+        return callAs(user, () -> in.read(buffer, offset, length));
       }
 
       @Override
       public void close() throws IOException {
-        run(user, in::close);
+        runAs(user, in::close);
       }
     };
   }
@@ -109,21 +109,21 @@ public interface Users {
    * Wraps a stream so that it is written with the user's permissions and counts against the user's
    * quota.
    */
-  default OutputStream writing(String user, OutputStream out) {
+  default OutputStream wrapOutput(String user, OutputStream out) {
     return new OutputStream() {
       @Override
-      public void write(int one) throws IOException {
-        run(user, () -> out.write(one));
+      public void write(int value) throws IOException {
+        runAs(user, () -> out.write(value));
       }
 
       @Override
-      public void write(byte[] bytes, int at, int length) throws IOException {
-        run(user, () -> out.write(bytes, at, length));
+      public void write(byte[] bytes, int offset, int length) throws IOException {
+        runAs(user, () -> out.write(bytes, offset, length));
       }
 
       @Override
       public void close() throws IOException {
-        run(user, out::close);
+        runAs(user, out::close);
       }
     };
   }
@@ -132,18 +132,18 @@ public interface Users {
    * Creates an executor for writing users' files. In multi-user mode it is unbounded, so that one
    * user's slow file system cannot block other users.
    *
-   * @param atOnce the number of threads in single-user mode
+   * @param concurrency the number of threads in single-user mode
    */
-  default ExecutorService threads(String name, int atOnce) {
+  default ExecutorService newExecutor(String name, int concurrency) {
     return Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name(name, 1).factory());
   }
 
   /** The single-user implementation, which runs every operation directly. */
-  final class OnePerson implements Users {
-    private OnePerson() {}
+  final class SingleUser implements Users {
+    private SingleUser() {}
 
     @Override
-    public boolean isKnown(String user) {
+    public boolean isCached(String user) {
       return true;
     }
 
@@ -153,13 +153,13 @@ public interface Users {
     }
 
     @Override
-    public String unable(String user) {
+    public String refusalReason(String user) {
       return null;
     }
 
     @Override
-    public <T> T as(String user, Work<T> work) throws IOException {
-      return work.done();
+    public <T> T callAs(String user, FileOperation<T> operation) throws IOException {
+      return operation.execute();
     }
 
     @Override
@@ -176,17 +176,17 @@ public interface Users {
     }
 
     @Override
-    public ExecutorService threads(String name, int atOnce) {
-      return Executors.newFixedThreadPool(atOnce, Thread.ofVirtual().name(name, 1).factory());
+    public ExecutorService newExecutor(String name, int concurrency) {
+      return Executors.newFixedThreadPool(concurrency, Thread.ofVirtual().name(name, 1).factory());
     }
 
     @Override
-    public OutputStream writing(String user, OutputStream out) {
+    public OutputStream wrapOutput(String user, OutputStream out) {
       return out;
     }
 
     @Override
-    public InputStream reading(String user, InputStream in) {
+    public InputStream wrapInput(String user, InputStream in) {
       return in;
     }
   }

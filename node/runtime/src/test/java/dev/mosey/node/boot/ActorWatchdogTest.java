@@ -18,8 +18,8 @@ import org.junit.jupiter.api.Test;
 /** Tests that a failed actor terminates the node, and that actors may stop during a shutdown. */
 class ActorWatchdogTest {
   private static ActorTestKit kit;
-  private final BlockingQueue<String> said = new LinkedBlockingQueue<>();
-  private final AtomicBoolean ending = new AtomicBoolean();
+  private final BlockingQueue<String> failures = new LinkedBlockingQueue<>();
+  private final AtomicBoolean shuttingDown = new AtomicBoolean();
 
   @BeforeAll
   static void start() {
@@ -31,11 +31,11 @@ class ActorWatchdogTest {
     kit.shutdownTestKit();
   }
 
-  private static ActorRef<String> part() {
+  private static ActorRef<String> spawnActor() {
     return kit.spawn(
         Behaviors.receiveMessage(
-            word -> {
-              if (word.equals("stop")) {
+            message -> {
+              if (message.equals("stop")) {
                 return Behaviors.stopped();
               }
               throw new IllegalStateException("injected failure");
@@ -43,27 +43,28 @@ class ActorWatchdogTest {
   }
 
   @Test
-  void aPartThatFailsEndsTheNodeWithItsName() throws InterruptedException {
-    ActorRef<String> home = part();
+  void reportsFailedActorByName() throws InterruptedException {
+    ActorRef<String> home = spawnActor();
     kit.spawn(
-        ActorWatchdog.create(Map.of("home", home, "scheduler", part()), ending::get, said::add));
+        ActorWatchdog.create(
+            Map.of("home", home, "scheduler", spawnActor()), shuttingDown::get, failures::add));
 
     home.tell("fail");
 
-    assertThat(said.poll(10, TimeUnit.SECONDS)).isEqualTo("the home failed: see the log");
+    assertThat(failures.poll(10, TimeUnit.SECONDS)).isEqualTo("the home failed: see the log");
   }
 
   @Test
-  void aPartThatStopsWhileTheNodeEndsIsNoFault() {
-    ActorRef<String> home = part();
-    ActorRef<Void> vitals =
-        kit.spawn(ActorWatchdog.create(Map.of("home", home), ending::get, said::add));
+  void ignoresActorThatStopsDuringShutdown() {
+    ActorRef<String> home = spawnActor();
+    ActorRef<Void> watchdog =
+        kit.spawn(ActorWatchdog.create(Map.of("home", home), shuttingDown::get, failures::add));
     TestProbe<Void> watcher = kit.createTestProbe();
-    ending.set(true);
+    shuttingDown.set(true);
 
     home.tell("stop");
 
-    watcher.expectTerminated(vitals);
-    assertThat(said).isEmpty();
+    watcher.expectTerminated(watchdog);
+    assertThat(failures).isEmpty();
   }
 }

@@ -21,19 +21,19 @@ class CheckConfMainTest {
 
   @TempDir Path directory;
 
-  private int check(Map<String, String> environment, String... words) {
+  private int check(Map<String, String> environment, String... arguments) {
     return CheckConfMain.run(
-        words,
+        arguments,
         environment,
         new PrintStream(out, true, StandardCharsets.UTF_8),
         new PrintStream(err, true, StandardCharsets.UTF_8));
   }
 
-  private Path file(String text) throws IOException {
+  private Path writeConfig(String text) throws IOException {
     return Files.writeString(directory.resolve("mosd.conf"), text);
   }
 
-  private List<String> said() {
+  private List<String> stderrLines() {
     return err.toString(StandardCharsets.UTF_8)
         .lines()
         .map(line -> line.replace(directory + "/", ""))
@@ -41,9 +41,9 @@ class CheckConfMainTest {
   }
 
   @Test
-  void saysAllFaultsOfEverySectionAtOnceWithTheirLines() throws IOException {
+  void reportsAllErrorsWithLineNumbers() throws IOException {
     Path file =
-        file(
+        writeConfig(
             """
             mosd {
               slots = many
@@ -58,7 +58,7 @@ class CheckConfMainTest {
             """);
     assertThat(check(Map.of("MOSD_SPEED", "quick"), file.toString())).isEqualTo(1);
     assertThat(out.size()).isZero();
-    assertThat(said())
+    assertThat(stderrLines())
         .contains(
             "mos_checkconf: mosd.conf:6: no such setting: mosd.lod",
             "mos_checkconf: mosd.conf:2: invalid value 'many' for mosd.slots: expected a whole"
@@ -81,12 +81,12 @@ class CheckConfMainTest {
         .anyMatch(
             line ->
                 line.startsWith("mos_checkconf: MOSD_SPEED: invalid value 'quick' for mosd.speed"));
-    assertThat(said()).filteredOn(line -> line.startsWith("mos_checkconf: ")).hasSize(9);
+    assertThat(stderrLines()).filteredOn(line -> line.startsWith("mos_checkconf: ")).hasSize(9);
   }
 
   @Test
-  void saysThatAFileIsFine() throws IOException {
-    Path file = file("mosd { slots = 3, processes.nice = 7 }\n");
+  void acceptsValidFile() throws IOException {
+    Path file = writeConfig("mosd { slots = 3, processes.nice = 7 }\n");
     assertThat(check(Map.of(), file.toString())).isZero();
     assertThat(out.toString(StandardCharsets.UTF_8))
         .isEqualTo("mos_checkconf: " + file + " is valid\n");
@@ -95,17 +95,18 @@ class CheckConfMainTest {
   }
 
   @Test
-  void listsTheFaultsAsJson() throws IOException {
-    String file = file("mosd { slotz = 3, speed = quick }\n").toString();
+  void listsErrorsAsJson() throws IOException {
+    String file = writeConfig("mosd { slotz = 3, speed = quick }\n").toString();
     assertThat(check(Map.of(), "--json", file)).isEqualTo(1);
-    JsonNode faults = Json.MAPPER.readTree(out.toByteArray()).path("items");
-    assertThat(faults.findValuesAsText("code")).containsExactly("refused", "refused");
-    assertThat(faults.findValuesAsText("message"))
+    JsonNode errors = Json.MAPPER.readTree(out.toByteArray()).path("items");
+    assertThat(errors.findValuesAsText("code")).containsExactly("refused", "refused");
+    assertThat(errors.findValuesAsText("message"))
         .first()
         .isEqualTo(file + ":1: no such setting: mosd.slotz");
-    assertThat(faults.at("/0/hint").asText()).isEqualTo("did you mean mosd.slots?");
+    assertThat(errors.at("/0/hint").asText()).isEqualTo("did you mean mosd.slots?");
     out.reset();
-    assertThat(check(Map.of("MOSEY_FORMAT", "json"), file("mosd.slots = 3\n").toString())).isZero();
+    assertThat(check(Map.of("MOSEY_FORMAT", "json"), writeConfig("mosd.slots = 3\n").toString()))
+        .isZero();
     assertThat(Json.MAPPER.readTree(out.toByteArray()).path("items")).isEmpty();
     out.reset();
     assertThat(check(Map.of(), "-o", "json", "--fast")).isEqualTo(2);
@@ -115,20 +116,20 @@ class CheckConfMainTest {
   }
 
   @Test
-  void namesThePlaceOfAFileThatIsNotWellFormed() throws IOException {
-    assertThat(check(Map.of(), file("mosd {\n  slots = 3\n").toString())).isEqualTo(1);
-    assertThat(said()).hasSize(2).first().asString().startsWith("mos_checkconf: mosd.conf:");
-    assertThat(said().getLast())
+  void reportsLocationOfSyntaxError() throws IOException {
+    assertThat(check(Map.of(), writeConfig("mosd {\n  slots = 3\n").toString())).isEqualTo(1);
+    assertThat(stderrLines()).hasSize(2).first().asString().startsWith("mos_checkconf: mosd.conf:");
+    assertThat(stderrLines().getLast())
         .startsWith("hint: fix this error and try again; the rest of the file");
   }
 
   @Test
-  void refusesAFileThatIsNotThereAndOptionsThatItDoesNotHave() {
+  void rejectsMissingFileAndInvalidOptions() {
     assertThat(check(Map.of(), directory.resolve("none").toString())).isEqualTo(1);
-    assertThat(said()).first().asString().contains("cannot read configuration file 'none'");
+    assertThat(stderrLines()).first().asString().contains("cannot read configuration file 'none'");
     assertThat(check(Map.of(), "--fast")).isEqualTo(2);
     assertThat(check(Map.of(), "-o", "xml")).isEqualTo(2);
-    assertThat(said())
+    assertThat(stderrLines())
         .contains(
             "mos_checkconf: invalid value 'xml' for --output: expected one of table, wide, json,"
                 + " quiet");

@@ -28,37 +28,37 @@ class ConfigureMainTest {
   private Path file;
 
   @BeforeEach
-  void place() {
+  void setUp() {
     environment.put("MOSEY_KEY_DIR", directory.resolve("keys").toString());
     file = directory.resolve("keys/mosd.conf");
   }
 
-  private JsonNode asks(String question) throws IOException {
+  private JsonNode configure(String request) throws IOException {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     ConfigureMain.run(
         environment,
-        new ByteArrayInputStream(question.replace('\'', '"').getBytes(StandardCharsets.UTF_8)),
+        new ByteArrayInputStream(request.replace('\'', '"').getBytes(StandardCharsets.UTF_8)),
         new PrintStream(out, true, StandardCharsets.UTF_8));
     return Json.MAPPER.readTree(out.toByteArray());
   }
 
-  private void present(String text) throws IOException {
+  private void writeConfig(String text) throws IOException {
     Files.createDirectories(file.getParent());
     Files.writeString(file, text);
   }
 
   private List<String> files() throws IOException {
-    try (Stream<Path> all = Files.list(file.getParent())) {
-      return all.map(each -> each.getFileName().toString()).sorted().toList();
+    try (Stream<Path> paths = Files.list(file.getParent())) {
+      return paths.map(path -> path.getFileName().toString()).sorted().toList();
     }
   }
 
   @Test
-  void makesACommentedFileThatMosdReads() throws IOException {
-    JsonNode said = asks("{'set': {'mosd.seed': ['10.0.0.5:17355', 'other:1']}}");
-    assertThat(said.path("faults")).isEmpty();
-    assertThat(said.path("changed").asBoolean()).isTrue();
-    assertThat(said.path("file").asText()).isEqualTo(file.toString());
+  void createsCommentedFileThatMosdReads() throws IOException {
+    JsonNode result = configure("{'set': {'mosd.seed': ['10.0.0.5:17355', 'other:1']}}");
+    assertThat(result.path("faults")).isEmpty();
+    assertThat(result.path("changed").asBoolean()).isTrue();
+    assertThat(result.path("file").asText()).isEqualTo(file.toString());
     assertThat(Files.readString(file))
         .startsWith("# Settings for this user's Mosey nodes")
         .contains("# Nodes to contact in order to join a cluster, as HOST:PORT.")
@@ -70,8 +70,8 @@ class ConfigureMainTest {
   }
 
   @Test
-  void keepsWhatElseIsInTheFile() throws IOException {
-    present(
+  void preservesOtherContentAndPermissions() throws IOException {
+    writeConfig(
         """
         // mine
         mosd {
@@ -85,7 +85,8 @@ class ConfigureMainTest {
         mosd.label = [fast] // last
         """);
     Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-r-----"));
-    assertThat(asks("{'set': {'mosd.seed': ['c:3'], 'mosd.slots': '4'}}").path("faults")).isEmpty();
+    assertThat(configure("{'set': {'mosd.seed': ['c:3'], 'mosd.slots': '4'}}").path("faults"))
+        .isEmpty();
     // Removing the old setting name leaves a blank line.
     assertThat(Files.readString(file).replaceAll("\n +\n", "\n"))
         .isEqualTo(
@@ -103,68 +104,71 @@ class ConfigureMainTest {
   }
 
   @Test
-  void whatIsWrongChangesNothingAndAllOfItIsSaid() throws IOException {
+  void reportsAllInvalidValuesAndLeavesFileUnchanged() throws IOException {
     String before = "mosd.slots = 3\n";
-    present(before);
-    JsonNode said =
-        asks("{'set': {'mosd.slots': 'many', 'mosd.seed': ['nowhere'], 'mosd.port': '1'}}");
-    assertThat(said.path("changed").asBoolean()).isFalse();
-    assertThat(said.path("faults")).hasSize(2);
-    assertThat(said.path("faults").findValuesAsText("what"))
-        .anyMatch(what -> what.startsWith(file + ":1: invalid value 'many' for mosd.slots"))
-        .anyMatch(what -> what.contains("invalid seed 'nowhere'"));
+    writeConfig(before);
+    JsonNode result =
+        configure("{'set': {'mosd.slots': 'many', 'mosd.seed': ['nowhere'], 'mosd.port': '1'}}");
+    assertThat(result.path("changed").asBoolean()).isFalse();
+    assertThat(result.path("faults")).hasSize(2);
+    assertThat(result.path("faults").findValuesAsText("what"))
+        .anyMatch(message -> message.startsWith(file + ":1: invalid value 'many' for mosd.slots"))
+        .anyMatch(message -> message.contains("invalid seed 'nowhere'"));
     assertThat(Files.readString(file)).isEqualTo(before);
     assertThat(files()).containsExactly("mosd.conf");
   }
 
   @Test
-  void whatIsNoSettingIsAFault() throws IOException {
-    JsonNode said = asks("{'set': {'mosd.slotz': '4', 'mosd.cluster': '4', 'mosd.port': 'x'}}");
-    assertThat(said.path("faults").findValuesAsText("what"))
-        .allMatch(what -> what.startsWith(file + ":"))
-        .anyMatch(what -> what.endsWith("no such setting: mosd.slotz"))
-        .anyMatch(what -> what.endsWith("mosd.cluster is a section and cannot be set to a value"))
-        .anyMatch(what -> what.endsWith("'x' for mosd.port: expected a whole number"))
+  void rejectsUnknownSettingAndSectionName() throws IOException {
+    JsonNode result =
+        configure("{'set': {'mosd.slotz': '4', 'mosd.cluster': '4', 'mosd.port': 'x'}}");
+    assertThat(result.path("faults").findValuesAsText("what"))
+        .allMatch(message -> message.startsWith(file + ":"))
+        .anyMatch(message -> message.endsWith("no such setting: mosd.slotz"))
+        .anyMatch(
+            message -> message.endsWith("mosd.cluster is a section and cannot be set to a value"))
+        .anyMatch(message -> message.endsWith("'x' for mosd.port: expected a whole number"))
         .hasSize(3);
-    assertThat(said.path("faults").findValuesAsText("hint"))
-        .anyMatch(h -> h.contains("mosd.slots"));
+    assertThat(result.path("faults").findValuesAsText("hint"))
+        .anyMatch(hint -> hint.contains("mosd.slots"));
     assertThat(file).doesNotExist();
   }
 
   @Test
-  void whereNoFileCanBeIsSaid() throws IOException {
+  void reportsUnreadableOrUnwritablePath() throws IOException {
     Files.createDirectories(file);
-    assertThat(asks("{'set': {'mosd.slots': '4'}}").path("faults").path(0).path("what").asText())
+    assertThat(
+            configure("{'set': {'mosd.slots': '4'}}").path("faults").path(0).path("what").asText())
         .isEqualTo("cannot read configuration file '" + file + "'");
     Files.writeString(directory.resolve("plain"), "");
     environment.put("MOSEY_KEY_DIR", directory.resolve("plain").toString());
-    JsonNode faults = asks("{'set': {'mosd.slots': '4'}}").path("faults");
-    assertThat(faults).hasSize(1);
-    assertThat(faults.path(0).path("what").asText())
+    JsonNode errors = configure("{'set': {'mosd.slots': '4'}}").path("faults");
+    assertThat(errors).hasSize(1);
+    assertThat(errors.path(0).path("what").asText())
         .isEqualTo(
             "cannot write %1$s/plain/mosd.conf: %1$s/plain is not a directory"
                 .formatted(directory));
   }
 
   @Test
-  void aFileThatIsWrongCanBeMended() throws IOException {
-    present("mosd.slots = many\n");
-    JsonNode said = asks("{'set': {'mosd.slots': '4'}}");
-    assertThat(said.path("faults")).isEmpty();
+  void canFixInvalidValueInFile() throws IOException {
+    writeConfig("mosd.slots = many\n");
+    JsonNode result = configure("{'set': {'mosd.slots': '4'}}");
+    assertThat(result.path("faults")).isEmpty();
     assertThat(Files.readString(file)).isEqualTo("mosd.slots = 4\n");
   }
 
   @Test
-  void aFileThatIsNotWellFormedIsLeftAlone() throws IOException {
-    present("mosd {\n  slots = 3\n");
-    JsonNode said = asks("{'set': {'mosd.seed': ['a:1']}}");
-    assertThat(said.path("faults")).hasSize(1);
-    assertThat(said.path("faults").path(0).path("what").asText()).startsWith(file + ":");
+  void leavesMalformedFileUnchanged() throws IOException {
+    writeConfig("mosd {\n  slots = 3\n");
+    JsonNode result = configure("{'set': {'mosd.seed': ['a:1']}}");
+    assertThat(result.path("faults")).hasSize(1);
+    assertThat(result.path("faults").path(0).path("what").asText()).startsWith(file + ":");
     assertThat(Files.readString(file)).isEqualTo("mosd {\n  slots = 3\n");
   }
 
   @Test
-  void setsWhatIsAddedToOrWrittenTwiceOrInBraces() throws IOException {
+  void handlesAppendsDuplicateKeysAndRootBraces() throws IOException {
     for (String before :
         List.of(
             "mosd.seed += \"a:1\"\n",
@@ -172,9 +176,9 @@ class ConfigureMainTest {
             "{ mosd { slots = 2 } }",
             "{\n  mosd { slots = 2 }\n}\n",
             "mosd { slots = 2 } # no line end")) {
-      present(before);
-      JsonNode said = asks("{'set': {'mosd.seed': ['c:3']}}");
-      assertThat(said.path("faults")).as(before).isEmpty();
+      writeConfig(before);
+      JsonNode result = configure("{'set': {'mosd.seed': ['c:3']}}");
+      assertThat(result.path("faults")).as(before).isEmpty();
       assertThat(ConfigFactory.parseFile(file.toFile()).resolve().getStringList("mosd.seed"))
           .as(before)
           .containsExactly("c:3");
@@ -182,19 +186,19 @@ class ConfigureMainTest {
   }
 
   @Test
-  void theSameOnceMoreChangesNothing() throws IOException {
-    asks("{'set': {'mosd.seed': []}}");
-    String once = Files.readString(file);
-    assertThat(once).contains("mosd.seed = []\n");
-    assertThat(asks("{'set': {'mosd.seed': []}}").path("changed").asBoolean()).isFalse();
-    assertThat(Files.readString(file)).isEqualTo(once);
+  void setIsIdempotent() throws IOException {
+    configure("{'set': {'mosd.seed': []}}");
+    String firstContent = Files.readString(file);
+    assertThat(firstContent).contains("mosd.seed = []\n");
+    assertThat(configure("{'set': {'mosd.seed': []}}").path("changed").asBoolean()).isFalse();
+    assertThat(Files.readString(file)).isEqualTo(firstContent);
   }
 
   @Test
-  void tellsWhatIsSetAndWhatWinsOverIt() throws IOException {
-    present("mosd.slots = 3\n");
+  void reportsValueDefaultAndOverridingVariable() throws IOException {
+    writeConfig("mosd.slots = 3\n");
     environment.put("MOSD_SEED", "x:1");
-    JsonNode values = asks("{'get': ['mosd.slots', 'mosd.seed', 'mosd.role']}").path("values");
+    JsonNode values = configure("{'get': ['mosd.slots', 'mosd.seed', 'mosd.role']}").path("values");
     assertThat(values.path("mosd.slots").path("value").asInt()).isEqualTo(3);
     assertThat(values.path("mosd.slots").path("set").asBoolean()).isTrue();
     assertThat(values.path("mosd.slots").path("default").asText()).isEqualTo("auto");
@@ -205,8 +209,8 @@ class ConfigureMainTest {
   }
 
   @Test
-  void writesTextsSoThatTheyAreReadAsTexts() throws IOException {
-    asks("{'set': {'mosd.label': ['null', 'true', '007', '1.50', 'fast', 'a-b', '12']}}");
+  void stringsThatResembleLiteralsRoundTrip() throws IOException {
+    configure("{'set': {'mosd.label': ['null', 'true', '007', '1.50', 'fast', 'a-b', '12']}}");
     assertThat(SettingsLoader.fileToRead(null, null, environment)).isNotNull();
     List<String> labels =
         ConfigFactory.parseFile(file.toFile()).getList("mosd.label").unwrapped().stream()
@@ -216,27 +220,27 @@ class ConfigureMainTest {
   }
 
   @Test
-  void replacesWhatALinkPointsToAndNotTheLink() throws IOException {
-    Path real = Files.writeString(directory.resolve("real.conf"), "mosd.slots = 1\n");
+  void writesThroughSymlink() throws IOException {
+    Path target = Files.writeString(directory.resolve("real.conf"), "mosd.slots = 1\n");
     Files.createDirectories(file.getParent());
-    Files.createSymbolicLink(file, real);
-    asks("{'set': {'mosd.slots': '2'}}");
+    Files.createSymbolicLink(file, target);
+    configure("{'set': {'mosd.slots': '2'}}");
     assertThat(Files.isSymbolicLink(file)).isTrue();
-    assertThat(Files.readString(real)).isEqualTo("mosd.slots = 2\n");
+    assertThat(Files.readString(target)).isEqualTo("mosd.slots = 2\n");
   }
 
   @Test
-  void aFileThatIsNamedIsReadInPlaceOfTheUsersOwn() throws IOException {
-    present("mosd.slots = 1\n");
-    Path named = directory.resolve("named.conf");
-    assertThat(SettingsLoader.fileToRead(named, null, environment)).isEqualTo(named);
+  void explicitFileOverridesUserFile() throws IOException {
+    writeConfig("mosd.slots = 1\n");
+    Path explicitFile = directory.resolve("named.conf");
+    assertThat(SettingsLoader.fileToRead(explicitFile, null, environment)).isEqualTo(explicitFile);
     environment.put("MOSD_CONFIG", directory.resolve("variable.conf").toString());
     assertThat(SettingsLoader.fileToRead(null, null, environment))
         .isEqualTo(directory.resolve("variable.conf"));
     environment.remove("MOSD_CONFIG");
-    String elsewhere = directory.resolve("elsewhere").toString();
-    assertThat(SettingsLoader.fileToRead(null, elsewhere, environment)).isNull();
-    assertThat(SettingsLoader.fileOf(null, elsewhere, environment))
+    String otherKeyDirectory = directory.resolve("elsewhere").toString();
+    assertThat(SettingsLoader.fileToRead(null, otherKeyDirectory, environment)).isNull();
+    assertThat(SettingsLoader.configFilePath(null, otherKeyDirectory, environment))
         .isEqualTo(directory.resolve("elsewhere/mosd.conf"));
   }
 }

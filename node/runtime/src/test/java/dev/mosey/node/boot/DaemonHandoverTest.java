@@ -16,39 +16,42 @@ class DaemonHandoverTest {
   private static final String HOME = "mosey.home";
 
   @BeforeEach
-  void startedByALauncher() {
+  void setLauncherProperty() {
     System.setProperty(LAUNCHER, "/bin/true");
   }
 
   @AfterEach
-  void asItWas() {
+  void clearProperties() {
     System.clearProperty(LAUNCHER);
     System.clearProperty(HOME);
   }
 
   @Test
-  void whoFollowsIsGivenTheSameArguments() {
-    assertThat(DaemonHandover.command(List.of("--name", "alpha", "--port", "0"), null))
+  void passesSameArgumentsToSuccessor() {
+    assertThat(DaemonHandover.successorCommand(List.of("--name", "alpha", "--port", "0"), null))
         .containsExactly("/bin/true", "--name", "alpha", "--port", "0");
   }
 
   @Test
-  void whatTheLauncherLeadsToMayBeAnotherVersion(@TempDir Path version) throws IOException {
-    Path launcher = Files.createDirectory(version.resolve("bin")).resolve("launch");
+  void detectsLauncherOfAnotherVersion(@TempDir Path installDirectory) throws IOException {
+    Path launcher = Files.createDirectory(installDirectory.resolve("bin")).resolve("launch");
     Files.createFile(launcher);
-    System.setProperty(HOME, version.toString());
-    assertThat(DaemonHandover.isOfThisVersion()).isFalse();
+    System.setProperty(HOME, installDirectory.toString());
+    assertThat(DaemonHandover.isSuccessorSameVersion()).isFalse();
     System.setProperty(LAUNCHER, launcher.toString());
-    assertThat(DaemonHandover.isOfThisVersion()).isTrue();
+    assertThat(DaemonHandover.isSuccessorSameVersion()).isTrue();
   }
 
   @Test
-  void aBackupIsNotBroughtBackOnceMore() {
-    assertThat(DaemonHandover.command(List.of("--restore-from", "monday", "--name", "alpha"), null))
+  void dropsRestoreOptionAndOverridesHost() {
+    assertThat(
+            DaemonHandover.successorCommand(
+                List.of("--restore-from", "monday", "--name", "alpha"), null))
         .containsExactly("/bin/true", "--name", "alpha");
-    assertThat(DaemonHandover.command(List.of("--host", "127.0.0.1"), "10.0.0.5"))
+    assertThat(DaemonHandover.successorCommand(List.of("--host", "127.0.0.1"), "10.0.0.5"))
         .endsWith("--host", "10.0.0.5");
-    assertThat(DaemonHandover.command(List.of("--name=alpha", "--restore-from=monday"), null))
+    assertThat(
+            DaemonHandover.successorCommand(List.of("--name=alpha", "--restore-from=monday"), null))
         .containsExactly("/bin/true", "--name=alpha");
   }
 }

@@ -13,25 +13,25 @@ import org.slf4j.LoggerFactory;
 class LoggingTest {
   private final LoggerContext context = new LoggerContext();
 
-  private String line(Level level, String message, Throwable why, Object... arguments) {
-    Logging.Lines lines = new Logging.Lines();
-    lines.setContext(context);
-    lines.start();
+  private String format(Level level, String message, Throwable cause, Object... arguments) {
+    Logging.LineLayout layout = new Logging.LineLayout();
+    layout.setContext(context);
+    layout.start();
     Logger logger = context.getLogger("dev.mosey.node.home.Home");
-    LoggingEvent event = new LoggingEvent("", logger, level, message, why, arguments);
+    LoggingEvent event = new LoggingEvent("", logger, level, message, cause, arguments);
     event.setInstant(Instant.parse("2030-01-31T08:00:00.070Z"));
-    return lines.doLayout(event);
+    return layout.doLayout(event);
   }
 
   @Test
-  void aLineHasTimeLevelWhoAndWhat() {
-    assertThat(line(Level.INFO, "event=books-open jobs={}", null, 7))
+  void formatsTimeLevelLoggerAndMessage() {
+    assertThat(format(Level.INFO, "event=books-open jobs={}", null, 7))
         .isEqualTo("2030-01-31T08:00:00.070Z INFO  Home event=books-open jobs=7\n");
   }
 
   @Test
-  void aFaultIsFollowedByWhereItHappened() {
-    String text = line(Level.ERROR, "event=fault", new IllegalStateException("broken"));
+  void appendsStackTraceOfException() {
+    String text = format(Level.ERROR, "event=fault", new IllegalStateException("broken"));
     assertThat(text.lines())
         .hasSizeBetween(3, 11)
         .startsWith(
@@ -40,7 +40,7 @@ class LoggingTest {
   }
 
   @Test
-  void libraryLoggersSayLess() {
+  void libraryLoggersAreLessVerbose() {
     new Logging().configure(context);
     assertThat(context.getLogger("dev.mosey.node.Any").getEffectiveLevel()).isEqualTo(Level.INFO);
     assertThat(context.getLogger("org.apache.pekko.remote.artery.Any").getEffectiveLevel())
@@ -49,8 +49,8 @@ class LoggingTest {
   }
 
   @Test
-  void theLibraryFindsItByItself() {
-    LoggerContext usual = (LoggerContext) LoggerFactory.getILoggerFactory();
-    assertThat(usual.getLogger("com.zaxxer.hikari").getLevel()).isEqualTo(Level.ERROR);
+  void logbackDiscoversConfigurator() {
+    LoggerContext defaultContext = (LoggerContext) LoggerFactory.getILoggerFactory();
+    assertThat(defaultContext.getLogger("com.zaxxer.hikari").getLevel()).isEqualTo(Level.ERROR);
   }
 }

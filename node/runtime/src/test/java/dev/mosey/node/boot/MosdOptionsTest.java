@@ -14,26 +14,26 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class MosdOptionsTest {
-  private static Map<String, Object> flags(String... words) {
-    return new MosdOptions(Parser.parse(MosdOptions.command(), ArgumentFiles.expanded(words)))
+  private static Map<String, Object> flags(String... arguments) {
+    return new MosdOptions(Parser.parse(MosdOptions.command(), ArgumentFiles.expand(arguments)))
         .flags();
   }
 
   @Test
-  void aVariableThatIsNotSetIsAnEmptyValueAndTheLastOneCounts() {
+  void acceptsEmptyValueAndLastOptionWins() {
     assertThat(flags("--resource=", "--slots", "2", "--slots", "3"))
         .isEqualTo(Map.of("resource", "", "slots", "3"));
   }
 
   @Test
-  void wordsAreTakenFromAFileTooHoweverItWasSaved(@TempDir Path folder) throws IOException {
-    String words = "--name beta # ours\r\n--label 'two words'\r\n";
-    Path file = folder.resolve("words");
+  void readsArgumentFileInUtf8AndUtf16(@TempDir Path directory) throws IOException {
+    String arguments = "--name beta # ours\r\n--label 'two words'\r\n";
+    Path file = directory.resolve("words");
     for (Charset encoding : List.of(StandardCharsets.UTF_8, StandardCharsets.UTF_16LE)) {
-      Files.write(file, ("\ufeff" + words).getBytes(encoding));
+      Files.write(file, ("\ufeff" + arguments).getBytes(encoding));
       assertThat(flags("@" + file, "--port", "0"))
           .isEqualTo(Map.of("name", "beta", "label", List.of("two words"), "port", "0"));
     }
-    assertThat(ArgumentFiles.expanded("@@a", "@nowhere")).containsExactly("@a", "@nowhere");
+    assertThat(ArgumentFiles.expand("@@a", "@nowhere")).containsExactly("@a", "@nowhere");
   }
 }

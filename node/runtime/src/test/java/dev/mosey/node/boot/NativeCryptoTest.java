@@ -14,26 +14,26 @@ import org.junit.jupiter.api.Test;
 
 class NativeCryptoTest {
   @AfterEach
-  void remove() {
+  void removeProvider() {
     Security.removeProvider("AmazonCorrettoCryptoProvider");
   }
 
   private static String firstSuite() throws Exception {
     SSLContext context = SSLContext.getInstance("TLSv1.3");
     context.init(null, null, null);
-    SSLParameters offered = context.createSSLEngine().getSSLParameters();
-    return ClusterKey.serving(offered).getCipherSuites()[0];
+    SSLParameters parameters = context.createSSLEngine().getSSLParameters();
+    return ClusterKey.configureServer(parameters).getCipherSuites()[0];
   }
 
   @Test
-  void nodesSpeakTheCipherThatIsQuickWithWhatIsInstalled() throws Exception {
+  void prefersAesOnceNativeProviderIsInstalled() throws Exception {
     assertThat(firstSuite()).isEqualTo("TLS_CHACHA20_POLY1305_SHA256");
     assertThat(NativeCrypto.install()).isTrue();
     assertThat(firstSuite()).isEqualTo("TLS_AES_128_GCM_SHA256");
   }
 
   @Test
-  void nativeHashesAreTheSame() throws Exception {
+  void nativeSha256MatchesTestVector() throws Exception {
     assertThat(NativeCrypto.install()).isTrue();
     MessageDigest digest = MessageDigest.getInstance("SHA-256");
     assertThat(digest.getProvider().getName()).isEqualTo("AmazonCorrettoCryptoProvider");

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 class NodeFeaturesTest {
   @TempDir Path directory;
 
-  private Path program(String name) throws IOException {
+  private Path createExecutable(String name) throws IOException {
     Path program = directory.resolve(name);
     Files.createDirectories(program.getParent());
     Files.writeString(program, "");
@@ -28,20 +28,20 @@ class NodeFeaturesTest {
   }
 
   @Test
-  void findsTheFirstOfEachEngineOnThePathAndNothingElse() throws IOException {
-    Path first = program("a/gcc");
-    program("b/gcc");
-    Path perl = program("b/perl");
+  void findsFirstExecutableOfEachEngineOnPath() throws IOException {
+    Path first = createExecutable("a/gcc");
+    createExecutable("b/gcc");
+    Path perl = createExecutable("b/perl");
     Files.createDirectories(directory.resolve("a/R"));
     Files.writeString(directory.resolve("a/node"), "not executable");
     String path = directory.resolve("a") + "::relative:" + directory.resolve("b");
-    assertThat(NodeFeatures.engines(List.of("gcc", "perl", "R", "node", "julia"), path))
+    assertThat(NodeFeatures.findExecutables(List.of("gcc", "perl", "R", "node", "julia"), path))
         .containsExactlyInAnyOrderEntriesOf(
             Map.of("gcc", first.toString(), "perl", perl.toString()));
   }
 
   @Test
-  void onlyWhoRunsProgramsTellsWhetherTheyMove() throws IOException {
+  void onlyHostsReportLiveMigrationAndMemoryFeatures() throws IOException {
     Path file = Files.writeString(directory.resolve("mosd.conf"), "processes.live.criu = /none");
     assertThat(featuresOf("host", file).live()).isNotNull();
     assertThat(featuresOf("host", file))
@@ -57,15 +57,15 @@ class NodeFeaturesTest {
     Map<String, Object> flags = Map.of("name", "alpha", "role", role);
     NodeSettings settings = SettingsLoader.load(flags, file, Map.of(), new ConfigProblems());
     return NodeFeatures.of(
-        settings, Keeper.Supervision.STRONG, WorkloadCgroups.none("a reason"), null);
+        settings, Keeper.Supervision.STRONG, WorkloadCgroups.unavailable("a reason"), null);
   }
 
   @Test
-  void tellsTheVersionOfTheControlGroups() throws IOException {
-    assertThat(NodeFeatures.cgroup(directory)).isNull();
+  void detectsCgroupVersion() throws IOException {
+    assertThat(NodeFeatures.cgroupVersion(directory)).isNull();
     Files.createDirectory(directory.resolve("memory"));
-    assertThat(NodeFeatures.cgroup(directory)).isEqualTo("v1");
+    assertThat(NodeFeatures.cgroupVersion(directory)).isEqualTo("v1");
     Files.writeString(directory.resolve("cgroup.controllers"), "cpu");
-    assertThat(NodeFeatures.cgroup(directory)).isEqualTo("v2");
+    assertThat(NodeFeatures.cgroupVersion(directory)).isEqualTo("v2");
   }
 }

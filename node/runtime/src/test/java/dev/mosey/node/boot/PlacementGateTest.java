@@ -17,70 +17,70 @@ final class PlacementGateTest {
   private static final StoreSettings.Space SPACE = new StoreSettings.Space(1 << 20, 0, 0, 0);
 
   @TempDir Path parent;
-  private int begun;
+  private int placementStarts;
 
   private DataDirectory open(String name) {
     return DataDirectory.open(parent.resolve(name), NodeName.of("alpha"), SPACE, new Random(1));
   }
 
   private PlacementGate gate(DataDirectory directory) {
-    begun = 0;
-    return new PlacementGate(directory, () -> begun++);
+    placementStarts = 0;
+    return new PlacementGate(directory, () -> placementStarts++);
   }
 
   @BeforeEach
-  void copyADirectoryThatWasInUse() throws IOException {
+  void copyUsedDataDirectory() throws IOException {
     open("original").close();
     Files.createDirectory(parent.resolve("copy"));
     Files.copy(parent.resolve("original/identity"), parent.resolve("copy/identity"));
   }
 
   @Test
-  void whatWaitsIsPlacedAtOnceWhereTheDirectoryWasBefore() {
+  void opensImmediatelyForUnmovedDirectory() {
     try (DataDirectory original = open("original")) {
       PlacementGate gate = gate(original);
-      assertThat(begun).isEqualTo(1);
-      gate.membership(true);
-      assertThat(begun).isEqualTo(1);
+      assertThat(placementStarts).isEqualTo(1);
+      gate.onMembershipChanged(true);
+      assertThat(placementStarts).isEqualTo(1);
     }
   }
 
   @Test
-  void aCopyPlacesNothingHoweverOftenItIsStartedAndRefused() {
+  void staysClosedForCopyThatNeverJoins() {
     for (int start = 0; start < 3; start++) {
       try (DataDirectory copy = open("copy")) {
-        gate(copy).membership(false);
-        assertThat(begun).isZero();
+        gate(copy).onMembershipChanged(false);
+        assertThat(placementStarts).isZero();
       }
     }
   }
 
   @Test
-  void whatWasMovedPlacesOnceItsNodeIsAMemberAndFromThenOnAtOnce() {
+  void movedDirectoryWaitsForMembershipOnlyOnce() {
     try (DataDirectory moved = open("copy")) {
       PlacementGate gate = gate(moved);
-      gate.membership(true);
-      gate.membership(false);
-      gate.membership(true);
-      assertThat(begun).isEqualTo(1);
+      gate.onMembershipChanged(true);
+      gate.onMembershipChanged(false);
+      gate.onMembershipChanged(true);
+      assertThat(placementStarts).isEqualTo(1);
     }
-    try (DataDirectory again = open("copy")) {
-      gate(again);
-      assertThat(begun).isEqualTo(1);
+    try (DataDirectory reopened = open("copy")) {
+      gate(reopened);
+      assertThat(placementStarts).isEqualTo(1);
     }
   }
 
   @Test
-  void aDirectoryOfAnOlderVersionIsWhereItBelongs() throws IOException {
+  void treatsDirectoryOfOlderVersionAsUnmoved() throws IOException {
     Path identity = parent.resolve("copy/identity");
     try (DataDirectory first = open("copy")) {
-      String old = first.file("identity").readText().orElseThrow();
-      first.file("identity").writeText(old.replaceAll("place=.*\n", ""));
+      String identityText = first.file("identity").readText().orElseThrow();
+      first.file("identity").writeText(identityText.replaceAll("place=.*\n", ""));
     }
     assertThat(identity).content().doesNotContain("place=");
-    try (DataDirectory opened = open("copy")) {
-      gate(opened);
-      assertThat(begun).isEqualTo(1);
+    try (DataDirectory reopened = open("copy")) {
+      gate(reopened);
+      assertThat(placementStarts).isEqualTo(1);
     }
   }
 }

@@ -11,11 +11,11 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
 class RestartingKeeperTest {
-  private static final Duration PATIENCE = Duration.ofSeconds(30);
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
   private final AtomicInteger heartbeats = new AtomicInteger();
 
-  private Keeper counting() {
+  private Keeper countingKeeper() {
     return (Keeper)
         Proxy.newProxyInstance(
             Keeper.class.getClassLoader(),
@@ -28,18 +28,19 @@ class RestartingKeeperTest {
             });
   }
 
-  private static boolean beatsByItself() {
+  private static boolean isStartupThreadAlive() {
     return Thread.getAllStackTraces().keySet().stream()
         .anyMatch(thread -> thread.getName().equals("keeper-start"));
   }
 
   @Test
-  void heartbeatsGoOutFromTheBeginningUntilSomebodyElseGivesThem() {
+  void sendsHeartbeatsFromStartupUntilCallerTakesOver() {
     try (RestartingKeeper keeper =
-        new RestartingKeeper(null, onEnd -> counting(), why -> {}, WorkloadCgroups.none("none"))) {
-      Await.until(PATIENCE, "heartbeats", () -> heartbeats.get() >= 3);
+        new RestartingKeeper(
+            null, onExit -> countingKeeper(), reason -> {}, WorkloadCgroups.unavailable("none"))) {
+      Await.until(TIMEOUT, "heartbeats", () -> heartbeats.get() >= 3);
       keeper.heartbeat();
-      Await.until(PATIENCE, "the startup heartbeat thread exits", () -> !beatsByItself());
+      Await.until(TIMEOUT, "the startup heartbeat thread exits", () -> !isStartupThreadAlive());
       int before = heartbeats.get();
       keeper.heartbeat();
       assertThat(heartbeats).hasValue(before + 1);

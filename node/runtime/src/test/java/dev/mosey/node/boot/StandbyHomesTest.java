@@ -22,18 +22,18 @@ final class StandbyHomesTest {
   }
 
   @Test
-  void homesAreSharedOutEvenlyAndWhoLeavesLeavesTheRestInTheirOrder() {
-    Set<NodeName> all = nodes("beta", "gamma", "delta", "epsilon");
-    Set<NodeName> fewer = nodes("beta", "gamma", "epsilon");
+  void spreadsHomesEvenlyAndKeepsOrderWhenNodeLeaves() {
+    Set<NodeName> allNodes = nodes("beta", "gamma", "delta", "epsilon");
+    Set<NodeName> remainingNodes = nodes("beta", "gamma", "epsilon");
     Map<NodeName, Integer> counts = new HashMap<>();
     for (int i = 0; i < HOMES; i++) {
       NodeName home = NodeName.of("home" + i);
-      List<NodeName> order = StandbyHomes.order(home, all);
-      assertThat(order).containsExactlyInAnyOrderElementsOf(all);
+      List<NodeName> order = StandbyHomes.takeoverOrder(home, allNodes);
+      assertThat(order).containsExactlyInAnyOrderElementsOf(allNodes);
       counts.merge(order.getFirst(), 1, Integer::sum);
       assertThat(order)
           .filteredOn(node -> !node.value().equals("delta"))
-          .isEqualTo(StandbyHomes.order(home, fewer));
+          .isEqualTo(StandbyHomes.takeoverOrder(home, remainingNodes));
     }
     // The mean is 250 homes per node, and 60 is more than four standard deviations.
     assertThat(counts.values()).hasSize(4).allMatch(count -> Math.abs(count - HOMES / 4) < 60);

@@ -16,10 +16,10 @@ final class StoreConverterTest {
   @TempDir Path directory;
 
   @Test
-  void saysWhatIsMissingInOneLineAndAHint() throws IOException {
-    assertThat(said("--convert-store", "postgresql"))
+  void reportsMissingUrlAndUnknownEngine() throws IOException {
+    assertThat(runMosd("--convert-store", "postgresql"))
         .startsWith("2\nmosd: --convert-store needs mosd.store.postgresql.url, which is not set\n");
-    assertThat(said("--convert-store", "mysql"))
+    assertThat(runMosd("--convert-store", "mysql"))
         .isEqualTo(
             """
             2
@@ -29,7 +29,7 @@ final class StoreConverterTest {
   }
 
   @Test
-  void aDatabaseThatIsAwayIsOneLineAndNothingIsMarked() throws IOException {
+  void reportsUnreachableDatabaseConcisely() throws IOException {
     Path file =
         Files.writeString(
             directory.resolve("mosd.conf"),
@@ -41,31 +41,31 @@ final class StoreConverterTest {
               right = 1s
             }
             """);
-    String answer = said("--convert-store", "postgresql", "--config", file.toString());
-    assertThat(answer)
+    String result = runMosd("--convert-store", "postgresql", "--config", file.toString());
+    assertThat(result)
         .startsWith("1\nmosd: the database jdbc:postgresql://127.0.0.1:1/none is unavailable: ");
-    assertThat(answer.lines()).hasSize(3);
+    assertThat(result.lines()).hasSize(3);
   }
 
-  private String said(String... arguments) throws IOException {
+  private String runMosd(String... arguments) throws IOException {
     ByteArrayOutputStream err = new ByteArrayOutputStream();
-    String[] all = new String[arguments.length + 4];
-    System.arraycopy(arguments, 0, all, 4, arguments.length);
-    all[0] = "--name";
-    all[1] = "alpha";
-    all[2] = "--data";
-    all[3] = directory.resolve("data").toString();
-    try (PrintStream printing = new PrintStream(err, true, UTF_8)) {
-      int exit =
+    String[] allArguments = new String[arguments.length + 4];
+    System.arraycopy(arguments, 0, allArguments, 4, arguments.length);
+    allArguments[0] = "--name";
+    allArguments[1] = "alpha";
+    allArguments[2] = "--data";
+    allArguments[3] = directory.resolve("data").toString();
+    try (PrintStream errStream = new PrintStream(err, true, UTF_8)) {
+      int exitCode =
           MosdMain.run(
-              all,
+              allArguments,
               Map.of("HOME", directory.toString()),
               new PrintStream(PrintStream.nullOutputStream(), true, UTF_8),
-              printing,
+              errStream,
               daemon -> {
                 throw new IllegalStateException("the daemon must not start");
               });
-      return exit + "\n" + err.toString(UTF_8);
+      return exitCode + "\n" + err.toString(UTF_8);
     }
   }
 }

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 class BoundedTerminationTest {
-  private static final Config BRIEF =
+  private static final Config SHORT_TIMEOUT_CONFIG =
       ConfigFactory.parseString(
               """
               pekko.coordinated-shutdown {
@@ -32,39 +32,40 @@ class BoundedTerminationTest {
               """)
           .withFallback(ConfigFactory.load());
 
-  private final ActorSystem<Void> system = ActorSystem.create(Behaviors.empty(), "ending", BRIEF);
+  private final ActorSystem<Void> system =
+      ActorSystem.create(Behaviors.empty(), "ending", SHORT_TIMEOUT_CONFIG);
   private final CompletableFuture<Done> released = new CompletableFuture<>();
 
   @AfterEach
-  void end() throws Exception {
+  void tearDown() throws Exception {
     released.complete(Done.getInstance());
     system.terminate();
     system.getWhenTerminated().toCompletableFuture().get(60, TimeUnit.SECONDS);
   }
 
   @Test
-  void aStreamThatStallsIsCutAndTheSystemEnds() throws Exception {
+  void abortsStalledStreamSoSystemTerminates() throws Exception {
     CompletableFuture<Done> stream =
         Source.<Done>never().runWith(Sink.ignore(), system).toCompletableFuture();
     // Mimics the remoting of Pekko 1.7, which blocks termination until its stream completes.
-    beforeTheEnd(stream.handle((done, cut) -> Done.getInstance()));
-    BoundedTermination.bound(system, () -> {});
+    blockTerminationUntil(stream.handle((done, failure) -> Done.getInstance()));
+    BoundedTermination.install(system, () -> {});
     system.terminate();
     system.getWhenTerminated().toCompletableFuture().get(60, TimeUnit.SECONDS);
     assertThatThrownBy(stream::get).hasCauseInstanceOf(AbruptStageTerminationException.class);
   }
 
   @Test
-  void whereThatDoesNotHelpItIsSaidToBeHopeless() throws Exception {
-    CountDownLatch hopeless = new CountDownLatch(1);
-    beforeTheEnd(released);
-    BoundedTermination.bound(system, hopeless::countDown);
+  void invokesCallbackWhenTerminationStaysBlocked() throws Exception {
+    CountDownLatch giveUpLatch = new CountDownLatch(1);
+    blockTerminationUntil(released);
+    BoundedTermination.install(system, giveUpLatch::countDown);
     system.terminate();
-    assertThat(hopeless.await(60, TimeUnit.SECONDS)).isTrue();
+    assertThat(giveUpLatch.await(60, TimeUnit.SECONDS)).isTrue();
   }
 
-  private void beforeTheEnd(CompletionStage<Done> awaited) {
+  private void blockTerminationUntil(CompletionStage<Done> stage) {
     CoordinatedShutdown.get(system)
-        .addTask(CoordinatedShutdown.PhaseBeforeActorSystemTerminate(), "awaits", () -> awaited);
+        .addTask(CoordinatedShutdown.PhaseBeforeActorSystemTerminate(), "awaits", () -> stage);
   }
 }

@@ -28,19 +28,20 @@ import org.junit.jupiter.api.io.TempDir;
 
 final class ClusterKeyTest {
   @TempDir static Path directory;
-  private static ClusterKey ours;
-  private static ClusterKey theirs;
+  private static ClusterKey localKey;
+  private static ClusterKey foreignKey;
   private SSLServerSocket server;
 
   @BeforeEach
   void listen() throws IOException {
-    if (ours == null) {
-      ours = ClusterKey.open(new KeyDirectory(directory.resolve("ours")));
-      theirs = ClusterKey.open(new KeyDirectory(directory.resolve("theirs")));
+    if (localKey == null) {
+      localKey = ClusterKey.open(new KeyDirectory(directory.resolve("ours")));
+      foreignKey = ClusterKey.open(new KeyDirectory(directory.resolve("theirs")));
     }
     server =
         (SSLServerSocket)
-            ours.sslContext()
+            localKey
+                .sslContext()
                 .getServerSocketFactory()
                 .createServerSocket(0, 1, InetAddress.getLoopbackAddress());
     server.setNeedClientAuth(true);
@@ -53,99 +54,100 @@ final class ClusterKeyTest {
   }
 
   @Test
-  void theKeyIsMadeOnceAndRead() throws IOException {
-    ClusterKey again = ClusterKey.open(new KeyDirectory(directory.resolve("ours")));
-    assertThat(again.fingerprint()).isEqualTo(ours.fingerprint());
-    assertThat(again.token()).isEqualTo(ours.token()).hasSizeGreaterThan(20);
-    assertThat(theirs.fingerprint()).isNotEqualTo(ours.fingerprint());
-    assertThat(theirs.token()).isNotEqualTo(ours.token());
+  void createsKeyOnceAndReloadsSameKey() throws IOException {
+    ClusterKey reopened = ClusterKey.open(new KeyDirectory(directory.resolve("ours")));
+    assertThat(reopened.fingerprint()).isEqualTo(localKey.fingerprint());
+    assertThat(reopened.token()).isEqualTo(localKey.token()).hasSizeGreaterThan(20);
+    assertThat(foreignKey.fingerprint()).isNotEqualTo(localKey.fingerprint());
+    assertThat(foreignKey.token()).isNotEqualTo(localKey.token());
   }
 
   @Test
-  void aChangedKeyIsTheLaterOneIsKeptAndItsTokenTakesTheOldOnesPlace() throws IOException {
+  void rotationPersistsEachStepAndReplacesToken() throws IOException {
     KeyDirectory keys = new KeyDirectory(directory.resolve("changed"));
     ClusterKey key = ClusterKey.open(keys);
-    String old = key.token();
-    KeyMaterial first = key.makeNext();
-    key.take(KeyRing.Step.ACCEPT, first);
-    assertThat(key.token()).isEqualTo(old);
-    assertThat(key.isToken(old)).isTrue();
+    String oldToken = key.token();
+    KeyMaterial first = key.generateNext();
+    key.applyRotationStep(KeyRing.Step.ACCEPT, first);
+    assertThat(key.token()).isEqualTo(oldToken);
+    assertThat(key.isToken(oldToken)).isTrue();
     assertThat(key.isToken(first.token())).isTrue();
     assertThat(key.isToken("")).isFalse();
-    assertThat(ClusterKey.open(keys).accepted()).hasSize(2).isEqualTo(key.accepted());
-    assertThat(ClusterKey.open(keys).token()).as("after a restart").isEqualTo(old);
+    assertThat(ClusterKey.open(keys).acceptedKeyIds()).hasSize(2).isEqualTo(key.acceptedKeyIds());
+    assertThat(ClusterKey.open(keys).token()).as("after a restart").isEqualTo(oldToken);
 
-    key.take(KeyRing.Step.SHOW, first);
+    key.applyRotationStep(KeyRing.Step.SHOW, first);
     assertThat(keys.read()).contains(first);
-    assertThat(ClusterKey.open(keys).isToken(old)).isTrue();
+    assertThat(ClusterKey.open(keys).isToken(oldToken)).isTrue();
 
-    key.take(KeyRing.Step.KEEP, first);
-    assertThat(key.isToken(old)).isFalse();
+    key.applyRotationStep(KeyRing.Step.KEEP, first);
+    assertThat(key.isToken(oldToken)).isFalse();
     assertThat(key.token()).isEqualTo(first.token());
-    assertThat(ClusterKey.open(keys).accepted()).containsExactly(first.id());
+    assertThat(ClusterKey.open(keys).acceptedKeyIds()).containsExactly(first.id());
 
     // The order holds even for keys that are created within the same second.
-    KeyMaterial second = key.makeNext();
+    KeyMaterial second = key.generateNext();
     assertThat(second).isGreaterThan(first);
     assertThat(second.token()).isNotEqualTo(first.token());
   }
 
   /** Covers two-digit and four-digit years, and each form of DER length. */
   @Test
-  void theCertificateIsWhatOtherProgramsUnderstand() throws Exception {
+  void certificateIsValidX509() throws Exception {
     KeyPairGenerator generator = KeyPairGenerator.getInstance("EC");
     generator.initialize(new ECGenParameterSpec("secp256r1"));
     KeyPair pair = generator.generateKeyPair();
-    Instant from = Instant.parse("2026-12-21T20:55:00Z");
-    Instant until = Instant.parse("2126-11-27T20:55:00Z");
+    Instant notBefore = Instant.parse("2026-12-21T20:55:00Z");
+    Instant notAfter = Instant.parse("2126-11-27T20:55:00Z");
     for (String name : List.of("mosey", "m".repeat(200), "m".repeat(300))) {
-      X509Certificate read =
+      X509Certificate certificate =
           new KeyMaterial(
                   pair.getPrivate().getEncoded(),
-                  SelfSignedCertificate.certificate(pair, name, from, until),
+                  SelfSignedCertificate.create(pair, name, notBefore, notAfter),
                   "token")
               .x509();
-      read.verify(pair.getPublic());
-      assertThat(read.getPublicKey()).isEqualTo(pair.getPublic());
-      assertThat(read.getVersion()).isEqualTo(3);
-      assertThat(read.getIssuerX500Principal()).isEqualTo(read.getSubjectX500Principal());
-      assertThat(read.getSubjectX500Principal().getName()).isEqualTo("CN=" + name);
-      assertThat(read.getNotBefore().toInstant()).isEqualTo(from);
-      assertThat(read.getNotAfter().toInstant()).isEqualTo(until);
+      certificate.verify(pair.getPublic());
+      assertThat(certificate.getPublicKey()).isEqualTo(pair.getPublic());
+      assertThat(certificate.getVersion()).isEqualTo(3);
+      assertThat(certificate.getIssuerX500Principal())
+          .isEqualTo(certificate.getSubjectX500Principal());
+      assertThat(certificate.getSubjectX500Principal().getName()).isEqualTo("CN=" + name);
+      assertThat(certificate.getNotBefore().toInstant()).isEqualTo(notBefore);
+      assertThat(certificate.getNotAfter().toInstant()).isEqualTo(notAfter);
     }
   }
 
   @Test
-  void nodesWithTheSameKeyTalk() throws IOException {
-    CompletableFuture<Integer> heard = serve();
-    assertThat(say(ours.sslContext())).isEqualTo(43);
-    assertThat(heard.join()).isEqualTo(42);
+  void nodesWithSameKeyConnect() throws IOException {
+    CompletableFuture<Integer> receivedByte = serve();
+    assertThat(exchangeByte(localKey.sslContext())).isEqualTo(43);
+    assertThat(receivedByte.join()).isEqualTo(42);
   }
 
   @Test
-  void aNodeWithAnotherKeyRefusesTheServer() {
+  void clientWithDifferentKeyRejectsServer() {
     serve();
-    assertThatThrownBy(() -> say(theirs.sslContext()))
+    assertThatThrownBy(() -> exchangeByte(foreignKey.sslContext()))
         .hasMessageContaining("has another cluster's key");
   }
 
   @Test
-  void aClientThatShowsNoKeyIsRefused() {
-    CompletableFuture<Integer> heard = serve();
+  void rejectsPlaintextClient() {
+    CompletableFuture<Integer> receivedByte = serve();
     assertThatThrownBy(
             () -> {
-              try (Socket plain = new Socket(InetAddress.getLoopbackAddress(), port())) {
-                plain
+              try (Socket plainSocket = new Socket(InetAddress.getLoopbackAddress(), port())) {
+                plainSocket
                     .getOutputStream()
                     .write("GET / HTTP/1.0\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
                 // At most a TLS alert comes back. The server must not read any byte as application
                 // data.
-                plain.getInputStream().readAllBytes();
+                plainSocket.getInputStream().readAllBytes();
               }
-              heard.join();
+              receivedByte.join();
             })
         .isNotNull();
-    assertThat(heard).isCompletedExceptionally();
+    assertThat(receivedByte).isCompletedExceptionally();
   }
 
   private int port() {
@@ -157,17 +159,17 @@ final class ClusterKeyTest {
     return CompletableFuture.supplyAsync(
         () -> {
           try (Socket socket = server.accept()) {
-            int heard = socket.getInputStream().read();
-            socket.getOutputStream().write(heard + 1);
-            return heard;
-          } catch (IOException refused) {
-            throw new java.io.UncheckedIOException(refused);
+            int receivedByte = socket.getInputStream().read();
+            socket.getOutputStream().write(receivedByte + 1);
+            return receivedByte;
+          } catch (IOException e) {
+            throw new java.io.UncheckedIOException(e);
           }
         },
         command -> Thread.ofVirtual().start(command));
   }
 
-  private int say(SSLContext context) throws IOException {
+  private int exchangeByte(SSLContext context) throws IOException {
     try (SSLSocket socket =
         (SSLSocket)
             context.getSocketFactory().createSocket(InetAddress.getLoopbackAddress(), port())) {

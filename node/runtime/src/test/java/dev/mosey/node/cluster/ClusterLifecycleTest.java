@@ -18,17 +18,17 @@ final class ClusterLifecycleTest {
 
   /** The API is already open at this point, and must accept a job that depends on a job of beta. */
   @Test
-  void knowsWhomItHasMetBeforeItLooksForThem() {
+  void listsKnownMembersAsUnreachableBeforeJoining() {
     Map<String, Object> flags =
         Map.of("name", "alpha", "key-dir", directory.toString(), "data", directory.toString());
     NodeSettings settings = SettingsLoader.load(flags, null, Map.of(), new ConfigProblems());
-    String met =
+    String membersJson =
         "{\"members\":[{\"name\":\"beta\",\"address\":\"10.0.0.2:7520\",\"store_id\":\"b\"}]}";
-    MemberFile file = new MemberFile(() -> Optional.of(met), written -> {});
-    ClusterLifecycle life =
+    MemberFile file = new MemberFile(() -> Optional.of(membersJson), text -> {});
+    ClusterLifecycle lifecycle =
         new ClusterLifecycle(
-            new ClusterLifecycle.Parts(
-                settings, null, null, file, Set.of(), changed -> {}, refused -> {}));
-    assertThat(life.view().away()).containsExactly(NodeName.of("beta"));
+            new ClusterLifecycle.Dependencies(
+                settings, null, null, file, Set.of(), view -> {}, rejection -> {}));
+    assertThat(lifecycle.view().formerMembers()).containsExactly(NodeName.of("beta"));
   }
 }

@@ -44,11 +44,11 @@ import org.slf4j.LoggerFactory;
 final class ClusterTransportTest {
   private static final HostId ALPHA = new HostId(NodeName.of("alpha"), 3);
   private static final NodeName BETA = NodeName.of("beta");
-  private static final int BYTES_MOST = 64 * 1024;
+  private static final int MESSAGE_BYTES_MAX = 64 * 1024;
   private static ActorTestKit kit;
 
   private final List<String> delivered = new CopyOnWriteArrayList<>();
-  private final ClusterTransport office = new ClusterTransport(ALPHA, BYTES_MOST);
+  private final ClusterTransport transport = new ClusterTransport(ALPHA, MESSAGE_BYTES_MAX);
 
   @BeforeAll
   static void start() {
@@ -60,8 +60,8 @@ final class ClusterTransportTest {
     kit.shutdownTestKit();
   }
 
-  private void deliver() {
-    office.deliverTo(
+  private void registerRecipients() {
+    transport.deliverTo(
         new Recipients(
             envelope -> delivered.add("home"),
             envelope -> delivered.add("host"),
@@ -71,103 +71,105 @@ final class ClusterTransportTest {
   }
 
   @Test
-  void whatIsForThisNodeIsDeliveredHereByItsType() {
-    deliver();
-    office.send(ALPHA.node(), new Report(ALPHA, 1, null, List.of()));
-    office.send(ALPHA.node(), new Orders(books(), 1, ALPHA, 1, List.of(), Map.of()));
-    office.send(ALPHA.node(), new CallAnswer(1, 200, null));
+  void routesLocalMessagesByType() {
+    registerRecipients();
+    transport.send(ALPHA.node(), new Report(ALPHA, 1, null, List.of()));
+    transport.send(ALPHA.node(), new Orders(booksId(), 1, ALPHA, 1, List.of(), Map.of()));
+    transport.send(ALPHA.node(), new CallAnswer(1, 200, null));
     assertThat(delivered).containsExactly("home", "host", "gateway");
   }
 
   @Test
-  void whatIsForANodeThatIsNotKnownIsLostAndCounted() {
-    office.send(BETA, new CallAnswer(1, 200, null));
-    assertThat(office.counters().lost().sum()).isEqualTo(1);
+  void countsMessageToUnknownNodeAsLost() {
+    transport.send(BETA, new CallAnswer(1, 200, null));
+    assertThat(transport.counters().lost().sum()).isEqualTo(1);
   }
 
   @Test
-  void aMessageOfAnySizeThatIsAdmittedArrivesWhole() throws Exception {
-    deliver();
-    ActorRef<SerializedEnvelope> endpoint = kit.spawn(office.endpoint("127.0.0.1:1"));
-    byte[] output = new byte[5 * BYTES_MOST + 1];
+  void reassemblesLargeMessageFromParts() throws Exception {
+    registerRecipients();
+    ActorRef<SerializedEnvelope> endpoint = kit.spawn(transport.endpointBehavior("127.0.0.1:1"));
+    byte[] output = new byte[5 * MESSAGE_BYTES_MAX + 1];
     new Random(7).nextBytes(output);
-    Envelope sent =
+    Envelope sentEnvelope =
         new Envelope(ALPHA, ALPHA.node(), new Output(ProcessId.parse("alpha.1"), 1, 1, 0, output));
-    List<Part> parts = EnvelopeAssembler.of(1, WireCodec.encode(sent), BYTES_MOST - 512);
+    List<Part> parts =
+        EnvelopeAssembler.split(1, WireCodec.encode(sentEnvelope), MESSAGE_BYTES_MAX - 512);
     EnvelopeAssembler receiver = new EnvelopeAssembler();
-    List<byte[]> whole = new ArrayList<>();
+    List<byte[]> assembled = new ArrayList<>();
     // Deliver the parts in reverse order, interleaved with parts from another sender.
     for (Part part : parts.reversed()) {
-      byte[] letter = WireCodec.encode(new Envelope(ALPHA, ALPHA.node(), part));
-      assertThat(letter.length).isLessThanOrEqualTo(BYTES_MOST);
-      endpoint.tell(new SerializedEnvelope("part/1", "127.0.0.1:9", letter));
-      receiver.take(new HostId(BETA, 1), part);
-      whole.add(receiver.take(ALPHA, part));
+      byte[] encoded = WireCodec.encode(new Envelope(ALPHA, ALPHA.node(), part));
+      assertThat(encoded.length).isLessThanOrEqualTo(MESSAGE_BYTES_MAX);
+      endpoint.tell(new SerializedEnvelope("part/1", "127.0.0.1:9", encoded));
+      receiver.add(new HostId(BETA, 1), part);
+      assembled.add(receiver.add(ALPHA, part));
     }
     while (delivered.isEmpty()) {
       LockSupport.parkNanos(1_000_000);
     }
     assertThat(delivered).containsExactly("home");
-    assertThat(whole.subList(0, parts.size() - 1)).containsOnlyNulls();
-    assertThat(WireCodec.decode(whole.getLast()).message())
+    assertThat(assembled.subList(0, parts.size() - 1)).containsOnlyNulls();
+    assertThat(WireCodec.decode(assembled.getLast()).message())
         .usingRecursiveComparison()
-        .isEqualTo(sent.message());
+        .isEqualTo(sentEnvelope.message());
   }
 
   @Test
-  void whatIsBeyondAllBoundsIsRefusedAtTheSender() {
-    kit.spawn(office.endpoint("127.0.0.1:1"));
-    office.addresses(Map.of(BETA, "127.0.0.1:2"));
-    ProcessId process = ProcessId.parse("alpha.1");
-    sendUntilSent(new Output(process, 1, 1, 0, new byte[32 * 1024]));
-    long before = office.counters().sent().sum();
-    office.send(BETA, new Output(process, 1, 1, 0, new byte[EnvelopeAssembler.WHOLE_BYTES_MOST]));
-    assertThat(office.counters().oversized().sum()).isEqualTo(1);
-    assertThat(office.counters().sent().sum()).isEqualTo(before);
+  void senderDropsOversizedMessage() {
+    kit.spawn(transport.endpointBehavior("127.0.0.1:1"));
+    transport.updateAddresses(Map.of(BETA, "127.0.0.1:2"));
+    ProcessId processId = ProcessId.parse("alpha.1");
+    sendUntilSent(new Output(processId, 1, 1, 0, new byte[32 * 1024]));
+    long sentBefore = transport.counters().sent().sum();
+    transport.send(
+        BETA, new Output(processId, 1, 1, 0, new byte[EnvelopeAssembler.ENVELOPE_BYTES_MAX]));
+    assertThat(transport.counters().oversized().sum()).isEqualTo(1);
+    assertThat(transport.counters().sent().sum()).isEqualTo(sentBefore);
   }
 
   /** Retries, because the endpoint actor starts asynchronously. */
   private void sendUntilSent(Output output) {
-    while (office.counters().sent().sum() == 0) {
-      office.send(BETA, output);
+    while (transport.counters().sent().sum() == 0) {
+      transport.send(BETA, output);
       LockSupport.parkNanos(1_000_000);
     }
   }
 
   @Test
-  void whatArrivesForAnotherNameIsDropped() throws Exception {
-    deliver();
-    ActorRef<SerializedEnvelope> endpoint = kit.spawn(office.endpoint("127.0.0.1:1"));
-    endpoint.tell(letter(new Envelope(ALPHA, BETA, new CallAnswer(1, 200, null))));
+  void dropsMisaddressedAndUnreadableMessages() throws Exception {
+    registerRecipients();
+    ActorRef<SerializedEnvelope> endpoint = kit.spawn(transport.endpointBehavior("127.0.0.1:1"));
+    endpoint.tell(serialize(new Envelope(ALPHA, BETA, new CallAnswer(1, 200, null))));
     endpoint.tell(new SerializedEnvelope("call/1", "127.0.0.1:9", new byte[] {1, 2, 3}));
-    endpoint.tell(letter(new Envelope(ALPHA, ALPHA.node(), new CallAnswer(2, 200, null))));
+    endpoint.tell(serialize(new Envelope(ALPHA, ALPHA.node(), new CallAnswer(2, 200, null))));
     while (delivered.isEmpty()) {
       LockSupport.parkNanos(1_000_000);
     }
     assertThat(delivered).containsExactly("gateway");
-    assertThat(office.counters().unreadable().sum()).isEqualTo(2);
+    assertThat(transport.counters().unreadable().sum()).isEqualTo(2);
   }
 
   @Test
-  void aLetterComesOutAsItWentIn() throws NotSerializableException {
+  void serializedEnvelopeRoundTrips() throws NotSerializableException {
     WireSerializer serializer = new WireSerializer();
-    SerializedEnvelope letter =
-        letter(new Envelope(ALPHA, BETA, new Call(7, "ann", "GET", "/jobs", null, null)));
-    assertThat(serializer.manifest(letter)).isEqualTo("call/1");
-    SerializedEnvelope back =
-        (SerializedEnvelope) serializer.fromBinary(serializer.toBinary(letter), "call/1");
-    assertThat(back).usingRecursiveComparison().isEqualTo(letter);
+    SerializedEnvelope serialized =
+        serialize(new Envelope(ALPHA, BETA, new Call(7, "ann", "GET", "/jobs", null, null)));
+    assertThat(serializer.manifest(serialized)).isEqualTo("call/1");
+    SerializedEnvelope deserialized =
+        (SerializedEnvelope) serializer.fromBinary(serializer.toBinary(serialized), "call/1");
+    assertThat(deserialized).usingRecursiveComparison().isEqualTo(serialized);
     assertThatThrownBy(() -> serializer.fromBinary(new byte[] {9, 1}, "call/1"))
         .isInstanceOf(NotSerializableException.class);
   }
 
   @Test
-  void whatANewerVersionAddsIsLeftOutAndTheRestIsRead() throws IOException {
+  void skipsUnknownFieldsAndStatesFromNewerVersion() throws IOException {
     Report report =
         new Report(
             ALPHA,
             5,
-            books(),
+            booksId(),
             List.of(
                 Guest.of(ProcessId.parse("beta.1"), 1, new GuestState.Preparing()),
                 Guest.of(ProcessId.parse("beta.2"), 4, new GuestState.Running(9, null))));
@@ -176,64 +178,64 @@ final class ClusterTransportTest {
         (ObjectNode) cbor.readTree(WireCodec.encode(new Envelope(ALPHA, BETA, report)));
     tree.put("priority", "new");
     ((ObjectNode) tree.at("/message/guests/0/state")).put("s", "frozen");
-    Envelope read = WireCodec.decode(cbor.writeValueAsBytes(tree));
-    assertThat((Report) read.message())
-        .isEqualTo(new Report(ALPHA, 5, books(), List.of(report.guests().get(1)), true, 0))
+    Envelope decoded = WireCodec.decode(cbor.writeValueAsBytes(tree));
+    assertThat((Report) decoded.message())
+        .isEqualTo(new Report(ALPHA, 5, booksId(), List.of(report.guests().get(1)), true, 0))
         .as("the skipped guest may still exist")
         .returns(true, Report::partial);
-    assertThat(new Report(ALPHA, 5, books(), report.guests()).partial()).isFalse();
+    assertThat(new Report(ALPHA, 5, booksId(), report.guests()).partial()).isFalse();
     ((ObjectNode) tree.at("/message")).put("m", "farewell/1");
     assertThatThrownBy(() -> WireCodec.decode(cbor.writeValueAsBytes(tree)))
         .isInstanceOf(IOException.class);
   }
 
   @Test
-  void aWordOfANewerVersionIsReadAsOneThatIsNotKnown() throws IOException {
+  void decodesUnrecognizedEnumValueAsUnknown() throws IOException {
     GuestState.Refused refused = new GuestState.Refused(RefusalCode.FULL, "no slot is free");
     Guest guest = Guest.of(ProcessId.parse("beta.1"), 1, refused);
-    Report report = new Report(ALPHA, 5, books(), List.of(guest));
+    Report report = new Report(ALPHA, 5, booksId(), List.of(guest));
     ObjectMapper cbor = Json.mapper(new CBORFactory());
     JsonNode tree = cbor.readTree(WireCodec.encode(new Envelope(ALPHA, BETA, report)));
     ((ObjectNode) tree.at("/message/guests/0/state")).put("code", "TOO_HOT");
-    Report read = (Report) WireCodec.decode(cbor.writeValueAsBytes(tree)).message();
-    assertThat(read.guests().getFirst().state())
+    Report decoded = (Report) WireCodec.decode(cbor.writeValueAsBytes(tree)).message();
+    assertThat(decoded.guests().getFirst().state())
         .isEqualTo(new GuestState.Refused(RefusalCode.UNKNOWN, "no slot is free"));
-    assertThat(read.partial()).isFalse();
+    assertThat(decoded.partial()).isFalse();
   }
 
   @Test
-  void whatCanNotBeReadIsSaidOnceForEachSenderAndKind() {
+  void logsUnreadableMessageOncePerSenderAndType() {
     Logger log = (Logger) LoggerFactory.getLogger(ClusterTransport.class);
-    ListAppender<ILoggingEvent> said = new ListAppender<>();
-    said.list = new CopyOnWriteArrayList<>();
-    said.start();
-    log.addAppender(said);
+    ListAppender<ILoggingEvent> appender = new ListAppender<>();
+    appender.list = new CopyOnWriteArrayList<>();
+    appender.start();
+    log.addAppender(appender);
     try {
-      deliver();
-      ActorRef<SerializedEnvelope> endpoint = kit.spawn(office.endpoint("127.0.0.1:1"));
-      for (String name : List.of("farewell/1", "farewell/1", "farewell/1", "report/2")) {
-        endpoint.tell(new SerializedEnvelope(name, "127.0.0.1:9", new byte[] {1, 2, 3}));
+      registerRecipients();
+      ActorRef<SerializedEnvelope> endpoint = kit.spawn(transport.endpointBehavior("127.0.0.1:1"));
+      for (String manifest : List.of("farewell/1", "farewell/1", "farewell/1", "report/2")) {
+        endpoint.tell(new SerializedEnvelope(manifest, "127.0.0.1:9", new byte[] {1, 2, 3}));
       }
-      endpoint.tell(letter(new Envelope(ALPHA, ALPHA.node(), new CallAnswer(2, 200, null))));
+      endpoint.tell(serialize(new Envelope(ALPHA, ALPHA.node(), new CallAnswer(2, 200, null))));
       while (delivered.isEmpty()) {
         LockSupport.parkNanos(1_000_000);
       }
-      assertThat(office.counters().unreadable().sum()).isEqualTo(4);
-      assertThat(said.list.stream().filter(event -> event.getLevel() == Level.WARN))
+      assertThat(transport.counters().unreadable().sum()).isEqualTo(4);
+      assertThat(appender.list.stream().filter(event -> event.getLevel() == Level.WARN))
           .extracting(event -> event.getFormattedMessage().split(": ")[0])
           .containsExactly(
               "dropped message farewell/1 from 127.0.0.1:9",
               "dropped message report/2 from 127.0.0.1:9");
     } finally {
-      log.detachAppender(said);
+      log.detachAppender(appender);
     }
   }
 
-  private static SerializedEnvelope letter(Envelope envelope) {
+  private static SerializedEnvelope serialize(Envelope envelope) {
     return new SerializedEnvelope("call/1", "127.0.0.1:9", WireCodec.encode(envelope));
   }
 
-  private static BooksId books() {
+  private static BooksId booksId() {
     return new BooksId(ALPHA.node(), "0123456789abcdef", 1, 1);
   }
 }

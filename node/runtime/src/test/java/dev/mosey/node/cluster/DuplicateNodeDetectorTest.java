@@ -8,51 +8,51 @@ import org.junit.jupiter.api.Test;
 
 class DuplicateNodeDetectorTest {
   private static final NodeName GAMMA = NodeName.of("gamma");
-  private static final long PATIENCE = 2_000;
+  private static final long TIMEOUT_MILLIS = 2_000;
 
-  private final DuplicateNodeDetector namesakes = new DuplicateNodeDetector(PATIENCE);
+  private final DuplicateNodeDetector detector = new DuplicateNodeDetector(TIMEOUT_MILLIS);
 
-  private Verdict comes(long millis) {
-    return namesakes.judge(GAMMA, "b:1", millis);
+  private Verdict joinAt(long millis) {
+    return detector.classify(GAMMA, "b:1", millis);
   }
 
   @Test
-  void whoComesWhileTheMemberAnswersIsAnother() {
-    assertThat(comes(0)).isEqualTo(Verdict.ASK);
-    namesakes.answered(GAMMA, 0);
-    assertThat(comes(100)).isEqualTo(Verdict.RIVAL);
+  void joinerIsDuplicateWhileMemberResponds() {
+    assertThat(joinAt(0)).isEqualTo(Verdict.UNDECIDED);
+    detector.recordReply(GAMMA, 0);
+    assertThat(joinAt(100)).isEqualTo(Verdict.DUPLICATE);
   }
 
   @Test
-  void whoComesWhenTheMemberIsSilentIsTheMemberItself() {
-    assertThat(comes(0)).isEqualTo(Verdict.ASK);
-    assertThat(comes(PATIENCE)).isEqualTo(Verdict.ASK);
-    assertThat(comes(PATIENCE + 1)).isEqualTo(Verdict.SUCCESSOR);
+  void joinerIsSuccessorWhenMemberTimesOut() {
+    assertThat(joinAt(0)).isEqualTo(Verdict.UNDECIDED);
+    assertThat(joinAt(TIMEOUT_MILLIS)).isEqualTo(Verdict.UNDECIDED);
+    assertThat(joinAt(TIMEOUT_MILLIS + 1)).isEqualTo(Verdict.SUCCESSOR);
   }
 
   @Test
-  void whatTheMemberSaidBeforeTheOtherCameProvesNothing() {
-    namesakes.answered(GAMMA, 0);
-    assertThat(comes(10)).isEqualTo(Verdict.ASK);
-    namesakes.answered(GAMMA, 9);
-    assertThat(comes(20)).isEqualTo(Verdict.ASK);
-    assertThat(comes(10 + PATIENCE + 1)).isEqualTo(Verdict.SUCCESSOR);
+  void ignoresResponsesFromBeforeJoinAttempt() {
+    detector.recordReply(GAMMA, 0);
+    assertThat(joinAt(10)).isEqualTo(Verdict.UNDECIDED);
+    detector.recordReply(GAMMA, 9);
+    assertThat(joinAt(20)).isEqualTo(Verdict.UNDECIDED);
+    assertThat(joinAt(10 + TIMEOUT_MILLIS + 1)).isEqualTo(Verdict.SUCCESSOR);
   }
 
   @Test
-  void itsWordHoldsForAWhileOnly() {
-    comes(0);
-    namesakes.answered(GAMMA, 0);
-    assertThat(comes(PATIENCE)).isEqualTo(Verdict.RIVAL);
-    assertThat(comes(PATIENCE + 1))
+  void memberResponseExpires() {
+    joinAt(0);
+    detector.recordReply(GAMMA, 0);
+    assertThat(joinAt(TIMEOUT_MILLIS)).isEqualTo(Verdict.DUPLICATE);
+    assertThat(joinAt(TIMEOUT_MILLIS + 1))
         .as("the member may have died since responding")
-        .isEqualTo(Verdict.ASK);
-    assertThat(comes(2 * PATIENCE + 2)).isEqualTo(Verdict.SUCCESSOR);
+        .isEqualTo(Verdict.UNDECIDED);
+    assertThat(joinAt(2 * TIMEOUT_MILLIS + 2)).isEqualTo(Verdict.SUCCESSOR);
   }
 
   @Test
-  void eachThatComesIsJudgedAnew() {
-    comes(0);
-    assertThat(namesakes.judge(GAMMA, "c:1", PATIENCE + 1)).isEqualTo(Verdict.ASK);
+  void restartsTimeoutForEachJoiner() {
+    joinAt(0);
+    assertThat(detector.classify(GAMMA, "c:1", TIMEOUT_MILLIS + 1)).isEqualTo(Verdict.UNDECIDED);
   }
 }

@@ -21,101 +21,108 @@ import scala.concurrent.ExecutionContext;
 import scala.concurrent.ExecutionContext$;
 
 class ExactSchedulerTest {
-  private final ExactScheduler timers =
+  private final ExactScheduler scheduler =
       new ExactScheduler(ConfigFactory.empty(), null, Executors.defaultThreadFactory());
-  private final ExecutorService threads = Executors.newSingleThreadExecutor();
-  private final ExecutionContext where = ExecutionContext$.MODULE$.fromExecutor(threads);
+  private final ExecutorService executor = Executors.newSingleThreadExecutor();
+  private final ExecutionContext context = ExecutionContext$.MODULE$.fromExecutor(executor);
 
   @AfterEach
-  void end() {
-    timers.close();
-    threads.shutdownNow();
+  void tearDown() {
+    scheduler.close();
+    executor.shutdownNow();
   }
 
   @Test
-  void runsOnceAndNotBeforeItsTime() throws InterruptedException {
-    CountDownLatch ran = new CountDownLatch(1);
-    AtomicLong at = new AtomicLong();
-    long begun = System.nanoTime();
-    timers.scheduleOnce(
+  void runsTaskNoEarlierThanDelay() throws InterruptedException {
+    CountDownLatch runLatch = new CountDownLatch(1);
+    AtomicLong runNanos = new AtomicLong();
+    long startNanos = System.nanoTime();
+    scheduler.scheduleOnce(
         Duration.ofMillis(30),
         () -> {
-          at.set(System.nanoTime());
-          ran.countDown();
+          runNanos.set(System.nanoTime());
+          runLatch.countDown();
         },
-        where);
-    assertThat(ran.await(20, TimeUnit.SECONDS)).isTrue();
-    assertThat(at.get() - begun).isGreaterThanOrEqualTo(30_000_000);
+        context);
+    assertThat(runLatch.await(20, TimeUnit.SECONDS)).isTrue();
+    assertThat(runNanos.get() - startNanos).isGreaterThanOrEqualTo(30_000_000);
   }
 
   @Test
-  void repeatsUntilItIsCancelled() throws InterruptedException {
-    CountDownLatch times = new CountDownLatch(3);
-    Cancellable repeated =
-        timers.scheduleAtFixedRate(Duration.ZERO, Duration.ofMillis(1), times::countDown, where);
-    assertThat(times.await(20, TimeUnit.SECONDS)).isTrue();
-    assertThat(repeated.cancel()).isTrue();
-    assertThat(repeated.isCancelled()).isTrue();
-    assertThat(repeated.cancel()).as("a second time").isFalse();
+  void repeatsUntilCancelled() throws InterruptedException {
+    CountDownLatch runLatch = new CountDownLatch(3);
+    Cancellable periodicTask =
+        scheduler.scheduleAtFixedRate(
+            Duration.ZERO, Duration.ofMillis(1), runLatch::countDown, context);
+    assertThat(runLatch.await(20, TimeUnit.SECONDS)).isTrue();
+    assertThat(periodicTask.cancel()).isTrue();
+    assertThat(periodicTask.isCancelled()).isTrue();
+    assertThat(periodicTask.cancel()).as("a second time").isFalse();
   }
 
   @Test
-  void whatIsRepeatedEveryFewQuartersOfASecondFallsDueTogether() {
+  void alignsIntervalsThatAreMultiplesOfQuarterSecond() {
     long second = 1_000_000_000;
-    long one = ExactScheduler.due(second / 2, 40 * second + 7, 40 * second);
-    long other = ExactScheduler.due(second / 4, 40 * second + second / 4 + 99, 40 * second);
-    assertThat(one).isEqualTo(other).isEqualTo(40 * second + second / 2);
-    assertThat(ExactScheduler.due(second / 3, 40 * second + 7, 40 * second))
+    long halfSecondDeadline = ExactScheduler.nextDueNanos(second / 2, 40 * second + 7, 40 * second);
+    long quarterSecondDeadline =
+        ExactScheduler.nextDueNanos(second / 4, 40 * second + second / 4 + 99, 40 * second);
+    assertThat(halfSecondDeadline)
+        .isEqualTo(quarterSecondDeadline)
+        .isEqualTo(40 * second + second / 2);
+    assertThat(ExactScheduler.nextDueNanos(second / 3, 40 * second + 7, 40 * second))
         .as("other intervals are not aligned")
         .isEqualTo(40 * second + second / 3);
-    SchedulerTask again = () -> {};
-    assertThat(ExactScheduler.delay(again, second, 40 * second + 7))
+    SchedulerTask clusterTask = () -> {};
+    assertThat(ExactScheduler.alignedDelayNanos(clusterTask, second, 40 * second + 7))
         .as("periodic task of Pekko Cluster")
         .isEqualTo(second - 7);
-    assertThat(ExactScheduler.delay(() -> {}, second, 40 * second + 7)).isEqualTo(second);
+    assertThat(ExactScheduler.alignedDelayNanos(() -> {}, second, 40 * second + 7))
+        .isEqualTo(second);
   }
 
   @Test
-  void whatIsRepeatedNeverRunsTwiceAtOnceAlsoWhenItIsLate() throws InterruptedException {
-    ExecutorService many = Executors.newFixedThreadPool(4);
-    AtomicInteger running = new AtomicInteger();
-    AtomicInteger most = new AtomicInteger();
-    CountDownLatch times = new CountDownLatch(200);
-    Cancellable repeated =
-        timers.scheduleAtFixedRate(
+  void periodicRunsNeverOverlap() throws InterruptedException {
+    ExecutorService pool = Executors.newFixedThreadPool(4);
+    AtomicInteger runningCount = new AtomicInteger();
+    AtomicInteger concurrencyMax = new AtomicInteger();
+    CountDownLatch runLatch = new CountDownLatch(200);
+    Cancellable periodicTask =
+        scheduler.scheduleAtFixedRate(
             Duration.ZERO,
             Duration.ofNanos(10_000),
             () -> {
-              most.accumulateAndGet(running.incrementAndGet(), Math::max);
+              concurrencyMax.accumulateAndGet(runningCount.incrementAndGet(), Math::max);
               Thread.yield();
-              running.decrementAndGet();
-              times.countDown();
+              runningCount.decrementAndGet();
+              runLatch.countDown();
             },
-            ExecutionContext$.MODULE$.fromExecutor(many));
-    assertThat(times.await(20, TimeUnit.SECONDS)).isTrue();
-    repeated.cancel();
-    many.shutdownNow();
-    assertThat(most).hasValue(1);
+            ExecutionContext$.MODULE$.fromExecutor(pool));
+    assertThat(runLatch.await(20, TimeUnit.SECONDS)).isTrue();
+    periodicTask.cancel();
+    pool.shutdownNow();
+    assertThat(concurrencyMax).hasValue(1);
   }
 
   @Test
-  void whatMustRunInAnyCaseRunsWhenTheActorSystemEnds() {
-    AtomicInteger ran = new AtomicInteger();
-    Scheduler.TaskRunOnClose last = ran::incrementAndGet;
-    timers.scheduleOnce(Duration.ofHours(1), last, where);
-    timers.scheduleOnce(Duration.ofHours(1), () -> ran.addAndGet(100), where);
-    timers.close();
-    assertThat(ran).hasValue(1);
+  void closeRunsOnlyRunOnCloseTasks() {
+    AtomicInteger runCount = new AtomicInteger();
+    Scheduler.TaskRunOnClose closeTask = runCount::incrementAndGet;
+    scheduler.scheduleOnce(Duration.ofHours(1), closeTask, context);
+    scheduler.scheduleOnce(Duration.ofHours(1), () -> runCount.addAndGet(100), context);
+    scheduler.close();
+    assertThat(runCount).hasValue(1);
   }
 
   @Test
-  void afterItsEndItRefusesAsPekkoExpects() {
-    timers.close();
-    assertThatThrownBy(() -> timers.scheduleOnce(Duration.ZERO, () -> {}, where))
+  void throwsSchedulerExceptionAfterClose() {
+    scheduler.close();
+    assertThatThrownBy(() -> scheduler.scheduleOnce(Duration.ZERO, () -> {}, context))
         .isInstanceOf(IllegalStateException.class)
         .hasCauseInstanceOf(SchedulerException.class);
     assertThatThrownBy(
-            () -> timers.scheduleAtFixedRate(Duration.ZERO, Duration.ofSeconds(1), () -> {}, where))
+            () ->
+                scheduler.scheduleAtFixedRate(
+                    Duration.ZERO, Duration.ofSeconds(1), () -> {}, context))
         .isInstanceOf(IllegalStateException.class)
         .hasCauseInstanceOf(SchedulerException.class);
   }

@@ -7,24 +7,24 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class HelloRetryScheduleTest {
-  private final HelloRetrySchedule repeats = new HelloRetrySchedule(2);
+  private final HelloRetrySchedule schedule = new HelloRetrySchedule(2);
 
-  private List<Integer> askedIn(int rounds) {
+  private List<Integer> roundsWithHello(int rounds) {
     return IntStream.rangeClosed(1, rounds)
-        .filter(round -> repeats.next(List.of("a")).contains("a"))
+        .filter(round -> schedule.nextRound(List.of("a")).contains("a"))
         .boxed()
         .toList();
   }
 
   @Test
-  void whoStaysSilentIsAskedLessOftenButForEver() {
-    assertThat(askedIn(20)).containsExactly(1, 2, 7, 12, 17);
+  void backsOffButKeepsRetryingUnresponsiveNode() {
+    assertThat(roundsWithHello(20)).containsExactly(1, 2, 7, 12, 17);
   }
 
   @Test
-  void whoHasAnsweredInBetweenIsAskedAtOnce() {
-    askedIn(4);
-    assertThat(repeats.next(List.of("b"))).containsExactly("b");
-    assertThat(askedIn(3)).containsExactly(1, 2);
+  void resetsBackoffAfterResponse() {
+    roundsWithHello(4);
+    assertThat(schedule.nextRound(List.of("b"))).containsExactly("b");
+    assertThat(roundsWithHello(3)).containsExactly(1, 2);
   }
 }

@@ -11,18 +11,21 @@ import org.junit.jupiter.params.provider.CsvSource;
 class LoadAwareFailureDetectorTest {
   private static final Duration PAUSE = Duration.ofSeconds(3);
 
-  private long seconds = 1_000;
-  private double crowd;
+  private long nowSeconds = 1_000;
+  private double threadsPerCore;
   private final FailureDetector detector =
       new LoadAwareFailureDetector(
-          new Plain(), PAUSE.toNanos(), () -> crowd, () -> Duration.ofSeconds(seconds).toNanos());
+          new DeadlineDetector(),
+          PAUSE.toNanos(),
+          () -> threadsPerCore,
+          () -> Duration.ofSeconds(nowSeconds).toNanos());
 
-  private final class Plain implements FailureDetector {
-    private long heard;
+  private final class DeadlineDetector implements FailureDetector {
+    private long lastHeartbeatSeconds;
 
     @Override
     public boolean isAvailable() {
-      return seconds - heard <= PAUSE.toSeconds();
+      return nowSeconds - lastHeartbeatSeconds <= PAUSE.toSeconds();
     }
 
     @Override
@@ -32,27 +35,27 @@ class LoadAwareFailureDetectorTest {
 
     @Override
     public void heartbeat() {
-      heard = seconds;
+      lastHeartbeatSeconds = nowSeconds;
     }
   }
 
   @ParameterizedTest
   @CsvSource({"0, 3", "10, 3", "20, 24", "30, 81", "1000, 90"})
-  void silenceIsBorneTheLongerTheMoreThreadsWantACore(double threads, long borne) {
-    crowd = threads;
+  void toleratesLongerPausesUnderHigherLoad(double threads, long toleratedSeconds) {
+    threadsPerCore = threads;
     detector.heartbeat();
-    seconds += borne;
+    nowSeconds += toleratedSeconds;
     assertThat(detector.isAvailable()).isTrue();
-    seconds++;
+    nowSeconds++;
     assertThat(detector.isAvailable()).isFalse();
   }
 
   @Test
-  void whoIsLostIsBackByAHeartbeatAndNotByACrowd() {
+  void unavailableNodeRecoversOnlyByHeartbeat() {
     detector.heartbeat();
-    seconds += 4;
+    nowSeconds += 4;
     assertThat(detector.isAvailable()).isFalse();
-    crowd = 50;
+    threadsPerCore = 50;
     assertThat(detector.isAvailable()).isFalse();
     detector.heartbeat();
     assertThat(detector.isAvailable()).isTrue();

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 class PekkoConfigTest {
   /** Pekko checks an idle connection at intervals of one tenth of the quarantine timeout. */
   @Test
-  void aLinkThatNobodyUsesIsClosed() {
+  void closesIdleConnections() {
     Config artery =
         ConfigFactory.parseResources("mosd-pekko.conf").getConfig("pekko.remote.artery.advanced");
     assertThat(artery.getDuration("quarantine-idle-outbound-after").dividedBy(10))
@@ -28,7 +28,7 @@ class PekkoConfigTest {
   }
 
   @Test
-  void everyMemberKnowsFromTheMembershipWhatANodeHasForJobs() {
+  void encodesNameResourcesAndLabelsInRoles() {
     NodeSettings settings =
         SettingsLoader.load(
             Map.of(
@@ -40,27 +40,28 @@ class PekkoConfigTest {
             new ConfigProblems());
     Set<String> roles =
         new TreeSet<>(
-            PekkoConfig.cluster(settings, "store", 0).getStringList("pekko.cluster.roles"));
-    assertThat(PekkoConfig.nameIn(roles)).isEqualTo("alpha");
-    assertThat(PekkoConfig.hasIn(roles))
+            PekkoConfig.forClusterSystem(settings, "store", 0)
+                .getStringList("pekko.cluster.roles"));
+    assertThat(PekkoConfig.parseName(roles)).isEqualTo("alpha");
+    assertThat(PekkoConfig.parseResources(roles))
         .isEqualTo(
             Resources.of(Map.of("gpu", 2.0, "licence", 0.5))
                 .withLabels(List.of("rack-7", "ssd"), Resources.PLENTY));
     roles.add("has-what a later release says");
-    assertThat(PekkoConfig.hasIn(roles).labels()).containsExactly("rack-7", "ssd");
+    assertThat(PekkoConfig.parseResources(roles).labels()).containsExactly("rack-7", "ssd");
   }
 
   @Test
-  void serializersThatNobodyUsesAreNotMade() {
+  void doesNotCreateUnusedSerializers() {
     NodeSettings settings =
         SettingsLoader.load(
             Map.of("name", "alpha"), null, Map.of("HOME", "/x"), new ConfigProblems());
-    assertThat(serializers(PekkoConfig.work(settings)))
+    assertThat(serializers(PekkoConfig.forWorkSystem(settings)))
         .contains("BooksSerializer")
         .doesNotContain("JacksonCborSerializer", "ClusterShardingMessageSerializer")
         .doesNotContain("ArteryMessageSerializer");
     Config cluster =
-        PekkoConfig.cluster(settings, "store", 0)
+        PekkoConfig.forClusterSystem(settings, "store", 0)
             .withValue("pekko.actor.provider", ConfigValueFactory.fromAnyRef("local"));
     assertThat(serializers(cluster))
         .contains("WireSerializer", "ArteryMessageSerializer", "ClusterMessageSerializer")
@@ -71,12 +72,12 @@ class PekkoConfigTest {
   private static Set<String> serializers(Config config) {
     ActorSystem system = ActorSystem.create("serializers", config);
     try {
-      Set<String> made = new TreeSet<>();
+      Set<String> names = new TreeSet<>();
       SerializationExtension.get(system)
           .serializerByIdentity()
           .values()
-          .foreach(each -> made.add(each.getClass().getSimpleName()));
-      return made;
+          .foreach(serializer -> names.add(serializer.getClass().getSimpleName()));
+      return names;
     } finally {
       system.terminate();
     }

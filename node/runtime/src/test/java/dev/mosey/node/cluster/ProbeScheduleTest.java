@@ -6,29 +6,29 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class ProbeScheduleTest {
-  private final ProbeSchedule turns = new ProbeSchedule();
-  private final List<String> silent = List.of("a", "b", "c", "d", "e");
+  private final ProbeSchedule schedule = new ProbeSchedule();
+  private final List<String> unreachableAddresses = List.of("a", "b", "c", "d", "e");
 
-  private List<String> round(boolean closed) {
-    List<String> visited = turns.next(silent);
-    visited.forEach(address -> turns.ended(address, closed));
-    return visited;
+  private List<String> probeRound(boolean isBlocked) {
+    List<String> probedAddresses = schedule.nextRound(unreachableAddresses);
+    probedAddresses.forEach(address -> schedule.onProbeFinished(address, isBlocked));
+    return probedAddresses;
   }
 
   @Test
-  void nodesThatAreTooBusyToAnswerAreGivenNoMoreWork() {
-    assertThat(turns.next(silent)).containsExactly("a", "b");
-    assertThat(turns.next(silent)).isEmpty();
-    turns.ended("a", false);
-    assertThat(turns.next(silent)).containsExactly("c");
+  void limitsOutstandingProbes() {
+    assertThat(schedule.nextRound(unreachableAddresses)).containsExactly("a", "b");
+    assertThat(schedule.nextRound(unreachableAddresses)).isEmpty();
+    schedule.onProbeFinished("a", false);
+    assertThat(schedule.nextRound(unreachableAddresses)).containsExactly("c");
   }
 
   @Test
-  void openWaysAreTriedInTurnsAndClosedOnesEachTime() {
-    assertThat(round(true)).containsExactly("a", "b");
-    assertThat(round(false)).containsExactly("a", "b", "c", "d");
-    assertThat(round(false)).containsExactly("e");
-    assertThat(round(false)).containsExactly("a", "b");
-    assertThat(round(false)).containsExactly("c", "d");
+  void probesOpenPortsRoundRobinAndBlockedPortsEveryRound() {
+    assertThat(probeRound(true)).containsExactly("a", "b");
+    assertThat(probeRound(false)).containsExactly("a", "b", "c", "d");
+    assertThat(probeRound(false)).containsExactly("e");
+    assertThat(probeRound(false)).containsExactly("a", "b");
+    assertThat(probeRound(false)).containsExactly("c", "d");
   }
 }

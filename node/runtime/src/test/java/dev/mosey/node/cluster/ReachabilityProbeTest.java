@@ -31,11 +31,11 @@ class ReachabilityProbeTest {
   @TempDir static Path keys;
   private static ClusterKey key;
 
-  private final List<String> heard = new CopyOnWriteArrayList<>();
-  private final ReachabilityProbe there = new ReachabilityProbe(key::sslContext);
-  private final ReachabilityProbe here = new ReachabilityProbe(key::sslContext);
-  private NodePort door;
-  private ServerSocket own;
+  private final List<String> receivedHellos = new CopyOnWriteArrayList<>();
+  private final ReachabilityProbe remoteProbe = new ReachabilityProbe(key::sslContext);
+  private final ReachabilityProbe localProbe = new ReachabilityProbe(key::sslContext);
+  private NodePort remotePort;
+  private ServerSocket localSocket;
 
   @BeforeAll
   static void makeKey() throws IOException {
@@ -44,16 +44,17 @@ class ReachabilityProbeTest {
 
   @BeforeEach
   void open() throws IOException {
-    there.onHello((from, hello) -> heard.add(hello.from().node() + " at " + from));
-    door = NodePort.open("127.0.0.1", 0, Map.of(ReachabilityProbe.MARK, there::serve));
-    door.serve(1);
-    own = new ServerSocket(0, 10, InetAddress.getLoopbackAddress());
+    remoteProbe.onHello((from, hello) -> receivedHellos.add(hello.from().node() + " at " + from));
+    remotePort =
+        NodePort.open("127.0.0.1", 0, Map.of(ReachabilityProbe.MARKER, remoteProbe::serve));
+    remotePort.serve(1);
+    localSocket = new ServerSocket(0, 10, InetAddress.getLoopbackAddress());
   }
 
   @AfterEach
   void close() throws IOException {
-    door.close();
-    own.close();
+    remotePort.close();
+    localSocket.close();
   }
 
   private static Hello hello() {
@@ -74,91 +75,94 @@ class ReachabilityProbeTest {
         false);
   }
 
-  private String ownAddress() {
-    return "127.0.0.1:" + own.getLocalPort();
+  private String localAddress() {
+    return "127.0.0.1:" + localSocket.getLocalPort();
   }
 
-  private ReachabilityProbe.Visit visit(ReachabilityProbe by, String address, String http) {
-    return by.visit(ownAddress(), new Envelope(ALPHA, BETA, hello()), address, http);
+  private ReachabilityProbe.Result sendProbe(
+      ReachabilityProbe probe, String address, String httpUrl) {
+    return probe.send(localAddress(), new Envelope(ALPHA, BETA, hello()), address, httpUrl);
   }
 
   @Test
-  void aHelloIsBrought() {
-    assertThat(visit(here, "127.0.0.1:" + door.port(), null))
-        .isEqualTo(new ReachabilityProbe.Visit(null, null, true));
-    assertThat(heard).containsExactly("alpha at " + ownAddress());
+  void deliversHello() {
+    assertThat(sendProbe(localProbe, "127.0.0.1:" + remotePort.port(), null))
+        .isEqualTo(new ReachabilityProbe.Result(null, null, true));
+    assertThat(receivedHellos).containsExactly("alpha at " + localAddress());
   }
 
   /** The probed node could not join the sender, so it must not leave its own cluster. */
   @Test
-  void whoCantReachTheVisitorSaysSoAndHearsNothing() throws IOException {
-    own.close();
-    ReachabilityProbe.Visit visit = visit(here, "127.0.0.1:" + door.port(), null);
-    assertThat(visit.there()).isNull();
-    assertThat(visit.back()).contains("refused");
-    assertThat(heard).isEmpty();
+  void reportsBlockedReturnPathAndDropsHello() throws IOException {
+    localSocket.close();
+    ReachabilityProbe.Result result = sendProbe(localProbe, "127.0.0.1:" + remotePort.port(), null);
+    assertThat(result.forwardError()).isNull();
+    assertThat(result.reverseError()).contains("refused");
+    assertThat(receivedHellos).isEmpty();
   }
 
   @Test
-  void whoHasAnotherKeyBringsNothing() throws IOException {
-    ClusterKey other = ClusterKey.open(new KeyDirectory(keys.resolve("other")));
-    visit(new ReachabilityProbe(other::sslContext), "127.0.0.1:" + door.port(), null);
-    assertThat(heard).isEmpty();
+  void dropsHelloFromNodeWithDifferentKey() throws IOException {
+    ClusterKey otherKey = ClusterKey.open(new KeyDirectory(keys.resolve("other")));
+    sendProbe(new ReachabilityProbe(otherKey::sslContext), "127.0.0.1:" + remotePort.port(), null);
+    assertThat(receivedHellos).isEmpty();
   }
 
   @Test
-  void whoCantBeReachedMayLiveAllTheSame() throws IOException {
-    ServerSocket closed = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
-    String address = "127.0.0.1:" + closed.getLocalPort();
-    closed.close();
-    assertThat(visit(here, address, "https://" + ownAddress()).lives()).isTrue();
-    ReachabilityProbe.Visit off = visit(here, address, "https://" + address);
-    assertThat(off.there()).contains("refused");
-    assertThat(off.lives()).isFalse();
+  void detectsLiveNodeBehindBlockedPort() throws IOException {
+    ServerSocket closedSocket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
+    String address = "127.0.0.1:" + closedSocket.getLocalPort();
+    closedSocket.close();
+    assertThat(sendProbe(localProbe, address, "https://" + localAddress()).peerAlive()).isTrue();
+    ReachabilityProbe.Result offlineResult = sendProbe(localProbe, address, "https://" + address);
+    assertThat(offlineResult.forwardError()).contains("refused");
+    assertThat(offlineResult.peerAlive()).isFalse();
   }
 
-  private static ReachabilityTracker ways(
-      ReachabilityProbe by, java.util.function.Consumer<ReachabilityTracker.Visited> told) {
-    MembershipDependencies wiring =
+  private static ReachabilityTracker newTracker(
+      ReachabilityProbe probe, java.util.function.Consumer<ReachabilityTracker.Outcome> listener) {
+    MembershipDependencies dependencies =
         new MembershipDependencies(
-            null, List.of(), ALPHA, null, Set.of(), "", () -> "", null, by, null, null, null, null,
-            null);
-    return new ReachabilityTracker(wiring, "10.0.0.1:17355", told);
+            null, List.of(), ALPHA, null, Set.of(), "", () -> "", null, probe, null, null, null,
+            null, null);
+    return new ReachabilityTracker(dependencies, "10.0.0.1:17355", listener);
   }
 
-  private static final ReachabilityProbe.Visit BLOCKED =
-      new ReachabilityProbe.Visit("timed out", null, false);
+  private static final ReachabilityProbe.Result BLOCKED =
+      new ReachabilityProbe.Result("timed out", null, false);
 
   @Test
-  void aBlockedPortIsNamedWithWhatOpensIt() {
-    ReachabilityTracker ways = ways(here, came -> {});
-    ways.heard(BETA, "10.0.0.2:17355");
+  void reportsBlockedPortUntilProbeSucceeds() {
+    ReachabilityTracker tracker = newTracker(localProbe, result -> {});
+    tracker.recordContact(BETA, "10.0.0.2:17355");
     for (int i = 0; i < 2; i++) {
-      assertThat(ways.notes()).isEmpty();
-      ways.judge(new ReachabilityTracker.Visited("beta", "10.0.0.2:17355", BLOCKED));
-      ways.judge(new ReachabilityTracker.Visited("gamma", "10.0.0.3:17355", BLOCKED));
+      assertThat(tracker.blockedReasons()).isEmpty();
+      tracker.recordOutcome(new ReachabilityTracker.Outcome("beta", "10.0.0.2:17355", BLOCKED));
+      tracker.recordOutcome(new ReachabilityTracker.Outcome("gamma", "10.0.0.3:17355", BLOCKED));
     }
-    assertThat(ways.notes())
+    assertThat(tracker.blockedReasons())
         .containsExactly(JoinReasons.portBlocked("alpha", "beta", "10.0.0.2:17355", "timed out"));
-    ReachabilityProbe.Visit deaf = new ReachabilityProbe.Visit(null, "timed out", true);
-    ways.judge(new ReachabilityTracker.Visited("beta", "10.0.0.2:17355", deaf));
-    assertThat(ways.notes())
+    ReachabilityProbe.Result returnPathBlocked =
+        new ReachabilityProbe.Result(null, "timed out", true);
+    tracker.recordOutcome(
+        new ReachabilityTracker.Outcome("beta", "10.0.0.2:17355", returnPathBlocked));
+    assertThat(tracker.blockedReasons())
         .containsExactly(JoinReasons.portBlocked("beta", "alpha", "10.0.0.1:17355", "timed out"));
-    ways.judge(
-        new ReachabilityTracker.Visited(
-            "beta", "10.0.0.2:17355", new ReachabilityProbe.Visit(null, null, true)));
-    assertThat(ways.notes()).isEmpty();
+    tracker.recordOutcome(
+        new ReachabilityTracker.Outcome(
+            "beta", "10.0.0.2:17355", new ReachabilityProbe.Result(null, null, true)));
+    assertThat(tracker.blockedReasons()).isEmpty();
   }
 
   @Test
-  void whoeverWasHeardAndIsNoMemberIsVisitedNowAndThen() throws InterruptedException {
-    LinkedBlockingQueue<ReachabilityTracker.Visited> came = new LinkedBlockingQueue<>();
-    ReachabilityTracker ways = ways(here, came::add);
-    ways.heard(BETA, "127.0.0.1:" + door.port());
+  void periodicallyProbesKnownNonMembers() throws InterruptedException {
+    LinkedBlockingQueue<ReachabilityTracker.Outcome> results = new LinkedBlockingQueue<>();
+    ReachabilityTracker tracker = newTracker(localProbe, results::add);
+    tracker.recordContact(BETA, "127.0.0.1:" + remotePort.port());
     for (int i = 0; i < 5; i++) {
-      assertThat(came).isEmpty();
-      ways.visit(Map.of(), name -> hello(), name -> null);
+      assertThat(results).isEmpty();
+      tracker.onTick(Map.of(), name -> hello(), name -> null);
     }
-    assertThat(came.take().who()).isEqualTo("beta");
+    assertThat(results.take().peer()).isEqualTo("beta");
   }
 }

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 
 class BootClockTest {
   @Test
-  void agreesWithTheKernelsUptime() throws IOException {
+  void matchesKernelUptime() throws IOException {
     String uptime = Files.readString(Path.of("/proc/uptime"));
     long expected = (long) (Double.parseDouble(uptime.substring(0, uptime.indexOf(' '))) * 1000);
 
@@ -17,7 +17,7 @@ class BootClockTest {
   }
 
   @Test
-  void neverGoesBack() {
+  void isMonotonic() {
     BootClock clock = BootClock.system();
     long last = clock.millis();
     for (int i = 0; i < 100_000; i++) {

@@ -24,13 +24,13 @@ final class SettingsLoaderTest {
   private final Map<String, String> environment = new TreeMap<>(Map.of("HOME", "/home/ann"));
 
   @Test
-  void everyKeyHasADefaultThatIsInItsRange() {
+  void defaultsAreValid() {
     NodeSettings settings = load(null);
-    assertThat(problems.refusals()).isEmpty();
+    assertThat(problems.errors()).isEmpty();
     assertThat(problems.warnings()).isEmpty();
     assertThat(settings.network().port()).isEqualTo(17_355);
     assertThat(settings.network().httpPort()).isEqualTo(7626);
-    assertThat(settings.network().loopback()).isTrue();
+    assertThat(settings.network().isLoopback()).isTrue();
     assertThat(settings.machine().slots()).isEmpty();
     assertThat(settings.roles()).containsExactlyInAnyOrder("home", "host");
     assertThat(settings.data()).isEqualTo(Path.of("/home/ann/.local/state/mosey/alpha"));
@@ -38,22 +38,22 @@ final class SettingsLoaderTest {
   }
 
   @Test
-  void whatOthersCanReachIsNeverTakenForThisMachinesAlone() throws IOException {
+  void wildcardBindIsNotLoopbackAndRejectsLoopbackHost() throws IOException {
     flags.put("bind-host", "0.0.0.0");
-    assertThat(load(null).network().loopback()).isFalse();
-    assertThat(problems.refusals()).isEmpty();
+    assertThat(load(null).network().isLoopback()).isFalse();
+    assertThat(problems.errors()).isEmpty();
     // An alias of 127.0.0.1, like Debian's host name for 127.0.1.1.
     flags.put("host", "2130706433");
     load(null);
-    assertThat(problems.refusals())
+    assertThat(problems.errors())
         .singleElement()
         .asString()
         .contains("resolves to the loopback address 127.0.0.1");
   }
 
   @Test
-  void flagsWinOverTheEnvironmentAndThatOverTheFile() throws IOException {
-    Path file = file("mosd { port = 1, http-port = 1, slots = 1, seed = [\"c:3\"] }");
+  void flagsOverrideEnvironmentWhichOverridesFile() throws IOException {
+    Path file = writeConfig("mosd { port = 1, http-port = 1, slots = 1, seed = [\"c:3\"] }");
     environment.put("MOSD_PORT", "2");
     environment.put("MOSD_HTTP_PORT", "2");
     environment.put("MOSD_CLUSTER_STABLE_AFTER", "7s");
@@ -61,7 +61,7 @@ final class SettingsLoaderTest {
     flags.put("port", "3");
     flags.put("seed", List.of("a:1", "b:2"));
     NodeSettings settings = load(file);
-    assertThat(problems.refusals()).isEmpty();
+    assertThat(problems.errors()).isEmpty();
     assertThat(settings.network().port()).isEqualTo(3);
     assertThat(settings.network().httpPort()).isEqualTo(2);
     assertThat(settings.machine().slots()).hasValue(1);
@@ -71,15 +71,16 @@ final class SettingsLoaderTest {
   }
 
   @Test
-  void singleUsersHaveTheUsualLimitWhereTheyHaveNoneOfTheirOwn() throws IOException {
-    String usual = "mosd.books.each-user { cores = 8, memory = 2G }\n";
+  void perUserLimitsInheritDefaults() throws IOException {
+    String defaultLimits = "mosd.books.each-user { cores = 8, memory = 2G }\n";
     UserLimits limits =
-        load(file(usual + "mosd.books.users { ann.cores = 64, \"b.c\" { memory = 0 } }"))
+        load(writeConfig(
+                defaultLimits + "mosd.books.users { ann.cores = 64, \"b.c\" { memory = 0 } }"))
             .policy()
             .books()
             .users();
-    assertThat(problems.refusals()).isEmpty();
-    assertThat(limits.eachUser()).isEqualTo(new UserLimits.Limit(0, 0, 8, 2048));
+    assertThat(problems.errors()).isEmpty();
+    assertThat(limits.defaultLimit()).isEqualTo(new UserLimits.Limit(0, 0, 8, 2048));
     assertThat(limits.users())
         .isEqualTo(
             Map.of(
@@ -88,9 +89,9 @@ final class SettingsLoaderTest {
   }
 
   @Test
-  void aLimitOfAUserThatCantBeMeantIsRefusedWithItsLine() throws IOException {
+  void rejectsInvalidUserLimitsWithLineNumbers() throws IOException {
     load(
-        file(
+        writeConfig(
             """
             mosd.books.each-user.memory = 64
             mosd.books.users {
@@ -98,28 +99,31 @@ final class SettingsLoaderTest {
             bob.core = 4
             cid.cores = -1 }
             """));
-    assertThat(problems.refusals())
-        .extracting(Problem::what)
+    assertThat(problems.errors())
+        .extracting(Problem::message)
         .satisfiesExactlyInAnyOrder(
-            what -> assertThat(what).contains("memory limit is too small: must be at least 1M"),
-            what -> assertThat(what).contains("mosd.conf:3", "users.ann is a section"),
-            what -> assertThat(what).contains("mosd.conf:4", "cores, memory, running, waiting"),
-            what ->
-                assertThat(what)
+            message ->
+                assertThat(message).contains("memory limit is too small: must be at least 1M"),
+            message -> assertThat(message).contains("mosd.conf:3", "users.ann is a section"),
+            message ->
+                assertThat(message).contains("mosd.conf:4", "cores, memory, running, waiting"),
+            message ->
+                assertThat(message)
                     .contains(
                         "mosd.conf:5", "'-1' for mosd.books.users.cid.cores: must be between"));
   }
 
   @Test
-  void whatIsSetToItsDefaultIsSetAllTheSame() throws IOException {
+  void explicitDefaultValueCountsAsSet() throws IOException {
     String interval = "mosd.guests.report-interval = 5s\n";
-    assertThat(load(file(interval)).policy().guests().reportMillis()).isEqualTo(5_000);
-    Path both = file(interval + "mosd.processes.report-every = 1s\n");
-    assertThat(load(both).policy().guests().reportMillis()).isEqualTo(1_000);
+    assertThat(load(writeConfig(interval)).policy().guests().reportIntervalMillis())
+        .isEqualTo(5_000);
+    Path fileWithBothKeys = writeConfig(interval + "mosd.processes.report-every = 1s\n");
+    assertThat(load(fileWithBothKeys).policy().guests().reportIntervalMillis()).isEqualTo(1_000);
   }
 
   @Test
-  void aFileIsReadHoweverItWasSavedAndSoIsWhatItIncludes() throws IOException {
+  void readsUtf16FileAndIncludeWithCrLineEndings() throws IOException {
     String text = "\ufeff# Größe\r\nmosd.slots = 3\r\ninclude \"more\"\r\n";
     Path file = directory.resolve("mosd.conf");
     Files.write(file, text.getBytes(StandardCharsets.UTF_16LE));
@@ -128,28 +132,29 @@ final class SettingsLoaderTest {
     NodeSettings settings = load(file);
     assertThat(settings.machine().slots()).hasValue(3);
     assertThat(settings.network().port()).isEqualTo(7);
-    assertThat(problems.refusals())
+    assertThat(problems.errors())
         .singleElement()
         .asString()
         .contains(directory.resolve("more.conf") + ":3: invalid value 'x' for mosd.speed");
   }
 
   @Test
-  void whatIsNoTextOrTypesetIsRefusedWithItsLine() throws IOException {
+  void rejectsInvalidUtf8AndTypographicQuotes() throws IOException {
     Path file = directory.resolve("mosd.conf");
     Files.write(file, "# a\n# caf\u00e9\n".getBytes(StandardCharsets.ISO_8859_1));
     load(file);
-    load(file("mosd {\n  label = [\u201cssd\u201d]\n}\n"));
-    assertThat(problems.refusals())
-        .extracting(Problem::what)
-        .anyMatch(what -> what.startsWith(file + ":2: '# caf\ufffd' is not valid UTF-8"))
-        .anyMatch(what -> what.contains(":2: the value of mosd.label begins with a typographic"));
+    load(writeConfig("mosd {\n  label = [\u201cssd\u201d]\n}\n"));
+    assertThat(problems.errors())
+        .extracting(Problem::message)
+        .anyMatch(message -> message.startsWith(file + ":2: '# caf\ufffd' is not valid UTF-8"))
+        .anyMatch(
+            message -> message.contains(":2: the value of mosd.label begins with a typographic"));
   }
 
   @Test
-  void allThatIsWrongIsReportedAtOnceWithFileAndLine() throws IOException {
+  void reportsAllErrorsWithFileAndLine() throws IOException {
     Path file =
-        file(
+        writeConfig(
             """
             mosd {
               port = 99999
@@ -164,8 +169,8 @@ final class SettingsLoaderTest {
             """);
     flags.put("name", "a.b");
     load(file);
-    assertThat(problems.refusals())
-        .extracting(Problem::what)
+    assertThat(problems.errors())
+        .extracting(Problem::message)
         .containsExactlyInAnyOrder(
             file + ":2: invalid value '99999' for mosd.port: must be between 0 and 65535",
             file + ":3: invalid value 'boss,home' for mosd.role",
@@ -179,28 +184,28 @@ final class SettingsLoaderTest {
             file
                 + ":5: mosd.cluster.heartbeat-pause is less than twice heartbeat-interval, so"
                 + " healthy nodes would appear unreachable");
-    assertThat(problems.refusals())
+    assertThat(problems.errors())
         .extracting(Problem::hint)
         .contains("did you mean mosd.cluster.stable-after?", "use home, host or both");
   }
 
   @Test
-  void theMarksOfFreezingMustLeaveAGap() throws IOException {
-    load(file("mosd.schedule.freeze { above-load = 3, below-load = 2, for-memory = on }"));
-    assertThat(problems.refusals()).isEmpty();
-    assertThat(load(file("mosd.port = 1")).schedule().freeze().byLoad()).isFalse();
-    Path file = file("mosd.schedule.freeze { above-load = 2, below-load = 2 }");
+  void freezeThresholdsRequireHysteresis() throws IOException {
+    load(writeConfig("mosd.schedule.freeze { above-load = 3, below-load = 2, for-memory = on }"));
+    assertThat(problems.errors()).isEmpty();
+    assertThat(load(writeConfig("mosd.port = 1")).schedule().freeze().freezesOnLoad()).isFalse();
+    Path file = writeConfig("mosd.schedule.freeze { above-load = 2, below-load = 2 }");
     load(file);
-    assertThat(problems.refusals())
-        .extracting(Problem::what)
+    assertThat(problems.errors())
+        .extracting(Problem::message)
         .containsExactly(
             file + ":1: freeze.below-load = 2.0 must be lower than freeze.above-load = 2.0");
   }
 
   @Test
-  void allThatIsWrongWithADatabaseIsReportedAtOnceWithFileAndLine() throws IOException {
+  void reportsAllDatabaseErrorsWithFileAndLine() throws IOException {
     Path file =
-        file(
+        writeConfig(
             """
             mosd.store {
               kind = postgresql
@@ -214,8 +219,8 @@ final class SettingsLoaderTest {
             }
             """);
     load(file);
-    assertThat(problems.refusals())
-        .extracting(Problem::what)
+    assertThat(problems.errors())
+        .extracting(Problem::message)
         .containsExactlyInAnyOrder(
             file
                 + ":4: mosd.store.postgresql.url = 'postgres://somewhere' is not a PostgreSQL JDBC"
@@ -229,35 +234,35 @@ final class SettingsLoaderTest {
   }
 
   @Test
-  void whatIsWrongWithADatabaseThatIsNotUsedDoesNotMatter() throws IOException {
-    NodeSettings settings = load(file("mosd.store.postgresql.schema = \"No!\""));
-    assertThat(problems.refusals()).isEmpty();
+  void ignoresUnusedDatabaseSettingsButRejectsUnknownStore() throws IOException {
+    NodeSettings settings = load(writeConfig("mosd.store.postgresql.schema = \"No!\""));
+    assertThat(problems.errors()).isEmpty();
     assertThat(settings.sharing().shared()).isFalse();
-    load(file("mosd.store.kind = mysql"));
-    assertThat(problems.refusals())
-        .extracting(Problem::what)
+    load(writeConfig("mosd.store.kind = mysql"));
+    assertThat(problems.errors())
+        .extracting(Problem::message)
         .containsExactly(
             directory.resolve("mosd.conf")
                 + ":1: mosd.store.kind = mysql is not a valid store kind");
   }
 
   @Test
-  void aWrongNumberWhereAutoIsTheDefaultIsOneLine() {
+  void reportsOneErrorPerInvalidAutoSetting() {
     flags.put("slots", "-1");
     flags.put("speed", "fast");
     load(null);
-    assertThat(problems.refusals())
-        .extracting(Problem::what)
+    assertThat(problems.errors())
+        .extracting(Problem::message)
         .hasSize(2)
-        .anyMatch(what -> what.contains("'-1' for mosd.slots: must be between"))
-        .anyMatch(what -> what.contains("'fast' for mosd.speed: expected a number"));
+        .anyMatch(message -> message.contains("'-1' for mosd.slots: must be between"))
+        .anyMatch(message -> message.contains("'fast' for mosd.speed: expected a number"));
   }
 
   @Test
-  void aRenamedKeyStillWorksAndIsWarnedAbout() throws IOException {
-    Path file = file("mosd.seeds = [\"a:1\"]");
+  void acceptsRenamedKeyWithWarning() throws IOException {
+    Path file = writeConfig("mosd.seeds = [\"a:1\"]");
     assertThat(load(file).network().seeds()).hasToString("[a:1]");
-    assertThat(problems.refusals()).isEmpty();
+    assertThat(problems.errors()).isEmpty();
     assertThat(problems.warnings())
         .containsExactly(
             new Problem(
@@ -266,9 +271,9 @@ final class SettingsLoaderTest {
   }
 
   @Test
-  void aNumberWhoseUnitWasSurelyForgottenIsWarnedAbout() throws IOException {
+  void warnsAboutLikelyMissingUnit() throws IOException {
     Path file =
-        file(
+        writeConfig(
             """
             mosd.shutdown.drain = 90
             mosd.cluster.message-bytes = 65536
@@ -276,7 +281,7 @@ final class SettingsLoaderTest {
             mosd.cluster.join-patience = 10s
             """);
     load(file);
-    assertThat(problems.refusals()).isEmpty();
+    assertThat(problems.errors()).isEmpty();
     assertThat(problems.warnings())
         .containsExactly(
             new Problem(
@@ -285,20 +290,20 @@ final class SettingsLoaderTest {
   }
 
   @Test
-  void whereItLeadsOutOfTheRangeTheRefusalSaysSo() throws IOException {
-    Path file = file("mosd.schedule.move-patience = 600\nmosd.cluster.message-bytes = 64");
+  void rangeErrorExplainsImplicitUnit() throws IOException {
+    Path file = writeConfig("mosd.schedule.move-patience = 600\nmosd.cluster.message-bytes = 64");
     load(file);
-    assertThat(problems.refusals())
-        .extracting(Problem::what)
+    assertThat(problems.errors())
+        .extracting(Problem::message)
         .anyMatch(
-            what ->
-                what.endsWith(
+            message ->
+                message.endsWith(
                     "must be between 1s and 86400s (a number without a unit means milliseconds)"))
-        .anyMatch(what -> what.endsWith(" bytes (a number without a unit means bytes)"));
+        .anyMatch(message -> message.endsWith(" bytes (a number without a unit means bytes)"));
   }
 
   @Test
-  void anUnknownVariableIsWarnedAboutAndTheHeapOfTheLauncherIsNone() {
+  void warnsAboutUnknownVariableButNotLauncherHeap() {
     environment.put("MOSD_HTPP_PORT", "1");
     environment.put("MOSD_HEAP", "2g");
     load(null);
@@ -310,51 +315,51 @@ final class SettingsLoaderTest {
   }
 
   @Test
-  void aMissingOrMalformedFileIsOneLine() throws IOException {
+  void reportsOneErrorForMissingOrMalformedFile() throws IOException {
     load(directory.resolve("none.conf"));
-    assertThat(problems.refusals())
+    assertThat(problems.errors())
         .singleElement()
-        .extracting(Problem::what)
+        .extracting(Problem::message)
         .asString()
         .isEqualTo("cannot read configuration file '" + directory.resolve("none.conf") + "'");
-    ConfigProblems others = new ConfigProblems();
-    Path file = file("mosd {\n port = [\n");
-    SettingsLoader.load(flags, file, environment, others);
-    assertThat(others.refusals())
+    ConfigProblems syntaxProblems = new ConfigProblems();
+    Path file = writeConfig("mosd {\n port = [\n");
+    SettingsLoader.load(flags, file, environment, syntaxProblems);
+    assertThat(syntaxProblems.errors())
         .singleElement()
-        .extracting(Problem::what)
+        .extracting(Problem::message)
         .asString()
         .startsWith(file + ":3: ");
   }
 
   @Test
-  void nodesMustAgreeInWhatDecidesWhoIsDead() {
-    String usual = load(null).cluster().digest();
+  void digestCoversFailureDetectionSettings() {
+    String defaultDigest = load(null).cluster().digest();
     environment.put("MOSD_CLUSTER_GOSSIP_INTERVAL", "1s");
-    assertThat(load(null).cluster().digest()).isEqualTo(usual);
+    assertThat(load(null).cluster().digest()).isEqualTo(defaultDigest);
     environment.put("MOSD_CLUSTER_HEARTBEAT_PAUSE", "9s");
-    assertThat(load(null).cluster().digest()).isNotEqualTo(usual);
+    assertThat(load(null).cluster().digest()).isNotEqualTo(defaultDigest);
   }
 
   @Test
-  void aClusterIsOfOnePersonUnlessItIsSaidAndAllNodesMustAgreeInThat() {
-    String usual = load(null).cluster().digest();
+  void multiUserModeIsOffByDefaultAndChangesDigest() {
+    String defaultDigest = load(null).cluster().digest();
     assertThat(load(null).users().shared()).isFalse();
     environment.put("MOSD_USERS_SHARED", "on");
     assertThat(load(null).users())
         .isEqualTo(
             new MultiUserSettings(true, false, "mosey-admin", "", Path.of("/run/mosey/login")));
-    assertThat(load(null).cluster().digest()).isNotEqualTo(usual);
+    assertThat(load(null).cluster().digest()).isNotEqualTo(defaultDigest);
   }
 
   @Test
-  void whatCantBeAUserOrASocketIsRefused() {
+  void rejectsInvalidUserNamesAndSocketPath() {
     environment.put("MOSD_USERS_ADMINISTRATORS", "a group");
     environment.put("MOSD_USERS_MACHINE_OWNER", "-x");
     environment.put("MOSD_USERS_LOGIN", "login");
     load(null);
-    assertThat(problems.refusals())
-        .extracting(Problem::what)
+    assertThat(problems.errors())
+        .extracting(Problem::message)
         .containsExactlyInAnyOrder(
             "MOSD_USERS_ADMINISTRATORS: invalid user or group name 'a group'",
             "MOSD_USERS_MACHINE_OWNER: invalid user or group name '-x'",
@@ -366,48 +371,52 @@ final class SettingsLoaderTest {
     return SettingsLoader.load(flags, file, environment, problems);
   }
 
-  private Path file(String text) throws IOException {
+  private Path writeConfig(String text) throws IOException {
     return Files.writeString(directory.resolve("mosd.conf"), text);
   }
 
   @Test
-  void devicesAreCountedByTheirNames() throws IOException {
-    Path file = file("mosd.resource { licence = 2, fpga.devices = [/dev/fpga0, /dev/fpga1] }");
+  void derivesResourceCountFromDeviceList() throws IOException {
+    Path file =
+        writeConfig("mosd.resource { licence = 2, fpga.devices = [/dev/fpga0, /dev/fpga1] }");
     MachineSettings machine = load(file).machine();
-    assertThat(problems.refusals()).isEmpty();
+    assertThat(problems.errors()).isEmpty();
     assertThat(machine.resources()).isEqualTo(Map.of("licence", 2.0, "fpga", 2.0));
     assertThat(machine.devices()).isEqualTo(Map.of("fpga", List.of("/dev/fpga0", "/dev/fpga1")));
-    load(file("mosd.resource.fpga.device = [/dev/fpga0]"));
-    assertThat(problems.refusals())
+    load(writeConfig("mosd.resource.fpga.device = [/dev/fpga0]"));
+    assertThat(problems.errors())
         .singleElement()
-        .extracting(Problem::what, STRING)
+        .extracting(Problem::message, STRING)
         .contains("expected named amounts such as gpu = 2 or fpga.devices = [/dev/fpga0]");
   }
 
   @Test
-  void gpusAreFoundUnlessTheSettingsCountThem() throws IOException {
-    List<String> found = List.of("cuda:0", "cuda:1");
-    MachineSettings all = load(file("")).machine().withGpus(found, Set.of("H100"));
-    assertThat(all.resources()).isEqualTo(Map.of("gpu", 2.0));
-    assertThat(all.devices()).isEqualTo(Map.of("gpu", found));
-    assertThat(all.labels()).containsExactly("H100");
-    MachineSettings one =
-        load(file("mosd.resource.gpu = 1")).machine().withGpus(found, Set.of("H100"));
-    assertThat(one.devices()).isEqualTo(Map.of("gpu", List.of("cuda:0")));
+  void usesDetectedGpusUnlessOverridden() throws IOException {
+    List<String> detectedGpus = List.of("cuda:0", "cuda:1");
+    MachineSettings allGpus =
+        load(writeConfig("")).machine().withGpus(detectedGpus, Set.of("H100"));
+    assertThat(allGpus.resources()).isEqualTo(Map.of("gpu", 2.0));
+    assertThat(allGpus.devices()).isEqualTo(Map.of("gpu", detectedGpus));
+    assertThat(allGpus.labels()).containsExactly("H100");
+    MachineSettings oneGpu =
+        load(writeConfig("mosd.resource.gpu = 1")).machine().withGpus(detectedGpus, Set.of("H100"));
+    assertThat(oneGpu.devices()).isEqualTo(Map.of("gpu", List.of("cuda:0")));
     for (String text : List.of("gpu = 0", "gpu = 3", "gpu.devices = [7]")) {
-      MachineSettings own = load(file("mosd.resource." + text)).machine();
-      assertThat(own.withGpus(found, Set.of("H100"))).as(text).isEqualTo(own);
+      MachineSettings explicitSettings = load(writeConfig("mosd.resource." + text)).machine();
+      assertThat(explicitSettings.withGpus(detectedGpus, Set.of("H100")))
+          .as(text)
+          .isEqualTo(explicitSettings);
     }
-    MachineSettings none = load(file("")).machine();
-    assertThat(none.withGpus(List.of(), Set.of())).isEqualTo(none);
+    MachineSettings noGpus = load(writeConfig("")).machine();
+    assertThat(noGpus.withGpus(List.of(), Set.of())).isEqualTo(noGpus);
   }
 
   @Test
-  void whatNoJobCouldAskForIsRefused() throws IOException {
+  void rejectsInvalidResourceAndLabelNames() throws IOException {
     flags.put("label", List.of("ssd", "two words"));
-    Path file = file("mosd.resource { GPU = 2, gpu = 1 }");
+    Path file = writeConfig("mosd.resource { GPU = 2, gpu = 1 }");
     load(file);
-    assertThat(problems.refusals())
+    assertThat(problems.errors())
         .containsExactlyInAnyOrder(
             new Problem(
                 file + ":1: invalid resource name 'GPU'", "use only a-z, 0-9 and _, e.g. gpu"),

@@ -35,7 +35,7 @@ class DirectoryVerifierTest {
   private static final NodeName ALPHA = NodeName.of("alpha");
   private static final NodeName BETA = NodeName.of("beta");
 
-  @TempDir Path onAlpha;
+  @TempDir Path alphaDirectory;
   @TempDir Path unrelated;
 
   private final AtomicLong clock = new AtomicLong();
@@ -44,21 +44,21 @@ class DirectoryVerifierTest {
   private final DirectoryVerifier beta = verifier(BETA);
 
   /** The directory that beta sees at the path of alpha's directory. */
-  private Path onBeta;
+  private Path betaDirectory;
 
   private boolean isConnected = true;
 
   @BeforeEach
-  void shareTheDirectory() {
-    onBeta = onAlpha;
+  void shareDirectory() {
+    betaDirectory = alphaDirectory;
   }
 
   private DirectoryVerifier verifier(NodeName name) {
     DirectoryInspector inspector =
         new DirectoryInspector(
-            Users.ONE,
+            Users.SINGLE_USER,
             path -> {
-              String id = DirectoryId.of(name.equals(BETA) ? onBeta : path);
+              String id = DirectoryId.of(name.equals(BETA) ? betaDirectory : path);
               return id == null ? null : name + id;
             },
             clock::get);
@@ -70,7 +70,8 @@ class DirectoryVerifierTest {
     public CompletableFuture<Finding> compare(NodeName node, Evidence sent) {
       markers.addAndGet(sent.marker() == null ? 0 : 1);
       Evidence received =
-          new Evidence(sent.user(), onBeta.toString(), sent.id(), sent.marker(), sent.stamp());
+          new Evidence(
+              sent.user(), betaDirectory.toString(), sent.id(), sent.marker(), sent.stamp());
       return isConnected
           ? CompletableFuture.completedFuture(beta.compare(received))
           : unreachable();
@@ -90,60 +91,64 @@ class DirectoryVerifierTest {
   }
 
   private String id() {
-    return alpha.idOf("ann", onAlpha.toString());
+    return alpha.idOf("ann", alphaDirectory.toString());
   }
 
   private Verdict survey() {
-    return alpha.survey("ann", onAlpha.toString(), id(), List.of(BETA)).join().get(BETA).verdict();
+    return alpha
+        .survey("ann", alphaDirectory.toString(), id(), List.of(BETA))
+        .join()
+        .get(BETA)
+        .verdict();
   }
 
   private Optional<String> obstacleOnBeta(List<NodeName> sharedWith) {
     byte[] json =
-        ("{\"user\":\"ann\",\"cwd\":\"" + onAlpha + "\"}").getBytes(StandardCharsets.UTF_8);
+        ("{\"user\":\"ann\",\"cwd\":\"" + alphaDirectory + "\"}").getBytes(StandardCharsets.UTF_8);
     DirectoryOrigin origin =
-        new DirectoryOrigin(ALPHA, onAlpha.toString(), id(), sharedWith, List.of(), null, 0);
+        new DirectoryOrigin(ALPHA, alphaDirectory.toString(), id(), sharedWith, List.of(), null, 0);
     Verdict verdict = beta.verdict(Json.parse(json, JobSpec.class).withOrigin(origin)).join();
     return Optional.ofNullable(DirectoryRules.obstacle(verdict, origin, null));
   }
 
   @Test
-  void aMarkerProvesASharedDirectoryOnceAndIsRemoved() {
+  void verifiesSharedDirectoryOnceAndRemovesMarker() {
     assertThat(survey()).isEqualTo(Verdict.SAME);
     clock.addAndGet(60_000);
     assertThat(survey()).isEqualTo(Verdict.SAME);
     assertThat(obstacleOnBeta(List.of())).isEmpty();
 
     assertThat(markers).hasValue(1);
-    assertThat(onAlpha).isEmptyDirectory();
+    assertThat(alphaDirectory).isEmptyDirectory();
   }
 
   @Test
-  void anotherDirectoryAndAMissingOneAreToldApart() {
-    onBeta = unrelated;
+  void distinguishesDifferentFromMissingDirectory() {
+    betaDirectory = unrelated;
     assertThat(survey()).isEqualTo(Verdict.DIFFERENT);
 
-    onBeta = unrelated.resolve("missing");
+    betaDirectory = unrelated.resolve("missing");
     clock.addAndGet(60_000);
     assertThat(survey()).isEqualTo(Verdict.MISSING);
   }
 
   @Test
-  void aHostThatMissedTheSurveyAsksTheOrigin() {
+  void hostThatMissedSurveyQueriesOrigin() {
     assertThat(obstacleOnBeta(List.of())).isEmpty();
     assertThat(markers).hasValue(1);
   }
 
   @Test
-  void aProofDoesNotSurviveAnUnmount() {
+  void unmountInvalidatesVerification() {
     assertThat(survey()).isEqualTo(Verdict.SAME);
 
-    onBeta = unrelated;
+    betaDirectory = unrelated;
 
     assertThat(obstacleOnBeta(List.of(BETA)).orElseThrow()).contains("is not shared with alpha");
   }
 
   @Test
-  void whileTheOriginIsUnreachableOnlyHostsProvenAtSubmitRunTheJob() {
+  void onlyVerifiedHostsRunJobWhileOriginIsUnreachable() {
     isConnected = false;
 
     assertThat(survey()).isEqualTo(Verdict.UNKNOWN);
@@ -153,9 +158,9 @@ class DirectoryVerifierTest {
   }
 
   @Test
-  void equalAttributesProveAReadOnlyDirectoryOnlyOnANetworkFileSystem() throws IOException {
-    Map<String, Object> found = Files.readAttributes(onAlpha, "unix:ino,ctime");
-    String attributes = found.get("ino") + " " + found.get("ctime");
+  void attributesVerifyReadOnlyDirectoryOnlyOnNetworkFileSystem() throws IOException {
+    Map<String, Object> attributesByName = Files.readAttributes(alphaDirectory, "unix:ino,ctime");
+    String attributes = attributesByName.get("ino") + " " + attributesByName.get("ctime");
 
     assertThat(compare(new Stamp(attributes, true))).isEqualTo(Verdict.SAME);
     assertThat(compare(new Stamp(attributes, false))).isEqualTo(Verdict.READ_ONLY);
@@ -163,15 +168,17 @@ class DirectoryVerifierTest {
   }
 
   private Verdict compare(Stamp stamp) {
-    return beta.compare(new Evidence("ann", onAlpha.toString(), id(), null, stamp)).verdict();
+    return beta.compare(new Evidence("ann", alphaDirectory.toString(), id(), null, stamp))
+        .verdict();
   }
 
   @Test
-  void anOrdinaryFileIsNoMarker() throws IOException {
-    Files.createFile(onAlpha.resolve("params"));
+  void rejectsOrdinaryFileAsMarker() throws IOException {
+    Files.createFile(alphaDirectory.resolve("params"));
 
     assertThat(
-            beta.compare(new Evidence("ann", onAlpha.toString(), id(), "params", null)).verdict())
+            beta.compare(new Evidence("ann", alphaDirectory.toString(), id(), "params", null))
+                .verdict())
         .isEqualTo(Verdict.DIFFERENT);
   }
 }

@@ -34,44 +34,49 @@ class AccessCheckTest {
   private static final NodeName ALPHA = NodeName.of("alpha");
 
   /** Matches a route registration in the gateway's source code. */
-  private static final Pattern ENTRY =
-      Pattern.compile("\\.on\\(\\s*\"([A-Z]+)\",\\s*\"([^\"]+)\"", Pattern.DOTALL);
+  private static final Pattern ROUTE_PATTERN =
+      Pattern.compile("\\.route\\(\\s*\"([A-Z]+)\",\\s*\"([^\"]+)\"", Pattern.DOTALL);
 
   private static final Requester ANN =
       new Requester(new Principal("ann", false, false), "10.0.0.7");
   private static final Requester BOB =
       new Requester(new Principal("bob", false, false), "10.0.0.8");
-  private static final Requester HEAD =
+  private static final Requester ADMIN =
       new Requester(new Principal("head", true, false), "10.0.0.9");
-  private static final Requester KEY = new Requester(Principal.withKey("ann"), "127.0.0.1");
+  private static final Requester KEY_HOLDER =
+      new Requester(Principal.withClusterKey("ann"), "127.0.0.1");
 
   @TempDir private Path directory;
-  private final List<ApiRequest> obeyed = new ArrayList<>();
+  private final List<ApiRequest> handledRequests = new ArrayList<>();
   private final Api api = new Api();
   private AuditLog audit;
   private AccessCheck access;
 
   @BeforeEach
-  void fillTheTable() {
-    for (String entry : AccessCheck.NEEDED.keySet()) {
-      String[] words = entry.split(" ");
+  void registerRoutes() {
+    for (String route : AccessCheck.REQUIRED_PERMISSIONS.keySet()) {
+      String[] methodAndPath = route.split(" ");
       // Register literal paths before wildcard paths.
-      if (!words[1].contains("*")) {
-        api.on(words[0], words[1], this::obey);
+      if (!methodAndPath[1].contains("*")) {
+        api.route(methodAndPath[0], methodAndPath[1], this::handleRequest);
       }
     }
-    api.on("POST", "nodes/*/forget", this::obey);
-    for (String entry : new TreeSet<>(AccessCheck.NEEDED.keySet()).descendingSet()) {
-      String[] words = entry.split(" ");
-      if (words[1].contains("*")) {
-        api.on(words[0], words[1], this::obey);
+    api.route("POST", "nodes/*/forget", this::handleRequest);
+    for (String route : new TreeSet<>(AccessCheck.REQUIRED_PERMISSIONS.keySet()).descendingSet()) {
+      String[] methodAndPath = route.split(" ");
+      if (methodAndPath[1].contains("*")) {
+        api.route(methodAndPath[0], methodAndPath[1], this::handleRequest);
       }
     }
     audit =
         new AuditLog(
-            ALPHA, directory, new AuditLog.Room(600, 3), InstantSource.system(), Runnable::run);
-    ClusterQueries everywhere = new ClusterQueries(ALPHA, () -> null, null, home -> null);
-    access = new AccessCheck(api, everywhere, AccessCheckTest::job, "bob", audit);
+            ALPHA,
+            directory,
+            new AuditLog.Retention(600, 3),
+            InstantSource.system(),
+            Runnable::run);
+    ClusterQueries clusterQueries = new ClusterQueries(ALPHA, () -> null, null, home -> null);
+    access = new AccessCheck(api, clusterQueries, AccessCheckTest::job, "bob", audit);
   }
 
   /** Looks up a job. Only alpha.1 exists; it belongs to ann and runs on alpha, which bob owns. */
@@ -85,8 +90,9 @@ class AccessCheckTest {
             : Optional.empty());
   }
 
-  private CompletableFuture<ApiResponse> obey(ApiRequest request, List<String> about) {
-    obeyed.add(request);
+  private CompletableFuture<ApiResponse> handleRequest(
+      ApiRequest request, List<String> pathParameters) {
+    handledRequests.add(request);
     return CompletableFuture.completedFuture(
         ApiResponse.ok(
             request.method().equals("GET")
@@ -94,49 +100,50 @@ class AccessCheckTest {
                 : Map.of()));
   }
 
-  private int ask(Requester who, String method, String path, String body) {
+  private int statusOf(Requester requester, String method, String path, String body) {
     byte[] bytes = body == null ? null : body.getBytes(StandardCharsets.UTF_8);
     return access
-        .handle(who, ApiRequest.parse(method, path, who.person().user(), "k1", bytes))
+        .handle(
+            requester, ApiRequest.parse(method, path, requester.principal().user(), "k1", bytes))
         .join()
         .status();
   }
 
-  private static Set<String> registered() throws IOException {
-    Set<String> entries = new TreeSet<>();
+  private static Set<String> registeredRoutes() throws IOException {
+    Set<String> routes = new TreeSet<>();
     Path sources = ROOT.resolve("node/runtime/src/main/java/dev/mosey/node/gateway");
     try (Stream<Path> files = Files.list(sources)) {
       for (Path file : files.toList()) {
-        Matcher entry = ENTRY.matcher(Files.readString(file));
-        while (entry.find()) {
-          entries.add(entry.group(1) + " " + entry.group(2));
+        Matcher matcher = ROUTE_PATTERN.matcher(Files.readString(file));
+        while (matcher.find()) {
+          routes.add(matcher.group(1) + " " + matcher.group(2));
         }
       }
     }
-    return entries;
+    return routes;
   }
 
   @Test
-  void itIsSaidOfEachEntryOfTheInterfaceWhatItNeeds() throws IOException {
-    Set<String> forPeople = registered();
-    forPeople.removeIf(entry -> entry.contains(" local/"));
-    assertThat(forPeople)
+  void everyPublicRouteDeclaresPermission() throws IOException {
+    Set<String> publicRoutes = registeredRoutes();
+    publicRoutes.removeIf(route -> route.contains(" local/"));
+    assertThat(publicRoutes)
         .hasSizeGreaterThan(45)
-        .isEqualTo(new TreeSet<>(AccessCheck.NEEDED.keySet()));
+        .isEqualTo(new TreeSet<>(AccessCheck.REQUIRED_PERMISSIONS.keySet()));
     try (var in = AccessCheck.class.getResourceAsStream("interface.json")) {
       Json.MAPPER
           .readTree(in)
           .fieldNames()
-          .forEachRemaining(entry -> assertThat(forPeople).contains(entry));
+          .forEachRemaining(route -> assertThat(publicRoutes).contains(route));
     }
   }
 
   @Test
-  void whatIsNotInThatListIsRefused() {
-    api.on("POST", "new/entry", this::obey);
-    assertThat(ask(HEAD, "POST", "/new/entry", null)).isEqualTo(403);
-    assertThat(ask(KEY, "POST", "/new/entry", null)).isEqualTo(200);
-    assertThat(ask(HEAD, "GET", "/none", null)).isEqualTo(404);
+  void routeWithoutDeclaredPermissionRequiresClusterKey() {
+    api.route("POST", "new/entry", this::handleRequest);
+    assertThat(statusOf(ADMIN, "POST", "/new/entry", null)).isEqualTo(403);
+    assertThat(statusOf(KEY_HOLDER, "POST", "/new/entry", null)).isEqualTo(200);
+    assertThat(statusOf(ADMIN, "GET", "/none", null)).isEqualTo(404);
   }
 
   @ParameterizedTest
@@ -153,77 +160,84 @@ class AccessCheckTest {
         "GET /jobs/alpha.1/finished",
         "GET /jobs/alpha.1/attached"
       })
-  void onlyItsOwnerAndAdministratorsTouchAJob(String request) {
-    String[] words = request.split(" ");
-    assertThat(ask(BOB, words[0], words[1], null)).isEqualTo(403);
-    assertThat(obeyed).isEmpty();
-    for (Requester who : List.of(ANN, HEAD, KEY)) {
-      assertThat(ask(who, words[0], words[1], null)).isEqualTo(200);
+  void onlyOwnerAndAdministratorsAccessJob(String request) {
+    String[] methodAndPath = request.split(" ");
+    assertThat(statusOf(BOB, methodAndPath[0], methodAndPath[1], null)).isEqualTo(403);
+    assertThat(handledRequests).isEmpty();
+    for (Requester requester : List.of(ANN, ADMIN, KEY_HOLDER)) {
+      assertThat(statusOf(requester, methodAndPath[0], methodAndPath[1], null)).isEqualTo(200);
     }
   }
 
   @Test
-  void whatIsNotThereYetCantBeTouchedInAdvance() {
-    assertThat(ask(BOB, "POST", "/jobs/alpha.2/cancel", null)).isEqualTo(404);
-    assertThat(obeyed).isEmpty();
+  void rejectsActionOnNonexistentJob() {
+    assertThat(statusOf(BOB, "POST", "/jobs/alpha.2/cancel", null)).isEqualTo(404);
+    assertThat(handledRequests).isEmpty();
   }
 
   @Test
-  void onlyItsOwnerTypesIntoAProgramOrRunsSomethingBesideIt() {
-    String beside =
+  void onlyOwnerSendsInputOrRunsCommandBesideJob() {
+    String besideJobBody =
         "{\"command\":[\"sh\"],\"cwd\":\"/\",\"attached\":{\"now\":true,\"beside\":\"alpha.1\"}}";
-    for (Requester who : List.of(BOB, HEAD)) {
-      assertThat(ask(who, "POST", "/jobs/alpha.1/input", null)).isEqualTo(403);
-      assertThat(ask(who, "POST", "/jobs", beside)).isEqualTo(403);
+    for (Requester requester : List.of(BOB, ADMIN)) {
+      assertThat(statusOf(requester, "POST", "/jobs/alpha.1/input", null)).isEqualTo(403);
+      assertThat(statusOf(requester, "POST", "/jobs", besideJobBody)).isEqualTo(403);
     }
-    assertThat(ask(ANN, "POST", "/jobs/alpha.1/input", null)).isEqualTo(200);
-    assertThat(ask(ANN, "POST", "/jobs", beside)).isEqualTo(200);
+    assertThat(statusOf(ANN, "POST", "/jobs/alpha.1/input", null)).isEqualTo(200);
+    assertThat(statusOf(ANN, "POST", "/jobs", besideJobBody)).isEqualTo(200);
   }
 
   @Test
-  void aJobIsItsSubmittersWhateverTheRequestSays() {
-    assertThat(ask(BOB, "POST", "/jobs", "{\"command\":[\"id\"],\"user\":\"ann\"}")).isEqualTo(403);
-    assertThat(ask(HEAD, "POST", "/jobs", "{\"command\":[\"id\"],\"user\":\"root\"}"))
+  void rejectsSubmitAsAnotherUser() {
+    assertThat(statusOf(BOB, "POST", "/jobs", "{\"command\":[\"id\"],\"user\":\"ann\"}"))
         .isEqualTo(403);
-    assertThat(ask(BOB, "POST", "/jobs", "{\"user\":\"bob\",\"user\":\"ann\"}")).isEqualTo(400);
-    assertThat(obeyed).isEmpty();
-    assertThat(ask(BOB, "POST", "/jobs", "{\"command\":[\"id\"],\"user\":\"bob\"}")).isEqualTo(200);
-    assertThat(obeyed.getLast().user()).isEqualTo("bob");
-    assertThat(obeyed.getLast().key()).isEqualTo("bob/k1");
-    assertThat(obeyed.getLast().json(JsonNode.class).has("user")).isFalse();
+    assertThat(statusOf(ADMIN, "POST", "/jobs", "{\"command\":[\"id\"],\"user\":\"root\"}"))
+        .isEqualTo(403);
+    assertThat(statusOf(BOB, "POST", "/jobs", "{\"user\":\"bob\",\"user\":\"ann\"}"))
+        .isEqualTo(400);
+    assertThat(handledRequests).isEmpty();
+    assertThat(statusOf(BOB, "POST", "/jobs", "{\"command\":[\"id\"],\"user\":\"bob\"}"))
+        .isEqualTo(200);
+    assertThat(handledRequests.getLast().user()).isEqualTo("bob");
+    assertThat(handledRequests.getLast().idempotencyKey()).isEqualTo("bob/k1");
+    assertThat(handledRequests.getLast().parseBody(JsonNode.class).has("user")).isFalse();
   }
 
   @Test
-  void nobodyComesBeforeOthersButByAnAdministrator() {
-    assertThat(ask(ANN, "POST", "/jobs", "{\"command\":[\"id\"],\"priority\":49}")).isEqualTo(403);
-    assertThat(ask(ANN, "POST", "/jobs/alpha.1/priority", "{\"priority\":49}")).isEqualTo(403);
-    assertThat(ask(ANN, "POST", "/jobs/alpha.1/run", null)).isEqualTo(403);
-    assertThat(obeyed).isEmpty();
-    assertThat(ask(ANN, "POST", "/jobs/alpha.1/priority", "{\"priority\":60}")).isEqualTo(200);
-    assertThat(ask(HEAD, "POST", "/jobs/alpha.1/priority", "{\"priority\":0}")).isEqualTo(200);
-    String now = "{\"command\":[\"id\"],\"attached\":{\"now\":true}}";
-    ask(ANN, "POST", "/jobs", now);
-    assertThat(obeyed.getLast().json(JsonNode.class).at("/attached/now").asBoolean()).isFalse();
-    ask(HEAD, "POST", "/jobs", now);
-    assertThat(obeyed.getLast().json(JsonNode.class).at("/attached/now").asBoolean()).isTrue();
+  void onlyAdministratorsJumpQueue() {
+    assertThat(statusOf(ANN, "POST", "/jobs", "{\"command\":[\"id\"],\"priority\":49}"))
+        .isEqualTo(403);
+    assertThat(statusOf(ANN, "POST", "/jobs/alpha.1/priority", "{\"priority\":49}")).isEqualTo(403);
+    assertThat(statusOf(ANN, "POST", "/jobs/alpha.1/run", null)).isEqualTo(403);
+    assertThat(handledRequests).isEmpty();
+    assertThat(statusOf(ANN, "POST", "/jobs/alpha.1/priority", "{\"priority\":60}")).isEqualTo(200);
+    assertThat(statusOf(ADMIN, "POST", "/jobs/alpha.1/priority", "{\"priority\":0}"))
+        .isEqualTo(200);
+    String immediateStartBody = "{\"command\":[\"id\"],\"attached\":{\"now\":true}}";
+    statusOf(ANN, "POST", "/jobs", immediateStartBody);
+    assertThat(handledRequests.getLast().parseBody(JsonNode.class).at("/attached/now").asBoolean())
+        .isFalse();
+    statusOf(ADMIN, "POST", "/jobs", immediateStartBody);
+    assertThat(handledRequests.getLast().parseBody(JsonNode.class).at("/attached/now").asBoolean())
+        .isTrue();
   }
 
   @Test
-  void theOwnerOfAMachineBlocksItAndSendsOthersAway() {
-    for (String verb : List.of("block", "noblock", "expel")) {
-      assertThat(ask(BOB, "POST", "/nodes/alpha/" + verb, null)).isEqualTo(200);
-      assertThat(ask(ANN, "POST", "/nodes/alpha/" + verb, null)).isEqualTo(403);
+  void machineOwnerMayBlockNodeAndEvictGuests() {
+    for (String action : List.of("block", "noblock", "expel")) {
+      assertThat(statusOf(BOB, "POST", "/nodes/alpha/" + action, null)).isEqualTo(200);
+      assertThat(statusOf(ANN, "POST", "/nodes/alpha/" + action, null)).isEqualTo(403);
     }
-    for (String verb : List.of("drain", "shutdown", "restart", "backup", "adopt", "forget")) {
-      assertThat(ask(BOB, "POST", "/nodes/alpha/" + verb, null)).as(verb).isEqualTo(403);
-      assertThat(ask(HEAD, "POST", "/nodes/alpha/" + verb, null)).as(verb).isEqualTo(200);
+    for (String action : List.of("drain", "shutdown", "restart", "backup", "adopt", "forget")) {
+      assertThat(statusOf(BOB, "POST", "/nodes/alpha/" + action, null)).as(action).isEqualTo(403);
+      assertThat(statusOf(ADMIN, "POST", "/nodes/alpha/" + action, null)).as(action).isEqualTo(200);
     }
     String migrate = "/processes/alpha.1/migrate";
-    assertThat(ask(BOB, "POST", migrate, "{\"target\":\"freeze\"}")).isEqualTo(200);
-    assertThat(ask(BOB, "POST", migrate, "{\"target\":\"out\"}")).isEqualTo(200);
-    assertThat(ask(BOB, "POST", migrate, "{\"target\":\"beta\"}")).isEqualTo(403);
+    assertThat(statusOf(BOB, "POST", migrate, "{\"target\":\"freeze\"}")).isEqualTo(200);
+    assertThat(statusOf(BOB, "POST", migrate, "{\"target\":\"out\"}")).isEqualTo(200);
+    assertThat(statusOf(BOB, "POST", migrate, "{\"target\":\"beta\"}")).isEqualTo(403);
     Requester eve = new Requester(new Principal("eve", false, false), "10.0.0.6");
-    assertThat(ask(eve, "POST", migrate, "{\"target\":\"freeze\"}")).isEqualTo(403);
+    assertThat(statusOf(eve, "POST", migrate, "{\"target\":\"freeze\"}")).isEqualTo(403);
   }
 
   @ParameterizedTest
@@ -235,53 +249,53 @@ class AccessCheckTest {
         "POST /links",
         "GET /audit"
       })
-  void theClusterIsAdministrators(String request) {
-    String[] words = request.split(" ");
-    assertThat(ask(ANN, words[0], words[1], null)).isEqualTo(403);
-    assertThat(ask(HEAD, words[0], words[1], null)).isEqualTo(200);
+  void clusterOperationsRequireAdministrator(String request) {
+    String[] methodAndPath = request.split(" ");
+    assertThat(statusOf(ANN, methodAndPath[0], methodAndPath[1], null)).isEqualTo(403);
+    assertThat(statusOf(ADMIN, methodAndPath[0], methodAndPath[1], null)).isEqualTo(200);
   }
 
   @Test
-  void othersSeeAJobWithoutItsWords() {
-    JsonNode all = seen(ANN);
-    assertThat(all.path("command")).hasSize(3);
-    assertThat(all.path("cwd").asText()).isEqualTo("/home/ann");
-    JsonNode part = seen(BOB);
-    assertThat(part.path("command").toString()).isEqualTo("[\"train\"]");
-    assertThat(part.has("cwd")).isFalse();
-    assertThat(part.path("user").asText()).isEqualTo("ann");
-    assertThat(seen(HEAD)).isEqualTo(all);
+  void redactsArgumentsAndDirectoryForOtherUsers() {
+    JsonNode fullView = jobSeenBy(ANN);
+    assertThat(fullView.path("command")).hasSize(3);
+    assertThat(fullView.path("cwd").asText()).isEqualTo("/home/ann");
+    JsonNode redactedView = jobSeenBy(BOB);
+    assertThat(redactedView.path("command").toString()).isEqualTo("[\"train\"]");
+    assertThat(redactedView.has("cwd")).isFalse();
+    assertThat(redactedView.path("user").asText()).isEqualTo("ann");
+    assertThat(jobSeenBy(ADMIN)).isEqualTo(fullView);
   }
 
-  private JsonNode seen(Requester who) {
+  private JsonNode jobSeenBy(Requester requester) {
     ApiRequest request = ApiRequest.parse("GET", "/jobs/alpha.1", "", null, null);
-    return Json.parse(access.handle(who, request).join().body(), JsonNode.class);
+    return Json.parse(access.handle(requester, request).join().body(), JsonNode.class);
   }
 
   @Test
-  void writesDownChangesRefusalsAndWhatIsReadOfOthersInBoundedRoom() throws IOException {
-    ask(ANN, "GET", "/jobs/alpha.1/output", null);
-    ask(ANN, "GET", "/jobs", null);
-    assertThat(audit.newest(9).join()).isEmpty();
-    ask(HEAD, "GET", "/jobs/alpha.1/output", null);
-    ask(HEAD, "GET", "/jobs/alpha.1/output?offset=7", null);
-    ask(BOB, "GET", "/jobs/alpha.1/output", null);
-    ask(KEY, "POST", "/jobs/alpha.1/cancel", null);
-    assertThat(audit.newest(9).join())
+  void auditsChangesDenialsAndCrossUserReadsInBoundedLog() throws IOException {
+    statusOf(ANN, "GET", "/jobs/alpha.1/output", null);
+    statusOf(ANN, "GET", "/jobs", null);
+    assertThat(audit.readNewest(9).join()).isEmpty();
+    statusOf(ADMIN, "GET", "/jobs/alpha.1/output", null);
+    statusOf(ADMIN, "GET", "/jobs/alpha.1/output?offset=7", null);
+    statusOf(BOB, "GET", "/jobs/alpha.1/output", null);
+    statusOf(KEY_HOLDER, "POST", "/jobs/alpha.1/cancel", null);
+    assertThat(audit.readNewest(9).join())
         .extracting(line -> line.user() + " " + line.request() + " " + line.outcome())
         .containsExactly(
             "ann POST jobs/alpha.1/cancel done",
             "bob GET jobs/alpha.1/output alpha.1 belongs to ann; you are bob and not an"
                 + " administrator",
             "head GET jobs/alpha.1/output done");
-    assertThat(audit.newest(1).join().getFirst().key()).isTrue();
+    assertThat(audit.readNewest(1).join().getFirst().key()).isTrue();
     for (int i = 0; i < 50; i++) {
-      ask(ANN, "POST", "/jobs/alpha.1/hold", null);
+      statusOf(ANN, "POST", "/jobs/alpha.1/hold", null);
     }
     try (Stream<Path> files = Files.list(directory)) {
-      List<Path> all = files.toList();
-      assertThat(all).hasSize(3);
-      for (Path file : all) {
+      List<Path> auditFiles = files.toList();
+      assertThat(auditFiles).hasSize(3);
+      for (Path file : auditFiles) {
         assertThat(Files.size(file)).isBetween(1L, 900L);
         assertThat(Files.getPosixFilePermissions(file)).hasSize(2);
       }

@@ -15,40 +15,46 @@ import org.junit.jupiter.api.Test;
 class ApiTest {
   private final Api api =
       new Api()
-          .on(
+          .route(
               "GET",
               "nodes/best",
-              (r, c) -> CompletableFuture.completedFuture(ApiResponse.ok(Map.of("fixed", true))))
-          .on("GET", "nodes/*", (r, c) -> CompletableFuture.completedFuture(ApiResponse.ok(c)))
-          .on(
+              (request, parameters) ->
+                  CompletableFuture.completedFuture(ApiResponse.ok(Map.of("fixed", true))))
+          .route(
+              "GET",
+              "nodes/*",
+              (request, parameters) ->
+                  CompletableFuture.completedFuture(ApiResponse.ok(parameters)))
+          .route(
               "POST",
               "jobs/*/cancel",
-              (r, c) -> {
-                throw ApiException.notFound("no " + c.getFirst(), "look again");
+              (request, parameters) -> {
+                throw ApiException.notFound("no " + parameters.getFirst(), "look again");
               })
-          .on(
+          .route(
               "GET",
               "bug",
-              (r, c) -> CompletableFuture.failedFuture(new IllegalStateException("bug")));
+              (request, parameters) ->
+                  CompletableFuture.failedFuture(new IllegalStateException("bug")));
 
-  private ApiResponse ask(String method, String target) {
+  private ApiResponse send(String method, String target) {
     return api.handle(ApiRequest.parse(method, target, "ann", null, null)).join();
   }
 
   private Problem problem(String method, String target) {
-    return Json.parse(ask(method, target).body(), Problem.class);
+    return Json.parse(send(method, target).body(), Problem.class);
   }
 
   @Test
-  void aFixedPathGoesBeforeAVariableOne() {
-    assertThat(new String(ask("GET", "/nodes/best?memory_mb=3").body(), StandardCharsets.UTF_8))
+  void literalPathTakesPrecedenceOverWildcard() {
+    assertThat(new String(send("GET", "/nodes/best?memory_mb=3").body(), StandardCharsets.UTF_8))
         .contains("fixed");
-    assertThat(new String(ask("GET", "/nodes/al%20pha").body(), StandardCharsets.UTF_8))
+    assertThat(new String(send("GET", "/nodes/al%20pha").body(), StandardCharsets.UTF_8))
         .isEqualTo("[\"al pha\"]");
   }
 
   @Test
-  void errorsAreAnswersWithOneLineAndAHint() {
+  void errorResponsesHaveTitleAndHint() {
     assertThat(problem("POST", "/jobs/alpha.1/cancel"))
         .isEqualTo(
             new Problem("about:blank#not_found", "no alpha.1", 404, "not_found", "look again"));
@@ -58,21 +64,24 @@ class ApiTest {
   }
 
   @Test
-  void whatAnotherNodeOrAnotherMomentCanDoIsToldAsTemporary() {
+  void mapsRetryableRejectionsTo503() {
     assertThat(List.of("closing", "busy", "not-open"))
         .allSatisfy(
             code ->
                 assertThat(
-                        JobsApi.refusal(new BooksReply.Refused(code, "line", "hint"))
+                        JobsApi.toApiException(new BooksReply.Refused(code, "line", "hint"))
                             .problem()
                             .status())
                     .isEqualTo(503));
-    assertThat(JobsApi.refusal(new BooksReply.Refused("full", "line", "hint")).problem().status())
+    assertThat(
+            JobsApi.toApiException(new BooksReply.Refused("full", "line", "hint"))
+                .problem()
+                .status())
         .isEqualTo(422);
   }
 
   @Test
-  void aProcessIsLargeWhenItsCheckpointIsAboveTheBoundOfTheBalancer() {
+  void taskIsLargeWhenCheckpointExceedsLimit() {
     String job = "{\"id\":\"alpha.1\",\"checkpoint\":{\"bytes\":101}}";
     JobView view = Json.parse(job.getBytes(StandardCharsets.UTF_8), JobView.class);
     assertThat(JobsApi.isLarge(view, 100)).isTrue();
@@ -81,18 +90,18 @@ class ApiTest {
   }
 
   @Test
-  void aBugIsNotShownToTheCaller() {
+  void hidesInternalErrorFromCaller() {
     Problem problem = problem("GET", "/bug");
     assertThat(problem.status()).isEqualTo(500);
     assertThat(problem.title()).doesNotContain("bug");
   }
 
   @Test
-  void aRequestSurvivesItsWayToAnotherNode() {
+  void requestTargetRoundTrips() {
     ApiRequest request =
         ApiRequest.parse("GET", "/jobs/alpha.1/output?stream=stderr&x=a%26b+c", "ann", "k", null);
-    ApiRequest again = ApiRequest.parse("GET", request.target(), "ann", "k", null);
-    assertThat(again.path()).isEqualTo(request.path());
-    assertThat(again.query()).isEqualTo(request.query()).containsEntry("x", "a&b c");
+    ApiRequest reparsed = ApiRequest.parse("GET", request.target(), "ann", "k", null);
+    assertThat(reparsed.path()).isEqualTo(request.path());
+    assertThat(reparsed.query()).isEqualTo(request.query()).containsEntry("x", "a&b c");
   }
 }

@@ -50,84 +50,84 @@ class AttachedApiTest {
   private static final long QUIET_NANOS = Duration.ofMillis(1_500).toNanos();
 
   /** A home actor that reports no changes, as if another node were the job's home. */
-  private static final ActorRef<Home.Command> ELSEWHERE =
+  private static final ActorRef<Home.Command> STUB_HOME =
       KIT.spawn(
           Behaviors.receiveMessage(
-              asked -> {
-                ((Home.NextChange) asked).changed().cancel(false);
+              command -> {
+                ((Home.NextChange) command).changed().cancel(false);
                 return Behaviors.same();
               }));
 
-  private final AtomicLong askedNanos = new AtomicLong(System.nanoTime());
+  private final AtomicLong lastLookupNanos = new AtomicLong(System.nanoTime());
 
   @AfterAll
   static void stop() {
     KIT.shutdownTestKit();
   }
 
-  private CompletableFuture<HttpResponse> output(int from, Map<String, String> job) {
-    JobView known = Json.parse(Json.bytes(job), JobView.class);
-    Attachments none = new Attachments(StreamSettings.defaults().attached());
-    AttachedApi attached =
+  private CompletableFuture<HttpResponse> requestOutput(int offset, Map<String, String> job) {
+    JobView jobView = Json.parse(Json.bytes(job), JobView.class);
+    Attachments noAttachments = new Attachments(StreamSettings.defaults().attached());
+    AttachedApi attachedApi =
         new AttachedApi(
-            new ActorQueries(KIT.system(), new Gateway.Actors(ELSEWHERE, null, null, null), null),
+            new ActorQueries(KIT.system(), new Gateway.Actors(STUB_HOME, null, null, null), null),
             new Api(),
             id -> {
-              askedNanos.set(System.nanoTime());
-              return CompletableFuture.completedFuture(Optional.of(known));
+              lastLookupNanos.set(System.nanoTime());
+              return CompletableFuture.completedFuture(Optional.of(jobView));
             },
-            new AttachedStreams(node -> true, none, null),
+            new AttachedStreams(node -> true, noAttachments, null),
             List::of);
-    attached.register();
-    String target = "/jobs/alpha.1/attached?stdout=" + from + "&stderr=" + from;
-    return attached
+    attachedApi.register();
+    String target = "/jobs/alpha.1/attached?stdout=" + offset + "&stderr=" + offset;
+    return attachedApi
         .serve(HttpRequest.GET(target), ApiRequest.parse("GET", target, "ann", null, null))
         .toCompletableFuture();
   }
 
-  private static Problem refusal(CompletableFuture<HttpResponse> answer) {
-    Throwable thrown = catchThrowable(() -> answer.get(10, TimeUnit.SECONDS));
+  private static Problem awaitProblem(CompletableFuture<HttpResponse> response) {
+    Throwable thrown = catchThrowable(() -> response.get(10, TimeUnit.SECONDS));
     assertThat(thrown).hasCauseInstanceOf(ApiException.class);
     return ((ApiException) thrown.getCause()).problem();
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"held", "waiting", "running", "done"})
-  void whoeverJoinsAnOrdinaryJobIsToldAtOnceWhatFollowsIt(String state) {
-    Problem problem = refusal(output(-1, Map.of("id", "alpha.1", "state", state)));
+  void rejectsAttachToBatchJobWithHint(String state) {
+    Problem problem = awaitProblem(requestOutput(-1, Map.of("id", "alpha.1", "state", state)));
     assertThat(problem.title()).isEqualTo("cannot attach to alpha.1: it is a batch job");
     assertThat(problem.hint()).isEqualTo("run 'mosq logs -f alpha.1' to follow its output");
   }
 
   @Test
-  void anOrdinaryJobThatRunsIsRefusedFromItsFirstByteToo() {
-    assertThat(refusal(output(0, RUNNING)).status()).isEqualTo(422);
+  void rejectsAttachToRunningBatchJobAtOffsetZero() {
+    assertThat(awaitProblem(requestOutput(0, RUNNING)).status()).isEqualTo(422);
   }
 
   @Test
-  void whenItsClientHasGoneNobodyLooksForItsProgramAnyMore() throws Exception {
+  void stopsPollingAfterClientDisconnects() throws Exception {
     Map<String, String> job = new HashMap<>(RUNNING);
     job.put("cant_move", "attached");
-    ByteString alive =
-        output(0, job)
+    ByteString keepAlive =
+        requestOutput(0, job)
             .get(10, TimeUnit.SECONDS)
             .entity()
             .getDataBytes()
             .runWith(Sink.head(), KIT.system()) // Read one keep-alive, then disconnect.
             .toCompletableFuture()
             .get(10, TimeUnit.SECONDS);
-    assertThat(alive.size()).isPositive();
+    assertThat(keepAlive.size()).isPositive();
     Await.until(Duration.ofSeconds(20), "job lookups stop", this::isQuiet);
   }
 
   private boolean isQuiet() {
-    return System.nanoTime() - askedNanos.get() > QUIET_NANOS;
+    return System.nanoTime() - lastLookupNanos.get() > QUIET_NANOS;
   }
 
   @Test
-  void whileItsHomeIsLostAProgramIsFoundBehindNodesThatCannotBeReached() throws Exception {
+  void findsWorkloadPastUnreachableNodesWhileHomeIsDown() throws Exception {
     NodeName gamma = NodeName.of("gamma");
-    StreamHandoverState ended =
+    StreamHandoverState exitedState =
         new StreamHandoverState(
             ProcessId.parse("alpha.1"),
             List.of(),
@@ -143,31 +143,32 @@ class AttachedApiTest {
             false,
             false,
             new Exit(9, null, null));
-    Attachments here = new Attachments(StreamSettings.defaults().attached(), List.of(ended));
-    List<String> tried = new CopyOnWriteArrayList<>();
-    Function<NodeName, Optional<StreamEndpoint>> nowhere =
+    Attachments localAttachments =
+        new Attachments(StreamSettings.defaults().attached(), List.of(exitedState));
+    List<String> contactedNodes = new CopyOnWriteArrayList<>();
+    Function<NodeName, Optional<StreamEndpoint>> endpointLookup =
         node -> {
-          tried.add(node.value());
+          contactedNodes.add(node.value());
           return Optional.empty();
         };
-    try (BlobFetcher others =
-        new BlobFetcher(nowhere, () -> null, null, StreamSettings.defaults())) {
-      AttachedApi attached =
+    try (BlobFetcher fetcher =
+        new BlobFetcher(endpointLookup, () -> null, null, StreamSettings.defaults())) {
+      AttachedApi attachedApi =
           new AttachedApi(
-              new ActorQueries(KIT.system(), new Gateway.Actors(ELSEWHERE, null, null, null), null),
+              new ActorQueries(KIT.system(), new Gateway.Actors(STUB_HOME, null, null, null), null),
               new Api(),
               id -> CompletableFuture.failedFuture(new TimeoutException()),
-              new AttachedStreams(gamma::equals, here, others),
+              new AttachedStreams(gamma::equals, localAttachments, fetcher),
               () -> List.of(NodeName.of("alpha"), NodeName.of("beta"), gamma));
-      attached.register();
+      attachedApi.register();
       String target = "/jobs/alpha.1/input";
-      HttpResponse answer =
-          attached
+      HttpResponse response =
+          attachedApi
               .serve(HttpRequest.POST(target), ApiRequest.parse("POST", target, "ann", null, null))
               .toCompletableFuture()
               .get(10, TimeUnit.SECONDS);
-      assertThat(answer.status().intValue()).isEqualTo(204);
-      assertThat(tried)
+      assertThat(response.status().intValue()).isEqualTo(204);
+      assertThat(contactedNodes)
           .as("contacting a powered-off home would block the search")
           .containsExactly("beta");
     }

@@ -43,48 +43,48 @@ class ClusterQueriesTest {
   private static final NodeName GAMMA = NodeName.of("gamma");
   private static final Instant SUBMITTED = Instant.ofEpochSecond(1_000);
 
-  private final List<String> askedOfBeta = new ArrayList<>();
+  private final List<String> betaRequests = new ArrayList<>();
   private boolean betaReachable = true;
-  private boolean betaAnswers = true;
-  private final PeerGateways federation = new PeerGateways(new Wire(), Duration.ofMillis(50));
+  private boolean betaResponds = true;
+  private final PeerGateways peerGateways =
+      new PeerGateways(new FakeTransport(), Duration.ofMillis(50));
   private boolean isAlone;
   private String command = "true";
-  private boolean alphaKeepsBooks = true;
-  private final Map<NodeName, Long> awaySince = new HashMap<>();
+  private boolean alphaIsHome = true;
+  private final Map<NodeName, Long> unreachableSince = new HashMap<>();
   private final Api alpha = gateway(ALPHA);
   private final Api beta = gateway(BETA);
 
   private Api gateway(NodeName self) {
-    ClusterQueries everywhere =
-        new ClusterQueries(self, this::cluster, federation, this::waitingAt);
-    Books books = new Books(self, () -> command);
-    ActorQueries nobody = new ActorQueries(null, null, Duration.ZERO);
+    ClusterQueries clusterQueries =
+        new ClusterQueries(self, this::cluster, peerGateways, this::pendingCount);
+    FakeJobReader jobReader = new FakeJobReader(self, () -> command);
+    ActorQueries actorQueries = new ActorQueries(null, null, Duration.ZERO);
     Api api = new Api();
     new JobsApi(
-            nobody,
-            books,
-            everywhere,
-            new HistoryTotalsApi(books, everywhere, federation),
-            new FileAccessExplainer(everywhere, null))
+            actorQueries,
+            jobReader,
+            clusterQueries,
+            new HistoryTotalsApi(jobReader, clusterQueries, peerGateways),
+            new FileAccessExplainer(clusterQueries, null))
         .register(api);
     return api;
   }
 
   private MembershipView cluster() {
     if (isAlone) {
-      MembershipView.Node lost =
+      MembershipView.Node lostNode =
           new MembershipView.Node(BETA, "b:1", false, false, 0, null, false, Resources.NONE);
-      return new MembershipView(ALPHA, false, Map.of(BETA, lost));
+      return new MembershipView(ALPHA, false, Map.of(BETA, lostNode));
     }
     Map<NodeName, MembershipView.Node> nodes = new HashMap<>();
     nodes.put(
         ALPHA,
-        new MembershipView.Node(
-            ALPHA, "a:1", true, true, 0, null, alphaKeepsBooks, Resources.NONE));
+        new MembershipView.Node(ALPHA, "a:1", true, true, 0, null, alphaIsHome, Resources.NONE));
     nodes.put(
         BETA,
         new MembershipView.Node(BETA, "b:1", true, betaReachable, 0, null, true, Resources.NONE));
-    awaySince.forEach(
+    unreachableSince.forEach(
         (name, since) ->
             nodes.put(
                 name,
@@ -93,32 +93,32 @@ class ClusterQueriesTest {
     return new MembershipView(ALPHA, true, nodes);
   }
 
-  private CompletableFuture<Long> waitingAt(NodeName home) {
+  private CompletableFuture<Long> pendingCount(NodeName home) {
     return CompletableFuture.completedFuture(home.equals(BETA) ? 476L : 0L);
   }
 
-  private Page<JobView> asks(String user, String target) {
-    ApiResponse answer = alpha.handle(ApiRequest.parse("GET", target, user, null, null)).join();
-    assertThat(answer.status()).as(target).isEqualTo(200);
-    return JobsApi.JobPage.parse(answer);
+  private Page<JobView> listJobs(String user, String target) {
+    ApiResponse response = alpha.handle(ApiRequest.parse("GET", target, user, null, null)).join();
+    assertThat(response.status()).as(target).isEqualTo(200);
+    return JobsApi.JobPage.parse(response);
   }
 
   private List<String> ids(String user, String target) {
-    return asks(user, target).items().stream().map(JobView::id).toList();
+    return listJobs(user, target).items().stream().map(JobView::id).toList();
   }
 
   @Test
-  void mineIsWhatTheAskerHasAtEveryHomeAndNobodyElses() {
+  void mineFilterSelectsRequesterJobsOnAllHomes() {
     assertThat(ids("ann", "/jobs")).containsExactly("alpha.1", "alpha.2", "beta.1", "beta.2");
     assertThat(ids("ann", "/jobs?mine=true")).containsExactly("alpha.1", "beta.1");
     assertThat(ids("ben", "/jobs?mine=true&scope=local")).containsExactly("alpha.2");
     assertThat(ids("ben", "/history?mine=true")).containsExactly("alpha.2", "beta.2");
-    assertThat(askedOfBeta.getLast())
+    assertThat(betaRequests.getLast())
         .as("a remote home may not support the 'mine' filter")
         .contains("user=ben");
   }
 
-  private static JobView waits(String id, int priority, int second) {
+  private static JobView pendingJob(String id, int priority, int second) {
     String json =
         "{\"id\":\"%s\",\"state\":\"waiting\",\"priority\":%d,\"submitted\":\"%s\"}"
             .formatted(id, priority, Instant.ofEpochSecond(second));
@@ -126,77 +126,83 @@ class ClusterQueriesTest {
   }
 
   @Test
-  void theQueuesOfSeveralHomesAreListedAsOneAndEachInItsOwnOrder() {
-    List<JobView> advanced =
-        List.of(waits("alpha.3", 50, 30), waits("alpha.1", 50, 10), waits("alpha.2", 70, 20));
-    List<JobView> others = List.of(waits("beta.1", 50, 25), waits("beta.2", 60, 5));
-    assertThat(ClusterQueries.inTurn(List.of(advanced, List.of(), others)))
+  void mergesQueuesPreservingOrderOfEachHome() {
+    List<JobView> alphaQueue =
+        List.of(
+            pendingJob("alpha.3", 50, 30),
+            pendingJob("alpha.1", 50, 10),
+            pendingJob("alpha.2", 70, 20));
+    List<JobView> betaQueue = List.of(pendingJob("beta.1", 50, 25), pendingJob("beta.2", 60, 5));
+    assertThat(ClusterQueries.mergeQueues(List.of(alphaQueue, List.of(), betaQueue)))
         .extracting(JobView::id)
         .containsExactly("beta.1", "alpha.3", "alpha.1", "beta.2", "alpha.2");
   }
 
   @Test
-  void jobsWithLongCommandsComeInSmallerParts() {
+  void usesSmallerPagesForLongCommands() {
     command = "x".repeat(30_000);
     assertThat(ids("ann", "/jobs")).containsExactly("alpha.1", "alpha.2", "beta.1", "beta.2");
-    assertThat(asks("ann", "/jobs").incomplete()).isNullOrEmpty();
+    assertThat(listJobs("ann", "/jobs").incomplete()).isNullOrEmpty();
   }
 
   @Test
-  void ofNamedJobsThoseOfAHomeThatIsAwayOrSilentAreMissingAndNotDenied() {
-    betaAnswers = false;
-    Page<JobView> silent = asks("ann", "/jobs?ids=alpha.1,beta.1,beta.2");
-    assertThat(silent.items()).extracting(JobView::id).containsExactly("alpha.1");
-    assertThat(silent.incomplete()).containsExactly("beta");
-    assertThat(silent.notes()).containsExactly("node beta is not responding");
+  void marksListIncompleteWhenHomeIsUnavailable() {
+    betaResponds = false;
+    Page<JobView> timeoutPage = listJobs("ann", "/jobs?ids=alpha.1,beta.1,beta.2");
+    assertThat(timeoutPage.items()).extracting(JobView::id).containsExactly("alpha.1");
+    assertThat(timeoutPage.incomplete()).containsExactly("beta");
+    assertThat(timeoutPage.notes()).containsExactly("node beta is not responding");
 
     betaReachable = false;
-    Page<JobView> away = asks("ann", "/jobs?ids=alpha.1,beta.2");
-    assertThat(away.items()).extracting(JobView::id).containsExactly("alpha.1");
-    assertThat(away.incomplete()).containsExactly("beta");
-    assertThat(away.notes()).containsExactly("node beta is unreachable");
+    Page<JobView> unreachablePage = listJobs("ann", "/jobs?ids=alpha.1,beta.2");
+    assertThat(unreachablePage.items()).extracting(JobView::id).containsExactly("alpha.1");
+    assertThat(unreachablePage.incomplete()).containsExactly("beta");
+    assertThat(unreachablePage.notes()).containsExactly("node beta is unreachable");
   }
 
   @Test
-  void aListSaysHowManyWaitAtAHomeThatIsAwayWhereThatIsKnown() {
+  void notesPendingCountOfUnreachableHome() {
     betaReachable = false;
-    awaySince.put(GAMMA, 0L);
-    assertThat(asks("ann", "/jobs").notes())
+    unreachableSince.put(GAMMA, 0L);
+    assertThat(listJobs("ann", "/jobs").notes())
         .containsExactly(
             "node beta is unreachable; it has 476 pending tasks", "node gamma is unreachable");
-    assertThat(asks("ann", "/history").notes())
+    assertThat(listJobs("ann", "/history").notes())
         .containsExactly("node beta is unreachable", "node gamma is unreachable");
   }
 
   @Test
-  void whereNoJobsAreKeptTheLastIsThatOfAllHomes() {
-    alphaKeepsBooks = false;
-    assertThat(last()).contains("\"id\":\"beta.2\"");
-    awaySince.put(GAMMA, SUBMITTED.minusSeconds(1).toEpochMilli());
-    assertThat(last()).as("gamma was unreachable before the submit").contains("\"id\":\"beta.2\"");
-    awaySince.put(GAMMA, SUBMITTED.plusSeconds(1).toEpochMilli());
-    assertThat(last()).contains("node gamma is unreachable (since", "may have the most recent job");
-    awaySince.clear();
-    betaAnswers = false;
-    assertThat(last()).doesNotContain("\"id\"");
+  void hostOnlyNodeFindsLastJobAcrossHomes() {
+    alphaIsHome = false;
+    assertThat(lastJobJson()).contains("\"id\":\"beta.2\"");
+    unreachableSince.put(GAMMA, SUBMITTED.minusSeconds(1).toEpochMilli());
+    assertThat(lastJobJson())
+        .as("gamma was unreachable before the submit")
+        .contains("\"id\":\"beta.2\"");
+    unreachableSince.put(GAMMA, SUBMITTED.plusSeconds(1).toEpochMilli());
+    assertThat(lastJobJson())
+        .contains("node gamma is unreachable (since", "may have the most recent job");
+    unreachableSince.clear();
+    betaResponds = false;
+    assertThat(lastJobJson()).doesNotContain("\"id\"");
   }
 
-  private String last() {
+  private String lastJobJson() {
     ApiRequest request = ApiRequest.parse("GET", "/jobs/last", "ann", null, null);
     return new String(alpha.handle(request).join().body(), StandardCharsets.UTF_8);
   }
 
   @Test
-  void aNodeThatHasLostItsClusterStillAnswersForItself() {
+  void isolatedNodeStillListsLocalJobs() {
     isAlone = true;
     assertThat(ids("ann", "/jobs")).containsExactly("alpha.1", "alpha.2");
-    assertThat(asks("ann", "/jobs").incomplete()).containsExactly("beta");
-    assertThat(asks("ann", "/jobs?ids=alpha.1").items()).hasSize(1);
+    assertThat(listJobs("ann", "/jobs").incomplete()).containsExactly("beta");
+    assertThat(listJobs("ann", "/jobs?ids=alpha.1").items()).hasSize(1);
   }
 
   @Test
-  void onlyWhatNoHomeKnowsIsSaidNotToBeThere() {
-    Page<JobView> page = asks("ann", "/jobs?ids=alpha.9,beta.1,beta.9,delta.1");
+  void reportsNoSuchJobOnlyForUnknownIds() {
+    Page<JobView> page = listJobs("ann", "/jobs?ids=alpha.9,beta.1,beta.9,delta.1");
     assertThat(page.items()).extracting(JobView::id).containsExactly("beta.1");
     assertThat(page.incomplete()).isNull();
     assertThat(page.notes())
@@ -204,30 +210,30 @@ class ClusterQueriesTest {
   }
 
   /** Delivers calls from alpha to beta and returns the responses, unless beta is unresponsive. */
-  private final class Wire implements Transport {
+  private final class FakeTransport implements Transport {
     @Override
     public HostId self() {
       return new HostId(ALPHA, 1);
     }
 
     @Override
-    public void send(NodeName to, WireMessage message) {
-      if (message instanceof CallAnswer answer) {
-        federation.answered(answer);
+    public void send(NodeName recipient, WireMessage message) {
+      if (message instanceof CallAnswer response) {
+        peerGateways.onReply(response);
         return;
       }
       Call call = (Call) message;
-      askedOfBeta.add(call.path());
-      if (betaAnswers) {
+      betaRequests.add(call.path());
+      if (betaResponds) {
         beta.handle(
                 ApiRequest.parse(call.method(), call.path(), call.user(), call.key(), call.body()))
-            .thenAccept(said -> federation.answer(self(), call.call(), said));
+            .thenAccept(betaResponse -> peerGateways.reply(self(), call.call(), betaResponse));
       }
     }
   }
 
   /** A job reader with two pending jobs. */
-  private record Books(NodeName home, Supplier<String> command) implements JobReader {
+  private record FakeJobReader(NodeName home, Supplier<String> command) implements JobReader {
     private JobView job(long number) {
       String id = home + "." + number;
       String user = number == 1 ? "ann" : "ben";
@@ -240,64 +246,64 @@ class ClusterQueriesTest {
     }
 
     @Override
-    public CompletableFuture<Optional<JobView>> find(JobId job, int element) {
+    public CompletableFuture<Optional<JobView>> find(JobId job, int taskIndex) {
       return CompletableFuture.completedFuture(
           job.number() <= 2 ? Optional.of(job(job.number())) : Optional.empty());
     }
 
     @Override
     public CompletableFuture<Page<JobView>> list(HomeQuery query, boolean historyOnly) {
-      long after = query.after() == null ? 0 : Long.parseLong(query.after());
-      List<JobView> left =
+      long after = query.cursor() == null ? 0 : Long.parseLong(query.cursor());
+      List<JobView> remainingJobs =
           LongStream.rangeClosed(after + 1, 2)
               .mapToObj(this::job)
               .filter(job -> query.user() == null || query.user().equals(job.user()))
               .toList();
-      boolean more = left.size() > query.limit();
-      List<JobView> items = more ? left.subList(0, query.limit()) : left;
-      String next = more ? Long.toString(after + query.limit()) : null;
+      boolean hasMore = remainingJobs.size() > query.limit();
+      List<JobView> items = hasMore ? remainingJobs.subList(0, query.limit()) : remainingJobs;
+      String next = hasMore ? Long.toString(after + query.limit()) : null;
       return CompletableFuture.completedFuture(new Page<>(items, next, null, null));
     }
 
     @Override
-    public CompletableFuture<Boolean> copies(JobId job, int element) {
+    public CompletableFuture<Boolean> isCopyPending(JobId job, int taskIndex) {
       return CompletableFuture.completedFuture(false);
     }
 
     @Override
-    public CompletableFuture<Optional<JobView>> newest() {
+    public CompletableFuture<Optional<JobView>> findNewest() {
       return CompletableFuture.completedFuture(Optional.of(job(2)));
     }
 
     @Override
-    public CompletableFuture<Optional<ArraySpec>> array(JobId job) {
+    public CompletableFuture<Optional<ArraySpec>> findArraySpec(JobId job) {
       return CompletableFuture.completedFuture(Optional.empty());
     }
 
     @Override
-    public CompletableFuture<Map<State, TaskRangeSet>> tasks(JobView array) {
+    public CompletableFuture<Map<State, TaskRangeSet>> tasksByState(JobView array) {
       return CompletableFuture.completedFuture(Map.of());
     }
 
     @Override
-    public CompletableFuture<Page<SumView>> sums(HomeQuery query, List<String> keys) {
+    public CompletableFuture<Page<SumView>> totals(HomeQuery query, List<String> keys) {
       return CompletableFuture.completedFuture(Page.of(List.of()));
     }
 
     @Override
-    public CompletableFuture<Optional<WhyView>> why(
-        JobId job, int element, Optional<NodeName> node) {
+    public CompletableFuture<Optional<WhyView>> explain(
+        JobId job, int taskIndex, Optional<NodeName> node) {
       return CompletableFuture.completedFuture(Optional.empty());
     }
 
     @Override
-    public CompletableFuture<List<WhyView>> queue() {
+    public CompletableFuture<List<WhyView>> explainQueue() {
       return CompletableFuture.completedFuture(List.of());
     }
 
     @Override
-    public CompletableFuture<Optional<OutputPart>> output(
-        JobId job, int element, OutputQuery query) {
+    public CompletableFuture<Optional<OutputPart>> readOutput(
+        JobId job, int taskIndex, OutputQuery query) {
       return CompletableFuture.completedFuture(Optional.empty());
     }
   }

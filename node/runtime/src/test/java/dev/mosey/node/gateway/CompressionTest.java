@@ -16,19 +16,19 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class CompressionTest {
-  private static HttpResponse answer(ContentType type, int bytes) {
+  private static HttpResponse response(ContentType type, int bytes) {
     return HttpResponse.create()
         .withEntity(
             HttpEntities.create(type, "a".repeat(bytes).getBytes(StandardCharsets.US_ASCII)));
   }
 
   @Test
-  void aLongTextComesOutAsItWas() throws IOException {
-    HttpResponse json = answer(ContentTypes.APPLICATION_JSON, 100_000);
-    HttpResponse shorter = Compression.of(json, "gzip, deflate, br");
-    assertThat(shorter.getHeader("Content-Encoding").get().value()).isEqualTo("gzip");
-    assertThat(shorter.entity().getContentType()).isEqualTo(ContentTypes.APPLICATION_JSON);
-    byte[] bytes = ((HttpEntity.Strict) shorter.entity()).getData().toArray();
+  void largeJsonRoundTripsThroughGzip() throws IOException {
+    HttpResponse json = response(ContentTypes.APPLICATION_JSON, 100_000);
+    HttpResponse compressed = Compression.maybeCompress(json, "gzip, deflate, br");
+    assertThat(compressed.getHeader("Content-Encoding").get().value()).isEqualTo("gzip");
+    assertThat(compressed.entity().getContentType()).isEqualTo(ContentTypes.APPLICATION_JSON);
+    byte[] bytes = ((HttpEntity.Strict) compressed.entity()).getData().toArray();
     assertThat(bytes).hasSizeLessThan(1_000);
     assertThat(new GZIPInputStream(new ByteArrayInputStream(bytes)).readAllBytes())
         .isEqualTo(((HttpEntity.Strict) json.entity()).getData().toArray());
@@ -47,16 +47,16 @@ class CompressionTest {
         "identity              | false",
         "-                     | false"
       })
-  void onlyWhoCanReadItGetsIt(String accepted, boolean shorter) {
-    HttpResponse json = answer(ContentTypes.APPLICATION_JSON, 100_000);
-    assertThat(Compression.of(json, accepted) != json).isEqualTo(shorter);
+  void honorsAcceptEncoding(String acceptEncoding, boolean isCompressed) {
+    HttpResponse json = response(ContentTypes.APPLICATION_JSON, 100_000);
+    assertThat(Compression.maybeCompress(json, acceptEncoding) != json).isEqualTo(isCompressed);
   }
 
   @Test
-  void whatWouldGainNothingStaysAsItIs() {
-    HttpResponse bytes = answer(ContentTypes.APPLICATION_OCTET_STREAM, 100_000);
-    assertThat(Compression.of(bytes, "gzip")).isSameAs(bytes);
-    HttpResponse small = answer(ContentTypes.APPLICATION_JSON, 100);
-    assertThat(Compression.of(small, "gzip")).isSameAs(small);
+  void skipsBinaryAndSmallResponses() {
+    HttpResponse binary = response(ContentTypes.APPLICATION_OCTET_STREAM, 100_000);
+    assertThat(Compression.maybeCompress(binary, "gzip")).isSameAs(binary);
+    HttpResponse small = response(ContentTypes.APPLICATION_JSON, 100);
+    assertThat(Compression.maybeCompress(small, "gzip")).isSameAs(small);
   }
 }

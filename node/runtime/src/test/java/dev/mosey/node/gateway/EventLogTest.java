@@ -12,59 +12,61 @@ import org.junit.jupiter.api.Test;
 class EventLogTest {
   private final EventLog log = new EventLog("alpha", 7, 5);
 
-  private void add(int count) {
+  private void addEvents(int count) {
     for (int i = 0; i < count; i++) {
       log.add(EventView.node("node-up", Instant.EPOCH, "alpha", "beta"));
     }
   }
 
-  private EventLog.Part after(String place) {
-    return log.after(place, 3, Duration.ZERO).join();
+  private EventLog.Batch readAfter(String cursor) {
+    return log.readAfter(cursor, 3, Duration.ZERO).join();
   }
 
-  private static List<Long> numbers(EventLog.Part part) {
-    return part.items().stream().map(EventLog.Entry::number).toList();
+  private static List<Long> numbers(EventLog.Batch page) {
+    return page.items().stream().map(EventLog.Entry::sequence).toList();
   }
 
   @Test
-  void readsOnFromAPlaceInPartsAndMissesNothing() {
-    add(5);
-    EventLog.Part first = after("alpha-7-0");
+  void pagesFromCursorWithoutGaps() {
+    addEvents(5);
+    EventLog.Batch first = readAfter("alpha-7-0");
     assertThat(numbers(first)).containsExactly(1L, 2L, 3L);
-    assertThat(numbers(after(first.place()))).containsExactly(4L, 5L);
-    assertThat(after(log.now()).items()).isEmpty();
-    assertThat(after(log.now()).place()).isEqualTo("alpha-7-5");
+    assertThat(numbers(readAfter(first.cursor()))).containsExactly(4L, 5L);
+    assertThat(readAfter(log.latestCursor()).items()).isEmpty();
+    assertThat(readAfter(log.latestCursor()).cursor()).isEqualTo("alpha-7-5");
   }
 
   @Test
-  void saysWhenEventsAreLost() {
-    add(6);
-    assertThat(numbers(after("alpha-7-1"))).containsExactly(2L, 3L, 4L);
-    for (String lost :
+  void reportsMissedEventsForInvalidCursor() {
+    addEvents(6);
+    assertThat(numbers(readAfter("alpha-7-1"))).containsExactly(2L, 3L, 4L);
+    for (String invalidCursor :
         List.of("alpha-7-0", "alpha-6-3", "beta-7-3", "alpha-7-7", "alpha-7-x", "")) {
-      assertThat(after(lost).missed()).as(lost).isNotNull();
-      assertThat(after(lost).items()).isEmpty();
-      assertThat(after(lost).place()).isEqualTo("alpha-7-6");
+      assertThat(readAfter(invalidCursor).gapReason()).as(invalidCursor).isNotNull();
+      assertThat(readAfter(invalidCursor).items()).isEmpty();
+      assertThat(readAfter(invalidCursor).cursor()).isEqualTo("alpha-7-6");
     }
   }
 
   @Test
-  void wakesWhoWaits() {
-    CompletableFuture<EventLog.Part> waiting = log.after(log.now(), 3, Duration.ofMinutes(1));
-    assertThat(waiting).isNotDone();
-    add(1);
-    assertThat(numbers(waiting.join())).containsExactly(1L);
-    assertThat(log.after(log.now(), 3, Duration.ofMillis(20)).join().items()).isEmpty();
+  void wakesWaitingReader() {
+    CompletableFuture<EventLog.Batch> pendingRead =
+        log.readAfter(log.latestCursor(), 3, Duration.ofMinutes(1));
+    assertThat(pendingRead).isNotDone();
+    addEvents(1);
+    assertThat(numbers(pendingRead.join())).containsExactly(1L);
+    assertThat(log.readAfter(log.latestCursor(), 3, Duration.ofMillis(20)).join().items())
+        .isEmpty();
   }
 
   @Test
-  void aPageForAnotherNodeFitsItsMessage() {
-    EventLog large = new EventLog("alpha", 7, 100);
+  void pageForPeerFitsMessageLimit() {
+    EventLog largeLog = new EventLog("alpha", 7, 100);
     for (int i = 0; i < 100; i++) {
-      large.add(EventView.reread(Instant.EPOCH, "alpha", "x".repeat(1000)));
+      largeLog.add(EventView.reread(Instant.EPOCH, "alpha", "x".repeat(1000)));
     }
     ClusterFeed.Page page =
-        ClusterFeed.page(large, large.after("alpha-7-0", 100, Duration.ZERO).join());
+        ClusterFeed.toPage(largeLog, largeLog.readAfter("alpha-7-0", 100, Duration.ZERO).join());
     assertThat(page.items()).hasSizeBetween(10, 24);
     assertThat(page.place()).isEqualTo("alpha-7-" + page.items().size());
   }

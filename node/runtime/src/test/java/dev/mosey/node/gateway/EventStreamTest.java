@@ -31,17 +31,17 @@ import org.junit.jupiter.api.Test;
 
 class EventStreamTest {
   private static final ActorTestKit KIT = ActorTestKit.create();
-  private static final Duration PATIENCE = Duration.ofSeconds(30);
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
-  private static final int PARTS_MAX = 100;
+  private static final int CHUNKS_MAX = 100;
 
   private final EventLog log = new EventLog("alpha", 7, 100);
 
-  private EventStream stream(Duration patience) {
+  private EventStream stream(Duration stallTimeout) {
     return new EventStream(
         log,
         () -> CompletableFuture.completedFuture(null),
-        new EventStream.Settings(2, Duration.ofMillis(50), patience));
+        new EventStream.Settings(2, Duration.ofMillis(50), stallTimeout));
   }
 
   @AfterAll
@@ -49,15 +49,15 @@ class EventStreamTest {
     KIT.shutdownTestKit();
   }
 
-  private void add(int count, String reason) {
+  private void addEvents(int count, String reason) {
     for (int i = 0; i < count; i++) {
       log.add(EventView.reread(Instant.EPOCH, "alpha", reason));
     }
   }
 
-  private static Client read(EventStream stream, String from) {
+  private static Client subscribe(EventStream stream, String cursor) {
     return new Client(
-        stream.stream(from)
+        stream.stream(cursor)
             .runWith(
                 Sink.<ByteString>queue().withAttributes(Attributes.inputBuffer(1, 1)),
                 KIT.system()));
@@ -70,17 +70,17 @@ class EventStreamTest {
       return queue
           .pull()
           .toCompletableFuture()
-          .orTimeout(PATIENCE.toSeconds(), TimeUnit.SECONDS)
+          .orTimeout(TIMEOUT.toSeconds(), TimeUnit.SECONDS)
           .join()
           .map(ByteString::utf8String);
     }
 
     /** Returns the next chunk that contains the text. */
     String next(String text) {
-      for (int parts = 0; parts < PARTS_MAX; parts++) {
-        String part = pull().orElseThrow();
-        if (part.contains(text)) {
-          return part;
+      for (int i = 0; i < CHUNKS_MAX; i++) {
+        String chunk = pull().orElseThrow();
+        if (chunk.contains(text)) {
+          return chunk;
         }
       }
       throw new AssertionError("no chunk contains: " + text);
@@ -92,20 +92,20 @@ class EventStreamTest {
   }
 
   @Test
-  void aClientThatComesBackMissesNothing() {
-    EventStream events = stream(PATIENCE);
-    Client client = read(events, log.now());
+  void reconnectingClientMissesNoEvents() {
+    EventStream events = stream(TIMEOUT);
+    Client client = subscribe(events, log.latestCursor());
     assertThat(client.pull()).hasValue("retry: 2000\n\n");
     assertThat(client.pull()).hasValue("id: alpha-7-0\n\n");
-    add(1, "one");
+    addEvents(1, "one");
     assertThat(client.next("id: "))
         .startsWith("id: alpha-7-1\nevent: reread\ndata: {")
         .contains("\"reason\":\"one\"")
         .endsWith("}\n\n");
     client.cancel();
 
-    add(99, "while away");
-    client = read(events, "alpha-7-1");
+    addEvents(99, "while away");
+    client = subscribe(events, "alpha-7-1");
     String text = client.next("id: ") + client.next("id: ");
     for (int number = 2; number <= 100; number++) {
       assertThat(text).containsOnlyOnce("id: alpha-7-" + number + "\n");
@@ -115,59 +115,60 @@ class EventStreamTest {
   }
 
   @Test
-  void aClientWhoseEventsAreGoneIsToldToReadAgainAndGoesOn() {
-    add(150, "old");
-    for (String gone : new String[] {"alpha-7-49", "alpha-6-149", "beta-7-149", "nonsense"}) {
-      Client client = read(stream(PATIENCE), gone);
-      assertThat(client.next("id: ")).as(gone).startsWith("id: alpha-7-").contains("reread\n");
-      add(1, "new");
-      assertThat(client.next("id: ")).as(gone).contains("\"reason\":\"new\"");
+  void sendsRereadForInvalidCursorAndContinues() {
+    addEvents(150, "old");
+    for (String invalidCursor :
+        new String[] {"alpha-7-49", "alpha-6-149", "beta-7-149", "nonsense"}) {
+      Client client = subscribe(stream(TIMEOUT), invalidCursor);
+      assertThat(client.next("id: "))
+          .as(invalidCursor)
+          .startsWith("id: alpha-7-")
+          .contains("reread\n");
+      addEvents(1, "new");
+      assertThat(client.next("id: ")).as(invalidCursor).contains("\"reason\":\"new\"");
       client.cancel();
     }
   }
 
   @Test
-  void aHeartbeatIsAComment() {
-    Client client = read(stream(PATIENCE), log.now());
+  void sendsHeartbeatAsComment() {
+    Client client = subscribe(stream(TIMEOUT), log.latestCursor());
     client.next("id: ");
     assertThat(client.pull()).hasValue(":\n\n");
     client.cancel();
   }
 
   @Test
-  void aClientThatFallsOutOfTheLogIsCutOff() {
-    EventStream events = stream(PATIENCE);
-    Client client = read(events, log.now());
+  void disconnectsClientAfterBufferOverflow() {
+    EventStream events = stream(TIMEOUT);
+    Client client = subscribe(events, log.latestCursor());
     client.next("id: ");
-    add(1, "read");
+    addEvents(1, "read");
     client.next("\"read\"");
-    add(100_000, "not read");
+    addEvents(100_000, "not read");
     assertThat(client.next("the event buffer overflowed and older events were dropped"))
         .contains("event: reread\n");
     assertThat(client.pull()).isEmpty();
-    assertThat(log.after("alpha-7-99901", 1000, Duration.ZERO).join().items()).hasSize(100);
+    assertThat(log.readAfter("alpha-7-99901", 1000, Duration.ZERO).join().items()).hasSize(100);
     Await.until(
-        PATIENCE,
-        "the watcher is removed",
-        () -> events.metrics().get("mosey_event_watchers") == 0);
+        TIMEOUT, "the watcher is removed", () -> events.metrics().get("mosey_event_watchers") == 0);
     assertThat(events.metrics()).containsEntry("mosey_event_watchers_cut_off_total", 1.0);
   }
 
   @Test
-  void aClientThatReadsNothingIsCutOff() {
+  void disconnectsClientThatDoesNotRead() {
     EventStream events = stream(Duration.ofMillis(200));
-    read(events, log.now());
+    subscribe(events, log.latestCursor());
     Await.until(
-        PATIENCE,
+        TIMEOUT,
         "the watcher is disconnected",
         () -> events.metrics().get("mosey_event_watchers_cut_off_total") == 1);
     Await.until(
-        PATIENCE,
-        "the watcher is removed",
-        () -> events.metrics().get("mosey_event_watchers") == 0);
+        TIMEOUT, "the watcher is removed", () -> events.metrics().get("mosey_event_watchers") == 0);
   }
 
-  private static Function<HttpRequest, CompletionStage<HttpResponse>> whole(EventStream events) {
+  private static Function<HttpRequest, CompletionStage<HttpResponse>> httpHandler(
+      EventStream events) {
     return request -> {
       request.discardEntityBytes(KIT.system());
       return events.open(null);
@@ -175,12 +176,12 @@ class EventStreamTest {
   }
 
   @Test
-  void aSocketThatIsNotReadIsClosedAndHoldsNothing() throws IOException {
+  void releasesWatcherOfStalledSocket() throws IOException {
     EventStream events = stream(Duration.ofSeconds(1));
     ServerBinding binding =
         Http.get(KIT.system())
             .newServerAt("127.0.0.1", 0)
-            .bind(whole(events))
+            .bind(httpHandler(events))
             .toCompletableFuture()
             .join();
     try (Socket socket = new Socket()) {
@@ -192,18 +193,18 @@ class EventStreamTest {
           .getOutputStream()
           .write("GET / HTTP/1.1\r\nHost: a\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
       Await.until(
-          PATIENCE,
+          TIMEOUT,
           "the watcher is registered",
           () -> events.metrics().get("mosey_event_watchers") == 1);
       Await.until(
-          PATIENCE,
+          TIMEOUT,
           "the watcher is disconnected",
           () -> {
-            add(50, "x".repeat(20_000));
+            addEvents(50, "x".repeat(20_000));
             return events.metrics().get("mosey_event_watchers_cut_off_total") == 1;
           });
       Await.until(
-          PATIENCE,
+          TIMEOUT,
           "the watcher is removed",
           () -> events.metrics().get("mosey_event_watchers") == 0);
     } finally {
@@ -212,20 +213,20 @@ class EventStreamTest {
   }
 
   @Test
-  void noMoreMayWatchThanAreConfigured() {
-    EventStream events = stream(PATIENCE);
-    Client one = read(events, log.now());
-    Client two = read(events, log.now());
-    one.next("id: ");
-    two.next("id: ");
-    ApiException refused = catchThrowableOfType(ApiException.class, () -> events.open(null));
-    assertThat(refused.problem().status()).isEqualTo(503);
-    one.cancel();
+  void enforcesWatcherLimit() {
+    EventStream events = stream(TIMEOUT);
+    Client firstClient = subscribe(events, log.latestCursor());
+    Client secondClient = subscribe(events, log.latestCursor());
+    firstClient.next("id: ");
+    secondClient.next("id: ");
+    ApiException error = catchThrowableOfType(ApiException.class, () -> events.open(null));
+    assertThat(error.problem().status()).isEqualTo(503);
+    firstClient.cancel();
     Await.until(
-        PATIENCE,
+        TIMEOUT,
         "the first watcher is removed",
         () -> events.metrics().get("mosey_event_watchers") == 1);
     assertThat(events.open(null).toCompletableFuture().join().status().intValue()).isEqualTo(200);
-    two.cancel();
+    secondClient.cancel();
   }
 }

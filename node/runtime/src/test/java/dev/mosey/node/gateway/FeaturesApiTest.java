@@ -12,9 +12,9 @@ import org.junit.jupiter.api.Test;
 class FeaturesApiTest {
   private static OfNode node(
       String name, String version, List<String> kinds, String supervision, String... engines) {
-    Map<String, String> found = new TreeMap<>();
+    Map<String, String> enginePaths = new TreeMap<>();
     for (String engine : engines) {
-      found.put(engine, "/usr/bin/" + engine);
+      enginePaths.put(engine, "/usr/bin/" + engine);
     }
     return new OfNode(
         name,
@@ -27,7 +27,7 @@ class FeaturesApiTest {
         false,
         false,
         null,
-        found,
+        enginePaths,
         Map.of(),
         List.of(),
         Map.of(),
@@ -38,12 +38,12 @@ class FeaturesApiTest {
   }
 
   @Test
-  void theClusterCanWhatEveryHostCanAndHomesOnlyDoNotCount() {
-    List<String> both = List.of("command", "java");
+  void intersectsHostFeaturesAndIgnoresHomeOnlyNodes() {
+    List<String> bothKinds = List.of("command", "java");
     OfCluster common =
-        FeaturesApi.common(
+        FeaturesApi.commonFeatures(
             List.of(
-                node("alpha", "1.1", both, "native", "gcc", "python3"),
+                node("alpha", "1.1", bothKinds, "native", "gcc", "python3"),
                 node("beta", "1.0", List.of("command"), "weak", "python3", "perl"),
                 node("gamma", "1.1", List.of(), "weak")));
     assertThat(common)
@@ -53,8 +53,9 @@ class FeaturesApiTest {
   }
 
   @Test
-  void aClusterWithoutHostsCanNothing() {
-    OfCluster common = FeaturesApi.common(List.of(node("alpha", "1.1", List.of(), "native")));
+  void clusterWithoutHostsHasNoFeatures() {
+    OfCluster common =
+        FeaturesApi.commonFeatures(List.of(node("alpha", "1.1", List.of(), "native")));
     assertThat(common).isEqualTo(new OfCluster(List.of(), List.of(), List.of("1.1"), List.of()));
   }
 }

@@ -16,28 +16,32 @@ import org.junit.jupiter.api.io.TempDir;
 class FinishedFilesTest {
   @TempDir Path directory;
 
-  private static List<String> names(
-      MatchingFiles files, Set<MatchingFiles.Named> known, Instant now) throws IOException {
-    return FinishedFiles.of(files, known, now).stream().map(MatchingFiles.Named::name).toList();
+  private static List<String> finishedNames(
+      MatchingFiles files, Set<MatchingFiles.FileEntry> knownFiles, Instant now)
+      throws IOException {
+    return FinishedFiles.find(files, knownFiles, now).stream()
+        .map(MatchingFiles.FileEntry::name)
+        .toList();
   }
 
   @Test
-  void whatIsOpenForWritingOrWasJustChangedIsNotFinished() throws IOException {
-    MatchingFiles files = new MatchingFiles(Users.ONE, null, directory, List.of("plots"));
-    Instant begun = Instant.now();
+  void excludesFilesOpenForWritingOrRecentlyModified() throws IOException {
+    MatchingFiles files = new MatchingFiles(Users.SINGLE_USER, null, directory, List.of("plots"));
+    Instant startTime = Instant.now();
     Files.createDirectory(directory.resolve("plots"));
     Files.writeString(directory.resolve("plots/a"), "1");
     Files.writeString(directory.resolve("other"), "2");
-    Instant later = Instant.now().plusSeconds(60);
+    Instant oneMinuteLater = Instant.now().plusSeconds(60);
     try (OutputStream out = Files.newOutputStream(directory.resolve("plots/b"))) {
       out.write(3);
-      assertThat(names(files, Set.of(), later)).containsExactly("plots/a");
+      assertThat(finishedNames(files, Set.of(), oneMinuteLater)).containsExactly("plots/a");
     }
-    assertThat(names(files, Set.of(), later)).containsExactlyInAnyOrder("plots/a", "plots/b");
-    assertThat(names(files, Set.of(), begun)).isEmpty();
-    Set<MatchingFiles.Named> known = FinishedFiles.of(files, Set.of(), later);
-    assertThat(names(files, known, later)).isEmpty();
+    assertThat(finishedNames(files, Set.of(), oneMinuteLater))
+        .containsExactlyInAnyOrder("plots/a", "plots/b");
+    assertThat(finishedNames(files, Set.of(), startTime)).isEmpty();
+    Set<MatchingFiles.FileEntry> knownFiles = FinishedFiles.find(files, Set.of(), oneMinuteLater);
+    assertThat(finishedNames(files, knownFiles, oneMinuteLater)).isEmpty();
     Files.writeString(directory.resolve("plots/a"), "changed");
-    assertThat(names(files, known, later)).containsExactly("plots/a");
+    assertThat(finishedNames(files, knownFiles, oneMinuteLater)).containsExactly("plots/a");
   }
 }

@@ -5,10 +5,10 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.mosey.node.testcluster.Await;
-import dev.mosey.node.testcluster.ClusterLogs;
+import dev.mosey.node.testcluster.ClusterExtension;
 import dev.mosey.node.testcluster.TestCluster;
 import dev.mosey.node.testcluster.TestHttp;
-import dev.mosey.node.testcluster.TestHttp.Answer;
+import dev.mosey.node.testcluster.TestHttp.Response;
 import dev.mosey.node.testcluster.TestNode;
 import java.io.File;
 import java.nio.file.Files;
@@ -29,10 +29,10 @@ import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Tests the HTTP API of running nodes: health, metrics, events, output and the web page. */
-@ExtendWith(ClusterLogs.class)
+@ExtendWith(ClusterExtension.class)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 final class GatewayIT {
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static TestCluster cluster;
 
   @BeforeAll
@@ -56,13 +56,13 @@ final class GatewayIT {
 
   @Test
   @Order(1)
-  void aNodeWithoutAClusterIsAliveButNotReady() {
+  void nodeWithoutClusterIsAliveButNotReady() {
     cluster.node("beta").start().awaitLine("event=looking-for-cluster");
     assertThat(beta().get("//alive").status()).isEqualTo(200);
-    Answer ready = beta().get("//ready");
+    Response ready = beta().get("//ready");
     assertThat(ready.status()).isEqualTo(503);
     assertThat(ready.headers()).containsEntry("Content-Type", "application/problem+json");
-    Answer health = beta().get("//health");
+    Response health = beta().get("//health");
     assertThat(health.status()).isEqualTo(503);
     assertThat(health.json().get("problems").findValuesAsText("code"))
         .containsExactly("no_cluster");
@@ -72,18 +72,18 @@ final class GatewayIT {
     cluster.awaitUp(2);
     for (TestNode node : cluster.nodes()) {
       Await.until(
-          PATIENCE, node.name() + " is ready", () -> node.http().get("//ready").status() == 200);
+          TIMEOUT, node.name() + " is ready", () -> node.http().get("//ready").status() == 200);
       assertThat(node.http().get("//health").json().get("status").asText()).isEqualTo("ok");
     }
   }
 
   @Test
   @Order(2)
-  void promtoolAcceptsTheMetricsOfARunningNode() throws Exception {
+  void metricsPassPromtoolCheck() throws Exception {
     String id = submit("{\"command\":[\"true\"],\"cwd\":\"/tmp\",\"array\":\"1-3\"}");
     alpha().get("/jobs/" + id + "/wait?timeout=30");
     alpha().get("//nowhere");
-    Answer metrics = alpha().get("//metrics");
+    Response metrics = alpha().get("//metrics");
 
     assertThat(metrics.headers().get("Content-Type")).startsWith("text/plain; version=0.0.4");
     assertThat(metrics.text())
@@ -100,19 +100,19 @@ final class GatewayIT {
     assertThat(metrics.text().lines().filter(line -> !line.startsWith("#")))
         .allMatch(line -> line.matches("(mosey|jvm|process)_.*"));
 
-    boolean there = isOnPath("promtool");
-    assumeTrue(there || System.getenv("MOSEY_NO_SKIP") != null, "promtool is not installed");
-    assertThat(there).as("promtool is installed").isTrue();
-    Path text = Files.write(cluster.directory().resolve("metrics"), metrics.body());
-    Path said = cluster.directory().resolve("promtool");
+    boolean isInstalled = isOnPath("promtool");
+    assumeTrue(isInstalled || System.getenv("MOSEY_NO_SKIP") != null, "promtool is not installed");
+    assertThat(isInstalled).as("promtool is installed").isTrue();
+    Path metricsFile = Files.write(cluster.directory().resolve("metrics"), metrics.body());
+    Path promtoolOutput = cluster.directory().resolve("promtool");
     Process promtool =
         new ProcessBuilder("promtool", "check", "metrics")
-            .redirectInput(text.toFile())
+            .redirectInput(metricsFile.toFile())
             .redirectErrorStream(true)
-            .redirectOutput(said.toFile())
+            .redirectOutput(promtoolOutput.toFile())
             .start();
-    assertThat(promtool.waitFor()).as(Files.readString(said)).isZero();
-    assertThat(said).isEmptyFile();
+    assertThat(promtool.waitFor()).as(Files.readString(promtoolOutput)).isZero();
+    assertThat(promtoolOutput).isEmptyFile();
   }
 
   private static boolean isOnPath(String program) {
@@ -125,17 +125,17 @@ final class GatewayIT {
   }
 
   private static String submit(TestHttp node, String json) {
-    Answer answer = node.post("/jobs", json);
-    assertThat(answer.status()).as(answer.text()).isEqualTo(201);
-    return answer.json().get("id").asText();
+    Response response = node.post("/jobs", json);
+    assertThat(response.status()).as(response.text()).isEqualTo(201);
+    return response.json().get("id").asText();
   }
 
   @Test
   @Order(3)
-  void everyNodeKnowsItsOwnBooksAndThoseOfOthers() {
-    for (TestHttp asked : new TestHttp[] {alpha(), beta()}) {
+  void everyNodeReportsStoreIdentityOfAllHomes() {
+    for (TestHttp client : new TestHttp[] {alpha(), beta()}) {
       for (String name : new String[] {"alpha", "beta"}) {
-        JsonNode books = asked.get("/nodes/" + name).json().get("books");
+        JsonNode books = client.get("/nodes/" + name).json().get("books");
         assertThat(books.get("store_id").asText()).isNotEmpty();
         assertThat(books.get("home").textValue()).isEqualTo(name);
         assertThat(books.get("epoch").textValue())
@@ -148,177 +148,195 @@ final class GatewayIT {
 
   @Test
   @Order(3)
-  void whoFollowsOutputIsSetBackWhereItWasCutEvenIfItHasGrownSince() {
+  void rewindsOutputFollowerAfterRetryTruncatesOutput() {
     String script = "mkdir ran && echo first && exit 1; echo 'the second, and longer'";
     String directory = cluster.directory().toAbsolutePath().toString();
     String id =
         submit("{\"command\":[\"sh\",\"-c\",\"" + script + "\"],\"cwd\":\"" + directory + "\"}");
     alpha().get("/jobs/" + id + "/wait?timeout=30");
-    Answer first = beta().get("/jobs/" + id + "/output?wait=30");
-    assertThat(first.text()).isEqualTo("first\n");
+    Response firstOutput = beta().get("/jobs/" + id + "/output?wait=30");
+    assertThat(firstOutput.text()).isEqualTo("first\n");
     alpha().post("/jobs/" + id + "/retry", "");
     alpha().get("/jobs/" + id + "/wait?timeout=30");
 
-    String rest = "/jobs/" + id + "/output?wait=30&offset=6";
-    Answer again = beta().get(rest + "&seen=" + first.headers().get("Mosey-Incarnation"));
-    assertThat(again.headers()).containsEntry("Mosey-Offset", "0");
-    assertThat(again.text()).isEqualTo("the second, and longer\n");
-    assertThat(beta().get(rest + "&seen=" + again.headers().get("Mosey-Incarnation")).text())
+    String resumePath = "/jobs/" + id + "/output?wait=30&offset=6";
+    Response secondOutput =
+        beta().get(resumePath + "&seen=" + firstOutput.headers().get("Mosey-Incarnation"));
+    assertThat(secondOutput.headers()).containsEntry("Mosey-Offset", "0");
+    assertThat(secondOutput.text()).isEqualTo("the second, and longer\n");
+    assertThat(
+            beta()
+                .get(resumePath + "&seen=" + secondOutput.headers().get("Mosey-Incarnation"))
+                .text())
         .isEqualTo("the second, and longer\n".substring(6));
   }
 
   @Test
   @Order(4)
-  void whyTheQueueStandsIsSaidOfOtherHomesToo() {
+  void explainsPendingJobsOfRemoteHomes() {
     assertThat(alpha().get("/why").json().get("summary").asText()).isEqualTo("no pending tasks");
     String task = "{\"command\":[\"true\"],\"cwd\":\"/tmp\",\"resources\":{\"memory_mb\":1e9}}";
     String id = submit(beta(), task);
-    JsonNode why = alpha().get("/why").json();
+    JsonNode explanation = alpha().get("/why").json();
     beta().post("/jobs/" + id + "/cancel", "");
     beta().get("/jobs/" + id + "/wait?timeout=30");
-    assertThat(why.get("summary").asText())
+    assertThat(explanation.get("summary").asText())
         .startsWith(
             "1 task pending on beta: "
                 + id
                 + ": next in the queue; no node can run it (alpha: needs ")
         .endsWith(" MiB)");
-    assertThat(why.get("nodes").findValuesAsText("cause")).containsOnly("node_unsuitable");
-    assertThat(why.get("homes").findValuesAsText("id")).containsExactly(id);
-    assertThat(why.get("nodes").findValuesAsText("node")).containsExactly("alpha", "beta");
+    assertThat(explanation.get("nodes").findValuesAsText("cause")).containsOnly("node_unsuitable");
+    assertThat(explanation.get("homes").findValuesAsText("id")).containsExactly(id);
+    assertThat(explanation.get("nodes").findValuesAsText("node")).containsExactly("alpha", "beta");
   }
 
   @Test
   @Order(4)
-  void theElementsOfAnEndedArrayAreListed() {
+  void listsTasksOfFinishedArray() {
     String id = submit("{\"command\":[\"true\"],\"cwd\":\"/tmp\",\"array\":\"1-3\"}");
     alpha().get("/jobs/" + id + "/wait?timeout=30");
-    Answer named = beta().get("/jobs?ids=" + id + ".1," + id + ".2," + id + ".3");
-    assertThat(named.json().get("items").findValuesAsText("id"))
+    Response byIds = beta().get("/jobs?ids=" + id + ".1," + id + ".2," + id + ".3");
+    assertThat(byIds.json().get("items").findValuesAsText("id"))
         .containsExactly(id + ".1", id + ".2", id + ".3");
-    Answer queried = beta().get("/jobs?elements=true&ended=true&limit=3&order=newest");
-    assertThat(queried.json().get("items").findValuesAsText("id"))
+    Response byQuery = beta().get("/jobs?elements=true&ended=true&limit=3&order=newest");
+    assertThat(byQuery.json().get("items").findValuesAsText("id"))
         .containsExactlyInAnyOrder(id + ".1", id + ".2", id + ".3");
   }
 
   @Test
   @Order(5)
-  void aClientFollowsTheWholeClusterAndMissesNothingWhenItComesBack() {
+  void streamsClusterEventsWithoutGapsAcrossReconnect() {
     String task = "{\"command\":[\"true\"],\"cwd\":\"/tmp\",\"name\":\"<b>\\n\"}";
-    String plain = task.replace("<b>\\n", "<b>");
+    String validTask = task.replace("<b>\\n", "<b>");
     assertThat(alpha().post("/jobs", task).status()).isEqualTo(422);
-    String seen;
-    String first;
-    try (Watcher watcher = Watcher.of(alpha())) {
-      first = submit(beta(), plain);
-      watcher.awaitEnd(first);
-      assertThat(watcher.of(first)).containsExactly("job-submitted", "job-started", "job-ended");
+    String lastEventId;
+    String firstJobId;
+    try (EventWatcher watcher = EventWatcher.of(alpha())) {
+      firstJobId = submit(beta(), validTask);
+      watcher.awaitJobExit(firstJobId);
+      assertThat(watcher.of(firstJobId))
+          .containsExactly("job-submitted", "job-started", "job-ended");
       assertThat(watcher.events())
-          .allMatch(event -> Watcher.is(event, "name", "<b>") && Watcher.is(event, "node", "beta"));
-      seen = watcher.lastId();
+          .allMatch(
+              event ->
+                  EventWatcher.hasField(event, "name", "<b>")
+                      && EventWatcher.hasField(event, "node", "beta"));
+      lastEventId = watcher.lastId();
     }
-    String here = submit(alpha(), plain);
-    String there = submit(beta(), "{\"command\":[\"false\"],\"cwd\":\"/tmp\",\"array\":\"2-4:2\"}");
-    beta().get("/jobs/" + there + "/wait?timeout=30");
-    try (Watcher watcher = Watcher.of(alpha(), seen)) {
-      watcher.awaitEnd(here);
+    String localJobId = submit(alpha(), validTask);
+    String remoteJobId =
+        submit(beta(), "{\"command\":[\"false\"],\"cwd\":\"/tmp\",\"array\":\"2-4:2\"}");
+    beta().get("/jobs/" + remoteJobId + "/wait?timeout=30");
+    try (EventWatcher watcher = EventWatcher.of(alpha(), lastEventId)) {
+      watcher.awaitJobExit(localJobId);
       Await.until(
-          PATIENCE,
-          there + " has ended",
-          () -> watcher.of(there).stream().filter("job-ended"::equals).count() == 2,
+          TIMEOUT,
+          remoteJobId + " has ended",
+          () -> watcher.of(remoteJobId).stream().filter("job-ended"::equals).count() == 2,
           watcher.events()::toString);
-      assertThat(watcher.of(first)).isEmpty();
-      assertThat(watcher.of(here)).containsExactly("job-submitted", "job-started", "job-ended");
-      assertThat(watcher.of(there)).startsWith("job-submitted", "job-started");
+      assertThat(watcher.of(firstJobId)).isEmpty();
+      assertThat(watcher.of(localJobId))
+          .containsExactly("job-submitted", "job-started", "job-ended");
+      assertThat(watcher.of(remoteJobId)).startsWith("job-submitted", "job-started");
       assertThat(watcher.events())
-          .noneMatch(event -> Watcher.is(event, "reread"))
+          .noneMatch(event -> EventWatcher.hasType(event, "reread"))
           .anyMatch(
               event ->
-                  Watcher.is(event, "tasks", "4")
-                      && Watcher.is(event, "state", "failed")
+                  EventWatcher.hasField(event, "tasks", "4")
+                      && EventWatcher.hasField(event, "state", "failed")
                       && event.get("exit").get("code").asInt() == 1);
     }
   }
 
   @Test
   @Order(6)
-  void nobodyFollowsWithoutTheToken() {
-    for (String given : new String[] {"Bearer wrong", "Basic x"}) {
-      Answer refused = alpha().send("GET", "/events", null, Map.of("Authorization", given));
-      assertThat(refused.status()).isEqualTo(401);
-      assertThat(refused.headers()).containsEntry("Content-Type", "application/problem+json");
+  void eventStreamRequiresToken() {
+    for (String authorization : new String[] {"Bearer wrong", "Basic x"}) {
+      Response response =
+          alpha().send("GET", "/events", null, Map.of("Authorization", authorization));
+      assertThat(response.status()).isEqualTo(401);
+      assertThat(response.headers()).containsEntry("Content-Type", "application/problem+json");
     }
   }
 
   @Test
   @Order(7)
-  void aWatcherSeesNodesComeAndGoAndIsToldToReadAgain() {
-    try (Watcher watcher = Watcher.of(alpha())) {
+  void streamsMembershipAndRereadEvents() {
+    try (EventWatcher watcher = EventWatcher.of(alpha())) {
       cluster.node("beta").kill9();
       watcher.await(
           "beta is unreachable",
-          event -> Watcher.is(event, "node-away") && Watcher.is(event, "to", "beta"));
+          event ->
+              EventWatcher.hasType(event, "node-away")
+                  && EventWatcher.hasField(event, "to", "beta"));
       cluster.node("beta").start();
       cluster.awaitUp(2);
       watcher.await(
-          "beta is back", event -> Watcher.is(event, "node-up") && Watcher.is(event, "to", "beta"));
+          "beta is back",
+          event ->
+              EventWatcher.hasType(event, "node-up") && EventWatcher.hasField(event, "to", "beta"));
       watcher.await(
           "a reread event for beta",
-          event -> Watcher.is(event, "reread") && Watcher.is(event, "node", "beta"));
-      watcher.awaitEnd(submit(beta(), "{\"command\":[\"true\"],\"cwd\":\"/tmp\"}"));
+          event ->
+              EventWatcher.hasType(event, "reread")
+                  && EventWatcher.hasField(event, "node", "beta"));
+      watcher.awaitJobExit(submit(beta(), "{\"command\":[\"true\"],\"cwd\":\"/tmp\"}"));
     }
-    try (Watcher stranger = Watcher.of(beta(), "alpha-1-17")) {
-      stranger.await("a reread event", event -> Watcher.is(event, "reread"));
+    try (EventWatcher foreignCursorWatcher = EventWatcher.of(beta(), "alpha-1-17")) {
+      foreignCursorWatcher.await("a reread event", event -> EventWatcher.hasType(event, "reread"));
     }
   }
 
   @Test
   @Order(8)
-  void whoWaitsFindsTheOutputWhereItWasWantedOrIsToldWhyNot() throws Exception {
-    Path wanted = cluster.directory().resolve("wanted");
+  void waitReturnsAfterOutputIsCopiedOrReportsCopyFailure() throws Exception {
+    Path stdoutFile = cluster.directory().resolve("wanted");
     for (int i = 0; i < 10; i++) {
       String id =
           submit(
               "{\"command\":[\"echo\",\"%d\"],\"cwd\":\"/tmp\",\"stdout_file\":\"%s\"}"
-                  .formatted(i, wanted));
+                  .formatted(i, stdoutFile));
       assertThat(beta().get("/jobs/" + id + "/wait?timeout=30").json().has("note")).isFalse();
-      assertThat(wanted).hasContent(Integer.toString(i));
+      assertThat(stdoutFile).hasContent(Integer.toString(i));
     }
     String array =
         submit(
             "{\"command\":[\"true\"],\"cwd\":\"/tmp\",\"array\":\"1-2\",\"stdout_file\":\"%s\"}"
-                .formatted(wanted.resolve("out")));
+                .formatted(stdoutFile.resolve("out")));
     assertThat(alpha().get("/jobs/" + array + "/wait?timeout=30").json().path("note").asText())
-        .contains(array + ".", "cannot copy the output to " + wanted + "/out.");
+        .contains(array + ".", "cannot copy the output to " + stdoutFile + "/out.");
   }
 
   @Test
   @Order(9)
-  void thePageIsServedToAnybodyAndAsksOnlyWhatIsDocumented() {
-    Answer page = alpha().send("GET", "//", null, Map.of("Authorization", "none"));
+  void webPageIsPublicAndUsesOnlyDocumentedRoutes() {
+    Response page = alpha().send("GET", "//", null, Map.of("Authorization", "none"));
     assertThat(page.status()).isEqualTo(200);
     assertThat(page.headers().get("Content-Type")).startsWith("text/html");
     assertThat(page.headers().get("Content-Security-Policy")).contains("default-src 'none'");
     assertThat(page.text()).contains("<title>Mosey</title>").doesNotContain("alpha");
 
     String feed = alpha().send("GET", "//page/feed.js", null, Map.of("Authorization", "-")).text();
-    Set<String> asked =
+    Set<String> requestedPaths =
         Pattern.compile("reader\\(\"(/[a-z/]+)")
             .matcher(feed)
             .results()
-            .map(found -> found.group(1))
+            .map(match -> match.group(1))
             .collect(Collectors.toSet());
-    assertThat(asked).contains("/nodes", "/processes", "/moves", "/curves");
-    JsonNode documented = alpha().get("/openapi.json").json().get("paths");
-    for (String path : asked) {
-      assertThat(documented.path("/mosey/v1" + path).has("get")).as(path).isTrue();
+    assertThat(requestedPaths).contains("/nodes", "/processes", "/moves", "/curves");
+    JsonNode documentedPaths = alpha().get("/openapi.json").json().get("paths");
+    for (String path : requestedPaths) {
+      assertThat(documentedPaths.path("/mosey/v1" + path).has("get")).as(path).isTrue();
       assertThat(alpha().get(path).status()).as(path).isEqualTo(200);
     }
-    assertThat(documented.at("/~1mosey~1v1~1events/get/description").asText()).contains("reread");
+    assertThat(documentedPaths.at("/~1mosey~1v1~1events/get/description").asText())
+        .contains("reread");
   }
 
   @Test
   @Order(10)
-  void theDescriptionSaysOfEachRequestWhatItTakesAndGives() {
+  void openApiDescribesRequestAndResponseBodies() {
     JsonNode document = alpha().get("/openapi.json").json();
     assertThat(document.findValuesAsText("$ref"))
         .hasSizeGreaterThan(50)
@@ -327,20 +345,20 @@ final class GatewayIT {
               assertThat(reference).startsWith("#/components/schemas/");
               assertThat(document.at(reference.substring(1)).isObject()).as(reference).isTrue();
             });
-    Set<String> taking = new TreeSet<>();
-    Set<String> silent = new TreeSet<>();
+    Set<String> routesWithBody = new TreeSet<>();
+    Set<String> nonJsonRoutes = new TreeSet<>();
     for (Map.Entry<String, JsonNode> path : document.get("paths").properties()) {
       for (Map.Entry<String, JsonNode> operation : path.getValue().properties()) {
-        String entry = operation.getKey() + path.getKey().replace("/mosey/v1/", " ");
+        String route = operation.getKey() + path.getKey().replace("/mosey/v1/", " ");
         if (operation.getValue().has("requestBody")) {
-          taking.add(entry);
+          routesWithBody.add(route);
         }
         if (operation.getValue().at("/responses").findValue("application/json") == null) {
-          silent.add(entry);
+          nonJsonRoutes.add(route);
         }
       }
     }
-    assertThat(taking)
+    assertThat(routesWithBody)
         .containsExactly(
             "patch tunes",
             "post jobs",
@@ -353,7 +371,7 @@ final class GatewayIT {
             "post nodes/{name}/{verb}",
             "post processes/{id}/migrate",
             "put partners/{id}");
-    assertThat(silent)
+    assertThat(nonJsonRoutes)
         .as("streams, files and pages")
         .containsExactly(
             "get blobs/{sha256}",

@@ -18,9 +18,9 @@ class HealthTest {
   private static final NodeName BETA = NodeName.of("beta");
 
   private String membership = "up";
-  private CompletableFuture<Home.Condition> books = condition(true, false);
+  private CompletableFuture<Home.Status> homeCondition = condition(true, false);
   private boolean betaReachable = true;
-  private boolean space = true;
+  private boolean hasDiskSpace = true;
 
   private final Health health =
       new Health(
@@ -28,12 +28,12 @@ class HealthTest {
               ALPHA,
               () -> membership,
               this::cluster,
-              () -> books,
-              () -> space,
+              () -> homeCondition,
+              () -> hasDiskSpace,
               "native supervision"));
 
-  private static CompletableFuture<Home.Condition> condition(boolean open, boolean closing) {
-    return CompletableFuture.completedFuture(new Home.Condition(open, closing, 0, 0));
+  private static CompletableFuture<Home.Status> condition(boolean open, boolean closing) {
+    return CompletableFuture.completedFuture(new Home.Status(open, closing, 0, 0));
   }
 
   private MembershipView cluster() {
@@ -48,49 +48,49 @@ class HealthTest {
   }
 
   private String codes() {
-    JsonNode answer = Json.parse(health.health().join().body(), JsonNode.class);
-    return answer.get("status").asText()
-        + answer.get("problems").findValuesAsText("code").toString();
+    JsonNode response = Json.parse(health.health().join().body(), JsonNode.class);
+    return response.get("status").asText()
+        + response.get("problems").findValuesAsText("code").toString();
   }
 
-  private void isNotReady(String why) {
+  private void assertNotReady(String code) {
     assertThat(health.ready().join().status()).isEqualTo(503);
     assertThat(health.health().join().status()).isEqualTo(503);
-    assertThat(codes()).isEqualTo("not_ready[" + why + "]");
+    assertThat(codes()).isEqualTo("not_ready[" + code + "]");
     assertThat(health.alive().status()).isEqualTo(200);
   }
 
   @Test
-  void aNodeThatIsUpWithOpenBooksIsReady() {
+  void readyWhenUpAndJobRecordsAreOpen() {
     assertThat(health.ready().join().status()).isEqualTo(200);
     assertThat(health.health().join().status()).isEqualTo(200);
     assertThat(codes()).isEqualTo("ok[]");
   }
 
   @Test
-  void aNodeWithClosedBooksIsAliveButNotReady() {
-    books = condition(false, false);
-    isNotReady("books_closed");
-    books = condition(false, true);
-    isNotReady("shutting_down");
-    books = CompletableFuture.failedFuture(new TimeoutException());
-    isNotReady("books_silent");
+  void aliveButNotReadyWhenJobRecordsAreUnavailable() {
+    homeCondition = condition(false, false);
+    assertNotReady("books_closed");
+    homeCondition = condition(false, true);
+    assertNotReady("shutting_down");
+    homeCondition = CompletableFuture.failedFuture(new TimeoutException());
+    assertNotReady("books_silent");
   }
 
   @Test
-  void aNodeThatIsNotUpIsAliveButNotReady() {
+  void aliveButNotReadyUnlessMemberIsUp() {
     membership = null;
-    isNotReady("no_cluster");
+    assertNotReady("no_cluster");
     for (String status : new String[] {"joining", "weaklyup", "leaving", "exiting", "down"}) {
       membership = status;
-      isNotReady("not_up");
+      assertNotReady("not_up");
     }
   }
 
   @Test
-  void whatDoesNotStopTheNodeIsSaidByHealthAlone() {
+  void degradedNodeStaysReady() {
     betaReachable = false;
-    space = false;
+    hasDiskSpace = false;
     assertThat(health.ready().join().status()).isEqualTo(200);
     assertThat(health.health().join().status()).isEqualTo(200);
     assertThat(codes()).isEqualTo("degraded[unreachable, disk_full]");

@@ -21,71 +21,73 @@ class JobNumbersTest {
   private static final NodeName ALPHA = NodeName.of("alpha");
   private static final String NUMBER = Long.toString(JobNumber.of(ProcessId.parse("alpha.17")));
 
-  private final Set<ProcessId> there = new HashSet<>();
+  private final Set<ProcessId> existingIds = new HashSet<>();
   private List<NodeName> homes = List.of(ALPHA, NodeName.of("beta"));
   private final JobNumbers numbers = new JobNumbers(ALPHA, () -> homes, this::find);
 
   private CompletableFuture<Optional<JobView>> find(ProcessId id) {
     String json = "{\"id\":\"" + id + "\"}";
     return CompletableFuture.completedFuture(
-        there.contains(id)
+        existingIds.contains(id)
             ? Optional.of(Json.parse(json.getBytes(StandardCharsets.UTF_8), JobView.class))
             : Optional.empty());
   }
 
-  private String named(String target) {
-    return numbers.named(ApiRequest.parse("GET", target, "ann", null, null)).join().target();
+  private String resolve(String target) {
+    return numbers.resolve(ApiRequest.parse("GET", target, "ann", null, null)).join().target();
   }
 
   @Test
-  void anIdTakesThePlaceOfItsNumberWhereverOneStands() {
-    assertThat(named("/jobs/" + NUMBER)).isEqualTo("/jobs/alpha.17");
-    assertThat(named("/jobs/" + NUMBER + ".4-9/cancel")).isEqualTo("/jobs/alpha.17.4-9/cancel");
-    assertThat(named("/processes/" + NUMBER + "/migrate")).isEqualTo("/processes/alpha.17/migrate");
-    assertThat(named("/jobs?ids=beta.3," + NUMBER)).isEqualTo("/jobs?ids=beta.3%2Calpha.17");
-    assertThat(named("/jobs/beta.17")).isEqualTo("/jobs/beta.17");
-    assertThat(named("/jobs?user=17")).isEqualTo("/jobs?user=17");
+  void replacesNumbersWithIdsInPathAndQuery() {
+    assertThat(resolve("/jobs/" + NUMBER)).isEqualTo("/jobs/alpha.17");
+    assertThat(resolve("/jobs/" + NUMBER + ".4-9/cancel")).isEqualTo("/jobs/alpha.17.4-9/cancel");
+    assertThat(resolve("/processes/" + NUMBER + "/migrate"))
+        .isEqualTo("/processes/alpha.17/migrate");
+    assertThat(resolve("/jobs?ids=beta.3," + NUMBER)).isEqualTo("/jobs?ids=beta.3%2Calpha.17");
+    assertThat(resolve("/jobs/beta.17")).isEqualTo("/jobs/beta.17");
+    assertThat(resolve("/jobs?user=17")).isEqualTo("/jobs?user=17");
   }
 
   @Test
-  void whatNobodyCanHaveIsSaidToBeMissing() {
+  void reportsUnresolvableNumberAsMissing() {
     homes = List.of();
-    assertThatThrownBy(() -> named("/jobs/" + NUMBER))
+    assertThatThrownBy(() -> resolve("/jobs/" + NUMBER))
         .hasMessageContaining("no such job: " + NUMBER);
-    assertThat(named("/jobs?ids=" + NUMBER)).isEqualTo("/jobs?ids=alpha." + NUMBER);
+    assertThat(resolve("/jobs?ids=" + NUMBER)).isEqualTo("/jobs?ids=alpha." + NUMBER);
   }
 
   @Test
-  void aSubmitMayWaitForNumbers() {
+  void resolvesNumbersInDependencies() {
     String body =
         "{\"cwd\":\"/\",\"after\":[\"beta.1\",\"" + NUMBER + "\"],\"after_each\":\"beta.1\"}";
     ApiRequest submit =
         ApiRequest.parse("POST", "/jobs", "ann", null, body.getBytes(StandardCharsets.UTF_8));
-    assertThat(numbers.dependencies(submit, List.of("beta.1"))).isEmpty();
-    ApiRequest named = numbers.dependencies(submit, List.of("beta.1", NUMBER)).get().join();
-    assertThat(new String(named.body(), StandardCharsets.UTF_8))
+    assertThat(numbers.resolveDependencies(submit, List.of("beta.1"))).isEmpty();
+    ApiRequest resolved =
+        numbers.resolveDependencies(submit, List.of("beta.1", NUMBER)).get().join();
+    assertThat(new String(resolved.body(), StandardCharsets.UTF_8))
         .contains("[\"beta.1\",\"alpha.17\"]", "\"after_each\":\"beta.1\"");
   }
 
   /** Array tasks are numbered after their job, so their numbers can collide with another home's. */
   @Test
-  void ofTwoThatShareANumberTheOneIsMeantThatIsThereAndNeitherIfBothAre() {
+  void collidingNumberResolvesToExistingJobOrIsAmbiguous() {
     ProcessId job = null;
     ProcessId task = null;
     homes = IntStream.range(0, 2000).mapToObj(i -> NodeName.of("n" + i)).toList();
     for (NodeName home : homes) {
       long number = JobNumber.of(new ProcessId(home, 1, ProcessId.SINGLE));
-      List<ProcessId> meant = JobNumber.meant(number, homes);
-      if (meant.size() > 1) {
-        job = meant.getFirst();
-        task = meant.get(1);
+      List<ProcessId> candidates = JobNumber.meant(number, homes);
+      if (candidates.size() > 1) {
+        job = candidates.getFirst();
+        task = candidates.get(1);
       }
     }
     String path = "/jobs/" + JobNumber.of(job);
-    there.add(task);
-    assertThat(named(path)).isEqualTo("/jobs/" + task);
-    there.add(job);
-    assertThatThrownBy(() -> named(path))
+    existingIds.add(task);
+    assertThat(resolve(path)).isEqualTo("/jobs/" + task);
+    existingIds.add(job);
+    assertThatThrownBy(() -> resolve(path))
         .hasMessageContaining("is ambiguous: it matches " + job + " and " + task);
   }
 }

@@ -2,7 +2,7 @@ package dev.mosey.node.gateway;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mosey.node.schedule.Scheduler.Evacuated;
+import dev.mosey.node.schedule.Scheduler.EvacuationResult;
 import dev.mosey.policy.balance.StayReason;
 import dev.mosey.protocol.id.ProcessId;
 import java.util.List;
@@ -10,19 +10,20 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
 class NodesApiTest {
-  private static String left(StayReason... reasons) {
-    TreeMap<ProcessId, StayReason> left = new TreeMap<>();
+  private static String describeRemaining(StayReason... reasons) {
+    TreeMap<ProcessId, StayReason> remainingTasks = new TreeMap<>();
     for (StayReason reason : reasons) {
-      left.put(ProcessId.parse("alpha." + (left.size() + 1)), reason);
+      remainingTasks.put(ProcessId.parse("alpha." + (remainingTasks.size() + 1)), reason);
     }
-    return NodesApi.left(new Evacuated(List.of(), left));
+    return NodesApi.describeRemaining(new EvacuationResult(List.of(), remainingTasks));
   }
 
   @Test
-  void whatCantMoveIsToldFromWhatHadNowhereToGo() {
-    assertThat(left()).isEmpty();
-    assertThat(left(StayReason.CANNOT_MOVE)).isEqualTo("; 1 cannot migrate");
-    assertThat(left(StayReason.CANNOT_MOVE, StayReason.NO_ROOM, StayReason.NO_FRESH_PEER))
+  void distinguishesNonMigratableTasksFromTasksWithoutTarget() {
+    assertThat(describeRemaining()).isEmpty();
+    assertThat(describeRemaining(StayReason.CANNOT_MOVE)).isEqualTo("; 1 cannot migrate");
+    assertThat(
+            describeRemaining(StayReason.CANNOT_MOVE, StayReason.NO_ROOM, StayReason.NO_FRESH_PEER))
         .isEqualTo("; 1 cannot migrate, 2 found no available node");
   }
 }

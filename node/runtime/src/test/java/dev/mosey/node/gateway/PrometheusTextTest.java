@@ -10,13 +10,13 @@ import org.junit.jupiter.api.Test;
 
 class PrometheusTextTest {
   @Test
-  void aFamilyHasItsHelpAndTypeOnceAndLabelsAreEscaped() {
+  void rendersHelpAndTypeOncePerFamilyAndEscapesLabels() {
     String text =
         PrometheusText.render(
             Map.of(
-                PrometheusText.with("mosey_requests_total", "entry", "GET a\"b\\c\nd"),
+                PrometheusText.withLabel("mosey_requests_total", "entry", "GET a\"b\\c\nd"),
                 3.0,
-                PrometheusText.with("mosey_requests_total", "entry", "GET b"),
+                PrometheusText.withLabel("mosey_requests_total", "entry", "GET b"),
                 4.5,
                 "mosey_up",
                 1.0,
@@ -39,11 +39,11 @@ class PrometheusTextTest {
   }
 
   @Test
-  void aHistogramIsOneFamilyWithCumulativeBucketsInNumericOrder() {
+  void rendersHistogramWithCumulativeBucketsInOrder() {
     String name = "mosey_http_request_duration_seconds";
-    Histogram get = new Histogram(name, "entry=\"GET a\"", 0.5, 2.5, 10);
-    DoubleStream.of(-1, 0.5, 3, 11).forEach(get::observe);
-    Map<String, Double> samples = new HashMap<>(get.samples());
+    Histogram histogram = new Histogram(name, "entry=\"GET a\"", 0.5, 2.5, 10);
+    DoubleStream.of(-1, 0.5, 3, 11).forEach(histogram::observe);
+    Map<String, Double> samples = new HashMap<>(histogram.samples());
     samples.putAll(new Histogram(name, "entry=\"PUT a\"", 0.0005).samples());
 
     assertThat(PrometheusText.render(samples).replace(name, "x").lines().skip(1))

@@ -12,9 +12,9 @@ class RequestTimerTest {
   private final CompletableFuture<ApiResponse> response = new CompletableFuture<>();
   private final Api api =
       new Api()
-          .on("GET", "jobs/*", (request, id) -> response)
-          .on("GET", "jobs/*/wait", (request, id) -> response)
-          .on("GET", "jobs/*/output", (request, id) -> response);
+          .route("GET", "jobs/*", (request, id) -> response)
+          .route("GET", "jobs/*/wait", (request, id) -> response)
+          .route("GET", "jobs/*/output", (request, id) -> response);
   private final RequestTimer timer = new RequestTimer(api);
 
   private CompletableFuture<ApiResponse> get(String target) {
@@ -24,19 +24,19 @@ class RequestTimerTest {
 
   @Test
   void measuresUntilTheResponseAndLabelsByRoute() {
-    long start = System.nanoTime();
-    List<CompletableFuture<ApiResponse>> answers = List.of(get("/jobs/a.1"), get("/jobs/a.2"));
-    long sent = System.nanoTime();
+    long startNanos = System.nanoTime();
+    List<CompletableFuture<ApiResponse>> results = List.of(get("/jobs/a.1"), get("/jobs/a.2"));
+    long sentNanos = System.nanoTime();
     assertThat(timer.samples()).containsEntry(NAME + "_count{entry=\"GET jobs/*\"}", 0.0);
 
-    double atLeast = (System.nanoTime() - sent) / 1e9;
+    double minSeconds = (System.nanoTime() - sentNanos) / 1e9;
     response.complete(ApiResponse.ok("done"));
-    double atMost = (System.nanoTime() - start) / 1e9;
+    double maxSeconds = (System.nanoTime() - startNanos) / 1e9;
 
-    assertThat(answers).allMatch(answer -> answer.join().status() == 200);
+    assertThat(results).allMatch(result -> result.join().status() == 200);
     assertThat(timer.samples()).containsEntry(NAME + "_count{entry=\"GET jobs/*\"}", 2.0);
     assertThat(timer.samples().get(NAME + "_sum{entry=\"GET jobs/*\"}"))
-        .isBetween(2 * atLeast, 2 * atMost);
+        .isBetween(2 * minSeconds, 2 * maxSeconds);
   }
 
   @Test
@@ -54,6 +54,6 @@ class RequestTimerTest {
 
   @Test
   void everyExcludedRouteExists() {
-    assertThat(AccessCheck.NEEDED.keySet()).containsAll(RequestTimer.LONG_RUNNING);
+    assertThat(AccessCheck.REQUIRED_PERMISSIONS.keySet()).containsAll(RequestTimer.LONG_RUNNING);
   }
 }

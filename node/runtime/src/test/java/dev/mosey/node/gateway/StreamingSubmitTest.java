@@ -18,19 +18,19 @@ import org.junit.jupiter.api.Test;
 
 class StreamingSubmitTest {
   private static final int BODY_MAX = 200;
-  private static final Blob KEPT = new Blob("ab".repeat(32), 7);
+  private static final Blob STORED_BLOB = new Blob("ab".repeat(32), 7);
 
-  private String kept;
+  private String storedText;
 
-  private Blob keep(InputStream bytes) throws IOException {
-    kept = new String(bytes.readAllBytes(), StandardCharsets.UTF_8);
-    return KEPT;
+  private Blob storeBlob(InputStream in) throws IOException {
+    storedText = new String(in.readAllBytes(), StandardCharsets.UTF_8);
+    return STORED_BLOB;
   }
 
-  private StreamingSubmit.Taken take(String body) throws IOException {
+  private StreamingSubmit.Result parse(String body) throws IOException {
     InputStream in = new ByteArrayInputStream(body.getBytes(StandardCharsets.UTF_8));
     try {
-      return new StreamingSubmit(BODY_MAX, this::keep).read(in);
+      return new StreamingSubmit(BODY_MAX, this::storeBlob).read(in);
     } finally {
       assertThat(in.available()).as("unread bytes").isZero();
     }
@@ -42,95 +42,96 @@ class StreamingSubmitTest {
         .collect(Collectors.joining(",", "[", "]"));
   }
 
-  private static String with(String field, String... more) {
+  private static String bodyWith(String field, String... extraFields) {
     return "{\"command\":[\"echo\",\"{}\"],"
         + field
         + ",\"cwd\":\"/tmp\""
-        + String.join("", more)
+        + String.join("", extraFields)
         + "}";
   }
 
   @Test
-  void theLinesAreKeptAndAnArrayTakesTheirPlace() throws IOException {
-    StreamingSubmit.Taken taken = take(with("\"entries\":" + lines(1000)));
-    assertThat(taken.lines()).isEqualTo(KEPT);
-    JsonNode body = Json.parse(taken.body(), JsonNode.class);
+  void storesEntriesAsBlobAndSubstitutesArrayRange() throws IOException {
+    StreamingSubmit.Result result = parse(bodyWith("\"entries\":" + lines(1000)));
+    assertThat(result.taskList()).isEqualTo(STORED_BLOB);
+    JsonNode body = Json.parse(result.body(), JsonNode.class);
     assertThat(body.path("array").asText()).isEqualTo("1-1000");
     assertThat(body.path("cwd").asText()).isEqualTo("/tmp");
     assertThat(body.has("entries")).isFalse();
-    String[] lines = Json.parse(kept.getBytes(StandardCharsets.UTF_8), String[].class);
+    String[] lines = Json.parse(storedText.getBytes(StandardCharsets.UTF_8), String[].class);
     assertThat(lines).hasSize(1000).endsWith("line 999 \"ü\" \n");
   }
 
   @Test
-  void anArrayThatWasAskedForStaysAndMustFit() throws IOException {
+  void keepsExplicitArrayAndChecksSize() throws IOException {
     String lines = "\"entries\":" + lines(100);
     JsonNode body =
-        Json.parse(take(with(lines, ",\"array\":\"0-198:2%5\"")).body(), JsonNode.class);
+        Json.parse(parse(bodyWith(lines, ",\"array\":\"0-198:2%5\"")).body(), JsonNode.class);
     assertThat(body.path("array").asText()).isEqualTo("0-198:2%5");
-    assertThatThrownBy(() -> take(with(lines, ",\"array\":\"1-99\"")))
+    assertThatThrownBy(() -> parse(bodyWith(lines, ",\"array\":\"1-99\"")))
         .hasMessage("the array has 99 tasks, but the list has 100 lines");
   }
 
   @Test
-  void whatIsNoLargerThanOthersIsLeftAsItIs() throws IOException {
-    String small = with("\"entries\":" + lines(2));
-    StreamingSubmit.Taken taken = take(small);
-    assertThat(new String(taken.body(), StandardCharsets.UTF_8)).isEqualTo(small);
-    assertThat(taken.lines()).isNull();
+  void passesSmallBodyUnchanged() throws IOException {
+    String smallBody = bodyWith("\"entries\":" + lines(2));
+    StreamingSubmit.Result result = parse(smallBody);
+    assertThat(new String(result.body(), StandardCharsets.UTF_8)).isEqualTo(smallBody);
+    assertThat(result.taskList()).isNull();
   }
 
   @Test
-  void whatIsTooLargeForOtherReasonsIsRefusedWhole() throws IOException {
+  void rejectsOtherOversizedBodies() throws IOException {
     String name = "\"name\":\"" + "n".repeat(5000) + "\"";
     for (String body :
         List.of(
-            with(name),
-            with(name, ",\"entries\":" + lines(3)),
-            with("\"entries\":{\"a\":" + lines(50) + "}"),
+            bodyWith(name),
+            bodyWith(name, ",\"entries\":" + lines(3)),
+            bodyWith("\"entries\":{\"a\":" + lines(50) + "}"),
             "x".repeat(5000),
             "[" + lines(100) + "]",
-            with("\"entries\":" + lines(100)) + "{}",
-            with("\"entries\":" + lines(100)).substring(0, 1000))) {
-      assertThat(take(body)).as(body.substring(0, 60)).isNull();
+            bodyWith("\"entries\":" + lines(100)) + "{}",
+            bodyWith("\"entries\":" + lines(100)).substring(0, 1000))) {
+      assertThat(parse(body)).as(body.substring(0, 60)).isNull();
     }
   }
 
   @Test
-  void soAreCommandsOfEachTask() throws IOException {
-    String each = "[\"echo\",\"" + "a".repeat(300) + "\"]";
-    StreamingSubmit.Taken taken =
-        take("{\"cwd\":\"/tmp\",\"commands\":[" + each + "," + each + "]}");
-    assertThat(kept).isEqualTo("[" + each + "," + each + "]");
-    assertThat(Json.parse(taken.body(), JsonNode.class).path("array").asText()).isEqualTo("1-2");
-    for (String wrong : List.of("7", "[]", "[7]", "\"x\"")) {
-      assertThatThrownBy(() -> take("{\"commands\":[" + each + "," + wrong + "]}"))
+  void storesPerTaskCommandsAsBlob() throws IOException {
+    String command = "[\"echo\",\"" + "a".repeat(300) + "\"]";
+    StreamingSubmit.Result result =
+        parse("{\"cwd\":\"/tmp\",\"commands\":[" + command + "," + command + "]}");
+    assertThat(storedText).isEqualTo("[" + command + "," + command + "]");
+    assertThat(Json.parse(result.body(), JsonNode.class).path("array").asText()).isEqualTo("1-2");
+    for (String invalidCommand : List.of("7", "[]", "[7]", "\"x\"")) {
+      assertThatThrownBy(() -> parse("{\"commands\":[" + command + "," + invalidCommand + "]}"))
           .hasMessage("'commands[1]' must be a non-empty array of strings");
     }
   }
 
   @Test
-  void aLineThatIsNoneIsNamed() {
-    assertThatThrownBy(() -> take(with("\"entries\":[\"" + "a".repeat(300) + "\",7]")))
+  void rejectsInvalidOrDuplicateEntries() {
+    assertThatThrownBy(() -> parse(bodyWith("\"entries\":[\"" + "a".repeat(300) + "\",7]")))
         .hasMessage("'entries[1]' must be a string");
-    assertThatThrownBy(() -> take(with("\"entries\":[\"" + "a".repeat(300) + "\\u0000\"]")))
+    assertThatThrownBy(() -> parse(bodyWith("\"entries\":[\"" + "a".repeat(300) + "\\u0000\"]")))
         .hasMessageContaining("NUL character");
-    String twice = "\"entries\":" + lines(100);
-    assertThatThrownBy(() -> take(with(twice, "," + twice)))
+    String entriesField = "\"entries\":" + lines(100);
+    assertThatThrownBy(() -> parse(bodyWith(entriesField, "," + entriesField)))
         .hasMessageContaining("only one 'entries'");
   }
 
   @Test
-  void aLineIsNoCommandHoweverManyThereAre() {
+  void rejectsEntryThatWouldRunAsCode() {
     String lines = "\"entries\":[\"" + "a".repeat(300) + "\",\"x; rm y\"]";
-    assertThatThrownBy(() -> take("{\"command\":[\"python3\",\"-c\",\"print({})\"]," + lines + "}"))
+    assertThatThrownBy(
+            () -> parse("{\"command\":[\"python3\",\"-c\",\"print({})\"]," + lines + "}"))
         .hasMessageContaining("'x; rm y' would be interpreted as code");
   }
 
   /** Stalled uploads are left to the connection's idle timeout, which tracks actual traffic. */
   @Test
-  void anUploadMayPauseForAsLongAsItsConnectionIsKept() {
-    assertThat(HttpServer.PAUSE_MAX)
+  void uploadPauseLimitExceedsConnectionIdleTimeout() {
+    assertThat(HttpServer.READ_TIMEOUT)
         .isGreaterThan(
             ConfigFactory.parseResources("mosd-pekko.conf")
                 .getDuration("pekko.http.server.idle-timeout"));

@@ -32,9 +32,10 @@ class SubmitApiTest {
   private static final byte[] JOB =
       "{\"command\":[\"true\"],\"cwd\":\"/tmp\"}".getBytes(StandardCharsets.UTF_8);
 
-  private final List<String> sent = new ArrayList<>();
+  private final List<String> forwardedCalls = new ArrayList<>();
   private boolean alphaReachable = true;
-  private final PeerGateways federation = new PeerGateways(new Wire(), Duration.ofSeconds(10));
+  private final PeerGateways peerGateways =
+      new PeerGateways(new FakeTransport(), Duration.ofSeconds(10));
   private final Api beta = new Api();
 
   SubmitApiTest() {
@@ -51,9 +52,9 @@ class SubmitApiTest {
             null,
             null,
             new JobNumbers(BETA, List::of, null),
-            new ClusterQueries(BETA, this::cluster, federation, null),
+            new ClusterQueries(BETA, this::cluster, peerGateways, null),
             null,
-            new SubmitDirectoryCheck(null, null, null, Users.ONE, FilesMode.SHARED, false),
+            new SubmitDirectoryCheck(null, null, null, Users.SINGLE_USER, FilesMode.SHARED, false),
             InstantSource.fixed(Instant.EPOCH),
             Runnable::run)
         .register(beta);
@@ -76,35 +77,35 @@ class SubmitApiTest {
   }
 
   @Test
-  void aNodeWithoutBooksNamesAHomeBeforeAnybodyHasTheJob() {
-    ApiResponse answer = submit("/jobs");
-    assertThat(answer.status()).isEqualTo(307);
-    assertThat(HttpServer.json(answer).getHeader("Location").orElseThrow().value())
+  void hostOnlyNodeRedirectsToHomeBeforeForwarding() {
+    ApiResponse response = submit("/jobs");
+    assertThat(response.status()).isEqualTo(307);
+    assertThat(HttpServer.jsonResponse(response).getHeader("Location").orElseThrow().value())
         .isEqualTo("/mosey/v1/jobs?home=alpha");
-    assertThat(sent).isEmpty();
+    assertThat(forwardedCalls).isEmpty();
     assertThat(submit("/jobs?home=alpha").status()).isEqualTo(201);
-    assertThat(sent).containsExactly("alpha POST /local/jobs key");
+    assertThat(forwardedCalls).containsExactly("alpha POST /local/jobs key");
   }
 
   @Test
-  void whereNoHomeCanBeReachedTheJobIsRefusedInOneLine() {
+  void rejectsSubmitWhenNoHomeIsReachable() {
     alphaReachable = false;
     assertThat(Json.parse(submit("/jobs").body(), Problem.class).title())
         .isEqualTo("node beta does not store jobs, and no node that does is reachable");
   }
 
   /** Records each forwarded submit and accepts it. */
-  private final class Wire implements Transport {
+  private final class FakeTransport implements Transport {
     @Override
     public HostId self() {
       return new HostId(BETA, 1);
     }
 
     @Override
-    public void send(NodeName to, WireMessage message) {
+    public void send(NodeName recipient, WireMessage message) {
       Call call = (Call) message;
-      sent.add(to + " " + call.method() + " " + call.path() + " " + call.key());
-      federation.answered(new CallAnswer(call.call(), 201, new byte[0]));
+      forwardedCalls.add(recipient + " " + call.method() + " " + call.path() + " " + call.key());
+      peerGateways.onReply(new CallAnswer(call.call(), 201, new byte[0]));
     }
   }
 }

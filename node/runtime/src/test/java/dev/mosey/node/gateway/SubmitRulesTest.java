@@ -32,23 +32,23 @@ class SubmitRulesTest {
           MoveMode.NEVER,
           Tunes.DEFAULTS);
 
-  private JobSpec specify(String json) {
+  private JobSpec toSpec(String json) {
     SubmitRequest request =
         Json.parse(json.replace('\'', '"').getBytes(StandardCharsets.UTF_8), SubmitRequest.class);
-    return rules.specify(request, null, null, "ann", NOW);
+    return rules.buildSpec(request, null, null, "ann", NOW);
   }
 
   @Test
-  void aCommandThatMovesAsItIsAsksForNodesThatCanDoThat() {
-    JobSpec spec = specify("{'command':['x'],'cwd':'/','move':'live','where':['ssd']}");
+  void liveMigrationRequiresLiveLabel() {
+    JobSpec spec = toSpec("{'command':['x'],'cwd':'/','move':'live','where':['ssd']}");
     assertThat(spec.move()).isEqualTo(MoveMode.LIVE);
     assertThat(spec.resources().labels()).containsExactly("live", "ssd");
-    assertThat(specify("{'command':['x'],'cwd':'/'}").resources().labels()).isEmpty();
+    assertThat(toSpec("{'command':['x'],'cwd':'/'}").resources().labels()).isEmpty();
   }
 
   @Test
-  void whatIsNotSaidGetsTheDocumentedDefaults() {
-    JobSpec spec = specify("{'command':['sleep','1'],'cwd':'/tmp'}");
+  void appliesDocumentedDefaults() {
+    JobSpec spec = toSpec("{'command':['sleep','1'],'cwd':'/tmp'}");
     assertThat(spec.kind()).isEqualTo(Kind.COMMAND);
     assertThat(spec.user()).isEqualTo("ann");
     assertThat(spec.priority()).isEqualTo(50);
@@ -67,33 +67,33 @@ class SubmitRulesTest {
     "restart, lease.restart, 10",
     "checkpoint, lease.checkpoint, 10"
   })
-  void theTunesOfLeasesHoldForTheirKind(String move, String tune, long seconds) {
+  void leaseTuneAppliesToMatchingMigrationMode(String move, String tune, long seconds) {
     SubmitRequest request =
         Json.parse(
             ("{\"command\":[\"x\"],\"cwd\":\"/\",\"move\":\"" + move + "\"}")
                 .getBytes(StandardCharsets.UTF_8),
             SubmitRequest.class);
-    assertThat(rules.specify(request, null, null, "ann", NOW).leaseMillis())
+    assertThat(rules.buildSpec(request, null, null, "ann", NOW).leaseMillis())
         .isEqualTo(seconds * 1000);
-    Tunes set = Tunes.DEFAULTS.with(Map.of(tune, "77"), null);
-    assertThat(rules.with(set).specify(request, null, null, "ann", NOW).leaseMillis())
+    Tunes tunes = Tunes.DEFAULTS.with(Map.of(tune, "77"), null);
+    assertThat(rules.withTunes(tunes).buildSpec(request, null, null, "ann", NOW).leaseMillis())
         .isEqualTo(77_000);
   }
 
   @Test
-  void whatResumesCheaplyGetsTheShortLease() {
-    assertThat(specify("{'command':['x'],'cwd':'/','move':'checkpoint'}").leaseMillis())
+  void checkpointingJobDefaultsToShortLease() {
+    assertThat(toSpec("{'command':['x'],'cwd':'/','move':'checkpoint'}").leaseMillis())
         .isEqualTo(10_000);
     assertThat(
-            specify("{'command':['x'],'cwd':'/','move':'checkpoint','lease_seconds':77}")
+            toSpec("{'command':['x'],'cwd':'/','move':'checkpoint','lease_seconds':77}")
                 .leaseMillis())
         .isEqualTo(77_000);
   }
 
   @Test
-  void dependenciesArraysAndTimesAreUnderstood() {
+  void parsesDependenciesArrayAndBeginTime() {
     JobSpec spec =
-        specify(
+        toSpec(
             "{'command':['x'],'cwd':'/','array':'1-9:2%3','after':['alpha.3'],"
                 + "'after_any':['beta.4'],'begin':'+90'}");
     assertThat(spec.tasks()).isEqualTo(5);
@@ -106,9 +106,9 @@ class SubmitRulesTest {
   }
 
   @Test
-  void labelsAreResourcesThatNobodyUsesUp() {
+  void mapsLabelsToResources() {
     JobSpec spec =
-        specify(
+        toSpec(
             "{'command':['x'],'cwd':'/','resources':{'gpu':2},'where':['ssd'],"
                 + "'idle_limit_seconds':90}");
     assertThat(spec.resources())
@@ -117,10 +117,10 @@ class SubmitRulesTest {
   }
 
   @Test
-  void filesAreBroughtOnlyToWhomHasAskedForThemAndPatternsAreMadePlain() {
-    assertThat(specify("{'command':['x'],'cwd':'/','out':[]}").staging()).isNull();
+  void stagesFilesOnlyOnRequestAndNormalizesPatterns() {
+    assertThat(toSpec("{'command':['x'],'cwd':'/','out':[]}").staging()).isNull();
     assertThat(
-            specify("{'command':['x'],'cwd':'/','out':['./plots/','a//*.c','.']}").staging().out())
+            toSpec("{'command':['x'],'cwd':'/','out':['./plots/','a//*.c','.']}").staging().out())
         .containsExactly("plots", "a/*.c", "*");
   }
 
@@ -183,20 +183,20 @@ class SubmitRulesTest {
             + "0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef"
             + "'}} | without a directory"
       })
-  void aWrongWishIsRefusedInOneLineThatNamesIt(String json, String named) {
-    assertThatThrownBy(() -> specify(json))
+  void rejectsInvalidRequestWithSpecificMessage(String json, String expectedMessage) {
+    assertThatThrownBy(() -> toSpec(json))
         .isInstanceOf(ApiException.class)
-        .hasMessageContaining(named)
+        .hasMessageContaining(expectedMessage)
         .extracting(e -> ((ApiException) e).problem().status())
         .isEqualTo(422);
   }
 
   @Test
-  void jsonOfTheWrongTypeIsNamedByItsPath() {
-    assertThatThrownBy(() -> specify("{'command':'x','cwd':'/'}"))
+  void reportsWrongJsonTypeAndMalformedJson() {
+    assertThatThrownBy(() -> toSpec("{'command':'x','cwd':'/'}"))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("command");
-    assertThatThrownBy(() -> specify("{'command':['x'],"))
+    assertThatThrownBy(() -> toSpec("{'command':['x'],"))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("invalid JSON");
   }

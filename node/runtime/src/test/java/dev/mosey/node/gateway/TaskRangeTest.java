@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 
 class TaskRangeTest {
   @Test
-  void neighboursInTheSameStateAreOneLineInTheWordsOfTheArray() {
+  void mergesAdjacentTasksWithSameState() {
     ArraySpec array = ArraySpec.parse("10-28:2");
     Map<State, TaskRangeSet> states =
         Map.of(
@@ -30,7 +30,7 @@ class TaskRangeTest {
   }
 
   @Test
-  void whatDoesNotFitIntoOneAnswerComesInTheNext() {
+  void paginatesRanges() {
     ArraySpec array = ArraySpec.parse("1-2500");
     TaskRangeSet odd = new TaskRangeSet();
     TaskRangeSet even = new TaskRangeSet();
@@ -38,14 +38,14 @@ class TaskRangeTest {
       (position % 2 == 0 ? even : odd).add(position);
     }
     Map<State, TaskRangeSet> states = Map.of(State.DONE, even, State.FAILED, odd);
-    List<TaskRange> all = new ArrayList<>();
-    String from = "0";
-    while (from != null) {
-      Page<TaskRange> page = TaskRange.page(array, states, Integer.parseInt(from));
-      all.addAll(page.items());
-      from = page.next();
+    List<TaskRange> ranges = new ArrayList<>();
+    String cursor = "0";
+    while (cursor != null) {
+      Page<TaskRange> page = TaskRange.page(array, states, Integer.parseInt(cursor));
+      ranges.addAll(page.items());
+      cursor = page.next();
     }
-    assertThat(all).hasSize(2500).doesNotHaveDuplicates();
-    assertThat(all.get(1999)).isEqualTo(new TaskRange("2000", "failed"));
+    assertThat(ranges).hasSize(2500).doesNotHaveDuplicates();
+    assertThat(ranges.get(1999)).isEqualTo(new TaskRange("2000", "failed"));
   }
 }

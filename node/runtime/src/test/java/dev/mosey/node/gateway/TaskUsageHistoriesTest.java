@@ -21,42 +21,44 @@ class TaskUsageHistoriesTest {
   private static final JobView JOB =
       Json.parse("{\"id\":\"alpha.7\"}".getBytes(StandardCharsets.UTF_8), JobView.class);
 
-  @TempDir Path folder;
-  private long seconds = 100;
+  @TempDir Path directory;
+  private long nowSeconds = 100;
 
-  private TaskUsageHistories curves() {
-    return new TaskUsageHistories(() -> Instant.ofEpochSecond(seconds), folder.resolve("usage"));
+  private TaskUsageHistories openHistories() {
+    return new TaskUsageHistories(
+        () -> Instant.ofEpochSecond(nowSeconds), directory.resolve("usage"));
   }
 
-  private void runs(TaskUsageHistories curves) {
-    seconds += 15;
-    curves.add(
+  private void addSample(TaskUsageHistories histories) {
+    nowSeconds += 15;
+    histories.add(
         Map.of(
             ID,
-            new Report.Guest(ID, 1, new Report.GuestState.Preparing(), 1_000 * seconds, 42, null)));
+            new Report.Guest(
+                ID, 1, new Report.GuestState.Preparing(), 1_000 * nowSeconds, 42, null)));
   }
 
   @Test
-  void whatAProcessHasUsedIsThereAfterARestartAndGoesOn() {
-    TaskUsageHistories before = curves();
-    runs(before);
-    runs(before);
-    before.keep();
-    TaskUsageHistories after = curves();
-    assertThat(after.of(JOB)).isEqualTo(before.of(JOB));
-    runs(after);
-    UsageHistory.Columns columns = after.of(JOB);
+  void usageHistoryContinuesAfterRestart() {
+    TaskUsageHistories beforeRestart = openHistories();
+    addSample(beforeRestart);
+    addSample(beforeRestart);
+    beforeRestart.flush();
+    TaskUsageHistories afterRestart = openHistories();
+    assertThat(afterRestart.historyOf(JOB)).isEqualTo(beforeRestart.historyOf(JOB));
+    addSample(afterRestart);
+    UsageHistory.Columns columns = afterRestart.historyOf(JOB);
     assertThat(columns.at()).containsExactly(115L, 130L, 145L);
     assertThat(columns.cpuSeconds()).containsExactly(115.0, 130.0, 145.0);
   }
 
   @Test
-  void aDamagedFileIsAsGoodAsNone() throws IOException {
-    Files.writeString(folder.resolve("usage"), "{");
-    TaskUsageHistories curves = curves();
-    assertThat(curves.of(JOB).at()).isEmpty();
-    runs(curves);
-    curves.keep();
-    assertThat(curves().of(JOB).at()).hasSize(1);
+  void treatsCorruptFileAsEmpty() throws IOException {
+    Files.writeString(directory.resolve("usage"), "{");
+    TaskUsageHistories histories = openHistories();
+    assertThat(histories.historyOf(JOB).at()).isEmpty();
+    addSample(histories);
+    histories.flush();
+    assertThat(openHistories().historyOf(JOB).at()).hasSize(1);
   }
 }

@@ -16,7 +16,7 @@ class TunesApiTest {
     "round, run 'tune' to list the tuning parameters and their ranges",
     "colour, run 'tune' to list the tuning parameters and their ranges"
   })
-  void whatIsNoTuneIsAnsweredWithWhatMayBeMeant(String name, String hint) {
+  void givesHintForUnknownTune(String name, String hint) {
     assertThat(TunesApi.hint(Set.of(name))).isEqualTo(hint);
   }
 }

@@ -17,7 +17,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class WebPageTest {
-  private static final Pattern NAMED =
+  private static final Pattern FILE_REFERENCE =
       Pattern.compile(
           "(?:from|import|import\\(|src=|href=) ?\"(?:\\./|/page/(?:[0-9a-f]+/)?)([^\"]+)\"");
 
@@ -26,9 +26,9 @@ class WebPageTest {
   /**
    * The contents of every file reachable from index.html, by name, except third-party libraries.
    */
-  private final Map<String, String> own = new TreeMap<>();
+  private final Map<String, String> pageFiles = new TreeMap<>();
 
-  private String text(String path) {
+  private String fetchText(String path) {
     HttpResponse response = page.response(path, null);
     assertThat(response.status().intValue()).as(path).isEqualTo(200);
     return ((HttpEntity.Strict) response.entity()).getData().utf8String();
@@ -36,28 +36,29 @@ class WebPageTest {
 
   @BeforeEach
   void readAll() {
-    Deque<String> left = new ArrayDeque<>();
-    own.put("index.html", text("/"));
-    left.add("index.html");
-    while (!left.isEmpty()) {
-      NAMED
-          .matcher(own.get(left.remove()))
+    Deque<String> pendingFiles = new ArrayDeque<>();
+    pageFiles.put("index.html", fetchText("/"));
+    pendingFiles.add("index.html");
+    while (!pendingFiles.isEmpty()) {
+      FILE_REFERENCE
+          .matcher(pageFiles.get(pendingFiles.remove()))
           .results()
-          .map(found -> found.group(1))
-          .filter(name -> !own.containsKey(name))
+          .map(match -> match.group(1))
+          .filter(name -> !pageFiles.containsKey(name))
           .distinct()
           .forEach(
               name -> {
-                own.put(name, text(WebPage.FOLDER + name));
-                left.add(name);
+                pageFiles.put(name, fetchText(WebPage.ASSET_PREFIX + name));
+                pendingFiles.add(name);
               });
     }
-    assertThat(own).containsKeys("main.js", "style.css", "preact.js", "uplot.js", "uplot.css");
-    own.keySet().removeIf(name -> name.startsWith("preact.") || name.startsWith("uplot."));
+    assertThat(pageFiles)
+        .containsKeys("main.js", "style.css", "preact.js", "uplot.js", "uplot.css");
+    pageFiles.keySet().removeIf(name -> name.startsWith("preact.") || name.startsWith("uplot."));
   }
 
   @Test
-  void nothingRunsButItsOwnFilesAndNoTextBecomesMarkup() {
+  void forbidsInlineScriptsAndMarkupInjection() {
     String policy = page.response("/", null).getHeader("Content-Security-Policy").get().value();
     assertThat(policy)
         .contains("default-src 'none'")
@@ -66,10 +67,10 @@ class WebPageTest {
         .contains("frame-ancestors 'none'")
         .contains("require-trusted-types-for 'script'; trusted-types 'none'")
         .doesNotContain("unsafe", "*", "http:", "data:");
-    assertThat(own.get("index.html"))
+    assertThat(pageFiles.get("index.html"))
         .doesNotContainPattern("\\son[a-z]+=")
         .doesNotContain(" style=", "<style", "<script>");
-    assertThat(own)
+    assertThat(pageFiles)
         .allSatisfy(
             (name, text) ->
                 assertThat(text)
@@ -83,9 +84,9 @@ class WebPageTest {
   }
 
   @Test
-  void nothingComesFromElsewhere() {
-    own.remove("icon.svg"); // The SVG namespace is a URL.
-    assertThat(own)
+  void loadsNoExternalResources() {
+    pageFiles.remove("icon.svg"); // The SVG namespace is a URL.
+    assertThat(pageFiles)
         .allSatisfy(
             (name, text) ->
                 assertThat(text).doesNotContain("http://", "https://", "@import", "url("));
@@ -93,17 +94,17 @@ class WebPageTest {
 
   /** Otherwise the browser discovers the imports sequentially, one round trip per level. */
   @Test
-  void allModulesAreAskedForAtOnce() {
-    assertThat(own.keySet())
+  void preloadsAllModules() {
+    assertThat(pageFiles.keySet())
         .filteredOn(name -> name.endsWith(".js") && !name.equals("main.js"))
-        .allSatisfy(name -> assertThat(own.get("index.html")).contains("/" + name + "\""));
+        .allSatisfy(name -> assertThat(pageFiles.get("index.html")).contains("/" + name + "\""));
   }
 
   @Test
-  void whatThePageNamesIsAskedForOnce() {
-    Matcher named = Pattern.compile("src=\"(/page/[0-9a-f]+/main.js)\"").matcher(text("/"));
-    assertThat(named.find()).isTrue();
-    assertThat(cacheControl(named.group(1))).contains("immutable");
+  void cachesOnlyVersionedFilesAsImmutable() {
+    Matcher matcher = Pattern.compile("src=\"(/page/[0-9a-f]+/main.js)\"").matcher(fetchText("/"));
+    assertThat(matcher.find()).isTrue();
+    assertThat(cacheControl(matcher.group(1))).contains("immutable");
     assertThat(cacheControl("/")).isEqualTo("no-cache");
     assertThat(cacheControl("/page/main.js")).isEqualTo("no-cache");
     assertThat(cacheControl("/page/0123/main.js"))
@@ -116,10 +117,10 @@ class WebPageTest {
   }
 
   @Test
-  void theTokenStaysInTheTabAndGoesToThisNodeAlone() {
-    assertThat(own.get("api.js")).contains("sessionStorage.setItem(", "fetch(API + path, ");
-    own.put("api.js", own.get("api.js").replace("fetch(API + path, ", ""));
-    assertThat(own)
+  void keepsTokenInSessionStorageAndFetchesOnlyFromApi() {
+    assertThat(pageFiles.get("api.js")).contains("sessionStorage.setItem(", "fetch(API + path, ");
+    pageFiles.put("api.js", pageFiles.get("api.js").replace("fetch(API + path, ", ""));
+    assertThat(pageFiles)
         .allSatisfy(
             (name, text) ->
                 assertThat(text)
@@ -128,20 +129,20 @@ class WebPageTest {
   }
 
   @Test
-  void aBrowserThatHasAFileAlreadyIsSentNothing() {
+  void returnsNotModifiedForMatchingEtag() {
     HttpResponse first = page.response("/page/main.js", null);
-    String tag = first.getHeader("ETag").get().value();
-    HttpResponse again = page.response("/page/main.js", tag);
-    assertThat(again.status().intValue()).isEqualTo(304);
-    assertThat(again.entity().isKnownEmpty()).isTrue();
-    assertThat(page.response("/page/style.css", tag).status().intValue()).isEqualTo(200);
+    String etag = first.getHeader("ETag").get().value();
+    HttpResponse revalidated = page.response("/page/main.js", etag);
+    assertThat(revalidated.status().intValue()).isEqualTo(304);
+    assertThat(revalidated.entity().isKnownEmpty()).isTrue();
+    assertThat(page.response("/page/style.css", etag).status().intValue()).isEqualTo(200);
   }
 
   @ParameterizedTest
   @ValueSource(
       strings = {"none.js", "../gateway/interface.json", "", "main.js/", "WebPage.class", "a/b.js"})
-  void whatIsNoneOfItsFilesIsNotFound(String name) {
-    assertThatThrownBy(() -> page.response(WebPage.FOLDER + name, null))
+  void rejectsUnknownFiles(String name) {
+    assertThatThrownBy(() -> page.response(WebPage.ASSET_PREFIX + name, null))
         .isInstanceOf(ApiException.class)
         .hasMessageContaining("no such file: /page/" + name);
   }

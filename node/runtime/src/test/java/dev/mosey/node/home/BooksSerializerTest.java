@@ -94,7 +94,7 @@ class BooksSerializerTest {
   }
 
   /** Returns one event of each type in the first release. */
-  private static List<BooksEvent> events() {
+  private static List<BooksEvent> firstReleaseEvents() {
     List<Run> runs = List.of(new Run(0, 3), Run.of(7));
     return List.of(
         new BooksEvent.Opened(2, 5, "0123456789abcdef", BETA, 1),
@@ -123,7 +123,7 @@ class BooksSerializerTest {
   }
 
   /** Returns the events added after the first release for poison task detection. */
-  private static List<BooksEvent> newer() {
+  private static List<BooksEvent> poisonTaskEvents() {
     return List.of(
         new BooksEvent.Requeued(17, 2, 3, Proof.LEASE_LAPSED, null, "silent", false, 15, 14, 0),
         new BooksEvent.Held(17, 16, List.of(Run.of(2)), "two nodes died while it ran: beta, gamma"),
@@ -131,18 +131,18 @@ class BooksSerializerTest {
   }
 
   /** Returns the event added for falling back to the previous checkpoint. */
-  private static List<BooksEvent> newest() {
+  private static List<BooksEvent> imageLostEvents() {
     return List.of(new BooksEvent.ImageLost(17, 2, BLOB, "its checkpoint can't be read", 18));
   }
 
   /** Returns a requeue event with a retry delay. */
-  private static List<BooksEvent> rest() {
+  private static List<BooksEvent> retryDelayEvents() {
     return List.of(
         new BooksEvent.Requeued(17, 2, 4, Proof.HOST_WORD, null, "failed", true, 19, 0, 20));
   }
 
   /** Returns events with the fields added for freezing. */
-  private static List<BooksEvent> frozen() {
+  private static List<BooksEvent> freezeEvents() {
     List<Run> runs = List.of(Run.of(2));
     return List.of(
         new BooksEvent.Held(17, 21, runs, "frozen by hand", FrozenBy.HAND),
@@ -152,31 +152,33 @@ class BooksSerializerTest {
   }
 
   /** Returns events with the fields added for file staging and completion notifications. */
-  private static List<BooksEvent> files() {
+  private static List<BooksEvent> stagingEvents() {
     Staging staging = new Staging(BLOB, List.of("*.csv"));
     JobSpec spec =
-        SpecVariants.withAfterwards(TestHome.spec("x"), Path.of("/tmp"), staging, "echo over");
-    List<Run> one = List.of(Run.of(0));
-    OutputEnds ends = new OutputEnds(1, 2);
+        SpecVariants.withStagingAndNotify(
+            TestHome.spec("x"), Path.of("/tmp"), staging, "echo over");
+    List<Run> firstTask = List.of(Run.of(0));
+    OutputEnds outputEnds = new OutputEnds(1, 2);
     return List.of(
         new BooksEvent.Submitted(18, spec, "key", false, 25),
-        new BooksEvent.Ended(18, one, Outcome.DONE, Exit.code(0), 1, BETA, ends, 26, 27, BLOB));
+        new BooksEvent.Ended(
+            18, firstTask, Outcome.DONE, Exit.code(0), 1, BETA, outputEnds, 26, 27, BLOB));
   }
 
   /**
    * Returns events with the fields added for restarting running jobs and for more Slurm options.
    */
-  private static List<BooksEvent> again() {
+  private static List<BooksEvent> restartEvents() {
     SlurmSpec slurm = new SlurmSpec(12, 30, true, true, "main");
-    JobSpec spec = SpecVariants.ofSlurm(TestHome.spec("x"), "/tmp/%j", slurm);
+    JobSpec spec = SpecVariants.asSlurmJob(TestHome.spec("x"), "/tmp/%j", slurm);
     return List.of(
         new BooksEvent.Submitted(19, spec, "key", false, 28),
         new BooksEvent.Retried(19, List.of(Run.of(0)), 29, true));
   }
 
   private static HomeSnapshot snapshot() {
-    Books books = new Books(NodeName.of("alpha"), BooksLimits.USUAL);
-    events().forEach(books::apply);
+    Books books = new Books(NodeName.of("alpha"), BooksLimits.DEFAULTS);
+    firstReleaseEvents().forEach(books::apply);
     JobView view =
         new JobView(
             "alpha.17.10",
@@ -228,14 +230,14 @@ class BooksSerializerTest {
     return new HomeSnapshot(
         books.snapshot(),
         List.of(
-            new HomeSnapshot.Unprojected(
+            new HomeSnapshot.UnprojectedRows(
                 9, List.of(new HistoryRow(id, 13, view, "/home/ann/out.%t", null, null, null)))));
   }
 
   @Test
-  void thereIsAnExampleOfEveryEvent() {
+  void coversEveryEventType() {
     Set<Class<?>> examples =
-        Stream.of(events(), newer(), newest(), rest())
+        Stream.of(firstReleaseEvents(), poisonTaskEvents(), imageLostEvents(), retryDelayEvents())
             .flatMap(List::stream)
             .map(Object::getClass)
             .collect(Collectors.toSet());
@@ -246,63 +248,77 @@ class BooksSerializerTest {
   }
 
   @Test
-  void readsWhatTheFirstReleaseWrote() throws IOException {
-    assertThat(serializer.fromBinary(golden("books-record-1", events()), "books-record/1"))
-        .isEqualTo(new BooksRecord(events()));
+  void readsFirstReleaseEvents() throws IOException {
+    assertThat(
+            serializer.fromBinary(
+                loadGolden("books-record-1", firstReleaseEvents()), "books-record/1"))
+        .isEqualTo(new BooksRecord(firstReleaseEvents()));
   }
 
   @Test
-  void readsWhatWasAddedSince() throws IOException {
-    assertThat(serializer.fromBinary(golden("books-record-2", newer()), "books-record/1"))
-        .isEqualTo(new BooksRecord(newer()));
-    assertThat(serializer.fromBinary(golden("books-record-3", newest()), "books-record/1"))
-        .isEqualTo(new BooksRecord(newest()));
-    assertThat(serializer.fromBinary(golden("books-record-4", rest()), "books-record/1"))
-        .isEqualTo(new BooksRecord(rest()));
-    assertThat(serializer.fromBinary(golden("books-record-5", frozen()), "books-record/1"))
-        .isEqualTo(new BooksRecord(frozen()));
-    assertThat(serializer.fromBinary(golden("books-record-6", files()), "books-record/1"))
-        .isEqualTo(new BooksRecord(files()));
-    assertThat(serializer.fromBinary(golden("books-record-7", again()), "books-record/1"))
-        .isEqualTo(new BooksRecord(again()));
+  void readsEventsAddedInLaterReleases() throws IOException {
+    assertThat(
+            serializer.fromBinary(
+                loadGolden("books-record-2", poisonTaskEvents()), "books-record/1"))
+        .isEqualTo(new BooksRecord(poisonTaskEvents()));
+    assertThat(
+            serializer.fromBinary(
+                loadGolden("books-record-3", imageLostEvents()), "books-record/1"))
+        .isEqualTo(new BooksRecord(imageLostEvents()));
+    assertThat(
+            serializer.fromBinary(
+                loadGolden("books-record-4", retryDelayEvents()), "books-record/1"))
+        .isEqualTo(new BooksRecord(retryDelayEvents()));
+    assertThat(
+            serializer.fromBinary(loadGolden("books-record-5", freezeEvents()), "books-record/1"))
+        .isEqualTo(new BooksRecord(freezeEvents()));
+    assertThat(
+            serializer.fromBinary(loadGolden("books-record-6", stagingEvents()), "books-record/1"))
+        .isEqualTo(new BooksRecord(stagingEvents()));
+    assertThat(
+            serializer.fromBinary(loadGolden("books-record-7", restartEvents()), "books-record/1"))
+        .isEqualTo(new BooksRecord(restartEvents()));
   }
 
   @Test
-  void readsTheFirstReleasesSnapshot() throws IOException {
-    byte[] golden = golden("books-snapshot-1", null);
+  void readsFirstReleaseSnapshot() throws IOException {
+    byte[] golden = loadGolden("books-snapshot-1", null);
 
-    HomeSnapshot read = (HomeSnapshot) serializer.fromBinary(golden, "books-snapshot/1");
+    HomeSnapshot decoded = (HomeSnapshot) serializer.fromBinary(golden, "books-snapshot/1");
 
-    assertThat(read).isEqualTo(without("failed_on", "not_before_millis", "attempts"));
-    assertThat(Books.restore(read.books(), BooksLimits.USUAL).snapshot()).isEqualTo(read.books());
+    assertThat(decoded).isEqualTo(snapshotWithout("failed_on", "not_before_millis", "attempts"));
+    assertThat(Books.restore(decoded.books(), BooksLimits.DEFAULTS).snapshot())
+        .isEqualTo(decoded.books());
   }
 
   @Test
-  void readsASnapshotWithWhatWasAddedSince() throws IOException {
-    assertThat(serializer.fromBinary(golden("books-snapshot-2", null), "books-snapshot/1"))
-        .isEqualTo(without("attempts"));
+  void readsSnapshotsOfLaterReleases() throws IOException {
+    assertThat(serializer.fromBinary(loadGolden("books-snapshot-2", null), "books-snapshot/1"))
+        .isEqualTo(snapshotWithout("attempts"));
 
-    HomeSnapshot read =
-        (HomeSnapshot) serializer.fromBinary(golden("books-snapshot-3", null), "books-snapshot/1");
+    HomeSnapshot decoded =
+        (HomeSnapshot)
+            serializer.fromBinary(loadGolden("books-snapshot-3", null), "books-snapshot/1");
 
-    assertThat(read).isEqualTo(snapshot());
-    assertThat(Books.restore(read.books(), BooksLimits.USUAL).snapshot()).isEqualTo(read.books());
+    assertThat(decoded).isEqualTo(snapshot());
+    assertThat(Books.restore(decoded.books(), BooksLimits.DEFAULTS).snapshot())
+        .isEqualTo(decoded.books());
   }
 
   /** Returns the current snapshot as written by a version that lacks the given fields. */
-  private Object without(String... fields) throws IOException {
+  private Object snapshotWithout(String... fields) throws IOException {
     ObjectMapper cbor = Json.mapper(new CBORFactory());
     JsonNode tree = cbor.readTree(serializer.toBinary(snapshot()));
     for (String field : fields) {
       assertThat(tree.findParents(field)).as(field).isNotEmpty();
-      tree.findParents(field).forEach(element -> ((ObjectNode) element).remove(field));
+      tree.findParents(field).forEach(parent -> ((ObjectNode) parent).remove(field));
     }
     return serializer.fromBinary(cbor.writeValueAsBytes(tree), "books-snapshot/1");
   }
 
   @Test
-  void readsBackWhatItWrites() throws IOException {
-    BooksRecord record = new BooksRecord(events());
+  void roundTripsRecordsAndSnapshots() throws IOException {
+    BooksRecord record = new BooksRecord(firstReleaseEvents());
     byte[] bytes = serializer.toBinary(record);
 
     assertThat(serializer.fromBinary(bytes, serializer.manifest(record))).isEqualTo(record);
@@ -311,7 +327,7 @@ class BooksSerializerTest {
   }
 
   @Test
-  void saysThatANewerVersionWroteWhatItDoesNotKnow() {
+  void reportsUnknownManifestAsWrittenByNewerVersion() {
     assertThatThrownBy(() -> serializer.fromBinary(new byte[] {1}, "books-record/9"))
         .isInstanceOf(NotSerializableException.class)
         .hasMessageContaining("books-record/9")
@@ -320,9 +336,9 @@ class BooksSerializerTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"outcome", "proof", "e"})
-  void aWordThatItDoesNotKnowShutsTheBooksAndIsNamed(String field) throws IOException {
+  void rejectsAndNamesUnknownEnumValueOrEventType(String field) throws IOException {
     ObjectMapper cbor = Json.mapper(new CBORFactory());
-    JsonNode record = cbor.readTree(cbor.writeValueAsBytes(new BooksRecord(events())));
+    JsonNode record = cbor.readTree(cbor.writeValueAsBytes(new BooksRecord(firstReleaseEvents())));
     for (JsonNode event : record.get("events")) {
       if (event.has(field)) {
         ((ObjectNode) event).put(field, "EVAPORATED");
@@ -334,7 +350,7 @@ class BooksSerializerTest {
         .hasMessage("cannot read 'EVAPORATED' in the journal: written by a newer version of Mosey");
   }
 
-  private byte[] golden(String name, List<BooksEvent> events) throws IOException {
+  private byte[] loadGolden(String name, List<BooksEvent> events) throws IOException {
     try (InputStream in = getClass().getResourceAsStream("/golden/" + name + ".cbor")) {
       if (in != null) {
         return in.readAllBytes();

@@ -29,97 +29,98 @@ class CompletionNotifierTest {
   @TempDir Path directory;
   private FakeHost beta;
 
-  private TestHome home() {
+  private TestHome startHome() {
     return new TestHome(directory.resolve("data"));
   }
 
   /** Submits a job and finishes its tasks with the given exit codes. */
-  private JobId ends(TestHome home, String notice, ArraySpec array, int... codes) {
+  private JobId runJob(TestHome home, String notifyTarget, ArraySpec array, int... exitCodes) {
     home.awaitOpen();
     if (beta == null) {
-      beta = home.host("beta", 1, false);
-      home.placeAt(beta.id());
+      beta = home.addHost("beta", 1, false);
+      home.placeOn(beta.id());
     }
-    JobSpec spec = SpecVariants.withAfterwards(spec(array, "x"), directory, null, notice);
+    JobSpec spec =
+        SpecVariants.withStagingAndNotify(spec(array, "x"), directory, null, notifyTarget);
     JobId job = home.submit(spec);
-    ConditionWait.until(() -> beta.guests().size() == codes.length);
-    for (int task = 0; task < codes.length; task++) {
+    ConditionWait.until(() -> beta.guests().size() == exitCodes.length);
+    for (int task = 0; task < exitCodes.length; task++) {
       int index = array == null ? ProcessId.SINGLE : task + 1;
-      beta.end(job.process(index), Exit.code(codes[task]), OutputEnds.NONE);
+      beta.reportExit(job.process(index), Exit.code(exitCodes[task]), OutputEnds.NONE);
     }
     return job;
   }
 
   /** Waits until the job has no pending notification, then returns its history entry. */
-  private static JobView told(TestHome home, JobId job) {
-    ProcessId process = job.process(ProcessId.SINGLE);
+  private static JobView awaitNotified(TestHome home, JobId job) {
+    ProcessId processId = job.process(ProcessId.SINGLE);
     ConditionWait.until(
-        () -> home.history().find(process).filter(row -> row.notice() == null).isPresent());
-    return home.history().find(process).get();
+        () -> home.history().find(processId).filter(row -> row.notice() == null).isPresent());
+    return home.history().find(processId).get();
   }
 
-  private List<String> log() throws IOException {
+  private List<String> readLog() throws IOException {
     Path log = directory.resolve("log");
     return Files.exists(log) ? Files.readAllLines(log) : List.of();
   }
 
   @Test
-  void aCommandRunsWhereTheJobCameFromAndKnowsHowItEnded() throws IOException {
-    try (TestHome home = home()) {
+  void runsCommandInSubmitDirectoryWithJobResultInEnvironment() throws IOException {
+    try (TestHome home = startHome()) {
       String command = "echo $MOSEY_ID $MOSEY_JOB $MOSEY_STATE $MOSEY_EXIT >>log";
-      assertThat(told(home, ends(home, command, null, 3)).note()).isNull();
-      assertThat(log()).containsExactly("alpha.1 alpha.1 failed 3");
-      told(home, ends(home, command, ArraySpec.parse("1-3"), 0, 7, 2));
-      assertThat(log())
+      assertThat(awaitNotified(home, runJob(home, command, null, 3)).note()).isNull();
+      assertThat(readLog()).containsExactly("alpha.1 alpha.1 failed 3");
+      awaitNotified(home, runJob(home, command, ArraySpec.parse("1-3"), 0, 7, 2));
+      assertThat(readLog())
           .as("one notification per array, with the highest exit code")
           .containsExactly("alpha.1 alpha.1 failed 3", "alpha.2 alpha.2 failed 7");
     }
   }
 
   @Test
-  void whatFailsIsTriedAgainAndThenNoted() throws IOException {
-    try (TestHome home = home()) {
-      JobView job = told(home, ends(home, "echo tried >>log; exit 9", null, 0));
+  void retriesFailedNotificationAndRecordsNote() throws IOException {
+    try (TestHome home = startHome()) {
+      JobView job = awaitNotified(home, runJob(home, "echo tried >>log; exit 9", null, 0));
       assertThat(job.note()).isEqualTo("--notify failed: the command exited with code 9");
       assertThat(job.state()).isEqualTo("done");
-      assertThat(log()).containsExactly("tried", "tried", "tried");
+      assertThat(readLog()).containsExactly("tried", "tried", "tried");
     }
   }
 
   @Test
-  void whoWasNotToldWhenTheHomeEndedIsToldAfterItsNextStart() throws IOException {
+  void resendsPendingNotificationAfterRestart() throws IOException {
     JobId job;
-    try (TestHome home = home()) {
-      job = ends(home, "echo begun >>log; while [ ! -e go ]; do sleep 0.02; done", null, 0);
+    try (TestHome home = startHome()) {
+      job = runJob(home, "echo begun >>log; while [ ! -e go ]; do sleep 0.02; done", null, 0);
       ConditionWait.until(() -> directory.resolve("log").toFile().length() > 0);
       home.stop();
     }
     Files.createFile(directory.resolve("go"));
-    try (TestHome home = home()) {
-      assertThat(told(home, job).note()).isNull();
-      assertThat(log()).containsExactly("begun", "begun");
+    try (TestHome home = startHome()) {
+      assertThat(awaitNotified(home, job).note()).isNull();
+      assertThat(readLog()).containsExactly("begun", "begun");
     }
   }
 
   @Test
-  void anAddressGetsTheJobAsJsonUntilItSaysThatItHasIt() throws Exception {
-    LinkedBlockingQueue<byte[]> bodies = new LinkedBlockingQueue<>();
+  void postsJobAsJsonUntilWebhookSucceeds() throws Exception {
+    LinkedBlockingQueue<byte[]> requestBodies = new LinkedBlockingQueue<>();
     HttpServer server =
         HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 5);
     server.createContext(
         "/ended",
         exchange -> {
           try (exchange) {
-            bodies.add(exchange.getRequestBody().readAllBytes());
-            exchange.sendResponseHeaders(bodies.size() == 1 ? 500 : 204, -1);
+            requestBodies.add(exchange.getRequestBody().readAllBytes());
+            exchange.sendResponseHeaders(requestBodies.size() == 1 ? 500 : 204, -1);
           }
         });
     server.start();
-    try (TestHome home = home()) {
-      String address = "http://127.0.0.1:" + server.getAddress().getPort() + "/ended";
-      assertThat(told(home, ends(home, address, null, 0)).note()).isNull();
-      assertThat(bodies).hasSize(2);
-      JsonNode job = Json.MAPPER.readTree(bodies.poll(1, TimeUnit.SECONDS));
+    try (TestHome home = startHome()) {
+      String url = "http://127.0.0.1:" + server.getAddress().getPort() + "/ended";
+      assertThat(awaitNotified(home, runJob(home, url, null, 0)).note()).isNull();
+      assertThat(requestBodies).hasSize(2);
+      JsonNode job = Json.MAPPER.readTree(requestBodies.poll(1, TimeUnit.SECONDS));
       assertThat(job.path("id").asText()).isEqualTo("alpha.1");
       assertThat(job.path("state").asText()).isEqualTo("done");
     } finally {

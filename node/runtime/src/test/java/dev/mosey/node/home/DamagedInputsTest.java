@@ -27,70 +27,70 @@ class DamagedInputsTest {
   @TempDir Path directory;
 
   /** Flips one bit inside a string, so that the blob still parses as a list. */
-  private static void damage(TestHome home, Blob blob) throws IOException {
+  private static void corrupt(TestHome home, Blob blob) throws IOException {
     Path file = home.store.blobs().path(blob.sha256());
     byte[] bytes = Files.readAllBytes(file);
     bytes[bytes.length / 2] ^= 1;
     Files.write(file, bytes);
   }
 
-  private static JobSpec eachLine(Blob lines) {
+  private static JobSpec eachLineSpec(Blob lines) {
     return SpecVariants.withEntries(spec(ArraySpec.parse("1-3"), "echo", "{}"), lines);
   }
 
-  private static void awaitFailed(TestHome home, JobId job, int task, String why) {
+  private static void awaitFailed(TestHome home, JobId job, int task, String expectedReason) {
     ConditionWait.until(() -> home.stateOf(job).equals("failed"));
-    JobView ended = home.read(view -> view.find(job.number(), task)).orElseThrow();
-    assertThat(ended.cause()).isEqualTo(Cause.INPUT_LOST);
-    assertThat(ended.reason()).contains(why);
-    assertThat(ended.exit().code()).isEqualTo(125);
+    JobView failedTask = home.read(view -> view.find(job.number(), task)).orElseThrow();
+    assertThat(failedTask.cause()).isEqualTo(Cause.INPUT_LOST);
+    assertThat(failedTask.reason()).contains(expectedReason);
+    assertThat(failedTask.exit().code()).isEqualTo(125);
     assertThat(home.find(job).orElseThrow().reason())
         .as("reason of the job")
-        .isEqualTo(ended.reason());
-    ProcessId whole = job.process(ProcessId.SINGLE);
-    ConditionWait.until(() -> home.history().knows(whole));
-    assertThat(home.history().find(whole).orElseThrow().reason()).isEqualTo(ended.reason());
+        .isEqualTo(failedTask.reason());
+    ProcessId jobRowId = job.process(ProcessId.SINGLE);
+    ConditionWait.until(() -> home.history().contains(jobRowId));
+    assertThat(home.history().find(jobRowId).orElseThrow().reason()).isEqualTo(failedTask.reason());
   }
 
-  private static final String NO_LIST = "list (--each-line)";
+  private static final String LIST_LOST_REASON = "list (--each-line)";
 
   @Test
-  void noTaskGetsALineOfADamagedListAndAllEnd() throws IOException {
+  void failsJobWithoutStartingTasksWhenEntryListIsCorrupt() throws IOException {
     try (TestHome home = new TestHome(directory)) {
-      FakeHost beta = home.host("beta", 1, false);
+      FakeHost beta = home.addHost("beta", 1, false);
       home.awaitOpen();
       Blob lines = home.store.blobs().put(Json.bytes(LINES));
-      JobId job = home.submit(eachLine(lines));
-      damage(home, lines);
-      home.placeAt(beta.id());
-      awaitFailed(home, job, 2, NO_LIST);
-      assertThat(beta.obeyed()).noneMatch(Order.Start.class::isInstance);
+      JobId job = home.submit(eachLineSpec(lines));
+      corrupt(home, lines);
+      home.placeOn(beta.id());
+      awaitFailed(home, job, 2, LIST_LOST_REASON);
+      assertThat(beta.receivedOrders()).noneMatch(Order.Start.class::isInstance);
     }
   }
 
   @Test
-  void theSameWhenTheListIsGone() throws IOException {
+  void failsJobWhenEntryListIsMissing() throws IOException {
     try (TestHome home = new TestHome(directory)) {
-      FakeHost beta = home.host("beta", 1, false);
+      FakeHost beta = home.addHost("beta", 1, false);
       home.awaitOpen();
       Blob lines = home.store.blobs().put(Json.bytes(LINES));
-      JobId job = home.submit(eachLine(lines));
+      JobId job = home.submit(eachLineSpec(lines));
       Files.delete(home.store.blobs().path(lines.sha256()));
-      home.placeAt(beta.id());
-      awaitFailed(home, job, 2, NO_LIST);
+      home.placeOn(beta.id());
+      awaitFailed(home, job, 2, LIST_LOST_REASON);
     }
   }
 
   @Test
-  void whatNoHostCanGetFromItsHomeAnyMoreEnds() throws IOException {
+  void failsJobWhenEnvironmentBlobIsCorrupt() throws IOException {
     try (TestHome home = new TestHome(directory)) {
-      FakeHost beta = home.host("beta", 1, false);
+      FakeHost beta = home.addHost("beta", 1, false);
       home.awaitOpen();
       Blob env = home.store.blobs().put(Json.bytes(List.of("PATH=/bin")));
-      JobId job = home.submit(SpecVariants.withFiles(spec("true"), null, null, env));
-      damage(home, env);
-      beta.refuses = RefusalCode.NO_IMAGE;
-      home.placeAt(beta.id());
+      JobId job = home.submit(SpecVariants.withOutputFiles(spec("true"), null, null, env));
+      corrupt(home, env);
+      beta.refusalCode = RefusalCode.NO_IMAGE;
+      home.placeOn(beta.id());
       awaitFailed(home, job, ProcessId.SINGLE, "environment");
     }
   }

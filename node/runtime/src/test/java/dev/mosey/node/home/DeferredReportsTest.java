@@ -16,46 +16,47 @@ import org.junit.jupiter.api.Test;
 
 class DeferredReportsTest {
   private static final HostId BETA = new HostId(NodeName.of("beta"), 1);
-  private static final ProcessId PROCESS = new ProcessId(TestHome.ALPHA, 1, ProcessId.SINGLE);
-  private static final long MOST = 500;
+  private static final ProcessId PROCESS_ID = new ProcessId(TestHome.ALPHA, 1, ProcessId.SINGLE);
+  private static final long DELAY_MAX_MILLIS = 500;
 
-  private final AtomicBoolean here = new AtomicBoolean();
-  private final AtomicReference<Report> admitted = new AtomicReference<>();
-  private final DeferredReports withholding =
+  private final AtomicBoolean hasOutput = new AtomicBoolean();
+  private final AtomicReference<Report> forwardedReport = new AtomicReference<>();
+  private final DeferredReports deferredReports =
       new DeferredReports(
-          (id, incarnation, ends) -> here.get(),
-          files -> ResultFiles.State.HERE,
-          MOST,
-          admitted::set);
+          (id, incarnation, outputEnds) -> hasOutput.get(),
+          files -> ResultFiles.State.COMPLETE,
+          DELAY_MAX_MILLIS,
+          forwardedReport::set);
   private long seq;
 
   /**
    * Reports the task's exit, lets the maximum delay elapse, and returns the guest state that was
    * forwarded.
    */
-  private GuestState reportsTheEnd() {
-    GuestState ended = new GuestState.Ended(Exit.code(0), new OutputEnds(5, 0), 1, 2);
+  private GuestState reportExit() {
+    GuestState exitedState = new GuestState.Ended(Exit.code(0), new OutputEnds(5, 0), 1, 2);
     long now = ++seq * 1_000;
-    withholding.take(new Report(BETA, seq, null, List.of(Report.Guest.of(PROCESS, 1, ended))), now);
-    withholding.look(now + MOST);
-    return admitted.get().guests().getFirst().state();
+    deferredReports.onReport(
+        new Report(BETA, seq, null, List.of(Report.Guest.of(PROCESS_ID, 1, exitedState))), now);
+    deferredReports.releaseDue(now + DELAY_MAX_MILLIS);
+    return forwardedReport.get().guests().getFirst().state();
   }
 
   @Test
-  void anEndWaitsForItsOutputForAsLongAsSomeComes() {
-    for (int i = 0; i < 3 * DeferredReports.IN_VAIN_MAX; i++) {
-      withholding.comes(PROCESS);
-      assertThat(reportsTheEnd()).isInstanceOf(GuestState.Running.class);
+  void defersExitWhileOutputKeepsArriving() {
+    for (int i = 0; i < 3 * DeferredReports.TIMEOUTS_MAX; i++) {
+      deferredReports.onOutputReceived(PROCESS_ID);
+      assertThat(reportExit()).isInstanceOf(GuestState.Running.class);
     }
-    here.set(true);
-    assertThat(reportsTheEnd()).isInstanceOf(GuestState.Ended.class);
+    hasOutput.set(true);
+    assertThat(reportExit()).isInstanceOf(GuestState.Ended.class);
   }
 
   @Test
-  void anEndDoesNotWaitForEverForWhatItsHostHasForgotten() {
-    for (int i = 1; i < DeferredReports.IN_VAIN_MAX; i++) {
-      assertThat(reportsTheEnd()).isInstanceOf(GuestState.Running.class);
+  void stopsDeferringExitWhenNoOutputArrives() {
+    for (int i = 1; i < DeferredReports.TIMEOUTS_MAX; i++) {
+      assertThat(reportExit()).isInstanceOf(GuestState.Running.class);
     }
-    assertThat(reportsTheEnd()).isInstanceOf(GuestState.Ended.class);
+    assertThat(reportExit()).isInstanceOf(GuestState.Ended.class);
   }
 }

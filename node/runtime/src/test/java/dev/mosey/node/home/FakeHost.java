@@ -31,24 +31,24 @@ final class FakeHost {
 
   private final HostId id;
   private final Consumer<WireMessage> toHome;
-  private final boolean endsAtOnce;
+  private final boolean exitsImmediately;
   private final Map<ProcessId, Guest> guests = new LinkedHashMap<>();
   private final Map<Long, JobSpec> specs = new ConcurrentHashMap<>();
   private final Map<ProcessId, List<String>> commands = new ConcurrentHashMap<>();
-  private final List<Order> obeyed = new ArrayList<>();
-  private final List<OutputTaken> taken = new ArrayList<>();
+  private final List<Order> receivedOrders = new ArrayList<>();
+  private final List<OutputTaken> outputAcks = new ArrayList<>();
   private BooksId books;
-  private long lastOrders;
+  private long lastOrdersSeq;
   private long ordersCount;
-  private long reports;
+  private long reportSeq;
 
   /** The code with which every start is rejected, or null to accept starts. */
-  volatile RefusalCode refuses;
+  volatile RefusalCode refusalCode;
 
-  FakeHost(HostId id, Consumer<WireMessage> toHome, boolean endsAtOnce) {
+  FakeHost(HostId id, Consumer<WireMessage> toHome, boolean exitsImmediately) {
     this.id = id;
     this.toHome = toHome;
-    this.endsAtOnce = endsAtOnce;
+    this.exitsImmediately = exitsImmediately;
   }
 
   HostId id() {
@@ -59,47 +59,47 @@ final class FakeHost {
   synchronized void receive(WireMessage message) {
     if (message instanceof Orders orders) {
       ordersCount++;
-      obey(orders);
-    } else if (message instanceof OutputTaken done) {
-      taken.add(done);
+      apply(orders);
+    } else if (message instanceof OutputTaken ack) {
+      outputAcks.add(ack);
     }
   }
 
-  private void obey(Orders orders) {
-    boolean fresh =
+  private void apply(Orders orders) {
+    boolean isNewer =
         books == null
             || (orders.books().succeeds(books)
-                && (orders.books().opening() > books.opening() || orders.seq() > lastOrders));
-    if (!orders.to().equals(id) || !fresh) {
+                && (orders.books().opening() > books.opening() || orders.seq() > lastOrdersSeq));
+    if (!orders.to().equals(id) || !isNewer) {
       return;
     }
     books = orders.books();
-    lastOrders = orders.seq();
+    lastOrdersSeq = orders.seq();
     specs.putAll(orders.specs());
     boolean changed = false;
     for (Order order : orders.orders()) {
-      changed |= obey(order);
+      changed |= apply(order);
     }
     if (changed) {
       report();
     }
   }
 
-  private boolean obey(Order order) {
-    obeyed.add(order);
+  private boolean apply(Order order) {
+    receivedOrders.add(order);
     Guest guest = guests.get(order.id());
-    boolean known = guest != null && guest.incarnation() == order.incarnation();
+    boolean isSameAttempt = guest != null && guest.incarnation() == order.incarnation();
     return switch (order) {
       case Order.Start start -> {
-        if (known || (guest != null && guest.incarnation() > start.incarnation())) {
+        if (isSameAttempt || (guest != null && guest.incarnation() > start.incarnation())) {
           yield false;
         }
         GuestState state = new GuestState.Running(1, null);
-        if (endsAtOnce) {
+        if (exitsImmediately) {
           state = new GuestState.Ended(Exit.code(0), OutputEnds.NONE, 1, 2);
         }
-        if (refuses != null) {
-          state = new GuestState.Refused(refuses, "it can't");
+        if (refusalCode != null) {
+          state = new GuestState.Refused(refusalCode, "it can't");
         }
         guests.put(start.id(), Guest.of(start.id(), start.incarnation(), state));
         commands.put(start.id(), specs.get(start.id().job()).command());
@@ -107,75 +107,81 @@ final class FakeHost {
       }
       case Order.Stop stop -> {
         if (guest == null) {
-          GuestState refused = new GuestState.Refused(RefusalCode.STOPPED, stop.why());
-          guests.put(stop.id(), Guest.of(stop.id(), stop.incarnation(), refused));
+          GuestState refusedState = new GuestState.Refused(RefusalCode.STOPPED, stop.why());
+          guests.put(stop.id(), Guest.of(stop.id(), stop.incarnation(), refusedState));
           yield true;
         }
-        yield known && runs(guest) && set(stop.id(), ended(Exit.signal(15)));
+        yield isSameAttempt
+            && isRunning(guest)
+            && setState(stop.id(), exitedState(Exit.signal(15)));
       }
       case Order.Moved moved ->
-          known && set(moved.id(), new GuestState.Left(null, OutputEnds.NONE, "moved"));
-      case Order.MoveAborted aborted -> known && set(aborted.id(), new GuestState.Running(1, null));
+          isSameAttempt
+              && setState(moved.id(), new GuestState.Left(null, OutputEnds.NONE, "moved"));
+      case Order.MoveAborted aborted ->
+          isSameAttempt && setState(aborted.id(), new GuestState.Running(1, null));
       case Order.Drop drop -> {
-        if (known) {
+        if (isSameAttempt) {
           guests.remove(drop.id());
         }
-        yield known;
+        yield isSameAttempt;
       }
       case Order.Renew renew -> false;
-      case Order.PleaseMove wish -> false;
+      case Order.PleaseMove moveRequest -> false;
       case Order.Signal signal -> false;
       case Order.Freeze freeze ->
-          known && set(freeze.id(), new GuestState.Running(1, null, freeze.frozen()));
+          isSameAttempt && setState(freeze.id(), new GuestState.Running(1, null, freeze.frozen()));
       case Order.Save save -> false;
     };
   }
 
-  private static boolean runs(Guest guest) {
+  private static boolean isRunning(Guest guest) {
     return guest.state() instanceof GuestState.Running
         || guest.state() instanceof GuestState.AsksToMove;
   }
 
-  private static GuestState ended(Exit exit) {
+  private static GuestState exitedState(Exit exit) {
     return new GuestState.Ended(exit, OutputEnds.NONE, 1, 2);
   }
 
   /** Adds a guest that the home already knows, without sending a report. */
-  synchronized void hold(ProcessId process, int incarnation, GuestState state) {
-    guests.put(process, Guest.of(process, incarnation, state));
+  synchronized void addGuest(ProcessId processId, int incarnation, GuestState state) {
+    guests.put(processId, Guest.of(processId, incarnation, state));
   }
 
   /** Sets a guest's state without sending a report. */
-  synchronized boolean set(ProcessId process, GuestState state) {
-    Guest guest = guests.get(process);
-    guests.put(process, new Guest(process, guest.incarnation(), state, 1234, 5678, null));
+  synchronized boolean setState(ProcessId processId, GuestState state) {
+    Guest guest = guests.get(processId);
+    guests.put(processId, new Guest(processId, guest.incarnation(), state, 1234, 5678, null));
     return true;
   }
 
   /** Marks a guest as exited and sends a report. */
-  synchronized void end(ProcessId process, Exit exit, OutputEnds ends) {
-    set(process, new GuestState.Ended(exit, ends, 1, 2));
+  synchronized void reportExit(ProcessId processId, Exit exit, OutputEnds outputEnds) {
+    setState(processId, new GuestState.Ended(exit, outputEnds, 1, 2));
     report();
   }
 
   /** Sends a report that requests a guest's migration to the target host. */
-  synchronized void askToMove(
-      ProcessId process, int move, HostId target, Image image, OutputEnds ends) {
-    set(process, new GuestState.AsksToMove(move, target, image, ends, "balance", 12.5, 1_000));
+  synchronized void requestMigration(
+      ProcessId processId, int moveNumber, HostId target, Image image, OutputEnds outputEnds) {
+    setState(
+        processId,
+        new GuestState.AsksToMove(moveNumber, target, image, outputEnds, "balance", 12.5, 1_000));
     report();
   }
 
   /** Reports all guests to the home. */
   synchronized void report() {
-    reports++;
-    toHome.accept(new Report(id, reports, books, List.copyOf(guests.values())));
+    reportSeq++;
+    toHome.accept(new Report(id, reportSeq, books, List.copyOf(guests.values())));
   }
 
   /** Sends a chunk of output. */
-  void write(ProcessId process, int incarnation, int stream, long offset, String text) {
+  void sendOutput(ProcessId processId, int incarnation, int stream, long offset, String text) {
     toHome.accept(
         new Output(
-            process,
+            processId,
             incarnation,
             stream,
             offset,
@@ -186,17 +192,17 @@ final class FakeHost {
     return List.copyOf(guests.values());
   }
 
-  synchronized List<Order> obeyed() {
-    return List.copyOf(obeyed);
+  synchronized List<Order> receivedOrders() {
+    return List.copyOf(receivedOrders);
   }
 
   /** Returns the number of {@code Orders} messages received. */
-  synchronized long orders() {
+  synchronized long ordersCount() {
     return ordersCount;
   }
 
-  synchronized List<OutputTaken> taken() {
-    return List.copyOf(taken);
+  synchronized List<OutputTaken> outputAcks() {
+    return List.copyOf(outputAcks);
   }
 
   Map<ProcessId, List<String>> commands() {

@@ -2,9 +2,9 @@ package dev.mosey.node.home;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mosey.node.store.Fixtures;
 import dev.mosey.node.store.HistoryStore;
 import dev.mosey.node.store.NodeStore;
+import dev.mosey.node.store.StoreFixtures;
 import dev.mosey.protocol.api.JobView;
 import dev.mosey.protocol.api.JobView.State;
 import dev.mosey.protocol.api.SumView;
@@ -27,15 +27,16 @@ import org.junit.jupiter.api.io.TempDir;
 
 class HistoryTotalsTest {
   private static final NodeName ALPHA = NodeName.of("alpha");
-  private static final HistoryTotals.Bounds WIDE = new HistoryTotals.Bounds(10_000, 1 << 20);
-  private static final long DAY = 86_400_000L;
+  private static final HistoryTotals.Limits LARGE_BOUNDS =
+      new HistoryTotals.Limits(10_000, 1 << 20);
+  private static final long DAY_MILLIS = 86_400_000L;
 
   @TempDir Path directory;
   private NodeStore store;
 
   @BeforeEach
   void open() {
-    store = Fixtures.open(directory);
+    store = StoreFixtures.open(directory);
   }
 
   @AfterEach
@@ -44,11 +45,11 @@ class HistoryTotalsTest {
   }
 
   /**
-   * Builds a history row. For the job row of an array, {@code tasks} holds the task counts by
+   * Builds a history row. For the job row of an array, {@code taskCounts} holds the task counts by
    * state; otherwise it is null.
    */
   private static HistoryRow row(
-      ProcessId id, String user, State state, long ended, Map<String, Long> tasks) {
+      ProcessId id, String user, State state, long endedMillis, Map<String, Long> taskCounts) {
     String host = id.job() % 5 == 0 ? null : "host" + id.job() % 3;
     JobView view =
         new JobView(
@@ -69,15 +70,15 @@ class HistoryTotalsTest {
             10.0,
             Instant.EPOCH,
             Instant.EPOCH,
-            Instant.ofEpochMilli(ended),
+            Instant.ofEpochMilli(endedMillis),
             Exit.code(0),
             0,
-            id.job() % 7 == 0 || tasks != null ? null : 0.5,
+            id.job() % 7 == 0 || taskCounts != null ? null : 0.5,
             null,
             "never",
             List.of(),
-            tasks == null ? null : "1-9",
-            tasks,
+            taskCounts == null ? null : "1-9",
+            taskCounts,
             null,
             "/tmp",
             null,
@@ -97,29 +98,30 @@ class HistoryTotalsTest {
             null,
             null,
             null);
-    return new HistoryRow(id, ended, view, null, null, null, null);
+    return new HistoryRow(id, endedMillis, view, null, null, null, null);
   }
 
   private static List<HistoryRow> rows() {
     Random random = new Random(5);
-    List<State> ends = List.of(State.DONE, State.FAILED, State.CANCELLED, State.LOST);
+    List<State> finalStates = List.of(State.DONE, State.FAILED, State.CANCELLED, State.LOST);
     List<HistoryRow> rows = new ArrayList<>();
     for (long job = 1; job <= 60; job++) {
       String user = List.of("ann", "bob", "cid").get(random.nextInt(3));
-      State state = ends.get(random.nextInt(4));
-      long ended = random.nextLong(80 * DAY);
-      boolean array = random.nextInt(4) == 0;
-      for (int task = 0; array && task < 4; task++) {
-        rows.add(row(new ProcessId(ALPHA, job, task), user, state, ended, null));
+      State state = finalStates.get(random.nextInt(4));
+      long endedMillis = random.nextLong(80 * DAY_MILLIS);
+      boolean isArray = random.nextInt(4) == 0;
+      for (int task = 0; isArray && task < 4; task++) {
+        rows.add(row(new ProcessId(ALPHA, job, task), user, state, endedMillis, null));
       }
-      Map<String, Long> tasks = array ? Map.of("done", 2L, "failed", 1L, "lost", 1L) : null;
-      rows.add(row(new ProcessId(ALPHA, job, ProcessId.SINGLE), user, state, ended, tasks));
+      Map<String, Long> taskCounts = isArray ? Map.of("done", 2L, "failed", 1L, "lost", 1L) : null;
+      rows.add(
+          row(new ProcessId(ALPHA, job, ProcessId.SINGLE), user, state, endedMillis, taskCounts));
     }
     return rows;
   }
 
-  private HistoryStore written(List<HistoryRow> rows) {
-    HistoryStore history = store.historyAgain();
+  private HistoryStore writeHistory(List<HistoryRow> rows) {
+    HistoryStore history = store.reopenHistory();
     history
         .put(rows.stream().map(HistoryRow::toEntry).toList(), history.position() + 1, true)
         .join();
@@ -130,22 +132,23 @@ class HistoryTotalsTest {
     return new HomeQuery(states, user, false, true, true, since, until, 100, null);
   }
 
-  private static final HomeQuery ALL = query(Set.of(), null, null, null);
+  private static final HomeQuery ALL_JOBS = query(Set.of(), null, null, null);
 
   /** Reads all pages of totals and merges them. */
-  private static Map<Map<String, String>, SumView> sums(
-      HistoryTotals sums, HomeQuery query, List<String> keys, List<HistoryRow> unwritten) {
-    Map<Map<String, String>, SumView> all = new TreeMap<>((a, b) -> ("" + a).compareTo("" + b));
+  private static Map<Map<String, String>, SumView> readTotals(
+      HistoryTotals totals, HomeQuery query, List<String> keys, List<HistoryRow> unwrittenRows) {
+    Map<Map<String, String>, SumView> totalsByKey =
+        new TreeMap<>((a, b) -> ("" + a).compareTo("" + b));
     Optional<Long> next = Optional.of(0L);
     while (next.isPresent()) {
-      HistoryTotals.Part part = sums.part(query, keys, unwritten, next.get());
-      part.sums().forEach(sum -> all.merge(sum.keys(), sum, SumView::plus));
+      HistoryTotals.PartialTotals part = totals.aggregate(query, keys, unwrittenRows, next.get());
+      part.sums().forEach(sum -> totalsByKey.merge(sum.keys(), sum, SumView::plus));
       next = part.next();
     }
-    return all;
+    return totalsByKey;
   }
 
-  private static String key(String key, JobView job) {
+  private static String groupValue(String key, JobView job) {
     String text =
         switch (key) {
           case "user" -> job.user();
@@ -160,89 +163,100 @@ class HistoryTotalsTest {
   }
 
   /** Returns the expected CPU time. For an array, this is the sum over its four task rows. */
-  private static double processorTime(JobView job) {
-    double each = ProcessId.parse(job.id()).job() % 7 == 0 ? 0 : 0.5;
-    return job.tasks() == null ? each : 4 * each;
+  private static double cpuSeconds(JobView job) {
+    double secondsPerTask = ProcessId.parse(job.id()).job() % 7 == 0 ? 0 : 0.5;
+    return job.tasks() == null ? secondsPerTask : 4 * secondsPerTask;
   }
 
   /** Computes the expected totals naively from the job listing. */
-  private static Map<Map<String, String>, SumView> listed(
+  private static Map<Map<String, String>, SumView> totalsFromListing(
       HistoryStore history, HomeQuery query, List<String> keys) {
-    Map<Map<String, String>, SumView> all = new TreeMap<>((a, b) -> ("" + a).compareTo("" + b));
+    Map<Map<String, String>, SumView> totalsByKey =
+        new TreeMap<>((a, b) -> ("" + a).compareTo("" + b));
     for (JobView job :
         new JobHistory(history, ALPHA).list(query, null, 1_000, id -> Optional.empty()).views()) {
       TreeMap<String, String> values = new TreeMap<>();
-      keys.forEach(key -> values.put(key, key(key, job)));
+      keys.forEach(key -> values.put(key, groupValue(key, job)));
       boolean failed = Set.of("failed", "lost").contains(job.state());
-      SumView one =
+      SumView jobTotal =
           new SumView(
               values,
               1,
               job.tasks() == null ? 1 : 4,
               job.tasks() != null ? 2 : failed ? 1 : 0,
-              processorTime(job));
-      all.merge(one.keys(), one, SumView::plus);
+              cpuSeconds(job));
+      totalsByKey.merge(jobTotal.keys(), jobTotal, SumView::plus);
     }
-    return all;
+    return totalsByKey;
   }
 
   @Test
-  void sumsAreThoseOfTheList() {
-    HistoryStore history = written(rows());
-    Instant tenth = Instant.ofEpochMilli(10 * DAY);
-    Instant fortieth = Instant.ofEpochMilli(40 * DAY);
+  void totalsMatchJobListing() {
+    HistoryStore history = writeHistory(rows());
+    Instant day10 = Instant.ofEpochMilli(10 * DAY_MILLIS);
+    Instant day40 = Instant.ofEpochMilli(40 * DAY_MILLIS);
     for (HomeQuery query :
         List.of(
-            ALL,
+            ALL_JOBS,
             query(Set.of(State.FAILED, State.LOST), null, null, null),
             query(Set.of(), "bob", null, null),
-            query(Set.of(), null, tenth, fortieth))) {
+            query(Set.of(), null, day10, day40))) {
       for (String keys : List.of("user", "user,month", "day", "state,host", "name,home")) {
-        List<String> by = List.of(keys.split(","));
-        assertThat(sums(new HistoryTotals(history, ALPHA, WIDE), query, by, List.of()))
+        List<String> groupBy = List.of(keys.split(","));
+        assertThat(
+                readTotals(
+                    new HistoryTotals(history, ALPHA, LARGE_BOUNDS), query, groupBy, List.of()))
             .as("%s by %s", query, keys)
             .hasSizeGreaterThan(0)
-            .isEqualTo(listed(history, query, by));
+            .isEqualTo(totalsFromListing(history, query, groupBy));
       }
     }
   }
 
   @Test
-  void partsOfAnySizeAreTogetherTheWhole() {
-    HistoryStore history = written(rows());
-    Map<Map<String, String>, SumView> whole =
-        sums(new HistoryTotals(history, ALPHA, WIDE), ALL, List.of("user", "day"), List.of());
-    for (int most : new int[] {1, 2, 3, 7, 50, 500}) {
-      HistoryTotals byRows =
-          new HistoryTotals(history, ALPHA, new HistoryTotals.Bounds(most, 1 << 20));
-      assertThat(sums(byRows, ALL, List.of("user", "day"), List.of())).isEqualTo(whole);
-      HistoryTotals byBytes =
-          new HistoryTotals(history, ALPHA, new HistoryTotals.Bounds(500, most));
-      assertThat(sums(byBytes, ALL, List.of("user", "day"), List.of())).isEqualTo(whole);
+  void totalsAreIndependentOfPageSize() {
+    HistoryStore history = writeHistory(rows());
+    Map<Map<String, String>, SumView> expected =
+        readTotals(
+            new HistoryTotals(history, ALPHA, LARGE_BOUNDS),
+            ALL_JOBS,
+            List.of("user", "day"),
+            List.of());
+    for (int limit : new int[] {1, 2, 3, 7, 50, 500}) {
+      HistoryTotals rowLimited =
+          new HistoryTotals(history, ALPHA, new HistoryTotals.Limits(limit, 1 << 20));
+      assertThat(readTotals(rowLimited, ALL_JOBS, List.of("user", "day"), List.of()))
+          .isEqualTo(expected);
+      HistoryTotals byteLimited =
+          new HistoryTotals(history, ALPHA, new HistoryTotals.Limits(500, limit));
+      assertThat(readTotals(byteLimited, ALL_JOBS, List.of("user", "day"), List.of()))
+          .isEqualTo(expected);
     }
     assertThat(
-            new HistoryTotals(history, ALPHA, new HistoryTotals.Bounds(1, 1 << 20))
-                .part(ALL, List.of("user"), List.of(), 0)
+            new HistoryTotals(history, ALPHA, new HistoryTotals.Limits(1, 1 << 20))
+                .aggregate(ALL_JOBS, List.of("user"), List.of(), 0)
                 .sums())
         .extracting(SumView::jobs)
         .containsExactly(1L);
   }
 
   @Test
-  void whatIsNotWrittenYetCountsOnceWhereverItIs() {
+  void countsUnwrittenRowsExactlyOnce() {
     List<HistoryRow> rows = rows();
-    Map<Map<String, String>, SumView> whole =
-        sums(
-            new HistoryTotals(written(List.of()), ALPHA, WIDE),
-            ALL,
+    Map<Map<String, String>, SumView> expected =
+        readTotals(
+            new HistoryTotals(writeHistory(List.of()), ALPHA, LARGE_BOUNDS),
+            ALL_JOBS,
             List.of("user", "state"),
             rows);
-    HistoryStore history = written(rows.subList(0, rows.size() / 2));
+    HistoryStore history = writeHistory(rows.subList(0, rows.size() / 2));
     for (int from : new int[] {0, rows.size() / 3, rows.size() / 2}) {
-      List<HistoryRow> unwritten = rows.subList(from, rows.size());
-      HistoryTotals some = new HistoryTotals(history, ALPHA, new HistoryTotals.Bounds(9, 1 << 20));
-      assertThat(sums(some, ALL, List.of("user", "state"), unwritten)).isEqualTo(whole);
+      List<HistoryRow> unwrittenRows = rows.subList(from, rows.size());
+      HistoryTotals pagedTotals =
+          new HistoryTotals(history, ALPHA, new HistoryTotals.Limits(9, 1 << 20));
+      assertThat(readTotals(pagedTotals, ALL_JOBS, List.of("user", "state"), unwrittenRows))
+          .isEqualTo(expected);
     }
-    assertThat(whole.values().stream().mapToLong(SumView::jobs).sum()).isEqualTo(60);
+    assertThat(expected.values().stream().mapToLong(SumView::jobs).sum()).isEqualTo(60);
   }
 }

@@ -36,23 +36,23 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class HomeEffectsTest {
-  private static final HomeSettings SWEEPS =
+  private static final HomeSettings FREQUENT_SWEEPS =
       TestSettings.with(settings -> settings.sweepAfter(Duration.ofMillis(100)));
 
   @TempDir Path directory;
 
   @Test
-  void givesEachTaskItsLine() {
+  void sendsEachTaskMatchingEntryLine() {
     try (TestHome home = new TestHome(directory)) {
-      FakeHost beta = home.host("beta", 1, false);
+      FakeHost beta = home.addHost("beta", 1, false);
       home.awaitOpen();
       Blob lines = home.store.blobs().put(Json.bytes(List.of("one", "zwei\n2", "trois")));
-      home.placeAt(beta.id());
+      home.placeOn(beta.id());
       home.submit(SpecVariants.withEntries(spec(ArraySpec.parse("10-30:10"), "echo", "{}"), lines));
 
       ConditionWait.until(() -> beta.guests().size() == 3);
       assertThat(
-              beta.obeyed().stream()
+              beta.receivedOrders().stream()
                   .filter(Order.Start.class::isInstance)
                   .map(order -> ((Order.Start) order).entry())
                   .distinct())
@@ -62,13 +62,13 @@ class HomeEffectsTest {
 
   /** Each task is sent as a single-task job, so that hosts of every version can run it. */
   @Test
-  void tellsEachHostTheCommandOfItsTask() {
+  void sendsPerTaskCommandToHost() {
     try (TestHome home = new TestHome(directory)) {
-      FakeHost beta = home.host("beta", 1, false);
+      FakeHost beta = home.addHost("beta", 1, false);
       home.awaitOpen();
       Blob commands =
           home.store.blobs().put(Json.bytes(List.of(List.of("echo", "{}"), List.of("ls", "b"))));
-      home.placeAt(beta.id());
+      home.placeOn(beta.id());
       JobSpec spec = SpecVariants.withEntries(spec(ArraySpec.parse("3,7"), "x"), commands);
       JobId job = home.submit(spec);
 
@@ -82,49 +82,49 @@ class HomeEffectsTest {
   }
 
   @Test
-  void bringsCheckpointsHomeAndGoesOnFromThem() {
+  void fetchesCheckpointAndResumesTaskOnAnotherHost() {
     AtomicInteger fetches = new AtomicInteger();
     byte[] bytes = "the state".getBytes(StandardCharsets.UTF_8);
     try (TestHome home =
         new TestHome(
             directory,
             TestHome.SETTINGS,
-            parts ->
+            dependencies ->
                 TestSettings.withFetcher(
-                    parts,
-                    (from, wanted) -> {
+                    dependencies,
+                    (sources, blob) -> {
                       fetches.incrementAndGet();
-                      assertThat(from).containsExactly(NodeName.of("beta"));
-                      return CompletableFuture.completedFuture(parts.blobs().put(bytes));
+                      assertThat(sources).containsExactly(NodeName.of("beta"));
+                      return CompletableFuture.completedFuture(dependencies.blobs().put(bytes));
                     }))) {
-      FakeHost beta = home.host("beta", 1, false);
+      FakeHost beta = home.addHost("beta", 1, false);
       home.awaitOpen();
-      home.placeAt(beta.id());
+      home.placeOn(beta.id());
       JobId job = home.submit(spec("true"));
       ConditionWait.until(() -> beta.guests().size() == 1);
-      ProcessId process = job.process(ProcessId.SINGLE);
-      Image image = new Image(nameOf(bytes), "directory/1", NodeName.of("beta"), 0, 0, 1_000);
-      beta.set(process, new GuestState.Running(1, null));
+      ProcessId processId = job.process(ProcessId.SINGLE);
+      Image image = new Image(blobOf(bytes), "directory/1", NodeName.of("beta"), 0, 0, 1_000);
+      beta.setState(processId, new GuestState.Running(1, null));
       beta.report();
       ConditionWait.until(() -> home.stateOf(job).equals("running"));
-      long recorded = home.journal.records.get();
-      beta.set(process, new GuestState.Running(1, image));
+      long recordsBefore = home.journal.recordCount.get();
+      beta.setState(processId, new GuestState.Running(1, image));
       beta.report();
-      ConditionWait.until(() -> home.journal.records.get() > recorded);
+      ConditionWait.until(() -> home.journal.recordCount.get() > recordsBefore);
       assertThat(fetches.get()).isEqualTo(1);
 
-      FakeHost gamma = home.host("gamma", 1, false);
-      home.placeAt(gamma.id());
+      FakeHost gamma = home.addHost("gamma", 1, false);
+      home.placeOn(gamma.id());
       // A report from a newer session proves that no task of the previous session is still running.
       assertThat(home.store.blobs().has(image.blob().sha256())).isTrue();
       ConditionWait.until(
           () -> {
-            home.host("beta", 2, false);
+            home.addHost("beta", 2, false);
             return gamma.guests().size() == 1;
           });
 
       Order.Start start =
-          gamma.obeyed().stream()
+          gamma.receivedOrders().stream()
               .filter(Order.Start.class::isInstance)
               .map(Order.Start.class::cast)
               .findFirst()
@@ -136,20 +136,20 @@ class HomeEffectsTest {
   }
 
   @Test
-  void asksAnotherHomeAfterAJobUntilItHasEnded() {
-    AtomicInteger asked = new AtomicInteger();
+  void pollsRemoteDependencyUntilJobFinishes() {
+    AtomicInteger queryCount = new AtomicInteger();
     CompletableFuture<Void> seenWaiting = new CompletableFuture<>();
-    JobId other = JobId.parse("beta.5");
+    JobId remoteJob = JobId.parse("beta.5");
     try (TestHome home =
         new TestHome(
             directory,
             TestHome.SETTINGS,
-            parts ->
-                TestSettings.withDependencies(
-                    parts,
+            dependencies ->
+                TestSettings.withRemoteDependencies(
+                    dependencies,
                     job -> {
-                      assertThat(job).isEqualTo(other);
-                      return switch (asked.incrementAndGet()) {
+                      assertThat(job).isEqualTo(remoteJob);
+                      return switch (queryCount.incrementAndGet()) {
                         case 1 -> CompletableFuture.failedFuture(new RuntimeException("away"));
                         case 2 -> throw new IllegalStateException("there is no such node");
                         default ->
@@ -160,22 +160,23 @@ class HomeEffectsTest {
                                             job, null, List.of(Run.of(0)), List.of())));
                       };
                     }))) {
-      FakeHost gamma = home.host("gamma", 1, true);
+      FakeHost gamma = home.addHost("gamma", 1, true);
       home.awaitOpen();
-      home.placeAt(gamma.id());
+      home.placeOn(gamma.id());
       JobId job =
-          home.submit(SpecVariants.withAfter(spec("true"), new After(After.Kind.OK, other)));
+          home.submit(
+              SpecVariants.withDependency(spec("true"), new After(After.Kind.OK, remoteJob)));
       assertThat(home.stateOf(job)).isEqualTo("waiting");
       seenWaiting.complete(null);
 
       ConditionWait.until(() -> home.stateOf(job).equals("done"));
-      assertThat(asked.get()).isEqualTo(3);
+      assertThat(queryCount.get()).isEqualTo(3);
     }
   }
 
   @Test
-  void opensRestoredBooksWithAnEpochOfItsOwn() {
-    AtomicInteger raised = new AtomicInteger();
+  void opensRestoredRecordsWithNewEpoch() {
+    AtomicInteger epochRaises = new AtomicInteger();
     try (TestHome home = new TestHome(directory)) {
       assertThat(home.awaitOpen().epoch()).isEqualTo(1);
     }
@@ -183,23 +184,24 @@ class HomeEffectsTest {
         new TestHome(
             directory,
             TestHome.SETTINGS,
-            parts -> TestSettings.restored(parts, raised::incrementAndGet))) {
+            dependencies ->
+                TestSettings.withRestoredStore(dependencies, epochRaises::incrementAndGet))) {
       assertThat(home.awaitOpen().epoch()).isGreaterThan(1_700_000_000L);
-      assertThat(raised.get()).isEqualTo(1);
+      assertThat(epochRaises.get()).isEqualTo(1);
     }
   }
 
   @Test
-  void endsByTheLapseOfTheLeaseWhatNobodyHearsOf() {
+  void requeuesTaskWhenLeaseExpires() {
     try (TestHome home = new TestHome(directory)) {
-      FakeHost beta = home.host("beta", 1, false);
+      FakeHost beta = home.addHost("beta", 1, false);
       home.awaitOpen();
-      home.placeAt(beta.id());
+      home.placeOn(beta.id());
       home.stopClock();
       JobId job = home.submit(spec("true"));
       ConditionWait.until(() -> home.stateOf(job).equals("running"));
-      FakeHost gamma = home.host("gamma", 1, false);
-      home.placeAt(gamma.id());
+      FakeHost gamma = home.addHost("gamma", 1, false);
+      home.placeOn(gamma.id());
 
       home.skewMillis.addAndGet(9_000);
       home.find(job);
@@ -213,51 +215,51 @@ class HomeEffectsTest {
   }
 
   @Test
-  void cancelsWhatRunsAndWhatWaits() {
+  void cancelsRunningAndPendingJobs() {
     try (TestHome home = new TestHome(directory)) {
-      FakeHost beta = home.host("beta", 1, false);
+      FakeHost beta = home.addHost("beta", 1, false);
       home.awaitOpen();
-      home.placeAt(beta.id());
-      JobId runs = home.submit(spec("true"));
-      ConditionWait.until(() -> home.stateOf(runs).equals("running"));
-      home.placeAt(null);
-      JobId waits = home.submit(spec("true"));
+      home.placeOn(beta.id());
+      JobId runningJob = home.submit(spec("true"));
+      ConditionWait.until(() -> home.stateOf(runningJob).equals("running"));
+      home.placeOn(null);
+      JobId pendingJob = home.submit(spec("true"));
 
-      assertThat(home.answerTo(new BooksCommand.Cancel(runs.number(), null, "ann")))
+      assertThat(home.execute(new BooksCommand.Cancel(runningJob.number(), null, "ann")))
           .isInstanceOf(BooksReply.Done.class);
-      assertThat(home.answerTo(new BooksCommand.Cancel(waits.number(), null, "ann")))
+      assertThat(home.execute(new BooksCommand.Cancel(pendingJob.number(), null, "ann")))
           .isInstanceOf(BooksReply.Done.class);
 
-      ConditionWait.until(() -> home.stateOf(runs).equals("cancelled"));
-      assertThat(home.stateOf(waits)).isEqualTo("cancelled");
+      ConditionWait.until(() -> home.stateOf(runningJob).equals("cancelled"));
+      assertThat(home.stateOf(pendingJob)).isEqualTo("cancelled");
     }
   }
 
   @Test
-  void sweepsBlobsThatNobodyNamesAndOutputThatNobodyCanFind() {
-    HomeSettings often = TestSettings.with(settings -> settings.snapshotRecords(10));
-    try (TestHome home = new TestHome(directory, often, parts -> parts)) {
-      FakeHost beta = home.host("beta", 1, false);
+  void sweepsUnreferencedBlobsButKeepsReferencedBlobsAndOutput() {
+    HomeSettings frequentSnapshots = TestSettings.with(settings -> settings.snapshotRecords(10));
+    try (TestHome home = new TestHome(directory, frequentSnapshots, dependencies -> dependencies)) {
+      FakeHost beta = home.addHost("beta", 1, false);
       home.awaitOpen();
-      Blob named = home.store.blobs().put(Json.bytes(List.of("line")));
-      home.submit(SpecVariants.withEntries(spec("true"), named));
-      Blob unnamed = home.store.blobs().put(new byte[] {1, 2, 3});
-      home.placeAt(beta.id());
-      ProcessId process = home.submit(spec("true")).process(ProcessId.SINGLE);
+      Blob referencedBlob = home.store.blobs().put(Json.bytes(List.of("line")));
+      home.submit(SpecVariants.withEntries(spec("true"), referencedBlob));
+      Blob unreferencedBlob = home.store.blobs().put(new byte[] {1, 2, 3});
+      home.placeOn(beta.id());
+      ProcessId processId = home.submit(spec("true")).process(ProcessId.SINGLE);
       ConditionWait.until(() -> beta.guests().size() == 2);
-      beta.write(process, 1, 1, 0, "hello");
-      ConditionWait.until(() -> !beta.taken().isEmpty());
-      beta.end(process, Exit.code(0), new OutputEnds(5, 0));
-      ConditionWait.until(() -> home.history().knows(process));
+      beta.sendOutput(processId, 1, 1, 0, "hello");
+      ConditionWait.until(() -> !beta.outputAcks().isEmpty());
+      beta.reportExit(processId, Exit.code(0), new OutputEnds(5, 0));
+      ConditionWait.until(() -> home.history().contains(processId));
 
       ConditionWait.until(
           () -> {
             home.submit(spec("true"));
-            return !home.store.blobs().has(unnamed.sha256());
+            return !home.store.blobs().has(unreferencedBlob.sha256());
           });
 
-      assertThat(home.store.blobs().has(named.sha256())).isTrue();
-      assertThat(home.store.output().state(process, 1).size()).isEqualTo(5);
+      assertThat(home.store.blobs().has(referencedBlob.sha256())).isTrue();
+      assertThat(home.store.output().state(processId, 1).size()).isEqualTo(5);
     }
   }
 
@@ -266,19 +268,20 @@ class HomeEffectsTest {
    * images.
    */
   @Test
-  void sweepsAlsoWhereNothingIsWrittenToTheBooks() {
-    try (TestHome home = new TestHome(directory, SWEEPS, parts -> parts)) {
+  void sweepsBlobsWhileJournalIsIdle() {
+    try (TestHome home = new TestHome(directory, FREQUENT_SWEEPS, dependencies -> dependencies)) {
       home.awaitOpen();
-      Blob unnamed = home.store.blobs().put(new byte[] {1, 2, 3});
-      ConditionWait.until(() -> !home.store.blobs().has(unnamed.sha256()));
+      Blob unreferencedBlob = home.store.blobs().put(new byte[] {1, 2, 3});
+      ConditionWait.until(() -> !home.store.blobs().has(unreferencedBlob.sha256()));
     }
   }
 
   @Test
   void deletesUnreferencedBlobsSoonerWhenTheStoreIsNearlyFull() {
-    HomeSettings settings = TestSettings.with(each -> each.sweepAfter(Duration.ofMinutes(3)));
+    HomeSettings settings = TestSettings.with(builder -> builder.sweepAfter(Duration.ofMinutes(3)));
     try (TestHome home =
-        new TestHome(directory, settings, parts -> parts, "blobs.bytes-max = 1 MiB")) {
+        new TestHome(
+            directory, settings, dependencies -> dependencies, "blobs.bytes-max = 1 MiB")) {
       home.awaitOpen();
       Blob superseded = home.store.blobs().put(new byte[900 << 10]);
       ConditionWait.until(() -> !home.store.blobs().has(superseded.sha256()));
@@ -286,33 +289,34 @@ class HomeEffectsTest {
   }
 
   @Test
-  void theOutputOfTheOldestMakesRoomForThatOfNewJobs() {
-    String store = "output { bytes-max = 4 MiB, stream-max = 1 MiB, segment = 1 MiB }";
-    try (TestHome home = new TestHome(directory, SWEEPS, parts -> parts, store)) {
-      FakeHost beta = home.host("beta", 1, false);
+  void evictsOldestOutputToFreeSpaceForNewJobs() {
+    String storeConfig = "output { bytes-max = 4 MiB, stream-max = 1 MiB, segment = 1 MiB }";
+    try (TestHome home =
+        new TestHome(directory, FREQUENT_SWEEPS, dependencies -> dependencies, storeConfig)) {
+      FakeHost beta = home.addHost("beta", 1, false);
       home.awaitOpen();
-      home.placeAt(beta.id());
-      List<ProcessId> all = new ArrayList<>();
+      home.placeOn(beta.id());
+      List<ProcessId> processIds = new ArrayList<>();
       for (int i = 0; i < 12; i++) {
-        ProcessId process = home.submit(spec("true")).process(ProcessId.SINGLE);
-        all.add(process);
+        ProcessId processId = home.submit(spec("true")).process(ProcessId.SINGLE);
+        processIds.add(processId);
         ConditionWait.until(
-            () -> beta.guests().stream().anyMatch(each -> each.id().equals(process)));
-        beta.write(process, 1, 1, 0, "x".repeat(900_000));
-        ConditionWait.until(() -> home.store.output().state(process, 1).size() == 900_000);
-        beta.end(process, Exit.code(0), new OutputEnds(900_000, 0));
-        ConditionWait.until(() -> home.history().knows(process));
+            () -> beta.guests().stream().anyMatch(guest -> guest.id().equals(processId)));
+        beta.sendOutput(processId, 1, 1, 0, "x".repeat(900_000));
+        ConditionWait.until(() -> home.store.output().state(processId, 1).size() == 900_000);
+        beta.reportExit(processId, Exit.code(0), new OutputEnds(900_000, 0));
+        ConditionWait.until(() -> home.history().contains(processId));
         ConditionWait.until(() -> home.store.output().bytes() < 4 << 20);
       }
-      assertThat(home.store.output().state(all.getLast(), 1).size()).isEqualTo(900_000);
-      assertThat(home.store.output().state(all.getLast(), 1).truncated()).isFalse();
-      assertThat(home.store.output().state(all.getFirst(), 1).size()).isZero();
-      assertThat(home.history().find(all.getFirst()).orElseThrow().note())
+      assertThat(home.store.output().state(processIds.getLast(), 1).size()).isEqualTo(900_000);
+      assertThat(home.store.output().state(processIds.getLast(), 1).truncated()).isFalse();
+      assertThat(home.store.output().state(processIds.getFirst(), 1).size()).isZero();
+      assertThat(home.history().find(processIds.getFirst()).orElseThrow().note())
           .contains("deleted to free space");
     }
   }
 
-  private static Blob nameOf(byte[] bytes) {
+  private static Blob blobOf(byte[] bytes) {
     try {
       byte[] hash = MessageDigest.getInstance("SHA-256").digest(bytes);
       return new Blob(HexFormat.of().formatHex(hash), bytes.length);

@@ -3,9 +3,9 @@ package dev.mosey.node.home;
 import static dev.mosey.node.home.TestHome.spec;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mosey.node.store.Fixtures;
 import dev.mosey.node.store.HistoryStore;
 import dev.mosey.node.store.NodeStore;
+import dev.mosey.node.store.StoreFixtures;
 import dev.mosey.policy.home.BooksCommand;
 import dev.mosey.policy.home.BooksReply;
 import dev.mosey.policy.reason.PendingReasons;
@@ -36,15 +36,15 @@ class HomeHistoryTest {
   @TempDir Path directory;
 
   @Test
-  void keepsEverythingOfWhatEnded() {
+  void recordsAllFieldsOfFinishedJob() {
     try (TestHome home = new TestHome(directory.resolve("data"))) {
-      FakeHost beta = home.host("beta", 1, false);
+      FakeHost beta = home.addHost("beta", 1, false);
       home.awaitOpen();
-      home.placeAt(beta.id());
+      home.placeOn(beta.id());
       JobId job = home.submit(spec("sh", "-c", "exit 3"));
       ConditionWait.until(() -> home.stateOf(job).equals("running"));
-      Instant before = Instant.now();
-      beta.end(job.process(ProcessId.SINGLE), Exit.code(3), OutputEnds.NONE);
+      Instant beforeExit = Instant.now();
+      beta.reportExit(job.process(ProcessId.SINGLE), Exit.code(3), OutputEnds.NONE);
 
       ConditionWait.until(() -> home.history().find(job.process(ProcessId.SINGLE)).isPresent());
       JobView row = home.history().find(job.process(ProcessId.SINGLE)).get();
@@ -68,51 +68,51 @@ class HomeHistoryTest {
           .returns(1.234, JobView::cpuSeconds)
           .returns("checkpoint", JobView::move)
           .returns("/tmp", JobView::cwd);
-      assertThat(row.submitted()).isBefore(before);
+      assertThat(row.submitted()).isBefore(beforeExit);
       assertThat(row.started()).isNotNull();
-      assertThat(row.ended()).isAfterOrEqualTo(before.minusSeconds(1));
+      assertThat(row.ended()).isAfterOrEqualTo(beforeExit.minusSeconds(1));
     }
   }
 
   @Test
-  void keepsTheElementsOfAnArrayShortAndShowsThemWhole() {
+  void storesArrayTasksCompactlyAndReturnsFullViews() {
     try (TestHome home = new TestHome(directory.resolve("data"))) {
-      FakeHost beta = home.host("beta", 1, true);
+      FakeHost beta = home.addHost("beta", 1, true);
       home.awaitOpen();
-      home.placeAt(beta.id());
+      home.placeOn(beta.id());
       JobId job = home.submit(spec(ArraySpec.parse("1-9:2"), "true"));
-      ProcessId fifth = new ProcessId(TestHome.ALPHA, job.number(), 5);
+      ProcessId taskId = new ProcessId(TestHome.ALPHA, job.number(), 5);
       ConditionWait.until(() -> home.history().find(job.process(ProcessId.SINGLE)).isPresent());
 
-      JobView whole = home.history().find(job.process(ProcessId.SINGLE)).get();
-      JobView element = home.history().find(fifth).get();
+      JobView jobRow = home.history().find(job.process(ProcessId.SINGLE)).get();
+      JobView taskRow = home.history().find(taskId).get();
 
-      assertThat(whole.tasks()).isEqualTo(Map.of("done", 5L));
-      assertThat(whole.state()).isEqualTo("done");
-      assertThat(element)
+      assertThat(jobRow.tasks()).isEqualTo(Map.of("done", 5L));
+      assertThat(jobRow.state()).isEqualTo("done");
+      assertThat(taskRow)
           .returns("alpha.1.5", JobView::id)
           .returns(5, JobView::task)
           .returns("ann", JobView::user)
           .returns(List.of("true"), JobView::command)
           .returns("done", JobView::state);
-      HistoryStore.Entry raw =
-          new HistoryStore(home.store.books(), TestHome.ALPHA, Fixtures.settings().books())
-              .get(fifth)
+      HistoryStore.Entry storedEntry =
+          new HistoryStore(home.store.books(), TestHome.ALPHA, StoreFixtures.settings().books())
+              .get(taskId)
               .get();
-      assertThat(raw.content().length).isLessThan(250);
+      assertThat(storedEntry.content().length).isLessThan(250);
     }
   }
 
   @Test
-  void givesTheHistoryAgainWhatItLacksAfterARestart() {
+  void writesMissingHistoryRowsAfterRestart() {
     JobId job;
-    try (TestHome home = stuckHistory(5_000)) {
-      FakeHost beta = home.host("beta", 1, true);
+    try (TestHome home = homeWithFailingHistory(5_000)) {
+      FakeHost beta = home.addHost("beta", 1, true);
       home.awaitOpen();
-      home.placeAt(beta.id());
+      home.placeOn(beta.id());
       job = home.submit(spec("true"));
-      JobId last = job;
-      ConditionWait.until(() -> home.stateOf(last).equals("done"));
+      JobId submittedJob = job;
+      ConditionWait.until(() -> home.stateOf(submittedJob).equals("done"));
       assertThat(home.history().find(job.process(ProcessId.SINGLE))).isEmpty();
     }
     try (TestHome home = new TestHome(directory.resolve("data"))) {
@@ -127,38 +127,39 @@ class HomeHistoryTest {
         "books.queue-bytes-max = 1 B",
         "space { reserve = 3 PiB, critical = 2 PiB, floor = 1 PiB }"
       })
-  void goesOnWithTheHistoryWhenThereIsRoomAgain(String full) {
-    NodeStore lacking = Fixtures.open(directory.resolve("full"), full);
-    HistoryStore history =
-        new HistoryStore(lacking.books(), TestHome.ALPHA, Fixtures.settings().books());
-    AtomicInteger tries = new AtomicInteger();
+  void resumesHistoryWritesWhenSpaceIsAvailable(String fullStoreConfig) {
+    NodeStore fullStore = StoreFixtures.open(directory.resolve("full"), fullStoreConfig);
+    HistoryStore failingHistory =
+        new HistoryStore(fullStore.books(), TestHome.ALPHA, StoreFixtures.settings().books());
+    AtomicInteger attempts = new AtomicInteger();
     try (TestHome home =
         new TestHome(
             directory.resolve("data"),
             TestHome.SETTINGS,
-            parts -> {
-              Supplier<HistoryStore> there = parts.history();
+            dependencies -> {
+              Supplier<HistoryStore> realHistory = dependencies.history();
               return TestSettings.withHistory(
-                  parts, () -> tries.incrementAndGet() > 3 ? there.get() : history);
+                  dependencies,
+                  () -> attempts.incrementAndGet() > 3 ? realHistory.get() : failingHistory);
             })) {
-      FakeHost beta = home.host("beta", 1, true);
+      FakeHost beta = home.addHost("beta", 1, true);
       home.awaitOpen();
-      home.placeAt(beta.id());
+      home.placeOn(beta.id());
       JobId job = home.submit(spec("true"));
       ConditionWait.until(() -> home.stateOf(job).equals("done"));
       ConditionWait.until(() -> home.history().find(job.process(ProcessId.SINGLE)).isPresent());
-      assertThat(tries).hasValueGreaterThan(3);
-      assertThat(home.broken).isEmpty();
+      assertThat(attempts).hasValueGreaterThan(3);
+      assertThat(home.fatalErrors).isEmpty();
     }
   }
 
   @Test
-  void keepsWhatTheHistoryLacksInTheSnapshot() {
+  void keepsUnwrittenHistoryRowsInSnapshot() {
     List<JobId> jobs = new ArrayList<>();
-    try (TestHome home = stuckHistory(10)) {
-      FakeHost beta = home.host("beta", 1, true);
+    try (TestHome home = homeWithFailingHistory(10)) {
+      FakeHost beta = home.addHost("beta", 1, true);
       home.awaitOpen();
-      home.placeAt(beta.id());
+      home.placeOn(beta.id());
       for (int i = 0; i < 40; i++) {
         JobId job = home.submit(spec("true"));
         jobs.add(job);
@@ -176,90 +177,94 @@ class HomeHistoryTest {
   }
 
   /** Starts a home whose history writes always fail, as on a full disk. */
-  private TestHome stuckHistory(int snapshotRecords) {
-    NodeStore full = Fixtures.open(directory.resolve("full"), "books.queue-bytes-max = 1 B");
+  private TestHome homeWithFailingHistory(int snapshotRecords) {
+    NodeStore fullStore =
+        StoreFixtures.open(directory.resolve("full"), "books.queue-bytes-max = 1 B");
     return new TestHome(
         directory.resolve("data"),
         TestSettings.with(settings -> settings.snapshotRecords(snapshotRecords)),
-        parts ->
+        dependencies ->
             TestSettings.withHistory(
-                parts,
-                () -> new HistoryStore(full.books(), TestHome.ALPHA, Fixtures.settings().books())));
+                dependencies,
+                () ->
+                    new HistoryStore(
+                        fullStore.books(), TestHome.ALPHA, StoreFixtures.settings().books())));
   }
 
   @Test
-  void listsWhatEndedNewestFirstInPages() {
+  void paginatesFinishedJobsNewestFirst() {
     try (TestHome home = new TestHome(directory.resolve("data"))) {
-      FakeHost beta = home.host("beta", 1, true);
+      FakeHost beta = home.addHost("beta", 1, true);
       home.awaitOpen();
-      home.placeAt(beta.id());
+      home.placeOn(beta.id());
       for (int i = 0; i < 25; i++) {
         JobId job = home.submit(SpecVariants.withUser(spec("true"), i % 5 == 0 ? "bob" : "ann"));
         ConditionWait.until(() -> home.stateOf(job).equals("done"));
       }
       ConditionWait.until(() -> home.history().find(ProcessId.parse("alpha.25")).isPresent());
-      ConditionWait.until(() -> home.read(HomeView::unprojected).isEmpty());
+      ConditionWait.until(() -> home.read(HomeView::unprojectedRows).isEmpty());
 
-      List<String> all = ended(home, query(Set.of(), null, 10));
-      List<String> bobs = ended(home, query(Set.of(State.DONE), "bob", 2));
+      List<String> allJobIds = listFinishedIds(home, query(Set.of(), null, 10));
+      List<String> bobJobIds = listFinishedIds(home, query(Set.of(State.DONE), "bob", 2));
 
-      assertThat(all).hasSize(25).doesNotHaveDuplicates().startsWith("alpha.25", "alpha.24");
-      assertThat(bobs).containsExactly("alpha.21", "alpha.16", "alpha.11", "alpha.6", "alpha.1");
+      assertThat(allJobIds).hasSize(25).doesNotHaveDuplicates().startsWith("alpha.25", "alpha.24");
+      assertThat(bobJobIds)
+          .containsExactly("alpha.21", "alpha.16", "alpha.11", "alpha.6", "alpha.1");
     }
   }
 
   @Test
-  void listsWhatEndedBeforeTheHistoryHasIt() {
-    try (TestHome home = stuckHistory(5_000)) {
-      FakeHost beta = home.host("beta", 1, true);
+  void listsFinishedJobsBeforeHistoryIsWritten() {
+    try (TestHome home = homeWithFailingHistory(5_000)) {
+      FakeHost beta = home.addHost("beta", 1, true);
       home.awaitOpen();
-      home.placeAt(beta.id());
+      home.placeOn(beta.id());
       for (int i = 0; i < 5; i++) {
         JobId job = home.submit(SpecVariants.withUser(spec("true"), i == 2 ? "bob" : "ann"));
         ConditionWait.until(() -> home.stateOf(job).equals("done"));
       }
 
       assertThat(home.history().find(ProcessId.parse("alpha.1"))).isEmpty();
-      assertThat(ended(home, query(Set.of(), null, 2)))
+      assertThat(listFinishedIds(home, query(Set.of(), null, 2)))
           .containsExactly("alpha.5", "alpha.4", "alpha.3", "alpha.2", "alpha.1");
-      assertThat(ended(home, query(Set.of(), "bob", 1))).containsExactly("alpha.3");
+      assertThat(listFinishedIds(home, query(Set.of(), "bob", 1))).containsExactly("alpha.3");
     }
   }
 
   @Test
-  void saysWhereSomethingRanAsSoonAsItHasEnded() {
-    try (TestHome home = stuckHistory(5_000)) {
-      FakeHost beta = home.host("beta", 1, true);
+  void showsHostOfFinishedJobBeforeHistoryIsWritten() {
+    try (TestHome home = homeWithFailingHistory(5_000)) {
+      FakeHost beta = home.addHost("beta", 1, true);
       home.awaitOpen();
-      home.placeAt(beta.id());
+      home.placeOn(beta.id());
       JobId job = home.submit(spec("true"));
       ConditionWait.until(() -> home.stateOf(job).equals("done"));
 
-      ProcessId process = job.process(ProcessId.SINGLE);
-      Optional<JobView> unwritten = home.read(view -> view.unprojected(process));
-      assertThat(home.history().find(process, unwritten, id -> Optional.empty()))
+      ProcessId processId = job.process(ProcessId.SINGLE);
+      Optional<JobView> unwrittenView = home.read(view -> view.findUnprojected(processId));
+      assertThat(home.history().find(processId, unwrittenView, id -> Optional.empty()))
           .get()
           .returns("beta", JobView::host);
-      assertThat(home.<Boolean>read(view -> view.isOver(job.number())))
+      assertThat(home.<Boolean>read(view -> view.isHistoryComplete(job.number())))
           .as("a dependency lookup in the history would not find the job yet")
           .isFalse();
     }
   }
 
   @Test
-  void listsWhatWaitsInTheQueuesOrderInPages() {
+  void paginatesPendingJobsInQueueOrder() {
     try (TestHome home =
         new TestHome(
             directory.resolve("data"),
             TestSettings.with(settings -> settings.pageMax(7)),
-            parts -> parts)) {
+            dependencies -> dependencies)) {
       home.awaitOpen();
       for (int i = 0; i < 20; i++) {
         home.submit(SpecVariants.withPriority(spec("true"), i % 2 == 0 ? 50 : 10));
       }
-      home.answerTo(new BooksCommand.Advance(20));
+      home.execute(new BooksCommand.MoveToFront(20));
 
-      List<String> ids = pages(home, HomeQuery.live(100));
+      List<String> ids = listActiveIds(home, HomeQuery.live(100));
 
       assertThat(ids).hasSize(20).doesNotHaveDuplicates();
       assertThat(ids.subList(0, 3)).containsExactly("alpha.20", "alpha.2", "alpha.4");
@@ -268,30 +273,32 @@ class HomeHistoryTest {
   }
 
   @Test
-  void listsTheElementsOfAnArrayOneByOneInPages() {
+  void paginatesIndividualArrayTasks() {
     try (TestHome home =
         new TestHome(
             directory.resolve("data"),
             TestSettings.with(settings -> settings.pageMax(7)),
-            parts -> parts)) {
+            dependencies -> dependencies)) {
       home.awaitOpen();
       home.submit(spec(ArraySpec.parse("1-10"), "true"));
       home.submit(spec("single"));
       home.submit(spec(ArraySpec.parse("5-9"), "true"));
 
-      HomeQuery elements = new HomeQuery(Set.of(), null, true, false, false, null, null, 100, null);
+      HomeQuery taskQuery =
+          new HomeQuery(Set.of(), null, true, false, false, null, null, 100, null);
 
-      assertThat(pages(home, elements))
+      assertThat(listActiveIds(home, taskQuery))
           .hasSize(16)
           .startsWith("alpha.1.1", "alpha.1.2")
           .endsWith("alpha.3.9")
           .contains("alpha.2");
-      assertThat(pages(home, HomeQuery.live(100))).containsExactly("alpha.1", "alpha.2", "alpha.3");
+      assertThat(listActiveIds(home, HomeQuery.live(100)))
+          .containsExactly("alpha.1", "alpha.2", "alpha.3");
     }
   }
 
   @Test
-  void saysWhyATaskWaits() {
+  void reportsPendingReason() {
     try (TestHome home = new TestHome(directory.resolve("data"))) {
       home.awaitOpen();
       home.submit(spec("first"));
@@ -301,54 +308,57 @@ class HomeHistoryTest {
           .get()
           .returns(Cause.QUEUED, JobView::cause)
           .returns(PendingReasons.queued(1, Map.of()).text(), JobView::reason);
-      home.answerTo(new BooksCommand.Hold(job.number()));
+      home.execute(new BooksCommand.Hold(job.number()));
       assertThat(home.find(job)).get().returns(Cause.HELD, JobView::cause);
       assertThat(home.find(JobId.parse("alpha.99"))).isEmpty();
     }
   }
 
   @Test
-  void settlesADependencyOnAJobThatOnlyTheHistoryKnows() {
+  void resolvesDependencyFromHistory() {
     try (TestHome home = new TestHome(directory.resolve("data"))) {
-      FakeHost beta = home.host("beta", 1, true);
+      FakeHost beta = home.addHost("beta", 1, true);
       home.awaitOpen();
-      home.placeAt(beta.id());
-      JobId first = home.submit(spec(ArraySpec.parse("1-3"), "true"));
-      ConditionWait.until(() -> home.history().find(first.process(ProcessId.SINGLE)).isPresent());
+      home.placeOn(beta.id());
+      JobId job = home.submit(spec(ArraySpec.parse("1-3"), "true"));
+      ConditionWait.until(() -> home.history().find(job.process(ProcessId.SINGLE)).isPresent());
 
-      BooksCommand.DependencyEnded ended = home.history().dependency(first);
-      BooksCommand.DependencyEnded unknown = home.history().dependency(JobId.parse("alpha.77"));
+      BooksCommand.DependencyEnded knownResult = home.history().dependencyOutcome(job);
+      BooksCommand.DependencyEnded unknownResult =
+          home.history().dependencyOutcome(JobId.parse("alpha.77"));
 
-      ConditionWait.until(() -> home.<Boolean>read(view -> view.isOver(first.number())));
-      assertThat(ended.ok().getFirst().size()).isEqualTo(3);
-      assertThat(ended.bad()).isEmpty();
-      assertThat(unknown.ok()).isEmpty();
-      assertThat(unknown.bad()).isEmpty();
+      ConditionWait.until(() -> home.<Boolean>read(view -> view.isHistoryComplete(job.number())));
+      assertThat(knownResult.succeeded().getFirst().size()).isEqualTo(3);
+      assertThat(knownResult.failed()).isEmpty();
+      assertThat(unknownResult.succeeded()).isEmpty();
+      assertThat(unknownResult.failed()).isEmpty();
     }
   }
 
   @Test
-  void showsAnEndedElementWhileItsArrayGoesOn() {
+  void showsFinishedTaskWhileArrayIsRunning() {
     try (TestHome home = new TestHome(directory.resolve("data"))) {
-      FakeHost beta = home.host("beta", 1, false);
+      FakeHost beta = home.addHost("beta", 1, false);
       home.awaitOpen();
-      home.placeAt(beta.id());
+      home.placeOn(beta.id());
       JobId job = home.submit(spec(ArraySpec.parse("1-2"), "true"));
       ConditionWait.until(() -> beta.guests().size() == 2);
-      ProcessId first = new ProcessId(TestHome.ALPHA, job.number(), 1);
-      beta.end(first, Exit.code(4), OutputEnds.NONE);
-      ConditionWait.until(() -> home.history().knows(first));
+      ProcessId firstTask = new ProcessId(TestHome.ALPHA, job.number(), 1);
+      beta.reportExit(firstTask, Exit.code(4), OutputEnds.NONE);
+      ConditionWait.until(() -> home.history().contains(firstTask));
 
-      Map<JobId, JobView> live = home.read(view -> Map.of(job, view.partlyEnded().getFirst()));
-      Optional<JobView> found =
-          home.history().find(first, Optional.empty(), id -> Optional.ofNullable(live.get(id)));
+      Map<JobId, JobView> activeJobs =
+          home.read(view -> Map.of(job, view.arraysWithFinishedTasks().getFirst()));
+      Optional<JobView> taskView =
+          home.history()
+              .find(firstTask, Optional.empty(), id -> Optional.ofNullable(activeJobs.get(id)));
 
-      assertThat(found).get().returns("failed", JobView::state).returns("ann", JobView::user);
+      assertThat(taskView).get().returns("failed", JobView::state).returns("ann", JobView::user);
       // The host may not have reported the second task's start yet.
       ConditionWait.until(
           () -> home.read(view -> view.find(job.number(), 2)).get().state().equals("running"));
       assertThat(home.find(job).get().tasks()).isEqualTo(Map.of("failed", 1L, "running", 1L));
-      assertThat(home.answerTo(new BooksCommand.Retry(job.number(), null, true)))
+      assertThat(home.execute(new BooksCommand.Retry(job.number(), null, true)))
           .isEqualTo(new BooksReply.Done(1));
       assertThat(home.read(view -> view.find(job.number(), 1)).get().state())
           .matches("waiting|starting|running");
@@ -359,31 +369,32 @@ class HomeHistoryTest {
     return new HomeQuery(states, user, false, true, true, null, null, limit, null);
   }
 
-  private static List<String> ended(TestHome home, HomeQuery query) {
+  private static List<String> listFinishedIds(TestHome home, HomeQuery query) {
     List<String> ids = new ArrayList<>();
-    Optional<String> place = Optional.empty();
+    Optional<String> cursor = Optional.empty();
     do {
-      List<HistoryRow> unwritten = home.read(HomeView::unprojected);
-      JobHistory.Part part =
+      List<HistoryRow> unwrittenRows = home.read(HomeView::unprojectedRows);
+      JobHistory.HistoryPage part =
           home.history()
-              .list(query, unwritten, place.orElse(null), query.limit(), id -> Optional.empty());
+              .list(
+                  query, unwrittenRows, cursor.orElse(null), query.limit(), id -> Optional.empty());
       assertThat(part.views().size()).isLessThanOrEqualTo(query.limit());
       part.views().forEach(view -> ids.add(view.id()));
-      place = part.next();
-    } while (place.isPresent());
+      cursor = part.next();
+    } while (cursor.isPresent());
     return ids;
   }
 
-  private static List<String> pages(TestHome home, HomeQuery query) {
+  private static List<String> listActiveIds(TestHome home, HomeQuery query) {
     List<String> ids = new ArrayList<>();
-    String place = null;
+    String cursor = null;
     do {
-      String after = place;
-      Page<JobView> page = home.read(view -> view.list(query.from(after, query.limit())));
+      String pageCursor = cursor;
+      Page<JobView> page = home.read(view -> view.list(query.withPage(pageCursor, query.limit())));
       assertThat(page.items().size()).isLessThanOrEqualTo(7);
       page.items().forEach(item -> ids.add(item.id()));
-      place = page.next();
-    } while (place != null);
+      cursor = page.next();
+    } while (cursor != null);
     return ids;
   }
 }

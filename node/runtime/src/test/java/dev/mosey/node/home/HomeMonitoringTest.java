@@ -28,16 +28,16 @@ class HomeMonitoringTest {
 
   private static FakeHost startOnBeta(TestHome home, int tasks) {
     home.awaitOpen();
-    FakeHost beta = home.host("beta", 1, false);
-    home.placeAt(beta.id());
+    FakeHost beta = home.addHost("beta", 1, false);
+    home.placeOn(beta.id());
     home.submit(spec(new ArraySpec(1, tasks, 1, 0), "true"));
     ConditionWait.until(() -> beta.guests().size() == tasks);
-    home.placeAt(null);
+    home.placeOn(null);
     return beta;
   }
 
   private static void restartBeta(TestHome home) {
-    home.host("beta", 2, false);
+    home.addHost("beta", 2, false);
   }
 
   private static Map<String, Double> latencies(TestHome home) {
@@ -45,18 +45,18 @@ class HomeMonitoringTest {
   }
 
   @Test
-  void logsARequeueOnlyAfterItsCommitAndNotAgainOnReplay() {
+  void logsRequeueAfterCommitButNotOnReplay() {
     try (TestHome home = new TestHome(directory)) {
       startOnBeta(home, 1);
-      int records = home.journal.records.get();
-      home.journal.hold();
+      int records = home.journal.recordCount.get();
+      home.journal.pauseAcks();
       restartBeta(home);
-      ConditionWait.until(() -> home.journal.records.get() > records);
+      ConditionWait.until(() -> home.journal.recordCount.get() > records);
       home.awaitOpen(); // The reply shows that the home has finished processing the batch.
       assertThat(log.lines()).isEmpty();
 
-      home.journal.release();
-      ConditionWait.until(() -> home.read(HomeView::waiting) == 1);
+      home.journal.resumeAcks();
+      ConditionWait.until(() -> home.read(HomeView::pendingTaskCount) == 1);
       assertThat(log.lines())
           .singleElement()
           .asString()
@@ -66,29 +66,29 @@ class HomeMonitoringTest {
     }
     try (TestHome home = new TestHome(directory)) {
       home.awaitOpen();
-      assertThat(home.read(HomeView::waiting)).isEqualTo(1);
+      assertThat(home.read(HomeView::pendingTaskCount)).isEqualTo(1);
       assertThat(log.lines()).hasSize(1);
       assertThat(latencies(home)).containsEntry("mosey_task_queue_wait_seconds_count", 0.0);
     }
   }
 
   @Test
-  void logsOnceIfAFailedWriteIsRepeated() {
+  void logsOnceWhenFailedWriteIsRetried() {
     try (TestHome home = new TestHome(directory)) {
       startOnBeta(home, 1);
-      home.journal.fail(1, false);
+      home.journal.failNextWrites(1, false);
       restartBeta(home);
-      ConditionWait.until(() -> home.read(HomeView::waiting) == 1);
+      ConditionWait.until(() -> home.read(HomeView::pendingTaskCount) == 1);
 
       assertThat(log.lines()).hasSize(1);
     }
   }
 
   @Test
-  void summarisesAFailingArrayWhenItFinishes() {
+  void logsSummaryWhenFailingArrayFinishes() {
     try (TestHome home = new TestHome(directory)) {
       FakeHost beta = startOnBeta(home, 30);
-      beta.guests().forEach(guest -> beta.end(guest.id(), Exit.code(1), OutputEnds.NONE));
+      beta.guests().forEach(guest -> beta.reportExit(guest.id(), Exit.code(1), OutputEnds.NONE));
       ConditionWait.until(() -> log.lines().size() > TaskLog.INFO_LINES_MAX);
 
       assertThat(log.lines())
@@ -100,19 +100,20 @@ class HomeMonitoringTest {
   }
 
   @Test
-  void aSuccessfulArrayIsMeasuredButNotLogged() {
+  void measuresButDoesNotLogSuccessfulArray() {
     long start = System.nanoTime();
     try (TestHome home = new TestHome(directory)) {
       home.awaitOpen();
-      home.placeAt(home.host("beta", 1, true).id());
+      home.placeOn(home.addHost("beta", 1, true).id());
       home.submit(spec(new ArraySpec(1, 500, 1, 0), "true"));
-      ConditionWait.until(() -> home.read(HomeView::live) == 0);
+      ConditionWait.until(() -> home.read(HomeView::liveTaskCount) == 0);
 
       Map<String, Double> latencies = latencies(home);
       assertThat(latencies)
           .containsEntry("mosey_task_queue_wait_seconds_count", 500.0)
           .containsEntry(
-              "mosey_journal_commit_duration_seconds_count", (double) home.journal.records.get());
+              "mosey_journal_commit_duration_seconds_count",
+              (double) home.journal.recordCount.get());
       assertThat(latencies.get("mosey_journal_commit_duration_seconds_sum"))
           .isStrictlyBetween(0.0, (System.nanoTime() - start) / 1e9);
       assertThat(log.lines()).isEmpty();

@@ -36,147 +36,152 @@ class HomeOutputTest {
   @TempDir Path directory;
 
   @Test
-  void takesOutputInByPositionAndSaysHowFarItHasIt() {
+  void storesOutputByOffsetAndAcknowledgesProgress() {
     try (TestHome home = new TestHome(directory)) {
-      FakeHost beta = home.host("beta", 1, false);
-      ProcessId process = run(home, beta, spec("true"));
+      FakeHost beta = home.addHost("beta", 1, false);
+      ProcessId processId = startJob(home, beta, spec("true"));
 
-      beta.write(process, 1, 1, 0, "hello ");
-      beta.write(process, 1, 1, 6, "world");
-      beta.write(process, 1, 1, 6, "world");
-      beta.write(process, 1, 2, 0, "oops");
+      beta.sendOutput(processId, 1, 1, 0, "hello ");
+      beta.sendOutput(processId, 1, 1, 6, "world");
+      beta.sendOutput(processId, 1, 1, 6, "world");
+      beta.sendOutput(processId, 1, 2, 0, "oops");
 
-      ConditionWait.until(() -> upTo(beta, 1) == 11 && upTo(beta, 2) == 4);
-      assertThat(text(home, process, 1)).isEqualTo("hello world");
-      assertThat(text(home, process, 2)).isEqualTo("oops");
+      ConditionWait.until(() -> ackedOffset(beta, 1) == 11 && ackedOffset(beta, 2) == 4);
+      assertThat(readOutput(home, processId, 1)).isEqualTo("hello world");
+      assertThat(readOutput(home, processId, 2)).isEqualTo("oops");
     }
   }
 
   @Test
-  void recordsAnEndOnlyWhenItsOutputIsThere() {
+  void recordsExitOnlyAfterOutputArrives() {
     try (TestHome home = new TestHome(directory)) {
-      FakeHost beta = home.host("beta", 1, false);
-      ProcessId process = run(home, beta, spec("true"));
+      FakeHost beta = home.addHost("beta", 1, false);
+      ProcessId processId = startJob(home, beta, spec("true"));
 
-      beta.end(process, Exit.code(0), new OutputEnds(5, 0));
+      beta.reportExit(processId, Exit.code(0), new OutputEnds(5, 0));
       home.submit(spec("something else"));
-      assertThat(home.stateOf(process.jobId())).isEqualTo("running");
-      beta.write(process, 1, 1, 0, "hello");
+      assertThat(home.stateOf(processId.jobId())).isEqualTo("running");
+      beta.sendOutput(processId, 1, 1, 0, "hello");
 
-      ConditionWait.until(() -> home.stateOf(process.jobId()).equals("done"));
-      assertThat(text(home, process, 1)).isEqualTo("hello");
+      ConditionWait.until(() -> home.stateOf(processId.jobId()).equals("done"));
+      assertThat(readOutput(home, processId, 1)).isEqualTo("hello");
     }
   }
 
   @Test
-  void readsTheRestOfAReportWhoseEndWaitsTooLong() {
+  void processesRestOfReportWhenOneExitIsDeferredTooLong() {
     try (TestHome home =
-        new TestHome(directory, TestSettings.with(TestSettings::impatient), parts -> parts)) {
-      FakeHost beta = home.host("beta", 1, false);
-      ProcessId waits = run(home, beta, spec("true"));
-      ProcessId ends = run(home, beta, spec("true"));
+        new TestHome(
+            directory,
+            TestSettings.with(TestSettings::shortReportDeferral),
+            dependencies -> dependencies)) {
+      FakeHost beta = home.addHost("beta", 1, false);
+      ProcessId deferredTask = startJob(home, beta, spec("true"));
+      ProcessId failingTask = startJob(home, beta, spec("true"));
 
-      beta.set(waits, new GuestState.Ended(Exit.code(0), new OutputEnds(5, 0), 1, 2));
-      beta.end(ends, Exit.code(3), OutputEnds.NONE);
+      beta.setState(deferredTask, new GuestState.Ended(Exit.code(0), new OutputEnds(5, 0), 1, 2));
+      beta.reportExit(failingTask, Exit.code(3), OutputEnds.NONE);
 
-      ConditionWait.until(() -> home.stateOf(ends.jobId()).equals("failed"));
-      assertThat(home.stateOf(waits.jobId())).isEqualTo("running");
+      ConditionWait.until(() -> home.stateOf(failingTask.jobId()).equals("failed"));
+      assertThat(home.stateOf(deferredTask.jobId())).isEqualTo("running");
     }
   }
 
   @Test
-  void cutsBackToTheCheckpointBeforeTheNextIncarnationWrites() {
+  void truncatesOutputToCheckpointBeforeNextAttempt() {
     try (TestHome home = new TestHome(directory)) {
-      FakeHost beta = home.host("beta", 1, false);
-      ProcessId process = run(home, beta, spec("true"));
-      Image image = image(home, beta, "state", 6);
-      beta.write(process, 1, 1, 0, "first lost");
-      ConditionWait.until(() -> upTo(beta, 1) == 10);
-      beta.set(process, new GuestState.Left(image, OutputEnds.NONE, "lease lapsed"));
-      FakeHost gamma = home.host("gamma", 1, false);
-      home.placeAt(gamma.id());
+      FakeHost beta = home.addHost("beta", 1, false);
+      ProcessId processId = startJob(home, beta, spec("true"));
+      Image image = storeImage(home, beta, "state", 6);
+      beta.sendOutput(processId, 1, 1, 0, "first lost");
+      ConditionWait.until(() -> ackedOffset(beta, 1) == 10);
+      beta.setState(processId, new GuestState.Left(image, OutputEnds.NONE, "lease lapsed"));
+      FakeHost gamma = home.addHost("gamma", 1, false);
+      home.placeOn(gamma.id());
       beta.report();
 
       ConditionWait.until(() -> gamma.guests().size() == 1);
       assertThat(gamma.guests().getFirst().incarnation()).isEqualTo(2);
-      beta.write(process, 1, 1, 10, " too late");
-      gamma.write(process, 2, 1, 6, "second");
+      beta.sendOutput(processId, 1, 1, 10, " too late");
+      gamma.sendOutput(processId, 2, 1, 6, "second");
 
-      ConditionWait.until(() -> upTo(gamma, 1) == 12);
-      assertThat(text(home, process, 1)).isEqualTo("first second");
-      assertThat(home.store.output().readAttempt(process, 1, 1, 0, 100).bytes())
+      ConditionWait.until(() -> ackedOffset(gamma, 1) == 12);
+      assertThat(readOutput(home, processId, 1)).isEqualTo("first second");
+      assertThat(home.store.output().readAttempt(processId, 1, 1, 0, 100).bytes())
           .asString(StandardCharsets.UTF_8)
           .isEqualTo("first lost");
-      ConditionWait.until(() -> beta.taken().stream().anyMatch(taken -> taken.refused() != null));
+      ConditionWait.until(() -> beta.outputAcks().stream().anyMatch(ack -> ack.refused() != null));
     }
   }
 
   @Test
-  void cutsBackAlsoWhenTheHomeDiedBetweenThePlacingAndTheCut() {
-    ProcessId process;
+  void outputIsTruncatedForNewAttemptAfterHomeRestart() {
+    ProcessId processId;
     FakeHost gamma;
     try (TestHome home = new TestHome(directory)) {
-      FakeHost beta = home.host("beta", 1, false);
-      process = run(home, beta, spec("true"));
-      beta.write(process, 1, 1, 0, "first lost");
-      ConditionWait.until(() -> upTo(beta, 1) == 10);
-      beta.set(process, new GuestState.Left(null, OutputEnds.NONE, "lease lapsed"));
-      gamma = home.host("gamma", 1, false);
-      home.placeAt(gamma.id());
+      FakeHost beta = home.addHost("beta", 1, false);
+      processId = startJob(home, beta, spec("true"));
+      beta.sendOutput(processId, 1, 1, 0, "first lost");
+      ConditionWait.until(() -> ackedOffset(beta, 1) == 10);
+      beta.setState(processId, new GuestState.Left(null, OutputEnds.NONE, "lease lapsed"));
+      gamma = home.addHost("gamma", 1, false);
+      home.placeOn(gamma.id());
       beta.report();
-      FakeHost other = gamma;
-      ConditionWait.until(() -> other.guests().size() == 1);
+      FakeHost newHost = gamma;
+      ConditionWait.until(() -> newHost.guests().size() == 1);
     }
     // This test does not undo the truncation to simulate the crash; the restarted home simply
     // repeats it.
     try (TestHome home = new TestHome(directory)) {
       home.awaitOpen();
-      ConditionWait.until(() -> home.store.output().state(process, 1).incarnation() == 2);
-      assertThat(text(home, process, 1)).isEmpty();
+      ConditionWait.until(() -> home.store.output().state(processId, 1).incarnation() == 2);
+      assertThat(readOutput(home, processId, 1)).isEmpty();
     }
   }
 
   @Test
-  void takesWhatWasWrittenBeforeALapseAlsoAfterARestart() {
-    ProcessId process;
+  void acceptsOutputFromBeforeLeaseExpiryAfterRestart() {
+    ProcessId processId;
     try (TestHome home = new TestHome(directory)) {
-      FakeHost beta = home.host("beta", 1, false);
-      process = run(home, beta, spec("true"));
-      beta.write(process, 1, 1, 0, "before ");
-      ConditionWait.until(() -> upTo(beta, 1) == 7);
-      lapse(home, process);
+      FakeHost beta = home.addHost("beta", 1, false);
+      processId = startJob(home, beta, spec("true"));
+      beta.sendOutput(processId, 1, 1, 0, "before ");
+      ConditionWait.until(() -> ackedOffset(beta, 1) == 7);
+      expireLease(home, processId);
     }
     try (TestHome home = new TestHome(directory)) {
       home.awaitOpen();
-      FakeHost beta = home.host("beta", 1, false);
-      Image image = image(home, beta, "state", 12);
-      beta.hold(process, 1, new GuestState.Left(image, new OutputEnds(12, 0), "lease lapsed"));
+      FakeHost beta = home.addHost("beta", 1, false);
+      Image image = storeImage(home, beta, "state", 12);
+      beta.addGuest(
+          processId, 1, new GuestState.Left(image, new OutputEnds(12, 0), "lease lapsed"));
       beta.report();
-      beta.write(process, 1, 1, 7, "lapse");
-      ConditionWait.until(() -> home.find(process.jobId()).get().checkpoint() != null);
-      FakeHost gamma = home.host("gamma", 1, false);
-      home.placeAt(gamma.id());
+      beta.sendOutput(processId, 1, 1, 7, "lapse");
+      ConditionWait.until(() -> home.find(processId.jobId()).get().checkpoint() != null);
+      FakeHost gamma = home.addHost("gamma", 1, false);
+      home.placeOn(gamma.id());
 
       ConditionWait.until(() -> gamma.guests().size() == 1);
-      assertThat(text(home, process, 1)).isEqualTo("before lapse");
+      assertThat(readOutput(home, processId, 1)).isEqualTo("before lapse");
     }
   }
 
   @Test
-  void waitsForNoOutputOfWhatRunsElsewhereByNowOrIsOver() {
+  void doesNotWaitForOutputOfReassignedOrCancelledTasks() {
     try (TestHome home = new TestHome(directory)) {
-      FakeHost beta = home.host("beta", 1, false);
-      ProcessId elsewhere = run(home, beta, spec("true"));
-      ProcessId over = run(home, beta, spec("true"));
-      lapse(home, elsewhere);
-      lapse(home, over);
-      home.answerTo(new BooksCommand.Cancel(over.job(), null, "ann", false));
-      FakeHost gamma = home.host("gamma", 1, false);
-      home.placeAt(gamma.id());
+      FakeHost beta = home.addHost("beta", 1, false);
+      ProcessId reassignedTask = startJob(home, beta, spec("true"));
+      ProcessId cancelledTask = startJob(home, beta, spec("true"));
+      expireLease(home, reassignedTask);
+      expireLease(home, cancelledTask);
+      home.execute(new BooksCommand.Cancel(cancelledTask.job(), null, "ann", false));
+      FakeHost gamma = home.addHost("gamma", 1, false);
+      home.placeOn(gamma.id());
       ConditionWait.until(() -> gamma.guests().size() == 1);
 
-      beta.set(elsewhere, new GuestState.Left(null, new OutputEnds(5, 0), "lease lapsed"));
-      beta.set(over, new GuestState.Left(null, new OutputEnds(5, 0), "lease lapsed"));
+      beta.setState(
+          reassignedTask, new GuestState.Left(null, new OutputEnds(5, 0), "lease lapsed"));
+      beta.setState(cancelledTask, new GuestState.Left(null, new OutputEnds(5, 0), "lease lapsed"));
       beta.report();
 
       ConditionWait.until(() -> beta.guests().isEmpty());
@@ -184,32 +189,32 @@ class HomeOutputTest {
   }
 
   /** Advances the clock past the lease and waits until the task is requeued. */
-  private static void lapse(TestHome home, ProcessId process) {
-    home.placeAt(null);
+  private static void expireLease(TestHome home, ProcessId processId) {
+    home.placeOn(null);
     home.skewMillis.addAndGet(60_000);
-    ConditionWait.until(() -> home.stateOf(process.jobId()).equals("waiting"));
+    ConditionWait.until(() -> home.stateOf(processId.jobId()).equals("waiting"));
   }
 
   @Test
-  void movesATaskAndKeepsItsOutputWhole() {
+  void preservesOutputAcrossMigration() {
     try (TestHome home = new TestHome(directory)) {
-      FakeHost beta = home.host("beta", 1, false);
-      FakeHost gamma = home.host("gamma", 7, false);
-      ProcessId process = run(home, beta, spec("true"));
-      beta.write(process, 1, 1, 0, "before ");
-      Image image = image(home, beta, "state", 7);
+      FakeHost beta = home.addHost("beta", 1, false);
+      FakeHost gamma = home.addHost("gamma", 7, false);
+      ProcessId processId = startJob(home, beta, spec("true"));
+      beta.sendOutput(processId, 1, 1, 0, "before ");
+      Image image = storeImage(home, beta, "state", 7);
 
-      beta.askToMove(process, 1, gamma.id(), image, new OutputEnds(7, 0));
+      beta.requestMigration(processId, 1, gamma.id(), image, new OutputEnds(7, 0));
       ConditionWait.until(() -> gamma.guests().size() == 1);
       gamma.report();
-      gamma.write(process, 2, 1, 7, "after");
-      ConditionWait.until(() -> upTo(gamma, 1) == 12);
-      gamma.end(process, Exit.code(0), new OutputEnds(12, 0));
+      gamma.sendOutput(processId, 2, 1, 7, "after");
+      ConditionWait.until(() -> ackedOffset(gamma, 1) == 12);
+      gamma.reportExit(processId, Exit.code(0), new OutputEnds(12, 0));
 
-      ConditionWait.until(() -> home.stateOf(process.jobId()).equals("done"));
-      assertThat(text(home, process, 1)).isEqualTo("before after");
-      ConditionWait.until(() -> home.history().find(process).isPresent());
-      JobView row = home.history().find(process).get();
+      ConditionWait.until(() -> home.stateOf(processId.jobId()).equals("done"));
+      assertThat(readOutput(home, processId, 1)).isEqualTo("before after");
+      ConditionWait.until(() -> home.history().find(processId).isPresent());
+      JobView row = home.history().find(processId).get();
       assertThat(row.host()).isEqualTo("gamma");
       assertThat(row.incarnation()).isEqualTo(2);
       assertThat(row.moves()).hasSize(1);
@@ -223,99 +228,106 @@ class HomeOutputTest {
   }
 
   @Test
-  void copiesOutputToTheFilesThatTheUserNamed() throws IOException {
-    Path out = directory.resolve("files");
-    Files.createDirectories(out);
-    JobSpec spec = SpecVariants.withFiles(spec("true"), out + "/%j.out", out + "/err");
+  void copiesOutputToRequestedFiles() throws IOException {
+    Path outputDirectory = directory.resolve("files");
+    Files.createDirectories(outputDirectory);
+    JobSpec spec =
+        SpecVariants.withOutputFiles(
+            spec("true"), outputDirectory + "/%j.out", outputDirectory + "/err");
     try (TestHome home = new TestHome(directory.resolve("data"))) {
-      FakeHost beta = home.host("beta", 1, false);
-      ProcessId process = run(home, beta, spec);
-      beta.write(process, 1, 1, 0, "hello");
-      beta.end(process, Exit.code(0), new OutputEnds(5, 0));
+      FakeHost beta = home.addHost("beta", 1, false);
+      ProcessId processId = startJob(home, beta, spec);
+      beta.sendOutput(processId, 1, 1, 0, "hello");
+      beta.reportExit(processId, Exit.code(0), new OutputEnds(5, 0));
 
-      ConditionWait.until(() -> home.history().find(process).isPresent());
-      assertThat(out.resolve("alpha.1.out")).hasContent("hello");
-      assertThat(out.resolve("err")).isEmptyFile();
+      ConditionWait.until(() -> home.history().find(processId).isPresent());
+      assertThat(outputDirectory.resolve("alpha.1.out")).hasContent("hello");
+      assertThat(outputDirectory.resolve("err")).isEmptyFile();
     }
   }
 
   @Test
-  void aFileThatIsThereKeepsItsModeAndANewOneHasItsSubmittersUmaskAlsoBehindLinks()
-      throws IOException {
-    Path there = Files.writeString(directory.resolve("private"), "longer than what comes");
-    Files.setPosixFilePermissions(there, PosixFilePermissions.fromString("rw-------"));
-    Path toIt = Files.createSymbolicLink(directory.resolve("to-private"), Path.of("private"));
-    Path toNew = Files.createSymbolicLink(directory.resolve("to-new"), Path.of("new"));
+  void keepsExistingModeAndAppliesSubmitterUmaskThroughSymlinks() throws IOException {
+    Path existingFile = Files.writeString(directory.resolve("private"), "longer than what comes");
+    Files.setPosixFilePermissions(existingFile, PosixFilePermissions.fromString("rw-------"));
+    Path linkToExisting =
+        Files.createSymbolicLink(directory.resolve("to-private"), Path.of("private"));
+    Path linkToNew = Files.createSymbolicLink(directory.resolve("to-new"), Path.of("new"));
     try (TestHome home = new TestHome(directory.resolve("data"))) {
       home.awaitOpen();
       // A more permissive umask than any daemon's.
       Blob env =
           home.store.blobs().put("{\"MOSEY_UMASK\":\"0007\"}".getBytes(StandardCharsets.UTF_8));
-      FakeHost beta = home.host("beta", 1, false);
-      JobSpec spec = SpecVariants.withFiles(spec("true"), toIt.toString(), toNew.toString(), env);
-      ProcessId process = run(home, beta, spec);
-      beta.write(process, 1, 1, 0, "hello");
-      beta.end(process, Exit.code(0), new OutputEnds(5, 0));
+      FakeHost beta = home.addHost("beta", 1, false);
+      JobSpec spec =
+          SpecVariants.withOutputFiles(
+              spec("true"), linkToExisting.toString(), linkToNew.toString(), env);
+      ProcessId processId = startJob(home, beta, spec);
+      beta.sendOutput(processId, 1, 1, 0, "hello");
+      beta.reportExit(processId, Exit.code(0), new OutputEnds(5, 0));
 
-      ConditionWait.until(() -> home.history().find(process).isPresent());
-      assertThat(home.history().find(process).get().note()).isNull();
+      ConditionWait.until(() -> home.history().find(processId).isPresent());
+      assertThat(home.history().find(processId).get().note()).isNull();
     }
-    assertThat(there).hasContent("hello");
-    assertThat(List.of(toIt, toNew)).allMatch(Files::isSymbolicLink);
-    assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(there)))
+    assertThat(existingFile).hasContent("hello");
+    assertThat(List.of(linkToExisting, linkToNew)).allMatch(Files::isSymbolicLink);
+    assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(existingFile)))
         .isEqualTo("rw-------");
-    assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(toNew)))
+    assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(linkToNew)))
         .isEqualTo("rw-rw----");
   }
 
   /** The kernel would not follow such a symlink for a shell redirection either. */
   @Test
-  void writesNothingThroughALinkThatSomebodyElseHasPlanted() throws IOException {
+  void refusesToWriteThroughAnotherUsersSymlink() throws IOException {
     assumeTrue(
         "root".equals(System.getProperty("user.name")), "changing a file's owner requires root");
-    Path mine = Files.writeString(directory.resolve("mine"), "as it was");
-    Path forAll = Files.createDirectory(directory.resolve("tmp"));
-    Files.setAttribute(forAll, "unix:mode", 01777);
-    Path link = Files.createSymbolicLink(forAll.resolve("out"), mine);
+    Path victimFile = Files.writeString(directory.resolve("mine"), "as it was");
+    Path stickyDirectory = Files.createDirectory(directory.resolve("tmp"));
+    Files.setAttribute(stickyDirectory, "unix:mode", 01777);
+    Path link = Files.createSymbolicLink(stickyDirectory.resolve("out"), victimFile);
     Files.setAttribute(link, "unix:uid", 12_345, LinkOption.NOFOLLOW_LINKS);
     try (TestHome home = new TestHome(directory.resolve("data"))) {
-      FakeHost beta = home.host("beta", 1, false);
-      ProcessId process =
-          run(home, beta, SpecVariants.withFiles(spec("true"), link.toString(), null));
-      beta.end(process, Exit.code(0), OutputEnds.NONE);
-      ConditionWait.until(() -> home.history().find(process).isPresent());
-      assertThat(home.history().find(process).get().note())
+      FakeHost beta = home.addHost("beta", 1, false);
+      ProcessId processId =
+          startJob(home, beta, SpecVariants.withOutputFiles(spec("true"), link.toString(), null));
+      beta.reportExit(processId, Exit.code(0), OutputEnds.NONE);
+      ConditionWait.until(() -> home.history().find(processId).isPresent());
+      assertThat(home.history().find(processId).get().note())
           .contains("another user's symbolic link");
     }
-    assertThat(mine).hasContent("as it was");
+    assertThat(victimFile).hasContent("as it was");
   }
 
   @Test
-  void saysWhyOutputWasNotCopied() {
-    Path nowhere = directory.resolve("nowhere/out");
+  void reportsWhyOutputCopyFailed() {
+    Path missingPath = directory.resolve("nowhere/out");
     try (TestHome home = new TestHome(directory.resolve("data"))) {
-      FakeHost beta = home.host("beta", 1, false);
-      ProcessId process =
-          run(home, beta, SpecVariants.withFiles(spec("true"), nowhere.toString(), null));
-      beta.end(process, Exit.code(0), new OutputEnds(0, 0));
+      FakeHost beta = home.addHost("beta", 1, false);
+      ProcessId processId =
+          startJob(
+              home, beta, SpecVariants.withOutputFiles(spec("true"), missingPath.toString(), null));
+      beta.reportExit(processId, Exit.code(0), new OutputEnds(0, 0));
 
-      ConditionWait.until(() -> home.history().find(process).isPresent());
-      assertThat(home.history().find(process).get())
+      ConditionWait.until(() -> home.history().find(processId).isPresent());
+      assertThat(home.history().find(processId).get())
           .returns("failed", JobView::state)
-          .returns("cannot copy the output to " + nowhere + ": no such directory", JobView::note);
+          .returns(
+              "cannot copy the output to " + missingPath + ": no such directory", JobView::note);
     }
   }
 
   @Test
-  void saysThatADirectoryOrADeviceTakesNoOutputButIsSilentOfWhatIsThrownAway() {
+  void rejectsDirectoryOrDeviceAsOutputFileExceptDevNull() {
     try (TestHome home = new TestHome(directory.resolve("data"))) {
-      FakeHost beta = home.host("beta", 1, false);
+      FakeHost beta = home.addHost("beta", 1, false);
       Map<String, String> notes = new LinkedHashMap<>();
       for (String target : List.of(directory.toString(), "/dev/zero", "/dev/null")) {
-        ProcessId process = run(home, beta, SpecVariants.withFiles(spec("true"), target, null));
-        beta.end(process, Exit.code(0), new OutputEnds(0, 0));
-        ConditionWait.until(() -> home.history().find(process).isPresent());
-        notes.put(target, home.history().find(process).get().note());
+        ProcessId processId =
+            startJob(home, beta, SpecVariants.withOutputFiles(spec("true"), target, null));
+        beta.reportExit(processId, Exit.code(0), new OutputEnds(0, 0));
+        ConditionWait.until(() -> home.history().find(processId).isPresent());
+        notes.put(target, home.history().find(processId).get().note());
       }
       assertThat(notes)
           .containsEntry(
@@ -325,42 +337,42 @@ class HomeOutputTest {
     }
   }
 
-  private static ProcessId run(TestHome home, FakeHost host, JobSpec spec) {
+  private static ProcessId startJob(TestHome home, FakeHost host, JobSpec spec) {
     home.awaitOpen();
-    home.placeAt(host.id());
+    home.placeOn(host.id());
     JobId job = home.submit(spec);
     ConditionWait.until(() -> home.stateOf(job).equals("running"));
     return job.process(ProcessId.SINGLE);
   }
 
-  private static Image image(TestHome home, FakeHost host, String bytes, long stdout) {
-    Blob blob = home.store.blobs().put(bytes.getBytes(StandardCharsets.UTF_8));
-    HostId at = host.id();
-    return new Image(blob, "directory/1", at.node(), stdout, 0, 1);
+  private static Image storeImage(TestHome home, FakeHost host, String content, long stdoutOffset) {
+    Blob blob = home.store.blobs().put(content.getBytes(StandardCharsets.UTF_8));
+    HostId hostId = host.id();
+    return new Image(blob, "directory/1", hostId.node(), stdoutOffset, 0, 1);
   }
 
-  private static long upTo(FakeHost host, int stream) {
-    return host.taken().stream()
-        .filter(taken -> taken.stream() == stream && taken.refused() == null)
+  private static long ackedOffset(FakeHost host, int stream) {
+    return host.outputAcks().stream()
+        .filter(ack -> ack.stream() == stream && ack.refused() == null)
         .mapToLong(OutputTaken::upTo)
         .max()
         .orElse(0);
   }
 
-  private static String text(TestHome home, ProcessId process, int stream) {
-    OutputStore.Chunk chunk = home.store.output().read(process, stream, 0, 1000);
+  private static String readOutput(TestHome home, ProcessId processId, int stream) {
+    OutputStore.Chunk chunk = home.store.output().read(processId, stream, 0, 1000);
     return new String(chunk.bytes(), StandardCharsets.UTF_8);
   }
 
   @Test
-  void namesFilesOfAnArrayByTheirElements() {
-    ProcessId element = new ProcessId(ALPHA, 3, 7);
-    ProcessId single = new ProcessId(ALPHA, 3, ProcessId.SINGLE);
+  void namesArrayOutputFilesByTaskIndex() {
+    ProcessId arrayTask = new ProcessId(ALPHA, 3, 7);
+    ProcessId singleTask = new ProcessId(ALPHA, 3, ProcessId.SINGLE);
 
     assertThat(List.of("o", "o.%t", "%j-%t.log"))
-        .map(pattern -> OutputCopies.nameOf(pattern, element))
+        .map(pattern -> OutputCopies.expandFileName(pattern, arrayTask))
         .containsExactly("o.7", "o.7", "alpha.3-7.log");
-    assertThat(OutputCopies.nameOf("o", single)).isEqualTo("o");
-    assertThat(OutputCopies.nameOf(null, single)).isNull();
+    assertThat(OutputCopies.expandFileName("o", singleTask)).isEqualTo("o");
+    assertThat(OutputCopies.expandFileName(null, singleTask)).isNull();
   }
 }

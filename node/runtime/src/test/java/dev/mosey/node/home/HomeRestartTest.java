@@ -23,72 +23,78 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class HomeRestartTest {
-  private static final int ENDED_ARRAYS = 80;
-  private static final int ENDED_ARRAY_SIZE = 1_000;
-  private static final int ENDED_SINGLES = 20_000;
-  private static final int WAITING = 10_000;
+  private static final int FINISHED_ARRAYS = 80;
+  private static final int FINISHED_ARRAY_SIZE = 1_000;
+  private static final int FINISHED_SINGLE_JOBS = 20_000;
+  private static final int PENDING_JOBS = 10_000;
 
   @TempDir Path directory;
 
   @Test
   @Tag("long")
-  void opensBooksOfAHundredThousandEndedAndTenThousandWaitingWithinTenSeconds() {
+  void recovers100kFinishedAnd10kPendingTasksWithinTenSeconds() {
     try (TestHome home = new TestHome(directory)) {
       home.awaitOpen();
-      FakeHost beta = home.host("beta", 1, true);
-      home.placeAt(beta.id());
-      for (int i = 0; i < ENDED_ARRAYS; i++) {
-        home.submit(spec(new ArraySpec(1, ENDED_ARRAY_SIZE, 1, 0), "true"));
+      FakeHost beta = home.addHost("beta", 1, true);
+      home.placeOn(beta.id());
+      for (int i = 0; i < FINISHED_ARRAYS; i++) {
+        home.submit(spec(new ArraySpec(1, FINISHED_ARRAY_SIZE, 1, 0), "true"));
       }
-      submit(home, ENDED_SINGLES, "ended");
-      ConditionWait.until(() -> home.read(HomeView::live) == 0);
-      home.placeAt(null);
-      submit(home, WAITING, "waiting");
+      submit(home, FINISHED_SINGLE_JOBS, "ended");
+      ConditionWait.until(() -> home.read(HomeView::liveTaskCount) == 0);
+      home.placeOn(null);
+      submit(home, PENDING_JOBS, "waiting");
     }
-    long begin = System.nanoTime();
+    long startNanos = System.nanoTime();
     long cpuBefore = cpuMillis();
     try (TestHome home = new TestHome(directory)) {
       home.awaitOpen();
-      Duration took = Duration.ofNanos(System.nanoTime() - begin);
-      long cpu = cpuMillis() - cpuBefore;
-      System.out.printf("measured: opened in %d ms, CPU %d ms%n", took.toMillis(), cpu);
+      Duration elapsed = Duration.ofNanos(System.nanoTime() - startNanos);
+      long cpuUsedMillis = cpuMillis() - cpuBefore;
+      System.out.printf(
+          "measured: opened in %d ms, CPU %d ms%n", elapsed.toMillis(), cpuUsedMillis);
 
-      assertThat(home.read(HomeView::waiting)).isEqualTo(WAITING);
+      assertThat(home.read(HomeView::pendingTaskCount)).isEqualTo(PENDING_JOBS);
       // On a busy machine, wall-clock time includes other processes' work; CPU time does not.
-      assertThat(Math.min(took.toMillis(), cpu)).isLessThan(10_000);
-      JobId last = new JobId(TestHome.ALPHA, ENDED_ARRAYS + ENDED_SINGLES + WAITING);
-      assertThat(home.find(last)).isPresent();
+      assertThat(Math.min(elapsed.toMillis(), cpuUsedMillis)).isLessThan(10_000);
+      JobId lastJob =
+          new JobId(TestHome.ALPHA, FINISHED_ARRAYS + FINISHED_SINGLE_JOBS + PENDING_JOBS);
+      assertThat(home.find(lastJob)).isPresent();
       ConditionWait.until(() -> home.store.history().count() > 0);
     }
   }
 
   @Test
-  void savesBooksThatAreLargerThanWhatTheStoreTakesAtOnceAndTrimsTheirJournal() {
-    String[] small = {"books.queue-bytes-max = 5 MiB"};
-    HomeSettings often = TestSettings.with(settings -> settings.snapshotRecords(50));
-    try (TestHome home = new TestHome(directory, often, UnaryOperator.identity(), small)) {
+  void savesSnapshotLargerThanWriteQueueAndTrimsJournal() {
+    String[] smallQueueConfig = {"books.queue-bytes-max = 5 MiB"};
+    HomeSettings frequentSnapshots = TestSettings.with(settings -> settings.snapshotRecords(50));
+    try (TestHome home =
+        new TestHome(directory, frequentSnapshots, UnaryOperator.identity(), smallQueueConfig)) {
       home.awaitOpen();
       for (int i = 100; i < 500; i++) {
         home.submit(spec("echo", String.valueOf(i).repeat(10_000)));
       }
       home.stop();
-      assertThat(events(home)).isLessThan(200);
+      assertThat(countJournalRecords(home)).isLessThan(200);
     }
-    try (TestHome home = new TestHome(directory, small)) {
+    try (TestHome home = new TestHome(directory, smallQueueConfig)) {
       home.awaitOpen();
-      assertThat(home.read(HomeView::waiting)).isEqualTo(400);
+      assertThat(home.read(HomeView::pendingTaskCount)).isEqualTo(400);
       assertThat(home.find(new JobId(TestHome.ALPHA, 400)).orElseThrow().command())
           .containsExactly("echo", "499".repeat(10_000));
     }
   }
 
-  private static int events(TestHome home) {
+  private static int countJournalRecords(TestHome home) {
     int[] count = {0};
-    byte[] all = RowKeys.prefix("home-alpha");
+    byte[] prefix = RowKeys.prefix("home-alpha");
     home.store
         .books()
         .scan(
-            Family.EVENTS, all, RowKeys.after(all), (key, value) -> count[0]++ < Integer.MAX_VALUE);
+            Family.EVENTS,
+            prefix,
+            RowKeys.upperBound(prefix),
+            (key, value) -> count[0]++ < Integer.MAX_VALUE);
     return count[0];
   }
 
@@ -98,15 +104,15 @@ class HomeRestartTest {
     return system.getProcessCpuTime() / 1_000_000;
   }
 
-  private static void submit(TestHome home, int count, String key) {
-    List<CompletionStage<BooksReply>> answers = new ArrayList<>();
+  private static void submit(TestHome home, int count, String keyPrefix) {
+    List<CompletionStage<BooksReply>> replies = new ArrayList<>();
     for (int i = 0; i < count; i++) {
-      answers.add(home.asks(new BooksCommand.Submit(key + i, spec("true"), false)));
-      if (answers.size() == 5_000) {
-        answers.forEach(TestHome::join);
-        answers.clear();
+      replies.add(home.executeAsync(new BooksCommand.Submit(keyPrefix + i, spec("true"), false)));
+      if (replies.size() == 5_000) {
+        replies.forEach(TestHome::join);
+        replies.clear();
       }
     }
-    answers.forEach(TestHome::join);
+    replies.forEach(TestHome::join);
   }
 }

@@ -3,9 +3,9 @@ package dev.mosey.node.home;
 import static dev.mosey.node.home.TestHome.spec;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mosey.node.store.Fixtures;
 import dev.mosey.node.store.PostgresServer;
 import dev.mosey.node.store.SharedSettings;
+import dev.mosey.node.store.StoreFixtures;
 import dev.mosey.policy.home.BooksCommand;
 import dev.mosey.policy.home.BooksReply;
 import dev.mosey.protocol.id.BooksId;
@@ -37,126 +37,128 @@ class HomeSharedStoreTest {
   private static PostgresServer server;
 
   @TempDir Path directory;
-  private SharedSettings shared;
+  private SharedSettings sharedSettings;
 
   @BeforeAll
-  static void start() throws IOException {
+  static void startServer() throws IOException {
     server = PostgresServer.start();
   }
 
   @AfterAll
-  static void stop() throws IOException {
+  static void stopServer() throws IOException {
     if (server != null) {
       server.close();
     }
   }
 
   private TestHome open(String machine) {
-    if (shared == null) {
-      shared = server.freshSchema(Duration.ofSeconds(30));
+    if (sharedSettings == null) {
+      sharedSettings = server.freshSchema(Duration.ofSeconds(30));
     }
     return new TestHome(
-        Fixtures.openShared(directory.resolve(machine), shared),
+        StoreFixtures.openShared(directory.resolve(machine), sharedSettings),
         TestHome.SETTINGS,
         UnaryOperator.identity());
   }
 
   @Test
-  void aDatabaseThatCrashesUnderLoadStopsTheHomeForAWhileAndLosesNothing() throws Exception {
+  void losesNoJobsWhenDatabaseCrashesUnderLoad() throws Exception {
     try (TestHome home = open("one")) {
       home.awaitOpen();
-      FakeHost beta = home.host("beta", 1, true);
-      home.placeAt(beta.id());
-      AtomicBoolean enough = new AtomicBoolean();
-      AtomicInteger answered = new AtomicInteger();
+      FakeHost beta = home.addHost("beta", 1, true);
+      home.placeOn(beta.id());
+      AtomicBoolean shouldStop = new AtomicBoolean();
+      AtomicInteger acceptedCount = new AtomicInteger();
       List<CompletableFuture<Set<JobId>>> clients = new ArrayList<>();
       for (int client = 0; client < 8; client++) {
-        String name = "client" + client + "-";
-        clients.add(CompletableFuture.supplyAsync(() -> submits(home, name, enough, answered)));
+        String keyPrefix = "client" + client + "-";
+        clients.add(
+            CompletableFuture.supplyAsync(
+                () -> submitUntilStopped(home, keyPrefix, shouldStop, acceptedCount)));
       }
       for (int crashes = 0; crashes < 2; crashes++) {
-        int before = answered.get();
-        ConditionWait.until(() -> answered.get() > before + 200);
+        int countBefore = acceptedCount.get();
+        ConditionWait.until(() -> acceptedCount.get() > countBefore + 200);
         server.crash();
-        assertThat(server.startAgain()).isZero();
+        assertThat(server.restart()).isZero();
       }
-      int before = answered.get();
-      ConditionWait.until(() -> answered.get() > before + 200);
-      enough.set(true);
-      Set<JobId> all = new HashSet<>();
+      int countBefore = acceptedCount.get();
+      ConditionWait.until(() -> acceptedCount.get() > countBefore + 200);
+      shouldStop.set(true);
+      Set<JobId> allJobs = new HashSet<>();
       for (CompletableFuture<Set<JobId>> client : clients) {
-        Set<JobId> accepted = client.join();
-        assertThat(all).doesNotContainAnyElementsOf(accepted);
-        all.addAll(accepted);
+        Set<JobId> acceptedJobs = client.join();
+        assertThat(allJobs).doesNotContainAnyElementsOf(acceptedJobs);
+        allJobs.addAll(acceptedJobs);
       }
-      ConditionWait.until(() -> home.read(HomeView::live) == 0);
+      ConditionWait.until(() -> home.read(HomeView::liveTaskCount) == 0);
       ConditionWait.until(
           () ->
-              all.stream()
+              allJobs.stream()
                   .allMatch(job -> home.history().find(job.process(ProcessId.SINGLE)).isPresent()));
-      assertThat(home.broken).isEmpty();
+      assertThat(home.fatalErrors).isEmpty();
     }
   }
 
   /**
    * Submits jobs like the CLI does, retrying with the same idempotency key until each is accepted.
    */
-  private static Set<JobId> submits(
-      TestHome home, String name, AtomicBoolean enough, AtomicInteger answered) {
-    Set<JobId> accepted = new HashSet<>();
-    for (int number = 0; !enough.get(); number++) {
+  private static Set<JobId> submitUntilStopped(
+      TestHome home, String keyPrefix, AtomicBoolean shouldStop, AtomicInteger acceptedCount) {
+    Set<JobId> acceptedJobs = new HashSet<>();
+    for (int number = 0; !shouldStop.get(); number++) {
       BooksReply reply = null;
-      while (!(reply instanceof BooksReply.Accepted yes)) {
+      while (!(reply instanceof BooksReply.Accepted acceptedReply)) {
         try {
-          reply = home.answerTo(new BooksCommand.Submit(name + number, spec("true"), false));
-        } catch (CompletionException noAnswer) {
+          reply = home.execute(new BooksCommand.Submit(keyPrefix + number, spec("true"), false));
+        } catch (CompletionException e) {
           reply = null;
         }
       }
-      accepted.add(yes.id());
-      answered.incrementAndGet();
+      acceptedJobs.add(acceptedReply.id());
+      acceptedCount.incrementAndGet();
     }
-    return accepted;
+    return acceptedJobs;
   }
 
   @Test
-  void aDamagedCopyOnTheNodesOwnDiskIsBroughtAnewFromTheDatabase() throws IOException {
+  void refetchesCorruptLocalBlobFromDatabase() throws IOException {
     try (TestHome home = open("one")) {
-      FakeHost beta = home.host("beta", 1, true);
+      FakeHost beta = home.addHost("beta", 1, true);
       home.awaitOpen();
       Blob lines = home.store.blobs().put(Json.bytes(List.of("as it was")));
       JobId job = home.submit(SpecVariants.withEntries(spec("echo", "{}"), lines));
       Files.writeString(home.store.blobs().path(lines.sha256()), "[\"as it is!\"]");
-      home.placeAt(beta.id());
+      home.placeOn(beta.id());
       ConditionWait.until(
           () -> {
             beta.report();
             return home.stateOf(job).equals("done");
           });
-      assertThat(beta.obeyed())
+      assertThat(beta.receivedOrders())
           .filteredOn(Order.Start.class::isInstance)
           .allSatisfy(order -> assertThat(((Order.Start) order).entry()).isEqualTo("as it was"));
     }
   }
 
   @Test
-  void anotherMachineOpensTheBooksWithAllThatIsInThem() {
-    BooksId before;
+  void anotherMachineOpensJobRecordsWithHigherEpoch() {
+    BooksId previousId;
     JobId job;
     try (TestHome home = open("one")) {
-      before = home.awaitOpen();
+      previousId = home.awaitOpen();
       job = home.submit(spec("true"));
     }
     try (TestHome home = open("two")) {
-      BooksId after = home.awaitOpen();
-      assertThat(after.epoch()).isGreaterThan(before.epoch());
-      assertThat(after.succeeds(before)).isTrue();
-      assertThat(before.succeeds(after)).isFalse();
+      BooksId newId = home.awaitOpen();
+      assertThat(newId.epoch()).isGreaterThan(previousId.epoch());
+      assertThat(newId.succeeds(previousId)).isTrue();
+      assertThat(previousId.succeeds(newId)).isFalse();
       assertThat(home.stateOf(job)).isEqualTo("waiting");
-      before = after;
+      previousId = newId;
     }
     try (TestHome home = open("two")) {
-      assertThat(home.awaitOpen().epoch()).isEqualTo(before.epoch());
+      assertThat(home.awaitOpen().epoch()).isEqualTo(previousId.epoch());
     }
   }
 }

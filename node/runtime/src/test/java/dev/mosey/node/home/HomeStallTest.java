@@ -25,72 +25,72 @@ class HomeStallTest {
 
   @TempDir Path directory;
 
-  private volatile CompletableFuture<Void> disk = CompletableFuture.completedFuture(null);
+  private volatile CompletableFuture<Void> syncGate = CompletableFuture.completedFuture(null);
 
-  private OutputStore stalling(OutputStore real) {
+  private OutputStore withStallingSync(OutputStore delegate) {
     return (OutputStore)
         Proxy.newProxyInstance(
             OutputStore.class.getClassLoader(),
             new Class<?>[] {OutputStore.class},
             (proxy, method, arguments) -> {
               if (method.getName().equals("sync")) {
-                disk.join();
+                syncGate.join();
               }
-              return method.invoke(real, arguments);
+              return method.invoke(delegate, arguments);
             });
   }
 
-  private HomeDependencies onThatDisk(HomeDependencies parts) {
+  private HomeDependencies withStallingOutput(HomeDependencies dependencies) {
     return new HomeDependencies(
-        parts.post(),
-        parts.store(),
-        parts.journalPlugin(),
-        parts.snapshotPlugin(),
-        stalling(parts.output()),
-        parts.history(),
-        parts.space(),
-        parts.fetcher(),
-        parts.dependencies(),
-        parts.results(),
-        parts.keptByOthers(),
-        parts.settings(),
-        parts.limits(),
-        parts.leaseRules(),
-        parts.rules(),
-        parts.passing(),
-        parts.wallClock(),
-        parts.bootClock(),
-        parts.broken(),
-        parts.users());
+        dependencies.transport(),
+        dependencies.store(),
+        dependencies.journalPlugin(),
+        dependencies.snapshotPlugin(),
+        withStallingSync(dependencies.output()),
+        dependencies.history(),
+        dependencies.diskSpace(),
+        dependencies.fetcher(),
+        dependencies.remoteDependencies(),
+        dependencies.results(),
+        dependencies.pinnedBlobs(),
+        dependencies.settings(),
+        dependencies.limits(),
+        dependencies.leaseRules(),
+        dependencies.rules(),
+        dependencies.effectHook(),
+        dependencies.wallClock(),
+        dependencies.bootClock(),
+        dependencies.onFatalError(),
+        dependencies.users());
   }
 
-  private static ProcessId run(TestHome home, FakeHost host) {
-    home.placeAt(host.id());
+  private static ProcessId startJob(TestHome home, FakeHost host) {
+    home.placeOn(host.id());
     JobId job = home.submit(spec("true"));
     ConditionWait.until(() -> home.stateOf(job).equals("running"));
-    home.placeAt(null);
+    home.placeOn(null);
     return new ProcessId(job.home(), job.number(), ProcessId.SINGLE);
   }
 
-  private static long renewals(FakeHost host, ProcessId process) {
-    return host.obeyed().stream()
-        .filter(order -> order instanceof Order.Renew && order.id().equals(process))
+  private static long countRenewals(FakeHost host, ProcessId processId) {
+    return host.receivedOrders().stream()
+        .filter(order -> order instanceof Order.Renew && order.id().equals(processId))
         .count();
   }
 
   @Test
-  void aFaultOfOneReaderLeavesTheOthersTheirs() {
+  void failingReaderDoesNotAffectOtherReaders() {
     try (TestHome home = new TestHome(directory)) {
       JobId job = home.submit(spec("true"));
-      home.home.tell(new Home.NextChange(null, new CompletableFuture<>()));
-      ProcessId elsewhere = ProcessId.parse("beta.1");
+      home.actor.tell(new Home.NextChange(null, new CompletableFuture<>()));
+      ProcessId remoteTask = ProcessId.parse("beta.1");
       ConditionWait.until(
           () -> {
-            CompletableFuture<Void> answered = new CompletableFuture<>();
-            home.home.tell(new Home.NextChange(elsewhere, answered));
-            return answered
+            CompletableFuture<Void> nextChange = new CompletableFuture<>();
+            home.actor.tell(new Home.NextChange(remoteTask, nextChange));
+            return nextChange
                 .completeOnTimeout(null, 1, TimeUnit.SECONDS)
-                .handle((late, cancelled) -> cancelled != null)
+                .handle((result, failure) -> failure != null)
                 .join();
           });
       assertThat(home.stateOf(job)).isEqualTo("waiting");
@@ -98,39 +98,42 @@ class HomeStallTest {
   }
 
   @Test
-  void guestsElsewhereRunOnAndNothingIsLost() {
+  void renewsLeasesAndLosesNothingDuringDiskStall() {
     try (TestHome home =
-        new TestHome(directory, TestSettings.with(TestSettings::impatient), this::onThatDisk)) {
+        new TestHome(
+            directory,
+            TestSettings.with(TestSettings::shortReportDeferral),
+            this::withStallingOutput)) {
       home.awaitOpen();
-      FakeHost beta = home.host("beta", 1, false);
-      ProcessId runs = run(home, beta);
-      ProcessId ends = run(home, beta);
-      disk = new CompletableFuture<>();
-      home.journal.hold();
-      CompletionStage<BooksReply> submitted =
-          home.asks(new BooksCommand.Submit("late", spec("true"), false));
-      beta.write(ends, 1, 1, 0, "hello");
-      beta.end(ends, Exit.code(0), new OutputEnds(5, 0));
+      FakeHost beta = home.addHost("beta", 1, false);
+      ProcessId runningTask = startJob(home, beta);
+      ProcessId exitingTask = startJob(home, beta);
+      syncGate = new CompletableFuture<>();
+      home.journal.pauseAcks();
+      CompletionStage<BooksReply> submitReply =
+          home.executeAsync(new BooksCommand.Submit("late", spec("true"), false));
+      beta.sendOutput(exitingTask, 1, 1, 0, "hello");
+      beta.reportExit(exitingTask, Exit.code(0), new OutputEnds(5, 0));
 
       for (int seconds = 0; seconds < 60; seconds += STEP_SECONDS) {
-        long before = renewals(beta, runs);
+        long renewalsBefore = countRenewals(beta, runningTask);
         home.skewMillis.addAndGet(STEP_SECONDS * 1_000);
         beta.report();
-        ConditionWait.until(() -> renewals(beta, runs) > before);
+        ConditionWait.until(() -> countRenewals(beta, runningTask) > renewalsBefore);
       }
-      assertThat(submitted.toCompletableFuture()).isNotDone();
-      assertThat(beta.taken()).isEmpty();
+      assertThat(submitReply.toCompletableFuture()).isNotDone();
+      assertThat(beta.outputAcks()).isEmpty();
 
-      home.journal.release();
-      disk.complete(null);
-      assertThat(TestHome.join(submitted)).isInstanceOf(BooksReply.Accepted.class);
-      ConditionWait.until(() -> !beta.taken().isEmpty());
+      home.journal.resumeAcks();
+      syncGate.complete(null);
+      assertThat(TestHome.join(submitReply)).isInstanceOf(BooksReply.Accepted.class);
+      ConditionWait.until(() -> !beta.outputAcks().isEmpty());
       beta.report();
-      ConditionWait.until(() -> home.stateOf(ends.jobId()).equals("done"));
-      assertThat(home.stateOf(runs.jobId())).isEqualTo("running");
-      assertThat(beta.obeyed()).noneMatch(Order.Stop.class::isInstance);
+      ConditionWait.until(() -> home.stateOf(exitingTask.jobId()).equals("done"));
+      assertThat(home.stateOf(runningTask.jobId())).isEqualTo("running");
+      assertThat(beta.receivedOrders()).noneMatch(Order.Stop.class::isInstance);
       assertThat(beta.guests()).singleElement().matches(guest -> guest.incarnation() == 1);
-      assertThat(home.broken).isEmpty();
+      assertThat(home.fatalErrors).isEmpty();
     }
   }
 }

@@ -22,76 +22,77 @@ class HomeTest {
   @TempDir Path directory;
 
   @Test
-  void acknowledgesASubmitOnlyAfterItsSync() {
+  void acknowledgesSubmitOnlyAfterSync() {
     try (TestHome home = new TestHome(directory)) {
       home.awaitOpen();
-      home.journal.hold();
+      home.journal.pauseAcks();
       TestProbe<BooksReply> probe = home.probe();
 
-      home.home.tell(new Home.Ask(new BooksCommand.Submit("k", spec("true"), false), probe.ref()));
+      home.actor.tell(
+          new Home.Request(new BooksCommand.Submit("k", spec("true"), false), probe.ref()));
       probe.expectNoMessage(Duration.ofMillis(300));
-      home.journal.release();
+      home.journal.resumeAcks();
 
-      assertThat(probe.receiveMessage(TestHome.PATIENCE))
+      assertThat(probe.receiveMessage(TestHome.TIMEOUT))
           .isEqualTo(new BooksReply.Accepted(JobId.parse("alpha.1"), false));
     }
   }
 
   @Test
-  void writesWhatArrivesDuringAWriteAsOneRecord() {
+  void batchesCommandsThatArriveDuringWrite() {
     try (TestHome home = new TestHome(directory)) {
       home.awaitOpen();
-      int before = home.journal.records.get();
-      home.journal.hold();
-      List<CompletionStage<BooksReply>> answers = new ArrayList<>();
+      int recordsBefore = home.journal.recordCount.get();
+      home.journal.pauseAcks();
+      List<CompletionStage<BooksReply>> replies = new ArrayList<>();
       for (int i = 0; i < 500; i++) {
-        answers.add(home.asks(new BooksCommand.Submit("key" + i, spec("true"), false)));
+        replies.add(home.executeAsync(new BooksCommand.Submit("key" + i, spec("true"), false)));
       }
-      home.journal.release();
-      answers.forEach(TestHome::join);
+      home.journal.resumeAcks();
+      replies.forEach(TestHome::join);
 
-      assertThat(home.journal.records.get() - before).isBetween(1, 4);
-      assertThat(home.read(HomeView::waiting)).isEqualTo(500);
+      assertThat(home.journal.recordCount.get() - recordsBefore).isBetween(1, 4);
+      assertThat(home.read(HomeView::pendingTaskCount)).isEqualTo(500);
     }
   }
 
   @Test
-  void writesNothingForWhatChangesNothing() {
+  void writesNothingForUnchangedReportsAndReads() {
     try (TestHome home = new TestHome(directory)) {
-      FakeHost beta = home.host("beta", 1, false);
+      FakeHost beta = home.addHost("beta", 1, false);
       home.awaitOpen();
-      home.placeAt(beta.id());
+      home.placeOn(beta.id());
       JobId job = home.submit(spec("true"));
       ConditionWait.until(() -> home.stateOf(job).equals("running"));
-      int before = home.journal.records.get();
-      long orders = beta.orders();
+      int recordsBefore = home.journal.recordCount.get();
+      long ordersBefore = beta.ordersCount();
 
       ConditionWait.until(
           () -> {
             beta.report();
             home.find(job);
-            return beta.orders() > orders;
+            return beta.ordersCount() > ordersBefore;
           });
 
-      assertThat(home.journal.records.get()).isEqualTo(before);
+      assertThat(home.journal.recordCount.get()).isEqualTo(recordsBefore);
     }
   }
 
   @Test
-  void knowsEverythingAgainAfterARestart() {
+  void recoversJobsAfterRestart() {
     JobId job;
-    BooksId before;
+    BooksId previousId;
     try (TestHome home = new TestHome(directory)) {
-      before = home.awaitOpen();
+      previousId = home.awaitOpen();
       job = home.submit(spec("sleep", "10"));
-      assertThat(home.answerTo(new BooksCommand.Hold(job.number())))
+      assertThat(home.execute(new BooksCommand.Hold(job.number())))
           .isInstanceOf(BooksReply.Done.class);
     }
     try (TestHome home = new TestHome(directory)) {
-      BooksId after = home.awaitOpen();
+      BooksId newId = home.awaitOpen();
 
-      assertThat(after.opening()).isEqualTo(before.opening() + 1);
-      assertThat(after.epoch()).isEqualTo(before.epoch());
+      assertThat(newId.opening()).isEqualTo(previousId.opening() + 1);
+      assertThat(newId.epoch()).isEqualTo(previousId.epoch());
       assertThat(home.find(job)).get().returns("held", view -> view.state());
       assertThat(home.find(job)).get().returns(List.of("sleep", "10"), view -> view.command());
       assertThat(home.submit(spec("next")).number()).isEqualTo(job.number() + 1);
@@ -99,89 +100,89 @@ class HomeTest {
   }
 
   @Test
-  void answersOnceWhatAFailedWriteLeftOpen() {
+  void repliesExactlyOnceAfterFailedWrite() {
     try (TestHome home = new TestHome(directory)) {
-      BooksId before = home.awaitOpen();
-      home.journal.fail(1, false);
+      BooksId previousId = home.awaitOpen();
+      home.journal.failNextWrites(1, false);
       TestProbe<BooksReply> probe = home.probe();
 
-      home.home.tell(
-          new Home.Ask(new BooksCommand.Submit("key", spec("true"), false), probe.ref()));
+      home.actor.tell(
+          new Home.Request(new BooksCommand.Submit("key", spec("true"), false), probe.ref()));
 
-      assertThat(probe.receiveMessage(TestHome.PATIENCE))
+      assertThat(probe.receiveMessage(TestHome.TIMEOUT))
           .isEqualTo(new BooksReply.Accepted(JobId.parse("alpha.1"), false));
       probe.expectNoMessage(Duration.ofMillis(200));
-      assertThat(home.read(HomeView::waiting)).isEqualTo(1);
-      assertThat(home.awaitOpen().opening()).isEqualTo(before.opening() + 1);
+      assertThat(home.read(HomeView::pendingTaskCount)).isEqualTo(1);
+      assertThat(home.awaitOpen().opening()).isEqualTo(previousId.opening() + 1);
     }
   }
 
   @Test
-  void takesAJobInOnceWhenTheWriteFailedButIsThere() {
+  void doesNotDuplicateJobWhenFailedWriteWasPersisted() {
     try (TestHome home = new TestHome(directory)) {
       home.awaitOpen();
-      home.journal.fail(1, true);
-      CompletionStage<BooksReply> keyed =
-          home.asks(new BooksCommand.Submit("key", spec("true"), false));
-      CompletionStage<BooksReply> unkeyed =
-          home.asks(new BooksCommand.Submit(null, spec("false"), false));
+      home.journal.failNextWrites(1, true);
+      CompletionStage<BooksReply> keyedReply =
+          home.executeAsync(new BooksCommand.Submit("key", spec("true"), false));
+      CompletionStage<BooksReply> unkeyedReply =
+          home.executeAsync(new BooksCommand.Submit(null, spec("false"), false));
 
-      assertThat(((BooksReply.Accepted) join(keyed)).id()).isEqualTo(JobId.parse("alpha.1"));
-      assertThat(((BooksReply.Accepted) join(unkeyed)).id()).isEqualTo(JobId.parse("alpha.2"));
-      assertThat(home.read(HomeView::waiting)).isEqualTo(2);
+      assertThat(((BooksReply.Accepted) join(keyedReply)).id()).isEqualTo(JobId.parse("alpha.1"));
+      assertThat(((BooksReply.Accepted) join(unkeyedReply)).id()).isEqualTo(JobId.parse("alpha.2"));
+      assertThat(home.read(HomeView::pendingTaskCount)).isEqualTo(2);
     }
   }
 
   @Test
-  void losesNothingAcknowledgedWhenManyWritesFail() {
-    List<JobId> acknowledged = new ArrayList<>();
+  void losesNoAcknowledgedJobWhenManyWritesFail() {
+    List<JobId> acknowledgedJobs = new ArrayList<>();
     try (TestHome home = new TestHome(directory)) {
       home.awaitOpen();
-      List<CompletionStage<BooksReply>> answers = new ArrayList<>();
+      List<CompletionStage<BooksReply>> replies = new ArrayList<>();
       for (int i = 0; i < 300; i++) {
         if (i % 50 == 0) {
-          home.journal.fail(1, i % 100 == 0);
+          home.journal.failNextWrites(1, i % 100 == 0);
         }
-        answers.add(home.asks(new BooksCommand.Submit("key" + i, spec("true"), false)));
+        replies.add(home.executeAsync(new BooksCommand.Submit("key" + i, spec("true"), false)));
         if (i % 10 == 0) {
-          join(answers.getLast());
+          join(replies.getLast());
         }
       }
-      answers.forEach(answer -> acknowledged.add(((BooksReply.Accepted) join(answer)).id()));
+      replies.forEach(reply -> acknowledgedJobs.add(((BooksReply.Accepted) join(reply)).id()));
     }
     try (TestHome home = new TestHome(directory)) {
       home.awaitOpen();
 
-      assertThat(acknowledged).doesNotHaveDuplicates();
-      assertThat(home.read(HomeView::waiting)).isEqualTo(300);
-      assertThat(acknowledged).allMatch(job -> home.find(job).isPresent());
+      assertThat(acknowledgedJobs).doesNotHaveDuplicates();
+      assertThat(home.read(HomeView::pendingTaskCount)).isEqualTo(300);
+      assertThat(acknowledgedJobs).allMatch(job -> home.find(job).isPresent());
     }
   }
 
   @Test
-  void saysBusyBeyondItsBound() {
-    HomeSettings few = TestSettings.with(settings -> settings.pendingMax(5));
-    try (TestHome home = new TestHome(directory, few, parts -> parts)) {
+  void repliesBusyWhenCommandQueueIsFull() {
+    HomeSettings smallQueue = TestSettings.with(settings -> settings.pendingMax(5));
+    try (TestHome home = new TestHome(directory, smallQueue, dependencies -> dependencies)) {
       home.awaitOpen();
-      home.journal.hold();
-      List<CompletionStage<BooksReply>> answers = new ArrayList<>();
-      int before = home.journal.records.get();
-      answers.add(home.asks(new BooksCommand.Submit("key0", spec("true"), false)));
-      ConditionWait.until(() -> home.journal.records.get() > before);
+      home.journal.pauseAcks();
+      List<CompletionStage<BooksReply>> replies = new ArrayList<>();
+      int recordsBefore = home.journal.recordCount.get();
+      replies.add(home.executeAsync(new BooksCommand.Submit("key0", spec("true"), false)));
+      ConditionWait.until(() -> home.journal.recordCount.get() > recordsBefore);
       for (int i = 1; i < 40; i++) {
-        answers.add(home.asks(new BooksCommand.Submit("key" + i, spec("true"), false)));
+        replies.add(home.executeAsync(new BooksCommand.Submit("key" + i, spec("true"), false)));
       }
-      BooksReply.Refused last = (BooksReply.Refused) join(answers.getLast());
-      home.journal.release();
+      BooksReply.Refused lastReply = (BooksReply.Refused) join(replies.getLast());
+      home.journal.resumeAcks();
 
-      assertThat(last.code()).isEqualTo("busy");
-      assertThat(answers.stream().map(TestHome::join).filter(BooksReply.Accepted.class::isInstance))
+      assertThat(lastReply.code()).isEqualTo("busy");
+      assertThat(replies.stream().map(TestHome::join).filter(BooksReply.Accepted.class::isInstance))
           .hasSizeBetween(5, 7);
     }
   }
 
   @Test
-  void takesNoNewJobsOnAFullDiskButLetsThoseItHasEnd() {
+  void rejectsSubmitButAllowsCancelWhenDiskIsFull() {
     JobId job;
     try (TestHome home = new TestHome(directory)) {
       home.awaitOpen();
@@ -189,39 +190,41 @@ class HomeTest {
     }
     try (TestHome home = new TestHome(directory, "space.reserve = 1000000 GiB")) {
       home.awaitOpen();
-      BooksReply.Refused refused =
-          (BooksReply.Refused) home.answerTo(new BooksCommand.Submit("k", spec("x"), false));
-      BooksReply cancelled = home.answerTo(new BooksCommand.Cancel(job.number(), null, "ann"));
+      BooksReply.Refused submitReply =
+          (BooksReply.Refused) home.execute(new BooksCommand.Submit("k", spec("x"), false));
+      BooksReply cancelReply = home.execute(new BooksCommand.Cancel(job.number(), null, "ann"));
 
-      assertThat(refused.code()).isEqualTo("full");
-      assertThat(refused.message()).contains("node alpha cannot accept new jobs: its disk is full");
-      assertThat(cancelled).isInstanceOf(BooksReply.Done.class);
+      assertThat(submitReply.code()).isEqualTo("full");
+      assertThat(submitReply.message())
+          .contains("node alpha cannot accept new jobs: its disk is full");
+      assertThat(cancelReply).isInstanceOf(BooksReply.Done.class);
       assertThat(home.stateOf(job)).isEqualTo("cancelled");
     }
   }
 
   @Test
-  void refusesTheOneThatCannotBeDecidedAndTakesTheRest() {
+  void rejectsCommandThatThrowsAndAcceptsRestOfBatch() {
     try (TestHome home = new TestHome(directory)) {
       home.awaitOpen();
-      home.journal.hold();
-      home.asks(new BooksCommand.Submit("first", spec("true"), false));
-      CompletionStage<BooksReply> before =
-          home.asks(new BooksCommand.Submit("a", spec("true"), false));
-      CompletionStage<BooksReply> poison = home.asks(new BooksCommand.Submit("b", null, false));
-      CompletionStage<BooksReply> after =
-          home.asks(new BooksCommand.Submit("c", spec("true"), false));
-      home.journal.release();
+      home.journal.pauseAcks();
+      home.executeAsync(new BooksCommand.Submit("first", spec("true"), false));
+      CompletionStage<BooksReply> earlierReply =
+          home.executeAsync(new BooksCommand.Submit("a", spec("true"), false));
+      CompletionStage<BooksReply> invalidReply =
+          home.executeAsync(new BooksCommand.Submit("b", null, false));
+      CompletionStage<BooksReply> laterReply =
+          home.executeAsync(new BooksCommand.Submit("c", spec("true"), false));
+      home.journal.resumeAcks();
 
-      assertThat(((BooksReply.Refused) join(poison)).code()).isEqualTo("internal");
-      assertThat(join(before)).isInstanceOf(BooksReply.Accepted.class);
-      assertThat(join(after)).isInstanceOf(BooksReply.Accepted.class);
-      assertThat(home.read(HomeView::waiting)).isEqualTo(3);
+      assertThat(((BooksReply.Refused) join(invalidReply)).code()).isEqualTo("internal");
+      assertThat(join(earlierReply)).isInstanceOf(BooksReply.Accepted.class);
+      assertThat(join(laterReply)).isInstanceOf(BooksReply.Accepted.class);
+      assertThat(home.read(HomeView::pendingTaskCount)).isEqualTo(3);
     }
   }
 
   @Test
-  void stopsWithASnapshotFromWhichItGoesOn() {
+  void recoversFromShutdownSnapshot() {
     try (TestHome home = new TestHome(directory)) {
       home.awaitOpen();
       home.submit(spec("true"));
@@ -229,22 +232,22 @@ class HomeTest {
     }
     try (TestHome home = new TestHome(directory)) {
       assertThat(home.awaitOpen().opening()).isEqualTo(2);
-      assertThat(home.read(HomeView::waiting)).isEqualTo(1);
+      assertThat(home.read(HomeView::pendingTaskCount)).isEqualTo(1);
     }
   }
 
   @Test
-  void goesOnFromSnapshotsTakenOnTheWay() {
-    HomeSettings often = TestSettings.with(settings -> settings.snapshotRecords(10));
-    try (TestHome home = new TestHome(directory, often, parts -> parts)) {
+  void recoversFromPeriodicSnapshots() {
+    HomeSettings frequentSnapshots = TestSettings.with(settings -> settings.snapshotRecords(10));
+    try (TestHome home = new TestHome(directory, frequentSnapshots, dependencies -> dependencies)) {
       home.awaitOpen();
       for (int i = 0; i < 57; i++) {
         home.submit(spec("true"));
       }
     }
-    try (TestHome home = new TestHome(directory, often, parts -> parts)) {
+    try (TestHome home = new TestHome(directory, frequentSnapshots, dependencies -> dependencies)) {
       home.awaitOpen();
-      assertThat(home.read(HomeView::waiting)).isEqualTo(57);
+      assertThat(home.read(HomeView::pendingTaskCount)).isEqualTo(57);
       assertThat(home.submit(spec("true")).number()).isEqualTo(58);
     }
   }

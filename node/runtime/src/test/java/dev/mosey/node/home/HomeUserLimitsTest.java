@@ -19,83 +19,83 @@ import org.junit.jupiter.api.io.TempDir;
  * local usage.
  */
 class HomeUserLimitsTest {
-  private final BlockingQueue<Home.Queue> seen = new LinkedBlockingQueue<>();
+  private final BlockingQueue<Home.Queue> queueUpdates = new LinkedBlockingQueue<>();
 
-  private static HomeDependencies limited(HomeDependencies parts) {
+  private static HomeDependencies withUserLimit(HomeDependencies dependencies) {
     return new HomeDependencies(
-        parts.post(),
-        parts.store(),
-        parts.journalPlugin(),
-        parts.snapshotPlugin(),
-        parts.output(),
-        parts.history(),
-        parts.space(),
-        parts.fetcher(),
-        parts.dependencies(),
-        parts.results(),
-        parts.keptByOthers(),
-        parts.settings(),
-        oneTaskForEach(parts.limits()),
-        parts.leaseRules(),
-        parts.rules(),
-        parts.passing(),
-        parts.wallClock(),
-        parts.bootClock(),
-        parts.broken(),
-        parts.users());
+        dependencies.transport(),
+        dependencies.store(),
+        dependencies.journalPlugin(),
+        dependencies.snapshotPlugin(),
+        dependencies.output(),
+        dependencies.history(),
+        dependencies.diskSpace(),
+        dependencies.fetcher(),
+        dependencies.remoteDependencies(),
+        dependencies.results(),
+        dependencies.pinnedBlobs(),
+        dependencies.settings(),
+        oneTaskPerUser(dependencies.limits()),
+        dependencies.leaseRules(),
+        dependencies.rules(),
+        dependencies.effectHook(),
+        dependencies.wallClock(),
+        dependencies.bootClock(),
+        dependencies.onFatalError(),
+        dependencies.users());
   }
 
-  private static BooksLimits oneTaskForEach(BooksLimits usual) {
+  private static BooksLimits oneTaskPerUser(BooksLimits defaults) {
     return new BooksLimits(
-        usual.jobsMax(),
-        usual.tasksMax(),
-        usual.arrayMax(),
-        usual.commandBytesMax(),
-        usual.dependenciesMax(),
-        usual.keysKept(),
-        usual.leaseMillisDefault(),
-        usual.leaseMillisMin(),
-        usual.silentMillis(),
-        usual.ordersBytesMax(),
-        usual.renewMillis(),
-        usual.refusalMillis(),
-        usual.wishMillis(),
-        usual.fetchAttempts(),
-        usual.poisonAfter(),
-        usual.poisonMemoryMillis(),
-        usual.poisonTogetherMillis(),
-        usual.backup(),
-        usual.retry(),
-        usual.trust(),
-        usual.startNow(),
-        usual.shareHalfLifeMillis(),
+        defaults.jobsMax(),
+        defaults.tasksMax(),
+        defaults.arrayMax(),
+        defaults.commandBytesMax(),
+        defaults.dependenciesMax(),
+        defaults.idempotencyKeysMax(),
+        defaults.leaseMillisDefault(),
+        defaults.leaseMillisMin(),
+        defaults.reportTimeoutMillis(),
+        defaults.ordersBytesMax(),
+        defaults.renewMillis(),
+        defaults.refusalMillis(),
+        defaults.orderResendMillis(),
+        defaults.fetchAttempts(),
+        defaults.poisonAfter(),
+        defaults.poisonWindowMillis(),
+        defaults.poisonCorrelationMillis(),
+        defaults.backupGap(),
+        defaults.retry(),
+        defaults.circuitBreaker(),
+        defaults.startNow(),
+        defaults.shareHalfLifeMillis(),
         new UserLimits(new UserLimits.Limit(1, 0, 0, 0), Map.of()));
   }
 
-  private Home.Queue await(Predicate<Home.Queue> wanted) throws InterruptedException {
+  private Home.Queue awaitQueue(Predicate<Home.Queue> condition) throws InterruptedException {
     while (true) {
-      Home.Queue queue = seen.poll(TestHome.PATIENCE.toSeconds(), TimeUnit.SECONDS);
+      Home.Queue queue = queueUpdates.poll(TestHome.TIMEOUT.toSeconds(), TimeUnit.SECONDS);
       assertThat(queue).as("a queue update that matches the condition").isNotNull();
-      if (wanted.test(queue)) {
+      if (condition.test(queue)) {
         return queue;
       }
     }
   }
 
   @Test
-  void whatWaitsForAnEndElsewhereMayStartOnceThatIsTold(@TempDir Path directory)
-      throws InterruptedException {
-    try (TestHome home = new TestHome(directory, TestHome.SETTINGS, HomeUserLimitsTest::limited)) {
-      home.home.tell(new Home.Observe(seen::add));
+  void unblocksJobWhenUsageOnOtherHomesDrops(@TempDir Path directory) throws InterruptedException {
+    try (TestHome home =
+        new TestHome(directory, TestHome.SETTINGS, HomeUserLimitsTest::withUserLimit)) {
+      home.actor.tell(new Home.SubscribeToQueue(queueUpdates::add));
       String user = TestHome.spec("true").user();
-      UserLoad one = new UserLoad(1, 0, 1, 0);
-      home.home.tell(new Home.SharesChanged(Map.of(), Map.of(user, one)));
+      UserLoad remoteLoad = new UserLoad(1, 0, 1, 0);
+      home.actor.tell(new Home.SharesChanged(Map.of(), Map.of(user, remoteLoad)));
       home.submit(TestHome.spec("true"));
-      Home.Queue waits = await(queue -> queue.waiting() == 1);
-      assertThat(waits.heads()).isEmpty();
-      assertThat(waits.loads()).isEqualTo(Map.of(user, new UserLoad(0, 1, 0, 0)));
-      home.home.tell(new Home.SharesChanged(Map.of(), Map.of()));
-      assertThat(await(queue -> !queue.heads().isEmpty()).heads()).hasSize(1);
+      Home.Queue blockedQueue = awaitQueue(queue -> queue.waiting() == 1);
+      assertThat(blockedQueue.heads()).isEmpty();
+      assertThat(blockedQueue.loads()).isEqualTo(Map.of(user, new UserLoad(0, 1, 0, 0)));
+      home.actor.tell(new Home.SharesChanged(Map.of(), Map.of()));
+      assertThat(awaitQueue(queue -> !queue.heads().isEmpty()).heads()).hasSize(1);
     }
   }
 }

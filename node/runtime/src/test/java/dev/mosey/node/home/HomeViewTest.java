@@ -36,11 +36,11 @@ class HomeViewTest {
   }
 
   @Test
-  void listsTheWaitingPartOfAnArrayThatIsPartlyRunning() {
+  void listsPartlyRunningArrayAsPendingAndRunning() {
     try (TestHome home = new TestHome(directory)) {
-      FakeHost beta = home.host("beta", 1, false);
+      FakeHost beta = home.addHost("beta", 1, false);
       home.awaitOpen();
-      home.placeAt(beta.id());
+      home.placeOn(beta.id());
       JobId job = home.submit(spec(ArraySpec.parse("1-6%2"), "true"));
       ConditionWait.until(
           () -> Map.of("running", 2L, "waiting", 4L).equals(home.find(job).get().tasks()));
@@ -67,91 +67,91 @@ class HomeViewTest {
           {"move":"checkpoint"}                         |
           {"move":"restart"}                            |
           """)
-  void whatKeepsAProcessWhereItRunsIsSaidInOneWord(String spec, String word) {
-    JobSpec job = Json.parse(spec.getBytes(StandardCharsets.UTF_8), JobSpec.class);
-    assertThat(JobViews.cantMove(job)).isEqualTo(word);
+  void reportsWhyTaskCannotMigrate(String specJson, String expectedReason) {
+    JobSpec job = Json.parse(specJson.getBytes(StandardCharsets.UTF_8), JobSpec.class);
+    assertThat(JobViews.migrationBlocker(job)).isEqualTo(expectedReason);
   }
 
   @ParameterizedTest
   @CsvSource({"false, false", "false, true", "true, false", "true, true"})
-  void aListInPagesHasEachOnce(boolean newest, boolean elements) {
+  void paginationListsEachEntryOnce(boolean newestFirst, boolean expandArrays) {
     try (TestHome home = new TestHome(directory)) {
       home.awaitOpen();
-      List<String> all = new ArrayList<>();
+      List<String> expectedIds = new ArrayList<>();
       for (int i = 1; i <= 5; i++) {
         boolean isArray = i % 2 == 0;
         JobId job = home.submit(isArray ? spec(ArraySpec.parse("1-3"), "true") : spec("true"));
-        List<String> shown =
-            isArray && elements
+        List<String> rowIds =
+            isArray && expandArrays
                 ? List.of(job + ".1", job + ".2", job + ".3")
                 : List.of(job.toString());
-        all.addAll(newest ? 0 : all.size(), shown);
+        expectedIds.addAll(newestFirst ? 0 : expectedIds.size(), rowIds);
       }
-      List<String> listed = new ArrayList<>();
-      String after = null;
+      List<String> listedIds = new ArrayList<>();
+      String cursor = null;
       do {
         HomeQuery query =
-            new HomeQuery(Set.of(), null, elements, false, newest, null, null, 2, after);
+            new HomeQuery(Set.of(), null, expandArrays, false, newestFirst, null, null, 2, cursor);
         Page<JobView> page = home.read(view -> view.list(query));
-        page.items().forEach(item -> listed.add(item.id()));
-        after = page.next();
-      } while (after != null);
-      assertThat(listed).isEqualTo(all);
+        page.items().forEach(item -> listedIds.add(item.id()));
+        cursor = page.next();
+      } while (cursor != null);
+      assertThat(listedIds).isEqualTo(expectedIds);
     }
   }
 
   @Test
-  void onlyWhatRunsIsSaidToBeUnableToMove() {
+  void reportsDisabledMigrationOnlyForRunningJob() {
     try (TestHome home = new TestHome(directory)) {
-      FakeHost beta = home.host("beta", 1, false);
+      FakeHost beta = home.addHost("beta", 1, false);
       home.awaitOpen();
-      ObjectNode never = Json.MAPPER.valueToTree(spec("true"));
-      JobId job = home.submit(Json.parse(Json.bytes(never.put("move", "never")), JobSpec.class));
+      ObjectNode specJson = Json.MAPPER.valueToTree(spec("true"));
+      JobId job = home.submit(Json.parse(Json.bytes(specJson.put("move", "never")), JobSpec.class));
       ConditionWait.until(() -> home.stateOf(job).equals("waiting"));
       assertThat(home.find(job).get().cantMove()).isNull();
-      home.placeAt(beta.id());
+      home.placeOn(beta.id());
       ConditionWait.until(() -> home.stateOf(job).equals("running"));
       assertThat(home.find(job).get().cantMove()).isEqualTo("never");
     }
   }
 
   @Test
-  void whatIsAttachedIsSaidToBeAlsoBeforeItRuns() {
+  void reportsAttachedJobAsUnmovableWhilePending() {
     try (TestHome home = new TestHome(directory)) {
       home.awaitOpen();
-      ObjectNode attached = Json.MAPPER.valueToTree(spec("true"));
-      attached.put("move", "never").putObject("attached").put("now", true);
-      JobId job = home.submit(Json.parse(Json.bytes(attached), JobSpec.class));
+      ObjectNode specJson = Json.MAPPER.valueToTree(spec("true"));
+      specJson.put("move", "never").putObject("attached").put("now", true);
+      JobId job = home.submit(Json.parse(Json.bytes(specJson), JobSpec.class));
       ConditionWait.until(() -> home.stateOf(job).equals("waiting"));
       assertThat(home.find(job).get().cantMove()).isEqualTo("attached");
     }
   }
 
   @Test
-  void theLastJobIsNoneThatLooksAfterAnother() {
+  void newestJobSkipsJobsStartedBesideAnotherJob() {
     try (TestHome home = new TestHome(directory)) {
       home.awaitOpen();
       JobId job = home.submit(spec("true"));
-      ObjectNode beside = Json.MAPPER.valueToTree(spec("true"));
-      beside.put("move", "never").putObject("attached").put("now", true).put("beside", "alpha.1");
-      home.submit(Json.parse(Json.bytes(beside), JobSpec.class));
-      assertThat(home.read(HomeView::newest)).contains(job);
+      ObjectNode specJson = Json.MAPPER.valueToTree(spec("true"));
+      specJson.put("move", "never").putObject("attached").put("now", true).put("beside", "alpha.1");
+      home.submit(Json.parse(Json.bytes(specJson), JobSpec.class));
+      assertThat(home.read(HomeView::newestJob)).contains(job);
     }
   }
 
   @Test
-  void whatWaitsAgainHasNoHost() {
+  void requeuedJobHasNoHost() {
     try (TestHome home = new TestHome(directory)) {
-      FakeHost beta = home.host("beta", 1, false);
+      FakeHost beta = home.addHost("beta", 1, false);
       home.awaitOpen();
-      home.placeAt(beta.id());
+      home.placeOn(beta.id());
       JobId job = home.submit(spec("true"));
       ConditionWait.until(() -> home.stateOf(job).equals("running"));
       assertThat(home.find(job).get().host()).isEqualTo("beta");
 
-      home.placeAt(null);
-      ProcessId process = job.process(ProcessId.SINGLE);
-      beta.set(process, new GuestState.Left(null, OutputEnds.NONE, "drained"));
+      home.placeOn(null);
+      ProcessId processId = job.process(ProcessId.SINGLE);
+      beta.setState(processId, new GuestState.Left(null, OutputEnds.NONE, "drained"));
       beta.report();
       ConditionWait.until(() -> home.stateOf(job).equals("waiting"));
 
@@ -163,29 +163,30 @@ class HomeViewTest {
   }
 
   @Test
-  void knowsWhatTheLossOfAHostWouldDo() {
+  void predictsEffectOfHostLoss() {
     try (TestHome home = new TestHome(directory)) {
-      FakeHost beta = home.host("beta", 1, false);
+      FakeHost beta = home.addHost("beta", 1, false);
       HostId self = new HostId(TestHome.ALPHA, home.store.directory().identity().session());
-      FakeHost own = home.host("alpha", self.session(), false);
+      FakeHost localHost = home.addHost("alpha", self.session(), false);
       home.awaitOpen();
-      home.placeAt(beta.id());
-      JobId guest = home.submit(spec("true"));
-      ConditionWait.until(() -> home.stateOf(guest).equals("running"));
-      home.placeAt(own.id());
-      JobId atHome = home.submit(spec("true"));
-      ConditionWait.until(() -> home.stateOf(atHome).equals("running"));
+      home.placeOn(beta.id());
+      JobId remoteJob = home.submit(spec("true"));
+      ConditionWait.until(() -> home.stateOf(remoteJob).equals("running"));
+      home.placeOn(localHost.id());
+      JobId localJob = home.submit(spec("true"));
+      ConditionWait.until(() -> home.stateOf(localJob).equals("running"));
 
-      HomeView.Loss loss = home.read(view -> view.loss(guest.number(), -1)).get();
+      HomeView.HostLossImpact loss =
+          home.read(view -> view.hostLossImpact(remoteJob.number(), -1)).get();
       assertThat(loss.atHome()).isFalse();
       assertThat(loss.restarts()).isTrue();
-      assertThat(loss.seconds()).as("remaining lease plus 3 s").isBetween(4.0, 14.0);
-      assertThat(home.find(guest).get().recoverySeconds()).isEqualTo(13.0);
-      assertThat(home.find(atHome).get().recoverySeconds()).isNull();
-      loss = home.read(view -> view.loss(atHome.number(), -1)).get();
-      assertThat(loss).isEqualTo(new HomeView.Loss(true, true, false, 0));
-      boolean unknown = home.read(view -> view.loss(99, -1)).isEmpty();
-      assertThat(unknown).isTrue();
+      assertThat(loss.recoverySeconds()).as("remaining lease plus 3 s").isBetween(4.0, 14.0);
+      assertThat(home.find(remoteJob).get().recoverySeconds()).isEqualTo(13.0);
+      assertThat(home.find(localJob).get().recoverySeconds()).isNull();
+      loss = home.read(view -> view.hostLossImpact(localJob.number(), -1)).get();
+      assertThat(loss).isEqualTo(new HomeView.HostLossImpact(true, true, false, 0));
+      boolean isUnknown = home.read(view -> view.hostLossImpact(99, -1)).isEmpty();
+      assertThat(isUnknown).isTrue();
     }
   }
 }

@@ -14,27 +14,27 @@ import scala.jdk.javaapi.FutureConverters;
 public final class HookedJournal extends StoreJournal {
   /** The controls and counters that the test shares with the journal. */
   static final class Hook extends Setup {
-    final AtomicInteger records = new AtomicInteger();
-    private final AtomicInteger failures = new AtomicInteger();
-    private volatile boolean storesFailed;
+    final AtomicInteger recordCount = new AtomicInteger();
+    private final AtomicInteger remainingFailures = new AtomicInteger();
+    private volatile boolean persistsFailedWrites;
     private volatile CompletableFuture<Void> gate = CompletableFuture.completedFuture(null);
 
-    /** Delays acknowledgements until {@link #release}. Records are still written. */
-    void hold() {
+    /** Delays acknowledgements until {@link #resumeAcks}. Records are still written. */
+    void pauseAcks() {
       gate = new CompletableFuture<>();
     }
 
-    void release() {
+    void resumeAcks() {
       gate.complete(null);
     }
 
     /**
-     * Fails the next writes. If {@code stored} is true, they still reach the disk, as after a
+     * Fails the next writes. If {@code persist} is true, they still reach the disk, as after a
      * timeout.
      */
-    void fail(int count, boolean stored) {
-      storesFailed = stored;
-      failures.set(count);
+    void failNextWrites(int count, boolean persist) {
+      persistsFailedWrites = persist;
+      remainingFailures.set(count);
     }
   }
 
@@ -42,25 +42,26 @@ public final class HookedJournal extends StoreJournal {
 
   @Override
   public Future<Iterable<Optional<Exception>>> doAsyncWriteMessages(Iterable<AtomicWrite> writes) {
-    boolean fails = hook.failures.getAndUpdate(left -> Math.max(0, left - 1)) > 0;
-    if (fails && !hook.storesFailed) {
-      return FutureConverters.asScala(CompletableFuture.failedFuture(broken()));
+    boolean shouldFail =
+        hook.remainingFailures.getAndUpdate(remaining -> Math.max(0, remaining - 1)) > 0;
+    if (shouldFail && !hook.persistsFailedWrites) {
+      return FutureConverters.asScala(CompletableFuture.failedFuture(injectedFailure()));
     }
-    writes.forEach(write -> hook.records.addAndGet(write.size()));
+    writes.forEach(write -> hook.recordCount.addAndGet(write.size()));
     CompletableFuture<Void> gate = hook.gate;
     return FutureConverters.asScala(
         FutureConverters.asJava(super.doAsyncWriteMessages(writes))
             .thenCombine(
                 gate,
-                (result, nothing) -> {
-                  if (fails) {
-                    throw new java.util.concurrent.CompletionException(broken());
+                (result, ignored) -> {
+                  if (shouldFail) {
+                    throw new java.util.concurrent.CompletionException(injectedFailure());
                   }
                   return result;
                 }));
   }
 
-  private static IOException broken() {
+  private static IOException injectedFailure() {
     return new IOException("injected write failure");
   }
 }

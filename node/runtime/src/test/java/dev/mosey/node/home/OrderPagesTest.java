@@ -25,31 +25,31 @@ class OrderPagesTest {
   private static final HostId BETA = new HostId(NodeName.of("beta"), 3);
 
   @Property(seed = "1", tries = 60)
-  void pagesAreSmallCompleteAndInOrder(
-      @ForAll @IntRange(min = 0, max = 400) int starts,
-      @ForAll @IntRange(min = 1, max = 50) int jobs,
+  void pagesAreBoundedCompleteAndOrdered(
+      @ForAll @IntRange(min = 0, max = 400) int startCount,
+      @ForAll @IntRange(min = 1, max = 50) int jobCount,
       @ForAll @IntRange(min = 0, max = 9_000) int entryLength,
       @ForAll @IntRange(min = 0, max = 9_000) int commandLength) {
     List<Order> orders = new ArrayList<>();
     Map<Long, JobSpec> specs = new HashMap<>();
-    for (int i = 0; i < starts; i++) {
-      long job = 1L + i % jobs;
+    for (int i = 0; i < startCount; i++) {
+      long job = 1L + i % jobCount;
       specs.computeIfAbsent(job, number -> TestHome.spec("ü".repeat(commandLength)));
       orders.add(
           new Order.Start(
               new ProcessId(ALPHA, job, i), 1, null, 0, 10_000, "€".repeat(entryLength)));
       orders.add(new Order.Renew(new ProcessId(ALPHA, 1_000 + i, -1), 1, 10_000));
     }
-    AtomicLong numbers = new AtomicLong(100);
+    AtomicLong sequence = new AtomicLong(100);
 
     List<Orders> pages =
-        OrderPages.of(
-            new Orders(BOOKS, 7, BETA, 9, orders, specs), 60 * 1024, numbers::incrementAndGet);
+        OrderPages.split(
+            new Orders(BOOKS, 7, BETA, 9, orders, specs), 60 * 1024, sequence::incrementAndGet);
 
     assertThat(pages.stream().flatMap(page -> page.orders().stream()).toList()).isEqualTo(orders);
-    long last = 100;
+    long lastSeq = 100;
     for (Orders page : pages) {
-      assertThat(page.seq()).isEqualTo(++last);
+      assertThat(page.seq()).isEqualTo(++lastSeq);
       assertThat(page.answers()).isEqualTo(9);
       assertThat(page.to()).isEqualTo(BETA);
       assertThat(Json.bytes(page).length).isLessThan(64 * 1024);

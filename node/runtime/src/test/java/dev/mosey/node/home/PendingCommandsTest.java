@@ -7,29 +7,29 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class PendingCommandsTest {
-  private static final int KIB = 32;
+  private static final int COMMAND_KIB = 32;
 
   private final PendingCommands pending = new PendingCommands(100_000);
 
-  private static BatchItem large() {
+  private static BatchItem largeItem() {
     return new BatchItem(
-        new BooksCommand.Submit("k", TestHome.spec("x".repeat(KIB << 10)), false), null);
+        new BooksCommand.Submit("k", TestHome.spec("x".repeat(COMMAND_KIB << 10)), false), null);
   }
 
   @Test
-  void takesSoManyBytesAndThenIsBusy() {
-    int taken = 0;
-    while (pending.offer(large())) {
-      taken++;
+  void rejectsCommandsBeyondByteLimit() {
+    int acceptedCount = 0;
+    while (pending.offer(largeItem())) {
+      acceptedCount++;
     }
-    assertThat(taken).isBetween(1_900, 2_048);
-    int left = taken;
+    assertThat(acceptedCount).isBetween(1_900, 2_048);
+    int remaining = acceptedCount;
     while (!pending.isEmpty()) {
-      List<BatchItem> batch = pending.take(512);
+      List<BatchItem> batch = pending.takeBatch(512);
       assertThat(batch).hasSizeBetween(1, 128);
-      left -= batch.size();
+      remaining -= batch.size();
     }
-    assertThat(left).isZero();
-    assertThat(pending.offer(large())).isTrue();
+    assertThat(remaining).isZero();
+    assertThat(pending.offer(largeItem())).isTrue();
   }
 }

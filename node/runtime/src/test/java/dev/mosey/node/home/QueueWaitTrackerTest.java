@@ -21,23 +21,23 @@ import org.junit.jupiter.api.Test;
 class QueueWaitTrackerTest {
   private static final JobSpec ARRAY = spec(new ArraySpec(0, 3, 1, 0), "true");
 
-  private final Books books = new Books(ALPHA, BooksLimits.USUAL);
+  private final Books books = new Books(ALPHA, BooksLimits.DEFAULTS);
   private long nowMillis = 1_000;
   private final QueueWaitTracker tracker = new QueueWaitTracker(books, () -> nowMillis);
 
   @BeforeEach
-  void observeTheRecords() {
-    books.witness(tracker::before);
+  void attachTracker() {
+    books.setEventListener(tracker::beforeEvent);
   }
 
   private double[] place(int from, int to, long atMillis) {
     HostId host = new HostId(ALPHA, 1);
     books.apply(new BooksEvent.Placed(1, List.of(new Run(from, to)), host, 1, atMillis));
-    return tracker.take().toArray();
+    return tracker.drainWaits().toArray();
   }
 
   @Test
-  void everyTaskWaitsFromTheSubmission() {
+  void measuresWaitFromSubmission() {
     books.apply(new BooksEvent.Submitted(1, ARRAY, null, false, 2_000));
 
     assertThat(place(0, 1, 2_500)).containsExactly(0.5, 0.5);
@@ -45,7 +45,7 @@ class QueueWaitTrackerTest {
   }
 
   @Test
-  void aHoldDoesNotCount() {
+  void excludesTimeOnHold() {
     books.apply(new BooksEvent.Submitted(1, ARRAY, null, true, 2_000));
     books.apply(new BooksEvent.Released(1, 60_000));
 
@@ -53,10 +53,11 @@ class QueueWaitTrackerTest {
   }
 
   @Test
-  void eachTaskWaitsFromWhenItsOwnDependencyWasMet() {
-    After each = new After(After.Kind.EACH, new JobId(ALPHA, 9));
+  void measuresWaitFromWhenTaskDependencyWasMet() {
+    After dependency = new After(After.Kind.EACH, new JobId(ALPHA, 9));
     books.apply(
-        new BooksEvent.Submitted(1, SpecVariants.withAfter(ARRAY, each), null, false, 2_000));
+        new BooksEvent.Submitted(
+            1, SpecVariants.withDependency(ARRAY, dependency), null, false, 2_000));
     nowMillis = 10_000;
     books.apply(new BooksEvent.DependencyMet(1, 0, List.of(new Run(1, 2))));
     nowMillis = 15_000;
@@ -66,7 +67,7 @@ class QueueWaitTrackerTest {
   }
 
   @Test
-  void aRequeuedTaskWaitsFromTheEndOfItsRetryDelay() {
+  void measuresRequeuedTaskFromEndOfRetryDelay() {
     books.apply(new BooksEvent.Submitted(1, ARRAY, null, false, 2_000));
     place(0, 1, 2_000);
     books.apply(new BooksEvent.Requeued(1, 0, 1, Proof.HOST_WORD, null, "x", false, 5_000, 0, 0));
@@ -77,7 +78,7 @@ class QueueWaitTrackerTest {
   }
 
   @Test
-  void aJobFromBeforeTheRestartWaitsFromTheRestart() {
+  void measuresRecoveredJobFromRestart() {
     books.apply(new BooksEvent.Submitted(1, ARRAY, null, false, 1));
 
     assertThat(place(0, 0, 3_000)).containsExactly(2);

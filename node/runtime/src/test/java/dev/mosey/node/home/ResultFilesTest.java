@@ -3,7 +3,7 @@ package dev.mosey.node.home;
 import static dev.mosey.node.home.TestHome.spec;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mosey.node.stream.FileBlobs;
+import dev.mosey.node.stream.FakeBlobStore;
 import dev.mosey.protocol.api.JobView;
 import dev.mosey.protocol.id.JobId;
 import dev.mosey.protocol.id.NodeName;
@@ -31,183 +31,206 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the delivery of a task's result files from the host to the submit directory. */
 class ResultFilesTest {
-  private static final Staging RESULT = new Staging(null, List.of("result"));
+  private static final Staging STAGING = new Staging(null, List.of("result"));
 
   @TempDir Path directory;
-  private Path from;
-  private FileBlobs atHost;
-  private Image files;
+  private Path submitDirectory;
+  private FakeBlobStore hostBlobs;
+  private Image resultImage;
 
   @BeforeEach
-  void aHostHasThem() throws IOException {
-    from = Files.createDirectory(directory.resolve("from"));
-    atHost = new FileBlobs(directory.resolve("host"));
-    Path left = Files.createDirectory(directory.resolve("left"));
-    Files.writeString(left.resolve("result"), "42");
-    try (InputStream image = DirectoryImage.pack(left, DirectoryImage.Bounds.ANY)) {
-      Blob blob = atHost.put(image);
-      files = new Image(blob, DirectoryImage.FORMAT, NodeName.of("beta"), 0, 0, 1);
+  void createResultsOnHost() throws IOException {
+    submitDirectory = Files.createDirectory(directory.resolve("from"));
+    hostBlobs = new FakeBlobStore(directory.resolve("host"));
+    Path taskDirectory = Files.createDirectory(directory.resolve("left"));
+    Files.writeString(taskDirectory.resolve("result"), "42");
+    try (InputStream image = DirectoryImage.pack(taskDirectory, DirectoryImage.Bounds.ANY)) {
+      Blob blob = hostBlobs.put(image);
+      resultImage = new Image(blob, DirectoryImage.FORMAT, NodeName.of("beta"), 0, 0, 1);
     }
   }
 
-  private static GuestState ended(Image files) {
-    return new GuestState.Ended(Exit.code(0), OutputEnds.NONE, 1, 2, files);
+  private static GuestState exitedState(Image resultImage) {
+    return new GuestState.Ended(Exit.code(0), OutputEnds.NONE, 1, 2, resultImage);
   }
 
-  /** Starts a home whose blob fetches block until {@code arrival} completes. */
-  private TestHome home(CompletableFuture<Void> arrival) {
-    return home(arrival, UnaryOperator.identity());
+  /** Starts a home whose blob fetches block until {@code fetchGate} completes. */
+  private TestHome startHome(CompletableFuture<Void> fetchGate) {
+    return startHome(fetchGate, UnaryOperator.identity());
   }
 
-  private TestHome home(CompletableFuture<Void> arrival, UnaryOperator<HomeDependencies> change) {
+  private TestHome startHome(
+      CompletableFuture<Void> fetchGate, UnaryOperator<HomeDependencies> customizer) {
     return new TestHome(
         directory.resolve("data"),
-        TestSettings.with(settings -> settings.snapshotRecords(10).impatient()),
-        parts ->
+        TestSettings.with(settings -> settings.snapshotRecords(10).shortReportDeferral()),
+        dependencies ->
             TestSettings.withFetcher(
-                change.apply(parts),
-                (at, blob) ->
-                    arrival.thenApply(
-                        now -> {
-                          try (InputStream bytes = atHost.open(blob.sha256())) {
-                            return parts.blobs().put(bytes);
+                customizer.apply(dependencies),
+                (sources, blob) ->
+                    fetchGate.thenApply(
+                        ignored -> {
+                          try (InputStream bytes = hostBlobs.open(blob.sha256())) {
+                            return dependencies.blobs().put(bytes);
                           } catch (IOException e) {
                             throw new AssertionError(e);
                           }
                         })));
   }
 
-  private static ProcessId run(TestHome home, FakeHost host, JobSpec spec) {
+  private static ProcessId startJob(TestHome home, FakeHost host, JobSpec spec) {
     home.awaitOpen();
-    home.placeAt(host.id());
+    home.placeOn(host.id());
     JobId job = home.submit(spec);
     ConditionWait.until(() -> home.stateOf(job).equals("running"));
     return job.process(ProcessId.SINGLE);
   }
 
-  private static JobView row(TestHome home, ProcessId process) {
-    ConditionWait.until(() -> home.history().find(process).isPresent());
-    return home.history().find(process).get();
+  private static JobView awaitHistoryRow(TestHome home, ProcessId processId) {
+    ConditionWait.until(() -> home.history().find(processId).isPresent());
+    return home.history().find(processId).get();
   }
 
   @Test
-  void anEndIsRecordedOnlyWhenItsFilesAreHereAndHoldsUpNoOther() {
-    CompletableFuture<Void> arrival = new CompletableFuture<>();
-    try (TestHome home = home(arrival)) {
-      FakeHost beta = home.host("beta", 1, false);
-      ProcessId waits = run(home, beta, SpecVariants.withAfterwards(spec("x"), from, RESULT, null));
-      ProcessId other = run(home, beta, spec("true"));
-      beta.set(waits, ended(files));
-      beta.end(other, Exit.code(3), OutputEnds.NONE);
-      ConditionWait.until(() -> home.stateOf(other.jobId()).equals("failed"));
-      assertThat(home.stateOf(waits.jobId())).isEqualTo("running");
-      assertThat(from).isEmptyDirectory();
+  void defersExitUntilResultFilesArriveWithoutBlockingOtherTasks() {
+    CompletableFuture<Void> fetchGate = new CompletableFuture<>();
+    try (TestHome home = startHome(fetchGate)) {
+      FakeHost beta = home.addHost("beta", 1, false);
+      ProcessId deferredTask =
+          startJob(
+              home,
+              beta,
+              SpecVariants.withStagingAndNotify(spec("x"), submitDirectory, STAGING, null));
+      ProcessId otherTask = startJob(home, beta, spec("true"));
+      beta.setState(deferredTask, exitedState(resultImage));
+      beta.reportExit(otherTask, Exit.code(3), OutputEnds.NONE);
+      ConditionWait.until(() -> home.stateOf(otherTask.jobId()).equals("failed"));
+      assertThat(home.stateOf(deferredTask.jobId())).isEqualTo("running");
+      assertThat(submitDirectory).isEmptyDirectory();
 
-      arrival.complete(null);
+      fetchGate.complete(null);
       ConditionWait.until(
           () -> {
             beta.report();
-            return home.stateOf(waits.jobId()).equals("done");
+            return home.stateOf(deferredTask.jobId()).equals("done");
           });
-      assertThat(row(home, waits)).returns(null, JobView::note).returns(null, JobView::files);
-      assertThat(from.resolve("result")).hasContent("42");
+      assertThat(awaitHistoryRow(home, deferredTask))
+          .returns(null, JobView::note)
+          .returns(null, JobView::files);
+      assertThat(submitDirectory.resolve("result")).hasContent("42");
     }
   }
 
   @Test
-  void whatHasNoPlaceWaitsAtItsHomeAndIsSweptAwayByNobody() throws IOException {
-    Files.delete(from);
-    try (TestHome home = home(CompletableFuture.completedFuture(null))) {
-      FakeHost beta = home.host("beta", 1, false);
-      ProcessId process =
-          run(home, beta, SpecVariants.withAfterwards(spec("x"), from, RESULT, null));
-      beta.set(process, ended(files));
+  void retainsResultFilesAtHomeWhenDestinationIsMissing() throws IOException {
+    Files.delete(submitDirectory);
+    try (TestHome home = startHome(CompletableFuture.completedFuture(null))) {
+      FakeHost beta = home.addHost("beta", 1, false);
+      ProcessId processId =
+          startJob(
+              home,
+              beta,
+              SpecVariants.withStagingAndNotify(spec("x"), submitDirectory, STAGING, null));
+      beta.setState(processId, exitedState(resultImage));
       beta.report();
-      assertThat(row(home, process))
+      assertThat(awaitHistoryRow(home, processId))
           .returns("failed", JobView::state)
-          .returns(files.blob(), JobView::files)
+          .returns(resultImage.blob(), JobView::files)
           .returns(
               "cannot copy the result files to "
-                  + from
+                  + submitDirectory
                   + ": no such directory; run 'mosq logs alpha.1 --to DIR' to fetch them",
               JobView::note);
 
-      Blob unnamed = home.store.blobs().put(new byte[] {1, 2, 3});
+      Blob unreferencedBlob = home.store.blobs().put(new byte[] {1, 2, 3});
       ConditionWait.until(
           () -> {
             home.submit(spec("true"));
-            return !home.store.blobs().has(unnamed.sha256());
+            return !home.store.blobs().has(unreferencedBlob.sha256());
           });
-      assertThat(home.store.blobs().has(files.blob().sha256())).isTrue();
+      assertThat(home.store.blobs().has(resultImage.blob().sha256())).isTrue();
     }
   }
 
   @Test
-  void whereSomebodyComesForThemItIsNoFailureThatTheyHaveNoPlace() throws IOException {
-    Files.delete(from);
-    Staging collected = new Staging(null, List.of("result"), null, true);
-    try (TestHome home = home(CompletableFuture.completedFuture(null))) {
-      FakeHost beta = home.host("beta", 1, false);
-      ProcessId process =
-          run(home, beta, SpecVariants.withAfterwards(spec("x"), from, collected, null));
-      beta.set(process, ended(files));
+  void missingDestinationIsNotFailureWhenClientCollectsFiles() throws IOException {
+    Files.delete(submitDirectory);
+    Staging clientCollectedStaging = new Staging(null, List.of("result"), null, true);
+    try (TestHome home = startHome(CompletableFuture.completedFuture(null))) {
+      FakeHost beta = home.addHost("beta", 1, false);
+      ProcessId processId =
+          startJob(
+              home,
+              beta,
+              SpecVariants.withStagingAndNotify(
+                  spec("x"), submitDirectory, clientCollectedStaging, null));
+      beta.setState(processId, exitedState(resultImage));
       beta.report();
-      assertThat(row(home, process))
+      assertThat(awaitHistoryRow(home, processId))
           .returns("done", JobView::state)
-          .returns(files.blob(), JobView::files)
+          .returns(resultImage.blob(), JobView::files)
           .returns(null, JobView::note);
     }
   }
 
   @Test
-  void whatIsFinishedComesEarlyAndGoesAgainIfTheProgramDeletesIt() throws IOException {
-    Path made = Files.createDirectory(directory.resolve("made"));
-    Files.writeString(made.resolve("result"), "4");
-    Files.writeString(made.resolve("result.draft"), "?");
-    Blob early;
-    try (InputStream image = DirectoryImage.pack(made, DirectoryImage.Bounds.ANY)) {
-      early = atHost.put(image);
+  void deliversFinishedFilesEarlyAndRemovesFilesDeletedLater() throws IOException {
+    Path taskDirectory = Files.createDirectory(directory.resolve("made"));
+    Files.writeString(taskDirectory.resolve("result"), "4");
+    Files.writeString(taskDirectory.resolve("result.draft"), "?");
+    Blob earlyBlob;
+    try (InputStream image = DirectoryImage.pack(taskDirectory, DirectoryImage.Bounds.ANY)) {
+      earlyBlob = hostBlobs.put(image);
     }
-    FinishedResults.Found found = new FinishedResults.Found(NodeName.of("beta"), early);
-    UnaryOperator<HomeDependencies> finished =
-        parts ->
+    FinishedResults.ResultImage earlyResults =
+        new FinishedResults.ResultImage(NodeName.of("beta"), earlyBlob);
+    UnaryOperator<HomeDependencies> withEarlyResults =
+        dependencies ->
             TestSettings.withResults(
-                parts,
-                (process, user, after) ->
+                dependencies,
+                (processId, user, after) ->
                     CompletableFuture.completedFuture(
-                        after == null ? Optional.of(found) : Optional.empty()));
-    try (TestHome home = home(CompletableFuture.completedFuture(null), finished)) {
-      FakeHost beta = home.host("beta", 1, false);
-      ProcessId process =
-          run(home, beta, SpecVariants.withAfterwards(spec("x"), from, RESULT, null));
+                        after == null ? Optional.of(earlyResults) : Optional.empty()));
+    try (TestHome home = startHome(CompletableFuture.completedFuture(null), withEarlyResults)) {
+      FakeHost beta = home.addHost("beta", 1, false);
+      ProcessId processId =
+          startJob(
+              home,
+              beta,
+              SpecVariants.withStagingAndNotify(spec("x"), submitDirectory, STAGING, null));
       home.skewMillis.addAndGet(5_000);
-      ConditionWait.until(() -> Files.exists(from.resolve("result.draft")));
-      ConditionWait.until(() -> Files.exists(from.resolve("result")));
-      assertThat(from.resolve("result")).hasContent("4");
-      assertThat(home.stateOf(process.jobId())).isEqualTo("running");
-      beta.set(process, ended(files));
+      ConditionWait.until(() -> Files.exists(submitDirectory.resolve("result.draft")));
+      ConditionWait.until(() -> Files.exists(submitDirectory.resolve("result")));
+      assertThat(submitDirectory.resolve("result")).hasContent("4");
+      assertThat(home.stateOf(processId.jobId())).isEqualTo("running");
+      beta.setState(processId, exitedState(resultImage));
       beta.report();
-      assertThat(row(home, process)).returns("done", JobView::state);
-      assertThat(from.resolve("result")).hasContent("42");
-      assertThat(from.toFile().list()).containsExactly("result");
+      assertThat(awaitHistoryRow(home, processId)).returns("done", JobView::state);
+      assertThat(submitDirectory.resolve("result")).hasContent("42");
+      assertThat(submitDirectory.toFile().list()).containsExactly("result");
     }
   }
 
   @Test
-  void theFilesOfAnArrayComeTogetherInOneDirectoryAndItsRowSaysWhichDidNot() throws IOException {
-    try (TestHome home = home(CompletableFuture.completedFuture(null))) {
-      FakeHost beta = home.host("beta", 1, false);
+  void arrayRowNamesTaskWhoseResultFilesCouldNotBeCopied() throws IOException {
+    try (TestHome home = startHome(CompletableFuture.completedFuture(null))) {
+      FakeHost beta = home.addHost("beta", 1, false);
       JobSpec spec = spec(ArraySpec.parse("1-2"), "x");
-      ProcessId array = run(home, beta, SpecVariants.withAfterwards(spec, from, RESULT, null));
-      Files.createDirectories(from.resolve("result/in/the/way"));
+      ProcessId array =
+          startJob(
+              home, beta, SpecVariants.withStagingAndNotify(spec, submitDirectory, STAGING, null));
+      Files.createDirectories(submitDirectory.resolve("result/in/the/way"));
       for (int task = 1; task <= 2; task++) {
-        beta.set(new ProcessId(TestHome.ALPHA, 1, task), ended(task == 1 ? files : null));
+        beta.setState(
+            new ProcessId(TestHome.ALPHA, 1, task), exitedState(task == 1 ? resultImage : null));
       }
       beta.report();
-      assertThat(row(home, array).note())
-          .startsWith("task alpha.1.1: cannot copy the result files to " + from + ": result: ");
-      assertThat(row(home, new ProcessId(TestHome.ALPHA, 1, 1)).files()).isEqualTo(files.blob());
-      assertThat(row(home, new ProcessId(TestHome.ALPHA, 1, 2)).note()).isNull();
+      assertThat(awaitHistoryRow(home, array).note())
+          .startsWith(
+              "task alpha.1.1: cannot copy the result files to " + submitDirectory + ": result: ");
+      assertThat(awaitHistoryRow(home, new ProcessId(TestHome.ALPHA, 1, 1)).files())
+          .isEqualTo(resultImage.blob());
+      assertThat(awaitHistoryRow(home, new ProcessId(TestHome.ALPHA, 1, 2)).note()).isNull();
     }
   }
 }

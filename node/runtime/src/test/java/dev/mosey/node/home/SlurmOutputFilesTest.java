@@ -23,7 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 class SlurmOutputFilesTest {
   @TempDir private Path directory;
 
-  private static String text(Path file) {
+  private static String readIfExists(Path file) {
     try {
       return Files.exists(file) ? Files.readString(file) : null;
     } catch (IOException e) {
@@ -31,9 +31,9 @@ class SlurmOutputFilesTest {
     }
   }
 
-  private static ProcessId run(TestHome home, FakeHost host, JobSpec spec) {
+  private static ProcessId startJob(TestHome home, FakeHost host, JobSpec spec) {
     home.awaitOpen();
-    home.placeAt(host.id());
+    home.placeOn(host.id());
     JobId job = home.submit(spec);
     ConditionWait.until(() -> home.stateOf(job).equals("running"));
     return job.process(ProcessId.SINGLE);
@@ -41,76 +41,76 @@ class SlurmOutputFilesTest {
 
   /** Readers keep the file open, so its inode must not change. */
   @Test
-  void theFileGrowsWithTheOutputAndIsExactInTheEndAlsoOverARestart() throws IOException {
-    Path data = directory.resolve("data");
+  void updatesOutputFileInPlaceAcrossRestart() throws IOException {
+    Path dataDirectory = directory.resolve("data");
     Path file = directory.resolve("out.txt");
     Files.writeString(file, "what an earlier job has left there, and is longer");
-    JobSpec spec = SpecVariants.ofSlurm(TestHome.spec("true"), file.toString());
-    ProcessId process;
-    Object first;
-    try (TestHome home = new TestHome(data)) {
-      FakeHost beta = home.host("beta", 1, false);
-      process = run(home, beta, spec);
-      ConditionWait.until(() -> "".equals(text(file)));
-      first = Files.getAttribute(file, "unix:ino");
-      beta.write(process, 1, OutputStore.STDOUT, 0, "one\n");
-      ConditionWait.until(() -> "one\n".equals(text(file)));
-      beta.write(process, 1, OutputStore.STDOUT, 4, "two\n");
-      ConditionWait.until(() -> "one\ntwo\n".equals(text(file)));
+    JobSpec spec = SpecVariants.asSlurmJob(TestHome.spec("true"), file.toString());
+    ProcessId processId;
+    Object inode;
+    try (TestHome home = new TestHome(dataDirectory)) {
+      FakeHost beta = home.addHost("beta", 1, false);
+      processId = startJob(home, beta, spec);
+      ConditionWait.until(() -> "".equals(readIfExists(file)));
+      inode = Files.getAttribute(file, "unix:ino");
+      beta.sendOutput(processId, 1, OutputStore.STDOUT, 0, "one\n");
+      ConditionWait.until(() -> "one\n".equals(readIfExists(file)));
+      beta.sendOutput(processId, 1, OutputStore.STDOUT, 4, "two\n");
+      ConditionWait.until(() -> "one\ntwo\n".equals(readIfExists(file)));
     }
     Files.writeString(file, "somebody's own");
-    try (TestHome home = new TestHome(data)) {
-      FakeHost beta = home.host("beta", 1, false);
+    try (TestHome home = new TestHome(dataDirectory)) {
+      FakeHost beta = home.addHost("beta", 1, false);
       home.awaitOpen();
-      beta.hold(process, 1, new GuestState.Running(1, null));
-      ConditionWait.until(() -> "one\ntwo\n".equals(text(file)));
-      beta.end(process, Exit.code(0), new OutputEnds(8, 0));
-      ConditionWait.until(() -> home.history().find(process).isPresent());
-      assertThat(text(file)).isEqualTo("one\ntwo\n");
-      assertThat(Files.getAttribute(file, "unix:ino")).isEqualTo(first);
+      beta.addGuest(processId, 1, new GuestState.Running(1, null));
+      ConditionWait.until(() -> "one\ntwo\n".equals(readIfExists(file)));
+      beta.reportExit(processId, Exit.code(0), new OutputEnds(8, 0));
+      ConditionWait.until(() -> home.history().find(processId).isPresent());
+      assertThat(readIfExists(file)).isEqualTo("one\ntwo\n");
+      assertThat(Files.getAttribute(file, "unix:ino")).isEqualTo(inode);
     }
   }
 
   @Test
-  void whatIsInAFileStaysWhereTheJobAppendsAlsoWhatAnotherWritesMeanwhile() throws IOException {
-    Path data = directory.resolve("data");
+  void appendModePreservesExistingAndConcurrentWrites() throws IOException {
+    Path dataDirectory = directory.resolve("data");
     Path file = directory.resolve("log");
     Files.writeString(file, "earlier\n");
-    SlurmSpec appends = new SlurmSpec(null, null, null, true, null);
-    JobSpec spec = SpecVariants.ofSlurm(TestHome.spec("true"), file.toString(), appends);
-    ProcessId process;
-    try (TestHome home = new TestHome(data)) {
-      FakeHost beta = home.host("beta", 1, false);
-      process = run(home, beta, spec);
-      beta.write(process, 1, OutputStore.STDOUT, 0, "one\n");
-      ConditionWait.until(() -> "earlier\none\n".equals(text(file)));
+    SlurmSpec appendMode = new SlurmSpec(null, null, null, true, null);
+    JobSpec spec = SpecVariants.asSlurmJob(TestHome.spec("true"), file.toString(), appendMode);
+    ProcessId processId;
+    try (TestHome home = new TestHome(dataDirectory)) {
+      FakeHost beta = home.addHost("beta", 1, false);
+      processId = startJob(home, beta, spec);
+      beta.sendOutput(processId, 1, OutputStore.STDOUT, 0, "one\n");
+      ConditionWait.until(() -> "earlier\none\n".equals(readIfExists(file)));
       Files.writeString(file, "another\n", StandardOpenOption.APPEND);
-      beta.write(process, 1, OutputStore.STDOUT, 4, "two\n");
-      ConditionWait.until(() -> "earlier\none\nanother\ntwo\n".equals(text(file)));
+      beta.sendOutput(processId, 1, OutputStore.STDOUT, 4, "two\n");
+      ConditionWait.until(() -> "earlier\none\nanother\ntwo\n".equals(readIfExists(file)));
     }
-    try (TestHome home = new TestHome(data)) {
-      FakeHost beta = home.host("beta", 1, false);
+    try (TestHome home = new TestHome(dataDirectory)) {
+      FakeHost beta = home.addHost("beta", 1, false);
       home.awaitOpen();
-      beta.hold(process, 1, new GuestState.Running(1, null));
-      beta.write(process, 1, OutputStore.STDOUT, 8, "three\n");
-      beta.end(process, Exit.code(0), new OutputEnds(14, 0));
-      ConditionWait.until(() -> home.history().find(process).isPresent());
-      assertThat(text(file)).isEqualTo("earlier\none\nanother\ntwo\nthree\n");
+      beta.addGuest(processId, 1, new GuestState.Running(1, null));
+      beta.sendOutput(processId, 1, OutputStore.STDOUT, 8, "three\n");
+      beta.reportExit(processId, Exit.code(0), new OutputEnds(14, 0));
+      ConditionWait.until(() -> home.history().find(processId).isPresent());
+      assertThat(readIfExists(file)).isEqualTo("earlier\none\nanother\ntwo\nthree\n");
       // the progress file has been deleted
       ConditionWait.until(() -> directory.toFile().list().length == 2);
     }
   }
 
   @Test
-  void namesAreMadeAsSbatchMakesThem() {
-    JobSpec spec = SpecVariants.ofSlurm(TestHome.spec("true"), null);
+  void expandsFilenamePatternsLikeSbatch() {
+    JobSpec spec = SpecVariants.asSlurmJob(TestHome.spec("true"), null);
     ProcessId task = new ProcessId(NodeName.of("alpha"), 3, 7);
-    ProcessId single = task.jobId().process(ProcessId.SINGLE);
-    long job = JobNumber.of(single);
+    ProcessId singleTask = task.jobId().process(ProcessId.SINGLE);
+    long job = JobNumber.of(singleTask);
     assertThat(List.of("s-%A_%a", "%j", "%4a", "%N%%%q", "\\%j"))
-        .map(pattern -> SlurmOutputFiles.nameOf(pattern, task, spec, "beta"))
+        .map(pattern -> SlurmOutputFiles.expandFileName(pattern, task, spec, "beta"))
         .containsExactly("s-" + job + "_7", job + 8 + "", "0007", "beta%%q", "%j");
-    assertThat(SlurmOutputFiles.nameOf("%A.%a", single, spec, "beta"))
+    assertThat(SlurmOutputFiles.expandFileName("%A.%a", singleTask, spec, "beta"))
         .isEqualTo(job + ".4294967294");
   }
 }

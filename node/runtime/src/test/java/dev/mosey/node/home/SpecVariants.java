@@ -12,21 +12,20 @@ import java.util.List;
 final class SpecVariants {
   private SpecVariants() {}
 
-  static JobSpec withFiles(JobSpec spec, String stdoutFile, String stderrFile) {
-    return changed(spec, spec.priority(), spec.user(), stdoutFile, stderrFile);
+  static JobSpec withOutputFiles(JobSpec spec, String stdoutFile, String stderrFile) {
+    return copy(spec, spec.priority(), spec.user(), stdoutFile, stderrFile);
   }
 
-  static JobSpec withFiles(JobSpec spec, String stdoutFile, String stderrFile, Blob env) {
-    return changed(
-        spec, spec.priority(), spec.user(), stdoutFile, stderrFile, null, List.of(), env);
+  static JobSpec withOutputFiles(JobSpec spec, String stdoutFile, String stderrFile, Blob env) {
+    return copy(spec, spec.priority(), spec.user(), stdoutFile, stderrFile, null, List.of(), env);
   }
 
   /** Returns the spec as submitted by sbatch, with the given output file. */
-  static JobSpec ofSlurm(JobSpec spec, String stdoutFile) {
-    return ofSlurm(spec, stdoutFile, new SlurmSpec(null, null, null, null, null));
+  static JobSpec asSlurmJob(JobSpec spec, String stdoutFile) {
+    return asSlurmJob(spec, stdoutFile, new SlurmSpec(null, null, null, null, null));
   }
 
-  static JobSpec ofSlurm(JobSpec spec, String stdoutFile, SlurmSpec slurm) {
+  static JobSpec asSlurmJob(JobSpec spec, String stdoutFile, SlurmSpec slurm) {
     return new JobSpec(
         spec.kind(),
         spec.name(),
@@ -65,28 +64,35 @@ final class SpecVariants {
   }
 
   static JobSpec withPriority(JobSpec spec, int priority) {
-    return changed(spec, priority, spec.user(), spec.stdoutFile(), spec.stderrFile());
+    return copy(spec, priority, spec.user(), spec.stdoutFile(), spec.stderrFile());
   }
 
   static JobSpec withUser(JobSpec spec, String user) {
-    return changed(spec, spec.priority(), user, spec.stdoutFile(), spec.stderrFile());
+    return copy(spec, spec.priority(), user, spec.stdoutFile(), spec.stderrFile());
   }
 
   static JobSpec withEntries(JobSpec spec, Blob entries) {
-    return changed(
-        spec, spec.priority(), spec.user(), null, null, entries, spec.after(), spec.env());
+    return copy(spec, spec.priority(), spec.user(), null, null, entries, spec.after(), spec.env());
   }
 
-  static JobSpec withAfter(JobSpec spec, After after) {
-    return changed(
-        spec, spec.priority(), spec.user(), null, null, spec.entries(), List.of(after), spec.env());
+  static JobSpec withDependency(JobSpec spec, After dependency) {
+    return copy(
+        spec,
+        spec.priority(),
+        spec.user(),
+        null,
+        null,
+        spec.entries(),
+        List.of(dependency),
+        spec.env());
   }
 
   /**
    * Returns a copy with the given working directory, file staging and notification target. The last
    * two may be null.
    */
-  static JobSpec withAfterwards(JobSpec spec, Path cwd, Staging staging, String notice) {
+  static JobSpec withStagingAndNotify(
+      JobSpec spec, Path cwd, Staging staging, String notifyTarget) {
     return new JobSpec(
         spec.kind(),
         spec.name(),
@@ -119,23 +125,23 @@ final class SpecVariants {
         null,
         0,
         staging,
-        notice);
+        notifyTarget);
   }
 
-  private static JobSpec changed(
+  private static JobSpec copy(
       JobSpec spec, int priority, String user, String stdoutFile, String stderrFile) {
-    return changed(
+    return copy(
         spec, priority, user, stdoutFile, stderrFile, spec.entries(), spec.after(), spec.env());
   }
 
-  private static JobSpec changed(
+  private static JobSpec copy(
       JobSpec spec,
       int priority,
       String user,
       String stdoutFile,
       String stderrFile,
       Blob entries,
-      List<After> after,
+      List<After> dependencies,
       Blob env) {
     return new JobSpec(
         spec.kind(),
@@ -160,7 +166,7 @@ final class SpecVariants {
         spec.lock(),
         spec.on(),
         spec.not(),
-        after,
+        dependencies,
         spec.beginMillis(),
         spec.jar(),
         spec.className());

@@ -14,12 +14,12 @@ import org.slf4j.event.Level;
 
 @Isolated("Homes in other tests write to the same logger")
 class TaskLogTest {
-  private final CapturedTaskLog captured = new CapturedTaskLog();
+  private final CapturedTaskLog capturedLog = new CapturedTaskLog();
   private final TaskLog log = new TaskLog();
 
   @AfterEach
   void stopCapturing() {
-    captured.close();
+    capturedLog.close();
   }
 
   private static List<TaskLogEntry> entries(long job, int count, Level level, Cause cause) {
@@ -30,14 +30,14 @@ class TaskLogTest {
   }
 
   @Test
-  void aHundredThousandFailuresAreTenLinesAndASummary() {
+  void limitsFloodOfFailuresToTenLinesAndSummary() {
     log.write(entries(1, 100_000, Level.INFO, Cause.FAILED), 0);
     log.closeWindows(1, job -> false);
-    assertThat(captured.lines()).hasSize(10);
+    assertThat(capturedLog.lines()).hasSize(10);
 
     log.closeWindows(2, job -> job == 1);
     log.close();
-    assertThat(captured.lines())
+    assertThat(capturedLog.lines())
         .hasSize(11)
         .endsWith(
             "INFO event=task-lines-suppressed job=alpha.1 kind=task-requeued lines=99990"
@@ -45,26 +45,26 @@ class TaskLogTest {
   }
 
   @Test
-  void aFloodHidesNeitherOtherJobsNorOtherCauses() {
+  void floodDoesNotSuppressOtherJobsOrCauses() {
     log.write(entries(1, 50, Level.INFO, Cause.FAILED), 0);
     log.write(entries(2, 1, Level.INFO, Cause.FAILED), 0);
     log.write(entries(1, 1, Level.INFO, Cause.FROZEN), 0);
 
-    assertThat(captured.lines())
+    assertThat(capturedLog.lines())
         .endsWith(
             "INFO event=task-requeued task=alpha.2.0 cause=failed",
             "INFO event=task-requeued task=alpha.1.0 cause=frozen");
   }
 
   @Test
-  void loggingResumesAfterTheWindowAndStoppingReportsTheRest() {
+  void resumesLoggingAfterWindowAndSummarizesOnClose() {
     log.write(entries(1, 300, Level.WARN, Cause.LEASE_EXPIRED), 0);
     log.closeWindows(TaskLog.WINDOW_MILLIS, job -> false);
     log.write(entries(1, 257, Level.WARN, Cause.LEASE_EXPIRED), TaskLog.WINDOW_MILLIS);
     log.close();
 
-    assertThat(captured.lines()).hasSize(2 * 257);
-    assertThat(captured.lines().get(256)).startsWith("WARN ").contains(" lines=44 ");
-    assertThat(captured.lines().getLast()).contains(" lines=1 ");
+    assertThat(capturedLog.lines()).hasSize(2 * 257);
+    assertThat(capturedLog.lines().get(256)).startsWith("WARN ").contains(" lines=44 ");
+    assertThat(capturedLog.lines().getLast()).contains(" lines=1 ");
   }
 }

@@ -4,8 +4,8 @@ import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import dev.mosey.node.cluster.Transport;
 import dev.mosey.node.config.HomeSettings;
-import dev.mosey.node.store.Fixtures;
 import dev.mosey.node.store.NodeStore;
+import dev.mosey.node.store.StoreFixtures;
 import dev.mosey.node.store.journal.StoreSetup;
 import dev.mosey.node.user.Users;
 import dev.mosey.policy.home.Assignment;
@@ -59,8 +59,8 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
  * chosen host.
  */
 final class TestHome implements AutoCloseable {
-  static final NodeName ALPHA = Fixtures.ALPHA;
-  static final Duration PATIENCE = Duration.ofSeconds(20);
+  static final NodeName ALPHA = StoreFixtures.ALPHA;
+  static final Duration TIMEOUT = Duration.ofSeconds(20);
 
   private static final Config CONFIG =
       ConfigFactory.parseString(
@@ -96,18 +96,18 @@ final class TestHome implements AutoCloseable {
           Duration.ofMinutes(1),
           Duration.ZERO,
           Duration.ofDays(1),
-          new HomeSettings.Notices(Duration.ofSeconds(20), 3, Duration.ofMillis(10), 2));
+          new HomeSettings.Notifications(Duration.ofSeconds(20), 3, Duration.ofMillis(10), 2));
 
   final HookedJournal.Hook journal = new HookedJournal.Hook();
   final NodeStore store;
-  final ActorTestKit kit;
-  final ActorRef<Home.Command> home;
+  final ActorTestKit testKit;
+  final ActorRef<Home.Command> actor;
   final AtomicLong skewMillis = new AtomicLong();
   private volatile LongSupplier clock = () -> System.nanoTime() / 1_000_000;
-  final List<String> broken = new CopyOnWriteArrayList<>();
+  final List<String> fatalErrors = new CopyOnWriteArrayList<>();
   private final HostId self;
   private final Map<NodeName, FakeHost> hosts = new ConcurrentHashMap<>();
-  private volatile HostId placesAt;
+  private volatile HostId placementTarget;
 
   TestHome(Path directory, String... storeSettings) {
     this(directory, SETTINGS, UnaryOperator.identity(), storeSettings);
@@ -116,13 +116,13 @@ final class TestHome implements AutoCloseable {
   TestHome(
       Path directory,
       HomeSettings settings,
-      UnaryOperator<HomeDependencies> change,
+      UnaryOperator<HomeDependencies> customizer,
       String... storeSettings) {
-    this(Fixtures.open(directory, storeSettings), settings, change);
+    this(StoreFixtures.open(directory, storeSettings), settings, customizer);
   }
 
   /** Starts a home on the given store, which is closed with the home. */
-  TestHome(NodeStore store, HomeSettings settings, UnaryOperator<HomeDependencies> change) {
+  TestHome(NodeStore store, HomeSettings settings, UnaryOperator<HomeDependencies> customizer) {
     this.store = store;
     self = new HostId(ALPHA, store.directory().identity().session());
     ActorSystem<Void> system =
@@ -131,12 +131,12 @@ final class TestHome implements AutoCloseable {
             "home-test",
             ActorSystemSetup.create(
                 BootstrapSetup.create(CONFIG.resolve()), new StoreSetup(store.books()), journal));
-    kit = ActorTestKit.create(system);
-    home = kit.spawn(Home.create(change.apply(parts(settings))), "home");
-    home.tell(new Home.Observe(this::place));
+    testKit = ActorTestKit.create(system);
+    actor = testKit.spawn(Home.create(customizer.apply(createDependencies(settings))), "home");
+    actor.tell(new Home.SubscribeToQueue(this::place));
   }
 
-  private HomeDependencies parts(HomeSettings settings) {
+  private HomeDependencies createDependencies(HomeSettings settings) {
     return new HomeDependencies(
         new Transport() {
           @Override
@@ -145,8 +145,8 @@ final class TestHome implements AutoCloseable {
           }
 
           @Override
-          public void send(NodeName to, WireMessage message) {
-            FakeHost host = hosts.get(to);
+          public void send(NodeName recipient, WireMessage message) {
+            FakeHost host = hosts.get(recipient);
             if (host != null) {
               host.receive(message);
             }
@@ -156,24 +156,24 @@ final class TestHome implements AutoCloseable {
         "test.journal",
         "mosey.snapshots",
         store.output(),
-        store::historyAgain,
+        store::reopenHistory,
         store.directory().space(),
-        (from, blob) ->
+        (sources, blob) ->
             store.blobs().has(blob.sha256())
                 ? CompletableFuture.completedFuture(blob)
                 : CompletableFuture.failedFuture(new IllegalStateException("nobody has it")),
         job -> CompletableFuture.completedFuture(Optional.empty()),
-        (process, user, after) -> CompletableFuture.completedFuture(Optional.empty()),
+        (processId, user, after) -> CompletableFuture.completedFuture(Optional.empty()),
         Set::of,
         settings,
-        BooksLimits.USUAL,
-        LeaseRules.USUAL,
+        BooksLimits.DEFAULTS,
+        LeaseRules.DEFAULTS,
         SafetyRules.SAFE,
         effect -> {},
         InstantSource.system(),
         () -> clock.getAsLong() + skewMillis.get(),
-        broken::add,
-        Users.ONE);
+        fatalErrors::add,
+        Users.SINGLE_USER);
   }
 
   /** Stops the clock, so that only {@code skewMillis} advances it. */
@@ -190,55 +190,56 @@ final class TestHome implements AutoCloseable {
    * Registers a fake host and sends its first report. The host replaces any earlier one with the
    * same name.
    */
-  FakeHost host(String name, long session, boolean endsAtOnce) {
+  FakeHost addHost(String name, long session, boolean exitsImmediately) {
     HostId id = new HostId(NodeName.of(name), session);
     FakeHost host =
         new FakeHost(
             id,
-            message -> home.tell(new Home.Received(new Envelope(id, ALPHA, message))),
-            endsAtOnce);
+            message -> actor.tell(new Home.Received(new Envelope(id, ALPHA, message))),
+            exitsImmediately);
     hosts.put(id.node(), host);
     host.report();
     return host;
   }
 
   /** Places all runnable tasks on the given host from now on. Null stops placement. */
-  void placeAt(HostId host) {
-    placesAt = host;
-    home.tell(new Home.SharesChanged(Map.of(), Map.of()));
+  void placeOn(HostId host) {
+    placementTarget = host;
+    actor.tell(new Home.SharesChanged(Map.of(), Map.of()));
   }
 
   private void place(Home.Queue queue) {
-    HostId at = placesAt;
-    if (at != null && !queue.heads().isEmpty()) {
-      home.tell(
-          new Home.Learnt(
-              new BooksCommand.Place(queue.heads().stream().map(head -> all(head, at)).toList())));
+    HostId target = placementTarget;
+    if (target != null && !queue.heads().isEmpty()) {
+      actor.tell(
+          new Home.InternalCommand(
+              new BooksCommand.Place(
+                  queue.heads().stream().map(head -> assignAll(head, target)).toList())));
     }
   }
 
-  private static Assignment all(QueueHead head, HostId at) {
-    return new Assignment(head.id().number(), head.tasks(), at);
+  private static Assignment assignAll(QueueHead head, HostId target) {
+    return new Assignment(head.id().number(), head.tasks(), target);
   }
 
   BooksId awaitOpen() {
-    return join(ask(Home.WhenOpen::new));
+    return join(ask(Home.AwaitOpen::new));
   }
 
-  CompletionStage<BooksReply> asks(BooksCommand command) {
-    return ask(replyTo -> new Home.Ask(command, replyTo));
+  CompletionStage<BooksReply> executeAsync(BooksCommand command) {
+    return ask(replyTo -> new Home.Request(command, replyTo));
   }
 
-  BooksReply answerTo(BooksCommand command) {
-    return join(asks(command));
+  BooksReply execute(BooksCommand command) {
+    return join(executeAsync(command));
   }
 
   JobId submit(JobSpec spec) {
-    return ((BooksReply.Accepted) answerTo(new BooksCommand.Submit(null, spec, false))).id();
+    return ((BooksReply.Accepted) execute(new BooksCommand.Submit(null, spec, false))).id();
   }
 
-  <T> T read(Function<HomeView, T> question) {
-    return join(ask(replyTo -> new Home.Read<>(question, replyTo)));
+  <T> T read(Function<HomeView, T> query) {
+    return join(ask(replyTo -> new Home.Read<>(query, replyTo)));
   }
 
   Optional<JobView> find(JobId job) {
@@ -250,8 +251,8 @@ final class TestHome implements AutoCloseable {
   }
 
   <T> CompletionStage<T> ask(
-      org.apache.pekko.japi.function.Function<ActorRef<T>, Home.Command> to) {
-    return AskPattern.ask(home, to, PATIENCE, kit.scheduler());
+      org.apache.pekko.japi.function.Function<ActorRef<T>, Home.Command> messageFactory) {
+    return AskPattern.ask(actor, messageFactory, TIMEOUT, testKit.scheduler());
   }
 
   static <T> T join(CompletionStage<T> stage) {
@@ -259,11 +260,11 @@ final class TestHome implements AutoCloseable {
   }
 
   TestProbe<BooksReply> probe() {
-    return kit.createTestProbe();
+    return testKit.createTestProbe();
   }
 
   JobHistory history() {
-    return new JobHistory(store.historyAgain(), ALPHA);
+    return new JobHistory(store.reopenHistory(), ALPHA);
   }
 
   /** Stops the home gracefully, writing a snapshot. */
@@ -275,7 +276,7 @@ final class TestHome implements AutoCloseable {
   /** Stops the home abruptly. State that is not on disk is lost. */
   @Override
   public void close() {
-    kit.shutdownTestKit();
+    testKit.shutdownTestKit();
     store.close();
   }
 

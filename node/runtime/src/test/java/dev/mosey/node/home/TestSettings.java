@@ -11,142 +11,168 @@ import java.util.function.UnaryOperator;
 
 /** Creates modified copies of a test home's settings and dependencies. */
 record TestSettings(HomeSettings base) {
-  static HomeSettings with(UnaryOperator<TestSettings> change) {
-    return change.apply(new TestSettings(TestHome.SETTINGS)).base();
+  static HomeSettings with(UnaryOperator<TestSettings> customizer) {
+    return customizer.apply(new TestSettings(TestHome.SETTINGS)).base();
   }
 
-  static HomeDependencies withHistory(HomeDependencies parts, Supplier<HistoryStore> history) {
-    return changed(parts, parts.store(), history, parts.fetcher(), parts.dependencies());
+  static HomeDependencies withHistory(
+      HomeDependencies dependencies, Supplier<HistoryStore> history) {
+    return copy(
+        dependencies,
+        dependencies.store(),
+        history,
+        dependencies.fetcher(),
+        dependencies.remoteDependencies());
   }
 
-  static HomeDependencies withFetcher(HomeDependencies parts, BlobSource fetcher) {
-    return changed(parts, parts.store(), parts.history(), fetcher, parts.dependencies());
+  static HomeDependencies withFetcher(HomeDependencies dependencies, BlobSource fetcher) {
+    return copy(
+        dependencies,
+        dependencies.store(),
+        dependencies.history(),
+        fetcher,
+        dependencies.remoteDependencies());
   }
 
-  static HomeDependencies withDependencies(
-      HomeDependencies parts, RemoteDependencies dependencies) {
-    return changed(parts, parts.store(), parts.history(), parts.fetcher(), dependencies);
+  static HomeDependencies withRemoteDependencies(
+      HomeDependencies dependencies, RemoteDependencies remoteDependencies) {
+    return copy(
+        dependencies,
+        dependencies.store(),
+        dependencies.history(),
+        dependencies.fetcher(),
+        remoteDependencies);
   }
 
-  static HomeDependencies withUsers(HomeDependencies parts, Users users) {
-    return changed(
-        parts, parts.store(), parts.history(), parts.fetcher(), parts.dependencies(), users);
+  static HomeDependencies withUsers(HomeDependencies dependencies, Users users) {
+    return copy(
+        dependencies,
+        dependencies.store(),
+        dependencies.history(),
+        dependencies.fetcher(),
+        dependencies.remoteDependencies(),
+        users);
   }
 
   /**
-   * Marks the store as restored from a backup. {@code raised} runs when the home has raised its
-   * epoch.
+   * Marks the store as restored from a backup. {@code onEpochRaised} runs when the home has raised
+   * its epoch.
    */
-  static HomeDependencies restored(HomeDependencies parts, Runnable raised) {
-    HomeStore store = parts.store();
-    HomeStore restored =
+  static HomeDependencies withRestoredStore(HomeDependencies dependencies, Runnable onEpochRaised) {
+    HomeStore store = dependencies.store();
+    HomeStore restoredStore =
         new HomeStore(
             store.name(),
             store.storeId(),
             true,
             true,
-            raised,
-            store.wantedBy(),
+            onEpochRaised,
+            store.requestedBy(),
             store.books(),
             store.output(),
             store.blobs(),
             store.guestBlobs(),
             store.settings());
-    return changed(parts, restored, parts.history(), parts.fetcher(), parts.dependencies());
+    return copy(
+        dependencies,
+        restoredStore,
+        dependencies.history(),
+        dependencies.fetcher(),
+        dependencies.remoteDependencies());
   }
 
-  static HomeDependencies withResults(HomeDependencies parts, FinishedResults results) {
+  static HomeDependencies withResults(HomeDependencies dependencies, FinishedResults results) {
     return new HomeDependencies(
-        parts.post(),
-        parts.store(),
-        parts.journalPlugin(),
-        parts.snapshotPlugin(),
-        parts.output(),
-        parts.history(),
-        parts.space(),
-        parts.fetcher(),
-        parts.dependencies(),
+        dependencies.transport(),
+        dependencies.store(),
+        dependencies.journalPlugin(),
+        dependencies.snapshotPlugin(),
+        dependencies.output(),
+        dependencies.history(),
+        dependencies.diskSpace(),
+        dependencies.fetcher(),
+        dependencies.remoteDependencies(),
         results,
-        parts.keptByOthers(),
-        parts.settings(),
-        parts.limits(),
-        parts.leaseRules(),
-        parts.rules(),
-        parts.passing(),
-        parts.wallClock(),
-        parts.bootClock(),
-        parts.broken(),
-        parts.users());
+        dependencies.pinnedBlobs(),
+        dependencies.settings(),
+        dependencies.limits(),
+        dependencies.leaseRules(),
+        dependencies.rules(),
+        dependencies.effectHook(),
+        dependencies.wallClock(),
+        dependencies.bootClock(),
+        dependencies.onFatalError(),
+        dependencies.users());
   }
 
-  private static HomeDependencies changed(
-      HomeDependencies parts,
+  private static HomeDependencies copy(
+      HomeDependencies dependencies,
       HomeStore store,
       Supplier<HistoryStore> history,
       BlobSource fetcher,
-      RemoteDependencies dependencies) {
-    return changed(parts, store, history, fetcher, dependencies, parts.users());
+      RemoteDependencies remoteDependencies) {
+    return copy(dependencies, store, history, fetcher, remoteDependencies, dependencies.users());
   }
 
-  private static HomeDependencies changed(
-      HomeDependencies parts,
+  private static HomeDependencies copy(
+      HomeDependencies dependencies,
       HomeStore store,
       Supplier<HistoryStore> history,
       BlobSource fetcher,
-      RemoteDependencies dependencies,
+      RemoteDependencies remoteDependencies,
       Users users) {
     return new HomeDependencies(
-        parts.post(),
+        dependencies.transport(),
         store,
-        parts.journalPlugin(),
-        parts.snapshotPlugin(),
-        parts.output(),
+        dependencies.journalPlugin(),
+        dependencies.snapshotPlugin(),
+        dependencies.output(),
         history,
-        parts.space(),
+        dependencies.diskSpace(),
         fetcher,
-        dependencies,
-        parts.results(),
-        parts.keptByOthers(),
-        parts.settings(),
-        parts.limits(),
-        parts.leaseRules(),
-        parts.rules(),
-        parts.passing(),
-        parts.wallClock(),
-        parts.bootClock(),
-        parts.broken(),
+        remoteDependencies,
+        dependencies.results(),
+        dependencies.pinnedBlobs(),
+        dependencies.settings(),
+        dependencies.limits(),
+        dependencies.leaseRules(),
+        dependencies.rules(),
+        dependencies.effectHook(),
+        dependencies.wallClock(),
+        dependencies.bootClock(),
+        dependencies.onFatalError(),
         users);
   }
 
   TestSettings pendingMax(int max) {
-    return changed(
-        max, base.snapshotRecords(), base.pageMax(), base.sweepAfter(), base.withheldMax());
+    return copy(
+        max, base.snapshotRecords(), base.pageMax(), base.sweepAfter(), base.exitDeferralMax());
   }
 
   TestSettings snapshotRecords(int records) {
-    return changed(
-        base.pendingMax(), records, base.pageMax(), base.sweepAfter(), base.withheldMax());
+    return copy(
+        base.pendingMax(), records, base.pageMax(), base.sweepAfter(), base.exitDeferralMax());
   }
 
   TestSettings pageMax(int max) {
-    return changed(
-        base.pendingMax(), base.snapshotRecords(), max, base.sweepAfter(), base.withheldMax());
+    return copy(
+        base.pendingMax(), base.snapshotRecords(), max, base.sweepAfter(), base.exitDeferralMax());
   }
 
-  TestSettings sweepAfter(Duration life) {
-    return changed(
-        base.pendingMax(), base.snapshotRecords(), base.pageMax(), life, base.withheldMax());
+  TestSettings sweepAfter(Duration age) {
+    return copy(
+        base.pendingMax(), base.snapshotRecords(), base.pageMax(), age, base.exitDeferralMax());
   }
 
   /** Shortens the time that a report waits for output before it is processed without the exit. */
-  TestSettings impatient() {
-    Duration briefly = Duration.ofMillis(300);
-    return changed(
-        base.pendingMax(), base.snapshotRecords(), base.pageMax(), base.sweepAfter(), briefly);
+  TestSettings shortReportDeferral() {
+    Duration deferralMax = Duration.ofMillis(300);
+    return copy(
+        base.pendingMax(), base.snapshotRecords(), base.pageMax(), base.sweepAfter(), deferralMax);
   }
 
-  private TestSettings changed(
-      int pendingMax, int snapshotRecords, int pageMax, Duration sweepAfter, Duration withheldMax) {
+  private TestSettings copy(
+      int pendingMax, int snapshotRecords, int pageMax, Duration sweepAfter, Duration deferralMax) {
     return new TestSettings(
         new HomeSettings(
             pendingMax,
@@ -154,15 +180,15 @@ record TestSettings(HomeSettings base) {
             snapshotRecords,
             base.snapshotEvents(),
             base.tick(),
-            base.reopenLeast(),
-            base.reopenMost(),
-            base.lagMax(),
-            base.headsMax(),
+            base.reopenBackoffMin(),
+            base.reopenBackoffMax(),
+            base.historyLagMax(),
+            base.queueHeadsMax(),
             pageMax,
             base.outputPendingMax(),
-            withheldMax,
+            deferralMax,
             sweepAfter,
-            base.filesKept(),
-            base.notices()));
+            base.fileRetention(),
+            base.notifications()));
   }
 }

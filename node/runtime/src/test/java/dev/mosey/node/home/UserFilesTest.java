@@ -27,15 +27,15 @@ import org.junit.jupiter.api.io.TempDir;
  */
 class UserFilesTest {
   @TempDir Path directory;
-  private TestUsers people;
+  private TestUsers testUsers;
   private TestHome home;
   private FakeHost beta;
-  private Path secret;
+  private Path rootOwnedFile;
 
   @BeforeEach
-  void begin() throws IOException {
-    people = new TestUsers(TestUsers.open(directory));
-    secret =
+  void setUp() throws IOException {
+    testUsers = new TestUsers(TestUsers.makeTraversable(directory));
+    rootOwnedFile =
         Files.writeString(
             Files.createDirectory(directory.resolve("roots")).resolve("file"), "as it was");
     SystemUsers users = new SystemUsers(false, Duration.ofSeconds(20));
@@ -43,60 +43,60 @@ class UserFilesTest {
         new TestHome(
             directory.resolve("data"),
             TestHome.SETTINGS,
-            parts -> TestSettings.withUsers(parts, users));
-    beta = home.host("beta", 1, false);
+            dependencies -> TestSettings.withUsers(dependencies, users));
+    beta = home.addHost("beta", 1, false);
     home.awaitOpen();
-    home.placeAt(beta.id());
+    home.placeOn(beta.id());
   }
 
   @AfterEach
-  void end() {
+  void tearDown() {
     if (home != null) {
       home.close();
     }
-    people.close();
+    testUsers.close();
   }
 
   /**
    * Runs a job that writes one line to the given output file. Returns the failure reason, or an
    * empty string on success.
    */
-  private String written(Path to) {
+  private String runWithOutputFile(Path outputFile) {
     JobSpec spec = SpecVariants.withUser(TestHome.spec("true"), ANN);
-    JobId job = home.submit(SpecVariants.withFiles(spec, to.toString(), null));
+    JobId job = home.submit(SpecVariants.withOutputFiles(spec, outputFile.toString(), null));
     ConditionWait.until(() -> home.stateOf(job).equals("running"));
-    ProcessId process = job.process(ProcessId.SINGLE);
-    beta.write(process, 1, 1, 0, "mine\n");
-    beta.end(process, Exit.code(0), new OutputEnds(5, 0));
-    ConditionWait.until(() -> home.history().find(process).isPresent());
-    JobView ended = home.history().find(process).get();
-    return ended.exit().why() == null ? "" : ended.exit().why();
+    ProcessId processId = job.process(ProcessId.SINGLE);
+    beta.sendOutput(processId, 1, 1, 0, "mine\n");
+    beta.reportExit(processId, Exit.code(0), new OutputEnds(5, 0));
+    ConditionWait.until(() -> home.history().find(processId).isPresent());
+    JobView finishedJob = home.history().find(processId).get();
+    return finishedJob.exit().why() == null ? "" : finishedJob.exit().why();
   }
 
   @Test
-  void whatAJobHasWrittenIsItsUsersAndGoesOnlyWhereThatOneMayWrite() throws IOException {
-    Path own = people.home(ANN).resolve("out.txt");
-    assertThat(written(own)).isEmpty();
-    assertThat(own).hasContent("mine");
-    assertThat(Files.getAttribute(own, "unix:uid")).isEqualTo(people.number(ANN));
+  void writesOutputWithOwnershipAndPermissionsOfJobUser() throws IOException {
+    Path annFile = testUsers.home(ANN).resolve("out.txt");
+    assertThat(runWithOutputFile(annFile)).isEmpty();
+    assertThat(annFile).hasContent("mine");
+    assertThat(Files.getAttribute(annFile, "unix:uid")).isEqualTo(testUsers.uid(ANN));
 
-    assertThat(written(secret)).contains("permission denied");
-    Path bobs = people.home(BOB).resolve("out.txt");
-    people.shell(BOB, "echo bobs > " + bobs);
-    assertThat(written(bobs)).contains("permission denied");
-    assertThat(bobs).hasContent("bobs");
+    assertThat(runWithOutputFile(rootOwnedFile)).contains("permission denied");
+    Path bobFile = testUsers.home(BOB).resolve("out.txt");
+    testUsers.shell(BOB, "echo bobs > " + bobFile);
+    assertThat(runWithOutputFile(bobFile)).contains("permission denied");
+    assertThat(bobFile).hasContent("bobs");
   }
 
   @Test
-  void noLinkLeadsItToAnotherUsersFileOrToRoots() throws IOException {
-    Path link = people.home(ANN).resolve("link");
-    people.shell(ANN, "ln -s " + secret + " " + link);
-    assertThat(written(link)).contains("permission denied");
-    Path folder = people.home(ANN).resolve("folder");
-    people.shell(ANN, "ln -s " + secret.getParent() + " " + folder);
-    assertThat(written(folder.resolve("file"))).contains("permission denied");
-    assertThat(written(folder.resolve("new"))).contains("permission denied");
-    assertThat(secret).hasContent("as it was");
-    assertThat(Files.exists(secret.resolveSibling("new"))).isFalse();
+  void symlinksDoNotGrantAccessToRootOwnedFiles() throws IOException {
+    Path link = testUsers.home(ANN).resolve("link");
+    testUsers.shell(ANN, "ln -s " + rootOwnedFile + " " + link);
+    assertThat(runWithOutputFile(link)).contains("permission denied");
+    Path directoryLink = testUsers.home(ANN).resolve("folder");
+    testUsers.shell(ANN, "ln -s " + rootOwnedFile.getParent() + " " + directoryLink);
+    assertThat(runWithOutputFile(directoryLink.resolve("file"))).contains("permission denied");
+    assertThat(runWithOutputFile(directoryLink.resolve("new"))).contains("permission denied");
+    assertThat(rootOwnedFile).hasContent("as it was");
+    assertThat(Files.exists(rootOwnedFile.resolveSibling("new"))).isFalse();
   }
 }

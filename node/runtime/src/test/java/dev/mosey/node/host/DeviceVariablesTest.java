@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 
 class DeviceVariablesTest {
   @Test
-  void librariesShowAProgramItsOwnGpusOnly() {
+  void exposesOnlyAllocatedDevices() {
     assertThat(DeviceVariables.of(Map.of())).isEmpty();
     assertThat(DeviceVariables.of(Map.of("gpu", List.of("cuda:GPU-1", "cuda:GPU-2"))))
         .containsEntry("CUDA_VISIBLE_DEVICES", "GPU-1,GPU-2")

@@ -18,20 +18,20 @@ final class DurableHostStateStoreTest {
 
   /** A host with an unwritable disk must not crash when a new home contacts it. */
   @Test
-  void knowsBooksThatTheDiskRefusesAndWritesThemOnceItCan() throws IOException {
+  void keepsBooksIdInMemoryUntilDiskIsWritable() throws IOException {
     Path directory = disk.resolve("not-there-yet");
     AtomicFile file = new AtomicFile(directory.resolve("books"));
     BooksId books = new BooksId(NodeName.of("alpha"), "a", 1, 1);
-    DurableHostStateStore memory = memory(file);
-    memory.remember(books);
-    assertThat(memory.books()).containsExactly(books);
+    DurableHostStateStore store = openStore(file);
+    store.saveBooks(books);
+    assertThat(store.books()).containsExactly(books);
 
     Files.createDirectory(directory);
-    memory.flush();
-    assertThat(memory(file).books()).containsExactly(books);
+    store.flush();
+    assertThat(openStore(file).books()).containsExactly(books);
   }
 
-  private static DurableHostStateStore memory(AtomicFile file) {
+  private static DurableHostStateStore openStore(AtomicFile file) {
     return new DurableHostStateStore(null, file, (JsonMapper) Json.MAPPER);
   }
 }

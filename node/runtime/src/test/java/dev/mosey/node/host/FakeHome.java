@@ -32,20 +32,20 @@ final class FakeHome {
   private static final long LEASE_MILLIS = 10_000;
 
   final BooksId books = new BooksId(NodeName.of("alpha"), "test", 1, 1);
-  final List<String> wrong = new ArrayList<>();
+  final List<String> violations = new ArrayList<>();
 
   /**
    * The downtime of each migration, from the safe point on the source to the start on the target.
    */
-  final List<Long> pausesMillis = new ArrayList<>();
+  final List<Long> downtimesMillis = new ArrayList<>();
 
-  private final BiConsumer<NodeName, WireMessage> send;
-  private final Map<ProcessId, Kept> processes = new TreeMap<>();
-  private final Map<HostId, Long> reports = new HashMap<>();
+  private final BiConsumer<NodeName, WireMessage> sender;
+  private final Map<ProcessId, TaskRecord> tasks = new TreeMap<>();
+  private final Map<HostId, Long> lastReportSeqs = new HashMap<>();
   private long seq;
 
   /** The state of one task. */
-  static final class Kept {
+  static final class TaskRecord {
     final ProcessId id;
     final JobSpec spec;
     final String entry;
@@ -53,16 +53,16 @@ final class FakeHome {
         Map.of(1, new ByteArrayOutputStream(), 2, new ByteArrayOutputStream());
     HostId host;
     int incarnation = 1;
-    int move;
-    int moves;
+    int moveNumber;
+    int migrationCount;
     Image image;
     final Set<Blob> checkpoints = new HashSet<>();
-    boolean runs;
+    boolean isRunning;
     long pausedAtMillis;
     Exit exit;
-    String refused;
+    String refusal;
 
-    Kept(ProcessId id, JobSpec spec, String entry, HostId host) {
+    TaskRecord(ProcessId id, JobSpec spec, String entry, HostId host) {
       this.id = id;
       this.spec = spec;
       this.entry = entry;
@@ -70,188 +70,194 @@ final class FakeHome {
     }
   }
 
-  FakeHome(BiConsumer<NodeName, WireMessage> send) {
-    this.send = send;
+  FakeHome(BiConsumer<NodeName, WireMessage> sender) {
+    this.sender = sender;
   }
 
-  synchronized Kept place(ProcessId id, JobSpec spec, String entry, HostId host) {
-    Kept kept = new Kept(id, spec, entry, host);
-    processes.put(id, kept);
-    order(host, List.of(start(kept, 0)));
-    return kept;
+  synchronized TaskRecord place(ProcessId id, JobSpec spec, String entry, HostId host) {
+    TaskRecord task = new TaskRecord(id, spec, entry, host);
+    tasks.put(id, task);
+    sendOrders(host, List.of(startOrder(task, 0)));
+    return task;
   }
 
-  synchronized String log(Kept kept, int stream) {
-    return kept.log.get(stream).toString(StandardCharsets.UTF_8);
+  synchronized String log(TaskRecord task, int stream) {
+    return task.log.get(stream).toString(StandardCharsets.UTF_8);
   }
 
-  synchronized boolean over(Kept kept) {
-    return kept.exit != null || kept.refused != null;
+  synchronized boolean isFinished(TaskRecord task) {
+    return task.exit != null || task.refusal != null;
   }
 
-  synchronized HostId hostOf(Kept kept) {
-    return kept.host;
+  synchronized HostId hostOf(TaskRecord task) {
+    return task.host;
   }
 
-  synchronized boolean runs(Kept kept) {
-    return kept.runs;
+  synchronized boolean isRunning(TaskRecord task) {
+    return task.isRunning;
   }
 
-  synchronized int moves(Kept kept) {
-    return kept.moves;
+  synchronized int migrationCount(TaskRecord task) {
+    return task.migrationCount;
   }
 
   /** Resends the start order of every task that has not been reported as running. */
   synchronized void tick() {
-    for (Kept kept : processes.values()) {
-      if (!kept.runs && !over(kept)) {
-        order(kept.host, List.of(start(kept, 0)));
+    for (TaskRecord task : tasks.values()) {
+      if (!task.isRunning && !isFinished(task)) {
+        sendOrders(task.host, List.of(startOrder(task, 0)));
       }
     }
   }
 
-  private Order start(Kept kept, long leaseMillis) {
+  private Order startOrder(TaskRecord task, long leaseMillis) {
     return new Order.Start(
-        kept.id, kept.incarnation, kept.image, kept.move, leaseMillis, kept.entry);
+        task.id, task.incarnation, task.image, task.moveNumber, leaseMillis, task.entry);
   }
 
-  private void order(HostId to, List<Order> orders) {
+  private void sendOrders(HostId host, List<Order> orders) {
     Map<Long, JobSpec> specs = new HashMap<>();
     for (Order order : orders) {
       if (order instanceof Order.Start start) {
-        specs.put(start.id().job(), processes.get(start.id()).spec);
+        specs.put(start.id().job(), tasks.get(start.id()).spec);
       }
     }
-    long answers = reports.getOrDefault(to, 0L);
-    List<Order> granted = new ArrayList<>();
+    long reportSeq = lastReportSeqs.getOrDefault(host, 0L);
+    List<Order> leasedOrders = new ArrayList<>();
     for (Order order : orders) {
       // The host can use a lease only if the orders answer a report; otherwise it waits for the
       // next orders.
-      granted.add(
+      leasedOrders.add(
           order instanceof Order.Start start && start.leaseMillis() == 0
-              ? start(processes.get(start.id()), LEASE_MILLIS)
+              ? startOrder(tasks.get(start.id()), LEASE_MILLIS)
               : order);
     }
-    send.accept(to.node(), new Orders(books, ++seq, to, answers, granted, specs));
+    sender.accept(host.node(), new Orders(books, ++seq, host, reportSeq, leasedOrders, specs));
   }
 
-  synchronized void received(Envelope envelope) {
+  synchronized void onMessage(Envelope envelope) {
     if (envelope.message() instanceof Report report) {
-      report(report);
+      onReport(report);
     }
     if (envelope.message() instanceof Output output) {
-      output(envelope.from(), output);
+      onOutput(envelope.from(), output);
     }
   }
 
-  private void report(Report report) {
+  private void onReport(Report report) {
     HostId host = report.host();
-    if (report.seq() <= reports.getOrDefault(host, 0L)) {
+    if (report.seq() <= lastReportSeqs.getOrDefault(host, 0L)) {
       return;
     }
-    reports.put(host, report.seq());
-    Map<String, Report.Guest> there = new HashMap<>();
-    report.guests().forEach(each -> there.put(each.id() + "-" + each.incarnation(), each));
+    lastReportSeqs.put(host, report.seq());
+    Map<String, Report.Guest> guestsByAttempt = new HashMap<>();
+    report
+        .guests()
+        .forEach(
+            reportedGuest ->
+                guestsByAttempt.put(
+                    reportedGuest.id() + "-" + reportedGuest.incarnation(), reportedGuest));
     List<Order> orders = new ArrayList<>();
-    for (Kept kept : List.copyOf(processes.values())) {
-      if (!host.equals(kept.host) || over(kept)) {
+    for (TaskRecord task : List.copyOf(tasks.values())) {
+      if (!host.equals(task.host) || isFinished(task)) {
         continue;
       }
-      Report.Guest guest = there.get(kept.id + "-" + kept.incarnation);
+      Report.Guest guest = guestsByAttempt.get(task.id + "-" + task.incarnation);
       if (guest == null) {
-        orders.add(start(kept, LEASE_MILLIS));
+        orders.add(startOrder(task, LEASE_MILLIS));
       } else {
-        current(kept, guest, orders);
+        reconcileGuest(task, guest, orders);
       }
     }
     for (Report.Guest guest : report.guests()) {
-      Kept kept = processes.get(guest.id());
-      boolean old = guest.incarnation() < kept.incarnation;
-      if (old && guest.state() instanceof GuestState.AsksToMove asks) {
-        orders.add(new Order.Moved(guest.id(), guest.incarnation(), asks.move()));
-      } else if (old && kept.runs || over(kept)) {
+      TaskRecord task = tasks.get(guest.id());
+      boolean isStale = guest.incarnation() < task.incarnation;
+      if (isStale && guest.state() instanceof GuestState.AsksToMove moveRequest) {
+        orders.add(new Order.Moved(guest.id(), guest.incarnation(), moveRequest.move()));
+      } else if (isStale && task.isRunning || isFinished(task)) {
         orders.add(new Order.Drop(guest.id(), guest.incarnation()));
       }
     }
     if (!orders.isEmpty()) {
-      order(host, orders);
+      sendOrders(host, orders);
     }
   }
 
-  private void current(Kept kept, Report.Guest guest, List<Order> orders) {
+  private void reconcileGuest(TaskRecord task, Report.Guest guest, List<Order> orders) {
     switch (guest.state()) {
-      case GuestState.Preparing ignored -> orders.add(start(kept, LEASE_MILLIS));
+      case GuestState.Preparing ignored -> orders.add(startOrder(task, LEASE_MILLIS));
       case GuestState.Running running -> {
         if (running.checkpoint() != null) {
-          kept.checkpoints.add(running.checkpoint().blob());
+          task.checkpoints.add(running.checkpoint().blob());
         }
-        orders.add(new Order.Renew(kept.id, kept.incarnation, LEASE_MILLIS));
-        if (!kept.runs && running.startedAtMillis() > 0) {
-          kept.runs = true;
-          if (kept.pausedAtMillis > 0) {
-            pausesMillis.add(running.startedAtMillis() - kept.pausedAtMillis);
+        orders.add(new Order.Renew(task.id, task.incarnation, LEASE_MILLIS));
+        if (!task.isRunning && running.startedAtMillis() > 0) {
+          task.isRunning = true;
+          if (task.pausedAtMillis > 0) {
+            downtimesMillis.add(running.startedAtMillis() - task.pausedAtMillis);
           }
         }
       }
-      case GuestState.AsksToMove asks -> {
-        orders.add(new Order.Moved(kept.id, kept.incarnation, asks.move()));
-        kept.pausedAtMillis = asks.pausedAtMillis();
-        kept.move = asks.move();
-        kept.moves++;
-        next(kept, asks.target(), asks.image());
+      case GuestState.AsksToMove moveRequest -> {
+        orders.add(new Order.Moved(task.id, task.incarnation, moveRequest.move()));
+        task.pausedAtMillis = moveRequest.pausedAtMillis();
+        task.moveNumber = moveRequest.move();
+        task.migrationCount++;
+        startNextAttempt(task, moveRequest.target(), moveRequest.image());
       }
-      case GuestState.Left left -> {
-        kept.pausedAtMillis = 0;
-        next(kept, kept.host, left.image());
+      case GuestState.Left leftState -> {
+        task.pausedAtMillis = 0;
+        startNextAttempt(task, task.host, leftState.image());
       }
-      case GuestState.Refused refused -> kept.refused = refused.code() + ": " + refused.why();
-      case GuestState.Ended ended -> {
-        kept.exit = ended.exit();
-        if (ended.ends().stdout() != kept.log.get(1).size()) {
-          wrong.add(kept.id + " ended at " + ended.ends() + " with " + kept.log.get(1).size());
+      case GuestState.Refused refused -> task.refusal = refused.code() + ": " + refused.why();
+      case GuestState.Ended endedState -> {
+        task.exit = endedState.exit();
+        if (endedState.ends().stdout() != task.log.get(1).size()) {
+          violations.add(
+              task.id + " ended at " + endedState.ends() + " with " + task.log.get(1).size());
         }
       }
     }
   }
 
-  private void next(Kept kept, HostId host, Image image) {
-    kept.host = host;
-    kept.incarnation++;
-    kept.runs = false;
-    kept.image =
+  private void startNextAttempt(TaskRecord task, HostId host, Image image) {
+    task.host = host;
+    task.incarnation++;
+    task.isRunning = false;
+    task.image =
         image == null
             ? null
             : new Image(
                 image.blob(),
                 image.format(),
-                kept.host.node(),
+                task.host.node(),
                 image.stdout(),
                 image.stderr(),
                 image.takenAtMillis());
-    cut(kept, 1, image == null ? 0 : image.stdout());
-    cut(kept, 2, image == null ? 0 : image.stderr());
-    order(host, List.of(start(kept, 0)));
+    truncateLog(task, 1, image == null ? 0 : image.stdout());
+    truncateLog(task, 2, image == null ? 0 : image.stderr());
+    sendOrders(host, List.of(startOrder(task, 0)));
   }
 
-  private void cut(Kept kept, int stream, long to) {
-    ByteArrayOutputStream log = kept.log.get(stream);
-    if (log.size() < to) {
-      wrong.add(kept.id + " has a gap from " + log.size() + " to " + to);
+  private void truncateLog(TaskRecord task, int stream, long length) {
+    ByteArrayOutputStream log = task.log.get(stream);
+    if (log.size() < length) {
+      violations.add(task.id + " has a gap from " + log.size() + " to " + length);
     }
     byte[] bytes = log.toByteArray();
     log.reset();
-    log.write(bytes, 0, (int) Math.min(to, bytes.length));
+    log.write(bytes, 0, (int) Math.min(length, bytes.length));
   }
 
-  private void output(HostId from, Output output) {
-    Kept kept = processes.get(output.id());
-    String refused = output.incarnation() == kept.incarnation ? null : "an older incarnation";
-    ByteArrayOutputStream log = kept.log.get(output.stream());
-    if (refused == null && output.offset() == log.size()) {
+  private void onOutput(HostId from, Output output) {
+    TaskRecord task = tasks.get(output.id());
+    String refusal = output.incarnation() == task.incarnation ? null : "an older incarnation";
+    ByteArrayOutputStream log = task.log.get(output.stream());
+    if (refusal == null && output.offset() == log.size()) {
       log.writeBytes(output.bytes());
     }
-    send.accept(
+    sender.accept(
         from.node(),
-        new OutputTaken(output.id(), output.incarnation(), output.stream(), log.size(), refused));
+        new OutputTaken(output.id(), output.incarnation(), output.stream(), log.size(), refusal));
   }
 }

@@ -4,7 +4,7 @@ import static dev.mosey.node.testcluster.TestUsers.ANN;
 import static dev.mosey.node.testcluster.TestUsers.BOB;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mosey.node.stream.FileBlobs;
+import dev.mosey.node.stream.FakeBlobStore;
 import dev.mosey.node.testcluster.TestUsers;
 import dev.mosey.node.user.SystemUsers;
 import dev.mosey.protocol.image.Trees;
@@ -28,30 +28,30 @@ class GuestFilesTest {
    */
   @ParameterizedTest
   @ValueSource(strings = {"/tmp", "/dev/shm"})
-  void aBlobIsReadByOneUserAndChangedByNone(String blobsOn) throws IOException {
-    Path place = Files.createTempDirectory(Path.of(blobsOn), "mosey-blobs");
-    try (TestUsers people = new TestUsers(TestUsers.open(directory))) {
-      FileBlobs blobs = new FileBlobs(place);
+  void exposesBlobReadOnlyToSingleUser(String blobParent) throws IOException {
+    Path blobDirectory = Files.createTempDirectory(Path.of(blobParent), "mosey-blobs");
+    try (TestUsers testUsers = new TestUsers(TestUsers.makeTraversable(directory))) {
+      FakeBlobStore blobs = new FakeBlobStore(blobDirectory);
       String blob = blobs.put(new byte[] {'x'}).sha256();
       Path root = directory.resolve("guests");
       GuestFiles files =
           new GuestFiles(new SystemUsers(false, Duration.ofSeconds(20)), root, blobs);
-      files.begin(Set.of());
-      Path lent = files.lend(ANN, blob);
-      assertThat(files.lend(ANN, blob)).isEqualTo(lent);
-      assertThat(people.shell(ANN, "cat " + lent)).isEqualTo("x");
-      assertThat(people.shell(BOB, "cat " + lent)).contains("Permission denied");
-      assertThat(people.shell(BOB, "ls " + root)).contains("Permission denied");
-      assertThat(people.shell(ANN, "echo y > " + lent + "; chmod 600 " + lent))
+      files.initialize(Set.of());
+      Path userCopy = files.exposeBlob(ANN, blob);
+      assertThat(files.exposeBlob(ANN, blob)).isEqualTo(userCopy);
+      assertThat(testUsers.shell(ANN, "cat " + userCopy)).isEqualTo("x");
+      assertThat(testUsers.shell(BOB, "cat " + userCopy)).contains("Permission denied");
+      assertThat(testUsers.shell(BOB, "ls " + root)).contains("Permission denied");
+      assertThat(testUsers.shell(ANN, "echo y > " + userCopy + "; chmod 600 " + userCopy))
           .contains("Permission denied", "not permitted");
-      people.shell(ANN, "rm -f " + lent + "; ln -s /nowhere " + lent);
-      assertThat(people.shell(ANN, "cat " + files.lend(ANN, blob))).isEqualTo("x");
+      testUsers.shell(ANN, "rm -f " + userCopy + "; ln -s /nowhere " + userCopy);
+      assertThat(testUsers.shell(ANN, "cat " + files.exposeBlob(ANN, blob))).isEqualTo("x");
       assertThat(blobs.path(blob)).hasContent("x");
       blobs.delete(blob);
-      files.begin(Set.of());
-      assertThat(lent.getParent()).doesNotExist();
+      files.initialize(Set.of());
+      assertThat(userCopy.getParent()).doesNotExist();
     } finally {
-      Trees.delete(place);
+      Trees.delete(blobDirectory);
     }
   }
 
@@ -59,20 +59,21 @@ class GuestFilesTest {
    * Directories from an earlier session are deleted even if the user has removed their permissions.
    */
   @Test
-  void whatGuestsHaveLeftGoesButForThoseThatRunOn() throws IOException {
-    try (TestUsers people = new TestUsers(TestUsers.open(directory))) {
+  void deletesLeftoverDirectoriesExceptForRunningGuests() throws IOException {
+    try (TestUsers testUsers = new TestUsers(TestUsers.makeTraversable(directory))) {
       SystemUsers users = new SystemUsers(false, Duration.ofSeconds(20));
       Path root = directory.resolve("guests");
-      GuestFiles files = new GuestFiles(users, root, new FileBlobs(directory.resolve("blobs")));
-      files.begin(Set.of());
-      Path over = root.resolve("alpha.1-1");
-      Path runs = root.resolve("alpha.2-1");
-      users.makeDirectory(ANN, over);
-      users.makeDirectory(ANN, runs);
-      people.shell(ANN, "cd " + over + " && mkdir -p a/b && touch a/b/c && chmod 0 a/b a");
-      files.begin(Set.of(runs));
-      assertThat(over).doesNotExist();
-      assertThat(runs).isDirectory();
+      GuestFiles files = new GuestFiles(users, root, new FakeBlobStore(directory.resolve("blobs")));
+      files.initialize(Set.of());
+      Path finishedDirectory = root.resolve("alpha.1-1");
+      Path runningDirectory = root.resolve("alpha.2-1");
+      users.makeDirectory(ANN, finishedDirectory);
+      users.makeDirectory(ANN, runningDirectory);
+      testUsers.shell(
+          ANN, "cd " + finishedDirectory + " && mkdir -p a/b && touch a/b/c && chmod 0 a/b a");
+      files.initialize(Set.of(runningDirectory));
+      assertThat(finishedDirectory).doesNotExist();
+      assertThat(runningDirectory).isDirectory();
     }
   }
 }

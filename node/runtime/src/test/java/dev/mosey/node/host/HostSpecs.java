@@ -15,12 +15,12 @@ import java.util.List;
 final class HostSpecs {
   private HostSpecs() {}
 
-  static JobSpec shell(MoveMode move, String script) {
-    return command(move, "sh", "-c", script);
+  static JobSpec shell(MoveMode moveMode, String script) {
+    return command(moveMode, "sh", "-c", script);
   }
 
   /** Returns a shell job that is checkpointed at the given interval. */
-  static JobSpec saving(long everyMillis, String script) {
+  static JobSpec checkpointing(long intervalMillis, String script) {
     return of(
         Kind.COMMAND,
         MoveMode.CHECKPOINT,
@@ -31,20 +31,20 @@ final class HostSpecs {
         0,
         null,
         null,
-        everyMillis,
+        intervalMillis,
         null,
         0);
   }
 
-  static JobSpec command(MoveMode move, String... command) {
-    return of(Kind.COMMAND, move, List.of(command), "/tmp", null, null, 0, null, null);
+  static JobSpec command(MoveMode moveMode, String... command) {
+    return of(Kind.COMMAND, moveMode, List.of(command), "/tmp", null, null, 0, null, null);
   }
 
-  static JobSpec in(String directory, String... command) {
+  static JobSpec inDirectory(String directory, String... command) {
     return of(Kind.COMMAND, MoveMode.NEVER, List.of(command), directory, null, null, 0, null, null);
   }
 
-  static JobSpec with(Blob env, Blob stdin, long timeLimitMillis, String... command) {
+  static JobSpec commandWith(Blob env, Blob stdin, long timeLimitMillis, String... command) {
     return of(
         Kind.COMMAND,
         MoveMode.NEVER,
@@ -58,8 +58,8 @@ final class HostSpecs {
   }
 
   /** Returns a shell job with staged files and a working directory that does not exist. */
-  static JobSpec staged(Blob in, List<String> out, String script) {
-    JobSpec spec = in("/no/such/directory", "sh", "-c", script);
+  static JobSpec staged(Blob inputs, List<String> outputPatterns, String script) {
+    JobSpec spec = inDirectory("/no/such/directory", "sh", "-c", script);
     return new JobSpec(
         spec.kind(),
         spec.name(),
@@ -91,19 +91,19 @@ final class HostSpecs {
         null,
         null,
         0,
-        new Staging(in, out),
+        new Staging(inputs, outputPatterns),
         null);
   }
 
   static JobSpec withGrace(long millis, JobSpec spec) {
-    ObjectNode same = Json.MAPPER.valueToTree(spec);
-    return Json.parse(Json.bytes(same.put("grace_millis", millis)), JobSpec.class);
+    ObjectNode json = Json.MAPPER.valueToTree(spec);
+    return Json.parse(Json.bytes(json.put("grace_millis", millis)), JobSpec.class);
   }
 
   /** Returns a copy of the spec that belongs to the given user. */
-  static JobSpec of(String user, JobSpec spec) {
-    ObjectNode same = Json.MAPPER.valueToTree(spec);
-    return Json.parse(Json.bytes(same.put("user", user)), JobSpec.class);
+  static JobSpec withUser(String user, JobSpec spec) {
+    ObjectNode json = Json.MAPPER.valueToTree(spec);
+    return Json.parse(Json.bytes(json.put("user", user)), JobSpec.class);
   }
 
   static JobSpec java(Blob jar, Class<?> program, String... arguments) {
@@ -116,7 +116,7 @@ final class HostSpecs {
 
   private static JobSpec of(
       Kind kind,
-      MoveMode move,
+      MoveMode moveMode,
       List<String> command,
       String directory,
       Blob env,
@@ -125,20 +125,31 @@ final class HostSpecs {
       Blob jar,
       String className) {
     return of(
-        kind, move, command, directory, env, stdin, timeLimitMillis, jar, className, 0, null, 0);
+        kind,
+        moveMode,
+        command,
+        directory,
+        env,
+        stdin,
+        timeLimitMillis,
+        jar,
+        className,
+        0,
+        null,
+        0);
   }
 
   /** Returns a job that runs a script blob. The command holds the script's name and arguments. */
-  static JobSpec script(MoveMode move, Blob script, String... command) {
+  static JobSpec script(MoveMode moveMode, Blob script, String... command) {
     return of(
-        Kind.COMMAND, move, List.of(command), "/tmp", null, null, 0, null, null, 0, script, 0);
+        Kind.COMMAND, moveMode, List.of(command), "/tmp", null, null, 0, null, null, 0, script, 0);
   }
 
   /** Returns a shell job with an idle limit. */
-  static JobSpec idle(long limitMillis, MoveMode move, String script) {
+  static JobSpec withIdleLimit(long limitMillis, MoveMode moveMode, String script) {
     return of(
         Kind.COMMAND,
-        move,
+        moveMode,
         List.of("sh", "-c", script),
         "/tmp",
         null,
@@ -153,7 +164,7 @@ final class HostSpecs {
 
   private static JobSpec of(
       Kind kind,
-      MoveMode move,
+      MoveMode moveMode,
       List<String> command,
       String directory,
       Blob env,
@@ -182,7 +193,7 @@ final class HostSpecs {
         30_000,
         10_000,
         0,
-        move,
+        moveMode,
         NodeLoss.RESTART,
         false,
         List.of(),

@@ -7,22 +7,23 @@ import org.junit.jupiter.api.Test;
 
 class LiveProbeTest {
   @Test
-  void saysWhyNotAndWhatCuresIt() {
-    assertThat(LiveProbe.read("able\n").isAble()).isTrue();
-    assertThat(LiveProbe.read("able\t4.1.1\n").criu()).isEqualTo("4.1.1");
-    assertThat(LiveProbe.read("able\t4.1.1\t832\n").kind().xsaveBytes()).isEqualTo(832);
-    assertThat(LiveProbe.read("unable\tno namespaces\tsysctl -w x=1\n"))
+  void parsesSupportReasonAndSuggestedFix() {
+    assertThat(LiveProbe.parse("able\n").isSupported()).isTrue();
+    assertThat(LiveProbe.parse("able\t4.1.1\n").criuVersion()).isEqualTo("4.1.1");
+    assertThat(LiveProbe.parse("able\t4.1.1\t832\n").compatibility().xsaveBytes()).isEqualTo(832);
+    assertThat(LiveProbe.parse("unable\tno namespaces\tsysctl -w x=1\n"))
         .isEqualTo(new LiveProbe("no namespaces", "sysctl -w x=1", null, 0));
-    assertThat(LiveProbe.read("unable\tit stands still\t\n"))
+    assertThat(LiveProbe.parse("unable\tit stands still\t\n"))
         .isEqualTo(new LiveProbe("it stands still", null, null, 0));
-    assertThat(LiveProbe.read("").isAble()).isFalse();
+    assertThat(LiveProbe.parse("").isSupported()).isFalse();
   }
 
   @Test
-  void aNodeWithoutTheProgramsRunsAllElse() {
-    Path nowhere = Path.of("/nonexistent");
-    assertThat(LiveProbe.of(new LiveTools(nowhere, nowhere, "criu", false)).why())
+  void reportsUnsupportedWhenHelperIsMissingOrDisabled() {
+    Path missingPath = Path.of("/nonexistent");
+    assertThat(LiveProbe.of(new LiveTools(missingPath, missingPath, "criu", false)).failure())
         .isEqualTo("this installation was built without mosd-live");
-    assertThat(LiveProbe.of(new LiveTools(nowhere, nowhere, "off", false)).isAble()).isFalse();
+    assertThat(LiveProbe.of(new LiveTools(missingPath, missingPath, "off", false)).isSupported())
+        .isFalse();
   }
 }

@@ -12,9 +12,9 @@ import org.junit.jupiter.api.Test;
 
 class OutgoingMessagesTest {
   @Test
-  void aReportSaysFromWhichMachineItIs() {
-    ProcessHost.Parts parts =
-        new ProcessHost.Parts(
+  void addsMachineIdToReport() {
+    ProcessHost.Dependencies dependencies =
+        new ProcessHost.Dependencies(
             null,
             "this one",
             null,
@@ -37,7 +37,8 @@ class OutgoingMessagesTest {
             null,
             null);
     Report report = new Report(new HostId(NodeName.of("beta"), 1), 1, null, List.of());
-    WireMessage sent = new OutgoingMessages(parts, (id, incarnation) -> false).asSent(report);
-    assertThat(sent).isEqualTo(report.from("this one"));
+    WireMessage message =
+        new OutgoingMessages(dependencies, (id, incarnation) -> false).prepare(report);
+    assertThat(message).isEqualTo(report.from("this one"));
   }
 }

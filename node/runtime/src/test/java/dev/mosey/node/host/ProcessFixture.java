@@ -8,14 +8,14 @@ import dev.mosey.node.keeper.KeeperSettings;
 import dev.mosey.node.keeper.Keepers;
 import dev.mosey.node.stream.Attachments;
 import dev.mosey.node.stream.BlobSource;
-import dev.mosey.node.stream.FileBlobs;
+import dev.mosey.node.stream.FakeBlobStore;
 import dev.mosey.node.stream.StreamSettings;
 import dev.mosey.node.user.Users;
 import dev.mosey.policy.host.Capacity;
 import dev.mosey.policy.host.Guest;
-import dev.mosey.policy.host.GuestsSettings;
-import dev.mosey.policy.host.HostEffect.StartBody;
+import dev.mosey.policy.host.HostEffect.StartWorkload;
 import dev.mosey.policy.host.HostInput;
+import dev.mosey.policy.host.HostPolicySettings;
 import dev.mosey.policy.lease.Lease;
 import dev.mosey.policy.lease.SafetyRules;
 import dev.mosey.protocol.id.HostId;
@@ -51,49 +51,49 @@ final class ProcessFixture implements AutoCloseable {
   static final NodeName HOME = NodeName.of("alpha");
   static final ProcessId ID = ProcessId.parse("alpha.17");
 
-  final FileBlobs blobs;
+  final FakeBlobStore blobs;
   final Path directory;
   final Keeper keeper;
-  final ActorTestKit kit = ActorTestKit.create();
-  final LinkedBlockingQueue<HostInput> told = new LinkedBlockingQueue<>();
+  final ActorTestKit testKit = ActorTestKit.create();
+  final LinkedBlockingQueue<HostInput> events = new LinkedBlockingQueue<>();
   final Map<Integer, ByteArrayOutputStream> log = new HashMap<>();
-  final WorkloadFactory bodies;
+  final WorkloadFactory workloads;
   final Attachments attachments = new Attachments(StreamSettings.defaults().attached());
 
   /** True while the home acknowledges output. */
-  volatile boolean home = true;
+  volatile boolean isHomeReachable = true;
 
   /** Buffer space for output that is written while the home is unreachable. */
-  final OutputBufferPool room = new OutputBufferPool(64 << 20);
+  final OutputBufferPool bufferPool = new OutputBufferPool(64 << 20);
 
   /** Stands in for /proc/vmstat. */
-  final Path counters;
+  final Path vmstatFile;
 
-  final AtomicInteger messages = new AtomicInteger();
-  private final ProcessHost.Parts parts;
-  private final Thread heart;
+  final AtomicInteger messageCount = new AtomicInteger();
+  private final ProcessHost.Dependencies dependencies;
+  private final Thread heartbeatThread;
   private ActorRef<ProcessCommand> process;
   private int incarnation;
 
   ProcessFixture(Path directory, HostSettings settings) {
-    this(directory, settings, Users.ONE);
+    this(directory, settings, Users.SINGLE_USER);
   }
 
   ProcessFixture(Path directory, HostSettings settings, Users users) {
     this.directory = directory;
-    this.counters = directory.resolve("vmstat");
-    this.blobs = new FileBlobs(directory.resolve("blobs"));
-    this.keeper = keeper();
-    BlobSource nobody =
+    this.vmstatFile = directory.resolve("vmstat");
+    this.blobs = new FakeBlobStore(directory.resolve("blobs"));
+    this.keeper = startKeeper();
+    BlobSource failingSource =
         (from, blob) ->
             CompletableFuture.failedFuture(new IllegalStateException("nobody has " + blob));
-    this.parts =
-        new ProcessHost.Parts(
-            new HomePost(),
+    this.dependencies =
+        new ProcessHost.Dependencies(
+            new StubHomeTransport(),
             null,
             keeper,
             blobs,
-            nobody,
+            failingSource,
             attachments,
             null,
             BootClock.system(),
@@ -101,7 +101,7 @@ final class ProcessFixture implements AutoCloseable {
             directory.resolve("processes"),
             new Capacity(Resources.of(2, 1000), 4),
             settings,
-            GuestsSettings.USUAL,
+            HostPolicySettings.DEFAULTS,
             SafetyRules.SAFE,
             effect -> {},
             null,
@@ -110,11 +110,11 @@ final class ProcessFixture implements AutoCloseable {
             JobFiles.LOCAL,
             null,
             null);
-    this.bodies = new WorkloadFactory(parts, () -> {});
-    this.heart = Thread.ofVirtual().start(this::beat);
+    this.workloads = new WorkloadFactory(dependencies, () -> {});
+    this.heartbeatThread = Thread.ofVirtual().start(this::sendHeartbeats);
   }
 
-  static Keeper keeper() {
+  static Keeper startKeeper() {
     KeeperSettings settings =
         new KeeperSettings(
             Optional.empty(),
@@ -126,10 +126,10 @@ final class ProcessFixture implements AutoCloseable {
             Duration.ofSeconds(10));
     // When a keeper exits, all processes with its fence are killed, so each test needs a unique
     // fence.
-    return Keepers.start(settings, "host-test-" + UUID.randomUUID(), why -> {});
+    return Keepers.start(settings, "host-test-" + UUID.randomUUID(), reason -> {});
   }
 
-  private void beat() {
+  private void sendHeartbeats() {
     while (!Thread.currentThread().isInterrupted()) {
       keeper.heartbeat();
       keeper.requestUsage();
@@ -148,26 +148,26 @@ final class ProcessFixture implements AutoCloseable {
   }
 
   ActorRef<ProcessCommand> start(JobSpec spec, Image image, String entry, long deadlineBootMillis) {
-    StartBody start =
-        new StartBody(ID, ++incarnation, spec, image, entry, deadlineBootMillis, Map.of());
-    process = kit.spawn(GuestProcess.create(shared(), start));
-    bodies.prepare(start, process::tell);
+    StartWorkload start =
+        new StartWorkload(ID, ++incarnation, spec, image, entry, deadlineBootMillis, Map.of());
+    process = testKit.spawn(GuestProcess.create(sharedDependencies(), start));
+    workloads.prepare(start, process::tell);
     return process;
   }
 
-  private GuestProcess.Shared shared() {
-    return new GuestProcess.Shared(
-        parts.post(),
-        told::add,
-        parts.clock(),
-        parts.settings(),
-        new OomKillDetector(counters),
-        room);
+  private GuestProcess.Dependencies sharedDependencies() {
+    return new GuestProcess.Dependencies(
+        dependencies.transport(),
+        events::add,
+        dependencies.clock(),
+        dependencies.settings(),
+        new OomKillDetector(vmstatFile),
+        bufferPool);
   }
 
   /** Adopts the first attempt from the state that a previous daemon handed over. */
-  void adopt(JobSpec spec, HostHandoverState.Kept kept) {
-    StartBody start = new StartBody(ID, 1, spec, null, null, Long.MAX_VALUE, Map.of());
+  void adopt(JobSpec spec, HostHandoverState.WorkloadState workloadState) {
+    StartWorkload start = new StartWorkload(ID, 1, spec, null, null, Long.MAX_VALUE, Map.of());
     Guest guest =
         new Guest(
             ID,
@@ -200,11 +200,12 @@ final class ProcessFixture implements AutoCloseable {
             Map.of(),
             0,
             null);
-    HostHandoverState.Carried carried =
-        new HostHandoverState.Carried(guest, kept, OutputEnds.NONE, List.of(), null);
+    HostHandoverState.GuestState guestState =
+        new HostHandoverState.GuestState(guest, workloadState, OutputEnds.NONE, List.of(), null);
     process =
-        kit.spawn(
-            GuestProcess.adopted(shared(), start, carried, bodies.make(start, null), () -> {}));
+        testKit.spawn(
+            GuestProcess.createAdopted(
+                sharedDependencies(), start, guestState, workloads.create(start, null), () -> {}));
   }
 
   /**
@@ -212,22 +213,22 @@ final class ProcessFixture implements AutoCloseable {
    * lost or fails to start first.
    */
   <T extends HostInput> T await(Class<T> type) {
-    long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(40);
+    long deadlineNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(40);
     try {
       while (true) {
-        HostInput next = told.poll(end - System.nanoTime(), TimeUnit.NANOSECONDS);
-        if (next == null) {
+        HostInput event = events.poll(deadlineNanos - System.nanoTime(), TimeUnit.NANOSECONDS);
+        if (event == null) {
           throw new AssertionError("no " + type.getSimpleName() + " within 40 s");
         }
-        if (type.isInstance(next)) {
-          return type.cast(next);
+        if (type.isInstance(event)) {
+          return type.cast(event);
         }
-        boolean over =
-            next instanceof HostInput.BodyEnded
-                || next instanceof HostInput.BodyLost
-                || next instanceof HostInput.BodyFailedToStart;
-        if (over) {
-          throw new AssertionError("before " + type.getSimpleName() + ": " + next);
+        boolean isTerminal =
+            event instanceof HostInput.WorkloadExited
+                || event instanceof HostInput.WorkloadLost
+                || event instanceof HostInput.WorkloadStartFailed;
+        if (isTerminal) {
+          throw new AssertionError("before " + type.getSimpleName() + ": " + event);
         }
       }
     } catch (InterruptedException e) {
@@ -250,32 +251,32 @@ final class ProcessFixture implements AutoCloseable {
 
   @Override
   public void close() {
-    heart.interrupt();
-    bodies.close();
+    heartbeatThread.interrupt();
+    workloads.close();
     keeper.close();
-    kit.shutdownTestKit();
+    testKit.shutdownTestKit();
   }
 
   /** A stub home that appends and acknowledges in-order output while it is reachable. */
-  private final class HomePost implements Transport {
+  private final class StubHomeTransport implements Transport {
     @Override
     public HostId self() {
       return SELF;
     }
 
     @Override
-    public void send(NodeName to, WireMessage message) {
-      messages.incrementAndGet();
-      if (!home || !(message instanceof Output output)) {
+    public void send(NodeName recipient, WireMessage message) {
+      messageCount.incrementAndGet();
+      if (!isHomeReachable || !(message instanceof Output output)) {
         return;
       }
-      process.tell(new ProcessCommand.Taken(take(output)));
+      process.tell(new ProcessCommand.OutputAcked(appendOutput(output)));
     }
 
-    private OutputTaken take(Output output) {
+    private OutputTaken appendOutput(Output output) {
       synchronized (ProcessFixture.this) {
         ByteArrayOutputStream bytes =
-            log.computeIfAbsent(output.stream(), each -> new ByteArrayOutputStream());
+            log.computeIfAbsent(output.stream(), stream -> new ByteArrayOutputStream());
         if (output.offset() == bytes.size()) {
           bytes.writeBytes(output.bytes());
         }

@@ -3,7 +3,7 @@ package dev.mosey.node.host;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
-import dev.mosey.node.stream.FileBlobs;
+import dev.mosey.node.stream.FakeBlobStore;
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
@@ -38,7 +38,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Tests two hosts and a home with the real keeper and an unreliable transport. */
 @Order(1) // This class is slow, so it starts first.
 class ProcessHostTest {
-  private static final String SAVING =
+  private static final String CHECKPOINTING_SCRIPT =
       """
       cd "$MOSEY_CHECKPOINT_DIR"; i=0; [ -f at ] && i=$(cat at)
       trap 'echo $i > at; exit 85' TERM
@@ -49,48 +49,49 @@ class ProcessHostTest {
    * Shortens the resend interval, because the default of two seconds makes tests with heavy message
    * loss slow.
    */
-  private static final HostSettings IMPATIENT =
+  private static final HostSettings FAST_RESEND =
       HostSettings.from(ConfigFactory.parseString("mosd.processes.output.resend = 200ms"));
 
   @TempDir Path directory;
 
   private static String lines(int count) {
     return IntStream.rangeClosed(1, count)
-        .mapToObj(each -> "line " + each + "\n")
+        .mapToObj(number -> "line " + number + "\n")
         .collect(Collectors.joining());
   }
 
   @ParameterizedTest(name = "seed={0}")
   @ValueSource(longs = {1, 2, 3})
-  void commandsEndWithAllTheirOutputWhateverThePostLoses(long seed) {
-    try (TwoHosts two = new TwoHosts(directory, seed, 0.2, IMPATIENT)) {
-      List<FakeHome.Kept> all = new ArrayList<>();
+  void deliversExitAndOutputDespiteMessageLoss(long seed) {
+    try (TwoHostCluster cluster = new TwoHostCluster(directory, seed, 0.2, FAST_RESEND)) {
+      List<FakeHome.TaskRecord> tasks = new ArrayList<>();
       for (int job = 1; job <= 8; job++) {
         JobSpec spec = HostSpecs.shell(MoveMode.NEVER, "seq 1 20000; exit " + job);
-        HostId host = job % 2 == 0 ? TwoHosts.BETA : TwoHosts.GAMMA;
-        all.add(two.home.place(ProcessId.parse("alpha." + job), spec, null, host));
+        HostId host = job % 2 == 0 ? TwoHostCluster.BETA : TwoHostCluster.GAMMA;
+        tasks.add(cluster.home.place(ProcessId.parse("alpha." + job), spec, null, host));
       }
-      two.await("all tasks finish", () -> all.stream().allMatch(two.home::over));
+      cluster.await("all tasks finish", () -> tasks.stream().allMatch(cluster.home::isFinished));
       String expected =
           IntStream.rangeClosed(1, 20_000).mapToObj(n -> n + "\n").collect(Collectors.joining());
       for (int job = 1; job <= 8; job++) {
-        assertThat(all.get(job - 1).exit).isEqualTo(Exit.code(job));
-        assertThat(two.home.log(all.get(job - 1), 1)).as("seed %d", seed).isEqualTo(expected);
+        assertThat(tasks.get(job - 1).exit).isEqualTo(Exit.code(job));
+        assertThat(cluster.home.log(tasks.get(job - 1), 1)).as("seed %d", seed).isEqualTo(expected);
       }
-      assertThat(two.home.wrong).isEmpty();
+      assertThat(cluster.home.violations).isEmpty();
     }
   }
 
   @Test
-  void saysWhichMessageItDoesNotKnow() {
-    try (TwoHosts two = new TwoHosts(directory, 1, 0, IMPATIENT)) {
-      NodeName beta = TwoHosts.BETA.node();
-      Envelope strange = new Envelope(TwoHosts.GAMMA, beta, new CallAnswer(1, 200, null));
+  void logsUnknownMessageType() {
+    try (TwoHostCluster cluster = new TwoHostCluster(directory, 1, 0, FAST_RESEND)) {
+      NodeName beta = TwoHostCluster.BETA.node();
+      Envelope unknownMessage =
+          new Envelope(TwoHostCluster.GAMMA, beta, new CallAnswer(1, 200, null));
       LoggingTestKit.warn("event=unknown-message message=call-answer/1")
           .expect(
-              two.kit.system(),
+              cluster.testKit.system(),
               () -> {
-                two.hosts.get(beta).tell(new ProcessHost.Received(strange));
+                cluster.hosts.get(beta).tell(new ProcessHost.Received(unknownMessage));
                 return beta;
               });
     }
@@ -98,107 +99,122 @@ class ProcessHostTest {
 
   @ParameterizedTest(name = "seed={0}")
   @ValueSource(longs = {4, 5})
-  void aSavingCommandMovesToAndFroAndSaysEveryLineOnce(long seed) throws IOException {
-    Path enough = directory.resolve("enough");
-    List<String> failed = new ArrayList<>();
-    try (TwoHosts two = new TwoHosts(directory, seed, 0.05, IMPATIENT)) {
-      JobSpec spec = HostSpecs.shell(MoveMode.CHECKPOINT, SAVING.formatted(enough));
-      FakeHome.Kept kept = two.home.place(ProcessId.parse("alpha.1"), spec, null, TwoHosts.BETA);
-      while (!two.home.over(kept)) {
-        if (two.home.moves(kept) > 1) {
-          Files.writeString(enough, "");
+  void repeatedMigrationDeliversEachLineOnce(long seed) throws IOException {
+    Path exitTrigger = directory.resolve("enough");
+    List<String> failures = new ArrayList<>();
+    try (TwoHostCluster cluster = new TwoHostCluster(directory, seed, 0.05, FAST_RESEND)) {
+      JobSpec spec =
+          HostSpecs.shell(MoveMode.CHECKPOINT, CHECKPOINTING_SCRIPT.formatted(exitTrigger));
+      FakeHome.TaskRecord task =
+          cluster.home.place(ProcessId.parse("alpha.1"), spec, null, TwoHostCluster.BETA);
+      while (!cluster.home.isFinished(task)) {
+        if (cluster.home.migrationCount(task) > 1) {
+          Files.writeString(exitTrigger, "");
         }
-        two.await("the task is running", () -> two.home.over(kept) || two.home.runs(kept));
-        int before = two.home.log(kept, 1).length();
-        two.await(
+        cluster.await(
+            "the task is running",
+            () -> cluster.home.isFinished(task) || cluster.home.isRunning(task));
+        int previousLength = cluster.home.log(task, 1).length();
+        cluster.await(
             "the task writes more output",
-            () -> two.home.over(kept) || two.home.log(kept, 1).length() > before);
-        if (!two.home.over(kept)) {
-          failed.add(two.move(kept.id, two.home.hostOf(kept)));
+            () ->
+                cluster.home.isFinished(task)
+                    || cluster.home.log(task, 1).length() > previousLength);
+        if (!cluster.home.isFinished(task)) {
+          failures.add(cluster.migrate(task.id, cluster.home.hostOf(task)));
         }
       }
-      String log = two.home.log(kept, 1);
+      String log = cluster.home.log(task, 1);
       assertThat(log)
           .as("seed %d", seed)
           .isEqualTo(lines(Math.max(100, (int) log.lines().count())));
-      assertThat(kept.exit).isEqualTo(Exit.code(4));
-      assertThat(two.home.wrong).isEmpty();
-      assertThat(two.home.moves(kept)).as("seed %d: %s", seed, failed).isGreaterThan(1);
+      assertThat(task.exit).isEqualTo(Exit.code(4));
+      assertThat(cluster.home.violations).isEmpty();
+      assertThat(cluster.home.migrationCount(task))
+          .as("seed %d: %s", seed, failures)
+          .isGreaterThan(1);
     }
   }
 
   @Test
-  void aSavingCommandIsAskedAsOftenAsWantedAndSaysEveryLineOnce() throws IOException {
-    Path enough = directory.resolve("enough");
-    try (TwoHosts two = new TwoHosts(directory, 8, 0, HostSettings.defaults())) {
-      JobSpec spec = HostSpecs.saving(1_000, SAVING.formatted(enough));
-      FakeHome.Kept kept = two.home.place(ProcessId.parse("alpha.1"), spec, null, TwoHosts.BETA);
-      two.await(
+  void periodicCheckpointsDeliverEachLineOnce() throws IOException {
+    Path exitTrigger = directory.resolve("enough");
+    try (TwoHostCluster cluster = new TwoHostCluster(directory, 8, 0, HostSettings.defaults())) {
+      JobSpec spec = HostSpecs.checkpointing(1_000, CHECKPOINTING_SCRIPT.formatted(exitTrigger));
+      FakeHome.TaskRecord task =
+          cluster.home.place(ProcessId.parse("alpha.1"), spec, null, TwoHostCluster.BETA);
+      cluster.await(
           "three checkpoints",
           () -> {
-            synchronized (two.home) {
-              return kept.checkpoints.size() > 2;
+            synchronized (cluster.home) {
+              return task.checkpoints.size() > 2;
             }
           });
-      Files.createFile(enough);
-      two.await("the task finishes", () -> two.home.over(kept));
-      String log = two.home.log(kept, 1);
+      Files.createFile(exitTrigger);
+      cluster.await("the task finishes", () -> cluster.home.isFinished(task));
+      String log = cluster.home.log(task, 1);
       assertThat(log).isEqualTo(lines(Math.max(100, (int) log.lines().count())));
-      assertThat(kept.exit).isEqualTo(Exit.code(4));
-      assertThat(two.home.moves(kept)).isZero();
+      assertThat(task.exit).isEqualTo(Exit.code(4));
+      assertThat(cluster.home.migrationCount(task)).isZero();
     }
   }
 
   @Test
-  void aRestartingCommandBeginsAgainElsewhere() {
-    try (TwoHosts two = new TwoHosts(directory, 6, 0, HostSettings.defaults())) {
+  void restartableCommandRestartsOnTarget() {
+    try (TwoHostCluster cluster = new TwoHostCluster(directory, 6, 0, HostSettings.defaults())) {
       JobSpec spec =
           HostSpecs.shell(
               MoveMode.RESTART, "echo begun on $MOSEY_HOST; [ $MOSEY_HOST = gamma ] || sleep 60");
-      FakeHome.Kept kept = two.home.place(ProcessId.parse("alpha.1"), spec, null, TwoHosts.BETA);
-      two.await("the task writes output", () -> two.home.log(kept, 1).contains("beta"));
-      two.await("the task is running", () -> two.home.runs(kept));
-      assertThat(two.move(kept.id, TwoHosts.BETA)).isNull();
-      two.await("the task finishes", () -> two.home.over(kept));
-      assertThat(two.home.log(kept, 1)).isEqualTo("begun on gamma\n");
-      assertThat(kept.exit).isEqualTo(Exit.code(0));
+      FakeHome.TaskRecord task =
+          cluster.home.place(ProcessId.parse("alpha.1"), spec, null, TwoHostCluster.BETA);
+      cluster.await("the task writes output", () -> cluster.home.log(task, 1).contains("beta"));
+      cluster.await("the task is running", () -> cluster.home.isRunning(task));
+      assertThat(cluster.migrate(task.id, TwoHostCluster.BETA)).isNull();
+      cluster.await("the task finishes", () -> cluster.home.isFinished(task));
+      assertThat(cluster.home.log(task, 1)).isEqualTo("begun on gamma\n");
+      assertThat(task.exit).isEqualTo(Exit.code(0));
     }
   }
 
   @Test
-  void nothingMovesToWhereTheDiskIsFullUntilItHasRoom() {
-    try (TwoHosts two = new TwoHosts(directory, 9, 0, HostSettings.defaults())) {
-      FakeHome.Kept kept =
-          two.home.place(
+  void rejectsMigrationWhileTargetDiskIsFull() {
+    try (TwoHostCluster cluster = new TwoHostCluster(directory, 9, 0, HostSettings.defaults())) {
+      FakeHome.TaskRecord task =
+          cluster.home.place(
               ProcessId.parse("alpha.1"),
               HostSpecs.shell(MoveMode.RESTART, "sleep 60"),
               null,
-              TwoHosts.BETA);
-      two.await("the task is running", () -> two.home.runs(kept));
-      FileBlobs gamma = two.blobs.get(TwoHosts.GAMMA.node());
-      gamma.full = true;
-      two.await("the host reports the new disk state", () -> two.look(TwoHosts.GAMMA).diskFull());
-      assertThat(two.move(kept.id, TwoHosts.BETA)).contains("the node's disk is full");
-      gamma.full = false;
-      two.await("the host reports the new disk state", () -> !two.look(TwoHosts.GAMMA).diskFull());
-      assertThat(two.move(kept.id, TwoHosts.BETA)).isNull();
+              TwoHostCluster.BETA);
+      cluster.await("the task is running", () -> cluster.home.isRunning(task));
+      FakeBlobStore gammaBlobs = cluster.blobs.get(TwoHostCluster.GAMMA.node());
+      gammaBlobs.isFull = true;
+      cluster.await(
+          "the host reports the new disk state",
+          () -> cluster.queryGuests(TwoHostCluster.GAMMA).diskFull());
+      assertThat(cluster.migrate(task.id, TwoHostCluster.BETA)).contains("the node's disk is full");
+      gammaBlobs.isFull = false;
+      cluster.await(
+          "the host reports the new disk state",
+          () -> !cluster.queryGuests(TwoHostCluster.GAMMA).diskFull());
+      assertThat(cluster.migrate(task.id, TwoHostCluster.BETA)).isNull();
     }
   }
 
   @Test
-  void whoHasNoRoomForABlobDoesNotSayThatItIsNotToBeHad() {
-    try (TwoHosts two = new TwoHosts(directory, 10, 0, HostSettings.defaults())) {
-      Blob input = two.blobs.get(two.home.books.home()).put(new byte[100]);
-      two.blobs.get(TwoHosts.GAMMA.node()).full = true;
-      JobSpec spec = HostSpecs.with(null, input, 0, "cat");
-      FakeHome.Kept kept = two.home.place(ProcessId.parse("alpha.1"), spec, null, TwoHosts.GAMMA);
-      two.await("the task is refused", () -> two.home.over(kept));
-      assertThat(kept.refused).isEqualTo("NO_SPACE: disk full");
+  void refusesWithNoSpaceWhenBlobDoesNotFit() {
+    try (TwoHostCluster cluster = new TwoHostCluster(directory, 10, 0, HostSettings.defaults())) {
+      Blob input = cluster.blobs.get(cluster.home.books.home()).put(new byte[100]);
+      cluster.blobs.get(TwoHostCluster.GAMMA.node()).isFull = true;
+      JobSpec spec = HostSpecs.commandWith(null, input, 0, "cat");
+      FakeHome.TaskRecord task =
+          cluster.home.place(ProcessId.parse("alpha.1"), spec, null, TwoHostCluster.GAMMA);
+      cluster.await("the task is refused", () -> cluster.home.isFinished(task));
+      assertThat(task.refusal).isEqualTo("NO_SPACE: disk full");
     }
   }
 
   @Test
-  void itIsToldHowLittleOfALargeStateChangesFromOneImageToTheNext() throws Exception {
+  void reportsDirtyBytesBetweenCheckpoints() throws Exception {
     byte[] bytes = Programs.jar();
     String sha = HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(bytes));
     String config =
@@ -206,23 +222,24 @@ class ProcessHostTest {
             + sha
             + "\"] }";
     HostSettings settings = HostSettings.from(ConfigFactory.parseString(config));
-    try (TwoHosts two = new TwoHosts(directory, 9, 0, settings)) {
-      Blob jar = two.blobs.get(two.home.books.home()).put(bytes);
-      JobSpec spec = HostSpecs.java(jar, Programs.Heavy.class, String.valueOf(4 << 20));
-      FakeHome.Kept kept = two.home.place(ProcessId.parse("alpha.1"), spec, null, TwoHosts.BETA);
-      two.await("the task is running", () -> two.home.runs(kept));
-      ActorRef<ProcessHost.Command> beta = two.hosts.get(TwoHosts.BETA.node());
-      TestProbe<ProcessHost.Guests> watcher = two.kit.createTestProbe();
+    try (TwoHostCluster cluster = new TwoHostCluster(directory, 9, 0, settings)) {
+      Blob jar = cluster.blobs.get(cluster.home.books.home()).put(bytes);
+      JobSpec spec = HostSpecs.java(jar, Programs.LargePayload.class, String.valueOf(4 << 20));
+      FakeHome.TaskRecord task =
+          cluster.home.place(ProcessId.parse("alpha.1"), spec, null, TwoHostCluster.BETA);
+      cluster.await("the task is running", () -> cluster.home.isRunning(task));
+      ActorRef<ProcessHost.Command> beta = cluster.hosts.get(TwoHostCluster.BETA.node());
+      TestProbe<ProcessHost.Guests> watcher = cluster.testKit.createTestProbe();
       beta.tell(new ProcessHost.Watch(watcher.getRef()));
-      List<ProcessHost.GuestView> seen = new ArrayList<>();
-      two.await(
+      List<ProcessHost.GuestView> views = new ArrayList<>();
+      cluster.await(
           "only part of the image is reported as dirty",
           () -> {
-            seen.addAll(watcher.receiveMessage(Duration.ofSeconds(30)).guests());
-            return seen.getLast().dirtyBytes() < seen.getLast().imageBytes();
+            views.addAll(watcher.receiveMessage(Duration.ofSeconds(30)).guests());
+            return views.getLast().dirtyBytes() < views.getLast().imageBytes();
           });
-      assertThat(seen.getLast().imageBytes()).isGreaterThan(4 << 20);
-      assertThat(seen.getLast().dirtyBytes()).isBetween(1L, 1L << 20);
+      assertThat(views.getLast().imageBytes()).isGreaterThan(4 << 20);
+      assertThat(views.getLast().dirtyBytes()).isBetween(1L, 1L << 20);
     }
   }
 
@@ -233,7 +250,7 @@ class ProcessHostTest {
   @ParameterizedTest(name = "trusted={0}, moves={1}")
   @CsvSource({"true, 30", "false, 3"})
   @Timeout(value = 10, unit = TimeUnit.MINUTES)
-  void aJavaProgramThatMovesIsTheSameAsUnmoved(boolean trusted, int moves) throws Exception {
+  void migratedJavaProgramMatchesUnmigratedRun(boolean trusted, int migrations) throws Exception {
     byte[] bytes = Programs.jar();
     String sha = HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(bytes));
     String config =
@@ -241,22 +258,29 @@ class ProcessHostTest {
             + (trusted ? "\"" + sha + "\"" : "")
             + "] }";
     HostSettings settings = HostSettings.from(ConfigFactory.parseString(config));
-    try (TwoHosts two = new TwoHosts(directory, 7, 0, settings)) {
-      Blob jar = two.blobs.get(two.home.books.home()).put(bytes);
-      Path moved = directory.resolve("moved");
-      JobSpec spec = HostSpecs.java(jar, Programs.Walk.class, "3000", moved.toString());
-      FakeHome.Kept still = two.home.place(ProcessId.parse("alpha.1"), spec, null, TwoHosts.GAMMA);
-      FakeHome.Kept kept = two.home.place(ProcessId.parse("alpha.2"), spec, null, TwoHosts.BETA);
-      while (two.home.moves(kept) < moves) {
-        two.await("the task is running", () -> two.home.runs(kept));
-        two.move(kept.id, two.home.hostOf(kept));
+    try (TwoHostCluster cluster = new TwoHostCluster(directory, 7, 0, settings)) {
+      Blob jar = cluster.blobs.get(cluster.home.books.home()).put(bytes);
+      Path exitTrigger = directory.resolve("moved");
+      JobSpec spec = HostSpecs.java(jar, Programs.RandomWalk.class, "3000", exitTrigger.toString());
+      FakeHome.TaskRecord baselineTask =
+          cluster.home.place(ProcessId.parse("alpha.1"), spec, null, TwoHostCluster.GAMMA);
+      FakeHome.TaskRecord task =
+          cluster.home.place(ProcessId.parse("alpha.2"), spec, null, TwoHostCluster.BETA);
+      while (cluster.home.migrationCount(task) < migrations) {
+        cluster.await("the task is running", () -> cluster.home.isRunning(task));
+        cluster.migrate(task.id, cluster.home.hostOf(task));
       }
-      Files.createFile(moved);
-      two.await("both tasks finish", () -> two.home.over(kept) && two.home.over(still));
-      assertThat(kept.exit).isEqualTo(Exit.code(3));
-      assertThat(two.home.log(kept, 1)).isEqualTo(two.home.log(still, 1)).contains("ends at");
-      assertThat(two.home.wrong).isEmpty();
-      System.out.println("pauses in ms: " + two.home.pausesMillis.stream().sorted().toList());
+      Files.createFile(exitTrigger);
+      cluster.await(
+          "both tasks finish",
+          () -> cluster.home.isFinished(task) && cluster.home.isFinished(baselineTask));
+      assertThat(task.exit).isEqualTo(Exit.code(3));
+      assertThat(cluster.home.log(task, 1))
+          .isEqualTo(cluster.home.log(baselineTask, 1))
+          .contains("ends at");
+      assertThat(cluster.home.violations).isEmpty();
+      System.out.println(
+          "pauses in ms: " + cluster.home.downtimesMillis.stream().sorted().toList());
     }
   }
 }

@@ -3,8 +3,8 @@ package dev.mosey.node.host;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mosey.node.stream.FileBlobs;
-import dev.mosey.policy.host.HostInput.BodyFailedToStart;
+import dev.mosey.node.stream.FakeBlobStore;
+import dev.mosey.policy.host.HostInput.WorkloadStartFailed;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.Blob;
 import dev.mosey.protocol.job.JobSpec;
@@ -21,16 +21,16 @@ class ProgramInputsTest {
   @TempDir Path directory;
 
   @Test
-  void aHostWhoseCopyIsDamagedGetsItAnew() throws IOException {
-    try (TwoHosts two = new TwoHosts(directory, 1, 0, HostSettings.defaults())) {
-      Blob input = two.blobs.get(two.home.books.home()).put("as it was".getBytes(UTF_8));
-      JobSpec spec = HostSpecs.with(null, input, 0, "cat");
+  void refetchesCorruptOrMissingInput() throws IOException {
+    try (TwoHostCluster cluster = new TwoHostCluster(directory, 1, 0, HostSettings.defaults())) {
+      Blob input = cluster.blobs.get(cluster.home.books.home()).put("as it was".getBytes(UTF_8));
+      JobSpec spec = HostSpecs.commandWith(null, input, 0, "cat");
       for (int job = 1; job <= 3; job++) {
-        FakeHome.Kept kept =
-            two.home.place(ProcessId.parse("alpha." + job), spec, null, TwoHosts.BETA);
-        two.await("the task finishes", () -> two.home.over(kept));
-        assertThat(two.home.log(kept, 1)).isEqualTo("as it was");
-        Path copy = two.blobs.get(TwoHosts.BETA.node()).path(input.sha256());
+        FakeHome.TaskRecord task =
+            cluster.home.place(ProcessId.parse("alpha." + job), spec, null, TwoHostCluster.BETA);
+        cluster.await("the task finishes", () -> cluster.home.isFinished(task));
+        assertThat(cluster.home.log(task, 1)).isEqualTo("as it was");
+        Path copy = cluster.blobs.get(TwoHostCluster.BETA.node()).path(input.sha256());
         if (job == 1) {
           Files.writeString(copy, "as it is!");
         } else {
@@ -41,27 +41,29 @@ class ProgramInputsTest {
   }
 
   @Test
-  void whatIsDamagedAtItsOnlyPlaceIsReadByNoProgram() throws IOException {
-    try (ProcessFixture bench = new ProcessFixture(directory, HostSettings.defaults())) {
-      Blob input = bench.blobs.put("as it was".getBytes(UTF_8));
-      Files.writeString(bench.blobs.path(input.sha256()), "as it is!");
-      bench.start(HostSpecs.with(null, input, 0, "cat"), null);
-      assertThat(bench.await(BodyFailedToStart.class).code()).isEqualTo(RefusalCode.NO_IMAGE);
+  void refusesStartWhenOnlyCopyIsCorrupt() throws IOException {
+    try (ProcessFixture fixture = new ProcessFixture(directory, HostSettings.defaults())) {
+      Blob input = fixture.blobs.put("as it was".getBytes(UTF_8));
+      Files.writeString(fixture.blobs.path(input.sha256()), "as it is!");
+      fixture.start(HostSpecs.commandWith(null, input, 0, "cat"), null);
+      assertThat(fixture.await(WorkloadStartFailed.class).code()).isEqualTo(RefusalCode.NO_IMAGE);
     }
   }
 
   @Test
-  void whoRunsStaysWhereNoOtherHostCanGetWhatItNeeds() throws IOException {
-    try (TwoHosts two = new TwoHosts(directory, 2, 0, HostSettings.defaults())) {
-      FileBlobs atHome = two.blobs.get(two.home.books.home());
-      Blob script = atHome.put("sleep 60".getBytes(UTF_8));
+  void keepsTaskOnSourceWhenTargetCannotFetchInputs() throws IOException {
+    try (TwoHostCluster cluster = new TwoHostCluster(directory, 2, 0, HostSettings.defaults())) {
+      FakeBlobStore homeBlobs = cluster.blobs.get(cluster.home.books.home());
+      Blob script = homeBlobs.put("sleep 60".getBytes(UTF_8));
       JobSpec spec = HostSpecs.script(MoveMode.RESTART, script, "job.sh");
-      FakeHome.Kept kept = two.home.place(ProcessId.parse("alpha.1"), spec, null, TwoHosts.BETA);
-      two.await("the task is running", () -> two.home.runs(kept));
-      Files.delete(atHome.path(script.sha256()));
-      assertThat(two.move(kept.id, TwoHosts.BETA)).contains("cannot fetch the job's input files");
-      assertThat(two.home.runs(kept)).isTrue();
-      assertThat(two.home.hostOf(kept)).isEqualTo(TwoHosts.BETA);
+      FakeHome.TaskRecord task =
+          cluster.home.place(ProcessId.parse("alpha.1"), spec, null, TwoHostCluster.BETA);
+      cluster.await("the task is running", () -> cluster.home.isRunning(task));
+      Files.delete(homeBlobs.path(script.sha256()));
+      assertThat(cluster.migrate(task.id, TwoHostCluster.BETA))
+          .contains("cannot fetch the job's input files");
+      assertThat(cluster.home.isRunning(task)).isTrue();
+      assertThat(cluster.home.hostOf(task)).isEqualTo(TwoHostCluster.BETA);
     }
   }
 }

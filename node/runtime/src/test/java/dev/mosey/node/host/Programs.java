@@ -28,27 +28,27 @@ final class Programs {
   /** Builds a jar with the sample programs and their state classes. */
   static byte[] jar() {
     return ClassJar.of(
-        Walk.class,
-        Walk.WalkState.class,
+        RandomWalk.class,
+        RandomWalk.WalkState.class,
         Fails.class,
         Fails.FailsState.class,
         Stuck.class,
         Stuck.StuckState.class,
-        Heavy.class,
-        Heavy.HeavyState.class,
-        Loud.class,
-        Loud.LoudState.class,
+        LargePayload.class,
+        LargePayload.LargePayloadState.class,
+        StreamCaching.class,
+        StreamCaching.StreamCachingState.class,
         Broken.class,
         Traced.class,
         Traced.TracedState.class,
-        NoProgram.class);
+        NotAProgram.class);
   }
 
   /**
    * Performs a random walk and prints its positions. The first argument is the number of steps. The
    * optional second argument names a file that must exist before the program exits.
    */
-  public static final class Walk implements Program<Walk.WalkState> {
+  public static final class RandomWalk implements Program<RandomWalk.WalkState> {
     /** The progress of the walk. {@code until} is the file to wait for, or null. */
     public record WalkState(
         long steps, String until, long done, long random, double place, double[] visited) {}
@@ -61,36 +61,37 @@ final class Programs {
     @Override
     public WalkState start(List<String> arguments, Context context) {
       context.println("walks " + arguments.get(0));
-      String until = arguments.size() > 1 ? arguments.get(1) : null;
-      return new WalkState(Long.parseLong(arguments.get(0)), until, 0, 42, 0, new double[16]);
+      String exitTrigger = arguments.size() > 1 ? arguments.get(1) : null;
+      return new WalkState(Long.parseLong(arguments.get(0)), exitTrigger, 0, 42, 0, new double[16]);
     }
 
     @Override
     public Step<WalkState> step(WalkState state, Context context) {
       LockSupport.parkNanos(STEP_NANOS);
-      boolean last = state.done() + 1 == state.steps();
-      if (last && state.until() != null && !Files.exists(Path.of(state.until()))) {
+      boolean isLastStep = state.done() + 1 == state.steps();
+      if (isLastStep && state.until() != null && !Files.exists(Path.of(state.until()))) {
         return Step.next(state);
       }
       long random = state.random();
-      double place = state.place();
+      double position = state.place();
       random = random * 6364136223846793005L + 1442695040888963407L;
-      place += (random >> 11) * 0x1.0p-53;
-      state.visited()[(int) (state.done() % 16)] += place;
-      long done = state.done() + 1;
-      if (done % 20 == 0) {
-        context.println(done + " at " + place);
+      position += (random >> 11) * 0x1.0p-53;
+      state.visited()[(int) (state.done() % 16)] += position;
+      long completedSteps = state.done() + 1;
+      if (completedSteps % 20 == 0) {
+        context.println(completedSteps + " at " + position);
       }
-      context.progress(done + " of " + state.steps());
-      if (done < state.steps()) {
+      context.progress(completedSteps + " of " + state.steps());
+      if (completedSteps < state.steps()) {
         return Step.next(
-            new WalkState(state.steps(), state.until(), done, random, place, state.visited()));
+            new WalkState(
+                state.steps(), state.until(), completedSteps, random, position, state.visited()));
       }
       double sum = 0;
-      for (double each : state.visited()) {
-        sum += each;
+      for (double value : state.visited()) {
+        sum += value;
       }
-      context.println("ends at " + place + ", sum " + sum);
+      context.println("ends at " + position + ", sum " + sum);
       return Step.done(3);
     }
   }
@@ -181,7 +182,7 @@ final class Programs {
   }
 
   /** Caches stdout and stderr during class loading, as loggers do. */
-  public static final class Loud implements Program<Loud.LoudState> {
+  public static final class StreamCaching implements Program<StreamCaching.StreamCachingState> {
     private static final PrintStream OUT = System.out;
     private static final PrintStream ERR = System.err;
 
@@ -190,31 +191,31 @@ final class Programs {
     }
 
     /** The number of completed steps. */
-    public record LoudState(int steps) {}
+    public record StreamCachingState(int steps) {}
 
     @Override
-    public Class<LoudState> stateType() {
-      return LoudState.class;
+    public Class<StreamCachingState> stateType() {
+      return StreamCachingState.class;
     }
 
     @Override
-    public LoudState start(List<String> arguments, Context context) {
-      return new LoudState(0);
+    public StreamCachingState start(List<String> arguments, Context context) {
+      return new StreamCachingState(0);
     }
 
     @Override
-    public Step<LoudState> step(LoudState state, Context context) {
+    public Step<StreamCachingState> step(StreamCachingState state, Context context) {
       OUT.println("step " + state.steps());
       ERR.println("said " + state.steps());
-      return state.steps() == 1 ? Step.done() : Step.next(new LoudState(1));
+      return state.steps() == 1 ? Step.done() : Step.next(new StreamCachingState(1));
     }
   }
 
   /** Throws in its static initializer. */
   public static final class Broken implements Program<String> {
-    private static final String STATE = state();
+    private static final String STATE = failToInitialize();
 
-    private static String state() {
+    private static String failToInitialize() {
       System.out.println("loading");
       throw new IllegalStateException("is not to be loaded");
     }
@@ -236,30 +237,30 @@ final class Programs {
   }
 
   /** Has a state whose size in bytes is given by the first argument. */
-  public static final class Heavy implements Program<Heavy.HeavyState> {
+  public static final class LargePayload implements Program<LargePayload.LargePayloadState> {
     /** The step count and the payload. */
-    public record HeavyState(long done, byte[] load) {}
+    public record LargePayloadState(long done, byte[] load) {}
 
     @Override
-    public Class<HeavyState> stateType() {
-      return HeavyState.class;
+    public Class<LargePayloadState> stateType() {
+      return LargePayloadState.class;
     }
 
     @Override
-    public HeavyState start(List<String> arguments, Context context) {
-      return new HeavyState(0, new byte[Integer.parseInt(arguments.get(0))]);
+    public LargePayloadState start(List<String> arguments, Context context) {
+      return new LargePayloadState(0, new byte[Integer.parseInt(arguments.get(0))]);
     }
 
     @Override
-    public Step<HeavyState> step(HeavyState state, Context context) {
+    public Step<LargePayloadState> step(LargePayloadState state, Context context) {
       LockSupport.parkNanos(STEP_NANOS);
       if (state.load().length > 0) {
         state.load()[(int) (state.done() % state.load().length)]++;
       }
-      return Step.next(new HeavyState(state.done() + 1, state.load()));
+      return Step.next(new LargePayloadState(state.done() + 1, state.load()));
     }
   }
 
   /** A class that does not implement {@code Program}. */
-  public static final class NoProgram {}
+  public static final class NotAProgram {}
 }

@@ -7,39 +7,39 @@ import java.util.function.IntToLongFunction;
 import org.junit.jupiter.api.Test;
 
 class SigtermMaskDetectorTest {
-  private static boolean isForGood(char state, IntToLongFunction ticksAtLook) {
-    SigtermMaskDetector block = SigtermMaskDetector.NONE;
-    for (int look = 0; look < 200; look++) {
-      block = block.stillBlocked(state, ticksAtLook.applyAsLong(look));
+  private static boolean isPermanentlyBlocked(char state, IntToLongFunction ticksAtSample) {
+    SigtermMaskDetector detector = SigtermMaskDetector.NONE;
+    for (int sample = 0; sample < 200; sample++) {
+      detector = detector.withBlockedSample(state, ticksAtSample.applyAsLong(sample));
     }
-    return block.isForGood();
+    return detector.isPermanent();
   }
 
   @Test
-  void aShellThatGetsNoProcessorWhileItForksIsNotTakenToFetchTheSignal() {
-    assertThat(isForGood('R', _ -> 7)).isFalse();
-    assertThat(isForGood('D', _ -> 7)).as("while its child waits").isFalse();
+  void treatsBlockAsTemporaryWhileProcessGetsNoCpu() {
+    assertThat(isPermanentlyBlocked('R', _ -> 7)).isFalse();
+    assertThat(isPermanentlyBlocked('D', _ -> 7)).as("while its child waits").isFalse();
   }
 
   @Test
-  void whoComputesOrSleepsWithItBlockedDoesSoForGood() {
-    assertThat(isForGood('R', look -> look / 2)).isTrue();
-    assertThat(isForGood('S', _ -> 7)).isTrue();
+  void treatsBlockAsPermanentWhileProcessComputesOrSleeps() {
+    assertThat(isPermanentlyBlocked('R', sample -> sample / 2)).isTrue();
+    assertThat(isPermanentlyBlocked('S', _ -> 7)).isTrue();
   }
 
   @Test
-  void aRealProcessIsReadWhateverItsName() throws IOException {
-    String blocks =
+  void parsesProcessWithParenthesisInName() throws IOException {
+    String script =
         "$0 = 'a) R b'; sigprocmask(SIG_BLOCK, POSIX::SigSet->new(SIGTERM));"
             + " syswrite STDOUT, 'x'; <STDIN>";
-    Process perl = new ProcessBuilder("perl", "-MPOSIX", "-e", blocks).start();
+    Process perl = new ProcessBuilder("perl", "-MPOSIX", "-e", script).start();
     try {
       assertThat(perl.getInputStream().read()).isEqualTo('x');
-      SigtermMaskDetector block = SigtermMaskDetector.NONE;
-      while (!block.isForGood()) {
-        block = block.lookingAt(perl.pid());
+      SigtermMaskDetector detector = SigtermMaskDetector.NONE;
+      while (!detector.isPermanent()) {
+        detector = detector.sample(perl.pid());
       }
-      assertThat(block.lookingAt(ProcessHandle.current().pid()))
+      assertThat(detector.sample(ProcessHandle.current().pid()))
           .isEqualTo(SigtermMaskDetector.NONE);
     } finally {
       perl.destroyForcibly();

@@ -2,9 +2,9 @@ package dev.mosey.node.host;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mosey.policy.host.HostInput.BodyEnded;
-import dev.mosey.policy.host.HostInput.BodyFailedToStart;
-import dev.mosey.policy.host.HostInput.BodyStarted;
+import dev.mosey.policy.host.HostInput.WorkloadExited;
+import dev.mosey.policy.host.HostInput.WorkloadStartFailed;
+import dev.mosey.policy.host.HostInput.WorkloadStarted;
 import dev.mosey.policy.reason.ExitReasons;
 import dev.mosey.protocol.image.DirectoryImage;
 import dev.mosey.protocol.job.Blob;
@@ -29,41 +29,41 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Tests staging of input and result files under the real keeper. */
 class WorkDirectoryTest {
   @TempDir Path directory;
-  private ProcessFixture bench;
+  private ProcessFixture fixture;
 
   @BeforeEach
-  void begin() {
-    bench = new ProcessFixture(directory, HostSettings.defaults());
+  void setUp() {
+    fixture = new ProcessFixture(directory, HostSettings.defaults());
   }
 
   @AfterEach
-  void end() {
-    bench.close();
+  void tearDown() {
+    fixture.close();
   }
 
-  private Blob given() throws IOException {
+  private Blob storeInputs() throws IOException {
     Path data = Files.createDirectories(directory.resolve("given/data"));
     Files.writeString(data.resolve("words"), "hello\n");
     try (InputStream image = DirectoryImage.pack(data.getParent(), DirectoryImage.Bounds.ANY)) {
-      return bench.blobs.put(image);
+      return fixture.blobs.put(image);
     }
   }
 
-  private BodyEnded runs(JobSpec spec) {
-    bench.start(spec, null);
-    bench.await(BodyStarted.class);
-    return bench.await(BodyEnded.class);
+  private WorkloadExited runToCompletion(JobSpec spec) {
+    fixture.start(spec, null);
+    fixture.await(WorkloadStarted.class);
+    return fixture.await(WorkloadExited.class);
   }
 
-  private List<String> files(Image image) throws IOException {
-    Path unpacked = Files.createTempDirectory(directory, "unpacked");
-    try (InputStream bytes = bench.blobs.open(image.blob().sha256())) {
-      DirectoryImage.unpack(bytes, unpacked, DirectoryImage.Bounds.ANY);
+  private List<String> listFiles(Image image) throws IOException {
+    Path unpackDirectory = Files.createTempDirectory(directory, "unpacked");
+    try (InputStream bytes = fixture.blobs.open(image.blob().sha256())) {
+      DirectoryImage.unpack(bytes, unpackDirectory, DirectoryImage.Bounds.ANY);
     }
-    try (Stream<Path> files = Files.walk(unpacked)) {
+    try (Stream<Path> files = Files.walk(unpackDirectory)) {
       return files
           .filter(Files::isRegularFile)
-          .map(file -> unpacked.relativize(file) + "=" + content(file))
+          .map(file -> unpackDirectory.relativize(file) + "=" + content(file))
           .sorted()
           .toList();
     }
@@ -78,70 +78,71 @@ class WorkDirectoryTest {
   }
 
   @Test
-  void findsItsFilesAndLeavesWhatThePatternsNameAtEachStartAnew() throws IOException {
+  void stagesInputsAndCollectsMatchingResultsPerAttempt() throws IOException {
     JobSpec spec =
         HostSpecs.staged(
-            given(),
+            storeInputs(),
             List.of("plots/*.txt", "all", "missing*"),
             "[ \"$(ls -A)\" = data ] && mkdir -p plots/deep all/of/it &&"
                 + " tr a-z A-Z <data/words >plots/a.txt && echo no >plots/b.log &&"
                 + " echo no >plots/deep/c.txt && echo $MOSEY_INCARNATION >all/of/it/d");
     for (int incarnation = 1; incarnation <= 2; incarnation++) {
-      BodyEnded ended = runs(spec);
-      assertThat(ended.exit()).isEqualTo(Exit.code(0).without(List.of("missing*")));
-      assertThat(ended.files().at()).isEqualTo(ProcessFixture.SELF.node());
-      assertThat(files(ended.files()))
+      WorkloadExited exitEvent = runToCompletion(spec);
+      assertThat(exitEvent.exit()).isEqualTo(Exit.code(0).without(List.of("missing*")));
+      assertThat(exitEvent.files().at()).isEqualTo(ProcessFixture.SELF.node());
+      assertThat(listFiles(exitEvent.files()))
           .containsExactly("all/of/it/d=" + incarnation, "plots/a.txt=HELLO");
     }
   }
 
   @Test
-  void aProgramWhoseFilesCanNotBeKeptHasNotEndedWell() throws IOException {
-    JobSpec links = HostSpecs.staged(null, List.of("out"), "ln -s /etc/passwd out");
-    BodyEnded ended = runs(links);
-    assertThat(ended.exit())
+  void failsTaskWhenResultsCannotBeStored() throws IOException {
+    JobSpec symlinkSpec = HostSpecs.staged(null, List.of("out"), "ln -s /etc/passwd out");
+    WorkloadExited exitEvent = runToCompletion(symlinkSpec);
+    assertThat(exitEvent.exit())
         .isEqualTo(
             Exit.code(125)
                 .withReason(
                     ExitReasons.resultsNotStored(
                         "symbolic link out points outside the directory")));
-    assertThat(ended.files()).isNull();
-    BodyEnded fails = runs(HostSpecs.staged(null, List.of("out"), "echo half >out; exit 3"));
-    assertThat(fails.exit()).isEqualTo(Exit.code(3));
-    assertThat(files(fails.files())).containsExactly("out=half");
+    assertThat(exitEvent.files()).isNull();
+    WorkloadExited failedRun =
+        runToCompletion(HostSpecs.staged(null, List.of("out"), "echo half >out; exit 3"));
+    assertThat(failedRun.exit()).isEqualTo(Exit.code(3));
+    assertThat(listFiles(failedRun.files())).containsExactly("out=half");
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"all/*", "all"})
-  void filesWhoseNamesAreNoTextAreRefusedAndNotLostOrRenamed(String pattern) {
+  void rejectsResultFileNamesThatAreNotUtf8(String pattern) {
     String script =
         "mkdir all; for c in 351 352; do echo $c >\"$(printf \"all/caf\\\\$c.txt\")\"; done;"
             + " [ $(ls all | wc -l) = 2 ]";
-    BodyEnded ended = runs(HostSpecs.staged(null, List.of(pattern), script));
-    assertThat(ended.exit().code()).isEqualTo(125);
-    assertThat(ended.exit().why())
+    WorkloadExited exitEvent = runToCompletion(HostSpecs.staged(null, List.of(pattern), script));
+    assertThat(exitEvent.exit().code()).isEqualTo(125);
+    assertThat(exitEvent.exit().why())
         .startsWith(ExitReasons.resultsNotStored("file name ").text())
         .contains("caf")
         .endsWith(".txt is not valid UTF-8");
-    assertThat(ended.files()).isNull();
+    assertThat(exitEvent.files()).isNull();
   }
 
   @Test
-  void doesNotBeginWithoutItsFiles() {
-    Blob noImage = bench.blobs.put("hello".getBytes(StandardCharsets.UTF_8));
-    bench.start(HostSpecs.staged(noImage, List.of(), "true"), null);
-    assertThat(bench.await(BodyFailedToStart.class).code()).isEqualTo(RefusalCode.NO_IMAGE);
+  void refusesStartWhenInputImageIsInvalid() {
+    Blob invalidImage = fixture.blobs.put("hello".getBytes(StandardCharsets.UTF_8));
+    fixture.start(HostSpecs.staged(invalidImage, List.of(), "true"), null);
+    assertThat(fixture.await(WorkloadStartFailed.class).code()).isEqualTo(RefusalCode.NO_IMAGE);
   }
 
   @Test
-  void whatHadEndedWhenItsDaemonWasReplacedIsPackedByTheNextAndNotRunAgain() throws IOException {
-    Path work = Files.createDirectories(directory.resolve("processes/alpha.17-1/work"));
-    Files.writeString(work.resolve("out"), "made before");
-    bench.adopt(
+  void collectsResultsAfterHandoverWithoutRerunningTask() throws IOException {
+    Path workDirectory = Files.createDirectories(directory.resolve("processes/alpha.17-1/work"));
+    Files.writeString(workDirectory.resolve("out"), "made before");
+    fixture.adopt(
         HostSpecs.staged(null, List.of("out"), "echo again >out"),
-        new HostHandoverState.Kept(0, 0, 7, Exit.code(4), true, 0, 0, 0, null));
-    BodyEnded ended = bench.await(BodyEnded.class);
-    assertThat(ended.exit()).isEqualTo(Exit.code(4));
-    assertThat(files(ended.files())).containsExactly("out=made before");
+        new HostHandoverState.WorkloadState(0, 0, 7, Exit.code(4), true, 0, 0, 0, null));
+    WorkloadExited exitEvent = fixture.await(WorkloadExited.class);
+    assertThat(exitEvent.exit()).isEqualTo(Exit.code(4));
+    assertThat(listFiles(exitEvent.files())).containsExactly("out=made before");
   }
 }

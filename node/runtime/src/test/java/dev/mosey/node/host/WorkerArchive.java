@@ -16,38 +16,38 @@ import java.time.Duration;
  * host would start an extra JVM to build an archive, and its first workers would run without one.
  */
 final class WorkerArchive {
-  private static Path made;
+  private static Path cachedArchive;
 
   private WorkerArchive() {}
 
   /** Links the archive into the parent of a host's guest directory, where the host looks for it. */
-  static void lendTo(Path directory) {
+  static void linkInto(Path directory) {
     if (Files.isDirectory(ClassLocation.of(Worker.class))) {
       return; // mvn test uses class directories, but the JDK archives only jars
     }
     try {
-      Path archive = made();
-      Path lent = Files.createDirectories(directory).resolve(archive.getFileName());
-      if (!Files.exists(lent)) {
-        Files.createSymbolicLink(lent, archive);
+      Path archive = buildOnce();
+      Path link = Files.createDirectories(directory).resolve(archive.getFileName());
+      if (!Files.exists(link)) {
+        Files.createSymbolicLink(link, archive);
       }
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
   }
 
-  private static synchronized Path made() throws IOException {
-    if (made == null) {
+  private static synchronized Path buildOnce() throws IOException {
+    if (cachedArchive == null) {
       File directory = Files.createTempDirectory("mosey-workers").toFile();
       directory.deleteOnExit();
-      try (Keeper keeper = ProcessFixture.keeper()) {
+      try (Keeper keeper = ProcessFixture.startKeeper()) {
         WorkerJvm jvm = new WorkerJvm(keeper, HostSettings.defaults(), directory.toPath());
-        jvm.train();
+        jvm.ensureArchive();
         Await.until(Duration.ofMinutes(2), "an archive", () -> Files.exists(jvm.archive()));
-        made = jvm.archive();
+        cachedArchive = jvm.archive();
       }
-      made.toFile().deleteOnExit();
+      cachedArchive.toFile().deleteOnExit();
     }
-    return made;
+    return cachedArchive;
   }
 }

@@ -20,21 +20,21 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class WorkerPoolTest {
-  private final Keeper keeper = ProcessFixture.keeper();
+  private final Keeper keeper = ProcessFixture.startKeeper();
   @TempDir private Path directory;
   private WorkerPool pool;
-  private WorkerPool.Kind kind;
+  private WorkerPool.Profile kind;
 
   private GuestFiles files() {
-    return new GuestFiles(Users.ONE, directory.resolve("guests"), null);
+    return new GuestFiles(Users.SINGLE_USER, directory.resolve("guests"), null);
   }
 
   @BeforeEach
-  void make() {
-    WorkerArchive.lendTo(directory);
+  void setUp() {
+    WorkerArchive.linkInto(directory);
     pool = new WorkerPool(keeper, HostSettings.defaults(), files());
     kind =
-        new WorkerPool.Kind(
+        new WorkerPool.Profile(
             null,
             directory,
             Map.of("PATH", "/usr/bin:/bin"),
@@ -44,63 +44,67 @@ class WorkerPoolTest {
   }
 
   @AfterEach
-  void end() {
+  void tearDown() {
     pool.close();
     keeper.close();
   }
 
   @Test
-  void itIsWarmWhenAWorkerWaitsForItsTaskAndNotBefore() throws Exception {
-    CompletableFuture<Void> warm = pool.warm(kind);
-    assertThat(warm).as("the JVM is still starting").isNotDone();
-    assertThat(pool.warm(kind)).as("repeated request").isSameAs(warm);
-    warm.get(60, TimeUnit.SECONDS);
-    assertThat(pool.warm(kind)).as("the ready worker is reused").isSameAs(warm);
+  void warmupCompletesOnlyWhenWorkerIsReady() throws Exception {
+    CompletableFuture<Void> warmup = pool.prestart(kind);
+    assertThat(warmup).as("the JVM is still starting").isNotDone();
+    assertThat(pool.prestart(kind)).as("repeated request").isSameAs(warmup);
+    warmup.get(60, TimeUnit.SECONDS);
+    assertThat(pool.prestart(kind)).as("the ready worker is reused").isSameAs(warmup);
   }
 
   @Test
-  void eachOfThoseThatArriveTogetherGetsAWorkerOfItsOwn() throws Exception {
-    CompletableFuture<Void> warm = pool.warm(kind);
-    CompletableFuture<Void> first = pool.promise(ProcessId.parse("alpha.1"), kind);
-    CompletableFuture<Void> second = pool.promise(ProcessId.parse("alpha.2"), kind);
-    assertThat(first).as("the existing worker").isSameAs(warm);
+  void reservesSeparateWorkerForEachTask() throws Exception {
+    CompletableFuture<Void> warmup = pool.prestart(kind);
+    CompletableFuture<Void> first = pool.reserve(ProcessId.parse("alpha.1"), kind);
+    CompletableFuture<Void> second = pool.reserve(ProcessId.parse("alpha.2"), kind);
+    assertThat(first).as("the existing worker").isSameAs(warmup);
     assertThat(second).as("a new worker").isNotSameAs(first);
-    assertThat(pool.promise(ProcessId.parse("alpha.2"), kind))
+    assertThat(pool.reserve(ProcessId.parse("alpha.2"), kind))
         .as("a repeated reservation starts no worker")
         .isIn(first, second);
     CompletableFuture.allOf(first, second).get(60, TimeUnit.SECONDS);
-    assertThat(pool.warm(kind)).as("a reserved worker satisfies a warmup request").isDone();
+    assertThat(pool.prestart(kind)).as("a reserved worker satisfies a warmup request").isDone();
   }
 
   @Test
-  void ofSeveralThatStartTheFirstIsReadyBeforeTheNextBegins() throws Exception {
+  void startsWorkersSequentiallyWhenLimitIsOne() throws Exception {
     Config settings = ConfigFactory.parseString("mosd.processes.java.workers-starting = 1");
-    WorkerPool narrow = new WorkerPool(keeper, HostSettings.from(settings), files());
+    WorkerPool serialPool = new WorkerPool(keeper, HostSettings.from(settings), files());
     try {
-      List<CompletableFuture<Void>> coming = new ArrayList<>();
+      List<CompletableFuture<Void>> reservations = new ArrayList<>();
       for (int i = 1; i <= 4; i++) {
-        coming.add(narrow.promise(ProcessId.parse("alpha." + i), kind));
+        reservations.add(serialPool.reserve(ProcessId.parse("alpha." + i), kind));
       }
-      List<CompletableFuture<Boolean>> ahead = new ArrayList<>();
+      List<CompletableFuture<Boolean>> orderChecks = new ArrayList<>();
       for (int i = 0; i < 2; i++) {
-        List<CompletableFuture<Void>> later = coming.subList(i + 1, 4);
-        ahead.add(coming.get(i).thenApply(_ -> later.stream().noneMatch(Future::isDone)));
+        List<CompletableFuture<Void>> laterReservations = reservations.subList(i + 1, 4);
+        orderChecks.add(
+            reservations
+                .get(i)
+                .thenApply(_ -> laterReservations.stream().noneMatch(Future::isDone)));
       }
-      for (CompletableFuture<Boolean> isAhead : ahead) {
-        assertThat(isAhead.get(60, TimeUnit.SECONDS)).isTrue();
+      for (CompletableFuture<Boolean> orderCheck : orderChecks) {
+        assertThat(orderCheck.get(60, TimeUnit.SECONDS)).isTrue();
       }
-      narrow.close();
-      CompletableFuture.allOf(coming.toArray(CompletableFuture[]::new)).get(60, TimeUnit.SECONDS);
+      serialPool.close();
+      CompletableFuture.allOf(reservations.toArray(CompletableFuture[]::new))
+          .get(60, TimeUnit.SECONDS);
     } finally {
-      narrow.close();
+      serialPool.close();
     }
   }
 
   @Test
-  void whoWaitsForAWorkerThatIsEndedIsToldSo() throws Exception {
-    CompletableFuture<Void> warm = pool.warm(kind);
+  void closeCompletesPendingWarmup() throws Exception {
+    CompletableFuture<Void> warmup = pool.prestart(kind);
     pool.close();
-    warm.get(60, TimeUnit.SECONDS);
-    assertThat(pool.warm(kind)).as("a new worker").isNotSameAs(warm);
+    warmup.get(60, TimeUnit.SECONDS);
+    assertThat(pool.prestart(kind)).as("a new worker").isNotSameAs(warmup);
   }
 }

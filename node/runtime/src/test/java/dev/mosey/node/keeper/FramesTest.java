@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
  * this test once with {@code -Dmosey.golden.write=true}.
  */
 class FramesTest {
-  private static Map<String, Consumer<Frames>> frames() {
+  private static Map<String, Consumer<Frames>> frameWriters() {
     byte[] bytes = "two\n".getBytes(StandardCharsets.UTF_8);
     WorkloadSpec spec =
         WorkloadSpec.of("sh", "-c", "exit 3")
@@ -40,42 +40,42 @@ class FramesTest {
             1 << 20,
             16 << 20,
             Duration.ofSeconds(1));
-    Map<String, Consumer<Frames>> all = new LinkedHashMap<>();
-    all.put("hello", to -> to.hello(settings));
-    all.put("heartbeat", to -> to.plain(Frames.HEARTBEAT, 0));
-    all.put("spawn", to -> to.spawn(7, Frames.spawnPayload(spec, "fence")));
-    all.put("lease", to -> to.setLease(7, 9_001));
-    all.put("credit", to -> to.credit(7, WorkloadStream.STDOUT, 65_536));
-    all.put("input", to -> to.input(7, WorkloadStream.STDIN, bytes));
-    all.put("stream end", to -> to.streamEnd(7, WorkloadStream.STDIN));
-    all.put("resize", to -> to.resize(7, 24, 80));
-    all.put("signal", to -> to.signal(7, 15, KeeperWorkload.Scope.TREE));
-    all.put("freeze", to -> to.plain(Frames.FREEZE, 7));
-    all.put("thaw", to -> to.plain(Frames.THAW, 7));
-    all.put("kill", to -> to.plain(Frames.KILL, 7));
-    all.put("stats", to -> to.plain(Frames.STATS, 7));
-    all.put("hand over", to -> to.handOver(30_000));
-    return all;
+    Map<String, Consumer<Frames>> writers = new LinkedHashMap<>();
+    writers.put("hello", frames -> frames.hello(settings));
+    writers.put("heartbeat", frames -> frames.emptyFrame(Frames.HEARTBEAT, 0));
+    writers.put("spawn", frames -> frames.spawn(7, Frames.spawnPayload(spec, "fence")));
+    writers.put("lease", frames -> frames.setLease(7, 9_001));
+    writers.put("credit", frames -> frames.credit(7, WorkloadStream.STDOUT, 65_536));
+    writers.put("input", frames -> frames.input(7, WorkloadStream.STDIN, bytes));
+    writers.put("stream end", frames -> frames.streamEnd(7, WorkloadStream.STDIN));
+    writers.put("resize", frames -> frames.resize(7, 24, 80));
+    writers.put("signal", frames -> frames.signal(7, 15, KeeperWorkload.Scope.TREE));
+    writers.put("freeze", frames -> frames.emptyFrame(Frames.FREEZE, 7));
+    writers.put("thaw", frames -> frames.emptyFrame(Frames.THAW, 7));
+    writers.put("kill", frames -> frames.emptyFrame(Frames.KILL, 7));
+    writers.put("stats", frames -> frames.emptyFrame(Frames.STATS, 7));
+    writers.put("hand over", frames -> frames.handOver(30_000));
+    return writers;
   }
 
   @Test
-  void aKeeperOfTheVersionBeforeUnderstandsThem() throws IOException {
-    StringBuilder now = new StringBuilder();
-    frames()
+  void encodingMatchesGoldenFile() throws IOException {
+    StringBuilder actual = new StringBuilder();
+    frameWriters()
         .forEach(
-            (name, add) -> {
-              Frames one = new Frames();
-              add.accept(one);
-              String hex = HexFormat.of().formatHex(one.array(), 0, one.size());
-              now.append(name).append(": ").append(hex).append('\n');
+            (name, writer) -> {
+              Frames frames = new Frames();
+              writer.accept(frames);
+              String hex = HexFormat.of().formatHex(frames.array(), 0, frames.size());
+              actual.append(name).append(": ").append(hex).append('\n');
             });
-    String place = "/golden/keeper-frames-" + Frames.PROTOCOL_VERSION + ".txt";
-    try (InputStream in = FramesTest.class.getResourceAsStream(place)) {
+    String resource = "/golden/keeper-frames-" + Frames.PROTOCOL_VERSION + ".txt";
+    try (InputStream in = FramesTest.class.getResourceAsStream(resource)) {
       if (in == null) {
-        assertThat(Boolean.getBoolean("mosey.golden.write")).as(place).isTrue();
-        Files.writeString(Path.of("src/test/resources" + place), now);
+        assertThat(Boolean.getBoolean("mosey.golden.write")).as(resource).isTrue();
+        Files.writeString(Path.of("src/test/resources" + resource), actual);
       } else {
-        assertThat(now).hasToString(new String(in.readAllBytes(), StandardCharsets.UTF_8));
+        assertThat(actual).hasToString(new String(in.readAllBytes(), StandardCharsets.UTF_8));
       }
     }
   }

@@ -8,27 +8,28 @@ import org.junit.jupiter.api.Test;
 
 /** Runs the keeper contract against the Java fallback for machines without a C compiler. */
 class JavaKeeperTest extends KeeperContract {
-  private static final int BODIES = 30;
+  private static final int WORKLOAD_COUNT = 30;
 
   @Override
   Keeper start(KeeperSettings settings) {
-    return new JavaKeeper(settings, Keeping.newMark(), _ -> {});
+    return new JavaKeeper(settings, KeeperTestSupport.newMarker(), _ -> {});
   }
 
   /** The keeper finds processes by their environment, which is briefly empty during exec. */
   @Test
-  void endsWhatBecomesAnotherProgramWithoutPause() throws IOException {
+  void killsProcessThatExecsContinuously() throws IOException {
     Files.writeString(directory.resolve("again"), "exec /bin/sh again\n");
-    for (int i = 0; i < BODIES; i++) {
-      String mark = Keeping.newMark();
-      WorkloadSpec body = Keeping.shell("sh again & exit 0", mark).directory(directory).build();
-      assertThat(run(body).exit().value()).isZero();
-      Keeping.awaitNobody(mark);
+    for (int i = 0; i < WORKLOAD_COUNT; i++) {
+      String marker = KeeperTestSupport.newMarker();
+      WorkloadSpec spec =
+          KeeperTestSupport.shell("sh again & exit 0", marker).directory(directory).build();
+      assertThat(run(spec).awaitExit().value()).isZero();
+      KeeperTestSupport.awaitNoProcesses(marker);
     }
   }
 
   @Test
-  void saysThatItsSupervisionIsWeak() {
+  void reportsWeakSupervision() {
     assertThat(keeper.supervision()).isEqualTo(Keeper.Supervision.WEAK);
     assertThat(keeper.supervision().text()).isEqualTo("weak supervision");
   }

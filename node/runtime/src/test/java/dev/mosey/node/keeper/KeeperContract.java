@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.mosey.node.config.BootClock;
-import dev.mosey.node.keeper.Keeping.Recorder;
+import dev.mosey.node.keeper.KeeperTestSupport.Recorder;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -35,7 +35,7 @@ abstract class KeeperContract {
 
   @BeforeEach
   void startKeeper() {
-    keeper = start(Keeping.settings(Duration.ofMinutes(2)));
+    keeper = start(KeeperTestSupport.settings(Duration.ofMinutes(2)));
   }
 
   @AfterEach
@@ -50,385 +50,421 @@ abstract class KeeperContract {
   }
 
   Recorder run(String script) {
-    return run(Keeping.shell(script).build());
+    return run(KeeperTestSupport.shell(script).build());
   }
 
   @Test
-  void reportsStartOutputAndExitStatusInThisOrder() {
+  void reportsStartOutputAndExitInOrder() {
     Recorder recorder = run("echo out; echo err >&2; exit 3");
-    assertThat(recorder.exit().value()).isEqualTo(3);
-    assertThat(recorder.exit().signalled()).isFalse();
+    assertThat(recorder.awaitExit().value()).isEqualTo(3);
+    assertThat(recorder.awaitExit().signalled()).isFalse();
     assertThat(recorder.started).isCompleted();
     assertThat(recorder.text(WorkloadStream.STDOUT)).isEqualTo("out\n");
     assertThat(recorder.text(WorkloadStream.STDERR)).isEqualTo("err\n");
-    assertThat(recorder.orderBroken).hasNullValue();
+    assertThat(recorder.orderViolation).hasNullValue();
   }
 
   @Test
-  void tellsASignalFromAnExitStatus() {
-    WorkloadExit exit = run("kill -TERM $$").exit();
+  void distinguishesSignalFromExitCode() {
+    WorkloadExit exit = run("kill -TERM $$").awaitExit();
     assertThat(exit.signalled()).isTrue();
     assertThat(exit.value()).isEqualTo(15);
     assertThat(exit.shellStatus()).isEqualTo(143);
   }
 
   @Test
-  void refusesAProgramThatIsNowhere() {
+  void refusesMissingProgram() {
     WorkloadSpec spec =
-        WorkloadSpec.of("no-such-program-here").environment(Keeping.environment("x")).build();
-    StartFailure refusal = Keeping.get(run(spec).refused);
-    assertThat(refusal.reason()).isEqualTo(StartFailure.Reason.NOT_FOUND);
-    assertThat(refusal.shellStatus()).isEqualTo(127);
-    assertThat(refusal.text()).isEqualTo("No such file or directory");
+        WorkloadSpec.of("no-such-program-here")
+            .environment(KeeperTestSupport.environment("x"))
+            .build();
+    StartFailure failure = KeeperTestSupport.awaitResult(run(spec).refused);
+    assertThat(failure.reason()).isEqualTo(StartFailure.Reason.NOT_FOUND);
+    assertThat(failure.shellStatus()).isEqualTo(127);
+    assertThat(failure.text()).isEqualTo("No such file or directory");
   }
 
   @Test
-  void refusesAFileThatIsNotExecutable() throws IOException {
+  void refusesNonExecutableFile() throws IOException {
     Path file = Files.writeString(directory.resolve("data"), "no program");
     Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-r--r--"));
-    StartFailure refusal = Keeping.get(run(WorkloadSpec.of(file.toString()).build()).refused);
-    assertThat(refusal.reason()).isEqualTo(StartFailure.Reason.NOT_EXECUTABLE);
-    assertThat(refusal.shellStatus()).isEqualTo(126);
+    StartFailure failure =
+        KeeperTestSupport.awaitResult(run(WorkloadSpec.of(file.toString()).build()).refused);
+    assertThat(failure.reason()).isEqualTo(StartFailure.Reason.NOT_EXECUTABLE);
+    assertThat(failure.shellStatus()).isEqualTo(126);
   }
 
   @Test
-  void refusesAMissingDirectoryBeforeAnythingRuns() {
+  void refusesMissingDirectoryBeforeStart() {
     Path missing = directory.resolve("missing");
-    Recorder recorder = run(Keeping.shell("true").directory(missing).build());
-    StartFailure refusal = Keeping.get(recorder.refused);
-    assertThat(refusal.reason()).isEqualTo(StartFailure.Reason.DIRECTORY);
-    assertThat(refusal.errno()).isEqualTo(2);
+    Recorder recorder = run(KeeperTestSupport.shell("true").directory(missing).build());
+    StartFailure failure = KeeperTestSupport.awaitResult(recorder.refused);
+    assertThat(failure.reason()).isEqualTo(StartFailure.Reason.DIRECTORY);
+    assertThat(failure.errno()).isEqualTo(2);
     assertThat(recorder.started).isNotDone();
   }
 
   @Test
-  void refusesAMissingInputFile() {
-    Recorder recorder = run(Keeping.shell("cat").stdinFile(directory.resolve("missing")).build());
-    assertThat(Keeping.get(recorder.refused).reason()).isEqualTo(StartFailure.Reason.INPUT);
-  }
-
-  @Test
-  void refusesABodyWhoseLeaseHasLapsedAlready() {
+  void refusesMissingInputFile() {
     Recorder recorder =
-        run(Keeping.shell("true").leaseBootMillis(BootClock.system().millis() - 1).build());
-    StartFailure refusal = Keeping.get(recorder.refused);
-    assertThat(refusal.reason()).isEqualTo(StartFailure.Reason.LEASE);
-    assertThat(refusal.isTransient()).isTrue();
+        run(KeeperTestSupport.shell("cat").stdinFile(directory.resolve("missing")).build());
+    assertThat(KeeperTestSupport.awaitResult(recorder.refused).reason())
+        .isEqualTo(StartFailure.Reason.INPUT);
   }
 
   @Test
-  void findsTheProgramInThePathOfTheBody() throws IOException {
+  void refusesWorkloadWithExpiredLease() {
+    Recorder recorder =
+        run(
+            KeeperTestSupport.shell("true")
+                .leaseBootMillis(BootClock.system().millis() - 1)
+                .build());
+    StartFailure failure = KeeperTestSupport.awaitResult(recorder.refused);
+    assertThat(failure.reason()).isEqualTo(StartFailure.Reason.LEASE);
+    assertThat(failure.isTransient()).isTrue();
+  }
+
+  @Test
+  void resolvesProgramInWorkloadPath() throws IOException {
     Path program = Files.writeString(directory.resolve("mine"), "#!/bin/sh\necho found $1\n");
     Files.setPosixFilePermissions(program, PosixFilePermissions.fromString("rwxr-xr-x"));
     String path = "/nowhere:" + directory + ":/usr/bin:/bin";
     WorkloadSpec spec = WorkloadSpec.of("mine", "it").environment(Map.of("PATH", path)).build();
     Recorder recorder = run(spec);
-    assertThat(recorder.exit().value()).isZero();
+    assertThat(recorder.awaitExit().value()).isZero();
     assertThat(recorder.text(WorkloadStream.STDOUT)).isEqualTo("found it\n");
   }
 
   @Test
-  void runsWithTheUmaskThatItsEnvironmentNames() {
-    var variables = new HashMap<>(Keeping.environment(Keeping.newMark()));
+  void appliesUmaskFromEnvironment() {
+    var variables = new HashMap<>(KeeperTestSupport.environment(KeeperTestSupport.newMarker()));
     variables.put("MOSEY_UMASK", "0137");
     Recorder recorder =
         run(WorkloadSpec.of("/bin/sh", "-c", "umask").environment(variables).build());
-    recorder.exit();
+    recorder.awaitExit();
     assertThat(recorder.text(WorkloadStream.STDOUT)).isEqualTo("0137\n");
     variables.put("MOSEY_UMASK", "none of them");
-    assertThat(run(WorkloadSpec.of("true").environment(variables).build()).exit().value()).isZero();
+    assertThat(run(WorkloadSpec.of("true").environment(variables).build()).awaitExit().value())
+        .isZero();
   }
 
   @Test
-  void runsWithTheSoftLimitsThatItsEnvironmentNames() {
-    var variables = new HashMap<>(Keeping.environment(Keeping.newMark()));
+  void appliesSoftLimitsFromEnvironment() {
+    var variables = new HashMap<>(KeeperTestSupport.environment(KeeperTestSupport.newMarker()));
     variables.put("MOSEY_LIMITS", "stack=1048576 core=0 nofile=77 other=1 data=none");
     String script = "ulimit -s; ulimit -c; ulimit -n; printenv MOSEY_LIMITS";
     Recorder recorder =
         run(WorkloadSpec.of("/bin/sh", "-c", script).environment(variables).build());
-    recorder.exit();
+    recorder.awaitExit();
     assertThat(recorder.text(WorkloadStream.STDOUT)).isEqualTo("1024\n0\n77\n");
     variables.put("MOSEY_LIMITS", "nofile=999999999999999");
-    String most = "[ $(ulimit -S -n) = $(ulimit -H -n) ]";
-    assertThat(run(WorkloadSpec.of("/bin/sh", "-c", most).environment(variables).build()).exit())
+    String atHardLimitScript = "[ $(ulimit -S -n) = $(ulimit -H -n) ]";
+    assertThat(
+            run(WorkloadSpec.of("/bin/sh", "-c", atHardLimitScript).environment(variables).build())
+                .awaitExit())
         .extracting(WorkloadExit::value)
         .isEqualTo(0);
   }
 
   @Test
-  void readsNothingWithoutInputAndTheFileWithOne() throws IOException {
-    assertThat(run("cat").exit().value()).isZero();
+  void stdinIsEmptyUnlessFileIsGiven() throws IOException {
+    assertThat(run("cat").awaitExit().value()).isZero();
     Files.writeString(directory.resolve("input"), "from a file\n");
     Recorder recorder =
-        run(Keeping.shell("cat; pwd").directory(directory).stdinFile(Path.of("input")).build());
-    recorder.exit();
+        run(
+            KeeperTestSupport.shell("cat; pwd")
+                .directory(directory)
+                .stdinFile(Path.of("input"))
+                .build());
+    recorder.awaitExit();
     assertThat(recorder.text(WorkloadStream.STDOUT)).isEqualTo("from a file\n" + directory + "\n");
   }
 
   @Test
-  void passesTheWholeInputThroughAPipeThatIsSlowerThanTheSender() {
-    byte[] sent = pattern(3 << 20);
+  void deliversAllInputToSlowReader() {
+    byte[] payload = pattern(3 << 20);
     Recorder recorder = new Recorder();
-    KeeperWorkload body =
-        keeper.spawn(Keeping.shell("sleep 0.2; cat").stdinPipe().build(), recorder);
-    send(body, WorkloadStream.STDIN, sent);
-    body.end(WorkloadStream.STDIN);
-    assertThat(recorder.exit().value()).isZero();
-    assertThat(recorder.bytes(WorkloadStream.STDOUT)).isEqualTo(sent);
+    KeeperWorkload workload =
+        keeper.spawn(KeeperTestSupport.shell("sleep 0.2; cat").stdinPipe().build(), recorder);
+    send(workload, WorkloadStream.STDIN, payload);
+    workload.closeStream(WorkloadStream.STDIN);
+    assertThat(recorder.awaitExit().value()).isZero();
+    assertThat(recorder.bytes(WorkloadStream.STDOUT)).isEqualTo(payload);
   }
 
   @Test
-  void refusesMoreInputThanThereIsRoomFor() {
-    KeeperWorkload body =
-        keeper.spawn(Keeping.shell("sleep 60").stdinPipe().build(), new Recorder());
-    body.write(WorkloadStream.STDIN, new byte[KeeperWorkload.INPUT_WINDOW_BYTES]);
-    byte[] one = new byte[KeeperWorkload.INPUT_WINDOW_BYTES];
-    assertThatThrownBy(() -> body.write(WorkloadStream.STDIN, one))
+  void rejectsInputBeyondWindow() {
+    KeeperWorkload workload =
+        keeper.spawn(KeeperTestSupport.shell("sleep 60").stdinPipe().build(), new Recorder());
+    workload.write(WorkloadStream.STDIN, new byte[KeeperWorkload.INPUT_WINDOW_BYTES]);
+    byte[] excess = new byte[KeeperWorkload.INPUT_WINDOW_BYTES];
+    assertThatThrownBy(() -> workload.write(WorkloadStream.STDIN, excess))
         .isInstanceOf(IllegalStateException.class)
         .hasMessageContaining("free in its input window");
-    body.kill();
+    workload.kill();
   }
 
   @Test
-  void takesInputThatNobodyReadsWithoutWaitingForEver() {
+  void discardsInputAfterStdinIsClosed() {
     Recorder recorder = new Recorder();
-    KeeperWorkload body =
-        keeper.spawn(Keeping.shell("exec <&-; sleep 60").stdinPipe().build(), recorder);
-    send(body, WorkloadStream.STDIN, new byte[1 << 20]);
-    Keeping.await(
+    KeeperWorkload workload =
+        keeper.spawn(KeeperTestSupport.shell("exec <&-; sleep 60").stdinPipe().build(), recorder);
+    send(workload, WorkloadStream.STDIN, new byte[1 << 20]);
+    KeeperTestSupport.await(
         "the window is free",
-        () -> body.room(WorkloadStream.STDIN) == KeeperWorkload.INPUT_WINDOW_BYTES);
-    body.kill();
-    recorder.exit();
+        () -> workload.inputCapacity(WorkloadStream.STDIN) == KeeperWorkload.INPUT_WINDOW_BYTES);
+    workload.kill();
+    recorder.awaitExit();
   }
 
   @Test
-  void carriesControlBytesBothWaysBesideAFloodOfOutput() {
+  void exchangesControlBytesWhileStdoutIsBlocked() {
     Recorder recorder = new Recorder();
-    recorder.granting.set(false); // keep stdout blocked
+    recorder.grantsCredit.set(false); // keep stdout blocked
     String script = "(yes | head -c 10000000; sleep 60) & read line <&3; echo \"got $line\" >&4";
-    KeeperWorkload body =
-        keeper.spawn(Keeping.shell(script).control().outputCreditBytes(1000).build(), recorder);
-    body.write(WorkloadStream.CONTROL, "hello\n".getBytes(StandardCharsets.UTF_8));
-    Keeping.await(
+    KeeperWorkload workload =
+        keeper.spawn(
+            KeeperTestSupport.shell(script).control().outputCreditBytes(1000).build(), recorder);
+    workload.write(WorkloadStream.CONTROL, "hello\n".getBytes(StandardCharsets.UTF_8));
+    KeeperTestSupport.await(
         "a reply on the control stream",
         () -> recorder.text(WorkloadStream.CONTROL).equals("got hello\n"));
-    recorder.granting.set(true);
-    body.grantOutput(WorkloadSpec.CREDIT_BYTES_MAX);
-    assertThat(recorder.exit().value()).isZero();
+    recorder.grantsCredit.set(true);
+    workload.grantOutput(WorkloadSpec.CREDIT_BYTES_MAX);
+    assertThat(recorder.awaitExit().value()).isZero();
   }
 
   @Test
-  void carriesLargeControlMessagesUnchanged() {
-    byte[] sent = pattern(2 << 20);
+  void deliversLargeControlMessagesUnchanged() {
+    byte[] payload = pattern(2 << 20);
     Recorder recorder = new Recorder();
-    KeeperWorkload body = keeper.spawn(Keeping.shell("cat <&3 >&4").control().build(), recorder);
-    send(body, WorkloadStream.CONTROL, sent);
-    body.end(WorkloadStream.CONTROL);
-    assertThat(recorder.exit().value()).isZero();
-    assertThat(recorder.bytes(WorkloadStream.CONTROL)).isEqualTo(sent);
+    KeeperWorkload workload =
+        keeper.spawn(KeeperTestSupport.shell("cat <&3 >&4").control().build(), recorder);
+    send(workload, WorkloadStream.CONTROL, payload);
+    workload.closeStream(WorkloadStream.CONTROL);
+    assertThat(recorder.awaitExit().value()).isZero();
+    assertThat(recorder.bytes(WorkloadStream.CONTROL)).isEqualTo(payload);
   }
 
   @Test
   void deliversTenMegabytesCompleteAndInOrder() {
     Recorder recorder =
         run(
-            Keeping.shell("seq 1 1500000 | head -c " + FLOOD_BYTES)
+            KeeperTestSupport.shell("seq 1 1500000 | head -c " + FLOOD_BYTES)
                 .outputCreditBytes(5000)
                 .build());
-    assertThat(recorder.exit().value()).isZero();
+    assertThat(recorder.awaitExit().value()).isZero();
     StringBuilder expected = new StringBuilder(FLOOD_BYTES + 16);
     for (int i = 1; expected.length() < FLOOD_BYTES; i++) {
       expected.append(i).append('\n');
     }
     expected.setLength(FLOOD_BYTES);
     assertThat(recorder.text(WorkloadStream.STDOUT).contentEquals(expected)).isTrue();
-    assertThat(recorder.orderBroken).hasNullValue();
+    assertThat(recorder.orderViolation).hasNullValue();
   }
 
   @Test
-  void blocksAFloodUntilCreditIsGranted() {
-    String mark = Keeping.newMark();
+  void blocksOutputUntilCreditIsGranted() {
+    String marker = KeeperTestSupport.newMarker();
     Recorder recorder = new Recorder();
-    recorder.granting.set(false);
-    WorkloadSpec spec = Keeping.shell("yes", mark).outputCreditBytes(100_000).build();
-    KeeperWorkload body = keeper.spawn(spec, recorder);
-    Keeping.await("the output credit is used up", () -> recorder.received.get() >= 100_000);
-    long pid = Keeping.get(recorder.started);
+    recorder.grantsCredit.set(false);
+    WorkloadSpec spec = KeeperTestSupport.shell("yes", marker).outputCreditBytes(100_000).build();
+    KeeperWorkload workload = keeper.spawn(spec, recorder);
+    KeeperTestSupport.await(
+        "the output credit is used up", () -> recorder.receivedBytes.get() >= 100_000);
+    long pid = KeeperTestSupport.awaitResult(recorder.started);
     awaitState("the process blocks in write", pid, 'S');
-    int atRest = recorder.received.get();
+    int bytesWhenBlocked = recorder.receivedBytes.get();
     // No more output may arrive while another workload runs to completion.
-    run("true").exit();
-    assertThat(recorder.received.get()).isEqualTo(atRest).isLessThan(300_000);
-    body.grantOutput(50_000);
-    Keeping.await("more output", () -> recorder.received.get() >= atRest + 50_000);
-    body.kill();
-    body.grantOutput(WorkloadSpec.CREDIT_BYTES_MAX);
-    assertThat(recorder.exit().signalled()).isTrue();
+    run("true").awaitExit();
+    assertThat(recorder.receivedBytes.get()).isEqualTo(bytesWhenBlocked).isLessThan(300_000);
+    workload.grantOutput(50_000);
+    KeeperTestSupport.await(
+        "more output", () -> recorder.receivedBytes.get() >= bytesWhenBlocked + 50_000);
+    workload.kill();
+    workload.grantOutput(WorkloadSpec.CREDIT_BYTES_MAX);
+    assertThat(recorder.awaitExit().signalled()).isTrue();
   }
 
   @Test
-  void keepsTheLastOutputOfABodyThatHasNoCreditLeft() {
+  void retainsFinalOutputUntilCreditIsGranted() {
     Recorder recorder = new Recorder();
-    recorder.granting.set(false);
-    WorkloadSpec spec = Keeping.shell("printf 0123456789").outputCreditBytes(4).build();
-    KeeperWorkload body = keeper.spawn(spec, recorder);
-    Keeping.await(
+    recorder.grantsCredit.set(false);
+    WorkloadSpec spec = KeeperTestSupport.shell("printf 0123456789").outputCreditBytes(4).build();
+    KeeperWorkload workload = keeper.spawn(spec, recorder);
+    KeeperTestSupport.await(
         "output up to the credit", () -> recorder.text(WorkloadStream.STDOUT).length() >= 4);
-    Keeping.await(
-        "the process exits", () -> !ProcessHandle.of(Keeping.get(recorder.started)).isPresent());
-    run("true").exit();
+    KeeperTestSupport.await(
+        "the process exits",
+        () -> !ProcessHandle.of(KeeperTestSupport.awaitResult(recorder.started)).isPresent());
+    run("true").awaitExit();
     if (keeper.supervision() == Keeper.Supervision.STRONG) {
       assertThat(recorder.exited).isNotDone();
     }
-    body.grantOutput(100);
-    recorder.exit();
+    workload.grantOutput(100);
+    recorder.awaitExit();
     assertThat(recorder.text(WorkloadStream.STDOUT)).isEqualTo("0123456789");
   }
 
   @Test
-  void whoWritesWhatNobodyReadsAnyMoreLearnsItAndNobodyElseDoes() {
+  void closingStdoutSendsSigpipeOnlyToWriter() {
     Recorder recorder = new Recorder();
-    KeeperWorkload body = keeper.spawn(Keeping.shell("yes; echo $? >&2; exit 5").build(), recorder);
-    Keeping.await("the first output", () -> !recorder.text(WorkloadStream.STDOUT).isEmpty());
-    body.end(WorkloadStream.STDOUT);
-    assertThat(recorder.exit().value()).isEqualTo(5);
+    KeeperWorkload workload =
+        keeper.spawn(KeeperTestSupport.shell("yes; echo $? >&2; exit 5").build(), recorder);
+    KeeperTestSupport.await(
+        "the first output", () -> !recorder.text(WorkloadStream.STDOUT).isEmpty());
+    workload.closeStream(WorkloadStream.STDOUT);
+    assertThat(recorder.awaitExit().value()).isEqualTo(5);
     assertThat(recorder.text(WorkloadStream.STDERR)).isEqualTo("141\n");
   }
 
   @Test
-  void signalsTheWholeTreeOrTheGroup() {
+  void signalsProcessGroupOrWholeTree() {
     String script = "trap 'echo group; exit 7' USR1; echo ready; while :; do sleep 0.05; done";
     Recorder recorder = new Recorder();
-    KeeperWorkload body = keeper.spawn(Keeping.shell(script).build(), recorder);
-    Keeping.await("ready", () -> recorder.text(WorkloadStream.STDOUT).contains("ready"));
-    body.signal(10, KeeperWorkload.Scope.GROUP);
+    KeeperWorkload workload = keeper.spawn(KeeperTestSupport.shell(script).build(), recorder);
+    KeeperTestSupport.await("ready", () -> recorder.text(WorkloadStream.STDOUT).contains("ready"));
+    workload.signal(10, KeeperWorkload.Scope.GROUP);
     WorkloadExit exit =
-        recorder.exit(); // The signal also kills sleep, but the shell survives to run its trap.
+        recorder
+            .awaitExit(); // The signal also kills sleep, but the shell survives to run its trap.
     assertThat(exit.value()).isEqualTo(7);
 
-    String mark = Keeping.newMark();
-    Recorder tree = new Recorder();
-    String detached = "setsid sleep 300 & exec sleep 300";
-    KeeperWorkload other = keeper.spawn(Keeping.shell(detached, mark).build(), tree);
-    Keeping.awaitAtLeast(mark, 2);
-    other.signal(15, KeeperWorkload.Scope.TREE);
-    assertThat(tree.exit().value()).isEqualTo(15);
-    Keeping.awaitNobody(mark);
+    String marker = KeeperTestSupport.newMarker();
+    Recorder treeRecorder = new Recorder();
+    String detachedScript = "setsid sleep 300 & exec sleep 300";
+    KeeperWorkload treeWorkload =
+        keeper.spawn(KeeperTestSupport.shell(detachedScript, marker).build(), treeRecorder);
+    KeeperTestSupport.awaitProcesses(marker, 2);
+    treeWorkload.signal(15, KeeperWorkload.Scope.TREE);
+    assertThat(treeRecorder.awaitExit().value()).isEqualTo(15);
+    KeeperTestSupport.awaitNoProcesses(marker);
   }
 
   @Test
-  void freezesAndThawsTheWholeTree() {
-    String mark = Keeping.newMark();
+  void freezesAndThawsProcessTree() {
+    String marker = KeeperTestSupport.newMarker();
     Recorder recorder = new Recorder();
     String script = "setsid sh -c 'while :; do :; done' & while :; do :; done";
-    KeeperWorkload body = keeper.spawn(Keeping.shell(script, mark).build(), recorder);
-    Keeping.awaitAtLeast(mark, 2);
-    body.freeze();
-    Keeping.get(recorder.frozen);
-    assertThat(states(mark))
+    KeeperWorkload workload =
+        keeper.spawn(KeeperTestSupport.shell(script, marker).build(), recorder);
+    KeeperTestSupport.awaitProcesses(marker, 2);
+    workload.freeze();
+    KeeperTestSupport.awaitResult(recorder.frozen);
+    assertThat(processStates(marker))
         .as("the freeze is reported only after all processes have stopped")
         .isEqualTo("TT");
-    body.thaw();
-    Keeping.await(
-        "all processes resume", () -> states(mark).chars().noneMatch(state -> state == 'T'));
-    body.freeze();
-    Keeping.await("all stopped again", () -> states(mark).equals("TT"));
-    body.kill();
-    assertThat(recorder.exit().value()).isEqualTo(9);
-    Keeping.awaitNobody(mark);
+    workload.thaw();
+    KeeperTestSupport.await(
+        "all processes resume",
+        () -> processStates(marker).chars().noneMatch(state -> state == 'T'));
+    workload.freeze();
+    KeeperTestSupport.await("all stopped again", () -> processStates(marker).equals("TT"));
+    workload.kill();
+    assertThat(recorder.awaitExit().value()).isEqualTo(9);
+    KeeperTestSupport.awaitNoProcesses(marker);
   }
 
   @Test
-  void killsWhatABodyLeavesBehindBeforeItReportsTheEnd() {
-    String mark = Keeping.newMark();
-    Recorder recorder = run(Keeping.shell("setsid sleep 300 & sleep 300 & exit 4", mark).build());
-    assertThat(recorder.exit().value()).isEqualTo(4);
-    assertThat(Keeping.alive(mark)).isEmpty();
+  void killsLeftoverProcessesBeforeReportingExit() {
+    String marker = KeeperTestSupport.newMarker();
+    Recorder recorder =
+        run(KeeperTestSupport.shell("setsid sleep 300 & sleep 300 & exit 4", marker).build());
+    assertThat(recorder.awaitExit().value()).isEqualTo(4);
+    assertThat(KeeperTestSupport.livePids(marker)).isEmpty();
   }
 
   @Test
-  void endsOnlyTheBodyWhoseLeaseLapses() {
-    String lapsing = Keeping.newMark();
-    String renewed = Keeping.newMark();
-    String free = Keeping.newMark();
-    String loop = "setsid sleep 300 & sleep 300";
+  void killsOnlyWorkloadWhoseLeaseExpires() {
+    String expiringMarker = KeeperTestSupport.newMarker();
+    String renewedMarker = KeeperTestSupport.newMarker();
+    String unleasedMarker = KeeperTestSupport.newMarker();
+    String script = "setsid sleep 300 & sleep 300";
     Recorder first = new Recorder();
     Recorder second = new Recorder();
     Recorder third = new Recorder();
-    KeeperWorkload lapses = keeper.spawn(Keeping.shell(loop, lapsing).build(), first);
-    KeeperWorkload goesOn = keeper.spawn(Keeping.shell(loop, renewed).build(), second);
-    KeeperWorkload needsNone = keeper.spawn(Keeping.shell(loop, free).build(), third);
-    for (String mark : List.of(lapsing, renewed, free)) {
-      Keeping.awaitAtLeast(mark, 3);
+    KeeperWorkload expiringWorkload =
+        keeper.spawn(KeeperTestSupport.shell(script, expiringMarker).build(), first);
+    KeeperWorkload renewedWorkload =
+        keeper.spawn(KeeperTestSupport.shell(script, renewedMarker).build(), second);
+    KeeperWorkload unleasedWorkload =
+        keeper.spawn(KeeperTestSupport.shell(script, unleasedMarker).build(), third);
+    for (String marker : List.of(expiringMarker, renewedMarker, unleasedMarker)) {
+      KeeperTestSupport.awaitProcesses(marker, 3);
     }
-    long soon = BootClock.system().millis() + 1_500;
-    lapses.leaseUntil(soon);
-    goesOn.leaseUntil(soon);
-    goesOn.leaseUntil(soon + 300_000);
-    needsNone.leaseUntil(soon);
-    needsNone.leaseFree();
-    Keeping.get(first.lapsed);
-    assertThat(BootClock.system().millis()).isGreaterThanOrEqualTo(soon);
+    long expiryMillis = BootClock.system().millis() + 1_500;
+    expiringWorkload.leaseUntil(expiryMillis);
+    renewedWorkload.leaseUntil(expiryMillis);
+    renewedWorkload.leaseUntil(expiryMillis + 300_000);
+    unleasedWorkload.leaseUntil(expiryMillis);
+    unleasedWorkload.clearLease();
+    KeeperTestSupport.awaitResult(first.leaseExpired);
+    assertThat(BootClock.system().millis()).isGreaterThanOrEqualTo(expiryMillis);
     first.awaitKilled();
-    Keeping.awaitNobody(lapsing);
-    assertThat(Keeping.alive(renewed)).hasSize(3);
-    assertThat(Keeping.alive(free)).hasSize(3);
-    assertThat(second.lapsed).isNotDone();
-    assertThat(third.lapsed).isNotDone();
+    KeeperTestSupport.awaitNoProcesses(expiringMarker);
+    assertThat(KeeperTestSupport.livePids(renewedMarker)).hasSize(3);
+    assertThat(KeeperTestSupport.livePids(unleasedMarker)).hasSize(3);
+    assertThat(second.leaseExpired).isNotDone();
+    assertThat(third.leaseExpired).isNotDone();
   }
 
   @Test
-  void aLeaseCanBeShortened() {
+  void leaseCanBeShortened() {
     Recorder recorder = new Recorder();
-    long late = BootClock.system().millis() + 300_000;
-    WorkloadSpec spec = Keeping.shell("sleep 300").leaseBootMillis(late).build();
+    long expiryMillis = BootClock.system().millis() + 300_000;
+    WorkloadSpec spec = KeeperTestSupport.shell("sleep 300").leaseBootMillis(expiryMillis).build();
     keeper.spawn(spec, recorder).leaseUntil(BootClock.system().millis() + 200);
-    Keeping.get(recorder.lapsed);
+    KeeperTestSupport.awaitResult(recorder.leaseExpired);
     recorder.awaitKilled();
   }
 
   @Test
-  void neverRevivesALeaseThatHasLapsed() {
+  void neverRenewsExpiredLease() {
     // A lease that expired while frames were queued stays expired, even if a renewal follows
     // immediately.
     for (int i = 0; i < 20; i++) {
       Recorder recorder = new Recorder();
-      long soon = BootClock.system().millis() + 20;
-      KeeperWorkload body =
-          keeper.spawn(Keeping.shell("sleep 300").leaseBootMillis(soon).build(), recorder);
-      Keeping.await("the lease has expired", () -> BootClock.system().millis() > soon);
-      body.leaseUntil(soon + 300_000);
+      long expiryMillis = BootClock.system().millis() + 20;
+      KeeperWorkload workload =
+          keeper.spawn(
+              KeeperTestSupport.shell("sleep 300").leaseBootMillis(expiryMillis).build(), recorder);
+      KeeperTestSupport.await(
+          "the lease has expired", () -> BootClock.system().millis() > expiryMillis);
+      workload.leaseUntil(expiryMillis + 300_000);
       // On a busy machine the kernel may kill the workload along with its warden, which is reported
       // as lost.
-      Keeping.await(
+      KeeperTestSupport.await(
           "the workload terminates",
           () -> recorder.exited.isDone() || recorder.refused.isDone() || recorder.lost.isDone());
     }
   }
 
   @Test
-  void endsAllBodiesWhenItIsClosed() {
-    String mark = Keeping.newMark();
-    Recorder recorder = run(Keeping.shell("setsid sleep 300 & sleep 300", mark).build());
-    Keeping.awaitAtLeast(mark, 2);
+  void killsAllWorkloadsOnClose() {
+    String marker = KeeperTestSupport.newMarker();
+    Recorder recorder =
+        run(KeeperTestSupport.shell("setsid sleep 300 & sleep 300", marker).build());
+    KeeperTestSupport.awaitProcesses(marker, 2);
     keeper.close();
-    assertThat(Keeping.alive(mark)).isEmpty();
-    assertThat(Keeping.get(recorder.lost)).isEqualTo("the task supervisor was shut down");
-    WorkloadSpec spec = Keeping.shell("true").build();
+    assertThat(KeeperTestSupport.livePids(marker)).isEmpty();
+    assertThat(KeeperTestSupport.awaitResult(recorder.lost))
+        .isEqualTo("the task supervisor was shut down");
+    WorkloadSpec spec = KeeperTestSupport.shell("true").build();
     assertThatThrownBy(() -> keeper.spawn(spec, new Recorder()))
         .isInstanceOf(KeeperException.class);
   }
 
   @Test
-  void endsAllBodiesWhenNoHeartbeatComes() {
-    for (long silence = 500; ; silence *= 2) {
-      try (Keeper strict = start(Keeping.settings(Duration.ofMillis(silence)))) {
-        String mark = Keeping.newMark();
+  void killsAllWorkloadsOnHeartbeatTimeout() {
+    for (long timeoutMillis = 500; ; timeoutMillis *= 2) {
+      try (Keeper strictKeeper =
+          start(KeeperTestSupport.settings(Duration.ofMillis(timeoutMillis)))) {
+        String marker = KeeperTestSupport.newMarker();
         Recorder recorder = new Recorder();
-        if (Keeping.runsInTime(strict, mark, recorder)) {
-          assertThat(Keeping.get(recorder.lost)).contains("no heartbeat from the daemon");
-          assertThat(Keeping.alive(mark)).isEmpty();
+        if (KeeperTestSupport.trySpawn(strictKeeper, marker, recorder)) {
+          assertThat(KeeperTestSupport.awaitResult(recorder.lost))
+              .contains("no heartbeat from the daemon");
+          assertThat(KeeperTestSupport.livePids(marker)).isEmpty();
           return;
         }
       }
@@ -436,49 +472,53 @@ abstract class KeeperContract {
   }
 
   @Test
-  void tellsWhatATreeUses() {
+  void reportsUsageOfProcessTree() {
     Recorder recorder = new Recorder();
     String script = "echo runs; (while :; do :; done) & sleep 300";
-    KeeperWorkload body = keeper.spawn(Keeping.shell(script).build(), recorder);
+    KeeperWorkload workload = keeper.spawn(KeeperTestSupport.shell(script).build(), recorder);
     // Wait for exec to finish, because the process uses almost no memory until then.
-    Keeping.await("the first output", () -> recorder.text(WorkloadStream.STDOUT).equals("runs\n"));
-    Keeping.await(
+    KeeperTestSupport.await(
+        "the first output", () -> recorder.text(WorkloadStream.STDOUT).equals("runs\n"));
+    KeeperTestSupport.await(
         "some CPU time",
         () -> {
           keeper.requestUsage();
           return recorder.usage.isDone();
         });
-    WorkloadUsage usage = Keeping.get(recorder.usage);
+    WorkloadUsage usage = KeeperTestSupport.awaitResult(recorder.usage);
     assertThat(usage.processes()).isBetween(1, 3);
     assertThat(usage.rssBytes()).isPositive();
-    body.kill();
-    recorder.exit();
+    workload.kill();
+    recorder.awaitExit();
   }
 
   @Test
-  void runsNoMoreThanAllowed() {
-    try (Keeper small = start(Keeping.settings(Duration.ofMinutes(1), 2))) {
+  void enforcesWorkloadLimit() {
+    try (Keeper limitedKeeper = start(KeeperTestSupport.settings(Duration.ofMinutes(1), 2))) {
       Recorder first = new Recorder();
       Recorder third = new Recorder();
-      KeeperWorkload body = small.spawn(Keeping.shell("sleep 300").build(), first);
-      small.spawn(Keeping.shell("sleep 300").build(), new Recorder());
-      small.spawn(Keeping.shell("true").build(), third);
-      assertThat(Keeping.get(third.refused).reason()).isEqualTo(StartFailure.Reason.FULL);
-      body.kill();
-      first.exit();
+      KeeperWorkload workload =
+          limitedKeeper.spawn(KeeperTestSupport.shell("sleep 300").build(), first);
+      limitedKeeper.spawn(KeeperTestSupport.shell("sleep 300").build(), new Recorder());
+      limitedKeeper.spawn(KeeperTestSupport.shell("true").build(), third);
+      assertThat(KeeperTestSupport.awaitResult(third.refused).reason())
+          .isEqualTo(StartFailure.Reason.FULL);
+      workload.kill();
+      first.awaitExit();
       Recorder fourth = new Recorder();
-      small.spawn(Keeping.shell("true").build(), fourth);
-      assertThat(fourth.exit().value()).isZero();
+      limitedKeeper.spawn(KeeperTestSupport.shell("true").build(), fourth);
+      assertThat(fourth.awaitExit().value()).isZero();
     }
   }
 
   /** Writes the bytes as space becomes available in the input window. */
-  private static void send(KeeperWorkload body, WorkloadStream stream, byte[] bytes) {
-    for (int from = 0; from < bytes.length; ) {
-      Keeping.await("space in the input window", () -> body.room(stream) > 0);
-      int size = Math.min(body.room(stream), bytes.length - from);
-      body.write(stream, Arrays.copyOfRange(bytes, from, from + size));
-      from += size;
+  private static void send(KeeperWorkload workload, WorkloadStream stream, byte[] bytes) {
+    for (int offset = 0; offset < bytes.length; ) {
+      KeeperTestSupport.await(
+          "space in the input window", () -> workload.inputCapacity(stream) > 0);
+      int size = Math.min(workload.inputCapacity(stream), bytes.length - offset);
+      workload.write(stream, Arrays.copyOfRange(bytes, offset, offset + size));
+      offset += size;
     }
   }
 
@@ -490,19 +530,19 @@ abstract class KeeperContract {
     return bytes;
   }
 
-  private static String states(String mark) {
+  private static String processStates(String marker) {
     ProcessTable table = ProcessTable.read();
     StringBuilder states = new StringBuilder();
     table
-        .withDescendants(table.marked(Keeping.MARK, mark))
+        .withDescendants(table.findByVariable(KeeperTestSupport.MARKER_VARIABLE, marker))
         .values()
         .forEach(entry -> states.append(entry.state()));
     return states.toString();
   }
 
-  static void awaitState(String what, long pid, char state) {
-    Keeping.await(
-        what,
+  static void awaitState(String description, long pid, char state) {
+    KeeperTestSupport.await(
+        description,
         () -> {
           ProcessTable.Entry entry = ProcessTable.read().withDescendants(Set.of(pid)).get(pid);
           return entry != null && entry.state() == state;

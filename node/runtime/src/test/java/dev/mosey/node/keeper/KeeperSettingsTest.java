@@ -21,7 +21,7 @@ class KeeperSettingsTest {
   }
 
   @Test
-  void hasDefaultsThatAreInRange() {
+  void defaultsAreValid() {
     assertThat(load())
         .isEqualTo(
             new KeeperSettings(
@@ -32,7 +32,7 @@ class KeeperSettingsTest {
                 3 << 20,
                 16 << 20,
                 Duration.ofSeconds(3)));
-    assertThat(problems.refusals()).isEmpty();
+    assertThat(problems.errors()).isEmpty();
   }
 
   @Test
@@ -54,20 +54,20 @@ class KeeperSettingsTest {
                 256 << 10,
                 4 << 20,
                 Duration.ofMillis(10)));
-    assertThat(problems.refusals()).isEmpty();
+    assertThat(problems.errors()).isEmpty();
   }
 
   @Test
-  void refusesWhatTheKeeperWouldRefuse() {
+  void rejectsValuesOutsideKeeperLimits() {
     environment.put("MOSD_KEEPER_SILENCE_LIMIT", "10ms");
     environment.put("MOSD_KEEPER_BODIES_MAX", "5000");
     environment.put("MOSD_KEEPER_FRAME_BYTES_MAX", "8M");
     load();
-    assertThat(problems.refusals())
-        .extracting(Problem::what)
-        .anyMatch(what -> what.contains("mosd.keeper.silence-limit"))
-        .anyMatch(what -> what.contains("mosd.keeper.bodies-max"))
-        .anyMatch(what -> what.contains("mosd.keeper.frame-bytes-max"))
+    assertThat(problems.errors())
+        .extracting(Problem::message)
+        .anyMatch(message -> message.contains("mosd.keeper.silence-limit"))
+        .anyMatch(message -> message.contains("mosd.keeper.bodies-max"))
+        .anyMatch(message -> message.contains("mosd.keeper.frame-bytes-max"))
         .hasSize(3);
   }
 }

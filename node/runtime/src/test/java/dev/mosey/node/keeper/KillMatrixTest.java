@@ -3,7 +3,7 @@ package dev.mosey.node.keeper;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mosey.node.config.BootClock;
-import dev.mosey.node.keeper.Keeping.Recorder;
+import dev.mosey.node.keeper.KeeperTestSupport.Recorder;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -30,10 +30,10 @@ import org.junit.jupiter.params.provider.EnumSource;
  */
 @Timeout(value = 60, unit = TimeUnit.SECONDS)
 class KillMatrixTest {
-  private static final long NEVER_SILENT_MS = 3_600_000;
+  private static final long LONG_TIMEOUT_MILLIS = 3_600_000;
 
-  private final String fence = Keeping.newMark();
-  private final String mark = Keeping.newMark();
+  private final String fence = KeeperTestSupport.newMarker();
+  private final String marker = KeeperTestSupport.newMarker();
   private final List<Process> daemons = new ArrayList<>();
   private long keeperPid;
 
@@ -43,7 +43,7 @@ class KillMatrixTest {
     OrphanSweep.sweep(fence);
   }
 
-  private Process startDaemon(long silenceMs) throws IOException {
+  private Process startDaemon(long heartbeatTimeoutMillis) throws IOException {
     Path java = Path.of(System.getProperty("java.home"), "bin", "java");
     Process process =
         new ProcessBuilder(
@@ -53,32 +53,32 @@ class KillMatrixTest {
                 "--enable-native-access=ALL-UNNAMED",
                 "-cp",
                 System.getProperty("java.class.path"),
-                KeptDaemon.class.getName(),
+                StubDaemon.class.getName(),
                 fence,
-                mark,
-                Long.toString(silenceMs))
+                marker,
+                Long.toString(heartbeatTimeoutMillis))
             .redirectErrorStream(true)
             .start();
     daemons.add(process);
-    StringBuilder seen = new StringBuilder();
-    BufferedReader lines =
+    StringBuilder output = new StringBuilder();
+    BufferedReader reader =
         new BufferedReader(new InputStreamReader(process.getInputStream(), StandardCharsets.UTF_8));
-    for (String line = lines.readLine(); line != null; line = lines.readLine()) {
-      seen.append(line).append('\n');
+    for (String line = reader.readLine(); line != null; line = reader.readLine()) {
+      output.append(line).append('\n');
       if (!line.startsWith("ready ")) {
         continue;
       }
       keeperPid = Long.parseLong(line.substring("ready ".length()));
       for (WorkloadKind kind : WorkloadKind.values()) {
-        kind.awaitInFull(mark);
+        kind.awaitAllProcesses(marker);
       }
       return process;
     }
-    throw new AssertionError("the daemon did not start:\n" + seen);
+    throw new AssertionError("the daemon did not start:\n" + output);
   }
 
   private Collection<Long> wardens() {
-    Collection<Long> wardens = Keeping.children(keeperPid);
+    Collection<Long> wardens = KeeperTestSupport.children(keeperPid);
     assertThat(wardens).hasSize(WorkloadKind.values().length);
     return wardens;
   }
@@ -94,19 +94,19 @@ class KillMatrixTest {
 
   private void awaitNoSurvivors() {
     for (WorkloadKind kind : WorkloadKind.values()) {
-      Keeping.awaitNobody(kind.mark(mark));
+      KeeperTestSupport.awaitNoProcesses(kind.marker(marker));
     }
   }
 
   @Test
-  void nothingSurvivesAKilledDaemon() throws IOException {
-    kill(startDaemon(NEVER_SILENT_MS).pid());
+  void killsWorkloadsWhenDaemonIsKilled() throws IOException {
+    kill(startDaemon(LONG_TIMEOUT_MILLIS).pid());
     awaitNoSurvivors();
-    Keeping.await("the keeper exits too", () -> ProcessHandle.of(keeperPid).isEmpty());
+    KeeperTestSupport.await("the keeper exits too", () -> ProcessHandle.of(keeperPid).isEmpty());
   }
 
   @Test
-  void nothingSurvivesAStoppedDaemonForLongerThanTheSilenceLimit() throws IOException {
+  void killsWorkloadsWhenDaemonStopsPastHeartbeatTimeout() throws IOException {
     Process daemon = startDaemon(1500);
     stop(daemon.pid());
     awaitNoSurvivors();
@@ -114,52 +114,52 @@ class KillMatrixTest {
   }
 
   @Test
-  void aDaemonThatIsStoppedForLessThanTheSilenceLimitKeepsItsBodies() throws IOException {
-    Process daemon = startDaemon(NEVER_SILENT_MS);
+  void workloadsSurviveBriefDaemonStop() throws IOException {
+    Process daemon = startDaemon(LONG_TIMEOUT_MILLIS);
     stop(daemon.pid());
     SystemCalls.kill(daemon.pid(), SystemCalls.SIGCONT);
     for (WorkloadKind kind : WorkloadKind.values()) {
-      kind.awaitInFull(mark);
+      kind.awaitAllProcesses(marker);
     }
   }
 
   /** Simulates a paused virtual machine or a frozen container. */
   @Test
-  void whoStoodStillTogetherGoesOnTogether() throws IOException {
+  void workloadsSurviveWhenAllSupervisorsPauseTogether() throws IOException {
     Process daemon = startDaemon(1500);
-    ArrayList<Long> all = new ArrayList<>(wardens());
-    all.add(keeperPid);
-    all.add(daemon.pid());
-    all.forEach(KillMatrixTest::stop);
+    ArrayList<Long> pids = new ArrayList<>(wardens());
+    pids.add(keeperPid);
+    pids.add(daemon.pid());
+    pids.forEach(KillMatrixTest::stop);
     // sleeps because the heartbeat timeout must elapse
     LockSupport.parkNanos(Duration.ofMillis(2500).toNanos());
-    all.reversed().forEach(pid -> SystemCalls.kill(pid, SystemCalls.SIGCONT));
+    pids.reversed().forEach(pid -> SystemCalls.kill(pid, SystemCalls.SIGCONT));
     // Give the daemon and the keeper time to check each other's heartbeats.
     LockSupport.parkNanos(Duration.ofSeconds(1).toNanos());
     assertThat(ProcessHandle.of(keeperPid)).isPresent();
     for (WorkloadKind kind : WorkloadKind.values()) {
-      assertThat(Keeping.alive(kind.mark(mark))).isNotEmpty();
+      assertThat(KeeperTestSupport.livePids(kind.marker(marker))).isNotEmpty();
     }
   }
 
   @Test
-  void nothingSurvivesAKilledKeeper() throws IOException {
-    stop(startDaemon(NEVER_SILENT_MS).pid());
+  void killsWorkloadsWhenKeeperIsKilled() throws IOException {
+    stop(startDaemon(LONG_TIMEOUT_MILLIS).pid());
     kill(keeperPid);
     awaitNoSurvivors();
   }
 
   @Test
-  void nothingSurvivesKilledWardens() throws IOException {
-    stop(startDaemon(NEVER_SILENT_MS).pid());
+  void killsWorkloadsWhenWardensAreKilled() throws IOException {
+    stop(startDaemon(LONG_TIMEOUT_MILLIS).pid());
     wardens().forEach(KillMatrixTest::kill);
     awaitNoSurvivors();
     assertThat(ProcessHandle.of(keeperPid)).isPresent();
   }
 
   @Test
-  void nothingSurvivesDaemonAndKeeperKilledTogether() throws IOException {
-    Process daemon = startDaemon(NEVER_SILENT_MS);
+  void killsWorkloadsWhenDaemonAndKeeperAreKilled() throws IOException {
+    Process daemon = startDaemon(LONG_TIMEOUT_MILLIS);
     stop(keeperPid);
     kill(daemon.pid());
     kill(keeperPid);
@@ -167,101 +167,105 @@ class KillMatrixTest {
   }
 
   @Test
-  void whatSurvivesAllKilledAtOnceIsSweptByTheNextDaemon() throws IOException {
-    Process daemon = startDaemon(NEVER_SILENT_MS);
-    ArrayList<Long> all = new ArrayList<>(wardens());
-    all.add(keeperPid);
-    all.add(daemon.pid());
-    all.forEach(KillMatrixTest::stop); // stop all first, so that none can react to another's death
-    all.forEach(KillMatrixTest::kill);
-    Keeping.awaitNobody(WorkloadKind.PLAIN.mark(mark)); // killed by the parent-death signal
-    assertThat(Keeping.alive(WorkloadKind.SETSID_CHILD.mark(mark))).isNotEmpty();
-    OrphanSweep.Result swept = OrphanSweep.sweep(fence);
+  void sweepKillsOrphansAfterAllSupervisorsAreKilled() throws IOException {
+    Process daemon = startDaemon(LONG_TIMEOUT_MILLIS);
+    ArrayList<Long> pids = new ArrayList<>(wardens());
+    pids.add(keeperPid);
+    pids.add(daemon.pid());
+    pids.forEach(KillMatrixTest::stop); // stop all first, so that none can react to another's death
+    pids.forEach(KillMatrixTest::kill);
+    KeeperTestSupport.awaitNoProcesses(
+        WorkloadKind.PLAIN.marker(marker)); // killed by the parent-death signal
+    assertThat(KeeperTestSupport.livePids(WorkloadKind.SETSID_CHILD.marker(marker))).isNotEmpty();
+    OrphanSweep.Result result = OrphanSweep.sweep(fence);
     awaitNoSurvivors();
-    assertThat(swept.left()).isEmpty();
-    assertThat(swept.found()).extracting(OrphanSweep.Survivor::command).contains("sleep 300");
+    assertThat(result.unkillable()).isEmpty();
+    assertThat(result.found()).extracting(OrphanSweep.Survivor::command).contains("sleep 300");
     assertThat(OrphanSweep.sweep(fence).found()).isEmpty();
   }
 
   @Test
-  void aStoppedKeeperWithoutADaemonIsSweptWithAllItRuns() throws IOException {
-    Process daemon = startDaemon(NEVER_SILENT_MS);
+  void sweepKillsStoppedOrphanKeeperAndWorkloads() throws IOException {
+    Process daemon = startDaemon(LONG_TIMEOUT_MILLIS);
     stop(keeperPid);
     kill(daemon.pid());
     for (WorkloadKind kind : WorkloadKind.values()) {
-      assertThat(Keeping.alive(kind.mark(mark))).isNotEmpty();
+      assertThat(KeeperTestSupport.livePids(kind.marker(marker))).isNotEmpty();
     }
     OrphanSweep.sweep(fence);
     awaitNoSurvivors();
-    Keeping.await("the keeper is gone", () -> ProcessHandle.of(keeperPid).isEmpty());
+    KeeperTestSupport.await("the keeper is gone", () -> ProcessHandle.of(keeperPid).isEmpty());
   }
 
   @Test
-  void aSweepSparesOtherFences() throws IOException {
-    startDaemon(NEVER_SILENT_MS);
+  void sweepIgnoresOtherFences() throws IOException {
+    startDaemon(LONG_TIMEOUT_MILLIS);
     assertThat(OrphanSweep.sweep(fence.substring(1)).found()).isEmpty();
     assertThat(OrphanSweep.sweep(fence.substring(0, fence.length() - 1)).found()).isEmpty();
     for (WorkloadKind kind : WorkloadKind.values()) {
-      kind.awaitInFull(mark);
+      kind.awaitAllProcesses(marker);
     }
   }
 
   @ParameterizedTest
   @EnumSource
-  void nothingSurvivesTheLapseOfItsLeaseAndTheOthersLiveOn(WorkloadKind kind) {
+  void leaseExpiryKillsOnlyAffectedWorkload(WorkloadKind kind) {
     try (NativeKeeper keeper =
-        Keeping.nativeKeeper(Keeping.settings(Duration.ofMinutes(2)), fence)) {
-      String others = Keeping.newMark();
-      keeper.spawn(WorkloadKind.SETSID_CHILD.spec(others).build(), new Recorder());
+        KeeperTestSupport.startNativeKeeper(
+            KeeperTestSupport.settings(Duration.ofMinutes(2)), fence)) {
+      String otherMarker = KeeperTestSupport.newMarker();
+      keeper.spawn(WorkloadKind.SETSID_CHILD.spec(otherMarker).build(), new Recorder());
       Recorder recorder = new Recorder();
-      KeeperWorkload body = keeper.spawn(kind.spec(mark).build(), recorder);
-      kind.awaitInFull(mark);
-      body.leaseUntil(BootClock.system().millis() + 100);
-      Keeping.get(recorder.lapsed);
+      KeeperWorkload workload = keeper.spawn(kind.spec(marker).build(), recorder);
+      kind.awaitAllProcesses(marker);
+      workload.leaseUntil(BootClock.system().millis() + 100);
+      KeeperTestSupport.awaitResult(recorder.leaseExpired);
       recorder.awaitKilled();
-      assertThat(Keeping.alive(kind.mark(mark))).isEmpty();
-      Keeping.awaitNobody(kind.mark(mark));
-      WorkloadKind.SETSID_CHILD.awaitInFull(others);
+      assertThat(KeeperTestSupport.livePids(kind.marker(marker))).isEmpty();
+      KeeperTestSupport.awaitNoProcesses(kind.marker(marker));
+      WorkloadKind.SETSID_CHILD.awaitAllProcesses(otherMarker);
     }
   }
 
   @Test
-  void aKilledWardenIsReportedAsALostBodyOnceNothingOfItIsLeft() {
+  void reportsWorkloadLostAfterCleanupWhenWardenIsKilled() {
     EnumMap<WorkloadKind, Recorder> recorders = new EnumMap<>(WorkloadKind.class);
     try (NativeKeeper keeper =
-        Keeping.nativeKeeper(Keeping.settings(Duration.ofMinutes(2)), fence)) {
+        KeeperTestSupport.startNativeKeeper(
+            KeeperTestSupport.settings(Duration.ofMinutes(2)), fence)) {
       for (WorkloadKind kind : WorkloadKind.values()) {
         recorders.put(kind, new Recorder());
-        keeper.spawn(kind.spec(mark).build(), recorders.get(kind));
+        keeper.spawn(kind.spec(marker).build(), recorders.get(kind));
       }
       keeperPid = keeper.pid();
       for (WorkloadKind kind : WorkloadKind.values()) {
-        kind.awaitInFull(mark);
+        kind.awaitAllProcesses(marker);
       }
       wardens().forEach(KillMatrixTest::kill);
       for (WorkloadKind kind : WorkloadKind.values()) {
-        assertThat(Keeping.get(recorders.get(kind).lost))
+        assertThat(KeeperTestSupport.awaitResult(recorders.get(kind).lost))
             .isEqualTo("the task's supervisor process died");
-        assertThat(Keeping.alive(kind.mark(mark))).isEmpty();
+        assertThat(KeeperTestSupport.livePids(kind.marker(marker))).isEmpty();
       }
       // The keeper continues with new wardens.
-      Recorder next = new Recorder();
-      keeper.spawn(Keeping.shell("exit 6").build(), next);
-      assertThat(next.exit().value()).isEqualTo(6);
+      Recorder nextRecorder = new Recorder();
+      keeper.spawn(KeeperTestSupport.shell("exit 6").build(), nextRecorder);
+      assertThat(nextRecorder.awaitExit().value()).isEqualTo(6);
     }
   }
 
   @Test
-  void aKilledKeeperIsReportedAsLostBodiesOnceNothingOfThemIsLeft() {
+  void reportsWorkloadLostAfterCleanupWhenKeeperIsKilled() {
     try (NativeKeeper keeper =
-        Keeping.nativeKeeper(Keeping.settings(Duration.ofMinutes(2)), fence)) {
+        KeeperTestSupport.startNativeKeeper(
+            KeeperTestSupport.settings(Duration.ofMinutes(2)), fence)) {
       Recorder recorder = new Recorder();
-      keeper.spawn(WorkloadKind.FORKING_FOREVER.spec(mark).build(), recorder);
-      WorkloadKind.FORKING_FOREVER.awaitInFull(mark);
+      keeper.spawn(WorkloadKind.FORKING_FOREVER.spec(marker).build(), recorder);
+      WorkloadKind.FORKING_FOREVER.awaitAllProcesses(marker);
       kill(keeper.pid());
-      assertThat(Keeping.get(recorder.lost))
+      assertThat(KeeperTestSupport.awaitResult(recorder.lost))
           .isEqualTo("the task supervisor (mosd-keeper) has exited");
-      assertThat(Keeping.alive(WorkloadKind.FORKING_FOREVER.mark(mark))).isEmpty();
+      assertThat(KeeperTestSupport.livePids(WorkloadKind.FORKING_FOREVER.marker(marker))).isEmpty();
     }
   }
 }

@@ -2,7 +2,7 @@ package dev.mosey.node.keeper;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mosey.node.keeper.Keeping.Recorder;
+import dev.mosey.node.keeper.KeeperTestSupport.Recorder;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -21,23 +21,24 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Timeout(value = 60, unit = TimeUnit.SECONDS)
 class ShortLivedChainTest {
-  private static final int LINKS = 6000;
-  private static final String LINK =
+  private static final int LINK_COUNT = 6000;
+  private static final String LINK_SCRIPT =
       "printf x >>\"$TRACE\"; I=$((I+1)); [ $I -lt $LINKS ] && setsid sh -c \"$NEXT\" & exit";
 
   @TempDir Path directory;
-  private final String fence = Keeping.newMark();
+  private final String fence = KeeperTestSupport.newMarker();
 
-  private static Map<String, String> chain(Path trace, int links) {
-    HashMap<String, String> environment = new HashMap<>(Keeping.environment(Keeping.newMark()));
-    environment.put("NEXT", LINK);
+  private static Map<String, String> chainEnvironment(Path trace, int links) {
+    HashMap<String, String> environment =
+        new HashMap<>(KeeperTestSupport.environment(KeeperTestSupport.newMarker()));
+    environment.put("NEXT", LINK_SCRIPT);
     environment.put("I", "0");
     environment.put("LINKS", Integer.toString(links));
     environment.put("TRACE", trace.toString());
     return environment;
   }
 
-  private static long links(Path trace) {
+  private static long countLinks(Path trace) {
     try {
       return Files.exists(trace) ? Files.size(trace) : 0;
     } catch (IOException e) {
@@ -46,67 +47,70 @@ class ShortLivedChainTest {
   }
 
   /** Asserts that the chain does not grow while a second chain runs to completion. */
-  private void assertItHasStopped(Path trace) throws IOException {
-    long then = links(trace);
-    assertThat(then).as("the chain was killed before it completed").isLessThan(LINKS);
-    Path clock = directory.resolve("clock");
-    start(chain(clock, 60));
-    Keeping.await("the reference chain completes", () -> links(clock) == 60);
-    assertThat(links(trace)).isEqualTo(then);
+  private void assertChainStopped(Path trace) throws IOException {
+    long linksBefore = countLinks(trace);
+    assertThat(linksBefore).as("the chain was killed before it completed").isLessThan(LINK_COUNT);
+    Path referenceTrace = directory.resolve("clock");
+    start(chainEnvironment(referenceTrace, 60));
+    KeeperTestSupport.await(
+        "the reference chain completes", () -> countLinks(referenceTrace) == 60);
+    assertThat(countLinks(trace)).isEqualTo(linksBefore);
   }
 
   private static void start(Map<String, String> environment) throws IOException {
-    ProcessBuilder builder = new ProcessBuilder("setsid", "sh", "-c", LINK);
+    ProcessBuilder builder = new ProcessBuilder("setsid", "sh", "-c", LINK_SCRIPT);
     builder.environment().putAll(environment);
     builder.start();
   }
 
   @Test
-  void isCaughtByASweep() throws IOException {
+  void sweepKillsChain() throws IOException {
     Path trace = directory.resolve("trace");
-    Map<String, String> environment = chain(trace, LINKS);
-    environment.put(OrphanSweep.VARIABLE, fence);
+    Map<String, String> environment = chainEnvironment(trace, LINK_COUNT);
+    environment.put(OrphanSweep.FENCE_VARIABLE, fence);
     start(environment);
-    Keeping.await("the chain runs", () -> links(trace) > 20);
-    OrphanSweep.Result swept = OrphanSweep.sweep(fence);
-    assertThat(swept.left()).isEmpty();
-    assertItHasStopped(trace);
+    KeeperTestSupport.await("the chain runs", () -> countLinks(trace) > 20);
+    OrphanSweep.Result result = OrphanSweep.sweep(fence);
+    assertThat(result.unkillable()).isEmpty();
+    assertChainStopped(trace);
   }
 
   @Test
-  void isKilledByItsWarden() throws IOException {
+  void wardenKillsChain() throws IOException {
     Path trace = directory.resolve("trace");
     try (NativeKeeper keeper =
-        Keeping.nativeKeeper(Keeping.settings(Duration.ofMinutes(2)), fence)) {
+        KeeperTestSupport.startNativeKeeper(
+            KeeperTestSupport.settings(Duration.ofMinutes(2)), fence)) {
       Recorder recorder = new Recorder();
-      KeeperWorkload body = keeper.spawn(spec(trace), recorder);
-      Keeping.await("the chain runs", () -> links(trace) > 20);
-      body.kill();
-      recorder.exit();
-      assertItHasStopped(trace);
+      KeeperWorkload workload = keeper.spawn(spec(trace), recorder);
+      KeeperTestSupport.await("the chain runs", () -> countLinks(trace) > 20);
+      workload.kill();
+      recorder.awaitExit();
+      assertChainStopped(trace);
     }
   }
 
   @Test
-  void isKilledByTheKeeperBeforeItsBodyIsToldLost() throws IOException {
+  void keeperKillsChainBeforeReportingWorkloadLost() throws IOException {
     Path trace = directory.resolve("trace");
     try (NativeKeeper keeper =
-        Keeping.nativeKeeper(Keeping.settings(Duration.ofMinutes(2)), fence)) {
+        KeeperTestSupport.startNativeKeeper(
+            KeeperTestSupport.settings(Duration.ofMinutes(2)), fence)) {
       Recorder recorder = new Recorder();
       keeper.spawn(spec(trace), recorder);
-      Keeping.await("the chain runs", () -> links(trace) > 20);
-      Keeping.children(keeper.pid()).stream()
+      KeeperTestSupport.await("the chain runs", () -> countLinks(trace) > 20);
+      KeeperTestSupport.children(keeper.pid()).stream()
           .filter(ShortLivedChainTest::isWarden)
           .forEach(warden -> SystemCalls.kill(warden, SystemCalls.SIGKILL));
-      Keeping.get(recorder.lost);
-      assertItHasStopped(trace);
+      KeeperTestSupport.awaitResult(recorder.lost);
+      assertChainStopped(trace);
     }
   }
 
   private static WorkloadSpec spec(Path trace) {
     // Keep the main process alive, or the warden would kill the chain immediately.
     return WorkloadSpec.of("sh", "-c", "sh -c \"$NEXT\"; exec sleep 30")
-        .environment(chain(trace, LINKS))
+        .environment(chainEnvironment(trace, LINK_COUNT))
         .build();
   }
 

@@ -13,29 +13,29 @@ enum WorkloadKind {
           + " sleep $T & setsid sleep $T & sleep 0.02; done",
       12),
   /** A chain of short-lived processes, each detached from its parent. */
-  RUNNING_AWAY(
+  FORK_CHAIN(
       "export I=0 NEXT='sleep 0.01; I=$((I+1)); [ $I -lt 6000 ] && setsid sh -c \"$NEXT\" & exit';"
           + " sh -c \"$NEXT\"; sleep 300",
       3);
 
   private final String script;
-  private final int processes;
+  private final int processCount;
 
-  WorkloadKind(String script, int processes) {
+  WorkloadKind(String script, int processCount) {
     this.script = script;
-    this.processes = processes;
+    this.processCount = processCount;
   }
 
-  WorkloadSpec.Builder spec(String testMark) {
-    return Keeping.shell(script, mark(testMark));
+  WorkloadSpec.Builder spec(String testMarker) {
+    return KeeperTestSupport.shell(script, marker(testMarker));
   }
 
-  String mark(String testMark) {
-    return testMark + "." + name();
+  String marker(String testMarker) {
+    return testMarker + "." + name();
   }
 
   /** Waits until the workload has started the expected number of processes. */
-  void awaitInFull(String testMark) {
-    Keeping.awaitAtLeast(mark(testMark), processes);
+  void awaitAllProcesses(String testMarker) {
+    KeeperTestSupport.awaitProcesses(marker(testMarker), processCount);
   }
 }

@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 class CalibrationTest {
   /** The bounds are wide enough for any current machine. */
   @Test
-  void measuresTheSpeedOfThisMachineInTwentieths() {
+  void measuresPlausibleSpeedRoundedToTwentieths() {
     double speed = Calibration.measure();
     assertThat(speed).isBetween(0.05, 20.0);
     assertThat(speed * 20).isEqualTo(Math.rint(speed * 20));

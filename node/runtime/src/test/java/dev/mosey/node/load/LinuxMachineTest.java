@@ -17,7 +17,7 @@ class LinuxMachineTest {
   private Path cgroup;
 
   @BeforeEach
-  void aMachineOfFourCores() throws IOException {
+  void createFourCoreMachine() throws IOException {
     proc = root.resolve("proc");
     cgroup = root.resolve("cgroup");
     write(proc, "loadavg", "0.20 0.18 0.12 7/80 11206\n");
@@ -57,7 +57,7 @@ class LinuxMachineTest {
   }
 
   @Test
-  void readsWhatTheKernelSays() {
+  void parsesProcFiles() {
     MachineProbe.Sample sample = sample();
     assertThat(sample.runnable()).as("without the sampling thread").isEqualTo(6);
     assertThat(sample.cores()).isEqualTo(4);
@@ -67,20 +67,20 @@ class LinuxMachineTest {
     assertThat(sample.swapTotalMb()).isEqualTo(2_048);
     assertThat(sample.swapFreeMb()).isEqualTo(1_024);
     assertThat(sample.pressureCpu()).isEqualTo(12.5);
-    assertThat(sample.id()).hasSize(12);
-    assertThat(sample.unread()).isEmpty();
+    assertThat(sample.machineId()).hasSize(12);
+    assertThat(sample.readErrors()).isEmpty();
   }
 
   @Test
-  void theCrowdAtEachCoreIsThatOfNowOrOfTheLastMinute() throws IOException {
-    assertThat(LinuxMachine.crowd(proc)).isEqualTo(1.5);
+  void threadsPerCoreIsMaxOfCurrentAndOneMinuteLoad() throws IOException {
+    assertThat(LinuxMachine.runnablePerCore(proc)).isEqualTo(1.5);
     write(proc, "loadavg", "60.20 0.18 0.12 7/80 11206\n");
-    assertThat(LinuxMachine.crowd(proc)).isEqualTo(15);
-    assertThat(LinuxMachine.crowd(root.resolve("nothing"))).isZero();
+    assertThat(LinuxMachine.runnablePerCore(proc)).isEqualTo(15);
+    assertThat(LinuxMachine.runnablePerCore(root.resolve("nothing"))).isZero();
   }
 
   @Test
-  void readsTheSameFilesAgainWithTheirNewContent() throws IOException {
+  void rereadsFilesOnEachSample() throws IOException {
     try (LinuxMachine machine = new LinuxMachine(proc, cgroup)) {
       machine.sample();
       write(proc, "loadavg", "0.20 0.18 0.12 3/80 11206\n");
@@ -89,11 +89,11 @@ class LinuxMachineTest {
   }
 
   @Test
-  void saysWhatItCouldNotReadAndGoesOn() throws IOException {
+  void reportsUnreadableFilesAndContinues() throws IOException {
     Files.delete(proc.resolve("pressure/io"));
     Files.delete(proc.resolve("loadavg"));
     MachineProbe.Sample sample = sample();
-    assertThat(sample.unread())
+    assertThat(sample.readErrors())
         .containsExactly(
             proc.resolve("loadavg") + ": does not exist",
             proc.resolve("pressure/io") + ": does not exist");
@@ -103,7 +103,7 @@ class LinuxMachineTest {
   }
 
   @Test
-  void honoursLimitsOfGroupsOfVersionTwoUpToTheRoot() throws IOException {
+  void appliesCgroupV2LimitsOfAncestors() throws IOException {
     write(proc, "self/cgroup", "0::/a/b\n");
     write(cgroup, "a/cpu.max", "150000 100000\n");
     write(cgroup, "a/b/cpu.max", "max 100000\n");
@@ -117,7 +117,7 @@ class LinuxMachineTest {
   }
 
   @Test
-  void honoursASetOfCores() throws IOException {
+  void appliesCpusetLimit() throws IOException {
     write(proc, "self/cgroup", "0::/\n");
     write(cgroup, "cpuset.cpus.effective", "0-1,3\n");
     assertThat(sample().limitCores()).isEqualTo(3);
@@ -127,7 +127,7 @@ class LinuxMachineTest {
 
   /** The tightest of CPU affinity, cpuset and CPU quota applies. */
   @Test
-  void honoursTheCoresThatTheProcessIsBoundTo() throws IOException {
+  void appliesCpuAffinityLimit() throws IOException {
     write(
         proc, "self/status", "Name:\tjava\nCpus_allowed:\t5\nCpus_allowed_list:\t0,2\nMems:\t1\n");
     assertThat(sample().limitCores()).isEqualTo(2);
@@ -138,7 +138,7 @@ class LinuxMachineTest {
   }
 
   @Test
-  void honoursLimitsOfGroupsOfVersionOne() throws IOException {
+  void appliesCgroupV1Limits() throws IOException {
     write(proc, "self/cgroup", "4:memory:/jobs\n2:cpu,cpuacct:/jobs\n1:cpuset:/jobs\n0::/\n");
     write(cgroup, "cpu,cpuacct/jobs/cpu.cfs_quota_us", "200000\n");
     write(cgroup, "cpu,cpuacct/jobs/cpu.cfs_period_us", "100000\n");
@@ -154,24 +154,24 @@ class LinuxMachineTest {
   }
 
   @Test
-  void findsTheGroupWhereTheContainerHidesItsOwnPath() throws IOException {
+  void findsCgroupWhenContainerHidesPath() throws IOException {
     write(proc, "self/cgroup", "4:memory:/docker/4711\n0::/docker/4711\n");
     write(cgroup, "memory/memory.limit_in_bytes", "1073741824\n");
     assertThat(sample().memoryTotalMb()).isEqualTo(1_024);
   }
 
   @Test
-  void saysWhichLimitCouldNotBeReadInsteadOfTakingItForNone() throws IOException {
+  void reportsUnreadableCgroupLimit() throws IOException {
     write(proc, "self/cgroup", "0::/a\n");
     Files.createDirectories(cgroup.resolve("a/memory.max")); // A directory makes the read fail.
     MachineProbe.Sample sample = sample();
-    assertThat(sample.unread())
+    assertThat(sample.readErrors())
         .containsExactly(cgroup.resolve("a/memory.max") + ": Is a directory");
     assertThat(sample.memoryTotalMb()).as("falls back to the machine's memory").isEqualTo(8_192);
   }
 
   @Test
-  void theGroupThatHasLeastLeftSaysWhatIsFreeWhicheverHasTheSmallestLimit() throws IOException {
+  void freeMemoryIsMinimumAcrossCgroupHierarchy() throws IOException {
     write(proc, "self/cgroup", "0::/a/b\n");
     write(cgroup, "a/memory.max", "4294967296\n");
     write(cgroup, "a/memory.current", "4273995776\n"); // Sibling cgroups use most of this.
@@ -185,7 +185,7 @@ class LinuxMachineTest {
   }
 
   @Test
-  void swapAndPressureOfALimitedGroupAreItsOwn() throws IOException {
+  void readsSwapAndPressureFromLimitedCgroup() throws IOException {
     write(proc, "self/cgroup", "0::/a\n");
     write(cgroup, "a/memory.max", "1073741824\n");
     write(cgroup, "a/memory.current", "0\n");
@@ -198,11 +198,11 @@ class LinuxMachineTest {
     assertThat(sample.swapFreeMb()).isEqualTo(384);
     assertThat(sample.pressureMemory()).isEqualTo(40);
     assertThat(sample.pressureCpu()).as("falls back to the machine's CPU pressure").isEqualTo(12.5);
-    assertThat(sample.unread()).isEmpty();
+    assertThat(sample.readErrors()).isEmpty();
   }
 
   @Test
-  void swapOfVersionOneIsWhatItsLimitOfBothLeavesBesideMemory() throws IOException {
+  void derivesCgroupV1SwapFromMemsw() throws IOException {
     write(proc, "self/cgroup", "4:memory:/jobs\n");
     write(cgroup, "memory/jobs/memory.limit_in_bytes", "1073741824\n");
     write(cgroup, "memory/jobs/memory.usage_in_bytes", "536870912\n");
@@ -218,18 +218,18 @@ class LinuxMachineTest {
 
   /** At one sample per second, a budget of 0.5% of a core allows 5 ms per sample. */
   @Test
-  void samplingTheRealMachineCostsNextToNothing() {
+  void samplingRealMachineStaysWithinCpuBudget() {
     try (LinuxMachine machine = new LinuxMachine()) {
       for (int i = 0; i < 200; i++) {
         machine.sample();
       }
       ThreadMXBean threads = ManagementFactory.getThreadMXBean();
-      long before = threads.getCurrentThreadCpuTime();
+      long startCpuNanos = threads.getCurrentThreadCpuTime();
       for (int i = 0; i < 300; i++) {
         machine.sample();
       }
-      double millis = (threads.getCurrentThreadCpuTime() - before) / 300.0 / 1e6;
-      assertThat(millis).isLessThan(5);
+      double millisPerSample = (threads.getCurrentThreadCpuTime() - startCpuNanos) / 300.0 / 1e6;
+      assertThat(millisPerSample).isLessThan(5);
       assertThat(machine.sample().memoryTotalMb()).isPositive();
     }
   }

@@ -6,7 +6,7 @@ import com.typesafe.config.ConfigFactory;
 import dev.mosey.node.cluster.Transport;
 import dev.mosey.node.cluster.WireCodec;
 import dev.mosey.node.load.LoadMonitor.Command;
-import dev.mosey.node.load.LoadMonitor.TunesAnswer;
+import dev.mosey.node.load.LoadMonitor.SetTunesResult;
 import dev.mosey.node.testcluster.VirtualTime;
 import dev.mosey.policy.host.HostInput.Mode;
 import dev.mosey.protocol.id.HostId;
@@ -53,21 +53,21 @@ class LoadMonitorTest {
   private final VirtualTime time = new VirtualTime(kit.system());
   private final AtomicLong clock = new AtomicLong(1_000_000);
   private final AtomicInteger calibrations = new AtomicInteger();
-  private final TestProbe<Sent> sent = kit.createTestProbe(Sent.class);
+  private final TestProbe<SentMessage> sentMessages = kit.createTestProbe(SentMessage.class);
   private final TestProbe<LoadSnapshot> loads = kit.createTestProbe(LoadSnapshot.class);
-  private final List<Map<String, Double>> uses = new CopyOnWriteArrayList<>();
+  private final List<Map<String, Double>> usageUpdates = new CopyOnWriteArrayList<>();
   private final TestProbe<TuneSet> tunes = kit.createTestProbe(TuneSet.class);
   @TempDir private Path directory;
-  private ActorRef<Command> latest;
+  private ActorRef<Command> currentMonitor;
 
-  private record Sent(NodeName to, WireMessage message) {}
+  private record SentMessage(NodeName to, WireMessage message) {}
 
   @AfterEach
   void stop() {
     kit.shutdownTestKit();
   }
 
-  private LoadStateFiles kept() {
+  private LoadStateFiles stateFiles() {
     return new LoadStateFiles(directory, directory, "ada");
   }
 
@@ -76,7 +76,7 @@ class LoadMonitorTest {
   }
 
   private ActorRef<Command> start(OptionalDouble speed) {
-    Transport post =
+    Transport transport =
         new Transport() {
           @Override
           public HostId self() {
@@ -84,8 +84,8 @@ class LoadMonitorTest {
           }
 
           @Override
-          public void send(NodeName to, WireMessage message) {
-            sent.ref().tell(new Sent(to, message));
+          public void send(NodeName recipient, WireMessage message) {
+            sentMessages.ref().tell(new SentMessage(recipient, message));
           }
         };
     MachineProbe machine =
@@ -110,14 +110,14 @@ class LoadMonitorTest {
             3,
             0,
             Duration.ofSeconds(5));
-    latest =
+    currentMonitor =
         kit.spawn(
             LoadMonitor.create(
-                new LoadMonitor.Parts(
+                new LoadMonitor.Dependencies(
                     settings,
-                    post,
+                    transport,
                     machine,
-                    kept(),
+                    stateFiles(),
                     speed,
                     () -> 1 + calibrations.incrementAndGet(),
                     clock::get,
@@ -125,28 +125,29 @@ class LoadMonitorTest {
                     new SplittableRandom(1),
                     loads.ref()::tell,
                     tunes.ref()::tell,
-                    (used, has) -> uses.add(used))));
-    return latest;
+                    (usage, capacity) -> usageUpdates.add(usage))));
+    return currentMonitor;
   }
 
-  private void pass(long millis) {
-    read(latest, LoadView::own);
-    for (long passed = 0; passed < millis; passed += 100) {
+  private void advanceTime(long millis) {
+    read(currentMonitor, LoadView::localReport);
+    for (long elapsedMillis = 0; elapsedMillis < millis; elapsedMillis += 100) {
       clock.addAndGet(100);
-      time.pass(Duration.ofMillis(100));
-      read(latest, LoadView::own);
+      time.advance(Duration.ofMillis(100));
+      read(currentMonitor, LoadView::localReport);
     }
   }
 
-  private static LoadReport report(NodeName node, long seq, long age, double load) {
-    return report(node, seq, age, load, "open");
+  private static LoadReport report(NodeName node, long seq, long ageMillis, double load) {
+    return report(node, seq, ageMillis, load, "open");
   }
 
-  private static LoadReport report(NodeName node, long seq, long age, double load, String mode) {
+  private static LoadReport report(
+      NodeName node, long seq, long ageMillis, double load, String mode) {
     return new LoadReport(
         new HostId(node, 1),
         seq,
-        age,
+        ageMillis,
         load,
         1,
         4,
@@ -171,9 +172,9 @@ class LoadMonitorTest {
         new Envelope(new HostId(BETA, 1), ALPHA, new Gossip(List.of(window), tunes)));
   }
 
-  private <T> T read(ActorRef<Command> monitor, Function<LoadView, T> question) {
+  private <T> T read(ActorRef<Command> monitor, Function<LoadView, T> query) {
     TestProbe<T> probe = kit.createTestProbe();
-    monitor.tell(new LoadMonitor.Read<>(question, probe.ref()));
+    monitor.tell(new LoadMonitor.Read<>(query, probe.ref()));
     return probe.receiveMessage();
   }
 
@@ -184,47 +185,48 @@ class LoadMonitorTest {
   }
 
   @Test
-  void saysWhichMessageItDoesNotKnow() {
+  void logsUnknownMessage() {
     ActorRef<Command> monitor = start();
-    Envelope strange = new Envelope(new HostId(BETA, 1), ALPHA, new CallAnswer(1, 200, null));
+    Envelope unknownMessage =
+        new Envelope(new HostId(BETA, 1), ALPHA, new CallAnswer(1, 200, null));
     LoggingTestKit.warn("event=unknown-message message=call-answer/1")
         .expect(
             kit.system(),
             () -> {
-              monitor.tell(new LoadMonitor.Received(strange));
+              monitor.tell(new LoadMonitor.Received(unknownMessage));
               return monitor;
             });
   }
 
   @Test
-  void tellsOneOtherNodeEachStepItsOwnReportFirst() {
+  void gossipsToOnePeerPerRoundWithLocalReportFirst() {
     startWithMembers(ALPHA, BETA, GAMMA);
-    Set<NodeName> told = new TreeSet<>();
-    sent.receiveMessage(); // Triggered by the membership change.
-    pass(3_000);
+    Set<NodeName> recipients = new TreeSet<>();
+    sentMessages.receiveMessage(); // Triggered by the membership change.
+    advanceTime(3_000);
     for (int step = 0; step < 6; step++) {
-      Sent message = sent.receiveMessage();
-      told.add(message.to());
+      SentMessage message = sentMessages.receiveMessage();
+      recipients.add(message.to());
       Gossip gossip = (Gossip) message.message();
       assertThat(gossip.window().getFirst().host()).isEqualTo(SELF);
     }
-    sent.expectNoMessage();
-    assertThat(told).containsExactly(BETA, GAMMA);
+    sentMessages.expectNoMessage();
+    assertThat(recipients).containsExactly(BETA, GAMMA);
   }
 
   @Test
-  void passesOnWhatItHearsOlderByTheTimeItWasKept() {
+  void addsHoldingTimeToAgeOfForwardedReports() {
     ActorRef<Command> monitor = startWithMembers(ALPHA, BETA, GAMMA);
-    sent.receiveMessage();
+    sentMessages.receiveMessage();
     monitor.tell(gossip(TuneSet.DEFAULTS, report(GAMMA, 7, 40, 2.5)));
     assertThat((int) read(monitor, view -> view.reports().size())).isEqualTo(2);
-    pass(500);
-    Gossip gossip = (Gossip) sent.receiveMessage().message();
+    advanceTime(500);
+    Gossip gossip = (Gossip) sentMessages.receiveMessage().message();
     assertThat(gossip.window().get(1)).isEqualTo(report(GAMMA, 7, 540, 2.5));
   }
 
   @Test
-  void tellsTheSchedulerWhoAnswersOnly() {
+  void snapshotContainsOnlyReachableMembers() {
     ActorRef<Command> monitor = startWithMembers(ALPHA, BETA, GAMMA);
     monitor.tell(
         gossip(
@@ -234,15 +236,15 @@ class LoadMonitorTest {
             report(NodeName.of("stranger"), 1, 0, 1),
             report(ALPHA, 99, 0, 9)));
     monitor.tell(new LoadMonitor.MembersChanged(Set.of(ALPHA, BETA, GAMMA), Set.of(GAMMA)));
-    LoadSnapshot last = loads.receiveMessage();
-    while (last.others().isEmpty()) {
-      last = loads.receiveMessage();
+    LoadSnapshot snapshot = loads.receiveMessage();
+    while (snapshot.peers().isEmpty()) {
+      snapshot = loads.receiveMessage();
     }
-    assertThat(last.others())
-        .extracting(known -> known.report().host().node())
+    assertThat(snapshot.peers())
+        .extracting(peer -> peer.report().host().node())
         .containsExactly(BETA);
-    assertThat(last.own().host()).isEqualTo(SELF);
-    assertThat(last.own().load()).as("gossip about this node is ignored").isZero();
+    assertThat(snapshot.exportedReport().host()).isEqualTo(SELF);
+    assertThat(snapshot.exportedReport().load()).as("gossip about this node is ignored").isZero();
     monitor.tell(new LoadMonitor.MembersChanged(Set.of(ALPHA), Set.of()));
     assertThat((int) read(monitor, view -> view.reports().size()))
         .as("reports of removed members are dropped")
@@ -250,104 +252,104 @@ class LoadMonitorTest {
   }
 
   @Test
-  void ownBodiesShowAtOnce() {
+  void localWorkloadsRaiseReportedLoadImmediately() {
     ActorRef<Command> monitor = startWithMembers(ALPHA, BETA);
     monitor.tell(new LoadMonitor.GuestsChanged(GuestSamples.running(8, 4, 0)));
-    assertThat(read(monitor, LoadView::own).load()).isEqualTo(2.0);
-    assertThat((double) read(monitor, LoadView::ownLoad)).isZero();
+    assertThat(read(monitor, LoadView::localReport).load()).isEqualTo(2.0);
+    assertThat((double) read(monitor, LoadView::internalLoad)).isZero();
   }
 
   @Test
-  void aNodeThatHasRunEmptyTellsThreeOthersAtOnceButNotInAFlood() {
+  void notifiesThreePeersWhenIdleWithRateLimit() {
     ActorRef<Command> monitor =
         startWithMembers(ALPHA, BETA, GAMMA, NodeName.of("delta"), NodeName.of("epsilon"));
-    sent.receiveMessage(); // Triggered by the membership change.
+    sentMessages.receiveMessage(); // Triggered by the membership change.
     monitor.tell(new LoadMonitor.GuestsChanged(GuestSamples.running(2, 4, 0)));
     monitor.tell(new LoadMonitor.GuestsChanged(GuestSamples.running(1, 5, 0)));
-    sent.expectNoMessage();
+    sentMessages.expectNoMessage();
     monitor.tell(new LoadMonitor.GuestsChanged(GuestSamples.running(0, 6, 0)));
-    Set<NodeName> told = new TreeSet<>();
+    Set<NodeName> recipients = new TreeSet<>();
     for (int i = 0; i < 3; i++) {
-      Sent message = sent.receiveMessage();
-      told.add(message.to());
+      SentMessage message = sentMessages.receiveMessage();
+      recipients.add(message.to());
       assertThat(((Gossip) message.message()).window().getFirst().running()).isZero();
     }
-    assertThat(told).hasSize(3);
+    assertThat(recipients).hasSize(3);
     monitor.tell(new LoadMonitor.GuestsChanged(GuestSamples.running(1, 5, 0)));
     monitor.tell(new LoadMonitor.GuestsChanged(GuestSamples.running(0, 6, 0)));
-    sent.expectNoMessage();
+    sentMessages.expectNoMessage();
   }
 
   @Test
-  void aNodeThatIsBlockedOrOpenedTellsThreeOthersAtOnce() {
+  void notifiesThreePeersOfModeChange() {
     startWithMembers(ALPHA, BETA, GAMMA, NodeName.of("delta"), NodeName.of("epsilon"))
         .tell(new LoadMonitor.ModeChanged(Mode.BLOCKED));
-    sent.receiveMessage(); // Triggered by the membership change.
-    Set<NodeName> told = new TreeSet<>();
+    sentMessages.receiveMessage(); // Triggered by the membership change.
+    Set<NodeName> recipients = new TreeSet<>();
     for (int i = 0; i < 3; i++) {
-      Sent message = sent.receiveMessage();
-      told.add(message.to());
+      SentMessage message = sentMessages.receiveMessage();
+      recipients.add(message.to());
       assertThat(((Gossip) message.message()).window().getFirst().mode()).isEqualTo("blocked");
     }
-    assertThat(told).hasSize(3);
+    assertThat(recipients).hasSize(3);
   }
 
   @Test
-  void thatAPeerHasOpenedIsToldToTheSchedulerAtOnceWhileSomethingRunsHere() {
+  void busyNodeNotifiesSchedulerWhenPeerUnblocks() {
     ActorRef<Command> monitor = startWithMembers(ALPHA, BETA);
     monitor.tell(gossip(TuneSet.DEFAULTS, report(BETA, 1, 0, 1, "blocked")));
     monitor.tell(new LoadMonitor.GuestsChanged(GuestSamples.running(1, 4, 0)));
-    assertThat((double) read(monitor, LoadView::ownLoad)).isZero();
-    pass(200);
+    assertThat((double) read(monitor, LoadView::internalLoad)).isZero();
+    advanceTime(200);
     loads.receiveMessage(); // The initial snapshot.
     loads.receiveMessage(); // Triggered by the membership change.
-    assertThat(loads.receiveMessage().others().getFirst().report().mode()).isEqualTo("blocked");
-    pass(200);
+    assertThat(loads.receiveMessage().peers().getFirst().report().mode()).isEqualTo("blocked");
+    advanceTime(200);
     loads.expectNoMessage();
     monitor.tell(gossip(TuneSet.DEFAULTS, report(BETA, 2, 0, 1, "open")));
-    assertThat(loads.receiveMessage().others().getFirst().report().mode()).isEqualTo("open");
+    assertThat(loads.receiveMessage().peers().getFirst().report().mode()).isEqualTo("open");
   }
 
-  private static LoadMonitor.Received runningThere(long seq, int running) {
+  private static LoadMonitor.Received gossipFromBeta(long seq, int running) {
     return gossip(TuneSet.DEFAULTS, report(BETA, seq, 0, 1).counting(1, running, Resources.NONE));
   }
 
-  private int toldOfBeta() {
-    return loads.receiveMessage().others().getFirst().report().running();
+  private int receiveBetaRunningCount() {
+    return loads.receiveMessage().peers().getFirst().report().running();
   }
 
   @Test
-  void aCoreThatAPeerHasFreedIsToldToTheSchedulerAtOnceWhileSomethingRunsHere() {
+  void busyNodeNotifiesSchedulerWhenPeerFreesCore() {
     ActorRef<Command> monitor = startWithMembers(ALPHA, BETA);
-    monitor.tell(runningThere(1, 6));
-    assertThat((double) read(monitor, LoadView::ownLoad)).isZero();
-    pass(200);
-    monitor.tell(runningThere(2, 3));
+    monitor.tell(gossipFromBeta(1, 6));
+    assertThat((double) read(monitor, LoadView::internalLoad)).isZero();
+    advanceTime(200);
+    monitor.tell(gossipFromBeta(2, 3));
     loads.receiveMessage(); // The initial snapshot.
     loads.receiveMessage(); // Triggered by the membership change.
     loads.expectNoMessage(); // No task runs on this node.
     monitor.tell(new LoadMonitor.GuestsChanged(GuestSamples.running(1, 4, 0)));
-    assertThat(toldOfBeta()).isEqualTo(3);
-    pass(200);
-    monitor.tell(runningThere(3, 2));
-    assertThat(toldOfBeta()).isEqualTo(2);
-    monitor.tell(runningThere(4, 1));
-    monitor.tell(runningThere(5, 0));
+    assertThat(receiveBetaRunningCount()).isEqualTo(3);
+    advanceTime(200);
+    monitor.tell(gossipFromBeta(3, 2));
+    assertThat(receiveBetaRunningCount()).isEqualTo(2);
+    monitor.tell(gossipFromBeta(4, 1));
+    monitor.tell(gossipFromBeta(5, 0));
     loads.expectNoMessage();
-    pass(200);
-    assertThat(toldOfBeta()).as("one coalesced update after the rate limit").isZero();
-    monitor.tell(runningThere(6, 1));
+    advanceTime(200);
+    assertThat(receiveBetaRunningCount()).as("one coalesced update after the rate limit").isZero();
+    monitor.tell(gossipFromBeta(6, 1));
     loads.expectNoMessage();
   }
 
   @Test
-  void aNodeOfTheSameMachineHalvesTheCores() {
+  void splitsCoresWithColocatedNode() {
     ActorRef<Command> monitor = startWithMembers(ALPHA, BETA);
-    assertThat(read(monitor, LoadView::own).cores()).isEqualTo(4);
-    LoadReport there = report(BETA, 1, 0, 1);
-    LoadReport here =
+    assertThat(read(monitor, LoadView::localReport).cores()).isEqualTo(4);
+    LoadReport remoteReport = report(BETA, 1, 0, 1);
+    LoadReport colocatedReport =
         new LoadReport(
-            there.host(),
+            remoteReport.host(),
             1,
             0,
             1,
@@ -367,88 +369,89 @@ class LoadMonitorTest {
             0,
             "m",
             0);
-    monitor.tell(gossip(TuneSet.DEFAULTS, here));
-    pass(1_000);
-    assertThat(read(monitor, LoadView::own).cores()).isEqualTo(2);
+    monitor.tell(gossip(TuneSet.DEFAULTS, colocatedReport));
+    advanceTime(1_000);
+    assertThat(read(monitor, LoadView::localReport).cores()).isEqualTo(2);
   }
 
   @Test
-  void changedTunesAreKeptToldAndSpread() {
+  void persistsPublishesAndGossipsChangedTunes() {
     ActorRef<Command> monitor = startWithMembers(ALPHA, BETA);
-    sent.receiveMessage();
+    sentMessages.receiveMessage();
     tunes.receiveMessage();
-    TestProbe<TunesAnswer> answer = kit.createTestProbe();
-    monitor.tell(new LoadMonitor.SetTunes(Map.of("differential", "0.5"), "ann", answer.ref()));
-    TuneSet set = new TuneSet(1, ALPHA, "ann", Map.of("differential", "0.5"));
-    answer.expectMessage(new TunesAnswer(set, Map.of()));
-    tunes.expectMessage(set);
-    assertThat(((Gossip) sent.receiveMessage().message()).tunes()).isEqualTo(set);
-    assertThat(kept().tunes()).isEqualTo(set);
+    TestProbe<SetTunesResult> replyProbe = kit.createTestProbe();
+    monitor.tell(new LoadMonitor.SetTunes(Map.of("differential", "0.5"), "ann", replyProbe.ref()));
+    TuneSet tuneSet = new TuneSet(1, ALPHA, "ann", Map.of("differential", "0.5"));
+    replyProbe.expectMessage(new SetTunesResult(tuneSet, Map.of()));
+    tunes.expectMessage(tuneSet);
+    assertThat(((Gossip) sentMessages.receiveMessage().message()).tunes()).isEqualTo(tuneSet);
+    assertThat(stateFiles().loadTunes()).isEqualTo(tuneSet);
     kit.stop(monitor);
     start();
-    tunes.expectMessage(set);
+    tunes.expectMessage(tuneSet);
   }
 
   @Test
-  void refusedTunesChangeNothing() {
+  void rejectedTunesChangeNothing() {
     ActorRef<Command> monitor = start();
-    TestProbe<TunesAnswer> answer = kit.createTestProbe();
+    TestProbe<SetTunesResult> replyProbe = kit.createTestProbe();
     monitor.tell(
         new LoadMonitor.SetTunes(
-            Map.of("differential", "0.5", "residency", "soon"), "ann", answer.ref()));
-    TunesAnswer told = answer.receiveMessage();
-    assertThat(told.refused()).containsOnlyKeys("residency");
-    assertThat(told.tunes()).isEqualTo(TuneSet.DEFAULTS);
+            Map.of("differential", "0.5", "residency", "soon"), "ann", replyProbe.ref()));
+    SetTunesResult response = replyProbe.receiveMessage();
+    assertThat(response.errors()).containsOnlyKeys("residency");
+    assertThat(response.tunes()).isEqualTo(TuneSet.DEFAULTS);
   }
 
   @Test
-  void takesOverTunesOfAHigherVersionOnly() {
+  void adoptsOnlyNewerTunes() {
     ActorRef<Command> monitor = startWithMembers(ALPHA, BETA);
     tunes.receiveMessage();
-    TuneSet newer = new TuneSet(4, BETA, Map.of("residency", "9"));
-    monitor.tell(gossip(newer));
-    tunes.expectMessage(newer);
+    TuneSet newerTunes = new TuneSet(4, BETA, Map.of("residency", "9"));
+    monitor.tell(gossip(newerTunes));
+    tunes.expectMessage(newerTunes);
     monitor.tell(gossip(new TuneSet(3, GAMMA, Map.of("residency", "1"))));
     tunes.expectNoMessage();
-    assertThat(read(monitor, LoadView::tuneSet)).isEqualTo(newer);
+    assertThat(read(monitor, LoadView::tuneSet)).isEqualTo(newerTunes);
   }
 
   @Test
-  void measuresTheSpeedOnceAndKeepsIt() {
+  void calibratesSpeedOnceAndPersistsResult() {
     ActorRef<Command> monitor = start(OptionalDouble.empty());
-    assertThat(read(monitor, LoadView::own).speed()).isEqualTo(1);
-    pass(9_000);
-    LoadSnapshot last = loads.receiveMessage();
-    while (last.own().speed() == 1) {
-      last = loads.receiveMessage();
+    assertThat(read(monitor, LoadView::localReport).speed()).isEqualTo(1);
+    advanceTime(9_000);
+    LoadSnapshot snapshot = loads.receiveMessage();
+    while (snapshot.exportedReport().speed() == 1) {
+      snapshot = loads.receiveMessage();
     }
-    assertThat(last.own().speed()).isEqualTo(2);
+    assertThat(snapshot.exportedReport().speed()).isEqualTo(2);
     kit.stop(monitor);
-    ActorRef<Command> again = start(OptionalDouble.empty());
-    pass(9_000);
-    assertThat(read(again, LoadView::own).speed()).isEqualTo(2);
+    ActorRef<Command> restartedMonitor = start(OptionalDouble.empty());
+    advanceTime(9_000);
+    assertThat(read(restartedMonitor, LoadView::localReport).speed()).isEqualTo(2);
     assertThat(calibrations).hasValue(1);
   }
 
   @Test
-  void nodesOfOneMachineAgreeInItsSpeed() {
-    assertThat(kept().machineSpeed(() -> 1.25)).isEqualTo(1.25);
-    Path other = directory.resolve("other");
-    assertThat(other.toFile().mkdir()).isTrue();
-    LoadStateFiles second = new LoadStateFiles(other, directory, "ada");
-    assertThat(second.speed()).hasValue(1.25);
-    assertThat(second.machineSpeed(calibrations::incrementAndGet)).isEqualTo(1.25);
+  void colocatedNodesShareMeasuredSpeed() {
+    assertThat(stateFiles().loadOrMeasureSpeed(() -> 1.25)).isEqualTo(1.25);
+    Path otherDirectory = directory.resolve("other");
+    assertThat(otherDirectory.toFile().mkdir()).isTrue();
+    LoadStateFiles secondNodeFiles = new LoadStateFiles(otherDirectory, directory, "ada");
+    assertThat(secondNodeFiles.loadSpeed()).hasValue(1.25);
+    assertThat(secondNodeFiles.loadOrMeasureSpeed(calibrations::incrementAndGet)).isEqualTo(1.25);
     assertThat(calibrations).as("the first node's measurement is reused").hasValue(0);
-    assertThat(new LoadStateFiles(other.resolve("new"), directory, "bob").speed()).isEmpty();
+    assertThat(new LoadStateFiles(otherDirectory.resolve("new"), directory, "bob").loadSpeed())
+        .isEmpty();
   }
 
   @Test
-  void saysWhatItCouldNotRead() {
-    assertThat(read(start(), LoadView::unread)).containsExactly("io: missing");
+  void reportsUnreadableSources() {
+    assertThat(read(start(), LoadView::readErrors)).containsExactly("io: missing");
   }
 
   @Test
-  void theLargestWindowFitsIntoAMessage() {
+  void largestGossipWindowFitsInMessage() {
     List<LoadReport> window = new ArrayList<>();
     for (int i = 0; i < 128; i++) {
       window.add(

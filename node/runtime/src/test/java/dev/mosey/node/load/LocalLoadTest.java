@@ -18,23 +18,23 @@ class LocalLoadTest {
     return new MachineProbe.Sample(runnable, cores, 0, 8_000, 4_000, 0, 0, 0, 0, 0, "m", List.of());
   }
 
-  private final LocalLoad own = new LocalLoad(SELF, 0, 1, sample(0, 4));
+  private final LocalLoad localLoad = new LocalLoad(SELF, 0, 1, sample(0, 4));
 
   @Test
-  void ownBodiesCountAtOnceForOthersAndSlowlyForItself() {
-    own.guests(GuestSamples.running(8, 2, 0));
-    assertThat(own.report(0).load()).isEqualTo(2.0);
-    assertThat(own.belief(0).load()).isZero();
-    own.sampled(sample(8, 4));
-    assertThat(own.belief(0).load()).isEqualTo(0.75);
-    own.guests(GuestSamples.running(1, 9, 0));
-    assertThat(own.belief(0).load()).as("falls at once").isEqualTo(0.25);
-    assertThat(own.report(0).load()).as("falls slowly").isEqualTo(2.0);
+  void reportedLoadRisesImmediatelyAndLocalEstimateGradually() {
+    localLoad.updateGuests(GuestSamples.running(8, 2, 0));
+    assertThat(localLoad.nextReport(0).load()).isEqualTo(2.0);
+    assertThat(localLoad.internalReport(0).load()).isZero();
+    localLoad.onSample(sample(8, 4));
+    assertThat(localLoad.internalReport(0).load()).isEqualTo(0.75);
+    localLoad.updateGuests(GuestSamples.running(1, 9, 0));
+    assertThat(localLoad.internalReport(0).load()).as("falls at once").isEqualTo(0.25);
+    assertThat(localLoad.nextReport(0).load()).as("falls slowly").isEqualTo(2.0);
   }
 
   @Test
-  void reservationsCountAndWhatLeavesDoesNot() {
-    own.guests(
+  void countsIncomingButNotOutgoingTasks() {
+    localLoad.updateGuests(
         GuestSamples.of(
             List.of(
                 GuestSamples.guest(1, Phase.RUNNING, MoveMode.NEVER, 0),
@@ -43,56 +43,56 @@ class LocalLoadTest {
                 GuestSamples.guest(4, Phase.MOVING, MoveMode.NEVER, 0),
                 GuestSamples.guest(5, Phase.LEFT, MoveMode.NEVER, 0)),
             4));
-    LoadReport report = own.report(0);
+    LoadReport report = localLoad.nextReport(0);
     assertThat(report.load()).as("three of four cores").isEqualTo(0.75);
     assertThat(report.running()).as("a migrating task still holds its slot").isEqualTo(4);
     assertThat(report.slots()).isEqualTo(8);
   }
 
   @Test
-  void otherPeoplesWorkCountsButNotThatOfNodesOnTheSameMachine() {
-    own.guests(GuestSamples.running(2, 2, 0));
-    own.siblings(1, 4);
+  void foreignLoadExcludesColocatedNodes() {
+    localLoad.updateGuests(GuestSamples.running(2, 2, 0));
+    localLoad.setSiblings(1, 4);
     for (int second = 0; second < 60; second++) {
-      own.sampled(sample(6, 4));
+      localLoad.onSample(sample(6, 4));
     }
-    assertThat(own.report(0).foreign()).isZero();
+    assertThat(localLoad.nextReport(0).foreign()).isZero();
     for (int second = 0; second < 60; second++) {
-      own.sampled(sample(10, 4));
+      localLoad.onSample(sample(10, 4));
     }
-    assertThat(own.report(0).foreign())
+    assertThat(localLoad.nextReport(0).foreign())
         .as("4 foreign threads on 4 cores")
         .isCloseTo(1, within(0.01));
-    assertThat(own.report(0).cores()).as("half of the machine").isEqualTo(2);
-    assertThat(own.report(0).load())
+    assertThat(localLoad.nextReport(0).cores()).as("half of the machine").isEqualTo(2);
+    assertThat(localLoad.nextReport(0).load())
         .as("2 tasks on 2 cores plus a foreign load of 1")
         .isCloseTo(2, within(0.01));
   }
 
   @Test
-  void aFixedNumberOfCoresAndTheSpeedAreUsed() {
-    LocalLoad fixed = new LocalLoad(SELF, 8, 2, sample(0, 4));
-    fixed.guests(GuestSamples.running(8, 0, 0));
-    assertThat(fixed.report(0).load()).isEqualTo(0.5);
-    fixed.speed(1);
-    fixed.guests(GuestSamples.running(8, 0, 0));
-    assertThat(fixed.report(0).load()).isEqualTo(1);
+  void usesConfiguredCoresAndSpeed() {
+    LocalLoad fixedCoresLoad = new LocalLoad(SELF, 8, 2, sample(0, 4));
+    fixedCoresLoad.updateGuests(GuestSamples.running(8, 0, 0));
+    assertThat(fixedCoresLoad.nextReport(0).load()).isEqualTo(0.5);
+    fixedCoresLoad.setSpeed(1);
+    fixedCoresLoad.updateGuests(GuestSamples.running(8, 0, 0));
+    assertThat(fixedCoresLoad.nextReport(0).load()).isEqualTo(1);
   }
 
   @Test
-  void reportsAreNumberedAndSayWhatWaits() {
-    own.queue(5, 10, 1_000);
-    LoadReport first = own.report(4_000);
+  void reportsCarrySequenceNumberAndQueueState() {
+    localLoad.setQueue(5, 10, 1_000);
+    LoadReport first = localLoad.nextReport(4_000);
     assertThat(first.headAgeMillis()).isEqualTo(3_000);
     assertThat(first.waiting()).isEqualTo(5);
-    assertThat(own.report(4_000).seq()).isEqualTo(first.seq() + 1);
-    own.queue(0, 0, 0);
-    assertThat(own.report(9_000).headAgeMillis()).isZero();
+    assertThat(localLoad.nextReport(4_000).seq()).isEqualTo(first.seq() + 1);
+    localLoad.setQueue(0, 0, 0);
+    assertThat(localLoad.nextReport(9_000).headAgeMillis()).isZero();
   }
 
   @Test
-  void whatIsHeldBackHasNotWaitedForRoom() {
-    own.queue(5, 0, 0);
-    assertThat(own.report(9_000).headAgeMillis()).isZero();
+  void heldTasksHaveNoQueueAge() {
+    localLoad.setQueue(5, 0, 0);
+    assertThat(localLoad.nextReport(9_000).headAgeMillis()).isZero();
   }
 }

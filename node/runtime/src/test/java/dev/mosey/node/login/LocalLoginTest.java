@@ -37,78 +37,78 @@ class LocalLoginTest {
   private LocalLogin open(Path socket) throws IOException {
     return LocalLogin.open(
         socket,
-        new LocalLogin.Parts(
-            (user, administrator, until) -> user + " until " + until.getEpochSecond(),
+        new LocalLogin.Dependencies(
+            (user, administrator, expiry) -> user + " until " + expiry.getEpochSecond(),
             "nobody-is-in-this-group",
             "alpha",
             "http://127.0.0.1:1",
             InstantSource.fixed(NOW)));
   }
 
-  private static JsonNode ask(Path socket, String line) throws IOException {
+  private static JsonNode request(Path socket, String line) throws IOException {
     try (SocketChannel channel = SocketChannel.open(UnixDomainSocketAddress.of(socket))) {
       channel.write(ByteBuffer.wrap(line.getBytes(StandardCharsets.US_ASCII)));
       return Json.MAPPER.readTree(Channels.newInputStream(channel));
-    } catch (IOException sentAway) {
+    } catch (IOException e) {
       return MissingNode.getInstance();
     }
   }
 
   @Test
-  void whoConnectsGetsATokenForTheUserThatTheKernelNames() throws IOException {
+  void issuesTokenForPeerUser() throws IOException {
     Path socket = directory.resolve("run/login");
     try (LocalLogin login = open(socket)) {
       assertThat(login).isNotNull();
       assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(socket)))
           .isEqualTo("rw-rw-rw-");
-      JsonNode pass = ask(socket, "60\n");
-      String self = System.getProperty("user.name");
-      assertThat(pass.path("user").asText()).isEqualTo(self);
-      assertThat(pass.path("token").asText()).isEqualTo(self + " until 1060");
-      assertThat(pass.path("url").asText()).isEqualTo("http://127.0.0.1:1");
-      assertThat(pass.path("administrator").asBoolean()).isEqualTo(self.equals("root"));
+      JsonNode response = request(socket, "60\n");
+      String currentUser = System.getProperty("user.name");
+      assertThat(response.path("user").asText()).isEqualTo(currentUser);
+      assertThat(response.path("token").asText()).isEqualTo(currentUser + " until 1060");
+      assertThat(response.path("url").asText()).isEqualTo("http://127.0.0.1:1");
+      assertThat(response.path("administrator").asBoolean()).isEqualTo(currentUser.equals("root"));
     }
   }
 
   @Test
-  void aLifeThatIsTooLongOrNoneIsRefused() throws IOException {
+  void rejectsInvalidTokenLifetime() throws IOException {
     Path socket = directory.resolve("login");
     try (LocalLogin login = open(socket)) {
       assertThat(login).isNotNull();
       for (String line :
           List.of("0\n", "-1\n", "99999999\n", "for ever\n", "99999999999999999\n")) {
-        assertThat(ask(socket, line).path("status").asInt()).as(line).isEqualTo(400);
+        assertThat(request(socket, line).path("status").asInt()).as(line).isEqualTo(400);
       }
     }
   }
 
   @Test
-  void whoHoldsManyConnectionsGetsNoMoreUntilTheyAreGone() throws IOException {
+  void limitsOpenConnectionsPerUser() throws IOException {
     Path socket = directory.resolve("login");
     try (LocalLogin login = open(socket)) {
       assertThat(login).isNotNull();
-      List<SocketChannel> held = new ArrayList<>();
-      try (Selector sentAway = Selector.open()) {
+      List<SocketChannel> connections = new ArrayList<>();
+      try (Selector selector = Selector.open()) {
         // Connections are counted in any order. Once the excess one is rejected, all have been
         // counted.
         for (int i = 0; i < 17; i++) {
-          held.add(SocketChannel.open(UnixDomainSocketAddress.of(socket)));
-          held.getLast().configureBlocking(false).register(sentAway, SelectionKey.OP_READ);
+          connections.add(SocketChannel.open(UnixDomainSocketAddress.of(socket)));
+          connections.getLast().configureBlocking(false).register(selector, SelectionKey.OP_READ);
         }
-        assertThat(sentAway.select()).isOne();
+        assertThat(selector.select()).isOne();
       }
-      assertThat(ask(socket, "60\n").has("token")).isFalse();
-      for (SocketChannel each : held) {
-        each.close();
+      assertThat(request(socket, "60\n").has("token")).isFalse();
+      for (SocketChannel connection : connections) {
+        connection.close();
       }
-      assertThat(isGivenSoon(socket)).isTrue();
+      assertThat(canEventuallyLogIn(socket)).isTrue();
     }
   }
 
-  private static boolean isGivenSoon(Path socket) throws IOException {
+  private static boolean canEventuallyLogIn(Path socket) throws IOException {
     long deadline = System.nanoTime() + Duration.ofSeconds(30).toNanos();
     while (System.nanoTime() < deadline) {
-      if (ask(socket, "60\n").has("token")) {
+      if (request(socket, "60\n").has("token")) {
         return true;
       }
     }
@@ -116,7 +116,7 @@ class LocalLoginTest {
   }
 
   @Test
-  void theSocketOfADaemonThatEndedIsReplacedAndOfOneThatLivesIsNot() throws IOException {
+  void replacesStaleSocketButNotLiveSocket() throws IOException {
     Path socket = directory.resolve("login");
     open(socket).close();
     awaitNoListener(socket);
@@ -135,7 +135,7 @@ class LocalLoginTest {
       try (SocketChannel probe = SocketChannel.open(StandardProtocolFamily.UNIX)) {
         probe.configureBlocking(false);
         probe.connect(UnixDomainSocketAddress.of(socket));
-      } catch (ConnectException refused) {
+      } catch (ConnectException e) {
         return;
       } catch (IOException backlogIsFull) {
         // The listener still exists.
@@ -146,16 +146,16 @@ class LocalLoginTest {
   }
 
   @Test
-  void aDirectoryInWhichOthersCanWriteIsRefused() throws IOException {
+  void rejectsDirectoryWritableByOthers() throws IOException {
     Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString("rwxrwxrwx"));
     assertThatThrownBy(() -> open(directory.resolve("login")))
         .hasMessageContaining("writable only by that user");
   }
 
   @Test
-  void groupsAreThoseOfTheMachine() {
-    assertThat(Groups.has("root", "root")).isTrue();
-    assertThat(Groups.has("no-such-group", "root")).isFalse();
-    assertThat(Groups.has("root", "no-such-user")).isFalse();
+  void resolvesSystemGroupMembership() {
+    assertThat(Groups.hasMember("root", "root")).isTrue();
+    assertThat(Groups.hasMember("no-such-group", "root")).isFalse();
+    assertThat(Groups.hasMember("root", "no-such-user")).isFalse();
   }
 }

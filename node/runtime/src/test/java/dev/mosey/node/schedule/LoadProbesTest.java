@@ -3,7 +3,7 @@ package dev.mosey.node.schedule;
 import static dev.mosey.node.schedule.SchedulerFixture.ALPHA;
 import static dev.mosey.node.schedule.SchedulerFixture.BETA;
 import static dev.mosey.node.schedule.SchedulerFixture.GAMMA;
-import static dev.mosey.node.schedule.SchedulerFixture.WALL;
+import static dev.mosey.node.schedule.SchedulerFixture.WALL_START_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mosey.node.load.GuestSamples;
@@ -26,24 +26,24 @@ import org.junit.jupiter.api.io.TempDir;
 
 class LoadProbesTest {
   @TempDir private Path directory;
-  private SchedulerFixture bench;
+  private SchedulerFixture fixture;
 
   /** Alpha has no free capacity, and the other nodes' load reports are five seconds old. */
   @BeforeEach
   void start() {
-    bench = new SchedulerFixture(directory).start(8).members(50, 0, 1);
-    bench.loadsAged(5_000, 50, 0, 1);
-    bench.invite(BETA, 1, 0, 4);
-    bench.invite(GAMMA, 1, 0, 4);
-    bench.sent();
+    fixture = new SchedulerFixture(directory).start(8).withMembers(50, 0, 1);
+    fixture.publishAgedLoads(5_000, 50, 0, 1);
+    fixture.offerCapacity(BETA, 1, 0, 4);
+    fixture.offerCapacity(GAMMA, 1, 0, 4);
+    fixture.drainSentMessages();
   }
 
   @AfterEach
   void stop() {
-    bench.close();
+    fixture.close();
   }
 
-  private void queue() {
+  private void enqueueJob() {
     QueueHead head =
         new QueueHead(
             new JobId(ALPHA, 1),
@@ -54,82 +54,86 @@ class LoadProbesTest {
             0,
             0,
             Set.of());
-    bench.scheduler.tell(new Scheduler.QueueChanged(List.of(head), 1, Set.of()));
+    fixture.scheduler.tell(new Scheduler.QueueChanged(List.of(head), 1, Set.of()));
   }
 
-  private List<NodeName> asked() {
-    return bench.sent().stream()
-        .filter(sent -> sent.message() instanceof Enquiry)
-        .map(SchedulerFixture.Sent::to)
+  private List<NodeName> probedNodes() {
+    return fixture.drainSentMessages().stream()
+        .filter(outgoing -> outgoing.message() instanceof Enquiry)
+        .map(SchedulerFixture.SentMessage::to)
         .toList();
   }
 
-  private List<NodeName> placed() {
-    return bench.placed().stream().map(Assignment::host).map(host -> host.node()).toList();
+  private List<NodeName> placedNodes() {
+    return fixture.drainPlacements().stream()
+        .map(Assignment::host)
+        .map(host -> host.node())
+        .toList();
   }
 
   @Test
-  void asksThoseOfWhomItKnowsOldNewsAndPlacesByTheirAnswers() {
-    queue();
-    assertThat(asked()).containsExactlyInAnyOrder(BETA, GAMMA);
-    bench.answer(BETA, 2, 9, 4);
-    assertThat(placed()).as("gamma has not answered").isEmpty();
-    bench.answer(GAMMA, 2, 0, 4);
-    assertThat(placed()).as("beta was idle five seconds ago").containsExactly(GAMMA);
-    assertThat(asked()).isEmpty();
+  void probesNodesWithStaleLoadAndPlacesByReplies() {
+    enqueueJob();
+    assertThat(probedNodes()).containsExactlyInAnyOrder(BETA, GAMMA);
+    fixture.replyToProbe(BETA, 2, 9, 4);
+    assertThat(placedNodes()).as("gamma has not answered").isEmpty();
+    fixture.replyToProbe(GAMMA, 2, 0, 4);
+    assertThat(placedNodes()).as("beta was idle five seconds ago").containsExactly(GAMMA);
+    assertThat(probedNodes()).isEmpty();
   }
 
   @Test
-  void whoHasNoRoomAnyMoreGetsNothing() {
-    queue();
-    assertThat(asked()).hasSize(2);
-    bench.answer(BETA, 2, 0, 0);
-    bench.answer(GAMMA, 2, 1, 4);
-    assertThat(placed()).containsExactly(GAMMA);
+  void skipsNodeThatRepliesWithNoCapacity() {
+    enqueueJob();
+    assertThat(probedNodes()).hasSize(2);
+    fixture.replyToProbe(BETA, 2, 0, 0);
+    fixture.replyToProbe(GAMMA, 2, 1, 4);
+    assertThat(placedNodes()).containsExactly(GAMMA);
   }
 
   @Test
-  void whoDoesNotAnswerIsWaitedForNoLongerThanThePatience() {
-    queue();
-    assertThat(asked()).containsExactlyInAnyOrder(BETA, GAMMA);
-    bench.answer(GAMMA, 2, 30, 4);
-    assertThat(placed()).isEmpty();
-    bench.pass(100);
-    assertThat(placed()).as("placed by the five-second-old load report").containsExactly(BETA);
-    assertThat(asked()).as("the probe is not repeated").isEmpty();
+  void fallsBackToStaleLoadWhenProbeTimesOut() {
+    enqueueJob();
+    assertThat(probedNodes()).containsExactlyInAnyOrder(BETA, GAMMA);
+    fixture.replyToProbe(GAMMA, 2, 30, 4);
+    assertThat(placedNodes()).isEmpty();
+    fixture.advanceTime(100);
+    assertThat(placedNodes()).as("placed by the five-second-old load report").containsExactly(BETA);
+    assertThat(probedNodes()).as("the probe is not repeated").isEmpty();
   }
 
   @Test
-  void freshNewsAreTakenAtTheirWord() {
-    bench.loadsAged(100, 50, 0, 1);
-    queue();
-    assertThat(placed()).containsExactly(BETA);
-    assertThat(asked()).isEmpty();
+  void doesNotProbeWhenLoadReportsAreFresh() {
+    fixture.publishAgedLoads(100, 50, 0, 1);
+    enqueueJob();
+    assertThat(placedNodes()).containsExactly(BETA);
+    assertThat(probedNodes()).isEmpty();
   }
 
   @Test
-  void aHomeThatNobodyCouldBeatAsksNobody() {
-    bench.loadsAged(5_000, 0, 0, 0);
-    bench.guests(GuestSamples.running(0, 4, WALL));
-    queue();
-    assertThat(placed()).containsExactly(ALPHA);
-    assertThat(asked()).isEmpty();
+  void doesNotProbeWhenLocalNodeIsBest() {
+    fixture.publishAgedLoads(5_000, 0, 0, 0);
+    fixture.publishGuests(GuestSamples.running(0, 4, WALL_START_MILLIS));
+    enqueueJob();
+    assertThat(placedNodes()).containsExactly(ALPHA);
+    assertThat(probedNodes()).isEmpty();
   }
 
   @Test
-  void aHostAnswersWhoAsksWithWhatIsFreeAndHowItsLoadIsNow() {
-    bench.loads(0, 0, 0);
-    bench.guests(GuestSamples.running(2, 4, WALL));
-    bench.enquire(BETA);
-    Invitation answer =
-        bench.sent().stream()
-            .filter(sent -> sent.to().equals(BETA) && sent.message() instanceof Invitation)
-            .map(sent -> (Invitation) sent.message())
+  void repliesToProbeWithFreeCapacityAndCurrentLoad() {
+    fixture.publishLoads(0, 0, 0);
+    fixture.publishGuests(GuestSamples.running(2, 4, WALL_START_MILLIS));
+    fixture.probeFrom(BETA);
+    Invitation reply =
+        fixture.drainSentMessages().stream()
+            .filter(
+                outgoing -> outgoing.to().equals(BETA) && outgoing.message() instanceof Invitation)
+            .map(outgoing -> (Invitation) outgoing.message())
             .filter(invitation -> invitation.load() != null)
             .findFirst()
             .orElseThrow();
-    assertThat(answer.slots()).isEqualTo(4);
-    assertThat(answer.load().load())
+    assertThat(reply.slots()).isEqualTo(4);
+    assertThat(reply.load().load())
         .as("two tasks started after the last load sample")
         .isGreaterThan(1);
   }

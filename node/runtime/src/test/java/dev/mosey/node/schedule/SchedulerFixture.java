@@ -52,51 +52,51 @@ final class SchedulerFixture implements AutoCloseable {
   static final NodeName BETA = NodeName.of("beta");
   static final NodeName GAMMA = NodeName.of("gamma");
   static final HostId SELF = new HostId(ALPHA, 1);
-  static final long WALL = 10_000_000;
+  static final long WALL_START_MILLIS = 10_000_000;
 
-  final ActorTestKit kit =
+  final ActorTestKit testKit =
       ActorTestKit.create(ManualTime.config().withFallback(ConfigFactory.load("application-test")));
-  private final Queue<BooksCommand> home = new ConcurrentLinkedQueue<>();
-  private final Queue<ProcessHost.Command> host = new ConcurrentLinkedQueue<>();
+  private final Queue<BooksCommand> homeCommands = new ConcurrentLinkedQueue<>();
+  private final Queue<ProcessHost.Command> hostCommands = new ConcurrentLinkedQueue<>();
   private final Queue<Mode> modes = new ConcurrentLinkedQueue<>();
-  private final Queue<Sent> sent = new ConcurrentLinkedQueue<>();
-  private final VirtualTime time = new VirtualTime(kit.system());
+  private final Queue<SentMessage> sentMessages = new ConcurrentLinkedQueue<>();
+  private final VirtualTime time = new VirtualTime(testKit.system());
   private final AtomicLong clock = new AtomicLong(1_000_000);
   private final Path directory;
-  private final FreezeRules freeze;
-  private final GuestAdmission.Rules door;
-  final Map<ProcessId, TaskOutcome> fates = new ConcurrentHashMap<>();
-  final Map<NodeName, Resources> has = new ConcurrentHashMap<>();
-  private final Map<NodeName, Integer> waiting = new ConcurrentHashMap<>();
+  private final FreezeRules freezeRules;
+  private final GuestAdmission.Rules admissionRules;
+  final Map<ProcessId, TaskOutcome> taskOutcomes = new ConcurrentHashMap<>();
+  final Map<NodeName, Resources> nodeResources = new ConcurrentHashMap<>();
+  private final Map<NodeName, Integer> pendingByHome = new ConcurrentHashMap<>();
   private int slots = 100;
   private long memoryFreeMb = 4_000;
   private double memoryPressure;
   private long seq;
   ActorRef<Command> scheduler;
 
-  record Sent(NodeName to, WireMessage message) {}
+  record SentMessage(NodeName to, WireMessage message) {}
 
   SchedulerFixture(Path directory) {
     this(directory, FreezeRules.NEVER);
   }
 
-  SchedulerFixture(Path directory, FreezeRules freeze) {
-    this(directory, freeze, GuestAdmission.Rules.NONE);
+  SchedulerFixture(Path directory, FreezeRules freezeRules) {
+    this(directory, freezeRules, GuestAdmission.Rules.NONE);
   }
 
-  SchedulerFixture(Path directory, FreezeRules freeze, GuestAdmission.Rules door) {
+  SchedulerFixture(Path directory, FreezeRules freezeRules, GuestAdmission.Rules admissionRules) {
     this.directory = directory;
-    this.freeze = freeze;
-    this.door = door;
+    this.freezeRules = freezeRules;
+    this.admissionRules = admissionRules;
   }
 
-  private ScheduleSettings settings(int enquiries) {
+  private ScheduleSettings settings(int probesMax) {
     return new ScheduleSettings(
         8,
         4,
         Duration.ofSeconds(2),
         Duration.ofMillis(20),
-        enquiries,
+        probesMax,
         Duration.ofMillis(20),
         Duration.ofSeconds(10),
         Duration.ofSeconds(2),
@@ -108,9 +108,9 @@ final class SchedulerFixture implements AutoCloseable {
         Duration.ofSeconds(10),
         1 << 20,
         100,
-        freeze,
+        freezeRules,
         new PreemptionPolicy.Rules(500, 10_000, 60_000, 8),
-        door);
+        admissionRules);
   }
 
   /** Starts the scheduler without load probes, so that tasks are placed immediately. */
@@ -118,9 +118,9 @@ final class SchedulerFixture implements AutoCloseable {
     return start(0);
   }
 
-  /** Starts the scheduler, which probes up to {@code enquiries} nodes before placing tasks. */
-  SchedulerFixture start(int enquiries) {
-    Transport post =
+  /** Starts the scheduler, which probes up to {@code probesMax} nodes before placing tasks. */
+  SchedulerFixture start(int probesMax) {
+    Transport transport =
         new Transport() {
           @Override
           public HostId self() {
@@ -128,82 +128,85 @@ final class SchedulerFixture implements AutoCloseable {
           }
 
           @Override
-          public void send(NodeName to, WireMessage message) {
-            sent.add(new Sent(to, message));
+          public void send(NodeName recipient, WireMessage message) {
+            sentMessages.add(new SentMessage(recipient, message));
           }
         };
     scheduler =
-        kit.spawn(
+        testKit.spawn(
             Scheduler.create(
                 new SchedulerDependencies(
-                    settings(enquiries),
-                    post,
+                    settings(probesMax),
+                    transport,
                     new MoveLedger(directory, 1 << 20, 100),
                     new NodeModeFile(directory),
                     new MigrationCostFile(directory),
                     clock::get,
-                    wall(),
+                    wallClock(),
                     new SplittableRandom(1),
-                    home::add,
-                    host::add,
+                    homeCommands::add,
+                    hostCommands::add,
                     modes::add,
                     next -> {},
-                    id -> CompletableFuture.completedFuture(Optional.ofNullable(fates.get(id))),
-                    name -> has.getOrDefault(name, Resources.NONE))));
+                    id ->
+                        CompletableFuture.completedFuture(
+                            Optional.ofNullable(taskOutcomes.get(id))),
+                    name -> nodeResources.getOrDefault(name, Resources.NONE))));
     return this;
   }
 
-  private InstantSource wall() {
-    return () -> Instant.ofEpochMilli(WALL - 1_000_000 + clock.get());
+  private InstantSource wallClock() {
+    return () -> Instant.ofEpochMilli(WALL_START_MILLIS - 1_000_000 + clock.get());
   }
 
   /** Makes alpha, beta and gamma cluster members, with the given loads in that order. */
-  SchedulerFixture members(double... loads) {
+  SchedulerFixture withMembers(double... loads) {
     Set<NodeName> members = new TreeSet<>(List.of(ALPHA, BETA, GAMMA));
     scheduler.tell(new Scheduler.MembersChanged(members, Set.of()));
-    loads(loads);
+    publishLoads(loads);
     return this;
   }
 
-  void loads(double... loads) {
-    loadsAged(0, loads);
+  void publishLoads(double... loads) {
+    publishAgedLoads(0, loads);
   }
 
   /** Publishes the loads, with the reports of beta and gamma aged by {@code ageMillis}. */
-  void loadsAged(long ageMillis, double... loads) {
-    LoadReport own = report(ALPHA, loads[0]);
-    List<LoadSnapshot.Known> others = new ArrayList<>();
-    others.add(new LoadSnapshot.Known(report(BETA, loads[1]).aged(ageMillis), 60_000));
-    others.add(new LoadSnapshot.Known(report(GAMMA, loads[2]).aged(ageMillis), 60_000));
+  void publishAgedLoads(long ageMillis, double... loads) {
+    LoadReport localReport = report(ALPHA, loads[0]);
+    List<LoadSnapshot.Peer> peerReports = new ArrayList<>();
+    peerReports.add(new LoadSnapshot.Peer(report(BETA, loads[1]).aged(ageMillis), 60_000));
+    peerReports.add(new LoadSnapshot.Peer(report(GAMMA, loads[2]).aged(ageMillis), 60_000));
     scheduler.tell(
         new Scheduler.LoadsChanged(
-            new LoadSnapshot(own, own, others, ClusterUsage.NONE, clock.get())));
+            new LoadSnapshot(
+                localReport, localReport, peerReports, ClusterUsage.NONE, clock.get())));
   }
 
   /**
    * Sets a home's pending task count in later load reports. The tasks have waited for one second.
    */
-  SchedulerFixture waiting(NodeName home, int tasks) {
-    waiting.put(home, tasks);
+  SchedulerFixture withPendingTasks(NodeName home, int tasks) {
+    pendingByHome.put(home, tasks);
     return this;
   }
 
   /** Sets every node's slot count in later load reports. */
-  SchedulerFixture slots(int each) {
-    slots = each;
+  SchedulerFixture withSlots(int slotsPerNode) {
+    slots = slotsPerNode;
     return this;
   }
 
   /** Sets alpha's free memory (out of 8,000 MiB) and memory pressure in later load reports. */
-  SchedulerFixture memory(long freeMb, double pressure) {
+  SchedulerFixture withMemory(long freeMb, double pressure) {
     memoryFreeMb = freeMb;
     memoryPressure = pressure;
     return this;
   }
 
   private LoadReport report(NodeName node, double load) {
-    int wait = waiting.getOrDefault(node, 0);
-    boolean own = node.equals(ALPHA);
+    int pendingCount = pendingByHome.getOrDefault(node, 0);
+    boolean isLocal = node.equals(ALPHA);
     return new LoadReport(
         new HostId(node, 1),
         ++seq,
@@ -215,34 +218,23 @@ final class SchedulerFixture implements AutoCloseable {
         (int) load,
         slots > 0 ? Resources.of(slots, 100_000) : Resources.NONE,
         8_000,
-        own ? memoryFreeMb : 4_000,
+        isLocal ? memoryFreeMb : 4_000,
         0,
-        own ? memoryPressure : 0,
+        isLocal ? memoryPressure : 0,
         0,
         "open",
-        wait,
-        wait > 0 ? 50 : 0,
-        wait > 0 ? 1_000 : 0,
+        pendingCount,
+        pendingCount > 0 ? 50 : 0,
+        pendingCount > 0 ? 1_000 : 0,
         null,
         0);
   }
 
   long wallMillis() {
-    return WALL - 1_000_000 + clock.get();
+    return WALL_START_MILLIS - 1_000_000 + clock.get();
   }
 
-  void invite(NodeName from, long number, long placed, int slots) {
-    scheduler.tell(
-        new Scheduler.Received(
-            new Envelope(
-                new HostId(from, 1),
-                ALPHA,
-                new Invitation(
-                    new HostId(from, 1), number, placed, Resources.of(slots, 1_000), slots, 0))));
-  }
-
-  /** Delivers a node's reply to a load probe, with its current load and free slots. */
-  void answer(NodeName from, long number, double load, int slots) {
+  void offerCapacity(NodeName from, long offerSeq, long placedCount, int slots) {
     scheduler.tell(
         new Scheduler.Received(
             new Envelope(
@@ -250,7 +242,23 @@ final class SchedulerFixture implements AutoCloseable {
                 ALPHA,
                 new Invitation(
                     new HostId(from, 1),
-                    number,
+                    offerSeq,
+                    placedCount,
+                    Resources.of(slots, 1_000),
+                    slots,
+                    0))));
+  }
+
+  /** Delivers a node's reply to a load probe, with its current load and free slots. */
+  void replyToProbe(NodeName from, long offerSeq, double load, int slots) {
+    scheduler.tell(
+        new Scheduler.Received(
+            new Envelope(
+                new HostId(from, 1),
+                ALPHA,
+                new Invitation(
+                    new HostId(from, 1),
+                    offerSeq,
                     0,
                     Resources.of(slots, 1_000),
                     slots,
@@ -259,103 +267,103 @@ final class SchedulerFixture implements AutoCloseable {
   }
 
   /** Delivers a load probe from the given home. */
-  void enquire(NodeName home) {
+  void probeFrom(NodeName home) {
     scheduler.tell(new Scheduler.Received(new Envelope(new HostId(home, 1), ALPHA, new Enquiry())));
   }
 
-  void guests(ProcessHost.Guests guests) {
+  void publishGuests(ProcessHost.Guests guests) {
     scheduler.tell(new Scheduler.GuestsChanged(guests));
   }
 
   /** Advances the clock without firing any timer. */
-  void leap(long millis) {
+  void jumpClock(long millis) {
     clock.addAndGet(millis);
   }
 
-  void pass(long millis) {
-    read(SchedulerView::ownStay);
-    for (long passed = 0; passed < millis; passed += 100) {
+  void advanceTime(long millis) {
+    read(SchedulerView::isLocalMigrationDisabled);
+    for (long elapsedMillis = 0; elapsedMillis < millis; elapsedMillis += 100) {
       clock.addAndGet(100);
-      time.pass(Duration.ofMillis(100));
+      time.advance(Duration.ofMillis(100));
       // Wait until the due timers have been handled before advancing the clock again.
-      read(SchedulerView::ownStay);
+      read(SchedulerView::isLocalMigrationDisabled);
     }
   }
 
   /** Drains the commands sent to the home and returns the placements among them. */
-  List<Assignment> placed() {
-    return home().stream()
+  List<Assignment> drainPlacements() {
+    return drainHomeCommands().stream()
         .filter(BooksCommand.Place.class::isInstance)
-        .flatMap(place -> ((BooksCommand.Place) place).assignments().stream())
+        .flatMap(command -> ((BooksCommand.Place) command).assignments().stream())
         .toList();
   }
 
   /** Drains the commands sent to the home. */
-  List<BooksCommand> home() {
-    settle();
-    return drain(home);
+  List<BooksCommand> drainHomeCommands() {
+    awaitIdle();
+    return drain(homeCommands);
   }
 
   /** Drains the commands sent to the host and returns the migrations among them. */
-  List<ProcessHost.MoveOut> moves() {
-    settle();
-    return drain(host).stream()
+  List<ProcessHost.MoveOut> drainMoves() {
+    awaitIdle();
+    return drain(hostCommands).stream()
         .filter(ProcessHost.MoveOut.class::isInstance)
         .map(ProcessHost.MoveOut.class::cast)
         .toList();
   }
 
   /** Drains the commands sent to the host and returns the only migration among them. */
-  ProcessHost.MoveOut move() {
-    List<ProcessHost.MoveOut> moves = moves();
+  ProcessHost.MoveOut drainSingleMove() {
+    List<ProcessHost.MoveOut> moves = drainMoves();
     assertThat(moves).hasSize(1);
     return moves.getFirst();
   }
 
   /** Drains the commands sent to the host. */
-  List<ProcessHost.Command> host() {
-    settle();
-    return drain(host);
+  List<ProcessHost.Command> drainHostCommands() {
+    awaitIdle();
+    return drain(hostCommands);
   }
 
   /** Drains the announced mode changes. */
-  List<Mode> modes() {
-    settle();
+  List<Mode> drainModes() {
+    awaitIdle();
     return drain(modes);
   }
 
   /** Drains the messages sent to other nodes. */
-  List<Sent> sent() {
-    settle();
-    return drain(sent);
+  List<SentMessage> drainSentMessages() {
+    awaitIdle();
+    return drain(sentMessages);
   }
 
   /**
    * Waits until the scheduler has handled its mailbox, including the messages that it sends to
    * itself.
    */
-  private void settle() {
+  private void awaitIdle() {
     for (int i = 0; i < 5; i++) {
-      read(SchedulerView::ownStay);
+      read(SchedulerView::isLocalMigrationDisabled);
     }
   }
 
   private static <T> List<T> drain(Queue<T> queue) {
-    List<T> all = new ArrayList<>();
+    List<T> items = new ArrayList<>();
     for (T next = queue.poll(); next != null; next = queue.poll()) {
-      all.add(next);
+      items.add(next);
     }
-    return all;
+    return items;
   }
 
-  <T> T read(Function<SchedulerView, T> question) {
-    TestProbe<T> probe = kit.createTestProbe();
-    scheduler.tell(new Scheduler.Read<>(question, probe.ref()));
+  <T> T read(Function<SchedulerView, T> query) {
+    TestProbe<T> probe = testKit.createTestProbe();
+    scheduler.tell(new Scheduler.Read<>(query, probe.ref()));
     return probe.receiveMessage();
   }
 
   @Override
   public void close() {
-    kit.shutdownTestKit();
+    testKit.shutdownTestKit();
   }
 }

@@ -35,72 +35,74 @@ class SchedulerLabelsTest {
       GuestSamples.spec(MoveMode.NEVER, Resources.NONE.withLabels(List.of("ssd"), 1));
 
   @TempDir private Path directory;
-  private SchedulerFixture bench;
+  private SchedulerFixture fixture;
 
   @BeforeEach
   void start() {
-    bench = new SchedulerFixture(directory).start().members(0, 0, 0);
-    bench.invite(BETA, 1, 0, 4);
-    bench.invite(GAMMA, 1, 0, 4);
+    fixture = new SchedulerFixture(directory).start().withMembers(0, 0, 0);
+    fixture.offerCapacity(BETA, 1, 0, 4);
+    fixture.offerCapacity(GAMMA, 1, 0, 4);
   }
 
   @AfterEach
   void stop() {
-    bench.close();
+    fixture.close();
   }
 
-  private void waits(NodeName... avoid) {
+  private void enqueueJob(NodeName... excludedNodes) {
     QueueHead head =
         new QueueHead(
-            new JobId(ALPHA, 1), SPEC, List.of(new Run(0, 1)), 2, 50, 0, 0, Set.of(avoid));
-    bench.scheduler.tell(new Scheduler.QueueChanged(List.of(head), 2, Set.of()));
+            new JobId(ALPHA, 1), SPEC, List.of(new Run(0, 1)), 2, 50, 0, 0, Set.of(excludedNodes));
+    fixture.scheduler.tell(new Scheduler.QueueChanged(List.of(head), 2, Set.of()));
   }
 
-  private void gammaBearsIt() {
-    bench.has.put(GAMMA, Resources.NONE.withLabels(List.of("ssd"), Resources.PLENTY));
+  private void addLabelToGamma() {
+    fixture.nodeResources.put(GAMMA, Resources.NONE.withLabels(List.of("ssd"), Resources.PLENTY));
   }
 
   @Test
-  void itWaitsForANodeThatBearsIt() {
-    waits();
-    assertThat(bench.placed()).isEmpty();
-    Optional<String> why = bench.read(view -> view.hopeless(SPEC));
-    assertThat(why)
+  void jobWaitsForNodeWithRequiredLabel() {
+    enqueueJob();
+    assertThat(fixture.drainPlacements()).isEmpty();
+    Optional<String> reason = fixture.read(view -> view.explainUnschedulable(SPEC));
+    assertThat(reason)
         .contains("alpha: " + NodeReasons.missingLabel("ssd").text() + " (same for beta, gamma)");
-    gammaBearsIt();
-    why = bench.read(view -> view.hopeless(SPEC));
-    assertThat(why).isEmpty();
-    bench.invite(BETA, 2, 0, 4);
-    assertThat(bench.placed())
+    addLabelToGamma();
+    reason = fixture.read(view -> view.explainUnschedulable(SPEC));
+    assertThat(reason).isEmpty();
+    fixture.offerCapacity(BETA, 2, 0, 4);
+    assertThat(fixture.drainPlacements())
         .extracting(Assignment::host)
         .extracting(host -> host.node())
         .containsExactly(GAMMA);
   }
 
   @Test
-  void aLiveProgramIsNotSentWhereItCouldNotGoOn() {
-    bench.has.put(
-        ALPHA, Resources.of(new MachineCompatibility(7, "debian-glibc-2.36", "a", 0).published()));
-    bench.has.put(
-        BETA, Resources.of(new MachineCompatibility(7, "debian-glibc-2.41", "a", 0).published()));
-    bench.has.put(
-        GAMMA, Resources.of(new MachineCompatibility(7, "debian-glibc-2.36", "b", 0).published()));
-    bench.guests(
+  void refusesLiveMigrationToIncompatibleNode() {
+    fixture.nodeResources.put(
+        ALPHA,
+        Resources.of(new MachineCompatibility(7, "debian-glibc-2.36", "a", 0).toResources()));
+    fixture.nodeResources.put(
+        BETA, Resources.of(new MachineCompatibility(7, "debian-glibc-2.41", "a", 0).toResources()));
+    fixture.nodeResources.put(
+        GAMMA,
+        Resources.of(new MachineCompatibility(7, "debian-glibc-2.36", "b", 0).toResources()));
+    fixture.publishGuests(
         GuestSamples.of(List.of(GuestSamples.guest(1, Phase.RUNNING, MoveMode.LIVE, 0)), 4));
-    TestProbe<MoveOutcome> answer = bench.kit.createTestProbe();
-    bench.scheduler.tell(new Scheduler.Move(GuestSamples.id(1), BETA, "hand", answer.ref()));
-    assertThat(answer.receiveMessage().failed())
+    TestProbe<MoveOutcome> replyProbe = fixture.testKit.createTestProbe();
+    fixture.scheduler.tell(new Scheduler.Move(GuestSamples.id(1), BETA, "hand", replyProbe.ref()));
+    assertThat(replyProbe.receiveMessage().failure())
         .isEqualTo("beta has a different C library (debian-glibc-2.41)");
-    bench.scheduler.tell(new Scheduler.Move(GuestSamples.id(1), null, "out", answer.ref()));
-    assertThat(bench.move().target())
+    fixture.scheduler.tell(new Scheduler.Move(GuestSamples.id(1), null, "out", replyProbe.ref()));
+    assertThat(fixture.drainSingleMove().target())
         .as("another build of the same C library is compatible")
         .isEqualTo(GAMMA);
   }
 
   @Test
-  void whenAllWhoBearItTurnItAwayNobodyElseIsWaitedFor() {
-    gammaBearsIt();
-    waits(GAMMA);
-    assertThat(bench.home()).contains(new BooksCommand.NoHostLeft(1, Set.of(GAMMA)));
+  void reportsNoHostLeftWhenAllLabeledNodesRejectJob() {
+    addLabelToGamma();
+    enqueueJob(GAMMA);
+    assertThat(fixture.drainHomeCommands()).contains(new BooksCommand.NoHostLeft(1, Set.of(GAMMA)));
   }
 }

@@ -3,14 +3,14 @@ package dev.mosey.node.schedule;
 import static dev.mosey.node.schedule.SchedulerFixture.ALPHA;
 import static dev.mosey.node.schedule.SchedulerFixture.BETA;
 import static dev.mosey.node.schedule.SchedulerFixture.GAMMA;
-import static dev.mosey.node.schedule.SchedulerFixture.WALL;
+import static dev.mosey.node.schedule.SchedulerFixture.WALL_START_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mosey.node.host.ProcessHost.MoveOut;
 import dev.mosey.node.host.ProcessHost.MoveOutcome;
 import dev.mosey.node.host.ProcessHost.Phase;
 import dev.mosey.node.load.GuestSamples;
-import dev.mosey.node.schedule.Scheduler.Evacuated;
+import dev.mosey.node.schedule.Scheduler.EvacuationResult;
 import dev.mosey.policy.balance.StayReason;
 import dev.mosey.policy.home.Assignment;
 import dev.mosey.policy.home.BooksCommand;
@@ -43,22 +43,22 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class SchedulerTest {
-  private static final long LONG_AGO = WALL - 600_000;
+  private static final long LONG_AGO = WALL_START_MILLIS - 600_000;
 
   @TempDir private Path directory;
-  private SchedulerFixture bench;
+  private SchedulerFixture fixture;
 
   @BeforeEach
   void start() {
-    bench = new SchedulerFixture(directory).start();
+    fixture = new SchedulerFixture(directory).start();
   }
 
   @AfterEach
   void stop() {
-    bench.close();
+    fixture.close();
   }
 
-  private static QueueHead head(long job, int tasks, NodeName... avoid) {
+  private static QueueHead head(long job, int tasks, NodeName... excludedNodes) {
     return new QueueHead(
         new JobId(ALPHA, job),
         GuestSamples.spec(MoveMode.NEVER, Resources.of(1, 1)),
@@ -67,468 +67,481 @@ class SchedulerTest {
         50,
         0,
         0,
-        Set.of(avoid));
+        Set.of(excludedNodes));
   }
 
-  private void queue(QueueHead... heads) {
-    bench.scheduler.tell(new Scheduler.QueueChanged(List.of(heads), 100, Set.of()));
+  private void setQueue(QueueHead... heads) {
+    fixture.scheduler.tell(new Scheduler.QueueChanged(List.of(heads), 100, Set.of()));
   }
 
-  private Map<NodeName, Integer> placed() {
+  private Map<NodeName, Integer> placementsByNode() {
     Map<NodeName, Integer> counts = new HashMap<>();
-    for (Assignment assignment : bench.placed()) {
+    for (Assignment assignment : fixture.drainPlacements()) {
       counts.merge(assignment.host().node(), assignment.size(), Integer::sum);
     }
     return counts;
   }
 
-  private static MoveOutcome done(MoveOut move) {
+  private static MoveOutcome success(MoveOut move) {
     return new MoveOutcome(move.id(), new HostId(move.target(), 1), null, 120, 0);
   }
 
-  private static MoveOutcome failed(MoveOut move) {
+  private static MoveOutcome failure(MoveOut move) {
     return MoveOutcome.refused(move.id(), "the target declined");
   }
 
   @Test
-  void saysWhichMessageItDoesNotKnow() {
-    Envelope strange = new Envelope(new HostId(BETA, 1), ALPHA, new CallAnswer(1, 200, null));
+  void logsUnknownMessageType() {
+    Envelope unknownMessage =
+        new Envelope(new HostId(BETA, 1), ALPHA, new CallAnswer(1, 200, null));
     LoggingTestKit.warn("event=unknown-message message=call-answer/1")
         .expect(
-            bench.kit.system(),
+            fixture.testKit.system(),
             () -> {
-              bench.scheduler.tell(new Scheduler.Received(strange));
-              return bench;
+              fixture.scheduler.tell(new Scheduler.Received(unknownMessage));
+              return fixture;
             });
   }
 
   @Test
-  void placesWhatWaitsOnInvitedHostsAtOnce() {
-    bench.members(0, 0, 0);
-    bench.invite(BETA, 1, 0, 4);
-    bench.invite(GAMMA, 1, 0, 4);
-    queue(head(1, 6));
-    assertThat(placed()).isEqualTo(Map.of(BETA, 3, GAMMA, 3));
+  void placesPendingTasksOnOfferedCapacityImmediately() {
+    fixture.withMembers(0, 0, 0);
+    fixture.offerCapacity(BETA, 1, 0, 4);
+    fixture.offerCapacity(GAMMA, 1, 0, 4);
+    setQueue(head(1, 6));
+    assertThat(placementsByNode()).isEqualTo(Map.of(BETA, 3, GAMMA, 3));
     // The home repeats the same queue before it has committed the placement. No task may be placed
     // twice.
-    queue(head(1, 6));
-    assertThat(bench.placed()).isEmpty();
-    queue(head(2, 5));
-    assertThat(placed()).as("two slots are left").isEqualTo(Map.of(BETA, 1, GAMMA, 1));
+    setQueue(head(1, 6));
+    assertThat(fixture.drainPlacements()).isEmpty();
+    setQueue(head(2, 5));
+    assertThat(placementsByNode()).as("two slots are left").isEqualTo(Map.of(BETA, 1, GAMMA, 1));
   }
 
   @Test
-  void anInvitationMakesWhatWaitsStart() {
-    bench.members(0, 0, 0);
-    queue(head(1, 3));
-    assertThat(bench.placed()).isEmpty();
-    bench.invite(BETA, 1, 0, 2);
-    assertThat(placed()).isEqualTo(Map.of(BETA, 2));
+  void capacityOfferTriggersPlacement() {
+    fixture.withMembers(0, 0, 0);
+    setQueue(head(1, 3));
+    assertThat(fixture.drainPlacements()).isEmpty();
+    fixture.offerCapacity(BETA, 1, 0, 2);
+    assertThat(placementsByNode()).isEqualTo(Map.of(BETA, 2));
   }
 
   @Test
-  void placesNothingOnWhoDoesNotAnswer() {
-    bench.members(0, 0, 0);
-    bench.scheduler.tell(new Scheduler.MembersChanged(Set.of(ALPHA, BETA, GAMMA), Set.of(BETA)));
-    bench.invite(BETA, 1, 0, 4);
-    queue(head(1, 2));
-    assertThat(bench.placed()).isEmpty();
+  void placesNothingOnUnreachableNode() {
+    fixture.withMembers(0, 0, 0);
+    fixture.scheduler.tell(new Scheduler.MembersChanged(Set.of(ALPHA, BETA, GAMMA), Set.of(BETA)));
+    fixture.offerCapacity(BETA, 1, 0, 4);
+    setQueue(head(1, 2));
+    assertThat(fixture.drainPlacements()).isEmpty();
   }
 
   @Test
-  void tellsTheHomeWhenEveryNodeHasTurnedAJobAway() {
-    bench.members(0, 0, 0);
-    queue(head(1, 2, ALPHA, GAMMA));
-    assertThat(bench.home()).as("beta has not rejected the job").isEmpty();
-    bench.scheduler.tell(new Scheduler.MembersChanged(Set.of(ALPHA, BETA, GAMMA), Set.of(BETA)));
-    assertThat(bench.home()).as("beta may come back").isEmpty();
-    queue(head(1, 2, ALPHA, BETA, GAMMA));
-    assertThat(bench.home())
+  void notifiesHomeWhenAllNodesRejectJob() {
+    fixture.withMembers(0, 0, 0);
+    setQueue(head(1, 2, ALPHA, GAMMA));
+    assertThat(fixture.drainHomeCommands()).as("beta has not rejected the job").isEmpty();
+    fixture.scheduler.tell(new Scheduler.MembersChanged(Set.of(ALPHA, BETA, GAMMA), Set.of(BETA)));
+    assertThat(fixture.drainHomeCommands()).as("beta may come back").isEmpty();
+    setQueue(head(1, 2, ALPHA, BETA, GAMMA));
+    assertThat(fixture.drainHomeCommands())
         .contains(new BooksCommand.NoHostLeft(1, Set.of(ALPHA, BETA, GAMMA)))
         .hasOnlyElementsOfType(BooksCommand.NoHostLeft.class);
   }
 
   @Test
-  void invitesItsOwnHomeWithoutAMessageAndTheOthersByPost() {
-    bench.members(0, 0, 0);
-    bench.guests(GuestSamples.running(0, 4, LONG_AGO));
-    queue(head(1, 2));
-    assertThat(placed()).isEqualTo(Map.of(ALPHA, 2));
+  void offersCapacityLocallyAndSendsOffersOnlyToPeers() {
+    fixture.withMembers(0, 0, 0);
+    fixture.publishGuests(GuestSamples.running(0, 4, LONG_AGO));
+    setQueue(head(1, 2));
+    assertThat(placementsByNode()).isEqualTo(Map.of(ALPHA, 2));
     Map<NodeName, Integer> slots = new HashMap<>();
-    for (SchedulerFixture.Sent sent : bench.sent()) {
-      slots.put(sent.to(), ((Invitation) sent.message()).slots());
+    for (SchedulerFixture.SentMessage outgoing : fixture.drainSentMessages()) {
+      slots.put(outgoing.to(), ((Invitation) outgoing.message()).slots());
     }
     assertThat(slots).containsOnlyKeys(BETA, GAMMA);
   }
 
   @Test
-  void homesWhereNothingWaitsHearOfChangesButNotInAFlood() {
-    bench.members(0, 0, 0);
+  void rateLimitsCapacityOffersToIdleHomes() {
+    fixture.withMembers(0, 0, 0);
     for (int i = 0; i < 50; i++) {
-      bench.guests(GuestSamples.running(0, i, LONG_AGO));
+      fixture.publishGuests(GuestSamples.running(0, i, LONG_AGO));
     }
-    List<SchedulerFixture.Sent> sent = new ArrayList<>(bench.sent());
-    bench.pass(100);
-    sent.addAll(bench.sent());
-    assertThat(sent).as("offers are rate-limited while slots are free").hasSizeLessThan(10);
-    bench.pass(2_000);
-    sent.addAll(bench.sent());
-    assertThat(((Invitation) sent.getLast().message()).slots()).isEqualTo(49);
+    List<SchedulerFixture.SentMessage> messages = new ArrayList<>(fixture.drainSentMessages());
+    fixture.advanceTime(100);
+    messages.addAll(fixture.drainSentMessages());
+    assertThat(messages).as("offers are rate-limited while slots are free").hasSizeLessThan(10);
+    fixture.advanceTime(2_000);
+    messages.addAll(fixture.drainSentMessages());
+    assertThat(((Invitation) messages.getLast().message()).slots()).isEqualTo(49);
   }
 
   @Test
-  void aHomeWhereNothingWaitsHearsAtOnceThatThereIsNoRoomAndThatThereIsAgain() {
-    bench.members(0, 0, 0);
+  void notifiesIdleHomeImmediatelyWhenCapacityRunsOutOrReturns() {
+    fixture.withMembers(0, 0, 0);
     for (int slots : new int[] {3, 0, 2}) {
-      bench.guests(GuestSamples.running(0, slots, LONG_AGO));
-      bench.pass(100);
-      assertThat(((Invitation) bench.sent().getLast().message()).slots()).isEqualTo(slots);
+      fixture.publishGuests(GuestSamples.running(0, slots, LONG_AGO));
+      fixture.advanceTime(100);
+      assertThat(((Invitation) fixture.drainSentMessages().getLast().message()).slots())
+          .isEqualTo(slots);
     }
   }
 
   @Test
-  void movesAsManyAtOnceAsMayBeUnderWayAndGoesOnWhenOneHasEnded() {
-    bench.members(24, 0, 0);
-    bench.guests(GuestSamples.running(24, 0, LONG_AGO));
-    bench.pass(1_000);
-    List<MoveOut> first = bench.moves();
-    assertThat(first).hasSize(8);
-    assertThat(first).extracting(MoveOut::target).contains(BETA, GAMMA);
-    assertThat(first).allMatch(move -> move.reason().equals("balance"));
-    bench.loads(16, 4, 4);
-    bench.pass(1_000);
-    assertThat(bench.moves()).as("all migrations are still in progress").isEmpty();
-    first.get(0).replyTo().tell(done(first.get(0)));
-    first.get(1).replyTo().tell(done(first.get(1)));
-    bench.loads(16, 4, 4);
-    bench.pass(1_000);
-    List<MoveOut> next = bench.moves();
-    assertThat(next).hasSize(2).doesNotContainAnyElementsOf(first);
-    assertThat(next).noneMatch(move -> move.id().equals(first.getFirst().id()));
+  void limitsConcurrentMigrations() {
+    fixture.withMembers(24, 0, 0);
+    fixture.publishGuests(GuestSamples.running(24, 0, LONG_AGO));
+    fixture.advanceTime(1_000);
+    List<MoveOut> firstRound = fixture.drainMoves();
+    assertThat(firstRound).hasSize(8);
+    assertThat(firstRound).extracting(MoveOut::target).contains(BETA, GAMMA);
+    assertThat(firstRound).allMatch(move -> move.reason().equals("balance"));
+    fixture.publishLoads(16, 4, 4);
+    fixture.advanceTime(1_000);
+    assertThat(fixture.drainMoves()).as("all migrations are still in progress").isEmpty();
+    firstRound.get(0).replyTo().tell(success(firstRound.get(0)));
+    firstRound.get(1).replyTo().tell(success(firstRound.get(1)));
+    fixture.publishLoads(16, 4, 4);
+    fixture.advanceTime(1_000);
+    List<MoveOut> nextRound = fixture.drainMoves();
+    assertThat(nextRound).hasSize(2).doesNotContainAnyElementsOf(firstRound);
+    assertThat(nextRound).noneMatch(move -> move.id().equals(firstRound.getFirst().id()));
   }
 
   @Test
-  void whatIsOnOfferCountsAtItsTargetHoweverLongThatTakesToAnswer() {
-    bench.members(6, 0, 0);
-    bench.guests(GuestSamples.running(6, 0, LONG_AGO));
-    bench.pass(1_000);
-    List<MoveOut> moves = new ArrayList<>(bench.moves());
+  void countsUnansweredMigrationsTowardsTargetLoad() {
+    fixture.withMembers(6, 0, 0);
+    fixture.publishGuests(GuestSamples.running(6, 0, LONG_AGO));
+    fixture.advanceTime(1_000);
+    List<MoveOut> moves = new ArrayList<>(fixture.drainMoves());
     for (int second = 0; second < 5; second++) {
       // no target has accepted yet, so their loads are unchanged
-      bench.loads(6 - moves.size(), 0, 0);
-      bench.pass(1_000);
-      moves.addAll(bench.moves());
+      fixture.publishLoads(6 - moves.size(), 0, 0);
+      fixture.advanceTime(1_000);
+      moves.addAll(fixture.drainMoves());
     }
     assertThat(moves).as("each of the three nodes ends up with two tasks").hasSize(4);
   }
 
   @Test
-  void everyMoveLeavesALineWithTheFiguresThatDecided() {
-    bench.members(3, 0, 0);
-    bench.guests(GuestSamples.running(1, 0, LONG_AGO));
-    bench.pass(1_000);
-    MoveOut move = bench.move();
-    move.replyTo().tell(done(move));
-    MoveView line = bench.read(view -> view.moves(null, 10)).getFirst();
-    assertThat(line.id()).isEqualTo("alpha.1");
-    assertThat(line.outcome()).isEqualTo("moved");
-    assertThat(line.pauseSeconds()).isEqualTo(0.12);
-    assertThat(line.reason()).isEqualTo("balance");
-    assertThat(line.predictedGainSeconds()).isPositive();
-    assertThat(line.figures())
+  void recordsDecisionInputsOfMigrationInLedger() {
+    fixture.withMembers(3, 0, 0);
+    fixture.publishGuests(GuestSamples.running(1, 0, LONG_AGO));
+    fixture.advanceTime(1_000);
+    MoveOut move = fixture.drainSingleMove();
+    move.replyTo().tell(success(move));
+    MoveView entry = fixture.read(view -> view.moves(null, 10)).getFirst();
+    assertThat(entry.id()).isEqualTo("alpha.1");
+    assertThat(entry.outcome()).isEqualTo("moved");
+    assertThat(entry.pauseSeconds()).isEqualTo(0.12);
+    assertThat(entry.reason()).isEqualTo("balance");
+    assertThat(entry.predictedGainSeconds()).isPositive();
+    assertThat(entry.figures())
         .containsKeys(
             "load_here", "load_there", "age_there_seconds", "cost_seconds", "differential");
-    Map<String, Double> metrics = bench.read(SchedulerView::metrics);
+    Map<String, Double> metrics = fixture.read(SchedulerView::metrics);
     assertThat(metrics)
         .containsEntry("mosey_moves_begun_total", 1.0)
         .containsEntry("mosey_moves_done_total", 1.0);
   }
 
-  private static MoveOut moved(SchedulerFixture bench) {
-    bench.members(3, 0, 0);
-    bench.guests(GuestSamples.running(1, 0, LONG_AGO));
-    bench.pass(1_000);
-    MoveOut move = bench.move();
-    move.replyTo().tell(done(move));
-    bench.guests(GuestSamples.running(0, 0, LONG_AGO));
+  private static MoveOut migrateOneTask(SchedulerFixture fixture) {
+    fixture.withMembers(3, 0, 0);
+    fixture.publishGuests(GuestSamples.running(1, 0, LONG_AGO));
+    fixture.advanceTime(1_000);
+    MoveOut move = fixture.drainSingleMove();
+    move.replyTo().tell(success(move));
+    fixture.publishGuests(GuestSamples.running(0, 0, LONG_AGO));
     return move;
   }
 
   @Test
-  void theLineOfAMoveSaysWhatItHasGainedWhenItsHomeSaysThatItEnded() {
-    MoveOut move = moved(bench);
+  void recordsActualGainWhenMigratedTaskFinishes() {
+    MoveOut move = migrateOneTask(fixture);
     for (int second = 0; second < 4; second++) {
-      bench.loads(2, 1, 1);
-      bench.pass(1_000);
+      fixture.publishLoads(2, 1, 1);
+      fixture.advanceTime(1_000);
     }
-    assertThat(bench.read(view -> view.moves(null, 10)).getFirst().realisedGainSeconds()).isNull();
-    bench.fates.put(move.id(), new TaskOutcome(move.target(), bench.wallMillis()));
+    assertThat(fixture.read(view -> view.moves(null, 10)).getFirst().realisedGainSeconds())
+        .isNull();
+    fixture.taskOutcomes.put(move.id(), new TaskOutcome(move.target(), fixture.wallMillis()));
     for (int second = 0; second < 6; second++) {
-      bench.loads(2, 1, 1);
-      bench.pass(1_000);
+      fixture.publishLoads(2, 1, 1);
+      fixture.advanceTime(1_000);
     }
-    List<MoveView> lines = bench.read(view -> view.moves(null, 10));
-    assertThat(lines).as("one ledger entry per migration").hasSize(1);
+    List<MoveView> entries = fixture.read(view -> view.moves(null, 10));
+    assertThat(entries).as("one ledger entry per migration").hasSize(1);
     // Alpha would have a load of 3. The target has 1, counted as 2 until its reports must include
     // the new task.
-    assertThat(lines.getFirst().realisedGainSeconds()).isBetween(0.5 * 4, 2.0 * 4);
-    assertThat(lines.getFirst().figures()).containsKey("watched_seconds");
-    assertThat(bench.read(SchedulerView::metrics)).containsEntry("mosey_moves_judged_total", 1.0);
-    assertThat(bench.read(SchedulerView::movesPay)).startsWith("migrations saved ");
+    assertThat(entries.getFirst().realisedGainSeconds()).isBetween(0.5 * 4, 2.0 * 4);
+    assertThat(entries.getFirst().figures()).containsKey("watched_seconds");
+    assertThat(fixture.read(SchedulerView::metrics)).containsEntry("mosey_moves_judged_total", 1.0);
+    assertThat(fixture.read(SchedulerView::migrationGainSummary)).startsWith("migrations saved ");
   }
 
   @Test
-  void movesThatDoNotPayMakeCautiousAndThatIsSaid() {
-    bench.members(30, 0, 0);
+  void raisesAndReportsCautionAfterUnprofitableMigrations() {
+    fixture.withMembers(30, 0, 0);
     for (int number = 1; number <= 8; number++) {
-      bench.guests(
+      fixture.publishGuests(
           GuestSamples.of(
               List.of(GuestSamples.guest(number, Phase.RUNNING, MoveMode.LIVE, LONG_AGO)), 4));
-      bench.loads(30, 0, 0);
-      bench.pass(1_000);
-      MoveOut move = bench.move();
-      move.replyTo().tell(done(move));
-      bench.fates.put(move.id(), new TaskOutcome(move.target(), bench.wallMillis()));
+      fixture.publishLoads(30, 0, 0);
+      fixture.advanceTime(1_000);
+      MoveOut move = fixture.drainSingleMove();
+      move.replyTo().tell(success(move));
+      fixture.taskOutcomes.put(move.id(), new TaskOutcome(move.target(), fixture.wallMillis()));
     }
-    bench.guests(GuestSamples.running(0, 0, LONG_AGO));
+    fixture.publishGuests(GuestSamples.running(0, 0, LONG_AGO));
     for (int second = 0; second < 8; second++) {
-      bench.loads(3, 0, 0);
-      bench.pass(1_000);
+      fixture.publishLoads(3, 0, 0);
+      fixture.advanceTime(1_000);
     }
-    assertThat(bench.read(SchedulerView::metrics))
+    assertThat(fixture.read(SchedulerView::metrics))
         .containsEntry("mosey_moves_judged_total", 8.0)
         .containsEntry("mosey_moves_caution", 2.0);
-    assertThat(bench.read(SchedulerView::movesPay))
+    assertThat(fixture.read(SchedulerView::migrationGainSummary))
         .startsWith("recent migrations saved less than predicted");
-    assertThat(bench.read(SchedulerView::caution)).isGreaterThan(1);
+    assertThat(fixture.read(SchedulerView::marginFactor)).isGreaterThan(1);
 
-    bench.scheduler.tell(
+    fixture.scheduler.tell(
         new Scheduler.TunesChanged(new TuneSet(1, BETA, Map.of("cost.margin", "30"))));
-    bench.guests(GuestSamples.running(1, 0, bench.wallMillis() - 6_000));
-    bench.loads(30, 0, 0);
-    bench.pass(1_000);
-    assertThat(bench.moves()).as("the gain is 40 times the cost, but 60 is required").isEmpty();
-    assertThat(bench.read(view -> view.stay(GuestSamples.id(1))).orElseThrow().reason())
+    fixture.publishGuests(GuestSamples.running(1, 0, fixture.wallMillis() - 6_000));
+    fixture.publishLoads(30, 0, 0);
+    fixture.advanceTime(1_000);
+    assertThat(fixture.drainMoves())
+        .as("the gain is 40 times the cost, but 60 is required")
+        .isEmpty();
+    assertThat(fixture.read(view -> view.stayDecision(GuestSamples.id(1))).orElseThrow().reason())
         .isEqualTo(StayReason.CAUTIOUS);
   }
 
   @Test
-  void afterAFailureTheProcessIsLeftAloneAndTheLineSaysWhy() {
-    bench.members(3, 0, 0);
-    bench.guests(GuestSamples.running(1, 0, LONG_AGO));
-    bench.pass(1_000);
-    MoveOut move = bench.move();
-    move.replyTo().tell(failed(move));
-    bench.loads(3, 0, 0);
-    bench.pass(3_000);
-    assertThat(bench.moves()).isEmpty();
-    assertThat(bench.read(view -> view.stay(GuestSamples.id(1))).orElseThrow().reason())
+  void backsOffAndRecordsReasonAfterFailedMigration() {
+    fixture.withMembers(3, 0, 0);
+    fixture.publishGuests(GuestSamples.running(1, 0, LONG_AGO));
+    fixture.advanceTime(1_000);
+    MoveOut move = fixture.drainSingleMove();
+    move.replyTo().tell(failure(move));
+    fixture.publishLoads(3, 0, 0);
+    fixture.advanceTime(3_000);
+    assertThat(fixture.drainMoves()).isEmpty();
+    assertThat(fixture.read(view -> view.stayDecision(GuestSamples.id(1))).orElseThrow().reason())
         .isEqualTo(StayReason.BACKING_OFF);
-    assertThat(bench.read(view -> view.moves(null, 1)).getFirst().outcome())
+    assertThat(fixture.read(view -> view.moves(null, 1)).getFirst().outcome())
         .isEqualTo("the target declined");
-    bench.loads(3, 0, 0);
-    bench.pass(3_000);
-    assertThat(bench.moves()).hasSize(1);
+    fixture.publishLoads(3, 0, 0);
+    fixture.advanceTime(3_000);
+    assertThat(fixture.drainMoves()).hasSize(1);
   }
 
   @Test
-  void saysWhyAProcessStays() {
-    bench.members(1, 1, 1);
-    bench.guests(GuestSamples.running(1, 0, LONG_AGO));
-    bench.pass(1_000);
-    assertThat(bench.moves()).isEmpty();
-    assertThat(bench.read(view -> view.stay(GuestSamples.id(1))).orElseThrow().reason())
+  void reportsWhyTaskIsNotMigrated() {
+    fixture.withMembers(1, 1, 1);
+    fixture.publishGuests(GuestSamples.running(1, 0, LONG_AGO));
+    fixture.advanceTime(1_000);
+    assertThat(fixture.drainMoves()).isEmpty();
+    assertThat(fixture.read(view -> view.stayDecision(GuestSamples.id(1))).orElseThrow().reason())
         .isEqualTo(StayReason.BELOW_DIFFERENTIAL);
-    assertThat(bench.read(view -> view.stay(GuestSamples.id(9)).isPresent()).booleanValue())
+    assertThat(
+            fixture.read(view -> view.stayDecision(GuestSamples.id(9)).isPresent()).booleanValue())
         .isFalse();
   }
 
   @Test
-  void tunesAreInForceWithTheNextRound() {
-    bench.members(3, 0, 0);
-    bench.guests(GuestSamples.running(1, 0, LONG_AGO));
-    bench.scheduler.tell(
+  void appliesTunesInNextRound() {
+    fixture.withMembers(3, 0, 0);
+    fixture.publishGuests(GuestSamples.running(1, 0, LONG_AGO));
+    fixture.scheduler.tell(
         new Scheduler.TunesChanged(new TuneSet(1, BETA, Map.of("policy", "static"))));
-    bench.pass(2_000);
-    assertThat(bench.moves()).isEmpty();
-    assertThat(bench.read(view -> view.stay(GuestSamples.id(1))).orElseThrow().reason())
+    fixture.advanceTime(2_000);
+    assertThat(fixture.drainMoves()).isEmpty();
+    assertThat(fixture.read(view -> view.stayDecision(GuestSamples.id(1))).orElseThrow().reason())
         .isEqualTo(StayReason.POLICY_STATIC);
   }
 
   @Test
-  void aChangeOfTunesIsALineWhereItWasMadeAndOnlyOnce() {
-    tune(4, ALPHA, "residency", "10"); // already in effect when the node started
-    tune(5, ALPHA, "residency", "20");
-    tune(5, ALPHA, "residency", "20");
-    tune(6, BETA, "residency", "30");
-    tune(7, ALPHA, "residency", "30"); // changes nothing
-    List<MoveView> lines = bench.read(view -> view.moves(null, 10));
-    assertThat(lines).hasSize(1);
-    assertThat(lines.getFirst().reason()).isEqualTo("tunes");
-    assertThat(lines.getFirst().from()).isEqualTo("alpha");
-    assertThat(lines.getFirst().outcome()).isEqualTo("residency 10 -> 20, by ann");
-    assertThat(lines.getFirst().figures()).containsEntry("version", 5.0);
+  void recordsTuneChangeOnceOnOriginatingNode() {
+    setTune(4, ALPHA, "residency", "10"); // already in effect when the node started
+    setTune(5, ALPHA, "residency", "20");
+    setTune(5, ALPHA, "residency", "20");
+    setTune(6, BETA, "residency", "30");
+    setTune(7, ALPHA, "residency", "30"); // changes nothing
+    List<MoveView> entries = fixture.read(view -> view.moves(null, 10));
+    assertThat(entries).hasSize(1);
+    assertThat(entries.getFirst().reason()).isEqualTo("tunes");
+    assertThat(entries.getFirst().from()).isEqualTo("alpha");
+    assertThat(entries.getFirst().outcome()).isEqualTo("residency 10 -> 20, by ann");
+    assertThat(entries.getFirst().figures()).containsEntry("version", 5.0);
   }
 
-  private void tune(long version, NodeName by, String name, String value) {
-    bench.scheduler.tell(
-        new Scheduler.TunesChanged(new TuneSet(version, by, "ann", Map.of(name, value))));
+  private void setTune(long version, NodeName origin, String name, String value) {
+    fixture.scheduler.tell(
+        new Scheduler.TunesChanged(new TuneSet(version, origin, "ann", Map.of(name, value))));
   }
 
   @Test
-  void movesByHandWhateverTheLoadAndTellsHowItEnded() {
-    bench.members(0, 5, 0);
-    bench.guests(GuestSamples.running(1, 0, WALL));
-    TestProbe<MoveOutcome> answer = bench.kit.createTestProbe();
-    bench.scheduler.tell(new Scheduler.Move(GuestSamples.id(1), BETA, "hand", answer.ref()));
-    MoveOut move = bench.move();
+  void manualMigrationIgnoresLoadAndReportsOutcome() {
+    fixture.withMembers(0, 5, 0);
+    fixture.publishGuests(GuestSamples.running(1, 0, WALL_START_MILLIS));
+    TestProbe<MoveOutcome> replyProbe = fixture.testKit.createTestProbe();
+    fixture.scheduler.tell(new Scheduler.Move(GuestSamples.id(1), BETA, "hand", replyProbe.ref()));
+    MoveOut move = fixture.drainSingleMove();
     assertThat(move.target()).isEqualTo(BETA);
     assertThat(move.reason()).isEqualTo("hand");
-    move.replyTo().tell(done(move));
-    answer.expectMessage(done(move));
+    move.replyTo().tell(success(move));
+    replyProbe.expectMessage(success(move));
   }
 
   @Test
-  void recordsTheDowntimeOfAMigration() {
-    bench.members(0, 5, 0);
-    bench.guests(GuestSamples.running(1, 0, WALL));
-    TestProbe<MoveOutcome> answer = bench.kit.createTestProbe();
-    bench.scheduler.tell(new Scheduler.Move(GuestSamples.id(1), BETA, "hand", answer.ref()));
-    MoveOut move = bench.move();
-    move.replyTo().tell(done(move));
-    double seconds = answer.receiveMessage().pauseMillis() / 1_000;
+  void recordsMigrationDowntime() {
+    fixture.withMembers(0, 5, 0);
+    fixture.publishGuests(GuestSamples.running(1, 0, WALL_START_MILLIS));
+    TestProbe<MoveOutcome> replyProbe = fixture.testKit.createTestProbe();
+    fixture.scheduler.tell(new Scheduler.Move(GuestSamples.id(1), BETA, "hand", replyProbe.ref()));
+    MoveOut move = fixture.drainSingleMove();
+    move.replyTo().tell(success(move));
+    double seconds = replyProbe.receiveMessage().pauseMillis() / 1_000;
 
     assertThat(seconds).isPositive();
-    assertThat(bench.read(SchedulerView::metrics))
+    assertThat(fixture.read(SchedulerView::metrics))
         .containsEntry("mosey_migration_downtime_seconds_count", 1.0)
         .containsEntry("mosey_migration_downtime_seconds_sum", seconds);
   }
 
   @Test
-  void movesByHandToTheBestOtherNode() {
-    bench.members(0, 5, 0.5);
-    bench.guests(GuestSamples.running(1, 0, WALL));
-    TestProbe<MoveOutcome> answer = bench.kit.createTestProbe();
-    bench.scheduler.tell(new Scheduler.Move(GuestSamples.id(1), null, "out", answer.ref()));
-    assertThat(bench.move().target()).isEqualTo(GAMMA);
+  void manualMigrationWithoutTargetPicksBestPeer() {
+    fixture.withMembers(0, 5, 0.5);
+    fixture.publishGuests(GuestSamples.running(1, 0, WALL_START_MILLIS));
+    TestProbe<MoveOutcome> replyProbe = fixture.testKit.createTestProbe();
+    fixture.scheduler.tell(new Scheduler.Move(GuestSamples.id(1), null, "out", replyProbe.ref()));
+    assertThat(fixture.drainSingleMove().target()).isEqualTo(GAMMA);
   }
 
   @Test
-  void refusesByHandWhatCannotBe() {
-    bench.members(0, 0, 0);
-    bench.guests(
+  void rejectsInvalidManualMigrations() {
+    fixture.withMembers(0, 0, 0);
+    fixture.publishGuests(
         GuestSamples.of(
             List.of(
-                GuestSamples.guest(1, Phase.RUNNING, MoveMode.NEVER, WALL),
-                GuestSamples.guest(2, Phase.PREPARING, MoveMode.LIVE, WALL),
-                GuestSamples.guest(3, Phase.RUNNING, MoveMode.LIVE, WALL)),
+                GuestSamples.guest(1, Phase.RUNNING, MoveMode.NEVER, WALL_START_MILLIS),
+                GuestSamples.guest(2, Phase.PREPARING, MoveMode.LIVE, WALL_START_MILLIS),
+                GuestSamples.guest(3, Phase.RUNNING, MoveMode.LIVE, WALL_START_MILLIS)),
             4));
-    TestProbe<MoveOutcome> answer = bench.kit.createTestProbe();
+    TestProbe<MoveOutcome> replyProbe = fixture.testKit.createTestProbe();
     record Case(int id, NodeName target, String message) {}
-    for (Case wrong :
+    for (Case testCase :
         List.of(
             new Case(1, BETA, "migration is off for this job"),
             new Case(2, BETA, "the task is still starting or is already migrating"),
             new Case(3, ALPHA, "already"),
             new Case(3, NodeName.of("delta"), "delta is unreachable or not a cluster member"),
             new Case(9, BETA, "the task is still starting or is already migrating"))) {
-      bench.scheduler.tell(
-          new Scheduler.Move(GuestSamples.id(wrong.id()), wrong.target(), "hand", answer.ref()));
-      assertThat(answer.receiveMessage().failed()).contains(wrong.message());
+      fixture.scheduler.tell(
+          new Scheduler.Move(
+              GuestSamples.id(testCase.id()), testCase.target(), "hand", replyProbe.ref()));
+      assertThat(replyProbe.receiveMessage().failure()).contains(testCase.message());
     }
-    assertThat(bench.moves()).isEmpty();
+    assertThat(fixture.drainMoves()).isEmpty();
   }
 
   @Test
-  void evacuatesWhatCanMoveAndNamesWhatIsLeft() {
-    bench.members(0, 0, 0);
-    bench.guests(
+  void evacuatesMovableTasksAndReportsRemainingTasks() {
+    fixture.withMembers(0, 0, 0);
+    fixture.publishGuests(
         GuestSamples.of(
             List.of(
-                GuestSamples.guest(1, Phase.RUNNING, MoveMode.NEVER, WALL),
-                GuestSamples.guest(2, Phase.RUNNING, MoveMode.LIVE, WALL),
-                GuestSamples.guest(3, Phase.RUNNING, MoveMode.RESTART, WALL)),
+                GuestSamples.guest(1, Phase.RUNNING, MoveMode.NEVER, WALL_START_MILLIS),
+                GuestSamples.guest(2, Phase.RUNNING, MoveMode.LIVE, WALL_START_MILLIS),
+                GuestSamples.guest(3, Phase.RUNNING, MoveMode.RESTART, WALL_START_MILLIS)),
             4));
-    TestProbe<Evacuated> answer = bench.kit.createTestProbe();
-    bench.scheduler.tell(new Scheduler.Evacuate("expel", id -> true, answer.ref()));
-    List<MoveOut> moves = bench.moves();
+    TestProbe<EvacuationResult> replyProbe = fixture.testKit.createTestProbe();
+    fixture.scheduler.tell(new Scheduler.Evacuate("expel", id -> true, replyProbe.ref()));
+    List<MoveOut> moves = fixture.drainMoves();
     assertThat(moves).hasSize(2).allMatch(move -> move.reason().equals("expel"));
-    assertThat(bench.modes()).containsExactly(Mode.OPEN, Mode.DRAINING);
-    moves.forEach(move -> move.replyTo().tell(done(move)));
-    Evacuated evacuated = answer.receiveMessage();
-    assertThat(evacuated.left())
+    assertThat(fixture.drainModes()).containsExactly(Mode.OPEN, Mode.DRAINING);
+    moves.forEach(move -> move.replyTo().tell(success(move)));
+    EvacuationResult result = replyProbe.receiveMessage();
+    assertThat(result.remainingTasks())
         .containsExactly(Map.entry(GuestSamples.id(1), StayReason.CANNOT_MOVE));
-    assertThat(evacuated.moves()).hasSize(2);
-    assertThat(bench.modes()).containsExactly(Mode.OPEN);
+    assertThat(result.outcomes()).hasSize(2);
+    assertThat(fixture.drainModes()).containsExactly(Mode.OPEN);
   }
 
   @Test
-  void anEvacuationWithoutAPlaceWaitsForOneAndThenGivesUp() {
-    bench.guests(
-        GuestSamples.of(List.of(GuestSamples.guest(2, Phase.RUNNING, MoveMode.LIVE, WALL)), 4));
-    TestProbe<Evacuated> answer = bench.kit.createTestProbe();
-    bench.scheduler.tell(new Scheduler.Evacuate("drain", id -> true, answer.ref()));
-    bench.pass(9_000);
-    answer.expectNoMessage();
-    bench.pass(2_000);
-    assertThat(answer.receiveMessage().left())
+  void evacuationTimesOutWithoutTarget() {
+    fixture.publishGuests(
+        GuestSamples.of(
+            List.of(GuestSamples.guest(2, Phase.RUNNING, MoveMode.LIVE, WALL_START_MILLIS)), 4));
+    TestProbe<EvacuationResult> replyProbe = fixture.testKit.createTestProbe();
+    fixture.scheduler.tell(new Scheduler.Evacuate("drain", id -> true, replyProbe.ref()));
+    fixture.advanceTime(9_000);
+    replyProbe.expectNoMessage();
+    fixture.advanceTime(2_000);
+    assertThat(replyProbe.receiveMessage().remainingTasks())
         .containsExactly(Map.entry(GuestSamples.id(2), StayReason.NO_FRESH_PEER));
   }
 
   @Test
-  void anEvacuationWaitsForAPlaceAsLongAsItIsTold() {
-    bench.guests(
-        GuestSamples.of(List.of(GuestSamples.guest(2, Phase.RUNNING, MoveMode.LIVE, WALL)), 4));
-    TestProbe<Evacuated> answer = bench.kit.createTestProbe();
-    Duration patience = Duration.ofSeconds(20);
-    bench.scheduler.tell(new Scheduler.Evacuate("expel", id -> true, patience, answer.ref()));
-    bench.pass(19_000);
-    answer.expectNoMessage();
-    bench.pass(2_000);
-    assertThat(answer.receiveMessage().left()).containsOnlyKeys(GuestSamples.id(2));
+  void evacuationHonorsCustomTimeout() {
+    fixture.publishGuests(
+        GuestSamples.of(
+            List.of(GuestSamples.guest(2, Phase.RUNNING, MoveMode.LIVE, WALL_START_MILLIS)), 4));
+    TestProbe<EvacuationResult> replyProbe = fixture.testKit.createTestProbe();
+    Duration timeout = Duration.ofSeconds(20);
+    fixture.scheduler.tell(new Scheduler.Evacuate("expel", id -> true, timeout, replyProbe.ref()));
+    fixture.advanceTime(19_000);
+    replyProbe.expectNoMessage();
+    fixture.advanceTime(2_000);
+    assertThat(replyProbe.receiveMessage().remainingTasks()).containsOnlyKeys(GuestSamples.id(2));
   }
 
   @Test
-  void anEvacuationTriesAFailedMoveAgainButNotForEver() {
-    bench.members(0, 0, 0);
-    bench.guests(
-        GuestSamples.of(List.of(GuestSamples.guest(2, Phase.RUNNING, MoveMode.LIVE, WALL)), 4));
-    TestProbe<Evacuated> answer = bench.kit.createTestProbe();
-    bench.scheduler.tell(new Scheduler.Evacuate("drain", id -> true, answer.ref()));
-    MoveOut first = bench.move();
-    first.replyTo().tell(failed(first));
-    MoveOut second = bench.move();
-    assertThat(second.target()).as("the retry uses another target").isNotEqualTo(first.target());
-    second.replyTo().tell(failed(second));
-    bench.pass(6_000);
-    bench.loads(0, 0, 0);
-    bench.pass(1_000);
-    MoveOut third = bench.move();
-    third.replyTo().tell(failed(third));
-    assertThat(answer.receiveMessage().left()).containsOnlyKeys(GuestSamples.id(2));
+  void evacuationGivesUpAfterThreeFailedMigrations() {
+    fixture.withMembers(0, 0, 0);
+    fixture.publishGuests(
+        GuestSamples.of(
+            List.of(GuestSamples.guest(2, Phase.RUNNING, MoveMode.LIVE, WALL_START_MILLIS)), 4));
+    TestProbe<EvacuationResult> replyProbe = fixture.testKit.createTestProbe();
+    fixture.scheduler.tell(new Scheduler.Evacuate("drain", id -> true, replyProbe.ref()));
+    MoveOut firstMove = fixture.drainSingleMove();
+    firstMove.replyTo().tell(failure(firstMove));
+    MoveOut secondMove = fixture.drainSingleMove();
+    assertThat(secondMove.target())
+        .as("the retry uses another target")
+        .isNotEqualTo(firstMove.target());
+    secondMove.replyTo().tell(failure(secondMove));
+    fixture.advanceTime(6_000);
+    fixture.publishLoads(0, 0, 0);
+    fixture.advanceTime(1_000);
+    MoveOut thirdMove = fixture.drainSingleMove();
+    thirdMove.replyTo().tell(failure(thirdMove));
+    assertThat(replyProbe.receiveMessage().remainingTasks()).containsOnlyKeys(GuestSamples.id(2));
   }
 
   @Test
-  void aMoveOfWhichNothingIsHeardCountsAsFailedInTheEnd() {
-    bench.members(3, 0, 0);
-    bench.guests(GuestSamples.running(1, 0, LONG_AGO));
-    bench.pass(1_000);
-    assertThat(bench.moves()).hasSize(1);
-    bench.leap(600_000);
-    bench.pass(1_000);
-    assertThat(bench.read(view -> view.moves(null, 1)).getFirst().outcome())
+  void migrationWithoutResultTimesOut() {
+    fixture.withMembers(3, 0, 0);
+    fixture.publishGuests(GuestSamples.running(1, 0, LONG_AGO));
+    fixture.advanceTime(1_000);
+    assertThat(fixture.drainMoves()).hasSize(1);
+    fixture.jumpClock(600_000);
+    fixture.advanceTime(1_000);
+    assertThat(fixture.read(view -> view.moves(null, 1)).getFirst().outcome())
         .contains("timed out waiting for the result of the migration");
-    assertThat(bench.read(SchedulerView::metrics)).containsEntry("mosey_moves_under_way", 0.0);
+    assertThat(fixture.read(SchedulerView::metrics)).containsEntry("mosey_moves_under_way", 0.0);
   }
 
   @Test
-  void saysWhereANewProcessWouldGoAndWhereATaskCouldStart() {
-    bench.members(3, 0.5, 2);
-    bench.invite(BETA, 1, 0, 2);
-    assertThat(bench.read(view -> view.best(Resources.NONE, 1, any -> true)).getFirst().node())
+  void reportsBestNodeAndPlacementCandidates() {
+    fixture.withMembers(3, 0.5, 2);
+    fixture.offerCapacity(BETA, 1, 0, 2);
+    assertThat(
+            fixture.read(view -> view.bestNodes(Resources.NONE, 1, node -> true)).getFirst().node())
         .isEqualTo(BETA);
     List<WhyView.Candidate> candidates =
-        bench.read(
+        fixture.read(
             view ->
                 view.candidates(
                     null, GuestSamples.spec(MoveMode.NEVER, Resources.NONE), Map.of(), null));

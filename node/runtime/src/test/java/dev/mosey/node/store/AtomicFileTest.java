@@ -13,7 +13,7 @@ class AtomicFileTest {
   @TempDir Path directory;
 
   @Test
-  void readsWhatWasWrittenLast() {
+  void readsLastWrittenContent() {
     AtomicFile file = new AtomicFile(directory.resolve("small"));
     assertThat(file.read()).isEmpty();
     file.writeText("one");
@@ -24,36 +24,36 @@ class AtomicFileTest {
   }
 
   @Test
-  void everyFlippedByteIsReportedWithTheFile() throws IOException {
+  void reportsEveryFlippedByteWithFilePath() throws IOException {
     AtomicFile file = new AtomicFile(directory.resolve("small"));
     file.writeText("name=alpha\n");
-    byte[] good = Files.readAllBytes(file.path());
-    for (int at = 0; at < good.length; at++) {
-      Files.write(file.path(), good);
-      Fixtures.flip(file.path(), at);
+    byte[] original = Files.readAllBytes(file.path());
+    for (int offset = 0; offset < original.length; offset++) {
+      Files.write(file.path(), original);
+      StoreFixtures.flipBit(file.path(), offset);
       assertThatThrownBy(file::read)
-          .as("byte %d", at)
+          .as("byte %d", offset)
           .isInstanceOf(StoreException.class)
           .hasMessageContaining("corrupt record in " + file.path());
     }
   }
 
   @Test
-  void aShortenedFileIsReported() throws IOException {
+  void reportsTruncatedFile() throws IOException {
     AtomicFile file = new AtomicFile(directory.resolve("small"));
     file.writeText("name=alpha\n");
-    byte[] good = Files.readAllBytes(file.path());
-    for (int length = 0; length < good.length; length++) {
-      Files.write(file.path(), java.util.Arrays.copyOf(good, length));
+    byte[] original = Files.readAllBytes(file.path());
+    for (int length = 0; length < original.length; length++) {
+      Files.write(file.path(), java.util.Arrays.copyOf(original, length));
       assertThatThrownBy(file::read).as("length %d", length).isInstanceOf(StoreException.class);
     }
   }
 
   @Test
-  void syncsTheContentBeforeTheNameAndTheNameBeforeReturning() {
+  void syncsFileBeforeRenameAndDirectoryBeforeReturning() {
     RecordingDisk disk = new RecordingDisk();
     new AtomicFile(disk, directory.resolve("small")).writeText("x");
-    assertThat(disk.log)
+    assertThat(disk.operations)
         .containsExactly(
             "create small.new",
             "write small.new",
@@ -63,7 +63,7 @@ class AtomicFileTest {
   }
 
   @Test
-  void aCrashAtAnyStepLeavesTheOldContentOrTheNew() throws IOException {
+  void crashAtAnyStepLeavesOldOrNewContent() throws IOException {
     for (int step = 1; step <= 5; step++) {
       Path path = directory.resolve("step" + step);
       new AtomicFile(path).writeText("old");

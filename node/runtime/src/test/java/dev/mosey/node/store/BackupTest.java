@@ -1,10 +1,10 @@
 package dev.mosey.node.store;
 
-import static dev.mosey.node.store.Fixtures.ALPHA;
-import static dev.mosey.node.store.Fixtures.NOW;
-import static dev.mosey.node.store.Fixtures.open;
-import static dev.mosey.node.store.Fixtures.process;
-import static dev.mosey.node.store.Fixtures.restore;
+import static dev.mosey.node.store.StoreFixtures.ALPHA;
+import static dev.mosey.node.store.StoreFixtures.NOW;
+import static dev.mosey.node.store.StoreFixtures.open;
+import static dev.mosey.node.store.StoreFixtures.processId;
+import static dev.mosey.node.store.StoreFixtures.restore;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -28,82 +28,83 @@ class BackupTest {
 
   @TempDir Path directory;
 
-  private Path data() {
+  private Path dataDirectory() {
     return directory.resolve("data");
   }
 
-  private Path backup() {
+  private Path backupDirectory() {
     return directory.resolve("backup");
   }
 
   private static void write(NodeStore store, String text) {
     byte[] bytes = text.getBytes(StandardCharsets.US_ASCII);
     store.blobs().put(bytes);
-    long end = store.output().state(process(1), OutputStore.STDOUT).size();
-    store.output().append(process(1), 1, OutputStore.STDOUT, end, bytes);
+    long endOffset = store.output().state(processId(1), OutputStore.STDOUT).size();
+    store.output().append(processId(1), 1, OutputStore.STDOUT, endOffset, bytes);
     store.output().sync();
     store.books().commit(new Commit().put(Family.META, KEY, bytes)).join();
     store.history().put(List.of(), store.history().position() + 1, true).join();
   }
 
-  private static String value(NodeStore store) {
+  private static String readValue(NodeStore store) {
     return new String(store.books().get(Family.META, KEY).orElseThrow(), StandardCharsets.US_ASCII);
   }
 
-  private static String output(NodeStore store) {
-    OutputStore.Chunk chunk = store.output().read(process(1), OutputStore.STDOUT, 0, 1000);
+  private static String readOutput(NodeStore store) {
+    OutputStore.Chunk chunk = store.output().read(processId(1), OutputStore.STDOUT, 0, 1000);
     return new String(chunk.bytes(), StandardCharsets.US_ASCII);
   }
 
-  private void writeBackUpAndGoOn() {
-    try (NodeStore store = open(data())) {
+  private void backUpBetweenWrites() {
+    try (NodeStore store = open(dataDirectory())) {
       write(store, "one");
       write(store, "two");
-      Backup.create(store, backup());
+      Backup.create(store, backupDirectory());
       write(store, "three");
       assertThat(store.blobs().list()).hasSize(3);
     }
   }
 
   @Test
-  void aRestoreBringsBackWhatTheBackupHadAndKeepsTheOldBeside() {
-    writeBackUpAndGoOn();
-    try (NodeStore store = restore(data(), backup(), NOW)) {
-      assertThat(value(store)).isEqualTo("two");
-      assertThat(output(store)).isEqualTo("onetwo");
+  void restoresBackupAndKeepsReplacedData() {
+    backUpBetweenWrites();
+    try (NodeStore store = restore(dataDirectory(), backupDirectory(), NOW)) {
+      assertThat(readValue(store)).isEqualTo("two");
+      assertThat(readOutput(store)).isEqualTo("onetwo");
       assertThat(store.blobs().list()).hasSize(2);
       assertThat(store.history().position()).isEqualTo(2);
       write(store, "four");
     }
-    assertThat(data().resolve("replaced-" + NOW.getEpochSecond() + "/books")).isDirectory();
-    try (NodeStore store = open(data())) {
-      assertThat(value(store)).isEqualTo("four");
+    assertThat(dataDirectory().resolve("replaced-" + NOW.getEpochSecond() + "/books"))
+        .isDirectory();
+    try (NodeStore store = open(dataDirectory())) {
+      assertThat(readValue(store)).isEqualTo("four");
     }
   }
 
   @Test
-  void theIdentitySaysSoUntilTheBooksHaveANewEpoch() {
-    writeBackUpAndGoOn();
+  void identityStaysMarkedAsRestoredUntilEpochIsRaised() {
+    backUpBetweenWrites();
     String storeId;
-    try (NodeStore store = restore(data(), backup(), NOW)) {
+    try (NodeStore store = restore(dataDirectory(), backupDirectory(), NOW)) {
       storeId = store.directory().identity().storeId();
       assertThat(store.directory().identity().restoredAt()).contains(NOW);
     }
-    try (NodeStore store = open(data())) {
+    try (NodeStore store = open(dataDirectory())) {
       DataDirectoryIdentity identity = store.directory().identity();
-      assertThat(identity.restored())
+      assertThat(identity.isRestored())
           .as("still marked after a crash before the epoch is raised")
           .isTrue();
       assertThat(identity.storeId()).isEqualTo(storeId);
       // The node may have restarted many times on the lost directory after the backup was taken.
       assertThat(identity.session()).isGreaterThan(NOW.getEpochSecond());
       store.directory().clearRestored();
-      assertThat(store.directory().identity().restored()).isFalse();
+      assertThat(store.directory().identity().isRestored()).isFalse();
     }
-    try (NodeStore store = open(data())) {
-      assertThat(store.directory().identity().restored()).isFalse();
+    try (NodeStore store = open(dataDirectory())) {
+      assertThat(store.directory().identity().isRestored()).isFalse();
     }
-    try (NodeStore store = restore(data(), backup(), NOW)) {
+    try (NodeStore store = restore(dataDirectory(), backupDirectory(), NOW)) {
       assertThat(store.directory().identity().restoredAt().orElseThrow())
           .as("a second restore at the same time gets another epoch")
           .isAfter(NOW);
@@ -111,99 +112,104 @@ class BackupTest {
   }
 
   @Test
-  void restoresOverDamageAndIntoAnEmptyDirectory() throws IOException {
-    writeBackUpAndGoOn();
-    try (DirectoryStream<Path> logs =
-        Files.newDirectoryStream(data().resolve("books"), "CURRENT")) {
-      for (Path log : logs) {
-        Fixtures.flip(log, 0);
+  void restoresIntoCorruptOrEmptyDirectory() throws IOException {
+    backUpBetweenWrites();
+    try (DirectoryStream<Path> files =
+        Files.newDirectoryStream(dataDirectory().resolve("books"), "CURRENT")) {
+      for (Path file : files) {
+        StoreFixtures.flipBit(file, 0);
       }
     }
-    assertThatThrownBy(() -> open(data()))
+    assertThatThrownBy(() -> open(dataDirectory()))
         .isInstanceOf(StoreException.class)
         .satisfies(e -> assertThat(((StoreException) e).hint()).contains("--restore-from"));
-    restore(data(), backup(), NOW).close();
-    try (NodeStore elsewhere = restore(directory.resolve("new/data"), backup(), NOW)) {
-      assertThat(value(elsewhere)).isEqualTo("two");
+    restore(dataDirectory(), backupDirectory(), NOW).close();
+    try (NodeStore restoredStore = restore(directory.resolve("new/data"), backupDirectory(), NOW)) {
+      assertThat(readValue(restoredStore)).isEqualTo("two");
     }
   }
 
   @Test
-  void aDamagedOrMissingBackupChangesNothing() throws IOException {
-    writeBackUpAndGoOn();
-    assertThatThrownBy(() -> restore(data(), directory.resolve("none"), NOW))
+  void corruptOrMissingBackupChangesNothing() throws IOException {
+    backUpBetweenWrites();
+    assertThatThrownBy(() -> restore(dataDirectory(), directory.resolve("none"), NOW))
         .hasMessageContaining("no backup in " + directory.resolve("none"));
-    Path table;
-    try (Stream<Path> files = Files.list(backup().resolve("output"))) {
-      table = files.findFirst().orElseThrow();
+    Path segment;
+    try (Stream<Path> files = Files.list(backupDirectory().resolve("output"))) {
+      segment = files.findFirst().orElseThrow();
     }
-    Fixtures.flip(table, 20);
-    assertThatThrownBy(() -> restore(data(), backup(), NOW))
-        .hasMessage("the backup %s is corrupt: missing or modified file %s", backup(), table);
-    Files.delete(table);
-    assertThatThrownBy(() -> restore(data(), backup(), NOW)).hasMessageContaining("is corrupt");
-    try (NodeStore store = open(data())) {
-      assertThat(value(store)).isEqualTo("three");
-      assertThat(store.directory().identity().restored()).isFalse();
+    StoreFixtures.flipBit(segment, 20);
+    assertThatThrownBy(() -> restore(dataDirectory(), backupDirectory(), NOW))
+        .hasMessage(
+            "the backup %s is corrupt: missing or modified file %s", backupDirectory(), segment);
+    Files.delete(segment);
+    assertThatThrownBy(() -> restore(dataDirectory(), backupDirectory(), NOW))
+        .hasMessageContaining("is corrupt");
+    try (NodeStore store = open(dataDirectory())) {
+      assertThat(readValue(store)).isEqualTo("three");
+      assertThat(store.directory().identity().isRestored()).isFalse();
     }
   }
 
   @Test
-  void anExistingTargetIsRefused() {
-    try (NodeStore store = open(data())) {
+  void rejectsExistingTarget() {
+    try (NodeStore store = open(dataDirectory())) {
       write(store, "one");
-      Backup.create(store, backup());
-      assertThatThrownBy(() -> Backup.create(store, backup()))
-          .hasMessageContaining("cannot write the backup " + backup());
+      Backup.create(store, backupDirectory());
+      assertThatThrownBy(() -> Backup.create(store, backupDirectory()))
+          .hasMessageContaining("cannot write the backup " + backupDirectory());
     }
   }
 
   @Test
-  void aRestoreThatACrashInterruptedIsFinishedByTheNextStart() throws IOException {
-    writeBackUpAndGoOn();
+  void completesInterruptedRestoreOnNextStart() throws IOException {
+    backUpBetweenWrites();
     List<String> stores = List.of("books", "blobs", "output");
-    for (int moved = 0; moved <= 3; moved++) {
-      Path crashed = directory.resolve("crashed" + moved);
-      Fixtures.copy(data(), crashed);
-      Fixtures.copy(backup(), crashed.resolve("incoming"));
-      AtomicFile identity = new AtomicFile(backup().resolve("identity"));
-      DataDirectoryIdentity restored =
+    for (int movedCount = 0; movedCount <= 3; movedCount++) {
+      Path crashedDirectory = directory.resolve("crashed" + movedCount);
+      StoreFixtures.copyTree(dataDirectory(), crashedDirectory);
+      StoreFixtures.copyTree(backupDirectory(), crashedDirectory.resolve("incoming"));
+      AtomicFile identity = new AtomicFile(backupDirectory().resolve("identity"));
+      DataDirectoryIdentity restoredIdentity =
           DataDirectoryIdentity.parse(identity.readText().orElseThrow(), "identity")
-              .restoredAt(NOW);
-      new AtomicFile(crashed.resolve("restore")).writeText(restored.toText());
-      Path replaced = crashed.resolve("replaced-" + NOW.getEpochSecond());
-      Files.createDirectories(replaced);
-      for (String store : stores.subList(0, moved)) {
-        Files.move(crashed.resolve(store), replaced.resolve(store));
-        Files.move(crashed.resolve("incoming").resolve(store), crashed.resolve(store));
+              .withRestoredAt(NOW);
+      new AtomicFile(crashedDirectory.resolve("restore")).writeText(restoredIdentity.toText());
+      Path replacedDirectory = crashedDirectory.resolve("replaced-" + NOW.getEpochSecond());
+      Files.createDirectories(replacedDirectory);
+      for (String store : stores.subList(0, movedCount)) {
+        Files.move(crashedDirectory.resolve(store), replacedDirectory.resolve(store));
+        Files.move(
+            crashedDirectory.resolve("incoming").resolve(store), crashedDirectory.resolve(store));
       }
       // Crash between two renames: the old directory has been moved away, and the new one is not in
       // place yet.
-      if (moved < 3) {
-        Files.move(crashed.resolve(stores.get(moved)), replaced.resolve(stores.get(moved)));
+      if (movedCount < 3) {
+        Files.move(
+            crashedDirectory.resolve(stores.get(movedCount)),
+            replacedDirectory.resolve(stores.get(movedCount)));
       }
-      try (NodeStore store = open(crashed)) {
-        assertThat(value(store)).as("after %d moves", moved).isEqualTo("two");
-        assertThat(output(store)).isEqualTo("onetwo");
-        assertThat(store.directory().identity().restored()).isTrue();
+      try (NodeStore store = open(crashedDirectory)) {
+        assertThat(readValue(store)).as("after %d moves", movedCount).isEqualTo("two");
+        assertThat(readOutput(store)).isEqualTo("onetwo");
+        assertThat(store.directory().identity().isRestored()).isTrue();
       }
-      assertThat(crashed.resolve("restore")).doesNotExist();
-      assertThat(crashed.resolve("incoming")).doesNotExist();
+      assertThat(crashedDirectory.resolve("restore")).doesNotExist();
+      assertThat(crashedDirectory.resolve("incoming")).doesNotExist();
     }
   }
 
   @Test
-  void whatTheBooksNameIsInABackupTakenWhileEverythingIsWritten() throws Exception {
-    AtomicBoolean stop = new AtomicBoolean();
-    try (NodeStore store = open(data(), "output.segment = 10000")) {
+  void backupDuringWritesContainsAllReferencedData() throws Exception {
+    AtomicBoolean shouldStop = new AtomicBoolean();
+    try (NodeStore store = open(dataDirectory(), "output.segment = 10000")) {
       Thread writer =
           Thread.ofPlatform()
               .start(
                   () -> {
-                    for (long i = 1; !stop.get(); i++) {
+                    for (long i = 1; !shouldStop.get(); i++) {
                       byte[] bytes = ByteBuffer.allocate(100).putLong(i).array();
                       store.blobs().put(bytes);
-                      store.output().append(process(1), 1, 1, (i - 1) * 100, bytes);
+                      store.output().append(processId(1), 1, 1, (i - 1) * 100, bytes);
                       store.output().sync();
                       store.books().commit(new Commit().put(Family.META, KEY, bytes)).join();
                     }
@@ -211,15 +217,17 @@ class BackupTest {
       while (store.blobs().list().size() < 20) {
         LockSupport.parkNanos(1_000_000);
       }
-      Backup.create(store, backup());
-      stop.set(true);
+      Backup.create(store, backupDirectory());
+      shouldStop.set(true);
       writer.join();
     }
-    try (NodeStore store = restore(directory.resolve("other"), backup(), NOW)) {
-      long named = ByteBuffer.wrap(store.books().get(Family.META, KEY).orElseThrow()).getLong();
-      assertThat(named).isGreaterThanOrEqualTo(19);
-      assertThat(store.output().state(process(1), 1).size()).isGreaterThanOrEqualTo(named * 100);
-      assertThat(store.blobs().list().size()).isGreaterThanOrEqualTo((int) named);
+    try (NodeStore store = restore(directory.resolve("other"), backupDirectory(), NOW)) {
+      long committedCount =
+          ByteBuffer.wrap(store.books().get(Family.META, KEY).orElseThrow()).getLong();
+      assertThat(committedCount).isGreaterThanOrEqualTo(19);
+      assertThat(store.output().state(processId(1), 1).size())
+          .isGreaterThanOrEqualTo(committedCount * 100);
+      assertThat(store.blobs().list().size()).isGreaterThanOrEqualTo((int) committedCount);
       for (Blob blob : store.blobs().list()) {
         store.blobs().verify(blob.sha256());
       }

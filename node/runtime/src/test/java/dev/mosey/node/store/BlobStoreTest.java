@@ -22,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 class BlobStoreTest {
   /** Source: FIPS 180-2, appendix B.1: the SHA-256 of "abc". */
-  private static final String ABC =
+  private static final String ABC_SHA256 =
       "ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad";
 
   @TempDir Path directory;
@@ -41,76 +41,80 @@ class BlobStoreTest {
   }
 
   @Test
-  void namesBytesByTheirSha256AndFindsThemAfterAReopen() throws IOException {
+  void addressesBlobsBySha256AcrossReopen() throws IOException {
     Path file = Files.write(directory.resolve("input"), bytes("abc"));
     FileBlobStore store = open(1000);
-    assertThat(store.put(bytes("abc"))).isEqualTo(new Blob(ABC, 3));
-    assertThat(store.put(file)).isEqualTo(new Blob(ABC, 3));
+    assertThat(store.put(bytes("abc"))).isEqualTo(new Blob(ABC_SHA256, 3));
+    assertThat(store.put(file)).isEqualTo(new Blob(ABC_SHA256, 3));
     assertThat(store.put(new ByteArrayInputStream(new byte[0])).bytes()).isZero();
     assertThat(store.bytes()).isEqualTo(3);
-    assertThat(store.path(ABC))
-        .isEqualTo(directory.resolve("blobs/ba/" + ABC.substring(2)))
+    assertThat(store.path(ABC_SHA256))
+        .isEqualTo(directory.resolve("blobs/ba/" + ABC_SHA256.substring(2)))
         .hasContent("abc");
-    FileBlobStore again = open(1000);
-    assertThat(again.list()).hasSize(2).contains(new Blob(ABC, 3));
-    assertThat(again.bytes()).isEqualTo(3);
-    assertThat(again.size(ABC)).hasValue(3);
-    try (InputStream in = again.open(ABC)) {
+    FileBlobStore reopened = open(1000);
+    assertThat(reopened.list()).hasSize(2).contains(new Blob(ABC_SHA256, 3));
+    assertThat(reopened.bytes()).isEqualTo(3);
+    assertThat(reopened.size(ABC_SHA256)).hasValue(3);
+    try (InputStream in = reopened.open(ABC_SHA256)) {
       assertThat(in.readAllBytes()).isEqualTo(bytes("abc"));
     }
   }
 
   @Test
-  void theNameComesBackAfterContentAndDirectoryAreSynced() {
+  void putReturnsAfterFileAndDirectoryAreSynced() {
     FileBlobStore store = open(1000);
-    disk.log.clear();
+    disk.operations.clear();
     store.put(bytes("abc"));
-    assertThat(disk.log)
+    assertThat(disk.operations)
         .containsSubsequence(
-            "write put-1", "sync put-1", "rename put-1 " + ABC.substring(2), "sync-directory ba");
-    assertThat(disk.log.getLast()).isEqualTo("sync-directory ba");
+            "write put-1",
+            "sync put-1",
+            "rename put-1 " + ABC_SHA256.substring(2),
+            "sync-directory ba");
+    assertThat(disk.operations.getLast()).isEqualTo("sync-directory ba");
     // The blob's parent directory must be durable too.
-    assertThat(disk.log.indexOf("sync-directory blobs"))
-        .isBetween(0, disk.log.indexOf("rename put-1 " + ABC.substring(2)));
+    assertThat(disk.operations.indexOf("sync-directory blobs"))
+        .isBetween(0, disk.operations.indexOf("rename put-1 " + ABC_SHA256.substring(2)));
   }
 
   @Test
-  void whatWasPutBeforeCostsNoDisk() {
+  void duplicatePutDoesNoDiskIo() {
     FileBlobStore store = open(1000);
-    Blob first = store.put(bytes("abc"));
-    disk.log.clear();
-    assertThat(store.put(bytes("abc"))).isEqualTo(first);
-    assertThat(disk.log).isEmpty();
+    Blob blob = store.put(bytes("abc"));
+    disk.operations.clear();
+    assertThat(store.put(bytes("abc"))).isEqualTo(blob);
+    assertThat(disk.operations).isEmpty();
   }
 
   @Test
-  void aFileThatIsTakenIsNotWrittenAgainAndCanBeReadBeforeItIsDurable() throws IOException {
+  void adoptsFileWithoutCopyAndAllowsReadBeforeSync() throws IOException {
     FileBlobStore store = open(1000);
     Path file = Files.write(directory.resolve("image"), bytes("abc"));
-    disk.log.clear();
-    Blob taken =
-        store.take(
+    disk.operations.clear();
+    Blob adoptedBlob =
+        store.moveIn(
             file,
-            named -> {
-              assertThat(named).isEqualTo(new Blob(ABC, 3));
+            blob -> {
+              assertThat(blob).isEqualTo(new Blob(ABC_SHA256, 3));
               assertThat(disk.count("sync")).isZero();
-              assertThat(store.has(ABC))
+              assertThat(store.has(ABC_SHA256))
                   .as("the blob must not be referenced before it is durable")
                   .isFalse();
               assertThat(read(store)).isEqualTo("abc");
             });
-    assertThat(taken).isEqualTo(new Blob(ABC, 3));
+    assertThat(adoptedBlob).isEqualTo(new Blob(ABC_SHA256, 3));
     assertThat(file).doesNotExist();
     assertThat(disk.count("write")).isZero();
-    assertThat(disk.log)
-        .containsSubsequence("sync put-1", "rename put-1 " + ABC.substring(2), "sync-directory ba");
+    assertThat(disk.operations)
+        .containsSubsequence(
+            "sync put-1", "rename put-1 " + ABC_SHA256.substring(2), "sync-directory ba");
     assertThat(read(store)).isEqualTo("abc");
-    assertThat(store.take(Files.write(file, bytes("abc")), named -> {})).isEqualTo(taken);
+    assertThat(store.moveIn(Files.write(file, bytes("abc")), blob -> {})).isEqualTo(adoptedBlob);
     assertThat(store.bytes()).isEqualTo(3);
   }
 
   private static String read(FileBlobStore store) {
-    try (FileChannel channel = store.read(ABC)) {
+    try (FileChannel channel = store.read(ABC_SHA256)) {
       return new String(Channels.newInputStream(channel).readAllBytes(), StandardCharsets.US_ASCII);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
@@ -118,16 +122,16 @@ class BlobStoreTest {
   }
 
   @Test
-  void ofAFileThatCannotBeKeptNothingIsLeft() throws IOException {
+  void failedAdoptionLeavesNoFiles() throws IOException {
     FileBlobStore store = open(2);
     Path file = directory.resolve("image");
     Files.write(file, bytes("abc"));
-    assertThatThrownBy(() -> store.take(file, named -> {})).hasMessageContaining("full");
+    assertThatThrownBy(() -> store.moveIn(file, blob -> {})).hasMessageContaining("full");
     assertThat(file).doesNotExist();
-    disk.log.clear();
+    disk.operations.clear();
     disk.failAt = 2;
     Files.write(file, bytes("ab"));
-    assertThatThrownBy(() -> store.take(file, named -> {})).isInstanceOf(StoreException.class);
+    assertThatThrownBy(() -> store.moveIn(file, blob -> {})).isInstanceOf(StoreException.class);
     assertThat(store.list()).isEmpty();
     assertThat(store.bytes()).isZero();
     try (Stream<Path> incoming = Files.list(directory.resolve("blobs/incoming"))) {
@@ -136,25 +140,25 @@ class BlobStoreTest {
   }
 
   @Test
-  void aFailedSyncReturnsNoName() throws IOException {
+  void putFailsWhenSyncFails() throws IOException {
     FileBlobStore store = open(1000);
-    disk.log.clear();
+    disk.operations.clear();
     disk.failAt = 3;
     assertThatThrownBy(() -> store.put(bytes("abc"))).isInstanceOf(StoreException.class);
-    assertThat(store.has(ABC)).isFalse();
+    assertThat(store.has(ABC_SHA256)).isFalse();
     assertThat(store.bytes()).isZero();
     disk.failAt = 0;
-    assertThat(store.put(bytes("abc")).sha256()).isEqualTo(ABC);
+    assertThat(store.put(bytes("abc")).sha256()).isEqualTo(ABC_SHA256);
   }
 
   @Test
-  void beyondTheBoundNothingIsKeptAndTheLineSaysWhy() throws IOException {
+  void rejectsBlobBeyondSizeLimit() throws IOException {
     FileBlobStore store = open(10);
     store.put(bytes("12345678"));
     assertThatThrownBy(() -> store.put(bytes("abc")))
         .isInstanceOf(StoreException.class)
         .hasMessage("the blob store is full: 8 of 10 bytes are used");
-    assertThat(store.has(ABC)).isFalse();
+    assertThat(store.has(ABC_SHA256)).isFalse();
     assertThat(store.bytes()).isEqualTo(8);
     store.put(bytes("ab"));
     assertThat(store.bytes()).isEqualTo(10);
@@ -164,9 +168,9 @@ class BlobStoreTest {
   }
 
   @Test
-  void aStreamThatBreaksOffLeavesNothing() {
+  void failedInputStreamLeavesNoBlob() {
     FileBlobStore store = open(1000);
-    SequenceInputStream broken =
+    SequenceInputStream failingStream =
         new SequenceInputStream(
             new ByteArrayInputStream(bytes("abc")),
             new InputStream() {
@@ -180,65 +184,66 @@ class BlobStoreTest {
                 return read();
               }
             });
-    assertThatThrownBy(() -> store.put(broken)).hasMessage("connection reset");
+    assertThatThrownBy(() -> store.put(failingStream)).hasMessage("connection reset");
     assertThat(store.list()).isEmpty();
     assertThat(store.bytes()).isZero();
   }
 
   @Test
-  void aFlippedByteIsReportedWhenReadAndWhenVerified() throws IOException {
+  void detectsFlippedByteOnReadAndVerify() throws IOException {
     FileBlobStore store = open(1000);
     store.put(bytes("abc"));
-    store.verify(ABC);
-    Fixtures.flip(store.path(ABC), 1);
-    assertThatThrownBy(() -> store.verify(ABC))
+    store.verify(ABC_SHA256);
+    StoreFixtures.flipBit(store.path(ABC_SHA256), 1);
+    assertThatThrownBy(() -> store.verify(ABC_SHA256))
         .isInstanceOf(StoreException.class)
-        .hasMessageContaining("corrupt record in " + store.path(ABC));
-    try (InputStream in = store.open(ABC)) {
+        .hasMessageContaining("corrupt record in " + store.path(ABC_SHA256));
+    try (InputStream in = store.open(ABC_SHA256)) {
       assertThatThrownBy(() -> in.skipNBytes(4)).isInstanceOf(StoreException.class);
     }
   }
 
   @Test
-  void aSweepKeepsWhatIsNamedAndWhatCameAfterTheNamesWereCollected() {
+  void sweepKeepsReferencedAndRecentlyWrittenBlobs() {
     FileBlobStore store = open(1000);
-    Blob named = store.put(bytes("named"));
-    Blob unnamed = store.put(bytes("unnamed"));
-    Blob putAgain = store.put(bytes("put again"));
+    Blob referencedBlob = store.put(bytes("named"));
+    Blob unreferencedBlob = store.put(bytes("unnamed"));
+    Blob rewrittenBlob = store.put(bytes("put again"));
     long generation = store.generation();
-    Blob later = store.put(bytes("later"));
+    Blob newBlob = store.put(bytes("later"));
     store.put(bytes("put again"));
-    assertThat(store.sweep(Set.of(named.sha256()), generation)).isEqualTo(7);
-    assertThat(store.list()).containsExactlyInAnyOrder(named, later, putAgain);
-    assertThat(store.has(unnamed.sha256())).isFalse();
+    assertThat(store.sweep(Set.of(referencedBlob.sha256()), generation)).isEqualTo(7);
+    assertThat(store.list()).containsExactlyInAnyOrder(referencedBlob, newBlob, rewrittenBlob);
+    assertThat(store.has(unreferencedBlob.sha256())).isFalse();
     assertThat(store.sweep(Set.of(), store.generation())).isPositive();
     assertThat(store.list()).isEmpty();
     assertThat(store.bytes()).isZero();
   }
 
   @Test
-  void whatAKeptImageBuildsOnIsKeptAndCheckedWithIt() throws IOException {
+  void retainsAndVerifiesBaseOfIncrementalImage() throws IOException {
     FileBlobStore store = open(1_000_000);
-    Blob older = store.put(bytes("older"));
+    Blob baseImage = store.put(bytes("older"));
     Path image = Files.createDirectory(directory.resolve("image"));
-    Files.write(image.resolve(DirectoryImage.OLDER), DirectoryImage.older(older));
+    Files.write(image.resolve(DirectoryImage.OLDER), DirectoryImage.older(baseImage));
     Files.write(image.resolve("changed"), new byte[100_000]);
-    Blob newer;
-    try (InputStream packed = DirectoryImage.pack(image, DirectoryImage.Bounds.ANY)) {
-      newer = store.put(packed);
+    Blob incrementalImage;
+    try (InputStream in = DirectoryImage.pack(image, DirectoryImage.Bounds.ANY)) {
+      incrementalImage = store.put(in);
     }
-    assertThat(store.sweep(Set.of(newer.sha256()), store.generation())).isZero();
-    store.verify(newer.sha256());
-    Files.writeString(store.path(older.sha256()), "other");
-    assertThatThrownBy(() -> store.verify(newer.sha256())).isInstanceOf(StoreException.class);
+    assertThat(store.sweep(Set.of(incrementalImage.sha256()), store.generation())).isZero();
+    store.verify(incrementalImage.sha256());
+    Files.writeString(store.path(baseImage.sha256()), "other");
+    assertThatThrownBy(() -> store.verify(incrementalImage.sha256()))
+        .isInstanceOf(StoreException.class);
   }
 
   @Test
-  void anUnknownNameIsRefused() {
+  void rejectsUnknownOrMalformedHash() {
     FileBlobStore store = open(1000);
-    assertThat(store.size(ABC)).isEmpty();
-    assertThat(store.delete(ABC)).isFalse();
-    assertThatThrownBy(() -> store.open(ABC)).hasMessageContaining("no blob " + ABC);
+    assertThat(store.size(ABC_SHA256)).isEmpty();
+    assertThat(store.delete(ABC_SHA256)).isFalse();
+    assertThatThrownBy(() -> store.open(ABC_SHA256)).hasMessageContaining("no blob " + ABC_SHA256);
     assertThatThrownBy(() -> store.path("../../etc/passwd"))
         .isInstanceOf(IllegalArgumentException.class);
   }

@@ -31,9 +31,9 @@ final class ChildJvm {
   }
 
   /** Starts the JVM under a wrapper command, such as strace. */
-  static ChildJvm start(List<String> before, Class<?> main, String... arguments)
+  static ChildJvm start(List<String> wrapperCommand, Class<?> main, String... arguments)
       throws IOException {
-    ArrayList<String> command = new ArrayList<>(before);
+    ArrayList<String> command = new ArrayList<>(wrapperCommand);
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
     command.addAll(
         List.of(
@@ -42,7 +42,7 @@ final class ChildJvm {
             "-Xshare:auto",
             "-Xmx128m",
             "--enable-native-access=ALL-UNNAMED",
-            "-Djava.library.path=" + unpackedLibrary(),
+            "-Djava.library.path=" + extractNativeLibrary(),
             "-cp",
             System.getProperty("surefire.test.class.path", System.getProperty("java.class.path")),
             main.getName()));
@@ -56,7 +56,7 @@ final class ChildJvm {
    * Extracts the RocksDB native library once for all children, because extraction takes longer than
    * a child runs.
    */
-  private static synchronized Path unpackedLibrary() throws IOException {
+  private static synchronized Path extractNativeLibrary() throws IOException {
     if (nativeDirectory != null) {
       return nativeDirectory;
     }
@@ -83,7 +83,7 @@ final class ChildJvm {
   }
 
   /** Closes the child's stdin and returns its exit code. */
-  int end() throws IOException, InterruptedException {
+  int closeStdinAndWait() throws IOException, InterruptedException {
     process.getOutputStream().close();
     return process.waitFor();
   }

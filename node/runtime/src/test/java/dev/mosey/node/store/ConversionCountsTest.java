@@ -1,7 +1,7 @@
 package dev.mosey.node.store;
 
-import static dev.mosey.node.store.Fixtures.ALPHA;
-import static dev.mosey.node.store.Fixtures.settings;
+import static dev.mosey.node.store.StoreFixtures.ALPHA;
+import static dev.mosey.node.store.StoreFixtures.settings;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -18,7 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 class ConversionCountsTest {
   @TempDir Path directory;
 
-  private RocksStore books(String name) {
+  private RocksStore openStore(String name) {
     return RocksStore.open(
         directory.resolve(name), settings().books(), DiskSpaceMonitor.unlimited(), true);
   }
@@ -26,37 +26,37 @@ class ConversionCountsTest {
   private StoreConversion.Side side(String name, BooksStore books, Disk disk) throws IOException {
     Path blobs = Files.createDirectories(directory.resolve(name + "-blobs"));
     Path output = Files.createDirectories(directory.resolve(name + "-output"));
-    FileBlobStore kept =
+    FileBlobStore blobStore =
         FileBlobStore.open(Disk.real(), blobs, settings().blobs(), DiskSpaceMonitor.unlimited());
-    return new StoreConversion.Side(name, books, kept, disk, output);
+    return new StoreConversion.Side(name, books, blobStore, disk, output);
   }
 
   @Test
-  void whatArrivesIncompleteIsRefusedAndTheSourceStaysTheOneToOpen() throws IOException {
+  void rejectsIncompleteCopyAndKeepsSourceAuthoritative() throws IOException {
     RecordingDisk disk = new RecordingDisk();
-    try (RocksStore old = books("old");
-        RocksStore fresh = books("fresh")) {
-      StoreConversion.Side from = side("old", old, Disk.real());
-      StoreConversion.Side to = side("fresh", fresh, disk);
-      old.commit(new Commit().put(Family.EVENTS, new byte[] {1}, new byte[7])).join();
-      Files.writeString(from.outputDirectory().resolve("1"), "hello");
+    try (RocksStore sourceStore = openStore("old");
+        RocksStore targetStore = openStore("fresh")) {
+      StoreConversion.Side source = side("old", sourceStore, Disk.real());
+      StoreConversion.Side target = side("fresh", targetStore, disk);
+      sourceStore.commit(new Commit().put(Family.EVENTS, new byte[] {1}, new byte[7])).join();
+      Files.writeString(source.outputDirectory().resolve("1"), "hello");
 
-      disk.lost = "1";
-      assertThatThrownBy(() -> StoreConversion.carry(from, to, ALPHA))
+      disk.hiddenFile = "1";
+      assertThatThrownBy(() -> StoreConversion.transfer(source, target, ALPHA))
           .isInstanceOf(StoreException.class)
           .hasMessage(
               "incomplete copy of output of alpha: the source has 1 (5 bytes), the target has 0 (0"
                   + " bytes)");
-      StoreConversion.check(old, ALPHA, "fresh");
-      assertThatThrownBy(() -> StoreConversion.check(fresh, ALPHA, "old"))
+      StoreConversion.checkUsable(sourceStore, ALPHA, "fresh");
+      assertThatThrownBy(() -> StoreConversion.checkUsable(targetStore, ALPHA, "old"))
           .hasMessageContaining("conversion of the job records of alpha is incomplete");
 
-      disk.lost = null;
-      assertThat(StoreConversion.carry(from, to, ALPHA))
-          .containsEntry("events", new StoreConversion.Counted(1, 7))
-          .containsEntry("output", new StoreConversion.Counted(1, 5));
-      StoreConversion.check(fresh, ALPHA, "old");
-      assertThatThrownBy(() -> StoreConversion.check(old, ALPHA, "fresh"))
+      disk.hiddenFile = null;
+      assertThat(StoreConversion.transfer(source, target, ALPHA))
+          .containsEntry("events", new StoreConversion.Totals(1, 7))
+          .containsEntry("output", new StoreConversion.Totals(1, 5));
+      StoreConversion.checkUsable(targetStore, ALPHA, "old");
+      assertThatThrownBy(() -> StoreConversion.checkUsable(sourceStore, ALPHA, "fresh"))
           .hasMessageContaining("were moved to the 'fresh' store");
     }
   }

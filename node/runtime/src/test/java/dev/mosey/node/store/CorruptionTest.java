@@ -1,6 +1,6 @@
 package dev.mosey.node.store;
 
-import static dev.mosey.node.store.Fixtures.settings;
+import static dev.mosey.node.store.StoreFixtures.settings;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -29,20 +29,20 @@ class CorruptionTest {
   private static final int EVENTS = 40;
 
   @TempDir Path directory;
-  private Path books;
+  private Path storeDirectory;
 
   @BeforeEach
-  void writeAndLeaveAsACrashDoes() throws IOException {
+  void writeEventsAndSimulateCrash() throws IOException {
     Path original = directory.resolve("original");
-    books = directory.resolve("books");
+    storeDirectory = directory.resolve("books");
     try (RocksStore store = open(original)) {
       for (int i = 1; i <= EVENTS; i++) {
         store.commit(event(i)).join();
       }
       // A clean close would leave nothing to recover from the log.
-      Fixtures.copy(original, books);
+      StoreFixtures.copyTree(original, storeDirectory);
     }
-    Files.deleteIfExists(books.resolve("LOCK"));
+    Files.deleteIfExists(storeDirectory.resolve("LOCK"));
   }
 
   private static RocksStore open(Path path) {
@@ -65,7 +65,7 @@ class CorruptionTest {
       store.scan(
           Family.EVENTS,
           PREFIX,
-          RowKeys.after(PREFIX),
+          RowKeys.upperBound(PREFIX),
           (key, value) -> {
             assertThat(new String(value, StandardCharsets.US_ASCII))
                 .startsWith("event " + RowKeys.number(key) + " ");
@@ -75,8 +75,8 @@ class CorruptionTest {
     }
   }
 
-  private Path only(String pattern) throws IOException {
-    try (DirectoryStream<Path> files = Files.newDirectoryStream(books, pattern)) {
+  private Path largestFile(String pattern) throws IOException {
+    try (DirectoryStream<Path> files = Files.newDirectoryStream(storeDirectory, pattern)) {
       Path largest = null;
       for (Path file : files) {
         if (largest == null || Files.size(file) > Files.size(largest)) {
@@ -88,135 +88,151 @@ class CorruptionTest {
   }
 
   @Test
-  void theUndamagedCopyIsRecoveredWhole() {
-    assertThat(recover(books)).hasSize(EVENTS);
+  void recoversAllEventsFromIntactCopy() {
+    assertThat(recover(storeDirectory)).hasSize(EVENTS);
   }
 
   @Test
-  void everyFlippedByteOfTheLogIsFound() throws IOException {
-    Path log = only("*.log");
-    byte[] good = Files.readAllBytes(log);
-    assertThat(good.length).isGreaterThan(EVENTS * 60);
-    for (int at = 0; at < good.length; at++) {
-      byte[] bad = good.clone();
-      bad[at] ^= (byte) (1 << at % 8);
-      Files.write(log, bad);
+  void detectsEveryFlippedByteInLog() throws IOException {
+    Path log = largestFile("*.log");
+    byte[] intactBytes = Files.readAllBytes(log);
+    assertThat(intactBytes.length).isGreaterThan(EVENTS * 60);
+    for (int offset = 0; offset < intactBytes.length; offset++) {
+      byte[] corruptBytes = intactBytes.clone();
+      corruptBytes[offset] ^= (byte) (1 << offset % 8);
+      Files.write(log, corruptBytes);
       assertThat(catchThrowable(() -> RocksLogCheck.check(log)))
-          .as("byte %d", at)
+          .as("byte %d", offset)
           .isInstanceOf(StoreException.class)
           .hasMessageContaining("corrupt record in " + log);
     }
   }
 
   @Test
-  void everyFlippedByteOfTheManifestIsFound() throws IOException {
-    Path manifest = only("MANIFEST-*");
-    byte[] good = Files.readAllBytes(manifest);
-    for (int at = 0; at < good.length; at++) {
-      byte[] bad = good.clone();
-      bad[at] ^= (byte) (1 << at % 8);
-      Files.write(manifest, bad);
-      assertThat(catchThrowable(() -> RocksLogCheck.check(manifest))).as("byte %d", at).isNotNull();
+  void detectsEveryFlippedByteInManifest() throws IOException {
+    Path manifest = largestFile("MANIFEST-*");
+    byte[] intactBytes = Files.readAllBytes(manifest);
+    for (int offset = 0; offset < intactBytes.length; offset++) {
+      byte[] corruptBytes = intactBytes.clone();
+      corruptBytes[offset] ^= (byte) (1 << offset % 8);
+      Files.write(manifest, corruptBytes);
+      assertThat(catchThrowable(() -> RocksLogCheck.check(manifest)))
+          .as("byte %d", offset)
+          .isNotNull();
     }
   }
 
   @Test
-  void aStoreWithAFlippedByteInItsLogDoesNotOpen() throws IOException {
-    Path log = only("*.log");
+  void refusesToOpenStoreWithCorruptLog() throws IOException {
+    Path log = largestFile("*.log");
     long size = Files.size(log);
-    for (long at : new long[] {3, 4, 6, size / 2, size - 70, size - 1}) {
-      Fixtures.flip(log, at);
-      assertThatThrownBy(() -> open(books).close())
+    for (long offset : new long[] {3, 4, 6, size / 2, size - 70, size - 1}) {
+      StoreFixtures.flipBit(log, offset);
+      assertThatThrownBy(() -> open(storeDirectory).close())
           .isInstanceOf(StoreException.class)
           .hasMessageStartingWith("corrupt record in ")
           .hasMessageContaining(log.getFileName().toString())
           .satisfies(e -> assertThat(((StoreException) e).hint()).contains("--restore-from"));
-      Fixtures.flip(log, at);
+      StoreFixtures.flipBit(log, offset);
     }
-    assertThat(recover(books)).hasSize(EVENTS);
+    assertThat(recover(storeDirectory)).hasSize(EVENTS);
   }
 
   /** RocksDB alone would take a changed length in the last block for a torn tail. */
   @Test
-  void aTornTailIsAcceptedWhereverItIsTorn() throws IOException {
-    Path log = only("*.log");
-    byte[] good = Files.readAllBytes(log);
-    int lastRecord = good.length - 120;
-    for (int length = good.length - 1; length >= lastRecord; length -= 7) {
-      Files.write(log, Arrays.copyOf(good, length));
+  void acceptsTornTailAtAnyOffset() throws IOException {
+    Path log = largestFile("*.log");
+    byte[] intactBytes = Files.readAllBytes(log);
+    int lastRecord = intactBytes.length - 120;
+    for (int length = intactBytes.length - 1; length >= lastRecord; length -= 7) {
+      Files.write(log, Arrays.copyOf(intactBytes, length));
       assertThatCode(() -> RocksLogCheck.check(log)).doesNotThrowAnyException();
     }
-    Files.write(log, Arrays.copyOf(good, good.length - 5));
-    assertThat(recover(books)).hasSize(EVENTS - 1).startsWith(1L).doesNotContain((long) EVENTS);
+    Files.write(log, Arrays.copyOf(intactBytes, intactBytes.length - 5));
+    assertThat(recover(storeDirectory))
+        .hasSize(EVENTS - 1)
+        .startsWith(1L)
+        .doesNotContain((long) EVENTS);
   }
 
   /** A file system may extend a file before it writes the data. */
   @Test
-  void aLastRecordWhoseRestIsZerosIsATornTail() throws IOException {
-    for (Path file : List.of(only("*.log"), only("MANIFEST-*"))) {
-      byte[] good = Files.readAllBytes(file);
-      for (int from = good.length - 2; from > good.length - 30; from--) {
-        for (int beyond : new int[] {0, 5000}) {
-          byte[] torn = Arrays.copyOf(Arrays.copyOf(good, from), good.length + beyond);
-          Files.write(file, torn);
-          assertThat(RocksLogCheck.check(file)).as("zeros from %d", from).isLessThan(good.length);
+  void treatsZeroFilledLastRecordAsTornTail() throws IOException {
+    for (Path file : List.of(largestFile("*.log"), largestFile("MANIFEST-*"))) {
+      byte[] intactBytes = Files.readAllBytes(file);
+      for (int zeroOffset = intactBytes.length - 2;
+          zeroOffset > intactBytes.length - 30;
+          zeroOffset--) {
+        for (int extraBytes : new int[] {0, 5000}) {
+          byte[] tornBytes =
+              Arrays.copyOf(
+                  Arrays.copyOf(intactBytes, zeroOffset), intactBytes.length + extraBytes);
+          Files.write(file, tornBytes);
+          assertThat(RocksLogCheck.check(file))
+              .as("zeros from %d", zeroOffset)
+              .isLessThan(intactBytes.length);
         }
       }
-      Files.write(file, good);
+      Files.write(file, intactBytes);
     }
-    Path log = only("*.log");
-    byte[] good = Files.readAllBytes(log);
-    for (int lost : new int[] {2, 40, 100}) {
-      Files.write(log, Arrays.copyOf(Arrays.copyOf(good, good.length - lost), good.length + 9000));
-      Path crashed = directory.resolve("crashed-" + lost);
-      Fixtures.copy(books, crashed);
-      assertThat(recover(crashed)).hasSize(EVENTS - 1).startsWith(1L);
+    Path log = largestFile("*.log");
+    byte[] intactBytes = Files.readAllBytes(log);
+    for (int lostBytes : new int[] {2, 40, 100}) {
+      Files.write(
+          log,
+          Arrays.copyOf(
+              Arrays.copyOf(intactBytes, intactBytes.length - lostBytes),
+              intactBytes.length + 9000));
+      Path crashedDirectory = directory.resolve("crashed-" + lostBytes);
+      StoreFixtures.copyTree(storeDirectory, crashedDirectory);
+      assertThat(recover(crashedDirectory)).hasSize(EVENTS - 1).startsWith(1L);
     }
   }
 
   @Test
-  void everyFlippedByteOfATableIsReportedOrWithoutEffect() throws IOException {
-    Path flushed = directory.resolve("flushed");
-    try (RocksStore store = open(flushed)) {
+  void flippedByteInTableIsDetectedOrHarmless() throws IOException {
+    Path flushedDirectory = directory.resolve("flushed");
+    try (RocksStore store = open(flushedDirectory)) {
       for (int i = 1; i <= EVENTS; i++) {
         store.commit(event(i)).join();
       }
       store.flush();
     }
-    books = flushed;
-    Path table = only("*.sst");
+    storeDirectory = flushedDirectory;
+    Path table = largestFile("*.sst");
     long size = Files.size(table);
     Random random = new Random(7);
-    int reported = 0;
+    int detectedCount = 0;
     for (int trial = 0; trial < 40; trial++) {
-      long at = random.nextLong(size);
-      Fixtures.flip(table, at);
-      Throwable failure = catchThrowable(() -> assertThat(recover(flushed)).hasSize(EVENTS));
+      long offset = random.nextLong(size);
+      StoreFixtures.flipBit(table, offset);
+      Throwable failure =
+          catchThrowable(() -> assertThat(recover(flushedDirectory)).hasSize(EVENTS));
       if (failure != null) {
-        reported++;
+        detectedCount++;
         assertThat(failure)
-            .as("byte %d", at)
+            .as("byte %d", offset)
             .isInstanceOf(StoreException.class)
             .hasMessageStartingWith("corrupt record in ")
             .hasMessageContaining(table.getFileName().toString());
       }
-      Fixtures.flip(table, at);
+      StoreFixtures.flipBit(table, offset);
     }
     // A full scan does not read the key filter or the table properties.
-    assertThat(reported).isGreaterThan(20);
+    assertThat(detectedCount).isGreaterThan(20);
   }
 
   @Test
-  void aValueUnderTheWrongKeyIsReportedByNumber() {
+  void checksumDetectsWrongKeyAndCorruptValue() {
     byte[] key = RowKeys.numbered(PREFIX, 17);
-    byte[] value = Checksum.seal(key, new byte[] {1, 2, 3});
-    assertThat(Checksum.open(key, value)).containsExactly(1, 2, 3);
-    assertThat(Checksum.open(RowKeys.numbered(PREFIX, 18), value)).isNull();
+    byte[] value = Checksum.prepend(key, new byte[] {1, 2, 3});
+    assertThat(Checksum.verifyAndStrip(key, value)).containsExactly(1, 2, 3);
+    assertThat(Checksum.verifyAndStrip(RowKeys.numbered(PREFIX, 18), value)).isNull();
     assertThat(RowKeys.describe(key)).isEqualTo("home-alpha #17");
-    for (int at = 0; at < value.length; at++) {
-      byte[] bad = value.clone();
-      bad[at] ^= 1;
-      assertThat(Checksum.open(key, bad)).as("byte %d", at).isNull();
+    for (int offset = 0; offset < value.length; offset++) {
+      byte[] corruptBytes = value.clone();
+      corruptBytes[offset] ^= 1;
+      assertThat(Checksum.verifyAndStrip(key, corruptBytes)).as("byte %d", offset).isNull();
     }
   }
 }

@@ -1,6 +1,6 @@
 package dev.mosey.node.store;
 
-import static dev.mosey.node.store.Fixtures.ALPHA;
+import static dev.mosey.node.store.StoreFixtures.ALPHA;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -26,37 +26,39 @@ class DataDirectoryTest {
   }
 
   @Test
-  void drawsTheStoreIdOnceAndRaisesTheSessionAtEveryStart() {
+  void generatesStoreIdOnceAndIncrementsSessionOnEachStart() {
     String storeId;
-    try (DataDirectory first = open()) {
-      storeId = first.identity().storeId();
+    try (DataDirectory directory = open()) {
+      storeId = directory.identity().storeId();
       assertThat(storeId).matches("[0-9a-f]{16}");
-      assertThat(first.identity().session()).isEqualTo(1);
-      assertThat(first.identity().restored()).isFalse();
+      assertThat(directory.identity().session()).isEqualTo(1);
+      assertThat(directory.identity().isRestored()).isFalse();
     }
     for (int start = 2; start <= 4; start++) {
-      try (DataDirectory next = open()) {
-        assertThat(next.identity().storeId()).isEqualTo(storeId);
-        assertThat(next.identity().session()).isEqualTo(start);
+      try (DataDirectory reopened = open()) {
+        assertThat(reopened.identity().storeId()).isEqualTo(storeId);
+        assertThat(reopened.identity().session()).isEqualTo(start);
       }
     }
   }
 
   @Test
-  void anEmptyDirectoryBeginsAboveEverySessionOfTheLostOneAndTheLostOneAboveItWhenItIsBack() {
-    long lost = session("lost", 1_000);
-    assertThat(session("lost", 1_000)).as("two starts within one second").isEqualTo(lost + 1);
-    long replaced = session("empty", 1_010);
-    assertThat(replaced).isGreaterThan(lost + 1);
-    assertThat(session("lost", 1_020)).isGreaterThan(replaced);
+  void sessionIncreasesWhenDirectoryIsReplacedAndPutBack() {
+    long lostSession = startSession("lost", 1_000);
+    assertThat(startSession("lost", 1_000))
+        .as("two starts within one second")
+        .isEqualTo(lostSession + 1);
+    long replacementSession = startSession("empty", 1_010);
+    assertThat(replacementSession).isGreaterThan(lostSession + 1);
+    assertThat(startSession("lost", 1_020)).isGreaterThan(replacementSession);
   }
 
-  private long session(String directory, long epochSeconds) {
+  private long startSession(String directory, long epochSeconds) {
     try (NodeStore store =
         NodeStore.open(
             parent.resolve(directory),
             ALPHA,
-            Fixtures.plainSettings(),
+            StoreFixtures.smallSettings(),
             Optional.empty(),
             Instant.ofEpochSecond(epochSeconds),
             new Random(1))) {
@@ -65,49 +67,49 @@ class DataDirectoryTest {
   }
 
   @Test
-  void aCopyHasAnotherFenceAndARestartTheSame() throws Exception {
+  void fenceSurvivesRestartButDiffersForCopy() throws Exception {
     String fence;
-    try (DataDirectory first = open()) {
-      fence = first.fence();
-      assertThat(first.isNew()).isTrue();
+    try (DataDirectory directory = open()) {
+      fence = directory.fenceId();
+      assertThat(directory.isNew()).isTrue();
     }
-    try (DataDirectory again = open()) {
-      assertThat(again.fence()).isEqualTo(fence);
-      assertThat(again.isNew()).isFalse();
+    try (DataDirectory reopened = open()) {
+      assertThat(reopened.fenceId()).isEqualTo(fence);
+      assertThat(reopened.isNew()).isFalse();
     }
-    Path beside = Files.createDirectory(parent.resolve("copy"));
-    Files.copy(parent.resolve("data/identity"), beside.resolve("identity"));
-    try (DataDirectory copy = DataDirectory.open(beside, ALPHA, SPACE, new Random(1))) {
+    Path copyPath = Files.createDirectory(parent.resolve("copy"));
+    Files.copy(parent.resolve("data/identity"), copyPath.resolve("identity"));
+    try (DataDirectory copy = DataDirectory.open(copyPath, ALPHA, SPACE, new Random(1))) {
       assertThat(fence).startsWith(copy.identity().storeId() + "-");
-      assertThat(copy.fence()).isNotEqualTo(fence);
+      assertThat(copy.fenceId()).isNotEqualTo(fence);
     }
   }
 
   @Test
-  void aSecondOpenerInTheSameProcessIsRefusedAndTheFirstKeepsItsLock() throws Exception {
-    try (DataDirectory first = open()) {
+  void rejectsSecondOpenInSameProcessWithoutReleasingLock() throws Exception {
+    try (DataDirectory directory = open()) {
       for (int attempt = 0; attempt < 2; attempt++) {
         assertThatThrownBy(this::open)
             .isInstanceOf(StoreException.class)
             .hasMessage(
                 "data directory %s is in use by process %d",
-                first.path(), ProcessHandle.current().pid());
+                directory.path(), ProcessHandle.current().pid());
       }
-      Path link = Files.createSymbolicLink(parent.resolve("link"), first.path());
+      Path link = Files.createSymbolicLink(parent.resolve("link"), directory.path());
       assertThatThrownBy(() -> DataDirectory.open(link, ALPHA, SPACE, new Random(1)))
           .hasMessageContaining("is in use by process");
-      ChildJvm child = ChildJvm.start(LockMain.class, first.path().toString());
+      ChildJvm child = ChildJvm.start(LockMain.class, directory.path().toString());
       assertThat(child.readLine())
           .isEqualTo(
               "IN_USE data directory %s is in use by process %d"
-                  .formatted(first.path(), ProcessHandle.current().pid()));
-      child.end();
+                  .formatted(directory.path(), ProcessHandle.current().pid()));
+      child.closeStdinAndWait();
     }
     open().close();
   }
 
   @Test
-  void aLockEndsWithItsProcess() throws Exception {
+  void releasesLockWhenProcessDies() throws Exception {
     Path path = parent.resolve("data");
     ChildJvm child = ChildJvm.start(LockMain.class, path.toString());
     assertThat(child.readLine()).isEqualTo("OPEN");
@@ -134,7 +136,7 @@ class DataDirectoryTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"nfs", "nfs4", "cifs", "smb3", "fuse.sshfs", "9p", "ceph", "glusterfs"})
-  void aNetworkFileSystemIsRefused(String type) {
+  void rejectsNetworkFileSystem(String type) {
     assertThatThrownBy(
             () ->
                 DataDirectory.open(
@@ -145,7 +147,7 @@ class DataDirectoryTest {
   }
 
   @Test
-  void aDirectoryOfAnotherNodeIsRefused() {
+  void rejectsDirectoryOfAnotherNode() {
     open().close();
     assertThatThrownBy(
             () ->
@@ -155,10 +157,10 @@ class DataDirectoryTest {
   }
 
   @Test
-  void aDamagedOrMissingIdentityIsReported() throws IOException {
+  void reportsCorruptOrMissingIdentity() throws IOException {
     open().close();
     Path identity = parent.resolve("data/identity");
-    Fixtures.flip(identity, 50);
+    StoreFixtures.flipBit(identity, 50);
     assertThatThrownBy(this::open).hasMessageContaining("corrupt record in " + identity);
     Files.delete(identity);
     Files.createDirectory(parent.resolve("data/books"));
@@ -169,7 +171,7 @@ class DataDirectoryTest {
   }
 
   @Test
-  void onlyTheOwnerMayLookIntoIt() throws IOException {
+  void createsOwnerOnlyDirectoryWithBallast() throws IOException {
     try (DataDirectory directory = open()) {
       assertThat(Files.getPosixFilePermissions(directory.path()))
           .allMatch(permission -> permission.name().startsWith("OWNER"));

@@ -1,7 +1,7 @@
 package dev.mosey.node.store;
 
-import static dev.mosey.node.store.Fixtures.ALPHA;
-import static dev.mosey.node.store.Fixtures.NOW;
+import static dev.mosey.node.store.StoreFixtures.ALPHA;
+import static dev.mosey.node.store.StoreFixtures.NOW;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
@@ -28,21 +28,21 @@ class FullDiskTest {
   private static final byte[] PREFIX = RowKeys.prefix("home-alpha");
 
   @TempDir Path directory;
-  private Path disk;
-  private boolean mounted;
-  private long acknowledged;
+  private Path mountPoint;
+  private boolean isMounted;
+  private long acknowledgedCount;
 
   @BeforeEach
   void mount() throws Exception {
-    disk = Files.createDirectory(directory.resolve("disk"));
-    mounted = run("mount", "-t", "tmpfs", "-o", "size=64m", "mosey-test", disk.toString());
-    assumeTrue(mounted, "needs root, to mount a small tmpfs");
+    mountPoint = Files.createDirectory(directory.resolve("disk"));
+    isMounted = run("mount", "-t", "tmpfs", "-o", "size=64m", "mosey-test", mountPoint.toString());
+    assumeTrue(isMounted, "needs root, to mount a small tmpfs");
   }
 
   @AfterEach
   void unmount() throws Exception {
-    if (mounted) {
-      assertThat(run("umount", disk.toString())).isTrue();
+    if (isMounted) {
+      assertThat(run("umount", mountPoint.toString())).isTrue();
     }
   }
 
@@ -53,15 +53,15 @@ class FullDiskTest {
               .start()
               .waitFor()
           == 0;
-    } catch (IOException absent) {
+    } catch (IOException e) {
       return false;
     }
   }
 
-  private NodeStore open(String space) {
-    String text = "mosd.store { books.memtable = 1 MiB, space { " + space + " } }";
+  private NodeStore open(String spaceConfig) {
+    String text = "mosd.store { books.memtable = 1 MiB, space { " + spaceConfig + " } }";
     return NodeStore.open(
-        disk.resolve("data"),
+        mountPoint.resolve("data"),
         ALPHA,
         StoreSettings.from(ConfigFactory.parseString(text)),
         Optional.empty(),
@@ -69,36 +69,36 @@ class FullDiskTest {
         new Random(1));
   }
 
-  /** Fills the disk until at most {@code free} bytes remain. */
-  private void fillUpTo(long free) throws IOException {
-    Path filler = disk.resolve("filler");
+  /** Fills the disk until at most {@code freeBytes} bytes remain. */
+  private void fillDiskLeaving(long freeBytes) throws IOException {
+    Path filler = mountPoint.resolve("filler");
     Files.deleteIfExists(filler);
     byte[] chunk = new byte[4096];
     try (OutputStream out = Files.newOutputStream(filler)) {
-      while (disk.toFile().getUsableSpace() > free) {
+      while (mountPoint.toFile().getUsableSpace() > freeBytes) {
         out.write(chunk);
       }
-    } catch (IOException full) {
-      assertThat(free).isZero();
+    } catch (IOException e) {
+      assertThat(freeBytes).isZero();
     }
   }
 
   private void commit(NodeStore store) {
     byte[] value = new byte[1000];
-    new Random(acknowledged + 1).nextBytes(value);
-    byte[] key = RowKeys.numbered(PREFIX, acknowledged + 1);
+    new Random(acknowledgedCount + 1).nextBytes(value);
+    byte[] key = RowKeys.numbered(PREFIX, acknowledgedCount + 1);
     store.books().commit(new Commit().put(Family.EVENTS, key, value)).join();
-    acknowledged++;
+    acknowledgedCount++;
   }
 
-  private static List<Long> events(NodeStore store) {
+  private static List<Long> readEventNumbers(NodeStore store) {
     List<Long> numbers = new ArrayList<>();
     store
         .books()
         .scan(
             Family.EVENTS,
             PREFIX,
-            RowKeys.after(PREFIX),
+            RowKeys.upperBound(PREFIX),
             (key, value) -> {
               byte[] expected = new byte[1000];
               new Random(RowKeys.number(key)).nextBytes(expected);
@@ -109,51 +109,50 @@ class FullDiskTest {
   }
 
   @Test
-  void workIsRefusedFirstThenOnlyEndsAreWrittenThenNothingAndAllGoesOnWhenThereIsRoom()
-      throws IOException {
-    String space = "ballast = 8 MiB, reserve = 12 MiB, critical = 6 MiB, floor = 2 MiB";
-    try (NodeStore store = open(space)) {
+  void degradesInStagesAsDiskFillsAndRecoversWhenSpaceIsFreed() throws IOException {
+    String spaceConfig = "ballast = 8 MiB, reserve = 12 MiB, critical = 6 MiB, floor = 2 MiB";
+    try (NodeStore store = open(spaceConfig)) {
       for (int i = 0; i < 100; i++) {
         commit(store);
       }
       assertThat(store.directory().space().admitsNewWork()).isTrue();
 
-      fillUpTo(5 * MEBIBYTE);
+      fillDiskLeaving(5 * MEBIBYTE);
       for (int i = 0; i < 100; i++) {
         commit(store);
       }
       assertThat(store.directory().space().level()).isEqualTo(DiskSpaceMonitor.Level.CRITICAL);
-      assertThat(disk.resolve("data/ballast")).doesNotExist();
+      assertThat(mountPoint.resolve("data/ballast")).doesNotExist();
       assertThatThrownBy(() -> store.blobs().put(new byte[10]))
           .isInstanceOf(StoreException.class)
-          .hasMessageStartingWith("disk full: cannot write to " + disk.resolve("data/blobs"));
+          .hasMessageStartingWith("disk full: cannot write to " + mountPoint.resolve("data/blobs"));
 
-      fillUpTo(MEBIBYTE);
+      fillDiskLeaving(MEBIBYTE);
       assertThatThrownBy(() -> commit(store))
           .isInstanceOf(CompletionException.class)
           .hasMessageContaining("disk full: suspended writes to");
-      assertThat(store.books().broken()).isNotDone();
+      assertThat(store.books().fatalError()).isNotDone();
 
-      Files.delete(disk.resolve("filler"));
+      Files.delete(mountPoint.resolve("filler"));
       for (int i = 0; i < 100; i++) {
         commit(store);
       }
       assertThat(store.directory().space().admitsNewWork()).isTrue();
-      assertThat(disk.resolve("data/ballast")).hasSize(8 * MEBIBYTE);
+      assertThat(mountPoint.resolve("data/ballast")).hasSize(8 * MEBIBYTE);
     }
-    try (NodeStore store = open(space)) {
-      assertThat(events(store)).hasSize(300);
+    try (NodeStore store = open(spaceConfig)) {
+      assertThat(readEventNumbers(store)).hasSize(300);
     }
   }
 
   @Test
-  void aWriteThatFailsForLackOfSpaceStopsTheStoreAndLosesNothingAcknowledged() throws IOException {
-    String unguarded = "ballast = 0, reserve = 0, critical = 0, floor = 0";
-    try (NodeStore store = open(unguarded)) {
+  void outOfSpaceErrorStopsStoreWithoutLosingAcknowledgedWrites() throws IOException {
+    String noReserveConfig = "ballast = 0, reserve = 0, critical = 0, floor = 0";
+    try (NodeStore store = open(noReserveConfig)) {
       for (int i = 0; i < 100; i++) {
         commit(store);
       }
-      fillUpTo(0);
+      fillDiskLeaving(0);
       assertThatThrownBy(
               () -> {
                 for (int i = 0; i < 100_000; i++) {
@@ -161,18 +160,18 @@ class FullDiskTest {
                 }
               })
           .isInstanceOf(CompletionException.class)
-          .hasMessageContaining("disk full: cannot write to " + disk.resolve("data/books"));
-      assertThat(store.books().broken().join().hint()).contains("free some space");
+          .hasMessageContaining("disk full: cannot write to " + mountPoint.resolve("data/books"));
+      assertThat(store.books().fatalError().join().hint()).contains("free some space");
       assertThatThrownBy(() -> commit(store))
           .hasMessageContaining("stopped accepting writes after an error: disk full");
-      Files.delete(disk.resolve("filler"));
+      Files.delete(mountPoint.resolve("filler"));
       assertThatThrownBy(() -> commit(store))
           .hasMessageContaining("stopped accepting writes after an error: disk full");
     }
-    try (NodeStore store = open(unguarded)) {
-      List<Long> events = events(store);
-      assertThat(events.size()).isGreaterThanOrEqualTo((int) acknowledged);
-      acknowledged = events.size();
+    try (NodeStore store = open(noReserveConfig)) {
+      List<Long> events = readEventNumbers(store);
+      assertThat(events.size()).isGreaterThanOrEqualTo((int) acknowledgedCount);
+      acknowledgedCount = events.size();
       commit(store);
     }
   }

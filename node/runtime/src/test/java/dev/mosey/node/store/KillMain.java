@@ -32,7 +32,7 @@ final class KillMain {
   static final int WRITERS = 4;
 
   /** The number of events retained per writer, which keeps verification fast. */
-  private static final int KEPT = 50;
+  private static final int RETAINED_EVENTS = 50;
 
   private static final FileOutputStream OUT = new FileOutputStream(FileDescriptor.out);
 
@@ -42,55 +42,55 @@ final class KillMain {
     NodeStore store =
         NodeStore.open(
             Path.of(arguments[0]),
-            Fixtures.ALPHA,
-            Fixtures.plainSettings(),
+            StoreFixtures.ALPHA,
+            StoreFixtures.smallSettings(),
             Optional.empty(),
             Instant.EPOCH,
             new Random(1));
-    long[] next = new long[WRITERS];
+    long[] nextNumbers = new long[WRITERS];
     for (int writer = 0; writer < WRITERS; writer++) {
-      next[writer] = checkEvents(store, writer) + 1;
+      nextNumbers[writer] = checkEvents(store, writer) + 1;
     }
     checkOutput(store);
     checkBlob(store, arguments[1]);
-    List<Spool.Entry> spooled = store.spool().pending(Fixtures.ALPHA, 0, 1_000_000);
-    say("have spool " + (spooled.isEmpty() ? 0 : spooled.getLast().number()));
+    List<Spool.Entry> spoolEntries = store.spool().pending(StoreFixtures.ALPHA, 0, 1_000_000);
+    printLine("have spool " + (spoolEntries.isEmpty() ? 0 : spoolEntries.getLast().number()));
     store
         .spool()
         .acknowledge(
-            spooled.stream()
+            spoolEntries.stream()
                 .map(Spool.Entry::number)
-                .limit(Math.max(0, spooled.size() - 2))
+                .limit(Math.max(0, spoolEntries.size() - 2))
                 .toList());
-    say("ready");
+    printLine("ready");
     for (int writer = 0; writer < WRITERS; writer++) {
-      int own = writer;
-      start(() -> writeEvents(store, own, next[own]));
+      int writerIndex = writer;
+      startThread(() -> writeEvents(store, writerIndex, nextNumbers[writerIndex]));
     }
-    start(() -> writeOutput(store));
-    start(() -> putBlobs(store));
-    start(() -> spool(store));
+    startThread(() -> writeOutput(store));
+    startThread(() -> putBlobs(store));
+    startThread(() -> writeSpool(store));
   }
 
-  private interface Work {
+  private interface ThrowingRunnable {
     void run() throws Exception;
   }
 
-  private static void start(Work work) {
+  private static void startThread(ThrowingRunnable task) {
     Thread.ofPlatform()
         .start(
             () -> {
               try {
-                work.run();
+                task.run();
               } catch (Exception e) {
-                say("wrong " + e);
+                printLine("wrong " + e);
                 Runtime.getRuntime().halt(1);
               }
             });
   }
 
   /** Prints a line with one unbuffered write, so that the parent can read it even after a kill. */
-  private static void say(String line) {
+  private static void printLine(String line) {
     try {
       OUT.write((line + "\n").getBytes(US_ASCII));
     } catch (IOException e) {
@@ -98,8 +98,8 @@ final class KillMain {
     }
   }
 
-  private static void wrong(String what) {
-    say("wrong " + what);
+  private static void fail(String message) {
+    printLine("wrong " + message);
     Runtime.getRuntime().halt(1);
   }
 
@@ -110,35 +110,38 @@ final class KillMain {
 
   private static long checkEvents(NodeStore store, int writer) {
     byte[] prefix = RowKeys.prefix("writer-" + writer);
-    long[] last = new long[] {-1};
+    long[] lastNumber = new long[] {-1};
     store
         .books()
         .scan(
             Family.EVENTS,
             prefix,
-            RowKeys.after(prefix),
+            RowKeys.upperBound(prefix),
             (key, value) -> {
               long number = RowKeys.number(key);
-              if (last[0] >= 0 && number != last[0] + 1) {
-                wrong("gap before event " + number);
+              if (lastNumber[0] >= 0 && number != lastNumber[0] + 1) {
+                fail("gap before event " + number);
               }
               if (!Arrays.equals(value, content(writer, number))) {
-                wrong("event " + number);
+                fail("event " + number);
               }
-              last[0] = number;
+              lastNumber[0] = number;
               return true;
             });
-    long highest = Math.max(0, last[0]);
-    say("have event" + writer + " " + highest);
-    if (highest > KEPT) {
+    long highestNumber = Math.max(0, lastNumber[0]);
+    printLine("have event" + writer + " " + highestNumber);
+    if (highestNumber > RETAINED_EVENTS) {
       store
           .books()
           .commit(
               new Commit()
-                  .deleteRange(Family.EVENTS, prefix, RowKeys.numbered(prefix, highest - KEPT)))
+                  .deleteRange(
+                      Family.EVENTS,
+                      prefix,
+                      RowKeys.numbered(prefix, highestNumber - RETAINED_EVENTS)))
           .join();
     }
-    return highest;
+    return highestNumber;
   }
 
   private static void writeEvents(NodeStore store, int writer, long from) {
@@ -148,40 +151,41 @@ final class KillMain {
           new Commit()
               .put(Family.EVENTS, RowKeys.numbered(prefix, number), content(writer, number));
       store.books().commit(commit).join();
-      say("event" + writer + " " + number);
+      printLine("event" + writer + " " + number);
     }
   }
 
   /** Verifies and deletes the previous run's output. Each run writes under a different task ID. */
   private static void checkOutput(NodeStore store) {
     long session = store.directory().identity().session();
-    ProcessId before = Fixtures.process(Math.max(1, session - 1));
-    long size = store.output().state(before, OutputStore.STDOUT).size();
-    for (long at = 0; at < size; ) {
-      OutputStore.Chunk chunk = store.output().read(before, OutputStore.STDOUT, at, 1 << 16);
-      for (byte each : chunk.bytes()) {
-        if (each != (byte) at++) {
-          wrong("output at " + (at - 1));
+    ProcessId previousTask = StoreFixtures.processId(Math.max(1, session - 1));
+    long size = store.output().state(previousTask, OutputStore.STDOUT).size();
+    for (long offset = 0; offset < size; ) {
+      OutputStore.Chunk chunk =
+          store.output().read(previousTask, OutputStore.STDOUT, offset, 1 << 16);
+      for (byte value : chunk.bytes()) {
+        if (value != (byte) offset++) {
+          fail("output at " + (offset - 1));
         }
       }
     }
-    say("have output " + size);
-    store.output().delete(LongStream.range(1, session).mapToObj(Fixtures::process).toList());
+    printLine("have output " + size);
+    store.output().delete(LongStream.range(1, session).mapToObj(StoreFixtures::processId).toList());
     store.output().compact();
   }
 
   private static void writeOutput(NodeStore store) {
-    ProcessId process = Fixtures.process(store.directory().identity().session());
-    Random random = new Random(process.job());
-    for (long at = 0; ; ) {
+    ProcessId processId = StoreFixtures.processId(store.directory().identity().session());
+    Random random = new Random(processId.job());
+    for (long offset = 0; ; ) {
       byte[] bytes = new byte[1 + random.nextInt(300)];
       for (int i = 0; i < bytes.length; i++) {
-        bytes[i] = (byte) (at + i);
+        bytes[i] = (byte) (offset + i);
       }
-      store.output().append(process, 1, OutputStore.STDOUT, at, bytes);
-      at += bytes.length;
+      store.output().append(processId, 1, OutputStore.STDOUT, offset, bytes);
+      offset += bytes.length;
       store.output().sync();
-      say("output " + at);
+      printLine("output " + offset);
     }
   }
 
@@ -189,19 +193,19 @@ final class KillMain {
     return ("blob " + number + " of " + session).getBytes(US_ASCII);
   }
 
-  private static void checkBlob(NodeStore store, String acknowledged) {
+  private static void checkBlob(NodeStore store, String lastAcknowledged) {
     long session = store.directory().identity().session() - 1;
-    long number = Long.parseLong(acknowledged);
-    long found = 0;
+    long number = Long.parseLong(lastAcknowledged);
+    long lastVerified = 0;
     try {
-      for (long each = Math.max(1, number - 3); each <= number; each++) {
-        store.blobs().verify(sha256(blob(session, each)));
-        found = each;
+      for (long blobNumber = Math.max(1, number - 3); blobNumber <= number; blobNumber++) {
+        store.blobs().verify(sha256(blob(session, blobNumber)));
+        lastVerified = blobNumber;
       }
     } catch (Exception e) {
-      wrong("blob " + number + ": " + e);
+      fail("blob " + number + ": " + e);
     }
-    say("have blob " + found);
+    printLine("have blob " + lastVerified);
     store.blobs().sweep(Set.of(), store.blobs().generation());
   }
 
@@ -213,18 +217,24 @@ final class KillMain {
   private static void putBlobs(NodeStore store) {
     for (long number = 1; ; number++) {
       store.blobs().put(blob(store.directory().identity().session(), number));
-      say("blob " + number);
+      printLine("blob " + number);
     }
   }
 
-  private static void spool(NodeStore store) {
+  private static void writeSpool(NodeStore store) {
     while (true) {
-      CompletableFuture<Long> added =
+      CompletableFuture<Long> future =
           store
               .spool()
-              .add(Fixtures.ALPHA, Fixtures.process(1), 1, Spool.Kind.OUTPUT, new byte[100], null);
-      long number = added.join();
-      say("spool " + number);
+              .add(
+                  StoreFixtures.ALPHA,
+                  StoreFixtures.processId(1),
+                  1,
+                  Spool.Kind.OUTPUT,
+                  new byte[100],
+                  null);
+      long number = future.join();
+      printLine("spool " + number);
       if (number % 10 == 0) {
         store.spool().acknowledge(List.of(number - 5)).join();
       }

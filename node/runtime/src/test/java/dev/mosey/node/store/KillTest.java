@@ -22,81 +22,83 @@ class KillTest {
   @TempDir Path directory;
 
   @Test
-  void killedAtAnyTimeNothingAcknowledgedIsLost() throws Exception {
-    kill(10);
+  void losesNoAcknowledgedWriteWhenKilled() throws Exception {
+    killRepeatedly(10);
   }
 
   @Test
   @Tag("long")
   @Timeout(value = 1, unit = TimeUnit.HOURS)
-  void norAfterAThousandKills() throws Exception {
-    kill(1_000);
+  void losesNoAcknowledgedWriteInThousandKills() throws Exception {
+    killRepeatedly(1_000);
   }
 
-  private void kill(int times) throws Exception {
+  private void killRepeatedly(int killCount) throws Exception {
     Random random = new Random(SEED);
-    Map<String, Long> acknowledged = new HashMap<>();
-    long all = 0;
-    for (int kill = 0; kill <= times; kill++) {
+    Map<String, Long> ackedByKind = new HashMap<>();
+    long totalAcks = 0;
+    for (int round = 0; round <= killCount; round++) {
       ChildJvm child =
           ChildJvm.start(
               KillMain.class,
               directory.resolve("data").toString(),
-              String.valueOf(acknowledged.getOrDefault("blob", 0L)));
-      compare(child, acknowledged, kill);
+              String.valueOf(ackedByKind.getOrDefault("blob", 0L)));
+      verifyRecovery(child, ackedByKind, round);
       // These counters restart in every run.
-      acknowledged.remove("output");
-      acknowledged.remove("blob");
-      all += killAfter(child, 1 + random.nextInt(kill % 10 == 0 ? 2000 : 120), acknowledged);
+      ackedByKind.remove("output");
+      ackedByKind.remove("blob");
+      totalAcks += killAfter(child, 1 + random.nextInt(round % 10 == 0 ? 2000 : 120), ackedByKind);
     }
-    System.out.printf("KillTest: %d kills, %d acknowledgements, seed %d%n", times, all, SEED);
-    assertThat(all).isGreaterThan(times * 20L);
+    System.out.printf(
+        "KillTest: %d kills, %d acknowledgements, seed %d%n", killCount, totalAcks, SEED);
+    assertThat(totalAcks).isGreaterThan(killCount * 20L);
   }
 
-  private static void compare(ChildJvm child, Map<String, Long> acknowledged, int kill)
+  private static void verifyRecovery(ChildJvm child, Map<String, Long> ackedByKind, int round)
       throws Exception {
-    Map<String, Long> found = new HashMap<>();
+    Map<String, Long> recoveredByKind = new HashMap<>();
     String line = child.readLine();
     for (; line != null && line.startsWith("have "); line = child.readLine()) {
-      String[] parts = line.split(" ", -1);
-      found.put(parts[1], Long.valueOf(parts[2]));
+      String[] fields = line.split(" ", -1);
+      recoveredByKind.put(fields[1], Long.valueOf(fields[2]));
     }
-    assertThat(line).as("after kill %d", kill).isEqualTo("ready");
-    acknowledged.forEach(
+    assertThat(line).as("after kill %d", round).isEqualTo("ready");
+    ackedByKind.forEach(
         (kind, number) ->
-            assertThat(found.get(kind))
-                .as("%s after kill %d", kind, kill)
+            assertThat(recoveredByKind.get(kind))
+                .as("%s after kill %d", kind, round)
                 .isGreaterThanOrEqualTo(number));
     // Only in-flight writes may exist beyond the last acknowledgement: one event per writer.
-    for (int writer = 0; kill > 0 && writer < KillMain.WRITERS; writer++) {
+    for (int writer = 0; round > 0 && writer < KillMain.WRITERS; writer++) {
       String kind = "event" + writer;
-      assertThat(found.get(kind))
-          .as("%s after kill %d", kind, kill)
-          .isLessThanOrEqualTo(acknowledged.getOrDefault(kind, 0L) + 1);
+      assertThat(recoveredByKind.get(kind))
+          .as("%s after kill %d", kind, round)
+          .isLessThanOrEqualTo(ackedByKind.getOrDefault(kind, 0L) + 1);
     }
     // Recovered data must stay durable, even if the next kill precedes any acknowledgement.
-    acknowledged.putAll(found);
+    ackedByKind.putAll(recoveredByKind);
   }
 
   /**
    * Kills the child after the given number of acknowledgements and drains the pipe. Returns the
    * number of lines read.
    */
-  private static long killAfter(ChildJvm child, int acknowledgements, Map<String, Long> numbers)
+  private static long killAfter(ChildJvm child, int acknowledgements, Map<String, Long> ackedByKind)
       throws Exception {
-    long read = 0;
+    long linesRead = 0;
     for (String line = child.readLine(); line != null; line = child.readLine()) {
       assertThat(line).doesNotStartWith("wrong");
-      int space = line.indexOf(' ');
+      int spaceIndex = line.indexOf(' ');
       // Ignore a last line that the kill truncated.
       if (line.matches("[a-z]+[0-9]? [0-9]+")) {
-        numbers.put(line.substring(0, space), Long.valueOf(line.substring(space + 1)));
+        ackedByKind.put(
+            line.substring(0, spaceIndex), Long.valueOf(line.substring(spaceIndex + 1)));
       }
-      if (++read == acknowledgements) {
+      if (++linesRead == acknowledgements) {
         child.kill();
       }
     }
     child.kill();
-    return read;
+    return linesRead;
   }
 }

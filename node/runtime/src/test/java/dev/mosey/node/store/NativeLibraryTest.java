@@ -25,7 +25,7 @@ class NativeLibraryTest {
   }
 
   @Test
-  void theUnpackedLibraryIsGoneOnceItIsLoaded() throws Exception {
+  void deletesExtractedLibraryAfterLoading() throws Exception {
     Process process =
         new ProcessBuilder(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
@@ -37,12 +37,12 @@ class NativeLibraryTest {
                 Main.class.getName())
             .redirectErrorStream(true)
             .start();
-    String said =
+    String output =
         new String(
             process.getInputStream().readAllBytes(), java.nio.charset.StandardCharsets.UTF_8);
     assertThat(process.waitFor(60, TimeUnit.SECONDS)).isTrue();
-    assertThat(process.exitValue()).as(said).isZero();
-    assertThat(said).containsPattern("\\d+\\.\\d+\\.\\d+");
+    assertThat(process.exitValue()).as(output).isZero();
+    assertThat(output).containsPattern("\\d+\\.\\d+\\.\\d+");
     assertThat(directory).isEmptyDirectory();
   }
 }

@@ -1,10 +1,10 @@
 package dev.mosey.node.store;
 
-import static dev.mosey.node.store.Fixtures.process;
-import static dev.mosey.node.store.Fixtures.settings;
+import static dev.mosey.node.store.StoreFixtures.processId;
+import static dev.mosey.node.store.StoreFixtures.settings;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mosey.node.store.OutputStore.Answer;
+import dev.mosey.node.store.OutputStore.WriteResult;
 import dev.mosey.protocol.id.ProcessId;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -31,7 +31,7 @@ class OutputModelTest {
   private static final int STREAM_MAX = 60;
 
   /** One operation. The kind determines which of the other components are used. */
-  record Step(Kind kind, int process, int stream, int incarnation, int offset, int length) {}
+  record Step(Kind kind, int job, int stream, int incarnation, int offset, int length) {}
 
   enum Kind {
     APPEND,
@@ -45,70 +45,70 @@ class OutputModelTest {
   }
 
   /** The expected state of one stream. */
-  static final class Stream {
+  static final class ModelStream {
     byte[] bytes = {};
     int incarnation;
-    boolean truncated;
+    boolean isTruncated;
     final TreeMap<Integer, byte[]> attempts = new TreeMap<>();
 
-    Stream copy() {
-      Stream copy = new Stream();
+    ModelStream copy() {
+      ModelStream copy = new ModelStream();
       copy.bytes = bytes;
       copy.incarnation = incarnation;
-      copy.truncated = truncated;
+      copy.isTruncated = isTruncated;
       copy.attempts.putAll(attempts);
       return copy;
     }
 
-    Answer append(int by, int offset, byte[] data) {
-      if (by < incarnation) {
-        return Answer.STALE;
+    WriteResult append(int writerIncarnation, int offset, byte[] data) {
+      if (writerIncarnation < incarnation) {
+        return WriteResult.STALE;
       }
       if (offset + data.length <= bytes.length) {
-        return Answer.DUPLICATE;
+        return WriteResult.DUPLICATE;
       }
-      if (truncated) {
-        return Answer.TRUNCATED;
+      if (isTruncated) {
+        return WriteResult.TRUNCATED;
       }
       if (offset > bytes.length) {
-        return Answer.GAP;
+        return WriteResult.GAP;
       }
-      int wanted = offset + data.length;
-      int end = Math.min(wanted, STREAM_MAX);
-      int before = bytes.length;
-      byte[] longer = Arrays.copyOf(bytes, Math.max(end, before));
-      for (int at = before; at < end; at++) {
-        longer[at] = data[at - offset];
+      int requestedEnd = offset + data.length;
+      int end = Math.min(requestedEnd, STREAM_MAX);
+      int oldLength = bytes.length;
+      byte[] newBytes = Arrays.copyOf(bytes, Math.max(end, oldLength));
+      for (int position = oldLength; position < end; position++) {
+        newBytes[position] = data[position - offset];
       }
-      bytes = longer;
-      incarnation = by;
-      truncated = end < wanted;
-      attempts.put(by, bytes);
-      return truncated ? Answer.TRUNCATED : Answer.STORED;
+      bytes = newBytes;
+      incarnation = writerIncarnation;
+      isTruncated = end < requestedEnd;
+      attempts.put(writerIncarnation, bytes);
+      return isTruncated ? WriteResult.TRUNCATED : WriteResult.STORED;
     }
 
-    Answer cut(int by, int offset) {
-      if (by <= incarnation) {
-        return by == incarnation ? null : Answer.STALE;
+    WriteResult cut(int writerIncarnation, int offset) {
+      if (writerIncarnation <= incarnation) {
+        return writerIncarnation == incarnation ? null : WriteResult.STALE;
       }
       if (offset > bytes.length) {
-        return Answer.GAP;
+        return WriteResult.GAP;
       }
       bytes = Arrays.copyOf(bytes, offset);
-      incarnation = by;
-      truncated = false;
-      attempts.put(by, bytes);
-      return Answer.STORED;
+      incarnation = writerIncarnation;
+      isTruncated = false;
+      attempts.put(writerIncarnation, bytes);
+      return WriteResult.STORED;
     }
   }
 
-  record Key(int process, int stream) {}
+  record Key(int job, int stream) {}
 
   private final RecordingDisk disk = new RecordingDisk();
   private Path directory;
   private SegmentOutputStore store;
-  private Map<Key, Stream> model;
-  private Map<Key, Stream> durable;
+  private Map<Key, ModelStream> model;
+  private Map<Key, ModelStream> durableModel;
 
   private SegmentOutputStore open() {
     return SegmentOutputStore.open(
@@ -120,78 +120,78 @@ class OutputModelTest {
   }
 
   @Property(seed = "1", tries = 150)
-  void agreesWithTheModel(@ForAll("steps") List<Step> steps) throws IOException {
+  void matchesModel(@ForAll("steps") List<Step> steps) throws IOException {
     directory = Files.createTempDirectory("mosey-output").resolve("output");
     model = new HashMap<>();
-    durable = new HashMap<>();
+    durableModel = new HashMap<>();
     store = open();
     try {
       for (Step step : steps) {
-        run(step);
-        compare();
+        apply(step);
+        assertMatchesModel();
       }
     } finally {
       store.close();
-      Fixtures.delete(directory.getParent());
+      StoreFixtures.deleteTree(directory.getParent());
     }
   }
 
-  private Stream modelOf(Step step) {
-    return model.computeIfAbsent(new Key(step.process, step.stream), any -> new Stream());
+  private ModelStream modelOf(Step step) {
+    return model.computeIfAbsent(new Key(step.job, step.stream), key -> new ModelStream());
   }
 
-  private void run(Step step) throws IOException {
-    ProcessId process = process(step.process);
+  private void apply(Step step) throws IOException {
+    ProcessId processId = processId(step.job);
     switch (step.kind) {
       case APPEND, APPEND_AT_END -> {
-        Stream expected = modelOf(step);
+        ModelStream expected = modelOf(step);
         boolean atEnd = step.kind == Kind.APPEND_AT_END;
         int offset = atEnd ? expected.bytes.length : step.offset;
-        int by = atEnd ? Math.max(1, expected.incarnation) : step.incarnation;
+        int writerIncarnation = atEnd ? Math.max(1, expected.incarnation) : step.incarnation;
         byte[] data = new byte[step.length];
         // Each attempt writes different bytes, so that mixing up attempts is detected.
         for (int i = 0; i < data.length; i++) {
-          data[i] = (byte) (31 * (offset + i) + by);
+          data[i] = (byte) (31 * (offset + i) + writerIncarnation);
         }
-        assertThat(store.append(process, by, step.stream, offset, data))
-            .isEqualTo(expected.append(by, offset, data));
+        assertThat(store.append(processId, writerIncarnation, step.stream, offset, data))
+            .isEqualTo(expected.append(writerIncarnation, offset, data));
       }
       case CUT -> {
-        Answer answer = store.cut(process, step.stream, step.offset, step.incarnation);
-        Answer expected = modelOf(step).cut(step.incarnation, step.offset);
+        WriteResult result = store.cut(processId, step.stream, step.offset, step.incarnation);
+        WriteResult expected = modelOf(step).cut(step.incarnation, step.offset);
         if (expected == null) {
-          assertThat(answer).isIn(Answer.STALE, Answer.DUPLICATE);
+          assertThat(result).isIn(WriteResult.STALE, WriteResult.DUPLICATE);
         } else {
-          assertThat(answer).isEqualTo(expected);
+          assertThat(result).isEqualTo(expected);
         }
       }
       case DELETE -> {
         // Task IDs are never reused, so delete only an ID that no other step writes to.
-        ProcessId last = process(9);
-        store.append(last, 1, 1, 0, new byte[] {1});
-        store.delete(List.of(last));
+        ProcessId deletedTask = processId(9);
+        store.append(deletedTask, 1, 1, 0, new byte[] {1});
+        store.delete(List.of(deletedTask));
       }
       case SYNC -> {
         store.sync();
-        remember();
+        markDurable();
       }
       case COMPACT -> {
         store.sync();
-        remember();
+        markDurable();
         store.compact();
       }
       case REOPEN -> {
         store.close();
-        remember();
+        markDurable();
         store = open();
       }
       case LOSE_POWER -> losePower();
     }
   }
 
-  private void remember() {
-    durable = new HashMap<>();
-    model.forEach((key, stream) -> durable.put(key, stream.copy()));
+  private void markDurable() {
+    durableModel = new HashMap<>();
+    model.forEach((key, stream) -> durableModel.put(key, stream.copy()));
   }
 
   /** Simulates a power loss, which discards all unsynced data. */
@@ -206,44 +206,44 @@ class OutputModelTest {
     disk.failAt = 0;
     store = open();
     model = new HashMap<>();
-    durable.forEach((key, stream) -> model.put(key, stream.copy()));
+    durableModel.forEach((key, stream) -> model.put(key, stream.copy()));
   }
 
-  private void compare() {
-    for (Map.Entry<Key, Stream> each : model.entrySet()) {
-      ProcessId process = process(each.getKey().process);
-      int stream = each.getKey().stream;
-      Stream expected = each.getValue();
-      OutputStore.StreamState state = store.state(process, stream);
+  private void assertMatchesModel() {
+    for (Map.Entry<Key, ModelStream> entry : model.entrySet()) {
+      ProcessId processId = processId(entry.getKey().job);
+      int stream = entry.getKey().stream;
+      ModelStream expected = entry.getValue();
+      OutputStore.StreamState state = store.state(processId, stream);
       assertThat(state.size()).isEqualTo(expected.bytes.length);
       assertThat(state.incarnation()).isEqualTo(expected.incarnation);
-      assertThat(state.truncated()).isEqualTo(expected.truncated);
-      assertThat(read(process, Integer.MAX_VALUE, stream)).isEqualTo(expected.bytes);
+      assertThat(state.truncated()).isEqualTo(expected.isTruncated);
+      assertThat(read(processId, Integer.MAX_VALUE, stream)).isEqualTo(expected.bytes);
       expected.attempts.forEach(
           (attempt, bytes) ->
-              assertThat(read(process, attempt, stream))
+              assertThat(read(processId, attempt, stream))
                   .as("attempt %d", attempt)
                   .isEqualTo(bytes));
     }
-    assertThat(store.processes()).doesNotContain(process(9));
+    assertThat(store.processes()).doesNotContain(processId(9));
   }
 
   /** Reads a whole stream in seven-byte chunks, to exercise chunk boundaries. */
-  private byte[] read(ProcessId process, int attempt, int stream) {
-    List<Byte> all = new ArrayList<>();
+  private byte[] read(ProcessId processId, int attempt, int stream) {
+    List<Byte> content = new ArrayList<>();
     while (true) {
-      OutputStore.Chunk chunk = store.readAttempt(process, attempt, stream, all.size(), 7);
-      assertThat(chunk.from()).isEqualTo(all.size());
-      for (byte each : chunk.bytes()) {
-        all.add(each);
+      OutputStore.Chunk chunk = store.readAttempt(processId, attempt, stream, content.size(), 7);
+      assertThat(chunk.from()).isEqualTo(content.size());
+      for (byte value : chunk.bytes()) {
+        content.add(value);
       }
       if (chunk.bytes().length == 0) {
         break;
       }
     }
-    byte[] bytes = new byte[all.size()];
+    byte[] bytes = new byte[content.size()];
     for (int i = 0; i < bytes.length; i++) {
-      bytes[i] = all.get(i);
+      bytes[i] = content.get(i);
     }
     return bytes;
   }

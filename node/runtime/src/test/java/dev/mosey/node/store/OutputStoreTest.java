@@ -1,15 +1,15 @@
 package dev.mosey.node.store;
 
-import static dev.mosey.node.store.Fixtures.process;
-import static dev.mosey.node.store.Fixtures.settings;
 import static dev.mosey.node.store.OutputStore.STDERR;
 import static dev.mosey.node.store.OutputStore.STDOUT;
+import static dev.mosey.node.store.StoreFixtures.processId;
+import static dev.mosey.node.store.StoreFixtures.settings;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
-import dev.mosey.node.store.OutputStore.Answer;
 import dev.mosey.node.store.OutputStore.Cut;
+import dev.mosey.node.store.OutputStore.WriteResult;
 import dev.mosey.protocol.id.ProcessId;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -22,90 +22,94 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class OutputStoreTest {
-  private static final ProcessId P = process(17);
+  private static final ProcessId PROCESS_ID = processId(17);
 
   @TempDir Path directory;
   private final RecordingDisk disk = new RecordingDisk();
 
-  private SegmentOutputStore open(String... lines) {
+  private SegmentOutputStore open(String... configLines) {
     return SegmentOutputStore.open(
-        disk, directory.resolve("output"), settings(lines).output(), DiskSpaceMonitor.unlimited());
+        disk,
+        directory.resolve("output"),
+        settings(configLines).output(),
+        DiskSpaceMonitor.unlimited());
   }
 
-  private static Answer append(OutputStore store, int incarnation, long offset, String text) {
-    return store.append(P, incarnation, STDOUT, offset, text.getBytes(StandardCharsets.US_ASCII));
+  private static WriteResult append(OutputStore store, int incarnation, long offset, String text) {
+    return store.append(
+        PROCESS_ID, incarnation, STDOUT, offset, text.getBytes(StandardCharsets.US_ASCII));
   }
 
   private static String text(OutputStore.Chunk chunk) {
     return new String(chunk.bytes(), StandardCharsets.US_ASCII);
   }
 
-  private static String all(OutputStore store) {
-    return text(store.read(P, STDOUT, 0, 1 << 20));
+  private static String readAll(OutputStore store) {
+    return text(store.read(PROCESS_ID, STDOUT, 0, 1 << 20));
   }
 
-  private static String attempt(OutputStore store, int attempt) {
-    return text(store.readAttempt(P, attempt, STDOUT, 0, 1 << 20));
-  }
-
-  @Test
-  void keepsEveryByteOnceAndInOrder() {
-    try (SegmentOutputStore store = open()) {
-      assertThat(append(store, 1, 0, "one ")).isEqualTo(Answer.STORED);
-      assertThat(append(store, 1, 4, "two ")).isEqualTo(Answer.STORED);
-      assertThat(append(store, 1, 4, "two ")).isEqualTo(Answer.DUPLICATE);
-      assertThat(append(store, 1, 2, "e two th")).isEqualTo(Answer.STORED);
-      assertThat(append(store, 1, 20, "later")).isEqualTo(Answer.GAP);
-      assertThat(append(store, 2, 10, "ree")).isEqualTo(Answer.STORED);
-      assertThat(append(store, 1, 13, " old")).isEqualTo(Answer.STALE);
-      assertThat(all(store)).isEqualTo("one two three");
-      assertThat(store.read(P, STDERR, 0, 10).bytes()).isEmpty();
-      assertThat(text(store.read(P, STDOUT, 5, 4))).isEqualTo("wo t");
-      assertThat(store.read(P, STDOUT, 99, 4).from()).isEqualTo(13);
-    }
-    try (SegmentOutputStore store = open()) {
-      assertThat(all(store)).isEqualTo("one two three");
-      assertThat(store.state(P, STDOUT).incarnation()).isEqualTo(2);
-    }
+  private static String readAttempt(OutputStore store, int attempt) {
+    return text(store.readAttempt(PROCESS_ID, attempt, STDOUT, 0, 1 << 20));
   }
 
   @Test
-  void aCutKeepsTheEarlierAttemptReadable() {
+  void storesEveryByteOnceAndInOrder() {
+    try (SegmentOutputStore store = open()) {
+      assertThat(append(store, 1, 0, "one ")).isEqualTo(WriteResult.STORED);
+      assertThat(append(store, 1, 4, "two ")).isEqualTo(WriteResult.STORED);
+      assertThat(append(store, 1, 4, "two ")).isEqualTo(WriteResult.DUPLICATE);
+      assertThat(append(store, 1, 2, "e two th")).isEqualTo(WriteResult.STORED);
+      assertThat(append(store, 1, 20, "later")).isEqualTo(WriteResult.GAP);
+      assertThat(append(store, 2, 10, "ree")).isEqualTo(WriteResult.STORED);
+      assertThat(append(store, 1, 13, " old")).isEqualTo(WriteResult.STALE);
+      assertThat(readAll(store)).isEqualTo("one two three");
+      assertThat(store.read(PROCESS_ID, STDERR, 0, 10).bytes()).isEmpty();
+      assertThat(text(store.read(PROCESS_ID, STDOUT, 5, 4))).isEqualTo("wo t");
+      assertThat(store.read(PROCESS_ID, STDOUT, 99, 4).from()).isEqualTo(13);
+    }
+    try (SegmentOutputStore store = open()) {
+      assertThat(readAll(store)).isEqualTo("one two three");
+      assertThat(store.state(PROCESS_ID, STDOUT).incarnation()).isEqualTo(2);
+    }
+  }
+
+  @Test
+  void truncationKeepsEarlierAttemptReadable() {
     try (SegmentOutputStore store = open()) {
       append(store, 1, 0, "begin ");
       append(store, 1, 6, "first try");
-      assertThat(store.cut(P, STDOUT, 8, 2)).isEqualTo(Answer.STORED);
-      assertThat(store.cut(P, STDOUT, 8, 2)).isEqualTo(Answer.DUPLICATE);
-      assertThat(append(store, 1, 8, "late")).isEqualTo(Answer.STALE);
-      assertThat(all(store)).isEqualTo("begin fi");
+      assertThat(store.cut(PROCESS_ID, STDOUT, 8, 2)).isEqualTo(WriteResult.STORED);
+      assertThat(store.cut(PROCESS_ID, STDOUT, 8, 2)).isEqualTo(WriteResult.DUPLICATE);
+      assertThat(append(store, 1, 8, "late")).isEqualTo(WriteResult.STALE);
+      assertThat(readAll(store)).isEqualTo("begin fi");
       append(store, 2, 8, "nally");
-      assertThat(store.cut(P, STDOUT, 8, 2)).isEqualTo(Answer.DUPLICATE);
-      assertThat(store.cut(P, STDOUT, 3, 2)).isEqualTo(Answer.STALE);
-      assertThat(store.cut(P, STDOUT, 99, 3)).isEqualTo(Answer.GAP);
-      store.cut(P, STDOUT, 0, 4);
+      assertThat(store.cut(PROCESS_ID, STDOUT, 8, 2)).isEqualTo(WriteResult.DUPLICATE);
+      assertThat(store.cut(PROCESS_ID, STDOUT, 3, 2)).isEqualTo(WriteResult.STALE);
+      assertThat(store.cut(PROCESS_ID, STDOUT, 99, 3)).isEqualTo(WriteResult.GAP);
+      store.cut(PROCESS_ID, STDOUT, 0, 4);
       append(store, 4, 0, "again");
     }
     for (SegmentOutputStore store : List.of(open(), open())) {
-      assertThat(all(store)).isEqualTo("again");
-      assertThat(attempt(store, 1)).isEqualTo("begin first try");
-      assertThat(attempt(store, 2)).isEqualTo("begin finally");
-      assertThat(attempt(store, 3)).isEqualTo("begin finally");
-      assertThat(store.state(P, STDOUT).cuts())
+      assertThat(readAll(store)).isEqualTo("again");
+      assertThat(readAttempt(store, 1)).isEqualTo("begin first try");
+      assertThat(readAttempt(store, 2)).isEqualTo("begin finally");
+      assertThat(readAttempt(store, 3)).isEqualTo("begin finally");
+      assertThat(store.state(PROCESS_ID, STDOUT).cuts())
           .containsExactly(new Cut(8, 15, 2), new Cut(0, 13, 4));
       store.close();
     }
   }
 
   @Test
-  void whoFollowsReadsOnFromWhereTheStreamWasCutBack() {
+  void followerResumesFromTruncationOffset() {
     try (SegmentOutputStore store = open("output.cut-max = 10")) {
       append(store, 1, 0, "one two ");
-      store.cut(P, STDOUT, 8, 2);
+      store.cut(PROCESS_ID, STDOUT, 8, 2);
       append(store, 2, 8, "three");
       assertThat(text(follow(store, 8, 1))).as("a migration truncates nothing").isEqualTo("three");
-      store.cut(P, STDOUT, 4, 3);
+      store.cut(PROCESS_ID, STDOUT, 4, 3);
       append(store, 3, 4, "drei");
-      store.cut(P, STDOUT, 8, 4);
+      store.cut(PROCESS_ID, STDOUT, 8, 4);
       append(store, 4, 8, " four five");
     }
     for (int round = 0; round < 2; round++) {
@@ -119,113 +123,117 @@ class OutputStoreTest {
         assertThat(text(follow(store, 8, 3)))
             .as("the follower has already seen the truncation of attempt 3")
             .isEqualTo(" four five");
-        assertThat(store.follow(P, 2, STDOUT, 8, 1, 99).from())
+        assertThat(store.follow(PROCESS_ID, 2, STDOUT, 8, 1, 99).from())
             .as("offset within attempt 2")
             .isEqualTo(8);
-        store.cut(P, STDOUT, 18, 5);
+        store.cut(PROCESS_ID, STDOUT, 18, 5);
       }
     }
   }
 
-  private static OutputStore.Chunk follow(OutputStore store, long from, int seen) {
-    return store.follow(P, Integer.MAX_VALUE, STDOUT, from, seen, 1 << 20);
+  private static OutputStore.Chunk follow(OutputStore store, long from, int seenIncarnation) {
+    return store.follow(PROCESS_ID, Integer.MAX_VALUE, STDOUT, from, seenIncarnation, 1 << 20);
   }
 
   @Test
-  void beyondItsBoundAStreamIsTruncatedAndSaysSo() {
+  void marksStreamAsTruncatedAtSizeLimit() {
     for (int round = 0; round < 2; round++) {
       try (SegmentOutputStore store = open("output.stream-max = 10")) {
         if (round == 0) {
           append(store, 1, 0, "12345678");
-          assertThat(append(store, 1, 8, "abcdef")).isEqualTo(Answer.TRUNCATED);
+          assertThat(append(store, 1, 8, "abcdef")).isEqualTo(WriteResult.TRUNCATED);
         }
-        assertThat(append(store, 1, 14, "more")).isEqualTo(Answer.TRUNCATED);
-        assertThat(append(store, 1, 4, "56")).isEqualTo(Answer.DUPLICATE);
-        assertThat(all(store)).isEqualTo("12345678ab");
-        assertThat(store.read(P, STDOUT, 0, 5).truncated()).isTrue();
-        assertThat(store.state(P, STDOUT).truncated()).isTrue();
+        assertThat(append(store, 1, 14, "more")).isEqualTo(WriteResult.TRUNCATED);
+        assertThat(append(store, 1, 4, "56")).isEqualTo(WriteResult.DUPLICATE);
+        assertThat(readAll(store)).isEqualTo("12345678ab");
+        assertThat(store.read(PROCESS_ID, STDOUT, 0, 5).truncated()).isTrue();
+        assertThat(store.state(PROCESS_ID, STDOUT).truncated()).isTrue();
       }
     }
     try (SegmentOutputStore store = open("output.stream-max = 10")) {
-      store.cut(P, STDOUT, 2, 2);
-      assertThat(store.state(P, STDOUT).truncated()).isFalse();
-      assertThat(append(store, 2, 2, "new")).isEqualTo(Answer.STORED);
-      assertThat(store.readAttempt(P, 1, STDOUT, 0, 99).truncated()).isTrue();
+      store.cut(PROCESS_ID, STDOUT, 2, 2);
+      assertThat(store.state(PROCESS_ID, STDOUT).truncated()).isFalse();
+      assertThat(append(store, 2, 2, "new")).isEqualTo(WriteResult.STORED);
+      assertThat(store.readAttempt(PROCESS_ID, 1, STDOUT, 0, 99).truncated()).isTrue();
     }
   }
 
   @Test
-  void whatWasCutOffIsBounded() {
+  void limitsOutputRetainedFromEarlierAttempts() {
     try (SegmentOutputStore store = open("output.cut-max = 20")) {
       for (int attempt = 1; attempt <= 5; attempt++) {
-        store.cut(P, STDOUT, 0, attempt * 2);
+        store.cut(PROCESS_ID, STDOUT, 0, attempt * 2);
         append(store, attempt * 2, 0, "attempt %d!".formatted(attempt));
       }
-      assertThat(attempt(store, 2)).isEmpty();
-      assertThat(attempt(store, 6)).isEqualTo("attempt 3!");
-      assertThat(attempt(store, 8)).isEqualTo("attempt 4!");
-      assertThat(all(store)).isEqualTo("attempt 5!");
+      assertThat(readAttempt(store, 2)).isEmpty();
+      assertThat(readAttempt(store, 6)).isEqualTo("attempt 3!");
+      assertThat(readAttempt(store, 8)).isEqualTo("attempt 4!");
+      assertThat(readAll(store)).isEqualTo("attempt 5!");
     }
   }
 
   @Test
-  void theWholeStoreIsBounded() {
+  void limitsTotalStoreSize() {
     try (SegmentOutputStore store = open("output.bytes-max = 2000", "output.segment = 1024")) {
       byte[] line = new byte[500];
       long offset = 0;
-      while (store.append(P, 1, STDOUT, offset, line) == Answer.STORED) {
+      while (store.append(PROCESS_ID, 1, STDOUT, offset, line) == WriteResult.STORED) {
         offset += line.length;
       }
       assertThat(offset).isBetween(1500L, 2500L);
-      assertThat(store.state(P, STDOUT).truncated()).isTrue();
+      assertThat(store.state(PROCESS_ID, STDOUT).truncated()).isTrue();
       assertThat(store.bytes()).isLessThan(2700);
     }
   }
 
   @Test
-  void syncReturnsOnlyAfterEverythingBeforeItIsOnTheDisk() {
+  void syncMakesAllEarlierWritesDurable() {
     try (SegmentOutputStore store = open("output.segment = 1024")) {
-      disk.log.clear();
+      disk.operations.clear();
       for (int i = 0; i < 10; i++) {
-        store.append(process(i + 1), 1, STDOUT, 0, new byte[300]);
+        store.append(processId(i + 1), 1, STDOUT, 0, new byte[300]);
       }
       assertThat(disk.count("sync")).isZero();
       store.sync();
-      List<String> written =
-          disk.log.stream().filter(l -> l.startsWith("write ")).distinct().toList();
-      assertThat(written).hasSizeGreaterThan(2);
-      for (String line : written) {
+      List<String> writeOperations =
+          disk.operations.stream()
+              .filter(operation -> operation.startsWith("write "))
+              .distinct()
+              .toList();
+      assertThat(writeOperations).hasSizeGreaterThan(2);
+      for (String line : writeOperations) {
         String name = line.substring("write ".length());
-        assertThat(disk.log.lastIndexOf(line)).isLessThan(disk.log.lastIndexOf("sync " + name));
+        assertThat(disk.operations.lastIndexOf(line))
+            .isLessThan(disk.operations.lastIndexOf("sync " + name));
       }
-      assertThat(disk.log).contains("sync-directory output");
-      long before = disk.log.size();
+      assertThat(disk.operations).contains("sync-directory output");
+      long operationsBefore = disk.operations.size();
       store.sync();
-      assertThat(disk.log).hasSize((int) before);
+      assertThat(disk.operations).hasSize((int) operationsBefore);
     }
   }
 
   @Test
-  void afterAFailedSyncNothingIsWrittenAnyMore() {
+  void rejectsWritesAfterFailedSync() {
     SegmentOutputStore store = open();
     append(store, 1, 0, "text");
-    disk.failAt = disk.log.size() + 1;
+    disk.failAt = disk.operations.size() + 1;
     assertThatThrownBy(store::sync).isInstanceOf(StoreException.class);
     disk.failAt = 0;
-    long before = disk.log.size();
+    long operationsBefore = disk.operations.size();
     assertThatThrownBy(store::sync).hasMessageContaining("stopped accepting writes after an error");
     assertThatThrownBy(() -> append(store, 1, 4, "more"))
         .hasMessageContaining("stopped accepting writes after an error");
-    assertThat(disk.log).hasSize((int) before);
+    assertThat(disk.operations).hasSize((int) operationsBefore);
     store.close();
   }
 
   @Test
-  void aFullDiskLosesNothingAndGoesOnWhenThereIsRoom() {
+  void resumesAfterFullDiskWithoutDataLoss() {
     try (SegmentOutputStore store = open()) {
       append(store, 1, 0, "before ");
-      disk.failAt = disk.log.size() + 1;
-      disk.failure = "No space left on device";
+      disk.failAt = disk.operations.size() + 1;
+      disk.failureMessage = "No space left on device";
       assertThatThrownBy(() -> append(store, 1, 7, "full"))
           .isInstanceOf(StoreException.class)
           .hasMessageStartingWith("disk full");
@@ -234,13 +242,13 @@ class OutputStoreTest {
       store.sync();
     }
     try (SegmentOutputStore store = open()) {
-      assertThat(all(store)).isEqualTo("before after");
+      assertThat(readAll(store)).isEqualTo("before after");
     }
   }
 
   /** An interrupt closes a Java file channel for every thread that uses it. */
   @Test
-  void anInterruptedThreadDoesNotBreakTheStoreForOthers() throws Exception {
+  void survivesThreadInterrupts() throws Exception {
     try (SegmentOutputStore store =
         SegmentOutputStore.open(
             Disk.real(),
@@ -254,9 +262,9 @@ class OutputStoreTest {
                   () -> {
                     try {
                       for (int i = 0; i < 300; i++) {
-                        store.append(P, 1, STDOUT, i * 100L, new byte[100]);
+                        store.append(PROCESS_ID, 1, STDOUT, i * 100L, new byte[100]);
                         store.sync();
-                        store.read(P, STDOUT, 0, 10_000);
+                        store.read(PROCESS_ID, STDOUT, 0, 10_000);
                       }
                     } catch (RuntimeException e) {
                       failure.set(e);
@@ -266,133 +274,138 @@ class OutputStoreTest {
         worker.interrupt();
       }
       assertThat(failure.get()).isNull();
-      assertThat(store.state(P, STDOUT).size()).isEqualTo(30_000);
-      store.append(P, 1, STDOUT, 30_000, new byte[1]);
+      assertThat(store.state(PROCESS_ID, STDOUT).size()).isEqualTo(30_000);
+      store.append(PROCESS_ID, 1, STDOUT, 30_000, new byte[1]);
       store.sync();
     }
   }
 
   @Test
-  void deletedProcessesGiveTheirSpaceBackAndStayDeleted() {
+  void deletionFreesSpaceAndSurvivesReopen() {
     try (SegmentOutputStore store = open("output.segment = 4096")) {
       for (int job = 1; job <= 100; job++) {
-        store.append(process(job), 1, STDOUT, 0, new byte[200]);
+        store.append(processId(job), 1, STDOUT, 0, new byte[200]);
       }
-      store.append(P, 2, STDERR, 0, "kept".getBytes(StandardCharsets.US_ASCII));
+      store.append(PROCESS_ID, 2, STDERR, 0, "kept".getBytes(StandardCharsets.US_ASCII));
       store.sync();
-      long before = store.bytes();
+      long bytesBefore = store.bytes();
       for (int job = 1; job <= 100; job++) {
         if (job % 10 != 7) {
-          store.delete(List.of(process(job)));
+          store.delete(List.of(processId(job)));
         }
       }
       store.sync();
       assertThat(store.compact()).isPositive();
-      assertThat(store.bytes()).isLessThan(before / 2);
+      assertThat(store.bytes()).isLessThan(bytesBefore / 2);
       assertThat(store.processes()).hasSize(10);
-      assertThat(store.read(process(27), STDOUT, 0, 999).bytes()).hasSize(200);
+      assertThat(store.read(processId(27), STDOUT, 0, 999).bytes()).hasSize(200);
     }
     try (SegmentOutputStore store = open("output.segment = 4096")) {
-      assertThat(store.processes()).hasSize(10).contains(P, process(97)).doesNotContain(process(1));
-      assertThat(store.read(process(97), STDOUT, 0, 999).bytes()).hasSize(200);
-      assertThat(text(store.read(P, STDERR, 0, 99))).isEqualTo("kept");
+      assertThat(store.processes())
+          .hasSize(10)
+          .contains(PROCESS_ID, processId(97))
+          .doesNotContain(processId(1));
+      assertThat(store.read(processId(97), STDOUT, 0, 999).bytes()).hasSize(200);
+      assertThat(text(store.read(PROCESS_ID, STDERR, 0, 99))).isEqualTo("kept");
     }
   }
 
   @Test
-  void aDeletionOutlivesItsSegmentWhileAnOlderOneHoldsWhatItDeleted() {
+  void compactionKeepsTombstoneWhileOlderSegmentHoldsData() {
     try (SegmentOutputStore store = open("output.segment = 2048")) {
       for (int job = 1; job <= 60; job++) {
-        store.append(process(job), 1, STDOUT, 0, new byte[100]);
+        store.append(processId(job), 1, STDOUT, 0, new byte[100]);
       }
-      store.delete(List.of(process(1)));
+      store.delete(List.of(processId(1)));
       for (int job = 20; job <= 60; job++) {
-        store.delete(List.of(process(job)));
+        store.delete(List.of(processId(job)));
       }
-      store.append(P, 1, STDERR, 0, new byte[2000]);
-      store.append(P, 1, STDERR, 2000, new byte[2000]);
+      store.append(PROCESS_ID, 1, STDERR, 0, new byte[2000]);
+      store.append(PROCESS_ID, 1, STDERR, 2000, new byte[2000]);
       store.sync();
       assertThat(store.compact()).isPositive();
       assertThat(directory.resolve("output/00000001.segment")).exists();
     }
     try (SegmentOutputStore store = open("output.segment = 2048")) {
-      assertThat(store.processes()).hasSize(18).doesNotContain(process(1));
+      assertThat(store.processes()).hasSize(18).doesNotContain(processId(1));
     }
   }
 
   @Test
-  void aSegmentThatACrashLeftTwiceIsReadOnce() throws IOException {
-    Path crashed = directory.resolve("crashed");
+  void ignoresDuplicateSegmentLeftByCrash() throws IOException {
+    Path crashedDirectory = directory.resolve("crashed");
     try (SegmentOutputStore store = open("output.segment = 1024")) {
       for (int job = 1; job <= 20; job++) {
-        store.append(process(job), 1, STDOUT, 0, new byte[] {(byte) job});
+        store.append(processId(job), 1, STDOUT, 0, new byte[] {(byte) job});
       }
       store.sync();
-      Fixtures.copy(directory.resolve("output"), crashed);
+      StoreFixtures.copyTree(directory.resolve("output"), crashedDirectory);
       for (int job = 2; job <= 20; job++) {
-        store.delete(List.of(process(job)));
+        store.delete(List.of(processId(job)));
       }
       store.sync();
       store.compact();
     }
     // Simulate a crash before the deletion of the compacted segment reached the disk.
-    Files.copy(crashed.resolve("00000001.segment"), directory.resolve("output/00000001.segment"));
+    Files.copy(
+        crashedDirectory.resolve("00000001.segment"), directory.resolve("output/00000001.segment"));
     try (SegmentOutputStore store = open("output.segment = 1024")) {
-      assertThat(store.read(process(1), STDOUT, 0, 99).bytes()).containsExactly(1);
-      assertThat(store.append(process(1), 1, STDOUT, 1, new byte[] {9})).isEqualTo(Answer.STORED);
-      assertThat(store.read(process(1), STDOUT, 0, 99).bytes()).containsExactly(1, 9);
+      assertThat(store.read(processId(1), STDOUT, 0, 99).bytes()).containsExactly(1);
+      assertThat(store.append(processId(1), 1, STDOUT, 1, new byte[] {9}))
+          .isEqualTo(WriteResult.STORED);
+      assertThat(store.read(processId(1), STDOUT, 0, 99).bytes()).containsExactly(1, 9);
       store.sync();
       store.compact();
-      assertThat(store.read(process(1), STDOUT, 0, 99).bytes()).containsExactly(1, 9);
+      assertThat(store.read(processId(1), STDOUT, 0, 99).bytes()).containsExactly(1, 9);
     }
   }
 
   @Test
-  void everyFlippedByteOfAnOpenSegmentIsReportedWithFileAndPlace() throws IOException {
+  void detectsEveryFlippedByteInActiveSegmentOnOpen() throws IOException {
     try (SegmentOutputStore store = open()) {
       append(store, 1, 0, "some output of a process");
       append(store, 1, 24, "and its last line");
     }
     Path segment = directory.resolve("output/00000001.segment");
     long size = Files.size(segment);
-    for (long at = 0; at < size; at++) {
-      Fixtures.flip(segment, at);
+    for (long offset = 0; offset < size; offset++) {
+      StoreFixtures.flipBit(segment, offset);
       assertThat(catchThrowable(this::open))
-          .as("byte %d", at)
+          .as("byte %d", offset)
           .isInstanceOf(StoreException.class)
           .hasMessageStartingWith("corrupt record in " + segment + ": invalid ");
-      Fixtures.flip(segment, at);
+      StoreFixtures.flipBit(segment, offset);
     }
     open().close();
   }
 
   @Test
-  void aFlippedByteOfAFullSegmentIsReportedWhenRead() throws IOException {
+  void detectsFlippedByteInSealedSegmentOnRead() throws IOException {
     try (SegmentOutputStore store = open("output.segment = 1024")) {
       for (int job = 1; job <= 30; job++) {
-        store.append(process(job), 1, STDOUT, 0, new byte[100]);
+        store.append(processId(job), 1, STDOUT, 0, new byte[100]);
       }
       store.sync();
     }
     assertThat(directory.resolve("output/00000001.index")).exists();
-    Fixtures.flip(directory.resolve("output/00000001.segment"), 12 + 36 + 17 + 50);
+    StoreFixtures.flipBit(directory.resolve("output/00000001.segment"), 12 + 36 + 17 + 50);
     try (SegmentOutputStore store = open("output.segment = 1024")) {
-      assertThatThrownBy(() -> store.read(process(1), STDOUT, 0, 10))
+      assertThatThrownBy(() -> store.read(processId(1), STDOUT, 0, 10))
           .isInstanceOf(StoreException.class)
           .hasMessageContaining("00000001.segment: invalid checksum at byte 12");
-      assertThat(store.read(process(2), STDOUT, 0, 999).bytes()).hasSize(100);
+      assertThat(store.read(processId(2), STDOUT, 0, 999).bytes()).hasSize(100);
     }
   }
 
   @Test
-  void aDamagedIndexIsMadeAgainFromItsSegment() throws IOException {
+  void rebuildsCorruptIndexFromSegment() throws IOException {
     try (SegmentOutputStore store = open("output.segment = 1024")) {
       for (int job = 1; job <= 30; job++) {
-        store.append(process(job), 1, STDOUT, 0, new byte[100]);
+        store.append(processId(job), 1, STDOUT, 0, new byte[100]);
       }
       store.sync();
     }
-    Fixtures.flip(directory.resolve("output/00000001.index"), 70);
+    StoreFixtures.flipBit(directory.resolve("output/00000001.index"), 70);
     Files.delete(directory.resolve("output/00000002.index"));
     try (SegmentOutputStore store = open("output.segment = 1024")) {
       assertThat(store.processes()).hasSize(30);
@@ -404,23 +417,23 @@ class OutputStoreTest {
   }
 
   @Test
-  void aTornTailIsCutOffAndWrittenOver() throws IOException {
+  void truncatesAndOverwritesTornTail() throws IOException {
     try (SegmentOutputStore store = open()) {
       append(store, 1, 0, "kept ");
       append(store, 1, 5, "torn in the middle");
     }
     Path segment = directory.resolve("output/00000001.segment");
-    byte[] good = Files.readAllBytes(segment);
-    int second = good.length - 18 - 17 - 36;
-    for (int length = second; length < good.length - 1; length++) {
+    byte[] intactBytes = Files.readAllBytes(segment);
+    int secondRecordOffset = intactBytes.length - 18 - 17 - 36;
+    for (int length = secondRecordOffset; length < intactBytes.length - 1; length++) {
       // The file is either truncated, or zero-filled to its full length or beyond.
-      for (int size : new int[] {length, good.length, good.length + 5000}) {
-        Files.write(segment, Arrays.copyOf(Arrays.copyOf(good, length), size));
+      for (int size : new int[] {length, intactBytes.length, intactBytes.length + 5000}) {
+        Files.write(segment, Arrays.copyOf(Arrays.copyOf(intactBytes, length), size));
         try (SegmentOutputStore store = open()) {
-          assertThat(all(store)).as("length %d of %d", length, size).isEqualTo("kept ");
+          assertThat(readAll(store)).as("length %d of %d", length, size).isEqualTo("kept ");
           append(store, 1, 5, "new");
           store.sync();
-          assertThat(all(store)).isEqualTo("kept new");
+          assertThat(readAll(store)).isEqualTo("kept new");
         }
       }
     }

@@ -20,64 +20,75 @@ import java.util.stream.Stream;
 
 /** A real PostgreSQL server with fsync enabled, running in a temporary directory on a free port. */
 public final class PostgresServer implements AutoCloseable {
-  private static final Path DEBIAN = Path.of("/usr/lib/postgresql");
-  private static final int STARTS_MAX = 5;
+  private static final Path DEBIAN_INSTALL_ROOT = Path.of("/usr/lib/postgresql");
+  private static final int START_ATTEMPTS_MAX = 5;
 
-  private final Path programs;
+  private final Path binDirectory;
   private final Path directory;
   private int port;
-  private int schemas;
+  private int schemaCount;
 
-  private PostgresServer(Path programs, Path directory) {
-    this.programs = programs;
+  private PostgresServer(Path binDirectory, Path directory) {
+    this.binDirectory = binDirectory;
     this.directory = directory;
   }
 
   /** Starts a server, or skips the test if PostgreSQL is not installed. */
   public static PostgresServer start() throws IOException {
-    Optional<Path> programs = programs();
+    Optional<Path> binDirectory = findBinDirectory();
     assumeTrue(
-        programs.isPresent() || System.getenv("MOSEY_NO_SKIP") != null,
+        binDirectory.isPresent() || System.getenv("MOSEY_NO_SKIP") != null,
         "PostgreSQL is not installed (Debian: postgresql)");
     PostgresServer server =
-        new PostgresServer(programs.orElseThrow(), Files.createTempDirectory("mosey-postgres"));
+        new PostgresServer(binDirectory.orElseThrow(), Files.createTempDirectory("mosey-postgres"));
     if (isRoot()) {
-      check(run(List.of("chown", "nobody", server.directory.toString())));
+      requireSuccess(run(List.of("chown", "nobody", server.directory.toString())));
     }
-    check(
-        server.postgres(
-            "initdb", "-D", server.data(), "-A", "trust", "-U", "mosey", "-N", "-E", "UTF8"));
-    for (int starts = 1; ; starts++) {
-      server.port = TestPorts.free(1).getFirst();
-      int status = server.startAgain();
+    requireSuccess(
+        server.runProgram(
+            "initdb",
+            "-D",
+            server.dataDirectory(),
+            "-A",
+            "trust",
+            "-U",
+            "mosey",
+            "-N",
+            "-E",
+            "UTF8"));
+    for (int attempt = 1; ; attempt++) {
+      server.port = TestPorts.allocate(1).getFirst();
+      int status = server.restart();
       if (status == 0) {
         return server;
       }
-      if (starts == STARTS_MAX) {
+      if (attempt == START_ATTEMPTS_MAX) {
         throw new IOException(
             "PostgreSQL did not start: " + Files.readString(server.directory.resolve("log")));
       }
     }
   }
 
-  private static Optional<Path> programs() throws IOException {
-    List<Path> places = new ArrayList<>();
-    for (String each : System.getenv("PATH").split(":")) {
-      places.add(Path.of(each));
+  private static Optional<Path> findBinDirectory() throws IOException {
+    List<Path> candidates = new ArrayList<>();
+    for (String pathEntry : System.getenv("PATH").split(":")) {
+      candidates.add(Path.of(pathEntry));
     }
-    if (Files.isDirectory(DEBIAN)) {
-      try (Stream<Path> versions = Files.list(DEBIAN)) {
-        versions.sorted().map(version -> version.resolve("bin")).forEach(places::add);
+    if (Files.isDirectory(DEBIAN_INSTALL_ROOT)) {
+      try (Stream<Path> versions = Files.list(DEBIAN_INSTALL_ROOT)) {
+        versions.sorted().map(version -> version.resolve("bin")).forEach(candidates::add);
       }
     }
-    return places.stream().filter(place -> Files.isExecutable(place.resolve("initdb"))).findFirst();
+    return candidates.stream()
+        .filter(candidate -> Files.isExecutable(candidate.resolve("initdb")))
+        .findFirst();
   }
 
   private static boolean isRoot() {
     return System.getProperty("user.name").equals("root");
   }
 
-  private String data() {
+  private String dataDirectory() {
     return directory.resolve("data").toString();
   }
 
@@ -85,12 +96,12 @@ public final class PostgresServer implements AutoCloseable {
    * Runs a PostgreSQL program. Root switches to an unprivileged user, because PostgreSQL refuses to
    * run as root.
    */
-  private int postgres(String program, String... arguments) throws IOException {
+  private int runProgram(String program, String... arguments) throws IOException {
     List<String> command = new ArrayList<>();
     if (isRoot()) {
       command.addAll(List.of("setpriv", "--reuid=nobody", "--regid=nogroup", "--clear-groups"));
     }
-    command.add(programs.resolve(program).toString());
+    command.add(binDirectory.resolve(program).toString());
     command.addAll(Arrays.asList(arguments));
     return run(command);
   }
@@ -106,20 +117,20 @@ public final class PostgresServer implements AutoCloseable {
         .exitValue();
   }
 
-  private static void check(int status) throws IOException {
+  private static void requireSuccess(int status) throws IOException {
     if (status != 0) {
       throw new IOException("PostgreSQL command failed with exit status " + status);
     }
   }
 
   /** Starts the stopped server on the same port and returns the exit status of pg_ctl. */
-  public int startAgain() throws IOException {
-    return postgres(
+  public int restart() throws IOException {
+    return runProgram(
         "pg_ctl",
         "start",
         "-w",
         "-D",
-        data(),
+        dataDirectory(),
         "-l",
         directory.resolve("log").toString(),
         "-o",
@@ -131,24 +142,24 @@ public final class PostgresServer implements AutoCloseable {
 
   /** Simulates a crash: the server stops without further writes and drops all connections. */
   public void crash() throws IOException {
-    check(postgres("pg_ctl", "stop", "-w", "-m", "immediate", "-D", data()));
+    requireSuccess(runProgram("pg_ctl", "stop", "-w", "-m", "immediate", "-D", dataDirectory()));
   }
 
   /** Returns settings for a new, unused schema. */
-  public SharedSettings freshSchema(Duration right) {
-    return freshSchemaThrough(port, right);
+  public SharedSettings freshSchema(Duration leaseDuration) {
+    return freshSchemaViaProxy(port, leaseDuration);
   }
 
   /** Returns settings for a new schema, accessed through a proxy on the given port. */
-  SharedSettings freshSchemaThrough(int relayPort, Duration right) {
-    return settings(urlAt(relayPort), "mosey_" + ++schemas, right);
+  SharedSettings freshSchemaViaProxy(int proxyPort, Duration leaseDuration) {
+    return settings(urlAt(proxyPort), "mosey_" + ++schemaCount, leaseDuration);
   }
 
-  public SharedSettings settings(String schema, Duration right) {
-    return settings(url(), schema, right);
+  public SharedSettings settings(String schema, Duration leaseDuration) {
+    return settings(url(), schema, leaseDuration);
   }
 
-  private static SharedSettings settings(String url, String schema, Duration right) {
+  private static SharedSettings settings(String url, String schema, Duration leaseDuration) {
     return new SharedSettings(
         true,
         url,
@@ -159,7 +170,7 @@ public final class PostgresServer implements AutoCloseable {
         Duration.ofSeconds(2),
         Duration.ofSeconds(10),
         Duration.ofSeconds(30),
-        right,
+        leaseDuration,
         Duration.ZERO);
   }
 
@@ -179,7 +190,7 @@ public final class PostgresServer implements AutoCloseable {
    * Executes SQL on a separate connection. Returns the first column of the first row, or null if
    * there is no row.
    */
-  public String ask(String sql) throws SQLException {
+  public String execute(String sql) throws SQLException {
     try (Connection connection = DriverManager.getConnection(url(), "mosey", "");
         Statement statement = connection.createStatement()) {
       if (!statement.execute(sql)) {
@@ -193,7 +204,7 @@ public final class PostgresServer implements AutoCloseable {
 
   @Override
   public void close() throws IOException {
-    postgres("pg_ctl", "stop", "-w", "-m", "immediate", "-D", data());
-    Fixtures.delete(directory);
+    runProgram("pg_ctl", "stop", "-w", "-m", "immediate", "-D", dataDirectory());
+    StoreFixtures.deleteTree(directory);
   }
 }

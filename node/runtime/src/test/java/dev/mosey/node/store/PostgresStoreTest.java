@@ -1,8 +1,8 @@
 package dev.mosey.node.store;
 
-import static dev.mosey.node.store.Fixtures.ALPHA;
-import static dev.mosey.node.store.Fixtures.process;
-import static dev.mosey.node.store.Fixtures.settings;
+import static dev.mosey.node.store.StoreFixtures.ALPHA;
+import static dev.mosey.node.store.StoreFixtures.processId;
+import static dev.mosey.node.store.StoreFixtures.settings;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -32,22 +32,22 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the shared store against a real PostgreSQL server. */
 class PostgresStoreTest {
-  private static final Duration LONG = Duration.ofSeconds(60);
+  private static final Duration LONG_TIMEOUT = Duration.ofSeconds(60);
   private static final byte[] PREFIX = RowKeys.prefix("home-alpha");
 
   private static PostgresServer server;
 
   @TempDir Path directory;
-  private final List<AutoCloseable> opened = new ArrayList<>();
-  private SharedSettings shared;
+  private final List<AutoCloseable> resources = new ArrayList<>();
+  private SharedSettings sharedSettings;
 
   @BeforeAll
-  static void start() throws IOException {
+  static void startServer() throws IOException {
     server = PostgresServer.start();
   }
 
   @AfterAll
-  static void stop() throws IOException {
+  static void stopServer() throws IOException {
     if (server != null) {
       server.close();
     }
@@ -55,34 +55,34 @@ class PostgresStoreTest {
 
   @AfterEach
   void close() throws Exception {
-    for (AutoCloseable each : opened.reversed()) {
-      each.close();
+    for (AutoCloseable resource : resources.reversed()) {
+      resource.close();
     }
   }
 
-  private SharedDatabase database() {
-    if (shared == null) {
-      shared = server.freshSchema(LONG);
+  private SharedDatabase openDatabase() {
+    if (sharedSettings == null) {
+      sharedSettings = server.freshSchema(LONG_TIMEOUT);
     }
-    SharedDatabase database = SharedDatabase.open(shared);
-    opened.add(database);
+    SharedDatabase database = SharedDatabase.open(sharedSettings);
+    resources.add(database);
     return database;
   }
 
   private PostgresStore open(SharedDatabase database, String holder) {
-    return open(database, holder, LONG);
+    return open(database, holder, LONG_TIMEOUT);
   }
 
-  private PostgresStore open(SharedDatabase database, String holder, Duration patience) {
-    return openAs(database, new WriterLease.Opener(ALPHA, holder), patience);
+  private PostgresStore open(SharedDatabase database, String holder, Duration timeout) {
+    return openAs(database, new WriterLease.Candidate(ALPHA, holder), timeout);
   }
 
   private PostgresStore openAs(
-      SharedDatabase database, WriterLease.Opener opener, Duration patience) {
+      SharedDatabase database, WriterLease.Candidate opener, Duration timeout) {
     PostgresStore store =
         PostgresStore.open(
-            database, ALPHA, opener, settings().books(), patience, new Random(opened.size()));
-    opened.add(store);
+            database, ALPHA, opener, settings().books(), timeout, new Random(resources.size()));
+    resources.add(store);
     return store;
   }
 
@@ -91,34 +91,35 @@ class PostgresStoreTest {
         .put(Family.EVENTS, RowKeys.numbered(PREFIX, number), ("event " + number).getBytes(UTF_8));
   }
 
-  private static List<Long> numbers(BooksStore store, long from, long to, boolean down) {
+  private static List<Long> scanNumbers(BooksStore store, long from, long to, boolean descending) {
     List<Long> numbers = new ArrayList<>();
-    byte[] first = RowKeys.numbered(PREFIX, from);
-    byte[] end = RowKeys.numbered(PREFIX, to);
-    if (down) {
-      store.scanDown(Family.EVENTS, first, end, (key, value) -> numbers.add(RowKeys.number(key)));
+    byte[] startKey = RowKeys.numbered(PREFIX, from);
+    byte[] endKey = RowKeys.numbered(PREFIX, to);
+    if (descending) {
+      store.scanReverse(
+          Family.EVENTS, startKey, endKey, (key, value) -> numbers.add(RowKeys.number(key)));
     } else {
-      store.scan(Family.EVENTS, first, end, (key, value) -> numbers.add(RowKeys.number(key)));
+      store.scan(Family.EVENTS, startKey, endKey, (key, value) -> numbers.add(RowKeys.number(key)));
     }
     return numbers;
   }
 
   @Test
-  void findsAgainWhatWasCommittedOverManyPages() {
-    SharedDatabase database = database();
+  void readsCommittedDataAcrossManyPagesAfterReopen() {
+    SharedDatabase database = openDatabase();
     try (PostgresStore store = open(database, "here")) {
-      List<CompletableFuture<Void>> all = new ArrayList<>();
+      List<CompletableFuture<Void>> futures = new ArrayList<>();
       for (int i = 1; i <= 2000; i++) {
-        all.add(store.commit(event(i)));
+        futures.add(store.commit(event(i)));
       }
-      all.add(
+      futures.add(
           store.commit(
               new Commit()
                   .deleteRange(
                       Family.EVENTS, RowKeys.numbered(PREFIX, 2), RowKeys.numbered(PREFIX, 4))
                   .delete(Family.EVENTS, RowKeys.numbered(PREFIX, 10))
                   .put(Family.EVENTS, RowKeys.numbered(PREFIX, 5), "another".getBytes(UTF_8))));
-      all.forEach(CompletableFuture::join);
+      futures.forEach(CompletableFuture::join);
     }
     PostgresStore store = open(database, "here");
     List<Long> expected =
@@ -126,9 +127,9 @@ class PostgresStoreTest {
             .filter(number -> number != 2 && number != 3 && number != 10)
             .boxed()
             .toList();
-    assertThat(numbers(store, 0, 5000, false)).isEqualTo(expected);
-    assertThat(numbers(store, 0, 5000, true)).isEqualTo(expected.reversed());
-    assertThat(numbers(store, 4, 6, true)).containsExactly(5L, 4L);
+    assertThat(scanNumbers(store, 0, 5000, false)).isEqualTo(expected);
+    assertThat(scanNumbers(store, 0, 5000, true)).isEqualTo(expected.reversed());
+    assertThat(scanNumbers(store, 4, 6, true)).containsExactly(5L, 4L);
     assertThat(store.get(Family.EVENTS, RowKeys.numbered(PREFIX, 5)))
         .hasValueSatisfying(value -> assertThat(value).asString(UTF_8).isEqualTo("another"));
     assertThat(store.get(Family.EVENTS, RowKeys.numbered(PREFIX, 3))).isEmpty();
@@ -136,121 +137,123 @@ class PostgresStoreTest {
   }
 
   @Test
-  void ofTwoOpenersTheOldOnesNextWriteIsRefusedAndNotWritten() {
-    SharedDatabase database = database();
-    PostgresStore old = open(database, "here");
-    old.commit(event(1)).join();
-    PostgresStore young = open(database, "here");
-    assertThat(young.fence()).isEqualTo(old.fence() + 1);
-    assertThat(young.storeId()).isEqualTo(old.storeId());
-    assertThatThrownBy(() -> old.commit(event(2)).join())
+  void fencesOldWriterOnNextWrite() {
+    SharedDatabase database = openDatabase();
+    PostgresStore oldWriter = open(database, "here");
+    oldWriter.commit(event(1)).join();
+    PostgresStore newWriter = open(database, "here");
+    assertThat(newWriter.fencingToken()).isEqualTo(oldWriter.fencingToken() + 1);
+    assertThat(newWriter.storeId()).isEqualTo(oldWriter.storeId());
+    assertThatThrownBy(() -> oldWriter.commit(event(2)).join())
         .hasCauseInstanceOf(StoreException.class)
         .hasMessageContaining("the job records of alpha were taken over by another daemon");
-    assertThat(old.broken().join().kind()).isEqualTo(StoreException.Kind.FENCED);
-    assertThat(old.holdsRight()).isFalse();
-    Await.until(LONG, "the writer lease", young::holdsRight);
-    young.commit(event(3)).join();
-    assertThat(numbers(young, 0, 10, false)).containsExactly(1L, 3L);
+    assertThat(oldWriter.fatalError().join().kind()).isEqualTo(StoreException.Kind.FENCED);
+    assertThat(oldWriter.holdsWriterLease()).isFalse();
+    Await.until(LONG_TIMEOUT, "the writer lease", newWriter::holdsWriterLease);
+    newWriter.commit(event(3)).join();
+    assertThat(scanNumbers(newWriter, 0, 10, false)).containsExactly(1L, 3L);
   }
 
   @Test
-  void anIdleOpenerLearnsFromItsRenewalThatItIsFenced() {
-    shared = server.freshSchema(Duration.ofSeconds(1));
-    SharedDatabase database = database();
-    PostgresStore old = open(database, "here");
+  void idleWriterDetectsFencingOnLeaseRenewal() {
+    sharedSettings = server.freshSchema(Duration.ofSeconds(1));
+    SharedDatabase database = openDatabase();
+    PostgresStore oldWriter = open(database, "here");
     open(database, "here");
-    assertThat(old.broken()).succeedsWithin(LONG);
-    assertThat(old.holdsRight()).isFalse();
+    assertThat(oldWriter.fatalError()).succeedsWithin(LONG_TIMEOUT);
+    assertThat(oldWriter.holdsWriterLease()).isFalse();
   }
 
   @Test
-  void booksThatSomebodyKeepsAreRefusedUntilTheyAreGivenBack() {
-    shared = server.freshSchema(LONG);
-    SharedDatabase database = database();
-    PostgresStore first = open(database, "here");
+  void rejectsOpenUntilLeaseIsReleased() {
+    sharedSettings = server.freshSchema(LONG_TIMEOUT);
+    SharedDatabase database = openDatabase();
+    PostgresStore firstWriter = open(database, "here");
     assertThatThrownBy(() -> open(database, "there", Duration.ofMillis(300)))
         .isInstanceOf(StoreException.class)
         .hasMessage("the job records of alpha are in use by node alpha");
-    assertThat(first.holdsRight()).isTrue();
-    first.commit(event(1)).join();
-    first.close();
-    assertThat(first.holdsRight()).isFalse();
-    assertThat(numbers(open(database, "there"), 0, 10, false)).containsExactly(1L);
+    assertThat(firstWriter.holdsWriterLease()).isTrue();
+    firstWriter.commit(event(1)).join();
+    firstWriter.close();
+    assertThat(firstWriter.holdsWriterLease()).isFalse();
+    assertThat(scanNumbers(open(database, "there"), 0, 10, false)).containsExactly(1L);
   }
 
   @Test
-  void anIdleOpenerRenewsItsRight() throws SQLException {
-    shared = server.freshSchema(Duration.ofSeconds(1));
-    PostgresStore store = open(database(), "here");
-    String from = " from " + shared.schema() + ".mosey_home";
-    String first = server.ask("select right_until" + from);
-    String later = "select right_until > timestamptz '" + first + "' + interval '1 s'" + from;
-    while (!"t".equals(server.ask(later)) || !store.holdsRight()) {
+  void idleWriterRenewsLease() throws SQLException {
+    sharedSettings = server.freshSchema(Duration.ofSeconds(1));
+    PostgresStore store = open(openDatabase(), "here");
+    String fromClause = " from " + sharedSettings.schema() + ".mosey_home";
+    String initialExpiry = server.execute("select right_until" + fromClause);
+    String renewedQuery =
+        "select right_until > timestamptz '" + initialExpiry + "' + interval '1 s'" + fromClause;
+    while (!"t".equals(server.execute(renewedQuery)) || !store.holdsWriterLease()) {
       LockSupport.parkNanos(50_000_000);
     }
   }
 
   @Test
-  void anOpenerWithoutTheDatabaseHasNoRightAnyMoreWhenTheNextOneOpens() {
-    shared = server.freshSchema(Duration.ofSeconds(1));
-    SharedDatabase cutOff = database();
-    PostgresStore old = open(cutOff, "here");
-    Await.until(LONG, "the writer lease", old::holdsRight);
-    cutOff.close();
-    PostgresStore young = open(database(), "there");
-    assertThat(old.holdsRight()).isFalse();
-    Await.until(LONG, "the writer lease", young::holdsRight);
+  void disconnectedWriterLosesLeaseBeforeNextWriterOpens() {
+    sharedSettings = server.freshSchema(Duration.ofSeconds(1));
+    SharedDatabase partitionedDatabase = openDatabase();
+    PostgresStore oldWriter = open(partitionedDatabase, "here");
+    Await.until(LONG_TIMEOUT, "the writer lease", oldWriter::holdsWriterLease);
+    partitionedDatabase.close();
+    PostgresStore newWriter = open(openDatabase(), "there");
+    assertThat(oldWriter.holdsWriterLease()).isFalse();
+    Await.until(LONG_TIMEOUT, "the writer lease", newWriter::holdsWriterLease);
   }
 
   @Test
-  void whileTheServerCrashesAndStartsAgainWritesWaitAndNoneThatWasAnsweredIsLost()
-      throws Exception {
-    PostgresStore store = open(database(), "here");
-    List<Long> acknowledged = new ArrayList<>();
-    AtomicBoolean enough = new AtomicBoolean();
-    CompletableFuture<Void> writing =
+  void losesNoAcknowledgedWriteAcrossServerCrashes() throws Exception {
+    PostgresStore store = open(openDatabase(), "here");
+    List<Long> ackedNumbers = new ArrayList<>();
+    AtomicBoolean shouldStop = new AtomicBoolean();
+    CompletableFuture<Void> writerFuture =
         CompletableFuture.runAsync(
             () -> {
-              for (long number = 1; !enough.get(); number++) {
+              for (long number = 1; !shouldStop.get(); number++) {
                 store.commit(event(number)).join();
-                synchronized (acknowledged) {
-                  acknowledged.add(number);
-                  acknowledged.notifyAll();
+                synchronized (ackedNumbers) {
+                  ackedNumbers.add(number);
+                  ackedNumbers.notifyAll();
                 }
               }
             });
     for (int crashes = 0; crashes < 2; crashes++) {
-      awaitMore(acknowledged, 100);
+      awaitMoreAcks(ackedNumbers, 100);
       server.crash();
-      assertThat(server.startAgain()).isZero();
+      assertThat(server.restart()).isZero();
     }
-    awaitMore(acknowledged, 100);
-    enough.set(true);
-    writing.join();
-    assertThat(store.broken()).isNotDone();
-    assertThat(numbers(store, 0, Long.MAX_VALUE - 1, false)).containsAll(acknowledged);
+    awaitMoreAcks(ackedNumbers, 100);
+    shouldStop.set(true);
+    writerFuture.join();
+    assertThat(store.fatalError()).isNotDone();
+    assertThat(scanNumbers(store, 0, Long.MAX_VALUE - 1, false)).containsAll(ackedNumbers);
   }
 
-  private static void awaitMore(List<Long> acknowledged, int more) throws InterruptedException {
-    synchronized (acknowledged) {
-      int wanted = acknowledged.size() + more;
-      while (acknowledged.size() < wanted) {
-        acknowledged.wait();
+  private static void awaitMoreAcks(List<Long> ackedNumbers, int count)
+      throws InterruptedException {
+    synchronized (ackedNumbers) {
+      int targetCount = ackedNumbers.size() + count;
+      while (ackedNumbers.size() < targetCount) {
+        ackedNumbers.wait();
       }
     }
   }
 
   @Test
-  void opensWhereverItsFirstConnectionBreaks() throws IOException, SQLException {
+  void opensDespiteDisconnectAtAnyRequest() throws IOException, SQLException {
     int request = 0;
-    boolean broke = true;
-    while (broke) {
+    boolean wasDisconnected = true;
+    while (wasDisconnected) {
       request++;
-      try (BreakingRelay relay = new BreakingRelay(server.port(), request)) {
-        SharedSettings through = server.freshSchemaThrough(relay.port(), LONG);
-        SharedDatabase.open(through).close();
-        broke = relay.hasBroken();
-        assertThat(server.ask("select count(*) from " + through.schema() + ".mosey_entry"))
+      try (DisconnectingProxy proxy = new DisconnectingProxy(server.port(), request)) {
+        SharedSettings proxySettings = server.freshSchemaViaProxy(proxy.port(), LONG_TIMEOUT);
+        SharedDatabase.open(proxySettings).close();
+        wasDisconnected = proxy.hasDisconnected();
+        assertThat(
+                server.execute("select count(*) from " + proxySettings.schema() + ".mosey_entry"))
             .isEqualTo("0");
       }
     }
@@ -258,75 +261,76 @@ class PostgresStoreTest {
   }
 
   @Test
-  void aDatabaseThatDoesNotSyncIsRefused() throws SQLException {
-    server.ask("alter system set full_page_writes = off");
-    server.ask("select pg_reload_conf()");
+  void rejectsDatabaseThatIsNotCrashSafe() throws SQLException {
+    server.execute("alter system set full_page_writes = off");
+    server.execute("select pg_reload_conf()");
     try {
-      awaitSetting("off");
-      assertThatThrownBy(this::database)
+      awaitFullPageWrites("off");
+      assertThatThrownBy(this::openDatabase)
           .isInstanceOf(StoreException.class)
           .hasMessageContaining("is not crash-safe");
     } finally {
-      server.ask("alter system reset full_page_writes");
-      server.ask("select pg_reload_conf()");
-      awaitSetting("on");
+      server.execute("alter system reset full_page_writes");
+      server.execute("select pg_reload_conf()");
+      awaitFullPageWrites("on");
     }
   }
 
-  private static void awaitSetting(String wanted) throws SQLException {
-    while (!wanted.equals(server.ask("show full_page_writes"))) {
+  private static void awaitFullPageWrites(String expected) throws SQLException {
+    while (!expected.equals(server.execute("show full_page_writes"))) {
       LockSupport.parkNanos(1_000_000);
     }
   }
 
   @Test
-  void aChangedByteIsFoundAndNamed() throws SQLException {
-    PostgresStore store = open(database(), "here");
+  void detectsCorruptValue() throws SQLException {
+    PostgresStore store = open(openDatabase(), "here");
     store.commit(event(1)).join();
-    server.ask("update " + shared.schema() + ".mosey_entry set value = set_byte(value, 6, 0)");
+    server.execute(
+        "update " + sharedSettings.schema() + ".mosey_entry set value = set_byte(value, 6, 0)");
     assertThatThrownBy(() -> store.get(Family.EVENTS, RowKeys.numbered(PREFIX, 1)))
         .isInstanceOf(StoreException.class)
         .hasMessageContaining("corrupt record in the job records of alpha");
   }
 
-  private NodeStore node(String machine) {
-    return node(machine, ALPHA);
+  private NodeStore openNode(String machine) {
+    return openNode(machine, ALPHA);
   }
 
-  private NodeStore node(String machine, NodeName name) {
+  private NodeStore openNode(String machine, NodeName name) {
     Path path = directory.resolve(machine);
-    NodeStore store = Fixtures.openShared(path, name, shared, "output.segment = 2048");
-    opened.add(store);
+    NodeStore store = StoreFixtures.openShared(path, name, sharedSettings, "output.segment = 2048");
+    resources.add(store);
     return store;
   }
 
   @Test
-  void anotherMachineFindsOutputBlobsAndHistory() throws IOException {
-    shared = server.freshSchema(LONG);
+  void anotherMachineReadsOutputBlobsAndHistory() throws IOException {
+    sharedSettings = server.freshSchema(LONG_TIMEOUT);
     byte[] image = new byte[700_000];
     new Random(3).nextBytes(image);
     Blob blob;
-    try (NodeStore store = node("one")) {
+    try (NodeStore store = openNode("one")) {
       for (int i = 0; i < 100; i++) {
         byte[] line = "line %03d of a long output\n".formatted(i).getBytes(UTF_8);
-        store.output().append(process(1), 1, OutputStore.STDOUT, (long) i * line.length, line);
+        store.output().append(processId(1), 1, OutputStore.STDOUT, (long) i * line.length, line);
         if (i % 10 == 0) {
           store.output().sync();
         }
       }
       blob = store.blobs().put(image);
-      HistoryStore.Entry entry = new HistoryStore.Entry(process(1), 5, "ended".getBytes(UTF_8));
+      HistoryStore.Entry entry = new HistoryStore.Entry(processId(1), 5, "ended".getBytes(UTF_8));
       store.history().put(List.of(entry), 9, true).join();
     }
-    NodeStore store = node("two");
+    NodeStore store = openNode("two");
     assertThat(store.home().storeId()).isNotEqualTo(store.directory().identity().storeId());
-    OutputStore.Chunk output = store.output().read(process(1), OutputStore.STDOUT, 0, 1 << 20);
+    OutputStore.Chunk output = store.output().read(processId(1), OutputStore.STDOUT, 0, 1 << 20);
     assertThat(output.bytes())
         .asString(UTF_8)
         .startsWith("line 000")
         .endsWith("line 099 of a long output\n");
-    assertThat(store.output().processes()).containsExactly(process(1));
-    assertThat(store.history().get(process(1))).isPresent();
+    assertThat(store.output().processes()).containsExactly(processId(1));
+    assertThat(store.history().get(processId(1))).isPresent();
     assertThat(store.history().position()).isEqualTo(9);
     try (InputStream in = store.blobs().open(blob.sha256())) {
       assertThat(in.readAllBytes()).isEqualTo(image);
@@ -337,9 +341,9 @@ class PostgresStoreTest {
   }
 
   @Test
-  void whatGuestsPutStaysOnTheNodeUntilTheHomeWantsIt() {
-    shared = server.freshSchema(LONG);
-    NodeStore store = node("one");
+  void guestBlobsStayLocalUntilRequestedByHome() {
+    sharedSettings = server.freshSchema(LONG_TIMEOUT);
+    NodeStore store = openNode("one");
     Blob blob = store.home().guestBlobs().put("an image".getBytes(UTF_8));
     assertThat(store.blobs().has(blob.sha256())).isFalse();
     assertThat(store.home().guestBlobs().has(blob.sha256())).isTrue();
@@ -348,128 +352,133 @@ class PostgresStoreTest {
   }
 
   @Test
-  void outputOfAnOpenerThatWasReplacedIsRefused() {
-    shared = server.freshSchema(LONG);
-    NodeStore old = node("one");
-    old.output().append(process(1), 1, OutputStore.STDOUT, 0, "kept".getBytes(UTF_8));
-    old.output().sync();
-    open(database(), holderOf(shared));
-    old.output().append(process(1), 1, OutputStore.STDOUT, 4, "lost".getBytes(UTF_8));
-    assertThatThrownBy(() -> old.output().sync())
+  void rejectsOutputFromFencedWriter() {
+    sharedSettings = server.freshSchema(LONG_TIMEOUT);
+    NodeStore oldWriter = openNode("one");
+    oldWriter.output().append(processId(1), 1, OutputStore.STDOUT, 0, "kept".getBytes(UTF_8));
+    oldWriter.output().sync();
+    open(openDatabase(), holderOf(sharedSettings));
+    oldWriter.output().append(processId(1), 1, OutputStore.STDOUT, 4, "lost".getBytes(UTF_8));
+    assertThatThrownBy(() -> oldWriter.output().sync())
         .hasMessageContaining("taken over by another daemon");
   }
 
-  private static String holderOf(SharedSettings shared) {
+  private static String holderOf(SharedSettings sharedSettings) {
     try {
-      return server.ask("select holder from " + shared.schema() + ".mosey_home");
+      return server.execute("select holder from " + sharedSettings.schema() + ".mosey_home");
     } catch (SQLException e) {
       throw new IllegalStateException(e);
     }
   }
 
   @Test
-  void aDeputyIsToldThatTheHomesOwnNodeWantsTheBooksAndNoOtherDeputyAsks() {
+  void onlyOriginalHomeNodeRequestsHandoverFromDeputy() {
     // The lease is long enough that a busy machine does not make the deputy miss a renewal.
-    shared = server.freshSchema(Duration.ofSeconds(4));
-    SharedDatabase database = database();
+    sharedSettings = server.freshSchema(Duration.ofSeconds(4));
+    SharedDatabase database = openDatabase();
     NodeName beta = NodeName.of("beta");
-    PostgresStore deputy = openAs(database, new WriterLease.Opener(beta, "there", false, 0), LONG);
-    WriterLease.Opener another = new WriterLease.Opener(NodeName.of("gamma"), "yonder", false, 0);
-    assertThatThrownBy(() -> openAs(database, another, Duration.ofMillis(1500)))
+    PostgresStore deputy =
+        openAs(database, new WriterLease.Candidate(beta, "there", false, 0), LONG_TIMEOUT);
+    WriterLease.Candidate otherDeputy =
+        new WriterLease.Candidate(NodeName.of("gamma"), "yonder", false, 0);
+    assertThatThrownBy(() -> openAs(database, otherDeputy, Duration.ofMillis(1500)))
         .hasMessage("the job records of alpha are in use by node beta");
     deputy.commit(event(1)).join();
-    assertThat(deputy.wantedBy()).isEmpty();
+    assertThat(deputy.requestedBy()).isEmpty();
 
-    CompletableFuture<PostgresStore> coming =
+    CompletableFuture<PostgresStore> returningHome =
         CompletableFuture.supplyAsync(() -> open(database, "here"));
-    while (deputy.wantedBy().isEmpty() && !coming.isDone()) {
+    while (deputy.requestedBy().isEmpty() && !returningHome.isDone()) {
       LockSupport.parkNanos(1_000_000);
     }
-    assertThat(deputy.wantedBy()).isEqualTo("alpha");
+    assertThat(deputy.requestedBy()).isEqualTo("alpha");
     deputy.close();
-    assertThat(coming.join().newEpoch()).isTrue();
+    assertThat(returningHome.join().needsNewEpoch()).isTrue();
   }
 
   @Test
-  void sessionsGrowOverAllMachinesThatBearTheName() {
-    SharedDatabase database = database();
-    PostgresStore first = openAs(database, new WriterLease.Opener(ALPHA, "here", true, 57), LONG);
-    first.close();
-    PostgresStore second = openAs(database, new WriterLease.Opener(ALPHA, "there", true, 1), LONG);
-    assertThat(second.session()).isGreaterThan(first.session());
-    assertThat(first.session()).isGreaterThan(57);
-    second.close();
-    try (NodeStore store = node("three")) {
-      assertThat(store.directory().identity().session()).isGreaterThan(second.session());
+  void sessionIncreasesAcrossMachinesWithSameNodeName() {
+    SharedDatabase database = openDatabase();
+    PostgresStore firstWriter =
+        openAs(database, new WriterLease.Candidate(ALPHA, "here", true, 57), LONG_TIMEOUT);
+    firstWriter.close();
+    PostgresStore secondWriter =
+        openAs(database, new WriterLease.Candidate(ALPHA, "there", true, 1), LONG_TIMEOUT);
+    assertThat(secondWriter.session()).isGreaterThan(firstWriter.session());
+    assertThat(firstWriter.session()).isGreaterThan(57);
+    secondWriter.close();
+    try (NodeStore store = openNode("three")) {
+      assertThat(store.directory().identity().session()).isGreaterThan(secondWriter.session());
     }
   }
 
-  private void setHomes(String change) throws SQLException {
-    server.ask("update " + shared.schema() + ".mosey_home set " + change);
+  private void updateHomeRows(String assignment) throws SQLException {
+    server.execute("update " + sharedSettings.schema() + ".mosey_home set " + assignment);
   }
 
-  private void writes(NodeStore store, long number) {
+  private void writeEvent(NodeStore store, long number) {
     store.books().commit(event(number)).join();
   }
 
   @Test
-  void aNodeNoticesThatTheDatabaseWasBroughtBackFromABackup() throws SQLException {
-    shared = server.freshSchema(LONG);
-    String backup;
-    try (NodeStore store = node("one")) {
+  void detectsDatabaseRestoredFromBackup() throws SQLException {
+    sharedSettings = server.freshSchema(LONG_TIMEOUT);
+    String counterAtBackup;
+    try (NodeStore store = openNode("one")) {
       assertThat(store.home().fromBackup()).isFalse();
-      writes(store, 1);
-      backup = server.ask("select written from " + shared.schema() + ".mosey_home");
-      writes(store, 2);
+      writeEvent(store, 1);
+      counterAtBackup =
+          server.execute("select written from " + sharedSettings.schema() + ".mosey_home");
+      writeEvent(store, 2);
     }
     // Simulate restoring a dump that was taken while the node was running.
-    setHomes("written = " + backup);
-    try (NodeStore store = node("one")) {
+    updateHomeRows("written = " + counterAtBackup);
+    try (NodeStore store = openNode("one")) {
       assertThat(store.home().fromBackup()).isTrue();
-      assertThat(store.home().newEpoch()).isTrue();
-      writes(store, 3);
+      assertThat(store.home().needsNewEpoch()).isTrue();
+      writeEvent(store, 3);
     }
-    try (NodeStore store = node("one")) {
+    try (NodeStore store = openNode("one")) {
       assertThat(store.home().fromBackup())
           .as("still marked after a crash before the epoch is raised")
           .isTrue();
-      writes(store, 4);
-      store.home().epochRaised().run();
-      writes(store, 5);
+      writeEvent(store, 4);
+      store.home().onEpochRaised().run();
+      writeEvent(store, 5);
     }
-    try (NodeStore store = node("one")) {
+    try (NodeStore store = openNode("one")) {
       assertThat(store.home().fromBackup()).isFalse();
     }
-    setHomes("written = -1");
-    try (NodeStore store = node("two")) {
+    updateHomeRows("written = -1");
+    try (NodeStore store = openNode("two")) {
       assertThat(store.home().fromBackup()).as("on a new data directory").isTrue();
     }
   }
 
   @Test
-  void theFirstNodeThatNoticesABackupTellsWhoeverOpensOtherBooks() throws SQLException {
-    shared = server.freshSchema(LONG);
+  void firstNodeToDetectRestoreMarksOtherHomes() throws SQLException {
+    sharedSettings = server.freshSchema(LONG_TIMEOUT);
     NodeName beta = NodeName.of("beta");
     NodeName gamma = NodeName.of("gamma");
     for (NodeName name : List.of(ALPHA, beta, gamma)) {
-      try (NodeStore store = node(name.value(), name)) {
-        writes(store, 1);
+      try (NodeStore store = openNode(name.value(), name)) {
+        writeEvent(store, 1);
       }
     }
     // Simulate a restore, which rolls back all homes.
-    setHomes("written = 1");
-    try (NodeStore store = node("alpha")) {
+    updateHomeRows("written = 1");
+    try (NodeStore store = openNode("alpha")) {
       assertThat(store.home().fromBackup()).isTrue();
     }
-    try (NodeStore deputy = node("elsewhere", beta)) {
+    try (NodeStore deputy = openNode("elsewhere", beta)) {
       assertThat(deputy.home().fromBackup()).isTrue();
-      writes(deputy, 2);
-      deputy.home().epochRaised().run();
+      writeEvent(deputy, 2);
+      deputy.home().onEpochRaised().run();
     }
-    try (NodeStore store = node("gamma", gamma)) {
+    try (NodeStore store = openNode("gamma", gamma)) {
       assertThat(store.home().fromBackup()).isTrue();
     }
-    try (NodeStore store = node("beta", beta)) {
+    try (NodeStore store = openNode("beta", beta)) {
       assertThat(store.home().fromBackup())
           .as("the deputy has written since the restore")
           .isFalse();
@@ -477,80 +486,80 @@ class PostgresStoreTest {
   }
 
   @Test
-  void booksThatOthersHadOrThatWereBegunAnewAreNotTakenForABackup() throws SQLException {
-    shared = server.freshSchema(LONG);
-    for (int turn = 1; turn <= 3; turn++) {
+  void doesNotMistakeTakeoverOrRecreationForRestore() throws SQLException {
+    sharedSettings = server.freshSchema(LONG_TIMEOUT);
+    for (int round = 1; round <= 3; round++) {
       for (String machine : List.of("one", "two", "two")) {
-        try (NodeStore store = node(machine)) {
-          assertThat(store.home().fromBackup()).as(machine + " in round " + turn).isFalse();
-          writes(store, turn);
-          store.home().epochRaised().run();
+        try (NodeStore store = openNode(machine)) {
+          assertThat(store.home().fromBackup()).as(machine + " in round " + round).isFalse();
+          writeEvent(store, round);
+          store.home().onEpochRaised().run();
         }
       }
     }
     // Once one machine has handled a restore, the other must not detect it again.
-    setHomes("written = 1");
-    try (NodeStore store = node("one")) {
+    updateHomeRows("written = 1");
+    try (NodeStore store = openNode("one")) {
       assertThat(store.home().fromBackup()).isTrue();
-      writes(store, 4);
-      store.home().epochRaised().run();
+      writeEvent(store, 4);
+      store.home().onEpochRaised().run();
     }
-    try (NodeStore store = node("two")) {
+    try (NodeStore store = openNode("two")) {
       assertThat(store.home().fromBackup()).isFalse();
     }
-    server.ask("delete from " + shared.schema() + ".mosey_home");
-    try (NodeStore store = node("one")) {
+    server.execute("delete from " + sharedSettings.schema() + ".mosey_home");
+    try (NodeStore store = openNode("one")) {
       assertThat(store.home().fromBackup()).isFalse();
     }
   }
 
   @Test
-  void theTablesOfAnOlderVersionAreUsedOn() throws SQLException {
-    shared = server.freshSchema(LONG);
-    try (NodeStore store = node("one")) {
-      writes(store, 1);
+  void opensSchemaOfOlderVersion() throws SQLException {
+    sharedSettings = server.freshSchema(LONG_TIMEOUT);
+    try (NodeStore store = openNode("one")) {
+      writeEvent(store, 1);
     }
-    server.ask("alter table " + shared.schema() + ".mosey_home drop column written");
-    try (NodeStore store = node("two")) {
-      assertThat(numbers(store.books(), 1, 9, false)).containsExactly(1L);
+    server.execute("alter table " + sharedSettings.schema() + ".mosey_home drop column written");
+    try (NodeStore store = openNode("two")) {
+      assertThat(scanNumbers(store.books(), 1, 9, false)).containsExactly(1L);
     }
   }
 
   @Test
-  void homesWithoutASignOfLifeAreFoundAfterTheirRightAndTheTimeToWait() throws Exception {
-    shared = server.freshSchema(Duration.ofSeconds(1));
-    NodeStore beta = node("one", NodeName.of("beta"));
-    SharedDatabase cutOff = database();
-    open(cutOff, "here");
+  void findsOrphanedHomesAfterLeaseAndTakeoverDelay() throws Exception {
+    sharedSettings = server.freshSchema(Duration.ofSeconds(1));
+    NodeStore beta = openNode("one", NodeName.of("beta"));
+    SharedDatabase partitionedDatabase = openDatabase();
+    open(partitionedDatabase, "here");
     Await.until(
-        LONG,
+        LONG_TIMEOUT,
         "a lease renewal",
-        () -> beta.shared().orElseThrow().orphans(Duration.ZERO).isEmpty());
-    cutOff.close();
-    while (beta.shared().orElseThrow().orphans(Duration.ZERO).isEmpty()) {
+        () -> beta.shared().orElseThrow().orphanedHomes(Duration.ZERO).isEmpty());
+    partitionedDatabase.close();
+    while (beta.shared().orElseThrow().orphanedHomes(Duration.ZERO).isEmpty()) {
       LockSupport.parkNanos(1_000_000);
     }
-    assertThat(beta.shared().orElseThrow().orphans(Duration.ZERO)).containsExactly(ALPHA);
-    assertThat(beta.shared().orElseThrow().orphans(Duration.ofMinutes(1))).isEmpty();
+    assertThat(beta.shared().orElseThrow().orphanedHomes(Duration.ZERO)).containsExactly(ALPHA);
+    assertThat(beta.shared().orElseThrow().orphanedHomes(Duration.ofMinutes(1))).isEmpty();
   }
 
   @Test
-  void homesOfOneDatabaseDoNotSeeEachOther() {
-    SharedDatabase database = database();
+  void isolatesHomesInSameDatabase() {
+    SharedDatabase database = openDatabase();
     PostgresStore alpha = open(database, "here");
     PostgresStore beta =
         PostgresStore.open(
             database,
             NodeName.of("beta"),
-            new WriterLease.Opener(NodeName.of("beta"), "there"),
+            new WriterLease.Candidate(NodeName.of("beta"), "there"),
             settings().books(),
-            LONG,
+            LONG_TIMEOUT,
             new Random(99));
-    opened.add(beta);
+    resources.add(beta);
     alpha.commit(event(1)).join();
     beta.commit(event(2)).join();
-    assertThat(numbers(alpha, 0, 10, false)).containsExactly(1L);
-    assertThat(numbers(beta, 0, 10, false)).containsExactly(2L);
+    assertThat(scanNumbers(alpha, 0, 10, false)).containsExactly(1L);
+    assertThat(scanNumbers(beta, 0, 10, false)).containsExactly(2L);
     assertThat(beta.storeId()).isNotEqualTo(alpha.storeId());
   }
 }

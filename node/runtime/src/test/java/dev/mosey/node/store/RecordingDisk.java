@@ -13,7 +13,7 @@ import java.util.Map;
  * simulate a power loss with {@link #losePower}.
  */
 final class RecordingDisk implements Disk {
-  final List<String> log = new ArrayList<>();
+  final List<String> operations = new ArrayList<>();
 
   /**
    * The 1-based number of the first operation to fail, or 0 for none. All later operations fail
@@ -21,68 +21,68 @@ final class RecordingDisk implements Disk {
    */
   int failAt;
 
-  String failure = "Input/output error";
+  String failureMessage = "Input/output error";
 
   /** A file name to omit from directory listings, or null for none. */
-  String lost;
+  String hiddenFile;
 
   private final Map<Path, Long> syncedSizes = new HashMap<>();
   private final Map<Path, Long> sizes = new HashMap<>();
 
-  private synchronized void step(String what) throws IOException {
-    if (failAt > 0 && log.size() + 1 >= failAt) {
-      throw new IOException(failure);
+  private synchronized void recordOperation(String operation) throws IOException {
+    if (failAt > 0 && operations.size() + 1 >= failAt) {
+      throw new IOException(failureMessage);
     }
-    log.add(what);
+    operations.add(operation);
   }
 
   synchronized long count(String prefix) {
-    return log.stream().filter(line -> line.startsWith(prefix)).count();
+    return operations.stream().filter(line -> line.startsWith(prefix)).count();
   }
 
   /**
-   * Truncates the files opened through this disk, keeping only the fraction {@code kept} of their
-   * unsynced bytes.
+   * Truncates the files opened through this disk, keeping only the fraction {@code
+   * survivingFraction} of their unsynced bytes.
    */
-  synchronized void losePower(double kept) throws IOException {
-    for (Map.Entry<Path, Long> each : sizes.entrySet()) {
-      if (!each.getKey().toFile().exists()) {
+  synchronized void losePower(double survivingFraction) throws IOException {
+    for (Map.Entry<Path, Long> entry : sizes.entrySet()) {
+      if (!entry.getKey().toFile().exists()) {
         continue;
       }
-      long synced = syncedSizes.getOrDefault(each.getKey(), 0L);
-      long size = synced + (long) ((each.getValue() - synced) * kept);
-      try (DiskFile file = Disk.real().open(each.getKey())) {
+      long syncedSize = syncedSizes.getOrDefault(entry.getKey(), 0L);
+      long size = syncedSize + (long) ((entry.getValue() - syncedSize) * survivingFraction);
+      try (DiskFile file = Disk.real().open(entry.getKey())) {
         if (size < file.size()) {
           file.truncate(size);
         }
       }
-      each.setValue(size);
+      entry.setValue(size);
       // Data that survives a power loss is durable.
-      syncedSizes.put(each.getKey(), size);
+      syncedSizes.put(entry.getKey(), size);
     }
   }
 
   @Override
   public DiskFile create(Path file) throws IOException {
-    step("create " + file.getFileName());
-    return new Recorded(Disk.real().create(file));
+    recordOperation("create " + file.getFileName());
+    return new RecordingFile(Disk.real().create(file));
   }
 
   @Override
   public DiskFile open(Path file) throws IOException {
-    Recorded recorded = new Recorded(Disk.real().open(file));
-    sizes.putIfAbsent(file, recorded.size());
-    return recorded;
+    RecordingFile recordingFile = new RecordingFile(Disk.real().open(file));
+    sizes.putIfAbsent(file, recordingFile.size());
+    return recordingFile;
   }
 
   @Override
   public List<String> list(Path directory) throws IOException {
-    return Disk.super.list(directory).stream().filter(name -> !name.equals(lost)).toList();
+    return Disk.super.list(directory).stream().filter(name -> !name.equals(hiddenFile)).toList();
   }
 
   @Override
   public void rename(Path from, Path to) throws IOException {
-    step("rename " + from.getFileName() + " " + to.getFileName());
+    recordOperation("rename " + from.getFileName() + " " + to.getFileName());
     Disk.real().rename(from, to);
     sizes.put(to, sizes.getOrDefault(from, 0L));
     syncedSizes.put(to, syncedSizes.getOrDefault(from, 0L));
@@ -98,14 +98,14 @@ final class RecordingDisk implements Disk {
 
   @Override
   public void syncDirectory(Path directory) throws IOException {
-    step("sync-directory " + directory.getFileName());
+    recordOperation("sync-directory " + directory.getFileName());
     Disk.real().syncDirectory(directory);
   }
 
-  private final class Recorded implements DiskFile {
+  private final class RecordingFile implements DiskFile {
     private final DiskFile file;
 
-    Recorded(DiskFile file) {
+    RecordingFile(DiskFile file) {
       this.file = file;
     }
 
@@ -121,7 +121,7 @@ final class RecordingDisk implements Disk {
 
     @Override
     public void write(ByteBuffer bytes, long position) throws IOException {
-      step("write " + path().getFileName());
+      recordOperation("write " + path().getFileName());
       file.write(bytes, position);
       synchronized (RecordingDisk.this) {
         sizes.put(path(), file.size());
@@ -135,18 +135,18 @@ final class RecordingDisk implements Disk {
 
     @Override
     public void truncate(long length) throws IOException {
-      step("truncate " + path().getFileName());
+      recordOperation("truncate " + path().getFileName());
       file.truncate(length);
       synchronized (RecordingDisk.this) {
         sizes.put(path(), length);
-        syncedSizes.computeIfPresent(path(), (any, synced) -> Math.min(synced, length));
+        syncedSizes.computeIfPresent(path(), (key, syncedSize) -> Math.min(syncedSize, length));
       }
     }
 
     @Override
     public void sync() throws IOException {
       long size = file.size();
-      step("sync " + path().getFileName());
+      recordOperation("sync " + path().getFileName());
       file.sync();
       synchronized (RecordingDisk.this) {
         syncedSizes.put(path(), size);

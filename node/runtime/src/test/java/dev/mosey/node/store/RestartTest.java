@@ -1,7 +1,7 @@
 package dev.mosey.node.store;
 
-import static dev.mosey.node.store.Fixtures.open;
-import static dev.mosey.node.store.Fixtures.process;
+import static dev.mosey.node.store.StoreFixtures.open;
+import static dev.mosey.node.store.StoreFixtures.processId;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mosey.node.store.Commit.Family;
@@ -17,45 +17,45 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class RestartTest {
-  private static final int ENDED = 100_000;
-  private static final int WAITING = 10_000;
-  private static final int BATCH = 1000;
-  private static final Duration AIM = Duration.ofSeconds(10);
+  private static final int FINISHED_JOBS = 100_000;
+  private static final int PENDING_JOBS = 10_000;
+  private static final int BATCH_SIZE = 1000;
+  private static final Duration OPEN_TIME_MAX = Duration.ofSeconds(10);
 
   @TempDir Path directory;
 
   @Test
   @Tag("long")
-  void opensInTimeWithAHundredThousandEndedAndTenThousandWaiting() {
-    byte[] snapshot = new byte[WAITING * 400];
+  void opens100kFinishedAnd10kPendingJobsWithinTenSeconds() {
+    byte[] snapshot = new byte[PENDING_JOBS * 400];
     new Random(1).nextBytes(snapshot);
     byte[] key = RowKeys.numbered(RowKeys.prefix("home-alpha"), 1);
     try (NodeStore store = open(directory.resolve("data"))) {
-      for (long from = 1; from <= ENDED; from += BATCH) {
+      for (long firstJob = 1; firstJob <= FINISHED_JOBS; firstJob += BATCH_SIZE) {
         List<HistoryStore.Entry> batch =
-            LongStream.range(from, from + BATCH)
-                .mapToObj(job -> new HistoryStore.Entry(process(job), job, new byte[300]))
+            LongStream.range(firstJob, firstJob + BATCH_SIZE)
+                .mapToObj(job -> new HistoryStore.Entry(processId(job), job, new byte[300]))
                 .toList();
-        CompletableFuture<Void> done = store.history().put(batch, from, true);
+        CompletableFuture<Void> historyWrite = store.history().put(batch, firstJob, true);
         for (HistoryStore.Entry entry : batch) {
-          store.output().append(entry.process(), 1, OutputStore.STDOUT, 0, new byte[60]);
+          store.output().append(entry.processId(), 1, OutputStore.STDOUT, 0, new byte[60]);
         }
-        done.join();
+        historyWrite.join();
       }
       store.output().sync();
       store.books().commit(new Commit().put(Family.SNAPSHOTS, key, snapshot)).join();
     }
-    long before = System.nanoTime();
+    long startNanos = System.nanoTime();
     try (NodeStore store = open(directory.resolve("data"))) {
       assertThat(store.books().get(Family.SNAPSHOTS, key)).contains(snapshot);
-      assertThat(store.history().count()).isEqualTo(ENDED);
+      assertThat(store.history().count()).isEqualTo(FINISHED_JOBS);
       HistoryStore.Page page = store.history().page(Optional.empty(), 100);
-      assertThat(page.entries().getFirst().process()).isEqualTo(process(ENDED));
-      assertThat(store.output().processes()).hasSize(ENDED);
-      assertThat(store.output().read(process(ENDED / 2), 1, 0, 99).bytes()).hasSize(60);
-      Duration took = Duration.ofNanos(System.nanoTime() - before);
-      System.out.printf("RestartTest: opened and read in %d ms%n", took.toMillis());
-      assertThat(took).isLessThan(AIM);
+      assertThat(page.entries().getFirst().processId()).isEqualTo(processId(FINISHED_JOBS));
+      assertThat(store.output().processes()).hasSize(FINISHED_JOBS);
+      assertThat(store.output().read(processId(FINISHED_JOBS / 2), 1, 0, 99).bytes()).hasSize(60);
+      Duration elapsed = Duration.ofNanos(System.nanoTime() - startNanos);
+      System.out.printf("RestartTest: opened and read in %d ms%n", elapsed.toMillis());
+      assertThat(elapsed).isLessThan(OPEN_TIME_MAX);
     }
   }
 }

@@ -1,6 +1,6 @@
 package dev.mosey.node.store;
 
-import static dev.mosey.node.store.Fixtures.settings;
+import static dev.mosey.node.store.StoreFixtures.settings;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -24,9 +24,12 @@ class RocksStoreTest {
 
   @TempDir Path directory;
 
-  private RocksStore open(String... lines) {
+  private RocksStore open(String... configLines) {
     return RocksStore.open(
-        directory.resolve("books"), settings(lines).books(), DiskSpaceMonitor.unlimited(), true);
+        directory.resolve("books"),
+        settings(configLines).books(),
+        DiskSpaceMonitor.unlimited(),
+        true);
   }
 
   private static Commit event(long number) {
@@ -37,20 +40,21 @@ class RocksStoreTest {
             ("event " + number).getBytes(StandardCharsets.UTF_8));
   }
 
-  private static List<Long> numbers(RocksStore store, long from, long to, boolean down) {
+  private static List<Long> scanNumbers(RocksStore store, long from, long to, boolean descending) {
     List<Long> numbers = new ArrayList<>();
-    byte[] first = RowKeys.numbered(PREFIX, from);
-    byte[] end = RowKeys.numbered(PREFIX, to);
-    if (down) {
-      store.scanDown(Family.EVENTS, first, end, (key, value) -> numbers.add(RowKeys.number(key)));
+    byte[] startKey = RowKeys.numbered(PREFIX, from);
+    byte[] endKey = RowKeys.numbered(PREFIX, to);
+    if (descending) {
+      store.scanReverse(
+          Family.EVENTS, startKey, endKey, (key, value) -> numbers.add(RowKeys.number(key)));
     } else {
-      store.scan(Family.EVENTS, first, end, (key, value) -> numbers.add(RowKeys.number(key)));
+      store.scan(Family.EVENTS, startKey, endKey, (key, value) -> numbers.add(RowKeys.number(key)));
     }
     return numbers;
   }
 
   @Test
-  void findsAgainWhatWasCommittedBeforeTheLastClose() {
+  void readsCommittedDataAfterReopen() {
     try (RocksStore store = open()) {
       for (int i = 1; i <= 5; i++) {
         store.commit(event(i)).join();
@@ -58,9 +62,9 @@ class RocksStoreTest {
       store.commit(new Commit().delete(Family.EVENTS, RowKeys.numbered(PREFIX, 2))).join();
     }
     try (RocksStore store = open()) {
-      assertThat(numbers(store, 0, 100, false)).containsExactly(1L, 3L, 4L, 5L);
-      assertThat(numbers(store, 3, 5, false)).containsExactly(3L, 4L);
-      assertThat(numbers(store, 3, 5, true)).containsExactly(4L, 3L);
+      assertThat(scanNumbers(store, 0, 100, false)).containsExactly(1L, 3L, 4L, 5L);
+      assertThat(scanNumbers(store, 3, 5, false)).containsExactly(3L, 4L);
+      assertThat(scanNumbers(store, 3, 5, true)).containsExactly(4L, 3L);
       assertThat(store.get(Family.EVENTS, RowKeys.numbered(PREFIX, 5)))
           .hasValueSatisfying(
               value -> assertThat(new String(value, StandardCharsets.UTF_8)).isEqualTo("event 5"));
@@ -69,7 +73,7 @@ class RocksStoreTest {
   }
 
   @Test
-  void aRangeIsDeletedWithoutItsEnd() {
+  void rangeDeleteExcludesEndKey() {
     try (RocksStore store = open()) {
       for (int i = 1; i <= 5; i++) {
         store.commit(event(i)).join();
@@ -80,60 +84,61 @@ class RocksStoreTest {
                   .deleteRange(
                       Family.EVENTS, RowKeys.numbered(PREFIX, 2), RowKeys.numbered(PREFIX, 4)))
           .join();
-      assertThat(numbers(store, 0, 100, false)).containsExactly(1L, 4L, 5L);
+      assertThat(scanNumbers(store, 0, 100, false)).containsExactly(1L, 4L, 5L);
     }
   }
 
   @Test
-  void everyAcknowledgementFollowsASyncOfItsOwnWrite() {
+  void acknowledgesEachCommitAfterSync() {
     try (RocksStore store = open()) {
       for (int i = 1; i <= 200; i++) {
-        long before = store.syncs();
-        AtomicLong seen = new AtomicLong(-1);
-        store.commit(event(i)).thenRun(() -> seen.set(store.syncs())).join();
-        assertThat(seen.get()).as("commit %d", i).isGreaterThan(before);
+        long syncsBefore = store.syncCount();
+        AtomicLong syncsAtAck = new AtomicLong(-1);
+        store.commit(event(i)).thenRun(() -> syncsAtAck.set(store.syncCount())).join();
+        assertThat(syncsAtAck.get()).as("commit %d", i).isGreaterThan(syncsBefore);
       }
     }
   }
 
   @Test
-  void manyInFlightShareOneSync() {
+  void concurrentCommitsShareSyncs() {
     try (RocksStore store = open()) {
-      long before = store.syncs();
-      List<CompletableFuture<Void>> all = new ArrayList<>();
+      long syncsBefore = store.syncCount();
+      List<CompletableFuture<Void>> futures = new ArrayList<>();
       for (int i = 1; i <= 10_000; i++) {
-        all.add(store.commit(event(i)));
+        futures.add(store.commit(event(i)));
       }
-      all.forEach(CompletableFuture::join);
-      assertThat(store.syncs() - before).isBetween(1L, 2_000L);
-      assertThat(numbers(store, 0, 20_000, false)).hasSize(10_000);
+      futures.forEach(CompletableFuture::join);
+      assertThat(store.syncCount() - syncsBefore).isBetween(1L, 2_000L);
+      assertThat(scanNumbers(store, 0, 20_000, false)).hasSize(10_000);
     }
   }
 
   @Test
-  void whatComesAfterABarrierSeesWhatWasCommittedBeforeIt() {
+  void readAfterBarrierSeesEarlierCommits() {
     try (RocksStore store = open()) {
       for (int i = 1; i <= 1000; i++) {
         CompletableFuture<Void> unused = store.commit(event(i));
       }
-      assertThat(store.readAfterWrites(() -> numbers(store, 0, 2000, false)).join()).hasSize(1000);
+      assertThat(store.readAfterWrites(() -> scanNumbers(store, 0, 2000, false)).join())
+          .hasSize(1000);
     }
   }
 
   @Test
-  void tooManyWaitingAreRefusedAndNothingElseSuffers() {
+  void rejectsCommitBeyondQueueLimitAndStaysUsable() {
     try (RocksStore store = open("books.queue-bytes-max = 10000")) {
-      Commit large = new Commit().put(Family.META, RowKeys.prefix("large"), new byte[20_000]);
-      assertThatThrownBy(() -> store.commit(large).join())
+      Commit largeCommit = new Commit().put(Family.META, RowKeys.prefix("large"), new byte[20_000]);
+      assertThatThrownBy(() -> store.commit(largeCommit).join())
           .hasCauseInstanceOf(StoreException.class)
           .hasMessageContaining("the store is busy");
       store.commit(event(1)).join();
-      assertThat(store.broken()).isNotDone();
+      assertThat(store.fatalError()).isNotDone();
     }
   }
 
   @Test
-  void aSecondOpenerOfTheStoreItselfIsRefused() {
+  void rejectsSecondOpen() {
     try (RocksStore store = open()) {
       assertThatThrownBy(this::open)
           .isInstanceOf(StoreException.class)
@@ -143,7 +148,7 @@ class RocksStoreTest {
   }
 
   @Test
-  void aClosedStoreSaysSo() {
+  void rejectsOperationsAfterClose() {
     RocksStore store = open();
     store.close();
     store.close();
@@ -155,8 +160,8 @@ class RocksStoreTest {
   }
 
   @Test
-  void afterAFailedWriteNothingIsWrittenAndNothingIsRetried() {
-    AtomicLong tries = new AtomicLong();
+  void stopsWritingWithoutRetryAfterFailedWrite() {
+    AtomicLong attempts = new AtomicLong();
     var sink =
         new GroupCommitWriter.Sink() {
           @Override
@@ -164,13 +169,13 @@ class RocksStoreTest {
 
           @Override
           public void write(List<Commit> group) {
-            tries.incrementAndGet();
+            attempts.incrementAndGet();
             throw StoreException.full("disk", null);
           }
         };
     try (GroupCommitWriter writer = new GroupCommitWriter("books", sink, settings().books())) {
       assertThatThrownBy(() -> writer.write(event(1)).join()).hasMessageContaining("disk full");
-      assertThat(writer.broken())
+      assertThat(writer.fatalError())
           .succeedsWithin(Duration.ofSeconds(10))
           .extracting(StoreException::kind)
           .isEqualTo(StoreException.Kind.FULL);
@@ -179,12 +184,12 @@ class RocksStoreTest {
             .hasMessageContaining("stopped accepting writes after an error: disk full");
       }
     }
-    assertThat(tries).hasValue(1);
+    assertThat(attempts).hasValue(1);
   }
 
   @Test
-  void whatNobodyWaitsForIsSyncedWithWhatComesNext() {
-    List<Integer> groups = new CopyOnWriteArrayList<>();
+  void groupsDeferredCommitWithNextCommit() {
+    List<Integer> groupSizes = new CopyOnWriteArrayList<>();
     var sink =
         new GroupCommitWriter.Sink() {
           @Override
@@ -192,37 +197,37 @@ class RocksStoreTest {
 
           @Override
           public void write(List<Commit> group) {
-            groups.add(group.size());
+            groupSizes.add(group.size());
           }
         };
     try (GroupCommitWriter writer =
         new GroupCommitWriter("books", sink, settings("books.patience = 1s").books())) {
-      CompletableFuture<Void> waits = writer.write(event(1).unhurried());
+      CompletableFuture<Void> deferredCommit = writer.write(event(1).deferrable());
       writer.write(event(2)).join();
-      waits.join();
-      assertThat(groups).containsExactly(2);
+      deferredCommit.join();
+      assertThat(groupSizes).containsExactly(2);
       // With no later commit, the deferred commit is written alone.
-      writer.write(event(3).unhurried()).join();
-      assertThat(groups).containsExactly(2, 1);
+      writer.write(event(3).deferrable()).join();
+      assertThat(groupSizes).containsExactly(2, 1);
     }
   }
 
   @Test
-  void aDiskFoundFullBeforeWritingIsRefusedAndLaterWritesGoOn() {
-    AtomicBoolean full = new AtomicBoolean(true);
-    DiskSpaceMonitor space =
+  void rejectsWriteOnFullDiskAndResumesWhenSpaceIsFreed() {
+    AtomicBoolean isDiskFull = new AtomicBoolean(true);
+    DiskSpaceMonitor spaceMonitor =
         new DiskSpaceMonitor(
-            () -> full.get() ? 0 : Long.MAX_VALUE,
+            () -> isDiskFull.get() ? 0 : Long.MAX_VALUE,
             System::nanoTime,
             new Ballast(directory.resolve("ballast"), 0, new Random(1)),
             new StoreSettings.Space(0, 10, 10, 10));
     try (RocksStore store =
-        RocksStore.open(directory.resolve("books"), settings().books(), space, false)) {
+        RocksStore.open(directory.resolve("books"), settings().books(), spaceMonitor, false)) {
       assertThatThrownBy(() -> store.commit(event(1)).join())
           .hasMessageContaining("disk full: suspended writes to");
-      full.set(false);
+      isDiskFull.set(false);
       store.commit(event(2)).join();
-      assertThat(numbers(store, 0, 10, false)).containsExactly(2L);
+      assertThat(scanNumbers(store, 0, 10, false)).containsExactly(2L);
     }
   }
 }

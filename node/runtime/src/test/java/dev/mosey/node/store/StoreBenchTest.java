@@ -16,7 +16,7 @@ class StoreBenchTest {
   @TempDir Path directory;
 
   @Test
-  void everyRowIsMeasured() {
+  void measuresEveryBenchmark() {
     long millis = 1000L * Integer.getInteger("mosey.bench.seconds", 0);
     List<StoreBench.Row> rows =
         new StoreBench(directory.resolve("bench"), Duration.ofMillis(Math.max(100, millis))).run();

@@ -23,12 +23,12 @@ final class SyncOrderMain {
    * Returns a record with two copies of the marker, far enough apart that a log block boundary can
    * split only one.
    */
-  private static byte[] marked(String kind, int number) {
+  private static byte[] markedRecord(String kind, int number) {
     String marker = "<" + kind + ":" + number + ">";
     return (marker + ".".repeat(100) + marker).getBytes(US_ASCII);
   }
 
-  private static void acknowledge(String kind, int number) throws IOException {
+  private static void printAck(String kind, int number) throws IOException {
     OUT.write(("ack <" + kind + ":" + number + ">\n").getBytes(US_ASCII));
   }
 
@@ -36,30 +36,30 @@ final class SyncOrderMain {
     try (NodeStore store =
         NodeStore.open(
             Path.of(arguments[0]),
-            Fixtures.ALPHA,
-            Fixtures.plainSettings(),
+            StoreFixtures.ALPHA,
+            StoreFixtures.smallSettings(),
             Optional.empty(),
-            Fixtures.NOW,
+            StoreFixtures.NOW,
             new Random(1))) {
       byte[] prefix = RowKeys.prefix("home-alpha");
       long offset = 0;
       for (int number = 1; number <= RECORDS; number++) {
         byte[] key = RowKeys.numbered(prefix, number);
-        byte[] event = marked("event", number);
+        byte[] event = markedRecord("event", number);
         store.books().commit(new Commit().put(Commit.Family.EVENTS, key, event)).join();
-        acknowledge("event", number);
-        byte[] output = marked("output", number);
-        store.output().append(Fixtures.process(1), 1, OutputStore.STDOUT, offset, output);
+        printAck("event", number);
+        byte[] output = markedRecord("output", number);
+        store.output().append(StoreFixtures.processId(1), 1, OutputStore.STDOUT, offset, output);
         offset += output.length;
         store.output().sync();
-        acknowledge("output", number);
+        printAck("output", number);
         if (number % 10 != 0) {
           continue;
         }
-        store.blobs().put(marked("blob", number));
-        acknowledge("blob", number);
-        store.directory().file("small").write(marked("file", number));
-        acknowledge("file", number);
+        store.blobs().put(markedRecord("blob", number));
+        printAck("blob", number);
+        store.directory().file("small").write(markedRecord("file", number));
+        printAck("file", number);
       }
     }
   }

@@ -27,19 +27,19 @@ class SyncOrderTest {
   @TempDir Path directory;
 
   /** A system call, with the trace lines on which it started and returned. */
-  private static final class Call {
+  private static final class Syscall {
     final String name;
     final String descriptor;
     final String text;
-    final int begun;
-    int ended;
+    final int startLine;
+    int endLine;
 
-    Call(String name, String descriptor, String text, int begun) {
+    Syscall(String name, String descriptor, String text, int startLine) {
       this.name = name;
       this.descriptor = descriptor;
       this.text = text;
-      this.begun = begun;
-      this.ended = begun;
+      this.startLine = startLine;
+      this.endLine = startLine;
     }
 
     boolean isWrite() {
@@ -52,8 +52,8 @@ class SyncOrderTest {
   }
 
   @Test
-  void everyRecordIsSyncedBetweenItsWriteAndItsAcknowledgement() throws Exception {
-    assumeTrue(hasTracer(), "needs strace");
+  void syncsEveryRecordBetweenWriteAndAcknowledgement() throws Exception {
+    assumeTrue(hasStrace(), "needs strace");
     Path trace = directory.resolve("trace");
     ChildJvm child =
         ChildJvm.start(
@@ -69,29 +69,29 @@ class SyncOrderTest {
                 "trace=write,pwrite64,fsync,fdatasync,close"),
             SyncOrderMain.class,
             directory.resolve("data").toString());
-    int acknowledged = 0;
+    int ackCount = 0;
     while (child.readLine() != null) {
-      acknowledged++;
+      ackCount++;
     }
-    assertThat(child.end()).isZero();
-    assertThat(acknowledged).isEqualTo(SyncOrderMain.RECORDS * 2 + SyncOrderMain.RECORDS / 10 * 2);
+    assertThat(child.closeStdinAndWait()).isZero();
+    assertThat(ackCount).isEqualTo(SyncOrderMain.RECORDS * 2 + SyncOrderMain.RECORDS / 10 * 2);
 
-    List<Call> calls = parse(Files.readAllLines(trace, StandardCharsets.ISO_8859_1));
-    List<Call> acks = new ArrayList<>();
-    for (Call call : calls) {
+    List<Syscall> calls = parse(Files.readAllLines(trace, StandardCharsets.ISO_8859_1));
+    List<Syscall> acks = new ArrayList<>();
+    for (Syscall call : calls) {
       if (call.text.contains("\"ack <")) {
         acks.add(call);
       }
     }
-    assertThat(acks).hasSize(acknowledged);
-    for (Call ack : acks) {
+    assertThat(acks).hasSize(ackCount);
+    for (Syscall ack : acks) {
       Matcher matcher = MARKER.matcher(ack.text);
       assertThat(matcher.find()).isTrue();
       assertThat(isSyncedBefore(calls, matcher.group(), ack)).as(matcher.group()).isTrue();
     }
   }
 
-  private static boolean hasTracer() {
+  private static boolean hasStrace() {
     try {
       return new ProcessBuilder("strace", "-qq", "-o", "/dev/null", "true").start().waitFor() == 0;
     } catch (IOException | InterruptedException e) {
@@ -99,24 +99,25 @@ class SyncOrderTest {
     }
   }
 
-  private static List<Call> parse(List<String> lines) {
-    List<Call> calls = new ArrayList<>();
-    Map<String, Call> unfinished = new HashMap<>();
+  private static List<Syscall> parse(List<String> lines) {
+    List<Syscall> calls = new ArrayList<>();
+    Map<String, Syscall> unfinishedByThread = new HashMap<>();
     for (int line = 0; line < lines.size(); line++) {
-      Matcher call = CALL.matcher(lines.get(line));
-      Matcher resumed = RESUMED.matcher(lines.get(line));
-      if (call.matches()) {
-        Call found = new Call(call.group(2), call.group(3), call.group(4), line);
-        calls.add(found);
-        if (found.text.endsWith("<unfinished ...>")) {
-          found.ended = Integer.MAX_VALUE;
-          unfinished.put(call.group(1), found);
+      Matcher callMatcher = CALL.matcher(lines.get(line));
+      Matcher resumedMatcher = RESUMED.matcher(lines.get(line));
+      if (callMatcher.matches()) {
+        Syscall call =
+            new Syscall(callMatcher.group(2), callMatcher.group(3), callMatcher.group(4), line);
+        calls.add(call);
+        if (call.text.endsWith("<unfinished ...>")) {
+          call.endLine = Integer.MAX_VALUE;
+          unfinishedByThread.put(callMatcher.group(1), call);
         }
-      } else if (resumed.matches()) {
-        Call begun = unfinished.remove(resumed.group(1));
+      } else if (resumedMatcher.matches()) {
+        Syscall pendingCall = unfinishedByThread.remove(resumedMatcher.group(1));
         // Ignore a call that started before tracing began.
-        if (begun != null) {
-          begun.ended = line;
+        if (pendingCall != null) {
+          pendingCall.endLine = line;
         }
       }
     }
@@ -127,21 +128,23 @@ class SyncOrderTest {
    * Returns true if a sync of the same file started after the write and finished before the
    * acknowledgement.
    */
-  private static boolean isSyncedBefore(List<Call> calls, String marker, Call ack) {
-    for (int at = 0; calls.get(at) != ack; at++) {
-      Call write = calls.get(at);
+  private static boolean isSyncedBefore(List<Syscall> calls, String marker, Syscall ack) {
+    for (int i = 0; calls.get(i) != ack; i++) {
+      Syscall write = calls.get(i);
       if (!write.isWrite() || !write.text.contains(marker)) {
         continue;
       }
-      for (Call later : calls.subList(at + 1, calls.indexOf(ack))) {
-        if (!later.descriptor.equals(write.descriptor)) {
+      for (Syscall laterCall : calls.subList(i + 1, calls.indexOf(ack))) {
+        if (!laterCall.descriptor.equals(write.descriptor)) {
           continue;
         }
         // After a close, the descriptor may refer to another file.
-        if (later.name.equals("close")) {
+        if (laterCall.name.equals("close")) {
           break;
         }
-        if (later.isSync() && later.begun > write.ended && later.ended < ack.begun) {
+        if (laterCall.isSync()
+            && laterCall.startLine > write.endLine
+            && laterCall.endLine < ack.startLine) {
           return true;
         }
       }

@@ -24,35 +24,35 @@ import org.junit.jupiter.api.Test;
 class AttachmentTest {
   private static final ProcessId ID = ProcessId.parse("alpha.17");
 
-  private final LinkedBlockingQueue<String> done = new LinkedBlockingQueue<>();
+  private final LinkedBlockingQueue<String> calls = new LinkedBlockingQueue<>();
   private final ByteArrayOutputStream input = new ByteArrayOutputStream();
-  private int room = 1 << 20;
+  private int inputSpaceBytes = 1 << 20;
   private boolean hasTerminal;
 
-  private Attachment attachment(long patienceMillis) {
-    return new Attachments(new Attachment.Times(patienceMillis, 50, 60_000, 60_000), 1 << 20)
-        .open(ID, new Program());
+  private Attachment newAttachment(long timeoutMillis) {
+    return new Attachments(new Attachment.Timeouts(timeoutMillis, 50, 60_000, 60_000), 1 << 20)
+        .open(ID, new RecordingProgram());
   }
 
   /** Creates an attachment with a connected client and a very short reconnect timeout. */
   private Attachment withClient(long graceMillis) {
-    Attachment.Times times = new Attachment.Times(20, graceMillis, 60_000, 60_000);
-    Attachment attachment = new Attachment(new Program(), times, () -> {});
-    attachment.come();
-    return attachment.begin();
+    Attachment.Timeouts times = new Attachment.Timeouts(20, graceMillis, 60_000, 60_000);
+    Attachment attachment = new Attachment(new RecordingProgram(), times, () -> {});
+    attachment.onClientConnected();
+    return attachment.start();
   }
 
-  private static Attachments next(List<StreamHandoverState> left) {
-    record All(List<StreamHandoverState> left) {}
+  private static Attachments restoreAfterHandover(List<StreamHandoverState> states) {
+    record HandoverStates(List<StreamHandoverState> left) {}
     return new Attachments(
         StreamSettings.defaults().attached(),
-        Json.parse(Json.bytes(new All(left)), All.class).left);
+        Json.parse(Json.bytes(new HandoverStates(states)), HandoverStates.class).left);
   }
 
-  private final class Program implements Attachment.Program {
+  private final class RecordingProgram implements Attachment.Program {
     @Override
     public void signal(int number) {
-      done.add("signal " + number);
+      calls.add("signal " + number);
     }
 
     @Override
@@ -61,76 +61,74 @@ class AttachmentTest {
     }
 
     @Override
-    public boolean readsItself() {
+    public boolean hasDirectStdin() {
       return false;
     }
 
     @Override
     public void resize(int rows, int columns) {
-      done.add("resize " + rows + " " + columns);
+      calls.add("resize " + rows + " " + columns);
     }
 
     @Override
-    public void grant(int bytes) {
-      done.add("grant " + bytes);
+    public void grantOutput(int bytes) {
+      calls.add("grant " + bytes);
     }
 
     @Override
-    public int room() {
-      return room;
+    public int inputCapacity() {
+      return inputSpaceBytes;
     }
 
     @Override
     public void write(byte[] bytes) {
-      room -= bytes.length;
+      inputSpaceBytes -= bytes.length;
       input.writeBytes(bytes);
     }
 
     @Override
-    public void end() {
-      done.add("end");
+    public void closeInput() {
+      calls.add("end");
     }
 
     @Override
-    public void unread(int stream) {
-      done.add("unread " + stream);
+    public void closeOutput(int stream) {
+      calls.add("unread " + stream);
     }
 
     @Override
     public void hangUp() {
-      done.add("hang up");
+      calls.add("hang up");
     }
 
     @Override
     public void kill() {
-      done.add("kill");
+      calls.add("kill");
     }
   }
 
-  private String next() throws InterruptedException {
-    return done.poll(20, TimeUnit.SECONDS);
+  private String nextCall() throws InterruptedException {
+    return calls.poll(20, TimeUnit.SECONDS);
   }
 
-  private static List<AttachFrame> follow(Attachment attachment, long stdout, long stderr)
-      throws IOException {
-    ByteArrayOutputStream sent = new ByteArrayOutputStream();
-    attachment.follow(stdout, stderr, sent);
-    DataInputStream from = new DataInputStream(new ByteArrayInputStream(sent.toByteArray()));
+  private static List<AttachFrame> follow(
+      Attachment attachment, long stdoutOffset, long stderrOffset) throws IOException {
+    ByteArrayOutputStream out = new ByteArrayOutputStream();
+    attachment.streamOutput(stdoutOffset, stderrOffset, out);
+    DataInputStream in = new DataInputStream(new ByteArrayInputStream(out.toByteArray()));
     List<AttachFrame> frames = new ArrayList<>();
-    for (AttachFrame frame = AttachFrame.read(from);
-        frame != null;
-        frame = AttachFrame.read(from)) {
+    for (AttachFrame frame = AttachFrame.read(in); frame != null; frame = AttachFrame.read(in)) {
       frames.add(frame);
     }
     return frames;
   }
 
   private static String text(List<AttachFrame> frames, int kind) {
-    StringBuilder all = new StringBuilder();
+    StringBuilder text = new StringBuilder();
     frames.stream()
         .filter(frame -> frame.kind() == kind)
-        .forEach(frame -> all.append(new String(frame.bytes(), UTF_8)));
-    return all.toString();
+        .forEach(frame -> text.append(new String(frame.bytes(), UTF_8)));
+    return text.toString();
   }
 
   private static AttachFrame stdin(long offset, String text) {
@@ -138,62 +136,64 @@ class AttachmentTest {
   }
 
   @Test
-  void aClientThatComesAgainGetsWhatItDoesNotHaveAndNothingTwice() throws Exception {
-    Attachment attachment = attachment(60_000);
-    attachment.output(1, "one ".getBytes(UTF_8));
-    attachment.output(2, "err".getBytes(UTF_8));
-    attachment.output(1, "two".getBytes(UTF_8));
-    attachment.ended(Exit.code(3));
+  void reconnectingClientReceivesOnlyMissingOutput() throws Exception {
+    Attachment attachment = newAttachment(60_000);
+    attachment.onOutput(1, "one ".getBytes(UTF_8));
+    attachment.onOutput(2, "err".getBytes(UTF_8));
+    attachment.onOutput(1, "two".getBytes(UTF_8));
+    attachment.onExited(Exit.code(3));
 
-    List<AttachFrame> again = follow(attachment, 2, 3);
+    List<AttachFrame> frames = follow(attachment, 2, 3);
 
-    assertThat(text(again, AttachFrame.STDOUT)).isEqualTo("e two");
-    assertThat(again.stream().filter(f -> f.kind() == AttachFrame.STDOUT).findFirst().get())
+    assertThat(text(frames, AttachFrame.STDOUT)).isEqualTo("e two");
+    assertThat(
+            frames.stream().filter(frame -> frame.kind() == AttachFrame.STDOUT).findFirst().get())
         .satisfies(first -> assertThat(first.number()).isEqualTo(2));
-    assertThat(text(again, AttachFrame.STDERR)).isEmpty();
-    assertThat(text(again, AttachFrame.EXIT)).contains("\"code\":3");
+    assertThat(text(frames, AttachFrame.STDERR)).isEmpty();
+    assertThat(text(frames, AttachFrame.EXIT)).contains("\"code\":3");
   }
 
   @Test
-  void onlyWhatTheClientHasIsForgottenAndGrantedAgain() throws Exception {
-    Attachment attachment = attachment(60_000);
-    attachment.output(1, "12345".getBytes(UTF_8));
-    attachment.output(2, "err".getBytes(UTF_8));
-    attachment.output(1, "678".getBytes(UTF_8));
+  void discardsAndCreditsOnlyAcknowledgedOutput() throws Exception {
+    Attachment attachment = newAttachment(60_000);
+    attachment.onOutput(1, "12345".getBytes(UTF_8));
+    attachment.onOutput(2, "err".getBytes(UTF_8));
+    attachment.onOutput(1, "678".getBytes(UTF_8));
 
-    attachment.take(AttachFrame.of(AttachFrame.STDOUT_TAKEN, 5));
+    attachment.handleFrame(AttachFrame.of(AttachFrame.STDOUT_TAKEN, 5));
 
-    assertThat(next()).isEqualTo("grant 5");
-    attachment.ended(Exit.code(0));
+    assertThat(nextCall()).isEqualTo("grant 5");
+    attachment.onExited(Exit.code(0));
     assertThat(text(follow(attachment, 5, 0), AttachFrame.STDOUT)).isEqualTo("678");
   }
 
   @Test
-  void thatItStoppedIsToldAfterItsOutputAndToWhoeverComesAgain() throws Exception {
+  void reportsStopAfterOutputAndOnReconnect() throws Exception {
     hasTerminal = true;
-    Attachment attachment = attachment(60_000);
-    PipedOutputStream sent = new PipedOutputStream();
-    DataInputStream from = new DataInputStream(new PipedInputStream(sent, 1 << 16));
-    Thread following = Thread.ofVirtual().start(() -> ignore(() -> attachment.follow(0, 0, sent)));
-    assertThat(AttachFrame.read(from).kind()).isEqualTo(AttachFrame.INPUT_AT);
-    assertThat(AttachFrame.read(from))
+    Attachment attachment = newAttachment(60_000);
+    PipedOutputStream out = new PipedOutputStream();
+    DataInputStream in = new DataInputStream(new PipedInputStream(out, 1 << 16));
+    Thread followerThread =
+        Thread.ofVirtual().start(() -> runUnchecked(() -> attachment.streamOutput(0, 0, out)));
+    assertThat(AttachFrame.read(in).kind()).isEqualTo(AttachFrame.INPUT_AT);
+    assertThat(AttachFrame.read(in))
         .satisfies(
             frame -> {
               assertThat(frame.kind()).isEqualTo(AttachFrame.TERMINAL);
               assertThat(frame.number()).isZero();
             });
     synchronized (attachment) {
-      attachment.stopped();
-      attachment.output(1, "last words".getBytes(UTF_8));
+      attachment.onStopped();
+      attachment.onOutput(1, "last words".getBytes(UTF_8));
     }
     List<Integer> kinds = new ArrayList<>();
     while (!kinds.contains(AttachFrame.STOPPED)) {
-      kinds.add(AttachFrame.read(from).kind());
+      kinds.add(AttachFrame.read(in).kind());
     }
     assertThat(kinds).containsSubsequence(AttachFrame.STDOUT, AttachFrame.STOPPED);
 
-    attachment.ended(Exit.code(0));
-    following.join();
+    attachment.onExited(Exit.code(0));
+    followerThread.join();
     assertThat(follow(attachment, 10, 0))
         .filteredOn(frame -> frame.kind() == AttachFrame.TERMINAL)
         .singleElement()
@@ -201,126 +201,132 @@ class AttachmentTest {
   }
 
   @Test
-  void underTheNextDaemonAllStreamsGoOnAndNothingIsLostOrThereTwice() throws Exception {
-    room = 3;
-    Attachments before = new Attachments(new Attachment.Times(60_000, 50, 60_000, 60_000), 1 << 20);
-    Attachment attachment = before.open(ID, new Program());
-    attachment.output(1, "one ".getBytes(UTF_8));
-    attachment.output(2, "err".getBytes(UTF_8));
-    attachment.take(AttachFrame.of(AttachFrame.STDOUT_TAKEN, 4));
-    assertThat(next()).isEqualTo("grant 4");
-    attachment.output(1, "two ".getBytes(UTF_8));
-    attachment.take(stdin(0, "hello "));
+  void streamsSurviveHandoverWithoutLossOrDuplicates() throws Exception {
+    inputSpaceBytes = 3;
+    Attachments oldAttachments =
+        new Attachments(new Attachment.Timeouts(60_000, 50, 60_000, 60_000), 1 << 20);
+    Attachment attachment = oldAttachments.open(ID, new RecordingProgram());
+    attachment.onOutput(1, "one ".getBytes(UTF_8));
+    attachment.onOutput(2, "err".getBytes(UTF_8));
+    attachment.handleFrame(AttachFrame.of(AttachFrame.STDOUT_TAKEN, 4));
+    assertThat(nextCall()).isEqualTo("grant 4");
+    attachment.onOutput(1, "two ".getBytes(UTF_8));
+    attachment.handleFrame(stdin(0, "hello "));
 
-    Attachments after = next(before.leave());
-    assertThatThrownBy(() -> attachment.take(stdin(6, "gone"))).isInstanceOf(IOException.class);
-    room = 100;
-    Attachment adopted = after.adopt(ID, readsItself -> new Program());
-    adopted.take(stdin(0, "hello "));
-    adopted.take(stdin(6, "world"));
-    adopted.take(AttachFrame.of(AttachFrame.STDIN_END, 11));
-    adopted.output(1, "three".getBytes(UTF_8));
-    adopted.ended(Exit.code(3));
+    Attachments newAttachments = restoreAfterHandover(oldAttachments.handOver());
+    assertThatThrownBy(() -> attachment.handleFrame(stdin(6, "gone")))
+        .isInstanceOf(IOException.class);
+    inputSpaceBytes = 100;
+    Attachment adoptedAttachment =
+        newAttachments.adopt(ID, readsDirectly -> new RecordingProgram());
+    adoptedAttachment.handleFrame(stdin(0, "hello "));
+    adoptedAttachment.handleFrame(stdin(6, "world"));
+    adoptedAttachment.handleFrame(AttachFrame.of(AttachFrame.STDIN_END, 11));
+    adoptedAttachment.onOutput(1, "three".getBytes(UTF_8));
+    adoptedAttachment.onExited(Exit.code(3));
 
     assertThat(input.toString(UTF_8)).isEqualTo("hello world");
-    assertThat(next()).isEqualTo("end");
-    List<AttachFrame> frames = follow(adopted, 4, 0);
+    assertThat(nextCall()).isEqualTo("end");
+    List<AttachFrame> frames = follow(adoptedAttachment, 4, 0);
     assertThat(text(frames, AttachFrame.STDOUT)).isEqualTo("two three");
     assertThat(text(frames, AttachFrame.STDERR)).isEqualTo("err");
     assertThat(text(frames, AttachFrame.EXIT)).contains("\"code\":3");
   }
 
   @Test
-  void whatAProgramWroteLastOutlivesItsHostsDaemonAsWell() throws Exception {
-    Attachments before = new Attachments(new Attachment.Times(60_000, 50, 60_000, 60_000), 1 << 20);
-    Attachment attachment = before.open(ID, new Program());
-    attachment.output(1, "last words".getBytes(UTF_8));
-    attachment.ended(Exit.code(5));
+  void finalOutputSurvivesHandover() throws Exception {
+    Attachments oldAttachments =
+        new Attachments(new Attachment.Timeouts(60_000, 50, 60_000, 60_000), 1 << 20);
+    Attachment attachment = oldAttachments.open(ID, new RecordingProgram());
+    attachment.onOutput(1, "last words".getBytes(UTF_8));
+    attachment.onExited(Exit.code(5));
 
-    ByteArrayOutputStream sent = new ByteArrayOutputStream();
-    assertThat(next(before.leave()).output(ID, 0, 5, 0, sent)).isTrue();
-    assertThat(sent.toString(UTF_8)).contains("words", "\"code\":5").doesNotContain("last");
+    ByteArrayOutputStream out = new ByteArrayOutputStream();
+    assertThat(restoreAfterHandover(oldAttachments.handOver()).streamOutput(ID, 0, 5, 0, out))
+        .isTrue();
+    assertThat(out.toString(UTF_8)).contains("words", "\"code\":5").doesNotContain("last");
   }
 
   /** An action that declares an IOException which the tests do not expect. */
-  private interface Task {
+  private interface IoAction {
     void run() throws IOException;
   }
 
-  private static void ignore(Task task) {
+  private static void runUnchecked(IoAction action) {
     try {
-      task.run();
-    } catch (IOException broken) {
-      throw new java.io.UncheckedIOException(broken);
+      action.run();
+    } catch (IOException e) {
+      throw new java.io.UncheckedIOException(e);
     }
   }
 
   @Test
-  void inputThatCameTwiceIsDroppedAndAGapIsRefused() throws Exception {
-    Attachment attachment = attachment(60_000);
-    attachment.take(stdin(0, "hello "));
-    attachment.take(stdin(3, "lo world"));
-    attachment.take(stdin(0, "hello"));
-    assertThatThrownBy(() -> attachment.take(stdin(100, "x"))).isInstanceOf(IOException.class);
-    attachment.take(AttachFrame.of(AttachFrame.STDIN_END, 11));
-    attachment.take(AttachFrame.of(AttachFrame.STDIN_END, 11));
+  void dropsDuplicateInputAndRejectsGaps() throws Exception {
+    Attachment attachment = newAttachment(60_000);
+    attachment.handleFrame(stdin(0, "hello "));
+    attachment.handleFrame(stdin(3, "lo world"));
+    attachment.handleFrame(stdin(0, "hello"));
+    assertThatThrownBy(() -> attachment.handleFrame(stdin(100, "x")))
+        .isInstanceOf(IOException.class);
+    attachment.handleFrame(AttachFrame.of(AttachFrame.STDIN_END, 11));
+    attachment.handleFrame(AttachFrame.of(AttachFrame.STDIN_END, 11));
 
     assertThat(input.toString(UTF_8)).isEqualTo("hello world");
-    assertThat(next()).isEqualTo("end");
-    assertThat(done).isEmpty();
+    assertThat(nextCall()).isEqualTo("end");
+    assertThat(calls).isEmpty();
   }
 
   @Test
-  void inputWaitsForRoomAndSignalsDoNotWaitBehindIt() throws Exception {
-    room = 3;
-    Attachment attachment = attachment(60_000);
-    attachment.take(stdin(0, "hello"));
-    attachment.take(AttachFrame.of(AttachFrame.STDIN_END, 5));
-    attachment.take(AttachFrame.of(AttachFrame.SIGNAL, 2));
+  void signalsBypassBlockedInput() throws Exception {
+    inputSpaceBytes = 3;
+    Attachment attachment = newAttachment(60_000);
+    attachment.handleFrame(stdin(0, "hello"));
+    attachment.handleFrame(AttachFrame.of(AttachFrame.STDIN_END, 5));
+    attachment.handleFrame(AttachFrame.of(AttachFrame.SIGNAL, 2));
 
     assertThat(input.toString(UTF_8)).isEqualTo("hel");
-    assertThat(next()).isEqualTo("signal 2");
-    room = 10;
-    attachment.roomForInput();
+    assertThat(nextCall()).isEqualTo("signal 2");
+    inputSpaceBytes = 10;
+    attachment.onInputConsumed();
     assertThat(input.toString(UTF_8)).isEqualTo("hello");
-    assertThat(next()).isEqualTo("end");
+    assertThat(nextCall()).isEqualTo("end");
   }
 
   @Test
-  void aProgramWhoseClientStaysAwayIsHungUpOnAndThenKilled() throws Exception {
+  void hangsUpThenKillsWhenClientDoesNotReconnect() throws Exception {
     Attachment attachment = withClient(50);
-    attachment.gone();
+    attachment.onClientDisconnected();
 
-    assertThat(next()).isEqualTo("hang up");
-    assertThat(next()).isEqualTo("kill");
-    attachment.ended(Exit.signal(9));
+    assertThat(nextCall()).isEqualTo("hang up");
+    assertThat(nextCall()).isEqualTo("kill");
+    attachment.onExited(Exit.signal(9));
   }
 
   /** The exit is reported after all output, so unread output would otherwise delay it forever. */
   @Test
-  void whatNobodyWillReadHoldsUpNoEnd() throws Exception {
+  void unreadOutputDoesNotDelayExit() throws Exception {
     Attachment attachment = withClient(60_000);
-    attachment.output(1, new byte[700]);
-    attachment.take(AttachFrame.of(AttachFrame.UNREAD, 1));
-    assertThat(next()).isEqualTo("unread 1");
-    attachment.gone();
-    assertThat(next()).isEqualTo("hang up");
-    assertThat(next()).isEqualTo("grant 700");
-    attachment.output(2, new byte[30]);
-    assertThat(next()).isEqualTo("grant 30");
-    attachment.ended(Exit.signal(1));
+    attachment.onOutput(1, new byte[700]);
+    attachment.handleFrame(AttachFrame.of(AttachFrame.UNREAD, 1));
+    assertThat(nextCall()).isEqualTo("unread 1");
+    attachment.onClientDisconnected();
+    assertThat(nextCall()).isEqualTo("hang up");
+    assertThat(nextCall()).isEqualTo("grant 700");
+    attachment.onOutput(2, new byte[30]);
+    assertThat(nextCall()).isEqualTo("grant 30");
+    attachment.onExited(Exit.signal(1));
     assertThat(follow(attachment, 0, 0).getLast().kind()).isEqualTo(AttachFrame.EXIT);
   }
 
   @Test
-  void aDetachedProgramGoesOnWithoutItsClient() throws Exception {
+  void detachedProgramKeepsRunningWithoutClient() throws Exception {
     Attachment attachment = withClient(60_000);
-    attachment.take(AttachFrame.of(AttachFrame.DETACH, 0));
-    attachment.gone();
+    attachment.handleFrame(AttachFrame.of(AttachFrame.DETACH, 0));
+    attachment.onClientDisconnected();
 
-    assertThat(done.poll(200, TimeUnit.MILLISECONDS)).isNull();
-    attachment.take(AttachFrame.of(AttachFrame.STAY, 0));
-    assertThat(next()).isEqualTo("hang up");
-    attachment.ended(Exit.code(0));
+    assertThat(calls.poll(200, TimeUnit.MILLISECONDS)).isNull();
+    attachment.handleFrame(AttachFrame.of(AttachFrame.STAY, 0));
+    assertThat(nextCall()).isEqualTo("hang up");
+    attachment.onExited(Exit.code(0));
   }
 }

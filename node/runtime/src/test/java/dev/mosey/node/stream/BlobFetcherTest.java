@@ -40,7 +40,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests that blob transfers are atomic, survive broken connections and require the cluster key. */
 class BlobFetcherTest {
-  private static final Attachments NOBODY = new Attachments(StreamSettings.defaults().attached());
+  private static final Attachments NO_ATTACHMENTS =
+      new Attachments(StreamSettings.defaults().attached());
 
   private static final NodeName ALPHA = NodeName.of("alpha");
   private static final NodeName BETA = NodeName.of("beta");
@@ -58,8 +59,8 @@ class BlobFetcherTest {
   private static ClusterKey otherKey;
 
   @TempDir Path directory;
-  private FileBlobs theirs;
-  private FileBlobs ours;
+  private FakeBlobStore remoteBlobs;
+  private FakeBlobStore localBlobs;
   private BlobServer server;
   private BlobFetcher fetcher;
 
@@ -71,9 +72,9 @@ class BlobFetcherTest {
 
   @BeforeEach
   void start() {
-    theirs = new FileBlobs(directory.resolve("theirs"));
-    ours = new FileBlobs(directory.resolve("ours"));
-    server = BlobServer.start(loopback(0), key::sslContext, theirs, SETTINGS, NOBODY);
+    remoteBlobs = new FakeBlobStore(directory.resolve("theirs"));
+    localBlobs = new FakeBlobStore(directory.resolve("ours"));
+    server = BlobServer.start(loopback(0), key::sslContext, remoteBlobs, SETTINGS, NO_ATTACHMENTS);
     fetcher = fetcherTo(server.address(), key);
   }
 
@@ -87,205 +88,208 @@ class BlobFetcherTest {
     return new InetSocketAddress(InetAddress.getLoopbackAddress(), port);
   }
 
-  private BlobFetcher fetcherTo(InetSocketAddress address, ClusterKey with) {
-    return fetcherTo(address, with::sslContext);
+  private BlobFetcher fetcherTo(InetSocketAddress address, ClusterKey tlsSource) {
+    return fetcherTo(address, tlsSource::sslContext);
   }
 
-  private BlobFetcher fetcherTo(InetSocketAddress address, Supplier<SSLContext> with) {
+  private BlobFetcher fetcherTo(InetSocketAddress address, Supplier<SSLContext> tlsSource) {
     return new BlobFetcher(
         node ->
             node.equals(ALPHA) ? Optional.of(new StreamEndpoint(address, false)) : Optional.empty(),
-        with,
-        ours,
+        tlsSource,
+        localBlobs,
         SETTINGS);
   }
 
-  private static Blob get(CompletionStage<Blob> fetch) throws Exception {
+  private static Blob await(CompletionStage<Blob> fetch) throws Exception {
     return fetch.toCompletableFuture().get(30, TimeUnit.SECONDS);
   }
 
-  private static byte[] bytes(int length, long seed) {
+  private static byte[] randomBytes(int length, long seed) {
     byte[] bytes = new byte[length];
     new Random(seed).nextBytes(bytes);
     return bytes;
   }
 
   @Test
-  void fetchesBlobsOfEverySizeOverOneConnection() throws Exception {
+  void fetchesBlobsOfVariousSizes() throws Exception {
     for (int length : new int[] {0, 1, 70_000, 3 << 20}) {
-      byte[] content = bytes(length, length);
-      Blob blob = theirs.put(content);
-      assertThat(get(fetcher.fetch(ALPHA, blob))).isEqualTo(blob);
-      assertThat(Files.readAllBytes(ours.path(blob.sha256()))).isEqualTo(content);
+      byte[] content = randomBytes(length, length);
+      Blob blob = remoteBlobs.put(content);
+      assertThat(await(fetcher.fetch(ALPHA, blob))).isEqualTo(blob);
+      assertThat(Files.readAllBytes(localBlobs.path(blob.sha256()))).isEqualTo(content);
     }
   }
 
   @Test
-  void aBlobWantedByManyAtOnceIsFetchedOnce() throws Exception {
-    Blob blob = theirs.put(bytes(4 << 20, 1));
-    List<CompletionStage<Blob>> all =
-        IntStream.range(0, 20).mapToObj(each -> fetcher.fetch(ALPHA, blob)).toList();
-    for (CompletionStage<Blob> each : all) {
-      assertThat(get(each)).isEqualTo(blob);
+  void coalescesConcurrentFetchesOfSameBlob() throws Exception {
+    Blob blob = remoteBlobs.put(randomBytes(4 << 20, 1));
+    List<CompletionStage<Blob>> fetches =
+        IntStream.range(0, 20).mapToObj(i -> fetcher.fetch(ALPHA, blob)).toList();
+    for (CompletionStage<Blob> fetch : fetches) {
+      assertThat(await(fetch)).isEqualTo(blob);
     }
-    assertThat(ours.puts()).isEqualTo(1);
-    assertThat(get(fetcher.fetch(BETA, blob)))
+    assertThat(localBlobs.putCount()).isEqualTo(1);
+    assertThat(await(fetcher.fetch(BETA, blob)))
         .as("the blob is already stored locally")
         .isEqualTo(blob);
   }
 
   @Test
-  void saysWhatEachOfThemAnswered() {
-    Blob missing = new Blob("ab".repeat(32), 10);
-    assertThatThrownBy(() -> get(fetcher.fetch(List.of(ALPHA), missing)))
+  void errorNamesSourceAndReason() {
+    Blob missingBlob = new Blob("ab".repeat(32), 10);
+    assertThatThrownBy(() -> await(fetcher.fetch(List.of(ALPHA), missingBlob)))
         .isInstanceOf(ExecutionException.class)
         .cause()
         .hasMessage("alpha cannot send the requested file: not found");
   }
 
   @Test
-  void otherBytesThanNamedAreRefused() throws Exception {
-    Blob blob = theirs.put(bytes(100_000, 5));
-    Files.write(theirs.path(blob.sha256()), bytes(100_000, 6));
-    assertThatThrownBy(() -> get(fetcher.fetch(ALPHA, blob)))
+  void rejectsChecksumMismatch() throws Exception {
+    Blob blob = remoteBlobs.put(randomBytes(100_000, 5));
+    Files.write(remoteBlobs.path(blob.sha256()), randomBytes(100_000, 6));
+    assertThatThrownBy(() -> await(fetcher.fetch(ALPHA, blob)))
         .cause()
         .hasMessageContaining("alpha sent data that does not match the checksum");
-    assertThat(ours.has(blob.sha256())).isFalse();
+    assertThat(localBlobs.has(blob.sha256())).isFalse();
   }
 
   @Test
-  void whatIsOnlyPassedOnIsNotKeptAndIsCheckedBeforeItsEnd() throws Exception {
-    byte[] content = bytes(300_000, 6);
-    Blob blob = theirs.put(content);
-    try (InputStream passing = fetcher.stream(ALPHA, blob)) {
-      assertThat(passing.readAllBytes()).isEqualTo(content);
+  void streamsBlobWithoutStoringAndVerifiesChecksum() throws Exception {
+    byte[] content = randomBytes(300_000, 6);
+    Blob blob = remoteBlobs.put(content);
+    try (InputStream in = fetcher.stream(ALPHA, blob)) {
+      assertThat(in.readAllBytes()).isEqualTo(content);
     }
-    assertThat(ours.has(blob.sha256())).isFalse();
-    Files.write(theirs.path(blob.sha256()), bytes(300_000, 7));
-    try (InputStream passing = fetcher.stream(ALPHA, blob)) {
-      assertThatThrownBy(passing::readAllBytes)
+    assertThat(localBlobs.has(blob.sha256())).isFalse();
+    Files.write(remoteBlobs.path(blob.sha256()), randomBytes(300_000, 7));
+    try (InputStream in = fetcher.stream(ALPHA, blob)) {
+      assertThatThrownBy(in::readAllBytes)
           .hasMessageContaining("the received data does not match the checksum");
     }
   }
 
   @Test
-  void anotherLengthThanNamedIsRefused() throws Exception {
-    Blob blob = theirs.put(bytes(1000, 5));
-    Blob longer = new Blob(blob.sha256(), 1001);
-    assertThatThrownBy(() -> get(fetcher.fetch(ALPHA, longer)))
+  void rejectsSizeMismatch() throws Exception {
+    Blob blob = remoteBlobs.put(randomBytes(1000, 5));
+    Blob wrongSizeBlob = new Blob(blob.sha256(), 1001);
+    assertThatThrownBy(() -> await(fetcher.fetch(ALPHA, wrongSizeBlob)))
         .cause()
         .hasMessageContaining("unexpected size");
   }
 
   @Test
-  void aTransferThatIsCutOffGoesOnWhereItWas() throws Exception {
-    Blob blob = theirs.put(bytes(8 << 20, 2));
-    try (CuttingProxy cutting = new CuttingProxy(server.address().getPort(), 1 << 20);
-        BlobFetcher through = fetcherTo(loopback(cutting.port()), key)) {
-      assertThat(get(through.fetch(ALPHA, blob))).isEqualTo(blob);
-      assertThat(cutting.connections.get()).isBetween(7, 14);
+  void resumesInterruptedTransfer() throws Exception {
+    Blob blob = remoteBlobs.put(randomBytes(8 << 20, 2));
+    try (DisconnectingProxy proxy = new DisconnectingProxy(server.address().getPort(), 1 << 20);
+        BlobFetcher proxiedFetcher = fetcherTo(loopback(proxy.port()), key)) {
+      assertThat(await(proxiedFetcher.fetch(ALPHA, blob))).isEqualTo(blob);
+      assertThat(proxy.connections.get()).isBetween(7, 14);
     }
   }
 
-  private Blob fetchOver(byte[] older, byte[] newer, boolean damaged) throws Exception {
-    Blob base = theirs.put(older);
-    Path file = directory.resolve("base-" + theirs.puts());
-    BaseCopy copy = fetcher.copy(ALPHA, base, file);
-    copy.done().toCompletableFuture().get(30, TimeUnit.SECONDS);
-    assertThat(file).hasBinaryContent(older);
-    if (damaged) {
-      Files.write(file, new byte[older.length]);
+  private Blob fetchWithBase(byte[] oldBytes, byte[] newBytes, boolean corruptBase)
+      throws Exception {
+    Blob base = remoteBlobs.put(oldBytes);
+    Path file = directory.resolve("base-" + remoteBlobs.putCount());
+    BaseCopy copy = fetcher.preCopy(ALPHA, base, file);
+    copy.completion().toCompletableFuture().get(30, TimeUnit.SECONDS);
+    assertThat(file).hasBinaryContent(oldBytes);
+    if (corruptBase) {
+      Files.write(file, new byte[oldBytes.length]);
     }
-    Blob blob = theirs.put(newer);
-    assertThat(get(fetcher.fetch(List.of(ALPHA), blob, copy))).isEqualTo(blob);
-    assertThat(Files.readAllBytes(ours.path(blob.sha256()))).isEqualTo(newer);
+    Blob blob = remoteBlobs.put(newBytes);
+    assertThat(await(fetcher.fetch(List.of(ALPHA), blob, copy))).isEqualTo(blob);
+    assertThat(Files.readAllBytes(localBlobs.path(blob.sha256()))).isEqualTo(newBytes);
     assertThat(file).doesNotExist();
     return blob;
   }
 
   @Test
-  void whatAnOlderBlobWasBroughtForBecomesTheNewerOne() throws Exception {
-    byte[] older = bytes(1 << 20, 7);
-    byte[] newer = older.clone();
-    newer[500_000]++;
-    fetchOver(older, newer, false);
-    assertThat(ours.puts()).as("built from the base copy").isEqualTo(1);
-    fetchOver(newer, Arrays.copyOf(older, 300_001), false);
-    fetchOver(new byte[70_000], bytes(200_000, 8), false);
+  void buildsBlobFromPreCopiedBase() throws Exception {
+    byte[] oldBytes = randomBytes(1 << 20, 7);
+    byte[] newBytes = oldBytes.clone();
+    newBytes[500_000]++;
+    fetchWithBase(oldBytes, newBytes, false);
+    assertThat(localBlobs.putCount()).as("built from the base copy").isEqualTo(1);
+    fetchWithBase(newBytes, Arrays.copyOf(oldBytes, 300_001), false);
+    fetchWithBase(new byte[70_000], randomBytes(200_000, 8), false);
   }
 
   @Test
-  void anImageComesWithTheOlderOneThatItBuildsOn() throws Exception {
-    Blob older = theirs.put(bytes(300_000, 1));
+  void fetchesParentOfIncrementalImage() throws Exception {
+    Blob baseBlob = remoteBlobs.put(randomBytes(300_000, 1));
     Path image = Files.createDirectory(directory.resolve("image"));
-    Files.write(image.resolve(DirectoryImage.OLDER), DirectoryImage.older(older));
-    Files.write(image.resolve("changed"), bytes(100_000, 2));
-    try (InputStream packed = DirectoryImage.pack(image, DirectoryImage.Bounds.ANY)) {
-      Blob newer = theirs.put(packed);
-      assertThat(get(fetcher.fetch(ALPHA, newer))).isEqualTo(newer);
+    Files.write(image.resolve(DirectoryImage.OLDER), DirectoryImage.older(baseBlob));
+    Files.write(image.resolve("changed"), randomBytes(100_000, 2));
+    try (InputStream in = DirectoryImage.pack(image, DirectoryImage.Bounds.ANY)) {
+      Blob imageBlob = remoteBlobs.put(in);
+      assertThat(await(fetcher.fetch(ALPHA, imageBlob))).isEqualTo(imageBlob);
     }
-    assertThat(ours.has(older.sha256())).isTrue();
+    assertThat(localBlobs.has(baseBlob.sha256())).isTrue();
   }
 
   @Test
-  void whatDoesNotBecomeTheRightBlobIsFetchedAsAWhole() throws Exception {
-    byte[] older = bytes(1 << 20, 9);
-    byte[] newer = older.clone();
-    newer[500_000]++;
-    fetchOver(older, newer, true);
-    assertThat(ours.puts()).as("one failed delta and one full fetch").isEqualTo(2);
+  void fallsBackToFullFetchWhenBaseIsCorrupt() throws Exception {
+    byte[] oldBytes = randomBytes(1 << 20, 9);
+    byte[] newBytes = oldBytes.clone();
+    newBytes[500_000]++;
+    fetchWithBase(oldBytes, newBytes, true);
+    assertThat(localBlobs.putCount()).as("one failed delta and one full fetch").isEqualTo(2);
   }
 
   @Test
-  void withAnotherKeyNothingIsServed() {
-    Blob blob = theirs.put(bytes(1000, 3));
-    try (BlobFetcher stranger = fetcherTo(server.address(), otherKey)) {
-      assertThatThrownBy(() -> get(stranger.fetch(ALPHA, blob)))
+  void rejectsClientWithDifferentKey() {
+    Blob blob = remoteBlobs.put(randomBytes(1000, 3));
+    try (BlobFetcher wrongKeyFetcher = fetcherTo(server.address(), otherKey)) {
+      assertThatThrownBy(() -> await(wrongKeyFetcher.fetch(ALPHA, blob)))
           .cause()
           .hasMessageContaining("alpha has a different cluster key");
     }
-    assertThat(ours.has(blob.sha256())).isFalse();
+    assertThat(localBlobs.has(blob.sha256())).isFalse();
   }
 
   /**
    * The client with the stolen key trusts any server and tries to resume its earlier TLS session.
    */
   @Test
-  void whoHasTheOldKeyIsServedUntilItIsChangedAndNeverAfterwards() throws Exception {
-    KeyDirectory stolen = new KeyDirectory(keys.resolve("stolen"));
-    ClusterKey member = ClusterKey.open(stolen);
-    SSLContext thief = StolenKey.context(stolen.read().orElseThrow());
-    try (BlobServer changed =
-        BlobServer.start(loopback(0), member::sslContext, theirs, SETTINGS, NOBODY)) {
-      KeyMaterial next = member.makeNext();
+  void acceptsOldKeyOnlyUntilRotationCompletes() throws Exception {
+    KeyDirectory keyDirectory = new KeyDirectory(keys.resolve("stolen"));
+    ClusterKey memberKey = ClusterKey.open(keyDirectory);
+    SSLContext stolenContext = StolenKey.context(keyDirectory.read().orElseThrow());
+    try (BlobServer rotatingServer =
+        BlobServer.start(
+            loopback(0), memberKey::sslContext, remoteBlobs, SETTINGS, NO_ATTACHMENTS)) {
+      KeyMaterial nextKey = memberKey.generateNext();
       for (KeyRing.Step step : KeyRing.Step.values()) {
-        fetchAnew(changed, () -> thief);
-        fetchAnew(changed, member::sslContext);
-        member.take(step, next);
+        fetchOnNewConnection(rotatingServer, () -> stolenContext);
+        fetchOnNewConnection(rotatingServer, memberKey::sslContext);
+        memberKey.applyRotationStep(step, nextKey);
       }
-      assertThatThrownBy(() -> fetchAnew(changed, () -> thief))
+      assertThatThrownBy(() -> fetchOnNewConnection(rotatingServer, () -> stolenContext))
           .cause()
           .isInstanceOf(StreamException.class);
-      fetchAnew(changed, member::sslContext);
+      fetchOnNewConnection(rotatingServer, memberKey::sslContext);
     }
   }
 
-  private void fetchAnew(BlobServer from, Supplier<SSLContext> with) throws Exception {
-    Blob blob = theirs.put(bytes(1000, System.nanoTime()));
-    try (BlobFetcher anew = fetcherTo(from.address(), with)) {
-      assertThat(get(anew.fetch(ALPHA, blob))).isEqualTo(blob);
+  private void fetchOnNewConnection(BlobServer source, Supplier<SSLContext> tlsSource)
+      throws Exception {
+    Blob blob = remoteBlobs.put(randomBytes(1000, System.nanoTime()));
+    try (BlobFetcher newFetcher = fetcherTo(source.address(), tlsSource)) {
+      assertThat(await(newFetcher.fetch(ALPHA, blob))).isEqualTo(blob);
     }
   }
 
   @Test
-  void aNodeThatIsAwayIsTriedSeveralTimesAndThenNamed() throws Exception {
+  void errorNamesUnreachableNode() throws Exception {
     int port;
-    try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      port = free.getLocalPort();
+    try (ServerSocket probe = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+      port = probe.getLocalPort();
     }
-    Blob blob = theirs.put(bytes(1000, 3));
-    try (BlobFetcher away = fetcherTo(loopback(port), key)) {
-      assertThatThrownBy(() -> get(away.fetch(ALPHA, blob)))
+    Blob blob = remoteBlobs.put(randomBytes(1000, 3));
+    try (BlobFetcher unreachableFetcher = fetcherTo(loopback(port), key)) {
+      assertThatThrownBy(() -> await(unreachableFetcher.fetch(ALPHA, blob)))
           .cause()
           .hasMessageContaining("node alpha is unreachable");
     }
@@ -295,36 +299,36 @@ class BlobFetcherTest {
    * A TCP proxy that closes each connection after forwarding a given number of bytes from the
    * server.
    */
-  private static final class CuttingProxy implements AutoCloseable {
+  private static final class DisconnectingProxy implements AutoCloseable {
     final AtomicInteger connections = new AtomicInteger();
-    private final ServerSocket listening;
+    private final ServerSocket listener;
 
-    CuttingProxy(int to, int bytesEach) throws IOException {
-      listening = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
-      Thread.ofVirtual().start(() -> run(to, bytesEach));
+    DisconnectingProxy(int targetPort, int bytesPerConnection) throws IOException {
+      listener = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
+      Thread.ofVirtual().start(() -> run(targetPort, bytesPerConnection));
     }
 
     int port() {
-      return listening.getLocalPort();
+      return listener.getLocalPort();
     }
 
-    private void run(int to, int bytesEach) {
-      while (!listening.isClosed()) {
-        try (Socket client = listening.accept();
-            Socket server = new Socket(InetAddress.getLoopbackAddress(), to)) {
+    private void run(int targetPort, int bytesPerConnection) {
+      while (!listener.isClosed()) {
+        try (Socket client = listener.accept();
+            Socket server = new Socket(InetAddress.getLoopbackAddress(), targetPort)) {
           connections.incrementAndGet();
-          CompletableFuture<Void> up =
+          CompletableFuture<Void> upstream =
               CompletableFuture.runAsync(
                   () -> {
                     try {
                       client.getInputStream().transferTo(server.getOutputStream());
-                    } catch (IOException cut) {
+                    } catch (IOException ignored) {
                       // The connection was closed while forwarding in the other direction.
                     }
                   });
           byte[] buffer = new byte[16_384];
-          int left = bytesEach;
-          for (int count = 0; left > 0 && count >= 0; left -= count) {
+          int remaining = bytesPerConnection;
+          for (int count = 0; remaining > 0 && count >= 0; remaining -= count) {
             count = server.getInputStream().read(buffer);
             if (count > 0) {
               client.getOutputStream().write(buffer, 0, count);
@@ -333,8 +337,8 @@ class BlobFetcherTest {
           client.shutdownOutput();
           client.shutdownInput();
           server.shutdownInput();
-          up.join();
-        } catch (IOException closed) {
+          upstream.join();
+        } catch (IOException ignored) {
           // A failed connection is harmless here, because the test checks the final result.
         }
       }
@@ -342,7 +346,7 @@ class BlobFetcherTest {
 
     @Override
     public void close() throws IOException {
-      listening.close();
+      listener.close();
     }
   }
 }

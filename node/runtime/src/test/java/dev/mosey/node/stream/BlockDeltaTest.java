@@ -19,22 +19,23 @@ import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
 
 class BlockDeltaTest {
-  private static final int BLOCK = BlockDelta.BLOCK_BYTES;
-  private static final int PAGE = 4 * 1024;
+  private static final int BLOCK_BYTES = BlockDelta.BLOCK_BYTES;
+  private static final int PAGE_BYTES = 4 * 1024;
 
-  private static byte[] between(Path newer, Path older, long known) throws IOException {
+  private static byte[] computeDelta(Path newFile, Path oldFile, long prefixBytes)
+      throws IOException {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-    try (FileChannel now = FileChannel.open(newer);
-        FileChannel before = older == null ? null : FileChannel.open(older)) {
-      BlockDelta.write(now, before, known, new DataOutputStream(bytes));
+    try (FileChannel newChannel = FileChannel.open(newFile);
+        FileChannel oldChannel = oldFile == null ? null : FileChannel.open(oldFile)) {
+      BlockDelta.write(newChannel, oldChannel, prefixBytes, new DataOutputStream(bytes));
     }
     return bytes.toByteArray();
   }
 
-  private static void apply(byte[] differences, Path to, long length) throws IOException {
+  private static void apply(byte[] delta, Path target, long length) throws IOException {
     try (FileChannel file =
-        FileChannel.open(to, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
-      BlockDelta.apply(new DataInputStream(new ByteArrayInputStream(differences)), file, length);
+        FileChannel.open(target, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
+      BlockDelta.apply(new DataInputStream(new ByteArrayInputStream(delta)), file, length);
     }
   }
 
@@ -42,67 +43,71 @@ class BlockDeltaTest {
    * Covers any number of changes, any length of the copied prefix, and files that grow or shrink.
    */
   @Property(seed = "1", tries = 200)
-  void makeTheNewerOfWhateverIsKnownOfTheOlder(
-      @ForAll @IntRange(max = 5 * BLOCK) int before,
-      @ForAll @IntRange(max = 5 * BLOCK) int now,
-      @ForAll @IntRange(max = 5 * BLOCK) int known,
+  void reconstructsNewFileFromAnyPrefixOfOldFile(
+      @ForAll @IntRange(max = 5 * BLOCK_BYTES) int oldLength,
+      @ForAll @IntRange(max = 5 * BLOCK_BYTES) int newLength,
+      @ForAll @IntRange(max = 5 * BLOCK_BYTES) int prefixBytes,
       @ForAll @IntRange(max = 3) int changes,
       @ForAll long seed)
       throws IOException {
     Random random = new Random(seed);
-    byte[] older = new byte[before];
-    random.nextBytes(older);
-    byte[] newer = Arrays.copyOf(older, now);
-    for (int i = 0; i < changes && now > 0; i++) {
-      newer[random.nextInt(now)]++;
+    byte[] oldBytes = new byte[oldLength];
+    random.nextBytes(oldBytes);
+    byte[] newBytes = Arrays.copyOf(oldBytes, newLength);
+    for (int i = 0; i < changes && newLength > 0; i++) {
+      newBytes[random.nextInt(newLength)]++;
     }
     Path directory = Files.createTempDirectory("differences");
-    Path newerFile = Files.write(directory.resolve("newer"), newer);
-    Path olderFile = Files.write(directory.resolve("older"), older);
-    int here = Math.min(known, before);
-    Path copy = Files.write(directory.resolve("copy"), Arrays.copyOf(older, here));
+    Path newFile = Files.write(directory.resolve("newer"), newBytes);
+    Path oldFile = Files.write(directory.resolve("older"), oldBytes);
+    int copiedBytes = Math.min(prefixBytes, oldLength);
+    Path copy = Files.write(directory.resolve("copy"), Arrays.copyOf(oldBytes, copiedBytes));
 
-    byte[] differences = between(newerFile, olderFile, here);
-    apply(differences, copy, now);
+    byte[] delta = computeDelta(newFile, oldFile, copiedBytes);
+    apply(delta, copy, newLength);
 
-    assertThat(copy).hasBinaryContent(newer);
-    int unknown = Math.max(0, now - Math.min(here, before));
-    assertThat(differences.length).isLessThan(unknown + (changes + 3) * (PAGE + 12) + 6 * 12 + 20);
-    for (Path file : new Path[] {newerFile, olderFile, copy, directory}) {
+    assertThat(copy).hasBinaryContent(newBytes);
+    int missingBytes = Math.max(0, newLength - Math.min(copiedBytes, oldLength));
+    assertThat(delta.length)
+        .isLessThan(missingBytes + (changes + 3) * (PAGE_BYTES + 12) + 6 * 12 + 20);
+    for (Path file : new Path[] {newFile, oldFile, copy, directory}) {
       Files.delete(file);
     }
   }
 
   /** The bytes found in sampled blocks are scaled by the sampling interval. */
   @Property(seed = "1", tries = 1)
-  void areCountedInPagesOfBlocksOfWhichAFewStandForMany() throws IOException {
-    byte[] bytes = new byte[10 * BLOCK + 7];
-    Path older = Files.write(Files.createTempFile("older", ""), bytes);
+  void estimatesChangedBytesFromSampledBlocks() throws IOException {
+    byte[] bytes = new byte[10 * BLOCK_BYTES + 7];
+    Path oldFile = Files.write(Files.createTempFile("older", ""), bytes);
     bytes[0]++;
-    bytes[9 * BLOCK]++;
-    bytes[10 * BLOCK]++;
-    Path newer = Files.write(Files.createTempFile("newer", ""), bytes);
-    try (FileChannel now = FileChannel.open(newer);
-        FileChannel before = FileChannel.open(older)) {
-      assertThat(BlockDelta.count(now, before, 11)).isEqualTo(2 * PAGE + 7);
-      assertThat(BlockDelta.count(now, before, 4)).as("0, 3, 6, 9").isEqualTo(6 * PAGE);
-      assertThat(BlockDelta.count(now, now, 4)).isZero();
+    bytes[9 * BLOCK_BYTES]++;
+    bytes[10 * BLOCK_BYTES]++;
+    Path newFile = Files.write(Files.createTempFile("newer", ""), bytes);
+    try (FileChannel newChannel = FileChannel.open(newFile);
+        FileChannel oldChannel = FileChannel.open(oldFile)) {
+      assertThat(BlockDelta.estimateChangedBytes(newChannel, oldChannel, 11))
+          .isEqualTo(2 * PAGE_BYTES + 7);
+      assertThat(BlockDelta.estimateChangedBytes(newChannel, oldChannel, 4))
+          .as("0, 3, 6, 9")
+          .isEqualTo(6 * PAGE_BYTES);
+      assertThat(BlockDelta.estimateChangedBytes(newChannel, newChannel, 4)).isZero();
     }
-    Files.delete(newer);
-    Files.delete(older);
+    Files.delete(newFile);
+    Files.delete(oldFile);
   }
 
   @Property(seed = "1", tries = 1)
-  void writeNothingWhereTheyWereNotAskedTo() throws IOException {
-    Path newer = Files.write(Files.createTempFile("newer", ""), new byte[3 * BLOCK]);
+  void rejectsDeltaThatDoesNotMatchExpectedLength() throws IOException {
+    Path newFile = Files.write(Files.createTempFile("newer", ""), new byte[3 * BLOCK_BYTES]);
     Path copy = Files.createTempFile("copy", "");
-    byte[] differences = between(newer, null, 0);
+    byte[] delta = computeDelta(newFile, null, 0);
 
-    assertThatThrownBy(() -> apply(differences, copy, 2 * BLOCK)).isInstanceOf(IOException.class);
-    assertThat(Files.size(copy)).isLessThanOrEqualTo(2 * BLOCK);
-    assertThatThrownBy(() -> apply(differences, copy, 3 * BLOCK + 1))
+    assertThatThrownBy(() -> apply(delta, copy, 2 * BLOCK_BYTES)).isInstanceOf(IOException.class);
+    assertThat(Files.size(copy)).isLessThanOrEqualTo(2 * BLOCK_BYTES);
+    assertThatThrownBy(() -> apply(delta, copy, 3 * BLOCK_BYTES + 1))
         .isInstanceOf(IOException.class);
-    Files.delete(newer);
+    Files.delete(newFile);
     Files.delete(copy);
   }
 }

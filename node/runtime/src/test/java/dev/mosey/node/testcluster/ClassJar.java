@@ -15,15 +15,15 @@ public final class ClassJar {
   public static byte[] of(Class<?>... classes) {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     try (JarOutputStream jar = new JarOutputStream(bytes)) {
-      for (Class<?> each : classes) {
-        String name = each.getName().replace('.', '/') + ".class";
+      for (Class<?> type : classes) {
+        String name = type.getName().replace('.', '/') + ".class";
         jar.putNextEntry(new JarEntry(name));
-        try (InputStream code = each.getClassLoader().getResourceAsStream(name)) {
+        try (InputStream code = type.getClassLoader().getResourceAsStream(name)) {
           code.transferTo(jar);
         }
       }
-    } catch (IOException failed) {
-      throw new UncheckedIOException(failed);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
     return bytes.toByteArray();
   }

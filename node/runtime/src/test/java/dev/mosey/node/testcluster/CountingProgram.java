@@ -9,9 +9,11 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
 
-/** The Java version of the counting workload of {@link Diary}. Prints one number per step. */
+/**
+ * The Java version of the counting workload of {@link ExecutionLog}. Prints one number per step.
+ */
 public final class CountingProgram implements Program<CountingProgram.State> {
-  private boolean started;
+  private boolean hasStarted;
 
   /**
    * The program's arguments and progress.
@@ -21,7 +23,8 @@ public final class CountingProgram implements Program<CountingProgram.State> {
    * @param until a file that must exist before the program exits
    * @param pauseMillis the pause after each number
    * @param count the last number printed
-   * @param line the text from which {@link Diary#kept} reads the count in a checkpoint
+   * @param line the text from which {@link ExecutionLog#storedCheckpoints} reads the count in a
+   *     checkpoint
    */
   public record State(
       String diary, int to, String until, long pauseMillis, int count, String line) {}
@@ -33,16 +36,16 @@ public final class CountingProgram implements Program<CountingProgram.State> {
 
   @Override
   public State start(List<String> arguments, Context context) {
-    long pause = (long) (1_000 * Double.parseDouble(arguments.get(2)));
-    int to = Integer.parseInt(arguments.get(1));
-    return new State(arguments.get(0), to, arguments.get(3), pause, 0, "");
+    long pauseMillis = (long) (1_000 * Double.parseDouble(arguments.get(2)));
+    int limit = Integer.parseInt(arguments.get(1));
+    return new State(arguments.get(0), limit, arguments.get(3), pauseMillis, 0, "");
   }
 
   @Override
   public Step<State> step(State state, Context context) throws Exception {
-    if (!started) {
-      started = true;
-      note("started", state, context);
+    if (!hasStarted) {
+      hasStarted = true;
+      logEvent("started", state, context);
     }
     if (state.count() == state.to() && !Files.exists(Path.of(state.until()))) {
       // sleeps because the program polls for a file, as the script does
@@ -50,7 +53,7 @@ public final class CountingProgram implements Program<CountingProgram.State> {
       return Step.next(state);
     }
     if (state.count() == state.to()) {
-      note("ended", state, context);
+      logEvent("ended", state, context);
       return Step.done();
     }
     int count = state.count() + 1;
@@ -62,12 +65,12 @@ public final class CountingProgram implements Program<CountingProgram.State> {
         new State(state.diary(), state.to(), state.until(), state.pauseMillis(), count, line));
   }
 
-  private static void note(String what, State state, Context context) throws IOException {
+  private static void logEvent(String event, State state, Context context) throws IOException {
     Files.writeString(
         Path.of(state.diary(), context.id()),
         "%s %d %d %s %d %d%n"
             .formatted(
-                what,
+                event,
                 context.incarnation(),
                 ProcessHandle.current().pid(),
                 context.host(),

@@ -15,7 +15,7 @@ import javax.net.ssl.X509TrustManager;
 
 /** Simulates a TLS client that presents a leaked cluster key and trusts any peer. */
 public final class StolenKey {
-  private static final int PATIENCE_MILLIS = 2_000;
+  private static final int READ_TIMEOUT_MILLIS = 2_000;
 
   private StolenKey() {}
 
@@ -25,38 +25,38 @@ public final class StolenKey {
       KeyStore store = KeyStore.getInstance("PKCS12");
       store.load(null, null);
       store.setKeyEntry("k", key.signer(), new char[0], new Certificate[] {key.x509()});
-      KeyManagerFactory shows = KeyManagerFactory.getInstance("PKIX");
-      shows.init(store, new char[0]);
+      KeyManagerFactory keyManagers = KeyManagerFactory.getInstance("PKIX");
+      keyManagers.init(store, new char[0]);
       SSLContext context = SSLContext.getInstance("TLS");
-      context.init(shows.getKeyManagers(), new TrustManager[] {new Credulous()}, null);
+      context.init(keyManagers.getKeyManagers(), new TrustManager[] {new TrustAllManager()}, null);
       return context;
-    } catch (GeneralSecurityException | IOException impossible) {
-      throw new AssertionError(impossible);
+    } catch (GeneralSecurityException | IOException e) {
+      throw new AssertionError(e);
     }
   }
 
   /** True if the node keeps a connection with this context open on its cluster port. */
-  public static boolean isLetIn(SSLContext context, TestNode node) {
+  public static boolean isAccepted(SSLContext context, TestNode node) {
     String[] address = node.address().split(":");
     try (SSLSocket socket =
         (SSLSocket)
             context.getSocketFactory().createSocket(address[0], Integer.parseInt(address[1]))) {
       socket.startHandshake();
-      socket.setSoTimeout(PATIENCE_MILLIS);
+      socket.setSoTimeout(READ_TIMEOUT_MILLIS);
       return socket.getInputStream().read() >= 0;
-    } catch (SocketTimeoutException listens) {
+    } catch (SocketTimeoutException stillOpen) {
       return true;
-    } catch (IOException refused) {
+    } catch (IOException e) {
       return false;
     }
   }
 
-  private static final class Credulous implements X509TrustManager {
+  private static final class TrustAllManager implements X509TrustManager {
     @Override
-    public void checkClientTrusted(X509Certificate[] chain, String method) {}
+    public void checkClientTrusted(X509Certificate[] chain, String authType) {}
 
     @Override
-    public void checkServerTrusted(X509Certificate[] chain, String method) {}
+    public void checkServerTrusted(X509Certificate[] chain, String authType) {}
 
     @Override
     public X509Certificate[] getAcceptedIssuers() {

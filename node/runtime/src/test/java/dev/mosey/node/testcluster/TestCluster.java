@@ -19,7 +19,7 @@ import java.util.stream.Stream;
 
 /**
  * A cluster of daemon processes on this machine, with a temporary directory and a fresh key. The
- * nodes are killed by {@link #close}, or when the test JVM exits. {@link ClusterLogs} closes
+ * nodes are killed by {@link #close}, or when the test JVM exits. {@link ClusterExtension} closes
  * clusters automatically and prints their logs when a test fails.
  *
  * <pre>
@@ -30,11 +30,13 @@ import java.util.stream.Stream;
  * </pre>
  */
 public final class TestCluster implements AutoCloseable {
-  private static final List<TestCluster> OPEN = new CopyOnWriteArrayList<>();
+  private static final List<TestCluster> OPEN_CLUSTERS = new CopyOnWriteArrayList<>();
 
   static {
     Runtime.getRuntime()
-        .addShutdownHook(new Thread(() -> OPEN.forEach(cluster -> cluster.each(TestNode::kill9))));
+        .addShutdownHook(
+            new Thread(
+                () -> OPEN_CLUSTERS.forEach(cluster -> cluster.forEachNode(TestNode::kill9))));
   }
 
   /**
@@ -43,30 +45,30 @@ public final class TestCluster implements AutoCloseable {
    */
   private static final InheritableThreadLocal<Class<?>> TEST_CLASS = new InheritableThreadLocal<>();
 
-  private final Class<?> opener = TEST_CLASS.get();
+  private final Class<?> owner = TEST_CLASS.get();
 
   private final Path directory;
   private final Map<String, TestNode> nodes = new LinkedHashMap<>();
-  private final Function<String, TestNode.Place> places;
+  private final Function<String, TestNode.Location> locations;
   private final TestNetwork network;
 
   private TestCluster(Collection<String> names, TestNetwork network) {
     this.network = network;
-    this.places = network == null ? name -> TestNode.Place.LOOPBACK : network::place;
+    this.locations = network == null ? name -> TestNode.Location.LOOPBACK : network::addNode;
     try {
       directory = Files.createTempDirectory("mosey-test");
-    } catch (IOException failed) {
-      throw new UncheckedIOException(failed);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
-    OPEN.add(this);
-    Iterator<Integer> ports = TestPorts.free(2 * names.size()).iterator();
+    OPEN_CLUSTERS.add(this);
+    Iterator<Integer> ports = TestPorts.allocate(2 * names.size()).iterator();
     for (String name : names) {
-      nodes.put(name, node(name, ports.next(), ports.next()));
+      nodes.put(name, createNode(name, ports.next(), ports.next()));
     }
-    TestNode first = nodes.values().iterator().next();
+    TestNode seed = nodes.values().iterator().next();
     nodes.values().stream()
-        .filter(node -> node != first)
-        .forEach(node -> node.argument("--seed", first.address()));
+        .filter(node -> node != seed)
+        .forEach(node -> node.argument("--seed", seed.address()));
   }
 
   /**
@@ -78,7 +80,7 @@ public final class TestCluster implements AutoCloseable {
   }
 
   /** Creates a cluster in which each node has its own network namespace. */
-  public static TestCluster in(TestNetwork network, String... names) {
+  public static TestCluster inNetwork(TestNetwork network, String... names) {
     return new TestCluster(List.of(names), network);
   }
 
@@ -86,9 +88,9 @@ public final class TestCluster implements AutoCloseable {
    * Creates a node that removes unreachable members sooner than by default and skips the one-second
    * CPU calibration.
    */
-  private TestNode node(String name, int port, int httpPort) {
-    Path own = directory.resolve(name);
-    return new TestNode(name, port, httpPort, places.apply(name), own, keyDirectory())
+  private TestNode createNode(String name, int port, int httpPort) {
+    Path nodeDirectory = directory.resolve(name);
+    return new TestNode(name, port, httpPort, locations.apply(name), nodeDirectory, keyDirectory())
         .set("cluster.stable-after", "3s")
         .set("load.calibration-delay", "1h");
   }
@@ -100,22 +102,22 @@ public final class TestCluster implements AutoCloseable {
 
   /** Sets a configuration key, relative to {@code mosd}, on every node. */
   public TestCluster set(String key, String value) {
-    return each(node -> node.set(key, value));
+    return forEachNode(node -> node.set(key, value));
   }
 
   /** Adds an option to every node's JVM. */
   public TestCluster jvmOption(String option) {
-    return each(node -> node.jvmOption(option));
+    return forEachNode(node -> node.jvmOption(option));
   }
 
-  public TestCluster each(Consumer<TestNode> action) {
+  public TestCluster forEachNode(Consumer<TestNode> action) {
     nodes.values().forEach(action);
     return this;
   }
 
   /** Starts every node without waiting. */
   public TestCluster start() {
-    return each(TestNode::start);
+    return forEachNode(TestNode::start);
   }
 
   /**
@@ -123,21 +125,21 @@ public final class TestCluster implements AutoCloseable {
    * other.
    */
   public TestCluster awaitUp(int count) {
-    Set<String> running = new TreeSet<>();
-    each(
+    Set<String> runningNames = new TreeSet<>();
+    forEachNode(
         node -> {
-          if (node.alive()) {
-            running.add(node.name());
+          if (node.isAlive()) {
+            runningNames.add(node.name());
           }
         });
-    if (running.size() != count) {
-      throw new AssertionError(running + " are running, expected " + count);
+    if (runningNames.size() != count) {
+      throw new AssertionError(runningNames + " are running, expected " + count);
     }
-    for (String name : running) {
+    for (String name : runningNames) {
       node(name).awaitUp();
     }
-    for (String name : running) {
-      node(name).awaitMembers(running);
+    for (String name : runningNames) {
+      node(name).awaitMembers(runningNames);
     }
     return this;
   }
@@ -152,9 +154,9 @@ public final class TestCluster implements AutoCloseable {
   }
 
   /** Returns the running nodes other than the named ones. */
-  public List<TestNode> others(String... names) {
+  public List<TestNode> runningNodesExcept(String... names) {
     return nodes().stream()
-        .filter(node -> node.alive() && !List.of(names).contains(node.name()))
+        .filter(node -> node.isAlive() && !List.of(names).contains(node.name()))
         .toList();
   }
 
@@ -169,8 +171,8 @@ public final class TestCluster implements AutoCloseable {
 
   /** Adds a node that uses the first node as its seed, without starting it. */
   public TestNode add(String name) {
-    List<Integer> ports = TestPorts.free(2);
-    TestNode node = node(name, ports.getFirst(), ports.getLast());
+    List<Integer> ports = TestPorts.allocate(2);
+    TestNode node = createNode(name, ports.getFirst(), ports.getLast());
     node.argument("--seed", nodes().getFirst().address());
     nodes.put(name, node);
     return node;
@@ -180,37 +182,37 @@ public final class TestCluster implements AutoCloseable {
    * Resets the cluster after a failed test: heals partitions, resumes stopped nodes, restarts
    * killed nodes, undrains all nodes and cancels the submitted jobs.
    */
-  void undo() {
+  void reset() {
     if (network != null) {
-      each(node -> network.mend(node.name()));
+      forEachNode(node -> network.heal(node.name()));
     }
-    List<TestNode> begun = nodes().stream().filter(TestNode::begun).toList();
-    for (TestNode node : begun) {
-      if (node.alive()) {
+    List<TestNode> startedNodes = nodes().stream().filter(TestNode::wasStarted).toList();
+    for (TestNode node : startedNodes) {
+      if (node.isAlive()) {
         node.sigcont();
       } else {
         node.start();
       }
     }
-    for (TestNode node : begun) {
+    for (TestNode node : startedNodes) {
       TestJobs jobs = node.awaitUp().jobs();
-      jobs.verb(node.name(), "undrain");
+      jobs.controlNode(node.name(), "undrain");
       TestJobs.ids(jobs.list("/jobs?scope=local")).stream()
-          .filter(node.submitted()::contains)
+          .filter(node.submittedIds()::contains)
           .forEach(jobs::cancel);
     }
   }
 
   @Override
   public void close() {
-    each(TestNode::kill9);
-    OPEN.remove(this);
+    forEachNode(TestNode::kill9);
+    OPEN_CLUSTERS.remove(this);
     try (Stream<Path> files = Files.walk(directory)) {
       for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
         Files.deleteIfExists(file);
       }
-    } catch (IOException | UncheckedIOException stillWritten) {
-      System.err.println("cannot delete " + directory + ": " + stillWritten.getMessage());
+    } catch (IOException | UncheckedIOException e) {
+      System.err.println("cannot delete " + directory + ": " + e.getMessage());
     }
   }
 
@@ -218,31 +220,31 @@ public final class TestCluster implements AutoCloseable {
    * Sets the test class that owns clusters opened from now on by this thread and its children; null
    * for none.
    */
-  static void openedFor(Class<?> testClass) {
+  static void setOwner(Class<?> testClass) {
     TEST_CLASS.set(testClass);
   }
 
   /** Returns the open clusters of the current test class. */
-  static List<TestCluster> open() {
-    return OPEN.stream().filter(each -> each.opener == TEST_CLASS.get()).toList();
+  static List<TestCluster> openClusters() {
+    return OPEN_CLUSTERS.stream().filter(cluster -> cluster.owner == TEST_CLASS.get()).toList();
   }
 
   /** Resets every open cluster of the current test class. */
-  static void undoAll() {
-    open().forEach(TestCluster::undo);
+  static void resetAll() {
+    openClusters().forEach(TestCluster::reset);
   }
 
   static void closeAll() {
-    open().forEach(TestCluster::close);
+    openClusters().forEach(TestCluster::close);
   }
 
   /** Returns the log tail of every node in the current test class's clusters. */
   static String logs() {
     StringBuilder logs = new StringBuilder();
-    for (TestCluster cluster : open()) {
+    for (TestCluster cluster : openClusters()) {
       for (TestNode node : cluster.nodes()) {
         logs.append("---- ").append(node.name());
-        logs.append(node.alive() ? ", running\n" : ", ended\n").append(node.tail()).append('\n');
+        logs.append(node.isAlive() ? ", running\n" : ", ended\n").append(node.tail()).append('\n');
       }
     }
     return logs.toString();

@@ -21,9 +21,10 @@ import java.util.Map;
 
 /** An HTTP client for one node that authenticates with the cluster's token. */
 public final class TestHttp {
-  private static final Duration CONNECT = Duration.ofSeconds(5);
-  private static final HttpClient CLIENT = HttpClient.newBuilder().connectTimeout(CONNECT).build();
-  private static final Duration PATIENCE = Duration.ofSeconds(90);
+  private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(5);
+  private static final HttpClient CLIENT =
+      HttpClient.newBuilder().connectTimeout(CONNECT_TIMEOUT).build();
+  private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(90);
 
   private final String url;
   private final Path keyDirectory;
@@ -43,11 +44,14 @@ public final class TestHttp {
       return CLIENT;
     }
     ClusterKey key = ClusterKey.open(new KeyDirectory(keyDirectory));
-    return HttpClient.newBuilder().connectTimeout(CONNECT).sslContext(key.sslContext()).build();
+    return HttpClient.newBuilder()
+        .connectTimeout(CONNECT_TIMEOUT)
+        .sslContext(key.sslContext())
+        .build();
   }
 
   /** An HTTP response, with the first value of each header. */
-  public record Answer(int status, byte[] body, Map<String, String> headers) {
+  public record Response(int status, byte[] body, Map<String, String> headers) {
     /** Returns the body as text. */
     public String text() {
       return new String(body, StandardCharsets.UTF_8);
@@ -57,7 +61,7 @@ public final class TestHttp {
     public JsonNode json() {
       try {
         return Json.MAPPER.readTree(body);
-      } catch (IOException none) {
+      } catch (IOException e) {
         return MissingNode.getInstance();
       }
     }
@@ -72,19 +76,22 @@ public final class TestHttp {
    * Sends a GET request. The path is relative to {@code /mosey/v1} unless it starts with two
    * slashes.
    */
-  public Answer get(String path) {
+  public Response get(String path) {
     return send("GET", path, null, Map.of());
   }
 
   /** Sends a POST request with a JSON body. */
-  public Answer post(String path, String json) {
+  public Response post(String path, String json) {
     return send("POST", path, json.getBytes(StandardCharsets.UTF_8), Map.of());
   }
 
   /** Sends a POST request with a JSON body and an idempotency key. */
-  public Answer post(String path, String json, String key) {
+  public Response post(String path, String json, String idempotencyKey) {
     return send(
-        "POST", path, json.getBytes(StandardCharsets.UTF_8), Map.of("Idempotency-Key", key));
+        "POST",
+        path,
+        json.getBytes(StandardCharsets.UTF_8),
+        Map.of("Idempotency-Key", idempotencyKey));
   }
 
   /** Opens a streaming response. Closing the stream closes the connection. */
@@ -100,21 +107,21 @@ public final class TestHttp {
         throw new AssertionError(path + " returned status " + response.statusCode());
       }
       return response.body();
-    } catch (IOException failed) {
-      throw new UncheckedIOException(failed);
-    } catch (InterruptedException stopped) {
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new AssertionError("interrupted", stopped);
+      throw new AssertionError("interrupted", e);
     }
   }
 
   /** Sends a request. The body may be null. */
-  public Answer send(String method, String path, byte[] body, Map<String, String> headers) {
+  public Response send(String method, String path, byte[] body, Map<String, String> headers) {
     try {
       String target = path.startsWith("//") ? path.substring(1) : "/mosey/v1" + path;
       HttpRequest.Builder request =
           HttpRequest.newBuilder(URI.create(url + target))
-              .timeout(PATIENCE)
+              .timeout(REQUEST_TIMEOUT)
               .header("Authorization", bearer())
               .method(
                   method,
@@ -126,14 +133,17 @@ public final class TestHttp {
       }
       headers.forEach(request::setHeader);
       HttpResponse<byte[]> response = client().send(request.build(), BodyHandlers.ofByteArray());
-      Map<String, String> first = new java.util.TreeMap<>(String.CASE_INSENSITIVE_ORDER);
-      response.headers().map().forEach((name, values) -> first.put(name, values.getFirst()));
-      return new Answer(response.statusCode(), response.body(), first);
-    } catch (IOException failed) {
-      throw new UncheckedIOException(failed);
-    } catch (InterruptedException stopped) {
+      Map<String, String> responseHeaders = new java.util.TreeMap<>(String.CASE_INSENSITIVE_ORDER);
+      response
+          .headers()
+          .map()
+          .forEach((name, values) -> responseHeaders.put(name, values.getFirst()));
+      return new Response(response.statusCode(), response.body(), responseHeaders);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new AssertionError("interrupted", stopped);
+      throw new AssertionError("interrupted", e);
     }
   }
 }

@@ -14,8 +14,8 @@ import java.util.stream.IntStream;
 
 /** Submits jobs to one node, and queries and controls jobs of any home through that node. */
 public final class TestJobs {
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
-  private static final Set<String> ENDS = Set.of("done", "failed", "cancelled", "lost");
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
+  private static final Set<String> FINAL_STATES = Set.of("done", "failed", "cancelled", "lost");
 
   private final TestNode node;
   private final TestHttp http;
@@ -26,15 +26,15 @@ public final class TestJobs {
   }
 
   /** Submits a job and returns its id. */
-  public String submit(SubmittedWork work) {
-    String id = expect(201, http.post("/jobs", work.json())).path("id").asText();
-    node.submitted().add(id);
+  public String submit(JobRequestBuilder request) {
+    String id = expectStatus(201, http.post("/jobs", request.json())).path("id").asText();
+    node.submittedIds().add(id);
     return id;
   }
 
   /** Returns a job or task as this node reports it. */
   public JsonNode show(String id) {
-    return expect(200, http.get("/jobs/" + id));
+    return expectStatus(200, http.get("/jobs/" + id));
   }
 
   /** Returns the host of each array task from 1 to {@code tasks}. */
@@ -46,18 +46,18 @@ public final class TestJobs {
   }
 
   /** Waits until the job satisfies the condition, and returns the job. */
-  public JsonNode await(String id, String what, Predicate<JsonNode> wanted) {
-    AtomicReference<JsonNode> seen = new AtomicReference<>();
+  public JsonNode await(String id, String description, Predicate<JsonNode> condition) {
+    AtomicReference<JsonNode> lastResponse = new AtomicReference<>();
     Await.until(
-        PATIENCE,
-        id + " " + what + ", according to " + node.name(),
+        TIMEOUT,
+        id + " " + description + ", according to " + node.name(),
         () -> {
-          TestHttp.Answer answer = http.get("/jobs/" + id);
-          seen.set(answer.json());
-          return answer.status() == 200 && wanted.test(answer.json());
+          TestHttp.Response response = http.get("/jobs/" + id);
+          lastResponse.set(response.json());
+          return response.status() == 200 && condition.test(response.json());
         },
-        () -> String.valueOf(seen.get()));
-    return seen.get();
+        () -> String.valueOf(lastResponse.get()));
+    return lastResponse.get();
   }
 
   /** Waits until the task is running, and returns its host. */
@@ -76,58 +76,59 @@ public final class TestJobs {
   }
 
   /** Waits until the job reaches a final state, and returns the job. */
-  public JsonNode awaitEnd(String id) {
-    return await(id, "finishes", job -> ENDS.contains(job.path("state").asText()));
+  public JsonNode awaitFinished(String id) {
+    return await(id, "finishes", job -> FINAL_STATES.contains(job.path("state").asText()));
   }
 
   /** Returns all of the task's stdout that the home has stored. */
   public String output(String id) {
-    ByteArrayOutputStream all = new ByteArrayOutputStream();
+    ByteArrayOutputStream output = new ByteArrayOutputStream();
     while (true) {
-      TestHttp.Answer part = http.get("/jobs/" + id + "/output?offset=" + all.size());
-      expect(200, part);
-      if (part.body().length == 0) {
-        return all.toString(StandardCharsets.UTF_8);
+      TestHttp.Response chunk = http.get("/jobs/" + id + "/output?offset=" + output.size());
+      expectStatus(200, chunk);
+      if (chunk.body().length == 0) {
+        return output.toString(StandardCharsets.UTF_8);
       }
-      all.writeBytes(part.body());
+      output.writeBytes(chunk.body());
     }
   }
 
   /** Requests a manual migration and returns the response without checking its status. */
-  public TestHttp.Answer migrate(String id, String target) {
+  public TestHttp.Response migrate(String id, String target) {
     return http.post("/processes/" + id + "/migrate", "{\"target\":\"" + target + "\"}");
   }
 
   /** Cancels the job and waits until it has finished. */
   public void cancel(String id) {
-    expect(200, http.send("DELETE", "/jobs/" + id, null, Map.of()));
-    awaitEnd(id);
+    expectStatus(200, http.send("DELETE", "/jobs/" + id, null, Map.of()));
+    awaitFinished(id);
   }
 
   /** Releases a held job. */
   public void release(String id) {
-    expect(200, http.send("POST", "/jobs/" + id + "/release", null, Map.of()));
+    expectStatus(200, http.send("POST", "/jobs/" + id + "/release", null, Map.of()));
   }
 
   /** Starts the job immediately, regardless of load. */
   public void startNow(String id) {
-    expect(200, http.send("POST", "/jobs/" + id + "/run", null, Map.of()));
+    expectStatus(200, http.send("POST", "/jobs/" + id + "/run", null, Map.of()));
   }
 
   /** Runs a node command such as {@code drain}, {@code expel} or {@code block}. */
-  public JsonNode verb(String about, String verb) {
-    return expect(200, http.send("POST", "/nodes/" + about + "/" + verb, null, Map.of()));
+  public JsonNode controlNode(String nodeName, String command) {
+    return expectStatus(
+        200, http.send("POST", "/nodes/" + nodeName + "/" + command, null, Map.of()));
   }
 
   /** Drains a node, waiting until the deadline for tasks that cannot migrate. */
-  public JsonNode drain(String about, int deadlineSeconds) {
+  public JsonNode drain(String nodeName, int deadlineSeconds) {
     String json = "{\"deadline_seconds\":" + deadlineSeconds + "}";
-    return expect(200, http.post("/nodes/" + about + "/drain", json));
+    return expectStatus(200, http.post("/nodes/" + nodeName + "/drain", json));
   }
 
   /** Returns one page of a list such as {@code /jobs}. */
   public JsonNode list(String path) {
-    return expect(200, http.get(path));
+    return expectStatus(200, http.get(path));
   }
 
   /** Returns the ids of the items in a page. */
@@ -139,13 +140,14 @@ public final class TestJobs {
   public void tune(String name, String value) {
     String json = "{\"" + name + "\":\"" + value + "\"}";
     byte[] body = json.getBytes(StandardCharsets.UTF_8);
-    expect(200, http.send("PATCH", "/tunes", body, Map.of()));
+    expectStatus(200, http.send("PATCH", "/tunes", body, Map.of()));
   }
 
-  private JsonNode expect(int status, TestHttp.Answer answer) {
-    if (answer.status() != status) {
-      throw new AssertionError(node.name() + " answered " + answer.status() + ": " + answer.text());
+  private JsonNode expectStatus(int status, TestHttp.Response response) {
+    if (response.status() != status) {
+      throw new AssertionError(
+          node.name() + " answered " + response.status() + ": " + response.text());
     }
-    return answer.json();
+    return response.json();
   }
 }

@@ -32,7 +32,7 @@ import java.util.zip.ZipFile;
  * {@code target/testcluster} until the classes change.
  */
 final class TestJvm {
-  private static final int END_SECONDS = 60;
+  private static final int EXIT_TIMEOUT_SECONDS = 60;
   private static final List<String> OPTIONS =
       List.of(
           "--enable-native-access=ALL-UNNAMED",
@@ -50,98 +50,101 @@ final class TestJvm {
    * Matches jars that load slowly: those written in Scala, compiled for Java 5, signed or
    * containing native code.
    */
-  private static final Pattern SLOW =
+  private static final Pattern SLOW_JAR =
       Pattern.compile("(.+_2\\.13|scala-|Amazon|rocksdbjni).*\\.jar");
 
-  private static final Pattern NATIVE =
+  private static final Pattern NATIVE_LIBRARY =
       Pattern.compile("(.*/)?(librocksdbjni-linux(64|-aarch64)|libamazonCorretto\\w+)\\.so");
 
   private static TestJvm instance;
 
-  private final Path classes;
+  private final Path workDirectory;
   private final String classPath;
   private final Path libraries;
-  private final Path cache;
+  private final Path aotCache;
 
-  private TestJvm(Path classes) throws IOException {
-    this.classes = classes;
+  private TestJvm(Path workDirectory) throws IOException {
+    this.workDirectory = workDirectory;
     List<Path> jars = new ArrayList<>();
     String path =
         System.getProperty("surefire.test.class.path", System.getProperty("java.class.path"));
     for (String entry : path.split(File.pathSeparator)) {
-      Path element = Path.of(entry);
-      if (Files.isDirectory(element) && !element.endsWith("test-classes")) {
-        jars.add(jar(element));
-      } else if (entry.endsWith(".jar") && Files.exists(element)) {
-        jars.add(element);
+      Path entryPath = Path.of(entry);
+      if (Files.isDirectory(entryPath) && !entryPath.endsWith("test-classes")) {
+        jars.add(buildJar(entryPath));
+      } else if (entry.endsWith(".jar") && Files.exists(entryPath)) {
+        jars.add(entryPath);
       }
     }
-    List<Path> slow =
-        jars.stream().filter(jar -> SLOW.matcher(jar.getFileName().toString()).matches()).toList();
-    libraries = classes.resolve("libraries-" + state(slow));
+    List<Path> slowJars =
+        jars.stream()
+            .filter(jar -> SLOW_JAR.matcher(jar.getFileName().toString()).matches())
+            .toList();
+    libraries = workDirectory.resolve("libraries-" + hashPaths(slowJars));
     if (!Files.exists(libraries)) {
-      makeQuicker(slow);
+      optimizeLibraries(slowJars);
     }
     classPath =
         jars.stream()
             .map(jar -> new Path[] {libraries.resolve(jar.getFileName()), jar})
-            .map(both -> both[Files.exists(both[0]) ? 0 : 1].toString())
+            .map(candidates -> candidates[Files.exists(candidates[0]) ? 0 : 1].toString())
             .collect(joining(File.pathSeparator));
-    cache = classes.resolve(state(jars) + ".aot");
+    aotCache = workDirectory.resolve(hashPaths(jars) + ".aot");
   }
 
-  private void makeQuicker(List<Path> jars) throws IOException {
-    Path made = Files.createTempDirectory(classes, "libraries");
+  private void optimizeLibraries(List<Path> jars) throws IOException {
+    Path tempDirectory = Files.createTempDirectory(workDirectory, "libraries");
     for (Path jar : jars) {
       String name = jar.getFileName().toString();
-      unpackNative(jar, made);
+      unpackNative(jar, tempDirectory);
       if (!name.startsWith("rocksdbjni")) {
-        Files.copy(jar, made.resolve(name));
+        Files.copy(jar, tempDirectory.resolve(name));
       }
     }
-    Path tool = classes.resolve("../../../../.ci/QuickJars.java").normalize();
-    Process quicker =
-        new ProcessBuilder(java(), "-XX:TieredStopAtLevel=1", tool.toString(), made.toString())
+    Path tool = workDirectory.resolve("../../../../.ci/QuickJars.java").normalize();
+    Process optimizer =
+        new ProcessBuilder(
+                javaBinary(), "-XX:TieredStopAtLevel=1", tool.toString(), tempDirectory.toString())
             .inheritIO()
             .start();
-    if (quicker.onExit().join().exitValue() != 0) {
+    if (optimizer.onExit().join().exitValue() != 0) {
       throw new IOException(tool + " failed");
     }
-    Files.move(made, libraries, StandardCopyOption.ATOMIC_MOVE);
+    Files.move(tempDirectory, libraries, StandardCopyOption.ATOMIC_MOVE);
   }
 
   private static void unpackNative(Path jar, Path target) throws IOException {
-    try (ZipFile packed = new ZipFile(jar.toFile())) {
-      for (ZipEntry entry : Collections.list(packed.entries())) {
-        if (NATIVE.matcher(entry.getName()).matches()) {
+    try (ZipFile archive = new ZipFile(jar.toFile())) {
+      for (ZipEntry entry : Collections.list(archive.entries())) {
+        if (NATIVE_LIBRARY.matcher(entry.getName()).matches()) {
           Path file = target.resolve(Path.of(entry.getName()).getFileName());
-          Files.copy(packed.getInputStream(entry), file);
+          Files.copy(archive.getInputStream(entry), file);
         }
       }
     }
   }
 
-  private static String state(List<Path> files) {
-    CRC32 state = new CRC32();
-    files.forEach(file -> state.update(file.toString().getBytes(StandardCharsets.UTF_8)));
-    return HexFormat.of().toHexDigits(state.getValue());
+  private static String hashPaths(List<Path> files) {
+    CRC32 checksum = new CRC32();
+    files.forEach(file -> checksum.update(file.toString().getBytes(StandardCharsets.UTF_8)));
+    return HexFormat.of().toHexDigits(checksum.getValue());
   }
 
   static synchronized TestJvm get() {
     if (instance == null) {
-      Path classes =
+      Path workDirectory =
           Path.of(System.getProperty("basedir", ""), "target", "testcluster").toAbsolutePath();
       // Test JVMs run in parallel. The first builds the cache while the others wait for the lock.
       try (FileChannel lock =
           FileChannel.open(
-              Files.createDirectories(classes).resolve("lock"),
+              Files.createDirectories(workDirectory).resolve("lock"),
               StandardOpenOption.CREATE,
               StandardOpenOption.WRITE)) {
         lock.lock();
-        instance = new TestJvm(classes);
-        instance.makeCache();
-      } catch (IOException failed) {
-        throw new UncheckedIOException(failed);
+        instance = new TestJvm(workDirectory);
+        instance.buildAotCache();
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
       }
     }
     return instance;
@@ -150,13 +153,13 @@ final class TestJvm {
   /** Returns the command that starts a node, without the daemon's arguments. */
   List<String> command(List<String> jvmOptions) {
     List<String> command = new ArrayList<>();
-    command.add(java());
+    command.add(javaBinary());
     command.addAll(OPTIONS);
     command.add("-Djava.library.path=" + libraries);
-    if (Files.exists(cache)) {
-      command.add("-XX:AOTCache=" + cache);
+    if (Files.exists(aotCache)) {
+      command.add("-XX:AOTCache=" + aotCache);
     }
-    Path keeper = classes.resolveSibling("native").resolve("mosd-keeper");
+    Path keeper = workDirectory.resolveSibling("native").resolve("mosd-keeper");
     if (Files.isExecutable(keeper)) {
       command.add("-Dmosey.keeper.path=" + keeper);
     }
@@ -165,70 +168,72 @@ final class TestJvm {
     return command;
   }
 
-  private static String java() {
+  private static String javaBinary() {
     return Path.of(System.getProperty("java.home"), "bin", "java").toString();
   }
 
   /**
    * Builds the AOT cache from a training run in which a node joins a cluster, runs a job and exits.
    */
-  private void makeCache() throws IOException {
-    if (Files.exists(cache)) {
+  private void buildAotCache() throws IOException {
+    if (Files.exists(aotCache)) {
       return;
     }
-    Path made = classes.resolve(cache.getFileName() + "." + ProcessHandle.current().pid());
-    try (TestCluster both = TestCluster.of("other", "rehearsal")) {
-      TestNode node = both.node("rehearsal").jvmOption("-XX:AOTCacheOutput=" + made);
+    Path tempFile =
+        workDirectory.resolve(aotCache.getFileName() + "." + ProcessHandle.current().pid());
+    try (TestCluster cluster = TestCluster.of("other", "rehearsal")) {
+      TestNode node = cluster.node("rehearsal").jvmOption("-XX:AOTCacheOutput=" + tempFile);
       node.jvmOption("-XX:-AOTRecordTraining"); // as bin/launch does
-      both.start().awaitUp(2);
-      node.jobs().awaitEnd(node.jobs().submit(SubmittedWork.command("true").on("rehearsal")));
+      cluster.start().awaitUp(2);
+      node.jobs()
+          .awaitFinished(node.jobs().submit(JobRequestBuilder.command("true").on("rehearsal")));
       node.terminate();
       node.awaitExit();
-    } catch (AssertionError slow) {
-      System.err.println("cannot build the AOT cache: " + slow.getMessage());
+    } catch (AssertionError e) {
+      System.err.println("cannot build the AOT cache: " + e.getMessage());
     }
-    if (Files.exists(made)) {
-      Files.move(made, cache, StandardCopyOption.ATOMIC_MOVE);
+    if (Files.exists(tempFile)) {
+      Files.move(tempFile, aotCache, StandardCopyOption.ATOMIC_MOVE);
     }
   }
 
   /** Packs a class directory into a jar, unless an up-to-date jar exists. */
-  private Path jar(Path folder) throws IOException {
+  private Path buildJar(Path folder) throws IOException {
     List<Path> files;
     try (Stream<Path> walk = Files.walk(folder)) {
       files = walk.filter(Files::isRegularFile).sorted().toList();
     }
-    CRC32 state = new CRC32();
+    CRC32 checksum = new CRC32();
     for (Path file : files) {
       String line =
           file + " " + Files.size(file) + " " + Files.getLastModifiedTime(file).toMillis();
-      state.update(line.getBytes(StandardCharsets.UTF_8));
+      checksum.update(line.getBytes(StandardCharsets.UTF_8));
     }
-    Path jar = classes.resolve(HexFormat.of().toHexDigits(state.getValue()) + ".jar");
+    Path jar = workDirectory.resolve(HexFormat.of().toHexDigits(checksum.getValue()) + ".jar");
     if (Files.exists(jar)) {
       return jar;
     }
-    Path written = Files.createTempFile(classes, "jar", ".new");
-    try (OutputStream out = Files.newOutputStream(written);
-        JarOutputStream packed = new JarOutputStream(out)) {
-      packed.setLevel(0);
+    Path tempFile = Files.createTempFile(workDirectory, "jar", ".new");
+    try (OutputStream out = Files.newOutputStream(tempFile);
+        JarOutputStream archive = new JarOutputStream(out)) {
+      archive.setLevel(0);
       for (Path file : files) {
-        packed.putNextEntry(new JarEntry(folder.relativize(file).toString()));
-        Files.copy(file, packed);
-        packed.closeEntry();
+        archive.putNextEntry(new JarEntry(folder.relativize(file).toString()));
+        Files.copy(file, archive);
+        archive.closeEntry();
       }
     }
-    return Files.move(written, jar, StandardCopyOption.ATOMIC_MOVE);
+    return Files.move(tempFile, jar, StandardCopyOption.ATOMIC_MOVE);
   }
 
   /** Kills a process that a test started and waits for it to exit. */
-  static void end(Process process) {
+  static void killAndWait(Process process) {
     process.destroyForcibly();
     try {
-      if (!process.waitFor(END_SECONDS, TimeUnit.SECONDS)) {
+      if (!process.waitFor(EXIT_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
         throw new AssertionError("process " + process.pid() + " did not exit");
       }
-    } catch (InterruptedException stopped) {
+    } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
   }
@@ -237,9 +242,9 @@ final class TestJvm {
     try {
       Process kill = new ProcessBuilder("kill", "-" + name, String.valueOf(pid)).start();
       kill.waitFor();
-    } catch (IOException failed) {
-      throw new UncheckedIOException(failed);
-    } catch (InterruptedException stopped) {
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
   }

@@ -25,73 +25,77 @@ public final class TestNetwork implements AutoCloseable {
               ThreadLocalRandom.current().nextInt(256));
 
   private final List<String> names = new ArrayList<>();
-  private final Thread hook = new Thread(this::remove);
+  private final Thread shutdownHook = new Thread(this::remove);
 
   /** Creates a network without nodes. */
   public TestNetwork() {
-    Runtime.getRuntime().addShutdownHook(hook);
+    Runtime.getRuntime().addShutdownHook(shutdownHook);
     ip("link add " + bridge + " type bridge");
     ip("addr add " + prefix + "1/24 dev " + bridge);
     ip("link set " + bridge + " up");
   }
 
   /** True if the test runs as root and {@code ip} is installed. */
-  public static boolean isPossible() {
+  public static boolean isSupported() {
     try {
       new ProcessBuilder("ip", "-V").start().waitFor();
       return Integer.parseInt(run("id", "-u").strip()) == 0;
-    } catch (IOException none) {
+    } catch (IOException e) {
       return false;
-    } catch (InterruptedException stopped) {
+    } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       return false;
     }
   }
 
   /** Creates the namespace and links for a node. */
-  TestNode.Place place(String name) {
+  TestNode.Location addNode(String name) {
     names.add(name);
     String address = prefix + (names.size() + 1);
     ip("netns add " + namespace(name));
-    ip("link add %s type veth peer name eth0 netns %s".formatted(link(name), namespace(name)));
-    ip("link set %s master %s up".formatted(link(name), bridge));
+    ip(
+        "link add %s type veth peer name eth0 netns %s"
+            .formatted(bridgeLink(name), namespace(name)));
+    ip("link set %s master %s up".formatted(bridgeLink(name), bridge));
     ip("-n %s addr add %s/24 dev eth0".formatted(namespace(name), address));
     ip("-n %s link set eth0 up".formatted(namespace(name)));
     ip("-n %s link set lo up".formatted(namespace(name)));
-    ip("link add %s type veth peer name eth1 netns %s".formatted(ownWay(name), namespace(name)));
-    ip("link set %s up".formatted(ownWay(name)));
+    ip(
+        "link add %s type veth peer name eth1 netns %s"
+            .formatted(controlLink(name), namespace(name)));
+    ip("link set %s up".formatted(controlLink(name)));
     ip("-n %s link set eth1 up".formatted(namespace(name)));
     ip("-n %s route add %s1 dev eth1".formatted(namespace(name), prefix));
-    ip("route add %s dev %s src %s1".formatted(address, ownWay(name), prefix));
-    return new TestNode.Place(List.of("ip", "netns", "exec", namespace(name)), address);
+    ip("route add %s dev %s src %s1".formatted(address, controlLink(name), prefix));
+    return new TestNode.Location(List.of("ip", "netns", "exec", namespace(name)), address);
   }
 
   /** Partitions a node from all other nodes. The test JVM can still reach it. */
-  public void cut(String name) {
-    ip("link set " + link(name) + " down");
+  public void partition(String name) {
+    ip("link set " + bridgeLink(name) + " down");
   }
 
   /** Reconnects a partitioned node. */
-  public void mend(String name) {
-    ip("link set " + link(name) + " up");
+  public void heal(String name) {
+    ip("link set " + bridgeLink(name) + " up");
   }
 
   private String namespace(String name) {
     return "mosey-test-" + tag + "-" + name;
   }
 
-  private String link(String name) {
+  private String bridgeLink(String name) {
     return "mt" + names.indexOf(name) + tag;
   }
 
-  private String ownWay(String name) {
+  private String controlLink(String name) {
     return "mo" + names.indexOf(name) + tag;
   }
 
   private void remove() {
     for (String name : names) {
-      run("ip", "link", "del", ownWay(name));
-      run("ip", "link", "del", link(name));
+      run("ip", "link", "del", controlLink(name));
+      run("ip", "link", "del", bridgeLink(name));
       run("ip", "netns", "del", namespace(name));
     }
     run("ip", "link", "del", bridge);
@@ -99,14 +103,14 @@ public final class TestNetwork implements AutoCloseable {
 
   @Override
   public void close() {
-    Runtime.getRuntime().removeShutdownHook(hook);
+    Runtime.getRuntime().removeShutdownHook(shutdownHook);
     remove();
   }
 
-  private static void ip(String words) {
-    String said = run(("ip " + words).split(" "));
-    if (!said.isBlank()) {
-      throw new AssertionError("ip " + words + ": " + said);
+  private static void ip(String arguments) {
+    String output = run(("ip " + arguments).split(" "));
+    if (!output.isBlank()) {
+      throw new AssertionError("ip " + arguments + ": " + output);
     }
   }
 
@@ -116,8 +120,8 @@ public final class TestNetwork implements AutoCloseable {
       Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
       process.getOutputStream().close();
       return new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-    } catch (IOException failed) {
-      throw new UncheckedIOException(failed);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
   }
 }

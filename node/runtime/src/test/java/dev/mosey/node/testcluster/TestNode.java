@@ -18,7 +18,7 @@ import java.util.regex.Pattern;
 
 /** One daemon process of a test cluster, which can be killed, stopped and restarted. */
 public final class TestNode {
-  private static final Duration PATIENCE = Duration.ofSeconds(90);
+  private static final Duration TIMEOUT = Duration.ofSeconds(90);
   private static final Pattern MEMBERSHIP =
       Pattern.compile("event=membership members=\\[(.*?)] unreachable=\\[(.*?)]");
   private static final int TAIL_LINES = 60;
@@ -26,15 +26,15 @@ public final class TestNode {
   private final String name;
   private final int port;
   private final int httpPort;
-  private final Place place;
+  private final Location location;
   private final Path directory;
   private final Path keyDirectory;
   private final List<String> arguments = new ArrayList<>();
   private final Map<String, String> environment = new TreeMap<>();
   private final List<String> jvmOptions = new ArrayList<>();
-  private final Set<String> submitted = ConcurrentHashMap.newKeySet();
+  private final Set<String> submittedIds = ConcurrentHashMap.newKeySet();
   private Process process;
-  private long logBegin;
+  private long sessionLogOffset;
 
   /**
    * The network location of a node.
@@ -42,13 +42,14 @@ public final class TestNode {
    * @param prefix a wrapper command, for example to enter a network namespace
    * @param host the node's IP address
    */
-  record Place(List<String> prefix, String host) {
-    static final Place LOOPBACK = new Place(List.of(), "127.0.0.1");
+  record Location(List<String> prefix, String host) {
+    static final Location LOOPBACK = new Location(List.of(), "127.0.0.1");
   }
 
-  TestNode(String name, int port, int httpPort, Place place, Path directory, Path keyDirectory) {
+  TestNode(
+      String name, int port, int httpPort, Location location, Path directory, Path keyDirectory) {
     this.name = name;
-    this.place = place;
+    this.location = location;
     this.port = port;
     this.httpPort = httpPort;
     this.directory = directory;
@@ -61,13 +62,13 @@ public final class TestNode {
 
   /** Returns the HOST:PORT that other nodes connect to. */
   public String address() {
-    return place.host() + ":" + port;
+    return location.host() + ":" + port;
   }
 
   /** Returns an HTTP client for this node. */
   public TestHttp http() {
-    String scheme = place.equals(Place.LOOPBACK) ? "http" : "https";
-    return new TestHttp(scheme + "://" + place.host() + ":" + httpPort, keyDirectory);
+    String scheme = location.equals(Location.LOOPBACK) ? "http" : "https";
+    return new TestHttp(scheme + "://" + location.host() + ":" + httpPort, keyDirectory);
   }
 
   /** Returns a job client that sends its requests to this node. */
@@ -76,8 +77,8 @@ public final class TestNode {
   }
 
   /** Returns the ids of the jobs submitted to this node through {@link TestJobs#submit}. */
-  Set<String> submitted() {
-    return submitted;
+  Set<String> submittedIds() {
+    return submittedIds;
   }
 
   /** Returns the directory that holds the node's data and log. */
@@ -111,29 +112,29 @@ public final class TestNode {
 
   /** Starts the daemon without waiting for it. The node must not be running. */
   public TestNode start() {
-    List<String> command = new ArrayList<>(place.prefix());
+    List<String> command = new ArrayList<>(location.prefix());
     command.addAll(TestJvm.get().command(jvmOptions));
     command.addAll(List.of("--name", name, "--port", String.valueOf(port)));
-    command.addAll(List.of("--host", place.host()));
+    command.addAll(List.of("--host", location.host()));
     command.addAll(List.of("--http-port", String.valueOf(httpPort)));
     command.addAll(List.of("--data", directory.resolve("data").toString()));
     command.addAll(List.of("--key-dir", keyDirectory.toString()));
     command.addAll(arguments);
     try {
       Files.createDirectories(directory);
-      logBegin = Files.exists(log()) ? Files.size(log()) : 0;
+      sessionLogOffset = Files.exists(logFile()) ? Files.size(logFile()) : 0;
       ProcessBuilder builder =
           new ProcessBuilder(command)
               .directory(directory.toFile())
               .redirectErrorStream(true)
-              .redirectOutput(ProcessBuilder.Redirect.appendTo(log().toFile()));
+              .redirectOutput(ProcessBuilder.Redirect.appendTo(logFile().toFile()));
       builder.environment().put("HOME", directory.toString());
       builder.environment().put("ROCKSDB_MUSL_LIBC", "false"); // as bin/launch does
       builder.environment().putAll(environment);
       process = builder.start();
       process.getOutputStream().close();
-    } catch (IOException failed) {
-      throw new UncheckedIOException(failed);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
     return this;
   }
@@ -141,7 +142,7 @@ public final class TestNode {
   /** Sends SIGKILL to the daemon and waits for it to exit. */
   public void kill9() {
     if (process != null) {
-      TestJvm.end(process);
+      TestJvm.killAndWait(process);
     }
   }
 
@@ -185,17 +186,17 @@ public final class TestNode {
   }
 
   /** True if the node has been started at least once. */
-  boolean begun() {
+  boolean wasStarted() {
     return process != null;
   }
 
-  public boolean alive() {
+  public boolean isAlive() {
     return process != null && process.isAlive();
   }
 
   /** Waits for the daemon to exit and returns its exit code. */
   public int awaitExit() {
-    Await.until(PATIENCE, name + " exits", () -> !alive(), this::tail);
+    Await.until(TIMEOUT, name + " exits", () -> !isAlive(), this::tail);
     return process.exitValue();
   }
 
@@ -210,21 +211,21 @@ public final class TestNode {
    */
   public TestNode awaitUpAfter(String text) {
     awaitLine(text);
-    String before = written().substring(0, written().indexOf(text) + text.length());
-    logBegin += before.getBytes(StandardCharsets.UTF_8).length;
+    String consumedLog = sessionLog().substring(0, sessionLog().indexOf(text) + text.length());
+    sessionLogOffset += consumedLog.getBytes(StandardCharsets.UTF_8).length;
     return awaitUp();
   }
 
   /** Waits until the current session's log contains the text. */
   public TestNode awaitLine(String text) {
     Await.until(
-        PATIENCE,
+        TIMEOUT,
         name + " logs '" + text + "'",
         () -> {
-          if (written().contains(text)) {
+          if (sessionLog().contains(text)) {
             return true;
           }
-          if (!alive()) {
+          if (!isAlive()) {
             throw new AssertionError(name + " exited before logging '" + text + "':\n" + tail());
           }
           return false;
@@ -236,57 +237,57 @@ public final class TestNode {
   /** Waits until the reachable members are exactly the named nodes. */
   public TestNode awaitMembers(Set<String> names) {
     Await.until(
-        PATIENCE,
+        TIMEOUT,
         name + " sees " + names,
-        () -> reachable().equals(new TreeSet<>(names)),
-        () -> String.valueOf(reachable()));
+        () -> reachableMembers().equals(new TreeSet<>(names)),
+        () -> String.valueOf(reachableMembers()));
     return this;
   }
 
   /** Returns the reachable members, as last logged in the current session. */
-  public Set<String> reachable() {
+  public Set<String> reachableMembers() {
     Set<String> names = members();
-    names.removeAll(last(2));
+    names.removeAll(lastLoggedNames(2));
     return names;
   }
 
   /** Returns all members, including unreachable ones, as last logged in the current session. */
   public Set<String> members() {
-    return last(1);
+    return lastLoggedNames(1);
   }
 
-  private Set<String> last(int group) {
+  private Set<String> lastLoggedNames(int group) {
     Set<String> names = new TreeSet<>();
-    Matcher line = MEMBERSHIP.matcher(written());
-    while (line.find()) {
+    Matcher matcher = MEMBERSHIP.matcher(sessionLog());
+    while (matcher.find()) {
       names.clear();
-      names.addAll(namesIn(line.group(group)));
+      names.addAll(parseNames(matcher.group(group)));
     }
     return names;
   }
 
-  private static List<String> namesIn(String list) {
+  private static List<String> parseNames(String list) {
     return list.isBlank() ? List.of() : List.of(list.split(", "));
   }
 
   /** Returns the stdout and stderr of the current session. */
-  public String written() {
+  public String sessionLog() {
     try {
-      byte[] all = Files.readAllBytes(log());
-      int begin = (int) Math.min(logBegin, all.length);
-      return new String(all, begin, all.length - begin, StandardCharsets.UTF_8);
-    } catch (IOException notYet) {
+      byte[] bytes = Files.readAllBytes(logFile());
+      int offset = (int) Math.min(sessionLogOffset, bytes.length);
+      return new String(bytes, offset, bytes.length - offset, StandardCharsets.UTF_8);
+    } catch (IOException e) {
       return "";
     }
   }
 
   /** Returns the last lines of the current session's log. */
   public String tail() {
-    List<String> lines = written().lines().toList();
+    List<String> lines = sessionLog().lines().toList();
     return String.join("\n", lines.subList(Math.max(0, lines.size() - TAIL_LINES), lines.size()));
   }
 
-  private Path log() {
+  private Path logFile() {
     return directory.resolve("log");
   }
 }

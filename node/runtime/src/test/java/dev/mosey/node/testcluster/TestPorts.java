@@ -17,24 +17,24 @@ import java.util.concurrent.ThreadLocalRandom;
  * down.
  */
 public final class TestPorts {
-  private static final int LEAST = 20_000;
+  private static final int PORT_MIN = 20_000;
 
   /** The start of the range that Linux uses for outgoing connections. */
-  private static final int BEYOND = 32_768;
+  private static final int EPHEMERAL_PORT_MIN = 32_768;
 
-  private static final Set<Integer> GIVEN = ConcurrentHashMap.newKeySet();
+  private static final Set<Integer> ALLOCATED_PORTS = ConcurrentHashMap.newKeySet();
 
   private TestPorts() {}
 
   /** Returns unused ports that no other caller in this JVM will receive. */
-  public static List<Integer> free(int count) {
+  public static List<Integer> allocate(int count) {
     List<Integer> ports = new ArrayList<>();
     while (ports.size() < count) {
-      if (GIVEN.size() >= BEYOND - LEAST) {
-        throw new AssertionError("no free ports from " + LEAST);
+      if (ALLOCATED_PORTS.size() >= EPHEMERAL_PORT_MIN - PORT_MIN) {
+        throw new AssertionError("no free ports from " + PORT_MIN);
       }
-      int port = ThreadLocalRandom.current().nextInt(LEAST, BEYOND);
-      if (GIVEN.add(port) && isFree(port)) {
+      int port = ThreadLocalRandom.current().nextInt(PORT_MIN, EPHEMERAL_PORT_MIN);
+      if (ALLOCATED_PORTS.add(port) && isFree(port)) {
         ports.add(port);
       }
     }
@@ -44,10 +44,10 @@ public final class TestPorts {
   private static boolean isFree(int port) {
     try (ServerSocket probe = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
       return probe.isBound();
-    } catch (BindException taken) {
+    } catch (BindException e) {
       return false;
-    } catch (IOException failed) {
-      throw new UncheckedIOException(failed);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
   }
 }

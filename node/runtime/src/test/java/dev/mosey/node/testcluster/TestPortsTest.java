@@ -8,10 +8,10 @@ import org.junit.jupiter.api.Test;
 
 class TestPortsTest {
   @Test
-  void noPortIsGivenTwiceThoughNobodyListensThere() {
+  void neverAllocatesUnboundPortTwice() {
     List<Integer> ports = new ArrayList<>();
     for (int cluster = 0; cluster < 100; cluster++) {
-      ports.addAll(TestPorts.free(6));
+      ports.addAll(TestPorts.allocate(6));
     }
     assertThat(ports).hasSize(600).doesNotHaveDuplicates();
   }

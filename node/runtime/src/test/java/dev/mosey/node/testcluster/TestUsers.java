@@ -27,10 +27,10 @@ public final class TestUsers implements AutoCloseable {
   /** The supplementary group of the first user. */
   public static final String GROUP = "mosey-run-ab";
 
-  private static final Path LOCK = Path.of("/tmp/mosey-test-users.lock");
+  private static final Path LOCK_FILE = Path.of("/tmp/mosey-test-users.lock");
 
   /** Serializes tests within this JVM, which cannot lock the same file twice. */
-  private static final Semaphore IN_THIS_JVM = new Semaphore(1);
+  private static final Semaphore JVM_LOCK = new Semaphore(1);
 
   private final FileChannel lock;
   private final Path homes;
@@ -44,26 +44,26 @@ public final class TestUsers implements AutoCloseable {
     boolean isRoot = "root".equals(System.getProperty("user.name"));
     assumeTrue(isRoot || System.getenv("MOSEY_NO_SKIP") != null, "requires root to create users");
     this.homes = homes;
-    IN_THIS_JVM.acquireUninterruptibly();
+    JVM_LOCK.acquireUninterruptibly();
     try {
-      lock = FileChannel.open(LOCK, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+      lock = FileChannel.open(LOCK_FILE, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
       lock.lock();
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
     remove();
     run("groupadd", GROUP);
-    make(ANN, "--groups", GROUP);
-    make(BOB);
+    createUser(ANN, "--groups", GROUP);
+    createUser(BOB);
   }
 
-  private void make(String name, String... more) {
+  private void createUser(String name, String... options) {
     List<String> command =
         new ArrayList<>(
             List.of(
                 "useradd", "--user-group", "--create-home", "--shell", "/bin/sh", "--home-dir"));
     command.add(home(name).toString());
-    command.addAll(List.of(more));
+    command.addAll(List.of(options));
     command.add(name);
     run(command.toArray(String[]::new));
     run("chmod", "700", home(name).toString());
@@ -76,32 +76,33 @@ public final class TestUsers implements AutoCloseable {
 
   /** Runs a shell script as the user and returns its stdout and stderr. */
   public String shell(String name, String script) {
-    return said("setpriv", "--reuid", name, "--regid", name, "--init-groups", "sh", "-c", script);
+    return outputOf(
+        "setpriv", "--reuid", name, "--regid", name, "--init-groups", "sh", "-c", script);
   }
 
-  public int number(String name) {
-    return Integer.parseInt(said("id", "-u", name).strip());
+  public int uid(String name) {
+    return Integer.parseInt(outputOf("id", "-u", name).strip());
   }
 
   private static void run(String... command) {
-    Said said = call(command);
-    if (said.status != 0) {
-      throw new AssertionError(String.join(" ", command) + ": " + said.text);
+    CommandResult result = execute(command);
+    if (result.status != 0) {
+      throw new AssertionError(String.join(" ", command) + ": " + result.text);
     }
   }
 
-  private static String said(String... command) {
-    return call(command).text;
+  private static String outputOf(String... command) {
+    return execute(command).text;
   }
 
-  private record Said(int status, String text) {}
+  private record CommandResult(int status, String text) {}
 
-  private static Said call(String... command) {
+  private static CommandResult execute(String... command) {
     try {
       Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
       process.getOutputStream().close();
       String text = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-      return new Said(process.waitFor(), text);
+      return new CommandResult(process.waitFor(), text);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     } catch (InterruptedException e) {
@@ -112,11 +113,11 @@ public final class TestUsers implements AutoCloseable {
 
   /** Removes the users and groups, including any left by an earlier test. */
   private static void remove() {
-    for (String each : List.of(ANN, BOB)) {
-      call("userdel", "--force", each);
-      call("groupdel", each);
+    for (String user : List.of(ANN, BOB)) {
+      execute("userdel", "--force", user);
+      execute("groupdel", user);
     }
-    call("groupdel", GROUP);
+    execute("groupdel", GROUP);
   }
 
   @Override
@@ -127,12 +128,12 @@ public final class TestUsers implements AutoCloseable {
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     } finally {
-      IN_THIS_JVM.release();
+      JVM_LOCK.release();
     }
   }
 
   /** Lets all users traverse a test directory, but not list it. */
-  public static Path open(Path directory) {
+  public static Path makeTraversable(Path directory) {
     try {
       Files.setAttribute(directory, "unix:mode", 0711);
       return directory;

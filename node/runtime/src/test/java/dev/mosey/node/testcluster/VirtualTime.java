@@ -21,7 +21,7 @@ public final class VirtualTime {
   }
 
   /** Advances the clock and runs all timers that become due, on the calling thread. */
-  public void pass(Duration amount) {
+  public void advance(Duration amount) {
     // The clock advances only to the last timer, so schedule one at the target time.
     timers.scheduleOnce(
         FiniteDuration.fromNanos(amount.toNanos()), () -> {}, system.executionContext());

@@ -3,8 +3,8 @@ package dev.mosey.node.trial;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mosey.node.testcluster.Await;
-import dev.mosey.node.testcluster.ClusterLogs;
-import dev.mosey.node.testcluster.SubmittedWork;
+import dev.mosey.node.testcluster.ClusterExtension;
+import dev.mosey.node.testcluster.JobRequestBuilder;
 import dev.mosey.node.testcluster.TestCluster;
 import dev.mosey.node.testcluster.TestNode;
 import java.io.IOException;
@@ -15,27 +15,27 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Tests {@code mosctl forget} for a node that is permanently gone. */
-@ExtendWith(ClusterLogs.class)
+@ExtendWith(ClusterExtension.class)
 final class ForgottenNodeIT {
-  private static final Duration PATIENCE = Duration.ofSeconds(40);
+  private static final Duration TIMEOUT = Duration.ofSeconds(40);
 
   @Test
-  void theOtherNodesComeUpWithoutItAndServeTheNextOneOfThatName() throws IOException {
+  void clusterStartsWithoutForgottenNodeAndAcceptsReplacement() throws IOException {
     try (TestCluster cluster = TestCluster.of("alpha", "beta", "gamma").start()) {
       cluster.awaitUp(3);
       TestNode alpha = cluster.node("alpha");
       TestNode beta = cluster.node("beta");
       TestNode gamma = cluster.node("gamma");
-      assertThat(runsOn(beta, alpha)).isEqualTo("done");
-      assertThat(runsOn(gamma, alpha)).isEqualTo("done");
+      assertThat(runJobOn(beta, alpha)).isEqualTo("done");
+      assertThat(runJobOn(gamma, alpha)).isEqualTo("done");
 
       gamma.terminate();
       alpha.terminate();
       assertThat(gamma.awaitExit()).isZero();
       assertThat(alpha.awaitExit()).isZero();
       beta.awaitMembers(Set.of("beta"));
-      beta.jobs().verb("alpha", "forget");
-      beta.jobs().verb("gamma", "forget");
+      beta.jobs().controlNode("alpha", "forget");
+      beta.jobs().controlNode("gamma", "forget");
       beta.restart().awaitUp();
 
       // Simulate a lost disk: alpha rejoins as a new machine.
@@ -43,24 +43,30 @@ final class ForgottenNodeIT {
       alpha.argument("--seed", beta.address()).start();
       beta.awaitMembers(Set.of("alpha", "beta"));
       alpha.awaitUp();
-      assertThat(runsOn(beta, alpha)).isEqualTo("done");
+      assertThat(runJobOn(beta, alpha)).isEqualTo("done");
 
       // gamma was down when alpha was forgotten, so the command must be repeated.
       gamma.argument("--seed", beta.address()).start();
       cluster.awaitUp(3);
-      String waits = alpha.jobs().submit(SubmittedWork.command("true").on("gamma"));
+      String pendingJob = alpha.jobs().submit(JobRequestBuilder.command("true").on("gamma"));
       Await.until(
-          PATIENCE,
+          TIMEOUT,
           "alpha explains why gamma rejects its jobs",
-          () -> alpha.http().get("/jobs/" + waits + "/why").text().contains("mosctl forget alpha"),
-          () -> alpha.http().get("/jobs/" + waits + "/why").text());
-      assertThat(alpha.jobs().verb("alpha", "forget").path("message").asText()).contains("gamma");
-      assertThat(alpha.jobs().awaitEnd(waits).path("state").asText()).isEqualTo("done");
+          () ->
+              alpha
+                  .http()
+                  .get("/jobs/" + pendingJob + "/why")
+                  .text()
+                  .contains("mosctl forget alpha"),
+          () -> alpha.http().get("/jobs/" + pendingJob + "/why").text());
+      assertThat(alpha.jobs().controlNode("alpha", "forget").path("message").asText())
+          .contains("gamma");
+      assertThat(alpha.jobs().awaitFinished(pendingJob).path("state").asText()).isEqualTo("done");
     }
   }
 
-  private static String runsOn(TestNode host, TestNode home) {
-    String id = home.jobs().submit(SubmittedWork.command("true").on(host.name()));
-    return home.jobs().awaitEnd(id).path("state").asText();
+  private static String runJobOn(TestNode host, TestNode home) {
+    String id = home.jobs().submit(JobRequestBuilder.command("true").on(host.name()));
+    return home.jobs().awaitFinished(id).path("state").asText();
   }
 }

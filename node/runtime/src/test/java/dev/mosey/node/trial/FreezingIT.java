@@ -3,8 +3,8 @@ package dev.mosey.node.trial;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import dev.mosey.node.testcluster.ClusterLogs;
-import dev.mosey.node.testcluster.Diary;
+import dev.mosey.node.testcluster.ClusterExtension;
+import dev.mosey.node.testcluster.ExecutionLog;
 import dev.mosey.node.testcluster.TestCluster;
 import dev.mosey.node.testcluster.TestJobs;
 import java.util.List;
@@ -15,10 +15,10 @@ import org.junit.jupiter.api.extension.ExtendWith;
  * Tests a node whose load is always above the freeze threshold, so that only one task keeps
  * running.
  */
-@ExtendWith(ClusterLogs.class)
+@ExtendWith(ClusterExtension.class)
 class FreezingIT {
   @Test
-  void whatANodeWithTooMuchToDoFreezesGoesOnFromWhereItWas() {
+  void taskFrozenByOverloadResumesFromCheckpoint() {
     try (TestCluster cluster =
         TestCluster.of("alpha")
             .slots(3)
@@ -29,38 +29,38 @@ class FreezingIT {
             .set("books.retry.pause", "5m")) {
       cluster.node("alpha").start().awaitUp();
       TestJobs alpha = cluster.node("alpha").jobs();
-      Diary diary = new Diary(cluster);
-      List<String> both =
+      ExecutionLog executionLog = new ExecutionLog(cluster);
+      List<String> ids =
           List.of(
-              alpha.submit(diary.counting(60, 0.02, "go").move("checkpoint")),
-              alpha.submit(diary.counting(60, 0.02, "go").move("checkpoint")));
+              alpha.submit(executionLog.countingJob(60, 0.02, "go").move("checkpoint")),
+              alpha.submit(executionLog.countingJob(60, 0.02, "go").move("checkpoint")));
       // The overloaded node offers no capacity, so start both jobs manually.
-      both.forEach(alpha::startNow);
-      String frozen = both.getLast();
-      String runs = both.getFirst();
-      JsonNode first =
+      ids.forEach(alpha::startNow);
+      String frozenId = ids.getLast();
+      String runningId = ids.getFirst();
+      JsonNode firstJob =
           alpha.await(
-              runs,
+              runningId,
               "or the other is frozen",
-              job -> isFrozen(job) || isFrozen(alpha.show(both.getLast())));
-      if (isFrozen(first)) {
-        frozen = both.getFirst();
-        runs = both.getLast();
+              job -> isFrozen(job) || isFrozen(alpha.show(ids.getLast())));
+      if (isFrozen(firstJob)) {
+        frozenId = ids.getFirst();
+        runningId = ids.getLast();
       }
-      JsonNode seen = alpha.show(frozen);
-      assertThat(seen.path("frozen").asText()).isEqualTo("load");
-      assertThat(seen.path("cause").asText()).isEqualTo("retry_delay");
-      assertThat(seen.at("/attempts/0/cause").asText()).isEqualTo("frozen");
-      assertThat(seen.path("reason").asText()).contains("alpha was overloaded");
-      assertThat(seen.path("restarts").asInt()).isZero();
-      diary.release("go");
-      assertThat(alpha.awaitEnd(runs).path("state").asText()).isEqualTo("done");
-      alpha.startNow(frozen);
-      assertThat(alpha.awaitEnd(frozen).path("state").asText()).isEqualTo("done");
-      for (String id : both) {
-        assertThat(alpha.output(id)).isEqualTo(Diary.numbers(60));
+      JsonNode frozenJob = alpha.show(frozenId);
+      assertThat(frozenJob.path("frozen").asText()).isEqualTo("load");
+      assertThat(frozenJob.path("cause").asText()).isEqualTo("retry_delay");
+      assertThat(frozenJob.at("/attempts/0/cause").asText()).isEqualTo("frozen");
+      assertThat(frozenJob.path("reason").asText()).contains("alpha was overloaded");
+      assertThat(frozenJob.path("restarts").asInt()).isZero();
+      executionLog.release("go");
+      assertThat(alpha.awaitFinished(runningId).path("state").asText()).isEqualTo("done");
+      alpha.startNow(frozenId);
+      assertThat(alpha.awaitFinished(frozenId).path("state").asText()).isEqualTo("done");
+      for (String id : ids) {
+        assertThat(alpha.output(id)).isEqualTo(ExecutionLog.expectedOutput(60));
       }
-      assertThat(diary.twice()).isEmpty();
+      assertThat(executionLog.concurrentRuns()).isEmpty();
     }
   }
 

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.within;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.mosey.node.testcluster.Await;
-import dev.mosey.node.testcluster.ClusterLogs;
+import dev.mosey.node.testcluster.ClusterExtension;
 import dev.mosey.node.testcluster.TestCluster;
 import dev.mosey.node.testcluster.TestNode;
 import dev.mosey.policy.gossip.GossipFormulas;
@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Measures the age of gossiped load reports among five nodes with the smallest window. */
-@ExtendWith(ClusterLogs.class)
+@ExtendWith(ClusterExtension.class)
 final class GossipAgeIT {
   private static final int NODES = 5;
   private static final double STEP_SECONDS = 0.3;
@@ -28,7 +28,7 @@ final class GossipAgeIT {
    * The target average age, in gossip steps. With five nodes, a window of one report achieves 4
    * steps.
    */
-  private static final double WANTED = 4.2;
+  private static final double TARGET_AGE_STEPS = 4.2;
 
   private static final int WINDOW = 1;
 
@@ -40,21 +40,21 @@ final class GossipAgeIT {
    */
   private static final double TOLERANCE = 0.35;
 
-  private static final int GAUGES_LEAST = 300;
+  private static final int SAMPLES_MIN = 300;
 
   @Test
   @Tag("long")
-  void theGaugeOfTheAverageAgeAgreesWithTheFormulaForTheWindowThatWasChosen() {
+  void averageAgeMatchesFormulaForChosenWindow() {
     try (TestCluster cluster = TestCluster.of("alpha", "beta", "gamma", "delta", "epsilon")) {
       cluster
           .set("speed", "1")
           .set("load.sample-interval", "100ms")
           .set("load.gossip-interval", (long) (STEP_SECONDS * 1_000) + "ms")
-          .set("load.gossip-average-age", String.valueOf(WANTED))
+          .set("load.gossip-average-age", String.valueOf(TARGET_AGE_STEPS))
           .set("load.gossip-window-min", "1")
           .start()
           .awaitUp(NODES);
-      assertThat(GossipFormulas.windowFor(WANTED, NODES)).isEqualTo(WINDOW);
+      assertThat(GossipFormulas.windowFor(TARGET_AGE_STEPS, NODES)).isEqualTo(WINDOW);
       double expected = GossipFormulas.averageAge(WINDOW, NODES) * STEP_SECONDS;
       for (TestNode node : cluster.nodes()) {
         assertThat(metric(node, "mosey_gossip_window_reports")).isEqualTo(WINDOW);
@@ -67,26 +67,26 @@ final class GossipAgeIT {
   }
 
   private static void awaitAgreement(TestCluster cluster, double expected) {
-    DoubleSummaryStatistics status = new DoubleSummaryStatistics();
-    DoubleSummaryStatistics metrics = new DoubleSummaryStatistics();
-    AtomicReference<String> seen = new AtomicReference<>("");
+    DoubleSummaryStatistics statusAges = new DoubleSummaryStatistics();
+    DoubleSummaryStatistics metricAges = new DoubleSummaryStatistics();
+    AtomicReference<String> summary = new AtomicReference<>("");
     Await.until(
         Duration.ofSeconds(60),
         "an average age of " + expected + " s, give or take " + TOLERANCE * 100 + " %",
         () -> {
           for (TestNode node : cluster.nodes()) {
-            status.accept(ages(node).path("average").asDouble());
-            metrics.accept(metric(node, "mosey_load_age_average_seconds"));
+            statusAges.accept(ages(node).path("average").asDouble());
+            metricAges.accept(metric(node, "mosey_load_age_average_seconds"));
           }
-          seen.set(status + " and " + metrics);
-          return status.getCount() >= GAUGES_LEAST
-              && agrees(status.getAverage(), expected)
-              && agrees(metrics.getAverage(), expected);
+          summary.set(statusAges + " and " + metricAges);
+          return statusAges.getCount() >= SAMPLES_MIN
+              && isWithinTolerance(statusAges.getAverage(), expected)
+              && isWithinTolerance(metricAges.getAverage(), expected);
         },
-        seen::get);
+        summary::get);
   }
 
-  private static boolean agrees(double measured, double expected) {
+  private static boolean isWithinTolerance(double measured, double expected) {
     return Math.abs(measured - expected) <= TOLERANCE * expected;
   }
 
@@ -96,9 +96,9 @@ final class GossipAgeIT {
   }
 
   private static double metric(TestNode node, String name) {
-    Pattern line = Pattern.compile("^" + name + "(?:\\{[^}]*})? (\\S+)$", Pattern.MULTILINE);
-    Matcher found = line.matcher(node.http().get("//metrics").text());
-    assertThat(found.find()).as(name).isTrue();
-    return Double.parseDouble(found.group(1));
+    Pattern pattern = Pattern.compile("^" + name + "(?:\\{[^}]*})? (\\S+)$", Pattern.MULTILINE);
+    Matcher matcher = pattern.matcher(node.http().get("//metrics").text());
+    assertThat(matcher.find()).as(name).isTrue();
+    return Double.parseDouble(matcher.group(1));
   }
 }

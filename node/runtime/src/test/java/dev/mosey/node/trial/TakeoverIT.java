@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mosey.node.store.PostgresServer;
 import dev.mosey.node.testcluster.Await;
-import dev.mosey.node.testcluster.ClusterLogs;
-import dev.mosey.node.testcluster.Diary;
+import dev.mosey.node.testcluster.ClusterExtension;
+import dev.mosey.node.testcluster.ExecutionLog;
 import dev.mosey.node.testcluster.TestCluster;
 import dev.mosey.node.testcluster.TestJobs;
 import dev.mosey.node.testcluster.TestNode;
@@ -25,17 +25,17 @@ import org.junit.jupiter.api.extension.ExtendWith;
  * Tests that a surviving node takes over a lost home's job records in PostgreSQL and later returns
  * them.
  */
-@ExtendWith(ClusterLogs.class)
+@ExtendWith(ClusterExtension.class)
 @Order(2) // This class mostly waits, so it starts early to overlap with others.
 final class TakeoverIT {
   private static final int COUNT = 50;
-  private static final Duration PATIENCE = Duration.ofSeconds(90);
-  private static final Pattern DEPUTY =
+  private static final Duration TIMEOUT = Duration.ofSeconds(90);
+  private static final Pattern TAKEOVER_EVENT =
       Pattern.compile("event=takeover home=alpha deputy_pid=(\\d+)");
 
   private static PostgresServer server;
   private static TestCluster cluster;
-  private static Diary diary;
+  private static ExecutionLog executionLog;
 
   @BeforeAll
   static void start() throws IOException {
@@ -48,7 +48,7 @@ final class TakeoverIT {
             .set("store.postgresql.right", "3s")
             .set("store.postgresql.takeover-after", "2s")
             .start();
-    diary = new Diary(cluster);
+    executionLog = new ExecutionLog(cluster);
     cluster.awaitUp(3);
     cluster.node("beta").jobs().tune("policy", "static");
   }
@@ -67,10 +67,10 @@ final class TakeoverIT {
   }
 
   private static Deputy deputyOf(TestNode node) {
-    Matcher started = DEPUTY.matcher(node.written());
+    Matcher matcher = TAKEOVER_EVENT.matcher(node.sessionLog());
     Deputy deputy = new Deputy(-1);
-    while (started.find()) {
-      deputy = new Deputy(Long.parseLong(started.group(1)));
+    while (matcher.find()) {
+      deputy = new Deputy(Long.parseLong(matcher.group(1)));
     }
     return deputy;
   }
@@ -90,48 +90,59 @@ final class TakeoverIT {
    * owns the job records.
    */
   @Test
-  void aSurvivorGoesOnWithTheJobsOfAFrozenHomeAndGivesThemBack() {
+  void survivorTakesOverStoppedHomeAndReturnsJobs() {
     TestNode alpha = cluster.node("alpha");
     TestNode beta = cluster.node("beta");
-    String away =
+    String remoteJob =
         alpha
             .jobs()
-            .submit(diary.counting(COUNT, 0.1, "taken").move("never").not("alpha").lease(90));
-    String here =
-        alpha.jobs().submit(diary.counting(30, 0.1, "given").move("restart").on("alpha").lease(4));
-    String anywhere =
-        alpha.jobs().submit(diary.counting(20, 0.1, "taken").move("restart").times(12).lease(4));
-    alpha.jobs().awaitRunning(away);
-    alpha.jobs().awaitRunning(here);
-    alpha.jobs().awaitRunning(anywhere, 12);
-    assertThat(alpha.jobs().hosts(anywhere, 12).values()).contains("alpha");
+            .submit(
+                executionLog
+                    .countingJob(COUNT, 0.1, "taken")
+                    .move("never")
+                    .notOn("alpha")
+                    .lease(90));
+    String localJob =
+        alpha
+            .jobs()
+            .submit(
+                executionLog.countingJob(30, 0.1, "given").move("restart").on("alpha").lease(4));
+    String arrayJob =
+        alpha
+            .jobs()
+            .submit(
+                executionLog.countingJob(20, 0.1, "taken").move("restart").arraySize(12).lease(4));
+    alpha.jobs().awaitRunning(remoteJob);
+    alpha.jobs().awaitRunning(localJob);
+    alpha.jobs().awaitRunning(arrayJob, 12);
+    assertThat(alpha.jobs().hosts(arrayJob, 12).values()).contains("alpha");
 
     alpha.sigstop();
-    TestNode taker = awaitTaker();
+    TestNode deputyHost = awaitTakeover();
     beta.awaitMembers(Set.of("alpha", "beta", "gamma"));
-    diary.release("taken");
+    executionLog.release("taken");
 
     TestJobs jobs = beta.jobs();
-    assertThat(jobs.awaitEnd(anywhere).path("state").asText()).isEqualTo("done");
-    assertThat(jobs.awaitEnd(away).path("state").asText()).isEqualTo("done");
-    assertThat(jobs.show(away).path("incarnation").asInt()).isEqualTo(1);
-    assertThat(jobs.output(away)).isEqualTo(Diary.numbers(COUNT));
-    assertThat(jobs.show(here).path("state").asText()).isEqualTo("waiting");
+    assertThat(jobs.awaitFinished(arrayJob).path("state").asText()).isEqualTo("done");
+    assertThat(jobs.awaitFinished(remoteJob).path("state").asText()).isEqualTo("done");
+    assertThat(jobs.show(remoteJob).path("incarnation").asInt()).isEqualTo(1);
+    assertThat(jobs.output(remoteJob)).isEqualTo(ExecutionLog.expectedOutput(COUNT));
+    assertThat(jobs.show(localJob).path("state").asText()).isEqualTo("waiting");
 
-    diary.release("given");
+    executionLog.release("given");
     alpha.sigcont();
     alpha.awaitUpAfter("event=books-taken");
-    Deputy deputy = deputyOf(taker);
-    Await.until(PATIENCE, "the deputy exits", () -> !deputy.isAlive(), taker::tail);
-    assertThat(alpha.jobs().show(away).path("state").asText()).isEqualTo("done");
-    assertThat(alpha.jobs().awaitEnd(here).path("state").asText()).isEqualTo("done");
-    assertThat(diary.twice()).isEmpty();
+    Deputy deputy = deputyOf(deputyHost);
+    Await.until(TIMEOUT, "the deputy exits", () -> !deputy.isAlive(), deputyHost::tail);
+    assertThat(alpha.jobs().show(remoteJob).path("state").asText()).isEqualTo("done");
+    assertThat(alpha.jobs().awaitFinished(localJob).path("state").asText()).isEqualTo("done");
+    assertThat(executionLog.concurrentRuns()).isEmpty();
   }
 
-  private static TestNode awaitTaker() {
+  private static TestNode awaitTakeover() {
     List<TestNode> survivors = List.of(cluster.node("beta"), cluster.node("gamma"));
     Await.until(
-        PATIENCE,
+        TIMEOUT,
         "a survivor takes over",
         () -> survivors.stream().anyMatch(node -> deputyOf(node).pid() > 0),
         () -> survivors.getFirst().tail());

@@ -24,51 +24,51 @@ import org.junit.jupiter.api.io.TempDir;
 class SystemUsersTest {
   @TempDir Path directory;
   private final SystemUsers users = new SystemUsers(false, Duration.ofSeconds(1));
-  private TestUsers people;
+  private TestUsers testUsers;
   private Path secret;
 
   @BeforeEach
-  void begin() throws IOException {
-    people = new TestUsers(TestUsers.open(directory));
+  void setUp() throws IOException {
+    testUsers = new TestUsers(TestUsers.makeTraversable(directory));
     secret = Files.writeString(directory.resolve("secret"), "of root");
     Files.setAttribute(secret, "unix:mode", 0600);
   }
 
   @AfterEach
-  void end() {
-    people.close();
+  void tearDown() {
+    testUsers.close();
   }
 
   @Test
-  void knowsAUserAsTheMachineDoes() throws IOException {
+  void resolvesSystemAccounts() throws IOException {
     Account ann = users.account(ANN);
-    assertThat(ann.user()).isEqualTo(people.number(ANN));
-    assertThat(ann.home()).isEqualTo(people.home(ANN));
+    assertThat(ann.uid()).isEqualTo(testUsers.uid(ANN));
+    assertThat(ann.home()).isEqualTo(testUsers.home(ANN));
     assertThat(ann.shell()).isEqualTo("/bin/sh");
-    assertThat(ann.groups()).hasSize(2).contains(ann.group());
+    assertThat(ann.groups()).hasSize(2).contains(ann.gid());
     // Unlike the eligibility check below, an account lookup waits for a slow name service.
     assertThatThrownBy(() -> users.account("mosey-nobody-has-this"))
         .hasMessageContaining("no such user");
     assertThatThrownBy(() -> users.account("root"))
         .hasMessageContaining("does not run jobs as root");
-    SystemUsers withRoot = new SystemUsers(true, Duration.ofMinutes(1));
-    withRoot.account("root");
-    assertThat(users.unable("mosey-nobody-has-this"))
+    SystemUsers usersWithRoot = new SystemUsers(true, Duration.ofMinutes(1));
+    usersWithRoot.account("root");
+    assertThat(users.refusalReason("mosey-nobody-has-this"))
         .isEqualTo("no such user: mosey-nobody-has-this");
-    assertThat(users.unable("root")).isEqualTo("the node does not run jobs as root");
-    assertThat(withRoot.unable("root")).isNull();
+    assertThat(users.refusalReason("root")).isEqualTo("the node does not run jobs as root");
+    assertThat(usersWithRoot.refusalReason("root")).isNull();
   }
 
   @Test
-  void whatItMakesIsTheUsersAndWhatItMayNotReadItDoesNot() throws IOException {
-    Path made = people.home(ANN).resolve("made");
-    users.as(ANN, () -> Files.writeString(made, "by ann"));
-    assertThat(Files.getAttribute(made, "unix:uid")).isEqualTo(people.number(ANN));
-    assertThatThrownBy(() -> users.as(BOB, () -> Files.readString(made)))
+  void accessesFilesWithUserOwnershipAndPermissions() throws IOException {
+    Path file = testUsers.home(ANN).resolve("made");
+    users.callAs(ANN, () -> Files.writeString(file, "by ann"));
+    assertThat(Files.getAttribute(file, "unix:uid")).isEqualTo(testUsers.uid(ANN));
+    assertThatThrownBy(() -> users.callAs(BOB, () -> Files.readString(file)))
         .isInstanceOf(AccessDeniedException.class);
-    assertThatThrownBy(() -> users.as(ANN, () -> Files.readString(secret)))
+    assertThatThrownBy(() -> users.callAs(ANN, () -> Files.readString(secret)))
         .isInstanceOf(AccessDeniedException.class);
-    assertThatThrownBy(() -> users.as(ANN, () -> Files.writeString(secret, "changed")))
+    assertThatThrownBy(() -> users.callAs(ANN, () -> Files.writeString(secret, "changed")))
         .isInstanceOf(AccessDeniedException.class);
     assertThat(Files.readString(secret))
         .as("the calling thread is still root")
@@ -76,82 +76,85 @@ class SystemUsersTest {
   }
 
   @Test
-  void aThreadThatActsForAUserHasNoRightOfRootsAndAGroupOpensWhatItMay() throws IOException {
-    String status = users.as(ANN, () -> Files.readString(Path.of("/proc/thread-self/status")));
+  void userThreadHasSupplementaryGroupsButNoCapabilities() throws IOException {
+    String status = users.callAs(ANN, () -> Files.readString(Path.of("/proc/thread-self/status")));
     assertThat(status).containsPattern("CapEff:\\s+0{16}\n");
-    Path shared = Files.writeString(directory.resolve("shared"), "for both");
-    Files.setAttribute(shared, "unix:gid", users.account(ANN).groups().getLast());
-    Files.setAttribute(shared, "unix:mode", 0640);
-    assertThat(users.as(ANN, () -> Files.readString(shared))).isEqualTo("for both");
-    assertThatThrownBy(() -> users.as(BOB, () -> Files.readString(shared)))
+    Path groupFile = Files.writeString(directory.resolve("shared"), "for both");
+    Files.setAttribute(groupFile, "unix:gid", users.account(ANN).groups().getLast());
+    Files.setAttribute(groupFile, "unix:mode", 0640);
+    assertThat(users.callAs(ANN, () -> Files.readString(groupFile))).isEqualTo("for both");
+    assertThatThrownBy(() -> users.callAs(BOB, () -> Files.readString(groupFile)))
         .isInstanceOf(AccessDeniedException.class);
   }
 
   /** The user can change a directory after it is listed and before its files are read. */
   @Test
-  void aFileThatBecomesALinkWhileItIsPackedGivesNothingOfRoots() throws IOException {
-    Path work = directory.resolve("work");
-    users.makeDirectory(ANN, work);
-    Path result = work.resolve("out.txt");
-    users.as(ANN, () -> Files.writeString(result, "1234567"));
-    DirectoryImage.Bounds any = DirectoryImage.Bounds.ANY;
-    try (InputStream packed =
-        users.reading(ANN, users.as(ANN, () -> DirectoryImage.pack(work, any)))) {
-      people.shell(ANN, "ln -sf " + secret + " " + result);
+  void symlinkSwapDuringArchivingDoesNotExposeRootFiles() throws IOException {
+    Path workDirectory = directory.resolve("work");
+    users.makeDirectory(ANN, workDirectory);
+    Path result = workDirectory.resolve("out.txt");
+    users.callAs(ANN, () -> Files.writeString(result, "1234567"));
+    DirectoryImage.Bounds bounds = DirectoryImage.Bounds.ANY;
+    try (InputStream in =
+        users.wrapInput(ANN, users.callAs(ANN, () -> DirectoryImage.pack(workDirectory, bounds)))) {
+      testUsers.shell(ANN, "ln -sf " + secret + " " + result);
       assertThat(Files.readString(result)).as("root would follow the symlink").isEqualTo("of root");
-      assertThatThrownBy(packed::readAllBytes).isInstanceOf(AccessDeniedException.class);
+      assertThatThrownBy(in::readAllBytes).isInstanceOf(AccessDeniedException.class);
     }
   }
 
   @Test
-  void aDirectoryOfAUserIsThatUsersAloneAndGoesWithAllThatIsInIt() throws IOException {
-    Path work = directory.resolve("work");
-    users.makeDirectory(ANN, work);
-    Path kept = Files.createDirectory(directory.resolve("kept"));
-    Files.writeString(kept.resolve("file"), "stays");
-    people.shell(ANN, "cd " + work + " && mkdir -p a/b && chmod 0 a && ln -s " + kept + " out");
-    assertThat(people.shell(BOB, "ls " + work)).contains("Permission denied");
-    users.deleteDirectory(work);
-    assertThat(Files.exists(work, LinkOption.NOFOLLOW_LINKS)).isFalse();
-    assertThat(kept.resolve("file")).hasContent("stays");
-    users.deleteDirectory(work);
+  void userDirectoryIsPrivateAndDeletedWithoutFollowingLinks() throws IOException {
+    Path workDirectory = directory.resolve("work");
+    users.makeDirectory(ANN, workDirectory);
+    Path linkTarget = Files.createDirectory(directory.resolve("kept"));
+    Files.writeString(linkTarget.resolve("file"), "stays");
+    testUsers.shell(
+        ANN,
+        "cd " + workDirectory + " && mkdir -p a/b && chmod 0 a && ln -s " + linkTarget + " out");
+    assertThat(testUsers.shell(BOB, "ls " + workDirectory)).contains("Permission denied");
+    users.deleteDirectory(workDirectory);
+    assertThat(Files.exists(workDirectory, LinkOption.NOFOLLOW_LINKS)).isFalse();
+    assertThat(linkTarget.resolve("file")).hasContent("stays");
+    users.deleteDirectory(workDirectory);
   }
 
   @Test
-  void whoHoldsUpTheDaemonHoldsUpOnlyHerself() throws IOException {
-    Path pipe = people.home(ANN).resolve("pipe");
-    people.shell(ANN, "mkfifo " + pipe);
+  void blockedUserDoesNotBlockOtherUsers() throws IOException {
+    Path pipe = testUsers.home(ANN).resolve("pipe");
+    testUsers.shell(ANN, "mkfifo " + pipe);
     for (int i = 0; i < 2; i++) {
-      assertThatThrownBy(() -> users.as(ANN, () -> Files.readString(pipe)))
+      assertThatThrownBy(() -> users.callAs(ANN, () -> Files.readString(pipe)))
           .hasMessageContaining("file access timed out");
     }
-    assertThatThrownBy(() -> users.as(ANN, () -> 1)).hasMessageContaining("are still blocked");
-    assertThat(users.as(BOB, () -> 1)).isEqualTo(1);
+    assertThatThrownBy(() -> users.callAs(ANN, () -> 1)).hasMessageContaining("are still blocked");
+    assertThat(users.callAs(BOB, () -> 1)).isEqualTo(1);
     // One writer unblocks all readers. Opening the FIFO read-write does not block.
-    people.shell(ANN, ": <> " + pipe);
-    Awaiting.until(() -> users.as(ANN, () -> true));
+    testUsers.shell(ANN, ": <> " + pipe);
+    Retry.untilSuccess(() -> users.callAs(ANN, () -> true));
   }
 
   /** Writes must run as the user, because root is exempt from disk quotas. */
   @Test
-  void whatIsWrittenForAUserIsWrittenByThatUser() throws IOException {
-    Path file = people.home(BOB).resolve("file");
-    try (OutputStream out = users.writing(BOB, users.as(BOB, () -> Files.newOutputStream(file)))) {
+  void writesStreamOnBehalfOfUser() throws IOException {
+    Path file = testUsers.home(BOB).resolve("file");
+    try (OutputStream out =
+        users.wrapOutput(BOB, users.callAs(BOB, () -> Files.newOutputStream(file)))) {
       out.write(new byte[] {'x'});
     }
-    assertThat(people.shell(BOB, "cat " + file)).isEqualTo("x");
+    assertThat(testUsers.shell(BOB, "cat " + file)).isEqualTo("x");
   }
 
   /** Retries an action until it stops throwing. */
-  private static final class Awaiting {
-    static void until(Users.Work<Boolean> work) {
+  private static final class Retry {
+    static void untilSuccess(Users.FileOperation<Boolean> action) {
       dev.mosey.node.testcluster.Await.until(
           Duration.ofSeconds(10),
           "file access works again",
           () -> {
             try {
-              return work.done();
-            } catch (IOException notYet) {
+              return action.execute();
+            } catch (IOException e) {
               return false;
             }
           });

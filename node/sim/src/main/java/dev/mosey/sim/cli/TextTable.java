@@ -8,8 +8,8 @@ import java.util.Locale;
 public final class TextTable {
   private final List<String[]> lines = new ArrayList<>();
 
-  public TextTable(String... heads) {
-    lines.add(heads);
+  public TextTable(String... headers) {
+    lines.add(headers);
   }
 
   /** Adds a row. Doubles are printed with two decimals. */

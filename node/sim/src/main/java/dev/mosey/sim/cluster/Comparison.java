@@ -34,7 +34,7 @@ public record Comparison(String workload, Map<String, List<SimulationResult>> ou
                   seed ->
                       Simulation.run(
                               Workloads.of(workload, nodes, tasks, seed), policy, tunes, seed)
-                          .outcome())
+                          .statistics())
               .toList());
     }
     return new Comparison(workload, outcomes);
@@ -46,26 +46,28 @@ public record Comparison(String workload, Map<String, List<SimulationResult>> ou
   }
 
   /** Returns the paired difference by which one policy's mean slowdown exceeds another's. */
-  public Estimate excess(String policy, String other) {
+  public Estimate excessSlowdown(String policy, String reference) {
     List<Double> differences = new ArrayList<>();
-    List<SimulationResult> ones = outcomes.get(policy);
-    List<SimulationResult> others = outcomes.get(other);
-    for (int i = 0; i < ones.size(); i++) {
-      differences.add(ones.get(i).meanSlowdown() - others.get(i).meanSlowdown());
+    List<SimulationResult> policyResults = outcomes.get(policy);
+    List<SimulationResult> referenceResults = outcomes.get(reference);
+    for (int i = 0; i < policyResults.size(); i++) {
+      differences.add(policyResults.get(i).meanSlowdown() - referenceResults.get(i).meanSlowdown());
     }
     return Estimate.of(differences);
   }
 
   /** True if the mean slowdowns differ significantly. Always false for a single seed. */
-  public boolean differ(String policy, String other) {
-    Estimate excess = excess(policy, other);
+  public boolean differsSignificantly(String policy, String reference) {
+    Estimate excess = excessSlowdown(policy, reference);
     return outcomes.get(policy).size() > 1 && Math.abs(excess.mean()) > excess.halfWidth();
   }
 
   /** True if the policy is significantly worse than the best baseline in this comparison. */
-  public boolean worseThanBaselines(String policy) {
+  public boolean isWorseThanBaselines(String policy) {
     String best = bestBaseline();
-    return best != null && differ(policy, best) && excess(policy, best).mean() > 0;
+    return best != null
+        && differsSignificantly(policy, best)
+        && excessSlowdown(policy, best).mean() > 0;
   }
 
   /** Returns the baseline with the lowest mean slowdown, or null if no baseline ran. */

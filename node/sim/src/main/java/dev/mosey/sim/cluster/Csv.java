@@ -8,60 +8,60 @@ import java.util.List;
 /** Reads CSV records. Quoted fields may contain commas, quotes and line breaks. */
 final class Csv {
   private final BufferedReader reader;
-  private int lines;
+  private int linesRead;
 
-  /** Continues at the reader's position, where {@code lines} lines have already been read. */
-  Csv(BufferedReader reader, int lines) {
+  /** Continues at the reader's position, where {@code linesRead} lines have already been read. */
+  Csv(BufferedReader reader, int linesRead) {
     this.reader = reader;
-    this.lines = lines;
+    this.linesRead = linesRead;
   }
 
   /** Returns the number of the line on which the last record ended. */
-  int line() {
-    return lines;
+  int lineNumber() {
+    return linesRead;
   }
 
   /** Returns the next record, or null at the end of the input. Skips empty lines. */
   List<String> next() throws IOException {
     String text = reader.readLine();
     while (text != null && text.isEmpty()) {
-      lines++;
+      linesRead++;
       text = reader.readLine();
     }
     if (text == null) {
       return null;
     }
-    lines++;
+    linesRead++;
     StringBuilder record = new StringBuilder(text);
     while (record.chars().filter(c -> c == '"').count() % 2 == 1) {
-      String more = reader.readLine();
-      if (more == null) {
+      String continuation = reader.readLine();
+      if (continuation == null) {
         throw new IllegalArgumentException("unterminated quoted field");
       }
-      lines++;
-      record.append('\n').append(more);
+      linesRead++;
+      record.append('\n').append(continuation);
     }
-    return fields(record);
+    return parseFields(record);
   }
 
-  static List<String> fields(CharSequence record) {
+  static List<String> parseFields(CharSequence record) {
     List<String> fields = new ArrayList<>();
     StringBuilder field = new StringBuilder();
-    boolean quoted = false;
+    boolean inQuotes = false;
     for (int i = 0; i < record.length(); i++) {
-      char one = record.charAt(i);
-      boolean doubled =
-          quoted && one == '"' && i + 1 < record.length() && record.charAt(i + 1) == '"';
-      if (doubled) {
+      char c = record.charAt(i);
+      boolean isEscapedQuote =
+          inQuotes && c == '"' && i + 1 < record.length() && record.charAt(i + 1) == '"';
+      if (isEscapedQuote) {
         field.append('"');
         i++;
-      } else if (one == '"') {
-        quoted = !quoted;
-      } else if (one == ',' && !quoted) {
+      } else if (c == '"') {
+        inQuotes = !inQuotes;
+      } else if (c == ',' && !inQuotes) {
         fields.add(field.toString());
         field.setLength(0);
       } else {
-        field.append(one);
+        field.append(c);
       }
     }
     fields.add(field.toString());

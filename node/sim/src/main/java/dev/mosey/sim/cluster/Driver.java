@@ -5,23 +5,23 @@ package dev.mosey.sim.cluster;
  */
 interface Driver {
   /** Called once before the first event. The driver may schedule ticks here. */
-  void begin(SimulatedCluster world);
+  void initialize(SimulatedCluster cluster);
 
   /** Called when a task is submitted or requeued at its home. */
-  void arrived(int task);
+  void onTaskArrived(int task);
 
   /** Called when a task has finished on the machine. */
-  void ended(Machine machine);
+  void onTaskFinished(Machine machine);
 
   /** Called for each tick that the driver has scheduled. */
-  void tick(int number);
+  void onTick(int tickId);
 
   /** Called when a migration ends. If {@code failed}, the task has resumed on the source. */
-  default void moved(int task, int from, int to, boolean failed) {}
+  default void onMigrationFinished(int task, int from, int to, boolean failed) {}
 
   /** Called when a machine goes down or comes back up. */
-  default void turned(Machine machine) {}
+  default void onMachineStateChanged(Machine machine) {}
 
   /** Called once the actual gain of a migration is known. */
-  default void judged(int from, double predictedSeconds, double realisedSeconds) {}
+  default void onMigrationEvaluated(int from, double predictedSeconds, double realisedSeconds) {}
 }

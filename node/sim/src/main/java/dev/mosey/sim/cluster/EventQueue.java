@@ -8,10 +8,10 @@ import java.util.Arrays;
  */
 final class EventQueue {
   private long[] times = new long[1_024];
-  private long[] orders = new long[1_024];
+  private long[] sequences = new long[1_024];
   private long[] events = new long[1_024];
   private int size;
-  private long asked;
+  private long nextSequence;
 
   long nextTime() {
     return size == 0 ? Long.MAX_VALUE : times[0];
@@ -20,62 +20,62 @@ final class EventQueue {
   void add(long time, long event) {
     if (size == times.length) {
       times = Arrays.copyOf(times, 2 * size);
-      orders = Arrays.copyOf(orders, 2 * size);
+      sequences = Arrays.copyOf(sequences, 2 * size);
       events = Arrays.copyOf(events, 2 * size);
     }
-    int place = size++;
-    long order = asked++;
-    while (place > 0) {
-      int parent = place - 1 >>> 1;
-      if (times[parent] < time || times[parent] == time && orders[parent] < order) {
+    int index = size++;
+    long sequence = nextSequence++;
+    while (index > 0) {
+      int parent = index - 1 >>> 1;
+      if (times[parent] < time || times[parent] == time && sequences[parent] < sequence) {
         break;
       }
-      copy(parent, place);
-      place = parent;
+      copy(parent, index);
+      index = parent;
     }
-    times[place] = time;
-    orders[place] = order;
-    events[place] = event;
+    times[index] = time;
+    sequences[index] = sequence;
+    events[index] = event;
   }
 
   /** Removes and returns the earliest event. */
   long poll() {
-    long first = events[0];
+    long earliest = events[0];
     size--;
     if (size > 0) {
-      sink();
+      siftDown();
     }
-    return first;
+    return earliest;
   }
 
-  private void sink() {
+  private void siftDown() {
     long time = times[size];
-    long order = orders[size];
+    long sequence = sequences[size];
     long event = events[size];
-    int place = 0;
-    while (2 * place + 1 < size) {
-      int child = 2 * place + 1;
-      if (child + 1 < size && before(child + 1, child)) {
+    int index = 0;
+    while (2 * index + 1 < size) {
+      int child = 2 * index + 1;
+      if (child + 1 < size && isBefore(child + 1, child)) {
         child++;
       }
-      if (time < times[child] || time == times[child] && order < orders[child]) {
+      if (time < times[child] || time == times[child] && sequence < sequences[child]) {
         break;
       }
-      copy(child, place);
-      place = child;
+      copy(child, index);
+      index = child;
     }
-    times[place] = time;
-    orders[place] = order;
-    events[place] = event;
+    times[index] = time;
+    sequences[index] = sequence;
+    events[index] = event;
   }
 
-  private boolean before(int one, int other) {
-    return times[one] < times[other] || times[one] == times[other] && orders[one] < orders[other];
+  private boolean isBefore(int i, int j) {
+    return times[i] < times[j] || times[i] == times[j] && sequences[i] < sequences[j];
   }
 
   private void copy(int from, int to) {
     times[to] = times[from];
-    orders[to] = orders[from];
+    sequences[to] = sequences[from];
     events[to] = events[from];
   }
 }

@@ -9,69 +9,70 @@ import java.util.Arrays;
  * transition and calls the check after every event.
  */
 final class InvariantChecker {
-  private static final byte FUTURE = 0;
+  private static final byte NOT_ARRIVED = 0;
   private static final byte WAITING = 1;
   private static final byte RUNNING = 2;
   private static final byte MOVING = 3;
   private static final byte DONE = 4;
 
   /** The number of events between checks of all machines, rather than only the affected one. */
-  private final int thoroughEvery;
+  private final int fullCheckInterval;
 
   private final byte[] states;
-  private final int[] places;
+  private final int[] machineByTask;
   private final int[] incarnations;
-  private final int[] counts = new int[DONE + 1];
-  private final byte[] seen;
-  private long events;
+  private final int[] countsByState = new int[DONE + 1];
+  private final byte[] occurrences;
+  private long eventCount;
 
-  InvariantChecker(int tasks, int thoroughEvery) {
+  InvariantChecker(int tasks, int fullCheckInterval) {
     this.states = new byte[tasks];
-    this.places = new int[tasks];
+    this.machineByTask = new int[tasks];
     this.incarnations = new int[tasks];
-    this.seen = new byte[tasks];
-    this.thoroughEvery = thoroughEvery;
-    counts[FUTURE] = tasks;
-    Arrays.fill(places, -1);
+    this.occurrences = new byte[tasks];
+    this.fullCheckInterval = fullCheckInterval;
+    countsByState[NOT_ARRIVED] = tasks;
+    Arrays.fill(machineByTask, -1);
   }
 
-  void arrived(int task, long now) {
-    change(task, FUTURE, WAITING, now);
+  void onArrived(int task, long now) {
+    transition(task, NOT_ARRIVED, WAITING, now);
   }
 
-  void started(int task, int machine, int incarnation, long now) {
-    change(task, WAITING, RUNNING, now);
-    grows(task, incarnation, now);
-    places[task] = machine;
+  void onStarted(int task, int machine, int incarnation, long now) {
+    transition(task, WAITING, RUNNING, now);
+    advanceIncarnation(task, incarnation, now);
+    machineByTask[task] = machine;
   }
 
-  void departed(int task, int machine, long now) {
-    change(task, RUNNING, MOVING, now);
-    if (places[task] != machine) {
+  void onDeparted(int task, int machine, long now) {
+    transition(task, RUNNING, MOVING, now);
+    if (machineByTask[task] != machine) {
       throw new Violation(name(task) + " left a machine that it was not running on", now);
     }
   }
 
-  void installed(int task, int machine, int incarnation, long now) {
-    change(task, MOVING, RUNNING, now);
-    grows(task, incarnation, now);
-    places[task] = machine;
+  void onResumed(int task, int machine, int incarnation, long now) {
+    transition(task, MOVING, RUNNING, now);
+    advanceIncarnation(task, incarnation, now);
+    machineByTask[task] = machine;
   }
 
-  void killed(int task, long now) {
-    change(task, states[task], WAITING, now);
-    places[task] = -1;
+  void onKilled(int task, long now) {
+    transition(task, states[task], WAITING, now);
+    machineByTask[task] = -1;
   }
 
-  void ended(int task, int machine, long now) {
-    change(task, RUNNING, DONE, now);
-    if (places[task] != machine) {
+  void onFinished(int task, int machine, long now) {
+    transition(task, RUNNING, DONE, now);
+    if (machineByTask[task] != machine) {
       throw new Violation(name(task) + " finished on a machine that it was not running on", now);
     }
   }
 
   /** Checks a policy's decision to migrate a task. */
-  void decided(int task, long residentMillis, long residency, long age, long ageMax, long now) {
+  void checkDecision(
+      int task, long residentMillis, long residency, long age, long ageMax, long now) {
     if (incarnations[task] > 1 && residentMillis < residency) {
       throw new Violation(
           name(task)
@@ -90,7 +91,7 @@ final class InvariantChecker {
     }
   }
 
-  private void grows(int task, int incarnation, long now) {
+  private void advanceIncarnation(int task, int incarnation, long now) {
     if (incarnation <= incarnations[task]) {
       throw new Violation(
           name(task) + " started attempt " + incarnation + " after attempt " + incarnations[task],
@@ -99,53 +100,55 @@ final class InvariantChecker {
     incarnations[task] = incarnation;
   }
 
-  private void change(int task, int from, int to, long now) {
+  private void transition(int task, int from, int to, long now) {
     if (states[task] != from) {
       throw new Violation(name(task) + " is in state " + states[task] + ", not " + from, now);
     }
-    counts[from]--;
-    counts[to]++;
+    countsByState[from]--;
+    countsByState[to]++;
     states[task] = (byte) to;
   }
 
   /** Checks the machine that the last event affected, and periodically all machines. */
-  void check(Machine[] machines, Machine touched, int moving, long now) {
-    if (counts[MOVING] != moving) {
+  void check(Machine[] machines, Machine affectedMachine, int migratingCount, long now) {
+    if (countsByState[MOVING] != migratingCount) {
       throw new Violation(
-          counts[MOVING] + " tasks are migrating, but the model counts " + moving, now);
+          countsByState[MOVING] + " tasks are migrating, but the model counts " + migratingCount,
+          now);
     }
-    if (touched != null) {
-      for (int place = 0; place < touched.running(); place++) {
-        runsHere(touched, place, now);
+    if (affectedMachine != null) {
+      for (int index = 0; index < affectedMachine.runningCount(); index++) {
+        checkTaskAt(affectedMachine, index, now);
       }
     }
-    if (++events % thoroughEvery == 0) {
+    if (++eventCount % fullCheckInterval == 0) {
       checkAll(machines, now);
     }
   }
 
   /** Checks every task on every machine. */
   void checkAll(Machine[] machines, long now) {
-    Arrays.fill(seen, (byte) 0);
-    int found = 0;
+    Arrays.fill(occurrences, (byte) 0);
+    int runningCount = 0;
     for (Machine machine : machines) {
-      for (int place = 0; place < machine.running(); place++) {
-        int task = runsHere(machine, place, now);
-        if (seen[task]++ != 0) {
+      for (int index = 0; index < machine.runningCount(); index++) {
+        int task = checkTaskAt(machine, index, now);
+        if (occurrences[task]++ != 0) {
           throw new Violation(name(task) + " runs in two places", now);
         }
-        found++;
+        runningCount++;
       }
     }
-    if (found != counts[RUNNING]) {
+    if (runningCount != countsByState[RUNNING]) {
       throw new Violation(
-          counts[RUNNING] + " tasks should be running, but " + found + " were found", now);
+          countsByState[RUNNING] + " tasks should be running, but " + runningCount + " were found",
+          now);
     }
   }
 
-  private int runsHere(Machine machine, int place, long now) {
-    int task = machine.task(place);
-    if (states[task] != RUNNING || places[task] != machine.number) {
+  private int checkTaskAt(Machine machine, int index, long now) {
+    int task = machine.taskAt(index);
+    if (states[task] != RUNNING || machineByTask[task] != machine.number) {
       throw new Violation(
           name(task) + " runs on machine " + machine.number + " but should not", now);
     }
@@ -153,9 +156,9 @@ final class InvariantChecker {
   }
 
   /** Checks at the end of the simulation that all tasks have finished. */
-  void finished(long now) {
-    if (counts[DONE] != states.length) {
-      throw new Violation(states.length - counts[DONE] + " tasks never finished", now);
+  void checkAllFinished(long now) {
+    if (countsByState[DONE] != states.length) {
+      throw new Violation(states.length - countsByState[DONE] + " tasks never finished", now);
     }
   }
 

@@ -33,7 +33,7 @@ final class LiveDriver implements Driver {
   private static final int PHASES_MAX = 50;
 
   /** A resource amount that exceeds any request. */
-  private static final double PLENTY = 1e9;
+  private static final double UNLIMITED = 1e9;
 
   /** A node still counts as reachable until it has been down or partitioned for this long. */
   private static final long SUSPECT_MILLIS = 3_000;
@@ -41,7 +41,7 @@ final class LiveDriver implements Driver {
   /** The delay before a task may migrate again after a failed migration. */
   private static final long BACK_OFF_MILLIS = 5_000;
 
-  private static final int MOVES_UNDER_WAY = 8;
+  private static final int CONCURRENT_MIGRATIONS_MAX = 8;
 
   private BalancePolicy policy;
   private final Settings settings;
@@ -49,16 +49,16 @@ final class LiveDriver implements Driver {
   private final RandomGenerator random;
   private final GossipPolicy gossip;
   private final long reportAgeMax;
-  private final long residency;
-  private SimulatedCluster world;
-  private SimulatedPlacement placer;
-  private boolean calm;
-  private boolean over;
-  private SimulatedNode[] brains;
+  private final long residencyMillis;
+  private SimulatedCluster cluster;
+  private SimulatedPlacement placement;
+  private boolean isFaultFree;
+  private boolean isQuiescent;
+  private SimulatedNode[] nodes;
   private List<NodeName> names;
   private int phases;
   private int windowSize;
-  private final Map<Integer, Resources> requests = new HashMap<>();
+  private final Map<Integer, Resources> requestsByMemory = new HashMap<>();
 
   /**
    * The parameters of the simulated nodes.
@@ -68,7 +68,7 @@ final class LiveDriver implements Driver {
    * @param tableCapacity the maximum number of nodes in a load table
    */
   record Settings(Tunes tunes, double averageAgeSteps, int windowMax, int tableCapacity) {
-    static Settings usual(Tunes tunes) {
+    static Settings defaults(Tunes tunes) {
       return new Settings(tunes, 6, 128, 16_384);
     }
   }
@@ -82,46 +82,47 @@ final class LiveDriver implements Driver {
         new GossipPolicy(
             settings.averageAgeSteps(), Math.min(8, settings.windowMax()), settings.windowMax());
     this.reportAgeMax = tunes.millis(Tune.REPORT_AGE_MAX);
-    this.residency = tunes.millis(Tune.RESIDENCY);
+    this.residencyMillis = tunes.millis(Tune.RESIDENCY);
   }
 
   @Override
-  public void begin(SimulatedCluster begun) {
-    world = begun;
-    placer = new SimulatedPlacement(world, random, this);
-    calm = world.scenario.outages().isEmpty() && world.scenario.network().partitions().isEmpty();
-    int count = world.machines.length;
+  public void initialize(SimulatedCluster simulatedCluster) {
+    cluster = simulatedCluster;
+    placement = new SimulatedPlacement(cluster, random, this);
+    isFaultFree =
+        cluster.scenario.outages().isEmpty() && cluster.scenario.network().partitions().isEmpty();
+    int count = cluster.machines.length;
     windowSize = gossip.windowSize(count);
-    brains = new SimulatedNode[count];
+    nodes = new SimulatedNode[count];
     names = new ArrayList<>(count);
     for (int i = 0; i < count; i++) {
       names.add(NodeName.of(String.format("n%05d", i)));
-      brains[i] = new SimulatedNode(names.get(i), world.machines[i], settings.tableCapacity());
+      nodes[i] = new SimulatedNode(names.get(i), cluster.machines[i], settings.tableCapacity());
     }
     phases = Math.min(PHASES_MAX, count);
     for (int phase = 0; phase < phases; phase++) {
-      world.tickAt(phase * STEP_MILLIS / phases, phase);
+      cluster.scheduleTick(phase * STEP_MILLIS / phases, phase);
     }
     if (count <= settings.tableCapacity() && count <= 2_048) {
-      know(count);
+      seedLoadTables(count);
     }
   }
 
   /** Gives every node a report from every other node, as in a long-running cluster. */
-  private void know(int count) {
-    List<LoadReport> first = new ArrayList<>();
-    for (SimulatedNode brain : brains) {
-      first.add(report(brain));
+  private void seedLoadTables(int count) {
+    List<LoadReport> initialReports = new ArrayList<>();
+    for (SimulatedNode node : nodes) {
+      initialReports.add(report(node));
     }
     for (int i = 0; i < count; i++) {
-      for (LoadReport report : first) {
-        brains[i].table.merge(report.aged(1_000), -3_600_000);
-        brains[i].table.merge(newer(report), 0);
+      for (LoadReport report : initialReports) {
+        nodes[i].table.merge(report.aged(1_000), -3_600_000);
+        nodes[i].table.merge(nextReport(report), 0);
       }
     }
   }
 
-  private static LoadReport newer(LoadReport report) {
+  private static LoadReport nextReport(LoadReport report) {
     return new LoadReport(
         report.host(),
         report.seq() + 1,
@@ -145,35 +146,36 @@ final class LiveDriver implements Driver {
         0);
   }
 
-  private static int number(NodeName name) {
+  private static int indexOf(NodeName name) {
     return Integer.parseInt(name.value(), 1, name.value().length(), 10);
   }
 
   @Override
-  public void tick(int tick) {
-    boolean odd = tick >= phases;
-    SimulatedNode first = brains[tick % phases];
-    if (odd && first.machine.up) {
+  public void onTick(int tick) {
+    boolean isBalanceStep = tick >= phases;
+    SimulatedNode observer = nodes[tick % phases];
+    if (isBalanceStep && observer.machine.isUp) {
       // All nodes see about the same cluster-wide load, so one node observes it for all.
-      policy = policy.seeing(states(first).values(), world.nowMillis());
+      policy = policy.observe(states(observer).values(), cluster.nowMillis());
     }
-    for (int node = tick % phases; node < brains.length; node += phases) {
-      SimulatedNode brain = brains[node];
-      if (!brain.machine.up) {
+    for (int i = tick % phases; i < nodes.length; i += phases) {
+      SimulatedNode node = nodes[i];
+      if (!node.machine.isUp) {
         continue;
       }
-      if (!odd) {
-        brain.sample(world.load(brain.machine));
+      if (!isBalanceStep) {
+        node.sample(cluster.load(node.machine));
       }
-      tell(brain);
-      placer.place(brain);
-      if (odd) {
-        decide(brain);
+      sendGossip(node);
+      placement.place(node);
+      if (isBalanceStep) {
+        balance(node);
       }
     }
-    over = over || tick == 0 && nothingLeftToDecide();
-    if (!over) {
-      world.tickAt(world.nowMillis() + STEP_MILLIS, odd ? tick - phases : tick + phases);
+    isQuiescent = isQuiescent || tick == 0 && isPlacementFinal();
+    if (!isQuiescent) {
+      cluster.scheduleTick(
+          cluster.nowMillis() + STEP_MILLIS, isBalanceStep ? tick - phases : tick + phases);
     }
   }
 
@@ -182,91 +184,91 @@ final class LiveDriver implements Driver {
    * once all tasks have started and either the policy is static, or each task has its own core on
    * identical machines with ample memory.
    */
-  private boolean nothingLeftToDecide() {
-    if (!calm || !world.allArrived() || world.moving() > 0) {
+  private boolean isPlacementFinal() {
+    if (!isFaultFree || !cluster.allArrived() || cluster.migratingCount() > 0) {
       return false;
     }
-    boolean stays = policy instanceof StaticPolicy;
-    double speed = brains[0].machine.spec.speed();
-    for (SimulatedNode brain : brains) {
-      if (!brain.waiting.isEmpty() || !stays && mayGain(brain.machine, speed)) {
+    boolean isStatic = policy instanceof StaticPolicy;
+    double speed = nodes[0].machine.spec.speed();
+    for (SimulatedNode node : nodes) {
+      if (!node.pendingTasks.isEmpty() || !isStatic && mayGainFromMigration(node.machine, speed)) {
         return false;
       }
     }
     return true;
   }
 
-  private static boolean mayGain(Machine machine, double usualSpeed) {
-    return machine.running() > machine.spec.cores()
-        || machine.spec.speed() != usualSpeed
+  private static boolean mayGainFromMigration(Machine machine, double referenceSpeed) {
+    return machine.runningCount() > machine.spec.cores()
+        || machine.spec.speed() != referenceSpeed
         || 2 * machine.memoryMb > machine.spec.memoryMb();
   }
 
-  LoadReport report(SimulatedNode brain) {
-    return brain.report(world.load(brain.machine), free(brain.machine));
+  LoadReport report(SimulatedNode node) {
+    return node.report(cluster.load(node.machine), freeResources(node.machine));
   }
 
   BalancePolicy policy() {
     return policy;
   }
 
-  SimulatedNode brain(NodeName name) {
-    return brains[number(name)];
+  SimulatedNode node(NodeName name) {
+    return nodes[indexOf(name)];
   }
 
   /**
    * Returns the free resources. Cores are shared, and memory is reserved only if tasks declare it.
    */
-  private Resources free(Machine machine) {
-    long memoryMb = machine.spec.memoryMb() - machine.memoryMb - machine.arrivingMb;
-    return Resources.of(PLENTY, world.scenario.memoryTold() ? Math.max(0, memoryMb) : PLENTY);
+  private Resources freeResources(Machine machine) {
+    long memoryMb = machine.spec.memoryMb() - machine.memoryMb - machine.incomingMb;
+    return Resources.of(
+        UNLIMITED, cluster.scenario.isMemoryDeclared() ? Math.max(0, memoryMb) : UNLIMITED);
   }
 
   /** True if the task fits the host's actual free resources, regardless of gossiped reports. */
-  boolean admits(NodeName host, int task) {
-    return request(task).fits(free(brain(host).machine));
+  boolean canAdmit(NodeName host, int task) {
+    return request(task).fits(freeResources(node(host).machine));
   }
 
-  private boolean answers(int from, int to) {
-    if (calm || from == to) {
+  private boolean appearsReachable(int from, int to) {
+    if (isFaultFree || from == to) {
       return true;
     }
-    long now = world.nowMillis();
-    Machine machine = world.machines[to];
-    if (!machine.up && now - machine.downSinceMillis > SUSPECT_MILLIS) {
+    long now = cluster.nowMillis();
+    Machine machine = cluster.machines[to];
+    if (!machine.isUp && now - machine.downSinceMillis > SUSPECT_MILLIS) {
       return false;
     }
-    long cut = world.scenario.network().cutSince(from, to, now);
-    return cut < 0 || now - cut <= SUSPECT_MILLIS;
+    long partitionedSince = cluster.scenario.network().partitionedSince(from, to, now);
+    return partitionedSince < 0 || now - partitionedSince <= SUSPECT_MILLIS;
   }
 
-  private void tell(SimulatedNode brain) {
-    long now = world.nowMillis();
-    int self = brain.machine.number;
-    brain.table.merge(report(brain), now);
-    List<NodeName> alive = new ArrayList<>();
+  private void sendGossip(SimulatedNode node) {
+    long now = cluster.nowMillis();
+    int self = node.machine.number;
+    node.table.merge(report(node), now);
+    List<NodeName> livePeers = new ArrayList<>();
     List<NodeName> suspects = new ArrayList<>();
-    if (calm) {
-      alive = new PeerList(names, self);
+    if (isFaultFree) {
+      livePeers = new PeerList(names, self);
     } else {
-      for (int i = 0; i < brains.length; i++) {
+      for (int i = 0; i < nodes.length; i++) {
         if (i != self) {
-          (answers(self, i) ? alive : suspects).add(names.get(i));
+          (appearsReachable(self, i) ? livePeers : suspects).add(names.get(i));
         }
       }
     }
-    NodeName target = gossip.next(brain.told, alive, suspects, random);
-    brain.told = target;
-    Network network = world.scenario.network();
-    if (target == null || network.loss() > 0 && random.nextDouble() < network.loss()) {
+    NodeName target = gossip.nextRecipient(node.lastGossipTarget, livePeers, suspects, random);
+    node.lastGossipTarget = target;
+    Network network = cluster.scenario.network();
+    if (target == null || network.lossRate() > 0 && random.nextDouble() < network.lossRate()) {
       return;
     }
-    int to = number(target);
-    if (world.reaches(self, to)) {
-      LoadTable table = brains[to].table;
+    int to = indexOf(target);
+    if (cluster.canReach(self, to)) {
+      LoadTable table = nodes[to].table;
       long arrival = now + network.latencyMillis();
-      for (LoadReport report :
-          GossipPolicy.windowOf(brain.table, brain.name, arrival, windowSize)) {
+      for (LoadReport report : GossipPolicy.windowOf(node.table, node.name, arrival, windowSize)) {
         if (!report.host().node().equals(target)) {
           table.merge(report, now);
         }
@@ -280,133 +282,137 @@ final class LiveDriver implements Driver {
   }
 
   /** Returns the states of this node and all reachable nodes, including in-flight load. */
-  private Map<NodeName, NodeState> states(SimulatedNode brain, boolean believed, long ageMax) {
-    long now = world.nowMillis();
-    int self = brain.machine.number;
-    Map<NodeName, NodeState> states = HashMap.newHashMap(Math.min(brain.table.size(), 1_024));
-    brain.table.forEach(
+  private Map<NodeName, NodeState> states(SimulatedNode node, boolean useLocalLoad, long ageMax) {
+    long now = cluster.nowMillis();
+    int self = node.machine.number;
+    Map<NodeName, NodeState> states = HashMap.newHashMap(Math.min(node.table.size(), 1_024));
+    node.table.forEach(
         ageMax,
         now,
-        (report, known) -> {
+        (report, knownMillis) -> {
           NodeName name = report.host().node();
-          if (!name.equals(brain.name) && (calm || answers(self, number(name)))) {
-            states.put(name, NodeState.of(report, known));
+          if (!name.equals(node.name) && (isFaultFree || appearsReachable(self, indexOf(name)))) {
+            states.put(name, NodeState.of(report, knownMillis));
           }
         });
-    states.put(brain.name, self(brain, believed));
-    return brain.underway.over(states, now);
+    states.put(node.name, selfState(node, useLocalLoad));
+    return node.inFlightLoad.applyTo(states, now);
   }
 
   /** Returns the node's own state, with either its advertised load or its local load estimate. */
-  private NodeState self(SimulatedNode brain, boolean believed) {
-    NodeState own = NodeState.of(report(brain), Long.MAX_VALUE / 2);
-    return believed ? own.withLoad(brain.own(world.load(brain.machine))) : own;
+  private NodeState selfState(SimulatedNode node, boolean useLocalLoad) {
+    NodeState localState = NodeState.of(report(node), Long.MAX_VALUE / 2);
+    return useLocalLoad
+        ? localState.withLoad(node.localLoad(cluster.load(node.machine)))
+        : localState;
   }
 
-  private void decide(SimulatedNode brain) {
-    if (brain.machine.running() == 0) {
+  private void balance(SimulatedNode node) {
+    if (node.machine.runningCount() == 0) {
       return;
     }
-    long now = world.nowMillis();
-    brain.audit = brain.audit.at(now);
-    NodeState self = self(brain, true);
-    if (policy.quiet(self, brain.table, Loads.USUAL_DEMAND)) {
+    long now = cluster.nowMillis();
+    node.audit = node.audit.decay(now);
+    NodeState self = selfState(node, true);
+    if (policy.canSkipRound(self, node.table, Loads.DEFAULT_DEMAND)) {
       return;
     }
-    brain.restUntil.values().removeIf(until -> until <= now);
-    List<Candidate> candidates = new ArrayList<>(brain.machine.running());
-    for (int place = 0; place < brain.machine.running(); place++) {
-      candidates.add(candidate(brain, brain.machine.task(place)));
+    node.backoffDeadlines.values().removeIf(deadline -> deadline <= now);
+    List<Candidate> candidates = new ArrayList<>(node.machine.runningCount());
+    for (int i = 0; i < node.machine.runningCount(); i++) {
+      candidates.add(candidate(node, node.machine.taskAt(i)));
     }
-    Map<NodeName, NodeState> states = states(brain, true, 2 * reportAgeMax);
-    NodeState own = states.remove(brain.name);
-    BalanceInput situation =
+    Map<NodeName, NodeState> states = states(node, true, 2 * reportAgeMax);
+    NodeState localState = states.remove(node.name);
+    BalanceInput input =
         new BalanceInput(
-            own,
+            localState,
             List.copyOf(states.values()),
             candidates,
-            MoveCosts.of(tunes, brain.measured),
-            Math.max(0, MOVES_UNDER_WAY - brain.leaving),
+            MoveCosts.of(tunes, node.measuredBandwidths),
+            Math.max(0, CONCURRENT_MIGRATIONS_MAX - node.outgoingCount),
             false,
-            brain.audit.caution());
-    BalanceDecision decision = policy.decide(situation, random);
+            node.audit.marginFactor());
+    BalanceDecision decision = policy.decide(input, random);
     for (Departure departure : decision.departures()) {
-      depart(brain, departure, now);
+      startMigration(node, departure, now);
     }
   }
 
-  private void depart(SimulatedNode brain, Departure departure, long now) {
+  private void startMigration(SimulatedNode node, Departure departure, long now) {
     int task = (int) departure.id().job() - 1;
-    int to = number(departure.target());
-    long age = brain.table.get(departure.target(), now).ageMillis();
-    world.watch.decided(task, world.residentMillis(task), residency, age, reportAgeMax, now);
-    world.recorder.used(age);
-    if (admits(departure.target(), task)
-        && placer.leavesRoom(self(brains[to], false), departure.request())
-        && world.depart(task, to, tunes.number(Tune.COST_SETUP), departure.gainSeconds())) {
-      brain.leaving++;
-      brain.underway.add(task, departure.target(), departure.request(), now);
+    int to = indexOf(departure.target());
+    long age = node.table.get(departure.target(), now).ageMillis();
+    cluster.checker.checkDecision(
+        task, cluster.residentMillis(task), residencyMillis, age, reportAgeMax, now);
+    cluster.recorder.recordReportAge(age);
+    if (canAdmit(departure.target(), task)
+        && placement.respectsReservation(selfState(nodes[to], false), departure.request())
+        && cluster.startMigration(
+            task, to, tunes.number(Tune.COST_SETUP), departure.gainSeconds())) {
+      node.outgoingCount++;
+      node.inFlightLoad.add(task, departure.target(), departure.request(), now);
     } else {
-      brain.restUntil.put(task, now + BACK_OFF_MILLIS);
+      node.backoffDeadlines.put(task, now + BACK_OFF_MILLIS);
     }
   }
 
-  private Candidate candidate(SimulatedNode brain, int task) {
-    long bytes = (long) world.tasks.memoryMb(task) << 20;
+  private Candidate candidate(SimulatedNode node, int task) {
+    long bytes = (long) cluster.tasks.memoryMb(task) << 20;
     return new Candidate(
-        new ProcessId(brains[world.tasks.home(task)].name, task + 1, ProcessId.SINGLE),
+        new ProcessId(nodes[cluster.tasks.home(task)].name, task + 1, ProcessId.SINGLE),
         request(task),
-        world.residentMillis(task),
-        world.isFirst(task),
+        cluster.residentMillis(task),
+        cluster.isFirstAttempt(task),
         bytes,
         bytes,
         MoveMode.CHECKPOINT,
         false,
         true,
-        brain.restUntil.containsKey(task),
+        node.backoffDeadlines.containsKey(task),
         List.of(),
         List.of());
   }
 
   Resources request(int task) {
-    return requests.computeIfAbsent(
-        world.tasks.memoryMb(task),
-        memoryMb -> SimulatedNode.request(memoryMb, world.scenario.memoryTold()));
+    return requestsByMemory.computeIfAbsent(
+        cluster.tasks.memoryMb(task),
+        memoryMb -> SimulatedNode.request(memoryMb, cluster.scenario.isMemoryDeclared()));
   }
 
   @Override
-  public void arrived(int task) {
-    SimulatedNode home = brains[world.tasks.home(task)];
-    home.waiting.add(task);
-    if (home.machine.up && home.waiting.size() == 1) {
-      placer.place(home);
+  public void onTaskArrived(int task) {
+    SimulatedNode home = nodes[cluster.tasks.home(task)];
+    home.pendingTasks.add(task);
+    if (home.machine.isUp && home.pendingTasks.size() == 1) {
+      placement.place(home);
     }
   }
 
   @Override
-  public void ended(Machine machine) {
-    placer.invite(brains[machine.number]);
+  public void onTaskFinished(Machine machine) {
+    placement.offerCapacity(nodes[machine.number]);
   }
 
   @Override
-  public void moved(int task, int from, int to, boolean failed) {
-    brains[from].leaving--;
+  public void onMigrationFinished(int task, int from, int to, boolean failed) {
+    nodes[from].outgoingCount--;
     if (failed) {
-      brains[from].underway.remove(task);
-      brains[from].restUntil.put(task, world.nowMillis() + BACK_OFF_MILLIS);
+      nodes[from].inFlightLoad.remove(task);
+      nodes[from].backoffDeadlines.put(task, cluster.nowMillis() + BACK_OFF_MILLIS);
     }
   }
 
   @Override
-  public void turned(Machine machine) {
-    SimulatedNode brain = brains[machine.number];
-    brain.forget();
-    brain.leaving = 0;
+  public void onMachineStateChanged(Machine machine) {
+    SimulatedNode node = nodes[machine.number];
+    node.reset();
+    node.outgoingCount = 0;
   }
 
   @Override
-  public void judged(int from, double predictedSeconds, double realisedSeconds) {
-    brains[from].audit =
-        brains[from].audit.judged(predictedSeconds, realisedSeconds, world.nowMillis());
+  public void onMigrationEvaluated(int from, double predictedSeconds, double realisedSeconds) {
+    nodes[from].audit =
+        nodes[from].audit.withSample(predictedSeconds, realisedSeconds, cluster.nowMillis());
   }
 }

@@ -8,30 +8,30 @@ import java.util.Arrays;
  * determines when each will finish. The tasks form a min-heap ordered by virtual finish time.
  */
 final class Machine {
-  private static final double MICROS = 1e6;
+  private static final double MICROS_PER_SECOND = 1e6;
 
   final int number;
   final MachineSpec spec;
-  private final double thrashing;
+  private final double thrashingFactor;
 
   /** The standard CPU seconds that a task would have received if it had run here from the start. */
-  private double service;
+  private double serviceSeconds;
 
   private long updatedMicros;
   private int[] tasks = new int[8];
-  private double[] goals = new double[8];
-  private int running;
+  private double[] virtualFinishTimes = new double[8];
+  private int runningCount;
 
   /** The number of tasks that are migrating to this machine. */
-  int arriving;
+  int incomingCount;
 
   /** The total memory of the incoming tasks, in MiB. */
-  long arrivingMb;
+  long incomingMb;
 
   /** The resident memory of the running tasks, in MiB. */
   long memoryMb;
 
-  boolean up = true;
+  boolean isUp = true;
 
   /** The time at which the machine last went down. */
   long downSinceMillis;
@@ -39,59 +39,59 @@ final class Machine {
   /** Incremented whenever the next finish time changes, to invalidate queued events. */
   int version;
 
-  Machine(int number, MachineSpec spec, double thrashing) {
+  Machine(int number, MachineSpec spec, double thrashingFactor) {
     this.number = number;
     this.spec = spec;
-    this.thrashing = thrashing;
+    this.thrashingFactor = thrashingFactor;
   }
 
-  int running() {
-    return running;
+  int runningCount() {
+    return runningCount;
   }
 
-  int task(int place) {
-    return tasks[place];
+  int taskAt(int index) {
+    return tasks[index];
   }
 
   /** Returns the standard CPU seconds that each task receives per second. */
-  double pace() {
-    if (running == 0) {
+  double serviceRate() {
+    if (runningCount == 0) {
       return 0;
     }
-    double pace = spec.speed() * Math.min(1, spec.cores() / (double) running);
-    return memoryMb > spec.memoryMb() ? pace / thrashing : pace;
+    double rate = spec.speed() * Math.min(1, spec.cores() / (double) runningCount);
+    return memoryMb > spec.memoryMb() ? rate / thrashingFactor : rate;
   }
 
   void advance(long nowMicros) {
-    service += pace() * (nowMicros - updatedMicros) / MICROS;
+    serviceSeconds += serviceRate() * (nowMicros - updatedMicros) / MICROS_PER_SECOND;
     updatedMicros = nowMicros;
   }
 
-  /** Starts running a task. {@code places} maps each task to its index in the heap. */
-  void add(int task, double remaining, int taskMb, int[] places, long nowMicros) {
+  /** Starts running a task. {@code heapIndexes} maps each task to its index in the heap. */
+  void add(int task, double remaining, int taskMb, int[] heapIndexes, long nowMicros) {
     advance(nowMicros);
-    if (running == tasks.length) {
-      tasks = Arrays.copyOf(tasks, 2 * running);
-      goals = Arrays.copyOf(goals, 2 * running);
+    if (runningCount == tasks.length) {
+      tasks = Arrays.copyOf(tasks, 2 * runningCount);
+      virtualFinishTimes = Arrays.copyOf(virtualFinishTimes, 2 * runningCount);
     }
     memoryMb += taskMb;
-    int place = running++;
-    up(place, task, service + remaining, places);
+    int index = runningCount++;
+    siftUp(index, task, serviceSeconds + remaining, heapIndexes);
     version++;
   }
 
   /** Removes a task and returns its remaining CPU seconds. */
-  double remove(int task, int taskMb, int[] places, long nowMicros) {
+  double remove(int task, int taskMb, int[] heapIndexes, long nowMicros) {
     advance(nowMicros);
-    int place = places[task];
-    double remaining = Math.max(0, goals[place] - service);
+    int index = heapIndexes[task];
+    double remaining = Math.max(0, virtualFinishTimes[index] - serviceSeconds);
     memoryMb -= taskMb;
-    int last = --running;
-    if (place != last) {
-      int moved = tasks[last];
-      double goal = goals[last];
-      down(place, moved, goal, places);
-      up(places[moved], moved, goal, places);
+    int lastIndex = --runningCount;
+    if (index != lastIndex) {
+      int lastTask = tasks[lastIndex];
+      double virtualFinish = virtualFinishTimes[lastIndex];
+      siftDown(index, lastTask, virtualFinish, heapIndexes);
+      siftUp(heapIndexes[lastTask], lastTask, virtualFinish, heapIndexes);
     }
     version++;
     return remaining;
@@ -101,47 +101,47 @@ final class Machine {
    * Returns the time at which the next task finishes, rounded up, or {@link Long#MAX_VALUE} if
    * idle.
    */
-  long nextEndMicros() {
-    if (running == 0) {
+  long nextFinishMicros() {
+    if (runningCount == 0) {
       return Long.MAX_VALUE;
     }
-    double left = Math.max(0, goals[0] - service) / pace();
-    return updatedMicros + (long) Math.ceil(left * MICROS);
+    double remainingSeconds = Math.max(0, virtualFinishTimes[0] - serviceSeconds) / serviceRate();
+    return updatedMicros + (long) Math.ceil(remainingSeconds * MICROS_PER_SECOND);
   }
 
   /** Returns the task that will finish next. */
-  int first() {
+  int nextToFinish() {
     return tasks[0];
   }
 
-  private void up(int from, int task, double goal, int[] places) {
-    int place = from;
-    while (place > 0 && goals[place - 1 >>> 1] > goal) {
-      set(place, tasks[place - 1 >>> 1], goals[place - 1 >>> 1], places);
-      place = place - 1 >>> 1;
+  private void siftUp(int startIndex, int task, double virtualFinish, int[] heapIndexes) {
+    int index = startIndex;
+    while (index > 0 && virtualFinishTimes[index - 1 >>> 1] > virtualFinish) {
+      set(index, tasks[index - 1 >>> 1], virtualFinishTimes[index - 1 >>> 1], heapIndexes);
+      index = index - 1 >>> 1;
     }
-    set(place, task, goal, places);
+    set(index, task, virtualFinish, heapIndexes);
   }
 
-  private void down(int from, int task, double goal, int[] places) {
-    int place = from;
-    while (2 * place + 1 < running) {
-      int child = 2 * place + 1;
-      if (child + 1 < running && goals[child + 1] < goals[child]) {
+  private void siftDown(int startIndex, int task, double virtualFinish, int[] heapIndexes) {
+    int index = startIndex;
+    while (2 * index + 1 < runningCount) {
+      int child = 2 * index + 1;
+      if (child + 1 < runningCount && virtualFinishTimes[child + 1] < virtualFinishTimes[child]) {
         child++;
       }
-      if (goals[child] >= goal) {
+      if (virtualFinishTimes[child] >= virtualFinish) {
         break;
       }
-      set(place, tasks[child], goals[child], places);
-      place = child;
+      set(index, tasks[child], virtualFinishTimes[child], heapIndexes);
+      index = child;
     }
-    set(place, task, goal, places);
+    set(index, task, virtualFinish, heapIndexes);
   }
 
-  private void set(int place, int task, double goal, int[] places) {
-    tasks[place] = task;
-    goals[place] = goal;
-    places[task] = place;
+  private void set(int index, int task, double virtualFinish, int[] heapIndexes) {
+    tasks[index] = task;
+    virtualFinishTimes[index] = virtualFinish;
+    heapIndexes[task] = index;
   }
 }

@@ -4,38 +4,45 @@ import java.util.Arrays;
 
 /** Tracks the latest migration of each task: its source, and its predicted and actual gain. */
 final class MigrationTracker {
-  private final int[] from;
-  private final int[] lastLeft;
-  private final long[] leftMillis;
+  private final int[] sources;
+  private final int[] previousMachines;
+  private final long[] departedMillis;
   private final long[] departedMicros;
-  private final double[] predicted;
-  private final double[] pace;
-  private final double[] remaining;
-  private final long[] away;
+  private final double[] predictedGains;
+  private final double[] sourceRates;
+  private final double[] remainingAtDeparture;
+  private final long[] returnDelays;
 
   MigrationTracker(int tasks) {
-    from = new int[tasks];
-    lastLeft = new int[tasks];
-    leftMillis = new long[tasks];
+    sources = new int[tasks];
+    previousMachines = new int[tasks];
+    departedMillis = new long[tasks];
     departedMicros = new long[tasks];
-    predicted = new double[tasks];
-    pace = new double[tasks];
-    remaining = new double[tasks];
-    away = new long[tasks];
-    Arrays.fill(from, -1);
-    Arrays.fill(lastLeft, -1);
+    predictedGains = new double[tasks];
+    sourceRates = new double[tasks];
+    remainingAtDeparture = new double[tasks];
+    returnDelays = new long[tasks];
+    Arrays.fill(sources, -1);
+    Arrays.fill(previousMachines, -1);
   }
 
-  void departed(
-      int task, int machine, double oldPace, int to, double gain, double left, long nowMicros) {
+  void recordDeparture(
+      int task,
+      int machine,
+      double sourceRate,
+      int target,
+      double gain,
+      double remainingSeconds,
+      long nowMicros) {
     long now = nowMicros / 1_000;
-    away[task] = lastLeft[task] == to ? now - leftMillis[task] : Long.MAX_VALUE;
-    from[task] = machine;
-    lastLeft[task] = machine;
-    leftMillis[task] = now;
-    predicted[task] = gain;
-    pace[task] = oldPace;
-    remaining[task] = left;
+    returnDelays[task] =
+        previousMachines[task] == target ? now - departedMillis[task] : Long.MAX_VALUE;
+    sources[task] = machine;
+    previousMachines[task] = machine;
+    departedMillis[task] = now;
+    predictedGains[task] = gain;
+    sourceRates[task] = sourceRate;
+    remainingAtDeparture[task] = remainingSeconds;
     departedMicros[task] = nowMicros;
   }
 
@@ -43,27 +50,28 @@ final class MigrationTracker {
    * Returns how long ago the task had left the target of its latest migration, or {@code
    * Long.MAX_VALUE} if the target is not its previous machine.
    */
-  long away(int task) {
-    return away[task];
+  long returnDelayMillis(int task) {
+    return returnDelays[task];
   }
 
-  int from(int task) {
-    return from[task];
+  int source(int task) {
+    return sources[task];
   }
 
-  double predicted(int task) {
-    return predicted[task];
+  double predictedGain(int task) {
+    return predictedGains[task];
   }
 
   /**
    * Returns the seconds saved: the time that the work done since departure would have taken at the
    * old rate, minus the elapsed time including downtime.
    */
-  double realised(int task, double left, long nowMicros) {
-    return (remaining[task] - left) / pace[task] - (nowMicros - departedMicros[task]) / 1e6;
+  double realisedGain(int task, double remainingSeconds, long nowMicros) {
+    return (remainingAtDeparture[task] - remainingSeconds) / sourceRates[task]
+        - (nowMicros - departedMicros[task]) / 1e6;
   }
 
-  void forget(int task) {
-    from[task] = -1;
+  void clear(int task) {
+    sources[task] = -1;
   }
 }

@@ -7,11 +7,11 @@ import java.util.List;
  *
  * @param latencyMillis the one-way latency
  * @param bandwidthMibPerSecond the bandwidth of each migration; migrations do not compete for it
- * @param loss the fraction of gossip messages lost, 0 to 1; migrations retransmit instead
+ * @param lossRate the fraction of gossip messages lost, 0 to 1; migrations retransmit instead
  * @param partitions the scheduled network partitions
  */
 public record Network(
-    long latencyMillis, double bandwidthMibPerSecond, double loss, List<Partition> partitions) {
+    long latencyMillis, double bandwidthMibPerSecond, double lossRate, List<Partition> partitions) {
   /** A local network: 1 ms, 100 MiB/s, no loss. */
   public static final Network LOCAL = new Network(1, 100, 0, List.of());
 
@@ -27,19 +27,19 @@ public record Network(
   }
 
   /** True if no partition separates the two machines. */
-  public boolean joined(int one, int other, long nowMillis) {
-    return cutSince(one, other, nowMillis) < 0;
+  public boolean isConnected(int from, int to, long nowMillis) {
+    return partitionedSince(from, to, nowMillis) < 0;
   }
 
   /**
    * Returns the start of the partition that separates two machines, in milliseconds, or -1 if none.
    */
-  public long cutSince(int one, int other, long nowMillis) {
-    for (Partition cut : partitions) {
-      if (nowMillis >= cut.fromMillis()
-          && nowMillis < cut.toMillis()
-          && one < cut.boundary() != other < cut.boundary()) {
-        return cut.fromMillis();
+  public long partitionedSince(int from, int to, long nowMillis) {
+    for (Partition partition : partitions) {
+      if (nowMillis >= partition.fromMillis()
+          && nowMillis < partition.toMillis()
+          && from < partition.boundary() != to < partition.boundary()) {
+        return partition.fromMillis();
       }
     }
     return -1;

@@ -12,101 +12,106 @@ import java.util.List;
  * total slowdown. It shows what a real balancer could at best approach.
  */
 final class OracleDriver implements Driver {
-  private static final double EQUAL = 1e-9;
+  private static final double EPSILON = 1e-9;
 
-  private final Deque<Integer> waiting = new ArrayDeque<>();
-  private SimulatedCluster world;
+  private final Deque<Integer> pendingTasks = new ArrayDeque<>();
+  private SimulatedCluster cluster;
 
   /** True if the scenario has no outages or partitions. */
-  private boolean calm;
+  private boolean isFaultFree;
 
   @Override
-  public void begin(SimulatedCluster begun) {
-    world = begun;
-    calm = begun.scenario.outages().isEmpty() && begun.scenario.network().partitions().isEmpty();
-    if (!calm) {
-      begun.tickAt(0, 0);
+  public void initialize(SimulatedCluster simulatedCluster) {
+    cluster = simulatedCluster;
+    isFaultFree =
+        simulatedCluster.scenario.outages().isEmpty()
+            && simulatedCluster.scenario.network().partitions().isEmpty();
+    if (!isFaultFree) {
+      simulatedCluster.scheduleTick(0, 0);
     }
   }
 
   /** Returns the total slowdown of the given number of tasks with the given total memory. */
-  static double cost(Machine machine, double thrashing, int running, long memoryMb) {
-    double each = Math.max(1, running / (double) machine.spec.cores()) / machine.spec.speed();
-    return running * each * (memoryMb > machine.spec.memoryMb() ? thrashing : 1);
+  static double cost(Machine machine, double thrashingFactor, int taskCount, long memoryMb) {
+    double slowdown = Math.max(1, taskCount / (double) machine.spec.cores()) / machine.spec.speed();
+    return taskCount * slowdown * (memoryMb > machine.spec.memoryMb() ? thrashingFactor : 1);
   }
 
-  private double more(Machine machine, int taskMb) {
-    if (!machine.up || machine.running() >= machine.spec.slots()) {
+  private double costOfAdding(Machine machine, int taskMb) {
+    if (!machine.isUp || machine.runningCount() >= machine.spec.slots()) {
       return Double.POSITIVE_INFINITY;
     }
-    double thrashing = world.scenario.thrashing();
-    return cost(machine, thrashing, machine.running() + 1, machine.memoryMb + taskMb)
-        - cost(machine, thrashing, machine.running(), machine.memoryMb);
+    double thrashingFactor = cluster.scenario.thrashingFactor();
+    return cost(machine, thrashingFactor, machine.runningCount() + 1, machine.memoryMb + taskMb)
+        - cost(machine, thrashingFactor, machine.runningCount(), machine.memoryMb);
   }
 
-  private double less(Machine machine, int taskMb) {
-    double thrashing = world.scenario.thrashing();
-    return cost(machine, thrashing, machine.running(), machine.memoryMb)
-        - cost(machine, thrashing, machine.running() - 1, machine.memoryMb - taskMb);
+  private double gainFromRemoving(Machine machine, int taskMb) {
+    double thrashingFactor = cluster.scenario.thrashingFactor();
+    return cost(machine, thrashingFactor, machine.runningCount(), machine.memoryMb)
+        - cost(machine, thrashingFactor, machine.runningCount() - 1, machine.memoryMb - taskMb);
   }
 
-  private boolean joined(Machine from, Machine to) {
-    return calm || world.reaches(from.number, to.number);
+  private boolean isConnected(Machine from, Machine to) {
+    return isFaultFree || cluster.canReach(from.number, to.number);
   }
 
   @Override
-  public void arrived(int task) {
-    waiting.add(task);
-    placeWaiting();
+  public void onTaskArrived(int task) {
+    pendingTasks.add(task);
+    placePending();
   }
 
   /**
    * Starts as many pending tasks as possible. Even the oracle requires a task's home to be up and
    * able to reach the host.
    */
-  private void placeWaiting() {
-    Iterator<Integer> tasks = waiting.iterator();
-    List<Machine> begun = new ArrayList<>();
+  private void placePending() {
+    Iterator<Integer> tasks = pendingTasks.iterator();
+    List<Machine> usedMachines = new ArrayList<>();
     while (tasks.hasNext()) {
       int task = tasks.next();
-      Machine home = world.machines[world.tasks.home(task)];
-      Machine best = home.up ? best(home, world.tasks.memoryMb(task)) : null;
-      if (best != null && world.start(task, home.number, best.number)) {
+      Machine home = cluster.machines[cluster.tasks.home(task)];
+      Machine bestMachine = home.isUp ? cheapestMachine(home, cluster.tasks.memoryMb(task)) : null;
+      if (bestMachine != null && cluster.start(task, home.number, bestMachine.number)) {
         tasks.remove();
-        begun.add(best);
-      } else if (calm) {
+        usedMachines.add(bestMachine);
+      } else if (isFaultFree) {
         break; // all machines are full
       }
     }
-    begun.forEach(this::improve);
+    usedMachines.forEach(this::pushTasks);
   }
 
-  private Machine best(Machine home, int taskMb) {
-    Machine best = null;
-    double least = Double.POSITIVE_INFINITY;
-    for (Machine machine : world.machines) {
-      double more = more(machine, taskMb);
-      if (more < least - EQUAL && (calm || world.reaches(home.number, machine.number))) {
-        least = more;
-        best = machine;
+  private Machine cheapestMachine(Machine home, int taskMb) {
+    Machine bestMachine = null;
+    double lowestCost = Double.POSITIVE_INFINITY;
+    for (Machine machine : cluster.machines) {
+      double addedCost = costOfAdding(machine, taskMb);
+      if (addedCost < lowestCost - EPSILON
+          && (isFaultFree || cluster.canReach(home.number, machine.number))) {
+        lowestCost = addedCost;
+        bestMachine = machine;
       }
     }
-    return best;
+    return bestMachine;
   }
 
   /** Migrates tasks off the machine while that lowers the total cost. */
-  private void improve(Machine from) {
-    boolean again = true;
-    while (again) {
-      again = false;
-      for (int place = 0; place < from.running() && !again; place++) {
-        int task = from.task(place);
-        int taskMb = world.tasks.memoryMb(task);
-        double less = less(from, taskMb);
-        for (Machine to : world.machines) {
-          if (to != from && more(to, taskMb) < less - EQUAL && joined(from, to)) {
-            world.teleport(task, to.number);
-            again = true;
+  private void pushTasks(Machine from) {
+    boolean hasMigrated = true;
+    while (hasMigrated) {
+      hasMigrated = false;
+      for (int i = 0; i < from.runningCount() && !hasMigrated; i++) {
+        int task = from.taskAt(i);
+        int taskMb = cluster.tasks.memoryMb(task);
+        double removalGain = gainFromRemoving(from, taskMb);
+        for (Machine to : cluster.machines) {
+          if (to != from
+              && costOfAdding(to, taskMb) < removalGain - EPSILON
+              && isConnected(from, to)) {
+            cluster.migrateInstantly(task, to.number);
+            hasMigrated = true;
             break;
           }
         }
@@ -115,48 +120,48 @@ final class OracleDriver implements Driver {
   }
 
   @Override
-  public void ended(Machine machine) {
-    placeWaiting();
-    pull(machine);
+  public void onTaskFinished(Machine machine) {
+    placePending();
+    pullTasks(machine);
   }
 
   /** Migrates tasks onto the machine while that lowers the total cost. */
-  private void pull(Machine to) {
+  private void pullTasks(Machine to) {
     while (true) {
-      int best = -1;
-      double most = EQUAL;
-      for (Machine from : world.machines) {
-        for (int place = 0; from != to && joined(from, to) && place < from.running(); place++) {
-          int task = from.task(place);
-          int taskMb = world.tasks.memoryMb(task);
-          double gain = less(from, taskMb) - more(to, taskMb);
-          if (gain > most + EQUAL) {
-            most = gain;
-            best = task;
+      int bestTask = -1;
+      double bestGain = EPSILON;
+      for (Machine from : cluster.machines) {
+        for (int i = 0; from != to && isConnected(from, to) && i < from.runningCount(); i++) {
+          int task = from.taskAt(i);
+          int taskMb = cluster.tasks.memoryMb(task);
+          double gain = gainFromRemoving(from, taskMb) - costOfAdding(to, taskMb);
+          if (gain > bestGain + EPSILON) {
+            bestGain = gain;
+            bestTask = task;
           }
           if (from.memoryMb <= from.spec.memoryMb()) {
             break; // tasks differ only in memory, which matters only when thrashing
           }
         }
       }
-      if (best < 0) {
+      if (bestTask < 0) {
         return;
       }
-      world.teleport(best, to.number);
+      cluster.migrateInstantly(bestTask, to.number);
     }
   }
 
   @Override
-  public void tick(int number) {
-    placeWaiting();
-    world.tickAt(world.nowMillis() + 1_000, 0);
+  public void onTick(int tickId) {
+    placePending();
+    cluster.scheduleTick(cluster.nowMillis() + 1_000, 0);
   }
 
   @Override
-  public void turned(Machine machine) {
-    if (machine.up) {
-      placeWaiting();
-      pull(machine);
+  public void onMachineStateChanged(Machine machine) {
+    if (machine.isUp) {
+      placePending();
+      pullTasks(machine);
     }
   }
 }

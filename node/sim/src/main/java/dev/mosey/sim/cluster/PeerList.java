@@ -8,16 +8,16 @@ import java.util.RandomAccess;
 /** A view of all node names except one, which avoids a copy per node. */
 final class PeerList extends AbstractList<NodeName> implements RandomAccess {
   private final List<NodeName> names;
-  private final int without;
+  private final int excludedIndex;
 
-  PeerList(List<NodeName> names, int without) {
+  PeerList(List<NodeName> names, int excludedIndex) {
     this.names = names;
-    this.without = without;
+    this.excludedIndex = excludedIndex;
   }
 
   @Override
   public NodeName get(int index) {
-    return names.get(index < without ? index : index + 1);
+    return names.get(index < excludedIndex ? index : index + 1);
   }
 
   @Override
@@ -27,12 +27,12 @@ final class PeerList extends AbstractList<NodeName> implements RandomAccess {
 
   @Override
   public boolean contains(Object name) {
-    return name != null && !name.equals(names.get(without));
+    return name != null && !name.equals(names.get(excludedIndex));
   }
 
   @Override
   public int indexOf(Object name) {
     int index = names.indexOf(name);
-    return index == without ? -1 : index > without ? index - 1 : index;
+    return index == excludedIndex ? -1 : index > excludedIndex ? index - 1 : index;
   }
 }

@@ -9,7 +9,7 @@ import java.util.random.RandomGenerator;
  */
 final class PublishedDriver implements Driver {
   /** The stability factor of MOSIX. */
-  private static final double STABILITY = 1.3;
+  private static final double STABILITY_FACTOR = 1.3;
 
   private static final long ROUND_MILLIS = 1_000;
 
@@ -19,12 +19,12 @@ final class PublishedDriver implements Driver {
   private final Kind kind;
   private final RandomGenerator random;
   private final double setupSeconds;
-  private SimulatedCluster world;
+  private SimulatedCluster cluster;
 
   /** The random peer that the current machine compares itself with in this round. */
-  private Machine heard;
+  private Machine peer;
 
-  private double scale = 1;
+  private double loadScale = 1;
 
   /** The published strategies. */
   enum Kind {
@@ -40,17 +40,17 @@ final class PublishedDriver implements Driver {
     /** Opportunity-cost placement and migration. */
     ENHANCED_MOSIX("enhanced-mosix");
 
-    private final String word;
+    private final String label;
 
-    Kind(String word) {
-      this.word = word;
+    Kind(String label) {
+      this.label = label;
     }
 
-    String word() {
-      return word;
+    String label() {
+      return label;
     }
 
-    boolean moves() {
+    boolean canMigrate() {
       return this == MOSIX || this == ENHANCED_MOSIX;
     }
   }
@@ -62,31 +62,31 @@ final class PublishedDriver implements Driver {
   }
 
   @Override
-  public void begin(SimulatedCluster begun) {
-    world = begun;
-    if (kind.moves()) {
-      world.tickAt(ROUND_MILLIS, 0);
+  public void initialize(SimulatedCluster simulatedCluster) {
+    cluster = simulatedCluster;
+    if (kind.canMigrate()) {
+      cluster.scheduleTick(ROUND_MILLIS, 0);
     }
   }
 
   @Override
-  public void arrived(int task) {
+  public void onTaskArrived(int task) {
     int machine =
         switch (kind) {
-          case PVM -> task % world.machines.length;
+          case PVM -> task % cluster.machines.length;
           // Start on the user's machine and rely on balancing.
-          case MOSIX -> random.nextInt(world.machines.length);
-          case ENHANCED_PVM, ENHANCED_MOSIX -> cheapest(world.tasks.memoryMb(task)).number;
+          case MOSIX -> random.nextInt(cluster.machines.length);
+          case ENHANCED_PVM, ENHANCED_MOSIX -> cheapestMachine(cluster.tasks.memoryMb(task)).number;
         };
-    if (!world.start(task, machine, machine)) {
-      throw new Violation("no free slot for task " + task, world.nowMillis());
+    if (!cluster.start(task, machine, machine)) {
+      throw new Violation("no free slot for task " + task, cluster.nowMillis());
     }
   }
 
-  private Machine cheapest(int taskMb) {
-    Machine best = world.machines[0];
-    for (Machine machine : world.machines) {
-      if (marginal(machine, taskMb) < marginal(best, taskMb)) {
+  private Machine cheapestMachine(int taskMb) {
+    Machine best = cluster.machines[0];
+    for (Machine machine : cluster.machines) {
+      if (marginalCost(machine, taskMb) < marginalCost(best, taskMb)) {
         best = machine;
       }
     }
@@ -94,103 +94,107 @@ final class PublishedDriver implements Driver {
   }
 
   /** Returns the increase in n^(load/L) + n^(memory fraction used) from adding a task. */
-  private double marginal(Machine machine, int taskMb) {
-    double before = world.load(machine);
-    double after = before + unit(machine);
-    rescale(after);
-    double total = machine.spec.memoryMb();
-    return power(after / scale)
-        - power(before / scale)
-        + power((machine.memoryMb + taskMb) / total)
-        - power(machine.memoryMb / total);
+  private double marginalCost(Machine machine, int taskMb) {
+    double loadBefore = cluster.load(machine);
+    double loadAfter = loadBefore + loadPerTask(machine);
+    rescale(loadAfter);
+    double totalMb = machine.spec.memoryMb();
+    return exponentialCost(loadAfter / loadScale)
+        - exponentialCost(loadBefore / loadScale)
+        + exponentialCost((machine.memoryMb + taskMb) / totalMb)
+        - exponentialCost(machine.memoryMb / totalMb);
   }
 
   /** Sets L to the highest load in the cluster, rounded up to a power of two. */
-  private void rescale(double after) {
-    double highest = after;
-    for (Machine machine : world.machines) {
-      highest = Math.max(highest, world.load(machine));
+  private void rescale(double loadAfter) {
+    double highestLoad = loadAfter;
+    for (Machine machine : cluster.machines) {
+      highestLoad = Math.max(highestLoad, cluster.load(machine));
     }
-    scale = 1;
-    while (highest > scale) {
-      scale *= 2;
+    loadScale = 1;
+    while (highestLoad > loadScale) {
+      loadScale *= 2;
     }
   }
 
-  private double power(double used) {
-    return Math.pow(world.machines.length, used);
+  private double exponentialCost(double utilization) {
+    return Math.pow(cluster.machines.length, utilization);
   }
 
-  private static double unit(Machine machine) {
+  private static double loadPerTask(Machine machine) {
     return 1 / (machine.spec.cores() * machine.spec.speed());
   }
 
   @Override
-  public void tick(int number) {
-    for (Machine machine : world.machines) {
-      int drawn = random.nextInt(world.machines.length - 1);
-      heard = world.machines[drawn < machine.number ? drawn : drawn + 1];
-      if (machine.running() > 0 && heard.arriving == 0) {
+  public void onTick(int tickId) {
+    for (Machine machine : cluster.machines) {
+      int peerIndex = random.nextInt(cluster.machines.length - 1);
+      peer = cluster.machines[peerIndex < machine.number ? peerIndex : peerIndex + 1];
+      if (machine.runningCount() > 0 && peer.incomingCount == 0) {
         if (kind == Kind.MOSIX) {
-          balance(machine);
+          balanceByLoad(machine);
         } else {
-          trade(machine);
+          balanceByCost(machine);
         }
       }
     }
-    world.tickAt(world.nowMillis() + ROUND_MILLIS, 0);
+    cluster.scheduleTick(cluster.nowMillis() + ROUND_MILLIS, 0);
   }
 
   /**
    * The MOSIX strategy: if memory is overcommitted, migrates a task that fits on the peer.
    * Otherwise migrates a task to a less loaded peer, even if it overcommits the memory there.
    */
-  private void balance(Machine machine) {
-    boolean full = machine.memoryMb > machine.spec.memoryMb();
-    long room = heard.spec.memoryMb() - heard.memoryMb;
-    boolean less = world.load(heard) + STABILITY * unit(heard) < world.load(machine) && room > 0;
-    for (int place = 0; place < machine.running(); place++) {
-      int task = machine.task(place);
-      if ((full ? world.tasks.memoryMb(task) <= room : less) && move(task, heard)) {
+  private void balanceByLoad(Machine machine) {
+    boolean isOvercommitted = machine.memoryMb > machine.spec.memoryMb();
+    long freeMb = peer.spec.memoryMb() - peer.memoryMb;
+    boolean isPeerLessLoaded =
+        cluster.load(peer) + STABILITY_FACTOR * loadPerTask(peer) < cluster.load(machine)
+            && freeMb > 0;
+    for (int i = 0; i < machine.runningCount(); i++) {
+      int task = machine.taskAt(i);
+      if ((isOvercommitted ? cluster.tasks.memoryMb(task) <= freeMb : isPeerLessLoaded)
+          && tryMigrate(task, peer)) {
         return;
       }
     }
   }
 
   /** Performs the migration that lowers the total cost most, if there is any. */
-  private void trade(Machine machine) {
-    boolean full = machine.memoryMb > machine.spec.memoryMb();
-    boolean less = world.load(heard) + STABILITY * unit(heard) < world.load(machine);
-    int best = -1;
-    double most = 0;
-    for (int place = 0; place < machine.running() && (full || less); place++) {
-      int task = machine.task(place);
-      int taskMb = world.tasks.memoryMb(task);
-      double gain = paid(machine, taskMb) - marginal(heard, taskMb);
-      if (world.residentMillis(task) >= RESIDENCY_MILLIS && gain > most) {
-        most = gain;
-        best = task;
+  private void balanceByCost(Machine machine) {
+    boolean isOvercommitted = machine.memoryMb > machine.spec.memoryMb();
+    boolean isPeerLessLoaded =
+        cluster.load(peer) + STABILITY_FACTOR * loadPerTask(peer) < cluster.load(machine);
+    int bestTask = -1;
+    double bestGain = 0;
+    for (int i = 0; i < machine.runningCount() && (isOvercommitted || isPeerLessLoaded); i++) {
+      int task = machine.taskAt(i);
+      int taskMb = cluster.tasks.memoryMb(task);
+      double gain = gainFromRemoving(machine, taskMb) - marginalCost(peer, taskMb);
+      if (cluster.residentMillis(task) >= RESIDENCY_MILLIS && gain > bestGain) {
+        bestGain = gain;
+        bestTask = task;
       }
     }
-    if (best >= 0) {
-      move(best, heard);
+    if (bestTask >= 0) {
+      tryMigrate(bestTask, peer);
     }
   }
 
-  private double paid(Machine machine, int taskMb) {
-    double total = machine.spec.memoryMb();
-    double load = world.load(machine);
-    return power(load / scale)
-        - power((load - unit(machine)) / scale)
-        + power(machine.memoryMb / total)
-        - power((machine.memoryMb - taskMb) / total);
+  private double gainFromRemoving(Machine machine, int taskMb) {
+    double totalMb = machine.spec.memoryMb();
+    double load = cluster.load(machine);
+    return exponentialCost(load / loadScale)
+        - exponentialCost((load - loadPerTask(machine)) / loadScale)
+        + exponentialCost(machine.memoryMb / totalMb)
+        - exponentialCost((machine.memoryMb - taskMb) / totalMb);
   }
 
-  private boolean move(int task, Machine to) {
-    return world.residentMillis(task) >= RESIDENCY_MILLIS
-        && world.depart(task, to.number, setupSeconds, 0);
+  private boolean tryMigrate(int task, Machine to) {
+    return cluster.residentMillis(task) >= RESIDENCY_MILLIS
+        && cluster.startMigration(task, to.number, setupSeconds, 0);
   }
 
   @Override
-  public void ended(Machine machine) {}
+  public void onTaskFinished(Machine machine) {}
 }

@@ -10,85 +10,85 @@ final class ResultRecorder {
   private static final int SAMPLES_MAX = 600;
 
   /** A migration back to the previous machine within this time counts as a quick return. */
-  private static final long SOON_MILLIS = 60_000;
+  private static final long QUICK_RETURN_MILLIS = 60_000;
 
   private final double[] slowdowns;
   private double makespan;
-  private double waited;
-  private long moves;
-  private long back;
-  private long backSoon;
-  private long kills;
-  private long judged;
-  private double predicted;
-  private double realised;
+  private double totalResponseSeconds;
+  private long migrationCount;
+  private long returnCount;
+  private long quickReturnCount;
+  private long killCount;
+  private long evaluatedCount;
+  private double predictedGainSum;
+  private double realisedGainSum;
   private double ageSum;
   private long ageMax;
-  private long ages;
-  private final int machines;
+  private long ageCount;
+  private final int machineCount;
   private List<float[]> samples = new ArrayList<>();
   private float[] sample;
   private long sampleMillis = 1_000;
 
-  ResultRecorder(int tasks, int machines) {
+  ResultRecorder(int tasks, int machineCount) {
     this.slowdowns = new double[tasks];
-    this.machines = machines;
-    this.sample = new float[machines];
+    this.machineCount = machineCount;
+    this.sample = new float[machineCount];
   }
 
-  void ended(int task, double finish, double arrival, double cpu) {
+  void recordFinish(int task, double finish, double arrival, double cpu) {
     slowdowns[task] = (finish - arrival) / cpu;
     makespan = Math.max(makespan, finish);
-    waited += finish - arrival;
+    totalResponseSeconds += finish - arrival;
   }
 
-  void moved(long awayMillis) {
-    moves++;
-    if (awayMillis != Long.MAX_VALUE) {
-      back++;
-      if (awayMillis <= SOON_MILLIS) {
-        backSoon++;
+  void recordMigration(long returnDelayMillis) {
+    migrationCount++;
+    if (returnDelayMillis != Long.MAX_VALUE) {
+      returnCount++;
+      if (returnDelayMillis <= QUICK_RETURN_MILLIS) {
+        quickReturnCount++;
       }
     }
   }
 
-  void killed() {
-    kills++;
+  void recordKill() {
+    killCount++;
   }
 
-  void judged(double gain, double real) {
-    judged++;
-    predicted += gain;
-    realised += real;
+  void recordGain(double predictedGain, double realisedGain) {
+    evaluatedCount++;
+    predictedGainSum += predictedGain;
+    realisedGainSum += realisedGain;
   }
 
   /** Records the age of a load report that a decision used. */
-  void used(long ageMillis) {
-    ages++;
+  void recordReportAge(long ageMillis) {
+    ageCount++;
     ageSum += ageMillis;
     ageMax = Math.max(ageMax, ageMillis);
   }
 
-  void load(int machine, double load) {
+  void recordLoad(int machine, double load) {
     sample[machine] = (float) load;
   }
 
   /** Stores the current load sample and returns the milliseconds until the next. */
-  long sampled() {
+  long completeSample() {
     samples.add(sample);
-    sample = new float[machines];
+    sample = new float[machineCount];
     if (samples.size() > SAMPLES_MAX) {
-      List<float[]> half = new ArrayList<>();
+      List<float[]> downsampled = new ArrayList<>();
       for (int i = 0; i < samples.size(); i += 2) {
-        half.add(samples.get(i));
+        downsampled.add(samples.get(i));
       }
-      samples = half;
+      samples = downsampled;
       sampleMillis *= 2;
     }
     return sampleMillis;
   }
 
-  SimulationResult outcome(String workload, String policy, long seed) {
+  SimulationResult toResult(String workload, String policy, long seed) {
     double[] sorted = slowdowns.clone();
     Arrays.sort(sorted);
     int count = Math.max(1, sorted.length);
@@ -96,24 +96,24 @@ final class ResultRecorder {
         workload,
         policy,
         seed,
-        machines,
+        machineCount,
         slowdowns.length,
         makespan,
         Arrays.stream(sorted).sum() / count,
         sorted.length == 0 ? 0 : sorted[count / 2],
         sorted.length == 0 ? 0 : sorted[(int) (0.95 * (count - 1))],
-        waited / count,
-        moves / (double) count,
-        moves == 0 ? 0 : back / (double) moves,
-        moves == 0 ? 0 : backSoon / (double) moves,
-        kills,
-        judged == 0 ? 0 : predicted / judged,
-        judged == 0 ? 0 : realised / judged,
-        ages == 0 ? 0 : ageSum / ages / 1_000,
+        totalResponseSeconds / count,
+        migrationCount / (double) count,
+        migrationCount == 0 ? 0 : returnCount / (double) migrationCount,
+        migrationCount == 0 ? 0 : quickReturnCount / (double) migrationCount,
+        killCount,
+        evaluatedCount == 0 ? 0 : predictedGainSum / evaluatedCount,
+        evaluatedCount == 0 ? 0 : realisedGainSum / evaluatedCount,
+        ageCount == 0 ? 0 : ageSum / ageCount / 1_000,
         ageMax / 1_000.0);
   }
 
-  LoadHeatmap picture(String title) {
+  LoadHeatmap toHeatmap(String title) {
     return new LoadHeatmap(title, sampleMillis, samples);
   }
 }

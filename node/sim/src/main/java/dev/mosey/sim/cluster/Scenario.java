@@ -8,16 +8,16 @@ import java.util.List;
  * @param name the workload name
  * @param machines the machines, indexed by number
  * @param tasks the tasks in arrival order
- * @param memoryTold true if tasks declare their memory usage at submission
- * @param thrashing the factor, at least 1, by which overcommitted memory slows a machine
+ * @param isMemoryDeclared true if tasks declare their memory usage at submission
+ * @param thrashingFactor the factor, at least 1, by which overcommitted memory slows a machine
  * @param outages the scheduled machine outages
  */
 public record Scenario(
     String name,
     List<MachineSpec> machines,
     Tasks tasks,
-    boolean memoryTold,
-    double thrashing,
+    boolean isMemoryDeclared,
+    double thrashingFactor,
     Network network,
     List<Outage> outages) {
   public Scenario {

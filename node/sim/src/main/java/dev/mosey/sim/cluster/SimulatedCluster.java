@@ -8,17 +8,17 @@ import java.util.Arrays;
  * deterministic for a given seed and driver.
  */
 final class SimulatedCluster {
-  private static final int END = 1;
-  private static final int ARRIVED = 2;
-  private static final int DOWN = 3;
-  private static final int UP = 4;
-  private static final int AGAIN = 5;
+  private static final int TASK_FINISHED = 1;
+  private static final int MIGRATION_ARRIVED = 2;
+  private static final int MACHINE_DOWN = 3;
+  private static final int MACHINE_UP = 4;
+  private static final int REQUEUE = 5;
   private static final int TICK = 6;
   private static final int SAMPLE = 7;
   private static final int KIND_SHIFT = 60;
-  private static final int FIRST_SHIFT = 32;
-  private static final long LOW = 0xFFFFFFFFL;
-  private static final int FIRST_MASK = 0xFFFFFFF;
+  private static final int SUBJECT_SHIFT = 32;
+  private static final long VERSION_MASK = 0xFFFFFFFFL;
+  private static final int SUBJECT_MASK = 0xFFFFFFF;
 
   /**
    * The delay before a failed machine's tasks are requeued, because their leases must expire first.
@@ -28,105 +28,109 @@ final class SimulatedCluster {
   final Scenario scenario;
   final Tasks tasks;
   final Machine[] machines;
-  final InvariantChecker watch;
+  final InvariantChecker checker;
   final ResultRecorder recorder;
   private final ModelFault fault;
   private final Driver driver;
   private final EventQueue queue = new EventQueue();
-  private final int[] places;
-  private final int[] at;
-  private final int[] target;
+  private final int[] heapIndexes;
+  private final int[] machineByTask;
+  private final int[] targetByTask;
   private final int[] incarnations;
-  private final double[] remaining;
+  private final double[] remainingSeconds;
   private final long[] residentSince;
-  private final MigrationTracker trail;
+  private final MigrationTracker migrations;
   private long nowMicros;
-  private int next;
-  private int done;
-  private int moving;
-  private Machine touched;
+  private int nextTask;
+  private int finishedCount;
+  private int migratingCount;
+  private Machine affectedMachine;
 
-  SimulatedCluster(Scenario scenario, Driver driver, ModelFault fault, int thoroughEvery) {
+  SimulatedCluster(Scenario scenario, Driver driver, ModelFault fault, int fullCheckInterval) {
     this.scenario = scenario;
     this.tasks = scenario.tasks();
     this.driver = driver;
     this.fault = fault;
     int count = tasks.size();
-    this.watch = new InvariantChecker(count, thoroughEvery);
+    this.checker = new InvariantChecker(count, fullCheckInterval);
     this.recorder = new ResultRecorder(count, scenario.machines().size());
-    this.trail = new MigrationTracker(count);
-    this.places = new int[count];
-    this.at = new int[count];
-    this.target = new int[count];
+    this.migrations = new MigrationTracker(count);
+    this.heapIndexes = new int[count];
+    this.machineByTask = new int[count];
+    this.targetByTask = new int[count];
     this.incarnations = new int[count];
-    this.remaining = new double[count];
+    this.remainingSeconds = new double[count];
     this.residentSince = new long[count];
-    Arrays.fill(at, -1);
-    Arrays.fill(target, -1);
+    Arrays.fill(machineByTask, -1);
+    Arrays.fill(targetByTask, -1);
     this.machines = new Machine[scenario.machines().size()];
     for (int i = 0; i < machines.length; i++) {
-      machines[i] = new Machine(i, scenario.machines().get(i), scenario.thrashing());
+      machines[i] = new Machine(i, scenario.machines().get(i), scenario.thrashingFactor());
     }
   }
 
   /** Processes events until all tasks have finished. */
   void run() {
     for (Outage outage : scenario.outages()) {
-      add(outage.fromMillis() * 1_000, DOWN, outage.machine(), 0);
-      add(outage.toMillis() * 1_000, UP, outage.machine(), 0);
+      schedule(outage.fromMillis() * 1_000, MACHINE_DOWN, outage.machine(), 0);
+      schedule(outage.toMillis() * 1_000, MACHINE_UP, outage.machine(), 0);
     }
-    driver.begin(this);
-    add(0, SAMPLE, 0, 0);
-    while (done < tasks.size()) {
+    driver.initialize(this);
+    schedule(0, SAMPLE, 0, 0);
+    while (finishedCount < tasks.size()) {
       long arrival =
-          next < tasks.size() ? Math.round(tasks.arrivalSeconds(next) * 1_000_000) : Long.MAX_VALUE;
-      touched = null;
+          nextTask < tasks.size()
+              ? Math.round(tasks.arrivalSeconds(nextTask) * 1_000_000)
+              : Long.MAX_VALUE;
+      affectedMachine = null;
       if (arrival <= queue.nextTime()) {
         nowMicros = Math.max(nowMicros, arrival);
-        int task = next++;
-        remaining[task] = tasks.cpuSeconds(task);
-        watch.arrived(task, nowMillis());
-        driver.arrived(task);
+        int task = nextTask++;
+        remainingSeconds[task] = tasks.cpuSeconds(task);
+        checker.onArrived(task, nowMillis());
+        driver.onTaskArrived(task);
       } else {
         nowMicros = queue.nextTime();
         handle(queue.poll());
       }
-      watch.check(machines, touched, moving, nowMillis());
+      checker.check(machines, affectedMachine, migratingCount, nowMillis());
     }
-    watch.checkAll(machines, nowMillis());
-    watch.finished(nowMillis());
+    checker.checkAll(machines, nowMillis());
+    checker.checkAllFinished(nowMillis());
   }
 
   private void handle(long event) {
-    int first = (int) (event >>> FIRST_SHIFT) & FIRST_MASK;
-    int second = (int) (event & LOW);
+    int subject = (int) (event >>> SUBJECT_SHIFT) & SUBJECT_MASK;
+    int version = (int) (event & VERSION_MASK);
     switch ((int) (event >>> KIND_SHIFT)) {
-      case END -> end(machines[first], second);
-      case ARRIVED -> install(first, second);
-      case DOWN -> down(machines[first]);
-      case UP -> {
-        machines[first].up = true;
-        driver.turned(machines[first]);
+      case TASK_FINISHED -> finishNextTask(machines[subject], version);
+      case MIGRATION_ARRIVED -> completeMigration(subject, version);
+      case MACHINE_DOWN -> failMachine(machines[subject]);
+      case MACHINE_UP -> {
+        machines[subject].isUp = true;
+        driver.onMachineStateChanged(machines[subject]);
       }
-      case AGAIN -> driver.arrived(first);
-      case TICK -> driver.tick(first);
+      case REQUEUE -> driver.onTaskArrived(subject);
+      case TICK -> driver.onTick(subject);
       case SAMPLE -> {
         for (Machine machine : machines) {
-          recorder.load(machine.number, load(machine));
+          recorder.recordLoad(machine.number, load(machine));
         }
-        add(nowMicros + recorder.sampled() * 1_000, SAMPLE, 0, 0);
+        schedule(nowMicros + recorder.completeSample() * 1_000, SAMPLE, 0, 0);
       }
       default -> throw new IllegalStateException("unknown event " + event);
     }
   }
 
-  private void add(long micros, int kind, int first, int second) {
-    queue.add(micros, (long) kind << KIND_SHIFT | (long) first << FIRST_SHIFT | second & LOW);
+  private void schedule(long micros, int kind, int subject, int version) {
+    queue.add(
+        micros,
+        (long) kind << KIND_SHIFT | (long) subject << SUBJECT_SHIFT | version & VERSION_MASK);
   }
 
   /** Schedules a tick for the driver. */
-  void tickAt(long millis, int number) {
-    add(millis * 1_000, TICK, number, 0);
+  void scheduleTick(long millis, int tickId) {
+    schedule(millis * 1_000, TICK, tickId, 0);
   }
 
   long nowMillis() {
@@ -135,20 +139,21 @@ final class SimulatedCluster {
 
   /** True once all tasks have been submitted. */
   boolean allArrived() {
-    return next == tasks.size();
+    return nextTask == tasks.size();
   }
 
-  int moving() {
-    return moving;
+  int migratingCount() {
+    return migratingCount;
   }
 
   /** Returns the number of running and incoming tasks divided by the machine's capacity. */
   double load(Machine machine) {
-    return (machine.running() + machine.arriving) / (machine.spec.cores() * machine.spec.speed());
+    return (machine.runningCount() + machine.incomingCount)
+        / (machine.spec.cores() * machine.spec.speed());
   }
 
   /** True if the task has neither migrated nor restarted. */
-  boolean isFirst(int task) {
+  boolean isFirstAttempt(int task) {
     return incarnations[task] == 1;
   }
 
@@ -157,33 +162,33 @@ final class SimulatedCluster {
   }
 
   /** True if the target is up and not partitioned from the sender. */
-  boolean reaches(int from, int to) {
-    return machines[to].up && scenario.network().joined(from, to, nowMillis());
+  boolean canReach(int from, int to) {
+    return machines[to].isUp && scenario.network().isConnected(from, to, nowMillis());
   }
 
   /** Starts a pending task. Returns false if the machine is unreachable or full. */
   boolean start(int task, int from, int machine) {
     Machine host = machines[machine];
-    if (!reaches(from, machine) || host.running() + host.arriving >= host.spec.slots()) {
+    if (!canReach(from, machine) || host.runningCount() + host.incomingCount >= host.spec.slots()) {
       return false;
     }
-    watch.started(task, machine, ++incarnations[task], nowMillis());
-    compute(task, host);
+    checker.onStarted(task, machine, ++incarnations[task], nowMillis());
+    runOn(task, host);
     return true;
   }
 
-  private void compute(int task, Machine host) {
-    at[task] = host.number;
+  private void runOn(int task, Machine host) {
+    machineByTask[task] = host.number;
     residentSince[task] = nowMillis();
-    host.add(task, remaining[task], tasks.memoryMb(task), places, nowMicros);
-    changed(host);
+    host.add(task, remainingSeconds[task], tasks.memoryMb(task), heapIndexes, nowMicros);
+    scheduleNextFinish(host);
   }
 
-  private void changed(Machine machine) {
-    touched = machine;
-    long end = machine.nextEndMicros();
-    if (end != Long.MAX_VALUE) {
-      add(Math.max(nowMicros, end), END, machine.number, machine.version);
+  private void scheduleNextFinish(Machine machine) {
+    affectedMachine = machine;
+    long finishMicros = machine.nextFinishMicros();
+    if (finishMicros != Long.MAX_VALUE) {
+      schedule(Math.max(nowMicros, finishMicros), TASK_FINISHED, machine.number, machine.version);
     }
   }
 
@@ -191,46 +196,47 @@ final class SimulatedCluster {
    * Starts a migration, which takes the setup and transfer time. Returns false if the target is
    * unreachable or full.
    */
-  boolean depart(int task, int to, double setupSeconds, double predictedSeconds) {
-    Machine from = machines[at[task]];
-    if (!reaches(from.number, to)
-        || machines[to].running() + machines[to].arriving >= machines[to].spec.slots()) {
+  boolean startMigration(int task, int to, double setupSeconds, double predictedSeconds) {
+    Machine from = machines[machineByTask[task]];
+    if (!canReach(from.number, to)
+        || machines[to].runningCount() + machines[to].incomingCount >= machines[to].spec.slots()) {
       return false;
     }
-    watch.departed(task, from.number, nowMillis());
-    leave(task, from, to, predictedSeconds);
-    target[task] = to;
-    moving++;
-    machines[to].arriving++;
-    machines[to].arrivingMb += tasks.memoryMb(task);
+    checker.onDeparted(task, from.number, nowMillis());
+    removeFromSource(task, from, to, predictedSeconds);
+    targetByTask[task] = to;
+    migratingCount++;
+    machines[to].incomingCount++;
+    machines[to].incomingMb += tasks.memoryMb(task);
     Network network = scenario.network();
     double seconds =
         setupSeconds
             + tasks.memoryMb(task) / network.bandwidthMibPerSecond()
             + 2 * network.latencyMillis() / 1_000.0;
-    long micros = Math.round(seconds * 1_000_000 / (1 - Math.min(0.99, network.loss())));
-    add(nowMicros + micros, ARRIVED, task, incarnations[task]);
+    long micros = Math.round(seconds * 1_000_000 / (1 - Math.min(0.99, network.lossRate())));
+    schedule(nowMicros + micros, MIGRATION_ARRIVED, task, incarnations[task]);
     return true;
   }
 
-  private void leave(int task, Machine from, int to, double predictedSeconds) {
-    double pace = from.pace();
+  private void removeFromSource(int task, Machine from, int to, double predictedSeconds) {
+    double sourceRate = from.serviceRate();
     if (fault != ModelFault.TWO_PLACES) {
-      remaining[task] = from.remove(task, tasks.memoryMb(task), places, nowMicros);
+      remainingSeconds[task] = from.remove(task, tasks.memoryMb(task), heapIndexes, nowMicros);
     }
-    judge(task, remaining[task]);
-    trail.departed(task, from.number, pace, to, predictedSeconds, remaining[task], nowMicros);
-    changed(from);
+    evaluateMigration(task, remainingSeconds[task]);
+    migrations.recordDeparture(
+        task, from.number, sourceRate, to, predictedSeconds, remainingSeconds[task], nowMicros);
+    scheduleNextFinish(from);
   }
 
-  private void install(int task, int incarnation) {
-    if (incarnations[task] != incarnation || target[task] < 0) {
+  private void completeMigration(int task, int incarnation) {
+    if (incarnations[task] != incarnation || targetByTask[task] < 0) {
       return; // the source failed during the migration
     }
-    Machine from = machines[at[task]];
-    Machine to = machines[target[task]];
-    boolean failed = !reaches(from.number, to.number);
-    leaveRoad(task);
+    Machine from = machines[machineByTask[task]];
+    Machine to = machines[targetByTask[task]];
+    boolean failed = !canReach(from.number, to.number);
+    clearMigration(task);
     if (fault == ModelFault.LOST) {
       return;
     }
@@ -238,83 +244,84 @@ final class SimulatedCluster {
     if (fault != ModelFault.SAME_INCARNATION) {
       incarnations[task]++;
     }
-    watch.installed(task, host.number, incarnations[task], nowMillis());
+    checker.onResumed(task, host.number, incarnations[task], nowMillis());
     if (!failed) {
-      recorder.moved(trail.away(task));
+      recorder.recordMigration(migrations.returnDelayMillis(task));
     }
-    compute(task, host);
-    driver.moved(task, from.number, to.number, failed);
+    runOn(task, host);
+    driver.onMigrationFinished(task, from.number, to.number, failed);
   }
 
-  private void leaveRoad(int task) {
-    machines[target[task]].arriving--;
-    machines[target[task]].arrivingMb -= tasks.memoryMb(task);
-    target[task] = -1;
-    moving--;
+  private void clearMigration(int task) {
+    machines[targetByTask[task]].incomingCount--;
+    machines[targetByTask[task]].incomingMb -= tasks.memoryMb(task);
+    targetByTask[task] = -1;
+    migratingCount--;
   }
 
   /** Migrates a task instantly and at no cost. Only the oracle uses this. */
-  void teleport(int task, int to) {
-    Machine from = machines[at[task]];
-    watch.departed(task, from.number, nowMillis());
-    leave(task, from, machines[to].number, 0);
-    watch.installed(task, to, ++incarnations[task], nowMillis());
-    recorder.moved(trail.away(task));
-    compute(task, machines[to]);
+  void migrateInstantly(int task, int to) {
+    Machine from = machines[machineByTask[task]];
+    checker.onDeparted(task, from.number, nowMillis());
+    removeFromSource(task, from, machines[to].number, 0);
+    checker.onResumed(task, to, ++incarnations[task], nowMillis());
+    recorder.recordMigration(migrations.returnDelayMillis(task));
+    runOn(task, machines[to]);
   }
 
-  private void end(Machine machine, int version) {
+  private void finishNextTask(Machine machine, int version) {
     if (machine.version != version) {
       return;
     }
     machine.advance(nowMicros);
-    int task = machine.first();
-    machine.remove(task, tasks.memoryMb(task), places, nowMicros);
-    watch.ended(task, machine.number, nowMillis());
-    judge(task, 0.0);
-    at[task] = -1;
-    done++;
-    recorder.ended(task, nowMicros / 1e6, tasks.arrivalSeconds(task), tasks.cpuSeconds(task));
-    changed(machine);
-    driver.ended(machine);
+    int task = machine.nextToFinish();
+    machine.remove(task, tasks.memoryMb(task), heapIndexes, nowMicros);
+    checker.onFinished(task, machine.number, nowMillis());
+    evaluateMigration(task, 0.0);
+    machineByTask[task] = -1;
+    finishedCount++;
+    recorder.recordFinish(
+        task, nowMicros / 1e6, tasks.arrivalSeconds(task), tasks.cpuSeconds(task));
+    scheduleNextFinish(machine);
+    driver.onTaskFinished(machine);
   }
 
-  private void judge(int task, double left) {
-    int from = trail.from(task);
+  private void evaluateMigration(int task, double remainingWork) {
+    int from = migrations.source(task);
     if (from >= 0) {
-      double realised = trail.realised(task, left, nowMicros);
-      recorder.judged(trail.predicted(task), realised);
-      driver.judged(from, trail.predicted(task), realised);
-      trail.forget(task);
+      double realisedGain = migrations.realisedGain(task, remainingWork, nowMicros);
+      recorder.recordGain(migrations.predictedGain(task), realisedGain);
+      driver.onMigrationEvaluated(from, migrations.predictedGain(task), realisedGain);
+      migrations.clear(task);
     }
   }
 
-  private void down(Machine machine) {
-    machine.up = false;
+  private void failMachine(Machine machine) {
+    machine.isUp = false;
     machine.downSinceMillis = nowMillis();
-    while (machine.running() > 0) {
-      int task = machine.first();
-      machine.remove(task, tasks.memoryMb(task), places, nowMicros);
+    while (machine.runningCount() > 0) {
+      int task = machine.nextToFinish();
+      machine.remove(task, tasks.memoryMb(task), heapIndexes, nowMicros);
       kill(task);
     }
-    for (int task = 0; task < next; task++) {
-      if (target[task] >= 0 && at[task] == machine.number) {
-        leaveRoad(task);
+    for (int task = 0; task < nextTask; task++) {
+      if (targetByTask[task] >= 0 && machineByTask[task] == machine.number) {
+        clearMigration(task);
         kill(task);
       }
     }
-    touched = machine;
-    driver.turned(machine);
+    affectedMachine = machine;
+    driver.onMachineStateChanged(machine);
   }
 
   private void kill(int task) {
-    watch.killed(task, nowMillis());
-    trail.forget(task);
-    at[task] = -1;
+    checker.onKilled(task, nowMillis());
+    migrations.clear(task);
+    machineByTask[task] = -1;
     // A new attempt number invalidates the queued events of the killed attempt.
     incarnations[task]++;
-    remaining[task] = tasks.cpuSeconds(task);
-    recorder.killed();
-    add(nowMicros + LEASE_MILLIS * 1_000, AGAIN, task, 0);
+    remainingSeconds[task] = tasks.cpuSeconds(task);
+    recorder.recordKill();
+    schedule(nowMicros + LEASE_MILLIS * 1_000, REQUEUE, task, 0);
   }
 }

@@ -18,33 +18,33 @@ import java.util.Map;
 /** The load monitor and scheduler state of one simulated node. */
 final class SimulatedNode {
   /** Mirrors the daemon's {@code visible-after} setting. */
-  private static final long VISIBLE_MILLIS = 1_500;
+  private static final long VISIBLE_AFTER_MILLIS = 1_500;
 
   /** Mirrors the daemon's {@code move-patience} setting. */
-  private static final long LAPSE_MILLIS = 600_000;
+  private static final long MIGRATION_TIMEOUT_MILLIS = 600_000;
 
   /** Mirrors the daemon's {@code invitation-age-max} setting. */
-  private static final long WISH_MILLIS = 10_000;
+  private static final long RESERVATION_TTL_MILLIS = 10_000;
 
-  private static final int UNDERWAY_MAX = 20_000;
+  private static final int IN_FLIGHT_MAX = 20_000;
 
   final NodeName name;
   final Machine machine;
-  final InFlightLoad<Integer> underway =
-      new InFlightLoad<>(VISIBLE_MILLIS, LAPSE_MILLIS, UNDERWAY_MAX);
-  final Deque<Integer> waiting = new ArrayDeque<>();
-  final Map<Integer, Long> restUntil = new HashMap<>();
-  final Map<NodeName, Double> measured = new HashMap<>();
-  final BackfillReservation keeping = new BackfillReservation(WISH_MILLIS);
-  ReservationRequests wishes = new ReservationRequests();
+  final InFlightLoad<Integer> inFlightLoad =
+      new InFlightLoad<>(VISIBLE_AFTER_MILLIS, MIGRATION_TIMEOUT_MILLIS, IN_FLIGHT_MAX);
+  final Deque<Integer> pendingTasks = new ArrayDeque<>();
+  final Map<Integer, Long> backoffDeadlines = new HashMap<>();
+  final Map<NodeName, Double> measuredBandwidths = new HashMap<>();
+  final BackfillReservation reservation = new BackfillReservation(RESERVATION_TTL_MILLIS);
+  ReservationRequests reservationRequests = new ReservationRequests();
 
   /** The host that reserves capacity for this node's first blocked job, or null. */
-  NodeName wishedAt;
+  NodeName reservationHost;
 
   LoadTable table;
-  MoveAudit audit = MoveAudit.TRUSTING;
-  NodeName told;
-  int leaving;
+  MoveAudit audit = MoveAudit.INITIAL;
+  NodeName lastGossipTarget;
+  int outgoingCount;
   private final int tableCapacity;
   private SmoothedLoads loads = SmoothedLoads.NONE;
   private HostId host;
@@ -59,29 +59,29 @@ final class SimulatedNode {
   }
 
   /** Clears the volatile state, as a restart of the machine does. */
-  void forget() {
+  void reset() {
     table = new LoadTable(tableCapacity, 8);
     loads = SmoothedLoads.NONE;
-    told = null;
+    lastGossipTarget = null;
     host = new HostId(name, host.session() + 1);
-    restUntil.clear();
-    wishes = new ReservationRequests();
-    wishedAt = null;
+    backoffDeadlines.clear();
+    reservationRequests = new ReservationRequests();
+    reservationHost = null;
   }
 
   /** Updates the smoothed loads. Called once per second. */
   void sample(double load) {
-    loads = loads.next(load);
+    loads = loads.withSample(load);
   }
 
   /** Applies a change in the node's own tasks without waiting for the next sample. */
   private void refresh(double load) {
-    loads = loads.atOnce(load);
+    loads = loads.withImmediateChange(load);
   }
 
-  double own(double load) {
+  double localLoad(double load) {
     refresh(load);
-    return loads.own();
+    return loads.internal();
   }
 
   LoadReport report(double load, Resources free) {
@@ -95,7 +95,7 @@ final class SimulatedNode {
         spec.speed(),
         spec.cores(),
         spec.slots(),
-        machine.running() + machine.arriving + leaving,
+        machine.runningCount() + machine.incomingCount + outgoingCount,
         free,
         spec.memoryMb(),
         spec.memoryMb() - machine.memoryMb,
@@ -103,15 +103,15 @@ final class SimulatedNode {
         -1,
         -1,
         "open",
-        waiting.size(),
+        pendingTasks.size(),
         0,
         0,
         null,
         0);
   }
 
-  static Resources request(int memoryMb, boolean told) {
-    return told && memoryMb > 0
+  static Resources request(int memoryMb, boolean isDeclared) {
+    return isDeclared && memoryMb > 0
         ? Resources.of(Map.of(Resources.MEMORY_MB, (double) memoryMb))
         : Resources.NONE;
   }

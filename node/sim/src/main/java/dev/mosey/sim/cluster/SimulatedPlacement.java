@@ -40,85 +40,87 @@ final class SimulatedPlacement {
   private static final int LOOK_AHEAD = 64;
 
   /** Mirrors the daemon's {@code invitations} setting. */
-  private static final int INVITATIONS = 4;
+  private static final int INVITATIONS_MAX = 4;
 
   /** Mirrors the daemon's {@code enquiries} setting. */
-  private static final int ENQUIRIES = 16;
+  private static final int PROBES_MAX = 16;
 
-  private final SimulatedCluster world;
+  private final SimulatedCluster cluster;
   private final RandomGenerator random;
-  private final LiveDriver nodes;
+  private final LiveDriver driver;
   private final Map<Resources, JobSpec> specs = new HashMap<>();
 
-  SimulatedPlacement(SimulatedCluster world, RandomGenerator random, LiveDriver nodes) {
-    this.world = world;
+  SimulatedPlacement(SimulatedCluster cluster, RandomGenerator random, LiveDriver driver) {
+    this.cluster = cluster;
     this.random = random;
-    this.nodes = nodes;
+    this.driver = driver;
   }
 
   /** Places as many of a home's pending tasks as currently fit. */
   void place(SimulatedNode home) {
-    Set<NodeName> declined = new HashSet<>();
-    boolean more = !home.waiting.isEmpty();
-    while (more) {
-      more = round(home, declined) && !home.waiting.isEmpty();
+    Set<NodeName> decliningHosts = new HashSet<>();
+    boolean mayPlaceMore = !home.pendingTasks.isEmpty();
+    while (mayPlaceMore) {
+      mayPlaceMore = matchOnce(home, decliningHosts) && !home.pendingTasks.isEmpty();
     }
   }
 
   /** Runs one matching round. Returns true if another round could place more tasks. */
-  private boolean round(SimulatedNode home, Set<NodeName> declined) {
+  private boolean matchOnce(SimulatedNode home, Set<NodeName> decliningHosts) {
     List<QueueHead> heads = heads(home);
-    Map<NodeName, NodeState> states = nodes.states(home);
-    if (enquire(home, states.values(), heads)) {
-      states = nodes.states(home);
+    Map<NodeName, NodeState> states = driver.states(home);
+    if (probeHosts(home, states.values(), heads)) {
+      states = driver.states(home);
     }
-    states.keySet().removeAll(declined);
-    List<OfferedCapacity> rooms = states.values().stream().map(this::room).toList();
-    List<OfferedCapacity> open =
-        rooms.stream().filter(room -> room.kept() != null || room.slots() > 0).toList();
+    states.keySet().removeAll(decliningHosts);
+    List<OfferedCapacity> capacities = states.values().stream().map(this::offeredCapacity).toList();
+    List<OfferedCapacity> usableCapacities =
+        capacities.stream()
+            .filter(capacity -> capacity.reservation() != null || capacity.slots() > 0)
+            .toList();
     Placement.Matches matches =
         Placement.match(
-            nodes.policy(),
+            driver.policy(),
             home.name,
             heads,
-            open,
+            usableCapacities,
             LOOK_AHEAD,
             random,
-            home.wishes,
+            home.reservationRequests,
             Map.of(),
             (_, _) -> false);
-    int before = declined.size();
+    int declinedBefore = decliningHosts.size();
     for (Assignment assignment : matches.assignments()) {
       NodeName host = assignment.host().node();
       int task = (int) assignment.job() - 1;
-      world.recorder.used(states.get(host).ageMillis());
-      if (nodes.admits(host, task)
-          && world.start(task, home.machine.number, nodes.brain(host).machine.number)) {
-        home.waiting.remove(task);
+      cluster.recorder.recordReportAge(states.get(host).ageMillis());
+      if (driver.canAdmit(host, task)
+          && cluster.start(task, home.machine.number, driver.node(host).machine.number)) {
+        home.pendingTasks.remove(task);
         if (!host.equals(home.name)) { // a node sees its own load immediately
-          home.underway.add(-1 - task, host, nodes.request(task), world.nowMillis());
+          home.inFlightLoad.add(-1 - task, host, driver.request(task), cluster.nowMillis());
         }
       } else {
-        declined.add(host); // full or unreachable, so try another host
+        decliningHosts.add(host); // full or unreachable, so try another host
       }
     }
-    wish(home, matches.blocked(), rooms);
-    return declined.size() > before || matches.blocked().isEmpty();
+    updateReservation(home, matches.blockedHeads(), capacities);
+    return decliningHosts.size() > declinedBefore || matches.blockedHeads().isEmpty();
   }
 
   private List<QueueHead> heads(SimulatedNode home) {
-    return home.waiting.stream()
+    return home.pendingTasks.stream()
         .limit(HEADS_MAX)
         .map(
             task ->
                 new QueueHead(
                     new JobId(home.name, task + 1),
-                    specs.computeIfAbsent(nodes.request(task), SimulatedPlacement::spec),
+                    specs.computeIfAbsent(driver.request(task), SimulatedPlacement::spec),
                     List.of(Run.of(0)),
                     1,
                     PlainJob.PRIORITY,
                     0,
-                    Math.round(1_000 * world.tasks.arrivalSeconds(task)),
+                    Math.round(1_000 * cluster.tasks.arrivalSeconds(task)),
                     Set.of()))
         .toList();
   }
@@ -129,41 +131,43 @@ final class SimulatedPlacement {
   }
 
   /** Returns the capacity that a host offers, taking its backfill reservation into account. */
-  private OfferedCapacity room(NodeState state) {
-    long now = world.nowMillis();
-    RoomWish wish = nodes.brain(state.name()).keeping.first(now).orElse(null);
-    if (wish == null) {
+  private OfferedCapacity offeredCapacity(NodeState state) {
+    long now = cluster.nowMillis();
+    RoomWish request = driver.node(state.name()).reservation.activeRequest(now).orElse(null);
+    if (request == null) {
       return new OfferedCapacity(state, state.freeSlots(), state.free(), 0);
     }
     BackfillReservation.Offer offer =
-        BackfillReservation.offer(wish, state.free(), state.freeSlots(), List.of());
-    return new OfferedCapacity(state, offer.slots(), offer.free(), 0, offer.kept());
+        BackfillReservation.backfillOffer(request, state.free(), state.freeSlots(), List.of());
+    return new OfferedCapacity(state, offer.slots(), offer.free(), 0, offer.reservation());
   }
 
   /** True if the host can accept a migrating task without using reserved capacity. */
-  boolean leavesRoom(NodeState host, Resources request) {
-    OfferedCapacity room = room(host);
-    return room.kept() == null || room.fits(request) > 0;
+  boolean respectsReservation(NodeState host, Resources request) {
+    OfferedCapacity capacity = offeredCapacity(host);
+    return capacity.reservation() == null || capacity.fitCount(request) > 0;
   }
 
   /** Updates the home's reservation request for its blocked jobs. */
-  private void wish(SimulatedNode home, List<QueueHead> blocked, List<OfferedCapacity> rooms) {
-    ReservationRequests.Wish wish = home.wishes.next(home.name, blocked, rooms).orElse(null);
-    NodeName host = wish == null ? null : wish.host();
-    long now = world.nowMillis();
-    if (home.wishedAt != null && !home.wishedAt.equals(host)) {
-      nodes.brain(home.wishedAt).keeping.wish(home.name, null, now);
+  private void updateReservation(
+      SimulatedNode home, List<QueueHead> blockedJobs, List<OfferedCapacity> capacities) {
+    ReservationRequests.Request request =
+        home.reservationRequests.nextRequest(home.name, blockedJobs, capacities).orElse(null);
+    NodeName host = request == null ? null : request.host();
+    long now = cluster.nowMillis();
+    if (home.reservationHost != null && !home.reservationHost.equals(host)) {
+      driver.node(home.reservationHost).reservation.setRequest(home.name, null, now);
     }
-    home.wishedAt = host;
-    if (wish != null) {
-      QueueHead head = wish.head();
-      long waited = now - head.sinceMillis();
-      nodes
-          .brain(host)
-          .keeping
-          .wish(
+    home.reservationHost = host;
+    if (request != null) {
+      QueueHead head = request.head();
+      long waitedMillis = now - head.sinceMillis();
+      driver
+          .node(host)
+          .reservation
+          .setRequest(
               home.name,
-              new RoomWish(head.id(), head.spec().resources(), PlainJob.PRIORITY, waited),
+              new RoomWish(head.id(), head.spec().resources(), PlainJob.PRIORITY, waitedMillis),
               now);
     }
   }
@@ -172,60 +176,61 @@ final class SimulatedPlacement {
    * Fetches fresh reports from the most promising hosts, as the daemon does, and returns true if
    * any responded. Like writes to the job records, the round trip takes no simulated time.
    */
-  private boolean enquire(SimulatedNode home, Collection<NodeState> states, List<QueueHead> heads) {
-    boolean answered = false;
+  private boolean probeHosts(
+      SimulatedNode home, Collection<NodeState> states, List<QueueHead> heads) {
+    boolean hasResponse = false;
     Resources request = heads.getFirst().spec().resources();
-    List<NodeName> whom =
-        ProbeSelector.whom(
-            nodes.policy(),
+    List<NodeName> targets =
+        ProbeSelector.select(
+            driver.policy(),
             home.name,
             states,
             name -> true,
             request,
             heads.size(),
             false,
-            ENQUIRIES,
+            PROBES_MAX,
             random);
-    for (NodeName name : whom) {
-      SimulatedNode host = nodes.brain(name);
-      if (world.reaches(home.machine.number, host.machine.number)) {
-        home.table.merge(nodes.report(host), world.nowMillis());
-        accepted(host.machine, home);
-        answered = true;
+    for (NodeName name : targets) {
+      SimulatedNode host = driver.node(name);
+      if (cluster.canReach(home.machine.number, host.machine.number)) {
+        home.table.merge(driver.report(host), cluster.nowMillis());
+        acknowledgeRunning(host.machine, home);
+        hasResponse = true;
       }
     }
-    return answered;
+    return hasResponse;
   }
 
   /**
    * Offers freed capacity to homes with pending tasks, as the daemon does: first to the home that
    * holds the reservation, then to those with the longest queues.
    */
-  void invite(SimulatedNode host) {
-    long now = world.nowMillis();
-    host.table.merge(nodes.report(host), now);
+  void offerCapacity(SimulatedNode host) {
+    long now = cluster.nowMillis();
+    host.table.merge(driver.report(host), now);
     List<LoadReport> homes = new ArrayList<>();
-    for (LoadReport report : host.table.waiting(Long.MAX_VALUE, now)) {
-      SimulatedNode home = nodes.brain(report.host().node());
-      if (world.reaches(host.machine.number, home.machine.number)) {
+    for (LoadReport report : host.table.reportsWithPendingTasks(Long.MAX_VALUE, now)) {
+      SimulatedNode home = driver.node(report.host().node());
+      if (cluster.canReach(host.machine.number, home.machine.number)) {
         homes.add(report);
       }
     }
     homes.sort(Comparator.comparingLong((LoadReport report) -> -report.waiting()));
-    Set<NodeName> invited = new LinkedHashSet<>();
-    host.keeping
-        .first(now)
-        .map(wish -> wish.job().home())
-        .filter(home -> world.reaches(host.machine.number, nodes.brain(home).machine.number))
-        .ifPresent(invited::add);
-    homes.stream().limit(INVITATIONS).forEach(home -> invited.add(home.host().node()));
-    LoadReport own = nodes.report(host);
-    for (NodeName name : invited) {
-      SimulatedNode home = nodes.brain(name);
+    Set<NodeName> recipients = new LinkedHashSet<>();
+    host.reservation
+        .activeRequest(now)
+        .map(request -> request.job().home())
+        .filter(home -> cluster.canReach(host.machine.number, driver.node(home).machine.number))
+        .ifPresent(recipients::add);
+    homes.stream().limit(INVITATIONS_MAX).forEach(home -> recipients.add(home.host().node()));
+    LoadReport hostReport = driver.report(host);
+    for (NodeName name : recipients) {
+      SimulatedNode home = driver.node(name);
       if (home != host) {
-        home.table.merge(own.aged(world.scenario.network().latencyMillis()), now);
+        home.table.merge(hostReport.aged(cluster.scenario.network().latencyMillis()), now);
       }
-      accepted(host.machine, home);
+      acknowledgeRunning(host.machine, home);
       place(home);
     }
   }
@@ -234,9 +239,9 @@ final class SimulatedPlacement {
    * Removes the tasks that run on the machine from the home's in-flight load. A capacity offer
    * acknowledges these tasks, and the host's report now includes them.
    */
-  private static void accepted(Machine machine, SimulatedNode home) {
-    for (int place = 0; place < machine.running(); place++) {
-      home.underway.remove(-1 - machine.task(place));
+  private static void acknowledgeRunning(Machine machine, SimulatedNode home) {
+    for (int i = 0; i < machine.runningCount(); i++) {
+      home.inFlightLoad.remove(-1 - machine.taskAt(i));
     }
   }
 }

@@ -26,11 +26,11 @@ public final class Tasks {
           "task " + size + ": arrivals must be in order, CPU demand > 0, memory >= 0");
     }
     if (size == this.arrivalSeconds.length) {
-      int more = 2 * size;
-      this.arrivalSeconds = Arrays.copyOf(this.arrivalSeconds, more);
-      this.cpuSeconds = Arrays.copyOf(this.cpuSeconds, more);
-      this.memoryMb = Arrays.copyOf(this.memoryMb, more);
-      this.home = Arrays.copyOf(this.home, more);
+      int newCapacity = 2 * size;
+      this.arrivalSeconds = Arrays.copyOf(this.arrivalSeconds, newCapacity);
+      this.cpuSeconds = Arrays.copyOf(this.cpuSeconds, newCapacity);
+      this.memoryMb = Arrays.copyOf(this.memoryMb, newCapacity);
+      this.home = Arrays.copyOf(this.home, newCapacity);
     }
     this.arrivalSeconds[size] = arrivalSeconds;
     this.cpuSeconds[size] = cpuSeconds;

@@ -15,124 +15,124 @@ import java.util.Map;
 /** Parses a trace into a scenario. {@link Traces} describes the two formats. */
 final class TraceBuilder {
   private static final ObjectMapper JSON = new ObjectMapper();
-  private static final double THRASHING = 10;
+  private static final double THRASHING_FACTOR = 10;
   private static final int CORES = 4;
   private static final int MEMORY_MB = 16_384;
-  private static final int SHARING = 8;
-  private static final int QUOTED_MOST = 40;
+  private static final int SLOTS_PER_CORE = 8;
+  private static final int QUOTED_LENGTH_MAX = 40;
 
   /** The start of the CSV header of an exported history. */
-  private static final String HISTORY = "id,";
+  private static final String HISTORY_HEADER_PREFIX = "id,";
 
   private final Map<String, MachineSpec> machines = new LinkedHashMap<>();
-  private final List<Line> tasks = new ArrayList<>();
-  private int line;
-  private int leftOut;
+  private final List<TraceTask> tasks = new ArrayList<>();
+  private int lineNumber;
+  private int skippedJobs;
 
-  private record Line(double arrival, double cpu, int memoryMb, String home) {}
+  private record TraceTask(double arrival, double cpu, int memoryMb, String home) {}
 
   /** Returns the current line number, for error messages. */
-  int line() {
-    return line;
+  int lineNumber() {
+    return lineNumber;
   }
 
-  int tasks() {
+  int taskCount() {
     return tasks.size();
   }
 
   /** Returns the number of history jobs that were skipped because they had no CPU time. */
-  int leftOut() {
-    return leftOut;
+  int skippedJobs() {
+    return skippedJobs;
   }
 
   /** Reads the whole trace. Throws IllegalArgumentException at the first invalid line. */
   void read(BufferedReader reader) throws IOException {
     for (String text = reader.readLine(); text != null; text = reader.readLine()) {
-      line++;
-      if (text.startsWith(HISTORY)) {
-        history(Csv.fields(text), new Csv(reader, line));
+      lineNumber++;
+      if (text.startsWith(HISTORY_HEADER_PREFIX)) {
+        readHistory(Csv.parseFields(text), new Csv(reader, lineNumber));
       } else if (!text.isBlank()) {
-        object(JSON.readTree(text));
+        addJsonEntry(JSON.readTree(text));
       }
     }
   }
 
-  private static MachineSpec usual() {
-    return new MachineSpec(CORES, 1, MEMORY_MB, CORES * SHARING);
+  private static MachineSpec defaultMachine() {
+    return new MachineSpec(CORES, 1, MEMORY_MB, CORES * SLOTS_PER_CORE);
   }
 
-  private void object(JsonNode json) {
+  private void addJsonEntry(JsonNode json) {
     if (json.hasNonNull("machine")) {
-      int cores = (int) number(json, "cores", CORES, 1, 100_000);
+      int cores = (int) parseNumber(json, "cores", CORES, 1, 100_000);
       machines.put(
           json.get("machine").asText(),
           new MachineSpec(
               cores,
-              number(json, "speed", 1, 1e-3, 1e6),
-              (int) number(json, "memory", MEMORY_MB, 1, Integer.MAX_VALUE),
-              (int) number(json, "slots", cores * SHARING, 1, 1_000_000)));
+              parseNumber(json, "speed", 1, 1e-3, 1e6),
+              (int) parseNumber(json, "memory", MEMORY_MB, 1, Integer.MAX_VALUE),
+              (int) parseNumber(json, "slots", cores * SLOTS_PER_CORE, 1, 1_000_000)));
       return;
     }
     tasks.add(
-        new Line(
-            number(json, "arrival", Double.NaN, 0, 1e12),
-            number(json, "cpu", Double.NaN, 1e-6, 1e9),
-            (int) number(json, "memory", 0, 0, Integer.MAX_VALUE),
+        new TraceTask(
+            parseNumber(json, "arrival", Double.NaN, 0, 1e12),
+            parseNumber(json, "cpu", Double.NaN, 1e-6, 1e9),
+            (int) parseNumber(json, "memory", 0, 0, Integer.MAX_VALUE),
             json.path("home").asText("")));
   }
 
-  private static double number(
-      JsonNode json, String name, double otherwise, double least, double most) {
+  private static double parseNumber(
+      JsonNode json, String name, double defaultValue, double min, double max) {
     JsonNode node = json.get(name);
-    if (node == null && !Double.isNaN(otherwise)) {
-      return otherwise;
+    if (node == null && !Double.isNaN(defaultValue)) {
+      return defaultValue;
     }
-    if (node == null || !node.isNumber() || node.asDouble() < least || node.asDouble() > most) {
+    if (node == null || !node.isNumber() || node.asDouble() < min || node.asDouble() > max) {
       throw new IllegalArgumentException(
           name + (node == null ? " is missing" : " is not a number in the allowed range"));
     }
     return node.asDouble();
   }
 
-  private void history(List<String> heads, Csv csv) throws IOException {
+  private void readHistory(List<String> headers, Csv csv) throws IOException {
     while (true) {
-      line = csv.line() + 1; // report errors at the record's first line
+      lineNumber = csv.lineNumber() + 1; // report errors at the record's first line
       List<String> fields = csv.next();
       if (fields == null) {
         return;
       }
-      if (fields.size() != heads.size()) {
+      if (fields.size() != headers.size()) {
         throw new IllegalArgumentException(
-            fields.size() + " fields, but the header has " + heads.size());
+            fields.size() + " fields, but the header has " + headers.size());
       }
       Map<String, String> job = new LinkedHashMap<>();
-      for (int i = 0; i < heads.size(); i++) {
-        job.put(heads.get(i), fields.get(i));
+      for (int i = 0; i < headers.size(); i++) {
+        job.put(headers.get(i), fields.get(i));
       }
-      job(job);
+      addJob(job);
     }
   }
 
   /** Adds one finished job from an exported history. */
-  private void job(Map<String, String> job) {
+  private void addJob(Map<String, String> job) {
     String home = job.getOrDefault("home", "");
-    machines.computeIfAbsent(home, name -> usual());
+    machines.computeIfAbsent(home, name -> defaultMachine());
     String host = job.getOrDefault("host", "");
     if (!host.isEmpty()) {
-      machines.computeIfAbsent(host, name -> usual());
+      machines.computeIfAbsent(host, name -> defaultMachine());
     }
-    double cpu = number(job, "cpu_seconds", "0");
+    double cpu = parseNumber(job, "cpu_seconds", "0");
     if (cpu > 0) {
-      tasks.add(new Line(time(job.get("submitted")), cpu, 0, home));
+      tasks.add(new TraceTask(parseTime(job.get("submitted")), cpu, 0, home));
     } else {
-      leftOut++;
+      skippedJobs++;
     }
   }
 
-  private static double number(Map<String, String> job, String name, String otherwise) {
-    String text = job.getOrDefault(name, otherwise);
+  private static double parseNumber(Map<String, String> job, String name, String defaultValue) {
+    String text = job.getOrDefault(name, defaultValue);
     try {
-      double number = Double.parseDouble(text.isEmpty() ? otherwise : text);
+      double number = Double.parseDouble(text.isEmpty() ? defaultValue : text);
       if (number >= 0 && number <= 1e9) {
         return number;
       }
@@ -140,39 +140,41 @@ final class TraceBuilder {
       // Falls through to the out-of-range error.
     }
     throw new IllegalArgumentException(
-        name + " '" + brief(text) + "' is not a number from 0 to 1e9");
+        name + " '" + abbreviate(text) + "' is not a number from 0 to 1e9");
   }
 
-  private static double time(String text) {
+  private static double parseTime(String text) {
     try {
       Instant time = Instant.parse(text == null ? "" : text);
       return time.getEpochSecond() + time.getNano() / 1e9;
     } catch (DateTimeException notATime) {
       throw new IllegalArgumentException(
-          "submitted '" + brief(String.valueOf(text)) + "' is not an ISO 8601 timestamp", notATime);
+          "submitted '" + abbreviate(String.valueOf(text)) + "' is not an ISO 8601 timestamp",
+          notATime);
     }
   }
 
-  private static String brief(String text) {
-    return text.length() <= QUOTED_MOST ? text : text.substring(0, QUOTED_MOST) + "...";
+  private static String abbreviate(String text) {
+    return text.length() <= QUOTED_LENGTH_MAX ? text : text.substring(0, QUOTED_LENGTH_MAX) + "...";
   }
 
   /** Builds the scenario, with {@code nodes} default machines if the trace names none. */
-  Scenario scenario(String name, int nodes) {
+  Scenario build(String name, int nodes) {
     Map<String, Integer> homes = new LinkedHashMap<>();
     machines.keySet().forEach(machine -> homes.put(machine, homes.size()));
     List<MachineSpec> specs = new ArrayList<>(machines.values());
     int count = specs.isEmpty() ? nodes : specs.size();
     while (specs.size() < count) {
-      specs.add(usual());
+      specs.add(defaultMachine());
     }
-    tasks.sort(Comparator.comparingDouble(Line::arrival));
-    double first = tasks.getFirst().arrival();
-    Tasks packed = new Tasks();
-    for (Line task : tasks) {
-      int home = homes.computeIfAbsent(task.home(), any -> homes.size()) % count;
-      packed.add(task.arrival() - first, task.cpu(), task.memoryMb(), home);
+    tasks.sort(Comparator.comparingDouble(TraceTask::arrival));
+    double firstArrival = tasks.getFirst().arrival();
+    Tasks scenarioTasks = new Tasks();
+    for (TraceTask task : tasks) {
+      int home = homes.computeIfAbsent(task.home(), homeName -> homes.size()) % count;
+      scenarioTasks.add(task.arrival() - firstArrival, task.cpu(), task.memoryMb(), home);
     }
-    return new Scenario(name, specs, packed, true, THRASHING, Network.LOCAL, List.of());
+    return new Scenario(
+        name, specs, scenarioTasks, true, THRASHING_FACTOR, Network.LOCAL, List.of());
   }
 }

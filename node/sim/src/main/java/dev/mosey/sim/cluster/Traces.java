@@ -27,9 +27,9 @@ public final class Traces {
   /**
    * A parsed trace.
    *
-   * @param leftOut the number of history jobs skipped because they had no CPU time
+   * @param skippedJobs the number of history jobs skipped because they had no CPU time
    */
-  public record Trace(Scenario scenario, int leftOut) {}
+  public record Trace(Scenario scenario, int skippedJobs) {}
 
   /**
    * Reads a trace.
@@ -38,26 +38,26 @@ public final class Traces {
    * @throws Failure if the trace is unreadable or invalid; the message includes the line number
    */
   public static Trace read(Path file, int nodes) {
-    TraceBuilder recording = new TraceBuilder();
+    TraceBuilder builder = new TraceBuilder();
     try (BufferedReader reader = Files.newBufferedReader(file)) {
-      recording.read(reader);
-    } catch (IOException | IllegalArgumentException wrong) {
-      String why =
-          wrong instanceof NoSuchFileException
+      builder.read(reader);
+    } catch (IOException | IllegalArgumentException e) {
+      String reason =
+          e instanceof NoSuchFileException
               ? "no such file"
-              : String.valueOf(wrong.getMessage()).lines().findFirst().orElse("");
-      int line = recording.line();
+              : String.valueOf(e.getMessage()).lines().findFirst().orElse("");
+      int line = builder.lineNumber();
       throw Failure.usage(
-          file + (line == 0 ? "" : ", line " + line) + ": " + why,
+          file + (line == 0 ? "" : ", line " + line) + ": " + reason,
           "use the output of 'mosq history --export', or JSON lines like {\"arrival\": 0.5,"
               + " \"cpu\": 12, \"memory\": 100, \"home\": \"alpha\"}");
     }
-    if (recording.tasks() == 0) {
+    if (builder.taskCount() == 0) {
       throw Failure.usage(
           file + ": no tasks with recorded CPU time",
           "run 'mosq history --export' after some jobs have finished");
     }
-    Scenario scenario = recording.scenario(String.valueOf(file.getFileName()), nodes);
-    return new Trace(scenario, recording.leftOut());
+    Scenario scenario = builder.build(String.valueOf(file.getFileName()), nodes);
+    return new Trace(scenario, builder.skippedJobs());
   }
 }

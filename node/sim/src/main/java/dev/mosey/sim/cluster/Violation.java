@@ -9,12 +9,12 @@ public final class Violation extends RuntimeException {
   private static final long serialVersionUID = 1;
 
   /** Prefixes the message with the simulated time. */
-  public Violation(String what, long nowMillis) {
-    super(String.format(Locale.ROOT, "at %.3f s: %s", nowMillis / 1_000.0, what));
+  public Violation(String message, long nowMillis) {
+    super(String.format(Locale.ROOT, "at %.3f s: %s", nowMillis / 1_000.0, message));
   }
 
   /** Takes a message that already says how to reproduce the violation. */
-  public Violation(String what) {
-    super(what);
+  public Violation(String message) {
+    super(message);
   }
 }

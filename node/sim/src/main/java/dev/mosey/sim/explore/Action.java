@@ -6,14 +6,14 @@ import java.util.function.Supplier;
 /**
  * A possible transition from an explored state.
  *
- * @param what describes the actor and the action for the trace
+ * @param description describes the actor and the action for the trace
  * @param step mutates a copy of the state
  */
-record Action(Supplier<String> what, Consumer<ExploredState> step) {
-  ExploredState apply(ExploredState before) {
-    ExploredState after = before.copy();
-    step.accept(after);
-    after.dropDead();
-    return after;
+record Action(Supplier<String> description, Consumer<ExploredState> step) {
+  ExploredState apply(ExploredState state) {
+    ExploredState successor = state.copy();
+    step.accept(successor);
+    successor.dropStaleMessages();
+    return successor;
   }
 }

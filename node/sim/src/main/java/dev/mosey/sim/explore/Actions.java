@@ -24,157 +24,176 @@ import java.util.List;
 
 /** Enumerates the actions that are enabled in a state, in a deterministic order. */
 final class Actions {
-  private final ExploredState world;
+  private final ExploredState state;
   private final List<Action> actions = new ArrayList<>();
 
-  private Actions(ExploredState world) {
-    this.world = world;
+  private Actions(ExploredState state) {
+    this.state = state;
   }
 
-  static List<Action> of(ExploredState world) {
-    Actions actions = new Actions(world);
-    actions.messages();
-    world.hosts().forEach(actions::host);
-    if (world.home.unwritten() == null) {
-      actions.home();
-      actions.users();
+  static List<Action> of(ExploredState state) {
+    Actions actions = new Actions(state);
+    actions.addDeliveries();
+    state.hosts().forEach(actions::addHostActions);
+    if (state.home.pendingWrite() == null) {
+      actions.addHomeActions();
+      actions.addCancellations();
     }
-    actions.freezers();
-    actions.crashes();
-    if (world.time < world.profile.timeSteps) {
-      actions.add("all   ", "time advances one step", Actions::timePasses);
+    actions.addFreezeActions();
+    actions.addFaults();
+    if (state.time < state.profile.timeSteps) {
+      actions.add("all   ", "time advances one step", Actions::advanceTime);
     }
     return actions.actions;
   }
 
   private interface Step {
-    void on(ExploredState world);
+    void apply(ExploredState state);
   }
 
-  private void add(String who, String what, Step step) {
-    actions.add(new Action(() -> who + what, step::on));
+  private void add(String actor, String description, Step step) {
+    actions.add(new Action(() -> actor + description, step::apply));
   }
 
-  private void messages() {
-    for (InFlightMessage each : world.net) {
+  private void addDeliveries() {
+    for (InFlightMessage envelope : state.inFlight) {
       actions.add(
           new Action(
-              () -> column(each.to()) + "receives " + describe(each),
-              w -> {
-                w.consume(each);
-                deliver(w, each);
+              () -> actorLabel(envelope.to()) + "receives " + describe(envelope),
+              next -> {
+                next.consume(envelope);
+                deliver(next, envelope);
               }));
-      if (world.repeatsLeft > 0) {
-        actions.add(
-            new Action(
-                () -> column(each.to()) + "receives (duplicate follows) " + describe(each),
-                w -> {
-                  w.repeatsLeft--;
-                  deliver(w, each);
-                }));
-      }
-      if (world.homeCrashesLeft > 0 && each.message() instanceof Report) {
+      if (state.duplicatesLeft > 0) {
         actions.add(
             new Action(
                 () ->
-                    column(each.to())
+                    actorLabel(envelope.to())
+                        + "receives (duplicate follows) "
+                        + describe(envelope),
+                next -> {
+                  next.duplicatesLeft--;
+                  deliver(next, envelope);
+                }));
+      }
+      if (state.homeCrashesLeft > 0 && envelope.message() instanceof Report) {
+        actions.add(
+            new Action(
+                () ->
+                    actorLabel(envelope.to())
                         + "fails a journal write and restarts after message "
-                        + describe(each),
-                w -> {
-                  w.consume(each);
-                  w.homeCrashesLeft--;
-                  w.changeHome().restart(w, w.opener());
+                        + describe(envelope),
+                next -> {
+                  next.consume(envelope);
+                  next.homeCrashesLeft--;
+                  next.mutableHome().restart(next, next.homeDaemonId());
                 }));
       }
     }
   }
 
-  static void deliver(ExploredState w, InFlightMessage each) {
-    switch (each.message()) {
-      case Report report -> w.changeHome().take(w, List.of(new BooksCommand.HostReport(report)));
-      case Orders m -> w.changeHost(each.to()).take(new HostInput.OrdersIn(m), w);
-      case Offer m -> w.changeHost(each.to()).take(new HostInput.OfferIn(each.from(), m, null), w);
-      case OfferAnswer m -> w.changeHost(each.to()).take(new HostInput.OfferAnswerIn(m), w);
-      case TakeImage m ->
-          w.changeHost(each.to()).take(new HostInput.TakeImageIn(each.from(), m), w);
-      case ImageTaken m -> w.changeHost(each.to()).take(new HostInput.ImageTakenIn(m), w);
-      case OfferWithdrawn m -> w.changeHost(each.to()).take(new HostInput.OfferWithdrawnIn(m), w);
+  static void deliver(ExploredState next, InFlightMessage envelope) {
+    switch (envelope.message()) {
+      case Report report ->
+          next.mutableHome().handle(next, List.of(new BooksCommand.HostReport(report)));
+      case Orders message ->
+          next.mutableHost(envelope.to()).handle(new HostInput.OrdersReceived(message), next);
+      case Offer message ->
+          next.mutableHost(envelope.to())
+              .handle(new HostInput.OfferReceived(envelope.from(), message, null), next);
+      case OfferAnswer message ->
+          next.mutableHost(envelope.to()).handle(new HostInput.OfferAnswerReceived(message), next);
+      case TakeImage message ->
+          next.mutableHost(envelope.to())
+              .handle(new HostInput.TakeImageReceived(envelope.from(), message), next);
+      case ImageTaken message ->
+          next.mutableHost(envelope.to()).handle(new HostInput.ImageTakenReceived(message), next);
+      case OfferWithdrawn message ->
+          next.mutableHost(envelope.to())
+              .handle(new HostInput.OfferWithdrawnReceived(message), next);
       case Object other -> throw new IllegalStateException("unexpected message: " + other);
     }
   }
 
-  private void host(HostNode host) {
+  private void addHostActions(HostNode host) {
     NodeName name = host.name;
-    if (!host.inbox.isEmpty()) {
-      add(column(name), "learns that " + TraceText.of(host.inbox.get(0)), w -> learn(w, name));
+    if (!host.keeperEvents.isEmpty()) {
+      add(
+          actorLabel(name),
+          "learns that " + TraceText.of(host.keeperEvents.get(0)),
+          next -> processKeeperEvent(next, name));
     }
-    if (isReportNews(host)) {
-      add(column(name), "reports", w -> report(w, name));
+    if (hasChangesToReport(host)) {
+      add(actorLabel(name), "reports", next -> sendReport(next, name));
     }
-    if (!host.guests.all().isEmpty() || !host.guests.arrivals().isEmpty()) {
-      add(column(name), "checks its timers", w -> tick(w, name));
+    if (!host.hostMachine.allGuests().isEmpty()
+        || !host.hostMachine.incomingMigrations().isEmpty()) {
+      add(actorLabel(name), "checks its timers", next -> tickHost(next, name));
     }
-    for (Guest guest : host.guests.all()) {
-      if (world.movesLeft > 0 && guest.phase() == Guest.Phase.RUNNING) {
-        NodeName target = world.other(host).name;
+    for (Guest guest : host.hostMachine.allGuests()) {
+      if (state.migrationsLeft > 0 && guest.phase() == Guest.Phase.RUNNING) {
+        NodeName target = state.otherHost(host).name;
         actions.add(
             new Action(
-                () -> column(name) + "is told to migrate " + guest.id() + " to " + target,
-                w -> {
-                  w.movesLeft--;
-                  w.changeHost(name).take(new HostInput.MoveOut(guest.id(), target, "hand", 0), w);
+                () -> actorLabel(name) + "is told to migrate " + guest.id() + " to " + target,
+                next -> {
+                  next.migrationsLeft--;
+                  next.mutableHost(name)
+                      .handle(new HostInput.MoveOut(guest.id(), target, "hand", 0), next);
                 }));
       }
     }
-    for (ModelWorkload body : host.bodies) {
-      if (body.dying()) {
+    for (ModelWorkload workload : host.workloads) {
+      if (workload.isDying()) {
         add(
-            column(name),
-            "has killed " + body.id() + "/" + body.incarnation(),
-            w -> dies(w, name, body));
-      } else if (world.endsLeft > 0 && !body.paused()) {
-        actions.add(exit(name, body, 0));
-        if (world.failsLeft > 0) {
-          actions.add(exit(name, body, 1));
+            actorLabel(name),
+            "has killed " + workload.id() + "/" + workload.incarnation(),
+            next -> completeKill(next, name, workload));
+      } else if (state.exitsLeft > 0 && !workload.isPaused()) {
+        actions.add(exitAction(name, workload, 0));
+        if (state.failuresLeft > 0) {
+          actions.add(exitAction(name, workload, 1));
         }
       }
     }
   }
 
-  private static void dies(ExploredState w, NodeName name, ModelWorkload body) {
-    w.changeHost(name).isDead(body, w.nowAt(name));
+  private static void completeKill(ExploredState next, NodeName name, ModelWorkload workload) {
+    next.mutableHost(name).completeKill(workload, next.nowAt(name));
   }
 
   /** Completes all kills in progress on the host. */
-  static void allDie(ExploredState w, NodeName name) {
-    for (ModelWorkload body : List.copyOf(w.host(name).bodies)) {
-      if (body.dying()) {
-        dies(w, name, body);
+  static void completeAllKills(ExploredState next, NodeName name) {
+    for (ModelWorkload workload : List.copyOf(next.host(name).workloads)) {
+      if (workload.isDying()) {
+        completeKill(next, name, workload);
       }
     }
   }
 
-  static void learn(ExploredState w, NodeName name) {
-    HostNode host = w.changeHost(name);
-    host.take(host.inbox.remove(0), w);
+  static void processKeeperEvent(ExploredState next, NodeName name) {
+    HostNode host = next.mutableHost(name);
+    host.handle(host.keeperEvents.remove(0), next);
   }
 
-  static void report(ExploredState w, NodeName name) {
-    w.changeHost(name).take(new HostInput.ReportDue(w.home.name), w);
+  static void sendReport(ExploredState next, NodeName name) {
+    next.mutableHost(name).handle(new HostInput.ReportDue(next.home.name), next);
   }
 
-  static void tick(ExploredState w, NodeName name) {
-    w.changeHost(name).take(new HostInput.Tick(), w);
+  static void tickHost(ExploredState next, NodeName name) {
+    next.mutableHost(name).handle(new HostInput.Tick(), next);
   }
 
-  private static Action exit(NodeName name, ModelWorkload body, int code) {
+  private static Action exitAction(NodeName name, ModelWorkload workload, int code) {
     return new Action(
-        () -> column(name) + body.id() + "/" + body.incarnation() + " exits with " + code,
-        w -> {
-          w.endsLeft--;
-          w.failsLeft -= code;
-          HostNode host = w.changeHost(name);
-          host.exits(host.body(body.id(), body.incarnation()), code, w.nowAt(name));
+        () ->
+            actorLabel(name) + workload.id() + "/" + workload.incarnation() + " exits with " + code,
+        next -> {
+          next.exitsLeft--;
+          next.failuresLeft -= code;
+          HostNode host = next.mutableHost(name);
+          host.exitWorkload(
+              host.findWorkload(workload.id(), workload.incarnation()), code, next.nowAt(name));
         });
   }
 
@@ -182,25 +201,25 @@ final class Actions {
    * True if a report would differ from both the home's view and the newest report in flight. An
    * empty host's report matters only until the home has heard from its current session.
    */
-  private boolean isReportNews(HostNode host) {
-    HostLink link = world.home.machine.links().host(host.name);
-    boolean known = link != null && link.isHeard() && link.host().equals(host.id());
-    List<Report.Guest> now = host.guests.reported(world.home.name);
-    if (known && now.isEmpty() && link.processes().isEmpty()) {
+  private boolean hasChangesToReport(HostNode host) {
+    HostLink link = state.home.machine.links().host(host.name);
+    boolean isSessionKnown = link != null && link.hasReported() && link.host().equals(host.id());
+    List<Report.Guest> currentGuests = host.hostMachine.reportEntries(state.home.name);
+    if (isSessionKnown && currentGuests.isEmpty() && link.processes().isEmpty()) {
       return false;
     }
-    if (known && isSame(host, link.reportSeq(), now, guestsOf(link))) {
+    if (isSessionKnown && isSameReport(host, link.reportSeq(), currentGuests, guestsOf(link))) {
       return false;
     }
-    Report last = null;
-    for (InFlightMessage each : world.net) {
-      if (each.from().equals(host.name) && each.message() instanceof Report report) {
-        last = report;
+    Report newestReport = null;
+    for (InFlightMessage envelope : state.inFlight) {
+      if (envelope.from().equals(host.name) && envelope.message() instanceof Report report) {
+        newestReport = report;
       }
     }
-    return last == null
-        || !last.host().equals(host.id())
-        || !isSame(host, last.seq(), now, last.guests());
+    return newestReport == null
+        || !newestReport.host().equals(host.id())
+        || !isSameReport(host, newestReport.seq(), currentGuests, newestReport.guests());
   }
 
   private static List<Report.Guest> guestsOf(HostLink link) {
@@ -209,175 +228,183 @@ final class Actions {
     return guests;
   }
 
-  private boolean isSame(HostNode host, long seq, List<Report.Guest> now, List<Report.Guest> then) {
-    Long sent = host.guests.sends(world.home.name).get(seq);
-    return sent != null && sent == world.nowAt(host.name).bootMillis() && now.equals(then);
+  private boolean isSameReport(
+      HostNode host,
+      long seq,
+      List<Report.Guest> currentGuests,
+      List<Report.Guest> reportedGuests) {
+    Long sentAt = host.hostMachine.reportSendTimes(state.home.name).get(seq);
+    return sentAt != null
+        && sentAt == state.nowAt(host.name).bootMillis()
+        && currentGuests.equals(reportedGuests);
   }
 
-  private void home() {
-    boolean placed = false;
-    for (Job job : world.home.books().jobs()) {
-      TaskState element = job.element(0);
-      placed |= element != null && element.isPlaced();
-      if (!job.waiting().isEmpty() && world.placingsLeft > 0) {
-        for (HostNode host : world.hosts()) {
+  private void addHomeActions() {
+    boolean hasPlacedTask = false;
+    for (Job job : state.home.books().jobs()) {
+      TaskState task = job.taskState(0);
+      hasPlacedTask |= task != null && task.isPlaced();
+      if (!job.waiting().isEmpty() && state.placementsLeft > 0) {
+        for (HostNode host : state.hosts()) {
           HostId id = host.id();
           add(
-              column(world.home.name),
-              "places " + world.process(job.number()) + " on " + id,
-              w -> {
-                w.placingsLeft--;
-                place(w, job.number(), id);
+              actorLabel(state.home.name),
+              "places " + state.processId(job.number()) + " on " + id,
+              next -> {
+                next.placementsLeft--;
+                place(next, job.number(), id);
               });
         }
       }
     }
-    if (placed && world.time > 0) {
-      add(column(world.home.name), "checks its timers", Actions::homeTick);
+    if (hasPlacedTask && state.time > 0) {
+      add(actorLabel(state.home.name), "checks its timers", Actions::tickHome);
     }
   }
 
-  static void homeTick(ExploredState w) {
-    w.changeHome().take(w, List.of(new BooksCommand.Tick()));
+  static void tickHome(ExploredState next) {
+    next.mutableHome().handle(next, List.of(new BooksCommand.Tick()));
   }
 
-  static void place(ExploredState w, long job, HostId host) {
-    w.changeHome()
-        .take(
-            w,
+  static void place(ExploredState next, long job, HostId host) {
+    next.mutableHome()
+        .handle(
+            next,
             List.of(
                 new BooksCommand.Place(List.of(new Assignment(job, List.of(Run.of(0)), host)))));
   }
 
-  private void users() {
-    if (world.cancelsLeft == 0) {
+  private void addCancellations() {
+    if (state.cancelsLeft == 0) {
       return;
     }
-    for (Job job : world.home.books().jobs()) {
-      TaskState element = job.element(0);
-      boolean cancelled = element != null && element.cancelled();
-      if (!job.isEnded() && !cancelled) {
+    for (Job job : state.home.books().jobs()) {
+      TaskState task = job.taskState(0);
+      boolean isCancelled = task != null && task.cancelled();
+      if (!job.isEnded() && !isCancelled) {
         add(
             "user  ",
-            "cancels " + world.process(job.number()),
-            w -> {
-              w.cancelsLeft--;
-              w.changeHome().take(w, List.of(new BooksCommand.Cancel(job.number(), null, "u")));
+            "cancels " + state.processId(job.number()),
+            next -> {
+              next.cancelsLeft--;
+              next.mutableHome()
+                  .handle(next, List.of(new BooksCommand.Cancel(job.number(), null, "u")));
             });
       }
     }
   }
 
-  private void freezers() {
-    for (Job job : world.home.books().jobs()) {
-      TaskState element = job.element(0);
-      if (element == null || job.isEnded()) {
+  private void addFreezeActions() {
+    for (Job job : state.home.books().jobs()) {
+      TaskState task = job.taskState(0);
+      if (task == null || job.isEnded()) {
         continue;
       }
-      long number = job.number();
-      if (world.home.unwritten() != null) {
+      long jobNumber = job.number();
+      if (state.home.pendingWrite() != null) {
         break;
       }
-      if (element.frozen() == FrozenBy.HAND) {
-        add("user  ", "resumes " + world.process(number), w -> thaw(w, number));
-      } else if (world.freezesLeft > 0 && element.isPlaced() && !element.cancelled()) {
+      if (task.frozen() == FrozenBy.HAND) {
+        add("user  ", "resumes " + state.processId(jobNumber), next -> thaw(next, jobNumber));
+      } else if (state.freezesLeft > 0 && task.isPlaced() && !task.cancelled()) {
         add(
             "user  ",
-            "freezes " + world.process(number),
-            w -> {
-              w.freezesLeft--;
-              w.changeHome().take(w, List.of(new BooksCommand.Freeze(number, null)));
+            "freezes " + state.processId(jobNumber),
+            next -> {
+              next.freezesLeft--;
+              next.mutableHome().handle(next, List.of(new BooksCommand.Freeze(jobNumber, null)));
             });
       }
     }
-    for (HostNode host : world.hosts()) {
-      for (Guest guest : host.guests.all()) {
-        if (world.freezesLeft > 0 && guest.phase() == Guest.Phase.RUNNING) {
+    for (HostNode host : state.hosts()) {
+      for (Guest guest : host.hostMachine.allGuests()) {
+        if (state.freezesLeft > 0 && guest.phase() == Guest.Phase.RUNNING) {
           add(
-              column(host.name),
+              actorLabel(host.name),
               "freezes " + guest.id() + " because of high load",
-              w -> {
-                w.freezesLeft--;
-                w.changeHost(host.name).take(new HostInput.Freeze(guest.id(), FrozenBy.LOAD), w);
+              next -> {
+                next.freezesLeft--;
+                next.mutableHost(host.name)
+                    .handle(new HostInput.Freeze(guest.id(), FrozenBy.LOAD), next);
               });
         }
       }
     }
   }
 
-  static void thaw(ExploredState w, long job) {
-    w.changeHome().take(w, List.of(new BooksCommand.Thaw(job, null)));
+  static void thaw(ExploredState next, long job) {
+    next.mutableHome().handle(next, List.of(new BooksCommand.Thaw(job, null)));
   }
 
   /** Adds disk stalls, and a crash just after the pending write has become durable. */
-  private void disk() {
-    String home = column(world.home.name);
-    if (world.home.isStalled()) {
-      add(home, "completes the stalled write", w -> w.changeHome().goesOn(w));
-    } else if (world.stallsLeft > 0) {
+  private void addDiskFaults() {
+    String home = actorLabel(state.home.name);
+    if (state.home.isStalled()) {
+      add(home, "completes the stalled write", next -> next.mutableHome().resumeDisk(next));
+    } else if (state.stallsLeft > 0) {
       add(
           home,
           "stalls on a disk write",
-          w -> {
-            w.stallsLeft--;
-            w.changeHome().stalls();
+          next -> {
+            next.stallsLeft--;
+            next.mutableHome().stallDisk();
           });
     }
-    if (world.homeCrashesLeft > 0 && world.home.unwritten() != null) {
+    if (state.homeCrashesLeft > 0 && state.home.pendingWrite() != null) {
       add(
           home,
           "crashes right after a write",
-          w -> {
-            w.homeCrashesLeft--;
-            w.changeHome().restartAfterWrite(w, w.opener());
+          next -> {
+            next.homeCrashesLeft--;
+            next.mutableHome().restartAfterWrite(next, next.homeDaemonId());
           });
     }
   }
 
-  private void crashes() {
-    disk();
-    world.hosts().forEach(this::restartOnPurpose);
-    if (world.homeCrashesLeft > 0) {
+  private void addFaults() {
+    addDiskFaults();
+    state.hosts().forEach(this::addHandoverActions);
+    if (state.homeCrashesLeft > 0) {
       add(
-          column(world.home.name),
+          actorLabel(state.home.name),
           "restarts from its journal",
-          w -> {
-            w.homeCrashesLeft--;
-            w.changeHome().restart(w, w.opener());
+          next -> {
+            next.homeCrashesLeft--;
+            next.mutableHome().restart(next, next.homeDaemonId());
           });
     }
-    if (world.rotsLeft > 0) {
-      for (String image : world.home.images) {
+    if (state.corruptionsLeft > 0) {
+      for (String image : state.home.images) {
         add(
-            column(world.home.name),
+            actorLabel(state.home.name),
             "finds a corrupt checkpoint on disk",
-            w -> {
-              w.rotsLeft--;
-              w.changeHome().images.remove(image);
+            next -> {
+              next.corruptionsLeft--;
+              next.mutableHome().images.remove(image);
             });
       }
     }
-    if (world.hostCrashesLeft > 0) {
-      for (HostNode host : world.hosts()) {
+    if (state.hostCrashesLeft > 0) {
+      for (HostNode host : state.hosts()) {
         NodeName name = host.name;
         add(
-            column(name),
+            actorLabel(name),
             "is killed and restarts with a new session",
-            w -> {
-              w.hostCrashesLeft--;
-              w.changeHost(name).restart(w);
-              if (name.equals(w.home.name)) {
-                w.changeHome().restart(w, w.opener());
+            next -> {
+              next.hostCrashesLeft--;
+              next.mutableHost(name).restart(next);
+              if (name.equals(next.home.name)) {
+                next.mutableHome().restart(next, next.homeDaemonId());
               }
             });
         // A home detects a duplicate only if it remembers the original, so exclude home crashes.
-        if (world.profile.homeCrashes == 0 && !name.equals(world.home.name)) {
+        if (state.profile.homeCrashes == 0 && !name.equals(state.home.name)) {
           add(
-              column(name),
+              actorLabel(name),
               "is cut off, and a copy of it takes its name",
-              w -> {
-                w.hostCrashesLeft--;
-                w.changeHost(name).giveWayToACopy(w);
+              next -> {
+                next.hostCrashesLeft--;
+                next.mutableHost(name).replaceWithClone(next);
               });
         }
       }
@@ -387,41 +414,42 @@ final class Actions {
   /**
    * Adds the steps of a graceful restart. The handover waits until all keeper events are processed.
    */
-  private void restartOnPurpose(HostNode host) {
+  private void addHandoverActions(HostNode host) {
     NodeName name = host.name;
-    if (world.handOversLeft > 0 && !host.guests.handsOver()) {
+    if (state.handOversLeft > 0 && !host.hostMachine.isHandingOver()) {
       add(
-          column(name),
+          actorLabel(name),
           "is asked to restart",
-          w -> {
-            w.handOversLeft--;
-            w.changeHost(name).take(new HostInput.HandOver(InterruptionReasons.DAEMON_RESTART), w);
+          next -> {
+            next.handOversLeft--;
+            next.mutableHost(name)
+                .handle(new HostInput.HandOver(InterruptionReasons.DAEMON_RESTART), next);
           });
     }
-    if (host.mayHandOver()) {
-      add(column(name), "hands its tasks over to a new daemon", w -> handOver(w, name));
+    if (host.canHandOver()) {
+      add(actorLabel(name), "hands its tasks over to a new daemon", next -> handOver(next, name));
     }
   }
 
-  static void handOver(ExploredState w, NodeName name) {
-    w.changeHost(name).handOver(w);
-    if (name.equals(w.home.name)) {
-      w.changeHome().restart(w, w.opener());
+  static void handOver(ExploredState next, NodeName name) {
+    next.mutableHost(name).handOver(next);
+    if (name.equals(next.home.name)) {
+      next.mutableHome().restart(next, next.homeDaemonId());
     }
   }
 
-  static void timePasses(ExploredState w) {
-    w.time++;
-    for (HostNode host : w.hosts()) {
-      w.changeHost(host.name).timePasses(w);
+  static void advanceTime(ExploredState next) {
+    next.time++;
+    for (HostNode host : next.hosts()) {
+      next.mutableHost(host.name).expireLeases(next);
     }
   }
 
-  private static String column(NodeName name) {
+  private static String actorLabel(NodeName name) {
     return "%-6s".formatted(name);
   }
 
-  private static String describe(InFlightMessage each) {
-    return "from " + each.from() + ": " + TraceText.of(each.message());
+  private static String describe(InFlightMessage envelope) {
+    return "from " + envelope.from() + ": " + TraceText.of(envelope.message());
   }
 }

@@ -5,8 +5,8 @@ import dev.mosey.policy.home.BooksLimits;
 import dev.mosey.policy.home.HostCircuitBreaker;
 import dev.mosey.policy.home.HostLink;
 import dev.mosey.policy.host.Guest;
-import dev.mosey.policy.host.GuestsSettings;
 import dev.mosey.policy.host.HostMachine;
+import dev.mosey.policy.host.HostPolicySettings;
 import dev.mosey.policy.lease.ClockReading;
 import dev.mosey.policy.lease.SafetyRules;
 import dev.mosey.protocol.id.BooksId;
@@ -34,13 +34,13 @@ import java.util.List;
  * ms and the hosts' by 1000 ms, which is the worst case for lease expiry.
  */
 final class ExploredState implements ModelEnvironment {
-  static final long HOST_STEP = 1_000;
-  static final long HOME_STEP = 1_010;
-  private static final long BEGIN = 1_000_000;
+  static final long HOST_STEP_MILLIS = 1_000;
+  static final long HOME_STEP_MILLIS = 1_010;
+  private static final long START_MILLIS = 1_000_000;
 
   @Override
   public BooksLimits limits() {
-    long lease = profile.leaseSteps * HOST_STEP;
+    long lease = profile.leaseSteps * HOST_STEP_MILLIS;
     return new BooksLimits(
         10,
         10,
@@ -49,7 +49,7 @@ final class ExploredState implements ModelEnvironment {
         10,
         10,
         lease,
-        HOST_STEP,
+        HOST_STEP_MILLIS,
         0,
         50_000,
         0,
@@ -59,30 +59,30 @@ final class ExploredState implements ModelEnvironment {
         0,
         0,
         0,
-        new BooksLimits.Backup(10, 10),
+        new BooksLimits.BackupGap(10, 10),
         new BooksLimits.Retry(0, 0, 0),
-        new HostCircuitBreaker.Rules(0, 0, 0, 0, 0),
-        BooksLimits.StartNow.NOBODY,
-        BooksLimits.USUAL.shareHalfLifeMillis(),
-        BooksLimits.USUAL.users());
+        new HostCircuitBreaker.Settings(0, 0, 0, 0, 0),
+        BooksLimits.StartNow.DISABLED,
+        BooksLimits.DEFAULTS.shareHalfLifeMillis(),
+        BooksLimits.DEFAULTS.users());
   }
 
   final Profile profile;
   HomeNode home;
-  HostNode a;
-  HostNode b;
-  List<InFlightMessage> net;
+  HostNode hostA;
+  HostNode hostB;
+  List<InFlightMessage> inFlight;
   int time;
-  int placingsLeft;
-  int movesLeft;
+  int placementsLeft;
+  int migrationsLeft;
   int homeCrashesLeft;
   int hostCrashesLeft;
   int handOversLeft;
-  int repeatsLeft;
+  int duplicatesLeft;
   int cancelsLeft;
-  int endsLeft;
-  int failsLeft;
-  int rotsLeft;
+  int exitsLeft;
+  int failuresLeft;
+  int corruptionsLeft;
   int freezesLeft;
   int stallsLeft;
 
@@ -91,29 +91,29 @@ final class ExploredState implements ModelEnvironment {
   }
 
   /** Returns the initial state, in which all jobs are submitted and none has started. */
-  static ExploredState begin(Profile profile) {
-    ExploredState world = new ExploredState(profile);
-    world.net = new ArrayList<>();
-    world.placingsLeft = profile.placings;
-    world.movesLeft = profile.moves;
-    world.homeCrashesLeft = profile.homeCrashes;
-    world.hostCrashesLeft = profile.hostCrashes;
-    world.handOversLeft = profile.handOvers;
-    world.repeatsLeft = profile.repeats;
-    world.cancelsLeft = profile.cancels;
-    world.endsLeft = profile.ends;
-    world.failsLeft = profile.fails;
-    world.rotsLeft = profile.rots;
-    world.freezesLeft = profile.freezes;
-    world.stallsLeft = profile.stalls;
-    world.a = world.host("a");
-    world.b = world.host("b");
-    world.home = new HomeNode(NodeName.of(profile.homeIsHost ? "a" : "h"));
-    world.home.restart(world, world.opener());
-    for (int i = 1; i <= profile.processes; i++) {
-      world.home.take(world, List.of(new BooksCommand.Submit("k" + i, world.spec(i), false)));
+  static ExploredState initial(Profile profile) {
+    ExploredState state = new ExploredState(profile);
+    state.inFlight = new ArrayList<>();
+    state.placementsLeft = profile.placements;
+    state.migrationsLeft = profile.migrations;
+    state.homeCrashesLeft = profile.homeCrashes;
+    state.hostCrashesLeft = profile.hostCrashes;
+    state.handOversLeft = profile.handOvers;
+    state.duplicatesLeft = profile.duplicates;
+    state.cancelsLeft = profile.cancels;
+    state.exitsLeft = profile.exits;
+    state.failuresLeft = profile.failures;
+    state.corruptionsLeft = profile.corruptions;
+    state.freezesLeft = profile.freezes;
+    state.stallsLeft = profile.stalls;
+    state.hostA = state.host("a");
+    state.hostB = state.host("b");
+    state.home = new HomeNode(NodeName.of(profile.homeIsHost ? "a" : "h"));
+    state.home.restart(state, state.homeDaemonId());
+    for (int i = 1; i <= profile.tasks; i++) {
+      state.home.handle(state, List.of(new BooksCommand.Submit("k" + i, state.spec(i), false)));
     }
-    return world;
+    return state;
   }
 
   private HostNode host(String name) {
@@ -121,36 +121,36 @@ final class ExploredState implements ModelEnvironment {
     HostNode host =
         new HostNode(
             id.node(), new HostMachine(id, settings(), profile.rules, List.of(), List.of()));
-    host.guests.handle(HostNode.room(profile.slots), nowAt(id.node()));
+    host.hostMachine.handle(HostNode.capacityInput(profile.slots), nowAt(id.node()));
     return host;
   }
 
   /** Disables periodic reports, because the explorer decides when a host reports. */
   @Override
-  public GuestsSettings settings() {
-    return new GuestsSettings(
-        HOST_STEP,
-        HOST_STEP,
-        3 * HOST_STEP,
+  public HostPolicySettings settings() {
+    return new HostPolicySettings(
+        HOST_STEP_MILLIS,
+        HOST_STEP_MILLIS,
+        3 * HOST_STEP_MILLIS,
         Long.MAX_VALUE / 4,
         0,
-        profile.leaseSteps > 1 ? HOST_STEP : 0,
+        profile.leaseSteps > 1 ? HOST_STEP_MILLIS : 0,
         64,
         100,
         Long.MAX_VALUE,
-        profile.slots < profile.processes ? 1 : 0,
-        HOST_STEP,
+        profile.slots < profile.tasks ? 1 : 0,
+        HOST_STEP_MILLIS,
         Long.MAX_VALUE);
   }
 
-  private JobSpec spec(int process) {
-    boolean live = process == 1 && !profile.slowKills;
+  private JobSpec spec(int jobNumber) {
+    boolean isLive = jobNumber == 1 && !profile.slowKills;
     return PlainJob.of(
-        "p" + process,
+        "p" + jobNumber,
         Resources.of(1, 0),
-        live ? 1_000 : 0,
-        live ? 0 : profile.leaseSteps * HOST_STEP,
-        live ? MoveMode.LIVE : MoveMode.RESTART,
+        isLive ? 1_000 : 0,
+        isLive ? 0 : profile.leaseSteps * HOST_STEP_MILLIS,
+        isLive ? MoveMode.LIVE : MoveMode.RESTART,
         NodeLoss.RESTART);
   }
 
@@ -166,7 +166,7 @@ final class ExploredState implements ModelEnvironment {
 
   @Override
   public long killMillis() {
-    return profile.slowKills ? HOST_STEP : 0;
+    return profile.slowKills ? HOST_STEP_MILLIS : 0;
   }
 
   @Override
@@ -177,80 +177,80 @@ final class ExploredState implements ModelEnvironment {
   ExploredState copy() {
     ExploredState copy = new ExploredState(profile);
     copy.home = home;
-    copy.a = a;
-    copy.b = b;
-    copy.net = net;
+    copy.hostA = hostA;
+    copy.hostB = hostB;
+    copy.inFlight = inFlight;
     copy.time = time;
-    copy.placingsLeft = placingsLeft;
-    copy.movesLeft = movesLeft;
+    copy.placementsLeft = placementsLeft;
+    copy.migrationsLeft = migrationsLeft;
     copy.homeCrashesLeft = homeCrashesLeft;
     copy.hostCrashesLeft = hostCrashesLeft;
     copy.handOversLeft = handOversLeft;
-    copy.repeatsLeft = repeatsLeft;
+    copy.duplicatesLeft = duplicatesLeft;
     copy.cancelsLeft = cancelsLeft;
-    copy.endsLeft = endsLeft;
-    copy.failsLeft = failsLeft;
-    copy.rotsLeft = rotsLeft;
+    copy.exitsLeft = exitsLeft;
+    copy.failuresLeft = failuresLeft;
+    copy.corruptionsLeft = corruptionsLeft;
     copy.freezesLeft = freezesLeft;
     copy.stallsLeft = stallsLeft;
     return copy;
   }
 
   /** Replaces the shared home with a private copy and returns the copy. */
-  HomeNode changeHome() {
+  HomeNode mutableHome() {
     home = home.copy();
     return home;
   }
 
   /** Replaces the shared host with a private copy and returns the copy. */
-  HostNode changeHost(NodeName name) {
-    if (a.name.equals(name)) {
-      a = a.copy();
-      return a;
+  HostNode mutableHost(NodeName name) {
+    if (hostA.name.equals(name)) {
+      hostA = hostA.copy();
+      return hostA;
     }
-    b = b.copy();
-    return b;
+    hostB = hostB.copy();
+    return hostB;
   }
 
   List<HostNode> hosts() {
-    return List.of(a, b);
+    return List.of(hostA, hostB);
   }
 
   HostNode host(NodeName name) {
-    return a.name.equals(name) ? a : b;
+    return hostA.name.equals(name) ? hostA : hostB;
   }
 
-  HostNode other(HostNode host) {
-    return host.name.equals(a.name) ? b : a;
+  HostNode otherHost(HostNode host) {
+    return host.name.equals(hostA.name) ? hostB : hostA;
   }
 
-  ProcessId process(long job) {
+  ProcessId processId(long job) {
     return new ProcessId(home.name, job, ProcessId.SINGLE);
   }
 
-  HostId opener() {
-    return profile.homeIsHost ? a.id() : new HostId(NodeName.of("h"), 1);
+  HostId homeDaemonId() {
+    return profile.homeIsHost ? hostA.id() : new HostId(NodeName.of("h"), 1);
   }
 
   @Override
   public ClockReading nowAt(NodeName node) {
     boolean atHome = home == null || node.equals(home.name);
     // A home that shares its node with a host shares its clock.
-    long step = atHome && !profile.homeIsHost ? HOME_STEP : HOST_STEP;
+    long step = atHome && !profile.homeIsHost ? HOME_STEP_MILLIS : HOST_STEP_MILLIS;
     if (profile.homeIsHost && node.value().equals("a")) {
-      step = HOME_STEP;
+      step = HOME_STEP_MILLIS;
     }
-    long boot = BEGIN + time * step;
-    return new ClockReading(boot, boot);
+    long bootMillis = START_MILLIS + time * step;
+    return new ClockReading(bootMillis, bootMillis);
   }
 
   @Override
-  public boolean has(NodeName node, String blob) {
+  public boolean hasImage(NodeName node, String blob) {
     if (node.equals(home.name) && home.images.contains(blob)) {
       return true;
     }
-    return (a.name.equals(node) && a.images.contains(blob))
-        || (b.name.equals(node) && b.images.contains(blob));
+    return (hostA.name.equals(node) && hostA.images.contains(blob))
+        || (hostB.name.equals(node) && hostB.images.contains(blob));
   }
 
   /**
@@ -258,71 +258,74 @@ final class ExploredState implements ModelEnvironment {
    */
   @Override
   public void send(NodeName from, NodeName to, WireMessage message) {
-    List<InFlightMessage> changed = new ArrayList<>(net);
-    InFlightMessage added = new InFlightMessage(from, to, message);
-    changed.remove(added);
-    changed.add(added);
-    int same = 0;
+    List<InFlightMessage> messages = new ArrayList<>(inFlight);
+    InFlightMessage newMessage = new InFlightMessage(from, to, message);
+    messages.remove(newMessage);
+    messages.add(newMessage);
+    int sameTypeCount = 0;
     InFlightMessage oldest = null;
-    for (InFlightMessage each : changed) {
-      if (each.from().equals(from)
-          && each.to().equals(to)
-          && each.message().getClass() == message.getClass()) {
-        same++;
-        oldest = oldest == null ? each : oldest;
+    for (InFlightMessage envelope : messages) {
+      if (envelope.from().equals(from)
+          && envelope.to().equals(to)
+          && envelope.message().getClass() == message.getClass()) {
+        sameTypeCount++;
+        oldest = oldest == null ? envelope : oldest;
       }
     }
-    if (same > profile.inFlight) {
-      changed.remove(oldest);
+    if (sameTypeCount > profile.inFlightMax) {
+      messages.remove(oldest);
     }
-    net = changed;
+    inFlight = messages;
   }
 
   /** Drops the messages that can no longer have any effect. */
-  void dropDead() {
-    boolean any = false;
-    for (InFlightMessage each : net) {
-      any |= isDead(each);
+  void dropStaleMessages() {
+    boolean hasStale = false;
+    for (InFlightMessage envelope : inFlight) {
+      hasStale |= isStale(envelope);
     }
-    if (any) {
-      net = net.stream().filter(each -> !isDead(each)).toList();
+    if (hasStale) {
+      inFlight = inFlight.stream().filter(envelope -> !isStale(envelope)).toList();
     }
   }
 
-  private boolean isDead(InFlightMessage each) {
-    if (each.message() instanceof Orders orders) {
-      HostNode host = host(each.to());
+  private boolean isStale(InFlightMessage envelope) {
+    if (envelope.message() instanceof Orders orders) {
+      HostNode host = host(envelope.to());
       if (!orders.to().equals(host.id())) {
         return true;
       }
-      List<BooksId> known = host.guests.obeyed();
-      BooksId obeyed = known.isEmpty() ? null : known.get(0);
-      return obeyed != null
-          && (orders.books().opening() < obeyed.opening()
-              || orders.books().opening() == obeyed.opening()
-                  && orders.seq() <= host.guests.ordersSeq(home.name));
+      List<BooksId> knownBooks = host.hostMachine.knownBooksIds();
+      BooksId currentBooks = knownBooks.isEmpty() ? null : knownBooks.get(0);
+      return currentBooks != null
+          && (orders.books().opening() < currentBooks.opening()
+              || orders.books().opening() == currentBooks.opening()
+                  && orders.seq() <= host.hostMachine.ordersSeq(home.name));
     }
-    if (each.message() instanceof Report report && homeCrashesLeft == 0) {
-      HostLink link = home.machine.links().host(each.from());
+    if (envelope.message() instanceof Report report && homeCrashesLeft == 0) {
+      HostLink link = home.machine.links().host(envelope.from());
       return link != null
           && (report.host().session() < link.host().session()
               || report.host().equals(link.host()) && report.seq() <= link.reportSeq());
     }
-    if (each.message() instanceof OfferAnswer answer) {
-      return !isAttempt(each.to(), answer.id(), answer.incarnation(), answer.move());
+    if (envelope.message() instanceof OfferAnswer response) {
+      return !isMigrationActive(
+          envelope.to(), response.id(), response.incarnation(), response.move());
     }
-    if (each.message() instanceof ImageTaken taken) {
-      return !isAttempt(each.to(), taken.id(), taken.incarnation(), taken.move());
+    if (envelope.message() instanceof ImageTaken imageTaken) {
+      return !isMigrationActive(
+          envelope.to(), imageTaken.id(), imageTaken.incarnation(), imageTaken.move());
     }
     return false;
   }
 
-  private boolean isAttempt(NodeName source, ProcessId id, int incarnation, int move) {
-    for (Guest guest : host(source).guests.all()) {
+  private boolean isMigrationActive(
+      NodeName source, ProcessId id, int incarnation, int migrationNumber) {
+    for (Guest guest : host(source).hostMachine.allGuests()) {
       if (guest.incarnation() == incarnation
           && guest.id().equals(id)
           && guest.move() != null
-          && guest.move().number() == move
+          && guest.move().number() == migrationNumber
           && guest.phase() != Guest.Phase.ASKING) {
         return true;
       }
@@ -331,8 +334,8 @@ final class ExploredState implements ModelEnvironment {
   }
 
   void consume(InFlightMessage message) {
-    List<InFlightMessage> changed = new ArrayList<>(net);
-    changed.remove(message);
-    net = changed;
+    List<InFlightMessage> messages = new ArrayList<>(inFlight);
+    messages.remove(message);
+    inFlight = messages;
   }
 }

@@ -14,10 +14,10 @@ import java.util.Random;
 public final class Explorer {
   private final Profile profile;
   private final int statesMax;
-  private final LongSet seen = new LongSet();
+  private final LongSet visitedFingerprints = new LongSet();
   private int[] parents = new int[1 << 16];
-  private short[] ways = new short[1 << 16];
-  private int states;
+  private short[] actionIndexes = new short[1 << 16];
+  private int stateCount;
   private long transitions;
   private int depth;
   private int livenessChecks;
@@ -29,8 +29,8 @@ public final class Explorer {
    * @param transitions the number of actions applied, including those that led to known states
    * @param depth the length of the longest path
    * @param livenessChecks the number of states from which a fair schedule was run
-   * @param complete true if every reachable state was visited
-   * @param fault the violated invariant, or null
+   * @param isComplete true if every reachable state was visited
+   * @param violation the violated invariant, or null
    * @param trace one line per action leading to the violation
    */
   public record Result(
@@ -38,8 +38,8 @@ public final class Explorer {
       long transitions,
       int depth,
       int livenessChecks,
-      boolean complete,
-      String fault,
+      boolean isComplete,
+      String violation,
       List<String> trace) {
     /** Returns a summary line, followed by the trace if there was a violation. */
     public String describe(String name) {
@@ -48,9 +48,9 @@ public final class Explorer {
               .append("explorer %-12s %,9d states".formatted(name, states))
               .append(" %,11d steps, depth %3d".formatted(transitions, depth))
               .append(", %,7d fair schedules".formatted(livenessChecks))
-              .append(complete ? ", complete" : fault == null ? ", cut off" : "");
-      if (fault != null) {
-        text.append("\nFAULT: ").append(fault);
+              .append(isComplete ? ", complete" : violation == null ? ", cut off" : "");
+      if (violation != null) {
+        text.append("\nFAULT: ").append(violation);
         for (int i = 0; i < trace.size(); i++) {
           text.append("\n%4d  %s".formatted(i + 1, trace.get(i)));
         }
@@ -59,7 +59,7 @@ public final class Explorer {
     }
   }
 
-  private record Node(ExploredState world, int number, int depth) {}
+  private record SearchNode(ExploredState state, int stateIndex, int depth) {}
 
   private Explorer(Profile profile, int statesMax) {
     this.profile = profile;
@@ -85,111 +85,111 @@ public final class Explorer {
    * @param steps the maximum length of a walk
    */
   public static Result walk(Profile profile, long seed, int walks, int steps) {
-    int taken = 0;
-    int longest = 0;
+    int stepCount = 0;
+    int maxDepth = 0;
     for (int walk = 0; walk < walks; walk++) {
       Random random = new Random(seed + walk);
-      ExploredState world = ExploredState.begin(profile);
-      List<Action> way = new ArrayList<>();
+      ExploredState state = ExploredState.initial(profile);
+      List<Action> path = new ArrayList<>();
       try {
         for (int i = 0; i < steps; i++) {
-          List<Action> actions = Actions.of(world);
+          List<Action> actions = Actions.of(state);
           if (actions.isEmpty()) {
             break;
           }
-          way.add(actions.get(random.nextInt(actions.size())));
-          world = way.getLast().apply(world);
-          taken++;
-          Invariants.check(world);
+          path.add(actions.get(random.nextInt(actions.size())));
+          state = path.getLast().apply(state);
+          stepCount++;
+          Invariants.check(state);
         }
-        longest = Math.max(longest, way.size());
-        FairSchedule.check(world);
-      } catch (InvariantViolation fault) {
+        maxDepth = Math.max(maxDepth, path.size());
+        FairSchedule.check(state);
+      } catch (InvariantViolation violation) {
         List<String> trace = new ArrayList<>();
-        way.forEach(action -> trace.add(action.what().get()));
-        String what = fault.getMessage() + " (seed " + (seed + walk) + ")";
-        return new Result(taken, taken, way.size(), walk + 1, false, what, trace);
+        path.forEach(action -> trace.add(action.description().get()));
+        String message = violation.getMessage() + " (seed " + (seed + walk) + ")";
+        return new Result(stepCount, stepCount, path.size(), walk + 1, false, message, trace);
       }
     }
-    return new Result(taken, taken, longest, walks, false, null, List.of());
+    return new Result(stepCount, stepCount, maxDepth, walks, false, null, List.of());
   }
 
   private Result run() {
-    ArrayDeque<Node> open = new ArrayDeque<>();
-    ExploredState begin = ExploredState.begin(profile);
-    remember(begin, -1, 0);
-    open.add(new Node(begin, 0, 0));
-    while (!open.isEmpty()) {
-      Node node = open.poll();
+    ArrayDeque<SearchNode> frontier = new ArrayDeque<>();
+    ExploredState initialState = ExploredState.initial(profile);
+    markVisited(initialState, -1, 0);
+    frontier.add(new SearchNode(initialState, 0, 0));
+    while (!frontier.isEmpty()) {
+      SearchNode node = frontier.poll();
       depth = node.depth;
-      if (profile.livenessEvery > 0 && node.number % profile.livenessEvery == 0) {
+      if (profile.livenessInterval > 0 && node.stateIndex % profile.livenessInterval == 0) {
         livenessChecks++;
         try {
-          FairSchedule.check(node.world);
-        } catch (InvariantViolation fault) {
-          return result(false, fault, way(node.number));
+          FairSchedule.check(node.state);
+        } catch (InvariantViolation violation) {
+          return result(false, violation, traceTo(node.stateIndex));
         }
       }
-      List<Action> actions = Actions.of(node.world);
+      List<Action> actions = Actions.of(node.state);
       for (int i = 0; i < actions.size(); i++) {
         transitions++;
-        ExploredState after;
+        ExploredState successor;
         try {
-          after = actions.get(i).apply(node.world);
-          Invariants.check(after);
-        } catch (InvariantViolation fault) {
-          List<String> trace = way(node.number);
-          trace.add(actions.get(i).what().get());
-          return result(false, fault, trace);
+          successor = actions.get(i).apply(node.state);
+          Invariants.check(successor);
+        } catch (InvariantViolation violation) {
+          List<String> trace = traceTo(node.stateIndex);
+          trace.add(actions.get(i).description().get());
+          return result(false, violation, trace);
         }
-        if (remember(after, node.number, i)) {
-          open.add(new Node(after, states - 1, node.depth + 1));
+        if (markVisited(successor, node.stateIndex, i)) {
+          frontier.add(new SearchNode(successor, stateCount - 1, node.depth + 1));
         }
       }
-      if (states >= statesMax) {
+      if (stateCount >= statesMax) {
         return result(false, null, List.of());
       }
     }
     return result(true, null, List.of());
   }
 
-  private Result result(boolean complete, InvariantViolation fault, List<String> trace) {
+  private Result result(boolean isComplete, InvariantViolation violation, List<String> trace) {
     return new Result(
-        states,
+        stateCount,
         transitions,
         depth,
         livenessChecks,
-        complete,
-        fault == null ? null : fault.getMessage(),
+        isComplete,
+        violation == null ? null : violation.getMessage(),
         trace);
   }
 
-  private boolean remember(ExploredState world, int parent, int way) {
-    if (!seen.add(StateFingerprint.of(world))) {
+  private boolean markVisited(ExploredState state, int parent, int actionIndex) {
+    if (!visitedFingerprints.add(StateFingerprint.of(state))) {
       return false;
     }
-    if (states == parents.length) {
-      parents = Arrays.copyOf(parents, 2 * states);
-      ways = Arrays.copyOf(ways, 2 * states);
+    if (stateCount == parents.length) {
+      parents = Arrays.copyOf(parents, 2 * stateCount);
+      actionIndexes = Arrays.copyOf(actionIndexes, 2 * stateCount);
     }
-    parents[states] = parent;
-    ways[states] = (short) way;
-    states++;
+    parents[stateCount] = parent;
+    actionIndexes[stateCount] = (short) actionIndex;
+    stateCount++;
     return true;
   }
 
   /** Reconstructs the trace to a state by replaying its actions from the initial state. */
-  private List<String> way(int number) {
+  private List<String> traceTo(int stateIndex) {
     List<Integer> steps = new ArrayList<>();
-    for (int at = number; at > 0; at = parents[at]) {
-      steps.add(0, (int) ways[at]);
+    for (int index = stateIndex; index > 0; index = parents[index]) {
+      steps.add(0, (int) actionIndexes[index]);
     }
     List<String> trace = new ArrayList<>();
-    ExploredState world = ExploredState.begin(profile);
+    ExploredState state = ExploredState.initial(profile);
     for (int step : steps) {
-      Action action = Actions.of(world).get(step);
-      trace.add(action.what().get());
-      world = action.apply(world);
+      Action action = Actions.of(state).get(step);
+      trace.add(action.description().get());
+      state = action.apply(state);
     }
     return trace;
   }

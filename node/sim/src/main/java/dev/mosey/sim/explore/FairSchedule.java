@@ -18,149 +18,153 @@ final class FairSchedule {
   private static final int ROUNDS_MAX = 40;
 
   /** The number of rounds that a handover waits for tasks that are not ready. */
-  private static final int PATIENCE = 5;
+  private static final int HANDOVER_TIMEOUT_ROUNDS = 5;
 
-  private final ExploredState world;
+  private final ExploredState state;
 
-  private FairSchedule(ExploredState from) {
-    world = from.copy();
-    world.net = List.copyOf(world.net);
+  private FairSchedule(ExploredState startState) {
+    state = startState.copy();
+    state.inFlight = List.copyOf(state.inFlight);
   }
 
-  static void check(ExploredState from) {
-    FairSchedule schedule = new FairSchedule(from);
-    schedule.world.changeHome().goesOn(schedule.world);
-    schedule.until(schedule::isFrozen, "was not frozen");
-    schedule.thaw();
-    schedule.until(schedule::runs, "did not start, or a migration did not complete");
-    schedule.endAll();
-    schedule.until(schedule::isOver, "did not finish, or was not cleaned up");
+  static void check(ExploredState startState) {
+    FairSchedule schedule = new FairSchedule(startState);
+    schedule.state.mutableHome().resumeDisk(schedule.state);
+    schedule.runUntil(schedule::areFreezesComplete, "was not frozen");
+    schedule.thawAll();
+    schedule.runUntil(schedule::areAllRunning, "did not start, or a migration did not complete");
+    schedule.exitAllWorkloads();
+    schedule.runUntil(schedule::isFinished, "did not finish, or was not cleaned up");
   }
 
   private interface Goal {
     boolean isReached();
   }
 
-  private void until(Goal goal, String failure) {
+  private void runUntil(Goal goal, String failureMessage) {
     for (int round = 0; round < ROUNDS_MAX; round++) {
       if (goal.isReached()) {
         return;
       }
-      round(round);
+      runRound(round);
     }
     throw new InvariantViolation(
-        "within " + ROUNDS_MAX + " rounds after the last fault, a task " + failure);
+        "within " + ROUNDS_MAX + " rounds after the last fault, a task " + failureMessage);
   }
 
-  private void round(int round) {
-    deliver();
-    for (HostNode host : world.hosts()) {
-      Actions.allDie(world, host.name);
-      while (!world.host(host.name).inbox.isEmpty()) {
-        Actions.learn(world, host.name);
+  private void runRound(int round) {
+    deliverMessages();
+    for (HostNode host : state.hosts()) {
+      Actions.completeAllKills(state, host.name);
+      while (!state.host(host.name).keeperEvents.isEmpty()) {
+        Actions.processKeeperEvent(state, host.name);
       }
-      restart(host.name, round);
-      Actions.tick(world, host.name);
-      Actions.report(world, host.name);
+      completeHandover(host.name, round);
+      Actions.tickHost(state, host.name);
+      Actions.sendReport(state, host.name);
     }
-    Actions.homeTick(world);
-    for (Job job : world.home.books().jobs()) {
+    Actions.tickHome(state);
+    for (Job job : state.home.books().jobs()) {
       if (!job.waiting().isEmpty()) {
         // Strict alternation could pick the full host every time.
-        HostNode host = (round + round / 3 + job.number()) % 2 == 0 ? world.a : world.b;
-        Actions.place(world, job.number(), host.id());
+        HostNode host = (round + round / 3 + job.number()) % 2 == 0 ? state.hostA : state.hostB;
+        Actions.place(state, job.number(), host.id());
       }
     }
-    deliver();
+    deliverMessages();
     if (round % 2 == 1) {
-      Actions.timePasses(world);
+      Actions.advanceTime(state);
     }
-    Invariants.check(world);
+    Invariants.check(state);
   }
 
   /** Completes a handover in progress, evicting the tasks if they are not ready in time. */
-  private void restart(NodeName name, int round) {
-    boolean late = world.host(name).guests.handsOver() && round % PATIENCE == PATIENCE - 1;
-    if (late && !world.host(name).guests.isReadyToHandOver()) {
-      world
-          .changeHost(name)
-          .take(new HostInput.LeaveAll(InterruptionReasons.DAEMON_RESTART), world);
+  private void completeHandover(NodeName name, int round) {
+    boolean hasTimedOut =
+        state.host(name).hostMachine.isHandingOver()
+            && round % HANDOVER_TIMEOUT_ROUNDS == HANDOVER_TIMEOUT_ROUNDS - 1;
+    if (hasTimedOut && !state.host(name).hostMachine.isReadyToHandOver()) {
+      state
+          .mutableHost(name)
+          .handle(new HostInput.EvictAll(InterruptionReasons.DAEMON_RESTART), state);
     }
-    if (world.host(name).mayHandOver()) {
-      Actions.handOver(world, name);
+    if (state.host(name).canHandOver()) {
+      Actions.handOver(state, name);
     }
   }
 
-  private void deliver() {
-    for (int i = 0; i < 100 && !world.net.isEmpty(); i++) {
-      InFlightMessage next = world.net.get(0);
-      world.consume(next);
-      Actions.deliver(world, next);
+  private void deliverMessages() {
+    for (int i = 0; i < 100 && !state.inFlight.isEmpty(); i++) {
+      InFlightMessage envelope = state.inFlight.get(0);
+      state.consume(envelope);
+      Actions.deliver(state, envelope);
     }
   }
 
   /** True if every unfinished task runs on its assigned host and no migration is in progress. */
-  private boolean runs() {
-    for (Job job : world.home.books().jobs()) {
-      TaskState element = job.element(0);
+  private boolean areAllRunning() {
+    for (Job job : state.home.books().jobs()) {
+      TaskState task = job.taskState(0);
       if (job.isEnded()) {
         continue;
       }
-      if (element == null || !element.isPlaced() || element.cancelled()) {
+      if (task == null || !task.isPlaced() || task.cancelled()) {
         return false;
       }
-      ModelWorkload body =
-          world
-              .host(element.host().node())
-              .body(world.process(job.number()), element.incarnation());
-      if (body == null || body.paused() || body.dying()) {
+      ModelWorkload workload =
+          state
+              .host(task.host().node())
+              .findWorkload(state.processId(job.number()), task.incarnation());
+      if (workload == null || workload.isPaused() || workload.isDying()) {
         return false;
       }
     }
-    return world.hosts().stream()
-        .flatMap(host -> host.guests.all().stream())
-        .allMatch(guest -> guest.phase() == Guest.Phase.RUNNING || guest.phase().isOver());
+    return state.hosts().stream()
+        .flatMap(host -> host.hostMachine.allGuests().stream())
+        .allMatch(guest -> guest.phase() == Guest.Phase.RUNNING || guest.phase().isTerminal());
   }
 
   /** True if every manually frozen task has left its host or is paused there. */
-  private boolean isFrozen() {
-    for (Job job : world.home.books().jobs()) {
-      TaskState element = job.element(0);
-      boolean wished = element != null && element.frozen() == FrozenBy.HAND && !element.cancelled();
-      if (wished && element.isPlaced() && !standsStill(job, element)) {
+  private boolean areFreezesComplete() {
+    for (Job job : state.home.books().jobs()) {
+      TaskState task = job.taskState(0);
+      boolean isFreezeRequested =
+          task != null && task.frozen() == FrozenBy.HAND && !task.cancelled();
+      if (isFreezeRequested && task.isPlaced() && !isFrozenInPlace(job, task)) {
         return false;
       }
     }
     return true;
   }
 
-  private boolean standsStill(Job job, TaskState element) {
-    HostNode host = world.host(element.host().node());
-    Guest guest = host.guests.guest(world.process(job.number()), element.incarnation());
+  private boolean isFrozenInPlace(Job job, TaskState task) {
+    HostNode host = state.host(task.host().node());
+    Guest guest = host.hostMachine.guest(state.processId(job.number()), task.incarnation());
     return guest != null && guest.phase() == Guest.Phase.FROZEN;
   }
 
-  private void thaw() {
-    for (Job job : world.home.books().jobs()) {
-      if (job.element(0) != null && job.element(0).frozen() == FrozenBy.HAND) {
-        Actions.thaw(world, job.number());
+  private void thawAll() {
+    for (Job job : state.home.books().jobs()) {
+      if (job.taskState(0) != null && job.taskState(0).frozen() == FrozenBy.HAND) {
+        Actions.thaw(state, job.number());
       }
     }
   }
 
-  private void endAll() {
-    for (HostNode each : world.hosts()) {
-      HostNode host = world.changeHost(each.name);
-      for (ModelWorkload body : List.copyOf(host.bodies)) {
-        if (!body.dying()) {
-          host.exits(body, 0, world.nowAt(host.name));
+  private void exitAllWorkloads() {
+    for (HostNode sharedHost : state.hosts()) {
+      HostNode host = state.mutableHost(sharedHost.name);
+      for (ModelWorkload workload : List.copyOf(host.workloads)) {
+        if (!workload.isDying()) {
+          host.exitWorkload(workload, 0, state.nowAt(host.name));
         }
       }
     }
   }
 
-  private boolean isOver() {
-    boolean ended = world.home.books().jobs().stream().allMatch(Job::isEnded);
-    return ended && world.hosts().stream().allMatch(host -> host.guests.all().isEmpty());
+  private boolean isFinished() {
+    boolean allFinished = state.home.books().jobs().stream().allMatch(Job::isEnded);
+    return allFinished
+        && state.hosts().stream().allMatch(host -> host.hostMachine.allGuests().isEmpty());
   }
 }

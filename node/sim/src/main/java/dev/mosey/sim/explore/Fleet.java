@@ -7,9 +7,9 @@ import dev.mosey.policy.home.HostCircuitBreaker;
 import dev.mosey.policy.home.Job;
 import dev.mosey.policy.home.TaskState;
 import dev.mosey.policy.host.Guest;
-import dev.mosey.policy.host.GuestsSettings;
 import dev.mosey.policy.host.HostInput;
 import dev.mosey.policy.host.HostMachine;
+import dev.mosey.policy.host.HostPolicySettings;
 import dev.mosey.policy.lease.ClockReading;
 import dev.mosey.policy.lease.LeaseRules;
 import dev.mosey.policy.lease.SafetyRules;
@@ -45,10 +45,10 @@ import java.util.SplittableRandom;
  */
 public final class Fleet implements ModelEnvironment {
   /** Keeps any two clock rates within the one percent that the protocol tolerates. */
-  private static final double DRIFT = 0.0045;
+  private static final double CLOCK_DRIFT_MAX = 0.0045;
 
-  private static final long FAIR_MILLIS = 600_000;
-  private static final int TRACE_KEPT = 60;
+  private static final long COMPLETION_TIMEOUT_MILLIS = 600_000;
+  private static final int TRACE_LINES_MAX = 60;
 
   /** The maximum time that a kill takes. Homes wait slightly longer, as in production. */
   private static final long KILL_MILLIS = 200;
@@ -60,163 +60,173 @@ public final class Fleet implements ModelEnvironment {
    * The outcome of one seed.
    *
    * @param events the number of simulated events
-   * @param ended the number of finished jobs
+   * @param finishedJobs the number of finished jobs
    * @param restarts the number of restarts and migrations in the job records
-   * @param fault the violated invariant, or null
+   * @param violation the violated invariant, or null
    * @param trace the last events before the violation
    */
   public record Result(
-      long seed, long events, int ended, long restarts, String fault, List<String> trace) {}
+      long seed,
+      long events,
+      int finishedJobs,
+      long restarts,
+      String violation,
+      List<String> trace) {}
 
-  private record Event(long at, long number, Runnable what) {}
+  private record Event(long dueMillis, long sequence, Runnable action) {}
 
-  final FleetConfig shape;
+  final FleetConfig config;
   final SplittableRandom random;
   final List<FleetNode> nodes = new ArrayList<>();
-  final Map<NodeName, FleetNode> byName = new LinkedHashMap<>();
+  final Map<NodeName, FleetNode> nodesByName = new LinkedHashMap<>();
   final FleetNetwork network;
-  private final FleetInvariants check = new FleetInvariants(this);
+  private final FleetInvariants invariants = new FleetInvariants(this);
   private final PriorityQueue<Event> queue =
       new PriorityQueue<>(
-          (a, b) -> a.at != b.at ? Long.compare(a.at, b.at) : Long.compare(a.number, b.number));
+          (a, b) ->
+              a.dueMillis != b.dueMillis
+                  ? Long.compare(a.dueMillis, b.dueMillis)
+                  : Long.compare(a.sequence, b.sequence));
   private final ArrayList<String> trace = new ArrayList<>();
-  private long number;
+  private long nextSequence;
   private long time = 1_000_000;
   private long events;
-  private int submitted;
+  private int submittedCount;
 
-  private Fleet(FleetConfig shape, long seed) {
-    this.shape = shape;
+  private Fleet(FleetConfig config, long seed) {
+    this.config = config;
     random = new SplittableRandom(seed);
     network = new FleetNetwork(random.split());
-    for (int i = 0; i < shape.nodes(); i++) {
+    for (int i = 0; i < config.nodes(); i++) {
       addNode(i);
     }
   }
 
-  public static Result run(FleetConfig shape, long seed) {
-    Fleet fleet = new Fleet(shape, seed);
-    String fault = null;
+  public static Result run(FleetConfig config, long seed) {
+    Fleet fleet = new Fleet(config, seed);
+    String violation = null;
     try {
-      fleet.live();
-    } catch (InvariantViolation broken) {
-      fault = broken.getMessage();
+      fleet.simulate();
+    } catch (InvariantViolation e) {
+      violation = e.getMessage();
     }
-    int ended = 0;
+    int finishedJobs = 0;
     long restarts = 0;
     for (FleetNode node : fleet.homes()) {
       for (Job job : node.home.books().jobs()) {
-        ended += job.isEnded() ? 1 : 0;
+        finishedJobs += job.isEnded() ? 1 : 0;
       }
-      restarts += node.home.restarts();
+      restarts += node.home.countRestarts();
     }
-    List<String> trace = fault == null ? List.of() : List.copyOf(fleet.trace);
-    return new Result(seed, fleet.events, ended, restarts, fault, trace);
+    List<String> trace = violation == null ? List.of() : List.copyOf(fleet.trace);
+    return new Result(seed, fleet.events, finishedJobs, restarts, violation, trace);
   }
 
   private void addNode(int i) {
     NodeName name = NodeName.of("n" + i);
     HostId id = new HostId(name, 1);
-    HostMachine guests = new HostMachine(id, settings(), rules(), List.of(), List.of());
-    double rate = 1 + (random.nextDouble() * 2 - 1) * DRIFT;
+    HostMachine hostMachine = new HostMachine(id, settings(), rules(), List.of(), List.of());
+    double clockRate = 1 + (random.nextDouble() * 2 - 1) * CLOCK_DRIFT_MAX;
     FleetNode node =
-        new FleetNode(name, new HostNode(name, guests), rate, -random.nextLong(1L << 30));
+        new FleetNode(name, new HostNode(name, hostMachine), clockRate, -random.nextLong(1L << 30));
     nodes.add(node);
-    byName.put(name, node);
-    guests.handle(HostNode.room(shape.slots()), nowAt(name));
-    if (i < shape.homes()) {
+    nodesByName.put(name, node);
+    hostMachine.handle(HostNode.capacityInput(config.slots()), nowAt(name));
+    if (i < config.homes()) {
       node.home = new HomeNode(name);
       node.home.restart(this, id);
     }
   }
 
-  private void live() {
+  private void simulate() {
     for (FleetNode node : nodes) {
-      every(1_000, node, () -> tickHost(node));
+      scheduleRepeating(1_000, node, () -> tickHost(node));
       if (node.home != null) {
-        every(500, node, () -> tickHome(node));
+        scheduleRepeating(500, node, () -> tickHome(node));
       }
     }
-    long end = time + shape.upheavalMillis();
-    for (int i = 0; i < shape.jobs(); i++) {
-      at(random.nextLong(time, end), this::submit);
-      at(random.nextLong(time, end), () -> FleetUsers.meddle(this, network.calm()));
+    long faultPhaseEnd = time + config.faultPhaseMillis();
+    for (int i = 0; i < config.jobs(); i++) {
+      scheduleAt(random.nextLong(time, faultPhaseEnd), this::submit);
+      scheduleAt(
+          random.nextLong(time, faultPhaseEnd),
+          () -> FleetUsers.issueRandomRequest(this, network.isReliable()));
     }
-    for (FleetNode node : nodes.subList(nodes.size() - shape.joining(), nodes.size())) {
-      node.down = true;
-      at(random.nextLong(time, end), () -> joins(node));
+    for (FleetNode node : nodes.subList(nodes.size() - config.lateJoiners(), nodes.size())) {
+      node.isDown = true;
+      scheduleAt(random.nextLong(time, faultPhaseEnd), () -> join(node));
     }
-    int faults = (int) Math.round(shape.nodes() * shape.faultsPerNode());
-    FleetFaults upheavals = new FleetFaults(this, end);
-    for (int i = 0; i < faults; i++) {
-      at(random.nextLong(time, end), upheavals::strike);
+    int faultCount = (int) Math.round(config.nodes() * config.faultsPerNode());
+    FleetFaults faultInjector = new FleetFaults(this, faultPhaseEnd);
+    for (int i = 0; i < faultCount; i++) {
+      scheduleAt(random.nextLong(time, faultPhaseEnd), faultInjector::injectRandomFault);
     }
-    at(end, upheavals::over);
-    runUntil(end + 1);
-    long patience = time + FAIR_MILLIS;
-    while (!isOver()) {
-      if (time > patience) {
+    scheduleAt(faultPhaseEnd, faultInjector::repairAll);
+    runUntil(faultPhaseEnd + 1);
+    long deadline = time + COMPLETION_TIMEOUT_MILLIS;
+    while (!isFinished()) {
+      if (time > deadline) {
         throw new InvariantViolation(
-            "tasks did not finish after the last fault: " + check.unended());
+            "tasks did not finish after the last fault: " + invariants.describeUnfinished());
       }
       runUntil(time + 1_000);
     }
-    check.nothingLost();
+    invariants.checkNoJobLost();
   }
 
-  private void runUntil(long until) {
-    while (!queue.isEmpty() && queue.peek().at <= until) {
-      Event next = queue.poll();
-      time = next.at;
+  private void runUntil(long endMillis) {
+    while (!queue.isEmpty() && queue.peek().dueMillis <= endMillis) {
+      Event event = queue.poll();
+      time = event.dueMillis;
       events++;
-      next.what.run();
+      event.action.run();
     }
-    time = Math.max(time, until);
+    time = Math.max(time, endMillis);
   }
 
   /** Schedules an action at an absolute time. */
-  void at(long when, Runnable what) {
-    queue.add(new Event(Math.max(when, time), number++, what));
+  void scheduleAt(long dueMillis, Runnable action) {
+    queue.add(new Event(Math.max(dueMillis, time), nextSequence++, action));
   }
 
   /** Schedules an action after a delay. */
-  void after(long millis, Runnable what) {
-    at(time + millis, what);
+  void scheduleAfter(long millis, Runnable action) {
+    scheduleAt(time + millis, action);
   }
 
   /** Appends an event to the bounded trace that is printed on a violation. */
-  void note(String who, Object what) {
-    if (trace.size() == TRACE_KEPT) {
+  void recordTrace(String actor, Object event) {
+    if (trace.size() == TRACE_LINES_MAX) {
       trace.removeFirst();
     }
-    trace.add("%,d %s %s".formatted(time, who, what));
+    trace.add("%,d %s %s".formatted(time, actor, event));
   }
 
-  private void every(long millis, FleetNode node, Runnable what) {
-    after(
+  private void scheduleRepeating(long millis, FleetNode node, Runnable action) {
+    scheduleAfter(
         1 + random.nextLong(millis),
         () -> {
-          if (node.acts()) {
-            what.run();
+          if (node.isActive()) {
+            action.run();
           }
-          every(millis, node, what);
+          scheduleRepeating(millis, node, action);
         });
   }
 
   // ---- nodes ----
 
-  private void joins(FleetNode node) {
-    note(node.name.value(), "joins");
-    node.down = false;
+  private void join(FleetNode node) {
+    recordTrace(node.name.value(), "joins");
+    node.isDown = false;
   }
 
   private void tickHost(FleetNode node) {
-    take(node, new HostInput.Tick());
+    deliverToHost(node, new HostInput.Tick());
     handOverIfReady(node);
   }
 
   private void tickHome(FleetNode node) {
-    order(node, new BooksCommand.Tick());
+    deliverToHome(node, new BooksCommand.Tick());
     for (Job job : List.copyOf(node.home.books().jobs())) {
       if (!job.ready().isEmpty()) {
         place(node, job);
@@ -227,115 +237,118 @@ public final class Fleet implements ModelEnvironment {
   /** Places a pending task on a random host, whose current state the home may not know. */
   private void place(FleetNode node, Job job) {
     FleetNode target = nodes.get(random.nextInt(nodes.size()));
-    if (network.calm() && (target.down || target.host.guests.freeSlots() == 0)) {
+    if (network.isReliable() && (target.isDown || target.host.hostMachine.freeSlots() == 0)) {
       return;
     }
     HostId host = target.host.id();
-    note(node.name.value(), "places job " + job.number() + " on " + host);
-    order(
+    recordTrace(node.name.value(), "places job " + job.number() + " on " + host);
+    deliverToHome(
         node,
         new BooksCommand.Place(List.of(new Assignment(job.number(), List.of(Run.of(0)), host))));
   }
 
   /** Passes a command to the node's home, unless the daemon is down or suspended. */
-  void order(FleetNode node, BooksCommand command) {
-    if (node.acts()) {
-      node.home.take(this, List.of(command));
-      check.home(node);
+  void deliverToHome(FleetNode node, BooksCommand command) {
+    if (node.isActive()) {
+      node.home.handle(this, List.of(command));
+      invariants.checkHome(node);
     }
   }
 
   /** Passes an input to the node's host, unless the daemon is down or suspended. */
-  void take(FleetNode node, HostInput input) {
-    if (node.acts()) {
-      node.host.take(input, this);
-      touched(node);
+  void deliverToHost(FleetNode node, HostInput input) {
+    if (node.isActive()) {
+      node.host.handle(input, this);
+      onHostChanged(node);
     }
   }
 
   /**
    * Schedules exits, kills and lease checks after any change to a host, and checks the invariants.
    */
-  void touched(FleetNode node) {
+  void onHostChanged(FleetNode node) {
     long deadline = Long.MAX_VALUE;
-    for (ModelWorkload body : node.host.bodies) {
-      FleetNode.Started started = new FleetNode.Started(body.id(), body.incarnation());
-      if (body.dying()) {
-        if (node.killed.add(started)) {
-          after(random.nextLong(KILL_MILLIS), () -> isDead(node, started));
+    for (ModelWorkload workload : node.host.workloads) {
+      FleetNode.WorkloadId workloadId =
+          new FleetNode.WorkloadId(workload.id(), workload.incarnation());
+      if (workload.isDying()) {
+        if (node.scheduledKills.add(workloadId)) {
+          scheduleAfter(random.nextLong(KILL_MILLIS), () -> completeKill(node, workloadId));
         }
         continue;
       }
-      deadline = Math.min(deadline, body.deadline());
-      if (node.begun.add(started)) {
+      deadline = Math.min(deadline, workload.deadline());
+      if (node.scheduledExits.add(workloadId)) {
         long millis = 200 + (long) (-Math.log(1 - random.nextDouble()) * 12_000);
-        after(millis, () -> ends(node, started));
+        scheduleAfter(millis, () -> exitWorkload(node, workloadId));
       }
     }
-    if (deadline < NO_LEASE && node.trueAt(deadline) < node.keeperAt) {
-      long look = node.trueAt(deadline);
-      node.keeperAt = look;
-      at(look, () -> keeper(node, look));
+    if (deadline < NO_LEASE && node.toTrueTime(deadline) < node.nextLeaseCheckAt) {
+      long checkAt = node.toTrueTime(deadline);
+      node.nextLeaseCheckAt = checkAt;
+      scheduleAt(checkAt, () -> checkLeases(node, checkAt));
     }
-    if (!node.host.inbox.isEmpty()) {
-      after(random.nextInt(20), () -> learn(node));
+    if (!node.host.keeperEvents.isEmpty()) {
+      scheduleAfter(random.nextInt(20), () -> processKeeperEvents(node));
     }
-    check.host(node);
+    invariants.checkHost(node);
   }
 
-  private void keeper(FleetNode node, long look) {
-    if (node.keeperAt == look) {
-      node.keeperAt = Long.MAX_VALUE;
-      node.host.timePasses(this);
-      touched(node);
-    }
-  }
-
-  private void isDead(FleetNode node, FleetNode.Started started) {
-    ModelWorkload body = node.host.body(started.id(), started.incarnation());
-    if (body != null) {
-      node.host.isDead(body, nowAt(node.name));
-      touched(node);
+  private void checkLeases(FleetNode node, long checkAt) {
+    if (node.nextLeaseCheckAt == checkAt) {
+      node.nextLeaseCheckAt = Long.MAX_VALUE;
+      node.host.expireLeases(this);
+      onHostChanged(node);
     }
   }
 
-  private void learn(FleetNode node) {
-    while (node.acts() && !node.host.inbox.isEmpty()) {
-      take(node, node.host.inbox.removeFirst());
+  private void completeKill(FleetNode node, FleetNode.WorkloadId workloadId) {
+    ModelWorkload workload = node.host.findWorkload(workloadId.id(), workloadId.incarnation());
+    if (workload != null) {
+      node.host.completeKill(workload, nowAt(node.name));
+      onHostChanged(node);
     }
   }
 
-  private void ends(FleetNode node, FleetNode.Started started) {
-    ModelWorkload body = node.host.body(started.id(), started.incarnation());
-    if (body == null || body.dying()) {
+  private void processKeeperEvents(FleetNode node) {
+    while (node.isActive() && !node.host.keeperEvents.isEmpty()) {
+      deliverToHost(node, node.host.keeperEvents.removeFirst());
+    }
+  }
+
+  private void exitWorkload(FleetNode node, FleetNode.WorkloadId workloadId) {
+    ModelWorkload workload = node.host.findWorkload(workloadId.id(), workloadId.incarnation());
+    if (workload == null || workload.isDying()) {
       return;
     }
-    if (body.paused()) {
-      after(1_000, () -> ends(node, started));
+    if (workload.isPaused()) {
+      scheduleAfter(1_000, () -> exitWorkload(node, workloadId));
       return;
     }
-    note(node.name.value(), started + " exits");
-    node.host.exits(body, random.nextInt(10) == 0 ? 1 : 0, nowAt(node.name));
-    touched(node);
+    recordTrace(node.name.value(), workloadId + " exits");
+    node.host.exitWorkload(workload, random.nextInt(10) == 0 ? 1 : 0, nowAt(node.name));
+    onHostChanged(node);
   }
 
   void handOverIfReady(FleetNode node) {
-    if (node.acts() && node.host.mayHandOver()) {
-      note(node.name.value(), "hands its tasks over to a new daemon");
+    if (node.isActive() && node.host.canHandOver()) {
+      recordTrace(node.name.value(), "hands its tasks over to a new daemon");
       node.host.handOver(this);
       if (node.home != null) {
         node.home.restart(this, node.host.id());
-        check.home(node);
+        invariants.checkHome(node);
       }
-      touched(node);
+      onHostChanged(node);
     }
   }
 
   private void submit() {
-    FleetNode node = nodes.get(random.nextInt(shape.homes()));
-    if (node.acts() && !node.home.isStalled()) {
-      submitted++;
-      order(node, new BooksCommand.Submit("k" + submitted, FleetUsers.spec(random), false));
+    FleetNode node = nodes.get(random.nextInt(config.homes()));
+    if (node.isActive() && !node.home.isStalled()) {
+      submittedCount++;
+      deliverToHome(
+          node,
+          new BooksCommand.Submit("k" + submittedCount, FleetUsers.randomSpec(random), false));
     }
   }
 
@@ -344,16 +357,16 @@ public final class Fleet implements ModelEnvironment {
   }
 
   List<FleetNode> homes() {
-    return nodes.subList(0, shape.homes());
+    return nodes.subList(0, config.homes());
   }
 
-  int submitted() {
-    return submitted;
+  int submittedCount() {
+    return submittedCount;
   }
 
-  private boolean isOver() {
+  private boolean isFinished() {
     for (FleetNode node : nodes) {
-      if (!node.host.guests.all().isEmpty()
+      if (!node.host.hostMachine.allGuests().isEmpty()
           || node.home != null && !node.home.books().jobs().stream().allMatch(Job::isEnded)) {
         return false;
       }
@@ -365,12 +378,12 @@ public final class Fleet implements ModelEnvironment {
   void releaseAll() {
     for (FleetNode node : homes()) {
       for (Job job : List.copyOf(node.home.books().jobs())) {
-        TaskState element = job.element(0);
-        if (element != null && element.frozen() == FrozenBy.HAND) {
-          order(node, new BooksCommand.Thaw(job.number(), null));
+        TaskState task = job.taskState(0);
+        if (task != null && task.frozen() == FrozenBy.HAND) {
+          deliverToHome(node, new BooksCommand.Thaw(job.number(), null));
         }
         if (job.isHeld()) {
-          order(node, new BooksCommand.Release(job.number()));
+          deliverToHome(node, new BooksCommand.Release(job.number()));
         }
       }
     }
@@ -380,44 +393,47 @@ public final class Fleet implements ModelEnvironment {
 
   @Override
   public void send(NodeName from, NodeName to, WireMessage message) {
-    InFlightMessage sent = new InFlightMessage(from, to, message);
+    InFlightMessage envelope = new InFlightMessage(from, to, message);
     for (long delay : network.delays(from, to)) {
-      after(delay, () -> arrives(sent));
+      scheduleAfter(delay, () -> deliver(envelope));
     }
   }
 
-  private void arrives(InFlightMessage sent) {
-    FleetNode node = byName.get(sent.to());
-    if (node.down) {
+  private void deliver(InFlightMessage envelope) {
+    FleetNode node = nodesByName.get(envelope.to());
+    if (node.isDown) {
       return;
     }
-    if (node.frozen) {
-      node.waiting.add(sent);
+    if (node.isSuspended) {
+      node.queuedMessages.add(envelope);
       return;
     }
-    note(sent.to().value(), sent);
-    switch (sent.message()) {
+    recordTrace(envelope.to().value(), envelope);
+    switch (envelope.message()) {
       case Report report -> {
         if (node.home != null) {
-          order(node, new BooksCommand.HostReport(report));
+          deliverToHome(node, new BooksCommand.HostReport(report));
         }
       }
-      case Orders m -> take(node, new HostInput.OrdersIn(m));
-      case Offer m -> take(node, new HostInput.OfferIn(sent.from(), m, null));
-      case OfferAnswer m -> take(node, new HostInput.OfferAnswerIn(m));
-      case TakeImage m -> take(node, new HostInput.TakeImageIn(sent.from(), m));
-      case ImageTaken m -> take(node, new HostInput.ImageTakenIn(m));
-      case OfferWithdrawn m -> take(node, new HostInput.OfferWithdrawnIn(m));
+      case Orders message -> deliverToHost(node, new HostInput.OrdersReceived(message));
+      case Offer message ->
+          deliverToHost(node, new HostInput.OfferReceived(envelope.from(), message, null));
+      case OfferAnswer message -> deliverToHost(node, new HostInput.OfferAnswerReceived(message));
+      case TakeImage message ->
+          deliverToHost(node, new HostInput.TakeImageReceived(envelope.from(), message));
+      case ImageTaken message -> deliverToHost(node, new HostInput.ImageTakenReceived(message));
+      case OfferWithdrawn message ->
+          deliverToHost(node, new HostInput.OfferWithdrawnReceived(message));
       case Object other -> throw new IllegalStateException("unexpected message: " + other);
     }
   }
 
   /** Resumes a suspended daemon, which first processes its queued events and messages. */
-  void thaws(FleetNode node) {
-    node.frozen = false;
-    learn(node);
-    while (node.acts() && !node.waiting.isEmpty()) {
-      arrives(node.waiting.removeFirst());
+  void resumeDaemon(FleetNode node) {
+    node.isSuspended = false;
+    processKeeperEvents(node);
+    while (node.isActive() && !node.queuedMessages.isEmpty()) {
+      deliver(node.queuedMessages.removeFirst());
     }
   }
 
@@ -425,22 +441,22 @@ public final class Fleet implements ModelEnvironment {
 
   @Override
   public ClockReading nowAt(NodeName node) {
-    return byName.get(node).nowAt(time);
+    return nodesByName.get(node).nowAt(time);
   }
 
   @Override
-  public boolean has(NodeName node, String blob) {
-    return byName.get(node).has(blob);
+  public boolean hasImage(NodeName node, String blob) {
+    return nodesByName.get(node).hasImage(blob);
   }
 
   @Override
   public HomeNode home(NodeName name) {
-    return byName.get(name).home;
+    return nodesByName.get(name).home;
   }
 
   @Override
-  public GuestsSettings settings() {
-    return new GuestsSettings(
+  public HostPolicySettings settings() {
+    return new HostPolicySettings(
         2_000, 3_000, 6_000, 1_000, 5_000, 2_000, 64, 100, 500, 2, 500, 10_000);
   }
 
@@ -464,32 +480,32 @@ public final class Fleet implements ModelEnvironment {
         0,
         0,
         0,
-        BooksLimits.USUAL.backup(),
+        BooksLimits.DEFAULTS.backupGap(),
         new BooksLimits.Retry(1_000, 10_000, 2_000),
-        new HostCircuitBreaker.Rules(0, 0, 0, 0, 0),
-        BooksLimits.StartNow.NOBODY,
-        BooksLimits.USUAL.shareHalfLifeMillis(),
-        BooksLimits.USUAL.users());
+        new HostCircuitBreaker.Settings(0, 0, 0, 0, 0),
+        BooksLimits.StartNow.DISABLED,
+        BooksLimits.DEFAULTS.shareHalfLifeMillis(),
+        BooksLimits.DEFAULTS.users());
   }
 
   @Override
   public SafetyRules rules() {
-    return shape.rules();
+    return config.rules();
   }
 
   @Override
   public int slots() {
-    return shape.slots();
+    return config.slots();
   }
 
   @Override
   public long killMillis() {
-    return LeaseRules.USUAL.marginMillis();
+    return LeaseRules.DEFAULTS.marginMillis();
   }
 
   /** Returns the guests that are running on the node. */
-  static List<Guest> running(FleetNode node) {
-    return node.host.guests.all().stream()
+  static List<Guest> runningGuests(FleetNode node) {
+    return node.host.hostMachine.allGuests().stream()
         .filter(guest -> guest.phase() == Guest.Phase.RUNNING)
         .toList();
   }

@@ -9,20 +9,20 @@ import dev.mosey.policy.lease.SafetyRules;
  * @param homes how many of the first nodes are also homes, 1 to {@code nodes}
  * @param slots the number of slots per host
  * @param jobs the total number of jobs, submitted at random times
- * @param upheavalMillis the duration of the fault phase, after which all jobs must finish
+ * @param faultPhaseMillis the duration of the fault phase, after which all jobs must finish
  * @param faultsPerNode the mean number of faults per node
  * @param rules the enabled safety rules
- * @param joining the number of non-home nodes that join during the fault phase
+ * @param lateJoiners the number of non-home nodes that join during the fault phase
  */
 public record FleetConfig(
     int nodes,
     int homes,
     int slots,
     int jobs,
-    long upheavalMillis,
+    long faultPhaseMillis,
     double faultsPerNode,
     SafetyRules rules,
-    int joining) {
+    int lateJoiners) {
   /** Small enough to run thousands of seeds per minute. */
   public static final FleetConfig SMALL =
       new FleetConfig(8, 3, 2, 12, 60_000, 1.5, SafetyRules.SAFE);
@@ -37,7 +37,7 @@ public record FleetConfig(
           "expected 2 to 10000 nodes, at least one home node (at most all nodes), and at least one"
               + " slot and one job");
     }
-    if (joining < 0 || joining > nodes - homes) {
+    if (lateJoiners < 0 || lateJoiners > nodes - homes) {
       throw new IllegalArgumentException("only nodes that are not home nodes can join later");
     }
   }
@@ -48,15 +48,15 @@ public record FleetConfig(
       int homes,
       int slots,
       int jobs,
-      long upheavalMillis,
+      long faultPhaseMillis,
       double faultsPerNode,
       SafetyRules rules) {
-    this(nodes, homes, slots, jobs, upheavalMillis, faultsPerNode, rules, 0);
+    this(nodes, homes, slots, jobs, faultPhaseMillis, faultsPerNode, rules, 0);
   }
 
   /** Returns a copy with different safety rules. */
-  public FleetConfig under(SafetyRules other) {
+  public FleetConfig withRules(SafetyRules newRules) {
     return new FleetConfig(
-        nodes, homes, slots, jobs, upheavalMillis, faultsPerNode, other, joining);
+        nodes, homes, slots, jobs, faultPhaseMillis, faultsPerNode, newRules, lateJoiners);
   }
 }

@@ -9,116 +9,116 @@ import java.util.SplittableRandom;
 
 /** Injects faults into a {@link Fleet} and schedules their repair. */
 final class FleetFaults {
-  private static final FaultKind[] ALL = FaultKind.values();
-  private static final long LONGEST = 40_000;
+  private static final FaultKind[] KINDS = FaultKind.values();
+  private static final long FAULT_MILLIS_MAX = 40_000;
 
   /** How long a handover waits for tasks that are not ready. */
-  private static final long HAND_OVER_MILLIS = 4_000;
+  private static final long HANDOVER_TIMEOUT_MILLIS = 4_000;
 
   private final Fleet fleet;
-  private final long end;
+  private final long faultPhaseEnd;
 
-  FleetFaults(Fleet fleet, long end) {
+  FleetFaults(Fleet fleet, long faultPhaseEnd) {
     this.fleet = fleet;
-    this.end = end;
+    this.faultPhaseEnd = faultPhaseEnd;
   }
 
   /** Injects a random fault into a random node. */
-  void strike() {
+  void injectRandomFault() {
     SplittableRandom random = fleet.random;
     FleetNode node = fleet.nodes.get(random.nextInt(fleet.nodes.size()));
-    FaultKind what = ALL[random.nextInt(ALL.length)];
-    if (node.down || node.frozen) {
+    FaultKind kind = KINDS[random.nextInt(KINDS.length)];
+    if (node.isDown || node.isSuspended) {
       return;
     }
-    fleet.note(node.name.value(), what);
-    long millis = 100 + random.nextLong(random.nextLong(LONGEST) + 1);
-    switch (what) {
+    fleet.recordTrace(node.name.value(), kind);
+    long millis = 100 + random.nextLong(random.nextLong(FAULT_MILLIS_MAX) + 1);
+    switch (kind) {
       case KILLED -> kill(node, millis, false);
       case POWER_LOST -> kill(node, millis, true);
       case FROZEN -> freeze(node, millis);
-      case DISK_STALLS -> stall(node, millis);
+      case DISK_STALLS -> stallDisk(node, millis);
       case BOOKS_REOPENED -> reopen(node);
-      case BOOKS_LOST -> loseBooks(node, millis);
+      case BOOKS_LOST -> scheduleRestore(node, millis);
       case HANDED_OVER -> handOver(node);
-      case CUT_OFF -> cutOff(node, millis);
-      case MUTE -> cut(Set.of(node.name), others(Set.of(node.name)), millis);
-      case DEAF -> cut(others(Set.of(node.name)), Set.of(node.name), millis);
+      case CUT_OFF -> partition(node, millis);
+      case MUTE -> blockTraffic(Set.of(node.name), nodesOutside(Set.of(node.name)), millis);
+      case DEAF -> blockTraffic(nodesOutside(Set.of(node.name)), Set.of(node.name), millis);
     }
   }
 
   /** Ends the fault phase and repairs all remaining faults. */
-  void over() {
-    fleet.network.becomesCalm();
+  void repairAll() {
+    fleet.network.makeReliable();
     for (FleetNode node : fleet.nodes) {
-      returns(node, false);
-      if (node.frozen) {
-        fleet.thaws(node);
+      restart(node, false);
+      if (node.isSuspended) {
+        fleet.resumeDaemon(node);
       }
-      goesOn(node);
+      resumeDisk(node);
     }
     fleet.releaseAll();
   }
 
-  private void kill(FleetNode node, long millis, boolean power) {
-    node.down = true;
-    node.waiting.clear();
-    node.host.bodies.clear();
-    node.host.inbox.clear();
-    node.keeperAt = Long.MAX_VALUE;
-    fleet.after(millis, () -> returns(node, power));
+  private void kill(FleetNode node, long millis, boolean isPowerLoss) {
+    node.isDown = true;
+    node.queuedMessages.clear();
+    node.host.workloads.clear();
+    node.host.keeperEvents.clear();
+    node.nextLeaseCheckAt = Long.MAX_VALUE;
+    fleet.scheduleAfter(millis, () -> restart(node, isPowerLoss));
   }
 
-  private void returns(FleetNode node, boolean power) {
-    if (!node.down) {
+  private void restart(FleetNode node, boolean isPowerLoss) {
+    if (!node.isDown) {
       return;
     }
-    node.down = false;
-    if (power) {
-      node.boots(fleet.time());
+    node.isDown = false;
+    if (isPowerLoss) {
+      node.reboot(fleet.time());
     }
     node.host.restart(fleet);
     if (node.home != null && node.backup != null) {
-      node.home.bringBack(node.backup, fleet, node.host.id());
+      node.home.restoreBackup(node.backup, fleet, node.host.id());
       node.backup = null;
     } else if (node.home != null) {
       node.home.restart(fleet, node.host.id());
     }
-    fleet.touched(node);
+    fleet.onHostChanged(node);
   }
 
   private void freeze(FleetNode node, long millis) {
-    node.frozen = true;
-    fleet.after(
+    node.isSuspended = true;
+    fleet.scheduleAfter(
         millis,
         () -> {
-          if (node.frozen) {
-            fleet.thaws(node);
+          if (node.isSuspended) {
+            fleet.resumeDaemon(node);
           }
         });
   }
 
-  private void stall(FleetNode node, long millis) {
-    if (node.home != null && fleet.time() < end) {
-      node.home.stalls();
-      fleet.after(millis, () -> goesOn(node));
+  private void stallDisk(FleetNode node, long millis) {
+    if (node.home != null && fleet.time() < faultPhaseEnd) {
+      node.home.stallDisk();
+      fleet.scheduleAfter(millis, () -> resumeDisk(node));
     }
   }
 
   /** Ends a disk stall. A suspended daemon sees the completed write only after it resumes. */
-  private void goesOn(FleetNode node) {
-    if (node.frozen) {
-      fleet.after(HAND_OVER_MILLIS, () -> goesOn(node));
-    } else if (node.home != null && !node.down) {
-      node.home.goesOn(fleet);
-      fleet.touched(node);
+  private void resumeDisk(FleetNode node) {
+    if (node.isSuspended) {
+      fleet.scheduleAfter(HANDOVER_TIMEOUT_MILLIS, () -> resumeDisk(node));
+    } else if (node.home != null && !node.isDown) {
+      node.home.resumeDisk(fleet);
+      fleet.onHostChanged(node);
     }
   }
 
   private void reopen(FleetNode node) {
     if (node.home != null) {
       node.home.restart(fleet, node.host.id());
-      fleet.touched(node);
+      fleet.onHostChanged(node);
     }
   }
 
@@ -127,22 +127,22 @@ final class FleetFaults {
    * first reopen its job records, so that the hosts have seen a newer generation than the backup
    * has.
    */
-  private void loseBooks(FleetNode node, long millis) {
+  private void scheduleRestore(FleetNode node, long millis) {
     if (node.home == null) {
       return;
     }
-    HomeNode.Entry backup = node.home.journal;
+    HomeNode.JournalEntry backup = node.home.journal;
     long epoch = node.home.books().id().epoch();
-    for (int openings = fleet.random.nextInt(4); openings > 0; openings--) {
+    for (int reopenCount = fleet.random.nextInt(4); reopenCount > 0; reopenCount--) {
       reopen(node);
     }
-    fleet.after(
+    fleet.scheduleAfter(
         millis,
         () -> {
           // Skip a backup that predates another restore, because it would reuse that epoch.
-          boolean last = node.home.books().id().epoch() == epoch;
-          if (last && node.acts() && fleet.time() < end) {
-            fleet.note(node.name.value(), "crashes and will be restored from its backup");
+          boolean isSameEpoch = node.home.books().id().epoch() == epoch;
+          if (isSameEpoch && node.isActive() && fleet.time() < faultPhaseEnd) {
+            fleet.recordTrace(node.name.value(), "crashes and will be restored from its backup");
             node.backup = backup;
             kill(node, 1_000, false);
           }
@@ -150,45 +150,47 @@ final class FleetFaults {
   }
 
   private void handOver(FleetNode node) {
-    fleet.take(node, new HostInput.HandOver(InterruptionReasons.DAEMON_RESTART));
-    fleet.after(
-        HAND_OVER_MILLIS,
+    fleet.deliverToHost(node, new HostInput.HandOver(InterruptionReasons.DAEMON_RESTART));
+    fleet.scheduleAfter(
+        HANDOVER_TIMEOUT_MILLIS,
         () -> {
-          if (node.acts() && node.host.guests.handsOver() && !node.host.mayHandOver()) {
-            fleet.take(node, new HostInput.LeaveAll(InterruptionReasons.DAEMON_RESTART));
+          if (node.isActive()
+              && node.host.hostMachine.isHandingOver()
+              && !node.host.canHandOver()) {
+            fleet.deliverToHost(node, new HostInput.EvictAll(InterruptionReasons.DAEMON_RESTART));
           }
           fleet.handOverIfReady(node);
         });
   }
 
-  private void cutOff(FleetNode node, long millis) {
+  private void partition(FleetNode node, long millis) {
     Set<NodeName> side = new HashSet<>();
     side.add(node.name);
-    double share = fleet.random.nextDouble() / 2;
-    for (FleetNode each : fleet.nodes) {
-      if (fleet.random.nextDouble() < share) {
-        side.add(each.name);
+    double probability = fleet.random.nextDouble() / 2;
+    for (FleetNode peer : fleet.nodes) {
+      if (fleet.random.nextDouble() < probability) {
+        side.add(peer.name);
       }
     }
-    cut(side, others(side), millis);
-    cut(others(side), side, millis);
+    blockTraffic(side, nodesOutside(side), millis);
+    blockTraffic(nodesOutside(side), side, millis);
   }
 
-  private void cut(Set<NodeName> from, Set<NodeName> to, long millis) {
-    if (fleet.time() < end) {
-      FleetNetwork.Cut cut = new FleetNetwork.Cut(from, to);
-      fleet.network.cut(cut);
-      fleet.after(millis, () -> fleet.network.mend(cut));
+  private void blockTraffic(Set<NodeName> from, Set<NodeName> to, long millis) {
+    if (fleet.time() < faultPhaseEnd) {
+      FleetNetwork.Partition partition = new FleetNetwork.Partition(from, to);
+      fleet.network.addPartition(partition);
+      fleet.scheduleAfter(millis, () -> fleet.network.heal(partition));
     }
   }
 
-  private Set<NodeName> others(Set<NodeName> side) {
-    Set<NodeName> others = new HashSet<>();
-    for (FleetNode each : fleet.nodes) {
-      if (!side.contains(each.name)) {
-        others.add(each.name);
+  private Set<NodeName> nodesOutside(Set<NodeName> side) {
+    Set<NodeName> outsideNodes = new HashSet<>();
+    for (FleetNode peer : fleet.nodes) {
+      if (!side.contains(peer.name)) {
+        outsideNodes.add(peer.name);
       }
     }
-    return others;
+    return outsideNodes;
   }
 }

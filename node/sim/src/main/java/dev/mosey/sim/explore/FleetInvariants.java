@@ -20,90 +20,90 @@ final class FleetInvariants {
   private final Fleet fleet;
 
   /** The nodes on which each task has an active workload. */
-  private final Map<ProcessId, Set<FleetNode>> runs = new HashMap<>();
+  private final Map<ProcessId, Set<FleetNode>> nodesByTask = new HashMap<>();
 
   /** The active tasks of each node at its last check. */
-  private final Map<NodeName, Set<ProcessId>> here = new HashMap<>();
+  private final Map<NodeName, Set<ProcessId>> tasksByNode = new HashMap<>();
 
   FleetInvariants(Fleet fleet) {
     this.fleet = fleet;
   }
 
   /** Checks a node after any action of its host. */
-  void host(FleetNode node) {
-    Set<ProcessId> now = new HashSet<>();
-    for (ModelWorkload body : node.host.bodies) {
-      if (body.counts() && !now.add(body.id())) {
+  void checkHost(FleetNode node) {
+    Set<ProcessId> activeTasks = new HashSet<>();
+    for (ModelWorkload workload : node.host.workloads) {
+      if (workload.countsAsRunning() && !activeTasks.add(workload.id())) {
         throw new InvariantViolation(
-            "two attempts of " + body.id() + " are running on " + node.name);
+            "two attempts of " + workload.id() + " are running on " + node.name);
       }
     }
-    for (ProcessId gone : here.getOrDefault(node.name, Set.of())) {
-      if (!now.contains(gone)) {
-        runs.get(gone).remove(node);
+    for (ProcessId previousTask : tasksByNode.getOrDefault(node.name, Set.of())) {
+      if (!activeTasks.contains(previousTask)) {
+        nodesByTask.get(previousTask).remove(node);
       }
     }
-    here.put(node.name, now);
-    for (ProcessId id : now) {
-      runs.computeIfAbsent(id, i -> new HashSet<>()).add(node);
-      process(id);
+    tasksByNode.put(node.name, activeTasks);
+    for (ProcessId id : activeTasks) {
+      nodesByTask.computeIfAbsent(id, key -> new HashSet<>()).add(node);
+      checkTask(id);
     }
-    guests(node);
+    checkGuests(node);
   }
 
   /** Checks a node after any action of its home. */
-  void home(FleetNode node) {
+  void checkHome(FleetNode node) {
     for (Job job : node.home.books().jobs()) {
-      process(new ProcessId(node.name, job.number(), ProcessId.SINGLE));
+      checkTask(new ProcessId(node.name, job.number(), ProcessId.SINGLE));
     }
   }
 
   /** Checks that at most one attempt of the task runs, and that it matches the job records. */
-  private void process(ProcessId id) {
-    Set<FleetNode> at = runs.getOrDefault(id, Set.of());
-    int running = 0;
-    for (FleetNode node : at) {
-      for (ModelWorkload body : node.host.bodies) {
-        if (body.id().equals(id) && body.counts()) {
-          running++;
+  private void checkTask(ProcessId id) {
+    Set<FleetNode> hosts = nodesByTask.getOrDefault(id, Set.of());
+    int runningCount = 0;
+    for (FleetNode node : hosts) {
+      for (ModelWorkload workload : node.host.workloads) {
+        if (workload.id().equals(id) && workload.countsAsRunning()) {
+          runningCount++;
           HomeNode home = fleet.home(id.home());
-          if (!home.isOfLostBooks(id.job(), body.incarnation())) {
-            owns(home.books().job(id.job()), node, body);
+          if (!home.isFromLostRecords(id.job(), workload.incarnation())) {
+            checkAssignment(home.books().job(id.job()), node, workload);
           }
         }
       }
     }
-    if (running > 1) {
+    if (runningCount > 1) {
       throw new InvariantViolation("two attempts of " + id + " are running");
     }
   }
 
-  private static void owns(Job job, FleetNode node, ModelWorkload body) {
-    TaskState element = job == null ? null : job.element(0);
-    boolean owned =
-        element != null
-            && element.isPlaced()
-            && element.host().node().equals(node.name)
-            && element.host().session() >= node.host.guests.continues()
-            && element.incarnation() == body.incarnation();
-    if (!owned) {
+  private static void checkAssignment(Job job, FleetNode node, ModelWorkload workload) {
+    TaskState task = job == null ? null : job.taskState(0);
+    boolean isAssigned =
+        task != null
+            && task.isPlaced()
+            && task.host().node().equals(node.name)
+            && task.host().session() >= node.host.hostMachine.oldestGuestSession()
+            && task.incarnation() == workload.incarnation();
+    if (!isAssigned) {
       throw new InvariantViolation(
-          body.id()
+          workload.id()
               + "/"
-              + body.incarnation()
+              + workload.incarnation()
               + " runs on "
               + node.host.id()
               + ", which is not its assigned host");
     }
   }
 
-  private void guests(FleetNode node) {
-    for (Guest guest : node.host.guests.all()) {
+  private void checkGuests(FleetNode node) {
+    for (Guest guest : node.host.hostMachine.allGuests()) {
       HomeNode home = fleet.home(guest.id().home());
       Job job = home.books().job(guest.id().job());
-      int given = job == null ? 0 : HomeNode.lastIncarnation(job);
-      if (guest.incarnation() > given
-          && !home.isOfLostBooks(guest.id().job(), guest.incarnation())) {
+      int lastIssued = job == null ? 0 : HomeNode.lastIncarnation(job);
+      if (guest.incarnation() > lastIssued
+          && !home.isFromLostRecords(guest.id().job(), guest.incarnation())) {
         throw new InvariantViolation(
             node.name + " has an attempt of " + guest.id() + " that the home node never issued");
       }
@@ -111,28 +111,36 @@ final class FleetInvariants {
   }
 
   /** Summarizes the unfinished jobs and remaining guests. */
-  String unended() {
-    List<String> left = new ArrayList<>();
+  String describeUnfinished() {
+    List<String> descriptions = new ArrayList<>();
     for (FleetNode node : fleet.nodes) {
-      node.host.guests.all().forEach(guest -> left.add(node.name + " has " + guest));
+      node.host
+          .hostMachine
+          .allGuests()
+          .forEach(guest -> descriptions.add(node.name + " has " + guest));
       if (node.home != null) {
         node.home.books().jobs().stream()
             .filter(job -> !job.isEnded())
-            .forEach(job -> left.add(node.name + "." + job.number() + ": " + job.element(0)));
+            .forEach(
+                job -> descriptions.add(node.name + "." + job.number() + ": " + job.taskState(0)));
       }
     }
-    return left.size() + " left: " + String.join("; ", left.subList(0, Math.min(3, left.size())));
+    return descriptions.size()
+        + " left: "
+        + String.join("; ", descriptions.subList(0, Math.min(3, descriptions.size())));
   }
 
   /** Checks that every acknowledged job is recorded, unless a restore from backup discarded it. */
-  void nothingLost() {
-    int kept = 0;
+  void checkNoJobLost() {
+    int accountedJobs = 0;
     for (FleetNode node : fleet.homes()) {
-      kept += node.home.books().jobs().size() + node.home.forgotten;
+      accountedJobs += node.home.books().jobs().size() + node.home.lostJobCount;
     }
-    if (kept != fleet.submitted()) {
+    if (accountedJobs != fleet.submittedCount()) {
       throw new InvariantViolation(
-          fleet.submitted() + " jobs were acknowledged, but the job records contain " + kept);
+          fleet.submittedCount()
+              + " jobs were acknowledged, but the job records contain "
+              + accountedJobs);
     }
   }
 }

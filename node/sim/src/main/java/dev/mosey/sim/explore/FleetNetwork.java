@@ -12,16 +12,16 @@ import java.util.SplittableRandom;
  */
 final class FleetNetwork {
   /** A one-way partition that drops all messages from one set of nodes to another. */
-  record Cut(Set<NodeName> from, Set<NodeName> to) {}
+  record Partition(Set<NodeName> from, Set<NodeName> to) {}
 
-  private static final double LOST = 0.03;
-  private static final double REPEATED = 0.02;
-  private static final double LATE = 0.03;
-  private static final double VERY_LATE = 0.002;
+  private static final double LOSS_PROBABILITY = 0.03;
+  private static final double DUPLICATE_PROBABILITY = 0.02;
+  private static final double DELAY_PROBABILITY = 0.03;
+  private static final double LONG_DELAY_PROBABILITY = 0.002;
 
   private final SplittableRandom random;
-  private final List<Cut> cuts = new ArrayList<>();
-  private boolean calm;
+  private final List<Partition> partitions = new ArrayList<>();
+  private boolean isReliable;
 
   FleetNetwork(SplittableRandom random) {
     this.random = random;
@@ -32,47 +32,49 @@ final class FleetNetwork {
     if (from.equals(to)) {
       return List.of(0L);
     }
-    for (Cut cut : cuts) {
-      if (cut.from.contains(from) && cut.to.contains(to)) {
+    for (Partition partition : partitions) {
+      if (partition.from.contains(from) && partition.to.contains(to)) {
         return List.of();
       }
     }
-    if (calm) {
+    if (isReliable) {
       return List.of(1 + random.nextLong(20));
     }
     List<Long> delays = new ArrayList<>(2);
-    if (random.nextDouble() >= LOST) {
-      delays.add(delay());
+    if (random.nextDouble() >= LOSS_PROBABILITY) {
+      delays.add(randomDelay());
     }
-    if (random.nextDouble() < REPEATED) {
-      delays.add(delay());
+    if (random.nextDouble() < DUPLICATE_PROBABILITY) {
+      delays.add(randomDelay());
     }
     return delays;
   }
 
-  private long delay() {
-    double kind = random.nextDouble();
-    if (kind < VERY_LATE) {
+  private long randomDelay() {
+    double draw = random.nextDouble();
+    if (draw < LONG_DELAY_PROBABILITY) {
       return 1_000 + random.nextLong(40_000);
     }
-    return kind < VERY_LATE + LATE ? random.nextLong(4_000) : 1 + random.nextLong(30);
+    return draw < LONG_DELAY_PROBABILITY + DELAY_PROBABILITY
+        ? random.nextLong(4_000)
+        : 1 + random.nextLong(30);
   }
 
-  void cut(Cut cut) {
-    cuts.add(cut);
+  void addPartition(Partition partition) {
+    partitions.add(partition);
   }
 
-  void mend(Cut cut) {
-    cuts.remove(cut);
+  void heal(Partition partition) {
+    partitions.remove(partition);
   }
 
   /** Ends all faults, so that every later message arrives promptly and exactly once. */
-  void becomesCalm() {
-    calm = true;
-    cuts.clear();
+  void makeReliable() {
+    isReliable = true;
+    partitions.clear();
   }
 
-  boolean calm() {
-    return calm;
+  boolean isReliable() {
+    return isReliable;
   }
 }

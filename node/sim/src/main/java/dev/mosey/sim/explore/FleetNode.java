@@ -11,7 +11,7 @@ import java.util.Set;
 /** One machine of a {@link Fleet}, with a host, an optional home and a drifting clock. */
 final class FleetNode {
   /** Identifies the workload of one attempt. */
-  record Started(ProcessId id, int incarnation) {}
+  record WorkloadId(ProcessId id, int incarnation) {}
 
   final NodeName name;
   final HostNode host;
@@ -20,61 +20,61 @@ final class FleetNode {
   HomeNode home;
 
   /** The journal to restore at the next restart, or null to keep the current one. */
-  HomeNode.Entry backup;
+  HomeNode.JournalEntry backup;
 
   /** The rate of the node's clock relative to true time. */
-  private final double rate;
+  private final double clockRate;
 
   /** The true time at which the boot-time clock read zero. */
   private double bootedAt;
 
   /** True while the machine is off or its daemon is dead. */
-  boolean down;
+  boolean isDown;
 
   /** True while the daemon is suspended. The keeper keeps running. */
-  boolean frozen;
+  boolean isSuspended;
 
   /** The messages that arrived while the daemon was suspended. */
-  final Deque<InFlightMessage> waiting = new ArrayDeque<>();
+  final Deque<InFlightMessage> queuedMessages = new ArrayDeque<>();
 
   /** The workloads whose exit is already scheduled. */
-  final Set<Started> begun = new HashSet<>();
+  final Set<WorkloadId> scheduledExits = new HashSet<>();
 
   /** The workloads whose kill is already scheduled to complete. */
-  final Set<Started> killed = new HashSet<>();
+  final Set<WorkloadId> scheduledKills = new HashSet<>();
 
   /**
    * The true time of the keeper's next lease check. Checks scheduled for other times are ignored.
    */
-  long keeperAt = Long.MAX_VALUE;
+  long nextLeaseCheckAt = Long.MAX_VALUE;
 
-  FleetNode(NodeName name, HostNode host, double rate, double bootedAt) {
+  FleetNode(NodeName name, HostNode host, double clockRate, double bootedAt) {
     this.name = name;
     this.host = host;
-    this.rate = rate;
+    this.clockRate = clockRate;
     this.bootedAt = bootedAt;
   }
 
   /** True if the daemon can process events. */
-  boolean acts() {
-    return !down && !frozen;
+  boolean isActive() {
+    return !isDown && !isSuspended;
   }
 
   ClockReading nowAt(long trueMillis) {
-    return new ClockReading(trueMillis, (long) ((trueMillis - bootedAt) * rate));
+    return new ClockReading(trueMillis, (long) ((trueMillis - bootedAt) * clockRate));
   }
 
   /** Returns the true time by which the boot-time clock has reached the given value. */
-  long trueAt(long bootMillis) {
-    return (long) Math.ceil(bootMillis / rate + bootedAt) + 1;
+  long toTrueTime(long bootMillis) {
+    return (long) Math.ceil(bootMillis / clockRate + bootedAt) + 1;
   }
 
   /** Resets the boot-time clock after a power loss. */
-  void boots(long trueMillis) {
+  void reboot(long trueMillis) {
     bootedAt = trueMillis - 1;
   }
 
-  boolean has(String blob) {
-    return !down && (host.images.contains(blob) || home != null && home.images.contains(blob));
+  boolean hasImage(String blob) {
+    return !isDown && (host.images.contains(blob) || home != null && home.images.contains(blob));
   }
 }

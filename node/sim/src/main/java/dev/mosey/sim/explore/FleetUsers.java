@@ -22,55 +22,58 @@ final class FleetUsers {
   /**
    * Half of the jobs migrate live and have a short lease. The others restart and have a longer one.
    */
-  static JobSpec spec(SplittableRandom random) {
-    boolean live = random.nextBoolean();
+  static JobSpec randomSpec(SplittableRandom random) {
+    boolean isLive = random.nextBoolean();
     return PlainJob.of(
         "p",
         Resources.of(1, 0),
-        live ? 3_000 : 0,
-        live ? 5_000 : 20_000,
-        live ? MoveMode.LIVE : MoveMode.RESTART,
+        isLive ? 3_000 : 0,
+        isLive ? 5_000 : 20_000,
+        isLive ? MoveMode.LIVE : MoveMode.RESTART,
         random.nextInt(5) == 0 ? NodeLoss.FAIL : NodeLoss.RESTART);
   }
 
   /** Issues one random request to migrate, freeze, thaw or cancel a task. */
-  static void meddle(Fleet fleet, boolean calm) {
+  static void issueRandomRequest(Fleet fleet, boolean isFaultPhaseOver) {
     SplittableRandom random = fleet.random;
     FleetNode node = fleet.nodes.get(random.nextInt(fleet.nodes.size()));
-    if (calm || !node.acts()) {
+    if (isFaultPhaseOver || !node.isActive()) {
       return;
     }
     NodeName target = fleet.nodes.get(random.nextInt(fleet.nodes.size())).name;
-    List<Guest> running = Fleet.running(node);
-    if (!running.isEmpty() && random.nextInt(3) > 0) {
-      Guest guest = running.get(random.nextInt(running.size()));
-      boolean freezes = random.nextInt(5) == 0;
-      fleet.note(node.name.value(), (freezes ? "freezes " : "migrates to " + target + " ") + guest);
-      fleet.take(
+    List<Guest> runningGuests = Fleet.runningGuests(node);
+    if (!runningGuests.isEmpty() && random.nextInt(3) > 0) {
+      Guest guest = runningGuests.get(random.nextInt(runningGuests.size()));
+      boolean shouldFreeze = random.nextInt(5) == 0;
+      fleet.recordTrace(
+          node.name.value(), (shouldFreeze ? "freezes " : "migrates to " + target + " ") + guest);
+      fleet.deliverToHost(
           node,
-          freezes
+          shouldFreeze
               ? new HostInput.Freeze(guest.id(), FrozenBy.LOAD)
               : new HostInput.MoveOut(guest.id(), target, "hand", 0));
       return;
     }
-    FleetNode home = fleet.nodes.get(random.nextInt(fleet.shape.homes()));
+    FleetNode home = fleet.nodes.get(random.nextInt(fleet.config.homes()));
     List<Job> jobs = home.home.books().jobs().stream().filter(job -> !job.isEnded()).toList();
-    if (!jobs.isEmpty() && home.acts()) {
-      ask(fleet, home, jobs.get(random.nextInt(jobs.size())));
+    if (!jobs.isEmpty() && home.isActive()) {
+      issueHomeCommand(fleet, home, jobs.get(random.nextInt(jobs.size())));
     }
   }
 
-  private static void ask(Fleet fleet, FleetNode home, Job job) {
-    long number = job.number();
-    TaskState element = job.element(0);
-    boolean frozen = element != null && element.frozen() == FrozenBy.HAND;
-    BooksCommand wish =
+  private static void issueHomeCommand(Fleet fleet, FleetNode home, Job job) {
+    long jobNumber = job.number();
+    TaskState task = job.taskState(0);
+    boolean isFrozen = task != null && task.frozen() == FrozenBy.HAND;
+    BooksCommand command =
         switch (fleet.random.nextInt(4)) {
-          case 0 -> new BooksCommand.Cancel(number, null, "u");
+          case 0 -> new BooksCommand.Cancel(jobNumber, null, "u");
           default ->
-              frozen ? new BooksCommand.Thaw(number, null) : new BooksCommand.Freeze(number, null);
+              isFrozen
+                  ? new BooksCommand.Thaw(jobNumber, null)
+                  : new BooksCommand.Freeze(jobNumber, null);
         };
-    fleet.note(home.name.value(), wish);
-    fleet.order(home, wish);
+    fleet.recordTrace(home.name.value(), command);
+    fleet.deliverToHome(home, command);
   }
 }

@@ -28,27 +28,27 @@ import java.util.TreeSet;
  */
 final class HomeNode {
   /** An entry of the journal, an immutable linked list (newest first) that states share. */
-  record Entry(BooksEvent event, Entry before) {}
+  record JournalEntry(BooksEvent event, JournalEntry previous) {}
 
   final NodeName name;
   HomeMachine machine;
-  Entry journal;
+  JournalEntry journal;
   final TreeSet<String> images = new TreeSet<>();
 
   /** The highest attempt number of each job in job records that have since been lost. */
-  private Map<Long, Integer> lost = Map.of();
+  private Map<Long, Integer> lostIncarnations = Map.of();
 
   /** True while the disk is stalled, so that new writes do not complete. */
-  private boolean stalls;
+  private boolean isStalled;
 
   /** The decided batch that is waiting for the disk, or null. */
-  private BatchResult unwritten;
+  private BatchResult pendingWrite;
 
   /** Orders are numbered when sent, because lease renewals can overtake an unwritten batch. */
   private long ordersSent;
 
   /** The number of acknowledged jobs that were missing from restored backups. */
-  int forgotten;
+  int lostJobCount;
 
   HomeNode(NodeName name) {
     this.name = name;
@@ -59,10 +59,10 @@ final class HomeNode {
     copy.machine = machine.copy();
     copy.journal = journal;
     copy.images.addAll(images);
-    copy.lost = lost;
-    copy.forgotten = forgotten;
-    copy.stalls = stalls;
-    copy.unwritten = unwritten;
+    copy.lostIncarnations = lostIncarnations;
+    copy.lostJobCount = lostJobCount;
+    copy.isStalled = isStalled;
+    copy.pendingWrite = pendingWrite;
     copy.ordersSent = ordersSent;
     return copy;
   }
@@ -72,284 +72,297 @@ final class HomeNode {
   }
 
   /** Decides the commands as one batch, journals the events and executes the effects. */
-  void take(ModelEnvironment ground, List<BooksCommand> batch) {
-    if (unwritten != null) {
-      batch.forEach(command -> renew(command, ground));
+  void handle(ModelEnvironment environment, List<BooksCommand> batch) {
+    if (pendingWrite != null) {
+      batch.forEach(command -> renewLeases(command, environment));
       return;
     }
-    Map<Long, Known> before = new HashMap<>();
-    books().jobs().forEach(job -> before.put(job.number(), known(job)));
-    BatchResult turn = machine.turn(batch, ground.nowAt(name));
-    turn.events().forEach(event -> check(before, event));
-    if (stalls && !turn.events().isEmpty()) {
-      unwritten = turn;
+    Map<Long, TaskSnapshot> snapshots = new HashMap<>();
+    books().jobs().forEach(job -> snapshots.put(job.number(), snapshotOf(job)));
+    BatchResult result = machine.processBatch(batch, environment.nowAt(name));
+    result.events().forEach(event -> checkEvent(snapshots, event));
+    if (isStalled && !result.events().isEmpty()) {
+      pendingWrite = result;
     } else {
-      written(turn, ground);
+      commit(result, environment);
     }
   }
 
   /** During a pending write the home only renews leases. Other commands must be retried. */
-  private void renew(BooksCommand command, ModelEnvironment ground) {
+  private void renewLeases(BooksCommand command, ModelEnvironment environment) {
     if (command instanceof BooksCommand.HostReport(var report)) {
-      for (HomeEffect effect : machine.renew(report, ground.nowAt(name))) {
+      for (HomeEffect effect : machine.renew(report, environment.nowAt(name))) {
         if (effect instanceof HomeEffect.SendOrders(var to, var orders)) {
-          send(to, orders, ground);
+          send(to, orders, environment);
         }
       }
     }
   }
 
-  private void written(BatchResult turn, ModelEnvironment ground) {
-    journal(turn);
+  private void commit(BatchResult result, ModelEnvironment environment) {
+    appendToJournal(result);
     List<BooksCommand> commands = new ArrayList<>();
-    for (HomeEffect effect : turn.effects()) {
+    for (HomeEffect effect : result.effects()) {
       switch (effect) {
-        case HomeEffect.SendOrders(var to, var orders) -> send(to, orders, ground);
-        case HomeEffect.FetchImage fetch -> commands.add(fetched(fetch, ground));
-        case HomeEffect.CheckImage(var process, var image) -> {
+        case HomeEffect.SendOrders(var to, var orders) -> send(to, orders, environment);
+        case HomeEffect.FetchImage fetch -> commands.add(fetchImage(fetch, environment));
+        case HomeEffect.CheckImage(var processId, var image) -> {
           if (!images.contains(image.blob().sha256())) {
-            commands.add(new BooksCommand.ImageDamaged(process, image.blob(), "damaged"));
+            commands.add(new BooksCommand.ImageDamaged(processId, image.blob(), "damaged"));
           }
         }
-        case HomeEffect.CheckInputs check -> {}
-        case HomeEffect.Deliver(var process, var incarnation, var spec, var files) ->
-            commands.add(new BooksCommand.Delivered(process, incarnation, null, true));
-        case HomeEffect.TrustChanged changed -> {}
-        case HomeEffect.AskDependency ask -> {}
-        case HomeEffect.QueueChanged changed -> {}
+        case HomeEffect.CheckInputs ignored -> {}
+        case HomeEffect.Deliver(var processId, var incarnation, var spec, var files) ->
+            commands.add(new BooksCommand.Delivered(processId, incarnation, null, true));
+        case HomeEffect.TrustChanged ignored -> {}
+        case HomeEffect.AskDependency ignored -> {}
+        case HomeEffect.QueueChanged ignored -> {}
       }
     }
     if (!commands.isEmpty()) {
-      take(ground, commands);
+      handle(environment, commands);
     }
   }
 
-  private void journal(BatchResult turn) {
-    for (BooksEvent event : turn.events()) {
-      journal = new Entry(event, journal);
+  private void appendToJournal(BatchResult result) {
+    for (BooksEvent event : result.events()) {
+      journal = new JournalEntry(event, journal);
     }
   }
 
-  private void send(NodeName to, Orders all, ModelEnvironment ground) {
+  private void send(NodeName to, Orders orders, ModelEnvironment environment) {
     ordersSent++;
-    ground.send(
+    environment.send(
         name,
         to,
-        new Orders(all.books(), ordersSent, all.to(), all.answers(), all.orders(), all.specs()));
+        new Orders(
+            orders.books(),
+            ordersSent,
+            orders.to(),
+            orders.answers(),
+            orders.orders(),
+            orders.specs()));
   }
 
-  /** Stalls the disk until {@link #goesOn} is called. */
-  void stalls() {
-    stalls = true;
+  /** Stalls the disk until {@link #resumeDisk} is called. */
+  void stallDisk() {
+    isStalled = true;
   }
 
   boolean isStalled() {
-    return stalls;
+    return isStalled;
   }
 
   /** Returns the batch that is waiting for the disk, or null. */
-  BatchResult unwritten() {
-    return unwritten;
+  BatchResult pendingWrite() {
+    return pendingWrite;
   }
 
   /** Ends the stall and completes the pending write. */
-  void goesOn(ModelEnvironment ground) {
-    stalls = false;
-    BatchResult turn = unwritten;
-    unwritten = null;
-    if (turn != null) {
-      written(turn, ground);
+  void resumeDisk(ModelEnvironment environment) {
+    isStalled = false;
+    BatchResult result = pendingWrite;
+    pendingWrite = null;
+    if (result != null) {
+      commit(result, environment);
     }
   }
 
   /** Crashes the home after the pending write is durable but before its effects are executed. */
-  void restartAfterWrite(ModelEnvironment ground, HostId by) {
-    journal(unwritten);
-    unwritten = null;
-    restart(ground, by);
+  void restartAfterWrite(ModelEnvironment environment, HostId daemonId) {
+    appendToJournal(pendingWrite);
+    pendingWrite = null;
+    restart(environment, daemonId);
   }
 
-  private BooksCommand fetched(HomeEffect.FetchImage fetch, ModelEnvironment ground) {
+  private BooksCommand fetchImage(HomeEffect.FetchImage fetch, ModelEnvironment environment) {
     Image image = fetch.image();
     String blob = image.blob().sha256();
-    if (!images.contains(blob) && !ground.has(image.at(), blob)) {
-      return new BooksCommand.ImageNotKept(fetch.process(), fetch.incarnation(), "gone");
+    if (!images.contains(blob) && !environment.hasImage(image.at(), blob)) {
+      return new BooksCommand.ImageFetchFailed(fetch.process(), fetch.incarnation(), "gone");
     }
     images.add(blob);
-    return new BooksCommand.ImageKept(
+    return new BooksCommand.ImageStored(
         fetch.process(),
         fetch.incarnation(),
         new Image(image.blob(), image.format(), name, 0, 0, image.takenAtMillis()));
   }
 
   /** Crashes the home and recovers the job records from the journal. */
-  void restart(ModelEnvironment ground, HostId by) {
-    Books replayed = replay(ground);
-    if (machine != null && unwritten == null && !replayed.equals(books())) {
+  void restart(ModelEnvironment environment, HostId daemonId) {
+    Books replayedBooks = replay(environment);
+    if (machine != null && pendingWrite == null && !replayedBooks.equals(books())) {
       throw new InvariantViolation(
           "the job records replayed from the journal differ from those before the restart");
     }
-    open(replayed, false, ground, by);
+    open(replayedBooks, false, environment, daemonId);
   }
 
   /** Crashes the home and replaces its job records with a backup. */
-  void bringBack(Entry backup, ModelEnvironment ground, HostId by) {
-    Map<Long, Integer> given = new HashMap<>(lost);
-    books().jobs().forEach(job -> given.merge(job.number(), lastIncarnation(job), Math::max));
-    lost = given;
-    int known = books().jobs().size();
+  void restoreBackup(JournalEntry backup, ModelEnvironment environment, HostId daemonId) {
+    Map<Long, Integer> issuedIncarnations = new HashMap<>(lostIncarnations);
+    books()
+        .jobs()
+        .forEach(job -> issuedIncarnations.merge(job.number(), lastIncarnation(job), Math::max));
+    lostIncarnations = issuedIncarnations;
+    int jobsBefore = books().jobs().size();
     journal = backup;
-    open(replay(ground), true, ground, by);
-    forgotten += known - books().jobs().size();
+    open(replay(environment), true, environment, daemonId);
+    lostJobCount += jobsBefore - books().jobs().size();
   }
 
-  private Books replay(ModelEnvironment ground) {
+  private Books replay(ModelEnvironment environment) {
     List<BooksEvent> events = new ArrayList<>();
-    for (Entry entry = journal; entry != null; entry = entry.before()) {
+    for (JournalEntry entry = journal; entry != null; entry = entry.previous()) {
       events.add(entry.event());
     }
-    Books replayed = new Books(name, ground.limits());
+    Books replayedBooks = new Books(name, environment.limits());
     for (int i = events.size() - 1; i >= 0; i--) {
-      replayed.apply(events.get(i));
+      replayedBooks.apply(events.get(i));
     }
-    return replayed;
+    return replayedBooks;
   }
 
-  private void open(Books replayed, boolean fromBackup, ModelEnvironment ground, HostId by) {
-    stalls = false;
-    unwritten = null;
-    LeaseRules lease = new LeaseRules(0.01, ground.killMillis());
-    machine = new HomeMachine(replayed, lease, ground.rules(), ground.nowAt(name));
-    take(ground, List.of(new BooksCommand.Open(by, "store", fromBackup, fromBackup)));
+  private void open(
+      Books replayedBooks, boolean fromBackup, ModelEnvironment environment, HostId daemonId) {
+    isStalled = false;
+    pendingWrite = null;
+    LeaseRules lease = new LeaseRules(0.01, environment.killMillis());
+    machine = new HomeMachine(replayedBooks, lease, environment.rules(), environment.nowAt(name));
+    handle(environment, List.of(new BooksCommand.Open(daemonId, "store", fromBackup, fromBackup)));
   }
 
   /** True if the attempt was issued by lost job records, so the current ones may not know it. */
-  boolean isOfLostBooks(long job, int incarnation) {
-    return incarnation <= lost.getOrDefault(job, 0);
+  boolean isFromLostRecords(long job, int incarnation) {
+    return incarnation <= lostIncarnations.getOrDefault(job, 0);
   }
 
   /** Returns the highest attempt number issued for the job, or 0 if there is none. */
   static int lastIncarnation(Job job) {
-    TaskState element = job.element(0);
-    return element != null
-        ? element.incarnation()
-        : job.isEnded() ? job.ending(0).incarnation() : 0;
+    TaskState task = job.taskState(0);
+    return task != null ? task.incarnation() : job.isEnded() ? job.exitOf(0).incarnation() : 0;
   }
 
   /** Counts the restarts and migrations in the journal. */
-  long restarts() {
+  long countRestarts() {
     long restarts = 0;
-    for (Entry entry = journal; entry != null; entry = entry.before()) {
-      boolean again =
+    for (JournalEntry entry = journal; entry != null; entry = entry.previous()) {
+      boolean isRestartOrMigration =
           entry.event() instanceof BooksEvent.Moved
               || entry.event() instanceof BooksEvent.Placed placed && placed.incarnation() > 1;
-      restarts += again ? 1 : 0;
+      restarts += isRestartOrMigration ? 1 : 0;
     }
     return restarts;
   }
 
-  private Known known(Job job) {
-    Known known = Known.of(job);
-    int given = Math.max(known.incarnation, lost.getOrDefault(job.number(), 0));
-    return new Known(given, known.host, known.cancelled, known.ended, known.frozen);
+  private TaskSnapshot snapshotOf(Job job) {
+    TaskSnapshot snapshot = TaskSnapshot.of(job);
+    int lastIssued = Math.max(snapshot.incarnation, lostIncarnations.getOrDefault(job.number(), 0));
+    return new TaskSnapshot(
+        lastIssued, snapshot.host, snapshot.cancelled, snapshot.ended, snapshot.frozen);
   }
 
   /** The state of a task against which the next event is checked. */
-  private record Known(
+  private record TaskSnapshot(
       int incarnation, HostId host, boolean cancelled, boolean ended, boolean frozen) {
-    static Known of(Job job) {
-      TaskState element = job.element(0);
-      return element == null
-          ? new Known(0, null, false, job.isEnded(), false)
-          : new Known(
-              element.incarnation(),
-              element.isPlaced() ? element.host() : null,
-              element.cancelled(),
+    static TaskSnapshot of(Job job) {
+      TaskState task = job.taskState(0);
+      return task == null
+          ? new TaskSnapshot(0, null, false, job.isEnded(), false)
+          : new TaskSnapshot(
+              task.incarnation(),
+              task.isPlaced() ? task.host() : null,
+              task.cancelled(),
               job.isEnded(),
-              element.frozen() == FrozenBy.HAND);
+              task.frozen() == FrozenBy.HAND);
     }
 
-    Known frozen(boolean is) {
-      return new Known(incarnation, host, cancelled, ended, is);
+    TaskSnapshot withFrozen(boolean isFrozen) {
+      return new TaskSnapshot(incarnation, host, cancelled, ended, isFrozen);
     }
   }
 
   /** Checks that the event is legal in the task's previous state, and updates that state. */
-  private void check(Map<Long, Known> before, BooksEvent event) {
+  private void checkEvent(Map<Long, TaskSnapshot> snapshots, BooksEvent event) {
     switch (event) {
       case BooksEvent.Submitted e -> {
-        if (lost.containsKey(e.job())) {
+        if (lostIncarnations.containsKey(e.job())) {
           throw new InvariantViolation("a job number was issued twice");
         }
       }
       case BooksEvent.Placed e -> {
-        Known known = before.get(e.job());
-        if (known.cancelled || known.ended) {
+        TaskSnapshot snapshot = snapshots.get(e.job());
+        if (snapshot.cancelled || snapshot.ended) {
           throw new InvariantViolation("a cancelled or finished task was placed again");
         }
-        if (known.frozen) {
+        if (snapshot.frozen) {
           throw new InvariantViolation("a frozen task was placed before it was resumed");
         }
-        if (known.host != null) {
+        if (snapshot.host != null) {
           throw new InvariantViolation("a task that already has a host was placed again");
         }
-        before.put(e.job(), given(known, e.incarnation(), e.host()));
+        snapshots.put(e.job(), issueAttempt(snapshot, e.incarnation(), e.host()));
       }
       case BooksEvent.Moved e -> {
-        Known known = before.get(e.job());
-        if (known.cancelled || known.ended) {
+        TaskSnapshot snapshot = snapshots.get(e.job());
+        if (snapshot.cancelled || snapshot.ended) {
           throw new InvariantViolation("a cancelled or finished task was migrated");
         }
-        if (!e.from().equals(known.host)) {
+        if (!e.from().equals(snapshot.host)) {
           throw new InvariantViolation("a task was migrated from a node that was not its host");
         }
-        before.put(e.job(), given(known, e.incarnation(), e.to()));
+        snapshots.put(e.job(), issueAttempt(snapshot, e.incarnation(), e.to()));
       }
       case BooksEvent.CancelAsked e -> {
-        Known known = before.get(e.job());
-        before.put(
-            e.job(), new Known(known.incarnation, known.host, true, known.ended, known.frozen));
+        TaskSnapshot snapshot = snapshots.get(e.job());
+        snapshots.put(
+            e.job(),
+            new TaskSnapshot(
+                snapshot.incarnation, snapshot.host, true, snapshot.ended, snapshot.frozen));
       }
       case BooksEvent.Requeued e -> {
-        Known known = before.get(e.job());
-        before.put(
+        TaskSnapshot snapshot = snapshots.get(e.job());
+        snapshots.put(
             e.job(),
-            new Known(known.incarnation, null, known.cancelled, known.ended, known.frozen));
+            new TaskSnapshot(
+                snapshot.incarnation, null, snapshot.cancelled, snapshot.ended, snapshot.frozen));
       }
       case BooksEvent.Ended e -> {
-        Known known = before.get(e.job());
-        if (known.ended) {
+        TaskSnapshot snapshot = snapshots.get(e.job());
+        if (snapshot.ended) {
           throw new InvariantViolation("a task finished twice");
         }
-        if (known.cancelled && e.outcome() != Outcome.CANCELLED) {
+        if (snapshot.cancelled && e.outcome() != Outcome.CANCELLED) {
           throw new InvariantViolation("a cancelled task finished as " + e.outcome());
         }
-        before.put(e.job(), new Known(known.incarnation, null, known.cancelled, true, false));
+        snapshots.put(
+            e.job(), new TaskSnapshot(snapshot.incarnation, null, snapshot.cancelled, true, false));
       }
       case BooksEvent.Held e -> {
         if (e.frozen() != null) {
-          before.put(e.job(), before.get(e.job()).frozen(true));
+          snapshots.put(e.job(), snapshots.get(e.job()).withFrozen(true));
         }
       }
-      case BooksEvent.Released e -> before.put(e.job(), before.get(e.job()).frozen(false));
+      case BooksEvent.Released e ->
+          snapshots.put(e.job(), snapshots.get(e.job()).withFrozen(false));
       case BooksEvent other -> {}
     }
   }
 
-  private static Known given(Known known, int incarnation, HostId host) {
-    if (incarnation <= known.incarnation) {
+  private static TaskSnapshot issueAttempt(TaskSnapshot snapshot, int incarnation, HostId host) {
+    if (incarnation <= snapshot.incarnation) {
       throw new InvariantViolation("an attempt number was issued twice");
     }
-    return new Known(incarnation, host, known.cancelled, known.ended, known.frozen);
+    return new TaskSnapshot(incarnation, host, snapshot.cancelled, snapshot.ended, snapshot.frozen);
   }
 
   /** Checks that the home has recorded the outcome of a guest that its host discards. */
   void checkDropped(Guest guest) {
     Job job = books().job(guest.id().job());
-    TaskState element = job == null ? null : job.element(0);
-    boolean waitedFor =
-        element != null && element.isPlaced() && element.incarnation() == guest.incarnation();
-    if (waitedFor && !isOfLostBooks(job.number(), guest.incarnation())) {
+    TaskState task = job == null ? null : job.taskState(0);
+    boolean isStillAssigned =
+        task != null && task.isPlaced() && task.incarnation() == guest.incarnation();
+    if (isStillAssigned && !isFromLostRecords(job.number(), guest.incarnation())) {
       throw new InvariantViolation(
           "a host discarded an exit status that the home node had not recorded");
     }

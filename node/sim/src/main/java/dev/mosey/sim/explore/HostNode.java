@@ -30,57 +30,57 @@ import java.util.TreeSet;
  */
 final class HostNode {
   final NodeName name;
-  HostMachine guests;
-  final List<ModelWorkload> bodies = new ArrayList<>();
+  HostMachine hostMachine;
+  final List<ModelWorkload> workloads = new ArrayList<>();
 
   /** The workloads still running on partitioned machines whose node name this machine has taken. */
-  final List<ModelWorkload> cutOff = new ArrayList<>();
+  final List<ModelWorkload> partitionedWorkloads = new ArrayList<>();
 
-  int machine = 1;
+  int machineNumber = 1;
   final TreeMap<ProcessId, TreeMap<Integer, Guest>> spool = new TreeMap<>();
   final TreeSet<String> images = new TreeSet<>();
-  final List<HostInput> inbox = new ArrayList<>();
-  final TreeMap<NodeName, BooksId> books = new TreeMap<>();
+  final List<HostInput> keeperEvents = new ArrayList<>();
+  final TreeMap<NodeName, BooksId> booksByHome = new TreeMap<>();
 
-  HostNode(NodeName name, HostMachine guests) {
+  HostNode(NodeName name, HostMachine hostMachine) {
     this.name = name;
-    this.guests = guests;
+    this.hostMachine = hostMachine;
   }
 
   HostNode copy() {
-    HostNode copy = new HostNode(name, guests.copy());
-    copy.bodies.addAll(bodies);
-    copy.cutOff.addAll(cutOff);
-    copy.machine = machine;
+    HostNode copy = new HostNode(name, hostMachine.copy());
+    copy.workloads.addAll(workloads);
+    copy.partitionedWorkloads.addAll(partitionedWorkloads);
+    copy.machineNumber = machineNumber;
     spool.forEach((id, byIncarnation) -> copy.spool.put(id, new TreeMap<>(byIncarnation)));
     copy.images.addAll(images);
-    copy.inbox.addAll(inbox);
-    copy.books.putAll(books);
+    copy.keeperEvents.addAll(keeperEvents);
+    copy.booksByHome.putAll(booksByHome);
     return copy;
   }
 
   HostId id() {
-    return guests.self();
+    return hostMachine.self();
   }
 
-  static HostInput room(int slots) {
+  static HostInput capacityInput(int slots) {
     return new HostInput.CapacityChanged(
         new Capacity(Resources.of(slots, 0), slots), HostInput.Mode.OPEN);
   }
 
-  ModelWorkload body(ProcessId id, int incarnation) {
-    for (ModelWorkload body : bodies) {
-      if (body.id().equals(id) && body.incarnation() == incarnation) {
-        return body;
+  ModelWorkload findWorkload(ProcessId id, int incarnation) {
+    for (ModelWorkload workload : workloads) {
+      if (workload.id().equals(id) && workload.incarnation() == incarnation) {
+        return workload;
       }
     }
     return null;
   }
 
-  private void replace(ModelWorkload old, ModelWorkload changed) {
-    bodies.remove(old);
-    if (changed != null) {
-      bodies.add(changed);
+  private void replace(ModelWorkload current, ModelWorkload replacement) {
+    workloads.remove(current);
+    if (replacement != null) {
+      workloads.add(replacement);
     }
   }
 
@@ -88,32 +88,32 @@ final class HostNode {
    * Kills the workloads whose leases have expired. A slow kill completes on the next call. The exit
    * events are queued for the daemon.
    */
-  void timePasses(ModelEnvironment ground) {
-    ClockReading now = ground.nowAt(name);
-    cutOff.removeIf(body -> body.deadline() <= now.bootMillis());
-    for (ModelWorkload body : List.copyOf(bodies)) {
-      boolean over = body.deadline() <= now.bootMillis();
-      if (over && body.dying()) {
-        isDead(body, now);
-      } else if (over) {
-        HostInput told = end(body, 9, ground, now);
-        if (told != null) {
-          inbox.add(told);
+  void expireLeases(ModelEnvironment environment) {
+    ClockReading now = environment.nowAt(name);
+    partitionedWorkloads.removeIf(workload -> workload.deadline() <= now.bootMillis());
+    for (ModelWorkload workload : List.copyOf(workloads)) {
+      boolean isExpired = workload.deadline() <= now.bootMillis();
+      if (isExpired && workload.isDying()) {
+        completeKill(workload, now);
+      } else if (isExpired) {
+        HostInput exitEvent = kill(workload, 9, environment, now);
+        if (exitEvent != null) {
+          keeperEvents.add(exitEvent);
         }
       }
     }
   }
 
   /** Removes a dying workload and queues its exit event. */
-  void isDead(ModelWorkload body, ClockReading now) {
-    replace(body, null);
-    inbox.add(ended(body, 9, now));
+  void completeKill(ModelWorkload workload, ClockReading now) {
+    replace(workload, null);
+    keeperEvents.add(killedEvent(workload, 9, now));
   }
 
-  static HostInput ended(ModelWorkload body, int signal, ClockReading now) {
-    return new HostInput.BodyEnded(
-        body.id(),
-        body.incarnation(),
+  static HostInput killedEvent(ModelWorkload workload, int signal, ClockReading now) {
+    return new HostInput.WorkloadExited(
+        workload.id(),
+        workload.incarnation(),
         Exit.signal(signal),
         OutputEnds.NONE,
         now.epochMillis(),
@@ -121,12 +121,12 @@ final class HostNode {
   }
 
   /** Simulates a workload exiting on its own. */
-  void exits(ModelWorkload body, int code, ClockReading now) {
-    replace(body, null);
-    inbox.add(
-        new HostInput.BodyEnded(
-            body.id(),
-            body.incarnation(),
+  void exitWorkload(ModelWorkload workload, int code, ClockReading now) {
+    replace(workload, null);
+    keeperEvents.add(
+        new HostInput.WorkloadExited(
+            workload.id(),
+            workload.incarnation(),
             Exit.code(code),
             OutputEnds.NONE,
             now.epochMillis(),
@@ -134,184 +134,200 @@ final class HostNode {
   }
 
   /** Simulates a daemon crash: the keeper kills all workloads, and a new session starts. */
-  void restart(ModelEnvironment ground) {
-    bodies.clear();
-    inbox.clear();
-    List<Guest> kept = new ArrayList<>();
-    spool.values().forEach(byIncarnation -> kept.addAll(byIncarnation.values()));
+  void restart(ModelEnvironment environment) {
+    workloads.clear();
+    keeperEvents.clear();
+    List<Guest> spooledGuests = new ArrayList<>();
+    spool.values().forEach(byIncarnation -> spooledGuests.addAll(byIncarnation.values()));
     images.clear();
-    for (Guest guest : kept) {
+    for (Guest guest : spooledGuests) {
       if (guest.image() != null) {
         images.add(guest.image().blob().sha256());
       }
     }
-    begin(kept, new HostMachine.Carried(id().session() + 1, List.of()), ground);
+    startSession(
+        spooledGuests, new HostMachine.HandoverState(id().session() + 1, List.of()), environment);
   }
 
   /** Partitions the machine with its workloads, and starts a clone under the same node name. */
-  void giveWayToACopy(ModelEnvironment ground) {
-    cutOff.addAll(bodies);
-    machine++;
-    restart(ground);
+  void replaceWithClone(ModelEnvironment environment) {
+    partitionedWorkloads.addAll(workloads);
+    machineNumber++;
+    restart(environment);
   }
 
-  private void begin(List<Guest> kept, HostMachine.Carried carried, ModelEnvironment ground) {
-    guests =
+  private void startSession(
+      List<Guest> spooledGuests,
+      HostMachine.HandoverState handoverState,
+      ModelEnvironment environment) {
+    hostMachine =
         new HostMachine(
             new HostId(name, id().session() + 1),
-            ground.settings(),
-            ground.rules(),
-            kept,
-            List.copyOf(books.values()),
-            carried);
-    guests.handle(room(ground.slots()), ground.nowAt(name));
+            environment.settings(),
+            environment.rules(),
+            spooledGuests,
+            List.copyOf(booksByHome.values()),
+            handoverState);
+    hostMachine.handle(capacityInput(environment.slots()), environment.nowAt(name));
   }
 
-  boolean mayHandOver() {
-    return guests.isReadyToHandOver() && inbox.isEmpty();
+  boolean canHandOver() {
+    return hostMachine.isReadyToHandOver() && keeperEvents.isEmpty();
   }
 
   /**
    * Starts a new daemon session that adopts the running workloads. The host must be ready for
    * handover.
    */
-  void handOver(ModelEnvironment ground) {
-    HostMachine.Carried carried = guests.carried();
-    List<Guest> kept = new ArrayList<>();
-    spool.values().forEach(byIncarnation -> kept.addAll(byIncarnation.values()));
-    begin(kept, carried, ground);
+  void handOver(ModelEnvironment environment) {
+    HostMachine.HandoverState handoverState = hostMachine.handoverState();
+    List<Guest> spooledGuests = new ArrayList<>();
+    spool.values().forEach(byIncarnation -> spooledGuests.addAll(byIncarnation.values()));
+    startSession(spooledGuests, handoverState, environment);
   }
 
   /** Handles an input, and then the immediate responses to its effects. */
-  void take(HostInput first, ModelEnvironment ground) {
-    List<HostInput> inputs = new ArrayList<>(List.of(first));
-    ClockReading now = ground.nowAt(name);
+  void handle(HostInput input, ModelEnvironment environment) {
+    List<HostInput> inputs = new ArrayList<>(List.of(input));
+    ClockReading now = environment.nowAt(name);
     while (!inputs.isEmpty()) {
-      for (HostEffect effect : guests.handle(inputs.remove(0), now)) {
-        HostInput answer = execute(effect, ground, now);
-        if (answer instanceof HostInput.BodyPaused e && e.image() != null) {
-          inputs.add(new HostInput.BodyPacked(e.id(), e.incarnation(), e.image()));
+      for (HostEffect effect : hostMachine.handle(inputs.remove(0), now)) {
+        HostInput response = execute(effect, environment, now);
+        if (response instanceof HostInput.WorkloadPaused e && e.image() != null) {
+          inputs.add(new HostInput.WorkloadDumped(e.id(), e.incarnation(), e.image()));
         }
-        if (answer != null) {
-          inputs.add(answer);
+        if (response != null) {
+          inputs.add(response);
         }
       }
     }
   }
 
-  private HostInput execute(HostEffect effect, ModelEnvironment ground, ClockReading now) {
+  private HostInput execute(HostEffect effect, ModelEnvironment environment, ClockReading now) {
     switch (effect) {
       case HostEffect.Send(var to, var message) ->
-          ground.send(
+          environment.send(
               name,
               to,
-              message instanceof Report report ? report.from("machine " + machine) : message);
-      case HostEffect.StartBody e -> {
+              message instanceof Report report ? report.from("machine " + machineNumber) : message);
+      case HostEffect.StartWorkload e -> {
         // The keeper does not start a workload whose lease has expired.
         if (e.deadlineBootMillis() > now.bootMillis()) {
-          boolean beginsAgain = e.spec().move() != MoveMode.LIVE;
-          bodies.add(
+          boolean restartsOnMigration = e.spec().move() != MoveMode.LIVE;
+          workloads.add(
               new ModelWorkload(
-                  e.id(), e.incarnation(), e.deadlineBootMillis(), beginsAgain, false, false));
-          return new HostInput.BodyStarted(e.id(), e.incarnation(), now.epochMillis());
+                  e.id(),
+                  e.incarnation(),
+                  e.deadlineBootMillis(),
+                  restartsOnMigration,
+                  false,
+                  false));
+          return new HostInput.WorkloadStarted(e.id(), e.incarnation(), now.epochMillis());
         }
       }
-      case HostEffect.PauseBody e -> {
-        ModelWorkload body = body(e.id(), e.incarnation());
-        if (body != null) {
-          replace(body, body.pause(true));
-          return packed(e, now);
+      case HostEffect.PauseWorkload e -> {
+        ModelWorkload workload = findWorkload(e.id(), e.incarnation());
+        if (workload != null) {
+          replace(workload, workload.withPaused(true));
+          return checkpoint(e, now);
         }
       }
-      case HostEffect.ResumeBody e -> {
-        ModelWorkload body = body(e.id(), e.incarnation());
-        if (body != null) {
-          replace(body, body.pause(false));
+      case HostEffect.ResumeWorkload e -> {
+        ModelWorkload workload = findWorkload(e.id(), e.incarnation());
+        if (workload != null) {
+          replace(workload, workload.withPaused(false));
         }
       }
-      case HostEffect.StopBody e -> {
-        return end(body(e.id(), e.incarnation()), 15, ground, now);
+      case HostEffect.StopWorkload e -> {
+        return kill(findWorkload(e.id(), e.incarnation()), 15, environment, now);
       }
-      case HostEffect.KillBody e -> {
-        return end(body(e.id(), e.incarnation()), 9, ground, now);
+      case HostEffect.KillWorkload e -> {
+        return kill(findWorkload(e.id(), e.incarnation()), 9, environment, now);
       }
       case HostEffect.SetLease e -> {
-        ModelWorkload body = body(e.id(), e.incarnation());
-        if (body != null) {
-          replace(body, body.until(e.deadlineBootMillis()));
+        ModelWorkload workload = findWorkload(e.id(), e.incarnation());
+        if (workload != null) {
+          replace(workload, workload.withDeadline(e.deadlineBootMillis()));
         }
       }
       case HostEffect.FetchImage e -> {
-        return fetch(e, ground);
+        return fetchImage(e, environment);
       }
       case HostEffect.SpoolPut(var guest) ->
-          spool.computeIfAbsent(guest.id(), i -> new TreeMap<>()).put(guest.incarnation(), guest);
-      case HostEffect.SpoolDrop e -> drop(e, ground);
-      case HostEffect.RememberBooks e -> books.put(e.books().home(), e.books());
+          spool.computeIfAbsent(guest.id(), key -> new TreeMap<>()).put(guest.incarnation(), guest);
+      case HostEffect.SpoolDrop e -> dropFromSpool(e, environment);
+      case HostEffect.RememberBooks e -> booksByHome.put(e.books().home(), e.books());
       case HostEffect.ReportSoon e -> {}
-      case HostEffect.SignalBody e -> {}
-      case HostEffect.RestBody e -> {}
+      case HostEffect.SignalWorkload e -> {}
+      case HostEffect.SuspendWorkload e -> {}
       // Pre-copy is not modelled, because it affects only the duration of a migration.
-      case HostEffect.SaveBody e -> {}
-      case HostEffect.MoveOver e -> {}
+      case HostEffect.CheckpointWorkload e -> {}
+      case HostEffect.MigrationFinished e -> {}
       case HostEffect.GuestsChanged() -> {}
     }
     return null;
   }
 
-  private HostInput packed(HostEffect.PauseBody e, ClockReading now) {
+  private HostInput checkpoint(HostEffect.PauseWorkload effect, ClockReading now) {
     Guest guest = null;
-    for (Guest each : guests.all()) {
-      if (each.id().equals(e.id()) && each.incarnation() == e.incarnation()) {
-        guest = each;
+    for (Guest candidate : hostMachine.allGuests()) {
+      if (candidate.id().equals(effect.id()) && candidate.incarnation() == effect.incarnation()) {
+        guest = candidate;
       }
     }
     Image image = null;
     if (guest.spec().move() == MoveMode.LIVE) {
-      String blob = ImageName.of(e.id(), e.incarnation(), guest.lastMove());
+      String blob = ImageName.of(effect.id(), effect.incarnation(), guest.lastMove());
       image = new Image(new Blob(blob, 1), "model/1", name, 0, 0, guest.lastMove());
       images.add(blob);
     }
-    return new HostInput.BodyPaused(
-        e.id(), e.incarnation(), image, OutputEnds.NONE, now.epochMillis());
+    return new HostInput.WorkloadPaused(
+        effect.id(), effect.incarnation(), image, OutputEnds.NONE, now.epochMillis());
   }
 
   /**
    * Kills a workload and returns its exit event, or null if the kill is slow or there is no
    * workload.
    */
-  private HostInput end(ModelWorkload body, int signal, ModelEnvironment ground, ClockReading now) {
-    if (body == null) {
+  private HostInput kill(
+      ModelWorkload workload, int signal, ModelEnvironment environment, ClockReading now) {
+    if (workload == null) {
       return null;
     }
-    if (ground.killMillis() > 0) {
-      replace(body, body.dies());
+    if (environment.killMillis() > 0) {
+      replace(workload, workload.asDying());
       return null;
     }
-    replace(body, null);
-    return ended(body, signal, now);
+    replace(workload, null);
+    return killedEvent(workload, signal, now);
   }
 
-  private HostInput fetch(HostEffect.FetchImage e, ModelEnvironment ground) {
-    String blob = e.image().blob().sha256();
-    if (!images.contains(blob) && !ground.has(e.from(), blob)) {
+  private HostInput fetchImage(HostEffect.FetchImage effect, ModelEnvironment environment) {
+    String blob = effect.image().blob().sha256();
+    if (!images.contains(blob) && !environment.hasImage(effect.from(), blob)) {
       return new HostInput.ImageFetchFailed(
-          e.id(), e.incarnation(), RefusalCode.NO_IMAGE, "not there any more");
+          effect.id(), effect.incarnation(), RefusalCode.NO_IMAGE, "not there any more");
     }
     images.add(blob);
-    Image here =
-        new Image(e.image().blob(), e.image().format(), name, 0, 0, e.image().takenAtMillis());
-    return new HostInput.ImageFetched(e.id(), e.incarnation(), here);
+    Image localImage =
+        new Image(
+            effect.image().blob(),
+            effect.image().format(),
+            name,
+            0,
+            0,
+            effect.image().takenAtMillis());
+    return new HostInput.ImageFetched(effect.id(), effect.incarnation(), localImage);
   }
 
-  private void drop(HostEffect.SpoolDrop e, ModelEnvironment ground) {
-    Map<Integer, Guest> byIncarnation = spool.get(e.id());
-    Guest guest = byIncarnation == null ? null : byIncarnation.remove(e.incarnation());
+  private void dropFromSpool(HostEffect.SpoolDrop effect, ModelEnvironment environment) {
+    Map<Integer, Guest> byIncarnation = spool.get(effect.id());
+    Guest guest = byIncarnation == null ? null : byIncarnation.remove(effect.incarnation());
     if (byIncarnation != null && byIncarnation.isEmpty()) {
-      spool.remove(e.id());
+      spool.remove(effect.id());
     }
     if (guest != null) {
-      ground.home(e.id().home()).checkDropped(guest);
+      environment.home(effect.id().home()).checkDropped(guest);
       if (guest.image() != null) {
         images.remove(guest.image().blob().sha256());
       }

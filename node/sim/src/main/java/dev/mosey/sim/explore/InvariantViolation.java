@@ -4,7 +4,7 @@ package dev.mosey.sim.explore;
 final class InvariantViolation extends RuntimeException {
   private static final long serialVersionUID = 1;
 
-  InvariantViolation(String what) {
-    super(what);
+  InvariantViolation(String message) {
+    super(message);
   }
 }

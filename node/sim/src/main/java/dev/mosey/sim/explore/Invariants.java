@@ -10,70 +10,71 @@ import dev.mosey.policy.host.Guest;
 final class Invariants {
   private Invariants() {}
 
-  static void check(ExploredState world) {
-    for (Job job : world.home.books().jobs()) {
-      int running = 0;
-      for (HostNode host : world.hosts()) {
-        for (ModelWorkload body : host.bodies) {
-          if (body.id().job() == job.number() && body.counts()) {
-            running++;
-            owns(job, host, body, host.guests.continues());
+  static void check(ExploredState state) {
+    for (Job job : state.home.books().jobs()) {
+      int runningCount = 0;
+      for (HostNode host : state.hosts()) {
+        for (ModelWorkload workload : host.workloads) {
+          if (workload.id().job() == job.number() && workload.countsAsRunning()) {
+            runningCount++;
+            checkAssignment(job, host, workload, host.hostMachine.oldestGuestSession());
           }
         }
-        for (ModelWorkload body : host.cutOff) {
-          if (body.id().job() == job.number() && body.counts()) {
-            running++;
-            owns(job, host, body, 0);
+        for (ModelWorkload workload : host.partitionedWorkloads) {
+          if (workload.id().job() == job.number() && workload.countsAsRunning()) {
+            runningCount++;
+            checkAssignment(job, host, workload, 0);
           }
         }
-        guests(job, host);
+        checkGuests(job, host);
       }
-      if (running > 1) {
+      if (runningCount > 1) {
         throw new InvariantViolation(
-            "two attempts of " + world.process(job.number()) + " are running");
+            "two attempts of " + state.processId(job.number()) + " are running");
       }
     }
-    if (world.home.books().jobs().size() != world.profile.processes) {
+    if (state.home.books().jobs().size() != state.profile.tasks) {
       throw new InvariantViolation("an acknowledged job was lost");
     }
   }
 
   /** Checks that a running workload matches the host and attempt in the job records. */
-  private static void owns(Job job, HostNode host, ModelWorkload body, long since) {
-    TaskState element = job.element(0);
-    boolean owned =
-        element != null
-            && element.isPlaced()
-            && element.host().node().equals(host.name)
-            && element.host().session() >= since
-            && element.incarnation() == body.incarnation();
-    if (!owned) {
+  private static void checkAssignment(
+      Job job, HostNode host, ModelWorkload workload, long oldestSession) {
+    TaskState task = job.taskState(0);
+    boolean isAssigned =
+        task != null
+            && task.isPlaced()
+            && task.host().node().equals(host.name)
+            && task.host().session() >= oldestSession
+            && task.incarnation() == workload.incarnation();
+    if (!isAssigned) {
       throw new InvariantViolation(
-          body.id()
+          workload.id()
               + "/"
-              + body.incarnation()
+              + workload.incarnation()
               + " runs on "
               + host.id()
               + ", but the job records say "
-              + (element == null
+              + (task == null
                   ? "nothing about it"
-                  : element.phase() + " " + element.host() + " /" + element.incarnation()));
+                  : task.phase() + " " + task.host() + " /" + task.incarnation()));
     }
   }
 
   /**
    * Checks that the host has only attempts that the home issued, and that frozen guests are paused.
    */
-  private static void guests(Job job, HostNode host) {
-    TaskState element = job.element(0);
-    int given =
-        element != null ? element.incarnation() : job.isEnded() ? job.ending(0).incarnation() : 0;
-    for (Guest guest : host.guests.all()) {
-      if (guest.id().job() == job.number() && guest.incarnation() > given) {
+  private static void checkGuests(Job job, HostNode host) {
+    TaskState task = job.taskState(0);
+    int lastIssued =
+        task != null ? task.incarnation() : job.isEnded() ? job.exitOf(0).incarnation() : 0;
+    for (Guest guest : host.hostMachine.allGuests()) {
+      if (guest.id().job() == job.number() && guest.incarnation() > lastIssued) {
         throw new InvariantViolation(host.id() + " has an attempt that the home node never issued");
       }
-      ModelWorkload body = host.body(guest.id(), guest.incarnation());
-      if (guest.phase() == Guest.Phase.FROZEN && body != null && !body.paused()) {
+      ModelWorkload workload = host.findWorkload(guest.id(), guest.incarnation());
+      if (guest.phase() == Guest.Phase.FROZEN && workload != null && !workload.isPaused()) {
         throw new InvariantViolation(
             guest.id() + " is frozen on " + host.id() + " but still running");
       }

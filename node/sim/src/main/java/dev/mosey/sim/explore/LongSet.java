@@ -18,25 +18,25 @@ final class LongSet {
   }
 
   private void grow() {
-    long[] larger = new long[slots.length * 2];
+    long[] newSlots = new long[slots.length * 2];
     for (long value : slots) {
       if (value != 0) {
-        insert(larger, value);
+        insert(newSlots, value);
       }
     }
-    slots = larger;
+    slots = newSlots;
   }
 
-  private static boolean insert(long[] into, long value) {
-    int mask = into.length - 1;
-    int at = (int) (value ^ (value >>> 32)) & mask;
-    while (into[at] != 0) {
-      if (into[at] == value) {
+  private static boolean insert(long[] table, long value) {
+    int mask = table.length - 1;
+    int index = (int) (value ^ (value >>> 32)) & mask;
+    while (table[index] != 0) {
+      if (table[index] == value) {
         return false;
       }
-      at = (at + 1) & mask;
+      index = (index + 1) & mask;
     }
-    into[at] = value;
+    table[index] = value;
     return true;
   }
 }

@@ -13,33 +13,36 @@ import java.util.function.LongConsumer;
 
 /** Adds host-to-host migration messages to a {@link StateFingerprint}. */
 record MessageFingerprint(
-    LongConsumer number, BiConsumer<ProcessId, Integer> incarnation, Consumer<Image> image) {
+    LongConsumer numberSink,
+    BiConsumer<ProcessId, Integer> incarnationSink,
+    Consumer<Image> imageSink) {
 
   void add(Object message) {
     switch (message) {
-      case Offer m -> attempt(11, m.id(), m.incarnation(), m.move());
-      case OfferAnswer m -> {
-        attempt(12, m.id(), m.incarnation(), m.move());
-        number.accept(m.target().session());
-        number.accept(m.declined() == null ? 0 : 1);
+      case Offer offer -> addMigration(11, offer.id(), offer.incarnation(), offer.move());
+      case OfferAnswer response -> {
+        addMigration(12, response.id(), response.incarnation(), response.move());
+        numberSink.accept(response.target().session());
+        numberSink.accept(response.declined() == null ? 0 : 1);
       }
-      case TakeImage m -> {
-        attempt(13, m.id(), m.incarnation(), m.move());
-        image.accept(m.image());
+      case TakeImage takeImage -> {
+        addMigration(13, takeImage.id(), takeImage.incarnation(), takeImage.move());
+        imageSink.accept(takeImage.image());
       }
-      case ImageTaken m -> {
-        attempt(14, m.id(), m.incarnation(), m.move());
-        number.accept(m.target().session());
-        number.accept(m.failed() == null ? 0 : 1);
+      case ImageTaken imageTaken -> {
+        addMigration(14, imageTaken.id(), imageTaken.incarnation(), imageTaken.move());
+        numberSink.accept(imageTaken.target().session());
+        numberSink.accept(imageTaken.failed() == null ? 0 : 1);
       }
-      case OfferWithdrawn m -> attempt(15, m.id(), m.incarnation(), m.move());
+      case OfferWithdrawn withdrawal ->
+          addMigration(15, withdrawal.id(), withdrawal.incarnation(), withdrawal.move());
       case Object other -> throw new IllegalStateException("unexpected message: " + other);
     }
   }
 
-  private void attempt(int kind, ProcessId id, int of, int move) {
-    number.accept(kind);
-    incarnation.accept(id, of);
-    number.accept(move);
+  private void addMigration(int kind, ProcessId id, int incarnation, int migrationNumber) {
+    numberSink.accept(kind);
+    incarnationSink.accept(id, incarnation);
+    numberSink.accept(migrationNumber);
   }
 }

@@ -1,7 +1,7 @@
 package dev.mosey.sim.explore;
 
 import dev.mosey.policy.home.BooksLimits;
-import dev.mosey.policy.host.GuestsSettings;
+import dev.mosey.policy.host.HostPolicySettings;
 import dev.mosey.policy.lease.ClockReading;
 import dev.mosey.policy.lease.SafetyRules;
 import dev.mosey.protocol.id.NodeName;
@@ -15,11 +15,11 @@ interface ModelEnvironment {
   void send(NodeName from, NodeName to, WireMessage message);
 
   /** True if the node can currently serve the image. */
-  boolean has(NodeName node, String blob);
+  boolean hasImage(NodeName node, String blob);
 
   HomeNode home(NodeName name);
 
-  GuestsSettings settings();
+  HostPolicySettings settings();
 
   BooksLimits limits();
 

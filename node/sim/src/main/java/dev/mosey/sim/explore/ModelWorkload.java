@@ -6,33 +6,33 @@ import dev.mosey.protocol.id.ProcessId;
  * A workload as seen by the modelled keeper.
  *
  * @param deadline the lease expiry on the host's clock, at which the keeper kills the workload
- * @param beginsAgain true if the task restarts from the beginning when it migrates
- * @param dying true while a kill is in progress
+ * @param restartsOnMigration true if the task restarts from the beginning when it migrates
+ * @param isDying true while a kill is in progress
  */
 record ModelWorkload(
     ProcessId id,
     int incarnation,
     long deadline,
-    boolean beginsAgain,
-    boolean paused,
-    boolean dying) {
+    boolean restartsOnMigration,
+    boolean isPaused,
+    boolean isDying) {
   /**
    * True if no other attempt may run concurrently. A paused, checkpointed workload has no further
    * effects, but a paused one that migrates by restarting still holds its locks, ports and files.
    */
-  boolean counts() {
-    return !paused || beginsAgain;
+  boolean countsAsRunning() {
+    return !isPaused || restartsOnMigration;
   }
 
-  ModelWorkload pause(boolean value) {
-    return new ModelWorkload(id, incarnation, deadline, beginsAgain, value, dying);
+  ModelWorkload withPaused(boolean value) {
+    return new ModelWorkload(id, incarnation, deadline, restartsOnMigration, value, isDying);
   }
 
-  ModelWorkload until(long newDeadline) {
-    return new ModelWorkload(id, incarnation, newDeadline, beginsAgain, paused, dying);
+  ModelWorkload withDeadline(long newDeadline) {
+    return new ModelWorkload(id, incarnation, newDeadline, restartsOnMigration, isPaused, isDying);
   }
 
-  ModelWorkload dies() {
-    return new ModelWorkload(id, incarnation, deadline, beginsAgain, paused, true);
+  ModelWorkload asDying() {
+    return new ModelWorkload(id, incarnation, deadline, restartsOnMigration, isPaused, true);
   }
 }

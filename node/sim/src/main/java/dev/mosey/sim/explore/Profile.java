@@ -13,7 +13,7 @@ public final class Profile implements Cloneable {
   String name;
 
   /** The number of tasks, 1 or 2. The first migrates live, and the second by restarting. */
-  int processes = 1;
+  int tasks = 1;
 
   /** The slots per host. With fewer slots than tasks, a host may prefetch one task. */
   int slots = 1;
@@ -25,10 +25,10 @@ public final class Profile implements Cloneable {
   int leaseSteps = 1;
 
   /** The maximum number of times that a task is assigned to a host. */
-  int placings;
+  int placements;
 
   /** The maximum number of migrations started. */
-  int moves;
+  int migrations;
 
   /** The maximum number of home crashes, each just before or after any sync. */
   int homeCrashes;
@@ -40,22 +40,22 @@ public final class Profile implements Cloneable {
   int handOvers;
 
   /** The maximum number of duplicate message deliveries. */
-  int repeats;
+  int duplicates;
 
   /** The maximum number of cancelled tasks. */
   int cancels;
 
   /** The maximum number of workloads that exit on their own. */
-  int ends;
+  int exits;
 
   /** The maximum number of those exits with a nonzero status. */
-  int fails;
+  int failures;
 
   /** The maximum number of freezes by a user or a host. Each frozen task may be resumed. */
   int freezes;
 
   /** The maximum number of checkpoints corrupted on the home's disk. */
-  int rots;
+  int corruptions;
 
   /** The maximum number of stalls of the home's disk. The home may crash during a stall. */
   int stalls;
@@ -70,7 +70,7 @@ public final class Profile implements Cloneable {
   int timeSteps;
 
   /** The maximum number of messages of one type in flight between two nodes. */
-  int inFlight = 1;
+  int inFlightMax = 1;
 
   /** The enabled safety rules. */
   SafetyRules rules = SafetyRules.SAFE;
@@ -79,30 +79,30 @@ public final class Profile implements Cloneable {
   int statesMax;
 
   /** Liveness is checked from every Nth state; 0 disables the check. */
-  int livenessEvery = 100;
+  int livenessInterval = 100;
 
   private Profile() {}
 
   /** Creates a profile that allows only the events that the callback enables. */
-  static Profile of(String name, Consumer<Profile> events) {
-    return new Profile().with(name, events);
+  static Profile of(String name, Consumer<Profile> customizer) {
+    return new Profile().with(name, customizer);
   }
 
   /** Returns a renamed copy with the given changes. */
-  Profile with(String newName, Consumer<Profile> change) {
+  Profile with(String newName, Consumer<Profile> customizer) {
     try {
       Profile copy = (Profile) clone();
       copy.name = newName;
-      change.accept(copy);
+      customizer.accept(copy);
       return copy;
-    } catch (CloneNotSupportedException impossible) {
-      throw new IllegalStateException(impossible);
+    } catch (CloneNotSupportedException e) {
+      throw new IllegalStateException(e);
     }
   }
 
   /** Returns a copy with different safety rules. */
-  public Profile under(SafetyRules other) {
-    return with(name, copy -> copy.rules = other);
+  public Profile withRules(SafetyRules newRules) {
+    return with(name, copy -> copy.rules = newRules);
   }
 
   @Override

@@ -27,43 +27,43 @@ import java.util.Map;
  * task's current attempt, and sequence numbers of reports and orders are replaced by their rank.
  */
 final class StateFingerprint {
-  private final ExploredState world;
-  private final int[] present;
-  private final long[][] reports = new long[2][];
+  private final ExploredState state;
+  private final int[] currentIncarnations;
+  private final long[][] reportSequences = new long[2][];
   private long hash = 0x9E3779B97F4A7C15L;
 
-  private StateFingerprint(ExploredState world) {
-    this.world = world;
-    this.present = new int[world.profile.processes + 1];
+  private StateFingerprint(ExploredState state) {
+    this.state = state;
+    this.currentIncarnations = new int[state.profile.tasks + 1];
   }
 
-  static long of(ExploredState world) {
-    return new StateFingerprint(world).run();
+  static long of(ExploredState state) {
+    return new StateFingerprint(state).compute();
   }
 
-  private long run() {
-    for (Job job : world.home.books().jobs()) {
-      TaskState element = job.element(0);
-      present[(int) job.number()] =
-          element != null ? element.incarnation() : job.isEnded() ? job.ending(0).incarnation() : 0;
+  private long compute() {
+    for (Job job : state.home.books().jobs()) {
+      TaskState task = job.taskState(0);
+      currentIncarnations[(int) job.number()] =
+          task != null ? task.incarnation() : job.isEnded() ? job.exitOf(0).incarnation() : 0;
     }
-    reports[0] = reportNumbers(world.a);
-    reports[1] = reportNumbers(world.b);
-    add(world.profile.timeSteps - world.time);
-    add(world.placingsLeft);
-    add(world.movesLeft);
-    add(world.homeCrashesLeft);
-    add(world.hostCrashesLeft);
-    add(world.repeatsLeft);
-    add(world.cancelsLeft);
-    add(world.endsLeft);
-    add(world.failsLeft);
-    add(world.rotsLeft);
-    add(world.freezesLeft);
-    add(world.stallsLeft);
-    home();
-    world.hosts().forEach(this::host);
-    net();
+    reportSequences[0] = reportNumbers(state.hostA);
+    reportSequences[1] = reportNumbers(state.hostB);
+    add(state.profile.timeSteps - state.time);
+    add(state.placementsLeft);
+    add(state.migrationsLeft);
+    add(state.homeCrashesLeft);
+    add(state.hostCrashesLeft);
+    add(state.duplicatesLeft);
+    add(state.cancelsLeft);
+    add(state.exitsLeft);
+    add(state.failuresLeft);
+    add(state.corruptionsLeft);
+    add(state.freezesLeft);
+    add(state.stallsLeft);
+    addHome();
+    state.hosts().forEach(this::addHost);
+    addMessages();
     return hash;
   }
 
@@ -71,8 +71,8 @@ final class StateFingerprint {
     hash = mix(hash ^ mix(value + 0x632BE59BD9B4E019L));
   }
 
-  private void word(Enum<?> word) {
-    add(word == null ? 0 : word.name().hashCode());
+  private void addEnum(Enum<?> value) {
+    add(value == null ? 0 : value.name().hashCode());
   }
 
   private static long mix(long value) {
@@ -83,187 +83,190 @@ final class StateFingerprint {
 
   /** Returns the sorted sequence numbers of the host's reports that may still be compared. */
   private long[] reportNumbers(HostNode host) {
-    HostLink link = world.home.machine.links().host(host.name);
-    long[] numbers = new long[world.net.size() + 1];
+    HostLink link = state.home.machine.links().host(host.name);
+    long[] numbers = new long[state.inFlight.size() + 1];
     int count = 0;
     numbers[count++] = link == null ? 0 : link.reportSeq();
-    for (InFlightMessage each : world.net) {
+    for (InFlightMessage envelope : state.inFlight) {
       numbers[count++] =
-          each.message() instanceof Report report && each.from().equals(host.name)
+          envelope.message() instanceof Report report && envelope.from().equals(host.name)
               ? report.seq()
-              : each.message() instanceof Orders orders && each.to().equals(host.name)
+              : envelope.message() instanceof Orders orders && envelope.to().equals(host.name)
                   ? orders.answers()
                   : 0;
     }
     Arrays.sort(numbers);
-    int distinct = 1;
+    int distinctCount = 1;
     for (long number : numbers) {
-      if (number != numbers[distinct - 1]) {
-        numbers[distinct++] = number;
+      if (number != numbers[distinctCount - 1]) {
+        numbers[distinctCount++] = number;
       }
     }
-    return Arrays.copyOf(numbers, distinct);
+    return Arrays.copyOf(numbers, distinctCount);
   }
 
-  private void reportNumber(HostNode host, long seq) {
-    int index = host.name.equals(world.a.name) ? 0 : 1;
-    add(Arrays.binarySearch(reports[index], seq));
-    Long sent = host.guests.sends(world.home.name).get(seq);
-    add(sent == null ? 1 : recent(sent - world.nowAt(host.name).bootMillis()));
+  private void addReportNumber(HostNode host, long seq) {
+    int index = host.name.equals(state.hostA.name) ? 0 : 1;
+    add(Arrays.binarySearch(reportSequences[index], seq));
+    Long sentAt = host.hostMachine.reportSendTimes(state.home.name).get(seq);
+    add(sentAt == null ? 1 : clampPast(sentAt - state.nowAt(host.name).bootMillis()));
   }
 
   /** Clamps an offset into the past to the range in which a lease can still matter. */
-  private long recent(long difference) {
-    return Math.max(difference, -(world.profile.leaseSteps + 1) * ExploredState.HOME_STEP);
+  private long clampPast(long offsetMillis) {
+    return Math.max(offsetMillis, -(state.profile.leaseSteps + 1) * ExploredState.HOME_STEP_MILLIS);
   }
 
-  private static long left(long deadline, long now) {
+  private static long remainingMillis(long deadline, long now) {
     return deadline == Long.MAX_VALUE ? -1 : Math.max(0, deadline - now);
   }
 
-  private void home() {
-    HomeLinks links = world.home.machine.links();
-    long now = world.nowAt(world.home.name).bootMillis();
-    for (Job job : world.home.books().jobs()) {
-      job(job, links, now);
+  private void addHome() {
+    HomeLinks links = state.home.machine.links();
+    long now = state.nowAt(state.home.name).bootMillis();
+    for (Job job : state.home.books().jobs()) {
+      addJob(job, links, now);
     }
-    add(world.home.books().id().opening());
-    add(recent(links.openedMillis() - now));
-    world.home.images.forEach(this::imageName);
-    unwritten();
-    for (HostNode host : world.hosts()) {
+    add(state.home.books().id().opening());
+    add(clampPast(links.openedMillis() - now));
+    state.home.images.forEach(this::addImageName);
+    addPendingWrite();
+    for (HostNode host : state.hosts()) {
       HostLink link = links.host(host.name);
       if (link == null) {
         add(0);
         continue;
       }
       add(link.host().session());
-      add(link.continues());
-      add(link.answersSince());
-      reportNumber(host, link.reportSeq());
-      add(link.isHeard() ? recent(link.receivedMillis() - now) : 1);
+      add(link.oldestGuestSession());
+      add(link.firstSessionOnMachine());
+      addReportNumber(host, link.reportSeq());
+      add(link.hasReported() ? clampPast(link.receivedMillis() - now) : 1);
       for (ProcessId id : link.processes()) {
-        link.guests(id).forEach(this::reported);
+        link.guests(id).forEach(this::addReportedGuest);
       }
     }
   }
 
   /** Hashes the pending write: its events, and the orders that will be sent once it completes. */
-  private void unwritten() {
-    add(world.home.isStalled() ? 1 : 0);
-    BatchResult turn = world.home.unwritten();
-    if (turn != null) {
-      add(turn.events().toString().hashCode());
-      for (HomeEffect effect : turn.effects()) {
-        if (effect instanceof HomeEffect.SendOrders(var to, var orders)) {
-          host(orders.to());
-          reportNumber(world.host(to), orders.answers());
-          orders.orders().forEach(this::order);
+  private void addPendingWrite() {
+    add(state.home.isStalled() ? 1 : 0);
+    BatchResult batch = state.home.pendingWrite();
+    if (batch != null) {
+      add(batch.events().toString().hashCode());
+      for (HomeEffect effect : batch.effects()) {
+        if (effect instanceof HomeEffect.SendOrders(var recipient, var orders)) {
+          addHost(orders.to());
+          addReportNumber(state.host(recipient), orders.answers());
+          orders.orders().forEach(this::addOrder);
         }
       }
     }
   }
 
-  private void job(Job job, HomeLinks links, long now) {
+  private void addJob(Job job, HomeLinks links, long now) {
     add(job.number());
-    word(job.isEnded() ? job.ending(0).outcome() : null);
-    TaskState element = job.element(0);
-    if (element == null) {
+    addEnum(job.isEnded() ? job.exitOf(0).outcome() : null);
+    TaskState task = job.taskState(0);
+    if (task == null) {
       return;
     }
-    TaskKey task = new TaskKey(job.number(), 0);
-    word(element.phase());
-    host(element.host());
-    image(element.image());
-    image(element.checkpoint());
-    image(element.earlier());
-    add(element.checkpointOf() == 0 ? -1 : element.incarnation() - element.checkpointOf());
-    add(element.move());
-    add((element.cancelled() ? 1 : 0) + (element.lapsed() ? 2 : 0) + (element.again() ? 4 : 0));
-    word(element.frozen());
-    add(links.hasRun(task, element.incarnation()) ? 1 : 0);
-    add(links.noImage(task).hashCode());
-    add(Math.min(3, links.fetchFailures(task)));
-    Grant grant = links.leases().of(task, element.incarnation());
+    TaskKey taskKey = new TaskKey(job.number(), 0);
+    addEnum(task.phase());
+    addHost(task.host());
+    addImage(task.image());
+    addImage(task.checkpoint());
+    addImage(task.earlier());
+    add(task.checkpointOf() == 0 ? -1 : task.incarnation() - task.checkpointOf());
+    add(task.move());
+    add((task.cancelled() ? 1 : 0) + (task.lapsed() ? 2 : 0) + (task.again() ? 4 : 0));
+    addEnum(task.frozen());
+    add(links.hasRun(taskKey, task.incarnation()) ? 1 : 0);
+    add(links.hostsMissingImage(taskKey).hashCode());
+    add(Math.min(3, links.fetchFailures(taskKey)));
+    Grant grant = links.leases().latestGrant(taskKey, task.incarnation());
     add(
         grant == null
             ? -7
-            : grant.placedMillis() == Long.MIN_VALUE ? -8 : recent(grant.placedMillis() - now));
+            : grant.placedMillis() == Long.MIN_VALUE ? -8 : clampPast(grant.placedMillis() - now));
     add(
         grant == null
             ? -7
-            : grant.untilMillis() == Long.MIN_VALUE ? -8 : left(grant.untilMillis(), now));
+            : grant.untilMillis() == Long.MIN_VALUE
+                ? -8
+                : remainingMillis(grant.untilMillis(), now));
   }
 
-  private void host(HostNode host) {
-    long now = world.nowAt(host.name).bootMillis();
+  private void addHost(HostNode host) {
+    long now = state.nowAt(host.name).bootMillis();
     add(host.id().session());
-    add(host.guests.continues() + (host.guests.handsOver() ? 1_000_000 : 0));
-    for (Guest guest : host.guests.all()) {
-      guest(guest, host, now);
+    add(host.hostMachine.oldestGuestSession() + (host.hostMachine.isHandingOver() ? 1_000_000 : 0));
+    for (Guest guest : host.hostMachine.allGuests()) {
+      addGuest(guest, host, now);
     }
-    for (IncomingMigration arrival : host.guests.arrivals()) {
-      incarnation(arrival.id(), arrival.incarnation());
-      add(arrival.move());
-      image(arrival.taking());
-      image(arrival.image());
-      add(arrival.taken() ? 1 : 0);
-      add(left(arrival.until(), now));
+    for (IncomingMigration arrival : host.hostMachine.incomingMigrations()) {
+      addIncarnation(arrival.id(), arrival.incarnation());
+      add(arrival.moveNumber());
+      addImage(arrival.sourceImage());
+      addImage(arrival.image());
+      add(arrival.isAcknowledged() ? 1 : 0);
+      add(remainingMillis(arrival.expiresAtMillis(), now));
     }
-    add(host.machine);
-    bodies(host.bodies, now);
-    bodies(host.cutOff, now);
+    add(host.machineNumber);
+    addWorkloads(host.workloads, now);
+    addWorkloads(host.partitionedWorkloads, now);
     for (Map.Entry<ProcessId, ? extends Map<Integer, Guest>> entry : host.spool.entrySet()) {
       for (Guest guest : entry.getValue().values()) {
-        incarnation(guest.id(), guest.incarnation());
-        word(guest.phase());
-        image(guest.image());
+        addIncarnation(guest.id(), guest.incarnation());
+        addEnum(guest.phase());
+        addImage(guest.image());
       }
     }
-    host.images.forEach(this::imageName);
-    for (HostInput input : host.inbox) {
-      if (input instanceof HostInput.BodyEnded ended) {
-        incarnation(ended.id(), ended.incarnation());
+    host.images.forEach(this::addImageName);
+    for (HostInput input : host.keeperEvents) {
+      if (input instanceof HostInput.WorkloadExited ended) {
+        addIncarnation(ended.id(), ended.incarnation());
         add(ended.exit().shellStatus());
       }
     }
-    add(host.books.isEmpty() ? 0 : host.books.firstEntry().getValue().opening());
+    add(host.booksByHome.isEmpty() ? 0 : host.booksByHome.firstEntry().getValue().opening());
   }
 
-  private void bodies(List<ModelWorkload> all, long now) {
+  private void addWorkloads(List<ModelWorkload> workloads, long now) {
     long sum = 0;
-    for (ModelWorkload body : all) {
-      StateFingerprint one = new StateFingerprint(world);
-      one.present[(int) body.id().job()] = present[(int) body.id().job()];
-      one.incarnation(body.id(), body.incarnation());
-      one.add(left(body.deadline(), now));
-      one.add((body.paused() ? 1 : 0) + (body.dying() ? 2 : 0));
-      sum += one.hash;
+    for (ModelWorkload workload : workloads) {
+      StateFingerprint itemFingerprint = new StateFingerprint(state);
+      itemFingerprint.currentIncarnations[(int) workload.id().job()] =
+          currentIncarnations[(int) workload.id().job()];
+      itemFingerprint.addIncarnation(workload.id(), workload.incarnation());
+      itemFingerprint.add(remainingMillis(workload.deadline(), now));
+      itemFingerprint.add((workload.isPaused() ? 1 : 0) + (workload.isDying() ? 2 : 0));
+      sum += itemFingerprint.hash;
     }
     add(sum);
   }
 
-  private void guest(Guest guest, HostNode host, long now) {
-    incarnation(guest.id(), guest.incarnation());
-    word(guest.phase());
+  private void addGuest(Guest guest, HostNode host, long now) {
+    addIncarnation(guest.id(), guest.incarnation());
+    addEnum(guest.phase());
     add((guest.bodyThere() ? 1 : 0) + (guest.imageReady() ? 2 : 0));
-    add(left(guest.lease().deadlineMillis(), now));
-    image(guest.startImage());
-    image(guest.image());
+    add(remainingMillis(guest.lease().deadlineMillis(), now));
+    addImage(guest.startImage());
+    addImage(guest.image());
     add(guest.lastMove());
     Guest.Move move = guest.move();
     if (move != null) {
       add(move.number());
       add(move.node().hashCode());
-      host(move.target());
-      add(left(move.until(), now));
+      addHost(move.target());
+      add(remainingMillis(move.until(), now));
     }
     add(guest.exit() == null ? -1 : guest.exit().shellStatus());
-    word(guest.refusal());
-    word(guest.frozen());
+    addEnum(guest.refusal());
+    addEnum(guest.frozen());
     if (guest.phase() == Guest.Phase.PREPARING || guest.phase() == Guest.Phase.QUEUED) {
-      long waited = world.nowAt(host.name).epochMillis() - guest.arrivedAtMillis();
-      add(Math.min(waited, world.settings().reservationMillis() + 1));
+      long waitedMillis = state.nowAt(host.name).epochMillis() - guest.arrivedAtMillis();
+      add(Math.min(waitedMillis, state.settings().reservationMillis() + 1));
     }
   }
 
@@ -271,42 +274,47 @@ final class StateFingerprint {
    * Hashes the messages as an unordered set. Order affects only which message of a type is lost
    * first.
    */
-  private void net() {
+  private void addMessages() {
     long sum = 0;
-    for (InFlightMessage each : world.net) {
-      StateFingerprint one = new StateFingerprint(world);
-      System.arraycopy(present, 0, one.present, 0, present.length);
-      one.reports[0] = reports[0];
-      one.reports[1] = reports[1];
-      one.message(each);
-      sum += one.hash;
+    for (InFlightMessage envelope : state.inFlight) {
+      StateFingerprint itemFingerprint = new StateFingerprint(state);
+      System.arraycopy(
+          currentIncarnations,
+          0,
+          itemFingerprint.currentIncarnations,
+          0,
+          currentIncarnations.length);
+      itemFingerprint.reportSequences[0] = reportSequences[0];
+      itemFingerprint.reportSequences[1] = reportSequences[1];
+      itemFingerprint.addMessage(envelope);
+      sum += itemFingerprint.hash;
     }
     add(sum);
   }
 
-  private void message(InFlightMessage each) {
-    add(each.from().hashCode());
-    add(each.to().hashCode());
-    switch (each.message()) {
+  private void addMessage(InFlightMessage envelope) {
+    add(envelope.from().hashCode());
+    add(envelope.to().hashCode());
+    switch (envelope.message()) {
       case Report report -> {
         add(1);
         add(report.host().session());
         add(report.continues());
-        reportNumber(world.host(each.from()), report.seq());
-        report.guests().forEach(this::reported);
+        addReportNumber(state.host(envelope.from()), report.seq());
+        report.guests().forEach(this::addReportedGuest);
       }
       case Orders orders -> {
         add(2);
-        HostNode to = world.host(each.to());
+        HostNode recipient = state.host(envelope.to());
         add(orders.to().session());
         add(orders.books().opening());
-        reportNumber(to, orders.answers());
-        orderNumber(orders, to);
-        orders.orders().forEach(this::order);
+        addReportNumber(recipient, orders.answers());
+        addOrdersRank(orders, recipient);
+        orders.orders().forEach(this::addOrder);
       }
       case Object other -> {
         add(3);
-        new MessageFingerprint(this::add, this::incarnation, this::image).add(other);
+        new MessageFingerprint(this::add, this::addIncarnation, this::addImage).add(other);
       }
     }
   }
@@ -314,31 +322,35 @@ final class StateFingerprint {
   /**
    * Hashes the rank of the orders among those in flight, and whether the host would accept them.
    */
-  private void orderNumber(Orders orders, HostNode to) {
-    int place = 0;
-    for (InFlightMessage each : world.net) {
-      if (each.message() instanceof Orders other
-          && each.to().equals(to.name)
+  private void addOrdersRank(Orders orders, HostNode recipient) {
+    int rank = 0;
+    for (InFlightMessage envelope : state.inFlight) {
+      if (envelope.message() instanceof Orders other
+          && envelope.to().equals(recipient.name)
           && other.books().opening() == orders.books().opening()
           && other.seq() < orders.seq()) {
-        place++;
+        rank++;
       }
     }
-    add(place);
-    boolean same =
-        to.guests.obeyed().stream().anyMatch(books -> books.opening() == orders.books().opening());
-    boolean later =
-        to.guests.obeyed().stream().anyMatch(books -> books.opening() > orders.books().opening());
-    boolean newer = !later && (!same || orders.seq() > to.guests.ordersSeq(world.home.name));
-    add(newer ? 1 : 0);
+    add(rank);
+    boolean hasSameBooks =
+        recipient.hostMachine.knownBooksIds().stream()
+            .anyMatch(books -> books.opening() == orders.books().opening());
+    boolean hasNewerBooks =
+        recipient.hostMachine.knownBooksIds().stream()
+            .anyMatch(books -> books.opening() > orders.books().opening());
+    boolean isAcceptable =
+        !hasNewerBooks
+            && (!hasSameBooks || orders.seq() > recipient.hostMachine.ordersSeq(state.home.name));
+    add(isAcceptable ? 1 : 0);
   }
 
-  private void order(Orders.Order order) {
-    incarnation(order.id(), order.incarnation());
+  private void addOrder(Orders.Order order) {
+    addIncarnation(order.id(), order.incarnation());
     switch (order) {
       case Orders.Order.Start start -> {
         add(1);
-        image(start.image());
+        addImage(start.image());
         add(start.move());
         add(start.leaseMillis());
       }
@@ -356,35 +368,35 @@ final class StateFingerprint {
         add(aborted.move());
       }
       case Orders.Order.Drop drop -> add(6);
-      case Orders.Order.PleaseMove please -> add(7);
+      case Orders.Order.PleaseMove moveRequest -> add(7);
       case Orders.Order.Signal signal -> add(8);
       case Orders.Order.Freeze freeze -> add(freeze.frozen() ? 9 : 10);
       case Orders.Order.Save save -> add(11);
     }
   }
 
-  private void reported(Report.Guest guest) {
-    incarnation(guest.id(), guest.incarnation());
+  private void addReportedGuest(Report.Guest guest) {
+    addIncarnation(guest.id(), guest.incarnation());
     switch (guest.state()) {
       case Report.GuestState.Preparing() -> add(1);
       case Report.GuestState.Running running -> {
         add(running.frozen() ? 7 : 2);
-        image(running.checkpoint());
+        addImage(running.checkpoint());
       }
-      case Report.GuestState.AsksToMove asks -> {
+      case Report.GuestState.AsksToMove moveRequest -> {
         add(3);
-        add(asks.move());
-        host(asks.target());
-        image(asks.image());
+        add(moveRequest.move());
+        addHost(moveRequest.target());
+        addImage(moveRequest.image());
       }
       case Report.GuestState.Left left -> {
         add(4);
-        image(left.image());
-        word(left.frozen());
+        addImage(left.image());
+        addEnum(left.frozen());
       }
       case Report.GuestState.Refused refused -> {
         add(5);
-        word(refused.code());
+        addEnum(refused.code());
       }
       case Report.GuestState.Ended ended -> {
         add(6);
@@ -393,28 +405,28 @@ final class StateFingerprint {
     }
   }
 
-  private void incarnation(ProcessId id, int incarnation) {
+  private void addIncarnation(ProcessId id, int incarnation) {
     add(id.job());
-    add(present[(int) id.job()] - incarnation);
+    add(currentIncarnations[(int) id.job()] - incarnation);
   }
 
-  private void image(Image image) {
+  private void addImage(Image image) {
     if (image == null) {
       add(-3);
       return;
     }
     add(image.at().hashCode());
-    imageName(image.blob().sha256());
+    addImageName(image.blob().sha256());
   }
 
-  private void imageName(String blob) {
+  private void addImageName(String blob) {
     int job = ImageName.job(blob);
     add(job);
-    add(present[job] - ImageName.incarnation(blob));
-    add(ImageName.attempt(blob));
+    add(currentIncarnations[job] - ImageName.incarnation(blob));
+    add(ImageName.migrationNumber(blob));
   }
 
-  private void host(HostId host) {
+  private void addHost(HostId host) {
     NodeName node = host == null ? null : host.node();
     add(node == null ? -5 : node.hashCode());
     add(host == null ? 0 : host.session());

@@ -20,58 +20,76 @@ final class TraceText {
 
   static String of(WireMessage message) {
     return switch (message) {
-      case Report m -> "report " + m.seq() + " of " + m.host() + " " + guests(m.guests());
-      case Orders m ->
+      case Report report ->
+          "report " + report.seq() + " of " + report.host() + " " + formatGuests(report.guests());
+      case Orders orders ->
           "orders %d.%d for %s, answer to %d: %s"
-              .formatted(m.books().opening(), m.seq(), m.to(), m.answers(), orders(m.orders()));
-      case Offer m -> "offer of " + m.id() + "/" + m.incarnation() + ", migration " + m.move();
-      case OfferAnswer m ->
-          (m.declined() == null ? "yes" : "no")
+              .formatted(
+                  orders.books().opening(),
+                  orders.seq(),
+                  orders.to(),
+                  orders.answers(),
+                  formatOrders(orders.orders()));
+      case Offer offer ->
+          "offer of " + offer.id() + "/" + offer.incarnation() + ", migration " + offer.move();
+      case OfferAnswer response ->
+          (response.declined() == null ? "yes" : "no")
               + " to the offer of "
-              + m.id()
+              + response.id()
               + "/"
-              + m.incarnation()
+              + response.incarnation()
               + ", migration "
-              + m.move();
-      case TakeImage m -> "image of " + m.id() + "/" + m.incarnation() + ", migration " + m.move();
-      case ImageTaken m ->
+              + response.move();
+      case TakeImage takeImage ->
           "image of "
-              + m.id()
+              + takeImage.id()
               + "/"
-              + m.incarnation()
-              + (m.failed() == null ? " taken" : " not taken")
+              + takeImage.incarnation()
               + ", migration "
-              + m.move();
-      case OfferWithdrawn m ->
-          "offer of " + m.id() + "/" + m.incarnation() + " withdrawn, migration " + m.move();
+              + takeImage.move();
+      case ImageTaken imageTaken ->
+          "image of "
+              + imageTaken.id()
+              + "/"
+              + imageTaken.incarnation()
+              + (imageTaken.failed() == null ? " taken" : " not taken")
+              + ", migration "
+              + imageTaken.move();
+      case OfferWithdrawn withdrawal ->
+          "offer of "
+              + withdrawal.id()
+              + "/"
+              + withdrawal.incarnation()
+              + " withdrawn, migration "
+              + withdrawal.move();
       case WireMessage other -> other.getClass().getSimpleName();
     };
   }
 
   static String of(HostInput input) {
-    return input instanceof HostInput.BodyEnded e
+    return input instanceof HostInput.WorkloadExited e
         ? e.id() + "/" + e.incarnation() + " exited with " + e.exit().shellStatus()
         : input.getClass().getSimpleName();
   }
 
-  private static String guests(List<Report.Guest> guests) {
+  private static String formatGuests(List<Report.Guest> guests) {
     return guests.stream()
-        .map(guest -> guest.id() + "/" + guest.incarnation() + " " + state(guest.state()))
+        .map(guest -> guest.id() + "/" + guest.incarnation() + " " + formatState(guest.state()))
         .collect(Collectors.joining(", ", "[", "]"));
   }
 
-  private static String state(GuestState state) {
+  private static String formatState(GuestState state) {
     return switch (state) {
       case GuestState.Preparing() -> "preparing";
       case GuestState.Running running -> "running";
-      case GuestState.AsksToMove asks -> "asks to migrate to " + asks.target();
+      case GuestState.AsksToMove moveRequest -> "asks to migrate to " + moveRequest.target();
       case GuestState.Left left -> "left: " + left.why();
       case GuestState.Refused refused -> "refused: " + refused.code();
       case GuestState.Ended ended -> "exited with " + ended.exit().shellStatus();
     };
   }
 
-  private static String orders(List<Order> orders) {
+  private static String formatOrders(List<Order> orders) {
     return orders.stream()
         .map(
             order ->

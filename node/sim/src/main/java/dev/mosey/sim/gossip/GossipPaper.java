@@ -14,7 +14,7 @@ public final class GossipPaper {
   private GossipPaper() {}
 
   /** Measures each cluster size with every window size smaller than the cluster. */
-  public static List<GossipTrial.Line> lines(int steps, long seed) {
+  public static List<GossipTrial.Line> measureAll(int steps, long seed) {
     List<int[]> cases = new ArrayList<>();
     for (int nodes : NODES) {
       for (int window : WINDOWS) {
@@ -24,7 +24,7 @@ public final class GossipPaper {
       }
     }
     return cases.parallelStream()
-        .map(one -> GossipTrial.measure(one[0], one[1], steps, seed))
+        .map(parameters -> GossipTrial.measure(parameters[0], parameters[1], steps, seed))
         .toList();
   }
 
@@ -48,17 +48,17 @@ public final class GossipPaper {
           line.window(),
           line.measured().average(),
           line.promised().average(),
-          percent(line.averageOff()),
+          percent(line.averageDeviation()),
           line.measured().maximal(),
           line.promised().maximal(),
-          percent(line.maximalOff()),
+          percent(line.maximalDeviation()),
           GossipFormulas.maximalAgePublished(line.window(), line.nodes()),
-          percent(line.maximalOffPublished()));
+          percent(line.maximalDeviationFromPublished()));
     }
     return table;
   }
 
-  private static String percent(double part) {
-    return String.format(Locale.ROOT, "%+.1f%%", 100 * part);
+  private static String percent(double fraction) {
+    return String.format(Locale.ROOT, "%+.1f%%", 100 * fraction);
   }
 }

@@ -23,11 +23,11 @@ public final class GossipTrial {
   private final GossipPolicy policy;
   private final RandomGenerator random;
   private final List<NodeName> names = new ArrayList<>();
-  private final List<List<NodeName>> others = new ArrayList<>();
+  private final List<List<NodeName>> peersByNode = new ArrayList<>();
   private final List<LoadTable> tables = new ArrayList<>();
   private final long[] phases;
-  private final int[] order;
-  private final NodeName[] last;
+  private final int[] sendOrder;
+  private final NodeName[] lastTargets;
   private long step;
 
   /**
@@ -49,17 +49,17 @@ public final class GossipTrial {
    */
   public record Line(int nodes, int window, Ages measured, Ages promised, int steps) {
     /** Returns the relative deviation of the measured average from the prediction. */
-    public double averageOff() {
+    public double averageDeviation() {
       return measured.average() / promised.average() - 1;
     }
 
     /** Returns the relative deviation of the measured maximum from the published formula. */
-    public double maximalOffPublished() {
+    public double maximalDeviationFromPublished() {
       return measured.maximal() / GossipFormulas.maximalAgePublished(window, nodes) - 1;
     }
 
     /** Returns the relative deviation of the measured maximum from the prediction. */
-    public double maximalOff() {
+    public double maximalDeviation() {
       return measured.maximal() / promised.maximal() - 1;
     }
   }
@@ -69,8 +69,8 @@ public final class GossipTrial {
     this.policy = new GossipPolicy(1, window, window);
     this.random = new SplittableRandom(seed);
     this.phases = new long[nodes];
-    this.order = new int[nodes];
-    this.last = new NodeName[nodes];
+    this.sendOrder = new int[nodes];
+    this.lastTargets = new NodeName[nodes];
     List<long[]> byPhase = new ArrayList<>();
     for (int i = 0; i < nodes; i++) {
       names.add(NodeName.of("n" + i));
@@ -79,11 +79,11 @@ public final class GossipTrial {
     }
     byPhase.sort((a, b) -> Long.compare(a[0], b[0]));
     for (int i = 0; i < nodes; i++) {
-      order[i] = (int) byPhase.get(i)[1];
+      sendOrder[i] = (int) byPhase.get(i)[1];
       phases[i] = byPhase.get(i)[0];
-      List<NodeName> rest = new ArrayList<>(names);
-      rest.remove(i);
-      others.add(rest);
+      List<NodeName> peers = new ArrayList<>(names);
+      peers.remove(i);
+      peersByNode.add(peers);
     }
   }
 
@@ -95,41 +95,42 @@ public final class GossipTrial {
    * @param steps the number of steps to measure, at least 1
    */
   public static Line measure(int nodes, int window, int steps, long seed) {
-    Ages promised =
+    Ages predicted =
         new Ages(
             GossipFormulas.averageAge(window, nodes), GossipFormulas.maximalAge(window, nodes));
     GossipTrial trial = new GossipTrial(nodes, window, seed);
-    trial.run(20 + (int) Math.ceil(1.5 * promised.maximal()));
+    trial.run(20 + (int) Math.ceil(1.5 * predicted.maximal()));
     double average = 0;
     double maximal = 0;
     for (int i = 0; i < steps; i++) {
       trial.run(1);
-      Ages now = trial.ages();
-      average += now.average();
-      maximal += now.maximal();
+      Ages currentAges = trial.ages();
+      average += currentAges.average();
+      maximal += currentAges.maximal();
     }
-    return new Line(nodes, window, new Ages(average / steps, maximal / steps), promised, steps);
+    return new Line(nodes, window, new Ages(average / steps, maximal / steps), predicted, steps);
   }
 
   private void run(int steps) {
     for (int i = 0; i < steps; i++) {
-      for (int turn = 0; turn < nodes; turn++) {
-        tell(order[turn], step * STEP_MILLIS + phases[turn]);
+      for (int position = 0; position < nodes; position++) {
+        sendGossip(sendOrder[position], step * STEP_MILLIS + phases[position]);
       }
       step++;
     }
   }
 
-  private void tell(int node, long now) {
+  private void sendGossip(int node, long now) {
     LoadTable table = tables.get(node);
     NodeName self = names.get(node);
     table.merge(report(self), now);
-    NodeName target = policy.next(last[node], others.get(node), List.of(), random);
-    last[node] = target;
-    LoadTable there = tables.get(Integer.parseInt(target.value().substring(1)));
+    NodeName target =
+        policy.nextRecipient(lastTargets[node], peersByNode.get(node), List.of(), random);
+    lastTargets[node] = target;
+    LoadTable targetTable = tables.get(Integer.parseInt(target.value().substring(1)));
     for (LoadReport report : policy.window(table, self, nodes, now)) {
       if (!report.host().node().equals(target)) {
-        there.merge(report, now);
+        targetTable.merge(report, now);
       }
     }
   }
@@ -164,8 +165,8 @@ public final class GossipTrial {
     double maximal = 0;
     for (int node = 0; node < nodes; node++) {
       LoadTable table = tables.get(node);
-      double own = table.get(names.get(node), now).ageMillis();
-      average += (table.averageAgeMillis(now) * table.size() - own) / nodes;
+      double ownAgeMillis = table.get(names.get(node), now).ageMillis();
+      average += (table.averageAgeMillis(now) * table.size() - ownAgeMillis) / nodes;
       maximal += table.maximalAgeMillis(now);
     }
     return new Ages(average / nodes / STEP_MILLIS, maximal / nodes / STEP_MILLIS);

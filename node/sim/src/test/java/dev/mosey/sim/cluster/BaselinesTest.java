@@ -14,7 +14,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * compare} runs more seeds.
  */
 class BaselinesTest {
-  private static final String DEFAULT = "opportunity-cost";
+  private static final String DEFAULT_POLICY = "opportunity-cost";
 
   static List<String> workloads() {
     return Workloads.NAMES;
@@ -22,26 +22,27 @@ class BaselinesTest {
 
   @ParameterizedTest(name = "{0}")
   @MethodSource("workloads")
-  void theDefaultIsNeverWorseThanTheBestOfThemBeyondChance(String workload) {
+  void defaultPolicyIsNotSignificantlyWorseThanBaselines(String workload) {
     List<String> policies = new ArrayList<>(Comparison.BASELINES);
-    policies.add(DEFAULT);
-    holds(Comparison.of(workload, policies, 16, 200, 10, Map.of()));
+    policies.add(DEFAULT_POLICY);
+    assertNotWorseThanBaselines(Comparison.of(workload, policies, 16, 200, 10, Map.of()));
   }
 
   /**
    * All tasks arrive within seconds, so a policy that expects more would underuse the fast nodes.
    */
   @Test
-  void norWhenABurstFindsManyUnequalNodesIdle() {
-    holds(Comparison.of("unequal", List.of("static", DEFAULT), 200, 500, 6, Map.of()));
+  void defaultPolicyIsNotWorseForBurstOnHeterogeneousNodes() {
+    assertNotWorseThanBaselines(
+        Comparison.of("unequal", List.of("static", DEFAULT_POLICY), 200, 500, 6, Map.of()));
   }
 
-  private static void holds(Comparison comparison) {
-    assertThat(comparison.worseThanBaselines(DEFAULT))
+  private static void assertNotWorseThanBaselines(Comparison comparison) {
+    assertThat(comparison.isWorseThanBaselines(DEFAULT_POLICY))
         .as(
             "%s %s, %s %s",
-            DEFAULT,
-            comparison.slowdown(DEFAULT),
+            DEFAULT_POLICY,
+            comparison.slowdown(DEFAULT_POLICY),
             comparison.bestBaseline(),
             comparison.slowdown(comparison.bestBaseline()))
         .isFalse();

@@ -29,16 +29,17 @@ class InvariantsTest {
 
   @ParameterizedTest(name = "{0}")
   @MethodSource("workloads")
-  void holdAfterEveryEventUnderEveryPolicy(String workload) {
+  void invariantsHoldAfterEveryEventUnderEveryPolicy(String workload) {
     for (String policy : Simulation.POLICIES) {
       Scenario scenario = Workloads.of(workload, 10, 120, 7);
-      SimulationResult outcome = Simulation.run(scenario, policy, Map.of(), 7).outcome();
-      assertThat(outcome.tasks()).isEqualTo(120);
-      double fastest = scenario.machines().stream().mapToDouble(MachineSpec::speed).max().orElse(1);
-      assertThat(outcome.medianSlowdown()).isGreaterThanOrEqualTo(1 / fastest - 1e-3);
-      SimulationResult again =
-          Simulation.run(Workloads.of(workload, 10, 120, 7), policy, Map.of(), 7).outcome();
-      assertThat(again).as("the same seed gives the same result").isEqualTo(outcome);
+      SimulationResult result = Simulation.run(scenario, policy, Map.of(), 7).statistics();
+      assertThat(result.tasks()).isEqualTo(120);
+      double maxSpeed =
+          scenario.machines().stream().mapToDouble(MachineSpec::speed).max().orElse(1);
+      assertThat(result.medianSlowdown()).isGreaterThanOrEqualTo(1 / maxSpeed - 1e-3);
+      SimulationResult rerunResult =
+          Simulation.run(Workloads.of(workload, 10, 120, 7), policy, Map.of(), 7).statistics();
+      assertThat(rerunResult).as("the same seed gives the same result").isEqualTo(result);
     }
   }
 
@@ -48,49 +49,50 @@ class InvariantsTest {
     "LOST, tasks are migrating",
     "SAME_INCARNATION, started attempt"
   })
-  void noticeABrokenModel(ModelFault fault, String message) {
-    assertThatThrownBy(() -> run(new Restless(peer -> true, 5_000), fault))
+  void detectsBrokenModel(ModelFault fault, String message) {
+    assertThatThrownBy(() -> run(new RandomMigrationPolicy(peer -> true, 5_000), fault))
         .isInstanceOf(Violation.class)
         .hasMessageContaining(message);
   }
 
   @ParameterizedTest(name = "{0}")
   @CsvSource({"young, within its residency", "stale, too old"})
-  void noticeABrokenPolicy(String breach, String message) {
-    BalancePolicy broken =
-        breach.equals("young")
-            ? new Restless(peer -> true, 0)
-            : new Restless(peer -> peer.ageMillis() > 5_000, 5_000);
-    assertThatThrownBy(() -> run(broken, ModelFault.NONE))
+  void detectsBrokenPolicy(String violation, String message) {
+    BalancePolicy brokenPolicy =
+        violation.equals("young")
+            ? new RandomMigrationPolicy(peer -> true, 0)
+            : new RandomMigrationPolicy(peer -> peer.ageMillis() > 5_000, 5_000);
+    assertThatThrownBy(() -> run(brokenPolicy, ModelFault.NONE))
         .isInstanceOf(Violation.class)
         .hasMessageContaining(message);
   }
 
   private static void run(BalancePolicy policy, ModelFault fault) {
     Scenario scenario = Workloads.of("failing", 16, 300, 3);
-    LiveDriver driver = Simulation.live(scenario, policy, Tunes.DEFAULTS, 3);
+    LiveDriver driver = Simulation.liveDriver(scenario, policy, Tunes.DEFAULTS, 3);
     Simulation.run(scenario, "restless", driver, 3, fault, 1);
   }
 
   /**
    * Migrates every task that has been resident long enough to a random peer that passes the filter.
    */
-  private record Restless(Predicate<NodeState> chooses, long residentMillis)
+  private record RandomMigrationPolicy(Predicate<NodeState> peerFilter, long residentMillis)
       implements BalancePolicy {
     @Override
-    public double price(NodeState node, Resources request, PricingContext market) {
+    public double price(NodeState node, Resources request, PricingContext context) {
       return 1;
     }
 
     @Override
-    public BalanceDecision decide(BalanceInput situation, RandomGenerator random) {
-      List<NodeState> peers = situation.peers().stream().filter(chooses).toList();
+    public BalanceDecision decide(BalanceInput input, RandomGenerator random) {
+      List<NodeState> peers = input.peers().stream().filter(peerFilter).toList();
       List<Departure> departures = new ArrayList<>();
-      for (Candidate one : situation.candidates()) {
-        if (!peers.isEmpty() && one.residentMillis() >= residentMillis) {
+      for (Candidate candidate : input.candidates()) {
+        if (!peers.isEmpty() && candidate.residentMillis() >= residentMillis) {
           NodeState target = peers.get(random.nextInt(peers.size()));
           departures.add(
-              new Departure(one.id(), target.name(), one.request(), "whim", 1, 1, Map.of()));
+              new Departure(
+                  candidate.id(), target.name(), candidate.request(), "whim", 1, 1, Map.of()));
         }
       }
       return new BalanceDecision(departures, Map.of());

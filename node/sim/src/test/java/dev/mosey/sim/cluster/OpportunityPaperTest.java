@@ -24,15 +24,16 @@ class OpportunityPaperTest {
 
   @Test
   @Tag("long")
-  void thePublishedStrategiesComeInTheirOrderAndTheDefaultBeatsEachOfThem() {
-    List<Double> published =
+  void reproducesPublishedRankingAndDefaultPolicyWins() {
+    List<Double> publishedSlowdowns =
         List.of(
             slowdown("pvm"),
             slowdown("enhanced-pvm"),
             slowdown("mosix"),
             slowdown("enhanced-mosix"));
-    assertThat(published).isSortedAccordingTo((one, next) -> Double.compare(next, one));
-    assertThat(slowdown("opportunity-cost")).isLessThan(published.getLast());
+    assertThat(publishedSlowdowns)
+        .isSortedAccordingTo((left, right) -> Double.compare(right, left));
+    assertThat(slowdown("opportunity-cost")).isLessThan(publishedSlowdowns.getLast());
   }
 
   /**
@@ -40,7 +41,7 @@ class OpportunityPaperTest {
    * must wait. The waiting tasks must not block small tasks that fit.
    */
   @Test
-  void whatWaitsForMemoryKeepsNobodyElseWaiting() {
+  void taskWaitingForMemoryDoesNotBlockQueue() {
     assertThat(OpportunityPaper.run("opportunity-cost", 4751).meanSlowdown()).isLessThan(12);
   }
 }

@@ -24,22 +24,23 @@ class ScaleTest {
 
   private static final long TASK_BYTES = 600;
 
-  private static long used() {
+  private static long usedHeapBytes() {
     System.gc();
     return ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getUsed();
   }
 
   @Test
-  void whatIsKeptIsBoundedForEachNodeAndEachTaskHoweverManyThereAre() {
-    long before = used();
+  void memoryPerNodeAndTaskIsBounded() {
+    long baselineBytes = usedHeapBytes();
     Scenario scenario = Workloads.of("scale", NODES, TASKS, 1);
     LiveDriver driver =
-        Simulation.live(scenario, BalancePolicy.of(Tunes.DEFAULTS), Tunes.DEFAULTS, 1);
+        Simulation.liveDriver(scenario, BalancePolicy.of(Tunes.DEFAULTS), Tunes.DEFAULTS, 1);
     try {
-      SimulationResult outcome =
-          Simulation.run(scenario, "default", driver, 1, ModelFault.NONE, 1_000_000).outcome();
-      assertThat(used() - before).isLessThan(NODES * NODE_BYTES + TASKS * TASK_BYTES);
-      assertThat(outcome.meanSlowdown()).isLessThan(1.5);
+      SimulationResult result =
+          Simulation.run(scenario, "default", driver, 1, ModelFault.NONE, 1_000_000).statistics();
+      assertThat(usedHeapBytes() - baselineBytes)
+          .isLessThan(NODES * NODE_BYTES + TASKS * TASK_BYTES);
+      assertThat(result.meanSlowdown()).isLessThan(1.5);
     } finally {
       Reference.reachabilityFence(driver); // Keeps the nodes' state on the measured heap.
     }

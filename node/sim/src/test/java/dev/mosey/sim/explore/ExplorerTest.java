@@ -20,7 +20,7 @@ class ExplorerTest {
   /**
    * Profiles with too many states to explore in a normal build, which uses random walks instead.
    */
-  private static final List<Profile> WIDE =
+  private static final List<Profile> WIDE_PROFILES =
       List.of(
           Profiles.HOME_RESTART,
           Profiles.HOST_RESTART,
@@ -30,52 +30,52 @@ class ExplorerTest {
           Profiles.FREEZE,
           Profiles.FREEZE_CRASH,
           Profiles.FREEZE_IN_PLACE,
-          Profiles.AHEAD,
+          Profiles.PREFETCH,
           Profiles.STALL_CRASH,
           Profiles.SLOW_KILLS,
           Profiles.SLOW_KILLS_CRASH);
 
-  private static Explorer.Result holds(Profile profile) {
-    long begin = System.nanoTime();
+  private static Explorer.Result assertInvariantsHold(Profile profile) {
+    long startNanos = System.nanoTime();
     Explorer.Result result = Explorer.explore(profile);
-    print(profile.name, result, begin);
-    assertThat(result.fault()).isNull();
+    print(profile.name, result, startNanos);
+    assertThat(result.violation()).isNull();
     return result;
   }
 
-  private static void print(String name, Explorer.Result result, long begin) {
-    long millis = (System.nanoTime() - begin) / 1_000_000;
+  private static void print(String name, Explorer.Result result, long startNanos) {
+    long millis = (System.nanoTime() - startNanos) / 1_000_000;
     System.out.println(result.describe(name) + ", %.1f s".formatted(millis / 1000.0));
   }
 
   @Test
-  void holdsWhileTwoProcessesMoveTwice() {
-    assertThat(holds(Profiles.MOVES).complete()).isTrue();
+  void invariantsHoldWhenTwoTasksMigrateTwice() {
+    assertThat(assertInvariantsHold(Profiles.MOVES).isComplete()).isTrue();
   }
 
   @Test
-  void holdsWhileLeasesLapse() {
-    assertThat(holds(Profiles.LAPSE).complete()).isTrue();
+  void invariantsHoldWhenLeasesExpire() {
+    assertThat(assertInvariantsHold(Profiles.LEASE_EXPIRY).isComplete()).isTrue();
   }
 
   @Test
-  void holdsWhileTheHomeIsRestartedAndGivesOutAgain() {
-    assertThat(holds(Profiles.HOME_RESTART_AGAIN).complete()).isTrue();
+  void invariantsHoldWhenRestartedHomeReschedules() {
+    assertThat(assertInvariantsHold(Profiles.HOME_RESTART_REQUEUE).isComplete()).isTrue();
   }
 
   @Test
-  void holdsWhileTheDiskOfTheHomeStallsAndLeasesGoOn() {
-    assertThat(holds(Profiles.STALL).complete()).isTrue();
+  void invariantsHoldWhenLeasesRenewDuringDiskStall() {
+    assertThat(assertInvariantsHold(Profiles.STALL).isComplete()).isTrue();
   }
 
-  static List<Profile> wide() {
-    return WIDE;
+  static List<Profile> wideProfiles() {
+    return WIDE_PROFILES;
   }
 
   @ParameterizedTest
-  @MethodSource("wide")
-  void holdsOnWalksThrough(Profile profile) {
-    assertThat(walk(profile).fault()).isNull();
+  @MethodSource("wideProfiles")
+  void invariantsHoldOnRandomWalks(Profile profile) {
+    assertThat(walk(profile).violation()).isNull();
   }
 
   private static Explorer.Result walk(Profile profile) {
@@ -83,80 +83,81 @@ class ExplorerTest {
   }
 
   @Test
-  void suchWalksFindARestartedHomeThatDoesNotWait() {
-    assertThat(walk(Profiles.HOME_RESTART.under(new SafetyRules(true, true, false))).fault())
+  void randomWalksDetectRestartedHomeThatSkipsLeaseWait() {
+    assertThat(
+            walk(Profiles.HOME_RESTART.withRules(new SafetyRules(true, true, false))).violation())
         .contains("runs on");
   }
 
   @Test
-  void holdsWhileCheckpointsAreDamagedAtHome() {
-    long begin = System.nanoTime();
-    Explorer.Result result = Explorer.walk(Profiles.ROT, 1, 1_000, 120);
-    print("rot", result, begin);
-    assertThat(result.fault()).isNull();
+  void invariantsHoldWithCorruptCheckpoints() {
+    long startNanos = System.nanoTime();
+    Explorer.Result result = Explorer.walk(Profiles.CORRUPT_CHECKPOINT, 1, 1_000, 120);
+    print("rot", result, startNanos);
+    assertThat(result.violation()).isNull();
   }
 
   @Test
-  void holdsForGuestsOfTheHomesOwnNode() {
-    assertThat(holds(Profiles.ONE_NODE).complete()).isTrue();
+  void invariantsHoldWhenHomeIsAlsoHost() {
+    assertThat(assertInvariantsHold(Profiles.ONE_NODE).isComplete()).isTrue();
   }
 
   @Test
-  void holdsInLongHistoriesOfEverything() {
+  void invariantsHoldOnLongWalksWithAllFaults() {
     for (Profile profile :
         List.of(
             Profiles.ALL,
             Profiles.ALL_ONE_NODE,
-            Profiles.ALL_AHEAD,
-            Profiles.ALL_SLOWLY,
-            Profiles.ALL_SLOWLY_ONE_NODE)) {
-      long begin = System.nanoTime();
+            Profiles.ALL_PREFETCH,
+            Profiles.ALL_SLOW_KILLS,
+            Profiles.ALL_SLOW_KILLS_ONE_NODE)) {
+      long startNanos = System.nanoTime();
       Explorer.Result result = Explorer.walk(profile, 1, 1_000, 150);
-      print(profile.name, result, begin);
-      assertThat(result.fault()).isNull();
+      print(profile.name, result, startNanos);
+      assertThat(result.violation()).isNull();
     }
   }
 
-  private static void isFoundWithout(SafetyRules rules, String what) {
-    Explorer.Result result = Explorer.explore(Profiles.BREAKABLE.under(rules));
+  private static void assertViolationFound(SafetyRules rules, String expectedMessage) {
+    Explorer.Result result = Explorer.explore(Profiles.BREAKABLE.withRules(rules));
     System.out.println(result.describe("without"));
-    assertThat(result.fault()).contains(what);
+    assertThat(result.violation()).contains(expectedMessage);
     assertThat(result.trace()).isNotEmpty();
   }
 
   @Test
-  void findsTheFaultWhenTheLeaseIsSwitchedOff() {
-    isFoundWithout(
+  void findsViolationWhenLeasesAreDisabled() {
+    assertViolationFound(
         new SafetyRules(false, true, true), "h.1/1 runs on a#1, but the job records say WAITING");
   }
 
   @Test
   @Tag("long")
-  void findsTheFaultWhenTheSourceResumesByTimeOut() {
-    isFoundWithout(
+  void findsViolationWhenSourceResumesOnTimeout() {
+    assertViolationFound(
         new SafetyRules(true, false, true),
         "h.1/1 runs on a#1, but the job records say PLACED b#1");
   }
 
   @Test
-  void findsTheFaultWhenARestartedHomeDoesNotWait() {
-    isFoundWithout(
+  void findsViolationWhenRestartedHomeSkipsLeaseWait() {
+    assertViolationFound(
         new SafetyRules(true, true, false), "h.1/1 runs on a#1, but the job records say WAITING");
   }
 
   @Test
-  void findsTheFaultWhenAHomeThatWritesRenewsWhateverItsHostsSay() {
+  void findsViolationWhenStalledHomeRenewsUnconditionally() {
     SafetyRules rules = new SafetyRules(true, true, true, false);
-    Explorer.Result result = Explorer.explore(Profiles.STALL.under(rules));
+    Explorer.Result result = Explorer.explore(Profiles.STALL.withRules(rules));
     System.out.println(result.describe("without"));
-    assertThat(result.fault()).contains("runs on a#1, but the job records say");
+    assertThat(result.violation()).contains("runs on a#1, but the job records say");
   }
 
   @Test
   @Tag("long")
   @Timeout(value = 12, unit = TimeUnit.HOURS)
-  void holdsInTheLargeProfiles() {
-    WIDE.forEach(ExplorerTest::holds);
-    Profiles.LARGE.forEach(ExplorerTest::holds);
+  void invariantsHoldInLargeProfiles() {
+    WIDE_PROFILES.forEach(ExplorerTest::assertInvariantsHold);
+    Profiles.LARGE.forEach(ExplorerTest::assertInvariantsHold);
   }
 }

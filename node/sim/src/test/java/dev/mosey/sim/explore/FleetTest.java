@@ -13,46 +13,46 @@ import org.junit.jupiter.api.Timeout;
  * network that delays, duplicates, reorders and drops messages.
  */
 class FleetTest {
-  private static void holds(FleetConfig shape, long from, long to) {
-    long begin = System.nanoTime();
+  private static void assertInvariantsHold(FleetConfig config, long firstSeed, long endSeed) {
+    long startNanos = System.nanoTime();
     long events = 0;
     long restarts = 0;
-    for (long seed = from; seed < to; seed++) {
-      Fleet.Result result = Fleet.run(shape, seed);
-      assertThat(result.fault())
+    for (long seed = firstSeed; seed < endSeed; seed++) {
+      Fleet.Result result = Fleet.run(config, seed);
+      assertThat(result.violation())
           .as("seed %d\n%s", seed, String.join("\n", result.trace()))
           .isNull();
       events += result.events();
       restarts += result.restarts();
     }
-    double seconds = (System.nanoTime() - begin) / 1e9;
+    double seconds = (System.nanoTime() - startNanos) / 1e9;
     System.out.printf(
         "%d nodes, seeds %d to %d: %,d events, %,d restarts and moves, %.1f s%n",
-        shape.nodes(), from, to - 1, events, restarts, seconds);
+        config.nodes(), firstSeed, endSeed - 1, events, restarts, seconds);
     assertThat(restarts).isPositive();
   }
 
   @Test
-  void holdsForHundredsOfSeedsOfASmallCluster() {
-    holds(FleetConfig.SMALL, 1, 301);
+  void invariantsHoldInSmallClusterForHundredsOfSeeds() {
+    assertInvariantsHold(FleetConfig.SMALL, 1, 301);
   }
 
   @Test
-  void holdsForHundredsOfNodes() {
-    holds(FleetConfig.LARGE, 1, 3);
+  void invariantsHoldWithHundredsOfNodes() {
+    assertInvariantsHold(FleetConfig.LARGE, 1, 3);
   }
 
   @Test
-  void holdsWhileNodesJoin() {
-    holds(new FleetConfig(12, 2, 2, 20, 60_000, 1.5, SafetyRules.SAFE, 10), 1, 51);
+  void invariantsHoldWhileNodesJoin() {
+    assertInvariantsHold(new FleetConfig(12, 2, 2, 20, 60_000, 1.5, SafetyRules.SAFE, 10), 1, 51);
   }
 
-  private static void isFoundWithout(SafetyRules rules, long firstSeed) {
+  private static void assertViolationFound(SafetyRules rules, long firstSeed) {
     for (long seed = firstSeed; seed < firstSeed + 1_000; seed++) {
-      Fleet.Result result = Fleet.run(FleetConfig.SMALL.under(rules), seed);
-      if (result.fault() != null) {
-        System.out.println("seed " + seed + ": " + result.fault());
-        assertThat(result.fault()).contains("run");
+      Fleet.Result result = Fleet.run(FleetConfig.SMALL.withRules(rules), seed);
+      if (result.violation() != null) {
+        System.out.println("seed " + seed + ": " + result.violation());
+        assertThat(result.violation()).contains("run");
         assertThat(result.trace()).isNotEmpty();
         return;
       }
@@ -61,39 +61,40 @@ class FleetTest {
   }
 
   @Test
-  void findsTheFaultWhenTheLeaseIsSwitchedOff() {
-    isFoundWithout(new SafetyRules(false, true, true), 1);
+  void findsViolationWhenLeasesAreDisabled() {
+    assertViolationFound(new SafetyRules(false, true, true), 1);
   }
 
   @Test
-  void findsTheFaultWhenTheSourceResumesByTimeOut() {
+  void findsViolationWhenSourceResumesOnTimeout() {
     // Only about one seed in 200 triggers the violation, so start shortly before such a seed.
-    isFoundWithout(new SafetyRules(true, false, true), 340);
+    assertViolationFound(new SafetyRules(true, false, true), 340);
   }
 
   @Test
-  void findsTheFaultWhenARestartedHomeDoesNotWait() {
-    isFoundWithout(new SafetyRules(true, true, false), 1);
+  void findsViolationWhenRestartedHomeSkipsLeaseWait() {
+    assertViolationFound(new SafetyRules(true, true, false), 1);
   }
 
   @Test
-  void givesTheSameForTheSameSeed() {
+  void sameSeedGivesSameResult() {
     assertThat(Fleet.run(FleetConfig.SMALL, 7)).isEqualTo(Fleet.run(FleetConfig.SMALL, 7));
   }
 
   @Test
   @Tag("long")
   @Timeout(value = 12, unit = TimeUnit.HOURS)
-  void holdsForThousandsOfSeeds() {
-    holds(FleetConfig.SMALL, 301, 21_000);
-    holds(FleetConfig.LARGE, 3, 5);
-    holds(FleetConfig.LARGE, 1_000, 1_200);
+  void invariantsHoldForThousandsOfSeeds() {
+    assertInvariantsHold(FleetConfig.SMALL, 301, 21_000);
+    assertInvariantsHold(FleetConfig.LARGE, 3, 5);
+    assertInvariantsHold(FleetConfig.LARGE, 1_000, 1_200);
   }
 
   @Test
   @Tag("long")
   @Timeout(value = 10, unit = TimeUnit.MINUTES)
-  void holdsWithFiveThousandNodesOfWhichMostJoinMeanwhile() {
-    holds(new FleetConfig(5_000, 1_875, 2, 7_500, 120_000, 2, SafetyRules.SAFE, 3_000), 1, 2);
+  void invariantsHoldWhileClusterGrowsToFiveThousandNodes() {
+    assertInvariantsHold(
+        new FleetConfig(5_000, 1_875, 2, 7_500, 120_000, 2, SafetyRules.SAFE, 3_000), 1, 2);
   }
 }

@@ -17,19 +17,21 @@ class GossipTrialTest {
     "32, 8", "32, 16", "64, 8", "64, 16", "64, 32", "256, 8", "256, 16", "256, 32", "256, 64",
     "512, 64"
   })
-  void agesFollowTheFormulas(int nodes, int window) {
-    Line line = GossipTrial.measure(nodes, window, 60, 1);
-    assertThat(line.averageOff()).as("%s", line).isCloseTo(0, within(TOLERANCE));
-    assertThat(line.maximalOff()).as("%s", line).isCloseTo(0, within(TOLERANCE));
+  void reportAgesMatchFormulas(int nodes, int window) {
+    Line result = GossipTrial.measure(nodes, window, 60, 1);
+    assertThat(result.averageDeviation()).as("%s", result).isCloseTo(0, within(TOLERANCE));
+    assertThat(result.maximalDeviation()).as("%s", result).isCloseTo(0, within(TOLERANCE));
     if (4 * window <= nodes) {
-      assertThat(line.maximalOffPublished()).as("%s", line).isCloseTo(0, within(TOLERANCE));
+      assertThat(result.maximalDeviationFromPublished())
+          .as("%s", result)
+          .isCloseTo(0, within(TOLERANCE));
     }
   }
 
   /** {@code mosim paper gossip} covers smaller windows. */
   @Test
   @Tag("long")
-  void agesFollowTheFormulasAmongAThousand() {
-    agesFollowTheFormulas(1_024, 64);
+  void reportAgesMatchFormulasWithThousandNodes() {
+    reportAgesMatchFormulas(1_024, 64);
   }
 }

@@ -20,15 +20,16 @@ import java.util.stream.Stream;
 public final class ExportPlanner {
   private final Users users;
   private final FilesSettings settings;
-  private final List<String> ownDirectories;
+  private final List<String> daemonDirectories;
   private final MountProbe probe;
-  private final String machine = machineId();
+  private final String machineId = machineId();
 
-  ExportPlanner(Users users, FilesSettings settings, List<Path> ownDirectories, MountProbe probe) {
+  ExportPlanner(
+      Users users, FilesSettings settings, List<Path> daemonDirectories, MountProbe probe) {
     this.users = users;
     this.settings = settings;
-    this.ownDirectories =
-        ownDirectories.stream().map(path -> path.toAbsolutePath().toString()).toList();
+    this.daemonDirectories =
+        daemonDirectories.stream().map(path -> path.toAbsolutePath().toString()).toList();
     this.probe = probe;
   }
 
@@ -36,24 +37,25 @@ public final class ExportPlanner {
    * Returns the exports of a job, or null if it has none; blocks.
    *
    * @param home the submitter's home directory, or null
-   * @param named the absolute paths of {@code --files}
+   * @param namedPaths the absolute paths of {@code --files}
    * @throws IllegalArgumentException with the reason if a named path cannot be exported
    */
-  public Exports plan(String user, Path home, Path cwd, List<String> named) throws IOException {
+  public Exports plan(String user, Path home, Path cwd, List<String> namedPaths)
+      throws IOException {
     if (!HelperPrograms.areInstalled()) {
-      if (named.isEmpty()) {
+      if (namedPaths.isEmpty()) {
         return null;
       }
       throw new IllegalArgumentException("this installation was built without mosd-view");
     }
-    if (named.size() > ExportRules.NAMED_MAX) {
+    if (namedPaths.size() > ExportRules.NAMED_DIRECTORIES_MAX) {
       throw new IllegalArgumentException(
-          "a job can export at most " + ExportRules.NAMED_MAX + " paths");
+          "a job can export at most " + ExportRules.NAMED_DIRECTORIES_MAX + " paths");
     }
     Account account = users.account(user);
     Exports.Platform platform = probe.platform();
     List<String> homes = homes(user, home == null ? null : home.toString());
-    return users.as(user, () -> plan(account, platform, homes, home, cwd, named));
+    return users.callAs(user, () -> plan(account, platform, homes, home, cwd, namedPaths));
   }
 
   private Exports plan(
@@ -62,36 +64,39 @@ public final class ExportPlanner {
       List<String> homes,
       Path home,
       Path cwd,
-      List<String> named) {
+      List<String> namedPaths) {
     String realHome = home == null ? null : realPath(home);
     if (realHome != null && ExportRules.isSystemDirectory(realHome)) {
       realHome = null;
     }
-    List<String> hidden = ExportRules.hidden(hiddenSetting(), List.of(), homes);
+    List<String> hiddenPaths = ExportRules.hiddenPaths(hiddenSetting(), List.of(), homes);
     String realCwd = realPath(cwd);
     boolean isInHome =
         realHome != null && realCwd != null && ExportScope.isWithin(realCwd, realHome);
-    if (named.isEmpty() && (!isInHome || ExportRules.isWithinAny(realCwd, hidden))) {
+    if (namedPaths.isEmpty() && (!isInHome || ExportRules.isWithinAny(realCwd, hiddenPaths))) {
       return null;
     }
     List<String> directories = new ArrayList<>();
-    List<String> revealed = new ArrayList<>();
-    for (String path : named) {
-      String real = checked(path);
-      hidden.stream()
-          .filter(each -> ExportScope.isWithin(real, each) || ExportScope.isWithin(path, each))
-          .forEach(revealed::add);
-      if (Files.isDirectory(Path.of(real))) {
-        directories.add(real);
-      } else if (realHome == null || !ExportScope.isWithin(real, realHome)) {
+    List<String> revealedPaths = new ArrayList<>();
+    for (String path : namedPaths) {
+      String realPath = resolveExportPath(path);
+      hiddenPaths.stream()
+          .filter(
+              hiddenPath ->
+                  ExportScope.isWithin(realPath, hiddenPath)
+                      || ExportScope.isWithin(path, hiddenPath))
+          .forEach(revealedPaths::add);
+      if (Files.isDirectory(Path.of(realPath))) {
+        directories.add(realPath);
+      } else if (realHome == null || !ExportScope.isWithin(realPath, realHome)) {
         throw new IllegalArgumentException(path + " is not a directory");
       }
     }
     boolean hasAlias = realHome != null && !home.normalize().toString().equals(realHome);
     boolean isRevealed =
         realCwd != null
-            && (!ExportRules.isWithinAny(realCwd, hidden)
-                || ExportRules.isWithinAny(realCwd, revealed));
+            && (!ExportRules.isWithinAny(realCwd, hiddenPaths)
+                || ExportRules.isWithinAny(realCwd, revealedPaths));
     UnixSystem daemon = new UnixSystem();
     return new Exports(
         realHome,
@@ -100,58 +105,59 @@ public final class ExportPlanner {
             ? realCwd
             : null,
         directories,
-        PathAliases.of(named, directories, home, realHome),
-        revealed,
-        account == null ? daemon.getUid() : Integer.toUnsignedLong(account.user()),
-        account == null ? daemon.getGid() : Integer.toUnsignedLong(account.group()),
-        machine,
+        PathAliases.of(namedPaths, directories, home, realHome),
+        revealedPaths,
+        account == null ? daemon.getUid() : Integer.toUnsignedLong(account.uid()),
+        account == null ? daemon.getGid() : Integer.toUnsignedLong(account.gid()),
+        machineId,
         platform,
         settings.exportToPartners());
   }
 
-  private static String checked(String path) {
+  private static String resolveExportPath(String path) {
     if (!path.startsWith("/")) {
       throw new IllegalArgumentException(path + " is not an absolute path");
     }
-    String real = realPath(Path.of(path));
-    if (real == null) {
+    String realPath = realPath(Path.of(path));
+    if (realPath == null) {
       throw new IllegalArgumentException(path + " does not exist");
     }
-    if (ExportRules.isSystemDirectory(real)) {
+    if (ExportRules.isSystemDirectory(realPath)) {
       throw new IllegalArgumentException(
           path + " is a system directory, and each node uses its own");
     }
-    if (Files.isDirectory(Path.of(real)) && !Files.isExecutable(Path.of(real))) {
+    if (Files.isDirectory(Path.of(realPath)) && !Files.isExecutable(Path.of(realPath))) {
       throw new IllegalArgumentException("cannot enter " + path + ": permission denied");
     }
-    return real;
+    return realPath;
   }
 
   /** Returns the paths that the file server must not show. */
-  List<String> hidden(String user, Exports exports) throws IOException {
-    return ExportRules.hidden(hiddenSetting(), exports.revealed(), homes(user, exports.home()));
+  List<String> hiddenPaths(String user, Exports exports) throws IOException {
+    return ExportRules.hiddenPaths(
+        hiddenSetting(), exports.revealed(), homes(user, exports.home()));
   }
 
   private List<String> hiddenSetting() {
-    return Stream.concat(settings.hidden().stream(), ownDirectories.stream()).toList();
+    return Stream.concat(settings.hidden().stream(), daemonDirectories.stream()).toList();
   }
 
   /** A job that runs with another {@code HOME} must not expose the real one's credentials. */
   private List<String> homes(String user, String home) throws IOException {
     Account account = users.account(user);
-    Path own = account == null ? Path.of(System.getProperty("user.home")) : account.home();
-    return users.as(
+    Path accountHome = account == null ? Path.of(System.getProperty("user.home")) : account.home();
+    return users.callAs(
         user,
         () ->
-            Stream.concat(Stream.of(own), Stream.ofNullable(home).map(Path::of))
+            Stream.concat(Stream.of(accountHome), Stream.ofNullable(home).map(Path::of))
                 .map(ExportPlanner::realPath)
                 .filter(Objects::nonNull)
                 .distinct()
                 .toList());
   }
 
-  boolean isOfThisMachine(Exports exports) {
-    return machine.equals(exports.machine());
+  boolean isFromThisMachine(Exports exports) {
+    return machineId.equals(exports.machine());
   }
 
   /** Returns null if the path does not exist or cannot be reached. */
@@ -168,7 +174,7 @@ public final class ExportPlanner {
     try {
       String id = "mosey " + Files.readString(Path.of("/etc/machine-id")).strip();
       return UUID.nameUUIDFromBytes(id.getBytes(StandardCharsets.UTF_8)).toString();
-    } catch (IOException none) {
+    } catch (IOException e) {
       return "unknown";
     }
   }

@@ -22,29 +22,29 @@ public final class FileService implements AutoCloseable {
    * Starts no process yet.
    *
    * @param directory holds the socket; in a shared cluster every user must be able to enter it
-   * @param ownDirectories the node's key and data, which are hidden like credentials
+   * @param daemonDirectories the node's key and data, which are hidden like credentials
    */
   public FileService(
       NodeName self,
       FilesSettings settings,
       Users users,
       Path directory,
-      List<Path> ownDirectories,
+      List<Path> daemonDirectories,
       HostMounts.Streams streams,
-      Executor blocking) {
-    boolean isShared = users != Users.ONE;
+      Executor blockingExecutor) {
+    boolean isShared = users != Users.SINGLE_USER;
     socket = new HelperSocket(directory, isShared, this::serve);
     probe = new MountProbe(settings.mount(), isShared);
-    planner = new ExportPlanner(users, settings, ownDirectories, probe);
+    planner = new ExportPlanner(users, settings, daemonDirectories, probe);
     exports =
         new HomeExports(
             socket,
             users,
             settings,
             planner,
-            new UndoDirectories(directory, users, blocking),
-            blocking);
-    mounts = new HostMounts(self, socket, users, settings, streams, blocking);
+            new UndoDirectories(directory, users, blockingExecutor),
+            blockingExecutor);
+    mounts = new HostMounts(self, socket, users, settings, streams, blockingExecutor);
     socket.resume();
   }
 
@@ -61,8 +61,8 @@ public final class FileService implements AutoCloseable {
   }
 
   /** Returns whether this node can mount the files of other nodes; may block briefly. */
-  public ExportRules.Ability ability() {
-    return probe.ability();
+  public ExportRules.MountCapability mountCapability() {
+    return probe.capability();
   }
 
   /** Returns the planner of exports for jobs that are submitted here. */

@@ -30,7 +30,7 @@ public record FilesSettings(
         section.list("hidden").stream().map(FilesSettings::normalized).toList(),
         section.flag("export-to-partners"),
         section.duration("keep-mounted", Duration.ZERO, Duration.ofHours(24)),
-        section.whole("watches-max", 0, 1_000_000),
+        section.integer("watches-max", 0, 1_000_000),
         section.bytes("rollback-bytes", 0, 1L << 40));
   }
 

@@ -40,17 +40,17 @@ final class HelperConnection implements AutoCloseable {
             ? Files.getOwner(Path.of("/proc/self"))
             : FileSystems.getDefault()
                 .getUserPrincipalLookupService()
-                .lookupPrincipalByName(Integer.toUnsignedString(account.user()));
+                .lookupPrincipalByName(Integer.toUnsignedString(account.uid()));
     return expected.equals(channel.getOption(ExtendedSocketOptions.SO_PEERCRED).user());
   }
 
   /** Reads the next frame without reading ahead. */
   Frame read() throws IOException {
     int length = fill(ByteBuffer.allocate(Frame.HEADER_BYTES)).getInt(0);
-    return new Frame(fill(ByteBuffer.allocate(checked(length))).array());
+    return new Frame(fill(ByteBuffer.allocate(checkLength(length))).array());
   }
 
-  private static int checked(int length) throws IOException {
+  private static int checkLength(int length) throws IOException {
     if (length < 0 || length > Frame.BYTES_MAX) {
       throw new IOException("invalid frame length " + length);
     }
@@ -69,12 +69,12 @@ final class HelperConnection implements AutoCloseable {
   /** Sends a frame in the background, after the earlier ones. A failure closes the connection. */
   void send(Frame frame) {
     ByteBuffer bytes = ByteBuffer.allocate(Frame.HEADER_BYTES + frame.size());
-    bytes.putInt(frame.size()).putLong(0).put(frame.written()).flip();
+    bytes.putInt(frame.size()).putLong(0).put(frame.writtenBytes()).flip();
     writer.execute(
         () -> {
           try {
             write(bytes);
-          } catch (IOException gone) {
+          } catch (IOException e) {
             close();
           }
         });
@@ -95,24 +95,24 @@ final class HelperConnection implements AutoCloseable {
    * Copies between the helper and another node until either side closes. Platform threads do the
    * work, because waking a virtual thread adds to every round trip.
    */
-  void relay(InputStream from, OutputStream to, Closeable remote) throws InterruptedException {
+  void relay(InputStream in, OutputStream out, Closeable remote) throws InterruptedException {
     List<Thread> threads =
         List.of(
-            pump("files-in", () -> copyFrames(new DataInputStream(from)), remote),
-            pump("files-out", () -> copyBytes(to), remote));
+            startCopyThread("files-in", () -> copyFrames(new DataInputStream(in)), remote),
+            startCopyThread("files-out", () -> copyBytes(out), remote));
     for (Thread thread : threads) {
       thread.join();
     }
   }
 
-  private Thread pump(String name, Users.Deed copy, Closeable remote) {
+  private Thread startCopyThread(String name, Users.FileAction copy, Closeable remote) {
     return Thread.ofPlatform()
         .daemon()
         .name(name)
         .start(
             () -> {
               try (remote) {
-                copy.done();
+                copy.execute();
               } catch (IOException closed) {
                 // The mount connects again and continues after the last frame that arrived.
               } finally {
@@ -122,22 +122,22 @@ final class HelperConnection implements AutoCloseable {
   }
 
   /** TLS delivers 16 KiB at a time. Whole frames wake the helper less often. */
-  private void copyFrames(DataInputStream from) throws IOException {
+  private void copyFrames(DataInputStream in) throws IOException {
     byte[] frame = new byte[Frame.HEADER_BYTES];
     while (true) {
-      from.readFully(frame, 0, Frame.HEADER_BYTES);
-      int size = Frame.HEADER_BYTES + checked(ByteBuffer.wrap(frame).getInt());
+      in.readFully(frame, 0, Frame.HEADER_BYTES);
+      int size = Frame.HEADER_BYTES + checkLength(ByteBuffer.wrap(frame).getInt());
       frame = frame.length < size ? Arrays.copyOf(frame, size) : frame;
-      from.readFully(frame, Frame.HEADER_BYTES, size - Frame.HEADER_BYTES);
+      in.readFully(frame, Frame.HEADER_BYTES, size - Frame.HEADER_BYTES);
       write(ByteBuffer.wrap(frame, 0, size));
     }
   }
 
-  private void copyBytes(OutputStream to) throws IOException {
+  private void copyBytes(OutputStream out) throws IOException {
     ByteBuffer buffer = ByteBuffer.allocate(RELAY_BYTES);
     while (channel.read(buffer.clear()) >= 0) {
-      to.write(buffer.array(), 0, buffer.position());
-      to.flush();
+      out.write(buffer.array(), 0, buffer.position());
+      out.flush();
     }
   }
 

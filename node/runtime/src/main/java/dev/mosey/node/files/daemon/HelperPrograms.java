@@ -20,23 +20,23 @@ import java.util.stream.Stream;
 /** Starts {@code mosd-view} and the helpers' JVMs, as the user whose files they handle. */
 final class HelperPrograms {
   /** Tests override the path to use a build with sanitizers. */
-  private static final Path VIEW =
+  private static final Path VIEW_PROGRAM =
       Path.of(
           System.getProperty(
-              "mosey.view.path", Keepers.programs().resolve("mosd-view").toString()));
+              "mosey.view.path", Keepers.nativeDirectory().resolve("mosd-view").toString()));
 
   private HelperPrograms() {}
 
   /** Returns whether this installation can run the helpers. */
   static boolean areInstalled() {
-    return Flags.IS_SUPPORTED && Files.isExecutable(VIEW);
+    return Flags.IS_SUPPORTED && Files.isExecutable(VIEW_PROGRAM);
   }
 
-  static List<String> view(String mode, List<String> arguments) {
-    return Stream.concat(Stream.of(VIEW.toString(), mode), arguments.stream()).toList();
+  static List<String> viewCommand(String mode, List<String> arguments) {
+    return Stream.concat(Stream.of(VIEW_PROGRAM.toString(), mode), arguments.stream()).toList();
   }
 
-  static List<String> java(Class<?> main, String... arguments) {
+  static List<String> javaCommand(Class<?> main, String... arguments) {
     List<String> command =
         new ArrayList<>(
             List.of(
@@ -60,7 +60,9 @@ final class HelperPrograms {
   static Process start(Account account, Path directory, List<String> command) throws IOException {
     ProcessBuilder builder =
         new ProcessBuilder(
-            account == null ? command : Keepers.as(account, directory.toString(), command));
+            account == null
+                ? command
+                : Keepers.commandAsUser(account, directory.toString(), command));
     builder.environment().clear();
     builder.environment().put("LC_ALL", "C.UTF-8");
     return builder
@@ -70,14 +72,14 @@ final class HelperPrograms {
   }
 
   /** Waits for {@code mosd-view}. Returns null on success, and otherwise the reason and the fix. */
-  static String failure(Process view, Duration timeout) throws IOException {
-    try (InputStream output = view.getInputStream()) {
-      if (!view.waitFor(timeout)) {
-        view.destroyForcibly();
+  static String awaitFailureReason(Process process, Duration timeout) throws IOException {
+    try (InputStream output = process.getInputStream()) {
+      if (!process.waitFor(timeout)) {
+        process.destroyForcibly();
         return "mounting timed out after " + timeout.toSeconds() + " s";
       }
       String line = new String(output.readAllBytes(), StandardCharsets.UTF_8).strip();
-      return view.exitValue() == 0
+      return process.exitValue() == 0
           ? null
           : line.isEmpty()
               ? "mosd-view failed without an error message"

@@ -28,7 +28,7 @@ final class HelperSocket implements AutoCloseable {
   private final Path directory;
   private final boolean isForAllUsers;
   private final Handler handler;
-  private ServerSocketChannel listening;
+  private ServerSocketChannel serverChannel;
 
   HelperSocket(Path directory, boolean isForAllUsers, Handler handler) {
     this.directory = directory;
@@ -49,9 +49,9 @@ final class HelperSocket implements AutoCloseable {
 
   /** Listens, unless it already does, and returns the directory in which helpers must run. */
   synchronized Path open() throws IOException {
-    if (listening == null) {
+    if (serverChannel == null) {
       ServerSocketChannel channel = bind();
-      listening = channel;
+      serverChannel = channel;
       Thread.ofVirtual().name("files-socket").start(() -> accept(channel));
     }
     return directory;
@@ -59,24 +59,24 @@ final class HelperSocket implements AutoCloseable {
 
   /** A socket's address holds only 108 bytes, so the directory is reached through a short link. */
   private ServerSocketChannel bind() throws IOException {
-    Path fresh = directory.resolve(Control.SOCKET + ".new");
-    Files.deleteIfExists(fresh);
-    Path temporary = Files.createTempDirectory(Path.of("/tmp"), "mosey-");
-    Path link = temporary.resolve("d");
+    Path newSocket = directory.resolve(Control.SOCKET + ".new");
+    Files.deleteIfExists(newSocket);
+    Path tempDirectory = Files.createTempDirectory(Path.of("/tmp"), "mosey-");
+    Path link = tempDirectory.resolve("d");
     ServerSocketChannel channel = ServerSocketChannel.open(StandardProtocolFamily.UNIX);
     try {
       Files.createSymbolicLink(link, directory.toAbsolutePath());
-      channel.bind(UnixDomainSocketAddress.of(link.resolve(fresh.getFileName())), 256);
+      channel.bind(UnixDomainSocketAddress.of(link.resolve(newSocket.getFileName())), 256);
       Files.setPosixFilePermissions(
-          fresh, PosixFilePermissions.fromString(isForAllUsers ? "rw-rw-rw-" : "rw-------"));
-      Files.move(fresh, directory.resolve(Control.SOCKET), StandardCopyOption.ATOMIC_MOVE);
+          newSocket, PosixFilePermissions.fromString(isForAllUsers ? "rw-rw-rw-" : "rw-------"));
+      Files.move(newSocket, directory.resolve(Control.SOCKET), StandardCopyOption.ATOMIC_MOVE);
       return channel;
     } catch (IOException e) {
       channel.close();
       throw e;
     } finally {
       Files.deleteIfExists(link);
-      Files.delete(temporary);
+      Files.delete(tempDirectory);
     }
   }
 
@@ -94,7 +94,7 @@ final class HelperSocket implements AutoCloseable {
   private void serve(HelperConnection connection) {
     try {
       Frame hello = connection.read();
-      handler.serve(hello.constant(Control.ALL), hello, connection);
+      handler.serve(hello.readEnum(Control.ALL), hello, connection);
     } catch (IOException | RuntimeException e) {
       LOG.debug("event=files-helper-gone reason=\"{}\"", e.toString());
     } catch (InterruptedException e) {
@@ -107,8 +107,8 @@ final class HelperSocket implements AutoCloseable {
   @Override
   public synchronized void close() {
     try {
-      if (listening != null) {
-        listening.close();
+      if (serverChannel != null) {
+        serverChannel.close();
       }
     } catch (IOException e) {
       LOG.debug("event=files-socket-failed reason=\"{}\"", e.getMessage());

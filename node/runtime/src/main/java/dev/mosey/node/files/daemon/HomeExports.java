@@ -44,7 +44,7 @@ public final class HomeExports implements Home.PlacementListener {
   private static final Logger LOG = LoggerFactory.getLogger(HomeExports.class);
   private static final long START_SECONDS = 20;
 
-  private record PendingRollback(String user, CompletableFuture<Resumption.Answer> answer) {}
+  private record PendingRollback(String user, CompletableFuture<Resumption.Answer> response) {}
 
   private record Placement(int incarnation, String host, JobSpec spec, String image) {}
 
@@ -52,8 +52,8 @@ public final class HomeExports implements Home.PlacementListener {
   private final Users users;
   private final FilesSettings settings;
   private final ExportPlanner planner;
-  private final UndoDirectories undo;
-  private final Executor blocking;
+  private final UndoDirectories undoDirectories;
+  private final Executor blockingExecutor;
   private final Map<String, PendingRollback> resumptions = new ConcurrentHashMap<>();
   private final Map<String, Placement> placements = new HashMap<>();
   private final Map<String, CompletableFuture<HelperConnection>> servers = new HashMap<>();
@@ -63,18 +63,18 @@ public final class HomeExports implements Home.PlacementListener {
   private record Ticket(
       String user,
       Account account,
-      CompletableFuture<HelperConnection> arrival,
-      CompletableFuture<Void> end) {}
+      CompletableFuture<HelperConnection> dataConnection,
+      CompletableFuture<Void> completion) {}
 
   HomeExports(
       HelperSocket socket,
       Users users,
       FilesSettings settings,
       ExportPlanner planner,
-      UndoDirectories undo,
-      Executor blocking) {
-    this.undo = undo;
-    this.blocking = blocking;
+      UndoDirectories undoDirectories,
+      Executor blockingExecutor) {
+    this.undoDirectories = undoDirectories;
+    this.blockingExecutor = blockingExecutor;
     this.socket = socket;
     this.users = users;
     this.settings = settings;
@@ -87,34 +87,35 @@ public final class HomeExports implements Home.PlacementListener {
   }
 
   @Override
-  public synchronized void placed(
+  public synchronized void onPlaced(
       ProcessId task, int incarnation, String host, JobSpec spec, Image image) {
     Placement placement =
         new Placement(incarnation, host, spec, image == null ? "" : image.blob().sha256());
     placements.put(task.toString(), placement);
     if (spec.movesAsItIs()) {
-      blocking.execute(() -> prepareUndoLog(task, spec.user()));
+      blockingExecutor.execute(() -> prepareUndoLog(task, spec.user()));
     }
-    tellServer(spec.user(), () -> grant(Frame.of(Control.GRANT), task.toString(), placement));
+    sendToServer(
+        spec.user(), () -> writeGrant(Frame.of(Control.GRANT), task.toString(), placement));
   }
 
   @Override
-  public synchronized void removed(ProcessId task) {
-    Placement old = placements.remove(task.toString());
-    tellServer(
-        old.spec().user(),
+  public synchronized void onRemoved(ProcessId task) {
+    Placement placement = placements.remove(task.toString());
+    sendToServer(
+        placement.spec().user(),
         () -> Frame.of(Control.GRANT).put(task.toString()).put(0).put("").put("").put(""));
   }
 
   @Override
-  public void complete(Predicate<ProcessId> isLive) {
-    undo.retain(isLive);
+  public void onAllReported(Predicate<ProcessId> isLive) {
+    undoDirectories.retain(isLive);
     recordsOpen.complete(null);
   }
 
   private void prepareUndoLog(ProcessId task, String user) {
     try {
-      undo.create(task, user);
+      undoDirectories.create(task, user);
     } catch (IOException e) {
       LOG.warn("event=undo-log-unavailable id={} reason=\"{}\"", task, e.getMessage());
     }
@@ -128,27 +129,27 @@ public final class HomeExports implements Home.PlacementListener {
           "this attempt of " + request.task() + " is no longer assigned to a host");
     }
     JobSpec spec = placement.spec();
-    undo.create(request.task(), spec.user());
+    undoDirectories.create(request.task(), spec.user());
     String id = UUID.randomUUID().toString();
     Frame resume = Frame.of(Control.RESUME).put(id).put(request.task().toString());
     resume.put(request.mark()).put(request.wasRecorded()).put(spec.exports().directories());
-    CompletableFuture<Resumption.Answer> answer = new CompletableFuture<>();
+    CompletableFuture<Resumption.Answer> response = new CompletableFuture<>();
     CompletableFuture<HelperConnection> server = serverOf(spec.user(), users.account(spec.user()));
-    resumptions.put(id, new PendingRollback(spec.user(), answer));
-    answer.whenComplete(
-        (done, failure) -> {
+    resumptions.put(id, new PendingRollback(spec.user(), response));
+    response.whenComplete(
+        (result, failure) -> {
           resumptions.remove(id);
           forgetIfStarting(spec.user(), server);
         });
     server.thenAccept(connection -> connection.send(resume));
-    return answer;
+    return response;
   }
 
   private synchronized Placement placementOf(String task) {
     return placements.get(task);
   }
 
-  private static Frame grant(Frame frame, String task, Placement placement) {
+  private static Frame writeGrant(Frame frame, String task, Placement placement) {
     return frame
         .put(task)
         .put(placement.incarnation())
@@ -157,7 +158,7 @@ public final class HomeExports implements Home.PlacementListener {
         .put(placement.image());
   }
 
-  private void tellServer(String user, Supplier<Frame> frame) {
+  private void sendToServer(String user, Supplier<Frame> frame) {
     CompletableFuture<HelperConnection> server = servers.get(user);
     if (server != null && server.isDone()) {
       server.join().send(frame.get());
@@ -170,10 +171,10 @@ public final class HomeExports implements Home.PlacementListener {
    */
   public void serve(String line, InputStream in, OutputStream out, Closeable connection)
       throws IOException, InterruptedException {
-    String[] words = line.substring(BlobServer.FILES.length()).split(" ");
-    AttemptKey attempt = AttemptKey.parse(words[2]);
-    JobSpec spec = specOf(attempt, words[0], words[3]);
-    if (spec == null || !planner.isOfThisMachine(spec.exports())) {
+    String[] fields = line.substring(BlobServer.FILES.length()).split(" ");
+    AttemptKey attempt = AttemptKey.parse(fields[2]);
+    JobSpec spec = specOf(attempt, fields[0], fields[3]);
+    if (spec == null || !planner.isFromThisMachine(spec.exports())) {
       out.write("NO\n".getBytes(StandardCharsets.US_ASCII));
       return;
     }
@@ -185,14 +186,15 @@ public final class HomeExports implements Home.PlacementListener {
             users.account(spec.user()),
             new CompletableFuture<>(),
             new CompletableFuture<>());
-    Frame connect = Frame.of(Control.CONNECT).put(id).put(words[1]).put(words[0]).put(keyOf(spec));
-    connect.put(ExportRules.toMount(exports, words[4].equals("named")));
-    connect.put(planner.hidden(spec.user(), exports));
+    Frame connect =
+        Frame.of(Control.CONNECT).put(id).put(fields[1]).put(fields[0]).put(keyOf(spec));
+    connect.put(ExportRules.toMount(exports, fields[4].equals("named")));
+    connect.put(planner.hiddenPaths(spec.user(), exports));
     tickets.put(id, ticket);
     CompletableFuture<HelperConnection> server = serverOf(spec.user(), ticket.account());
     try {
       server.get(START_SECONDS, TimeUnit.SECONDS).send(connect);
-      HelperConnection data = ticket.arrival().get(START_SECONDS, TimeUnit.SECONDS);
+      HelperConnection data = ticket.dataConnection().get(START_SECONDS, TimeUnit.SECONDS);
       out.write("OK\n".getBytes(StandardCharsets.US_ASCII));
       data.relay(in, out, connection);
     } catch (ExecutionException | TimeoutException e) {
@@ -200,7 +202,7 @@ public final class HomeExports implements Home.PlacementListener {
       forgetIfStarting(spec.user(), server);
     } finally {
       tickets.remove(id);
-      ticket.end().complete(null);
+      ticket.completion().complete(null);
     }
   }
 
@@ -221,14 +223,15 @@ public final class HomeExports implements Home.PlacementListener {
       Path directory = socket.open();
       server = new CompletableFuture<>();
       servers.put(user, server);
-      List<String> java =
-          HelperPrograms.java(
+      List<String> javaCommand =
+          HelperPrograms.javaCommand(
               FileServer.class,
               user,
               Integer.toString(settings.watchesMax()),
               Long.toString(settings.rollbackBytes()));
       Process starter =
-          HelperPrograms.start(account, directory, HelperPrograms.view("detach", java));
+          HelperPrograms.start(
+              account, directory, HelperPrograms.viewCommand("detach", javaCommand));
       starter.getOutputStream().close();
       starter.getInputStream().close();
     }
@@ -244,7 +247,7 @@ public final class HomeExports implements Home.PlacementListener {
 
   /** Runs the control connection of a file server. */
   void serveControl(Frame hello, HelperConnection connection) throws IOException {
-    String user = hello.text();
+    String user = hello.readString();
     if (!connection.isFrom(users.account(user))) {
       return;
     }
@@ -256,12 +259,14 @@ public final class HomeExports implements Home.PlacementListener {
     }
     try {
       while (true) {
-        Frame resumed = connection.read();
-        resumed.constant(Control.ALL);
-        PendingRollback waiting = resumptions.get(resumed.text());
-        String obstacle = resumed.text();
-        if (waiting != null) {
-          waiting.answer().complete(new Resumption.Answer(obstacle.isEmpty() ? null : obstacle));
+        Frame frame = connection.read();
+        frame.readEnum(Control.ALL);
+        PendingRollback rollback = resumptions.get(frame.readString());
+        String failureReason = frame.readString();
+        if (rollback != null) {
+          rollback
+              .response()
+              .complete(new Resumption.Answer(failureReason.isEmpty() ? null : failureReason));
         }
       }
     } finally {
@@ -277,13 +282,13 @@ public final class HomeExports implements Home.PlacementListener {
    * immediately.
    */
   private void failRequestsOf(String user) {
-    IOException ended = new IOException("the home node's file server exited");
+    IOException failure = new IOException("the home node's file server exited");
     tickets.values().stream()
         .filter(ticket -> ticket.user().equals(user))
-        .forEach(ticket -> ticket.arrival().completeExceptionally(ended));
+        .forEach(ticket -> ticket.dataConnection().completeExceptionally(failure));
     resumptions.values().stream()
         .filter(pending -> pending.user().equals(user))
-        .forEach(pending -> pending.answer().completeExceptionally(ended));
+        .forEach(pending -> pending.response().completeExceptionally(failure));
   }
 
   /** Returns null if the user already has a server. */
@@ -298,7 +303,7 @@ public final class HomeExports implements Home.PlacementListener {
     placements.forEach(
         (task, placement) -> {
           if (placement.spec().user().equals(user)) {
-            grant(grants, task, placement);
+            writeGrant(grants, task, placement);
           }
         });
     connection.send(grants);
@@ -308,16 +313,16 @@ public final class HomeExports implements Home.PlacementListener {
 
   /** Hands a file server's new connection to the host that waits for it. */
   void serveData(Frame hello, HelperConnection connection) throws IOException {
-    Ticket ticket = tickets.get(hello.text());
+    Ticket ticket = tickets.get(hello.readString());
     if (ticket != null
         && connection.isFrom(ticket.account())
-        && ticket.arrival().complete(connection)) {
-      ticket.end().join();
+        && ticket.dataConnection().complete(connection)) {
+      ticket.completion().join();
     }
   }
 
   synchronized void close() {
     List.copyOf(servers.keySet())
-        .forEach(user -> tellServer(user, () -> Frame.of(Control.EXIT).put(false)));
+        .forEach(user -> sendToServer(user, () -> Frame.of(Control.EXIT).put(false)));
   }
 }

@@ -30,7 +30,7 @@ public final class HostMount {
   private HelperConnection control;
   private MountLayout layout;
   private String entry;
-  private long usedNanos = System.nanoTime();
+  private long lastUsedNanos = System.nanoTime();
   private boolean isSaturated;
   private String failure;
 
@@ -54,7 +54,7 @@ public final class HostMount {
   }
 
   /** Returns where a task finds a file of this host, which the mount may cover. */
-  public Path visible(Path path) {
+  public Path visiblePath(Path path) {
     return Path.of(layout().hostPath(path.toString()));
   }
 
@@ -81,11 +81,13 @@ public final class HostMount {
     List<String> arguments =
         new ArrayList<>(
             List.of(
-                anyExport(), directory.toString(), input == null ? "" : visible(input).toString()));
+                anyExport(),
+                directory.toString(),
+                input == null ? "" : visiblePath(input).toString()));
     arguments.addAll(0, List.of(entry, attempt.toString()));
     arguments.add(isLive ? "live" : "plain");
     arguments.addAll(program);
-    return HelperPrograms.view("enter", arguments);
+    return HelperPrograms.viewCommand("enter", arguments);
   }
 
   /**
@@ -97,14 +99,14 @@ public final class HostMount {
     TaskMount task = new TaskMount(this, attempt, onLost);
     tasks.put(attempt.toString(), task);
     if (failure != null) {
-      task.lose(failure);
+      task.markLost(failure);
     }
     return task;
   }
 
   synchronized void release(TaskMount task) {
     tasks.remove(task.key().toString(), task);
-    usedNanos = System.nanoTime();
+    lastUsedNanos = System.nanoTime();
     send(Control.RELEASE, task.key().toString());
   }
 
@@ -114,16 +116,16 @@ public final class HostMount {
     }
   }
 
-  synchronized TaskMount taskOf(ProcessId process) {
+  synchronized TaskMount taskOf(ProcessId processId) {
     return tasks.values().stream()
-        .filter(task -> task.key().task().equals(process.toString()))
+        .filter(task -> task.key().task().equals(processId.toString()))
         .max(Comparator.comparingInt(task -> task.key().incarnation()))
         .orElse(null);
   }
 
   /** Resets the idle timer. Returns false if the mount has already failed or expired. */
   synchronized boolean reserve() {
-    usedNanos = System.nanoTime();
+    lastUsedNanos = System.nanoTime();
     return failure == null;
   }
 
@@ -134,22 +136,23 @@ public final class HostMount {
         connection.send(Frame.of(Control.EXIT));
         return;
       }
-      entry = hello.text();
+      entry = hello.readString();
       layout = MountLayout.read(hello);
       control = connection;
-      tasks.values().forEach(TaskMount::repeatFinish);
+      tasks.values().forEach(TaskMount::sendFinishIfPending);
     }
     ready.complete(this);
     try {
       while (!expireIfIdle(keepMounted)) {
         Frame frame = connection.read();
-        if (frame.constant(Control.ALL) == Control.STATUS) {
+        if (frame.readEnum(Control.ALL) == Control.STATUS) {
           readStatus(frame);
         } else {
-          TaskMount task = task(frame.text());
+          TaskMount task = task(frame.readString());
           if (task != null) {
-            task.finished(
-                new TaskMount.Result(frame.constant(Outcome.ALL), frame.text(), frame.text()));
+            task.onFinished(
+                new TaskMount.Result(
+                    frame.readEnum(Outcome.ALL), frame.readString(), frame.readString()));
           }
         }
       }
@@ -164,15 +167,15 @@ public final class HostMount {
   }
 
   private synchronized void readStatus(Frame status) {
-    isSaturated = status.flag();
+    isSaturated = status.readBoolean();
     while (status.hasMore()) {
-      String key = status.text();
-      boolean isLost = status.flag();
+      String key = status.readString();
+      boolean isLost = status.readBoolean();
       TaskMount.Usage usage =
-          new TaskMount.Usage(status.number(), status.number(), status.number());
+          new TaskMount.Usage(status.readLong(), status.readLong(), status.readLong());
       TaskMount task = tasks.get(key);
       if (task != null) {
-        task.report(usage, isLost);
+        task.onStatus(usage, isLost);
       } else if (System.nanoTime() - createdNanos > ADOPTION_NANOS) {
         send(Control.RELEASE, key);
       }
@@ -183,7 +186,7 @@ public final class HostMount {
   private synchronized boolean expireIfIdle(Duration keepMounted) {
     long limit = Math.max(keepMounted.toNanos(), Duration.ofSeconds(2).toNanos());
     if (tasks.isEmpty()
-        && System.nanoTime() - usedNanos
+        && System.nanoTime() - lastUsedNanos
             > (isSaturated ? Math.min(limit, ADOPTION_NANOS) : limit)) {
       failure = "the job's files were unmounted";
     }
@@ -191,12 +194,12 @@ public final class HostMount {
   }
 
   void fail(String reason) {
-    List<TaskMount> affected;
+    List<TaskMount> affectedTasks;
     synchronized (this) {
       failure = failure == null ? reason : failure;
-      affected = List.copyOf(tasks.values());
+      affectedTasks = List.copyOf(tasks.values());
     }
-    affected.forEach(task -> task.lose(reason));
+    affectedTasks.forEach(task -> task.markLost(reason));
     ready.completeExceptionally(new IOException(reason));
   }
 

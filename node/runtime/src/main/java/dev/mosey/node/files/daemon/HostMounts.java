@@ -45,7 +45,7 @@ public final class HostMounts {
   private final Users users;
   private final FilesSettings settings;
   private final Streams streams;
-  private final Executor blocking;
+  private final Executor blockingExecutor;
   private final Map<String, HostMount> byId = new ConcurrentHashMap<>();
   private final long startedNanos = System.nanoTime();
 
@@ -55,13 +55,13 @@ public final class HostMounts {
       Users users,
       FilesSettings settings,
       Streams streams,
-      Executor blocking) {
+      Executor blockingExecutor) {
     this.self = self;
     this.socket = socket;
     this.users = users;
     this.settings = settings;
     this.streams = streams;
-    this.blocking = blocking;
+    this.blockingExecutor = blockingExecutor;
   }
 
   /** Returns a mount of a job's exports. Starting one does not need the home. */
@@ -80,7 +80,8 @@ public final class HostMounts {
       }
     }
     HostMount mount = add(prefix + Long.toHexString(ThreadLocalRandom.current().nextLong()), spec);
-    blocking.execute(() -> start(mount, ExportRules.toMount(spec.exports(), sharesDirectory)));
+    blockingExecutor.execute(
+        () -> start(mount, ExportRules.toMount(spec.exports(), sharesDirectory)));
     return mount.ready();
   }
 
@@ -114,7 +115,7 @@ public final class HostMounts {
   private void start(HostMount mount, List<String> directories) {
     JobSpec spec = mount.spec();
     Exports exports = spec.exports();
-    List<String> covered = new ArrayList<>(directories);
+    List<String> coveredPaths = new ArrayList<>(directories);
     List<String> arguments = new ArrayList<>(identity(spec.user(), exports));
     for (int i = 0; i < directories.size(); i++) {
       arguments.add(i + ":" + directories.get(i));
@@ -127,20 +128,21 @@ public final class HostMounts {
         (alias, directory) -> {
           if (directories.contains(directory)) {
             arguments.add(directories.indexOf(directory) + ":" + alias);
-            covered.add(alias);
+            coveredPaths.add(alias);
           }
         });
     arguments.add("--");
     arguments.addAll(
-        HelperPrograms.java(Mount.class, mount.id(), Long.toString(ProcessHandle.current().pid())));
+        HelperPrograms.javaCommand(
+            Mount.class, mount.id(), Long.toString(ProcessHandle.current().pid())));
     String failure;
     try {
-      List<String> create = HelperPrograms.view("create", arguments);
-      Process view = HelperPrograms.start(users.account(spec.user()), socket.open(), create);
+      List<String> createCommand = HelperPrograms.viewCommand("create", arguments);
+      Process view = HelperPrograms.start(users.account(spec.user()), socket.open(), createCommand);
       try (WritableByteChannel input = Channels.newChannel(view.getOutputStream())) {
-        input.write(new Frame().put(directories).put(covered).written());
+        input.write(new Frame().put(directories).put(coveredPaths).writtenBytes());
       }
-      failure = HelperPrograms.failure(view, START_TIMEOUT);
+      failure = HelperPrograms.awaitFailureReason(view, START_TIMEOUT);
     } catch (IOException e) {
       failure = e.getMessage();
     }
@@ -166,7 +168,7 @@ public final class HostMounts {
 
   /** Runs the control connection of a mount. */
   void serveControl(Frame hello, HelperConnection connection) throws IOException {
-    HostMount mount = authenticate(hello.text(), connection);
+    HostMount mount = authenticate(hello.readString(), connection);
     if (mount != null) {
       mount.serve(hello, connection, settings.keepMounted());
     } else if (System.nanoTime() - startedNanos > START_TIMEOUT.toNanos()) {
@@ -177,11 +179,11 @@ public final class HostMounts {
   /** Connects a mount to its home. */
   void serveData(Frame hello, HelperConnection connection)
       throws IOException, InterruptedException {
-    HostMount mount = authenticate(hello.text(), connection);
+    HostMount mount = authenticate(hello.readString(), connection);
     if (mount == null) {
       return;
     }
-    AttemptKey claimed = AttemptKey.parse(hello.text());
+    AttemptKey claimed = AttemptKey.parse(hello.readString());
     AttemptKey attempt =
         new AttemptKey(ProcessId.parse(claimed.task()).toString(), claimed.incarnation());
     String[] id = mount.id().split(":");

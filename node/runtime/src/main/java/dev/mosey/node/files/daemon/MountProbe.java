@@ -27,7 +27,7 @@ final class MountProbe {
   private final boolean isEnabled;
   private final boolean runsAsUsers;
   private Exports.Platform platform;
-  private ExportRules.Ability known;
+  private ExportRules.MountCapability cachedCapability;
   private long probedNanos;
 
   MountProbe(boolean isEnabled, boolean runsAsUsers) {
@@ -36,13 +36,14 @@ final class MountProbe {
   }
 
   /** Blocks for a few milliseconds the first time. */
-  synchronized ExportRules.Ability ability() {
-    if (known == null
-        || (known.obstacle() != null && System.nanoTime() - probedNanos > RETRY_NANOS)) {
-      known = new ExportRules.Ability(Op.PROTOCOL_VERSION, platform(), obstacle());
+  synchronized ExportRules.MountCapability capability() {
+    if (cachedCapability == null
+        || (cachedCapability.obstacle() != null && System.nanoTime() - probedNanos > RETRY_NANOS)) {
+      cachedCapability =
+          new ExportRules.MountCapability(Op.PROTOCOL_VERSION, platform(), findFailureReason());
       probedNanos = System.nanoTime();
     }
-    return known;
+    return cachedCapability;
   }
 
   synchronized Exports.Platform platform() {
@@ -52,7 +53,7 @@ final class MountProbe {
     return platform;
   }
 
-  private String obstacle() {
+  private String findFailureReason() {
     if (!isEnabled) {
       return "mounting is disabled on that node; fix: set mosd.files.mount = on";
     }
@@ -60,8 +61,8 @@ final class MountProbe {
       return "the node's installation was built without mosd-view";
     }
     try {
-      List<String> probe = HelperPrograms.view("probe", List.of());
-      return HelperPrograms.failure(
+      List<String> probe = HelperPrograms.viewCommand("probe", List.of());
+      return HelperPrograms.awaitFailureReason(
           HelperPrograms.start(runsAsUsers ? NOBODY : null, Path.of("/"), probe), TIMEOUT);
     } catch (IOException e) {
       return "cannot start mosd-view: " + e.getMessage();
@@ -71,9 +72,9 @@ final class MountProbe {
   private static String glibcVersion() {
     ProcessBuilder getconf = new ProcessBuilder("/usr/bin/getconf", "GNU_LIBC_VERSION");
     try (InputStream output = getconf.redirectErrorStream(true).start().getInputStream()) {
-      Matcher found =
+      Matcher matcher =
           GLIBC.matcher(new String(output.readAllBytes(), StandardCharsets.UTF_8).strip());
-      return found.matches() ? found.group(1) : null;
+      return matcher.matches() ? matcher.group(1) : null;
     } catch (IOException otherLibrary) {
       return null;
     }

@@ -20,39 +20,40 @@ final class PathAliases {
    * Maps each such path to its directory; blocks. A link inside an export is left out, because the
    * host sees the link itself.
    *
-   * @param named the paths of {@code --files}
+   * @param namedPaths the paths of {@code --files}
    * @param directories their real paths
    * @param home the submitter's home directory, or null
    * @param realHome its real path, or null if it is not exported
    * @throws IllegalArgumentException if a host could not provide one of the paths
    */
   static SortedMap<String, String> of(
-      List<String> named, List<String> directories, Path home, String realHome) {
-    List<String> exported = new ArrayList<>(directories);
+      List<String> namedPaths, List<String> directories, Path home, String realHome) {
+    List<String> exportedPaths = new ArrayList<>(directories);
     if (realHome != null) {
-      exported.addAll(List.of(realHome, home.normalize().toString()));
+      exportedPaths.addAll(List.of(realHome, home.normalize().toString()));
     }
-    SortedMap<String, String> all = new TreeMap<>();
-    for (String path : named) {
+    SortedMap<String, String> candidates = new TreeMap<>();
+    for (String path : namedPaths) {
       List<String> forms = forms(Path.of(path));
       if (!forms.isEmpty() && directories.contains(forms.getLast())) {
-        forms.forEach(form -> all.put(form, forms.getLast()));
+        forms.forEach(form -> candidates.put(form, forms.getLast()));
       }
     }
     SortedMap<String, String> aliases = new TreeMap<>();
-    all.forEach(
+    candidates.forEach(
         (alias, directory) -> {
-          if (ExportRules.isWithinAny(alias, exported) || ExportRules.isSystemDirectory(alias)) {
+          if (ExportRules.isWithinAny(alias, exportedPaths)
+              || ExportRules.isSystemDirectory(alias)) {
             return;
           }
-          if (exported.stream().anyMatch(other -> directory.startsWith(other + "/"))) {
+          if (exportedPaths.stream().anyMatch(other -> directory.startsWith(other + "/"))) {
             throw new IllegalArgumentException(
                 alias
                     + " is a symbolic link into another exported directory; use the path "
                     + directory);
           }
           aliases.put(alias, directory);
-          exported.add(alias);
+          exportedPaths.add(alias);
         });
     return aliases;
   }

@@ -31,7 +31,7 @@ public final class TaskMount {
   private final AttemptKey key;
   private final Runnable onLost;
   private final AtomicBoolean isLossReported = new AtomicBoolean();
-  private final AtomicReference<CompletableFuture<Result>> finishing = new AtomicReference<>();
+  private final AtomicReference<CompletableFuture<Result>> pendingFinish = new AtomicReference<>();
   private final WaitShare waits = new WaitShare();
   private volatile boolean isMostlyWaiting;
   private volatile Result loss;
@@ -66,9 +66,9 @@ public final class TaskMount {
   /** Completes when all writes of the exited processes have reached the home. Never fails. */
   public CompletableFuture<Result> finish() {
     CompletableFuture<Result> result = new CompletableFuture<>();
-    finishing.set(result);
+    pendingFinish.set(result);
     if (loss == null) {
-      repeatFinish();
+      sendFinishIfPending();
     } else {
       result.complete(loss);
     }
@@ -79,34 +79,35 @@ public final class TaskMount {
   public void release() {
     mount.release(this);
     isLossReported.set(true);
-    lose("the task was killed before its writes reached the home node");
+    markLost("the task was killed before its writes reached the home node");
   }
 
-  void repeatFinish() {
-    if (finishing.get() != null) {
+  void sendFinishIfPending() {
+    if (pendingFinish.get() != null) {
       mount.send(Control.FINISH, key.toString());
     }
   }
 
-  void finished(Result result) {
-    CompletableFuture<Result> waiting = finishing.getAndSet(null);
-    if (waiting != null) {
-      waiting.completeAsync(() -> result);
+  void onFinished(Result result) {
+    CompletableFuture<Result> future = pendingFinish.getAndSet(null);
+    if (future != null) {
+      future.completeAsync(() -> result);
     }
   }
 
-  void report(Usage now, boolean isLost) {
-    usage = now;
-    waits.add(now.waitedMillis(), now.blockedMillis(), System.nanoTime() / 1_000_000);
+  void onStatus(Usage currentUsage, boolean isLost) {
+    usage = currentUsage;
+    waits.add(
+        currentUsage.waitedMillis(), currentUsage.blockedMillis(), System.nanoTime() / 1_000_000);
     isMostlyWaiting = waits.isMostlyWaiting();
     if (isLost) {
       reportLoss();
     }
   }
 
-  void lose(String reason) {
+  void markLost(String reason) {
     loss = new Result(Outcome.LOST, reason, "");
-    finished(loss);
+    onFinished(loss);
     reportLoss();
   }
 

@@ -24,13 +24,13 @@ final class UndoDirectories {
 
   private final Path root;
   private final Users users;
-  private final Executor blocking;
+  private final Executor blockingExecutor;
   private final Set<String> tasks = ConcurrentHashMap.newKeySet();
 
-  UndoDirectories(Path helperDirectory, Users users, Executor blocking) {
+  UndoDirectories(Path helperDirectory, Users users, Executor blockingExecutor) {
     this.root = helperDirectory.resolve(UndoLogs.DIRECTORY);
     this.users = users;
-    this.blocking = blocking;
+    this.blockingExecutor = blockingExecutor;
     tasks.addAll(List.of(Objects.requireNonNullElse(root.toFile().list(), new String[0])));
   }
 
@@ -49,7 +49,7 @@ final class UndoDirectories {
   void retain(Predicate<ProcessId> isLive) {
     for (String task : List.copyOf(tasks)) {
       if (!isLive.test(ProcessId.parse(task)) && tasks.remove(task)) {
-        blocking.execute(() -> delete(root.resolve(task)));
+        blockingExecutor.execute(() -> delete(root.resolve(task)));
       }
     }
   }

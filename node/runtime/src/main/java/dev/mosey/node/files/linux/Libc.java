@@ -87,7 +87,7 @@ public enum Libc {
    * @throws Errno if the call fails
    */
   public long call(long... arguments) {
-    long result = attempt(arguments);
+    long result = tryCall(arguments);
     if (result < 0) {
       throw new Errno((int) -result);
     }
@@ -95,11 +95,11 @@ public enum Libc {
   }
 
   /** Calls the function and returns its result, or the negated {@code errno}. */
-  public long attempt(long... arguments) {
-    long[] all = Arrays.copyOf(arguments, 6);
+  public long tryCall(long... arguments) {
+    long[] registers = Arrays.copyOf(arguments, 6);
     MemorySegment errno = ERRNO.get();
     while (true) {
-      long register = invoke(errno, all);
+      long register = invoke(errno, registers);
       long result = returnsLong ? register : (int) register;
       if (result != -1) {
         return result;
@@ -111,10 +111,18 @@ public enum Libc {
     }
   }
 
-  private long invoke(MemorySegment errno, long[] all) {
+  private long invoke(MemorySegment errno, long[] registers) {
     try {
       return (long)
-          CALL.invokeExact(function, errno, all[0], all[1], all[2], all[3], all[4], all[5]);
+          CALL.invokeExact(
+              function,
+              errno,
+              registers[0],
+              registers[1],
+              registers[2],
+              registers[3],
+              registers[4],
+              registers[5]);
     } catch (RuntimeException | Error e) {
       throw e;
     } catch (Throwable e) {

@@ -31,7 +31,7 @@ public final class NativeBuffer {
    *
    * @param name has one character for each byte, like all file names in the helpers
    */
-  public long name(String name) {
+  public long putName(String name) {
     if (name.length() >= bytes.capacity()) {
       throw new Errno(Errno.ENAMETOOLONG);
     }

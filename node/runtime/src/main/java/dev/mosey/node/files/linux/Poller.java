@@ -10,9 +10,9 @@ public final class Poller implements AutoCloseable {
   private static final short POLLOUT = 4;
 
   private final NativeBuffer entries;
-  private final NativeBuffer received = new NativeBuffer(Long.BYTES);
-  private final NativeBuffer one = new NativeBuffer(Long.BYTES);
-  private final Queue<Runnable> posted = new ConcurrentLinkedQueue<>();
+  private final NativeBuffer wakeupBuffer = new NativeBuffer(Long.BYTES);
+  private final NativeBuffer wakeupIncrement = new NativeBuffer(Long.BYTES);
+  private final Queue<Runnable> postedWork = new ConcurrentLinkedQueue<>();
   private final int slots;
   private final int wakeup;
   private boolean isClosed;
@@ -22,7 +22,7 @@ public final class Poller implements AutoCloseable {
     this.slots = slots;
     this.entries = new NativeBuffer((slots + 1) * ENTRY_BYTES);
     this.wakeup = (int) Libc.EVENTFD.call(0, Flags.O_CLOEXEC | Flags.O_NONBLOCK);
-    one.bytes().putLong(0, 1);
+    wakeupIncrement.bytes().putLong(0, 1);
     for (int slot = 0; slot <= slots; slot++) {
       set(slot, slot == slots ? wakeup : -1, false);
     }
@@ -38,8 +38,8 @@ public final class Poller implements AutoCloseable {
   public void await(int timeoutMillis) {
     Libc.POLL.call(entries.address(), slots + 1L, timeoutMillis);
     if (isReady(slots)) {
-      Libc.READ.attempt(wakeup, received.address(), Long.BYTES);
-      for (Runnable work = posted.poll(); work != null; work = posted.poll()) {
+      Libc.READ.tryCall(wakeup, wakeupBuffer.address(), Long.BYTES);
+      for (Runnable work = postedWork.poll(); work != null; work = postedWork.poll()) {
         work.run();
       }
     }
@@ -53,8 +53,8 @@ public final class Poller implements AutoCloseable {
   /** Has the waiting thread run some work; returns false after {@link #close}. Thread-safe. */
   public synchronized boolean post(Runnable work) {
     if (!isClosed) {
-      posted.add(work);
-      Libc.WRITE.attempt(wakeup, one.address(), Long.BYTES);
+      postedWork.add(work);
+      Libc.WRITE.tryCall(wakeup, wakeupIncrement.address(), Long.BYTES);
     }
     return !isClosed;
   }
@@ -62,6 +62,6 @@ public final class Poller implements AutoCloseable {
   @Override
   public synchronized void close() {
     isClosed = true;
-    Libc.CLOSE.attempt(wakeup);
+    Libc.CLOSE.tryCall(wakeup);
   }
 }

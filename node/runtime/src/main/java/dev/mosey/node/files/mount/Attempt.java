@@ -43,10 +43,10 @@ final class Attempt {
   }
 
   /** From now on the attempt's changes are held back until its daemon has killed it. */
-  void lose(String why) {
+  void markLost(String lossReason) {
     if (!isLost()) {
       outcome = Outcome.LOST;
-      reason = why;
+      reason = lossReason;
     }
   }
 
@@ -54,7 +54,9 @@ final class Attempt {
     if (outcome == Outcome.DELIVERED) {
       outcome = Outcome.WRITE_FAILED;
       reason =
-          FileNames.shown(path) + ": " + Libc.describe(errno == Op.FENCED ? Errno.ESTALE : errno);
+          FileNames.displayName(path)
+              + ": "
+              + Libc.describe(errno == Op.FENCED ? Errno.ESTALE : errno);
     }
   }
 }

@@ -50,43 +50,43 @@ final class AttemptLifecycle {
    * Executes a command that {@code mosd-view} or {@code mosd-live} has sent with an ioctl. The
    * reply is empty on success, and otherwise an error message for the user.
    */
-  void command(FuseRequest request, String line) {
-    String[] words = line.split(" ", 2);
+  void executeCommand(FuseRequest request, String line) {
+    String[] arguments = line.split(" ", 2);
     request.attempt =
-        words[0].equals("enter")
-            ? attempts.enter(AttemptKey.parse(words[1]), request.pid)
+        arguments[0].equals("enter")
+            ? attempts.enter(AttemptKey.parse(arguments[1]), request.pid)
             : attempts.of(request.pid);
     if (request.attempt == null) {
       throw new Errno(Errno.ESTALE);
     }
-    switch (words[0]) {
+    switch (arguments[0]) {
       case "enter" ->
           attach(
               request.attempt,
-              () -> answer(request, request.attempt.isLost() ? request.attempt.reason : ""));
+              () -> reply(request, request.attempt.isLost() ? request.attempt.reason : ""));
       case "checkpoint" -> checkpoint(request, request.attempt, false);
       case "migrate" -> checkpoint(request, request.attempt, true);
-      case "parked" -> answer(request, handover.checkParked(request.attempt));
+      case "parked" -> reply(request, handover.checkParked(request.attempt));
       case "adopt" -> {
         request.attempt.handover = new LockHandover.State(true);
-        answer(request, "");
+        reply(request, "");
       }
-      case "adopted", "stay" -> handover.complete(request.attempt, text -> answer(request, text));
-      case "mark" -> mark(request, words[1]);
+      case "adopted", "stay" -> handover.complete(request.attempt, text -> reply(request, text));
+      case "mark" -> mark(request, arguments[1]);
       default -> throw new Errno(Errno.EINVAL);
     }
   }
 
   /** Handles a GETLK, SETLK or SETLKW request. */
   void lock(FuseRequest request, ByteBuffer in) {
-    if (LockHandover.isIntroduction(request, in)) {
-      handover.introduce(request, in);
+    if (LockHandover.isOwnerProbe(request, in)) {
+      handover.onOwnerProbe(request, in);
     } else {
       locks.handle(request, in);
     }
   }
 
-  private void answer(FuseRequest request, String text) {
+  private void reply(FuseRequest request, String text) {
     byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
     int length = Math.min(bytes.length, RequestDispatcher.COMMAND_BYTES - 1);
     device.begin().putLong(0).putLong(0).put(bytes, 0, length).put((byte) 0);
@@ -94,7 +94,7 @@ final class AttemptLifecycle {
   }
 
   /** Afterwards the attempt sees everything that was written on the home before. */
-  private void attach(Attempt attempt, Runnable next) {
+  private void attach(Attempt attempt, Runnable callback) {
     HomeLink.Call call = home.begin(Op.ATTACH, attempt);
     call.frame.put(attempt.key.toString());
     home.send(
@@ -104,45 +104,44 @@ final class AttemptLifecycle {
           for (int i = 0; errno == 0 && i < exports.size(); i++) {
             updateExport(exports.get(i), Attributes.read(reply));
           }
-          listings.barrier(next);
+          listings.barrier(callback);
         });
   }
 
   /** An exported directory may have been replaced, or covered by a mount. */
-  private void updateExport(Inode root, Attributes now) {
-    if (now == null || !now.isDirectory()) {
+  private void updateExport(Inode root, Attributes attributes) {
+    if (attributes == null || !attributes.isDirectory()) {
       inodes.discardListing(root);
       return;
     }
-    if (!root.attributes.id().equals(now.id())) {
+    if (!root.attributes.id().equals(attributes.id())) {
       inodes.discardListing(root);
     }
-    inodes.update(root, now);
+    inodes.update(root, attributes);
   }
 
   /** The task is stopped. Its dirty pages are in no image, so they must reach the home now. */
   private void checkpoint(FuseRequest request, Attempt attempt, boolean carriesLocks) {
     attempt.handover = carriesLocks ? new LockHandover.State(false) : null;
-    List<Locks.Owner> held = locks.of(attempt);
-    if (!held.isEmpty() && !carriesLocks) {
-      answer(
+    List<Locks.Owner> heldLocks = locks.ownersOf(attempt);
+    if (!heldLocks.isEmpty() && !carriesLocks) {
+      reply(
           request,
           "the job holds a lock on "
-              + FileNames.shown(held.getFirst().inode.path())
+              + FileNames.displayName(heldLocks.getFirst().inode.path())
               + ", which survives only a migration between nodes that mount the job's files from"
               + " the home node");
       return;
     }
     for (Handle handle : List.copyOf(handles.all())) {
       if (handle.attempt == attempt) {
-        inodes.changed(handle.inode);
+        inodes.invalidateContent(handle.inode);
       }
     }
     listings.barrier(
         () ->
             home.send(
-                home.begin(Op.BARRIER, attempt),
-                (errno, reply) -> answer(request, attempt.reason)));
+                home.begin(Op.BARRIER, attempt), (errno, reply) -> reply(request, attempt.reason)));
   }
 
   /** Lets the home roll the attempt's later changes back to this moment. */
@@ -153,7 +152,7 @@ final class AttemptLifecycle {
     home.send(
         call,
         (errno, reply) ->
-            answer(
+            reply(
                 request,
                 errno == 0 ? "" : "the home node cannot write the undo log for the job's files"));
   }
@@ -162,27 +161,27 @@ final class AttemptLifecycle {
    * Runs the callback once the attempt's writes have reached the home and its files and locks are
    * released.
    */
-  void finish(Attempt attempt, Runnable next) {
+  void finish(Attempt attempt, Runnable callback) {
     boolean wasAttached = attempt.isAttached;
     if (!wasAttached || !attempt.hasChanges || attempt.isLost()) {
-      next.run();
+      callback.run();
       return;
     }
     home.send(
         home.begin(Op.DETACH, attempt),
         (errno, reply) -> {
           attempt.isAttached = false;
-          next.run();
+          callback.run();
         });
   }
 
   /** Unregisters an attempt and fails its pending requests. */
   void release(Attempt attempt) {
-    attempt.lose("the attempt has ended");
+    attempt.markLost("the attempt has ended");
     attempts.remove(attempt);
-    for (FuseRequest request : List.copyOf(device.blocked().values())) {
+    for (FuseRequest request : List.copyOf(device.blockedRequests().values())) {
       if (request.attempt == attempt) {
-        device.answer(request, Errno.EIO);
+        device.reply(request, Errno.EIO);
       }
     }
   }
@@ -198,9 +197,9 @@ final class AttemptLifecycle {
               .anyMatch(
                   call -> call.attempt == attempt && call.wasTransmitted && !call.isRepeatable);
       long changeAge = lastContactMillis - attempt.lastChangeMillis;
-      boolean holdsLock = !locks.of(attempt).isEmpty();
+      boolean holdsLock = !locks.ownersOf(attempt).isEmpty();
       if (!CachePolicy.survivesNewSession(holdsLock, isUncertain, hasRebooted, changeAge)) {
-        attempt.lose(
+        attempt.markLost(
             "the home node's file server was restarted, so the task's "
                 + (holdsLock ? "locks were released" : "last writes may be lost"));
       } else if (!attempt.isLost()) {

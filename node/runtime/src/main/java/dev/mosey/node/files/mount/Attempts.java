@@ -45,8 +45,8 @@ final class Attempts {
 
   void remove(Attempt attempt) {
     byKey.remove(attempt.key.toString());
-    byWarden.values().removeIf(each -> each == attempt);
-    byThread.values().removeIf(each -> each == attempt);
+    byWarden.values().removeIf(candidate -> candidate == attempt);
+    byThread.values().removeIf(candidate -> candidate == attempt);
   }
 
   Collection<Attempt> all() {
@@ -93,12 +93,12 @@ final class Attempts {
 
   /** Reading {@code stat} instead would wait for a process in execve, which may wait for us. */
   private String status(int pid) {
-    long file = Libc.OPEN.attempt(text.name("/proc/" + pid + "/status"), Flags.O_RDONLY);
+    long file = Libc.OPEN.tryCall(text.putName("/proc/" + pid + "/status"), Flags.O_RDONLY);
     if (file < 0) {
       return "";
     }
-    long size = Libc.READ.attempt(file, text.address(), text.bytes().capacity());
-    Libc.CLOSE.attempt(file);
+    long size = Libc.READ.tryCall(file, text.address(), text.bytes().capacity());
+    Libc.CLOSE.tryCall(file);
     return new String(text.copy(0, (int) Math.max(0, size)), StandardCharsets.ISO_8859_1);
   }
 }

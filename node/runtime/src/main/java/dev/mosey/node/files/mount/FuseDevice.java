@@ -37,7 +37,7 @@ final class FuseDevice {
   private final int group;
   private final NativeBuffer input = new NativeBuffer(BUFFER_BYTES);
   private final NativeBuffer output = new NativeBuffer(BUFFER_BYTES);
-  private final Map<Long, FuseRequest> blocked = new LinkedHashMap<>();
+  private final Map<Long, FuseRequest> blockedRequests = new LinkedHashMap<>();
 
   /** Every file appears to belong to the given ids, the only ones that the namespace maps. */
   FuseDevice(int descriptor, int user, int group) {
@@ -52,7 +52,7 @@ final class FuseDevice {
 
   /** Returns null if no request is waiting. */
   FuseRequest next() {
-    long size = Libc.READ.attempt(descriptor, input.address(), BUFFER_BYTES);
+    long size = Libc.READ.tryCall(descriptor, input.address(), BUFFER_BYTES);
     if (size == -Errno.EAGAIN || size == -Errno.ENOENT) {
       return null;
     }
@@ -72,15 +72,15 @@ final class FuseDevice {
   }
 
   /** Reads a name from the arguments. */
-  String name() {
+  String readName() {
     String name = input.nameAt(input.bytes().position());
     input.bytes().position(input.bytes().position() + name.length() + 1);
     return name;
   }
 
   /** Returns the requests that await a reply, oldest first, keyed by their unique number. */
-  Map<Long, FuseRequest> blocked() {
-    return blocked;
+  Map<Long, FuseRequest> blockedRequests() {
+    return blockedRequests;
   }
 
   /** Starts a reply, which {@link #send} completes. */
@@ -93,7 +93,7 @@ final class FuseDevice {
   }
 
   /** Sends an error, or an empty reply for 0. */
-  void answer(FuseRequest request, int errno) {
+  void reply(FuseRequest request, int errno) {
     begin();
     write(request, errno == Op.FENCED ? Errno.ESTALE : errno);
   }
@@ -105,25 +105,25 @@ final class FuseDevice {
     request.isAnswered = true;
     ByteBuffer out = output.bytes();
     out.putInt(0, out.position()).putInt(4, -errno).putLong(8, request.unique);
-    Libc.WRITE.attempt(descriptor, output.address(), out.position());
+    Libc.WRITE.tryCall(descriptor, output.address(), out.position());
     if (request.blockedSinceMillis != 0) {
-      blocked.remove(request.unique);
+      blockedRequests.remove(request.unique);
       if (request.attempt != null && !request.isWaitingForLock) {
         request.attempt.waitedMillis += Mount.now() - request.blockedSinceMillis;
       }
     }
   }
 
-  void answerInit(FuseRequest request) {
+  void replyInit(FuseRequest request) {
     ByteBuffer in = arguments();
     int readAhead = in.getInt(IN_HEADER_BYTES + 8);
-    int offered = in.getInt(IN_HEADER_BYTES + 12);
-    int offeredMore = in.remaining() > 16 ? in.getInt(IN_HEADER_BYTES + 16) : 0;
-    ByteBuffer out = begin().putInt(7).putInt(38).putInt(readAhead).putInt(FEATURES & offered);
+    int kernelFlags = in.getInt(IN_HEADER_BYTES + 12);
+    int kernelFlags2 = in.remaining() > 16 ? in.getInt(IN_HEADER_BYTES + 16) : 0;
+    ByteBuffer out = begin().putInt(7).putInt(38).putInt(readAhead).putInt(FEATURES & kernelFlags);
     out.putShort((short) 1024).putShort((short) 768); // background requests: maximum, congested
     out.putInt(TRANSFER_BYTES_MAX).putInt(1); // time granularity in nanoseconds
     out.putShort((short) (TRANSFER_BYTES_MAX / 4096)).putShort((short) 0);
-    out.putInt(DIRECT_IO_ALLOW_MMAP & offeredMore).put(new byte[28]);
+    out.putInt(DIRECT_IO_ALLOW_MMAP & kernelFlags2).put(new byte[28]);
     send(request);
   }
 
@@ -144,14 +144,14 @@ final class FuseDevice {
     return putAttributes(out.putLong(attributeSeconds(inode)).putLong(0), inode.attributes);
   }
 
-  void answerEntry(FuseRequest request, Inode inode, boolean isWatched) {
+  void replyEntry(FuseRequest request, Inode inode, boolean isWatched) {
     if (!request.isAnswered) {
       beginEntry(inode, isWatched);
       send(request);
     }
   }
 
-  void answerAttributes(FuseRequest request, Inode inode) {
+  void replyAttributes(FuseRequest request, Inode inode) {
     putAttributes(begin().putLong(attributeSeconds(inode)).putLong(0), inode.attributes);
     send(request);
   }
@@ -161,7 +161,7 @@ final class FuseDevice {
   }
 
   private ByteBuffer putAttributes(ByteBuffer out, Attributes file) {
-    long[] times = {file.accessed(), file.modified(), file.changed()};
+    long[] times = {file.accessedNanos(), file.modifiedNanos(), file.changedNanos()};
     out.putLong(file.id().inode()).putLong(file.size()).putLong(file.blocks());
     for (long time : times) {
       out.putLong(Math.floorDiv(time, NANOS_PER_SECOND));

@@ -39,7 +39,7 @@ final class Handle {
     this.attempt = attempt;
   }
 
-  boolean writes() {
+  boolean isWritable() {
     return attempt != null;
   }
 }

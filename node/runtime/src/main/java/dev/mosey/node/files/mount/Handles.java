@@ -32,7 +32,7 @@ final class Handles {
   private final Notifier notifier;
   private final ChunkCache chunks;
   private final Map<Long, Handle> byNumber = new HashMap<>();
-  private final LinkedHashSet<Handle> local = new LinkedHashSet<>();
+  private final LinkedHashSet<Handle> localHandles = new LinkedHashSet<>();
   private long lastNumber;
 
   Handles(
@@ -72,55 +72,55 @@ final class Handles {
 
   /** The attempt is null for a read-only open. */
   void open(FuseRequest request, Inode inode, int flags, Attempt writer) {
-    int needed = (flags & FMODE_EXEC) == 0 ? Flags.R_OK : Flags.X_OK;
-    if (writer == null && (inode.attributes.access() & needed) == 0) {
+    int requiredAccess = (flags & FMODE_EXEC) == 0 ? Flags.R_OK : Flags.X_OK;
+    if (writer == null && (inode.attributes.access() & requiredAccess) == 0) {
       throw new Errno(Errno.EACCES);
     }
     Handle handle = add(nextNumber(), inode, flags, writer);
     boolean isFullyCached = inode.isCacheCurrent && inode.deliveredBytes >= inode.attributes.size();
     boolean isCurrent = inode.isCacheCurrent && inode.isWatched();
-    switch (CachePolicy.opening(writer != null, isCurrent, isFullyCached)) {
-      case ASK -> ask(request, handle, writer == null && !isFullyCached);
+    switch (CachePolicy.openStrategy(writer != null, isCurrent, isFullyCached)) {
+      case ASK -> openAndRevalidate(request, handle, writer == null && !isFullyCached);
       case NOTIFY -> {
-        answer(request, handle, device.begin());
+        replyWithHandle(request, handle, device.begin());
         whenOpen(handle, errno -> {});
       }
       case DEFER -> {
-        local.add(handle);
-        answer(request, handle, device.begin());
+        localHandles.add(handle);
+        replyWithHandle(request, handle, device.begin());
       }
     }
   }
 
-  private void ask(FuseRequest request, Handle handle, boolean wantsData) {
+  private void openAndRevalidate(FuseRequest request, Handle handle, boolean wantsData) {
     Inode inode = handle.inode;
-    Attributes before = inode.attributes;
+    Attributes oldAttributes = inode.attributes;
     handle.waiters.add(
         errno -> {
           if (errno != 0) {
             release(handle);
-            device.answer(request, errno);
-          } else if (before.isSameVersion(inode.attributes)) {
-            long age = System.currentTimeMillis() * 1_000_000 - inode.attributes.changed();
+            device.reply(request, errno);
+          } else if (oldAttributes.isSameVersion(inode.attributes)) {
+            long age = System.currentTimeMillis() * 1_000_000 - inode.attributes.changedNanos();
             inode.isCacheCurrent &= inode.isWatched() || age > COARSE_TIMESTAMP_NANOS;
-            answer(request, handle, device.begin());
+            replyWithHandle(request, handle, device.begin());
           } else {
-            notifier.then(() -> answer(request, handle, device.begin()));
+            notifier.afterInvalidations(() -> replyWithHandle(request, handle, device.begin()));
           }
         });
     sendOpen(handle, wantsData);
   }
 
   /** Completes a reply with the handle, or releases the handle if its caller has been killed. */
-  void answer(FuseRequest request, Handle handle, ByteBuffer out) {
+  void replyWithHandle(FuseRequest request, Handle handle, ByteBuffer out) {
     if (request.isAnswered) {
       release(handle);
       return;
     }
     Inode inode = handle.inode;
     // Only the home knows where the file ends, and the page cache would split a write.
-    boolean appends = handle.writes() && (handle.flags & Flags.O_APPEND) != 0;
-    int flags = (appends ? FOPEN_DIRECT_IO : 0) | (handle.writes() ? 0 : FOPEN_NOFLUSH);
+    boolean appends = handle.isWritable() && (handle.flags & Flags.O_APPEND) != 0;
+    int flags = (appends ? FOPEN_DIRECT_IO : 0) | (handle.isWritable() ? 0 : FOPEN_NOFLUSH);
     out.putLong(handle.number).putInt(flags | (inode.isCacheCurrent ? FOPEN_KEEP_CACHE : 0));
     out.putInt(0);
     if (!inode.isCacheCurrent && !appends) {
@@ -131,20 +131,20 @@ final class Handles {
   }
 
   /** Calls back with 0 once the home has the file open, or with an error number. */
-  void whenOpen(Handle handle, IntConsumer next) {
+  void whenOpen(Handle handle, IntConsumer callback) {
     switch (handle.state) {
-      case OPEN -> next.accept(0);
-      case RELEASED -> next.accept(Errno.EBADF);
-      case OPENING -> handle.waiters.add(next);
+      case OPEN -> callback.accept(0);
+      case RELEASED -> callback.accept(Errno.EBADF);
+      case OPENING -> handle.waiters.add(callback);
       case LOCAL -> {
-        handle.waiters.add(next);
+        handle.waiters.add(callback);
         sendOpen(handle, false);
       }
     }
   }
 
   private void sendOpen(Handle handle, boolean wantsData) {
-    local.remove(handle);
+    localHandles.remove(handle);
     handle.state = Handle.State.OPENING;
     int length = wantsData ? CachePolicy.CHUNK_BYTES : 0;
     home.send(
@@ -161,7 +161,7 @@ final class Handles {
           if (errno == 0) {
             inodes.update(handle.inode, Attributes.read(reply));
             if (wantsData && handle.inode.lastWrite == null) {
-              chunks.putFirst(handle.inode, reply.rest());
+              chunks.putFirst(handle.inode, reply.remainingBytes());
             }
           }
           List<IntConsumer> waiters = List.copyOf(handle.waiters);
@@ -173,26 +173,27 @@ final class Handles {
   /** Opens a file on the home before it may be unlinked, so that the file stays readable. */
   void hold(Inode inode) {
     for (Handle handle : List.copyOf(inode.openHandles())) {
-      if (local.contains(handle)) {
+      if (localHandles.contains(handle)) {
         sendOpen(handle, false);
       }
     }
   }
 
   boolean hasLocal() {
-    return !local.isEmpty();
+    return !localHandles.isEmpty();
   }
 
-  void holdOld() {
-    while (hasLocal() && Mount.now() - local.getFirst().openedMillis >= HOLD_AFTER_MILLIS) {
-      sendOpen(local.getFirst(), false);
+  void holdLongOpenFiles() {
+    while (hasLocal() && Mount.now() - localHandles.getFirst().openedMillis >= HOLD_AFTER_MILLIS) {
+      sendOpen(localHandles.getFirst(), false);
     }
   }
 
   /** Opens the files again in a new session of the server. */
   void reopenAll() {
-    List<Handle> open = all().stream().filter(each -> each.state == Handle.State.OPEN).toList();
-    for (Handle handle : open) {
+    List<Handle> openHandles =
+        all().stream().filter(candidate -> candidate.state == Handle.State.OPEN).toList();
+    for (Handle handle : openHandles) {
       if (handle.attempt == null || !handle.attempt.isLost()) {
         HomeLink.Call call = home.begin(Op.OPEN, handle.attempt);
         Target byPath = new Target(0, handle.inode.path(), handle.inode.attributes.id());
@@ -205,7 +206,7 @@ final class Handles {
   void release(Handle handle) {
     Inode inode = handle.inode;
     byNumber.remove(handle.number);
-    local.remove(handle);
+    localHandles.remove(handle);
     inode.handles.remove(handle);
     if (inode.handles.isEmpty()) {
       inode.handles = null;
@@ -221,7 +222,7 @@ final class Handles {
     HomeLink.Call call = home.begin(Op.RELEASE, null);
     call.frame.put(handle.number);
     home.defer(call);
-    if (handle.writes() || handle.hasLocked) {
+    if (handle.isWritable() || handle.hasLocked) {
       home.sendDeferred();
     }
   }

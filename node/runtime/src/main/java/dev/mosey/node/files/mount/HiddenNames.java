@@ -31,7 +31,7 @@ final class HiddenNames {
       if (path.endsWith(name) && path.equals(directory.path() + "/" + name)) {
         Attempt attempt = attempts.of(request.pid);
         if (attempt != null) {
-          attempt.hiddenPath = FileNames.shown(path);
+          attempt.hiddenPath = FileNames.displayName(path);
         }
         return links.computeIfAbsent(path, this::create);
       }

@@ -32,7 +32,7 @@ final class HomeLink {
 
   /** Receives the link's events on behalf of the mount. */
   interface Listener {
-    void notice(Notice kind, Frame fields);
+    void onNotice(Notice kind, Frame fields);
 
     /** A request is about to be sent, which must not overtake a buffered write. */
     void beforeRequest();
@@ -40,7 +40,7 @@ final class HomeLink {
     /**
      * The server does not know this mount any more. Requests sent here precede the repeated ones.
      */
-    void sessionLost(Collection<Call> unanswered, boolean hasRebooted, long lastContactMillis);
+    void onSessionLost(Collection<Call> unanswered, boolean hasRebooted, long lastContactMillis);
   }
 
   /** A request. The caller appends its fields to the frame before sending it. */
@@ -56,7 +56,7 @@ final class HomeLink {
     boolean wasTransmitted;
 
     private final long number;
-    private final List<Runnable> followers = new ArrayList<>(0);
+    private final List<Runnable> callbacks = new ArrayList<>(0);
     private Reply reply;
 
     private Call(Op op, long number, Attempt attempt, int capacity) {
@@ -69,14 +69,14 @@ final class HomeLink {
     }
 
     /** Runs after the reply has been handled. */
-    void then(Runnable follower) {
-      followers.add(follower);
+    void then(Runnable callback) {
+      callbacks.add(callback);
     }
   }
 
   private final String mountId;
   private final Map<Long, Call> unanswered = new LinkedHashMap<>();
-  private final List<Frame> deferred = new ArrayList<>();
+  private final List<Frame> deferredFrames = new ArrayList<>();
   private Listener listener;
   private ReliableStream stream = new ReliableStream();
   private FrameSocket socket;
@@ -94,8 +94,8 @@ final class HomeLink {
     this.mountId = mountId;
   }
 
-  void listen(Listener rest) {
-    listener = rest;
+  void listen(Listener newListener) {
+    listener = newListener;
   }
 
   FrameSocket socket() {
@@ -141,10 +141,10 @@ final class HomeLink {
     fields.accept(target.write(call.frame));
     send(
         call,
-        (errno, answer) -> {
+        (errno, response) -> {
           String path = errno == Errno.ESTALE ? inode.path() : "";
           if (path.isEmpty() || path.equals(target.path())) {
-            reply.accept(errno, answer);
+            reply.accept(errno, response);
           } else {
             send(op, attempt, inode, fields, reply);
           }
@@ -153,18 +153,18 @@ final class HomeLink {
 
   /** Queues a request that has no reply. It is sent with the next request or on the next tick. */
   void defer(Call call) {
-    deferred.add(call.frame);
+    deferredFrames.add(call.frame);
   }
 
   boolean hasDeferred() {
-    return !deferred.isEmpty();
+    return !deferredFrames.isEmpty();
   }
 
   void sendDeferred() {
     if (hasDeferred()) {
       listener.beforeRequest();
-      deferred.forEach(stream::send);
-      deferred.clear();
+      deferredFrames.forEach(stream::send);
+      deferredFrames.clear();
     }
   }
 
@@ -188,27 +188,28 @@ final class HomeLink {
     }
     connectDueMillis = now + reconnectMillis;
     reconnectMillis = Math.min(RECONNECT_MILLIS_MAX, 2 * reconnectMillis);
-    List<Attempt> all = List.copyOf(attempts);
-    Attempt any = all.get(ThreadLocalRandom.current().nextInt(all.size()));
-    socket = FrameSocket.connect(Frame.of(Control.MOUNT_DATA).put(mountId).put(any.key.toString()));
+    List<Attempt> candidates = List.copyOf(attempts);
+    Attempt attempt = candidates.get(ThreadLocalRandom.current().nextInt(candidates.size()));
+    socket =
+        FrameSocket.connect(Frame.of(Control.MOUNT_DATA).put(mountId).put(attempt.key.toString()));
     if (socket != null) {
-      socket.send(new Frame().put(Op.PROTOCOL_VERSION).put(nonce).put(stream.received()));
+      socket.send(new Frame().put(Op.PROTOCOL_VERSION).put(nonce).put(stream.receivedCount()));
     }
   }
 
   void receive() {
-    socket.receive(this::received);
+    socket.receive(this::onFrame);
   }
 
-  private void received(Frame frame, long acknowledged) {
+  private void onFrame(Frame frame, long acknowledged) {
     if (!isWelcomed) {
-      welcomed(frame);
+      onWelcome(frame);
     } else if (stream.accept(frame, acknowledged)) {
-      Notice kind = frame.constant(Notice.ALL);
+      Notice kind = frame.readEnum(Notice.ALL);
       if (kind == Notice.REPLY) {
-        complete(unanswered.remove(frame.number()), frame.integer(), frame);
+        complete(unanswered.remove(frame.readLong()), frame.readInt(), frame);
       } else {
-        listener.notice(kind, frame);
+        listener.onNotice(kind, frame);
       }
     }
     lastContactMillis = Mount.now();
@@ -216,22 +217,22 @@ final class HomeLink {
 
   private static void complete(Call call, int errno, Frame fields) {
     if (call.attempt != null && errno == Op.FENCED && call.op != Op.DETACH) {
-      call.attempt.lose("the home node no longer assigns this attempt to this host");
+      call.attempt.markLost("the home node no longer assigns this attempt to this host");
     }
     if (call.attempt != null && call.op.isChange()) {
       call.attempt.lastChangeMillis = Mount.now();
     }
     call.reply.accept(errno, fields);
-    call.followers.forEach(Runnable::run);
+    call.callbacks.forEach(Runnable::run);
   }
 
-  private void welcomed(Frame welcome) {
-    long session = welcome.number();
-    long received = welcome.number();
-    String boot = welcome.text();
-    hiddenPaths = welcome.texts();
+  private void onWelcome(Frame welcome) {
+    long session = welcome.readLong();
+    long received = welcome.readLong();
+    String boot = welcome.readString();
+    hiddenPaths = welcome.readStrings();
     if (nonce != 0 && session != nonce) {
-      startOver(!boot.equals(bootId));
+      resetSession(!boot.equals(bootId));
     }
     nonce = session;
     bootId = boot;
@@ -241,19 +242,19 @@ final class HomeLink {
     stream.resume(socket::queue, received);
   }
 
-  private void startOver(boolean hasRebooted) {
+  private void resetSession(boolean hasRebooted) {
     listener.beforeRequest();
-    List<Call> open = List.copyOf(unanswered.values());
+    List<Call> pendingCalls = List.copyOf(unanswered.values());
     unanswered.clear();
-    deferred.clear();
+    deferredFrames.clear();
     stream = new ReliableStream();
-    listener.sessionLost(open, hasRebooted, lastContactMillis);
-    for (Call call : open) {
+    listener.onSessionLost(pendingCalls, hasRebooted, lastContactMillis);
+    for (Call call : pendingCalls) {
       if (call.attempt == null || !call.attempt.isLost()) {
         transmit(call);
       }
     }
-    for (Call call : open) {
+    for (Call call : pendingCalls) {
       if (!unanswered.containsKey(call.number)) {
         complete(call, Errno.EIO, new Frame(0));
       }

@@ -56,7 +56,7 @@ final class Inode {
 
   boolean hasWriter() {
     for (Handle handle : openHandles()) {
-      if (handle.writes()) {
+      if (handle.isWritable()) {
         return true;
       }
     }
@@ -79,27 +79,27 @@ final class Inode {
   /** Returns the path on the home, or "" if none is known. */
   String path() {
     Deque<String> names = new ArrayDeque<>();
-    Inode at = this;
+    Inode current = this;
     // Notices about nested renames can form a cycle for a moment.
-    while (at.exportPath == null && !at.links.isEmpty() && names.size() < DEPTH_MAX) {
-      names.push(at.links.getLast().name());
-      at = at.links.getLast().parent();
+    while (current.exportPath == null && !current.links.isEmpty() && names.size() < DEPTH_MAX) {
+      names.push(current.links.getLast().name());
+      current = current.links.getLast().parent();
     }
-    if (at.exportPath == null) {
+    if (current.exportPath == null) {
       return "";
     }
-    names.push(at.exportPath);
+    names.push(current.exportPath);
     return String.join("/", names);
   }
 
   /** Identifies the file for the home, preferably by a writable handle. */
   Target target() {
-    long through = 0;
+    long handleNumber = 0;
     for (Handle handle : openHandles()) {
-      if (handle.state == Handle.State.OPEN && (through == 0 || handle.writes())) {
-        through = handle.number;
+      if (handle.state == Handle.State.OPEN && (handleNumber == 0 || handle.isWritable())) {
+        handleNumber = handle.number;
       }
     }
-    return new Target(through, path(), exportPath == null ? attributes.id() : FileId.ANY);
+    return new Target(handleNumber, path(), exportPath == null ? attributes.id() : FileId.ANY);
   }
 }

@@ -24,13 +24,13 @@ final class InodeTable {
   private final Map<FileId, Inode> byId = new HashMap<>();
 
   /** Directories with cached names, oldest first. */
-  private final LinkedHashSet<Inode> filled = new LinkedHashSet<>();
+  private final LinkedHashSet<Inode> cachedDirectories = new LinkedHashSet<>();
 
   private final Consumer<FileId> unwatch;
   private Consumer<Inode> onChange = inode -> {};
   private long lastNumber;
-  private int names;
-  private int pruneAt = NAMES_MAX;
+  private int nameCount;
+  private int pruneThreshold = NAMES_MAX;
 
   InodeTable(Notifier notifier, Consumer<FileId> unwatch) {
     this.notifier = notifier;
@@ -80,38 +80,42 @@ final class InodeTable {
   }
 
   /** Applies attributes that another machine may have changed. */
-  void update(Inode inode, Attributes now) {
-    boolean isSame = inode.attributes.isSameVersion(now) && inode.attributes.id().equals(now.id());
-    store(inode, now);
+  void update(Inode inode, Attributes newAttributes) {
+    boolean isSame =
+        inode.attributes.isSameVersion(newAttributes)
+            && inode.attributes.id().equals(newAttributes.id());
+    store(inode, newAttributes);
     if (!isSame) {
-      changed(inode);
+      invalidateContent(inode);
     }
   }
 
   /** Applies the attributes after a local change that did not modify the file's data. */
-  void updateOwn(Inode inode, Attributes now) {
-    Attributes old = inode.attributes;
-    store(inode, now);
-    if (!now.isDirectory() && (old.size() != now.size() || old.modified() != now.modified())) {
-      changed(inode);
+  void updateLocal(Inode inode, Attributes newAttributes) {
+    Attributes oldAttributes = inode.attributes;
+    store(inode, newAttributes);
+    if (!newAttributes.isDirectory()
+        && (oldAttributes.size() != newAttributes.size()
+            || oldAttributes.modifiedNanos() != newAttributes.modifiedNanos())) {
+      invalidateContent(inode);
     }
   }
 
   /** Applies attributes without comparing them. */
-  void store(Inode inode, Attributes now) {
-    if (inode.exportPath != null && !inode.attributes.id().equals(now.id())) {
+  void store(Inode inode, Attributes newAttributes) {
+    if (inode.exportPath != null && !inode.attributes.id().equals(newAttributes.id())) {
       byId.remove(inode.attributes.id(), inode);
-      byId.put(now.id(), inode);
+      byId.put(newAttributes.id(), inode);
     }
-    inode.attributes = now;
+    inode.attributes = newAttributes;
     inode.fetchedMillis = Mount.now();
-    if (now.links() == 0) {
-      byId.remove(now.id(), inode); // The home may reuse the id at once.
+    if (newAttributes.links() == 0) {
+      byId.remove(newAttributes.id(), inode); // The home may reuse the id at once.
     }
   }
 
   /** Invalidates a file's cached content. */
-  void changed(Inode inode) {
+  void invalidateContent(Inode inode) {
     inode.isCacheCurrent = false;
     inode.deliveredBytes = 0;
     if (inode.listing != null) {
@@ -122,52 +126,52 @@ final class InodeTable {
   }
 
   /** Updates a directory entry and returns its inode. Null attributes remove the entry. */
-  Inode setEntry(Inode directory, String name, Attributes file, boolean isOwn) {
+  Inode setEntry(Inode directory, String name, Attributes file, boolean isLocal) {
     Listing listing = listingOf(directory);
-    Inode old = listing.entries.get(name);
-    Inode inode = file == null ? null : intern(file, isOwn);
-    if (inode == old) {
+    Inode oldInode = listing.entries.get(name);
+    Inode inode = file == null ? null : intern(file, isLocal);
+    if (inode == oldInode) {
       return inode;
     }
-    boolean wasAbsent = listing.absent.remove(name);
-    names -= wasAbsent ? 1 : 0;
-    if (!isOwn && (wasAbsent || (old != null && old.lookups > 0))) {
+    boolean wasAbsent = listing.absentNames.remove(name);
+    nameCount -= wasAbsent ? 1 : 0;
+    if (!isLocal && (wasAbsent || (oldInode != null && oldInode.lookups > 0))) {
       notifier.invalidate(directory, name);
     }
-    if (old != null) {
+    if (oldInode != null) {
       removeEntry(directory, name);
-      if (!isOwn) {
-        old.fetchedMillis = 0; // The old inode's link count has changed.
-        notifier.invalidate(old);
-        onChange.accept(old);
+      if (!isLocal) {
+        oldInode.fetchedMillis = 0; // The old inode's link count has changed.
+        notifier.invalidate(oldInode);
+        onChange.accept(oldInode);
       }
     }
     if (inode != null) {
       listing.entries.put(name, inode);
       inode.links.add(new Inode.Link(directory, name));
-      names++;
-      filled.add(directory);
+      nameCount++;
+      cachedDirectories.add(directory);
     }
     listing.isPageCurrent = false;
-    if (old != null) {
-      discardIfUnused(old);
+    if (oldInode != null) {
+      discardIfUnused(oldInode);
     }
     return inode;
   }
 
   /** Remembers that the kernel will cache a name as missing. */
   void setAbsent(Inode directory, String name) {
-    names += listingOf(directory).absent.add(name) ? 1 : 0;
-    filled.add(directory);
+    nameCount += listingOf(directory).absentNames.add(name) ? 1 : 0;
+    cachedDirectories.add(directory);
   }
 
-  private Inode intern(Attributes file, boolean isOwn) {
+  private Inode intern(Attributes file, boolean isLocal) {
     Inode inode = byId.get(file.id());
     if (inode == null || !inode.attributes.isSameFile(file)) {
       inode = add(file);
       byId.put(file.id(), inode);
-    } else if (isOwn) {
-      updateOwn(inode, file);
+    } else if (isLocal) {
+      updateLocal(inode, file);
     } else {
       update(inode, file);
     }
@@ -177,7 +181,7 @@ final class InodeTable {
   private Inode removeEntry(Inode directory, String name) {
     Inode inode = directory.listing.entries.remove(name);
     inode.links.removeIf(link -> link.parent() == directory && link.name().equals(name));
-    names--;
+    nameCount--;
     return inode;
   }
 
@@ -218,11 +222,11 @@ final class InodeTable {
   /**
    * Evicts names from this cache and from the kernel's, although they may still exist on the home.
    */
-  void dropNames(Inode directory, Predicate<Inode> which) {
+  void dropNames(Inode directory, Predicate<Inode> filter) {
     Listing listing = directory.listing;
     boolean isKnownToKernel = directory.lookups > 0;
     for (String name : List.copyOf(listing.entries.keySet())) {
-      if (which.test(listing.entries.get(name))) {
+      if (filter.test(listing.entries.get(name))) {
         Inode inode = removeEntry(directory, name);
         if (inode.lookups > 0) {
           notifier.invalidate(inode);
@@ -232,13 +236,13 @@ final class InodeTable {
       }
     }
     if (isKnownToKernel) {
-      listing.absent.forEach(name -> notifier.invalidate(directory, name));
+      listing.absentNames.forEach(name -> notifier.invalidate(directory, name));
     }
-    names -= listing.absent.size();
-    listing.absent.clear();
+    nameCount -= listing.absentNames.size();
+    listing.absentNames.clear();
     listing.isComplete = false;
     listing.page = null;
-    filled.remove(directory);
+    cachedDirectories.remove(directory);
   }
 
   /**
@@ -246,13 +250,14 @@ final class InodeTable {
    * would see their paths as deleted.
    */
   void prune() {
-    if (names <= pruneAt) {
+    if (nameCount <= pruneThreshold) {
       return;
     }
-    while (names > NAMES_MAX - NAMES_MAX / 10 && !filled.isEmpty()) {
+    while (nameCount > NAMES_MAX - NAMES_MAX / 10 && !cachedDirectories.isEmpty()) {
       dropNames(
-          filled.getFirst(), inode -> !inode.attributes.isDirectory() && inode.handles == null);
+          cachedDirectories.getFirst(),
+          inode -> !inode.attributes.isDirectory() && inode.handles == null);
     }
-    pruneAt = Math.max(NAMES_MAX, names + NAMES_MAX / 10);
+    pruneThreshold = Math.max(NAMES_MAX, nameCount + NAMES_MAX / 10);
   }
 }

@@ -31,7 +31,7 @@ final class Listing {
   final Map<String, Inode> entries = new HashMap<>();
 
   /** Names that the kernel has cached as missing. */
-  final Set<String> absent = new HashSet<>();
+  final Set<String> absentNames = new HashSet<>();
 
   /** Whether a name that is not in {@link #entries} does not exist. */
   boolean isComplete;

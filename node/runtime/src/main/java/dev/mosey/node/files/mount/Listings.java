@@ -24,7 +24,7 @@ final class Listings {
   /** Directories whose entries the kernel has cached, although the home reports no changes. */
   private final Set<Inode> scannedUnwatched = new HashSet<>();
 
-  private int refreshes;
+  private int pendingRefreshes;
   private long barrierMillis;
   private boolean isSaturated;
 
@@ -46,12 +46,12 @@ final class Listings {
   /**
    * Runs the callback once all changes that the home has reported so far have reached the kernel.
    */
-  void barrier(Runnable next) {
+  void barrier(Runnable callback) {
     expireUnwatched();
-    if (refreshes == 0) {
-      notifier.then(next);
+    if (pendingRefreshes == 0) {
+      notifier.afterInvalidations(callback);
     } else {
-      barriers.add(next);
+      barriers.add(callback);
     }
   }
 
@@ -65,20 +65,20 @@ final class Listings {
     notifier.invalidate(directory, name);
   }
 
-  void noteScan(Inode directory) {
+  void recordScan(Inode directory) {
     if (!directory.isWatched()) {
       scannedUnwatched.add(directory);
     }
   }
 
   /** Fetches the first page of a directory, unless that is already under way. */
-  void list(Inode directory, IntConsumer next) {
+  void list(Inode directory, IntConsumer callback) {
     Listing listing = inodes.listingOf(directory);
     if (listing.waiters != null) {
-      listing.waiters.add(next);
+      listing.waiters.add(callback);
       return;
     }
-    listing.waiters = new ArrayList<>(List.of(next));
+    listing.waiters = new ArrayList<>(List.of(callback));
     fetchPage(
         directory,
         0,
@@ -89,7 +89,7 @@ final class Listings {
         });
   }
 
-  void fetchPage(Inode directory, long cookie, IntConsumer next) {
+  void fetchPage(Inode directory, long cookie, IntConsumer callback) {
     home.send(
         Op.LIST,
         null,
@@ -99,12 +99,12 @@ final class Listings {
           if (errno == 0 && isStillKnown(directory)) {
             applyPage(directory, cookie, reply);
           }
-          next.accept(errno == 0 && directory.listing == null ? Errno.ESTALE : errno);
+          callback.accept(errno == 0 && directory.listing == null ? Errno.ESTALE : errno);
         });
   }
 
   /** Fetches a single entry. */
-  void lookUp(Inode directory, String name, IntConsumer next) {
+  void lookUp(Inode directory, String name, IntConsumer callback) {
     home.send(
         Op.LOOKUP,
         null,
@@ -112,11 +112,11 @@ final class Listings {
         frame -> frame.put(name),
         (errno, reply) -> {
           if (errno == 0 && isStillKnown(directory)) {
-            setWatched(directory, reply.flag());
+            setWatched(directory, reply.readBoolean());
             inodes.update(directory, Attributes.read(reply));
             inodes.setEntry(directory, name, Attributes.read(reply), false);
           }
-          next.accept(errno == 0 && directory.listing == null ? Errno.ESTALE : errno);
+          callback.accept(errno == 0 && directory.listing == null ? Errno.ESTALE : errno);
         });
   }
 
@@ -137,7 +137,7 @@ final class Listings {
       listing.isWatched = isWatched;
       if (isWatched) {
         List.copyOf(listing.entries.keySet())
-            .forEach(name -> refreshing(done -> lookUp(directory, name, done)));
+            .forEach(name -> runRefreshStep(onDone -> lookUp(directory, name, onDone)));
       } else {
         notifier.invalidate(directory);
       }
@@ -147,26 +147,26 @@ final class Listings {
 
   private void applyPage(Inode directory, long start, Frame reply) {
     inodes.update(directory, Attributes.read(reply));
-    setWatched(directory, reply.flag());
+    setWatched(directory, reply.readBoolean());
     Listing listing = directory.listing;
     boolean wasComplete = listing.isComplete;
     listing.isPageCurrent = true;
-    Set<String> missing = new HashSet<>(start == 0 ? listing.entries.keySet() : Set.of());
+    Set<String> missingNames = new HashSet<>(start == 0 ? listing.entries.keySet() : Set.of());
     List<Listing.Item> items = new ArrayList<>();
-    for (String name = reply.text(); !name.isEmpty(); name = reply.text()) {
-      long cookie = reply.number();
+    for (String name = reply.readString(); !name.isEmpty(); name = reply.readString()) {
+      long cookie = reply.readLong();
       Attributes file = Attributes.read(reply);
       if (file != null) {
-        missing.remove(name);
+        missingNames.remove(name);
         inodes.setEntry(directory, name, file, false);
       }
-      Attributes shown = file != null ? file : dotEntry(directory, name).attributes;
-      items.add(new Listing.Item(name, cookie, shown.id().inode(), shown.type()));
+      Attributes attributes = file != null ? file : dotEntry(directory, name).attributes;
+      items.add(new Listing.Item(name, cookie, attributes.id().inode(), attributes.type()));
     }
-    boolean isLast = reply.flag();
+    boolean isLast = reply.readBoolean();
     if (start == 0) {
       if (isLast) {
-        missing.forEach(name -> inodes.setEntry(directory, name, null, false));
+        missingNames.forEach(name -> inodes.setEntry(directory, name, null, false));
       }
       listing.isComplete = isLast;
       listing.isLookedUpByName = !isLast;
@@ -185,7 +185,7 @@ final class Listings {
         : directory.links.getLast().parent();
   }
 
-  void notice(Notice kind, Frame fields) {
+  void onNotice(Notice kind, Frame fields) {
     if (kind == Notice.DIRECTORY_CHANGED) {
       Inode directory = inodes.find(FileId.read(fields));
       if (directory != null) {
@@ -198,20 +198,21 @@ final class Listings {
     if (inode != null && inode.attributes.isSameFile(attributes)) {
       inodes.update(inode, attributes);
       while (inode.listing != null && fields.hasMore()) {
-        entryChanged(inode, fields.text(), fields.flag(), Attributes.read(fields));
+        onEntryChanged(inode, fields.readString(), fields.readBoolean(), Attributes.read(fields));
       }
     }
   }
 
-  private void entryChanged(Inode directory, String name, boolean wasWritten, Attributes file) {
-    Inode old = directory.listing.entries.get(name);
-    boolean looksUnchanged = old != null && file != null && old.attributes.isSameVersion(file);
+  private void onEntryChanged(Inode directory, String name, boolean wasWritten, Attributes file) {
+    Inode oldInode = directory.listing.entries.get(name);
+    boolean looksUnchanged =
+        oldInode != null && file != null && oldInode.attributes.isSameVersion(file);
     Inode inode = inodes.setEntry(directory, name, file, false);
-    if (inode != old || (inode == null && !directory.listing.isComplete)) {
-      inodes.changed(directory);
+    if (inode != oldInode || (inode == null && !directory.listing.isComplete)) {
+      inodes.invalidateContent(directory);
     } else if (wasWritten && looksUnchanged && !file.isDirectory() && !inode.hasWriter()) {
       // Timestamps can be too coarse to show a second write of the same size.
-      inodes.changed(inode);
+      inodes.invalidateContent(inode);
     }
   }
 
@@ -220,39 +221,39 @@ final class Listings {
     if (directory.listing == null) {
       return;
     }
-    refreshing(
-        done ->
+    runRefreshStep(
+        onDone ->
             fetchPage(
                 directory,
                 0,
                 errno -> {
                   finishRefresh(directory, errno);
-                  done.accept(errno);
+                  onDone.accept(errno);
                 }));
   }
 
   private void finishRefresh(Inode directory, int errno) {
     Listing listing = directory.listing;
-    inodes.changed(directory);
+    inodes.invalidateContent(directory);
     if (errno != 0) {
       inodes.discardListing(directory);
     } else if (!listing.isComplete) {
       inodes.dropNames(directory, inode -> inode.lookups == 0);
       for (String name : List.copyOf(listing.entries.keySet())) {
-        refreshing(done -> lookUp(directory, name, done));
+        runRefreshStep(onDone -> lookUp(directory, name, onDone));
       }
     }
   }
 
   /** Runs a step that barriers must wait for. */
-  private void refreshing(Consumer<IntConsumer> step) {
-    refreshes++;
+  private void runRefreshStep(Consumer<IntConsumer> step) {
+    pendingRefreshes++;
     step.accept(
         errno -> {
-          if (--refreshes == 0) {
-            List<Runnable> waiting = List.copyOf(barriers);
+          if (--pendingRefreshes == 0) {
+            List<Runnable> pendingBarriers = List.copyOf(barriers);
             barriers.clear();
-            waiting.forEach(notifier::then);
+            pendingBarriers.forEach(notifier::afterInvalidations);
           }
         });
   }

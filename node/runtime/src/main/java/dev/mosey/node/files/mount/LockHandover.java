@@ -44,7 +44,7 @@ final class LockHandover {
   /**
    * Returns whether a GETLK request is the special lock test by which an owner identifies itself.
    */
-  static boolean isIntroduction(FuseRequest request, ByteBuffer in) {
+  static boolean isOwnerProbe(FuseRequest request, ByteBuffer in) {
     return request.opcode == FuseRequest.GETLK
         && request.attempt.handover != null
         && in.getLong(in.position() + 2 * Long.BYTES) >= FIRST_LABEL;
@@ -54,13 +54,14 @@ final class LockHandover {
    * Parks or adopts the locks of the owner that identifies itself. Reports a conflict if the
    * attempt has any lock on the file.
    */
-  void introduce(FuseRequest request, ByteBuffer in) {
+  void onOwnerProbe(FuseRequest request, ByteBuffer in) {
     Handle handle = handles.get(in.getLong());
     long owner = in.getLong();
     long label = in.getLong();
     Attempt attempt = request.attempt;
-    boolean isLocked = locks.of(attempt).stream().anyMatch(each -> each.inode == handle.inode);
-    IntConsumer answer =
+    boolean isLocked =
+        locks.ownersOf(attempt).stream().anyMatch(lockOwner -> lockOwner.inode == handle.inode);
+    IntConsumer sendReply =
         errno -> {
           if (errno == 0) {
             device
@@ -71,11 +72,11 @@ final class LockHandover {
                 .putInt(0);
             device.send(request);
           } else {
-            device.answer(request, errno);
+            device.reply(request, errno);
           }
         };
     if (!isLocked && !attempt.handover.isAdopting) {
-      answer.accept(0);
+      sendReply.accept(0);
       return;
     }
     // The home executes requests in order, so the second reply completes both.
@@ -83,60 +84,66 @@ final class LockHandover {
         handle,
         errno -> {
           if (errno != 0) {
-            answer.accept(errno);
+            sendReply.accept(errno);
             return;
           }
           transfer(attempt, handle, owner, LockKind.RANGE, label, () -> {});
-          transfer(attempt, handle, owner, LockKind.WHOLE_FILE, label, () -> answer.accept(0));
+          transfer(attempt, handle, owner, LockKind.WHOLE_FILE, label, () -> sendReply.accept(0));
         });
   }
 
   /** A failure shows when the handover is completed, because the owner is missing then. */
   private void transfer(
-      Attempt attempt, Handle handle, long id, LockKind kind, long label, Runnable next) {
+      Attempt attempt, Handle handle, long id, LockKind kind, long label, Runnable callback) {
     State state = attempt.handover;
-    Locks.Owner known = locks.find(handle.inode, kind, id);
-    boolean isDue =
-        state.isAdopting ? known == null : known != null && !state.owners.contains(known);
+    Locks.Owner existingOwner = locks.find(handle.inode, kind, id);
+    boolean needsTransfer =
+        state.isAdopting
+            ? existingOwner == null
+            : existingOwner != null && !state.owners.contains(existingOwner);
     HomeLink.Call call =
-        home.begin(isDue ? state.isAdopting ? Op.ADOPT_LOCK : Op.PARK_LOCK : Op.BARRIER, attempt);
+        home.begin(
+            needsTransfer ? state.isAdopting ? Op.ADOPT_LOCK : Op.PARK_LOCK : Op.BARRIER, attempt);
     call.frame.put(handle.number).put(id).put(kind).put(label + " " + kind);
     for (ByteRanges.Range range :
-        known == null ? List.<ByteRanges.Range>of() : known.ranges.all()) {
+        existingOwner == null ? List.<ByteRanges.Range>of() : existingOwner.ranges.all()) {
       call.frame.put(range.first()).put(range.last()).put(range.isExclusive());
     }
     home.send(
         call,
         (errno, reply) -> {
-          if (isDue && errno == 0 && (known != null || reply.hasMore())) {
-            Locks.Owner owner = known != null ? known : locks.add(handle, kind, id, attempt);
+          if (needsTransfer && errno == 0 && (existingOwner != null || reply.hasMore())) {
+            Locks.Owner owner =
+                existingOwner != null ? existingOwner : locks.add(handle, kind, id, attempt);
             while (reply.hasMore()) {
-              owner.ranges.lock(reply.number(), reply.number(), reply.flag());
+              owner.ranges.lock(reply.readLong(), reply.readLong(), reply.readBoolean());
             }
             state.owners.add(owner);
           }
-          next.run();
+          callback.run();
         });
   }
 
   /** Returns "" if the home now holds every lock of the attempt, and otherwise the reason. */
   String checkParked(Attempt attempt) {
-    return locks.of(attempt).stream()
+    return locks.ownersOf(attempt).stream()
         .filter(owner -> attempt.handover == null || !attempt.handover.owners.contains(owner))
-        .map(owner -> "cannot transfer the job's lock on " + FileNames.shown(owner.inode.path()))
+        .map(
+            owner ->
+                "cannot transfer the job's lock on " + FileNames.displayName(owner.inode.path()))
         .findFirst()
         .orElse("");
   }
 
   /** Tells the home to release the parked locks. The result is "" if all have been adopted. */
   void complete(Attempt attempt, Consumer<String> result) {
-    int adopted = attempt.handover == null ? 0 : attempt.handover.owners.size();
+    int adoptedCount = attempt.handover == null ? 0 : attempt.handover.owners.size();
     attempt.handover = null;
     home.send(
         home.begin(Op.UNPARK_LOCKS, attempt),
         (errno, reply) ->
             result.accept(
-                errno == 0 && adopted > 0 && reply.integer() == adopted
+                errno == 0 && adoptedCount > 0 && reply.readInt() == adoptedCount
                     ? ""
                     : "the file locks that the job held at its checkpoint have been released"));
   }

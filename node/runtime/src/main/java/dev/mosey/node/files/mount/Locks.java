@@ -36,7 +36,7 @@ final class Locks {
     }
   }
 
-  private record Wanted(
+  private record LockRequest(
       FuseRequest request,
       Handle handle,
       LockKind kind,
@@ -49,7 +49,7 @@ final class Locks {
     }
   }
 
-  private record Retry(Wanted wanted, long dueMillis) {}
+  private record Retry(LockRequest lockRequest, long dueMillis) {}
 
   private final FuseDevice device;
   private final InodeTable inodes;
@@ -84,84 +84,93 @@ final class Locks {
     int type = in.getInt();
     in.getInt();
     LockKind kind = (in.getInt() & FUSE_LK_FLOCK) == 0 ? LockKind.RANGE : LockKind.WHOLE_FILE;
-    Wanted wanted = new Wanted(request, handle, kind, owner, type, first, last);
+    LockRequest lockRequest = new LockRequest(request, handle, kind, owner, type, first, last);
     handle.hasLocked = true;
     if (request.opcode == FuseRequest.GETLK) {
-      send(Op.TEST_LOCK, wanted, (errno, reply) -> answerTest(request, errno, reply));
+      send(Op.TEST_LOCK, lockRequest, (errno, reply) -> replyToTest(request, errno, reply));
     } else if (type != Flags.F_UNLCK) {
-      lock(wanted);
+      lock(lockRequest);
     } else {
       if (handle.inode.hasWriter() && !isSharedMemory(handle.inode)) {
-        inodes.changed(handle.inode); // This writes the dirty pages of shared mappings.
+        inodes.invalidateContent(handle.inode); // This writes the dirty pages of shared mappings.
       }
-      notifier.then(() -> unlock(wanted, errno -> device.answer(request, errno)));
+      notifier.afterInvalidations(() -> unlock(lockRequest, errno -> device.reply(request, errno)));
     }
   }
 
-  private void send(Op op, Wanted wanted, HomeLink.Reply reply) {
+  private void send(Op op, LockRequest lockRequest, HomeLink.Reply reply) {
     handles.whenOpen(
-        wanted.handle(),
+        lockRequest.handle(),
         errno -> {
           if (errno != 0) {
             reply.accept(errno, new Frame(0));
             return;
           }
-          HomeLink.Call call = home.begin(op, wanted.request().attempt);
-          call.frame.put(wanted.handle().number).put(wanted.owner()).put(wanted.kind());
-          call.frame.put(wanted.type()).put(wanted.first()).put(wanted.length());
+          HomeLink.Call call = home.begin(op, lockRequest.request().attempt);
+          call.frame
+              .put(lockRequest.handle().number)
+              .put(lockRequest.owner())
+              .put(lockRequest.kind());
+          call.frame.put(lockRequest.type()).put(lockRequest.first()).put(lockRequest.length());
           home.send(call, reply);
         });
   }
 
-  private void answerTest(FuseRequest request, int errno, Frame reply) {
+  private void replyToTest(FuseRequest request, int errno, Frame reply) {
     if (errno != 0) {
-      device.answer(request, errno);
+      device.reply(request, errno);
       return;
     }
-    int type = reply.integer();
-    long start = reply.number();
-    long length = reply.number();
+    int type = reply.readInt();
+    long start = reply.readLong();
+    long length = reply.readLong();
     long last = length == 0 ? Long.MAX_VALUE : start + length - 1;
     device.begin().putLong(start).putLong(last).putInt(type).putInt(0);
     device.send(request);
   }
 
-  private void lock(Wanted wanted) {
-    FuseRequest request = wanted.request();
+  private void lock(LockRequest lockRequest) {
+    FuseRequest request = lockRequest.request();
     send(
         Op.LOCK,
-        wanted,
+        lockRequest,
         (errno, reply) -> {
           if (errno == 0) {
-            locked(wanted, Attributes.read(reply));
+            onLocked(lockRequest, Attributes.read(reply));
           } else if (errno == Errno.EAGAIN && request.opcode == FuseRequest.SETLKW) {
             request.isWaitingForLock = true;
-            long waited = Mount.now() - request.blockedSinceMillis;
-            retries.add(new Retry(wanted, Mount.now() + Math.min(RETRY_MILLIS_MAX, waited / 4)));
+            long waitedMillis = Mount.now() - request.blockedSinceMillis;
+            retries.add(
+                new Retry(lockRequest, Mount.now() + Math.min(RETRY_MILLIS_MAX, waitedMillis / 4)));
           } else {
-            device.answer(request, errno);
+            device.reply(request, errno);
           }
         });
   }
 
-  private void locked(Wanted wanted, Attributes now) {
-    Inode inode = wanted.handle().inode;
+  private void onLocked(LockRequest lockRequest, Attributes attributes) {
+    Inode inode = lockRequest.handle().inode;
     boolean isFirst = !owners.containsKey(inode);
-    Owner owner = find(inode, wanted.kind(), wanted.owner());
+    Owner owner = find(inode, lockRequest.kind(), lockRequest.owner());
     if (owner == null) {
-      owner = add(wanted.handle(), wanted.kind(), wanted.owner(), wanted.request().attempt);
+      owner =
+          add(
+              lockRequest.handle(),
+              lockRequest.kind(),
+              lockRequest.owner(),
+              lockRequest.request().attempt);
     }
-    owner.handle = wanted.handle();
-    owner.attempt = wanted.request().attempt;
-    owner.ranges.lock(wanted.first(), wanted.last(), wanted.type() == Flags.F_WRLCK);
-    inodes.store(inode, now);
+    owner.handle = lockRequest.handle();
+    owner.attempt = lockRequest.request().attempt;
+    owner.ranges.lock(lockRequest.first(), lockRequest.last(), lockRequest.type() == Flags.F_WRLCK);
+    inodes.store(inode, attributes);
     if (isFirst || !isSharedMemory(inode)) {
-      inodes.changed(inode);
+      inodes.invalidateContent(inode);
     }
-    if (wanted.request().isAnswered) {
-      release(wanted.request(), owner, errno -> {});
+    if (lockRequest.request().isAnswered) {
+      release(lockRequest.request(), owner, errno -> {});
     } else {
-      listings.barrier(() -> device.answer(wanted.request(), 0));
+      listings.barrier(() -> device.reply(lockRequest.request(), 0));
     }
   }
 
@@ -170,47 +179,48 @@ final class Locks {
     return !inode.links.isEmpty() && inode.links.getLast().name().endsWith("-shm");
   }
 
-  private void unlock(Wanted wanted, IntConsumer next) {
-    Owner owner = find(wanted.handle().inode, wanted.kind(), wanted.owner());
+  private void unlock(LockRequest lockRequest, IntConsumer callback) {
+    Owner owner = find(lockRequest.handle().inode, lockRequest.kind(), lockRequest.owner());
     if (owner == null) {
-      next.accept(0);
+      callback.accept(0);
       return;
     }
-    owner.ranges.unlock(wanted.first(), wanted.last());
+    owner.ranges.unlock(lockRequest.first(), lockRequest.last());
     if (owner.ranges.isEmpty()) {
-      release(wanted.request(), owner, next);
+      release(lockRequest.request(), owner, callback);
     } else {
-      send(Op.LOCK, wanted, (errno, reply) -> next.accept(errno));
+      send(Op.LOCK, lockRequest, (errno, reply) -> callback.accept(errno));
     }
   }
 
-  private void release(FuseRequest request, Owner owner, IntConsumer next) {
-    forget(owner.inode, each -> each == owner);
+  private void release(FuseRequest request, Owner owner, IntConsumer callback) {
+    removeOwners(owner.inode, candidate -> candidate == owner);
     request.attempt = owner.attempt;
-    Wanted all =
-        new Wanted(request, owner.handle, owner.kind, owner.id, Flags.F_UNLCK, 0, Long.MAX_VALUE);
-    send(Op.LOCK, all, (errno, reply) -> next.accept(errno));
+    LockRequest unlockRequest =
+        new LockRequest(
+            request, owner.handle, owner.kind, owner.id, Flags.F_UNLCK, 0, Long.MAX_VALUE);
+    send(Op.LOCK, unlockRequest, (errno, reply) -> callback.accept(errno));
   }
 
   /** A process that closes any descriptor of a file loses its {@code fcntl} locks on that file. */
-  void closed(FuseRequest request, Inode inode, long ownerId, Runnable next) {
+  void onClose(FuseRequest request, Inode inode, long ownerId, Runnable callback) {
     Owner owner = find(inode, LockKind.RANGE, ownerId);
     if (owner == null) {
-      next.run();
+      callback.run();
     } else {
-      release(request, owner, errno -> next.run());
+      release(request, owner, errno -> callback.run());
     }
   }
 
   /** The home releases these locks together with the handle. */
-  void released(Handle handle) {
+  void onRelease(Handle handle) {
     if (handle.hasLocked) {
-      forget(handle.inode, owner -> owner.handle == handle);
+      removeOwners(handle.inode, owner -> owner.handle == handle);
     }
   }
 
   /** Returns the owners of an attempt's locks. */
-  List<Owner> of(Attempt attempt) {
+  List<Owner> ownersOf(Attempt attempt) {
     return owners.values().stream()
         .flatMap(List::stream)
         .filter(owner -> owner.attempt == attempt)
@@ -236,9 +246,9 @@ final class Locks {
     return null;
   }
 
-  private void forget(Inode inode, Predicate<Owner> which) {
-    List<Owner> all = owners.get(inode);
-    if (all != null && all.removeIf(which) && all.isEmpty()) {
+  private void removeOwners(Inode inode, Predicate<Owner> filter) {
+    List<Owner> fileOwners = owners.get(inode);
+    if (fileOwners != null && fileOwners.removeIf(filter) && fileOwners.isEmpty()) {
       owners.remove(inode);
     }
   }
@@ -249,14 +259,14 @@ final class Locks {
 
   /** Retries contended locks. The kernel restarts a wait that a signal interrupts. */
   void retry() {
-    List<Retry> waiting = retries;
+    List<Retry> pendingRetries = retries;
     retries = new ArrayList<>();
-    for (Retry retry : waiting) {
-      FuseRequest request = retry.wanted().request();
+    for (Retry retry : pendingRetries) {
+      FuseRequest request = retry.lockRequest().request();
       if (request.isInterrupted || request.isAnswered) {
-        device.answer(request, Errno.EINTR);
+        device.reply(request, Errno.EINTR);
       } else if (Mount.now() >= retry.dueMillis()) {
-        lock(retry.wanted());
+        lock(retry.lockRequest());
       } else {
         retries.add(retry);
       }

@@ -25,7 +25,7 @@ final class Lookups {
   private final Listings listings;
   private final HomeLink home;
   private final Writes writes;
-  private final HiddenNames hidden;
+  private final HiddenNames hiddenNames;
   private final Map<Long, Usage> usageByDevice = new HashMap<>();
 
   Lookups(
@@ -34,66 +34,66 @@ final class Lookups {
       Listings listings,
       HomeLink home,
       Writes writes,
-      HiddenNames hidden) {
+      HiddenNames hiddenNames) {
     this.device = device;
     this.inodes = inodes;
     this.listings = listings;
     this.home = home;
     this.writes = writes;
-    this.hidden = hidden;
+    this.hiddenNames = hiddenNames;
   }
 
   void lookup(FuseRequest request, Inode directory, String name) {
     Listing listing = inodes.listingOf(directory);
-    Inode known = listing.entries.get(name);
-    boolean isKnown =
-        known != null
-            ? listings.isFresh(listing.isWatched, known.fetchedMillis)
-            : (listing.isComplete || listing.absent.contains(name))
+    Inode cachedInode = listing.entries.get(name);
+    boolean isCached =
+        cachedInode != null
+            ? listings.isFresh(listing.isWatched, cachedInode.fetchedMillis)
+            : (listing.isComplete || listing.absentNames.contains(name))
                 && listings.isFresh(listing.isWatched, listing.fetchedMillis);
-    IntConsumer answer = errno -> answerLookup(request, directory, name, errno);
+    IntConsumer sendReply = errno -> replyLookup(request, directory, name, errno);
     if ((directory.attributes.access() & Flags.X_OK) == 0) {
-      device.answer(request, Errno.EACCES);
-    } else if (isKnown) {
-      answer.accept(0);
+      device.reply(request, Errno.EACCES);
+    } else if (isCached) {
+      sendReply.accept(0);
     } else if (listing.isLookedUpByName) {
-      listings.lookUp(directory, name, answer);
+      listings.lookUp(directory, name, sendReply);
     } else {
       listings.list(
           directory,
           errno -> {
             if (errno == 0 && directory.listing.isComplete) {
-              answer.accept(0);
+              sendReply.accept(0);
             } else {
               listing.isLookedUpByName |= errno == Errno.EACCES;
-              listings.lookUp(directory, name, answer);
+              listings.lookUp(directory, name, sendReply);
             }
           });
     }
   }
 
-  private void answerLookup(FuseRequest request, Inode directory, String name, int errno) {
+  private void replyLookup(FuseRequest request, Inode directory, String name, int errno) {
     if (errno != 0) {
       // Nothing exists in a directory that has been removed.
-      device.answer(request, directory.attributes.links() == 0 ? Errno.ENOENT : errno);
+      device.reply(request, directory.attributes.links() == 0 ? Errno.ENOENT : errno);
       return;
     }
     Inode inode = directory.listing.entries.get(name);
     if (inode == null) {
-      Inode link = hidden.find(request, directory, name);
+      Inode link = hiddenNames.find(request, directory, name);
       if (link == null && directory.isWatched()) {
         inodes.setAbsent(directory, name);
       }
-      device.answerEntry(request, link, link == null && directory.isWatched());
+      device.replyEntry(request, link, link == null && directory.isWatched());
     } else if (inode.lastWrite == null) {
-      device.answerEntry(request, inode, directory.isWatched());
+      device.replyEntry(request, inode, directory.isWatched());
     } else {
       // An older size would make the kernel cut off data that has already been written.
       writes.afterWrites(
           inode,
           () -> {
             if (directory.listing != null && directory.listing.entries.get(name) == inode) {
-              device.answerEntry(request, inode, directory.isWatched());
+              device.replyEntry(request, inode, directory.isWatched());
             } else {
               lookup(request, directory, name);
             }
@@ -102,24 +102,26 @@ final class Lookups {
   }
 
   void getAttributes(FuseRequest request, Inode inode) {
-    whenFresh(request, inode, () -> device.answerAttributes(request, inode));
+    whenFresh(request, inode, () -> device.replyAttributes(request, inode));
   }
 
-  void access(FuseRequest request, Inode inode, int wanted) {
-    Runnable answer =
-        () -> device.answer(request, (wanted & ~inode.attributes.access()) == 0 ? 0 : Errno.EACCES);
+  void access(FuseRequest request, Inode inode, int accessMask) {
+    Runnable sendReply =
+        () ->
+            device.reply(
+                request, (accessMask & ~inode.attributes.access()) == 0 ? 0 : Errno.EACCES);
     if (!inode.links.isEmpty() && inode.links.getLast().parent().isWatched()) {
-      answer.run();
+      sendReply.run();
     } else {
-      whenFresh(request, inode, answer);
+      whenFresh(request, inode, sendReply);
     }
   }
 
-  private void whenFresh(FuseRequest request, Inode inode, Runnable next) {
+  private void whenFresh(FuseRequest request, Inode inode, Runnable callback) {
     boolean isFresh =
         inode.fetchedMillis != 0 && listings.isFresh(inode.isWatched(), inode.fetchedMillis);
-    if (isFresh || inode.attributes.links() == 0 || hidden.isLink(inode)) {
-      writes.afterWrites(inode, next);
+    if (isFresh || inode.attributes.links() == 0 || hiddenNames.isLink(inode)) {
+      writes.afterWrites(inode, callback);
       return;
     }
     home.send(
@@ -134,14 +136,14 @@ final class Lookups {
             inodes.store(inode, inode.attributes.unlinked());
           } else {
             listings.expireUnwatched();
-            device.answer(request, errno);
+            device.reply(request, errno);
             return;
           }
-          next.run();
+          callback.run();
         });
   }
 
-  void readDirectory(FuseRequest request, Inode directory, long cookie, int room) {
+  void readDirectory(FuseRequest request, Inode directory, long cookie, int maxBytes) {
     Listing listing = inodes.listingOf(directory);
     boolean isUsable =
         listing.page != null
@@ -150,7 +152,7 @@ final class Lookups {
                     && listings.isFresh(listing.isWatched, listing.fetchedMillis)));
     int index = isUsable ? listing.page.indexAfter(cookie) : -1;
     if (index >= 0) {
-      answerItems(request, directory, index, room);
+      replyItems(request, directory, index, maxBytes);
       return;
     }
     listings.fetchPage(
@@ -158,26 +160,26 @@ final class Lookups {
         cookie,
         errno -> {
           if (errno == 0) {
-            answerItems(request, directory, 0, room);
+            replyItems(request, directory, 0, maxBytes);
           } else {
-            device.answer(request, errno);
+            device.reply(request, errno);
           }
         });
   }
 
-  private void answerItems(FuseRequest request, Inode directory, int from, int room) {
+  private void replyItems(FuseRequest request, Inode directory, int from, int maxBytes) {
     List<Listing.Item> items = directory.listing.page.items();
-    listings.noteScan(directory);
+    listings.recordScan(directory);
     ByteBuffer out = device.begin();
-    int end = out.position() + room;
+    int end = out.position() + maxBytes;
     for (Listing.Item item : items.subList(from, items.size())) {
-      int padded = (item.name().length() + 7) & ~7;
-      if (out.position() + DIRENT_HEADER_BYTES + padded > end) {
+      int paddedLength = (item.name().length() + 7) & ~7;
+      if (out.position() + DIRENT_HEADER_BYTES + paddedLength > end) {
         break;
       }
       out.putLong(item.inode()).putLong(item.cookie());
       out.putInt(item.name().length()).putInt(item.type() >> 12);
-      out.put(Arrays.copyOf(item.name().getBytes(StandardCharsets.ISO_8859_1), padded));
+      out.put(Arrays.copyOf(item.name().getBytes(StandardCharsets.ISO_8859_1), paddedLength));
     }
     device.send(request);
   }
@@ -185,9 +187,9 @@ final class Lookups {
   /** CRIU calls statfs once for every open file, so the result is cached briefly. */
   void statfs(FuseRequest request, Inode inode) {
     long key = inode.attributes.id().inode() >>> DEVICE_BITS_SHIFT;
-    Usage known = usageByDevice.get(key);
-    if (known != null && Mount.now() < known.expiryMillis()) {
-      answerUsage(request, known.numbers());
+    Usage cachedUsage = usageByDevice.get(key);
+    if (cachedUsage != null && Mount.now() < cachedUsage.expiryMillis()) {
+      replyUsage(request, cachedUsage.numbers());
       return;
     }
     home.send(
@@ -197,17 +199,17 @@ final class Lookups {
         frame -> {},
         (errno, reply) -> {
           if (errno != 0) {
-            device.answer(request, errno);
+            device.reply(request, errno);
             return;
           }
           long[] numbers = new long[8];
-          Arrays.setAll(numbers, unused -> reply.number());
+          Arrays.setAll(numbers, unused -> reply.readLong());
           usageByDevice.put(key, new Usage(numbers, Mount.now() + STATFS_LIFETIME_MILLIS));
-          answerUsage(request, numbers);
+          replyUsage(request, numbers);
         });
   }
 
-  private void answerUsage(FuseRequest request, long[] numbers) {
+  private void replyUsage(FuseRequest request, long[] numbers) {
     ByteBuffer out = device.begin();
     for (int i = 0; i < numbers.length; i++) {
       if (i < 5) {

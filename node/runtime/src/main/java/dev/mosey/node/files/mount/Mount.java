@@ -26,7 +26,7 @@ public final class Mount {
   private static final int TICK_MILLIS = 10;
   private static final int BUSY_TICK_MILLIS = 100;
   private static final int SECOND_MILLIS = 1_000;
-  private static final int REQUESTS_PER_TURN = 16;
+  private static final int REQUESTS_PER_ITERATION = 16;
   private static final long DAEMON_START_MILLIS = 300_000;
   private static final long START_NANOS = System.nanoTime();
 
@@ -42,7 +42,7 @@ public final class Mount {
   private long tickDueMillis;
   private long statusDueMillis;
   private boolean isReady;
-  private boolean isDismissed;
+  private boolean shouldExit;
 
   private Mount(String id, long daemonPid, FuseDevice device, MountLayout layout, String entry) {
     this.device = device;
@@ -62,7 +62,8 @@ public final class Mount {
     Arrays.setAll(numbers, i -> Integer.parseInt(arguments[2 + i]));
     String privateDirectory = arguments[7];
     Frame paths = new Frame(System.in.readAllBytes());
-    MountLayout layout = new MountLayout(paths.texts(), paths.texts(), privateDirectory);
+    MountLayout layout =
+        new MountLayout(paths.readStrings(), paths.readStrings(), privateDirectory);
     FuseDevice device = new FuseDevice(numbers[0], numbers[2], numbers[3]);
     new File(privateDirectory).deleteOnExit();
     new Mount(arguments[0], Long.parseLong(arguments[1]), device, layout, arguments[6])
@@ -81,13 +82,13 @@ public final class Mount {
   private void run(int setupPipe) {
     poller.set(DEVICE_SLOT, device.descriptor(), false);
     poller.set(CONTROL_SLOT, setupPipe, false);
-    while (!isDismissed) {
+    while (!shouldExit) {
       FrameSocket.register(home.socket(), poller, HOME_SLOT);
       poller.await(timeoutMillis());
       if (poller.isReady(HOME_SLOT)) {
         home.receive();
       }
-      for (int i = 0; i < REQUESTS_PER_TURN && poller.isReady(DEVICE_SLOT); i++) {
+      for (int i = 0; i < REQUESTS_PER_ITERATION && poller.isReady(DEVICE_SLOT); i++) {
         FuseRequest request = device.next();
         if (request == null) {
           break;
@@ -100,8 +101,8 @@ public final class Mount {
       if (isReady) {
         serveDaemon();
       } else if (poller.isReady(CONTROL_SLOT)) {
-        isReady = Libc.READ.attempt(setupPipe, new NativeBuffer(1).address(), 1) == 1;
-        isDismissed = !isReady;
+        isReady = Libc.READ.tryCall(setupPipe, new NativeBuffer(1).address(), 1) == 1;
+        shouldExit = !isReady;
         serveDaemon();
       }
       runTimers();
@@ -114,7 +115,7 @@ public final class Mount {
       return TICK_MILLIS;
     }
     boolean isBusy =
-        !device.blocked().isEmpty()
+        !device.blockedRequests().isEmpty()
             || !FrameSocket.isOpen(control)
             || (!FrameSocket.isOpen(home.socket()) && !attempts.all().isEmpty());
     return isBusy ? BUSY_TICK_MILLIS : SECOND_MILLIS;
@@ -127,18 +128,19 @@ public final class Mount {
       dispatcher.tick();
     }
     if (now >= statusDueMillis) {
-      statusDueMillis = now + (device.blocked().isEmpty() ? SECOND_MILLIS : BUSY_TICK_MILLIS);
+      statusDueMillis =
+          now + (device.blockedRequests().isEmpty() ? SECOND_MILLIS : BUSY_TICK_MILLIS);
       dispatcher.tickEverySecond();
-      freeDyingTasks(now);
+      unblockDyingTasks(now);
       reportStatus(now);
     }
   }
 
   /** Even SIGKILL cannot terminate a process whose request has been read but not answered. */
-  private void freeDyingTasks(long now) {
-    for (FuseRequest request : List.copyOf(device.blocked().values())) {
+  private void unblockDyingTasks(long now) {
+    for (FuseRequest request : List.copyOf(device.blockedRequests().values())) {
       if (now - request.blockedSinceMillis >= BUSY_TICK_MILLIS && attempts.isDying(request.pid)) {
-        device.answer(request, Errno.EINTR);
+        device.reply(request, Errno.EINTR);
       }
     }
   }
@@ -148,7 +150,7 @@ public final class Mount {
       return;
     }
     Map<Attempt, Long> blockedMillis = new HashMap<>();
-    for (FuseRequest request : device.blocked().values()) {
+    for (FuseRequest request : device.blockedRequests().values()) {
       if (!request.isWaitingForLock) {
         blockedMillis.putIfAbsent(request.attempt, now - request.blockedSinceMillis);
       }
@@ -169,24 +171,24 @@ public final class Mount {
       connectedMillis = now();
       if (poller.isReady(CONTROL_SLOT)) {
         control.flush();
-        control.receive((frame, unused) -> obey(frame));
+        control.receive((frame, unused) -> onControlMessage(frame));
       }
     } else if (poller.isReady(DAEMON_SLOT) || now() - connectedMillis > DAEMON_START_MILLIS) {
-      isDismissed = true;
-    } else if (!isDismissed && now() >= connectDueMillis) {
+      shouldExit = true;
+    } else if (!shouldExit && now() >= connectDueMillis) {
       connectDueMillis = now() + BUSY_TICK_MILLIS;
       control = FrameSocket.connect(hello);
     }
     FrameSocket.register(control, poller, CONTROL_SLOT);
   }
 
-  private void obey(Frame frame) {
-    Control kind = frame.constant(Control.ALL);
+  private void onControlMessage(Frame frame) {
+    Control kind = frame.readEnum(Control.ALL);
     if (kind == Control.EXIT) {
-      isDismissed = true;
+      shouldExit = true;
       return;
     }
-    String key = frame.text();
+    String key = frame.readString();
     Attempt attempt = attempts.find(key);
     if (kind == Control.RELEASE && attempt != null) {
       dispatcher.lifecycle().release(attempt);
@@ -200,8 +202,8 @@ public final class Mount {
 
   private void reportFinished(Attempt attempt) {
     if (FrameSocket.isOpen(control)) {
-      Frame finished = Frame.of(Control.FINISHED).put(attempt.key.toString()).put(attempt.outcome);
-      control.send(finished.put(attempt.reason).put(attempt.hiddenPath));
+      Frame frame = Frame.of(Control.FINISHED).put(attempt.key.toString()).put(attempt.outcome);
+      control.send(frame.put(attempt.reason).put(attempt.hiddenPath));
     }
   }
 }

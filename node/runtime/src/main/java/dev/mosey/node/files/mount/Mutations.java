@@ -31,7 +31,7 @@ final class Mutations {
   private final ChunkCache chunks;
 
   /** For each thread, the name whose lookup the kernel was last made to retry. */
-  private final Map<Integer, String> retried = new HashMap<>();
+  private final Map<Integer, String> retriedNames = new HashMap<>();
 
   Mutations(
       FuseDevice device,
@@ -58,7 +58,7 @@ final class Mutations {
         fields,
         file -> {
           Inode inode = inodes.setEntry(directory, name, file, !request.isAnswered);
-          device.answerEntry(request, inode, directory.isWatched());
+          device.replyEntry(request, inode, directory.isWatched());
         });
   }
 
@@ -77,7 +77,8 @@ final class Mutations {
           if (request.isAnswered) {
             handles.release(handle);
           } else {
-            handles.answer(request, handle, device.beginEntry(inode, directory.isWatched()));
+            handles.replyWithHandle(
+                request, handle, device.beginEntry(inode, directory.isWatched()));
           }
         });
   }
@@ -90,10 +91,10 @@ final class Mutations {
         directory,
         name,
         frame -> frame.put(isDirectory),
-        removed -> {
-          updateOwn(removed);
+        removedFile -> {
+          updateLocal(removedFile);
           inodes.setEntry(directory, name, null, !request.isAnswered);
-          device.answer(request, 0);
+          device.reply(request, 0);
         });
   }
 
@@ -103,7 +104,7 @@ final class Mutations {
       Inode directory,
       String name,
       Consumer<Frame> fields,
-      Consumer<Attributes> done) {
+      Consumer<Attributes> onSuccess) {
     home.send(
         op,
         request.attempt,
@@ -111,8 +112,8 @@ final class Mutations {
         frame -> fields.accept(frame.put(name)),
         (errno, reply) -> {
           if (errno == 0) {
-            directoryChanged(request, directory, Attributes.read(reply));
-            done.accept(Attributes.read(reply));
+            onDirectoryChanged(request, directory, Attributes.read(reply));
+            onSuccess.accept(Attributes.read(reply));
           } else {
             fail(request, name, errno);
           }
@@ -131,18 +132,18 @@ final class Mutations {
             fail(request, name, errno);
             return;
           }
-          directoryChanged(request, from, Attributes.read(reply));
-          directoryChanged(request, to, Attributes.read(reply));
-          Attributes left = Attributes.read(reply);
-          Attributes moved = Attributes.read(reply);
-          updateOwn(Attributes.read(reply));
+          onDirectoryChanged(request, from, Attributes.read(reply));
+          onDirectoryChanged(request, to, Attributes.read(reply));
+          Attributes sourceAttributes = Attributes.read(reply);
+          Attributes targetAttributes = Attributes.read(reply);
+          updateLocal(Attributes.read(reply));
           // The kernel has moved the entries that it had cached. If the home's entries differed,
           // the rename counts as a remote change.
-          boolean isOwn = !request.isAnswered && isCached(from, name, moved);
-          inodes.setEntry(to, newName, moved, isOwn);
-          inodes.setEntry(from, name, left, isOwn);
-          device.answer(request, 0);
-          if (!isOwn) {
+          boolean isLocal = !request.isAnswered && isCached(from, name, targetAttributes);
+          inodes.setEntry(to, newName, targetAttributes, isLocal);
+          inodes.setEntry(from, name, sourceAttributes, isLocal);
+          device.reply(request, 0);
+          if (!isLocal) {
             listings.invalidateEntry(to, newName);
           }
         });
@@ -160,20 +161,20 @@ final class Mutations {
     }
   }
 
-  private void updateOwn(Attributes file) {
+  private void updateLocal(Attributes file) {
     Inode inode = file == null ? null : inodes.find(file.id());
     if (inode != null) {
-      inodes.updateOwn(inode, file);
+      inodes.updateLocal(inode, file);
     }
   }
 
-  private void directoryChanged(FuseRequest request, Inode directory, Attributes now) {
-    retried.remove(request.pid);
+  private void onDirectoryChanged(FuseRequest request, Inode directory, Attributes attributes) {
+    retriedNames.remove(request.pid);
     inodes.listingOf(directory).isPageCurrent = false;
     if (request.isAnswered) {
-      inodes.update(directory, now);
+      inodes.update(directory, attributes);
     } else {
-      inodes.updateOwn(directory, now);
+      inodes.updateLocal(directory, attributes);
     }
   }
 
@@ -185,16 +186,16 @@ final class Mutations {
    */
   private void fail(FuseRequest request, String name, int errno) {
     boolean isRace = errno == Errno.EEXIST || errno == Errno.ENOENT;
-    if (retried.size() > RETRIES_REMEMBERED_MAX) {
-      retried.clear();
+    if (retriedNames.size() > RETRIES_REMEMBERED_MAX) {
+      retriedNames.clear();
     }
-    boolean isFirst = !name.equals(retried.remove(request.pid));
+    boolean isFirst = !name.equals(retriedNames.remove(request.pid));
     if (isRace && isFirst) {
-      retried.put(request.pid, name);
+      retriedNames.put(request.pid, name);
     } else if (errno == Errno.ESTALE) {
       listings.expireUnwatched();
     }
-    device.answer(request, isRace && isFirst ? Errno.ESTALE : errno);
+    device.reply(request, isRace && isFirst ? Errno.ESTALE : errno);
   }
 
   /**
@@ -202,33 +203,34 @@ final class Mutations {
    * its own user.
    */
   void setAttributes(FuseRequest request, Inode inode, ByteBuffer in) {
-    int at = in.position();
-    int valid = in.getInt(at);
-    long size = (valid & FATTR_SIZE) == 0 ? -1 : in.getLong(at + 16);
+    int offset = in.position();
+    int valid = in.getInt(offset);
+    long size = (valid & FATTR_SIZE) == 0 ? -1 : in.getLong(offset + 16);
     Frame fields = new Frame().put(size);
-    fields.put((valid & FATTR_MODE) == 0 ? -1 : in.getInt(at + 68) & 07777);
-    fields.put(in.getLong(at + 32));
-    fields.put(nanos(valid, FATTR_ATIME, FATTR_ATIME_NOW, in.getInt(at + 56)));
-    fields.put(in.getLong(at + 40));
+    fields.put((valid & FATTR_MODE) == 0 ? -1 : in.getInt(offset + 68) & 07777);
+    fields.put(in.getLong(offset + 32));
+    fields.put(nanos(valid, FATTR_ATIME, FATTR_ATIME_NOW, in.getInt(offset + 56)));
+    fields.put(in.getLong(offset + 40));
     // Truncation updates the time implicitly, and needs only write permission.
     int validTimes = size >= 0 && (valid & FATTR_MTIME_NOW) != 0 ? 0 : valid;
-    fields.put(nanos(validTimes, FATTR_MTIME, FATTR_MTIME_NOW, in.getInt(at + 60)));
-    changeFile(request, Op.SETATTR, inode, fields, () -> device.answerAttributes(request, inode));
+    fields.put(nanos(validTimes, FATTR_MTIME, FATTR_MTIME_NOW, in.getInt(offset + 60)));
+    changeFile(request, Op.SETATTR, inode, fields, () -> device.replyAttributes(request, inode));
   }
 
-  private static long nanos(int valid, int given, int now, int nanos) {
-    if ((valid & now) != 0) {
+  private static long nanos(int valid, int setFlag, int nowFlag, int nanos) {
+    if ((valid & nowFlag) != 0) {
       return Flags.UTIME_NOW;
     }
-    return (valid & given) != 0 ? nanos : Flags.UTIME_OMIT;
+    return (valid & setFlag) != 0 ? nanos : Flags.UTIME_OMIT;
   }
 
   void fallocate(FuseRequest request, Inode inode, long offset, long length, int mode) {
     Frame fields = new Frame().put(mode).put(offset).put(length);
-    changeFile(request, Op.FALLOCATE, inode, fields, () -> device.answer(request, 0));
+    changeFile(request, Op.FALLOCATE, inode, fields, () -> device.reply(request, 0));
   }
 
-  private void changeFile(FuseRequest request, Op op, Inode inode, Frame fields, Runnable done) {
+  private void changeFile(
+      FuseRequest request, Op op, Inode inode, Frame fields, Runnable onSuccess) {
     chunks.drop(inode);
     home.send(
         op,
@@ -237,16 +239,16 @@ final class Mutations {
         frame -> frame.putAll(fields),
         (errno, reply) -> {
           if (errno != 0) {
-            device.answer(request, errno);
+            device.reply(request, errno);
             return;
           }
           inodes.update(inode, Attributes.read(reply));
           inodes.store(inode, Attributes.read(reply));
           inode.deliveredBytes = 0;
           if (request.isAnswered) {
-            inodes.changed(inode);
+            inodes.invalidateContent(inode);
           }
-          done.run();
+          onSuccess.run();
         });
   }
 
@@ -258,6 +260,6 @@ final class Mutations {
         inode,
         frame -> {},
         (errno, reply) ->
-            device.answer(request, errno == 0 && handle != null ? handle.error : errno));
+            device.reply(request, errno == 0 && handle != null ? handle.error : errno));
   }
 }

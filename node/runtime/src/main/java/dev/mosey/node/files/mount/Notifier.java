@@ -25,7 +25,7 @@ final class Notifier {
   private final int device;
   private final Poller mainThread;
   private final NativeBuffer message = new NativeBuffer(2048);
-  private final AtomicInteger unfinished = new AtomicInteger();
+  private final AtomicInteger pendingCount = new AtomicInteger();
   private final Executor thread =
       Executors.newSingleThreadExecutor(Thread.ofPlatform().daemon().name("notifier").factory());
 
@@ -61,20 +61,20 @@ final class Notifier {
   }
 
   /** Runs the callback on the main thread once all earlier invalidations have taken effect. */
-  void then(Runnable next) {
-    if (unfinished.get() == 0) {
-      next.run();
+  void afterInvalidations(Runnable callback) {
+    if (pendingCount.get() == 0) {
+      callback.run();
     } else {
-      thread.execute(() -> mainThread.post(next));
+      thread.execute(() -> mainThread.post(callback));
     }
   }
 
   private void submit(Runnable invalidation) {
-    unfinished.incrementAndGet();
+    pendingCount.incrementAndGet();
     thread.execute(
         () -> {
           invalidation.run();
-          unfinished.decrementAndGet();
+          pendingCount.decrementAndGet();
         });
   }
 
@@ -96,6 +96,6 @@ final class Notifier {
   private long send(int code) {
     ByteBuffer bytes = message.bytes();
     bytes.putInt(0, bytes.position()).putInt(4, code).putLong(8, 0);
-    return Libc.WRITE.attempt(device, message.address(), bytes.position());
+    return Libc.WRITE.tryCall(device, message.address(), bytes.position());
   }
 }

@@ -36,16 +36,16 @@ final class Reads {
     }
     // The rest of a chunk would be dropped again by the next write or lock.
     if (handle.inode.hasWriter() || handle.hasLocked) {
-      fetch(handle, offset, length, (errno, data) -> answerExactly(request, errno, data));
+      fetch(handle, offset, length, (errno, data) -> replyUncached(request, errno, data));
       return;
     }
     long last = (offset + length - 1) / CHUNK_BYTES;
-    List<ChunkCache.Chunk> needed = new ArrayList<>();
+    List<ChunkCache.Chunk> neededChunks = new ArrayList<>();
     for (long index = offset / CHUNK_BYTES; index <= last; index++) {
-      needed.add(chunk(handle, index));
+      neededChunks.add(chunk(handle, index));
     }
     readAhead(handle, last);
-    answerWhenReady(request, needed, offset, length);
+    replyWhenReady(request, neededChunks, offset, length);
   }
 
   private void readAhead(Handle handle, long index) {
@@ -63,9 +63,9 @@ final class Reads {
   }
 
   private ChunkCache.Chunk chunk(Handle handle, long index) {
-    ChunkCache.Chunk known = chunks.find(handle.inode, index);
-    if (known != null) {
-      return known;
+    ChunkCache.Chunk cachedChunk = chunks.find(handle.inode, index);
+    if (cachedChunk != null) {
+      return cachedChunk;
     }
     ChunkCache.Chunk chunk = chunks.add(handle.inode, index);
     chunksInFlight++;
@@ -77,7 +77,7 @@ final class Reads {
           chunksInFlight--;
           chunk.error = errno;
           if (errno == 0) {
-            chunk.data = reply.rest();
+            chunk.data = reply.remainingBytes();
           } else {
             chunks.remove(chunk);
           }
@@ -101,29 +101,29 @@ final class Reads {
         });
   }
 
-  private void answerExactly(FuseRequest request, int errno, Frame data) {
+  private void replyUncached(FuseRequest request, int errno, Frame data) {
     if (errno == 0) {
-      device.begin().put(data.rest());
+      device.begin().put(data.remainingBytes());
       device.send(request);
     } else {
-      device.answer(request, errno);
+      device.reply(request, errno);
     }
   }
 
-  private void answerWhenReady(
-      FuseRequest request, List<ChunkCache.Chunk> needed, long offset, int length) {
-    for (ChunkCache.Chunk chunk : needed) {
+  private void replyWhenReady(
+      FuseRequest request, List<ChunkCache.Chunk> neededChunks, long offset, int length) {
+    for (ChunkCache.Chunk chunk : neededChunks) {
       if (!chunk.isReady()) {
-        chunk.waiters.add(() -> answerWhenReady(request, needed, offset, length));
+        chunk.waiters.add(() -> replyWhenReady(request, neededChunks, offset, length));
         return;
       }
       if (chunk.error != 0) {
-        device.answer(request, chunk.error);
+        device.reply(request, chunk.error);
         return;
       }
     }
     ByteBuffer out = device.begin();
-    for (ChunkCache.Chunk chunk : needed) {
+    for (ChunkCache.Chunk chunk : neededChunks) {
       long start = chunk.index * CHUNK_BYTES;
       int size = chunk.data.remaining();
       int from = Math.clamp(offset - start, 0, size);

@@ -101,7 +101,7 @@ final class RequestDispatcher {
   void tick() {
     writes.sendBuffered();
     home.sendDeferred();
-    handles.holdOld();
+    handles.holdLongOpenFiles();
     locks.retry();
     inodes.prune();
   }
@@ -120,47 +120,47 @@ final class RequestDispatcher {
         }
       }
       case FuseRequest.INTERRUPT -> {
-        FuseRequest interrupted = device.blocked().get(in.getLong());
+        FuseRequest interrupted = device.blockedRequests().get(in.getLong());
         if (interrupted != null) {
           interrupted.isInterrupted = true;
         }
       }
-      case FuseRequest.INIT -> device.answerInit(request);
-      default -> answer(request, in);
+      case FuseRequest.INIT -> device.replyInit(request);
+      default -> handle(request, in);
     }
   }
 
-  private void answer(FuseRequest request, ByteBuffer in) {
+  private void handle(FuseRequest request, ByteBuffer in) {
     try {
       Inode inode = inodes.get(request.node);
       if (inode == root) {
-        answerForRoot(request);
+        handleRootRequest(request);
       } else {
         route(request, inode, in);
       }
-    } catch (Errno refused) {
-      device.answer(request, refused.number());
+    } catch (Errno e) {
+      device.reply(request, e.number());
     }
     if (!request.isAnswered) {
       request.blockedSinceMillis = Mount.now();
-      device.blocked().put(request.unique, request);
+      device.blockedRequests().put(request.unique, request);
       if (request.attempt == null) {
         request.attempt = attempts.of(request.pid);
       }
     }
   }
 
-  private void answerForRoot(FuseRequest request) {
+  private void handleRootRequest(FuseRequest request) {
     if (request.opcode == FuseRequest.LOOKUP) {
-      device.answerEntry(request, exports.get(Integer.parseInt(device.name())), true);
+      device.replyEntry(request, exports.get(Integer.parseInt(device.readName())), true);
     } else {
-      device.answer(request, Errno.EPERM);
+      device.reply(request, Errno.EPERM);
     }
   }
 
   private void route(FuseRequest request, Inode inode, ByteBuffer in) {
     switch (request.opcode) {
-      case FuseRequest.LOOKUP -> lookups.lookup(request, inode, name());
+      case FuseRequest.LOOKUP -> lookups.lookup(request, inode, readName());
       case FuseRequest.GETATTR -> lookups.getAttributes(request, inode);
       case FuseRequest.ACCESS -> lookups.access(request, inode, in.getInt());
       case FuseRequest.STATFS -> lookups.statfs(request, inode);
@@ -182,16 +182,16 @@ final class RequestDispatcher {
       case FuseRequest.FLUSH -> flush(request, handles.get(in.getLong()), skip(in, 8).getLong());
       case FuseRequest.RELEASE -> {
         Handle handle = handles.get(in.getLong());
-        locks.released(handle);
+        locks.onRelease(handle);
         handles.release(handle);
-        device.answer(request, 0);
+        device.reply(request, 0);
       }
       case FuseRequest.IOCTL -> {
         if (skip(in, 12).getInt() != COMMAND_IOCTL) {
           throw new Errno(Errno.ENOTTY);
         }
         skip(in, 16);
-        lifecycle.command(request, device.name());
+        lifecycle.executeCommand(request, device.readName());
       }
       default -> routeChange(request, inode, in);
     }
@@ -205,7 +205,8 @@ final class RequestDispatcher {
               () -> create(request, inode, in);
           case FuseRequest.SYMLINK, FuseRequest.LINK -> () -> link(request, inode, in);
           case FuseRequest.UNLINK, FuseRequest.RMDIR ->
-              () -> mutations.remove(request, inode, name(), request.opcode == FuseRequest.RMDIR);
+              () ->
+                  mutations.remove(request, inode, readName(), request.opcode == FuseRequest.RMDIR);
           case FuseRequest.RENAME, FuseRequest.RENAME2 -> () -> rename(request, inode, in);
           case FuseRequest.FALLOCATE ->
               () ->
@@ -239,19 +240,19 @@ final class RequestDispatcher {
     int umask = skip(in, request.opcode == FuseRequest.MKNOD ? 4 : 0).getInt();
     skip(in, isDirectory ? 0 : 4);
     if (request.opcode == FuseRequest.CREATE) {
-      mutations.create(request, directory, name(), flags, mode, umask);
+      mutations.create(request, directory, readName(), flags, mode, umask);
     } else {
-      mutations.add(request, Op.MKNOD, directory, name(), frame -> frame.put(mode).put(umask));
+      mutations.add(request, Op.MKNOD, directory, readName(), frame -> frame.put(mode).put(umask));
     }
   }
 
   private void link(FuseRequest request, Inode directory, ByteBuffer in) {
     if (request.opcode == FuseRequest.LINK) {
       Inode file = inodes.get(in.getLong());
-      mutations.add(request, Op.LINK, directory, name(), frame -> file.target().write(frame));
+      mutations.add(request, Op.LINK, directory, readName(), frame -> file.target().write(frame));
     } else {
-      String name = name();
-      String target = device.name();
+      String name = readName();
+      String target = device.readName();
       mutations.add(request, Op.SYMLINK, directory, name, frame -> frame.put(target));
     }
   }
@@ -260,16 +261,17 @@ final class RequestDispatcher {
     Inode to = inodes.get(in.getLong());
     int flags = request.opcode == FuseRequest.RENAME2 ? in.getInt() : 0;
     skip(in, request.opcode == FuseRequest.RENAME2 ? 4 : 0);
-    mutations.rename(request, from, name(), to, name(), flags);
+    mutations.rename(request, from, readName(), to, readName(), flags);
   }
 
   private void flush(FuseRequest request, Handle handle, long lockOwner) {
-    Runnable answer = () -> device.answer(request, handle.error);
-    locks.closed(request, handle.inode, lockOwner, () -> writes.afterWrites(handle.inode, answer));
+    Runnable sendReply = () -> device.reply(request, handle.error);
+    locks.onClose(
+        request, handle.inode, lockOwner, () -> writes.afterWrites(handle.inode, sendReply));
   }
 
-  private String name() {
-    String name = device.name();
+  private String readName() {
+    String name = device.readName();
     if (name.length() > NAME_BYTES_MAX) {
       throw new Errno(Errno.ENAMETOOLONG);
     }
@@ -282,8 +284,8 @@ final class RequestDispatcher {
 
   private final class HomeListener implements HomeLink.Listener {
     @Override
-    public void notice(Notice kind, Frame fields) {
-      listings.notice(kind, fields);
+    public void onNotice(Notice kind, Frame fields) {
+      listings.onNotice(kind, fields);
     }
 
     @Override
@@ -292,7 +294,7 @@ final class RequestDispatcher {
     }
 
     @Override
-    public void sessionLost(
+    public void onSessionLost(
         Collection<HomeLink.Call> unanswered, boolean hasRebooted, long lastContactMillis) {
       lifecycle.recover(unanswered, hasRebooted, lastContactMillis);
     }

@@ -38,7 +38,7 @@ final class Writes {
   private final HomeLink home;
   private final ChunkCache chunks;
   private final Deque<Runnable> waitingForWindow = new ArrayDeque<>();
-  private Batch buffered;
+  private Batch bufferedBatch;
   private long bytesInFlight;
 
   Writes(FuseDevice device, InodeTable inodes, HomeLink home, ChunkCache chunks) {
@@ -86,20 +86,20 @@ final class Writes {
   }
 
   private Batch batchFor(Handle handle, long offset, int length) {
-    if (buffered != null
-        && (buffered.handle != handle
-            || buffered.nextOffset != offset
-            || buffered.bytes + length > FuseDevice.TRANSFER_BYTES_MAX)) {
+    if (bufferedBatch != null
+        && (bufferedBatch.handle != handle
+            || bufferedBatch.nextOffset != offset
+            || bufferedBatch.bytes + length > FuseDevice.TRANSFER_BYTES_MAX)) {
       sendBuffered();
     }
-    if (buffered == null) {
-      buffered =
+    if (bufferedBatch == null) {
+      bufferedBatch =
           new Batch(handle, home.begin(Op.WRITE, handle.attempt, length + FRAME_OVERHEAD_BYTES));
-      buffered.call.frame.put(handle.number).put(offset);
-      buffered.call.isRepeatable = offset != APPEND;
-      handle.inode.lastWrite = buffered.call;
+      bufferedBatch.call.frame.put(handle.number).put(offset);
+      bufferedBatch.call.isRepeatable = offset != APPEND;
+      handle.inode.lastWrite = bufferedBatch.call;
     }
-    return buffered;
+    return bufferedBatch;
   }
 
   private void acknowledge() {
@@ -109,18 +109,18 @@ final class Writes {
   }
 
   boolean hasBuffered() {
-    return buffered != null;
+    return bufferedBatch != null;
   }
 
   void sendBuffered() {
-    Batch batch = buffered;
+    Batch batch = bufferedBatch;
     if (batch != null) {
-      buffered = null;
-      home.send(batch.call, (errno, reply) -> written(batch, errno, reply));
+      bufferedBatch = null;
+      home.send(batch.call, (errno, reply) -> onWriteReply(batch, errno, reply));
     }
   }
 
-  private void written(Batch batch, int errno, Frame reply) {
+  private void onWriteReply(Batch batch, int errno, Frame reply) {
     Inode inode = batch.handle.inode;
     bytesInFlight -= batch.bytes;
     if (inode.lastWrite == batch.call) {
@@ -142,22 +142,22 @@ final class Writes {
     handle.error = errno;
     handle.attempt.failWrite(inode.path(), errno);
     for (Handle other : inode.openHandles()) {
-      if (hasMappedPages && other.writes()) {
+      if (hasMappedPages && other.isWritable()) {
         other.attempt.failWrite(inode.path(), errno);
       }
     }
     if (isFirst) {
       inode.fetchedMillis = 0;
-      inodes.changed(inode);
+      inodes.invalidateContent(inode);
     }
   }
 
   /** Runs the callback once the home has acknowledged every write to the file so far. */
-  void afterWrites(Inode inode, Runnable next) {
+  void afterWrites(Inode inode, Runnable callback) {
     if (inode.lastWrite == null) {
-      next.run();
+      callback.run();
     } else {
-      inode.lastWrite.then(next);
+      inode.lastWrite.then(callback);
       sendBuffered();
     }
   }

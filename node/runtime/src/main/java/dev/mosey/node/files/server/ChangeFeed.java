@@ -47,7 +47,7 @@ final class ChangeFeed implements Watches.Listener {
   private final Consumer<Frame> mount;
   private final Runnable wakeSession;
   private final Map<Integer, Target> directories = new HashMap<>();
-  private final Map<FileId, Integer> watchOf = new HashMap<>();
+  private final Map<FileId, Integer> watchById = new HashMap<>();
 
   /**
    * Guarded by this object's lock. Maps a watch to its changed names and whether each was written.
@@ -71,16 +71,16 @@ final class ChangeFeed implements Watches.Listener {
     if (watch == Watches.NONE) {
       return false;
     }
-    Integer earlier = watchOf.put(id, watch);
-    if (earlier != null) {
-      directories.remove(earlier);
+    Integer previousWatch = watchById.put(id, watch);
+    if (previousWatch != null) {
+      directories.remove(previousWatch);
     }
     directories.put(watch, new Target(0, path, id));
     return true;
   }
 
   void unwatch(FileId id) {
-    Integer watch = watchOf.remove(id);
+    Integer watch = watchById.remove(id);
     if (watch != null) {
       directories.remove(watch);
       watches.remove(watch, this);
@@ -88,24 +88,24 @@ final class ChangeFeed implements Watches.Listener {
   }
 
   void close() {
-    List.copyOf(watchOf.keySet()).forEach(this::unwatch);
+    List.copyOf(watchById.keySet()).forEach(this::unwatch);
   }
 
   @Override
-  public synchronized void entryChanged(int watch, String name, boolean wasWritten) {
+  public synchronized void onEntryChanged(int watch, String name, boolean wasWritten) {
     if (pendingCount >= PENDING_NAMES_MAX) {
-      directoryChanged(watch);
+      onDirectoryChanged(watch);
       return;
     }
     wakeIfFirst();
     Map<String, Boolean> names = pendingNames.computeIfAbsent(watch, unused -> new HashMap<>());
-    Boolean earlier = names.get(name);
-    names.put(name, wasWritten || Boolean.TRUE.equals(earlier));
-    pendingCount += earlier == null ? 1 : 0;
+    Boolean previousFlag = names.get(name);
+    names.put(name, wasWritten || Boolean.TRUE.equals(previousFlag));
+    pendingCount += previousFlag == null ? 1 : 0;
   }
 
   @Override
-  public synchronized void directoryChanged(int watch) {
+  public synchronized void onDirectoryChanged(int watch) {
     wakeIfFirst();
     pendingDirectories.add(watch);
   }
@@ -129,21 +129,21 @@ final class ChangeFeed implements Watches.Listener {
   /** Reports the events that have been read so far. */
   void report() {
     Map<Integer, Map<String, Boolean>> names;
-    Set<Integer> whole;
+    Set<Integer> staleDirectories;
     synchronized (this) {
       names = pendingNames;
-      whole = pendingDirectories;
+      staleDirectories = pendingDirectories;
       pendingNames = new LinkedHashMap<>();
       pendingDirectories = new LinkedHashSet<>();
       pendingCount = 0;
     }
-    for (Map.Entry<Integer, Map<String, Boolean>> changed : names.entrySet()) {
-      Target directory = directories.get(changed.getKey());
-      if (directory != null && !report(directory, changed.getValue())) {
-        whole.add(changed.getKey());
+    for (Map.Entry<Integer, Map<String, Boolean>> entry : names.entrySet()) {
+      Target directory = directories.get(entry.getKey());
+      if (directory != null && !report(directory, entry.getValue())) {
+        staleDirectories.add(entry.getKey());
       }
     }
-    for (Integer watch : whole) {
+    for (Integer watch : staleDirectories) {
       Target directory = directories.get(watch);
       if (directory != null) {
         mount.accept(directory.id().write(Frame.of(Notice.DIRECTORY_CHANGED)));
@@ -154,11 +154,11 @@ final class ChangeFeed implements Watches.Listener {
   /** Reports entries of a directory. Returns false if its path has become invalid. */
   boolean report(Target target, Map<String, Boolean> names) {
     try (Descriptor directory = tree.open(target, Flags.O_PATH | Flags.O_DIRECTORY)) {
-      Iterator<Map.Entry<String, Boolean>> next = names.entrySet().iterator();
-      while (next.hasNext()) {
+      Iterator<Map.Entry<String, Boolean>> iterator = names.entrySet().iterator();
+      while (iterator.hasNext()) {
         Frame notice = Attributes.write(Frame.of(Notice.ENTRIES_CHANGED), tree.describe(directory));
-        for (int count = 0; count < NAMES_PER_NOTICE && next.hasNext(); count++) {
-          Map.Entry<String, Boolean> name = next.next();
+        for (int count = 0; count < NAMES_PER_NOTICE && iterator.hasNext(); count++) {
+          Map.Entry<String, Boolean> name = iterator.next();
           if (tree.allows(target, name.getKey())) {
             notice.put(name.getKey()).put(name.getValue());
             Attributes.write(notice, tree.find(directory.number(), name.getKey()));

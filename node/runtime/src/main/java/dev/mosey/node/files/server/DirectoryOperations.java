@@ -43,7 +43,7 @@ final class DirectoryOperations {
     try (Descriptor directory = tree.open(target, Flags.O_RDONLY | Flags.O_DIRECTORY)) {
       boolean isWatched = feed.watch(directory, target.path(), tree.describe(directory).id());
       Attributes.write(reply, tree.describe(directory)).put(isWatched);
-      Libc.LSEEK.call(directory.number(), request.number(), 0);
+      Libc.LSEEK.call(directory.number(), request.readLong(), 0);
       boolean isLast = appendEntries(directory, target, reply);
       reply.put("").put(isLast);
     }
@@ -59,14 +59,14 @@ final class DirectoryOperations {
       if (size == 0) {
         return true;
       }
-      for (int at = 0; at < size; at += bytes.getShort(at + 16)) {
+      for (int offset = 0; offset < size; offset += bytes.getShort(offset + 16)) {
         if (count >= PAGE_ENTRIES || reply.size() >= PAGE_BYTES) {
           return false;
         }
-        String name = entries.nameAt(at + 19);
+        String name = entries.nameAt(offset + 19);
         Attributes entry = tree.entry(directory, target, name);
         if (entry != null || name.equals(".") || name.equals("..")) {
-          Attributes.write(reply.put(name).put(bytes.getLong(at + 8)), entry);
+          Attributes.write(reply.put(name).put(bytes.getLong(offset + 8)), entry);
           count++;
         }
       }
@@ -75,7 +75,7 @@ final class DirectoryOperations {
 
   void lookup(Frame request, Frame reply) {
     Target target = Target.read(request);
-    String name = request.text();
+    String name = request.readString();
     try (Descriptor directory = tree.open(target, DIRECTORY)) {
       reply.put(feed.watch(directory, target.path(), tree.describe(directory).id()));
       Attributes entry = tree.entry(directory, target, name);
@@ -90,7 +90,7 @@ final class DirectoryOperations {
   /** Executes a request that adds or removes one entry. */
   void change(Op op, long attempt, Frame request, Frame reply) {
     Target target = Target.read(request);
-    String name = request.text();
+    String name = request.readString();
     if (!tree.allows(target, name)) {
       throw new Errno(Errno.EACCES);
     }
@@ -98,22 +98,22 @@ final class DirectoryOperations {
       Attributes file =
           switch (op) {
             case CREATE -> create(attempt, directory, target.path(), name, request);
-            case REMOVE -> remove(directory, target.path(), name, request.flag());
+            case REMOVE -> remove(directory, target.path(), name, request.readBoolean());
             default -> add(op, directory, target.path(), name, request);
           };
       Attributes.write(Attributes.write(reply, tree.describe(directory)), file);
-    } catch (Errno failed) {
+    } catch (Errno e) {
       // The request may have been based on a stale cache.
       feed.report(target, Map.of(name, false));
-      throw failed;
+      throw e;
     }
   }
 
   private Attributes create(
       long attempt, Descriptor directory, String path, String name, Frame request) {
-    int mode = request.integer() & 07777;
-    int umask = request.integer();
-    int flags = request.integer() & (Flags.O_ACCMODE | Flags.O_EXCL | Flags.O_TRUNC);
+    int mode = request.readInt() & 07777;
+    int umask = request.readInt();
+    int flags = request.readInt() & (Flags.O_ACCMODE | Flags.O_EXCL | Flags.O_TRUNC);
     files.checkCapacity();
     Attributes existing = tree.find(directory.number(), name);
     boolean exists = tree.statx(directory.number(), name) == 0;
@@ -134,34 +134,35 @@ final class DirectoryOperations {
     }
     Attributes created = tree.describe(file);
     files.add(
-        new OpenFiles.Handle(request.number(), file, created.id(), path + "/" + name, attempt));
+        new OpenFiles.Handle(request.readLong(), file, created.id(), path + "/" + name, attempt));
     return created;
   }
 
   private Attributes add(Op op, Descriptor directory, String path, String name, Frame request) {
-    int in = directory.number();
+    int directoryFd = directory.number();
     switch (op) {
       case SYMLINK -> {
         if (tree.scope().containsHidden(path + "/" + name)) {
           throw new Errno(Errno.EACCES);
         }
         undo.beforeCreation(path + "/" + name, false);
-        Libc.SYMLINKAT.call(tree.otherName(request.text()), in, tree.name(name));
+        Libc.SYMLINKAT.call(tree.otherName(request.readString()), directoryFd, tree.name(name));
       }
       case LINK -> {
         try (Descriptor file = files.open(Target.read(request), Flags.O_PATH)) {
           undo.beforeLink(file, path + "/" + name);
           long existing = tree.otherName(ExportTree.procPath(file.number()));
-          Libc.LINKAT.call(Flags.AT_FDCWD, existing, in, tree.name(name), Flags.AT_SYMLINK_FOLLOW);
+          Libc.LINKAT.call(
+              Flags.AT_FDCWD, existing, directoryFd, tree.name(name), Flags.AT_SYMLINK_FOLLOW);
         }
       }
       default -> {
-        int mode = request.integer();
+        int mode = request.readInt();
         undo.beforeCreation(path + "/" + name, (mode & Flags.S_IFMT) == Flags.S_IFDIR);
-        makeNode(in, name, mode, request.integer());
+        makeNode(directoryFd, name, mode, request.readInt());
       }
     }
-    Attributes added = tree.find(in, name);
+    Attributes added = tree.find(directoryFd, name);
     if (added == null) {
       throw new Errno(Errno.ENOENT);
     }
@@ -190,16 +191,16 @@ final class DirectoryOperations {
 
   void rename(Frame request, Frame reply) {
     Target from = Target.read(request);
-    String name = request.text();
+    String name = request.readString();
     Target to = Target.read(request);
-    String newName = request.text();
+    String newName = request.readString();
     if (!isMovable(from, name) || !isMovable(to, newName)) {
       throw new Errno(Errno.EACCES);
     }
     try (Descriptor source = tree.open(from, DIRECTORY);
         Descriptor destination = tree.open(to, DIRECTORY);
         Descriptor replaced = openIfPresent(destination, newName)) {
-      long flags = request.number();
+      long flags = request.readLong();
       if (replaced != null && flags == 0) {
         undo.beforeRemoval(replaced, to.path() + "/" + newName);
       }
@@ -211,10 +212,10 @@ final class DirectoryOperations {
       Attributes.write(reply, tree.find(source.number(), name));
       Attributes.write(reply, tree.find(destination.number(), newName));
       Attributes.write(reply, replaced == null ? null : tree.find(replaced.number(), ""));
-    } catch (Errno failed) {
+    } catch (Errno e) {
       feed.report(from, Map.of(name, false));
       feed.report(to, Map.of(newName, false));
-      throw failed;
+      throw e;
     }
   }
 

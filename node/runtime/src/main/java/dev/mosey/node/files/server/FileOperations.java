@@ -41,18 +41,18 @@ final class FileOperations {
 
   void statfs(Frame request, Frame reply) {
     try (Descriptor file = files.open(Target.read(request), Flags.O_PATH)) {
-      ByteBuffer found = tree.fileSystem(file);
+      ByteBuffer stats = tree.fileSystem(file);
       // Blocks (total, free, available), inodes (total, free), block size, name length, fragment.
       for (int offset : new int[] {16, 24, 32, 40, 48, 8, 64, 72}) {
-        reply.put(found.getLong(offset));
+        reply.put(stats.getLong(offset));
       }
     }
   }
 
   void open(long attempt, Frame request, Frame reply) {
     Target target = Target.read(request);
-    long number = request.number();
-    int access = request.integer() & Flags.O_ACCMODE;
+    long number = request.readLong();
+    int access = request.readInt() & Flags.O_ACCMODE;
     if (access != Flags.O_RDONLY && attempt == 0) {
       throw new Errno(Op.FENCED);
     }
@@ -62,7 +62,7 @@ final class FileOperations {
     try {
       // The attributes are older than the data, so a concurrent write always looks like a change.
       Attributes version = tree.describe(file);
-      read(file, 0, request.integer(), Attributes.write(reply, version));
+      read(file, 0, request.readInt(), Attributes.write(reply, version));
       if (access != Flags.O_WRONLY && !target.path().isEmpty()) {
         silentChanges.remember(target.path(), version);
       }
@@ -73,61 +73,65 @@ final class FileOperations {
   }
 
   void read(Frame request, Frame reply) {
-    Descriptor file = files.get(request.number()).descriptor();
-    read(file, request.number(), request.integer(), reply);
+    Descriptor file = files.get(request.readLong()).descriptor();
+    read(file, request.readLong(), request.readInt(), reply);
   }
 
   private void read(Descriptor file, long offset, int length, Frame reply) {
-    int wanted = Math.clamp(length, 0, BUFFER_BYTES);
-    int done = 0;
-    while (done < wanted) {
+    int requestedBytes = Math.clamp(length, 0, BUFFER_BYTES);
+    int bytesRead = 0;
+    while (bytesRead < requestedBytes) {
       long count =
-          Libc.PREAD.call(file.number(), data.address() + done, wanted - done, offset + done);
-      done += (int) count;
+          Libc.PREAD.call(
+              file.number(),
+              data.address() + bytesRead,
+              requestedBytes - bytesRead,
+              offset + bytesRead);
+      bytesRead += (int) count;
       if (count == 0) {
         break;
       }
     }
-    reply.putRest(data.bytes(), 0, done);
+    reply.putRest(data.bytes(), 0, bytesRead);
   }
 
   void write(long attempt, Frame request, Frame reply) {
-    OpenFiles.Handle handle = files.get(request.number());
+    OpenFiles.Handle handle = files.get(request.readLong());
     if (handle.attempt() != attempt) {
       throw new Errno(Errno.EBADF);
     }
     Descriptor file = handle.descriptor();
-    long offset = request.number();
-    ByteBuffer bytes = request.rest();
+    long offset = request.readLong();
+    ByteBuffer bytes = request.remainingBytes();
     int length = bytes.remaining();
     data.bytes().put(0, bytes, 0, length);
     undo.beforeChange(file, Math.max(0, offset), offset < 0 ? 0 : offset + length);
     Attributes.write(reply, tree.describe(file));
-    for (long done = 0; done < length; ) {
-      arguments.bytes().putLong(0, data.address() + done).putLong(8, length - done);
-      long position = offset < 0 ? 0 : offset + done;
+    for (long bytesWritten = 0; bytesWritten < length; ) {
+      arguments.bytes().putLong(0, data.address() + bytesWritten).putLong(8, length - bytesWritten);
+      long position = offset < 0 ? 0 : offset + bytesWritten;
       int flags = offset < 0 ? RWF_APPEND : 0;
-      done += Libc.PWRITEV2.call(file.number(), arguments.address(), 1, position, flags);
+      bytesWritten += Libc.PWRITEV2.call(file.number(), arguments.address(), 1, position, flags);
     }
     Attributes.write(reply, tree.describe(file));
   }
 
   void setAttributes(Frame request, Frame reply) {
     Target target = Target.read(request);
-    long size = request.number();
-    int mode = request.integer();
+    long size = request.readLong();
+    int mode = request.readInt();
     ByteBuffer times = arguments.bytes();
     for (int offset = 0; offset < times.capacity(); offset += Long.BYTES) {
-      times.putLong(offset, request.number());
+      times.putLong(offset, request.readLong());
     }
     try (Descriptor file = files.open(target, Flags.O_PATH)) {
       Attributes.write(reply, tree.describe(file));
       undo.beforeChange(file, Math.max(0, size), size < 0 ? 0 : Long.MAX_VALUE);
       String path = ExportTree.procPath(file.number());
       // An open file can be truncated even if its mode no longer permits writing.
-      OpenFiles.Handle open = files.find(target);
+      OpenFiles.Handle handle = files.find(target);
       if (size >= 0
-          && (open == null || Libc.FTRUNCATE.attempt(open.descriptor().number(), size) < 0)) {
+          && (handle == null || Libc.FTRUNCATE.tryCall(handle.descriptor().number(), size) < 0)) {
         Libc.TRUNCATE.call(tree.name(path), size);
       }
       if (mode >= 0) {
@@ -143,21 +147,21 @@ final class FileOperations {
   void fallocate(Frame request, Frame reply) {
     Descriptor file = files.get(Target.read(request).handle()).descriptor();
     Attributes.write(reply, tree.describe(file));
-    long mode = request.number();
-    long offset = request.number();
-    long length = request.number();
+    long mode = request.readLong();
+    long offset = request.readLong();
+    long length = request.readLong();
     undo.beforeChange(file, offset, (mode & ~FALLOC_FL_KEEP_SIZE) == 0 ? offset : offset + length);
     Libc.FALLOCATE.call(file.number(), mode, offset, length);
     Attributes.write(reply, tree.describe(file));
   }
 
   /** Returns a descriptor for a background {@code fsync}. The caller closes it. */
-  Descriptor forSync(Frame request) {
+  Descriptor openForSync(Frame request) {
     Target target = Target.read(request);
-    OpenFiles.Handle open = files.find(target);
+    OpenFiles.Handle handle = files.find(target);
     int duplicate = 0;
-    return open == null
+    return handle == null
         ? tree.open(target, Flags.O_RDONLY)
-        : new Descriptor((int) Libc.FCNTL.call(open.descriptor().number(), duplicate, 0));
+        : new Descriptor((int) Libc.FCNTL.call(handle.descriptor().number(), duplicate, 0));
   }
 }

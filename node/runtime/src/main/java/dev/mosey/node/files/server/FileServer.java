@@ -43,7 +43,7 @@ public final class FileServer {
   private final Poller poller = new Poller(2);
   private FrameSocket control;
   private long connectedMillis = now();
-  private long busyMillis = now();
+  private long lastBusyMillis = now();
   private long connectDueMillis = now();
   private boolean isDaemonStopped;
 
@@ -90,7 +90,7 @@ public final class FileServer {
       }
       if (poller.isReady(CONTROL_SLOT)) {
         control.flush();
-        control.receive((frame, unused) -> obey(frame));
+        control.receive((frame, unused) -> onControlMessage(frame));
       }
     }
   }
@@ -100,13 +100,13 @@ public final class FileServer {
     long now = now();
     grants.expireParkedLocks();
     sessions.values().removeIf(MountSession::hasEnded);
-    busyMillis =
+    lastBusyMillis =
         sessions.isEmpty() && grants.parkedLocks().isEmpty() && rollbacks.get() == 0
-            ? busyMillis
+            ? lastBusyMillis
             : now;
     if (FrameSocket.isOpen(control)) {
       connectedMillis = now;
-      return now - busyMillis < IDLE_MILLIS;
+      return now - lastBusyMillis < IDLE_MILLIS;
     }
     if (sessions.values().stream().anyMatch(MountSession::hasAttempts)
         || !grants.parkedLocks().isEmpty()) {
@@ -115,20 +115,20 @@ public final class FileServer {
     return !isDaemonStopped && now - connectedMillis < DAEMON_START_MILLIS;
   }
 
-  private void obey(Frame frame) {
-    Control kind = frame.constant(Control.ALL);
+  private void onControlMessage(Frame frame) {
+    Control kind = frame.readEnum(Control.ALL);
     isDaemonStopped = kind == Control.EXIT;
     switch (kind) {
       case GRANTS, GRANT -> {
         if (grants.update(frame, kind == Control.GRANTS)) {
-          sessions.values().forEach(MountSession::fenceSoon);
+          sessions.values().forEach(MountSession::scheduleFence);
           background.execute(() -> undoLogs.retain(grants::has));
         }
       }
       case RESUME -> resume(frame);
       case CONNECT -> connect(frame);
       default -> {
-        if (frame.flag()) {
+        if (frame.readBoolean()) {
           System.exit(0);
         }
         control.close();
@@ -137,25 +137,28 @@ public final class FileServer {
   }
 
   private void resume(Frame frame) {
-    Frame answer = Frame.of(Control.RESUMED).put(frame.text());
+    Frame reply = Frame.of(Control.RESUMED).put(frame.readString());
     FrameSocket daemon = control;
     rollbacks.incrementAndGet();
     background.execute(
         () -> {
-          UndoLog log = undoLogs.of(frame.text());
-          String obstacle =
-              log.resume(frame.text(), frame.flag(), new ExportTree(frame.texts(), List.of()));
-          poller.post(() -> daemon.send(answer.put(obstacle == null ? "" : obstacle)));
+          UndoLog log = undoLogs.of(frame.readString());
+          String failureReason =
+              log.resume(
+                  frame.readString(),
+                  frame.readBoolean(),
+                  new ExportTree(frame.readStrings(), List.of()));
+          poller.post(() -> daemon.send(reply.put(failureReason == null ? "" : failureReason)));
           rollbacks.decrementAndGet();
         });
   }
 
   private void connect(Frame frame) {
-    String ticket = frame.text();
-    String mount = frame.text();
-    Grants.Client client = new Grants.Client(frame.text(), frame.text());
-    List<String> directories = frame.texts();
-    List<String> hidden = frame.texts();
+    String ticket = frame.readString();
+    String mount = frame.readString();
+    Grants.Client client = new Grants.Client(frame.readString(), frame.readString());
+    List<String> directories = frame.readStrings();
+    List<String> hiddenPaths = frame.readStrings();
     FrameSocket socket = FrameSocket.connect(Frame.of(Control.SERVER_DATA).put(ticket));
     if (socket == null) {
       return;
@@ -163,7 +166,7 @@ public final class FileServer {
     String key = String.join(" ", mount, client.host(), client.exportsKey());
     MountSession session = sessions.get(key);
     if (session == null || !session.adopt(socket)) {
-      session = MountSession.start(client, grants, undoLogs, watches, directories, hidden);
+      session = MountSession.start(client, grants, undoLogs, watches, directories, hiddenPaths);
       sessions.put(key, session);
       session.adopt(socket);
     }

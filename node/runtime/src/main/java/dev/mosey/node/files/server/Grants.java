@@ -30,11 +30,11 @@ final class Grants {
       byTask.clear();
     }
     while (frame.hasMore()) {
-      String task = frame.text();
-      Grant grant = new Grant(frame.integer(), frame.text(), frame.text());
-      String image = frame.text();
+      String task = frame.readString();
+      Grant grant = new Grant(frame.readInt(), frame.readString(), frame.readString());
+      String image = frame.readString();
       if (!grant.host().isEmpty()) {
-        parkedLocks.placed(task, grant.incarnation(), image);
+        parkedLocks.onPlaced(task, grant.incarnation(), image);
       }
       isRevoked |= (grant.host().isEmpty() ? byTask.remove(task) : byTask.put(task, grant)) != null;
     }

@@ -34,9 +34,9 @@ final class LockTable {
   /** A range of 0 bytes reaches to the end of the file. */
   record Request(LockKind kind, long owner, int type, long start, long length) {
     static Request read(Frame frame) {
-      long owner = frame.number();
+      long owner = frame.readLong();
       return new Request(
-          frame.constant(LockKind.ALL), owner, frame.integer(), frame.number(), frame.number());
+          frame.readEnum(LockKind.ALL), owner, frame.readInt(), frame.readLong(), frame.readLong());
     }
 
     boolean releasesAll() {
@@ -76,11 +76,11 @@ final class LockTable {
         int type = request.type() == Flags.F_RDLCK ? LOCK_SH : LOCK_EX;
         Libc.FLOCK.call(descriptor.number(), type | LOCK_NB);
       }
-    } catch (Errno refused) {
+    } catch (Errno e) {
       if (holder == null) {
         release(owner);
       }
-      throw refused;
+      throw e;
     }
   }
 
@@ -89,10 +89,10 @@ final class LockTable {
     Holder holder = holders.get(new Owner(handle.id(), LockKind.RANGE, request.owner()));
     StandIn standIn = standIns.get(handle.id());
     Descriptor file = standIn == null ? handle.descriptor() : standIn.memoryFile();
-    Descriptor asked = holder == null ? file : holder.descriptor();
-    fcntl(asked, F_OFD_GETLK, request.type(), request.start(), request.length());
-    ByteBuffer found = flock.bytes();
-    reply.put(found.getShort(0)).put(found.getLong(8)).put(found.getLong(16));
+    Descriptor descriptor = holder == null ? file : holder.descriptor();
+    fcntl(descriptor, F_OFD_GETLK, request.type(), request.start(), request.length());
+    ByteBuffer conflict = flock.bytes();
+    reply.put(conflict.getShort(0)).put(conflict.getLong(8)).put(conflict.getLong(16));
   }
 
   /** Returns the descriptor that holds an owner's locks. */
@@ -116,8 +116,8 @@ final class LockTable {
     releaseIf(holder -> holder.handle() == handle);
   }
 
-  void releaseAll(LongPredicate ofAttempt) {
-    releaseIf(holder -> ofAttempt.test(holder.attempt()));
+  void releaseAll(LongPredicate attemptFilter) {
+    releaseIf(holder -> attemptFilter.test(holder.attempt()));
   }
 
   private void releaseIf(Predicate<Holder> condition) {
@@ -154,12 +154,13 @@ final class LockTable {
   }
 
   private StandIn lockForSession(OpenFiles.Handle handle) {
-    Descriptor real = tree.reopen(handle.descriptor(), Flags.O_RDWR);
+    Descriptor realFile = tree.reopen(handle.descriptor(), Flags.O_RDWR);
     try {
-      fcntl(real, F_OFD_SETLK, Flags.F_WRLCK, 0, 0);
-      return new StandIn(real, new Descriptor((int) Libc.MEMFD_CREATE.call(tree.name("locks"), 0)));
+      fcntl(realFile, F_OFD_SETLK, Flags.F_WRLCK, 0, 0);
+      return new StandIn(
+          realFile, new Descriptor((int) Libc.MEMFD_CREATE.call(tree.name("locks"), 0)));
     } catch (Errno inUseElsewhere) {
-      real.close();
+      realFile.close();
       throw inUseElsewhere;
     }
   }
@@ -169,9 +170,9 @@ final class LockTable {
     for (int i = 0; ; i++) {
       try {
         return tree.reopen(file, modes[i]);
-      } catch (Errno refused) {
+      } catch (Errno e) {
         if (i == modes.length - 1) {
-          throw refused;
+          throw e;
         }
       }
     }

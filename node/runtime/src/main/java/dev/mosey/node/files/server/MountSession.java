@@ -29,7 +29,7 @@ final class MountSession {
   private ExportTree tree;
   private ChangeFeed feed;
   private FrameSocket socket;
-  private boolean isGreeted;
+  private boolean isHandshakeDone;
   private long connectedMillis = FileServer.now();
   private long heartbeatMillis = FileServer.now();
 
@@ -42,7 +42,7 @@ final class MountSession {
       UndoLogs undoLogs,
       Watches watches,
       List<String> directories,
-      List<String> hidden) {
+      List<String> hiddenPaths) {
     MountSession session = new MountSession();
     Thread.ofPlatform()
         .daemon()
@@ -50,21 +50,21 @@ final class MountSession {
         .start(
             () ->
                 session.run(
-                    client, grants, undoLogs, watches, new ExportTree(directories, hidden)));
+                    client, grants, undoLogs, watches, new ExportTree(directories, hiddenPaths)));
     return session;
   }
 
   /** Continues on a new connection. Returns false if the session has ended. Thread-safe. */
-  boolean adopt(FrameSocket next) {
+  boolean adopt(FrameSocket newSocket) {
     return poller.post(
         () -> {
           disconnect();
-          socket = next;
+          socket = newSocket;
         });
   }
 
   /** Thread-safe. */
-  void fenceSoon() {
+  void scheduleFence() {
     poller.post(() -> handler.fence());
   }
 
@@ -96,11 +96,11 @@ final class MountSession {
   }
 
   private void serve() {
-    socket.receive(this::received);
+    socket.receive(this::onFrame);
     long now = FileServer.now();
     connectedMillis = now;
     // A host without tasks receives no notices until its next task starts.
-    if (isGreeted && hasAttempts() && feed.hasPending()) {
+    if (isHandshakeDone && hasAttempts() && feed.hasPending()) {
       feed.report();
     }
     if (now - heartbeatMillis >= HEARTBEAT_MILLIS) {
@@ -110,9 +110,9 @@ final class MountSession {
     socket.flush();
   }
 
-  private void received(Frame frame, long acknowledged) {
-    if (!isGreeted) {
-      greet(frame);
+  private void onFrame(Frame frame, long acknowledged) {
+    if (!isHandshakeDone) {
+      onHello(frame);
     } else if (stream.accept(frame, acknowledged)) {
       handler.handle(frame);
       socket.flush();
@@ -120,16 +120,16 @@ final class MountSession {
   }
 
   /** A mount that does not know this session's nonce has neither sent nor received anything. */
-  private void greet(Frame hello) {
-    if (hello.integer() != Op.PROTOCOL_VERSION) {
+  private void onHello(Frame hello) {
+    if (hello.readInt() != Op.PROTOCOL_VERSION) {
       socket.close();
       return;
     }
-    long received = hello.number() == nonce ? hello.number() : 0;
-    Frame welcome = new Frame().put(nonce).put(stream.received()).put(bootId());
+    long received = hello.readLong() == nonce ? hello.readLong() : 0;
+    Frame welcome = new Frame().put(nonce).put(stream.receivedCount()).put(bootId());
     socket.queue(welcome.put(tree.scope().hidden()), 0);
     stream.resume(socket::queue, received);
-    isGreeted = true;
+    isHandshakeDone = true;
   }
 
   private void disconnect() {
@@ -137,7 +137,7 @@ final class MountSession {
       socket.close();
     }
     socket = null;
-    isGreeted = false;
+    isHandshakeDone = false;
     stream.disconnect();
   }
 

@@ -67,9 +67,9 @@ final class OpenFiles {
     }
   }
 
-  void releaseAll(LongPredicate ofAttempt) {
+  void releaseAll(LongPredicate attemptFilter) {
     for (Handle handle : List.copyOf(handles.values())) {
-      if (ofAttempt.test(handle.attempt())) {
+      if (attemptFilter.test(handle.attempt())) {
         release(handle.number());
       }
     }

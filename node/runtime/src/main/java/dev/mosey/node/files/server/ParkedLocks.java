@@ -47,9 +47,9 @@ final class ParkedLocks {
     byte[] copy = new byte[ranges.remaining()];
     ranges.get(copy);
     Task task = tasks.computeIfAbsent(attempt.task(), unused -> new Task(attempt.incarnation()));
-    Lock earlier = task.locks.put(label, new Lock(duplicate(holder), copy));
-    if (earlier != null) {
-      earlier.descriptor().close();
+    Lock previousLock = task.locks.put(label, new Lock(duplicate(holder), copy));
+    if (previousLock != null) {
+      previousLock.descriptor().close();
     }
   }
 
@@ -74,7 +74,7 @@ final class ParkedLocks {
   }
 
   /** A task that restarts, or resumes from an older image, would wait for its own locks. */
-  synchronized void placed(String name, int incarnation, String image) {
+  synchronized void onPlaced(String name, int incarnation, String image) {
     Task task = tasks.get(name);
     if (task == null || incarnation == task.incarnation) {
       return;

@@ -78,17 +78,17 @@ final class RequestHandler {
   }
 
   void close() {
-    locks.releaseAll(any -> true);
-    files.releaseAll(any -> true);
+    locks.releaseAll(attempt -> true);
+    files.releaseAll(attempt -> true);
     feed.close();
   }
 
   void handle(Frame request) {
-    Op op = request.constant(Op.ALL);
-    long call = request.number();
-    long attempt = request.number();
+    Op op = request.readEnum(Op.ALL);
+    long call = request.readLong();
+    long attempt = request.readLong();
     if (op == Op.RELEASE) {
-      long handle = request.number();
+      long handle = request.readLong();
       locks.releaseHandle(handle);
       files.release(handle);
     } else if (op == Op.UNWATCH) {
@@ -98,7 +98,7 @@ final class RequestHandler {
         Frame reply = reply(call, 0);
         authorize(op, attempt);
         if (op == Op.FSYNC) {
-          syncInBackground(call, fileOperations.forSync(request));
+          syncInBackground(call, fileOperations.openForSync(request));
           return;
         }
         if (op.isChange()) {
@@ -107,11 +107,11 @@ final class RequestHandler {
           execute(op, attempt, request, reply);
         }
         mount.accept(reply);
-      } catch (Errno failed) {
-        if (failed.number() == Errno.ESTALE) {
+      } catch (Errno e) {
+        if (e.number() == Errno.ESTALE) {
           feed.flush();
         }
-        mount.accept(reply(call, failed.number()));
+        mount.accept(reply(call, e.number()));
       }
     }
   }
@@ -138,7 +138,7 @@ final class RequestHandler {
     synchronized (log) {
       authorize(op, attempt);
       if (op == Op.MARK) {
-        mark(log, request.text());
+        mark(log, request.readString());
       } else {
         undo.record(log, () -> execute(op, attempt, request, reply));
       }
@@ -158,7 +158,7 @@ final class RequestHandler {
 
   private void execute(Op op, long attempt, Frame request, Frame reply) {
     switch (op) {
-      case ATTACH -> attach(attempt, AttemptKey.parse(request.text()), reply);
+      case ATTACH -> attach(attempt, AttemptKey.parse(request.readString()), reply);
       case DETACH -> detach(attempt);
       case BARRIER -> feed.flush();
       case LIST -> directoryOperations.list(request, reply);
@@ -171,9 +171,9 @@ final class RequestHandler {
       case SETATTR -> fileOperations.setAttributes(request, reply);
       case FALLOCATE -> fileOperations.fallocate(request, reply);
       case TEST_LOCK ->
-          locks.test(files.get(request.number()), LockTable.Request.read(request), reply);
+          locks.test(files.get(request.readLong()), LockTable.Request.read(request), reply);
       case LOCK ->
-          lock(attempt, files.get(request.number()), LockTable.Request.read(request), reply);
+          lock(attempt, files.get(request.readLong()), LockTable.Request.read(request), reply);
       case PARK_LOCK, ADOPT_LOCK -> handOver(op, attempt, request, reply);
       case UNPARK_LOCKS -> reply.put(grants.parkedLocks().release(attempts.get(attempt).task()));
       case CREATE, MKNOD, SYMLINK, LINK, REMOVE ->
@@ -212,17 +212,21 @@ final class RequestHandler {
   }
 
   private void handOver(Op op, long attempt, Frame request, Frame reply) {
-    OpenFiles.Handle handle = files.get(request.number());
-    long owner = request.number();
-    LockKind kind = request.constant(LockKind.ALL);
+    OpenFiles.Handle handle = files.get(request.readLong());
+    long owner = request.readLong();
+    LockKind kind = request.readEnum(LockKind.ALL);
     AttemptKey key = attempts.get(attempt);
     if (op == Op.PARK_LOCK) {
       grants
           .parkedLocks()
-          .park(key, request.text(), locks.holderOf(handle, owner, kind), request.rest());
+          .park(
+              key,
+              request.readString(),
+              locks.holderOf(handle, owner, kind),
+              request.remainingBytes());
       return;
     }
-    Descriptor parked = grants.parkedLocks().adopt(key.task(), request.text(), reply);
+    Descriptor parked = grants.parkedLocks().adopt(key.task(), request.readString(), reply);
     if (parked != null) {
       locks.adopt(handle, attempt, owner, kind, parked);
     }
@@ -233,7 +237,7 @@ final class RequestHandler {
         .daemon()
         .start(
             () -> {
-              int errno = (int) -Libc.FSYNC.attempt(file.number());
+              int errno = (int) -Libc.FSYNC.tryCall(file.number());
               file.close();
               sessionThread.execute(() -> mount.accept(reply(call, errno)));
             });

@@ -16,19 +16,19 @@ import java.util.function.Consumer;
  */
 final class SilentChanges {
   private static final int RECENT_MAX = 256;
-  private static final int OTHERS_MAX = 50_000;
+  private static final int OLDER_MAX = 50_000;
   private static final long RECENT_MILLIS = 3_600_000;
-  private static final long OTHERS_INTERVAL_MILLIS = 10_000;
+  private static final long OLDER_INTERVAL_MILLIS = 10_000;
 
-  private record Seen(String path, Attributes attributes) {}
+  private record CachedVersion(String path, Attributes attributes) {}
 
   private final ExportTree tree;
 
   /** Files that were modified recently. They are compared at every start. */
-  private final LinkedHashMap<FileId, Seen> recent = new LinkedHashMap<>();
+  private final LinkedHashMap<FileId, CachedVersion> recentFiles = new LinkedHashMap<>();
 
-  private final LinkedHashMap<FileId, Seen> others = new LinkedHashMap<>();
-  private long othersDueMillis = Long.MIN_VALUE;
+  private final LinkedHashMap<FileId, CachedVersion> olderFiles = new LinkedHashMap<>();
+  private long olderDueMillis = Long.MIN_VALUE;
 
   SilentChanges(ExportTree tree) {
     this.tree = tree;
@@ -36,35 +36,36 @@ final class SilentChanges {
 
   /** Remembers the version of a file that the host is about to cache. */
   void remember(String path, Attributes file) {
-    boolean isRecent = System.currentTimeMillis() - file.modified() / 1_000_000 < RECENT_MILLIS;
-    (isRecent ? others : recent).remove(file.id());
-    (isRecent ? recent : others).putLast(file.id(), new Seen(path, file));
-    if (recent.size() > RECENT_MAX) {
-      Map.Entry<FileId, Seen> oldest = recent.pollFirstEntry();
-      others.putLast(oldest.getKey(), oldest.getValue());
+    boolean isRecent =
+        System.currentTimeMillis() - file.modifiedNanos() / 1_000_000 < RECENT_MILLIS;
+    (isRecent ? olderFiles : recentFiles).remove(file.id());
+    (isRecent ? recentFiles : olderFiles).putLast(file.id(), new CachedVersion(path, file));
+    if (recentFiles.size() > RECENT_MAX) {
+      Map.Entry<FileId, CachedVersion> oldest = recentFiles.pollFirstEntry();
+      olderFiles.putLast(oldest.getKey(), oldest.getValue());
     }
-    if (others.size() > OTHERS_MAX) {
-      others.pollFirstEntry();
+    if (olderFiles.size() > OLDER_MAX) {
+      olderFiles.pollFirstEntry();
     }
   }
 
   /** Reports the files that have changed. The host will open those again, so they are dropped. */
   void report(Consumer<Frame> mount) {
-    recent.values().removeIf(seen -> hasChanged(seen, mount));
-    if (FileServer.now() >= othersDueMillis) {
-      others.values().removeIf(seen -> hasChanged(seen, mount));
-      othersDueMillis = FileServer.now() + OTHERS_INTERVAL_MILLIS;
+    recentFiles.values().removeIf(version -> hasChanged(version, mount));
+    if (FileServer.now() >= olderDueMillis) {
+      olderFiles.values().removeIf(version -> hasChanged(version, mount));
+      olderDueMillis = FileServer.now() + OLDER_INTERVAL_MILLIS;
     }
   }
 
-  private boolean hasChanged(Seen seen, Consumer<Frame> mount) {
-    Attributes now = tree.find(Flags.AT_FDCWD, seen.path());
-    if (now == null || !now.isSameFile(seen.attributes())) {
+  private boolean hasChanged(CachedVersion version, Consumer<Frame> mount) {
+    Attributes currentAttributes = tree.find(Flags.AT_FDCWD, version.path());
+    if (currentAttributes == null || !currentAttributes.isSameFile(version.attributes())) {
       return true;
     }
-    boolean hasChanged = !now.isSameVersion(seen.attributes());
+    boolean hasChanged = !currentAttributes.isSameVersion(version.attributes());
     if (hasChanged) {
-      mount.accept(Attributes.write(Frame.of(Notice.FILE_CHANGED), now));
+      mount.accept(Attributes.write(Frame.of(Notice.FILE_CHANGED), currentAttributes));
     }
     return hasChanged;
   }

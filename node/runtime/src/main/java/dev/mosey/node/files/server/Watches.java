@@ -33,21 +33,21 @@ final class Watches {
   /** Called while the lock of {@link Watches} is held. */
   interface Listener {
     /** An empty name stands for the directory itself. */
-    void entryChanged(int watch, String name, boolean wasWritten);
+    void onEntryChanged(int watch, String name, boolean wasWritten);
 
     /** Events were lost, the directory has moved, or the watch has ended. */
-    void directoryChanged(int watch);
+    void onDirectoryChanged(int watch);
   }
 
-  private final int descriptor = (int) Libc.INOTIFY_INIT1.attempt(Flags.O_NONBLOCK);
+  private final int descriptor = (int) Libc.INOTIFY_INIT1.tryCall(Flags.O_NONBLOCK);
   private final NativeBuffer events = new NativeBuffer(64 << 10);
   private final NativeBuffer path = new NativeBuffer(64);
   private final Map<Integer, List<Listener>> listeners = new HashMap<>();
-  private final int max;
+  private final int watchesMax;
 
   /** Leaves three quarters of the user's watches to editors and the desktop. */
-  Watches(int max) {
-    this.max = Math.min(max, systemLimit() / 4);
+  Watches(int watchesMax) {
+    this.watchesMax = Math.min(watchesMax, systemLimit() / 4);
   }
 
   private static int systemLimit() {
@@ -66,27 +66,27 @@ final class Watches {
 
   /** Watches an open directory. Returns {@link #NONE} if no watch is available. */
   synchronized int add(int directory, Listener listener) {
-    long name = path.name(ExportTree.procPath(directory));
-    int watch = (int) Libc.INOTIFY_ADD_WATCH.attempt(descriptor, name, EVENTS);
+    long name = path.putName(ExportTree.procPath(directory));
+    int watch = (int) Libc.INOTIFY_ADD_WATCH.tryCall(descriptor, name, EVENTS);
     if (watch < 0) {
       return NONE;
     }
-    if (!listeners.containsKey(watch) && listeners.size() >= max) {
-      Libc.INOTIFY_RM_WATCH.attempt(descriptor, watch);
+    if (!listeners.containsKey(watch) && listeners.size() >= watchesMax) {
+      Libc.INOTIFY_RM_WATCH.tryCall(descriptor, watch);
       return NONE;
     }
-    List<Listener> all = listeners.computeIfAbsent(watch, unused -> new ArrayList<>(1));
-    if (!all.contains(listener)) {
-      all.add(listener);
+    List<Listener> watchListeners = listeners.computeIfAbsent(watch, unused -> new ArrayList<>(1));
+    if (!watchListeners.contains(listener)) {
+      watchListeners.add(listener);
     }
     return watch;
   }
 
   synchronized void remove(int watch, Listener listener) {
-    List<Listener> all = listeners.get(watch);
-    if (all != null && all.remove(listener) && all.isEmpty()) {
+    List<Listener> watchListeners = listeners.get(watch);
+    if (watchListeners != null && watchListeners.remove(listener) && watchListeners.isEmpty()) {
       listeners.remove(watch);
-      Libc.INOTIFY_RM_WATCH.attempt(descriptor, watch);
+      Libc.INOTIFY_RM_WATCH.tryCall(descriptor, watch);
     }
   }
 
@@ -95,24 +95,29 @@ final class Watches {
     ByteBuffer bytes = events.bytes();
     long size;
     do {
-      size = Libc.READ.attempt(descriptor, events.address(), bytes.capacity());
-      for (int at = 0; at < size; at += EVENT_HEADER_BYTES + bytes.getInt(at + 12)) {
-        String name = bytes.getInt(at + 12) == 0 ? "" : events.nameAt(at + EVENT_HEADER_BYTES);
-        dispatch(bytes.getInt(at), bytes.getInt(at + 4), name);
+      size = Libc.READ.tryCall(descriptor, events.address(), bytes.capacity());
+      for (int offset = 0;
+          offset < size;
+          offset += EVENT_HEADER_BYTES + bytes.getInt(offset + 12)) {
+        String name =
+            bytes.getInt(offset + 12) == 0 ? "" : events.nameAt(offset + EVENT_HEADER_BYTES);
+        dispatch(bytes.getInt(offset), bytes.getInt(offset + 4), name);
       }
     } while (size > bytes.capacity() / 2);
   }
 
   private void dispatch(int watch, int mask, String name) {
     if ((mask & IN_Q_OVERFLOW) != 0) {
-      listeners.forEach((each, all) -> all.forEach(listener -> listener.directoryChanged(each)));
+      listeners.forEach(
+          (watchId, watchListeners) ->
+              watchListeners.forEach(listener -> listener.onDirectoryChanged(watchId)));
       return;
     }
     for (Listener listener : listeners.getOrDefault(watch, List.of())) {
       if ((mask & (IN_IGNORED | IN_MOVE_SELF)) != 0) {
-        listener.directoryChanged(watch);
+        listener.onDirectoryChanged(watch);
       } else {
-        listener.entryChanged(watch, name, (mask & CONTENT_EVENTS) != 0);
+        listener.onEntryChanged(watch, name, (mask & CONTENT_EVENTS) != 0);
       }
     }
     if ((mask & IN_IGNORED) != 0) {

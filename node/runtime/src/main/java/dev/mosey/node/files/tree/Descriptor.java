@@ -6,6 +6,6 @@ import dev.mosey.node.files.linux.Libc;
 public record Descriptor(int number) implements AutoCloseable {
   @Override
   public void close() {
-    Libc.CLOSE.attempt(number);
+    Libc.CLOSE.tryCall(number);
   }
 }

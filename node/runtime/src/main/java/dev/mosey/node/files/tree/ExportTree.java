@@ -24,28 +24,28 @@ public final class ExportTree {
   private static final long RESOLVE_NO_SYMLINKS = 4;
   private static final int OPEN_HOW_BYTES = 24;
   private static final int STATX_BTIME = 0x800;
-  private static final int STATX_WANTED = 0x7ff | STATX_BTIME;
+  private static final int STATX_MASK = 0x7ff | STATX_BTIME;
   private static final int STAT_FLAGS =
       Flags.AT_EMPTY_PATH | Flags.AT_SYMLINK_NOFOLLOW | Flags.AT_NO_AUTOMOUNT;
   private static final long HIDDEN_LINKS_LIFETIME_MILLIS = 10_000;
 
   private final NativeBuffer name = new NativeBuffer(PATH_BYTES);
   private final NativeBuffer otherName = new NativeBuffer(PATH_BYTES);
-  private final NativeBuffer how = new NativeBuffer(OPEN_HOW_BYTES);
+  private final NativeBuffer openHow = new NativeBuffer(OPEN_HOW_BYTES);
   private final NativeBuffer result = new NativeBuffer(PATH_BYTES);
   private final int user = (int) Libc.GETUID.call();
-  private final List<String> hidden;
+  private final List<String> resolvedHiddenPaths;
   private final ExportScope scope;
   private final long mainDevice;
   private Set<FileId> hiddenLinks = Set.of();
   private long hiddenLinksExpiry = Long.MIN_VALUE;
 
   public ExportTree(List<String> directories, List<String> hiddenPaths) {
-    hidden = HiddenFiles.withRealPaths(hiddenPaths);
+    resolvedHiddenPaths = HiddenFiles.withRealPaths(hiddenPaths);
     scope =
         new ExportScope(
             directories.stream().map(FileNames::of).toList(),
-            hidden.stream().map(FileNames::of).toList());
+            resolvedHiddenPaths.stream().map(FileNames::of).toList());
     mainDevice = statx(Flags.AT_FDCWD, scope.directories().getFirst()) == 0 ? device() : 0;
   }
 
@@ -59,12 +59,12 @@ public final class ExportTree {
 
   /** Returns a name as a C string, which is valid until the next call of this object. */
   public long name(String text) {
-    return name.name(text);
+    return name.putName(text);
   }
 
   /** Like {@link #name(String)}, for the second path argument of a system call. */
   public long otherName(String text) {
-    return otherName.name(text);
+    return otherName.putName(text);
   }
 
   /** Looks again for hidden files that have further hard links, unless that was done recently. */
@@ -73,14 +73,14 @@ public final class ExportTree {
       return;
     }
     hiddenLinks = Set.of();
-    Set<FileId> found = new HashSet<>();
-    for (String path : HiddenFiles.filesIn(hidden)) {
+    Set<FileId> fileIds = new HashSet<>();
+    for (String path : HiddenFiles.filesIn(resolvedHiddenPaths)) {
       Attributes file = find(Flags.AT_FDCWD, FileNames.of(path));
       if (file != null && !file.isDirectory() && file.links() > 1) {
-        found.add(file.id());
+        fileIds.add(file.id());
       }
     }
-    hiddenLinks = found;
+    hiddenLinks = fileIds;
     hiddenLinksExpiry = System.nanoTime() / 1_000_000 + HIDDEN_LINKS_LIFETIME_MILLIS;
   }
 
@@ -96,13 +96,14 @@ public final class ExportTree {
     Descriptor file;
     try {
       file = open(Flags.AT_FDCWD, target.path(), flags, 0);
-    } catch (Errno failed) {
-      int number = failed.number();
+    } catch (Errno e) {
+      int number = e.number();
       boolean isGone = number == Errno.ENOENT || number == Errno.ENOTDIR || number == Errno.ELOOP;
-      throw isGone ? new Errno(Errno.ESTALE) : failed;
+      throw isGone ? new Errno(Errno.ESTALE) : e;
     }
-    Attributes found = find(file.number(), "");
-    if (found == null || !(found.id().equals(target.id()) || target.id().equals(FileId.ANY))) {
+    Attributes attributes = find(file.number(), "");
+    if (attributes == null
+        || !(attributes.id().equals(target.id()) || target.id().equals(FileId.ANY))) {
       file.close();
       throw new Errno(Errno.ESTALE);
     }
@@ -111,12 +112,12 @@ public final class ExportTree {
 
   /** Opens an entry. A named pipe that has replaced a file does not block the session. */
   public Descriptor open(int directory, String entry, int flags, int mode) {
-    int all = flags | Flags.O_NOFOLLOW | ((flags & Flags.O_PATH) == 0 ? Flags.O_NONBLOCK : 0);
-    how.bytes().putLong(0, all).putLong(8, mode).putLong(16, RESOLVE_NO_SYMLINKS);
+    int openFlags = flags | Flags.O_NOFOLLOW | ((flags & Flags.O_PATH) == 0 ? Flags.O_NONBLOCK : 0);
+    openHow.bytes().putLong(0, openFlags).putLong(8, mode).putLong(16, RESOLVE_NO_SYMLINKS);
     return new Descriptor(
         (int)
             Libc.SYSCALL.call(
-                Flags.SYS_OPENAT2, directory, name(entry), how.address(), OPEN_HOW_BYTES));
+                Flags.SYS_OPENAT2, directory, name(entry), openHow.address(), OPEN_HOW_BYTES));
   }
 
   /** Opens a new file description for a file that is open, even if it has no name any more. */
@@ -140,11 +141,11 @@ public final class ExportTree {
   }
 
   public Attributes describe(Descriptor file) {
-    Attributes found = find(file.number(), "");
-    if (found == null) {
+    Attributes attributes = find(file.number(), "");
+    if (attributes == null) {
       throw new Errno(Errno.ESTALE);
     }
-    return found;
+    return attributes;
   }
 
   /** Returns the attributes of a file, or null if it is missing, unreachable or hidden. */
@@ -161,11 +162,11 @@ public final class ExportTree {
     }
     int mode = Short.toUnsignedInt(stat.getShort(28));
     boolean isLink = (mode & Flags.S_IFMT) == Flags.S_IFLNK;
-    boolean isOwn = stat.getInt(20) == user && user != 0;
+    boolean isOwner = stat.getInt(20) == user && user != 0;
     return new Attributes(
         id,
         mode,
-        isOwn || isLink ? (mode >> 6) & 7 : access(directory, entry),
+        isOwner || isLink ? (mode >> 6) & 7 : access(directory, entry),
         stat.getInt(16),
         stat.getLong(40),
         stat.getLong(48),
@@ -177,7 +178,7 @@ public final class ExportTree {
 
   /** Returns 0 or the negated error number. */
   public long statx(int directory, String entry) {
-    return Libc.STATX.attempt(directory, name(entry), STAT_FLAGS, STATX_WANTED, result.address());
+    return Libc.STATX.tryCall(directory, name(entry), STAT_FLAGS, STATX_MASK, result.address());
   }
 
   /** Returns {@code struct statfs}, which is valid until the next call of this object. */
@@ -201,14 +202,14 @@ public final class ExportTree {
   private int access(int directory, String entry) {
     long path = name(entry.isEmpty() ? procPath(directory) : entry);
     int granted = 0;
-    for (int right = Flags.X_OK; right <= Flags.R_OK; right <<= 1) {
-      granted |= Libc.FACCESSAT.attempt(directory, path, right, 0) == 0 ? right : 0;
+    for (int permission = Flags.X_OK; permission <= Flags.R_OK; permission <<= 1) {
+      granted |= Libc.FACCESSAT.tryCall(directory, path, permission, 0) == 0 ? permission : 0;
     }
     return granted;
   }
 
   private String readLink(int directory, String entry) {
-    long length = Libc.READLINKAT.attempt(directory, name(entry), otherName.address(), PATH_BYTES);
+    long length = Libc.READLINKAT.tryCall(directory, name(entry), otherName.address(), PATH_BYTES);
     return new String(otherName.copy(0, (int) Math.max(0, length)), StandardCharsets.ISO_8859_1);
   }
 }

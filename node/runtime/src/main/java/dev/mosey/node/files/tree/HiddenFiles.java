@@ -19,24 +19,24 @@ final class HiddenFiles {
   private HiddenFiles() {}
 
   /** Adds the real paths of hidden paths that lead through symbolic links. */
-  static List<String> withRealPaths(List<String> hidden) {
-    Set<String> all = new LinkedHashSet<>(hidden);
-    for (String path : hidden) {
+  static List<String> withRealPaths(List<String> hiddenPaths) {
+    Set<String> paths = new LinkedHashSet<>(hiddenPaths);
+    for (String path : hiddenPaths) {
       try {
-        all.add(Path.of(path).toRealPath().toString());
+        paths.add(Path.of(path).toRealPath().toString());
       } catch (IOException | InvalidPathException missing) {
         // A path that does not exist has no other name.
       }
     }
-    return List.copyOf(all);
+    return List.copyOf(paths);
   }
 
   /** Returns the paths of the files near the top of the hidden paths. */
-  static List<String> filesIn(List<String> hidden) {
+  static List<String> filesIn(List<String> hiddenPaths) {
     List<String> files = new ArrayList<>();
-    for (String path : hidden) {
-      try (Stream<Path> below = Files.walk(Path.of(path), DEPTH)) {
-        below.limit(ENTRIES_MAX).forEach(file -> files.add(file.toString()));
+    for (String path : hiddenPaths) {
+      try (Stream<Path> descendants = Files.walk(Path.of(path), DEPTH)) {
+        descendants.limit(ENTRIES_MAX).forEach(file -> files.add(file.toString()));
       } catch (IOException | UncheckedIOException | InvalidPathException unreadable) {
         // The files that were found so far still count.
       }

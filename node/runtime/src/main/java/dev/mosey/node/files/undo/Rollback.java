@@ -23,85 +23,85 @@ final class Rollback {
   private final ExportTree tree;
   private final NativeBuffer data = new NativeBuffer(UndoRecorder.DATA_BYTES);
   private final NativeBuffer arguments = new NativeBuffer(32);
-  private final Map<String, Attributes> expected = new LinkedHashMap<>();
+  private final Map<String, Attributes> expectedByPath = new LinkedHashMap<>();
 
   /** A change through one name of a file shows under its other names too. */
   private final Map<FileId, Attributes> versions = new HashMap<>();
 
-  private final Set<String> created = new HashSet<>();
-  private String obstacle;
+  private final Set<String> createdPaths = new HashSet<>();
+  private String blockReason;
 
   Rollback(ExportTree tree) {
     this.tree = tree;
   }
 
   /** Adds a record to the check. Records must be added in the order in which they were written. */
-  void consider(UndoRecord record) {
+  void addRecord(UndoRecord record) {
     switch (record.kind()) {
       case STATE -> {
         Attributes file = record.attributes();
-        expected.put(record.path(), file);
+        expectedByPath.put(record.path(), file);
         if (file != null) {
           versions.put(file.id(), file);
         }
       }
-      case OBSTACLE -> obstacle = obstacle == null ? record.text() : obstacle;
-      case REMOVE -> created.add(record.path());
+      case OBSTACLE -> blockReason = blockReason == null ? record.text() : blockReason;
+      case REMOVE -> createdPaths.add(record.path());
       default -> {}
     }
   }
 
   /** Returns why the added records must not be undone, or null. */
-  String obstacle() {
-    if (obstacle != null) {
-      return obstacle;
+  String findConflict() {
+    if (blockReason != null) {
+      return blockReason;
     }
-    for (Map.Entry<String, Attributes> left : expected.entrySet()) {
-      if (!isUnchanged(left.getKey(), left.getValue())) {
-        return UndoRecorder.anotherWriter(left.getKey());
+    for (Map.Entry<String, Attributes> entry : expectedByPath.entrySet()) {
+      if (!isUnchanged(entry.getKey(), entry.getValue())) {
+        return UndoRecorder.concurrentWriterReason(entry.getKey());
       }
     }
     return null;
   }
 
-  private boolean isUnchanged(String path, Attributes left) {
-    Attributes now = tree.find(Flags.AT_FDCWD, path);
-    if (left == null || now == null) {
-      return left == null && now == null;
+  private boolean isUnchanged(String path, Attributes expectedAttributes) {
+    Attributes currentAttributes = tree.find(Flags.AT_FDCWD, path);
+    if (expectedAttributes == null || currentAttributes == null) {
+      return expectedAttributes == null && currentAttributes == null;
     }
-    if (!now.isSameFile(left)) {
+    if (!currentAttributes.isSameFile(expectedAttributes)) {
       return false;
     }
-    if (!now.isDirectory()) {
-      return now.isSameVersion(versions.get(left.id()));
+    if (!currentAttributes.isDirectory()) {
+      return currentAttributes.isSameVersion(versions.get(expectedAttributes.id()));
     }
     String[] entries =
-        created.contains(path) ? new File(FileNames.text(path)).list() : new String[0];
+        createdPaths.contains(path) ? new File(FileNames.text(path)).list() : new String[0];
     return entries != null
         && Stream.of(entries)
-            .allMatch(name -> expected.containsKey(path + "/" + FileNames.of(name)));
+            .allMatch(name -> expectedByPath.containsKey(path + "/" + FileNames.of(name)));
   }
 
   void undo(UndoRecord record) {
-    int here = Flags.AT_FDCWD;
+    int cwdFd = Flags.AT_FDCWD;
     switch (record.kind()) {
       case DATA, SIZE -> restore(record);
       case MODE -> Libc.CHMOD.call(tree.name(record.path()), record.number());
       case REMOVE -> {
         int flags = record.number() == Flags.S_IFDIR ? Flags.AT_REMOVEDIR : 0;
-        tolerate(Errno.ENOENT, Libc.UNLINKAT.attempt(here, tree.name(record.path()), flags));
+        tolerate(Errno.ENOENT, Libc.UNLINKAT.tryCall(cwdFd, tree.name(record.path()), flags));
       }
       case CREATE -> create(record.path(), (int) record.number(), record.text());
       case RENAME -> {
         long from = tree.name(record.path());
         tolerate(
             Errno.ENOENT,
-            Libc.RENAMEAT2.attempt(here, from, here, tree.otherName(record.text()), 0));
+            Libc.RENAMEAT2.tryCall(cwdFd, from, cwdFd, tree.otherName(record.text()), 0));
       }
       case LINK -> {
         long existing = tree.otherName(record.text());
         tolerate(
-            Errno.EEXIST, Libc.LINKAT.attempt(here, existing, here, tree.name(record.path()), 0));
+            Errno.EEXIST, Libc.LINKAT.tryCall(cwdFd, existing, cwdFd, tree.name(record.path()), 0));
       }
       case STATE, OBSTACLE -> {}
     }
@@ -109,10 +109,11 @@ final class Rollback {
 
   /** A file may have been made read-only while the task had it open for writing. */
   private void restore(UndoRecord record) {
-    Attributes now = tree.find(Flags.AT_FDCWD, record.path());
-    boolean isReadOnly = now != null && (now.access() & Flags.W_OK) == 0;
+    Attributes currentAttributes = tree.find(Flags.AT_FDCWD, record.path());
+    boolean isReadOnly =
+        currentAttributes != null && (currentAttributes.access() & Flags.W_OK) == 0;
     if (isReadOnly) {
-      Libc.CHMOD.call(tree.name(record.path()), now.mode() | 0200);
+      Libc.CHMOD.call(tree.name(record.path()), currentAttributes.mode() | 0200);
     }
     try (Descriptor file = tree.open(Flags.AT_FDCWD, record.path(), Flags.O_WRONLY, 0)) {
       if (record.kind() == UndoRecord.Kind.DATA) {
@@ -123,33 +124,35 @@ final class Rollback {
         arguments.bytes().putLong(16, Math.floorDiv(record.nanos(), 1_000_000_000));
         arguments.bytes().putLong(24, Math.floorMod(record.nanos(), 1_000_000_000));
         // Only the owner may set a timestamp. For any other user the file just looks modified.
-        Libc.UTIMENSAT.attempt(Flags.AT_FDCWD, tree.name(record.path()), arguments.address(), 0);
+        Libc.UTIMENSAT.tryCall(Flags.AT_FDCWD, tree.name(record.path()), arguments.address(), 0);
       }
     }
     if (isReadOnly) {
-      Libc.CHMOD.call(tree.name(record.path()), now.mode());
+      Libc.CHMOD.call(tree.name(record.path()), currentAttributes.mode());
     }
   }
 
   private void write(Descriptor file, long offset, ByteBuffer bytes) {
     int length = bytes.remaining();
     data.bytes().put(0, bytes, 0, length);
-    for (long done = 0; done < length; ) {
-      arguments.bytes().putLong(0, data.address() + done).putLong(8, length - done);
-      done += Libc.PWRITEV2.call(file.number(), arguments.address(), 1, offset + done, 0);
+    for (long bytesWritten = 0; bytesWritten < length; ) {
+      arguments.bytes().putLong(0, data.address() + bytesWritten).putLong(8, length - bytesWritten);
+      bytesWritten +=
+          Libc.PWRITEV2.call(file.number(), arguments.address(), 1, offset + bytesWritten, 0);
     }
   }
 
   private void create(String path, int mode, String linkTarget) {
-    int here = Flags.AT_FDCWD;
+    int cwdFd = Flags.AT_FDCWD;
     int type = mode & Flags.S_IFMT;
     tolerate(
         Errno.EEXIST,
         switch (type) {
           case Flags.S_IFLNK ->
-              Libc.SYMLINKAT.attempt(tree.otherName(linkTarget), here, tree.name(path));
-          case Flags.S_IFDIR -> Libc.MKDIRAT.attempt(here, tree.name(path), 0700);
-          default -> Libc.SYSCALL.attempt(Flags.SYS_MKNODAT, here, tree.name(path), type | 0600, 0);
+              Libc.SYMLINKAT.tryCall(tree.otherName(linkTarget), cwdFd, tree.name(path));
+          case Flags.S_IFDIR -> Libc.MKDIRAT.tryCall(cwdFd, tree.name(path), 0700);
+          default ->
+              Libc.SYSCALL.tryCall(Flags.SYS_MKNODAT, cwdFd, tree.name(path), type | 0600, 0);
         });
     if (type != Flags.S_IFLNK) {
       Libc.CHMOD.call(tree.name(path), mode);

@@ -39,7 +39,7 @@ final class Segment implements AutoCloseable {
   void append(UndoRecord record) throws IOException {
     Frame frame = record.write();
     ByteBuffer bytes = ByteBuffer.allocate(frame.size() + 2 * Integer.BYTES);
-    bytes.putInt(frame.size()).put(frame.written()).putInt(frame.size());
+    bytes.putInt(frame.size()).put(frame.writtenBytes()).putInt(frame.size());
     file.seek(file.length());
     file.write(bytes.array());
   }
@@ -54,17 +54,17 @@ final class Segment implements AutoCloseable {
 
   /** Reads all records in order. Returns false if the file ends in an incomplete one. */
   boolean scan(Consumer<UndoRecord> reader) throws IOException {
-    for (long at = 0; at < size(); ) {
-      int length = at + Integer.BYTES <= size() ? lengthAt(at) : 0;
-      long end = at + Integer.BYTES + length;
+    for (long offset = 0; offset < size(); ) {
+      int length = offset + Integer.BYTES <= size() ? lengthAt(offset) : 0;
+      long end = offset + Integer.BYTES + length;
       if (length <= 0
           || length > Frame.BYTES_MAX
           || end + Integer.BYTES > size()
           || lengthAt(end) != length) {
         return false;
       }
-      reader.accept(recordAt(at + Integer.BYTES, length));
-      at = end + Integer.BYTES;
+      reader.accept(recordAt(offset + Integer.BYTES, length));
+      offset = end + Integer.BYTES;
     }
     return true;
   }

@@ -28,7 +28,7 @@ public final class UndoLog {
   private static final int SEGMENTS_MAX = 32;
 
   /** Exists from the moment a rollback has passed its check until it is complete. */
-  private static final String UNDER_WAY = "rollback";
+  private static final String ROLLBACK_MARKER = "rollback";
 
   private final Path directory;
   private final long bytesMax;
@@ -48,7 +48,8 @@ public final class UndoLog {
     this.bytesMax = bytesMax;
     String[] names = Objects.requireNonNullElse(directory.toFile().list(), new String[0]);
     try {
-      for (String name : Stream.of(names).filter(each -> each.contains("-")).sorted().toList()) {
+      for (String name :
+          Stream.of(names).filter(fileName -> fileName.contains("-")).sorted().toList()) {
         segments.add(new Segment(directory.resolve(name)));
         bytes += segments.getLast().size();
       }
@@ -101,28 +102,28 @@ public final class UndoLog {
   }
 
   private String rollBack(int index, Rollback rollback) throws IOException {
-    List<Segment> undone = List.copyOf(segments.subList(index, segments.size()));
-    Path underWay = directory.resolve(UNDER_WAY);
-    if (!Files.exists(underWay)) {
-      for (Segment segment : undone) {
-        if (!segment.scan(rollback::consider)) {
+    List<Segment> segmentsToUndo = List.copyOf(segments.subList(index, segments.size()));
+    Path rollbackMarker = directory.resolve(ROLLBACK_MARKER);
+    if (!Files.exists(rollbackMarker)) {
+      for (Segment segment : segmentsToUndo) {
+        if (!segment.scan(rollback::addRecord)) {
           return "the undo log is incomplete";
         }
       }
-      String obstacle = rollback.obstacle();
-      if (obstacle != null) {
-        return obstacle;
+      String conflict = rollback.findConflict();
+      if (conflict != null) {
+        return conflict;
       }
-      Files.createFile(underWay);
+      Files.createFile(rollbackMarker);
     }
-    for (Segment segment : undone.reversed()) {
+    for (Segment segment : segmentsToUndo.reversed()) {
       bytes -= segment.size();
       segment.consumeBackwards(rollback::undo);
     }
     while (segments.size() > index + 1) {
       segments.removeLast().delete();
     }
-    Files.delete(underWay);
+    Files.delete(rollbackMarker);
     forgetFiles();
     isBlocked = false;
     return null;
@@ -132,9 +133,9 @@ public final class UndoLog {
    * Returns whether a file is unchanged since the task's last change. True if the task has not
    * changed the file yet.
    */
-  boolean isAsLeft(Attributes file) {
-    Attributes left = versions.get(file.id());
-    return left == null || file.isDirectory() || left.isSameVersion(file);
+  boolean isUnchangedByOthers(Attributes file) {
+    Attributes lastVersion = versions.get(file.id());
+    return lastVersion == null || file.isDirectory() || lastVersion.isSameVersion(file);
   }
 
   /** Returns whether the task has changed a file since the last checkpoint. */
@@ -151,7 +152,7 @@ public final class UndoLog {
     linkedNames.clear();
   }
 
-  void noteState(String path, Attributes file) {
+  void recordState(String path, Attributes file) {
     append(UndoRecord.state(path, file));
     if (file != null) {
       versions.put(file.id(), file);
@@ -178,15 +179,15 @@ public final class UndoLog {
   }
 
   /** Frees space by dropping older checkpoints. If that is not enough, recording stops. */
-  boolean reserve(long more) {
+  boolean reserve(long additionalBytes) {
     try {
-      while (bytes + more > bytesMax && segments.size() > 1) {
+      while (bytes + additionalBytes > bytesMax && segments.size() > 1) {
         dropOldest();
       }
     } catch (IOException e) {
       discard();
     }
-    if (bytes + more > bytesMax) {
+    if (bytes + additionalBytes > bytesMax) {
       block("the job overwrote or deleted more data than mosd.files.rollback-bytes allows");
     }
     return isRecording();
@@ -197,9 +198,9 @@ public final class UndoLog {
     try {
       if (reserve(record.data().remaining())) {
         Segment last = segments.getLast();
-        long before = last.size();
+        long oldSize = last.size();
         last.append(record);
-        bytes += last.size() - before;
+        bytes += last.size() - oldSize;
       }
     } catch (IOException e) {
       discard();

@@ -44,7 +44,7 @@ record UndoRecord(Kind kind, String path, long number, long nanos, String text, 
   /** Null attributes mean that the path does not exist. */
   static UndoRecord state(String path, Attributes file) {
     return new UndoRecord(
-        Kind.STATE, path, 0, 0, "", Attributes.write(new Frame(), file).written());
+        Kind.STATE, path, 0, 0, "", Attributes.write(new Frame(), file).writtenBytes());
   }
 
   Attributes attributes() {
@@ -60,11 +60,11 @@ record UndoRecord(Kind kind, String path, long number, long nanos, String text, 
 
   static UndoRecord read(Frame frame) {
     return new UndoRecord(
-        frame.constant(Kind.ALL),
-        frame.text(),
-        frame.number(),
-        frame.number(),
-        frame.text(),
-        frame.rest());
+        frame.readEnum(Kind.ALL),
+        frame.readString(),
+        frame.readLong(),
+        frame.readLong(),
+        frame.readString(),
+        frame.remainingBytes());
   }
 }

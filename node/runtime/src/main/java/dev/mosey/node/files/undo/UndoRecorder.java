@@ -31,8 +31,8 @@ public final class UndoRecorder {
     this.tree = tree;
   }
 
-  static String anotherWriter(String path) {
-    return "another program has also changed " + FileNames.shown(path);
+  static String concurrentWriterReason(String path) {
+    return "another program has also changed " + FileNames.displayName(path);
   }
 
   /** Runs a change, during which the other methods write to the log. The caller holds its lock. */
@@ -41,10 +41,10 @@ public final class UndoRecorder {
     position = log.position();
     try {
       change.run();
-      paths.forEach(path -> log.noteState(path, tree.find(Flags.AT_FDCWD, path)));
-    } catch (Errno failed) {
+      paths.forEach(path -> log.recordState(path, tree.find(Flags.AT_FDCWD, path)));
+    } catch (Errno e) {
       log.retract(position);
-      throw failed;
+      throw e;
     } finally {
       paths.clear();
       log = null;
@@ -60,20 +60,20 @@ public final class UndoRecorder {
     if (!isRecording()) {
       return;
     }
-    Attributes before = tree.describe(file);
+    Attributes oldAttributes = tree.describe(file);
     String path = tree.pathOf(file);
-    if (before.links() == 0) {
+    if (oldAttributes.links() == 0) {
       return; // The content was recorded when the file was unlinked.
     }
-    if (!isNameOf(path, before)) {
-      log.block("the job changed " + FileNames.shown(path) + ", which has other hard links");
+    if (!isNameOf(path, oldAttributes)) {
+      log.block("the job changed " + FileNames.displayName(path) + ", which has other hard links");
       return;
     }
-    if (before.type() != Flags.S_IFLNK) {
-      log.append(UndoRecord.of(UndoRecord.Kind.MODE, path, before.mode(), ""));
+    if (oldAttributes.type() != Flags.S_IFLNK) {
+      log.append(UndoRecord.of(UndoRecord.Kind.MODE, path, oldAttributes.mode(), ""));
     }
-    saveContent(file, path, before, from, to);
-    touch(path, before);
+    saveContent(file, path, oldAttributes, from, to);
+    touch(path, oldAttributes);
   }
 
   /** Called before a directory entry is created. */
@@ -89,39 +89,39 @@ public final class UndoRecorder {
     if (!isRecording()) {
       return;
     }
-    Attributes before = tree.describe(file);
-    String existing = tree.pathOf(file);
-    if (!isNameOf(existing, before)) {
+    Attributes oldAttributes = tree.describe(file);
+    String existingPath = tree.pathOf(file);
+    if (!isNameOf(existingPath, oldAttributes)) {
       log.block(
           "the job created the hard link "
-              + FileNames.shown(path)
+              + FileNames.displayName(path)
               + " to a file whose original name was deleted");
       return;
     }
-    touch(existing, before);
+    touch(existingPath, oldAttributes);
     beforeCreation(path, false);
-    log.linkedNames(before.id()).addAll(List.of(existing, path));
+    log.linkedNames(oldAttributes.id()).addAll(List.of(existingPath, path));
   }
 
   private boolean isNameOf(String path, Attributes file) {
-    Attributes named = tree.find(Flags.AT_FDCWD, path);
-    return named != null && named.isSameFile(file);
+    Attributes attributes = tree.find(Flags.AT_FDCWD, path);
+    return attributes != null && attributes.isSameFile(file);
   }
 
   /** Only a link that the task has made can be restored, because no other names are known. */
-  private void beforeUnlink(String path, Attributes before) {
-    String other =
-        log.linkedNames(before.id()).stream()
-            .filter(name -> !name.equals(path) && isNameOf(name, before))
+  private void beforeUnlink(String path, Attributes oldAttributes) {
+    String otherPath =
+        log.linkedNames(oldAttributes.id()).stream()
+            .filter(name -> !name.equals(path) && isNameOf(name, oldAttributes))
             .findFirst()
             .orElse(null);
-    if (other == null) {
-      log.block("the job deleted " + FileNames.shown(path) + ", which has other hard links");
+    if (otherPath == null) {
+      log.block("the job deleted " + FileNames.displayName(path) + ", which has other hard links");
       return;
     }
-    log.append(UndoRecord.of(UndoRecord.Kind.LINK, path, 0, other));
-    paths.add(other);
-    touch(path, before);
+    log.append(UndoRecord.of(UndoRecord.Kind.LINK, path, 0, otherPath));
+    paths.add(otherPath);
+    touch(path, oldAttributes);
   }
 
   /** Called before a directory entry is removed, or replaced by a rename. */
@@ -129,68 +129,74 @@ public final class UndoRecorder {
     if (!isRecording()) {
       return;
     }
-    Attributes before = tree.describe(file);
-    if (!before.isDirectory() && before.links() > 1) {
-      beforeUnlink(path, before);
+    Attributes oldAttributes = tree.describe(file);
+    if (!oldAttributes.isDirectory() && oldAttributes.links() > 1) {
+      beforeUnlink(path, oldAttributes);
       return;
     }
-    saveContent(file, path, before, 0, Long.MAX_VALUE);
-    log.append(UndoRecord.of(UndoRecord.Kind.CREATE, path, before.mode(), before.linkTarget()));
-    touch(path, before);
+    saveContent(file, path, oldAttributes, 0, Long.MAX_VALUE);
+    log.append(
+        UndoRecord.of(
+            UndoRecord.Kind.CREATE, path, oldAttributes.mode(), oldAttributes.linkTarget()));
+    touch(path, oldAttributes);
   }
 
   /** Called before a rename. */
   public void beforeRename(String from, String to, boolean isExchange) {
-    Attributes before = isRecording() ? tree.find(Flags.AT_FDCWD, from) : null;
-    if (before == null) {
+    Attributes oldAttributes = isRecording() ? tree.find(Flags.AT_FDCWD, from) : null;
+    if (oldAttributes == null) {
       return;
     }
-    if (before.isDirectory() || isExchange) {
-      log.block("the job renamed the directory or swapped the file " + FileNames.shown(from));
+    if (oldAttributes.isDirectory() || isExchange) {
+      log.block("the job renamed the directory or swapped the file " + FileNames.displayName(from));
       return;
     }
     log.append(UndoRecord.of(UndoRecord.Kind.RENAME, to, 0, from));
     paths.add(to);
-    touch(from, before);
+    touch(from, oldAttributes);
   }
 
-  private void saveContent(Descriptor file, String path, Attributes before, long from, long to) {
-    long end = Math.min(to, before.size());
-    if (before.type() != Flags.S_IFREG || !log.reserve(Math.max(0, end - from))) {
+  private void saveContent(
+      Descriptor file, String path, Attributes oldAttributes, long from, long to) {
+    long end = Math.min(to, oldAttributes.size());
+    if (oldAttributes.type() != Flags.S_IFREG || !log.reserve(Math.max(0, end - from))) {
       return;
     }
     log.append(
         new UndoRecord(
             UndoRecord.Kind.SIZE,
             path,
-            before.size(),
-            before.modified(),
+            oldAttributes.size(),
+            oldAttributes.modifiedNanos(),
             "",
             ByteBuffer.allocate(0)));
     if (from >= end) {
       return;
     }
     try (Descriptor readable = tree.reopen(file, Flags.O_RDONLY)) {
-      for (long at = from, count = 1; at < end && count > 0; at += count) {
+      for (long offset = from, count = 1; offset < end && count > 0; offset += count) {
         count =
-            Libc.PREAD.call(readable.number(), data.address(), Math.min(DATA_BYTES, end - at), at);
+            Libc.PREAD.call(
+                readable.number(), data.address(), Math.min(DATA_BYTES, end - offset), offset);
         log.append(
             new UndoRecord(
-                UndoRecord.Kind.DATA, path, at, 0, "", data.bytes().slice(0, (int) count)));
+                UndoRecord.Kind.DATA, path, offset, 0, "", data.bytes().slice(0, (int) count)));
       }
     } catch (Errno unreadable) {
       log.block(
-          "the job changed " + FileNames.shown(path) + ", which it has no permission to read");
+          "the job changed "
+              + FileNames.displayName(path)
+              + ", which it has no permission to read");
     }
   }
 
   /** The state before the change is noted too, in case the change is never completed. */
-  private void touch(String path, Attributes before) {
+  private void touch(String path, Attributes oldAttributes) {
     paths.add(path);
-    if (before != null && !log.isAsLeft(before)) {
-      log.block(anotherWriter(path));
-    } else if (!log.hasTouched(before)) {
-      log.append(UndoRecord.state(path, before));
+    if (oldAttributes != null && !log.isUnchangedByOthers(oldAttributes)) {
+      log.block(concurrentWriterReason(path));
+    } else if (!log.hasTouched(oldAttributes)) {
+      log.append(UndoRecord.state(path, oldAttributes));
       log.sync();
     }
   }

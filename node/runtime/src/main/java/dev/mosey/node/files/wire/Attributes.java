@@ -15,9 +15,9 @@ public record Attributes(
     int links,
     long size,
     long blocks,
-    long accessed,
-    long modified,
-    long changed,
+    long accessedNanos,
+    long modifiedNanos,
+    long changedNanos,
     String linkTarget) {
 
   /** Returns the {@code S_IFMT} bits of the mode. */
@@ -38,8 +38,8 @@ public record Attributes(
   /** Returns whether nothing but reads has happened to the file between the two reports. */
   public boolean isSameVersion(Attributes other) {
     return size == other.size
-        && modified == other.modified
-        && changed == other.changed
+        && modifiedNanos == other.modifiedNanos
+        && changedNanos == other.changedNanos
         && mode == other.mode
         && links == other.links;
   }
@@ -47,7 +47,7 @@ public record Attributes(
   /** Returns the attributes of this file after its last name was removed. */
   public Attributes unlinked() {
     return new Attributes(
-        id, mode, access, 0, size, blocks, accessed, modified, changed, linkTarget);
+        id, mode, access, 0, size, blocks, accessedNanos, modifiedNanos, changedNanos, linkTarget);
   }
 
   /** Appends attributes, or null, to a frame and returns the frame. */
@@ -55,7 +55,7 @@ public record Attributes(
     frame.put(file != null);
     if (file != null) {
       file.id.write(frame).put(file.mode).put(file.access).put(file.links).put(file.size);
-      frame.put(file.blocks).put(file.accessed).put(file.modified).put(file.changed);
+      frame.put(file.blocks).put(file.accessedNanos).put(file.modifiedNanos).put(file.changedNanos);
       frame.put(file.linkTarget);
     }
     return frame;
@@ -63,19 +63,19 @@ public record Attributes(
 
   /** Reads attributes, or null. */
   public static Attributes read(Frame frame) {
-    if (!frame.flag()) {
+    if (!frame.readBoolean()) {
       return null;
     }
     return new Attributes(
         FileId.read(frame),
-        frame.integer(),
-        frame.integer(),
-        frame.integer(),
-        frame.number(),
-        frame.number(),
-        frame.number(),
-        frame.number(),
-        frame.number(),
-        frame.text());
+        frame.readInt(),
+        frame.readInt(),
+        frame.readInt(),
+        frame.readLong(),
+        frame.readLong(),
+        frame.readLong(),
+        frame.readLong(),
+        frame.readLong(),
+        frame.readString());
   }
 }

@@ -17,7 +17,7 @@ public record FileId(long inode, long birthNanos) {
 
   /** Reads an id. */
   public static FileId read(Frame frame) {
-    return new FileId(frame.number(), frame.number());
+    return new FileId(frame.readLong(), frame.readLong());
   }
 
   // The generated methods of a record are linked on first use, which delays a cold mount.

@@ -12,7 +12,7 @@ public final class FileNames {
   }
 
   /** Decodes a name for a one-line message. */
-  public static String shown(String name) {
+  public static String displayName(String name) {
     return text(name).replaceAll("\\p{Cntrl}", "?");
   }
 

@@ -40,27 +40,27 @@ public final class Frame {
 
   /** Appends a number. */
   public Frame put(long value) {
-    room(Long.BYTES).putLong(value);
+    ensureCapacity(Long.BYTES).putLong(value);
     return this;
   }
 
   /** Appends a flag. */
   public Frame put(boolean value) {
-    room(1).put((byte) (value ? 1 : 0));
+    ensureCapacity(1).put((byte) (value ? 1 : 0));
     return this;
   }
 
   /** Appends a constant by its position. */
   @SuppressWarnings("EnumOrdinal") // The order is part of the protocol version.
   public Frame put(Enum<?> constant) {
-    room(1).put((byte) constant.ordinal());
+    ensureCapacity(1).put((byte) constant.ordinal());
     return this;
   }
 
   /** Appends text or a file name. */
   public Frame put(String text) {
     byte[] encoded = text.getBytes(StandardCharsets.UTF_8);
-    room(Integer.BYTES + encoded.length).putInt(encoded.length).put(encoded);
+    ensureCapacity(Integer.BYTES + encoded.length).putInt(encoded.length).put(encoded);
     return this;
   }
 
@@ -73,7 +73,9 @@ public final class Frame {
 
   /** Appends raw bytes without a length, so they must be the last field. */
   public Frame putRest(ByteBuffer source, int offset, int length) {
-    room(length).put(bytes.position(), source, offset, length).position(bytes.position() + length);
+    ensureCapacity(length)
+        .put(bytes.position(), source, offset, length)
+        .position(bytes.position() + length);
     return this;
   }
 
@@ -82,7 +84,7 @@ public final class Frame {
     return putRest(fields.bytes, 0, fields.size());
   }
 
-  private ByteBuffer room(int length) {
+  private ByteBuffer ensureCapacity(int length) {
     if (bytes.remaining() < length) {
       int capacity = Math.max(2 * bytes.capacity(), bytes.position() + length);
       bytes = ByteBuffer.allocate(capacity).put(bytes.flip());
@@ -96,32 +98,32 @@ public final class Frame {
   }
 
   /** Returns the bytes written so far. */
-  public ByteBuffer written() {
+  public ByteBuffer writtenBytes() {
     return bytes.slice(0, size());
   }
 
   /** Reads a number. */
-  public long number() {
+  public long readLong() {
     return bytes.getLong();
   }
 
   /** Reads a number that fits in 32 bits. */
-  public int integer() {
+  public int readInt() {
     return (int) bytes.getLong();
   }
 
   /** Reads a flag. */
-  public boolean flag() {
+  public boolean readBoolean() {
     return bytes.get() != 0;
   }
 
   /** Reads one of the given constants. */
-  public <T extends Enum<T>> T constant(List<T> all) {
-    return all.get(bytes.get());
+  public <T extends Enum<T>> T readEnum(List<T> constants) {
+    return constants.get(bytes.get());
   }
 
   /** Reads text or a file name. */
-  public String text() {
+  public String readString() {
     int length = bytes.getInt();
     String text = new String(bytes.array(), bytes.position(), length, StandardCharsets.UTF_8);
     bytes.position(bytes.position() + length);
@@ -129,10 +131,10 @@ public final class Frame {
   }
 
   /** Reads a list of texts. */
-  public List<String> texts() {
+  public List<String> readStrings() {
     List<String> texts = new ArrayList<>();
-    for (long left = number(); left > 0; left--) {
-      texts.add(text());
+    for (long remaining = readLong(); remaining > 0; remaining--) {
+      texts.add(readString());
     }
     return texts;
   }
@@ -143,7 +145,7 @@ public final class Frame {
   }
 
   /** Returns the unread bytes. */
-  public ByteBuffer rest() {
+  public ByteBuffer remainingBytes() {
     return bytes.slice();
   }
 }

@@ -24,7 +24,7 @@ public final class FrameSocket implements AutoCloseable {
   /** Receives incoming frames. */
   public interface Receiver {
     /** The frame is empty if the peer sent only an acknowledgement. */
-    void received(Frame frame, long acknowledged);
+    void onFrame(Frame frame, long acknowledged);
   }
 
   private final int descriptor;
@@ -46,10 +46,10 @@ public final class FrameSocket implements AutoCloseable {
     FrameSocket socket = new FrameSocket((int) Libc.SOCKET.call(AF_UNIX, type, 0));
     NativeBuffer scratch = socket.output;
     scratch.bytes().putInt(0, STAGING_BYTES);
-    Libc.SETSOCKOPT.attempt(socket.descriptor, SOL_SOCKET, SO_SNDBUF, scratch.address(), 4);
+    Libc.SETSOCKOPT.tryCall(socket.descriptor, SOL_SOCKET, SO_SNDBUF, scratch.address(), 4);
     scratch.bytes().putShort((short) AF_UNIX);
     scratch.bytes().put(Control.SOCKET.getBytes(StandardCharsets.US_ASCII));
-    if (Libc.CONNECT.attempt(socket.descriptor, scratch.address(), ADDRESS_BYTES) < 0) {
+    if (Libc.CONNECT.tryCall(socket.descriptor, scratch.address(), ADDRESS_BYTES) < 0) {
       socket.close();
       return null;
     }
@@ -78,7 +78,7 @@ public final class FrameSocket implements AutoCloseable {
   public void queue(Frame frame, long acknowledged) {
     ByteBuffer header = ByteBuffer.allocate(Frame.HEADER_BYTES);
     outgoing.add(header.putInt(frame.size()).putLong(acknowledged).flip());
-    outgoing.add(frame.written());
+    outgoing.add(frame.writtenBytes());
   }
 
   private boolean hasUnsent() {
@@ -92,7 +92,7 @@ public final class FrameSocket implements AutoCloseable {
         stage();
       }
       long count =
-          Libc.WRITE.attempt(descriptor, output.address() + outputStart, outputEnd - outputStart);
+          Libc.WRITE.tryCall(descriptor, output.address() + outputStart, outputEnd - outputStart);
       if (count == -Errno.EAGAIN) {
         return;
       }
@@ -126,8 +126,8 @@ public final class FrameSocket implements AutoCloseable {
     if (isClosed) {
       return;
     }
-    long room = (long) input.bytes().capacity() - inputEnd;
-    long count = Libc.READ.attempt(descriptor, input.address() + inputEnd, room);
+    long freeBytes = (long) input.bytes().capacity() - inputEnd;
+    long count = Libc.READ.tryCall(descriptor, input.address() + inputEnd, freeBytes);
     if (count <= 0) {
       if (count != -Errno.EAGAIN) {
         close();
@@ -147,21 +147,21 @@ public final class FrameSocket implements AutoCloseable {
         break;
       }
       Frame frame = new Frame(input.copy(start + Frame.HEADER_BYTES, length));
-      receiver.received(frame, bytes.getLong(start + Integer.BYTES));
+      receiver.onFrame(frame, bytes.getLong(start + Integer.BYTES));
       start += Frame.HEADER_BYTES + length;
     }
-    keepRest(start);
+    compactInput(start);
   }
 
-  private void keepRest(int start) {
-    ByteBuffer old = input.bytes();
+  private void compactInput(int start) {
+    ByteBuffer oldBuffer = input.bytes();
     inputEnd -= start;
-    boolean isFull = inputEnd == old.capacity();
+    boolean isFull = inputEnd == oldBuffer.capacity();
     if (isFull) {
       input = new NativeBuffer(Frame.HEADER_BYTES + Frame.BYTES_MAX);
     }
     if (isFull || start > 0) {
-      input.bytes().put(0, old, start, inputEnd);
+      input.bytes().put(0, oldBuffer, start, inputEnd);
     }
   }
 
@@ -169,7 +169,7 @@ public final class FrameSocket implements AutoCloseable {
   public void close() {
     if (!isClosed) {
       isClosed = true;
-      Libc.CLOSE.attempt(descriptor);
+      Libc.CLOSE.tryCall(descriptor);
     }
   }
 }

@@ -28,6 +28,6 @@ public record MountLayout(List<String> directories, List<String> covered, String
 
   /** Reads a layout. */
   public static MountLayout read(Frame frame) {
-    return new MountLayout(frame.texts(), frame.texts(), frame.text());
+    return new MountLayout(frame.readStrings(), frame.readStrings(), frame.readString());
   }
 }

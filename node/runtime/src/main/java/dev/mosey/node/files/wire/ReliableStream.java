@@ -14,24 +14,24 @@ public final class ReliableStream {
   /** The current connection. */
   public interface Connection {
     /** Sends a frame along with the number of frames that this side has received. */
-    void queue(Frame frame, long acknowledged);
+    void queue(Frame frame, long acknowledgedCount);
   }
 
   private final Deque<Frame> unacknowledged = new ArrayDeque<>();
   private Connection connection;
-  private long acknowledged;
-  private long received;
+  private long acknowledgedCount;
+  private long receivedCount;
   private long bytesSinceAcknowledgement;
 
   /** Returns how many frames have arrived, for the handshake of a new connection. */
-  public long received() {
-    return received;
+  public long receivedCount() {
+    return receivedCount;
   }
 
   /** Resumes on a new connection, after the number of frames that the peer has received. */
-  public void resume(Connection next, long peerReceived) {
+  public void resume(Connection newConnection, long peerReceived) {
     discardThrough(peerReceived);
-    connection = next;
+    connection = newConnection;
     unacknowledged.forEach(this::transmit);
   }
 
@@ -57,8 +57,8 @@ public final class ReliableStream {
     if (!frame.hasMore()) {
       return false;
     }
-    received++;
-    bytesSinceAcknowledgement += frame.rest().remaining();
+    receivedCount++;
+    bytesSinceAcknowledgement += frame.remainingBytes().remaining();
     if (bytesSinceAcknowledgement >= ACKNOWLEDGE_BYTES) {
       acknowledge();
     }
@@ -68,12 +68,12 @@ public final class ReliableStream {
   private void transmit(Frame frame) {
     if (connection != null) {
       bytesSinceAcknowledgement = 0;
-      connection.queue(frame, received);
+      connection.queue(frame, receivedCount);
     }
   }
 
   private void discardThrough(long count) {
-    for (; acknowledged < count; acknowledged++) {
+    for (; acknowledgedCount < count; acknowledgedCount++) {
       unacknowledged.remove();
     }
   }

@@ -15,6 +15,6 @@ public record Target(long handle, String path, FileId id) {
 
   /** Reads a target. */
   public static Target read(Frame frame) {
-    return new Target(frame.number(), frame.text(), FileId.read(frame));
+    return new Target(frame.readLong(), frame.readString(), FileId.read(frame));
   }
 }

@@ -9,7 +9,7 @@ import scala.concurrent.Promise;
 final class Futures {
   private Futures() {}
 
-  static <T> Future<T> of(CompletableFuture<? extends T> future) {
+  static <T> Future<T> toScala(CompletableFuture<? extends T> future) {
     Promise<T> promise = scala.concurrent.Promise$.MODULE$.apply();
     future.whenComplete(
         (value, failure) -> {

@@ -30,19 +30,19 @@ final class SnapshotParts extends OutputStream {
   private final BooksStore store;
   private final byte[] prefix;
   private final byte[] buffer = new byte[COMMIT_BYTES];
-  private int filled;
-  private int count;
+  private int bufferedBytes;
+  private int partCount;
 
   SnapshotParts(BooksStore store, String persistenceId, long sequenceNumber) {
     this.store = store;
-    this.prefix = RowKeys.numbered(all(persistenceId), sequenceNumber);
+    this.prefix = RowKeys.numbered(partsPrefix(persistenceId), sequenceNumber);
   }
 
   /**
    * Returns the key prefix of all parts. It cannot collide, because persistence IDs contain no
    * slash.
    */
-  private static byte[] all(String persistenceId) {
+  private static byte[] partsPrefix(String persistenceId) {
     return RowKeys.prefix(persistenceId + "/part");
   }
 
@@ -53,25 +53,25 @@ final class SnapshotParts extends OutputStream {
 
   @Override
   public void write(byte[] bytes, int from, int length) {
-    for (int done = 0; done < length; ) {
-      if (filled == COMMIT_BYTES) {
+    for (int copiedBytes = 0; copiedBytes < length; ) {
+      if (bufferedBytes == COMMIT_BYTES) {
         commit();
       }
-      int step = Math.min(length - done, COMMIT_BYTES - filled);
-      System.arraycopy(bytes, from + done, buffer, filled, step);
-      filled += step;
-      done += step;
+      int copyLength = Math.min(length - copiedBytes, COMMIT_BYTES - bufferedBytes);
+      System.arraycopy(bytes, from + copiedBytes, buffer, bufferedBytes, copyLength);
+      bufferedBytes += copyLength;
+      copiedBytes += copyLength;
     }
   }
 
   private void commit() {
     Commit commit = new Commit();
-    for (int from = 0; from < filled; from += PART_BYTES) {
-      byte[] part = Arrays.copyOfRange(buffer, from, Math.min(filled, from + PART_BYTES));
-      commit.put(Family.SNAPSHOTS, RowKeys.numbered(prefix, count++), part);
+    for (int from = 0; from < bufferedBytes; from += PART_BYTES) {
+      byte[] part = Arrays.copyOfRange(buffer, from, Math.min(bufferedBytes, from + PART_BYTES));
+      commit.put(Family.SNAPSHOTS, RowKeys.numbered(prefix, partCount++), part);
     }
     store.commitAll(List.of(commit));
-    filled = 0;
+    bufferedBytes = 0;
   }
 
   /**
@@ -79,33 +79,34 @@ final class SnapshotParts extends OutputStream {
    * commit.
    */
   int finish() {
-    if (count > 0) {
+    if (partCount > 0) {
       commit();
     }
-    return count;
+    return partCount;
   }
 
   /** Returns a stream over the snapshot that loads one part at a time. */
   @SuppressWarnings("JdkObsolete") // SequenceInputStream requires an Enumeration.
-  static InputStream read(BooksStore store, String persistenceId, long sequenceNumber, int count) {
-    byte[] prefix = RowKeys.numbered(all(persistenceId), sequenceNumber);
+  static InputStream read(
+      BooksStore store, String persistenceId, long sequenceNumber, int partCount) {
+    byte[] prefix = RowKeys.numbered(partsPrefix(persistenceId), sequenceNumber);
     return new SequenceInputStream(
         new Enumeration<InputStream>() {
-          private int next;
+          private int nextPart;
 
           @Override
           public boolean hasMoreElements() {
-            return next < count;
+            return nextPart < partCount;
           }
 
           @Override
           public InputStream nextElement() {
-            return part(store, RowKeys.numbered(prefix, next++));
+            return openPart(store, RowKeys.numbered(prefix, nextPart++));
           }
         });
   }
 
-  private static InputStream part(BooksStore store, byte[] key) {
+  private static InputStream openPart(BooksStore store, byte[] key) {
     return new ByteArrayInputStream(
         store
             .get(Family.SNAPSHOTS, key)
@@ -117,8 +118,9 @@ final class SnapshotParts extends OutputStream {
     if (from > to) {
       return;
     }
-    byte[] prefix = all(persistenceId);
-    byte[] end = to == Long.MAX_VALUE ? RowKeys.after(prefix) : RowKeys.numbered(prefix, to + 1);
+    byte[] prefix = partsPrefix(persistenceId);
+    byte[] end =
+        to == Long.MAX_VALUE ? RowKeys.upperBound(prefix) : RowKeys.numbered(prefix, to + 1);
     commit.deleteRange(Family.SNAPSHOTS, RowKeys.numbered(prefix, Math.max(0, from)), end);
   }
 }

@@ -42,70 +42,70 @@ public class StoreJournal extends AsyncWriteJournal {
         }
         commit.addAll(serialized);
         rejections.add(Optional.empty());
-      } catch (Exception notSerializable) {
-        rejections.add(Optional.of(notSerializable));
+      } catch (Exception e) {
+        rejections.add(Optional.of(e));
       }
     }
-    return Futures.of(store.commit(commit).thenApply(nothing -> rejections));
+    return Futures.toScala(store.commit(commit).thenApply(unused -> rejections));
   }
 
   private void put(Commit commit, PersistentRepr event) {
-    PersistentRepr plain =
+    PersistentRepr untaggedEvent =
         event.payload() instanceof Tagged tagged ? event.withPayload(tagged.payload()) : event;
     byte[] key = RowKeys.numbered(RowKeys.prefix(event.persistenceId()), event.sequenceNr());
-    commit.put(Family.EVENTS, key, serialization.serialize(plain).get());
+    commit.put(Family.EVENTS, key, serialization.serialize(untaggedEvent).get());
   }
 
   @Override
   public Future<Void> doAsyncDeleteMessagesTo(String persistenceId, long toSequenceNumber) {
     byte[] prefix = RowKeys.prefix(persistenceId);
-    CompletableFuture<Void> deleted =
+    CompletableFuture<Void> deletion =
         store
-            .readAfterWrites(() -> highest(prefix))
+            .readAfterWrites(() -> highestSequenceNumber(prefix))
             .thenCompose(
                 highest -> {
                   long to = Math.min(toSequenceNumber, highest);
-                  byte[] mark = ByteBuffer.allocate(Long.BYTES).putLong(highest).array();
+                  byte[] marker = ByteBuffer.allocate(Long.BYTES).putLong(highest).array();
                   return store.commit(
                       new Commit()
-                          .put(Family.META, markKey(prefix), mark)
+                          .put(Family.META, markerKey(prefix), marker)
                           .deleteRange(
                               Family.EVENTS,
                               prefix,
                               RowKeys.numbered(prefix, Math.max(0, to) + 1)));
                 });
-    return Futures.of(deleted);
+    return Futures.toScala(deletion);
   }
 
   @Override
   public Future<Long> doAsyncReadHighestSequenceNr(String persistenceId, long from) {
     byte[] prefix = RowKeys.prefix(persistenceId);
-    return Futures.of(store.readAfterWrites(() -> highest(prefix)));
+    return Futures.toScala(store.readAfterWrites(() -> highestSequenceNumber(prefix)));
   }
 
   /**
    * Returns the highest sequence number. A marker preserves it when events are deleted, so that
    * numbering never restarts.
    */
-  private long highest(byte[] prefix) {
-    long[] found = new long[1];
-    store.scanDown(
+  private long highestSequenceNumber(byte[] prefix) {
+    long[] lastStored = new long[1];
+    store.scanReverse(
         Family.EVENTS,
         prefix,
-        RowKeys.after(prefix),
+        RowKeys.upperBound(prefix),
         (key, value) -> {
-          found[0] = RowKeys.number(key);
+          lastStored[0] = RowKeys.number(key);
           return false;
         });
-    long marked =
+    long markerValue =
         store
-            .get(Family.META, markKey(prefix))
-            .map(mark -> ByteBuffer.wrap(mark).getLong())
+            .get(Family.META, markerKey(prefix))
+            .map(marker -> ByteBuffer.wrap(marker).getLong())
             .orElse(0L);
-    return Math.max(found[0], marked);
+    return Math.max(lastStored[0], markerValue);
   }
 
-  private static byte[] markKey(byte[] prefix) {
+  private static byte[] markerKey(byte[] prefix) {
     byte[] name = RowKeys.prefix("deleted");
     return ByteBuffer.allocate(name.length + prefix.length).put(name).put(prefix).array();
   }
@@ -115,21 +115,22 @@ public class StoreJournal extends AsyncWriteJournal {
       String persistenceId, long from, long to, long max, Consumer<PersistentRepr> replay) {
     byte[] prefix = RowKeys.prefix(persistenceId);
     if (max == 0 || from > to) {
-      return Futures.of(store.barrier());
+      return Futures.toScala(store.barrier());
     }
     byte[] first = RowKeys.numbered(prefix, Math.max(0, from));
-    byte[] end = to == Long.MAX_VALUE ? RowKeys.after(prefix) : RowKeys.numbered(prefix, to + 1);
-    return Futures.of(
+    byte[] end =
+        to == Long.MAX_VALUE ? RowKeys.upperBound(prefix) : RowKeys.numbered(prefix, to + 1);
+    return Futures.toScala(
         store.readAfterWrites(
             () -> {
-              long[] left = new long[] {max};
+              long[] remaining = new long[] {max};
               store.scan(
                   Family.EVENTS,
                   first,
                   end,
                   (key, value) -> {
                     replay.accept(serialization.deserialize(value, PersistentRepr.class).get());
-                    return --left[0] > 0;
+                    return --remaining[0] > 0;
                   });
               return null;
             }));

@@ -29,12 +29,12 @@ import scala.concurrent.Future;
  * it may have been deleted.
  *
  * <p>A record holds the timestamp and Pekko's serialized snapshot. For a large snapshot, it holds
- * the timestamp, {@link #IN_PARTS}, the number of {@link SnapshotParts}, the serializer ID and the
- * manifest.
+ * the timestamp, {@link #MULTIPART_MARKER}, the number of {@link SnapshotParts}, the serializer ID
+ * and the manifest.
  */
 public final class StoreSnapshots extends SnapshotStore {
   /** Takes the place of Pekko's header length, which is never negative. */
-  private static final int IN_PARTS = -1;
+  private static final int MULTIPART_MARKER = -1;
 
   private final BooksStore store = StoreSetup.storeOf(context().system());
   private final Serialization serialization = SerializationExtension.get(context().system());
@@ -42,13 +42,13 @@ public final class StoreSnapshots extends SnapshotStore {
   @Override
   public Future<Optional<SelectedSnapshot>> doLoadAsync(
       String persistenceId, SnapshotSelectionCriteria criteria) {
-    return Futures.of(store.readAfterWrites(() -> load(persistenceId, criteria)));
+    return Futures.toScala(store.readAfterWrites(() -> load(persistenceId, criteria)));
   }
 
   private Optional<SelectedSnapshot> load(
       String persistenceId, SnapshotSelectionCriteria criteria) {
-    SelectedSnapshot[] found = new SelectedSnapshot[1];
-    down(
+    SelectedSnapshot[] result = new SelectedSnapshot[1];
+    scanNewestFirst(
         persistenceId,
         criteria,
         (key, value) -> {
@@ -58,31 +58,31 @@ public final class StoreSnapshots extends SnapshotStore {
           }
           SnapshotMetadata metadata =
               new SnapshotMetadata(persistenceId, RowKeys.number(key), timestamp);
-          found[0] = SelectedSnapshot.create(metadata, read(metadata, value));
+          result[0] = SelectedSnapshot.create(metadata, read(metadata, value));
           return false;
         });
-    return Optional.ofNullable(found[0]);
+    return Optional.ofNullable(result[0]);
   }
 
   private Object read(SnapshotMetadata metadata, byte[] value) {
-    ByteBuffer rest = ByteBuffer.wrap(value).position(Long.BYTES);
-    if (rest.getInt() != IN_PARTS) {
+    ByteBuffer buffer = ByteBuffer.wrap(value).position(Long.BYTES);
+    if (buffer.getInt() != MULTIPART_MARKER) {
       byte[] bytes = Arrays.copyOfRange(value, Long.BYTES, value.length);
       return serialization.deserialize(bytes, Snapshot.class).get().data();
     }
-    int count = rest.getInt();
+    int partCount = buffer.getInt();
     StreamedSerializer serializer =
-        (StreamedSerializer) serialization.serializerByIdentity().apply(rest.getInt());
-    String manifest = StandardCharsets.UTF_8.decode(rest).toString();
+        (StreamedSerializer) serialization.serializerByIdentity().apply(buffer.getInt());
+    String manifest = StandardCharsets.UTF_8.decode(buffer).toString();
     try (InputStream in =
-        SnapshotParts.read(store, metadata.persistenceId(), metadata.sequenceNr(), count)) {
+        SnapshotParts.read(store, metadata.persistenceId(), metadata.sequenceNr(), partCount)) {
       return serializer.read(in, manifest);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
   }
 
-  private void down(
+  private void scanNewestFirst(
       String persistenceId,
       SnapshotSelectionCriteria criteria,
       BiPredicate<byte[], byte[]> visitor) {
@@ -92,8 +92,9 @@ public final class StoreSnapshots extends SnapshotStore {
       return;
     }
     byte[] from = RowKeys.numbered(prefix, Math.max(0, criteria.minSequenceNr()));
-    byte[] to = max == Long.MAX_VALUE ? RowKeys.after(prefix) : RowKeys.numbered(prefix, max + 1);
-    store.scanDown(Family.SNAPSHOTS, from, to, visitor);
+    byte[] to =
+        max == Long.MAX_VALUE ? RowKeys.upperBound(prefix) : RowKeys.numbered(prefix, max + 1);
+    store.scanReverse(Family.SNAPSHOTS, from, to, visitor);
   }
 
   private static boolean matches(long timestamp, SnapshotSelectionCriteria criteria) {
@@ -103,7 +104,7 @@ public final class StoreSnapshots extends SnapshotStore {
   /** Serializes on the reader pool, so that a large snapshot does not block other work. */
   @Override
   public Future<Void> doSaveAsync(SnapshotMetadata metadata, Object snapshot) {
-    return Futures.of(
+    return Futures.toScala(
         store
             .readAfterWrites(() -> recordOf(metadata, snapshot))
             .thenCompose(
@@ -120,14 +121,14 @@ public final class StoreSnapshots extends SnapshotStore {
       } catch (IOException e) {
         throw new UncheckedIOException(e);
       }
-      int count = parts.finish();
-      if (count > 0) {
+      int partCount = parts.finish();
+      if (partCount > 0) {
         byte[] manifest =
             Serializers.manifestFor(serializer, snapshot).getBytes(StandardCharsets.UTF_8);
         return ByteBuffer.allocate(Long.BYTES + 3 * Integer.BYTES + manifest.length)
             .putLong(metadata.timestamp())
-            .putInt(IN_PARTS)
-            .putInt(count)
+            .putInt(MULTIPART_MARKER)
+            .putInt(partCount)
             .putInt(serializer.identifier())
             .put(manifest)
             .array();
@@ -149,35 +150,37 @@ public final class StoreSnapshots extends SnapshotStore {
     Commit commit = new Commit().delete(Family.SNAPSHOTS, keyOf(metadata));
     SnapshotParts.delete(
         commit, metadata.persistenceId(), metadata.sequenceNr(), metadata.sequenceNr());
-    return Futures.of(store.commit(commit));
+    return Futures.toScala(store.commit(commit));
   }
 
   @Override
   public Future<Void> doDeleteAsync(String persistenceId, SnapshotSelectionCriteria criteria) {
-    return Futures.of(
-        store.readAfterWrites(() -> deletion(persistenceId, criteria)).thenCompose(store::commit));
+    return Futures.toScala(
+        store
+            .readAfterWrites(() -> deletionCommit(persistenceId, criteria))
+            .thenCompose(store::commit));
   }
 
   /**
    * Builds a commit that deletes the matching snapshots and their parts, including parts of
    * unfinished snapshots.
    */
-  private Commit deletion(String persistenceId, SnapshotSelectionCriteria criteria) {
+  private Commit deletionCommit(String persistenceId, SnapshotSelectionCriteria criteria) {
     Commit commit = new Commit();
-    long[] last = new long[] {criteria.maxSequenceNr()};
-    down(
+    long[] rangeEnd = new long[] {criteria.maxSequenceNr()};
+    scanNewestFirst(
         persistenceId,
         criteria,
         (key, value) -> {
           if (matches(ByteBuffer.wrap(value).getLong(), criteria)) {
             commit.delete(Family.SNAPSHOTS, key);
           } else {
-            SnapshotParts.delete(commit, persistenceId, RowKeys.number(key) + 1, last[0]);
-            last[0] = RowKeys.number(key) - 1;
+            SnapshotParts.delete(commit, persistenceId, RowKeys.number(key) + 1, rangeEnd[0]);
+            rangeEnd[0] = RowKeys.number(key) - 1;
           }
           return true;
         });
-    SnapshotParts.delete(commit, persistenceId, criteria.minSequenceNr(), last[0]);
+    SnapshotParts.delete(commit, persistenceId, criteria.minSequenceNr(), rangeEnd[0]);
     return commit;
   }
 }

@@ -53,9 +53,9 @@ class MountFailuresTest {
             "set -e; for i in $(seq 60); do echo $i; echo $i >>log; mkdir d; mv d e; rmdir e;"
                 + " done");
     for (int line = 1; line <= 60; line++) {
-      assertThat(task.line()).isEqualTo(Integer.toString(line));
+      assertThat(task.readLine()).isEqualTo(Integer.toString(line));
       if (line % 8 == 0) {
-        mount.cut(true);
+        mount.dropConnections(true);
       }
     }
     assertThat(task.finish().outcome()).isEqualTo(Outcome.DELIVERED);
@@ -64,42 +64,45 @@ class MountFailuresTest {
   }
 
   @Test
-  void aSupersededAttemptChangesNothingAndLosesItsLocksWhileItsNeighborGoesOn() throws IOException {
-    TestMount.Task old = mount.start("beta", "exec 8>>out; " + HOLD_LOCK + "; echo late >&8");
+  void fencesSupersededAttemptWithoutAffectingOtherTask() throws IOException {
+    TestMount.Task supersededTask =
+        mount.start("beta", "exec 8>>out; " + HOLD_LOCK + "; echo late >&8");
     TestMount.Task neighbor = mount.start("beta", "exec 8>>out; echo open; read; echo mine >&8");
-    assertThat(List.of(old.line(), neighbor.line())).containsExactly("locked", "open");
-    old.revoke();
+    assertThat(List.of(supersededTask.readLine(), neighbor.readLine()))
+        .containsExactly("locked", "open");
+    supersededTask.revoke();
     TestMount.await(() -> !isLocked());
-    old.proceed();
-    old.lost.orTimeout(60, TimeUnit.SECONDS).join();
-    old.kill();
-    assertThat(old.finish().outcome()).isEqualTo(Outcome.LOST);
+    supersededTask.proceed();
+    supersededTask.lost.orTimeout(60, TimeUnit.SECONDS).join();
+    supersededTask.kill();
+    assertThat(supersededTask.finish().outcome()).isEqualTo(Outcome.LOST);
     neighbor.proceed();
     assertThat(neighbor.finish().outcome()).isEqualTo(Outcome.DELIVERED);
     assertThat(mount.file("out")).hasContent("mine");
   }
 
   @Test
-  void whileTheHomeIsUnreachableCallsBlockAndTheTaskCanBeKilled() throws IOException {
-    TestMount.Task killed = mount.start("beta", "exec 8>a; echo ready; read; echo x >&8; mkdir b");
-    TestMount.Task patient = mount.start("beta", "echo ready; read; echo kept >c");
-    assertThat(List.of(killed.line(), patient.line())).containsOnly("ready");
-    mount.cut(false);
-    killed.proceed();
-    TestMount.await(() -> killed.mounted.usage().blockedMillis() > 0);
-    killed.kill();
-    assertThat(killed.exitStatus()).isEqualTo(137);
-    patient.proceed();
-    TestMount.await(() -> patient.mounted.usage().blockedMillis() > 0);
-    mount.cut(true);
-    assertThat(patient.finish().outcome()).isEqualTo(Outcome.DELIVERED);
+  void callsBlockButTaskIsKillableWhileHomeIsUnreachable() throws IOException {
+    TestMount.Task killedTask =
+        mount.start("beta", "exec 8>a; echo ready; read; echo x >&8; mkdir b");
+    TestMount.Task waitingTask = mount.start("beta", "echo ready; read; echo kept >c");
+    assertThat(List.of(killedTask.readLine(), waitingTask.readLine())).containsOnly("ready");
+    mount.dropConnections(false);
+    killedTask.proceed();
+    TestMount.await(() -> killedTask.taskMount.usage().blockedMillis() > 0);
+    killedTask.kill();
+    assertThat(killedTask.exitStatus()).isEqualTo(137);
+    waitingTask.proceed();
+    TestMount.await(() -> waitingTask.taskMount.usage().blockedMillis() > 0);
+    mount.dropConnections(true);
+    assertThat(waitingTask.finish().outcome()).isEqualTo(Outcome.DELIVERED);
     assertThat(mount.file("c")).hasContent("kept");
   }
 
   @Test
-  void aLockIsNeverFreeWhileTheHomesDaemonRestarts() throws IOException {
+  void lockSurvivesHomeDaemonRestart() throws IOException {
     TestMount.Task task = mount.start("beta", HOLD_LOCK);
-    assertThat(task.line()).isEqualTo("locked");
+    assertThat(task.readLine()).isEqualTo("locked");
     mount.restartHome(false);
     assertThat(mount.run("beta", "flock -n lock true || echo taken")).isEqualTo("taken");
     task.proceed();
@@ -109,18 +112,18 @@ class MountFailuresTest {
   }
 
   @Test
-  void afterACrashOfTheFileServerOnlyTasksWithLocksAreLost() throws IOException {
+  void fileServerCrashLosesOnlyTasksWithLocks() throws IOException {
     Files.writeString(mount.file("input"), "old");
     TestMount.Task locker = mount.start("beta", HOLD_LOCK);
     TestMount.Task writer =
         mount.start(
             "beta",
             "exec 8>open; cat input >&8; echo ready; read; echo x >&8; touch a; flock a cat input");
-    assertThat(List.of(locker.line(), writer.line())).containsExactly("locked", "ready");
+    assertThat(List.of(locker.readLine(), writer.readLine())).containsExactly("locked", "ready");
     mount.restartHome(true);
     Files.writeString(mount.file("input"), "newer");
     writer.proceed();
-    assertThat(writer.rest()).isEqualTo("newer");
+    assertThat(writer.readRemainingOutput()).isEqualTo("newer");
     assertThat(writer.finish().outcome()).isEqualTo(Outcome.DELIVERED);
     assertThat(mount.file("open")).hasContent("oldx");
     locker.lost.orTimeout(60, TimeUnit.SECONDS).join();
@@ -129,10 +132,10 @@ class MountFailuresTest {
   }
 
   @Test
-  void aRejectedWriteFailsTheTaskEvenIfItIgnoresTheError() throws Exception {
+  void rejectedWriteFailsTaskThatIgnoresError() throws Exception {
     mount.run("beta", ":");
-    String server = Long.toString(mount.helpersOf("alpha").getFirst().pid());
-    assertThat(new ProcessBuilder("prlimit", "--fsize=10", "--pid", server).start().waitFor())
+    String serverPid = Long.toString(mount.helpersOf("alpha").getFirst().pid());
+    assertThat(new ProcessBuilder("prlimit", "--fsize=10", "--pid", serverPid).start().waitFor())
         .isZero();
     TestMount.Task task = mount.start("beta", "echo more than ten bytes >result; true");
     TaskMount.Result result = task.finish();
@@ -142,9 +145,9 @@ class MountFailuresTest {
   }
 
   @Test
-  void theTasksOfAMountThatDiesAreLostAndTheNextTaskGetsANewOne() throws IOException {
+  void mountCrashLosesTasksAndNextTaskRemounts() throws IOException {
     TestMount.Task task = mount.start("beta", "echo ready; read");
-    assertThat(task.line()).isEqualTo("ready");
+    assertThat(task.readLine()).isEqualTo("ready");
     mount.helpersOf("beta").forEach(TestMount::kill);
     task.lost.orTimeout(60, TimeUnit.SECONDS).join();
     task.proceed();

@@ -36,7 +36,7 @@ class MountSemanticsTest {
     Path mounted = Files.createDirectory(mount.file("random-" + seed));
     Files.createFile(mount.file(mounted.getFileName() + ".lock"));
     TestMount.Task probe = mount.start("beta", ":");
-    Path real = probe.mounted.mount().visible(mounted);
+    Path real = probe.taskMount.mount().visiblePath(mounted);
     probe.finish();
     String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
     String output =
@@ -58,13 +58,13 @@ class MountSemanticsTest {
   }
 
   @Test
-  void randomOperationsGiveTheResultsOfALocalDirectory(@TempDir Path local) throws IOException {
+  void randomOperationsMatchLocalDirectory(@TempDir Path local) throws IOException {
     compareRandomOperations(
         mount, local, Long.getLong("mosey.seed", 1), Integer.getInteger("mosey.operations", 5_000));
   }
 
   @Test
-  void aTaskSeesEverythingThatWasWrittenBeforeItStarted() throws IOException {
+  void taskSeesAllWritesFromBeforeStart() throws IOException {
     Files.createDirectory(mount.file("fresh"));
     for (int round = 0; round < 10; round++) {
       Files.writeString(mount.file("fresh/same-size"), "v" + round);
@@ -76,7 +76,7 @@ class MountSemanticsTest {
   }
 
   @Test
-  void aWriteThroughAHardLinkInAnUnwatchedDirectoryIsSeenByTheNextTask() throws IOException {
+  void nextTaskSeesWriteThroughUnwatchedHardLink() throws IOException {
     Path outside = Files.writeString(root.resolve("outside"), "old");
     Files.createLink(mount.file("linked"), outside);
     assertThat(mount.run("beta", "cat linked")).isEqualTo("old");
@@ -98,19 +98,19 @@ class MountSemanticsTest {
         done
         """;
     List<TestMount.Task> tasks = List.of(mount.start("beta", script), mount.start("gamma", script));
-    Process onHome =
+    Process homeProcess =
         new ProcessBuilder("bash", "-c", script).directory(mount.directory.toFile()).start();
     for (TestMount.Task task : tasks) {
-      assertThat(task.rest()).isEmpty();
+      assertThat(task.readRemainingOutput()).isEmpty();
       assertThat(task.finish().outcome()).isEqualTo(Outcome.DELIVERED);
     }
-    assertThat(onHome.waitFor()).isZero();
+    assertThat(homeProcess.waitFor()).isZero();
     assertThat(mount.file("counter")).hasContent("120");
     assertThat(Files.readAllLines(mount.file("log"))).hasSize(120).containsOnly("0".repeat(5000));
   }
 
   @Test
-  void sqliteKeepsEveryUpdateFromTwoMachinesAndNeverSharesAWriteAheadLog() throws IOException {
+  void sqliteKeepsUpdatesFromTwoHostsAndNeverSharesWal() throws IOException {
     String update =
         """
         python3 - <<'E'
@@ -122,7 +122,7 @@ class MountSemanticsTest {
         E
         """;
     for (TestMount.Task task : List.of(mount.start("beta", update), mount.start("gamma", update))) {
-      assertThat(task.rest()).isEmpty();
+      assertThat(task.readRemainingOutput()).isEmpty();
       task.finish();
     }
     String open =
@@ -135,18 +135,19 @@ class MountSemanticsTest {
             + " (1)')\n";
     TestMount.Task holder =
         mount.start("beta", open.formatted("wal") + hold + "print('open'); input()\"");
-    assertThat(holder.line()).isEqualTo("open");
+    assertThat(holder.readLine()).isEqualTo("open");
     assertThat(mount.run("beta", open.formatted("wal") + count)).isEqualTo("1");
     // SQLite itself would retry this lock for ten seconds before it reports an error.
     String connect = "python3 -c 'from fcntl import *; lockf(3, LOCK_SH | LOCK_NB, 1, 128)'";
-    assertThat(mount.start("gamma", connect + " 3<>wal.db-shm").rest()).contains("BlockingIOError");
+    assertThat(mount.start("gamma", connect + " 3<>wal.db-shm").readRemainingOutput())
+        .contains("BlockingIOError");
     holder.proceed();
     holder.finish();
     assertThat(mount.run("gamma", open.formatted("wal") + count)).isEqualTo("1");
   }
 
   @Test
-  void aProgramIsBuiltAndMappedOnAHostAndThenRunsAtHome() throws Exception {
+  void executableAndMmapWritesReachHome() throws Exception {
     mount.run(
         "beta",
         """
@@ -158,7 +159,7 @@ class MountSemanticsTest {
   }
 
   @Test
-  void aHugeDirectoryIsListedCompletelyAndInTheHomesOrder() throws IOException {
+  void listsHugeDirectoryCompletelyInHomeOrder() throws IOException {
     Path huge = Files.createDirectory(mount.file("huge"));
     for (int i = 0; i < 4_500; i++) {
       Files.createLink(
@@ -172,12 +173,14 @@ class MountSemanticsTest {
   }
 
   @Test
-  void aHiddenPathIsNotServedUnderAnyName(@TempDir Path other) throws IOException {
-    Path key = Files.createDirectories(other.resolve("home/.ssh")).resolve("key");
-    Files.createLink(other.resolve("home/copy"), Files.writeString(key, "private"));
-    Files.createDirectories(other.resolve("home/.config/secret"));
-    try (TestMount own = new TestMount(other, 1000)) {
-      assertThat(own.run("beta", "ls -AR; cat copy; mv .config moved; rm .ssh; readlink .ssh"))
+  void hiddenPathIsNotServedUnderAnyName(@TempDir Path otherRoot) throws IOException {
+    Path key = Files.createDirectories(otherRoot.resolve("home/.ssh")).resolve("key");
+    Files.createLink(otherRoot.resolve("home/copy"), Files.writeString(key, "private"));
+    Files.createDirectories(otherRoot.resolve("home/.config/secret"));
+    try (TestMount separateMount = new TestMount(otherRoot, 1000)) {
+      assertThat(
+              separateMount.run(
+                  "beta", "ls -AR; cat copy; mv .config moved; rm .ssh; readlink .ssh"))
           .contains("copy: No such file", "'moved': Permission denied", "'.ssh': Permission denied")
           .containsPattern("/tmp/mosey-mount-\\w+/0/.ssh")
           .doesNotContain("private", "secret", "key");
@@ -185,8 +188,8 @@ class MountSemanticsTest {
   }
 
   @Test
-  void withoutWatchesChangesAreStillSeenByTheNextTask(@TempDir Path other) throws IOException {
-    try (TestMount unwatched = new TestMount(other, 0)) {
+  void nextTaskSeesChangesWithoutWatches(@TempDir Path otherRoot) throws IOException {
+    try (TestMount unwatched = new TestMount(otherRoot, 0)) {
       for (int round = 0; round < 3; round++) {
         Files.writeString(unwatched.file("value"), "v" + round);
         Files.createFile(unwatched.file("new-" + round));

@@ -41,8 +41,8 @@ final class RandomFileOperations {
   private static final int SLOTS = 6;
   private static final int BYTES_MAX = 700_000;
 
-  private final NativeBuffer first = new NativeBuffer(4096);
-  private final NativeBuffer second = new NativeBuffer(4096);
+  private final NativeBuffer firstBuffer = new NativeBuffer(4096);
+  private final NativeBuffer secondBuffer = new NativeBuffer(4096);
   private final NativeBuffer data = new NativeBuffer(BYTES_MAX);
   private final long[] descriptors = new long[SLOTS];
 
@@ -62,13 +62,13 @@ final class RandomFileOperations {
       if (isOnHome) {
         mounted.barrier(arguments[0]);
       }
-      String found = mounted.apply(arguments[isOnHome ? 1 : 0], seed, isOnHome);
+      String actual = mounted.apply(arguments[isOnHome ? 1 : 0], seed, isOnHome);
       String expected = local.apply(arguments[2], seed, isOnHome);
       if (isOnHome) {
         mounted.barrier(arguments[0]);
       }
-      if (!found.equals(expected)) {
-        System.out.println("step " + step + ": " + found + " instead of " + expected);
+      if (!actual.equals(expected)) {
+        System.out.println("step " + step + ": " + actual + " instead of " + expected);
         System.exit(1);
       }
       succeeded += expected.contains("= -") ? 0 : 1;
@@ -78,7 +78,7 @@ final class RandomFileOperations {
 
   /** Acquiring a lock is a barrier in both directions. */
   private void barrier(String root) {
-    long file = Libc.OPEN.call(first.name(root + ".lock"), Flags.O_RDONLY);
+    long file = Libc.OPEN.call(firstBuffer.putName(root + ".lock"), Flags.O_RDONLY);
     Libc.FLOCK.call(file, 1);
     Libc.CLOSE.call(file);
   }
@@ -86,45 +86,47 @@ final class RandomFileOperations {
   private String apply(String root, long seed, boolean isOnHome) {
     SplittableRandom random = new SplittableRandom(seed);
     String name = PATHS.get(random.nextInt(PATHS.size()));
-    String other = PATHS.get(random.nextInt(PATHS.size()));
-    long path = first.name(root + "/" + name);
-    long otherPath = second.name(root + "/" + other);
+    String otherName = PATHS.get(random.nextInt(PATHS.size()));
+    long path = firstBuffer.putName(root + "/" + name);
+    long otherPath = secondBuffer.putName(root + "/" + otherName);
     int kind = random.nextInt(isOnHome ? 10 : 24);
     Object result =
-        kind < 10 ? changeByPath(kind, path, otherPath, other, random) : use(kind, path, random);
-    return (isOnHome ? "home " : "") + kind + " " + name + " " + other + " = " + result;
+        kind < 10
+            ? changeByPath(kind, path, otherPath, otherName, random)
+            : accessFile(kind, path, random);
+    return (isOnHome ? "home " : "") + kind + " " + name + " " + otherName + " = " + result;
   }
 
   private long changeByPath(
-      int kind, long path, long otherPath, String other, SplittableRandom random) {
-    int here = Flags.AT_FDCWD;
+      int kind, long path, long otherPath, String otherName, SplittableRandom random) {
+    int cwd = Flags.AT_FDCWD;
     return switch (kind) {
-      case 0 -> Libc.MKDIRAT.attempt(here, path, 0750);
-      case 1 -> Libc.UNLINKAT.attempt(here, path, random.nextBoolean() ? 0 : Flags.AT_REMOVEDIR);
-      case 2, 3 -> Libc.RENAMEAT2.attempt(here, path, here, otherPath, random.nextInt(3));
-      case 4 -> Libc.LINKAT.attempt(here, path, here, otherPath, 0);
+      case 0 -> Libc.MKDIRAT.tryCall(cwd, path, 0750);
+      case 1 -> Libc.UNLINKAT.tryCall(cwd, path, random.nextBoolean() ? 0 : Flags.AT_REMOVEDIR);
+      case 2, 3 -> Libc.RENAMEAT2.tryCall(cwd, path, cwd, otherPath, random.nextInt(3));
+      case 4 -> Libc.LINKAT.tryCall(cwd, path, cwd, otherPath, 0);
       case 5 ->
           random.nextInt(4) > 0
-              ? Libc.UNLINKAT.attempt(here, path, 0)
-              : Libc.SYMLINKAT.attempt(second.name(other), here, path);
-      case 6 -> Libc.CHMOD.attempt(path, 0700 | random.nextInt(0100));
-      case 7 -> Libc.TRUNCATE.attempt(path, size(random));
+              ? Libc.UNLINKAT.tryCall(cwd, path, 0)
+              : Libc.SYMLINKAT.tryCall(secondBuffer.putName(otherName), cwd, path);
+      case 6 -> Libc.CHMOD.tryCall(path, 0700 | random.nextInt(0100));
+      case 7 -> Libc.TRUNCATE.tryCall(path, size(random));
       default -> {
-        long file = Libc.OPEN.attempt(path, Flags.O_WRONLY | Flags.O_CREAT, 0640);
+        long file = Libc.OPEN.tryCall(path, Flags.O_WRONLY | Flags.O_CREAT, 0640);
         long written = file < 0 ? file : write(file, random);
-        Libc.CLOSE.attempt(file);
+        Libc.CLOSE.tryCall(file);
         yield written;
       }
     };
   }
 
-  private Object use(int kind, long path, SplittableRandom random) {
+  private Object accessFile(int kind, long path, SplittableRandom random) {
     int slot = random.nextInt(SLOTS);
     long file = descriptors[slot];
     return switch (kind) {
       case 10, 11, 12 -> {
-        Libc.CLOSE.attempt(file);
-        long opened = Libc.OPEN.attempt(path, OPEN_FLAGS[random.nextInt(OPEN_FLAGS.length)], 0644);
+        Libc.CLOSE.tryCall(file);
+        long opened = Libc.OPEN.tryCall(path, OPEN_FLAGS[random.nextInt(OPEN_FLAGS.length)], 0644);
         descriptors[slot] = Math.max(-1, opened);
         yield Math.min(0, opened);
       }
@@ -132,9 +134,9 @@ final class RandomFileOperations {
       case 16, 17 -> read(file, size(random), size(random));
       case 18 ->
           random.nextBoolean()
-              ? Libc.FTRUNCATE.attempt(file, size(random))
-              : Libc.FALLOCATE.attempt(file, 0, size(random), 1L + size(random));
-      case 19 -> stat(file, second.name(""), Flags.AT_EMPTY_PATH);
+              ? Libc.FTRUNCATE.tryCall(file, size(random))
+              : Libc.FALLOCATE.tryCall(file, 0, size(random), 1L + size(random));
+      case 19 -> stat(file, secondBuffer.putName(""), Flags.AT_EMPTY_PATH);
       case 20, 21 -> stat(Flags.AT_FDCWD, path, Flags.AT_SYMLINK_NOFOLLOW);
       default -> readWhole(path);
     };
@@ -148,25 +150,25 @@ final class RandomFileOperations {
     byte[] bytes = new byte[size(random)];
     random.nextBytes(bytes);
     data.bytes().put(0, bytes);
-    second.bytes().putLong(0, data.address()).putLong(8, bytes.length);
-    return Libc.PWRITEV2.attempt(file, second.address(), 1, size(random), 0);
+    secondBuffer.bytes().putLong(0, data.address()).putLong(8, bytes.length);
+    return Libc.PWRITEV2.tryCall(file, secondBuffer.address(), 1, size(random), 0);
   }
 
   private String read(long file, int offset, int length) {
-    long count = Libc.PREAD.attempt(file, data.address(), length, offset);
+    long count = Libc.PREAD.tryCall(file, data.address(), length, offset);
     return count + " #" + Arrays.hashCode(data.copy(0, (int) Math.max(0, count)));
   }
 
   private String readWhole(long path) {
-    long file = Libc.OPEN.attempt(path, Flags.O_RDONLY);
+    long file = Libc.OPEN.tryCall(path, Flags.O_RDONLY);
     if (file < 0) {
       return Long.toString(file);
     }
     ByteBuffer bytes = data.bytes();
-    long size = Libc.SYSCALL.attempt(Flags.SYS_GETDENTS64, file, data.address(), 32_768);
+    long size = Libc.SYSCALL.tryCall(Flags.SYS_GETDENTS64, file, data.address(), 32_768);
     Set<String> names = new TreeSet<>();
-    for (int at = 0; at < size; at += bytes.getShort(at + 16)) {
-      names.add(data.nameAt(at + 19) + ":" + bytes.get(at + 18));
+    for (int offset = 0; offset < size; offset += bytes.getShort(offset + 16)) {
+      names.add(data.nameAt(offset + 19) + ":" + bytes.get(offset + 18));
     }
     String content = size < 0 ? read(file, 0, BYTES_MAX) : names.toString();
     Libc.CLOSE.call(file);
@@ -174,7 +176,7 @@ final class RandomFileOperations {
   }
 
   private String stat(long directory, long path, int flags) {
-    long error = Libc.STATX.attempt(directory, path, flags, 0x7ff, data.address());
+    long error = Libc.STATX.tryCall(directory, path, flags, 0x7ff, data.address());
     ByteBuffer stat = data.bytes();
     int mode = Short.toUnsignedInt(stat.getShort(28));
     return error < 0

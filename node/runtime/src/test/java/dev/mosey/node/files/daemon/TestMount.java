@@ -50,7 +50,7 @@ final class TestMount implements AutoCloseable {
   final Path directory;
   private final Path data;
   private final FilesSettings settings;
-  private final ExecutorService blocking = Executors.newVirtualThreadPerTaskExecutor();
+  private final ExecutorService blockingExecutor = Executors.newVirtualThreadPerTaskExecutor();
   private final Map<String, FileService> hosts = new HashMap<>();
   private final Set<Socket> connections = ConcurrentHashMap.newKeySet();
   private final List<Task> tasks = new ArrayList<>();
@@ -70,19 +70,27 @@ final class TestMount implements AutoCloseable {
             watchesMax,
             1_000_000);
     home = service(HOME);
-    home.exports().complete(task -> true);
-    assumeTrue(home.ability().obstacle() == null, home.ability().obstacle());
+    home.exports().onAllReported(task -> true);
+    assumeTrue(home.mountCapability().obstacle() == null, home.mountCapability().obstacle());
     Exports exports = home.planner().plan("ann", directory, directory, List.of());
-    JobSpec bare = Json.parse("{\"user\":\"ann\"}".getBytes(StandardCharsets.UTF_8), JobSpec.class);
+    JobSpec baseSpec =
+        Json.parse("{\"user\":\"ann\"}".getBytes(StandardCharsets.UTF_8), JobSpec.class);
     spec =
-        bare.withOrigin(
+        baseSpec.withOrigin(
             new DirectoryOrigin(HOME, directory.toString(), "", null, null, exports, 1));
   }
 
   private FileService service(NodeName name) {
     try {
-      Path own = Files.createDirectories(data.resolve(name.value()));
-      return new FileService(name, settings, Users.ONE, own, List.of(), this::connect, blocking);
+      Path nodeDirectory = Files.createDirectories(data.resolve(name.value()));
+      return new FileService(
+          name,
+          settings,
+          Users.SINGLE_USER,
+          nodeDirectory,
+          List.of(),
+          this::connect,
+          blockingExecutor);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -92,29 +100,30 @@ final class TestMount implements AutoCloseable {
     if (!isReachable) {
       throw new IOException("unreachable");
     }
-    try (ServerSocket listening = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      Socket client = new Socket(listening.getInetAddress(), listening.getLocalPort());
-      Socket server = listening.accept();
-      for (Socket each : List.of(client, server)) {
-        each.setTcpNoDelay(true);
-        connections.add(each);
+    try (ServerSocket listener = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+      Socket client = new Socket(listener.getInetAddress(), listener.getLocalPort());
+      Socket server = listener.accept();
+      for (Socket socket : List.of(client, server)) {
+        socket.setTcpNoDelay(true);
+        connections.add(socket);
       }
-      blocking.submit(
+      blockingExecutor.submit(
           () -> {
             try (server) {
               home.exports().serve(line, server.getInputStream(), server.getOutputStream(), server);
             }
             return null;
           });
-      String answer = new String(client.getInputStream().readNBytes(3), StandardCharsets.US_ASCII);
-      return answer.equals("OK\n")
+      String response =
+          new String(client.getInputStream().readNBytes(3), StandardCharsets.US_ASCII);
+      return response.equals("OK\n")
           ? new BlobConnectionPool.Duplex(client, client.getInputStream(), client.getOutputStream())
           : null;
     }
   }
 
   /** Breaks every connection between the nodes. New ones succeed only if the home is reachable. */
-  void cut(boolean staysReachable) throws IOException {
+  void dropConnections(boolean staysReachable) throws IOException {
     isReachable = staysReachable;
     for (Socket connection : List.copyOf(connections)) {
       connections.remove(connection);
@@ -124,19 +133,21 @@ final class TestMount implements AutoCloseable {
 
   /** Replaces the home's daemon. Its file server stays, unless it is killed too. */
   void restartHome(boolean killsServer) throws IOException {
-    cut(false);
+    dropConnections(false);
     home.close();
     if (killsServer) {
       helpersOf(HOME.value()).forEach(TestMount::kill);
     }
     home = service(HOME);
     tasks.stream().filter(task -> task.isPlaced).forEach(Task::place);
-    home.exports().complete(task -> true);
+    home.exports().onAllReported(task -> true);
     isReachable = true;
   }
 
   List<ProcessHandle> helpersOf(String node) {
-    return ProcessHandle.allProcesses().filter(each -> runsIn(each, data.resolve(node))).toList();
+    return ProcessHandle.allProcesses()
+        .filter(process -> runsIn(process, data.resolve(node)))
+        .toList();
   }
 
   private static boolean runsIn(ProcessHandle process, Path directory) {
@@ -171,7 +182,7 @@ final class TestMount implements AutoCloseable {
   /** Runs a script on a host, waits until its writes reach the home, and returns its output. */
   String run(String host, String script) throws IOException {
     Task task = start(host, script);
-    String output = task.rest();
+    String output = task.readRemainingOutput();
     assertThat(task.finish().outcome()).as(output).isEqualTo(Outcome.DELIVERED);
     assertThat(task.exitStatus()).as(output).isZero();
     task.revoke();
@@ -187,7 +198,7 @@ final class TestMount implements AutoCloseable {
   /** A script running on a host. The test drives the script through stdin and stdout. */
   final class Task {
     final CompletableFuture<Void> lost = new CompletableFuture<>();
-    final TaskMount mounted;
+    final TaskMount taskMount;
     private final String host;
     private final ProcessId id;
     private final Process warden;
@@ -204,24 +215,24 @@ final class TestMount implements AutoCloseable {
               .mounts()
               .acquire(spec, false)
               .join();
-      mounted = mount.join(new AttemptKey(id.toString(), 1), () -> lost.complete(null));
+      taskMount = mount.join(new AttemptKey(id.toString(), 1), () -> lost.complete(null));
       List<String> command =
           new ArrayList<>(List.of("sh", "-c", "\"$@\" 4>/dev/null; exit $?", "warden"));
       command.addAll(
-          mount.command(mounted.key(), directory, null, false, List.of("bash", "-c", script)));
+          mount.command(taskMount.key(), directory, null, false, List.of("bash", "-c", script)));
       warden = new ProcessBuilder(command).redirectErrorStream(true).start();
       output = warden.inputReader(StandardCharsets.UTF_8);
     }
 
     private void place() {
       isPlaced = true;
-      home.exports().placed(id, 1, host, spec, null);
+      home.exports().onPlaced(id, 1, host, spec, null);
     }
 
     /** Has the home supersede the attempt. */
     void revoke() {
       isPlaced = false;
-      home.exports().removed(id);
+      home.exports().onRemoved(id);
     }
 
     /**
@@ -232,7 +243,7 @@ final class TestMount implements AutoCloseable {
       return home.exports().resume(new Resumption(id, 1, mark, wasRecorded)).join().obstacle();
     }
 
-    String line() throws IOException {
+    String readLine() throws IOException {
       return output.readLine();
     }
 
@@ -242,7 +253,7 @@ final class TestMount implements AutoCloseable {
       warden.getOutputStream().flush();
     }
 
-    String rest() {
+    String readRemainingOutput() {
       return output.lines().collect(Collectors.joining("\n"));
     }
 
@@ -257,8 +268,8 @@ final class TestMount implements AutoCloseable {
     TaskMount.Result finish() {
       exitStatus();
       TaskMount.Result result =
-          mounted.finish().orTimeout(TIMEOUT.toSeconds(), TimeUnit.SECONDS).join();
-      mounted.release();
+          taskMount.finish().orTimeout(TIMEOUT.toSeconds(), TimeUnit.SECONDS).join();
+      taskMount.release();
       return result;
     }
   }
@@ -268,9 +279,9 @@ final class TestMount implements AutoCloseable {
     tasks.forEach(Task::kill);
     home.close();
     hosts.values().forEach(FileService::close);
-    cut(false);
+    dropConnections(false);
     hosts.keySet().forEach(host -> helpersOf(host).forEach(ProcessHandle::destroy));
     helpersOf(HOME.value()).forEach(ProcessHandle::destroy);
-    blocking.shutdownNow();
+    blockingExecutor.shutdownNow();
   }
 }

@@ -39,7 +39,7 @@ class UndoLogTest {
     }
   }
 
-  private static String onHome(String directory, String script) throws IOException {
+  private static String runOnHome(String directory, String script) throws IOException {
     Process shell =
         new ProcessBuilder("bash", "-ec", script)
             .directory(Files.createDirectories(mount.file(directory)).toFile())
@@ -88,17 +88,18 @@ class UndoLogTest {
   }
 
   @Test
-  void randomChangesAreUndoneAlsoByANewFileServer() throws IOException {
+  void undoesRandomChangesEvenAfterFileServerRestart() throws IOException {
     for (int seed = 0; seed < 5; seed++) {
       String directory = "random-" + seed;
-      String before = onHome(directory, "mkdir d; seq 2000 | tee a d/a >b; ln -s a c; " + DESCRIBE);
+      String before =
+          runOnHome(directory, "mkdir d; seq 2000 | tee a d/a >b; ln -s a c; " + DESCRIBE);
       TestMount.Task task = afterCheckpoint(directory, randomChanges(new SplittableRandom(seed)));
-      assertThat(onHome(directory, DESCRIBE)).isNotEqualTo(before);
+      assertThat(runOnHome(directory, DESCRIBE)).isNotEqualTo(before);
       if (seed == 0) {
         mount.restartHome(true);
       }
       assertThat(task.resume("a", true)).isNull();
-      assertThat(onHome(directory, DESCRIBE)).as("seed %d", seed).isEqualTo(before);
+      assertThat(runOnHome(directory, DESCRIBE)).as("seed %d", seed).isEqualTo(before);
     }
   }
 
@@ -106,15 +107,15 @@ class UndoLogTest {
   @Test
   void gitCommitsAndOtherNewHardLinksAreUndone() throws IOException {
     String commit = "git add a; git -c user.name=a -c user.email=a@example.org commit -qm a; ";
-    String before = onHome("git", "git init -q; seq 9 | tee a >b; " + commit + DESCRIBE);
+    String before = runOnHome("git", "git init -q; seq 9 | tee a >b; " + commit + DESCRIBE);
     TestMount.Task task =
         afterCheckpoint(
             "git", "seq 5 >>a; " + commit + "ln b c; ln c d; seq 3 >>d; rm b; echo 1 >c; rm d");
-    assertThat(onHome("git", "git rev-list --count HEAD; cat c")).isEqualTo("2\n1\n");
+    assertThat(runOnHome("git", "git rev-list --count HEAD; cat c")).isEqualTo("2\n1\n");
 
     assertThat(task.resume("a", true)).isNull();
 
-    assertThat(onHome("git", DESCRIBE)).isEqualTo(before);
+    assertThat(runOnHome("git", DESCRIBE)).isEqualTo(before);
   }
 
   @ParameterizedTest
@@ -129,14 +130,14 @@ class UndoLogTest {
         "renamed | mkdir d; mv d e            | :           | renamed the directory",
         "linked  | rm twin                    | :           | other hard links"
       })
-  void nothingIsUndoneUnlessEverythingCanBe(
-      String directory, String script, String other, String reason) throws IOException {
-    onHome(directory, "echo 0 >a; : >one; ln one twin");
+  void rollbackIsAllOrNothing(String directory, String script, String homeScript, String reason)
+      throws IOException {
+    runOnHome(directory, "echo 0 >a; : >one; ln one twin");
     TestMount.Task task = afterCheckpoint(directory, "echo mine >own; " + script);
-    String left = onHome(directory, other + "; " + DESCRIBE);
+    String stateBeforeResume = runOnHome(directory, homeScript + "; " + DESCRIBE);
 
     assertThat(task.resume("a", true)).contains(reason);
-    assertThat(onHome(directory, DESCRIBE)).isEqualTo(left);
+    assertThat(runOnHome(directory, DESCRIBE)).isEqualTo(stateBeforeResume);
     assertThat(task.resume("b", true)).contains("the undo log is missing");
   }
 }

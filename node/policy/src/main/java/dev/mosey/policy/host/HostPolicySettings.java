@@ -1,0 +1,61 @@
+package dev.mosey.policy.host;
+
+import dev.mosey.protocol.job.Image;
+
+/**
+ * The limits and timeouts of a host.
+ *
+ * @param offerTimeoutMillis how long to wait for a migration target to answer an offer
+ * @param transferTimeoutMillis how long to wait for the target to fetch a small image
+ * @param reservationMillis how long capacity stays reserved for an accepted guest that has not
+ *     arrived
+ * @param reportIntervalMillis the maximum interval between reports to a home
+ * @param lingerMillis how long to keep reporting to a home after its last guest has left, so that
+ *     the next guest starts without a round trip
+ * @param checkpointMarginMillis how long before lease expiry a guest is checkpointed, if it
+ *     supports that
+ * @param sendTimesMax the number of report send times retained per home
+ * @param reportGuestsMax the maximum number of guests per report; finished guests are omitted first
+ * @param prefetchMillis how much work to prefetch per slot, estimated from recent run times; 0
+ *     disables prefetching
+ * @param prefetchMax the maximum number of prefetched guests
+ * @param prefetchTimeoutMillis how long a prefetched guest waits for a slot before it returns to
+ *     its home
+ * @param baseAgeMillis a live migration first takes a pre-copy checkpoint if the latest image is
+ *     older than this; {@link Long#MAX_VALUE} disables that checkpoint
+ */
+public record HostPolicySettings(
+    long offerTimeoutMillis,
+    long transferTimeoutMillis,
+    long reservationMillis,
+    long reportIntervalMillis,
+    long lingerMillis,
+    long checkpointMarginMillis,
+    int sendTimesMax,
+    int reportGuestsMax,
+    long prefetchMillis,
+    int prefetchMax,
+    long prefetchTimeoutMillis,
+    long baseAgeMillis) {
+  /** The defaults, which match {@code reference.conf}. */
+  public static final HostPolicySettings DEFAULTS =
+      new HostPolicySettings(
+          8_000, 60_000, 90_000, 1_000, 60_000, 2_000, 256, 250, 150, 64, 500, 10_000);
+
+  /** The assumed throughput of a slow link, used to extend timeouts for large images. */
+  private static final long BYTES_PER_MILLI = 1_000;
+
+  /** Returns how long after the checkpoint the target may take to fetch this image. */
+  long transferTimeoutMillis(Image image) {
+    return transferTimeoutMillis + transferMillis(image);
+  }
+
+  /** Returns how long the target reserves capacity after it is asked to fetch this image. */
+  long reservationMillis(Image image) {
+    return reservationMillis + transferMillis(image);
+  }
+
+  private static long transferMillis(Image image) {
+    return image == null || image.blob() == null ? 0 : image.blob().bytes() / BYTES_PER_MILLI;
+  }
+}

@@ -1,0 +1,28 @@
+package dev.mosey.policy.home;
+
+import java.lang.reflect.RecordComponent;
+import java.util.Arrays;
+import java.util.Map;
+
+/** Creates {@link BooksLimits} with selected defaults overridden. */
+final class BooksLimitsFixtures {
+  private BooksLimitsFixtures() {}
+
+  /** Returns the default limits with the given overrides, keyed by record component name. */
+  static BooksLimits with(Map<String, ?> overrides) {
+    RecordComponent[] components = BooksLimits.class.getRecordComponents();
+    try {
+      Object[] values = new Object[components.length];
+      for (int i = 0; i < values.length; i++) {
+        Object defaultValue = components[i].getAccessor().invoke(BooksLimits.DEFAULTS);
+        Object override = overrides.get(components[i].getName());
+        values[i] = override == null ? defaultValue : override;
+      }
+      Class<?>[] types =
+          Arrays.stream(components).map(RecordComponent::getType).toArray(Class<?>[]::new);
+      return BooksLimits.class.getDeclaredConstructor(types).newInstance(values);
+    } catch (ReflectiveOperationException e) {
+      throw new LinkageError("cannot construct BooksLimits", e);
+    }
+  }
+}

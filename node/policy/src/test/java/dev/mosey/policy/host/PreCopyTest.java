@@ -1,0 +1,171 @@
+package dev.mosey.policy.host;
+
+import static dev.mosey.policy.home.JobFixtures.BETA;
+import static dev.mosey.policy.home.JobFixtures.GAMMA;
+import static dev.mosey.policy.home.JobFixtures.HOME;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.mosey.policy.home.JobFixtures;
+import dev.mosey.policy.lease.ClockReading;
+import dev.mosey.policy.lease.SafetyRules;
+import dev.mosey.protocol.id.BooksId;
+import dev.mosey.protocol.id.ProcessId;
+import dev.mosey.protocol.job.Blob;
+import dev.mosey.protocol.job.Image;
+import dev.mosey.protocol.job.JobSpec;
+import dev.mosey.protocol.job.MoveMode;
+import dev.mosey.protocol.job.Resources;
+import dev.mosey.protocol.wire.ImageTaken;
+import dev.mosey.protocol.wire.Offer;
+import dev.mosey.protocol.wire.OfferAnswer;
+import dev.mosey.protocol.wire.Orders;
+import dev.mosey.protocol.wire.Orders.Order;
+import dev.mosey.protocol.wire.Report.GuestState;
+import dev.mosey.protocol.wire.Report.OutputEnds;
+import dev.mosey.protocol.wire.TakeImage;
+import dev.mosey.protocol.wire.WireMessage;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Tests which image is pre-copied before a task is paused, and the order of the later migration
+ * steps.
+ */
+class PreCopyTest {
+  private static final ProcessId ID = new ProcessId(HOME, 1, ProcessId.SINGLE);
+
+  private final HostMachine host =
+      new HostMachine(BETA, HostPolicySettings.DEFAULTS, SafetyRules.SAFE, List.of(), List.of());
+  private List<HostEffect> effects = List.of();
+  private long nowMillis = 1_000_000;
+  private long ordersSeq;
+
+  private long epochMillis() {
+    return nowMillis + 1_000_000_000;
+  }
+
+  private void handle(HostInput input) {
+    effects = host.handle(input, new ClockReading(epochMillis(), nowMillis));
+  }
+
+  private void sendOrder(Order order) {
+    BooksId books = new BooksId(HOME, "store", 1, 1);
+    JobSpec spec = JobFixtures.job().moveMode(MoveMode.LIVE).spec();
+    handle(
+        new HostInput.OrdersReceived(
+            new Orders(books, ++ordersSeq, BETA, 1, List.of(order), Map.of(1L, spec))));
+  }
+
+  private boolean hasEffect(Class<? extends HostEffect> type) {
+    return effects.stream().anyMatch(type::isInstance);
+  }
+
+  private <T extends WireMessage> T sentMessage(Class<T> type) {
+    return effects.stream()
+        .filter(HostEffect.Send.class::isInstance)
+        .map(effect -> ((HostEffect.Send) effect).message())
+        .filter(type::isInstance)
+        .map(type::cast)
+        .findFirst()
+        .orElse(null);
+  }
+
+  private GuestState reportedState() {
+    return host.reportEntries(HOME).getFirst().state();
+  }
+
+  private static Image image(int imageNumber, long takenAtMillis) {
+    Blob blob = JobFixtures.image(imageNumber, BETA.node()).blob();
+    return new Image(blob, "java/1", BETA.node(), 0, 0, takenAtMillis);
+  }
+
+  private void requestMigration() {
+    handle(new HostInput.MoveOut(ID, GAMMA.node(), "hand", 0));
+  }
+
+  private void acknowledgeImage() {
+    handle(new HostInput.ImageTakenReceived(new ImageTaken(ID, 1, 1, GAMMA, null)));
+  }
+
+  @BeforeEach
+  void startTask() {
+    handle(new HostInput.CapacityChanged(new Capacity(Resources.of(2, 0), 2), HostInput.Mode.OPEN));
+    handle(new HostInput.ReportDue(HOME));
+    sendOrder(new Order.Start(ID, 1, null, 0, 10_000, null));
+    handle(new HostInput.WorkloadStarted(ID, 1, epochMillis()));
+  }
+
+  @Test
+  void offerUsesRecentCheckpointAsBase() {
+    Image recentImage = image(1, epochMillis());
+    handle(new HostInput.WorkloadCheckpointed(ID, 1, recentImage));
+    requestMigration();
+    assertThat(sentMessage(Offer.class).base()).isEqualTo(recentImage.blob());
+    assertThat(hasEffect(HostEffect.CheckpointWorkload.class)).isFalse();
+  }
+
+  @Test
+  void refreshesOldCheckpointBeforeOffer() {
+    handle(new HostInput.WorkloadCheckpointed(ID, 1, image(1, 1)));
+    requestMigration();
+    assertThat(hasEffect(HostEffect.CheckpointWorkload.class)).isTrue();
+    assertThat(sentMessage(Offer.class)).isNull();
+    Image freshImage = image(2, epochMillis());
+    handle(new HostInput.WorkloadCheckpointed(ID, 1, freshImage));
+    assertThat(sentMessage(Offer.class).base()).isEqualTo(freshImage.blob());
+  }
+
+  @Test
+  void refreshesIncrementalCheckpointWithOldBase() {
+    Image lastImage = image(1, epochMillis());
+    String format = Image.building(lastImage.format(), 1);
+    handle(
+        new HostInput.WorkloadCheckpointed(
+            ID,
+            1,
+            new Image(lastImage.blob(), format, lastImage.at(), 0, 0, lastImage.takenAtMillis())));
+    requestMigration();
+    assertThat(hasEffect(HostEffect.CheckpointWorkload.class)).isTrue();
+  }
+
+  @Test
+  void offersWithoutBaseWhenCheckpointTimesOut() {
+    nowMillis += HostPolicySettings.DEFAULTS.reportIntervalMillis();
+    requestMigration();
+    assertThat(hasEffect(HostEffect.CheckpointWorkload.class)).isTrue();
+    handle(new HostInput.Tick());
+    assertThat(sentMessage(Offer.class)).as("the checkpoint may still complete").isNull();
+    nowMillis += HostPolicySettings.DEFAULTS.offerTimeoutMillis();
+    handle(new HostInput.Tick());
+    assertThat(sentMessage(Offer.class).base()).isNull();
+  }
+
+  @Test
+  void offersImmediatelyAndResendsWhenCheckpointFails() {
+    requestMigration();
+    assertThat(sentMessage(Offer.class)).isNull();
+    handle(new HostInput.WorkloadPauseFailed(ID, 1, "its home takes no output now"));
+    assertThat(sentMessage(Offer.class).base()).isNull();
+    handle(new HostInput.Tick());
+    assertThat(sentMessage(Offer.class)).as("the message may be lost").isNotNull();
+  }
+
+  @Test
+  void transfersImageEarlyButCommitsOnlyOnceDurable() {
+    handle(new HostInput.WorkloadCheckpointed(ID, 1, image(1, epochMillis())));
+    requestMigration();
+    handle(new HostInput.OfferAnswerReceived(new OfferAnswer(ID, 1, 1, GAMMA, null)));
+    Image image = image(2, epochMillis());
+    handle(new HostInput.WorkloadDumped(ID, 1, image));
+    assertThat(sentMessage(TakeImage.class).image()).isEqualTo(image);
+    acknowledgeImage();
+    assertThat(reportedState()).isInstanceOf(GuestState.Running.class);
+    handle(new HostInput.WorkloadPaused(ID, 1, image, OutputEnds.NONE, 7));
+    assertThat(sentMessage(TakeImage.class).image()).as("the request is resent").isEqualTo(image);
+    assertThat(reportedState()).isInstanceOf(GuestState.Running.class);
+    acknowledgeImage();
+    assertThat(reportedState()).isInstanceOf(GuestState.AsksToMove.class);
+  }
+}

@@ -1,0 +1,113 @@
+package dev.mosey.node.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.mosey.node.config.ConfigProblems;
+import dev.mosey.node.config.NodeSettings;
+import dev.mosey.node.config.SettingsLoader;
+import dev.mosey.node.testcluster.Await;
+import dev.mosey.protocol.id.BooksId;
+import dev.mosey.protocol.id.HostId;
+import dev.mosey.protocol.id.NodeName;
+import dev.mosey.protocol.key.KeyDirectory;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicReference;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.cluster.Member;
+import org.apache.pekko.cluster.typed.Cluster;
+import org.apache.pekko.cluster.typed.Down;
+import org.apache.pekko.remote.RARP;
+import org.apache.pekko.remote.artery.ArteryTransport;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests recovery after two live nodes remove each other and remoting drops all their traffic. */
+final class SplitBrainRecoveryTest {
+  private static final NodeName ALPHA = NodeName.of("alpha");
+  private static final NodeName BETA = NodeName.of("beta");
+  private static final Set<NodeName> BOTH_NODES = Set.of(ALPHA, BETA);
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
+  @TempDir Path directory;
+
+  private ClusterLifecycle startNode(NodeName name, String... seeds) throws IOException {
+    Map<String, Object> flags =
+        new HashMap<>(Map.of("name", name.value(), "data", directory.toString(), "port", "0"));
+    flags.put("seed", List.of(seeds));
+    NodeSettings settings = SettingsLoader.load(flags, null, Map.of(), new ConfigProblems());
+    AtomicReference<String> membersJson = new AtomicReference<>();
+    ClusterLifecycle lifecycle =
+        new ClusterLifecycle(
+            new ClusterLifecycle.Dependencies(
+                settings,
+                ClusterKey.open(new KeyDirectory(directory.resolve("key"))),
+                new ClusterTransport(new HostId(name, 1), settings.cluster().messageBytes()),
+                new MemberFile(() -> Optional.ofNullable(membersJson.get()), membersJson::set),
+                ClusterLifecycle.CAPABILITIES,
+                view -> {},
+                rejection -> {}));
+    lifecycle.start(
+        new ClusterLifecycle.LocalEndpoints(
+            new BooksId(name, "store-" + name, 1, 1),
+            "http://127.0.0.1:1",
+            ignored -> {},
+            () -> ""));
+    return lifecycle;
+  }
+
+  private static void awaitMembers(
+      String description, Set<NodeName> members, ClusterLifecycle... lifecycles) {
+    for (ClusterLifecycle lifecycle : lifecycles) {
+      Await.until(
+          TIMEOUT,
+          description,
+          () -> lifecycle.view().members().equals(members),
+          () -> "" + lifecycle.view());
+    }
+  }
+
+  /** Quarantines the member as a removal does, before the other side can learn of the removal. */
+  private static void quarantine(ActorSystem<?> system, Member member) {
+    RARP remoting = (RARP) RARP.get(system);
+    ((ArteryTransport) remoting.provider().transport())
+        .quarantine(
+            member.address(), scala.Some.apply(member.uniqueAddress().longUid()), "removed", false);
+  }
+
+  @Test
+  void oneSideRejoinsAfterMutualRemoval() throws IOException {
+    ClusterLifecycle alpha = startNode(ALPHA);
+    awaitMembers("alpha to form a cluster", Set.of(ALPHA), alpha);
+    ClusterLifecycle beta = startNode(BETA, alpha.view().nodes().get(ALPHA).address());
+    try {
+      awaitMembers("beta to join", BOTH_NODES, alpha, beta);
+      ActorSystem<?> alphaSystem = alpha.system();
+      ActorSystem<?> betaSystem = beta.system();
+      Member alphaMember = Cluster.get(alphaSystem).selfMember();
+      Member betaMember = Cluster.get(betaSystem).selfMember();
+      quarantine(alphaSystem, betaMember);
+      quarantine(betaSystem, alphaMember);
+      Cluster.get(alphaSystem).manager().tell(new Down(betaMember.address()));
+      Cluster.get(betaSystem).manager().tell(new Down(alphaMember.address()));
+      Await.until(
+          TIMEOUT,
+          "alpha to remove beta",
+          () -> alpha.view().members().equals(Set.of(ALPHA)) || !betaSystem.equals(beta.system()));
+
+      awaitMembers("the clusters to merge", BOTH_NODES, alpha, beta);
+      assertThat(alpha.system()).isSameAs(alphaSystem);
+      assertThat(beta.system()).isNotSameAs(betaSystem);
+    } finally {
+      for (ClusterLifecycle lifecycle : List.of(beta, alpha)) {
+        lifecycle.leave(Duration.ofSeconds(5));
+        lifecycle.close();
+      }
+    }
+  }
+}

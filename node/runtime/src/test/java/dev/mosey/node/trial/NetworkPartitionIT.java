@@ -1,0 +1,223 @@
+package dev.mosey.node.trial;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import dev.mosey.node.testcluster.Await;
+import dev.mosey.node.testcluster.ClusterExtension;
+import dev.mosey.node.testcluster.ExecutionLog;
+import dev.mosey.node.testcluster.StartLatencyProbe;
+import dev.mosey.node.testcluster.TestCluster;
+import dev.mosey.node.testcluster.TestJobs;
+import dev.mosey.node.testcluster.TestNetwork;
+import dev.mosey.node.testcluster.TestNode;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+
+/**
+ * Tests network partitions between nodes that run in separate namespaces and communicate over TLS.
+ */
+@ExtendWith(ClusterExtension.class)
+@Order(1) // This class is slow, so it starts first.
+final class NetworkPartitionIT {
+  /**
+   * Must exceed the delay of the reports that renew the lease, which is up to 3 s on a busy
+   * machine.
+   */
+  private static final int LEASE_SECONDS = 5;
+
+  /** Only the last quarter of the lease is available for checkpointing. */
+  private static final int CHECKPOINT_LEASE_SECONDS = 12;
+
+  private static final long RESTART_MILLIS_MAX = (LEASE_SECONDS + 3) * 1000L;
+  private static final int LONG_COUNT = 120;
+  private static final int SHORT_COUNT = 30;
+  private static final Set<String> ALL_NODES = Set.of("alpha", "beta", "gamma");
+  private static TestNetwork network;
+  private static TestCluster cluster;
+  private static ExecutionLog executionLog;
+
+  @BeforeAll
+  static void start() {
+    assumeTrue(
+        TestNetwork.isSupported() || System.getenv("MOSEY_NO_SKIP") != null,
+        "network namespaces require root and the ip command");
+    network = new TestNetwork();
+    cluster =
+        TestCluster.inNetwork(network, "alpha", "beta", "gamma")
+            .slots(6)
+            .set("guests.checkpoint-before", "3s")
+            .start();
+    executionLog = new ExecutionLog(cluster);
+  }
+
+  @AfterAll
+  static void stop() {
+    if (cluster != null) {
+      cluster.close();
+    }
+    if (network != null) {
+      network.close();
+    }
+  }
+
+  @Test
+  void recoversPartitionedTasksAndAcceptsJobsOnBothSides() {
+    cluster.awaitUp(3);
+    TestJobs alpha = cluster.node("alpha").jobs();
+    alpha.tune("policy", "static");
+    String id =
+        alpha.submit(
+            executionLog
+                .countingJob(LONG_COUNT, 0.1, "mended")
+                .move("restart")
+                .notOn("alpha")
+                .lease(LEASE_SECONDS));
+    TestNode host = cluster.node(alpha.awaitRunning(id));
+    String remoteJob =
+        host.jobs()
+            .submit(
+                executionLog
+                    .committingJob(LONG_COUNT, 0.1, 10, "mended")
+                    .on("alpha")
+                    .lease(CHECKPOINT_LEASE_SECONDS));
+    host.jobs().awaitRunning(remoteJob);
+    ExecutionLog.Event firstStart = executionLog.await(id, "started", 1);
+    Await.until(
+        Duration.ofSeconds(20),
+        "the home has stored a checkpoint",
+        () -> !ExecutionLog.storedCheckpoints(host, remoteJob).isEmpty());
+
+    // The lease expires before the cluster notices that the host is gone. While no other node has
+    // capacity, the task must wait instead of being placed on that host again.
+    String thirdNode = host.name().equals("beta") ? "gamma" : "beta";
+    alpha.controlNode(thirdNode, "block");
+    StartLatencyProbe latencyProbe = new StartLatencyProbe(cluster.node("alpha"), executionLog);
+    long partitionedAtMillis = System.currentTimeMillis();
+    network.partition(host.name());
+    int storedCount = ExecutionLog.storedCheckpoints(host, remoteJob).getLast().count();
+    alpha.await(
+        id, "is requeued after lease expiry", job -> job.path("state").asText().equals("waiting"));
+    alpha.controlNode(thirdNode, "noblock");
+    ExecutionLog.Event secondStart = executionLog.awaitStartAfter(id, 1);
+    assertThat(firstStart.isAlive()).isFalse();
+    assertThat(secondStart.host()).isNotEqualTo(host.name());
+    assertThat(secondStart.millis() - partitionedAtMillis)
+        .isBetween(0L, RESTART_MILLIS_MAX + latencyProbe.stopAndGetMaxMillis());
+    ExecutionLog.Event checkpoint = executionLog.awaitCheckpoint(remoteJob, partitionedAtMillis);
+    executionLog.awaitExit(checkpoint);
+    for (TestNode peer : cluster.runningNodesExcept(host.name())) {
+      Await.until(
+          Duration.ofSeconds(40),
+          peer.name() + " has removed " + host.name(),
+          () -> peer.members().size() == 2,
+          peer::tail);
+    }
+
+    List<String> newJobs =
+        Stream.of(alpha, host.jobs()).map(NetworkPartitionIT::runShortJob).toList();
+
+    // If the network came back within the lease, the task would resume in the same attempt.
+    host.jobs()
+        .await(
+            remoteJob,
+            "is requeued after lease expiry",
+            job -> job.path("state").asText().equals("waiting"));
+    network.heal(host.name());
+    cluster.forEachNode(node -> node.awaitMembers(ALL_NODES));
+    executionLog.release("mended");
+    for (TestNode node : cluster.nodes()) {
+      for (String jobId : newJobs) {
+        assertThat(node.jobs().awaitFinished(jobId).path("state").asText()).isEqualTo("done");
+        assertThat(node.jobs().output(jobId)).isEqualTo(ExecutionLog.expectedOutput(3));
+      }
+    }
+    // The task resumes from its final checkpoint, or from the home's copy if it is placed before
+    // the host reports.
+    assertThat(executionLog.awaitStartAfter(remoteJob, 1).count())
+        .isBetween(storedCount, checkpoint.count());
+    for (String jobId : new String[] {id, remoteJob}) {
+      assertThat(alpha.awaitFinished(jobId).path("state").asText()).isEqualTo("done");
+      assertThat(host.jobs().output(jobId)).isEqualTo(ExecutionLog.expectedOutput(LONG_COUNT));
+      assertThat(executionLog.events(jobId, "ended")).hasSize(1);
+    }
+    assertThat(executionLog.concurrentRuns()).isEmpty();
+  }
+
+  @Test
+  void eachHomeRestartsTasksLocallyInTwoNodePartition() {
+    cluster.awaitUp(3);
+    TestNode gamma = cluster.node("gamma");
+    gamma.terminate();
+    assertThat(gamma.awaitExit()).isZero();
+    List<TestNode> nodes = cluster.runningNodesExcept("gamma");
+    nodes.forEach(node -> node.awaitMembers(Set.of("alpha", "beta")));
+    nodes.getFirst().jobs().tune("policy", "static");
+    List<String> remoteJobs = nodes.stream().map(NetworkPartitionIT::startRemoteJob).toList();
+
+    try {
+      StartLatencyProbe latencyProbe = new StartLatencyProbe(nodes.getFirst(), executionLog);
+      StartLatencyProbe peerLatencyProbe = new StartLatencyProbe(nodes.getLast(), executionLog);
+      network.partition("beta");
+      long partitionedAtMillis = System.currentTimeMillis();
+      List<ExecutionLog.Event> restarts =
+          remoteJobs.stream().map(id -> executionLog.awaitStartAfter(id, 1)).toList();
+      long limitMillis =
+          RESTART_MILLIS_MAX
+              + Math.max(
+                  latencyProbe.stopAndGetMaxMillis(), peerLatencyProbe.stopAndGetMaxMillis());
+      for (int i = 0; i < 2; i++) {
+        TestNode home = nodes.get(i);
+        ExecutionLog.Event secondStart = restarts.get(i);
+        assertThat(executionLog.await(remoteJobs.get(i), "started", 1).isAlive()).isFalse();
+        assertThat(secondStart.host()).isEqualTo(home.name());
+        assertThat(secondStart.millis() - partitionedAtMillis).isBetween(0L, limitMillis);
+      }
+      executionLog.release("cut");
+      nodes.forEach(node -> runShortJob(node.jobs()));
+      for (int i = 0; i < 2; i++) {
+        TestJobs home = nodes.get(i).jobs();
+        assertThat(home.awaitFinished(remoteJobs.get(i)).path("state").asText()).isEqualTo("done");
+        assertThat(home.output(remoteJobs.get(i)))
+            .isEqualTo(ExecutionLog.expectedOutput(SHORT_COUNT));
+      }
+    } finally {
+      network.heal("beta");
+      gamma.start();
+    }
+    cluster.awaitUp(3);
+    assertThat(executionLog.concurrentRuns()).isEmpty();
+  }
+
+  /** Starts a job on the other of two nodes. The job may later restart on its home. */
+  private static String startRemoteJob(TestNode home) {
+    home.jobs().controlNode(home.name(), "block");
+    String id =
+        home.jobs()
+            .submit(
+                executionLog
+                    .countingJob(SHORT_COUNT, 0.1, "cut")
+                    .move("restart")
+                    .lease(LEASE_SECONDS));
+    assertThat(home.jobs().awaitRunning(id)).isNotEqualTo(home.name());
+    executionLog.await(id, "started", 1);
+    home.jobs().controlNode(home.name(), "noblock");
+    return id;
+  }
+
+  /**
+   * Asserts that one side of the partition accepts and completes a job, and returns the job's id.
+   */
+  private static String runShortJob(TestJobs jobs) {
+    String id = jobs.submit(executionLog.countingJob(3, 0.05));
+    assertThat(jobs.awaitFinished(id).path("state").asText()).isEqualTo("done");
+    return id;
+  }
+}

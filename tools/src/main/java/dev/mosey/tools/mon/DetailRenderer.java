@@ -1,0 +1,188 @@
+package dev.mosey.tools.mon;
+
+import dev.mosey.tools.json.JsonValue;
+import dev.mosey.tools.output.Units;
+import dev.mosey.tools.queue.JobText;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Renders the detail page of a node or a task. */
+final class DetailRenderer {
+  private static final int LABEL_WIDTH = 15;
+
+  /** Enough for a list's header and a few rows. */
+  private static final int LIST_HEIGHT_MIN = 4;
+
+  private static final List<BarMetric> BARS =
+      List.of(
+          BarMetric.BOTH,
+          BarMetric.MEMORY,
+          BarMetric.SWAP,
+          BarMetric.SLOTS,
+          BarMetric.USABLE,
+          BarMetric.SPEED);
+
+  private final ClusterSnapshot cluster;
+  private final Instant now;
+  private final int width;
+
+  DetailRenderer(ClusterSnapshot cluster, Instant now, int width) {
+    this.cluster = cluster;
+    this.now = now;
+    this.width = width;
+  }
+
+  private String formatAge(String time) {
+    return Units.formatDuration(Math.max(0, Units.secondsSince(time, now)));
+  }
+
+  private Screen.Line fieldLine(String label, String value) {
+    return new Screen.LineBuilder(width)
+        .put("  ")
+        .putCell(label, LABEL_WIDTH, false, Style.BOLD)
+        .put(value == null ? "-" : value)
+        .build();
+  }
+
+  /**
+   * Renders a node's statistics and its tasks. If both do not fit, the statistics take precedence
+   * while the first task is selected.
+   *
+   * @param items the node's tasks, already filtered and sorted
+   */
+  List<Screen.Line> renderNode(String name, List<JsonValue> items, int selectedIndex, int height) {
+    JsonValue node = cluster.node(name);
+    if (node == null) {
+      return List.of(fieldLine("node", name + " is no longer in the cluster"));
+    }
+    List<Screen.Line> lines = new ArrayList<>();
+    String state = node.text("state", "-") + ", " + node.text("mode", "-");
+    String unreachableSince = node.text("away");
+    lines.add(
+        fieldLine(
+            "state",
+            state
+                + (unreachableSince == null
+                    ? ""
+                    : ", unreachable for " + formatAge(unreachableSince))));
+    lines.add(fieldLine("address", node.text("address", "-") + "  " + node.text("http", "")));
+    lines.add(
+        fieldLine(
+            "cores, slots",
+            node.text("cores", "-") + " cores, " + node.text("slots", "-") + " slots"));
+    for (BarMetric metric : BARS) {
+      Screen.LineBuilder line = new Screen.LineBuilder(width).put("  ");
+      line.putCell(label(metric), LABEL_WIDTH, false, Style.BOLD);
+      double scale = Bars.scale(metric, cluster, cluster.nodes());
+      Bars.draw(line, metric, cluster, node, scale, Math.min(60, line.remainingColumns()));
+      lines.add(line.build());
+    }
+    JsonValue pressure = node.get("pressure");
+    lines.add(
+        fieldLine(
+            "pressure",
+            "cpu %s %%, memory %s %%, io %s %%"
+                .formatted(
+                    Units.formatHundredths(pressure.number("cpu")),
+                    Units.formatHundredths(pressure.number("memory")),
+                    Units.formatHundredths(pressure.number("io")))));
+    lines.add(
+        fieldLine("last update", Units.formatDuration(cluster.ageSeconds(node, now)) + " ago"));
+    if (node.has("closed")) {
+      lines.add(fieldLine("refuses guests", node.text("closed")));
+    }
+    if (node.has("left_out")) {
+      lines.add(fieldLine("excluded", node.text("left_out")));
+    }
+    String supervision = node.text("supervision", "native");
+    if (!supervision.equals("native")) {
+      lines.add(fieldLine("supervision", supervision));
+    }
+    if (node.has("moves_pay")) {
+      lines.add(fieldLine("migrations", node.text("moves_pay")));
+    }
+    lines.add(new Screen.Line(List.of()));
+    int listHeight = Math.max(height - lines.size(), Math.min(height, LIST_HEIGHT_MIN));
+    lines.addAll(new ListRenderer(now, width).renderTasks(items, selectedIndex, listHeight));
+    return selectedIndex > 0
+        ? lines.subList(Math.max(0, lines.size() - height), lines.size())
+        : lines;
+  }
+
+  private static String label(BarMetric metric) {
+    return switch (metric) {
+      case ALL, LOAD, FROZEN, BOTH -> "load + frozen";
+      case MEMORY -> "memory";
+      case SWAP -> "swap";
+      case SLOTS -> "slots in use";
+      case USABLE -> "usable time";
+      case SPEED -> "speed";
+    };
+  }
+
+  /** Renders a task's fields and migrations, without a height limit. */
+  List<Screen.Line> renderTask(String id) {
+    JsonValue task = cluster.findTaskOrJob(id);
+    List<Screen.Line> lines = new ArrayList<>();
+    List<JsonValue> migrations = cluster.migrationsOf(id);
+    if (task == null) {
+      lines.add(fieldLine("process", id + " is no longer listed; run 'mosq show " + id + "'"));
+    } else {
+      addTaskFields(lines, task);
+    }
+    if (!migrations.isEmpty()) {
+      lines.add(new Screen.Line(List.of()));
+      lines.addAll(
+          new ListRenderer(now, width).renderMigrations(migrations, -1, migrations.size() + 1));
+    }
+    return lines;
+  }
+
+  private void addTaskFields(List<Screen.Line> lines, JsonValue task) {
+    JobText job = new JobText(task);
+    String reason = task.text("reason");
+    lines.add(fieldLine("state", job.stateSummary() + (reason == null ? "" : ": " + reason)));
+    if (task.has("frozen")) {
+      String freezeReason = task.text("frozen");
+      lines.add(
+          fieldLine(
+              "frozen",
+              freezeReason.equals("hand")
+                  ? "manually"
+                  : "by its host (reason: " + freezeReason + ")"));
+    }
+    lines.add(fieldLine("name", task.text("name")));
+    lines.add(fieldLine("command", job.command()));
+    lines.add(
+        fieldLine("user", task.text("user", "-") + ", priority " + task.text("priority", "-")));
+    lines.add(
+        fieldLine(
+            "placement",
+            "host %s, home %s, attempt %s"
+                .formatted(
+                    task.text("host", "-"),
+                    task.text("home", "-"),
+                    task.text("incarnation", "-"))));
+    lines.add(
+        fieldLine(
+            "requested",
+            task.get("resources").text("cores", "-") + " cores, memory " + job.memory()));
+    lines.add(
+        fieldLine(
+            "usage",
+            Units.formatDuration(task.number("cpu_seconds"))
+                + " CPU time, memory "
+                + Units.formatSize(task.number("rss_bytes") / 1048576)));
+    lines.add(
+        fieldLine(
+            job.isFinished() ? "ran for" : "running for",
+            Units.formatDuration(job.runSeconds(now))));
+    lines.add(fieldLine("submitted", formatAge(task.text("submitted")) + " ago"));
+    lines.add(
+        fieldLine(
+            "migrations",
+            task.get("moves").items().size() + " (mode: " + task.text("move", "-") + ")"));
+    lines.add(fieldLine("lease", job.lease()));
+  }
+}

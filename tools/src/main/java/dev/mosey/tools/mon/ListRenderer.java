@@ -1,0 +1,174 @@
+package dev.mosey.tools.mon;
+
+import dev.mosey.tools.json.JsonValue;
+import dev.mosey.tools.output.Units;
+import dev.mosey.tools.queue.JobText;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Function;
+
+/** Renders the lists of tasks, pending jobs, migrations and finished jobs. */
+final class ListRenderer {
+  private static final int ID_WIDTH_MIN = 8;
+  private static final int ID_WIDTH_MAX = 20;
+  private static final int NODE_WIDTH = 10;
+
+  private final Instant now;
+  private final int width;
+
+  ListRenderer(Instant now, int width) {
+    this.now = now;
+    this.width = width;
+  }
+
+  /** A list column. A width of 0, used for the last column, takes the remaining space. */
+  private record Column(
+      String header, int width, boolean isRightAligned, Function<JsonValue, String> value) {}
+
+  /** Renders the header and as many tasks as fit. */
+  List<Screen.Line> renderTasks(List<JsonValue> items, int selectedIndex, int height) {
+    return draw(
+        List.of(
+            idColumn("PROCESS", items),
+            new Column("STATE", 8, false, row -> row.text("state")),
+            new Column("HOST", NODE_WIDTH, false, row -> row.text("host")),
+            new Column("CPU", 5, true, this::formatCpuPercent),
+            new Column("MEM", 6, true, row -> Units.formatSize(row.number("rss_bytes") / 1048576)),
+            new Column("TIME", 7, true, row -> Units.formatDuration(row.number("cpu_seconds"))),
+            new Column("MOVES", 5, true, row -> Integer.toString(row.get("moves").items().size())),
+            new Column("COMMAND", 0, false, ListRenderer::commandWithProgress)),
+        items,
+        selectedIndex,
+        height);
+  }
+
+  /** Renders pending jobs, with a STARTS column if any job has an estimated start time. */
+  List<Screen.Line> renderPendingJobs(List<JsonValue> items, int selectedIndex, int height) {
+    List<Column> columns = new ArrayList<>();
+    columns.add(idColumn("WAITING", items));
+    columns.add(new Column("STATE", 8, false, row -> row.text("state")));
+    columns.add(new Column("HOME", NODE_WIDTH, false, row -> row.text("home")));
+    columns.add(new Column("PRI", 5, true, row -> row.text("priority")));
+    columns.add(new Column("TASKS", 9, true, row -> new JobText(row).taskProgress()));
+    columns.add(new Column("SINCE", 7, true, row -> formatAge(row.text("submitted"))));
+    if (items.stream().anyMatch(row -> row.has("starts"))) {
+      columns.add(new Column("STARTS", 9, true, this::formatStartEstimate));
+    }
+    columns.add(new Column("COMMAND", 0, false, ListRenderer::commandWithReason));
+    return draw(columns, items, selectedIndex, height);
+  }
+
+  List<Screen.Line> renderMigrations(List<JsonValue> items, int selectedIndex, int height) {
+    return draw(
+        List.of(
+            idColumn("MOVED", items),
+            new Column("AGO", 7, true, row -> formatAge(row.text("at"))),
+            new Column("FROM", NODE_WIDTH, false, row -> row.text("from")),
+            new Column("TO", NODE_WIDTH, false, row -> row.text("to")),
+            new Column("PAUSE", 8, true, ListRenderer::formatDowntime),
+            new Column("WHY", 8, false, JobText::migrationReason),
+            new Column("OUTCOME", 0, false, row -> row.text("outcome"))),
+        items,
+        selectedIndex,
+        height);
+  }
+
+  List<Screen.Line> renderFinishedJobs(List<JsonValue> items, int selectedIndex, int height) {
+    return draw(
+        List.of(
+            idColumn("ENDED", items),
+            new Column("STATE", 9, false, row -> row.text("state")),
+            new Column("AGO", 7, true, row -> formatAge(row.text("ended"))),
+            new Column("HOST", NODE_WIDTH, false, row -> row.text("host")),
+            new Column(
+                "RAN", 7, true, row -> Units.formatDuration(new JobText(row).runSeconds(now))),
+            new Column("TIME", 7, true, row -> Units.formatDuration(row.number("cpu_seconds"))),
+            new Column("COMMAND", 0, false, ListRenderer::commandWithReason)),
+        items,
+        selectedIndex,
+        height);
+  }
+
+  private String formatStartEstimate(JsonValue job) {
+    String delay = new JobText(job).startsIn(now);
+    return delay == null ? "-" : "in " + delay;
+  }
+
+  private static Column idColumn(String header, List<JsonValue> items) {
+    int maxLength = ID_WIDTH_MIN;
+    for (JsonValue item : items) {
+      maxLength = Math.max(maxLength, item.text("id", "").length());
+    }
+    return new Column(header, Math.min(maxLength, ID_WIDTH_MAX), false, row -> row.text("id"));
+  }
+
+  private String formatCpuPercent(JsonValue task) {
+    double percent = 100 * task.number("cpu_seconds") / new JobText(task).runSeconds(now);
+    return Double.isFinite(percent) && percent >= 0 ? Math.round(percent) + "%" : "-";
+  }
+
+  private String formatAge(String time) {
+    return Units.formatDuration(Math.max(0, Units.secondsSince(time, now)));
+  }
+
+  private static String commandWithProgress(JsonValue json) {
+    String progress = new JobText(json).progress();
+    String command = new JobText(json).nameAndCommand();
+    return progress == null ? command : progress + " " + command;
+  }
+
+  private static String commandWithReason(JsonValue json) {
+    String reason = json.text("reason");
+    String command = new JobText(json).nameAndCommand();
+    return reason == null ? command : command + " (" + reason + ")";
+  }
+
+  private static String formatDowntime(JsonValue migration) {
+    double pauseSeconds = migration.number("pause_seconds");
+    return Double.isNaN(pauseSeconds) ? "-" : Math.round(pauseSeconds * 1000) + " ms";
+  }
+
+  private List<Screen.Line> draw(
+      List<Column> columns, List<JsonValue> items, int selectedIndex, int height) {
+    List<Screen.Line> lines = new ArrayList<>();
+    if (height <= 0) {
+      return lines;
+    }
+    Screen.LineBuilder header = new Screen.LineBuilder(width).put("  ");
+    for (Column column : columns) {
+      writeCell(header, column, column.header, Style.BOLD);
+    }
+    lines.add(header.build());
+    int firstVisible = ScreenLayout.firstVisibleRow(items.size(), selectedIndex, height - 1);
+    for (int i = firstVisible; i < items.size() && i - firstVisible < height - 1; i++) {
+      boolean isSelected = i == selectedIndex;
+      Screen.LineBuilder line =
+          new Screen.LineBuilder(width).put(isSelected ? "> " : "  ", Style.BOLD);
+      for (Column column : columns) {
+        String value = column.value.apply(items.get(i));
+        writeCell(line, column, value, isSelected ? Style.BOLD : style(column.header, value));
+      }
+      lines.add(line.build());
+    }
+    return lines;
+  }
+
+  private static void writeCell(Screen.LineBuilder line, Column column, String value, Style style) {
+    int width = column.width == 0 ? Math.max(1, line.remainingColumns() - 1) : column.width;
+    line.putCell(value, width, column.isRightAligned, style);
+  }
+
+  private static Style style(String header, String value) {
+    if (!header.equals("STATE") || value == null) {
+      return Style.PLAIN;
+    }
+    return switch (value) {
+      case "running" -> Style.GOOD;
+      case "moving", "starting" -> Style.WARN;
+      case "frozen" -> Style.FROZEN;
+      case "failed", "lost" -> Style.BAD;
+      default -> Style.PLAIN;
+    };
+  }
+}

@@ -1,5 +1,7 @@
 package dev.mosey.node.boot;
 
+import dev.mosey.policy.host.HostEffect;
+import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 
@@ -10,6 +12,19 @@ import java.util.function.Consumer;
 final class CrashInjector implements Consumer<Object> {
   /** The exit status of a process killed by SIGKILL. */
   static final int EXIT_STATUS = 137;
+
+  /** Effect names of earlier releases, which the {@code halt-at} setting still accepts. */
+  private static final Map<String, Class<? extends HostEffect>> ALIASES =
+      Map.of(
+          "StartBody", HostEffect.StartWorkload.class,
+          "PauseBody", HostEffect.PauseWorkload.class,
+          "SaveBody", HostEffect.CheckpointWorkload.class,
+          "RestBody", HostEffect.SuspendWorkload.class,
+          "ResumeBody", HostEffect.ResumeWorkload.class,
+          "StopBody", HostEffect.StopWorkload.class,
+          "KillBody", HostEffect.KillWorkload.class,
+          "SignalBody", HostEffect.SignalWorkload.class,
+          "MoveOver", HostEffect.MigrationFinished.class);
 
   private final String effectName;
   private final AtomicInteger remaining;
@@ -26,7 +41,8 @@ final class CrashInjector implements Consumer<Object> {
   }
 
   CrashInjector(String effectName, int occurrence, Runnable halt) {
-    this.effectName = effectName;
+    Class<?> aliased = ALIASES.get(effectName);
+    this.effectName = aliased == null ? effectName : aliased.getSimpleName();
     this.remaining = new AtomicInteger(occurrence);
     this.halt = halt;
   }

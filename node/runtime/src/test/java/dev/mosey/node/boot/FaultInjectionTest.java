@@ -3,6 +3,7 @@ package dev.mosey.node.boot;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mosey.node.cluster.Transport;
+import dev.mosey.policy.host.HostEffect;
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
@@ -74,6 +75,14 @@ class FaultInjectionTest {
     assertThat(crashes).hasValue(1);
     CrashInjector disabledInjector = new CrashInjector("", 1, crashes::incrementAndGet);
     disabledInjector.accept(new First());
+    assertThat(crashes).hasValue(1);
+  }
+
+  @Test
+  void acceptsEffectNameOfEarlierReleases() {
+    AtomicInteger crashes = new AtomicInteger();
+    new CrashInjector("PauseBody", 1, crashes::incrementAndGet)
+        .accept(new HostEffect.PauseWorkload(ProcessId.parse("alpha.1"), 1));
     assertThat(crashes).hasValue(1);
   }
 }

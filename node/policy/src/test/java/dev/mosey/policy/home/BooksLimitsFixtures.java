@@ -1,5 +1,7 @@
 package dev.mosey.policy.home;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import java.lang.reflect.RecordComponent;
 import java.util.Arrays;
 import java.util.Map;
@@ -11,6 +13,7 @@ final class BooksLimitsFixtures {
   /** Returns the default limits with the given overrides, keyed by record component name. */
   static BooksLimits with(Map<String, ?> overrides) {
     RecordComponent[] components = BooksLimits.class.getRecordComponents();
+    assertThat(components).extracting(RecordComponent::getName).containsAll(overrides.keySet());
     try {
       Object[] values = new Object[components.length];
       for (int i = 0; i < values.length; i++) {

@@ -135,14 +135,7 @@ final class FaultInjector {
           firstIfAny(nodes.get(kill.node()).wardens()).forEach(ProcessHandle::destroyForcibly);
       case Fault.FreezeWarden freeze ->
           freeze(firstIfAny(nodes.get(freeze.node()).wardens()), freeze.millis());
-      case Fault.KillWorkload kill ->
-          nodes.get(kill.node()).workloads().entrySet().stream()
-              .limit(1)
-              .forEach(
-                  workload -> {
-                    killedTasks.add(workload.getKey());
-                    workload.getValue().destroyForcibly();
-                  });
+      case Fault.KillWorkload kill -> killOneWorkload(nodes.get(kill.node()));
       case Fault.FreezeWorkload freeze ->
           freeze(
               firstIfAny(List.copyOf(nodes.get(freeze.node()).workloads().values())),
@@ -195,6 +188,16 @@ final class FaultInjector {
         }
       }
     }
+  }
+
+  private void killOneWorkload(ChaosNode node) {
+    node.workloads().entrySet().stream()
+        .limit(1)
+        .forEach(
+            workload -> {
+              killedTasks.add(workload.getKey());
+              workload.getValue().destroyForcibly();
+            });
   }
 
   private static List<ProcessHandle> firstIfAny(List<ProcessHandle> processes) {

@@ -143,18 +143,7 @@ class UpgradeIT {
           () -> daemonCommandLine(node),
           commandLine -> !commandLine.contains("before"));
       awaitAllNodesUp();
-      // Cover old homes with new hosts, and new homes with old hosts.
-      for (String home : NODES) {
-        for (String host : NODES) {
-          String submitOutput = submit(home, "--on", host, "--wait", "--", "echo", home, host);
-          assertThat(
-                  mosey
-                      .run("mosq", "logs", submitOutput.lines().findFirst().orElseThrow())
-                      .ok()
-                      .out())
-              .isEqualTo(home + " " + host + "\n");
-        }
-      }
+      assertJobsRunBetweenAllNodes();
       String host = mosey.json("mosq", "show", migratingId).path("host").asText();
       String target = NODES.get((NODES.indexOf(host) + 1) % NODES.size());
       assertThat(mosey.run("migrate", migratingId, target).ok().out())
@@ -177,6 +166,21 @@ class UpgradeIT {
       mosey.run("mosq", "wait", id).ok();
       for (int task = 1; task <= 8; task++) {
         assertThat(mosey.run("mosq", "logs", id + "." + task).ok().out()).isEqualTo(task + "\n");
+      }
+    }
+  }
+
+  /** Covers old homes with new hosts, and new homes with old hosts. */
+  private void assertJobsRunBetweenAllNodes() {
+    for (String home : NODES) {
+      for (String host : NODES) {
+        String submitOutput = submit(home, "--on", host, "--wait", "--", "echo", home, host);
+        assertThat(
+                mosey
+                    .run("mosq", "logs", submitOutput.lines().findFirst().orElseThrow())
+                    .ok()
+                    .out())
+            .isEqualTo(home + " " + host + "\n");
       }
     }
   }

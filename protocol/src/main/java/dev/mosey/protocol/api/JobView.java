@@ -35,8 +35,7 @@ import java.util.Map;
  * @param restarts the number of restarts after a failure or the loss of a host
  * @param cpuSeconds the CPU time used
  * @param rssBytes the current resident memory
- * @param move the migration mode: {@code never}, {@code restart}, {@code checkpoint} or {@code
- *     live}
+ * @param move the migration mode: "never", "restart", "checkpoint" or "live"
  * @param moves all migrations so far
  * @param array the array indices as submitted
  * @param tasks the number of tasks in each state, for a job with several

@@ -61,9 +61,9 @@ import java.util.Map;
  * @param retryMemory the factor by which the memory request grows on each retry
  * @param collect true if the client will fetch the results, so that the job does not fail if the
  *     home lacks its directory
- * @param files {@code export}: hosts that do not share {@code cwd} mount it; {@code shared}: run
- *     only on nodes that see the submitter's {@code cwd}; {@code local}: any directory with that
- *     path will do; absent: decided by the path and the node's setting
+ * @param files "export": hosts that do not share {@code cwd} mount it; "shared": run only on nodes
+ *     that see the submitter's {@code cwd}; {@code local}: any directory with that path will do;
+ *     absent: decided by the path and the node's setting
  * @param cwdId the {@link dev.mosey.protocol.job.DirectoryId} of {@code cwd} as the submitter sees
  *     it
  * @param cwdMarker a {@link dev.mosey.protocol.job.DirectoryMarker} that the submitter has created

@@ -169,7 +169,7 @@ final class HttpConnection implements AutoCloseable {
    * Sends a request and returns its streaming response. The connection cannot be reused.
    *
    * @param idleTimeout how long the stream may be idle before the connection is considered broken
-   * @throws Failure if the node returns an error
+   * @throws dev.mosey.protocol.option.Failure if the node returns an error
    */
   InputStream openResponseStream(Request request, String token, Duration idleTimeout)
       throws IOException {

@@ -188,16 +188,7 @@ final class Node {
                 BootstrapSetup.create(PekkoConfig.forWorkSystem(dependencies.settings())),
                 new StoreSetup(store.books())));
     StreamSettings streams = StreamSettings.from(dependencies.settings().effectiveConfig());
-    this.blobServer =
-        BlobServer.create(
-            dependencies.key()::sslContext,
-            store.home().guestBlobs(),
-            streams,
-            new Attachments(
-                streams.attached(),
-                dependencies.inheritedState() == null
-                    ? List.of()
-                    : dependencies.inheritedState().streams()));
+    this.blobServer = createBlobServer(store, streams);
     this.fetcher =
         new BlobFetcher(
             dependencies.cluster()::streamEndpointOf,
@@ -221,15 +212,7 @@ final class Node {
     this.scheduler = spawn(Scheduler.create(schedulerDependencies()), "scheduler");
     this.loadMonitor = spawn(LoadMonitor.create(loadMonitorDependencies()), "loads");
     loadMonitorFuture.complete(loadMonitor);
-    if (!dependencies.settings().schedule().admission().isAlwaysOpen()) {
-      UserActivityProbe activityProbe =
-          new UserActivityProbe(
-              Path.of(dependencies.settings().effectiveConfig().getString(DEVICES_SETTING)));
-      spawn(
-          UserActivityMonitor.create(
-              activityProbe::idleMillis, blockingExecutor, this::onUserActivity),
-          "keyboard");
-    }
+    startUserActivityMonitor();
     spawn(
         ActorWatchdog.create(essentialActors(), () -> shuttingDown, dependencies.onFatalError()),
         "vitals");
@@ -246,6 +229,30 @@ final class Node {
     this.httpUrls = HttpPort.open(gateway, dependencies.settings().network(), dependencies.key());
     this.login = openLocalLogin();
     gateway.onOpened(httpUrls.url(), booksId);
+  }
+
+  private BlobServer createBlobServer(NodeStore store, StreamSettings streams) {
+    return BlobServer.create(
+        dependencies.key()::sslContext,
+        store.home().guestBlobs(),
+        streams,
+        new Attachments(
+            streams.attached(),
+            dependencies.inheritedState() == null
+                ? List.of()
+                : dependencies.inheritedState().streams()));
+  }
+
+  private void startUserActivityMonitor() {
+    if (!dependencies.settings().schedule().admission().isAlwaysOpen()) {
+      UserActivityProbe activityProbe =
+          new UserActivityProbe(
+              Path.of(dependencies.settings().effectiveConfig().getString(DEVICES_SETTING)));
+      spawn(
+          UserActivityMonitor.create(
+              activityProbe::idleMillis, blockingExecutor, this::onUserActivity),
+          "keyboard");
+    }
   }
 
   /**

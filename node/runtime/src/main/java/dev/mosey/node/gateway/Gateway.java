@@ -232,6 +232,30 @@ public final class Gateway {
     createSubmitApi(dependencies, queries, numbers, blockingExecutor).register(api);
     jobs.register(api);
     nodes.register(api);
+    registerStandaloneApis(dependencies, queries, blockingExecutor);
+    this.links =
+        new LinksApi(
+            queries,
+            clusterQueries,
+            self,
+            dependencies.probe(),
+            settings.links(),
+            dependencies.clock(),
+            blockingExecutor);
+    links.register(api);
+    api.route(
+        "GET",
+        "local/dependency/*",
+        (request, captures) -> serveDependency(JobId.parse(captures.getFirst())));
+    registerOpenApi(blockingExecutor);
+    this.server =
+        HttpRoutes.createServer(queries, dependencies, clusterQueries, jobs, api, blockingExecutor);
+  }
+
+  /** Registers the APIs that are only reached through the route table. */
+  private void registerStandaloneApis(
+      Dependencies dependencies, ActorQueries queries, Executor blockingExecutor) {
+    NodeName self = dependencies.transport().self().node();
     new MigrateApi(queries, self, reader, clusterQueries, dependencies.clock()).register(api);
     new MovesApi(queries, clusterQueries).register(api);
     new SharesApi(queries, clusterQueries).register(api);
@@ -267,26 +291,9 @@ public final class Gateway {
             dependencies.key(),
             api::handle,
             clusterQueries,
-            settings.keyOverlap(),
+            dependencies.settings().keyOverlap(),
             blockingExecutor)
         .register(api);
-    this.links =
-        new LinksApi(
-            queries,
-            clusterQueries,
-            self,
-            dependencies.probe(),
-            settings.links(),
-            dependencies.clock(),
-            blockingExecutor);
-    links.register(api);
-    api.route(
-        "GET",
-        "local/dependency/*",
-        (request, captures) -> serveDependency(JobId.parse(captures.getFirst())));
-    registerOpenApi(blockingExecutor);
-    this.server =
-        HttpRoutes.createServer(queries, dependencies, clusterQueries, jobs, api, blockingExecutor);
   }
 
   private SubmitApi createSubmitApi(

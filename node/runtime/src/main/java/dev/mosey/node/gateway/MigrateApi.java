@@ -42,7 +42,7 @@ final class MigrateApi {
 
   private static final Set<String> IN_TRANSIT_STATES = Set.of("starting", "moving");
 
-  /** The request body. {@code wait} has no effect on a migration, which is always awaited. */
+  /** The request body. {@code waits} has no effect on a migration, which is always awaited. */
   private record MigrateRequest(String target, @JsonProperty("wait") Boolean waits) {}
 
   /** The response to one migration request, and the attempt number of the task when it was sent. */

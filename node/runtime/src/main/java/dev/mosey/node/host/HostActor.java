@@ -203,14 +203,7 @@ final class HostActor {
               report(report.home());
             }
             case NotifyWatchers ignored -> notifyWatchers();
-            case OfferPrepared prepared -> {
-              HostInput.OfferReceived offer = pendingOffers.remove(prepared.id());
-              if (offer != null) {
-                handle(
-                    new HostInput.OfferReceived(
-                        offer.source(), offer.offer(), prepared.refusalReason()));
-              }
-            }
+            case OfferPrepared prepared -> onOfferPrepared(prepared);
             case GuestActorStopped stopped -> {
               guestActors.remove(stopped.key(), stopped.actor());
               if (hasLeft(stopped.key())) {
@@ -258,6 +251,13 @@ final class HostActor {
           }
           return Behaviors.same();
         });
+  }
+
+  private void onOfferPrepared(OfferPrepared prepared) {
+    HostInput.OfferReceived offer = pendingOffers.remove(prepared.id());
+    if (offer != null) {
+      handle(new HostInput.OfferReceived(offer.source(), offer.offer(), prepared.refusalReason()));
+    }
   }
 
   private void onEnvelope(Envelope envelope) {

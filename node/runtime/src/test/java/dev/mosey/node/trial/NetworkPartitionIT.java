@@ -113,14 +113,7 @@ final class NetworkPartitionIT {
         .isBetween(0L, RESTART_MILLIS_MAX + latencyProbe.stopAndGetMaxMillis());
     ExecutionLog.Event checkpoint = executionLog.awaitCheckpoint(remoteJob, partitionedAtMillis);
     executionLog.awaitExit(checkpoint);
-    for (TestNode peer : cluster.runningNodesExcept(host.name())) {
-      Await.until(
-          Duration.ofSeconds(40),
-          peer.name() + " has removed " + host.name(),
-          () -> peer.members().size() == 2,
-          peer::tail);
-    }
-
+    awaitRemovalOf(host);
     List<String> newJobs =
         Stream.of(alpha, host.jobs()).map(NetworkPartitionIT::runShortJob).toList();
 
@@ -133,12 +126,7 @@ final class NetworkPartitionIT {
     network.heal(host.name());
     cluster.forEachNode(node -> node.awaitMembers(ALL_NODES));
     executionLog.release("mended");
-    for (TestNode node : cluster.nodes()) {
-      for (String jobId : newJobs) {
-        assertThat(node.jobs().awaitFinished(jobId).path("state").asText()).isEqualTo("done");
-        assertThat(node.jobs().output(jobId)).isEqualTo(ExecutionLog.expectedOutput(3));
-      }
-    }
+    assertAllNodesShowResults(newJobs);
     // The task resumes from its final checkpoint, or from the home's copy if it is placed before
     // the host reports.
     assertThat(executionLog.awaitStartAfter(remoteJob, 1).count())
@@ -149,6 +137,25 @@ final class NetworkPartitionIT {
       assertThat(executionLog.events(jobId, "ended")).hasSize(1);
     }
     assertThat(executionLog.concurrentRuns()).isEmpty();
+  }
+
+  private void awaitRemovalOf(TestNode host) {
+    for (TestNode peer : cluster.runningNodesExcept(host.name())) {
+      Await.until(
+          Duration.ofSeconds(40),
+          peer.name() + " has removed " + host.name(),
+          () -> peer.members().size() == 2,
+          peer::tail);
+    }
+  }
+
+  private void assertAllNodesShowResults(List<String> newJobs) {
+    for (TestNode node : cluster.nodes()) {
+      for (String jobId : newJobs) {
+        assertThat(node.jobs().awaitFinished(jobId).path("state").asText()).isEqualTo("done");
+        assertThat(node.jobs().output(jobId)).isEqualTo(ExecutionLog.expectedOutput(3));
+      }
+    }
   }
 
   @Test

@@ -43,7 +43,9 @@ public record BalanceDecision(List<Departure> departures, Map<ProcessId, Stay> s
     /** The reason for a migration that relieves a memory shortage. */
     public static final String MEMORY = "memory";
 
-    /** The reason of a task that returns to its home because it mostly waits for files. */
+    /**
+     * The reason for a migration back to the home because the task mostly waits for remote files.
+     */
     public static final String FILES = "files";
 
     /** True if the reason denotes an automatic migration rather than a requested one. */

@@ -37,7 +37,10 @@ final class BalanceRound {
   /** The tolerance for floating-point error when comparing loads. */
   private static final double EPSILON = 1e-9;
 
-  /** Serving the task's files is itself a part of its home's load, and ends when it returns. */
+  /**
+   * The allowance for the load that serving the task's files puts on the home. That load disappears
+   * when the task returns.
+   */
   private static final double FILE_SERVING_CORES = 0.5;
 
   private final Tunes tunes;
@@ -185,7 +188,10 @@ final class BalanceRound {
         .toList();
   }
 
-  /** A task that mostly waits for files gains at least half of its time on a free core at home. */
+  /**
+   * Migrates tasks that mostly wait for remote files to a free core on their home, which is assumed
+   * to halve their remaining time.
+   */
   private void sendFileBoundTasksHome() {
     for (Candidate candidate : List.copyOf(movableTasks)) {
       if (!input.waitingForFiles().contains(candidate.id()) || !candidate.moveMode().saves()) {

@@ -122,7 +122,6 @@ public record Candidate(
     return rssBytes / (double) (1 << 20);
   }
 
-  /** Returns the image size in MiB. */
   double imageMb() {
     return imageBytes / (double) (1 << 20);
   }

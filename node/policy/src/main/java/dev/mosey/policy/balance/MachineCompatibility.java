@@ -52,7 +52,9 @@ public record MachineCompatibility(
   private static final String V1_FORMAT_PREFIX = "live/1 ";
   private static final String RESOURCE_PREFIX = "machine:";
 
-  /** Sorts after the main entry, which is the only one that older nodes read. */
+  /**
+   * Sorts after the main {@code machine:} resource, which is the only one that older nodes read.
+   */
   private static final String XSAVE_RESOURCE = RESOURCE_PREFIX + "xsave:";
 
   private static final Pattern RESOURCE_PATTERN =

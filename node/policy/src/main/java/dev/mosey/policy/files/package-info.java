@@ -1,2 +1,5 @@
-/** Decides when a node must prove that it sees a job's working directory. */
+/**
+ * Decides which directories a job exports, which hosts must share or mount them, and how long hosts
+ * may cache their contents.
+ */
 package dev.mosey.policy.files;

@@ -50,7 +50,7 @@ final class BooksIndex {
     this.userLoads = new UserLoads(limits.users());
   }
 
-  /** Sets the time used for usage accounting to that of the event being applied. */
+  /** Sets the usage accounting clock to the timestamp of the event being applied. */
   void setEventTime(BooksEvent event) {
     if (event instanceof BooksEvent.Placed placed) {
       eventTimeMillis = placed.at();

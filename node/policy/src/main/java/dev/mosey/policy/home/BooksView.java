@@ -461,10 +461,10 @@ public final class BooksView {
   }
 
   /**
-   * Returns what keeps a pending task from being placed. Unlike {@link #pendingReason}, this does
-   * not walk the queue, so lists can call it for every job.
+   * Returns why a pending task cannot be placed. Unlike {@link #pendingReason}, this does not walk
+   * the queue, so job listings can call it for every job.
    *
-   * @return null if the task is not pending, or only waits for its turn
+   * @return null if the task is not pending, or is eligible and only queued
    */
   public Reason blockedBy(Job job, int position, ClockReading now) {
     if (!job.waiting().contains(position)) {

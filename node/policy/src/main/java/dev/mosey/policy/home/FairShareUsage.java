@@ -80,7 +80,6 @@ final class FairShareUsage {
     return coreSeconds(user, nowMillis) + ClusterUsage.START_CHARGE_SECONDS * cores(user);
   }
 
-  /** Returns all tracked users. */
   Iterable<String> users() {
     return accounts.keySet();
   }

@@ -437,7 +437,7 @@ public final class HomeLinks {
         task, (key, previous) -> RestoreFailures.add(previous, image, host));
   }
 
-  /** Returns null if no restore of the task has failed. */
+  /** Returns the task's restore failures, or null if there are none. */
   RestoreFailures restoreFailures(TaskKey task) {
     return restoreFailures.get(task);
   }

@@ -76,8 +76,8 @@ final class HostObservations {
         if (refused.code() == RefusalCode.NOT_ABLE) {
           recordStartFailure(task, node, refused);
         }
-        // Retry these cases sooner. A host whose disk stays full stops accepting tasks by itself. A
-        // task that has run before lacks something that once existed and may return at any time.
+        // Retry these hosts sooner. A host whose disk stays full stops accepting tasks by itself.
+        // If the task has run before, the missing command or directory once existed and may return.
         boolean shouldRetrySoon =
             refused.code() == RefusalCode.NO_SPACE || taskState.image() != null;
         long durationMillis =
@@ -98,7 +98,10 @@ final class HostObservations {
     }
   }
 
-  /** The cause lies with the task's image, so it does not count against the host. */
+  /**
+   * Backs off from the host. The circuit breaker ignores the failure, because the task's image
+   * caused it.
+   */
   private void onRestoreFailed(
       TaskKey task, TaskState taskState, NodeName node, GuestState.Refused refused) {
     if (taskState.resumeFrom() == null) {

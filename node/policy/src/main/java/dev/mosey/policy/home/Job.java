@@ -208,7 +208,7 @@ public final class Job implements ListSortKey {
 
   /** Returns why the whole job is held, or null if it is not. */
   public Reason holdReason() {
-    // Only the restore of a backup holds a whole job without being asked to.
+    // Only a backup restore holds a whole job automatically.
     Reason automaticReason = Reason.of(Cause.FROM_BACKUP, holdMessage);
     return held && automaticReason == null ? PendingReasons.HELD : automaticReason;
   }
@@ -279,7 +279,6 @@ public final class Job implements ListSortKey {
     return constrainedTasks;
   }
 
-  /** Ends a task's retry delay. */
   void endRetryDelay(int position) {
     if (delayedTasks.contains(position)) {
       delayedTasks.remove(position);
@@ -519,7 +518,6 @@ public final class Job implements ListSortKey {
     return satisfiedByDependency.get(dependency).size() == size();
   }
 
-  /** Returns the dependency with the given index. */
   After dependency(int index) {
     return spec.after().get(index);
   }

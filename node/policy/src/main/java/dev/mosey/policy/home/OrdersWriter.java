@@ -221,7 +221,7 @@ final class OrdersWriter {
     }
     addFreezeOrder(taskState, guest, orders);
     if (!hasStarted && books.job(task.job()).runsNow()) {
-      // The task may have been queued on the host before its job was told to run now.
+      // The task may have been prefetched before its job was promoted to an immediate start.
       orders.add(startOrder(task, taskState, guest.id(), link));
       return;
     }

@@ -54,7 +54,7 @@ final class QueueOrder {
     }
   }
 
-  /** True if the job has a begin time and has not been told to run now. */
+  /** True if the job has a begin time and has not been promoted to an immediate start. */
   static boolean hasBeginTime(Job job) {
     return job.spec().beginMillis() > 0 && !job.runsNow();
   }

@@ -164,7 +164,7 @@ public record TaskState(
     ENDED
   }
 
-  /** Copies the lists, and fills in what older versions did not write. */
+  /** Copies the lists and supplies defaults for fields that older versions did not write. */
   public TaskState {
     moves = moves == null ? List.of() : List.copyOf(moves);
     losses = losses == null ? List.of() : List.copyOf(losses);
@@ -178,7 +178,7 @@ public record TaskState(
     return Reason.of(cause, why);
   }
 
-  /** Returns why this task alone is held, or null. */
+  /** Returns why this task is held individually, or null. */
   public Reason holdReason() {
     return Reason.of(FreezeOrders.isFreezeRequested(this) ? Cause.FROZEN : Cause.HOSTS_DIED, held);
   }
@@ -304,8 +304,8 @@ public record TaskState(
               e.cause());
       builder.attempts = appendBounded(attempts, attempt, ATTEMPT_HISTORY_MAX);
     } else if (arrivedByMigration()) {
-      // The target never ran the task, so the migration is listed as an interruption, not as a
-      // move.
+      // The target never ran the task, so the history records an interruption instead of a
+      // migration.
       Reason failure = InterruptionReasons.migrationFailed(e.why());
       Attempt attempt =
           new Attempt(

@@ -134,7 +134,7 @@ final class UserQuota {
             : "submit the job again when some of those tasks have started");
   }
 
-  /** Formats a limit whose noun the sentence has already named. */
+  /** Formats a limit as a bare number, or in GB for memory. */
   private static String formatLimit(double limit, String unit) {
     return formatNumber(limit) + (unit.equals(MEMORY_UNIT) ? " GB" : "");
   }

@@ -11,10 +11,7 @@ import dev.mosey.protocol.wire.WireMessage;
 import java.util.List;
 import java.util.Map;
 
-/**
- * An action that a host performs in response to an input. Effects must be executed in order. "Body"
- * in a name means the workload.
- */
+/** An action that a host performs in response to an input. Effects must be executed in order. */
 public sealed interface HostEffect {
   /** Sends a message to another node or to the local home. */
   record Send(NodeName to, WireMessage message) implements HostEffect {}

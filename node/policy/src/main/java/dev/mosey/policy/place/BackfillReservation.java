@@ -79,8 +79,8 @@ public final class BackfillReservation {
   }
 
   /**
-   * Updates free capacity and usage. A commitment ends when the job fitted and capacity was then
-   * used.
+   * Updates free capacity and usage. A commitment ends when free capacity shrinks after the
+   * reserved job became able to start.
    */
   void update(FreeCapacity newCapacity, ClusterUsage newUsage) {
     if (committedRequest != null

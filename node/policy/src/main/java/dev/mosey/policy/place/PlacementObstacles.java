@@ -28,7 +28,7 @@ public final class PlacementObstacles {
    * Returns a one-line explanation per host of whether the job can run there now.
    *
    * @param job the job's id, or null if it has not been submitted
-   * @param rejections the reasons given by hosts that rejected the job for a missing requirement
+   * @param rejections the reasons given by hosts that refused the job for a missing requirement
    */
   public static List<Candidate> explain(
       JobId job, JobSpec spec, Map<NodeName, Reason> rejections, List<OfferedCapacity> capacities) {

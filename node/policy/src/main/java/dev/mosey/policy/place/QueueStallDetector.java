@@ -17,7 +17,7 @@ public final class QueueStallDetector {
   private long trackedSinceMillis;
   private long nextAlertMillis;
 
-  /** Identifies one stay of a task in the queue. */
+  /** Identifies a queued task. The timestamp distinguishes a task that was requeued. */
   private record QueuedTask(JobId job, int task, long queuedAtMillis) {
     static QueuedTask of(QueueHead head) {
       return new QueuedTask(head.id(), head.tasks().getFirst().from(), head.sinceMillis());

@@ -14,7 +14,7 @@ public final class WarmHosts {
 
   private record MountKey(String user, Exports exports, NodeName host) {}
 
-  /** The least recent use is first. */
+  /** Ordered from least to most recently used. */
   private final LinkedHashMap<MountKey, Long> lastUsedMillis = new LinkedHashMap<>();
 
   /** Notes that a task of the job was placed on a host. */

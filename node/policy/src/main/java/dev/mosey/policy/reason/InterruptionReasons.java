@@ -58,7 +58,7 @@ public final class InterruptionReasons {
     return new Reason(Cause.HOST_FORGOTTEN, host + " was removed with 'mosctl forget'");
   }
 
-  /** The host is up, but does not report a task that a backup places there. */
+  /** The host is up, but does not report a task that the restored job records assign to it. */
   public static Reason missingOnHost(NodeName host) {
     return new Reason(Cause.PROCESS_LOST, host + " no longer has the task");
   }
@@ -131,9 +131,9 @@ public final class InterruptionReasons {
   }
 
   /**
-   * Adds where the task continues after it has lost its newest checkpoint.
+   * Appends the point from which the task resumes after losing its newest checkpoint.
    *
-   * @param image the older checkpoint, or null
+   * @param image the older checkpoint, or null for a restart
    */
   public static Reason withFallback(Reason reason, Image image) {
     return reason.withRemark(

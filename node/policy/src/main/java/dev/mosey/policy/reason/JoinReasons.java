@@ -4,7 +4,7 @@ import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.Cause;
 import dev.mosey.protocol.job.Reason;
 
-/** Reasons why a node cannot join its cluster. The node that cannot join shows them. */
+/** Reasons why a node cannot join its cluster, shown on the joining node. */
 public final class JoinReasons {
   public static final Reason STUCK =
       new Reason(Cause.OTHER, "its previous cluster membership did not shut down");
@@ -25,7 +25,10 @@ public final class JoinReasons {
             .formatted(to, from, address, error, to, "sudo ufw allow " + port + "/tcp"));
   }
 
-  /** A member with other job records has the name. Older nodes match the first three words. */
+  /**
+   * A member with different job records already uses the name. Older nodes match on the first three
+   * words of the text.
+   */
   public static Reason nameTaken(NodeName name) {
     return new Reason(
         Cause.NAME_TAKEN,
@@ -67,7 +70,7 @@ public final class JoinReasons {
             + "; all members need the same values");
   }
 
-  /** A member sent this reason in its answer. */
+  /** A member rejected the join request for this reason. */
   public static Reason rejectedBy(NodeName member, Reason reason) {
     return new Reason(reason.cause(), "rejected by " + member + ": " + reason.text());
   }

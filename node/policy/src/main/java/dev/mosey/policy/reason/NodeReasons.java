@@ -128,7 +128,7 @@ public final class NodeReasons {
   /**
    * The node has reserved its capacity.
    *
-   * @param job the job that asks, or null if it has not been submitted
+   * @param job the job being explained, or null if it has not been submitted
    */
   public static Reason reserved(KeptRoom reservation, JobId job) {
     String text;

@@ -66,10 +66,10 @@ public final class PendingReasons {
   }
 
   /**
-   * The task waits for its turn.
+   * The task is eligible and waiting in the queue.
    *
-   * @param jobsAhead the number of jobs before it
-   * @param refusals the nodes that have refused it
+   * @param jobsAhead the number of jobs before the task's job
+   * @param refusals the nodes that have refused the task
    */
   public static Reason queued(int jobsAhead, Map<NodeName, Reason> refusals) {
     Reason position =

@@ -8,7 +8,10 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Tracks which tasks with exports are placed where, for the home's file servers. */
+/**
+ * Tracks the placements of tasks with exported directories, and reports them to the home's file
+ * servers.
+ */
 final class ExportPlacements {
   private final Map<ProcessId, OutputStart> placements = new HashMap<>();
   private Home.PlacementListener listener;
@@ -28,7 +31,10 @@ final class ExportPlacements {
     }
   }
 
-  /** Reports what has changed, given the placements that may be new. */
+  /**
+   * Reports the placements that have ended, then the candidates that have exports and are still
+   * placed.
+   */
   void update(Books books, List<OutputStart> candidates) {
     for (OutputStart placement : List.copyOf(placements.values())) {
       if (!isPlaced(books, placement)) {

@@ -82,7 +82,9 @@ public final class Home {
    */
   public record SubscribeToEvents(Consumer<List<EventView>> subscriber) implements Command {}
 
-  /** Registers the listener. */
+  /**
+   * Registers a listener for the placements of tasks with exports, replacing any previous listener.
+   */
   public record WatchPlacements(PlacementListener listener) implements Command {}
 
   /**
@@ -90,7 +92,7 @@ public final class Home {
    * home's thread and must not block.
    */
   public interface PlacementListener {
-    /** An attempt has been placed. The image is null if it starts from the beginning. */
+    /** An attempt has been placed. The image is null if the attempt starts from the beginning. */
     void onPlaced(ProcessId task, int incarnation, String host, JobSpec spec, Image image);
 
     /** The attempt that was reported for this task has ended or has been superseded. */

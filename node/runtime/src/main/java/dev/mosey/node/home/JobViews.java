@@ -336,7 +336,6 @@ final class JobViews {
         null);
   }
 
-  /** Builds a {@link JobView}. */
   private static final class ViewBuilder {
     private final JobSpec spec;
     private boolean hasJobFields = true;

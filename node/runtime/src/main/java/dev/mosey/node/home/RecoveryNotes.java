@@ -13,7 +13,10 @@ import java.util.Objects;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Tells the user about failed checkpoints, and about work that a task has done twice. */
+/**
+ * Builds the notes that tell the user about failed checkpoints and about work that a task has
+ * repeated.
+ */
 final class RecoveryNotes {
   private RecoveryNotes() {}
 
@@ -76,7 +79,10 @@ final class RecoveryNotes {
     return null;
   }
 
-  /** The job's record does not say whether a node that joined later shares the directory. */
+  /**
+   * Describes what happened to file changes made after the checkpoint. The text is conditional
+   * because the job's spec does not record whether a node that joined later shares the directory.
+   */
   private static String laterChanges(JobSpec spec, NodeName host) {
     DirectoryOrigin origin = spec.origin();
     if (spec.exports() == null

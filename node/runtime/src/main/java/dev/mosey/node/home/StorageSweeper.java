@@ -29,10 +29,13 @@ import org.slf4j.LoggerFactory;
 final class StorageSweeper implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(StorageSweeper.class);
 
-  /** Divides the retention of unreferenced blobs when the store is more than half full. */
+  /** Divides the grace period of unreferenced blobs when the store is more than half full. */
   private static final int HALF_FULL_DIVISOR = 4;
 
-  /** Applies above three quarters, where frequent large checkpoints would soon fill the store. */
+  /**
+   * Divides the grace period when the store is more than three quarters full, because frequent
+   * large checkpoints would soon fill the rest.
+   */
   private static final int NEARLY_FULL_DIVISOR = 60;
 
   private static final int SWEEPS_PER_GRACE_PERIOD = 2;

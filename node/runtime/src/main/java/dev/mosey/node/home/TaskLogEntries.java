@@ -138,7 +138,8 @@ final class TaskLogEntries {
     if (e.why() == null || e.frozen() != null) {
       return null;
     }
-    // The event has no cause code. Only the restore of a backup holds a whole job unasked.
+    // The event has no cause code. A whole job is held automatically only after a restore from a
+    // backup.
     boolean isWholeJob = e.tasks() == null;
     List<Run> tasks = isWholeJob ? List.of(new Run(0, job.size() - 1)) : e.tasks();
     Cause cause = isWholeJob ? Cause.FROM_BACKUP : Cause.HOSTS_DIED;

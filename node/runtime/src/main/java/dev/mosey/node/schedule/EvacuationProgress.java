@@ -35,8 +35,9 @@ final class EvacuationProgress {
   private final List<MoveOutcome> outcomes = new ArrayList<>();
 
   /**
-   * {@code deadlineMillis} is on the boot clock. Tasks that have no target by then stay on this
-   * node.
+   * Creates a tracker for a new evacuation.
+   *
+   * @param deadlineMillis the boot clock time after which tasks without a target stay on this node
    */
   EvacuationProgress(
       String reason,

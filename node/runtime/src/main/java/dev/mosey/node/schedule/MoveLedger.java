@@ -93,8 +93,8 @@ public final class MoveLedger implements AutoCloseable {
   }
 
   /**
-   * Sets the observer that is notified of every new entry. The observer must only forward the
-   * entry.
+   * Sets the observer that is notified of every new entry. The observer runs on the appending
+   * thread and must not block.
    */
   public MoveLedger observedBy(Consumer<MoveView> newObserver) {
     observer = newObserver;

@@ -394,7 +394,10 @@ final class OutgoingMigrations {
     return guest.spec().movesAsItIs() ? cluster.restoreRequirements(self) : null;
   }
 
-  /** A workload that runs inside the daemon reports no memory, and its CPU usage is unknown too. */
+  /**
+   * Returns the average number of cores that the guest has used on this node. The value is unknown
+   * for a workload that runs inside the daemon, which reports no memory usage.
+   */
   private static double busyCores(GuestView guest, long residentMillis) {
     return guest.rssBytes() == 0 || residentMillis == 0
         ? Candidate.UNKNOWN

@@ -199,7 +199,7 @@ final class ResourceOffers {
 
   /**
    * Returns the offers to send now, by home; empty until the host has reported its free capacity.
-   * An idle home whose last offer is still adequate gets none, unless {@link #resendAll} was
+   * An idle home whose last offer is still adequate gets none, unless {@link #requestResend} was
    * called.
    *
    * @param admissionLimit the maximum number of tasks to offer regardless of free capacity; {@link

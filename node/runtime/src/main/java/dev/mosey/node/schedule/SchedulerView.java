@@ -194,7 +194,10 @@ public record SchedulerView(
     return migrations.auditor().summary();
   }
 
-  /** The factor by which a migration must exceed the usual gain; 1 unless recent ones lost time. */
+  /**
+   * Returns the multiplier for the gain that a migration requires; 1 unless recent migrations did
+   * not pay off.
+   */
   public double marginFactor() {
     return migrations.auditor().marginFactor();
   }

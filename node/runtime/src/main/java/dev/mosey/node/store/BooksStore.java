@@ -90,8 +90,8 @@ public interface BooksStore extends AutoCloseable {
   boolean holdsWriterLease();
 
   /**
-   * True if another node is known to have taken over the job records. They can then be requested
-   * back.
+   * True if another node is known to have taken over the job records. This node can then ask that
+   * node to release them.
    */
   default boolean isTakenOver() {
     return false;

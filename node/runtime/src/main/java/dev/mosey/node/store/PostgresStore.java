@@ -136,8 +136,8 @@ public final class PostgresStore implements BooksStore {
   }
 
   /**
-   * True if the job records need a new epoch, because they were restored or last opened by another
-   * machine.
+   * True if the job records need a new epoch because the lease holder has changed. {@link
+   * LastSeenWrite} detects restores separately.
    */
   boolean needsNewEpoch() {
     return lease.needsNewEpoch();

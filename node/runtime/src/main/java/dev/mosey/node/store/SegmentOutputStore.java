@@ -578,7 +578,6 @@ public final class SegmentOutputStore implements OutputStore {
     }
   }
 
-  /** Syncs and closes. */
   @Override
   public void close() {
     try {

@@ -338,8 +338,8 @@ final class WriterLease {
   }
 
   /**
-   * True if the job records need a new epoch, because they were restored or last opened by another
-   * machine.
+   * True if the job records need a new epoch because the lease holder has changed since the epoch
+   * was last raised.
    */
   boolean needsNewEpoch() {
     return needsNewEpoch;

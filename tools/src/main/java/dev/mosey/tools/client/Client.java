@@ -459,7 +459,7 @@ public final class Client implements AutoCloseable {
   }
 
   /**
-   * Opens a streaming response from {@link #currentIndex} on a dedicated connection.
+   * Opens a streaming response from the current endpoint on a dedicated connection.
    *
    * @param idleTimeout how long the stream may be idle before the connection is considered broken
    * @throws IOException if the node is unreachable; reads from the stream throw it too
@@ -470,7 +470,7 @@ public final class Client implements AutoCloseable {
   }
 
   /**
-   * Opens a streaming request to {@link #currentIndex} on a dedicated connection.
+   * Opens a streaming request to the current endpoint on a dedicated connection.
    *
    * @throws IOException if the node is unreachable; writes to the stream throw it too
    */
@@ -479,7 +479,7 @@ public final class Client implements AutoCloseable {
   }
 
   /**
-   * Streams a PUT body to a path under {@code /mosey/v1} of {@link #currentIndex}, on a dedicated
+   * Streams a PUT body to a path under {@code /mosey/v1} of the current endpoint, on a dedicated
    * connection.
    *
    * @param length the number of bytes to send
@@ -511,7 +511,7 @@ public final class Client implements AutoCloseable {
     return HttpConnection.open(endpoint.address(), endpoint.secure() ? socketFactory() : null);
   }
 
-  /** Advances {@link #currentIndex} to the next of the {@link #endpoints}. */
+  /** Switches to the next endpoint, wrapping around after the last one. */
   public synchronized void failOver() {
     currentIndex = (currentIndex + 1) % endpoints.size();
   }

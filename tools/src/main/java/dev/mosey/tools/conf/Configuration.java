@@ -143,7 +143,6 @@ public final class Configuration {
     return helper;
   }
 
-  /** Returns the path of the file. */
   public String file() {
     return response.text("file");
   }

@@ -1,2 +1,5 @@
-/** The tools that change a user's configuration file: {@code setpe}, {@code mosconf}. */
+/**
+ * The configuration tools: {@code mosconf} and {@code setpe} edit a user's configuration file, and
+ * {@code setcl} configures partner clusters.
+ */
 package dev.mosey.tools.conf;

@@ -53,7 +53,10 @@ final class EventFeed {
     }
   }
 
-  /** Converts a migration event to a ledger entry. Returns null for other events. */
+  /**
+   * Converts a migration event to the format of the {@code GET /moves} items. Returns null for
+   * other events.
+   */
   static JsonValue toMigration(JsonValue event) {
     return "move".equals(event.text("event"))
         ? new JsonValue.Members()

@@ -254,7 +254,7 @@ final class MonitorKeys {
     Prompt editedPrompt = editInput(view.prompt(), key);
     int matchIndex = findRow(view.rowIds(cluster), editedPrompt.input());
     if (matchIndex < 0) {
-      // Ignore a character with which no row would match.
+      // Ignore the character if no row would match.
       return view;
     }
     return view.with(view.currentFrame().select(view.rowIds(cluster), matchIndex))

@@ -197,7 +197,7 @@ public record JobText(JsonValue json) {
     return state().equals("done") ? 0 : -1;
   }
 
-  /** Returns the code for the job's state, or null. Older nodes send only the text. */
+  /** Returns the cause of the job's state, or null. Older nodes send only the reason text. */
   public Cause cause() {
     String code = json.text("cause");
     return code != null ? Cause.of(code) : Cause.resolve(null, json.text("reason"));

@@ -122,7 +122,10 @@ final class LogsCommand {
     }
   }
 
-  /** Explains empty output if the job has not run normally or its output went to mosrun. */
+  /**
+   * Explains why the output is empty if it went to mosrun, or if the job is neither running nor has
+   * succeeded.
+   */
   private static void explainEmptyOutput(CommandContext context, String id) {
     Response response = context.client().execute(Request.get("/jobs/" + id));
     if (!response.isOk()) {

@@ -13,7 +13,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;
 
-/** Describes the caller's working directory in a submit, so that the nodes can recognize it. */
+/**
+ * Describes the caller's working directory in a submit request, so that the nodes can recognize the
+ * directory.
+ */
 public final class WorkingDirectory {
   /** Shared by {@code mosq submit} and {@code mosrun}. */
   public static final Option FILES =

@@ -45,7 +45,6 @@ public final class Mosrun {
 
   private Mosrun() {}
 
-  /** Defines the {@code mosrun} command. */
   public static Command<CommandContext> command() {
     return baseCommand("mosrun", "Run a program on the best node as if it were local")
         .details(
@@ -85,7 +84,6 @@ public final class Mosrun {
         .does(context -> run(context, false));
   }
 
-  /** Defines the {@code mosenv} command. */
   public static Command<CommandContext> mosenvCommand() {
     return baseCommand("mosenv", "Run a program like mosrun (MOSIX alias)")
         .details(
@@ -95,7 +93,6 @@ public final class Mosrun {
         .does(context -> run(context, false));
   }
 
-  /** Defines the {@code mosqueue} command. */
   public static Command<CommandContext> mosqueueCommand() {
     return baseCommand("mosqueue", "Queue a program and run it like 'mosrun -q'")
         .details(

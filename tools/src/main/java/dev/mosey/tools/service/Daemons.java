@@ -230,8 +230,8 @@ final class Daemons {
   }
 
   /**
-   * Whether waiting longer for a join is pointless. The user has just named the cluster, so a
-   * different key is the wrong key, and a blocked port stays blocked until it is reported.
+   * True if the join failed because of a wrong key or a blocked port. Waiting longer cannot help,
+   * because only the user can fix either problem.
    */
   private boolean isRejected(String name) {
     DaemonError joinError = joinError(name);
@@ -278,7 +278,10 @@ final class Daemons {
     }
   }
 
-  /** Returns whether a node sees all of the given nodes as up. */
+  /**
+   * True if a node sees all of the given nodes as up, or responds with an error. False if the node
+   * is unreachable.
+   */
   boolean seesAllUp(RunNote daemonInfo, List<RunNote> peers) {
     try (Client client = Client.of(context.caller(), daemonInfo.nearest(), context.keys())) {
       JsonValue nodes = client.executeOnCurrent(Request.get("/nodes?limit=500")).json();

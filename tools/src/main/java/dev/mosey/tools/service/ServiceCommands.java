@@ -334,7 +334,7 @@ public final class ServiceCommands {
     return daemons.start(nodes.get(name));
   }
 
-  /** Restarts a daemon if one of its seeds has been given a different port since it was started. */
+  /** Restarts a daemon if a seed's port was reassigned after the daemon was launched. */
   private Daemons.StartedDaemon relaunchIfSeedsChanged(Daemons.StartedDaemon daemon) {
     LocalNodeSettings.StartOptions optionsAtLaunch = launchOptions.get(daemon.name());
     if (optionsAtLaunch == null || optionsAtLaunch.equals(nodes.get(daemon.name()))) {

@@ -19,7 +19,8 @@ final class BalanceBench {
   /**
    * Task durations on one unshared machine. A quarter of their sum, 72 s, is the lower bound. Equal
    * sharing can approach that bound because no task is much longer than the next. The durations
-   * also dwarf the startup of nine JVMs for the first migrations, which here share two cores.
+   * also dwarf the startup of the nine JVMs that the first migrations need, even on two shared
+   * cores.
    */
   private static final List<Double> TASK_SECONDS =
       List.of(21.0, 30.0, 12.0, 33.0, 24.0, 9.0, 36.0, 18.0, 30.0, 15.0, 33.0, 27.0);

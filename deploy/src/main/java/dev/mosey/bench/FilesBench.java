@@ -40,7 +40,8 @@ final class FilesBench implements AutoCloseable {
    * One row of the benchmark.
    *
    * @param prepare runs on the home before each sample, with {@code $new} an unused name
-   * @param localRatio the goal relative to the local disk; 0 if the goal is to beat sshfs
+   * @param localRatio the target time as a multiple of the local disk's; 0 if the target is to beat
+   *     sshfs
    */
   private record TestCase(String name, String prepare, String command, double localRatio) {}
 

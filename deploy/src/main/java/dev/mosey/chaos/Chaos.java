@@ -272,7 +272,9 @@ public final class Chaos {
     }
   }
 
-  /** Polls until all jobs have finished or progress stalls, and returns their reported outcomes. */
+  /**
+   * Polls until all tasks have finished or progress stalls, and returns their reported outcomes.
+   */
   private Map<String, ReportedOutcome> awaitOutcomes() {
     Map<String, ReportedOutcome> outcomes = new ConcurrentHashMap<>();
     List<SubmittedTask> unfinishedJobs = new ArrayList<>(loadGenerator.submittedTasks());
@@ -280,7 +282,7 @@ public final class Chaos {
     while (!unfinishedJobs.isEmpty()
         && System.nanoTime() - lastProgressNanos < SETTLE_TIMEOUT_SECONDS * 1_000_000_000L) {
       int countBefore = unfinishedJobs.size();
-      // Query in parallel, so that stuck jobs do not delay the others.
+      // Query in parallel, so that stuck tasks do not delay the others.
       List<Future<?>> queries = new ArrayList<>();
       try (ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor()) {
         for (SubmittedTask job : unfinishedJobs) {
@@ -299,7 +301,7 @@ public final class Chaos {
       }
       pause(unfinishedJobs.isEmpty() ? 0 : 500);
     }
-    // Print the records of the first few stuck jobs for debugging.
+    // Print the records of the first few stuck tasks for debugging.
     unfinishedJobs.stream()
         .limit(STUCK_JOBS_SHOWN)
         .flatMap(job -> client.send("GET", "jobs/" + job.id(), null, null).stream())

@@ -45,7 +45,6 @@ final class ChaosNode {
     return url;
   }
 
-  /** Returns a corruptor for the node's data directory. */
   FileCorruptor corruptor() {
     return new FileCorruptor(dataDirectory);
   }

@@ -36,7 +36,7 @@ final class ChaosTestbed implements AutoCloseable {
   /**
    * The launch command, address and storage of a node.
    *
-   * @param daemonCommand the command line that runs {@code daemonCommand} in the node's namespaces
+   * @param daemonCommand the command line that runs {@code mosd} in the node's namespaces
    * @param dataDirectory the node's data directory
    */
   record NodeLocation(

@@ -17,8 +17,8 @@ import java.util.TreeSet;
  */
 final class FaultPlan {
   /**
-   * The maximum fault duration, capped at two leases. Partitions and daemon freezes last twice as
-   * long.
+   * The maximum random part of a fault's duration, further limited to two leases. Partitions and
+   * daemon freezes last twice as long.
    */
   private static final long DOWN_MILLIS_MAX = 8_000;
 

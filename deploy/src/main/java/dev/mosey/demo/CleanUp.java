@@ -5,7 +5,7 @@ import java.util.Deque;
 
 /**
  * A cleanup action that runs once, on close or else at JVM shutdown. At shutdown the actions run in
- * reverse order, because nodes cannot be stopped once their network is gone.
+ * reverse order of registration, because nodes cannot be stopped once their network is gone.
  */
 public final class CleanUp implements AutoCloseable {
   private static final Registry GLOBAL_REGISTRY = new Registry();

@@ -65,7 +65,7 @@ final class DemoCluster implements AutoCloseable {
     MachineNodes.start(machines, new ProcessBuilder(), List.copyOf(ports));
   }
 
-  /** Runs commands on alpha, in the working directory. */
+  /** Returns a shell that runs commands on alpha, in the working directory. */
   Shell shell() {
     return shell;
   }

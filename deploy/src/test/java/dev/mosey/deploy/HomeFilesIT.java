@@ -13,10 +13,13 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.ResourceLock;
 
-/** Jobs see the submitter's files on machines that share nothing. */
+/** Checks that jobs see the submitter's files on machines that share no file system. */
 @ResourceLock(TestMachines.SHARED_MACHINES_LOCK)
 class HomeFilesIT {
-  /** Changes its files in every way between two gates, and prints what it then finds. */
+  /**
+   * A Python program that modifies its files in several ways between two synchronization points,
+   * and then prints their contents.
+   */
   private static final String CHANGE_EVERYTHING =
       """
       import mmap, os, sqlite3, time

@@ -285,7 +285,7 @@ final class Installation implements AutoCloseable {
   /** Returns the daemon process of a node in this installation. */
   ProcessHandle daemon(String node) {
     return ProcessHandle.of(readRunFile(node).path("pid").asLong())
-        .orElseThrow(() -> new AssertionError(node + " has no run file with a living process"));
+        .orElseThrow(() -> new AssertionError(node + " has no run file with a running process"));
   }
 
   /** Returns the HTTP API URL of a node in this installation. */
@@ -376,7 +376,7 @@ final class Installation implements AutoCloseable {
         remaining = startedProcesses()) {
       remaining.forEach(ProcessHandle::destroyForcibly);
       if (System.nanoTime() > deadline) {
-        throw new AssertionError("can't be killed: " + remaining);
+        throw new AssertionError("cannot kill processes: " + remaining);
       }
     }
     try (Stream<Path> files = Files.walk(home)) {

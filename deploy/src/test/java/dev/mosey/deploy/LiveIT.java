@@ -296,7 +296,8 @@ class LiveIT {
   }
 
   /**
-   * Returns when the job has counted in a mapped file both before and after its only checkpoint.
+   * Submits a job that increments a counter in a mapped file. Returns the job's id once the job has
+   * incremented the counter both before and after its only checkpoint.
    */
   private static String submitMappedFileCounter(String host) throws IOException {
     Path folder = newFolder();
@@ -339,7 +340,7 @@ class LiveIT {
     return id;
   }
 
-  /** Starts a live job that prints "ready", and returns its id when it has. */
+  /** Submits a live job, waits until it prints "ready", and returns its id. */
   private static String submitReady(Path folder, String script, String... options) {
     List<String> arguments = new ArrayList<>(List.of(options));
     String prelude = "after() { until [ -e $1 ]; do sleep 0.05; done; }; ";
@@ -399,7 +400,7 @@ class LiveIT {
     assertThat(finish(id, folder)).isEqualTo("ready\ncommitted\n42\n");
   }
 
-  /** The daemon refuses this name only after the job has been dumped and killed. */
+  /** The daemon rejects the non-UTF-8 file name only after the job has been dumped and killed. */
   @Test
   void refusedImageDoesNotBlockLaterMigrations() throws IOException {
     Path folder = newFolder();

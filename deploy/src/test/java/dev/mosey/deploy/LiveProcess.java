@@ -110,7 +110,7 @@ final class LiveProcess implements AutoCloseable {
     return this;
   }
 
-  /** Runs a script on a machine beside the job, in the job's directory. */
+  /** Runs a separate shell command on a machine, in the job's working directory. */
   Installation.CommandResult runOn(String machine, String command) {
     return installation.run(
         machines.command(machine, folder, "sh", "-c", command).toArray(String[]::new));

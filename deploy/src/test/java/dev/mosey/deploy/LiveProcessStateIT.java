@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Checkpoints and migration leave waits, signals, PIDs and shared memory as they were. */
+/** Checks that checkpoints and migration preserve waits, signals, PIDs and shared memory. */
 class LiveProcessStateIT {
   private final LiveProcess job = new LiveProcess();
 

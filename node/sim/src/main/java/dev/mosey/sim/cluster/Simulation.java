@@ -26,7 +26,7 @@ public final class Simulation {
 
   private Simulation() {}
 
-  /** The statistics and the load history of a run. */
+  /** The statistics and the load heat map of a run. */
   public record Result(SimulationResult statistics, LoadHeatmap heatmap) {}
 
   /** Runs a scenario under one of the {@link #POLICIES}, overriding the default tunes. */

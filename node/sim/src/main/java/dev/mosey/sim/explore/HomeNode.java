@@ -44,7 +44,10 @@ final class HomeNode {
   /** The decided batch that is waiting for the disk, or null. */
   private BatchResult pendingWrite;
 
-  /** Orders are numbered when sent, because lease renewals can overtake an unwritten batch. */
+  /**
+   * The sequence number of the last orders sent. Orders are numbered when sent, because lease
+   * renewals can overtake an unwritten batch.
+   */
   private long ordersSent;
 
   /** The number of acknowledged jobs that were missing from restored backups. */

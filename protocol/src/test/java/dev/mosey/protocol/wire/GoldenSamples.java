@@ -111,7 +111,7 @@ public final class GoldenSamples {
     try {
       RecordComponent[] components = type.getRecordComponents();
       if (components == null) {
-        throw new AssertionError("missing sample definition for " + type + "?");
+        throw new AssertionError("missing sample definition for " + type + ".");
       }
       Class<?>[] types =
           Arrays.stream(components).map(RecordComponent::getType).toArray(Class<?>[]::new);

@@ -69,7 +69,6 @@ class ListCommandsTest extends ToolTestBase {
         + "],\"next\":\"n\"}";
   }
 
-  /** The page limit shrinks when rows are large. */
   @Test
   void adaptsPageLimitToRowSize() {
     String row =

@@ -40,7 +40,7 @@ class RunRequestTest extends ToolTestBase {
     defaultRequest.members().keySet().stream()
         .filter(name -> !name.equals("cwd_id"))
         .forEach(name -> assertThat(request.has(name)).as("%s of %s", name, request).isTrue());
-    // The id belongs to the submitter's own directory, and is left out for a path on the node.
+    // The cwd_id field identifies the submitter's directory and is omitted for a path on the node.
     assertThat(request.has("cwd_id"))
         .isEqualTo(request.get("cwd").equals(defaultRequest.get("cwd")));
     request

@@ -112,7 +112,6 @@ final class BalanceFixtures {
         List.of());
   }
 
-  /** Returns a copy of the candidate that is still on the host where it first started. */
   static Candidate onFirstHost(Candidate candidate) {
     return copyWith(candidate, fields -> fields.isOnFirstHost = true);
   }
@@ -142,12 +141,10 @@ final class BalanceFixtures {
         });
   }
 
-  /** Returns a copy of the candidate with the given CPU usage. */
   static Candidate withBusyCores(Candidate candidate, double cores) {
     return copyWith(candidate, fields -> fields.busyCores = cores);
   }
 
-  /** Returns a copy of the candidate with the given number of dirty bytes in its image. */
   static Candidate withDirtyBytes(Candidate candidate, long bytes) {
     return copyWith(candidate, fields -> fields.dirtyBytes = bytes);
   }

@@ -128,7 +128,7 @@ class ConvergenceTest {
     assertThat(cluster.moves).as("few tasks migrate twice").hasSizeBetween(9, 16);
   }
 
-  /** The foreign load changes with every sample, which must not cause thrashing. */
+  /** The external load changes with every sample, which must not cause thrashing. */
   @ParameterizedTest(name = "seed {0}")
   @ValueSource(longs = {1, 2, 3, 5, 8})
   void loadNoiseCausesFewMigrations(long seed) {

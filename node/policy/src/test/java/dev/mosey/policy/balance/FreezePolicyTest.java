@@ -108,7 +108,7 @@ class FreezePolicyTest {
   }
 
   /**
-   * Simulates a host with a constant foreign load that thaws tasks as soon as capacity is
+   * Simulates a host that has a constant external load and thaws tasks as soon as capacity is
    * available.
    */
   @Property(seed = "1", tries = 200)

@@ -100,10 +100,7 @@ class OpportunityCostPolicyTest {
         self, peers, candidates, MoveCosts.of(Tunes.DEFAULTS, Map.of()), 8, false, caution);
   }
 
-  /**
-   * Checks the caution-scaled cost margin for every migration, and the differential for the first
-   * one.
-   */
+  /** Checks the scaled cost margin for every migration, and the differential for the first one. */
   @Property(seed = "1", tries = 2_000)
   void neverMigratesForGainBelowThreshold(@ForAll long seed) {
     SplittableRandom random = new SplittableRandom(seed);

@@ -86,7 +86,9 @@ class ApiTest {
     JobView view = Json.parse(job.getBytes(StandardCharsets.UTF_8), JobView.class);
     assertThat(JobsApi.isLarge(view, 100)).isTrue();
     assertThat(JobsApi.isLarge(view, 101)).isFalse();
-    assertThat(JobsApi.isLarge(view.fixed("locked"), 100)).as("one reason is enough").isFalse();
+    assertThat(JobsApi.isLarge(view.fixed("locked"), 100))
+        .as("the task already cannot migrate for another reason")
+        .isFalse();
   }
 
   @Test

@@ -69,7 +69,7 @@ final class EnvelopeAssembler {
     if (partial == null
         || partial.parts.length != part.count()
         || partial.bytes + part.bytes().length > ENVELOPE_BYTES_MAX) {
-      throw new IOException("message part is out of sequence or too large");
+      throw new IOException("message fragment is invalid or too large");
     }
     if (partial.parts[part.index()] == null) {
       partial.parts[part.index()] = part.bytes();

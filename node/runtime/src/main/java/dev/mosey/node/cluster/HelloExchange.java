@@ -90,8 +90,8 @@ final class HelloExchange {
   static boolean mustYield(NodeName self, Set<NodeName> localMembers, Hello hello) {
     Set<NodeName> remoteMembers = hello.members();
     boolean listsSelf = hello.knowsYou() == null ? remoteMembers.contains(self) : hello.knowsYou();
-    // If they list this node, they mean an earlier session, which their failure detector will
-    // remove.
+    // If the other cluster lists this node, the entry is an earlier session, which that cluster's
+    // failure detector will remove.
     if (remoteMembers.isEmpty() || listsSelf) {
       return false;
     }

@@ -41,8 +41,8 @@ final class JoinPolicy {
   /**
    * The state of the deciding node.
    *
-   * @param firstStart true if the node has never met a peer. A node that has forgotten all its
-   *     peers is instead the whole cluster, regardless of its seeds
+   * @param firstStart true if the node has never met a peer. False for a node that has forgotten
+   *     all its peers, which may found a cluster alone regardless of its seeds
    * @param knownMembers the members that were met and not forgotten, excluding this node
    * @param otherSeedCount the number of seeds, excluding this node
    * @param isSeed true if this node is one of the seeds

@@ -104,7 +104,7 @@ final class ReachabilityProbe {
       String sender = in.readUTF();
       int length = in.readInt();
       if (length < 0 || length > HELLO_BYTES_MAX) {
-        throw new IOException("invalid greeting length: " + length + " bytes");
+        throw new IOException("invalid hello length: " + length + " bytes");
       }
       Envelope hello = WireCodec.decode(in.readNBytes(length));
       String reverseError = connectError(sender);

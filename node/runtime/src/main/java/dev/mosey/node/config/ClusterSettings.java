@@ -14,9 +14,10 @@ import java.util.HexFormat;
  * @param heartbeatPause the longest gap in heartbeats that does not count as a failure
  * @param stableAfter how long the membership must be unchanged before unreachable nodes are removed
  * @param gossipInterval the time between rounds of membership gossip
- * @param discoveryInterval the time between discovery probes to nodes that may belong to a cluster
+ * @param discoveryInterval the time between rounds of hellos to the seeds and known members while
+ *     joining
  * @param joinTimeout how long to wait for an accepted join to complete before trying again
- * @param messageBytes the maximum size of a message between nodes
+ * @param messageBytes the size above which a message between nodes is split into fragments
  * @param shared whether this is a multi-user cluster ({@code mosd.users.shared})
  */
 public record ClusterSettings(

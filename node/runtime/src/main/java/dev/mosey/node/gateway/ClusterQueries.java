@@ -174,7 +174,8 @@ final class ClusterQueries {
   }
 
   /**
-   * Returns one message for each connection between this node and another that a firewall blocks.
+   * Returns the text of each connectivity problem: a blocked route to or from a peer, or a cluster
+   * key mismatch.
    */
   List<String> blockedConnections() {
     return membership.get().connectivityProblems().stream().map(Reason::text).toList();

@@ -38,7 +38,10 @@ final class FeaturesApi {
         .thenApply(page -> ApiResponse.ok(toView(page)));
   }
 
-  /** Adds the one feature that can change while the node runs. */
+  /**
+   * Adds a host's ability to mount other nodes' files, the only feature that can change while the
+   * node runs.
+   */
   static OfNode withMounts(OfNode node, ExportRules.MountCapability ability) {
     String glibc = ability.platform().glibc();
     String description =

@@ -338,12 +338,15 @@ public final class Gateway {
         blockingExecutor);
   }
 
-  /** Has a task's home roll its files back to a checkpoint. Fails if the home cannot be asked. */
+  /**
+   * Asks a task's home to roll the task's files back to a checkpoint. Fails if the home is
+   * unreachable or returns an error.
+   */
   public CompletableFuture<Resumption.Answer> rollBack(Resumption resumption) {
     return rollback.requestRollback(resumption);
   }
 
-  /** Returns how the tasks of this host reach their files. */
+  /** Returns the service that gives this host's tasks access to their files. */
   public JobFiles jobFiles() {
     return jobFiles;
   }

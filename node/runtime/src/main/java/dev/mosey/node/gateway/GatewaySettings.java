@@ -9,7 +9,7 @@ import java.util.List;
 /**
  * Limits and defaults of the HTTP API.
  *
- * @param bodyBytesMax the maximum request body size, except for blob uploads
+ * @param bodyBytesMax the maximum request body size, except for blob uploads and task lists
  * @param bodyTimeout how long to wait for more data of a request body
  * @param askTimeout how long to wait for a local actor's reply
  * @param callTimeout how long to wait for another node's reply
@@ -17,7 +17,8 @@ import java.util.List;
  * @param leaseLong the default lease for commands that would lose their progress
  * @param grace the default time between SIGTERM and SIGKILL
  * @param defaultMoveMode the default migration mode for commands
- * @param files the default for whether hosts must share the working directory
+ * @param files the default for {@code --files}, which selects how hosts access the working
+ *     directory
  * @param eventLogCapacity how many events are retained for reconnecting clients
  * @param eventWatchersMax the maximum number of concurrent event stream clients
  * @param eventHeartbeat the time between heartbeats on an event stream

@@ -22,8 +22,8 @@ interface JobReader {
   CompletableFuture<Optional<JobView>> find(JobId job, int taskIndex);
 
   /**
-   * Returns true if the task's output still has to be copied to a file, and false once the copy has
-   * been attempted.
+   * Returns true while the history still awaits the result of copying the task's output to a file,
+   * or an array's task counts.
    */
   CompletableFuture<Boolean> isCopyPending(JobId job, int taskIndex);
 

@@ -427,8 +427,8 @@ final class JobsApi {
   }
 
   /**
-   * A job and whether it is complete, which means that it has finished and no copy of its output to
-   * a file is pending.
+   * A job and whether it is complete, which means that it has finished and its copy results and
+   * task counts are recorded.
    */
   private record WaitStatus(JobView job, boolean isComplete) {}
 

@@ -417,7 +417,7 @@ final class NodesApi {
         replyTo -> new Scheduler.SetMode(mode, keepsTasks, keepsOwnTasks, replyTo));
   }
 
-  /** Keeps this home's tasks on this node from now on, and expels all guests. */
+  /** Keeps this home's tasks on this node from now on, and expels the tasks of other homes. */
   private CompletableFuture<ApiResponse> isolate() {
     return setMode(Mode.ISOLATED, null, null)
         .thenCompose(

@@ -166,7 +166,7 @@ final class TaskExplainer {
         + (parts.isEmpty() ? "" : ": " + String.join(", ", parts));
   }
 
-  /** Renders the reason field of the migration log; load balancing needs no remark. */
+  /** Renders the reason field of a ledger entry; load balancing needs no remark. */
   private static String describeTrigger(String reason) {
     return switch (reason) {
       case "balance" -> "";

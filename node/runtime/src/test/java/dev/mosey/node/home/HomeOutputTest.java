@@ -130,8 +130,7 @@ class HomeOutputTest {
       FakeHost newHost = gamma;
       ConditionWait.until(() -> newHost.guests().size() == 1);
     }
-    // This test does not undo the truncation to simulate the crash; the restarted home simply
-    // repeats it.
+    // The restarted home repeats the truncation, which must be idempotent.
     try (TestHome home = new TestHome(directory)) {
       home.awaitOpen();
       ConditionWait.until(() -> home.store.output().state(processId, 1).incarnation() == 2);

@@ -161,7 +161,7 @@ final class TestHome implements AutoCloseable {
         (sources, blob) ->
             store.blobs().has(blob.sha256())
                 ? CompletableFuture.completedFuture(blob)
-                : CompletableFuture.failedFuture(new IllegalStateException("nobody has it")),
+                : CompletableFuture.failedFuture(new IllegalStateException("blob not found")),
         job -> CompletableFuture.completedFuture(Optional.empty()),
         (processId, user, after) -> CompletableFuture.completedFuture(Optional.empty()),
         Set::of,

@@ -100,7 +100,6 @@ final class HostSpecs {
     return Json.parse(Json.bytes(json.put("grace_millis", millis)), JobSpec.class);
   }
 
-  /** Returns a copy of the spec that belongs to the given user. */
   static JobSpec withUser(String user, JobSpec spec) {
     ObjectNode json = Json.MAPPER.valueToTree(spec);
     return Json.parse(Json.bytes(json.put("user", user)), JobSpec.class);
@@ -145,7 +144,6 @@ final class HostSpecs {
         Kind.COMMAND, moveMode, List.of(command), "/tmp", null, null, 0, null, null, 0, script, 0);
   }
 
-  /** Returns a shell job with an idle limit. */
   static JobSpec withIdleLimit(long limitMillis, MoveMode moveMode, String script) {
     return of(
         Kind.COMMAND,

@@ -86,7 +86,7 @@ final class ProcessFixture implements AutoCloseable {
     this.keeper = startKeeper();
     BlobSource failingSource =
         (from, blob) ->
-            CompletableFuture.failedFuture(new IllegalStateException("nobody has " + blob));
+            CompletableFuture.failedFuture(new IllegalStateException("blob not found: " + blob));
     this.dependencies =
         new ProcessHost.Dependencies(
             new StubHomeTransport(),

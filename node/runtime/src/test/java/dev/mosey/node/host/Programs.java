@@ -217,7 +217,7 @@ final class Programs {
 
     private static String failToInitialize() {
       System.out.println("loading");
-      throw new IllegalStateException("is not to be loaded");
+      throw new IllegalStateException("injected initialization failure");
     }
 
     @Override

@@ -61,7 +61,8 @@ final class TwoHostCluster implements AutoCloseable {
   private final double lossRate;
 
   /**
-   * @param lossRate the fraction of messages to drop; the same fraction is duplicated or delayed
+   * @param lossRate the fraction of messages to drop; the same fraction is duplicated, and the same
+   *     fraction is delayed
    */
   TwoHostCluster(Path directory, long seed, double lossRate, HostSettings settings) {
     this.random = new Random(seed);

@@ -480,7 +480,7 @@ abstract class KeeperContract {
     KeeperTestSupport.await(
         "the first output", () -> recorder.text(WorkloadStream.STDOUT).equals("runs\n"));
     KeeperTestSupport.await(
-        "some CPU time",
+        "a usage sample",
         () -> {
           keeper.requestUsage();
           return recorder.usage.isDone();

@@ -337,7 +337,9 @@ class LoadMonitorTest {
     monitor.tell(gossipFromBeta(5, 0));
     loads.expectNoMessage();
     advanceTime(200);
-    assertThat(receiveBetaRunningCount()).as("one coalesced update after the rate limit").isZero();
+    assertThat(receiveBetaRunningCount())
+        .as("one coalesced update after the rate limit interval")
+        .isZero();
     monitor.tell(gossipFromBeta(6, 1));
     loads.expectNoMessage();
   }

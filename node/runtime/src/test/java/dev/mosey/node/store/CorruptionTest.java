@@ -138,7 +138,10 @@ class CorruptionTest {
     assertThat(recover(storeDirectory)).hasSize(EVENTS);
   }
 
-  /** RocksDB alone would take a changed length in the last block for a torn tail. */
+  /**
+   * The check rejects a corrupt length in the last block, which RocksDB alone would mistake for a
+   * torn tail. It must still accept a real torn tail.
+   */
   @Test
   void acceptsTornTailAtAnyOffset() throws IOException {
     Path log = largestFile("*.log");

@@ -26,7 +26,9 @@ import java.util.stream.Stream;
 public final class ExecutionLog {
   private static final Duration TIMEOUT = Duration.ofSeconds(40);
 
-  /** The length of a blob's file name. Incomplete files have longer names. */
+  /**
+   * The length of a blob's file name, which distinguishes blobs from incomplete temporary files.
+   */
   private static final int BLOB_NAME_LENGTH = 62;
 
   /**

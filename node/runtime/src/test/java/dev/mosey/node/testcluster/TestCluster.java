@@ -72,8 +72,8 @@ public final class TestCluster implements AutoCloseable {
   }
 
   /**
-   * Creates a cluster with the named nodes. The first node founds the cluster and is the seed of
-   * the others.
+   * Creates a cluster with the named nodes. The first node bootstraps the cluster and is the seed
+   * of the others.
    */
   public static TestCluster of(String... names) {
     return new TestCluster(List.of(names), null);

@@ -134,7 +134,7 @@ public final class Stepper<S> implements AutoCloseable {
   }
 
   /**
-   * Restores the state from an image, leaving the stream open.
+   * Restores the state from an image. May close the stream.
    *
    * @throws ProgramException with status 126 if the image belongs to another program or cannot be
    *     read

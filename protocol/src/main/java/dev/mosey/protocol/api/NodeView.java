@@ -31,7 +31,8 @@ import java.util.Map;
  * @param ageSeconds the age of this information
  * @param http the URL of the HTTP API
  * @param address the cluster address
- * @param supervision {@code native}, or {@code weak:} followed by the reason
+ * @param supervision {@code native}, or {@code weak} without the native keeper. Only for the
+ *     responding node
  * @param unread the machine statistics that could not be read
  * @param books the id of the node's job records
  * @param version the Mosey version

@@ -33,7 +33,10 @@ final class FileTimes {
 
   private FileTimes() {}
 
-  /** Returns the trailer for these files. A null stands for a directory without an original. */
+  /**
+   * Returns the trailer for these files. A null stands for a parent directory that was added
+   * implicitly.
+   */
   static byte[] trailer(List<Path> files) throws IOException {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     DataOutputStream out = new DataOutputStream(bytes);

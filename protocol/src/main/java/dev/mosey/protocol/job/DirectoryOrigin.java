@@ -17,7 +17,7 @@ import java.util.List;
  * @param sharedWith other nodes that had proved to see the directory when the job was submitted
  * @param excluded nodes that can neither prove it nor mount the directory; nodes in neither list
  *     are checked when they get a task
- * @param exports what {@code node} serves to hosts that do not share it, or null
+ * @param exports the directories that {@code node} serves to hosts that do not share them, or null
  * @param mountingNodes how many nodes were able to mount the exports when the job was submitted
  */
 @JsonInclude(JsonInclude.Include.NON_EMPTY)

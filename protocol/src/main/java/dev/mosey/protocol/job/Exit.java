@@ -11,7 +11,7 @@ import java.util.List;
  * @param signal number of that signal, or null
  * @param why the text for {@code cause}, or null
  * @param endedWithIt how many child processes were still running and were killed; null if none
- * @param cause what Mosey had to do with the end; null if the program ended on its own
+ * @param cause why Mosey terminated or failed the task; null if the program exited on its own
  */
 @JsonInclude(JsonInclude.Include.NON_NULL)
 public record Exit(Integer code, Integer signal, String why, Integer endedWithIt, Cause cause) {

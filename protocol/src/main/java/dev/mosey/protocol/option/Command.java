@@ -69,7 +69,7 @@ public final class Command<R> {
     return with(copy -> copy.aliases = List.of(names));
   }
 
-  /** Adds names that keep working but are not advertised in help or suggested for a typo. */
+  /** Sets names that keep working but are not advertised in help or suggested for a typo. */
   public Command<R> hiddenAlias(String... names) {
     return with(copy -> copy.hiddenAliases = List.of(names));
   }

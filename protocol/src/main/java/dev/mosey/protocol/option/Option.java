@@ -44,7 +44,10 @@ public record Option(
     return new Option(names, label, help, true, values);
   }
 
-  /** Returns a copy with these completion candidates. */
+  /**
+   * Returns a copy with these possible values, which are used for completion and to validate
+   * keywords.
+   */
   public Option of(Values candidates) {
     return new Option(names, label, help, repeats, candidates);
   }

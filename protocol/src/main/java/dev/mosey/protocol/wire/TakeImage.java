@@ -6,7 +6,8 @@ import dev.mosey.protocol.job.Image;
 /**
  * Step 2 of a migration: the source has paused and checkpointed the task, and asks the target to
  * fetch and verify the image. A small image is inlined; a large one is fetched over a separate
- * stream connection. Also sent in advance, while the task still runs, with the data known so far.
+ * stream connection. May first be sent while the source is still syncing the image, and is then
+ * repeated.
  *
  * @param id the task
  * @param incarnation the attempt number at the source

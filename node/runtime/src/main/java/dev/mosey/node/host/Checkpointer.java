@@ -196,7 +196,9 @@ class Checkpointer {
   /** Adds the variables that this kind of checkpoint needs to the program's environment. */
   void addEnvironmentDefaults(Map<String, String> environment) {}
 
-  /** Announces that the next image is stored, so that it may be restored much later. */
+  /**
+   * Notifies the checkpointer that the next image will be stored, and may be restored much later.
+   */
   void prepareForStorage() {}
 
   /** Called on any thread after a checkpoint of the running program has been archived. */

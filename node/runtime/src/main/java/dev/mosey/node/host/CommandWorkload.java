@@ -341,7 +341,10 @@ final class CommandWorkload implements Workload {
     return mountedFiles != null || (checkpointer != null && checkpointer.usesControlChannel());
   }
 
-  /** The mount has lost the attempt's files. The exit is then reported as a loss. */
+  /**
+   * Called when the attempt's mounted files are no longer available. The exit is then reported as a
+   * loss.
+   */
   private synchronized void killProcesses() {
     if (keeperWorkload != null) {
       keeperWorkload.kill();

@@ -49,7 +49,9 @@ final class CriuCheckpointer extends Checkpointer {
 
   private static final long REBASE_DELAY_NANOS = 10_000_000_000L;
 
-  /** A job that can never be checkpointed is tried, and logged, at least this often. */
+  /**
+   * Caps the backoff after repeated checkpoint failures, so that they are still retried and logged.
+   */
   private static final long RETRY_NANOS_MAX = 600_000_000_000L;
 
   private static final int FAILURES_BEFORE_BACKOFF = 3;

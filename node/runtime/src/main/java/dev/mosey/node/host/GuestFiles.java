@@ -143,11 +143,7 @@ final class GuestFiles {
     }
   }
 
-  /**
-   * Returns an image stream that is opened and read with the user's permissions.
-   *
-   * @param opener opens the stream
-   */
+  /** Returns a stream that is opened and read with the user's permissions. */
   InputStream openAsUser(String user, Users.FileOperation<InputStream> opener) throws IOException {
     return users.wrapInput(user, users.callAs(user, opener));
   }

@@ -35,7 +35,8 @@ public interface HostStateStore {
   /**
    * Spools a finished guest with its unacknowledged output.
    *
-   * @param output the chunks in order; they replace any output stored for this attempt
+   * @param output the chunks in order; they are added to any output already spooled for this
+   *     attempt
    */
   void spool(Guest guest, List<Output> output);
 

@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
-/** A command's use of the mount of its home's files. */
+/** Runs a command in the mount of its home's files, and waits for its writes to reach the home. */
 final class MountedFiles {
   /** A killed task does not wait longer than this for a home that does not answer. */
   private static final long KILL_GRACE_MILLIS = 2_000;

@@ -357,7 +357,7 @@ public final class ProcessHost {
   /**
    * A snapshot of the host, sent to the scheduler and the load monitor after changes.
    *
-   * @param guests all guests
+   * @param guests the guests and incoming migrations, except queued and finished guests
    * @param free the unreserved resources
    * @param freeSlots how many more tasks the host would run
    * @param prefetchSlots how many further tasks it would prefetch, because its current tasks are

@@ -78,7 +78,7 @@ sealed interface WorkloadEvent {
   /** The pause failed, and the program keeps running or is about to resume. */
   record PauseFailed(int pauseId, String reason) implements WorkloadEvent {}
 
-  /** A checkpoint committed by the running program could not be stored. */
+  /** A checkpoint could not be taken or stored, and the program keeps running. */
   record CheckpointFailed(String reason) implements WorkloadEvent {}
 
   /** A checkpoint was stored, and the program keeps running. */

@@ -255,7 +255,10 @@ final class WorkloadFactory {
             });
   }
 
-  /** Returns why this node cannot give the job its files, and mounts them if it can. */
+  /**
+   * Mounts the job's files if necessary, and completes with the reason if they are unavailable on
+   * this node.
+   */
   CompletableFuture<Optional<String>> directoryObstacle(JobSpec spec) {
     return dependencies
         .jobFiles()

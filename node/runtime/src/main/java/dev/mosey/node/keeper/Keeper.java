@@ -25,7 +25,7 @@ public interface Keeper extends AutoCloseable {
       this.text = text;
     }
 
-    /** Returns the description that the {@code features} subcommand prints. */
+    /** Returns the description used in error messages. */
     public String text() {
       return text;
     }

@@ -223,7 +223,6 @@ final class NativeKeeper implements Keeper {
     return Thread.ofPlatform().daemon().name(name).unstarted(task);
   }
 
-  /** Returns the keeper's PID. */
   long pid() {
     return process.pid();
   }

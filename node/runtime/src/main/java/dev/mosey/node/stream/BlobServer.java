@@ -142,7 +142,6 @@ public final class BlobServer implements AutoCloseable {
     fileService = service;
   }
 
-  /** Returns the attached programs of this node. */
   public Attachments attachments() {
     return attachments;
   }

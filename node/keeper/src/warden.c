@@ -211,7 +211,10 @@ static void reset_workload(void) {
 
 /* ---- workload input and output ---- */
 
-/* Returns false if nothing was read. Closes the pipe at end of file or on an error. */
+/*
+ * Returns false if nothing was read. Closes the pipe at end of file or on an error. The stream must have credit, because
+ * a read of zero bytes looks like end of file.
+ */
 static bool forward_output(struct output *output) {
   uint32_t *credit = credit_of(output);
   size_t size = *credit < CHUNK_BYTES ? *credit : CHUNK_BYTES;
@@ -230,6 +233,24 @@ static bool forward_output(struct output *output) {
   out->end = out->start + frame_offset;
   if (received == 0 || (errno != EAGAIN && errno != EINTR)) close_fd(&output->fd);
   return false;
+}
+
+/*
+ * Forwards the outputs that poll reported as ready. Stdout and stderr share their credit, so the first read may use it
+ * up. The other stream then goes first in the next round, which keeps a busy stream from starving it.
+ */
+static void forward_ready_outputs(const struct pollfd polled[3]) {
+  static size_t first;
+  size_t start = first;
+  if (polled[first].revents) first = 0;
+  for (size_t n = 0; n < 3; n++) {
+    size_t i = (start + n) % 3;
+    if (!polled[i].revents || outputs[i].fd < 0) continue;
+    if (*credit_of(&outputs[i]) > 0)
+      forward_output(&outputs[i]);
+    else
+      first = i;
+  }
 }
 
 static void acknowledge_input(const struct input *input, size_t size) {
@@ -588,8 +609,7 @@ _Noreturn void warden_run(int fd, pid_t keeper_pid, size_t size_max) {
     polled[7] = (struct pollfd){.fd = lease_timer, .events = POLLIN};
     if (poll(polled, 8, timeout_ms()) < 0 && errno != EINTR) kill_tree_and_exit(4);
 
-    for (size_t i = 0; i < 3; i++)
-      if (polled[2 + i].revents && outputs[i].fd >= 0) forward_output(&outputs[i]);
+    forward_ready_outputs(polled + 2);
     for (size_t i = 0; i < 2; i++)
       if (polled[5 + i].revents) write_input(&inputs[i]);
     if (polled[0].revents & (POLLIN | POLLHUP | POLLERR)) read_from_keeper();

@@ -496,4 +496,33 @@ class NativeKeeperTest extends KeeperContract {
         .isInstanceOf(KeeperException.class)
         .hasMessageStartingWith("/bin/true is not responding");
   }
+
+  @Test
+  void forwardsStderrWhileStdoutUsesUpSharedCredit() throws IOException {
+    Recorder recorder = new Recorder();
+    recorder.grantsCredit.set(false);
+    // Stderr is written while the stdout pipe holds more data than the loop below grants.
+    String script =
+        "head -c 4000 /dev/zero; echo first >&2; touch ready; while [ -e ready ]; do sleep 0.01;"
+            + " done; echo second >&2";
+    KeeperWorkload workload =
+        keeper.spawn(
+            KeeperTestSupport.shell(script).directory(directory).outputCreditBytes(100).build(),
+            recorder);
+    Path ready = directory.resolve("ready");
+    KeeperTestSupport.await("both pipes hold data", () -> Files.exists(ready));
+    for (int i = 1; i <= 3; i++) {
+      int grantedBytes = 100 * i;
+      KeeperTestSupport.await(
+          "the credit is used up", () -> recorder.receivedBytes.get() == grantedBytes);
+      workload.grantOutput(100);
+    }
+    assertThat(recorder.text(WorkloadStream.STDERR)).isEqualTo("first\n");
+
+    Files.delete(ready);
+    workload.grantOutput(WorkloadSpec.CREDIT_BYTES_MAX);
+    assertThat(recorder.awaitExit().shellStatus()).isZero();
+    assertThat(recorder.text(WorkloadStream.STDERR)).isEqualTo("first\nsecond\n");
+    assertThat(recorder.bytes(WorkloadStream.STDOUT)).hasSize(4000);
+  }
 }

@@ -130,6 +130,7 @@ void log_error(const char *format, ...) __attribute__((format(printf, 1, 2)));
 
 struct process {
   pid_t pid, parent;
+  int threads;
   char state;
   bool selected;
   bool exiting; /* the process has called exit or was killed, and the kernel is tearing it down */

@@ -41,9 +41,9 @@ static bool parse_stat(char *text, struct process *process) {
   unsigned long long utime, stime;
   long long cutime, cstime, rss;
   int fields = sscanf(rest + 1,
-                      " %c %d %*d %*d %*d %*d %u %*u %*u %*u %*u %llu %llu %lld %lld %*d %*d %*d %*d %*u %*u %lld",
-                      &process->state, &parent, &flags, &utime, &stime, &cutime, &cstime, &rss);
-  if (fields != 8) return false;
+                      " %c %d %*d %*d %*d %*d %u %*u %*u %*u %*u %llu %llu %lld %lld %*d %*d %d %*d %*u %*u %lld",
+                      &process->state, &parent, &flags, &utime, &stime, &cutime, &cstime, &process->threads, &rss);
+  if (fields != 9) return false;
   process->parent = parent;
   process->exiting = flags & FLAG_EXITING;
   process->cpu_ticks = utime + stime + (uint64_t)cutime + (uint64_t)cstime;
@@ -57,7 +57,7 @@ static int compare_pids(const void *left, const void *right) {
   return (a > b) - (a < b);
 }
 
-static bool read_process(int proc, const char *id, struct process *process) {
+static bool read_stat(int proc, const char *id, struct process *process) {
   char path[300], text[1024];
   snprintf(path, sizeof path, "%s/stat", id);
   int fd = openat(proc, path, O_RDONLY | O_CLOEXEC);
@@ -68,6 +68,36 @@ static bool read_process(int proc, const char *id, struct process *process) {
   text[size] = 0;
   process->pid = atoi(id);
   return parse_stat(text, process);
+}
+
+static bool is_dead(const struct process *process) { return process->state == 'Z' || process->state == 'X'; }
+
+/* A process whose main thread has exited looks like a zombie, so its state is taken from a thread that still runs. */
+static void read_surviving_thread(int proc, struct process *process) {
+  char path[32];
+  snprintf(path, sizeof path, "%d/task", process->pid);
+  int fd = openat(proc, path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+  if (fd < 0) return;
+  DIR *threads = fdopendir(fd);
+  if (!threads) {
+    close(fd);
+    return;
+  }
+  struct dirent *entry;
+  while (is_dead(process) && (entry = readdir(threads))) {
+    struct process thread;
+    if (!isdigit((unsigned char)entry->d_name[0]) || !read_stat(fd, entry->d_name, &thread) || thread.exiting) continue;
+    process->state = thread.state;
+    process->exiting = false;
+    process->rss_pages = thread.rss_pages;
+  }
+  closedir(threads);
+}
+
+static bool read_process(int proc, const char *id, struct process *process) {
+  if (!read_stat(proc, id, process)) return false;
+  if (is_dead(process) && process->threads > 1) read_surviving_thread(proc, process);
+  return true;
 }
 
 size_t tree_scan(struct process **processes) {
@@ -125,8 +155,6 @@ size_t tree_select(struct process *processes, size_t count, pid_t root, const pi
   }
   return selected;
 }
-
-static bool is_dead(const struct process *process) { return process->state == 'Z' || process->state == 'X'; }
 
 static bool is_stopped_or_dead(const struct process *process) {
   return is_dead(process) || process->state == 'T' || process->state == 't';

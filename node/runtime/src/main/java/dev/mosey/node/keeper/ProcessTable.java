@@ -52,8 +52,9 @@ final class ProcessTable {
    * One process.
    *
    * @param state the state letter, as in {@code ps}
+   * @param threadId the thread that represents the process: the main thread, unless that has exited
    */
-  record Entry(long pid, long parent, char state) {
+  record Entry(long pid, long parent, char state, long threadId) {
     boolean isDead() {
       return state == 'Z' || state == 'X';
     }
@@ -84,7 +85,27 @@ final class ProcessTable {
     return new ProcessTable(entries);
   }
 
+  /** A process whose main thread has exited looks like a zombie, so its threads are checked too. */
   private static Optional<Entry> readEntry(Path directory) {
+    long pid = Long.parseLong(directory.getFileName().toString());
+    Optional<Entry> mainThread = readThread(pid, directory);
+    if (mainThread.filter(Entry::isDead).isEmpty()) {
+      return mainThread;
+    }
+    try (DirectoryStream<Path> threads = Files.newDirectoryStream(directory.resolve("task"))) {
+      for (Path thread : threads) {
+        Optional<Entry> survivor = readThread(pid, thread).filter(entry -> !entry.isDead());
+        if (survivor.isPresent()) {
+          return survivor;
+        }
+      }
+    } catch (IOException | DirectoryIteratorException e) {
+      // The zombie has been reaped.
+    }
+    return mainThread;
+  }
+
+  private static Optional<Entry> readThread(long pid, Path directory) {
     try {
       String text = Files.readString(directory.resolve("stat"), StandardCharsets.ISO_8859_1);
       // The format is "PID (NAME) STATE PARENT ...", and the name may contain parentheses.
@@ -92,9 +113,10 @@ final class ProcessTable {
       int parentStart = nameEnd + 4;
       return Optional.of(
           new Entry(
-              Long.parseLong(directory.getFileName().toString()),
+              pid,
               Long.parseLong(text.substring(parentStart, text.indexOf(' ', parentStart))),
-              text.charAt(nameEnd + 2)));
+              text.charAt(nameEnd + 2),
+              Long.parseLong(directory.getFileName().toString())));
     } catch (IOException | IndexOutOfBoundsException | NumberFormatException e) {
       return Optional.empty(); // The process has exited.
     }
@@ -105,7 +127,7 @@ final class ProcessTable {
     String assignment = variable + "=" + value;
     Set<Long> matches = new HashSet<>();
     for (Entry entry : entries.values()) {
-      if (!entry.isDead() && environmentContains(entry.pid(), assignment)) {
+      if (!entry.isDead() && environmentContains(entry.threadId(), assignment)) {
         matches.add(entry.pid());
       }
     }
@@ -225,9 +247,10 @@ final class ProcessTable {
       try {
         Path directory = PROC.resolve(Long.toString(pid));
         String[] fields = statFields(pid);
+        // These fields are utime, stime, cutime and cstime.
         for (int i = 11; i <= 14; i++) {
           ticks += Long.parseLong(fields[i]);
-        } // The fields above are utime, stime, cutime and cstime.
+        }
         for (String line :
             Files.readAllLines(directory.resolve("status"), StandardCharsets.ISO_8859_1)) {
           if (line.startsWith("VmRSS:")) {

@@ -26,10 +26,10 @@ struct trial {
 };
 
 static struct trial start_trial(const struct options *options, const char *images) {
-  int commands[2], replies[2];
+  int commands[2] = {-1, -1}, replies[2] = {-1, -1};
   struct trial trial = {-1, -1, -1};
-  if (pipe2(commands, O_CLOEXEC) < 0 || pipe2(replies, O_CLOEXEC) < 0) return trial;
-  trial = (struct trial){fork(), commands[1], replies[0]};
+  if (pipe2(commands, O_CLOEXEC) == 0 && pipe2(replies, O_CLOEXEC) == 0) trial = (struct trial){fork(), commands[1], replies[0]};
+  if (trial.pid < 0) snprintf(last_reply, sizeof last_reply, "lost cannot start the test migration: %s", strerror(errno));
   if (trial.pid == 0) {
     int null_fd = open("/dev/null", O_RDWR | O_CLOEXEC), command_fd = fcntl(commands[0], F_DUPFD_CLOEXEC, FIRST_FREE_FD),
         reply_fd = fcntl(replies[1], F_DUPFD_CLOEXEC, FIRST_FREE_FD);
@@ -48,6 +48,7 @@ static struct trial start_trial(const struct options *options, const char *image
 static bool expect_reply(const struct trial *trial, const char *expected) {
   size_t size = 0;
   struct pollfd polled = {trial->replies, POLLIN, 0};
+  if (trial->pid < 0) return false;
   memset(last_reply, 0, sizeof last_reply);
   while (!strchr(last_reply, '\n')) {
     if (poll(&polled, 1, REPLY_TIMEOUT_MS) <= 0) {
@@ -65,6 +66,7 @@ static bool expect_reply(const struct trial *trial, const char *expected) {
 static void stop_trial(const struct trial *trial) {
   close(trial->commands);
   close(trial->replies);
+  if (trial->pid < 0) return; /* the trial did not start, and kill(-1) would signal every process */
   kill(trial->pid, SIGKILL);
   while (waitpid(trial->pid, NULL, 0) < 0 && errno == EINTR) continue;
 }

@@ -16,6 +16,7 @@
 #include <string.h>
 #include <sys/prctl.h>
 #include <sys/stat.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #define SERVICE "mosey"
@@ -141,6 +142,25 @@ static _Noreturn void hold_session(const int passed[ARGUMENT_COUNT]) {
   _exit(0);
 }
 
+static pid_t fork_or_refuse(void) {
+  pid_t pid = fork();
+  if (pid < 0) refuse("cannot fork the process that holds the PAM session", strerror(errno));
+  return pid;
+}
+
+/* Forks twice, so that the warden adopts the holder. Otherwise, a program that waits for all its children would hang. */
+static void start_holder(const int passed[ARGUMENT_COUNT]) {
+  pid_t intermediate = fork_or_refuse();
+  if (intermediate == 0) {
+    struct session_report message = {.holder = fork_or_refuse()};
+    if (message.holder == 0) hold_session(passed);
+    _exit(write(report_fd, &message, sizeof message) < 0 ? 126 : 0);
+  }
+  int status = 0;
+  while (waitpid(intermediate, &status, 0) < 0 && errno == EINTR) continue;
+  if (status != 0) _exit(126);
+}
+
 static uint8_t *read_request(int fd, size_t *size) {
   struct stat file;
   if (fstat(fd, &file) < 0) return NULL;
@@ -172,11 +192,7 @@ int main(int count, char **arguments) {
   if (load_pam()) {
     open_session(user);
     merge_pam_environment(&spawn);
-    pid_t holder = fork();
-    if (holder == 0) hold_session(passed);
-    if (holder < 0) refuse("cannot fork the process that holds the PAM session", strerror(errno));
-    struct session_report message = {.holder = holder};
-    if (write(report_fd, &message, sizeof message) < 0) return 126;
+    start_holder(passed);
   }
   /* The program inherits only its streams, which workload_exec duplicates into place. */
   for (int fd = 0; fd < 1024; fd++) {

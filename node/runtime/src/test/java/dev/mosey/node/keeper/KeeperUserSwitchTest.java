@@ -174,6 +174,12 @@ class KeeperUserSwitchTest {
     assertThat(recorder.text(WorkloadStream.STDOUT)).isEqualTo("61234\nyes\n123\n0\n1\n2\n");
     assertThat(log).hasContent("open_session nobody 0\nclose_session nobody 0");
 
+    Recorder childLister = new Recorder();
+    keeper.spawn(
+        KeeperTestSupport.shell("exec pgrep -c -P $$").runAs(account).build(), childLister);
+    childLister.awaitExit();
+    assertThat(childLister.text(WorkloadStream.STDOUT)).as("child processes").isEqualTo("0\n");
+
     Recorder missingRecorder = new Recorder();
     keeper.spawn(WorkloadSpec.of("no-such-program").runAs(account).build(), missingRecorder);
     assertThat(KeeperTestSupport.awaitResult(missingRecorder.refused).reason())

@@ -12,10 +12,12 @@ import dev.mosey.protocol.job.Resources;
 import dev.mosey.protocol.wire.RoomWish;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.LinkedHashSet;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Set;
 import java.util.TreeMap;
 
 /**
@@ -65,7 +67,7 @@ final class GuestTable {
   private final TreeMap<ProcessId, IncomingMigration> incomingMigrations = new TreeMap<>();
   private final TreeMap<NodeName, HomeConnection> connections = new TreeMap<>();
   private final TreeMap<NodeName, Long> acceptedByHome = new TreeMap<>();
-  private final LinkedHashSet<String> seenRequestIds = new LinkedHashSet<>();
+  private final LinkedHashMap<String, Set<ProcessId>> tasksByRequestId = new LinkedHashMap<>();
   private Resources allocatedResources = Resources.NONE;
   private int usedSlots;
 
@@ -112,7 +114,8 @@ final class GuestTable {
     copy.incomingMigrations.putAll(incomingMigrations);
     connections.forEach((home, connection) -> copy.connections.put(home, connection.copy()));
     copy.acceptedByHome.putAll(acceptedByHome);
-    copy.seenRequestIds.addAll(seenRequestIds);
+    tasksByRequestId.forEach(
+        (requestId, tasks) -> copy.tasksByRequestId.put(requestId, new HashSet<>(tasks)));
     copy.allocatedResources = allocatedResources;
     copy.usedSlots = usedSlots;
     return copy;
@@ -283,13 +286,13 @@ final class GuestTable {
   }
 
   /**
-   * Records the ID of a signal or checkpoint request. Returns false if it is among the recently
-   * seen IDs.
+   * Records that a signal or checkpoint request has reached a task. Returns false if it already
+   * had. A request for an array has the same ID for all its tasks.
    */
-  boolean markRequestSeen(String requestId) {
-    boolean isNew = seenRequestIds.add(requestId);
-    if (seenRequestIds.size() > REQUEST_IDS_MAX) {
-      seenRequestIds.removeFirst();
+  boolean markRequestSeen(String requestId, ProcessId task) {
+    boolean isNew = tasksByRequestId.computeIfAbsent(requestId, _ -> new HashSet<>()).add(task);
+    if (tasksByRequestId.size() > REQUEST_IDS_MAX) {
+      tasksByRequestId.pollFirstEntry();
     }
     return isNew;
   }

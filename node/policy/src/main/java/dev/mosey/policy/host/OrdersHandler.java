@@ -100,7 +100,7 @@ final class OrdersHandler {
         // A workload cannot receive signals before it starts. The home repeats the order.
         boolean canReceive =
             guest != null && guest.bodyThere() && canReceiveSignal(guest.phase(), signal.signal());
-        if (canReceive && table.markRequestSeen(signal.request())) {
+        if (canReceive && table.markRequestSeen(signal.request(), guest.id())) {
           transition.addEffect(
               new HostEffect.SignalWorkload(guest.id(), guest.incarnation(), signal.signal()));
         }
@@ -123,7 +123,7 @@ final class OrdersHandler {
   private void onCheckpoint(Order.Save save, Guest guest) {
     boolean canCheckpoint =
         guest != null && guest.phase() == Guest.Phase.RUNNING && guest.spec().move().saves();
-    if (canCheckpoint && table.markRequestSeen(save.request())) {
+    if (canCheckpoint && table.markRequestSeen(save.request(), guest.id())) {
       GuestBuilder builder = GuestBuilder.of(guest);
       builder.phase = Guest.Phase.PAUSING;
       builder.lastCheckpointMillis = transition.now.bootMillis();

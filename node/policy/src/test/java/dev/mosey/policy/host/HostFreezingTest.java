@@ -203,4 +203,17 @@ class HostFreezingTest {
     sendOrder(new Order.Save(ID, 1, "r2"));
     assertThat(phase()).isEqualTo(Phase.PAUSING);
   }
+
+  @Test
+  void appliesOneRequestToEverySelectedTask() {
+    startTask(MoveMode.CHECKPOINT);
+    sendOrder(new Order.Start(OTHER_ID, 1, null, 0, 0, null));
+    handle(new HostInput.WorkloadStarted(OTHER_ID, 1, 8));
+    for (ProcessId task : List.of(ID, OTHER_ID)) {
+      sendOrder(new Order.Signal(task, 1, 10, "signal request"));
+      assertThat(effects).contains(new HostEffect.SignalWorkload(task, 1, 10));
+      sendOrder(new Order.Save(task, 1, "checkpoint request"));
+      assertThat(effects).contains(new HostEffect.PauseWorkload(task, 1));
+    }
+  }
 }

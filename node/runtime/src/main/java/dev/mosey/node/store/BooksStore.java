@@ -31,17 +31,15 @@ public interface BooksStore extends AutoCloseable {
   CompletableFuture<Void> commit(Commit commit);
 
   /**
-   * Submits several commits in order and waits until all are durable. They are committed
-   * separately, so their total size may exceed the limit for one commit. Commits refused by a full
-   * queue are retried.
+   * Makes several commits durable one after the other, so that a crash leaves no gap. They are
+   * committed separately, so their total size may exceed the limit for one commit. Commits refused
+   * by a full queue are retried.
    */
   default void commitAll(List<Commit> commits) {
-    List<CompletableFuture<Void>> pending = commits.stream().map(this::commit).toList();
-    for (int i = 0; i < pending.size(); i++) {
-      CompletableFuture<Void> future = pending.get(i);
+    for (Commit commit : commits) {
       while (true) {
         try {
-          future.join();
+          commit(commit).join();
           break;
         } catch (CompletionException e) {
           if (!(e.getCause() instanceof StoreException cause)) {
@@ -51,7 +49,6 @@ public interface BooksStore extends AutoCloseable {
             throw cause;
           }
           LockSupport.parkNanos(BUSY_RETRY_NANOS);
-          future = commit(commits.get(i));
         }
       }
     }

@@ -23,6 +23,8 @@ import java.io.IOException;
  * @param filesTo the destination directory for result files, or null
  * @param env the submission environment, which holds the umask for new files; null if no output is
  *     copied
+ * @param user the owner of an array task, whose view omits it; null for other rows and in snapshots
+ *     of earlier releases
  */
 @JsonInclude(JsonInclude.Include.NON_NULL)
 public record HistoryRow(
@@ -32,7 +34,8 @@ public record HistoryRow(
     String stdoutFile,
     String stderrFile,
     String filesTo,
-    Blob env) {
+    Blob env,
+    String user) {
   private static final CBORFactory FORMAT = new CBORFactory();
   private static final ObjectMapper MAPPER = Json.mapper(FORMAT);
 
@@ -41,7 +44,8 @@ public record HistoryRow(
    */
   HistoryRow withPending(String note, Blob files, String notice) {
     JobView updatedView = view.left(note, files, notice);
-    return new HistoryRow(id, endedAtMillis, updatedView, stdoutFile, stderrFile, filesTo, env);
+    return new HistoryRow(
+        id, endedAtMillis, updatedView, stdoutFile, stderrFile, filesTo, env, user);
   }
 
   /** True if output or result files must be copied to a destination that the user chose. */

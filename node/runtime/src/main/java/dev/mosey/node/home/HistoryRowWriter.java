@@ -82,14 +82,15 @@ final class HistoryRowWriter {
                 isOutputWritten ? null : job.spec().stdoutFile(),
                 isOutputWritten ? null : job.spec().stderrFile(),
                 isDelivered || endedEvent.files() == null ? null : job.spec().cwd(),
-                needsCopy ? job.spec().env() : null));
+                needsCopy ? job.spec().env() : null,
+                id.isElement() ? job.spec().user() : null));
       }
     }
     if (job.spec().array() != null && job.endedCount() + newlyFinished >= job.size()) {
       JobView arrayView =
           views.finishedArray(job, endedEvent, countByState(job, endedEvent, newlyFinished));
       ProcessId id = new ProcessId(books.home(), job.number(), ProcessId.SINGLE);
-      rows.add(new HistoryRow(id, endedEvent.at(), arrayView, null, null, null, null));
+      rows.add(new HistoryRow(id, endedEvent.at(), arrayView, null, null, null, null, null));
     }
   }
 

@@ -115,7 +115,7 @@ final class OutputCopies {
         copy(
             new CopyRequest(
                 row.id(),
-                row.view().user(),
+                row.user() == null ? row.view().user() : row.user(),
                 row.stdoutFile(),
                 row.stderrFile(),
                 row.filesTo(),

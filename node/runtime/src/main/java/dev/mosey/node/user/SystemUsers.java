@@ -73,6 +73,9 @@ public final class SystemUsers implements Users {
 
   @Override
   public Account account(String user) throws IOException {
+    if (user == null) {
+      throw new UnknownUserException("the task's owner is not recorded");
+    }
     Account account = find(user, LOOKUP_TIMEOUT_NANOS);
     String reason = checkAccount(user, account);
     if (reason != null) {

@@ -231,7 +231,9 @@ class BooksSerializerTest {
         books.snapshot(),
         List.of(
             new HomeSnapshot.UnprojectedRows(
-                9, List.of(new HistoryRow(id, 13, view, "/home/ann/out.%t", null, null, null)))));
+                9,
+                List.of(
+                    new HistoryRow(id, 13, view, "/home/ann/out.%t", null, null, null, null)))));
   }
 
   @Test

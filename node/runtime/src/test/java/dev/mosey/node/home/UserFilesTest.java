@@ -6,9 +6,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mosey.node.testcluster.TestUsers;
 import dev.mosey.node.user.SystemUsers;
+import dev.mosey.policy.home.BooksCommand;
 import dev.mosey.protocol.api.JobView;
 import dev.mosey.protocol.id.JobId;
 import dev.mosey.protocol.id.ProcessId;
+import dev.mosey.protocol.job.ArraySpec;
 import dev.mosey.protocol.job.Exit;
 import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.wire.Report.OutputEnds;
@@ -98,5 +100,29 @@ class UserFilesTest {
     assertThat(runWithOutputFile(directoryLink.resolve("new"))).contains("permission denied");
     assertThat(rootOwnedFile).hasContent("as it was");
     assertThat(Files.exists(rootOwnedFile.resolveSibling("new"))).isFalse();
+  }
+
+  @Test
+  void writesOutputFilesOfCancelledArrayAsJobUser() throws IOException {
+    home.placeOn(null);
+    JobSpec spec = SpecVariants.withUser(TestHome.spec(ArraySpec.parse("1-2"), "true"), ANN);
+    String pattern = testUsers.home(ANN).resolve("out.%t").toString();
+    JobId job = home.submit(SpecVariants.withOutputFiles(spec, pattern, null));
+    home.execute(new BooksCommand.Cancel(job.number(), null, ANN));
+    ConditionWait.until(() -> home.history().find(job.process(2)).isPresent());
+    assertThat(Files.getAttribute(testUsers.home(ANN).resolve("out.2"), "unix:uid"))
+        .isEqualTo(testUsers.uid(ANN));
+  }
+
+  /** Snapshots of earlier releases do not record the owner of a finished array task. */
+  @Test
+  void reportsFailedCopyWhenOwnerIsUnknown() {
+    String file = testUsers.home(ANN).resolve("out").toString();
+    OutputCopies copies =
+        new OutputCopies(null, null, new SystemUsers(false, Duration.ofSeconds(20)));
+    OutputCopies.CopyRequest request =
+        new OutputCopies.CopyRequest(
+            ProcessId.parse("alpha.1.2"), null, file, null, null, null, null);
+    assertThat(copies.copy(request).failure()).contains("the task's owner is not recorded");
   }
 }

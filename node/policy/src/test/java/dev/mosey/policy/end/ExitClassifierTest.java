@@ -18,17 +18,17 @@ class ExitClassifierTest {
    */
   @ParameterizedTest
   @CsvSource({
-    "0,   ,              GOOD, 0",
-    "3,   ,              BAD,  3",
-    "137, ,              BAD,  137",
-    "0,   TIME_LIMIT,    BAD,  143",
-    "3,   TIME_LIMIT,    BAD,  3",
-    "143, TIME_LIMIT,    BAD,  143",
-    "137, TIME_LIMIT,    BAD,  137",
-    "0,   IDLE_LIMIT,    BAD,  143",
-    "0,   CANCELLED,     BAD,  143",
-    "0,   HOST_SHUTDOWN, BAD,  143",
-    "137, PROCESS_LIMIT, BAD,  137",
+    "0,   ,              SUCCESS, 0",
+    "3,   ,              FAILURE,  3",
+    "137, ,              FAILURE,  137",
+    "0,   TIME_LIMIT,    FAILURE,  143",
+    "3,   TIME_LIMIT,    FAILURE,  3",
+    "143, TIME_LIMIT,    FAILURE,  143",
+    "137, TIME_LIMIT,    FAILURE,  137",
+    "0,   IDLE_LIMIT,    FAILURE,  143",
+    "0,   CANCELLED,     FAILURE,  143",
+    "0,   HOST_SHUTDOWN, FAILURE,  143",
+    "137, PROCESS_LIMIT, FAILURE,  137",
   })
   void terminatedTaskNeverCountsAsSucceeded(
       int status, Cause cause, ExitClassifier expectedClass, int expectedStatus) {
@@ -55,7 +55,7 @@ class ExitClassifierTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"0,GOOD", "3,BAD"})
+  @CsvSource({"0,SUCCESS", "3,FAILURE"})
   void missingOutputFilesDoNotChangeClassification(int status, ExitClassifier expectedClass) {
     Exit exit = Exit.code(status).without(List.of("a*", "b"));
 
@@ -69,7 +69,7 @@ class ExitClassifierTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"OUT_OF_MEMORY, UNLUCKY", "NOT_SAVED, UNLUCKY", "OUTPUT_MISSING, GOOD", "OTHER, BAD"})
+  @CsvSource({"OUT_OF_MEMORY, TRANSIENT_FAILURE", "NOT_SAVED, UNLUCKY", "OUTPUT_MISSING, SUCCESS", "OTHER, FAILURE"})
   void classifiesByCauseCodeNotText(Cause cause, ExitClassifier expectedClass) {
     for (String text : List.of("reworded", Exit.OUT_OF_MEMORY, "it left no x")) {
       assertThat(ExitClassifier.of(Exit.code(0).withReason(new Reason(cause, text))))

@@ -58,7 +58,7 @@ class ReasonWordingTest {
           Map.entry("patterns", List.of(List.of("result*.csv"), List.of("a*", "b"))),
           Map.entry("command", List.of("gzp", "./run")),
           Map.entry("leaseMillis", List.of(10_000L, 1_500L)),
-          Map.entry("ahead", List.of(0, 1, 2)),
+          Map.entry("jobsAhead", List.of(0, 1, 2)),
           Map.entry("slots", List.of(1, 8)),
           Map.entry("version", List.of(1)),
           Map.entry("resource", List.of("memory_mb", "cores", "gpu", "licence")),

@@ -159,13 +159,13 @@ final class FilesBench implements AutoCloseable {
           }
         }
       }
-      double goal =
+      double targetMillis =
           isWarm
               ? testCase.localRatio() * times.get("local").median()
               : times.get("sshfs").median();
       times.forEach(
           (variant, samples) ->
-              results.add(toResult(testCase.name() + suffix, variant, samples, goal)));
+              results.add(toResult(testCase.name() + suffix, variant, samples, targetMillis)));
     }
     Map<String, Measurements> startTimes =
         Map.of("plain", new Measurements(), "mosey", new Measurements());
@@ -185,8 +185,8 @@ final class FilesBench implements AutoCloseable {
   }
 
   private static BenchResult toResult(
-      String name, String variant, Measurements samples, double goal) {
-    String target = variant.equals("mosey") ? "< " + Math.round(goal) : null;
+      String name, String variant, Measurements samples, double targetMillis) {
+    String target = variant.equals("mosey") ? "< " + Math.round(targetMillis) : null;
     return new BenchResult(
         NAME, name + ": " + variant, samples.median(), "ms", target, samples.count());
   }

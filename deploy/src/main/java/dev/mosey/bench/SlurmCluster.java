@@ -260,9 +260,9 @@ final class SlurmCluster {
       System.err.println("bench: cannot cancel Slurm's jobs: " + e.getMessage());
     }
     for (Process daemon : daemons.reversed()) {
-      List<ProcessHandle> childProcesses;
+      List<ProcessHandle> descendantProcesses;
       try (Stream<ProcessHandle> descendants = daemon.descendants()) {
-        childProcesses = descendants.toList();
+        descendantProcesses = descendants.toList();
       }
       daemon.destroy();
       try {
@@ -273,7 +273,7 @@ final class SlurmCluster {
         Thread.currentThread().interrupt();
         daemon.destroyForcibly();
       }
-      childProcesses.forEach(ProcessHandle::destroyForcibly);
+      descendantProcesses.forEach(ProcessHandle::destroyForcibly);
     }
   }
 }

@@ -1,7 +1,7 @@
 package dev.mosey.chaos;
 
-import static dev.mosey.chaos.HistoryChecker.Guarantee.DAMAGE_UNSEEN;
-import static dev.mosey.chaos.HistoryChecker.Guarantee.TWICE_SUBMITTED;
+import static dev.mosey.chaos.HistoryChecker.Guarantee.CORRUPT_STARTUP;
+import static dev.mosey.chaos.HistoryChecker.Guarantee.DUPLICATE_JOB;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.mosey.chaos.HistoryChecker.CheckResult;
@@ -47,7 +47,7 @@ public final class Chaos {
       List.of("alpha", "beta", "gamma", "delta", "epsilon");
   private static final long STARTUP_TIMEOUT_SECONDS = 180;
   private static final long SETTLE_TIMEOUT_SECONDS = 120;
-  private static final int STUCK_JOBS_SHOWN = 5;
+  private static final int STUCK_TASKS_SHOWN = 5;
   private static final int HELP_WIDTH = 100;
 
   /** The time allowed after lease expiry to kill the old attempt and start the next. */
@@ -226,7 +226,7 @@ public final class Chaos {
     awaitAllNodes();
     FutureTask<Void> loadTask = new FutureTask<>(loadGenerator, null);
     Thread.ofPlatform().name("crowd").start(loadTask);
-    CheckResult verdict;
+    CheckResult checkResult;
     List<WitnessLog.Line> lines;
     try (ReadinessMonitor readinessMonitor = new ReadinessMonitor(nodes, authenticatedClient)) {
       faultInjector.run((long) (options.minutes() * 60_000));
@@ -236,7 +236,7 @@ public final class Chaos {
       loadTask.get();
       Map<String, ReportedOutcome> outcomes = awaitOutcomes();
       lines = WitnessLog.read(directory.resolve("witness"));
-      verdict =
+      checkResult =
           HistoryChecker.check(
               new RunHistory(
                   loadGenerator.submittedTasks(),
@@ -246,20 +246,19 @@ public final class Chaos {
                   readinessMonitor.outages(),
                   recoveryLimitSeconds()));
     }
-    List<Violation> violations = new ArrayList<>(verdict.violations());
+    List<Violation> violations = new ArrayList<>(checkResult.violations());
     loadGenerator
         .duplicates()
-        .forEach(description -> violations.add(new Violation(TWICE_SUBMITTED, "", description)));
+        .forEach(description -> violations.add(new Violation(DUPLICATE_JOB, "", description)));
     loadGenerator
         .unacknowledgedJobs(lines)
         .forEach(
             id ->
-                violations.add(
-                    new Violation(TWICE_SUBMITTED, id, "no client received this job ID")));
+                violations.add(new Violation(DUPLICATE_JOB, id, "no client received this job ID")));
     faultInjector
         .undetectedCorruptions()
-        .forEach(description -> violations.add(new Violation(DAMAGE_UNSEEN, "", description)));
-    report(verdict, violations);
+        .forEach(description -> violations.add(new Violation(CORRUPT_STARTUP, "", description)));
+    report(checkResult, violations);
     return violations;
   }
 
@@ -277,34 +276,34 @@ public final class Chaos {
    */
   private Map<String, ReportedOutcome> awaitOutcomes() {
     Map<String, ReportedOutcome> outcomes = new ConcurrentHashMap<>();
-    List<SubmittedTask> unfinishedJobs = new ArrayList<>(loadGenerator.submittedTasks());
+    List<SubmittedTask> unfinishedTasks = new ArrayList<>(loadGenerator.submittedTasks());
     long lastProgressNanos = System.nanoTime();
-    while (!unfinishedJobs.isEmpty()
+    while (!unfinishedTasks.isEmpty()
         && System.nanoTime() - lastProgressNanos < SETTLE_TIMEOUT_SECONDS * 1_000_000_000L) {
-      int countBefore = unfinishedJobs.size();
+      int countBefore = unfinishedTasks.size();
       // Query in parallel, so that stuck tasks do not delay the others.
       List<Future<?>> queries = new ArrayList<>();
       try (ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor()) {
-        for (SubmittedTask job : unfinishedJobs) {
+        for (SubmittedTask task : unfinishedTasks) {
           queries.add(
               executor.submit(
                   () ->
-                      fetchOutcome(job.id())
-                          .ifPresent(outcome -> outcomes.put(job.id(), outcome))));
+                      fetchOutcome(task.id())
+                          .ifPresent(outcome -> outcomes.put(task.id(), outcome))));
         }
       }
       LoadGenerator.reapCompleted(queries);
-      unfinishedJobs.removeIf(
-          job -> outcomes.containsKey(job.id()) && outcomes.get(job.id()).isFinal());
-      if (unfinishedJobs.size() < countBefore) {
+      unfinishedTasks.removeIf(
+          task -> outcomes.containsKey(task.id()) && outcomes.get(task.id()).isFinal());
+      if (unfinishedTasks.size() < countBefore) {
         lastProgressNanos = System.nanoTime();
       }
-      pause(unfinishedJobs.isEmpty() ? 0 : 500);
+      pause(unfinishedTasks.isEmpty() ? 0 : 500);
     }
     // Print the records of the first few stuck tasks for debugging.
-    unfinishedJobs.stream()
-        .limit(STUCK_JOBS_SHOWN)
-        .flatMap(job -> client.send("GET", "jobs/" + job.id(), null, null).stream())
+    unfinishedTasks.stream()
+        .limit(STUCK_TASKS_SHOWN)
+        .flatMap(task -> client.send("GET", "jobs/" + task.id(), null, null).stream())
         .forEach(response -> log("unfinished: " + response.text()));
     return outcomes;
   }
@@ -335,9 +334,9 @@ public final class Chaos {
             outputLines));
   }
 
-  private void report(CheckResult verdict, List<Violation> violations) {
+  private void report(CheckResult checkResult, List<Violation> violations) {
     long cancelledCount =
-        loadGenerator.submittedTasks().stream().filter(job -> job.cancelRequests() > 0).count();
+        loadGenerator.submittedTasks().stream().filter(task -> task.cancelRequests() > 0).count();
     System.out.printf(
         Locale.ROOT,
         "seed %d, %s, lease %.0f s: %d jobs (%d cancelled), faults %s%n",
@@ -347,11 +346,11 @@ public final class Chaos {
         loadGenerator.submittedTasks().size(),
         cancelledCount,
         faultInjector.faultCounts());
-    System.out.println("migrations with saved state: " + verdict.migrationCount());
+    System.out.println("migrations with saved state: " + checkResult.migrationCount());
     System.out.println("halted right before " + String.join(", ", faultInjector.haltedSteps()));
-    printRecoveries("home up throughout", verdict, true);
-    printRecoveries("home temporarily down", verdict, false);
-    printSlowRecoveries(verdict);
+    printRecoveries("home up throughout", checkResult, true);
+    printRecoveries("home temporarily down", checkResult, false);
+    printSlowRecoveries(checkResult);
     for (HistoryChecker.Guarantee guarantee : HistoryChecker.Guarantee.values()) {
       long count =
           violations.stream().filter(violation -> violation.guarantee() == guarantee).count();
@@ -364,9 +363,9 @@ public final class Chaos {
                 violation.guarantee() + " " + violation.id() + " " + violation.description()));
   }
 
-  private static void printRecoveries(String label, CheckResult verdict, boolean wasHomeUp) {
+  private static void printRecoveries(String label, CheckResult checkResult, boolean wasHomeUp) {
     List<Double> sorted =
-        verdict.recoveries().stream()
+        checkResult.recoveries().stream()
             .filter(recovery -> recovery.wasHomeUp() == wasHomeUp)
             .map(HistoryChecker.Recovery::seconds)
             .sorted()
@@ -379,7 +378,7 @@ public final class Chaos {
         quantile(sorted, 0.5),
         quantile(sorted, 0.99),
         quantile(sorted, 1));
-    verdict.recoveries().stream()
+    checkResult.recoveries().stream()
         .filter(recovery -> !wasHomeUp && !recovery.wasHomeUp())
         .max(Comparator.comparingDouble(HistoryChecker.Recovery::seconds))
         .ifPresent(recovery -> printRecovery("the longest", recovery));
@@ -393,9 +392,9 @@ public final class Chaos {
    * Prints the recoveries that exceeded the bound for a single fault. The times use the same clock
    * as the fault and witness logs, so that overlapping faults can be identified.
    */
-  private void printSlowRecoveries(CheckResult verdict) {
+  private void printSlowRecoveries(CheckResult checkResult) {
     double limitSeconds = recoveryLimitSeconds();
-    verdict.recoveries().stream()
+    checkResult.recoveries().stream()
         .filter(recovery -> recovery.wasHomeUp() && recovery.seconds() > limitSeconds)
         .forEach(
             recovery ->

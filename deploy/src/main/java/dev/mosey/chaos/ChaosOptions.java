@@ -68,7 +68,7 @@ record ChaosOptions(
     LEASES(EnumSet.of(Guarantee.DOUBLED)),
     SYNC(
         EnumSet.of(
-            Guarantee.LOST, Guarantee.WENT_BACK, Guarantee.NOT_DONE, Guarantee.TWICE_SUBMITTED)),
+            Guarantee.LOST, Guarantee.STALE_ATTEMPT, Guarantee.NOT_DONE, Guarantee.DUPLICATE_JOB)),
     CUT_BACK(EnumSet.of(Guarantee.OUTPUT));
 
     private final Set<Guarantee> expectedViolations;

@@ -73,8 +73,8 @@ final class FaultPlan {
     KILL_KEEPER,
     KILL_WARDEN,
     FREEZE_WARDEN,
-    KILL_BODY,
-    FREEZE_BODY,
+    KILL_WORKLOAD,
+    FREEZE_WORKLOAD,
     RESTART,
     REPLACE,
     HALT_AT,
@@ -188,8 +188,8 @@ final class FaultPlan {
       case KILL_KEEPER -> new Fault.KillKeeper(node);
       case KILL_WARDEN -> new Fault.KillWarden(node);
       case FREEZE_WARDEN -> new Fault.FreezeWarden(node, millis);
-      case KILL_BODY -> new Fault.KillWorkload(node);
-      case FREEZE_BODY -> new Fault.FreezeWorkload(node, millis);
+      case KILL_WORKLOAD -> new Fault.KillWorkload(node);
+      case FREEZE_WORKLOAD -> new Fault.FreezeWorkload(node, millis);
       case RESTART -> new Fault.Restart(node);
       case REPLACE -> new Fault.Replace(node);
       case HALT_AT ->

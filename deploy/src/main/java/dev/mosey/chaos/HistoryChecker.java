@@ -32,9 +32,9 @@ final class HistoryChecker {
     /** At most one attempt of a task runs at a time. */
     DOUBLED,
     /** Attempt numbers increase. */
-    WENT_BACK,
+    STALE_ATTEMPT,
     /** After an aborted migration, a task resumes from the checkpoint that it has just written. */
-    FELL_BACK,
+    STALE_CHECKPOINT,
     /** A task reported as done has executed its last step. */
     NOT_DONE,
     /**
@@ -42,7 +42,7 @@ final class HistoryChecker {
      * its retries, and a task is cancelled only on request or because its dependency did not
      * succeed.
      */
-    WRONG_END,
+    WRONG_OUTCOME,
     /** A task starts only after all tasks of its dependency have succeeded. */
     TOO_EARLY,
     /**
@@ -52,11 +52,11 @@ final class HistoryChecker {
     /** A cancelled job does not complete, keep running or restart. */
     CANCEL,
     /** An at-most-once task is never restarted. */
-    BEGUN_AGAIN,
+    ILLEGAL_RESTART,
     /** Repeating a request creates only one job. */
-    TWICE_SUBMITTED,
+    DUPLICATE_JOB,
     /** A daemon refuses to start from corrupt data. */
-    DAMAGE_UNSEEN
+    CORRUPT_STARTUP
   }
 
   /**
@@ -178,7 +178,7 @@ final class HistoryChecker {
             && startTimes.lastKey() >= line.incarnation()
             && !resumesInPlace(kind, previous, line)) {
           addViolation(
-              Guarantee.WENT_BACK,
+              Guarantee.STALE_ATTEMPT,
               id,
               line.incarnation() + " started after " + startTimes.lastKey());
         }
@@ -188,11 +188,11 @@ final class HistoryChecker {
             && previous.step() > line.step()) {
           String description =
               line.incarnation() + " saved " + previous.step() + " and started at ";
-          addViolation(Guarantee.FELL_BACK, id, description + line.step());
+          addViolation(Guarantee.STALE_CHECKPOINT, id, description + line.step());
         }
         if (!startTimes.isEmpty() && kind == Kind.ONCE) {
           addViolation(
-              Guarantee.BEGUN_AGAIN,
+              Guarantee.ILLEGAL_RESTART,
               id,
               line.incarnation() + " started after " + startTimes.lastKey());
         }
@@ -302,7 +302,7 @@ final class HistoryChecker {
       }
       case "cancelled" -> {
         if (task.cancelRequests() == 0 && earliestStart < Double.POSITIVE_INFINITY) {
-          addViolation(Guarantee.WRONG_END, id, "is cancelled, but no client cancelled it");
+          addViolation(Guarantee.WRONG_OUTCOME, id, "is cancelled, but no client cancelled it");
         }
       }
       case "failed" -> {
@@ -314,12 +314,12 @@ final class HistoryChecker {
                 && Objects.equals(outcome.exitCode(), WitnessLog.FAILURE_STATUS);
         if (!isExpected && !history.killedTasks().contains(id)) {
           String description = "failed, exit " + outcome.exitCode() + ", after " + failures;
-          addViolation(Guarantee.WRONG_END, id, description + " failures of its own");
+          addViolation(Guarantee.WRONG_OUTCOME, id, description + " failures of its own");
         }
       }
       case "lost" -> {
         if (task.kind() != Kind.ONCE) {
-          addViolation(Guarantee.WRONG_END, id, "lost, exit " + outcome.exitCode());
+          addViolation(Guarantee.WRONG_OUTCOME, id, "lost, exit " + outcome.exitCode());
         }
       }
       default -> addViolation(Guarantee.LOST, id, "is still " + outcome.state());

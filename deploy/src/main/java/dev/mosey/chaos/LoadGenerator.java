@@ -458,10 +458,10 @@ final class LoadGenerator implements Runnable {
     return parts[0] + "." + parts[1];
   }
 
-  private void cancel(SubmittedTask job) {
-    String id = job.id();
+  private void cancel(SubmittedTask task) {
+    String id = task.id();
     for (int requestCount = 1; !isClosing; requestCount++) {
-      submittedTasks.put(id, job.withCancellation(Double.NaN, requestCount));
+      submittedTasks.put(id, task.withCancellation(Double.NaN, requestCount));
       Optional<FailoverClient.Response> response =
           client.send("POST", "jobs/" + id + "/cancel", null, "cancel-" + id);
       if (response.isPresent()) {
@@ -469,7 +469,7 @@ final class LoadGenerator implements Runnable {
             response.get().status() == 200
                 && !response.get().body().path("state").asText().equals("done");
         double cancelledAt = isAccepted ? uptimeSeconds() : Double.NaN;
-        submittedTasks.put(id, job.withCancellation(cancelledAt, requestCount));
+        submittedTasks.put(id, task.withCancellation(cancelledAt, requestCount));
         return;
       }
       Chaos.pause(RETRY_MILLIS);

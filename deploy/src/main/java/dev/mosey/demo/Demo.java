@@ -350,10 +350,10 @@ public final class Demo {
   /** Counts running tasks by host, for one job or, if the id is null, for all jobs. */
   private Map<String, Integer> runningTasksByHost(String id) {
     Map<String, Integer> countsByHost = new TreeMap<>();
-    for (JsonNode process : shell.runJson("mosps").path("items")) {
-      if ((id == null || process.path("job").asText().equals(id))
-          && process.path("state").asText().equals("running")) {
-        countsByHost.merge(process.path("host").asText(), 1, Integer::sum);
+    for (JsonNode task : shell.runJson("mosps").path("items")) {
+      if ((id == null || task.path("job").asText().equals(id))
+          && task.path("state").asText().equals("running")) {
+        countsByHost.merge(task.path("host").asText(), 1, Integer::sum);
       }
     }
     return countsByHost;

@@ -93,7 +93,8 @@ class FaultPlanTest {
         .flatMap(plan -> steps(plan, 200).stream())
         .map(FaultPlan.Step::fault)
         .filter(Fault.Partition.class::isInstance)
-        .forEach(cut -> assertThat(((Fault.Partition) cut).from()).hasSizeBetween(1, 4));
+        .forEach(
+            partition -> assertThat(((Fault.Partition) partition).from()).hasSizeBetween(1, 4));
   }
 
   @Test

@@ -49,14 +49,14 @@ class HistoryCheckerTest {
     return logEvents(incarnation, Event.START, Event.STEP, Event.STEP, Event.END);
   }
 
-  private HistoryChecker.RunHistory facts(
+  private HistoryChecker.RunHistory history(
       SubmittedTask task, Map<String, ReportedOutcome> outcomes) {
     return new HistoryChecker.RunHistory(List.of(task), outcomes, lines, killedIds, outages, 5);
   }
 
   private List<Guarantee> violations(SubmittedTask task, ReportedOutcome outcome) {
     Map<String, ReportedOutcome> outcomes = outcome == null ? Map.of() : Map.of(ID, outcome);
-    return HistoryChecker.check(facts(task, outcomes)).violations().stream()
+    return HistoryChecker.check(history(task, outcomes)).violations().stream()
         .map(HistoryChecker.Violation::guarantee)
         .distinct()
         .toList();
@@ -72,25 +72,25 @@ class HistoryCheckerTest {
     logEvents(1, Event.START, Event.STEP);
     clock += 4;
     logFullRun(2);
-    CheckResult verdict = HistoryChecker.check(facts(TASK, Map.of(ID, doneInAttempt(2))));
-    assertThat(verdict.violations()).isEmpty();
+    CheckResult checkResult = HistoryChecker.check(history(TASK, Map.of(ID, doneInAttempt(2))));
+    assertThat(checkResult.violations()).isEmpty();
     Recovery withHomeUp = new Recovery(ID, 2, 7, true);
-    assertThat(verdict.recoveries()).containsExactly(withHomeUp);
+    assertThat(checkResult.recoveries()).containsExactly(withHomeUp);
     outages.add(new ReadinessMonitor.Outage("beta", 2, 100));
-    assertThat(HistoryChecker.check(facts(TASK, Map.of(ID, doneInAttempt(2)))).recoveries())
+    assertThat(HistoryChecker.check(history(TASK, Map.of(ID, doneInAttempt(2)))).recoveries())
         .containsExactly(withHomeUp);
     outages.add(new ReadinessMonitor.Outage("alpha", 6.5, 8));
-    assertThat(HistoryChecker.check(facts(TASK, Map.of(ID, doneInAttempt(2)))).recoveries())
+    assertThat(HistoryChecker.check(history(TASK, Map.of(ID, doneInAttempt(2)))).recoveries())
         .containsExactly(new Recovery(ID, 2, 7, false));
   }
 
   @Test
   void voluntaryExitDoesNotCountAsRecovery() {
     logEvents(1, Event.START, Event.STEP, Event.LEFT).logFullRun(2);
-    CheckResult verdict = HistoryChecker.check(facts(TASK, Map.of(ID, doneInAttempt(2))));
-    assertThat(verdict.violations()).isEmpty();
-    assertThat(verdict.recoveries()).isEmpty();
-    assertThat(verdict.migrationCount()).as("the task resumed on the same host").isZero();
+    CheckResult checkResult = HistoryChecker.check(history(TASK, Map.of(ID, doneInAttempt(2))));
+    assertThat(checkResult.violations()).isEmpty();
+    assertThat(checkResult.recoveries()).isEmpty();
+    assertThat(checkResult.migrationCount()).as("the task resumed on the same host").isZero();
   }
 
   @Test
@@ -102,16 +102,16 @@ class HistoryCheckerTest {
     assertThat(violations(TASK, DONE)).isEmpty();
     lines.replaceAll(
         line -> line.equals(resumeLine) ? new Line(4, Event.START, ID, 1, "beta", 0) : line);
-    assertThat(violations(TASK, DONE)).containsExactly(Guarantee.FELL_BACK);
+    assertThat(violations(TASK, DONE)).containsExactly(Guarantee.STALE_CHECKPOINT);
     lines.removeIf(line -> line.event() == Event.LEFT);
-    assertThat(violations(TASK, DONE)).containsExactly(Guarantee.WENT_BACK);
+    assertThat(violations(TASK, DONE)).containsExactly(Guarantee.STALE_ATTEMPT);
   }
 
   @Test
   void killedTaskMayFail() {
     logEvents(1, Event.START, Event.STEP);
     ReportedOutcome failed = new ReportedOutcome("failed", null, List.of("1 of 2 by 1"));
-    assertThat(violations(TASK, failed)).containsExactly(Guarantee.WRONG_END);
+    assertThat(violations(TASK, failed)).containsExactly(Guarantee.WRONG_OUTCOME);
     killedIds.add(ID);
     assertThat(violations(TASK, failed)).isEmpty();
   }
@@ -136,7 +136,7 @@ class HistoryCheckerTest {
   @Test
   void detectsReusedAttemptNumber() {
     logEvents(2, Event.START).logFullRun(2);
-    assertThat(violations(TASK, doneInAttempt(2))).containsExactly(Guarantee.WENT_BACK);
+    assertThat(violations(TASK, doneInAttempt(2))).containsExactly(Guarantee.STALE_ATTEMPT);
   }
 
   @Test
@@ -149,9 +149,9 @@ class HistoryCheckerTest {
   void detectsUnexplainedFailureOrCancellation() {
     logFullRun(1);
     assertThat(violations(TASK, new ReportedOutcome("failed", null, List.of())))
-        .containsExactly(Guarantee.WRONG_END);
+        .containsExactly(Guarantee.WRONG_OUTCOME);
     assertThat(violations(TASK, new ReportedOutcome("cancelled", null, List.of())))
-        .containsExactly(Guarantee.WRONG_END);
+        .containsExactly(Guarantee.WRONG_OUTCOME);
   }
 
   @Test
@@ -183,9 +183,10 @@ class HistoryCheckerTest {
     logEvents(1, Event.START, Event.STEP);
     ReportedOutcome lost = new ReportedOutcome("lost", null, List.of("1 of 2 by 1"));
     assertThat(violations(atMostOnceTask, lost)).isEmpty();
-    assertThat(violations(TASK, lost)).containsExactly(Guarantee.WRONG_END);
+    assertThat(violations(TASK, lost)).containsExactly(Guarantee.WRONG_OUTCOME);
     logFullRun(2);
-    assertThat(violations(atMostOnceTask, doneInAttempt(2))).containsExactly(Guarantee.BEGUN_AGAIN);
+    assertThat(violations(atMostOnceTask, doneInAttempt(2)))
+        .containsExactly(Guarantee.ILLEGAL_RESTART);
   }
 
   @Test
@@ -197,7 +198,7 @@ class HistoryCheckerTest {
     logEvents(1, Event.START, Event.STEP);
     lines.add(new Line(++clock, Event.START, ID, 1, "gamma", 1));
     logEvents(1, Event.STEP, Event.STEP, Event.END);
-    assertThat(violations(program, DONE)).containsExactly(Guarantee.WENT_BACK);
+    assertThat(violations(program, DONE)).containsExactly(Guarantee.STALE_ATTEMPT);
   }
 
   @Test
@@ -205,14 +206,14 @@ class HistoryCheckerTest {
     SubmittedTask failingTask = new SubmittedTask(ID, Kind.FAILING, 2, Double.NaN, 0, null);
     ReportedOutcome failed = new ReportedOutcome("failed", WitnessLog.FAILURE_STATUS, List.of());
     logEvents(1, Event.START, Event.STEP, Event.STEP, Event.FAILED);
-    assertThat(violations(failingTask, failed)).containsExactly(Guarantee.WRONG_END);
+    assertThat(violations(failingTask, failed)).containsExactly(Guarantee.WRONG_OUTCOME);
     logEvents(2, Event.START, Event.STEP, Event.STEP, Event.FAILED);
     assertThat(violations(failingTask, failed)).isEmpty();
     assertThat(violations(failingTask, new ReportedOutcome("failed", 1, List.of())))
         .as("unexpected exit code")
-        .containsExactly(Guarantee.WRONG_END);
+        .containsExactly(Guarantee.WRONG_OUTCOME);
     assertThat(violations(failingTask, doneInAttempt(2))).contains(Guarantee.NOT_DONE);
-    assertThat(HistoryChecker.check(facts(failingTask, Map.of(ID, failed))).recoveries())
+    assertThat(HistoryChecker.check(history(failingTask, Map.of(ID, failed))).recoveries())
         .as("no host was lost")
         .isEmpty();
   }
@@ -225,9 +226,9 @@ class HistoryCheckerTest {
     ReportedOutcome dependencyOutcome = new ReportedOutcome("done", 0, List.of());
     Map<String, ReportedOutcome> outcomes =
         Map.of(ID, DONE, "beta.7.1", dependencyOutcome, "beta.7.2", dependencyOutcome);
-    assertThat(HistoryChecker.check(facts(dependentTask, outcomes)).violations()).isEmpty();
+    assertThat(HistoryChecker.check(history(dependentTask, outcomes)).violations()).isEmpty();
     lines.add(new Line(1.5, Event.END, "beta.7.2", 1, "beta", 2));
-    assertThat(HistoryChecker.check(facts(dependentTask, outcomes)).violations())
+    assertThat(HistoryChecker.check(history(dependentTask, outcomes)).violations())
         .extracting(HistoryChecker.Violation::guarantee)
         .containsExactly(Guarantee.TOO_EARLY);
   }
@@ -239,15 +240,16 @@ class HistoryCheckerTest {
     lines.add(new Line(0.5, Event.END, "beta.7", 1, "beta", 2));
     Map<String, ReportedOutcome> failedDependency =
         Map.of(ID, cancelled, "beta.7", new ReportedOutcome("failed", 3, List.of()));
-    assertThat(HistoryChecker.check(facts(dependentTask, failedDependency)).violations()).isEmpty();
+    assertThat(HistoryChecker.check(history(dependentTask, failedDependency)).violations())
+        .isEmpty();
     assertThat(
-            HistoryChecker.check(facts(dependentTask, Map.of(ID, cancelled, "beta.7", DONE)))
+            HistoryChecker.check(history(dependentTask, Map.of(ID, cancelled, "beta.7", DONE)))
                 .violations())
         .as("cancelled although the dependency succeeded")
         .extracting(HistoryChecker.Violation::guarantee)
-        .containsExactly(Guarantee.WRONG_END);
+        .containsExactly(Guarantee.WRONG_OUTCOME);
     logEvents(1, Event.START);
-    assertThat(HistoryChecker.check(facts(dependentTask, failedDependency)).violations())
+    assertThat(HistoryChecker.check(history(dependentTask, failedDependency)).violations())
         .extracting(HistoryChecker.Violation::guarantee)
         .containsExactly(Guarantee.TOO_EARLY);
   }

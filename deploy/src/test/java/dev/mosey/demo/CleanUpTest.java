@@ -8,11 +8,11 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class CleanUpTest {
-  private final CleanUp.Registry run = new CleanUp.Registry();
+  private final CleanUp.Registry registry = new CleanUp.Registry();
   private final List<String> removedResources = new ArrayList<>();
 
   private CleanUp register(String resource) {
-    return new CleanUp(run, () -> removedResources.add(resource));
+    return new CleanUp(registry, () -> removedResources.add(resource));
   }
 
   @Test
@@ -20,7 +20,7 @@ class CleanUpTest {
     try (CleanUp _ = register("network");
         CleanUp _ = register("nodes")) {
       register("disks").close();
-      run.interrupt();
+      registry.interrupt();
       assertThat(removedResources).containsExactly("disks", "nodes", "network");
     }
     assertThat(removedResources).hasSize(3);
@@ -32,15 +32,15 @@ class CleanUpTest {
    */
   @Test
   void rejectsRegistrationAfterInterrupt() {
-    run.interrupt();
+    registry.interrupt();
     assertThatThrownBy(() -> register("nodes")).hasMessage("interrupted");
   }
 
   @Test
   void failedCleanUpDoesNotBlockOthers() {
     try (CleanUp _ = register("network");
-        CleanUp _ = new CleanUp(run, CleanUpTest::fail)) {
-      run.interrupt();
+        CleanUp _ = new CleanUp(registry, CleanUpTest::fail)) {
+      registry.interrupt();
       assertThat(removedResources).containsExactly("network");
     }
   }

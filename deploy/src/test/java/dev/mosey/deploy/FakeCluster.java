@@ -40,18 +40,18 @@ final class FakeCluster implements AutoCloseable {
   private final Map<String, byte[]> responses;
   private final Deque<Object> moves = new ConcurrentLinkedDeque<>();
 
-  FakeCluster(int machines, int processes) {
+  FakeCluster(int machines, int taskCount) {
     String now = Instant.now().toString();
     IntStream.range(0, 1000).forEach(i -> moves.add(migrationRecord(i, machines, now)));
     long seconds = Instant.now().getEpochSecond();
     responses =
         Map.of(
-            "nodes", itemsJson(machines, FakeCluster::machine),
-            "processes", itemsJson(processes, i -> runningTask(i, machines, now)),
+            "nodes", itemsJson(machines, FakeCluster::nodeView),
+            "processes", itemsJson(taskCount, i -> runningTask(i, machines, now)),
             "jobs", itemsJson(200, i -> pendingJob(i, now)),
             "history", itemsJson(30, i -> finishedJob(i, now)),
             "why", Json.bytes(Map.of("reason", "queued", "summary", "200 tasks pending on n0")),
-            "curves", Json.bytes(loadHistory(seconds, machines, processes)));
+            "curves", Json.bytes(loadHistory(seconds, machines, taskCount)));
     try {
       server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
     } catch (IOException e) {
@@ -72,7 +72,7 @@ final class FakeCluster implements AutoCloseable {
     return Json.bytes(Map.of("items", IntStream.range(0, count).mapToObj(itemFactory).toList()));
   }
 
-  private static Object machine(int i) {
+  private static Object nodeView(int i) {
     return Json.parse(
         """
         {"address":"10.0.0.1:17355","age_seconds":1.3,"books":{"epoch":"1","home":"n%1$d",
@@ -146,7 +146,7 @@ final class FakeCluster implements AutoCloseable {
         0.2);
   }
 
-  private static Object loadHistory(long now, int machines, int processes) {
+  private static Object loadHistory(long now, int machines, int taskCount) {
     List<Long> timestamps = new ArrayList<>();
     List<Double> load = new ArrayList<>();
     List<Integer> running = new ArrayList<>();
@@ -155,7 +155,7 @@ final class FakeCluster implements AutoCloseable {
     for (int i = 0; i < 1440; i++) {
       timestamps.add(now - 15L * (1440 - i));
       load.add(0.5 + Math.sin(i / 100.0) / 3);
-      running.add(processes - i % 100);
+      running.add(taskCount - i % 100);
       waiting.add(i % 300);
       nodes.add(machines);
     }

@@ -222,7 +222,8 @@ class LiveFilesIT {
 
   @Test
   void readsInputAppendedWhileJobWasFrozen() throws IOException {
-    job.start("printf '1\\n2\\n' >in; exec 5<in 6<in; read a <&5; ready; cat <&5; cat <&6").save();
+    job.start("printf '1\\n2\\n' >in; exec 5<in 6<in; read a <&5; ready; cat <&5; cat <&6")
+        .checkpointAndExit();
     job.runOn("beta", "echo 3 >>in").ok();
 
     assertThat(job.restore("beta")).isEqualTo("up");
@@ -233,7 +234,7 @@ class LiveFilesIT {
   void restoreRequiresMatchingOpenFileOnTarget() throws IOException {
     job.runOn("alpha", "echo new >~/data").ok();
     job.runOn("beta", "echo old >~/data; touch -d 2020-01-01 ~/data").ok();
-    job.start("exec 5<~/data; ready; cat <&5").save();
+    job.start("exec 5<~/data; ready; cat <&5").checkpointAndExit();
 
     assertThat(job.restore("beta"))
         .isEqualTo("lost /home/user/data on this node is not the file that the job was using");
@@ -254,7 +255,8 @@ class LiveFilesIT {
   @ValueSource(strings = {">>", "<>"})
   void refusesRestoreOntoCopyOfWritableFile(String redirection) throws IOException {
     copyToAlphaAndBeta("copied");
-    job.start("exec 5" + redirection + "~/copied; ready; echo more >&5; tail -1 ~/copied").save();
+    job.start("exec 5" + redirection + "~/copied; ready; echo more >&5; tail -1 ~/copied")
+        .checkpointAndExit();
     assertThat(job.restore("beta"))
         .startsWith("lost /home/user/copied on this node is not the file");
     assertThat(job.restore("alpha")).isEqualTo("up");
@@ -265,7 +267,7 @@ class LiveFilesIT {
   void refusesInputWithSameSizeAndTimeButDifferentContent() throws IOException {
     copyToAlphaAndBeta("input");
     job.runOn("beta", "echo diff >~/input; touch -d 2020-01-01 ~/input").ok();
-    job.start("exec 5<~/input; ready; cat <&5").save();
+    job.start("exec 5<~/input; ready; cat <&5").checkpointAndExit();
     assertThat(job.restore("beta"))
         .startsWith("lost /home/user/input on this node is not the file");
   }
@@ -273,7 +275,7 @@ class LiveFilesIT {
   @Test
   void neverTruncatesFileOfAnotherMachine() throws IOException {
     job.runOn("beta", "echo precious >~/log").ok();
-    job.start("exec 5>~/log; ready").save();
+    job.start("exec 5>~/log; ready").checkpointAndExit();
 
     assertThat(job.restore("beta")).startsWith("lost /home/user/log on this node is not the file");
     assertThat(job.runOn("beta", "cat ~/log").out()).isEqualTo("precious\n");
@@ -281,7 +283,8 @@ class LiveFilesIT {
 
   @Test
   void jobWithFileInTmpResumesOnlyOnSameMachine() throws IOException {
-    job.start("f=$(mktemp /tmp/part.XXXXXX); echo 1 >>$f; ready; echo 2 >>$f; cat $f").save();
+    job.start("f=$(mktemp /tmp/part.XXXXXX); echo 1 >>$f; ready; echo 2 >>$f; cat $f")
+        .checkpointAndExit();
 
     assertThat(job.restore("beta"))
         .startsWith("lost the job may need /tmp/part.")
@@ -292,7 +295,7 @@ class LiveFilesIT {
 
   @Test
   void tmpFileNamedAfterJobPidPinsJobToMachine() throws IOException {
-    job.start("(echo 1 >/tmp/chunk$$.1); ready; cat /tmp/chunk$$.*").save();
+    job.start("(echo 1 >/tmp/chunk$$.1); ready; cat /tmp/chunk$$.*").checkpointAndExit();
 
     assertThat(job.restore("beta")).startsWith("lost the job may need /tmp/chunk");
     assertThat(job.restore("alpha")).isEqualTo("up");
@@ -303,7 +306,7 @@ class LiveFilesIT {
   void unsharedWorkingDirectoryPinsJobToMachine() throws IOException {
     job.runOn("alpha", "mkdir ~/entered; echo alpha >~/entered/data").ok();
     job.runOn("beta", "mkdir ~/entered; echo beta >~/entered/data").ok();
-    job.start("cd ~/entered; (cd \"$OLDPWD\"; ready); cat data").save();
+    job.start("cd ~/entered; (cd \"$OLDPWD\"; ready); cat data").checkpointAndExit();
 
     assertThat(job.restore("beta"))
         .endsWith("entered on this node is not the directory that the job was using");

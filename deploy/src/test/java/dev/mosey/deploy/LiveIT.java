@@ -274,11 +274,11 @@ class LiveIT {
         () -> mosey.json("mosq", "show", id).path("checkpoint"),
         checkpoint -> !checkpoint.isMissingNode());
     String host = host(id);
-    String counter = submitMappedFileCounter(host);
+    String counterId = submitMappedFileCounter(host);
     mosey.powerOff(host);
     Files.createFile(gate);
     try {
-      mosey.run("mosq", "wait", id, counter).ok();
+      mosey.run("mosq", "wait", id, counterId).ok();
     } finally {
       mosey.powerOn(host);
     }
@@ -290,8 +290,8 @@ class LiveIT {
     assertThat(job.path("attempts").path(0).has("resumed_from")).isTrue();
     assertThat(mosey.run("mosq", "show", id).out())
         .containsPattern("note +resumed from its checkpoint of 20");
-    assertThat(mosey.run("mosq", "logs", counter).line()).isEqualTo("2");
-    assertThat(mosey.run("mosq", "wait", counter).err())
+    assertThat(mosey.run("mosq", "logs", counterId).line()).isEqualTo("2");
+    assertThat(mosey.run("mosq", "wait", counterId).err())
         .contains("restarted from the beginning", "/count was changed after the checkpoint");
   }
 

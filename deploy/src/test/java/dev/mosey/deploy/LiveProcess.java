@@ -165,13 +165,13 @@ final class LiveProcess implements AutoCloseable {
     assertThat(replies.readLine()).isEqualTo("kept");
   }
 
-  LiveProcess save() throws IOException {
+  LiveProcess checkpointAndExit() throws IOException {
     assertThat(sendCommand("save")).as(this::output).isEqualTo("saved");
     return this;
   }
 
   LiveProcess migrate(String machine) throws IOException {
-    save();
+    checkpointAndExit();
     assertThat(restore(machine)).as(this::output).isEqualTo("up");
     return this;
   }

@@ -36,9 +36,9 @@ import org.junit.jupiter.params.provider.MethodSource;
 @Tag("long")
 @Timeout(value = 15, unit = TimeUnit.MINUTES)
 class LiveProgramsIT {
-  private static final int MOVES = 5;
+  private static final int MIGRATIONS = 5;
   private static final int CHECKPOINTS = 2;
-  private static final int MANY_MOVES = 200;
+  private static final int MANY_MIGRATIONS = 200;
   private static final int PROGRAMS_PER_LOSS = 4;
   private static final Duration RUN_TIMEOUT = Duration.ofMinutes(5);
   private static final List<String> NODES = TestMachines.NODES;
@@ -194,8 +194,8 @@ class LiveProgramsIT {
   private static void migrate(Job job) {
     String refusal = job.program().refusal();
     List<String> errors = new ArrayList<>();
-    for (int count = 0; count < MOVES; ) {
-      assertThat(errors).as("refused migrations").hasSizeLessThan(3 * MOVES);
+    for (int count = 0; count < MIGRATIONS; ) {
+      assertThat(errors).as("refused migrations").hasSizeLessThan(3 * MIGRATIONS);
       String target = NODES.get((NODES.indexOf(mosey.host(job.id())) + 1) % NODES.size());
       Installation.CommandResult result = mosey.run("migrate", job.id(), target);
       if (refusal == null ? result.status() == 0 : result.err().contains(refusal)) {
@@ -273,7 +273,7 @@ class LiveProgramsIT {
     String script =
         "i=0; until [ -e " + gate + " ]; do i=$((i+1)); echo $i; sleep 0.05; done; echo $i in all";
     String id = submit(mosey.folder(), script);
-    for (int move = 0; move < MANY_MOVES; move++) {
+    for (int move = 0; move < MANY_MIGRATIONS; move++) {
       mosey.run("migrate", id, NODES.get(move % NODES.size()));
     }
     JsonNode job = mosey.json("mosq", "show", id);
@@ -284,7 +284,7 @@ class LiveProgramsIT {
     for (int i = 1; i < lines.size(); i++) {
       assertThat(lines.get(i - 1)).isEqualTo(Integer.toString(i));
     }
-    assertThat(job.path("incarnation").asInt()).isGreaterThanOrEqualTo(MANY_MOVES);
+    assertThat(job.path("incarnation").asInt()).isGreaterThanOrEqualTo(MANY_MIGRATIONS);
     assertThat(job.path("restarts").asInt()).isZero();
   }
 

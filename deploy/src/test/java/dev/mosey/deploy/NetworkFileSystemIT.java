@@ -36,7 +36,8 @@ class NetworkFileSystemIT {
       Path folder = job.folder();
       host.run("sh", "-ec", MOUNT, folder.toString()).ok();
       try {
-        job.start("exec 5>client/out; echo 1 >&5; ready; echo 2 >&5; cat client/out").save();
+        job.start("exec 5>client/out; echo 1 >&5; ready; echo 2 >&5; cat client/out")
+            .checkpointAndExit();
         assertThat(host.run("sh", "-ec", CACHE_STALE_SIZE, folder.toString()).ok().out())
             .contains("cached size 0");
 

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("long")
 class PageAtScaleIT {
   private static final int MACHINES = 500;
-  private static final int PROCESSES = 10_000;
+  private static final int TASKS = 10_000;
 
   /** The factor by which the page's clock is accelerated. */
   private static final int CLOCK_SPEEDUP = 60;
@@ -35,7 +35,7 @@ class PageAtScaleIT {
   static void open(@TempDir Path home) {
     browser = Browser.open(home);
     browser.driver().executeCdpCommand("Performance.enable", Map.of("timeDomain", "threadTicks"));
-    cluster = new FakeCluster(MACHINES, PROCESSES);
+    cluster = new FakeCluster(MACHINES, TASKS);
   }
 
   @AfterAll
@@ -82,10 +82,10 @@ class PageAtScaleIT {
    */
   private static void replaceTasks(int count, int pageSeconds) {
     for (int i = 0; i < count; i++) {
-      publishJobEvent("job-ended", replacedTasks % PROCESSES, Map.of("state", "done"));
+      publishJobEvent("job-ended", replacedTasks % TASKS, Map.of("state", "done"));
       publishJobEvent(
           "job-started",
-          PROCESSES + replacedTasks,
+          TASKS + replacedTasks,
           Map.of("state", "running", "to", nodeName(replacedTasks)));
       replacedTasks++;
     }

@@ -137,14 +137,14 @@ class RunAsIT {
   @Test
   void otherUserCannotReadWorkDirectory() {
     String script = "pwd >" + home(ANN) + "/place; echo secret >file; exec sleep 300";
-    String job = outputAs(ANN, "mosq submit --out file -- sh -c '" + script + "'").strip();
+    String id = outputAs(ANN, "mosq submit --out file -- sh -c '" + script + "'").strip();
     Path pathFile = home(ANN).resolve("place");
     awaitFile(pathFile);
     String workDirectory = outputAs(ANN, "cat place").strip();
     assertThat(runAs(BOB, "cat " + workDirectory + "/file").err()).contains("Permission denied");
     assertThat(runAs(BOB, "ls " + Path.of(workDirectory).getParent().getParent()).err())
         .contains("Permission denied");
-    assertThat(outputAs(ANN, "cat " + workDirectory + "/file; mosq cancel " + job))
+    assertThat(outputAs(ANN, "cat " + workDirectory + "/file; mosq cancel " + id))
         .startsWith("secret\n");
   }
 
@@ -211,40 +211,40 @@ class RunAsIT {
   void javaProgramRunsAsSubmitter() {
     String jar = mosey.binDirectory().resolve("../share/examples/mosey-examples.jar").toString();
     String submit = "mosq submit --jar " + jar + " --class dev.mosey.examples.Queens -- 18";
-    String job = outputAs(ANN, submit).strip();
-    mosey.await("the job's worker to run", () -> state(job), "running"::equals);
+    String id = outputAs(ANN, submit).strip();
+    mosey.await("the job's worker to run", () -> state(id), "running"::equals);
     assertThat(mosey.run("pgrep", "-u", ANN, "-f", "Worker").ok().out()).isNotBlank();
-    outputAs(ANN, "mosq cancel " + job);
+    outputAs(ANN, "mosq cancel " + id);
   }
 
   @Test
   void programKeepsUserAfterMigration() {
     String script =
         "for i in 1 2 3; do id -un; touch step$i; until [ -e go$i ]; do sleep 0.1; done; done";
-    String job = outputAs(ANN, "mosq submit --move live -- sh -c '" + script + "'").strip();
+    String id = outputAs(ANN, "mosq submit --move live -- sh -c '" + script + "'").strip();
     for (int i = 1; i < 3; i++) {
       awaitFile(home(ANN).resolve("step" + i));
-      String source = mosey.json("mosq", "show", job).path("host").asText();
-      outputAs(ANN, "migrate " + job + " out");
+      String source = mosey.json("mosq", "show", id).path("host").asText();
+      outputAs(ANN, "migrate " + id + " out");
       mosey.await(
           "another host",
-          () -> mosey.json("mosq", "show", job).path("host").asText(),
+          () -> mosey.json("mosq", "show", id).path("host").asText(),
           host -> !host.isEmpty() && !host.equals(source));
       outputAs(ANN, "touch go" + i);
     }
-    String output = outputAs(ANN, "touch go3; mosq wait " + job + " >end; mosq logs " + job);
+    String output = outputAs(ANN, "touch go3; mosq wait " + id + " >end; mosq logs " + id);
     assertThat(output).isEqualTo((ANN + "\n").repeat(3));
   }
 
   @Test
   void execRunsAsJobUserInJobDirectory() {
-    String job = outputAs(ANN, "mosq submit -- sh -c 'export WORD=x; exec sleep 300'").strip();
-    mosey.await("the job to run", () -> state(job), "running"::equals);
-    assertThat(outputAs(ANN, "mosq exec " + job + " -- sh -c 'id -un; pwd'"))
+    String id = outputAs(ANN, "mosq submit -- sh -c 'export WORD=x; exec sleep 300'").strip();
+    mosey.await("the job to run", () -> state(id), "running"::equals);
+    assertThat(outputAs(ANN, "mosq exec " + id + " -- sh -c 'id -un; pwd'"))
         .isEqualTo(ANN + "\n" + home(ANN) + "\n");
     // EOF on stdin may arrive after the command has exited, which must not change the exit status.
-    outputAs(ANN, "for i in $(seq 30); do mosq exec " + job + " -- true </dev/null || exit; done");
-    outputAs(ANN, "mosq cancel " + job);
+    outputAs(ANN, "for i in $(seq 30); do mosq exec " + id + " -- true </dev/null || exit; done");
+    outputAs(ANN, "mosq cancel " + id);
   }
 
   @Test

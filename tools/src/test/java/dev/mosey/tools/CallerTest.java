@@ -12,15 +12,15 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class CallerTest {
-  @TempDir Path folder;
+  @TempDir Path tempDir;
   private Path link;
 
   @BeforeEach
   void createDirectories() throws IOException {
-    Files.createDirectories(folder.resolve("disk/ann/data"));
-    Files.createDirectories(folder.resolve("home"));
-    Files.writeString(folder.resolve("disk/notes"), "beside the disk's folder");
-    link = Files.createSymbolicLink(folder.resolve("home/ann"), folder.resolve("disk/ann"));
+    Files.createDirectories(tempDir.resolve("disk/ann/data"));
+    Files.createDirectories(tempDir.resolve("home"));
+    Files.writeString(tempDir.resolve("disk/notes"), "beside the disk's folder");
+    link = Files.createSymbolicLink(tempDir.resolve("home/ann"), tempDir.resolve("disk/ann"));
   }
 
   private Caller callerIn(Path directory) {
@@ -40,15 +40,16 @@ class CallerTest {
 
   @Test
   void resolvesDirectoryPathsLikeCd() {
-    assertThat(callerIn(link).resolveDirectory("..")).isEqualTo(folder.resolve("home"));
+    assertThat(callerIn(link).resolveDirectory("..")).isEqualTo(tempDir.resolve("home"));
     assertThat(callerIn(link).resolveDirectory("data")).isEqualTo(link.resolve("data"));
   }
 
   @Test
   void usesPwdOnlyWhenValid() throws Exception {
-    Path physicalPath = folder.resolve("disk/ann");
+    Path physicalPath = tempDir.resolve("disk/ann");
     Process process = new ProcessBuilder("cat").directory(physicalPath.toFile()).start();
-    for (String invalidPwd : List.of("", "disk", folder + "/home", folder + "/home/../home/ann")) {
+    for (String invalidPwd :
+        List.of("", "disk", tempDir + "/home", tempDir + "/home/../home/ann")) {
       assertThat(
               CallerEnvironment.logicalDirectory(
                   process.pid(), physicalPath, Map.of("PWD", invalidPwd)))
@@ -66,7 +67,7 @@ class CallerTest {
     String originalHome = System.setProperty("user.home", "?");
     try {
       CliRunner.CliResult result =
-          new CliRunner(folder).withoutEnv("HOME").withoutEnv("MOSEY_TOKEN").run("mosq");
+          new CliRunner(tempDir).withoutEnv("HOME").withoutEnv("MOSEY_TOKEN").run("mosq");
       assertThat(result.err())
           .isEqualTo(
               """
@@ -81,7 +82,7 @@ class CallerTest {
   @Test
   void reportsInvalidPathInEnvironment() {
     CliRunner.CliResult result =
-        new CliRunner(folder).withoutEnv("MOSEY_TOKEN").withEnv("HOME", "/caf\udce9").run("mosq");
+        new CliRunner(tempDir).withoutEnv("MOSEY_TOKEN").withEnv("HOME", "/caf\udce9").run("mosq");
     assertThat(result.status()).isEqualTo(2);
     assertThat(result.err()).contains("invalid file name '", "'\nhint: ");
   }

@@ -63,7 +63,7 @@ public final class OptionPrice implements Program<OptionPrice.State> {
   @Override
   public Step<State> step(State state, Context context) {
     double drift = (RATE - VOLATILITY * VOLATILITY / 2) * YEARS_PER_DATE;
-    double spread = VOLATILITY * StrictMath.sqrt(YEARS_PER_DATE);
+    double volatilityPerDate = VOLATILITY * StrictMath.sqrt(YEARS_PER_DATE);
     double discount = StrictMath.exp(-RATE);
     Normal normal = new Normal(state.random());
     double asian = state.asian();
@@ -76,7 +76,7 @@ public final class OptionPrice implements Program<OptionPrice.State> {
       double priceSum = 0;
       double price = PRICE;
       for (int date = 0; date < DATES; date++) {
-        logReturn += drift + spread * normal.next();
+        logReturn += drift + volatilityPerDate * normal.next();
         price = PRICE * StrictMath.exp(logReturn);
         priceSum += price;
       }

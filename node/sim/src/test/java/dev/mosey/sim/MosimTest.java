@@ -156,10 +156,10 @@ class MosimTest {
     assertThat(run(line.split(" "))).isZero();
     JsonNode points = new ObjectMapper().readTree(out.toByteArray()).get("items");
     assertThat(points).hasSize(4);
-    for (int workload = 0; workload < 4; workload += 2) {
-      assertThat(points.get(workload).get("moves_per_task").get("mean").asDouble())
+    for (int pointIndex = 0; pointIndex < 4; pointIndex += 2) {
+      assertThat(points.get(pointIndex).get("moves_per_task").get("mean").asDouble())
           .as("a larger differential causes fewer migrations")
-          .isGreaterThan(points.get(workload + 1).get("moves_per_task").get("mean").asDouble());
+          .isGreaterThan(points.get(pointIndex + 1).get("moves_per_task").get("mean").asDouble());
     }
     assertThat(Files.readString(svg))
         .startsWith("<svg")

@@ -301,11 +301,11 @@ final class FullScreen {
       }
       return;
     }
-    MonitorKeys.KeyResult step = MonitorKeys.press(view, key, cluster, rows());
-    view = step.view();
-    isStopped |= step.shouldQuit();
-    if (step.action() != null) {
-      startDaemonThread("mon-acts", () -> executeAction(step.action()));
+    MonitorKeys.KeyResult result = MonitorKeys.press(view, key, cluster, rows());
+    view = result.view();
+    isStopped |= result.shouldQuit();
+    if (result.action() != null) {
+      startDaemonThread("mon-acts", () -> executeAction(result.action()));
     }
   }
 

@@ -164,8 +164,10 @@ public record JobText(JsonValue json) {
 
   /** Formats the estimated time until the job starts, or returns null if unknown. */
   public String startsIn(Instant now) {
-    double elapsedSeconds = Units.secondsSince(json.text("starts"), now);
-    return Double.isNaN(elapsedSeconds) ? null : Units.formatDuration(Math.max(1, -elapsedSeconds));
+    double secondsSinceStart = Units.secondsSince(json.text("starts"), now);
+    return Double.isNaN(secondsSinceStart)
+        ? null
+        : Units.formatDuration(Math.max(1, -secondsSinceStart));
   }
 
   /**

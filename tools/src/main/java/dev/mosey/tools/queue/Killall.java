@@ -63,7 +63,7 @@ public final class Killall {
           "unexpected argument '" + operands.getFirst() + "'",
           "write a signal as 'moskillall -KILL' and a job as 'moskillall -J alpha.17'");
     }
-    int signal = operands.isEmpty() ? TERM : signal(operands.getFirst());
+    int signal = operands.isEmpty() ? TERM : parseSignal(operands.getFirst());
     Long mosixClass = context.arguments().number(CLASS, 0, Integer.MAX_VALUE);
     List<JobText> jobs = mosixClass == null || mosixClass <= 1 ? matchingJobs(context) : List.of();
     if (jobs.isEmpty()) {
@@ -75,7 +75,7 @@ public final class Killall {
     return new SignalSender(context, signal).sendTo(jobs);
   }
 
-  private static int signal(String argument) {
+  private static int parseSignal(String argument) {
     try {
       return JobControlCommands.parseSignal(argument);
     } catch (Failure failure) {
@@ -115,7 +115,7 @@ public final class Killall {
           remainingJobs.add(updatedJob);
         }
       }
-      remainingJobs.forEach(this::signal);
+      remainingJobs.forEach(this::sendSignal);
       if (responses.isEmpty() && failures.isEmpty()) {
         throw Failure.refused("you have no running jobs", "run 'mosq ls' to list jobs");
       }
@@ -143,7 +143,7 @@ public final class Killall {
       return null;
     }
 
-    private void signal(JobText job) {
+    private void sendSignal(JobText job) {
       Response response = post(job, "signal", new JsonValue.Members().put("signal", signal));
       if (response.isOk()) {
         reportSuccess(job, response.json(), JobControlCommands.signalName(signal));

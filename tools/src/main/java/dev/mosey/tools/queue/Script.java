@@ -112,7 +112,7 @@ final class Script {
       if (isDirective) {
         String options = line.substring(matcher.end(1));
         if (matcher.group(1).equals(MOSEY_PREFIX)) {
-          read(i + 1, options);
+          parseMoseyDirective(i + 1, options);
         } else {
           parseSbatchDirective(i + 1, options);
         }
@@ -125,7 +125,7 @@ final class Script {
     }
   }
 
-  private void read(int lineNumber, String line) {
+  private void parseMoseyDirective(int lineNumber, String line) {
     List<String> arguments = new ArrayList<>(List.of(context.arguments().command().name()));
     Parsed<CommandContext> options;
     try {

@@ -217,10 +217,10 @@ public final class SubmitCommand {
               + " cannot be combined with --jar: a Java job has no working directory",
           "package the input files in the jar");
     }
-    checkName();
+    checkNameAndMoveMode();
   }
 
-  private void checkName() {
+  private void checkNameAndMoveMode() {
     if (arguments.has(NAME)
         && (arguments.text(NAME).length() > NAME_LENGTH_MAX
             || arguments.text(NAME).chars().anyMatch(Character::isISOControl))) {

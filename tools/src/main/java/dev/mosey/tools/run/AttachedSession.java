@@ -287,9 +287,9 @@ final class AttachedSession {
       case AttachFrame.TERMINAL -> {
         attachTerminal();
         stopCount = stopCount < 0 ? frame.number() : stopCount;
-        suspend(frame.number());
+        onStopCount(frame.number());
       }
-      case AttachFrame.STOPPED -> suspend(frame.number());
+      case AttachFrame.STOPPED -> onStopCount(frame.number());
       case AttachFrame.INPUT_TAKEN -> inputSender.onInputAck(frame.number());
       case AttachFrame.STDOUT ->
           stdoutOffset = write(frame, stdoutOffset, caller.out(), Signals.PIPE);
@@ -311,7 +311,7 @@ final class AttachedSession {
   }
 
   /** Suspends the user's shell job if the program's stop count has increased. */
-  private void suspend(long reportedStopCount) {
+  private void onStopCount(long reportedStopCount) {
     if (terminal != null && reportedStopCount > stopCount) {
       stopCount = reportedStopCount;
       detachBeforeStop();

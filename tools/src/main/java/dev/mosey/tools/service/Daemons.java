@@ -195,7 +195,8 @@ final class Daemons {
             daemon.name() + " did not start" + (error == null ? "" : ": " + error.message()),
             hint(daemon.name(), error));
       }
-      if (System.nanoTime() > deadlineNanos || isJoinCommand && isRejected(daemon.name())) {
+      if (System.nanoTime() > deadlineNanos
+          || isJoinCommand && hasPermanentJoinError(daemon.name())) {
         throw notReadyFailure(daemon.name());
       }
       pause();
@@ -233,7 +234,7 @@ final class Daemons {
    * True if the join failed because of a wrong key or a blocked port. Waiting longer cannot help,
    * because only the user can fix either problem.
    */
-  private boolean isRejected(String name) {
+  private boolean hasPermanentJoinError(String name) {
     DaemonError joinError = joinError(name);
     return joinError != null
         && (joinError.cause() == Cause.WRONG_KEY || joinError.cause() == Cause.PORT_BLOCKED);

@@ -267,7 +267,7 @@ public final class JoinCommands {
       // Save the address immediately, because the node restarts on it even if this command is
       // interrupted.
       LocalNodeSettings.StartOptions savedOptions = nodes.get(daemonInfo.name());
-      LocalNodeSettings.StartOptions newOptions = savedOptions.withEndpoint(host, true);
+      LocalNodeSettings.StartOptions newOptions = savedOptions.withHost(host, true);
       nodes.put(newOptions);
       nodes
           .all()

@@ -75,11 +75,11 @@ public final class LocalNodeSettings {
           extraArguments);
     }
 
-    StartOptions withEndpoint(String newHost, boolean isExplicit) {
+    StartOptions withHost(String newHost, boolean isExplicit) {
       return new StartOptions(name, newHost, isExplicit, port, httpPort, seeds, extraArguments);
     }
 
-    StartOptions withEndpoint(int newPort, int newHttpPort) {
+    StartOptions withPorts(int newPort, int newHttpPort) {
       return new StartOptions(
           name, host, isHostExplicit, newPort, newHttpPort, seeds, extraArguments);
     }

@@ -248,7 +248,7 @@ public final class ServiceCommands {
   private LocalNodeSettings.StartOptions resolveEndpoint(
       LocalNodeSettings.StartOptions savedOptions, String requestedHost) {
     if (findDaemon(savedOptions.name()) != null) {
-      return savedOptions.withEndpoint(
+      return savedOptions.withHost(
           requestedHost == null ? savedOptions.host() : requestedHost,
           savedOptions.isHostExplicit() || requestedHost != null);
     }
@@ -257,10 +257,10 @@ public final class ServiceCommands {
         requestedHost != null
             ? requestedHost
             : isHostExplicit ? savedOptions.host() : defaults().host(LOOPBACK);
-    LocalNodeSettings.StartOptions options = savedOptions.withEndpoint(host, isHostExplicit);
+    LocalNodeSettings.StartOptions options = savedOptions.withHost(host, isHostExplicit);
     return nodes.all().size() > 1
         ? options
-        : options.withEndpoint(
+        : options.withPorts(
             defaults().port("port", savedOptions.port()),
             defaults().port("http-port", savedOptions.httpPort()));
   }

@@ -22,14 +22,14 @@ class SetclTest {
       "{'name':'bio','nodes':'bio1..bio38','own':false,'priority':45,'may_go':true,"
           + "'may_come':false,'their_priority':7,'goes':true,'comes':false}";
 
-  @TempDir Path folder;
+  @TempDir Path directory;
   private FakeNode node;
   private CliRunner cli;
 
   @BeforeEach
   void start() {
     node = new FakeNode();
-    cli = new CliRunner(folder).withNode(node);
+    cli = new CliRunner(directory).withNode(node);
   }
 
   @AfterEach
@@ -75,14 +75,14 @@ class SetclTest {
 
   @Test
   void validatesAllFilesBeforeSendingRequests() throws IOException {
-    Files.writeString(folder.resolve("bio"), "Biology\n45 1 1 1\nmos1 38 1 1 1\n");
-    Files.writeString(folder.resolve("chem"), "Chemistry\n45 1 x\n");
+    Files.writeString(directory.resolve("bio"), "Biology\n45 1 1 1\nmos1 38 1 1 1\n");
+    Files.writeString(directory.resolve("chem"), "Chemistry\n45 1 x\n");
     CliResult result = cli.run("setcl -f bio -f chem");
     assertThat(result.status()).isEqualTo(1);
     assertThat(result.err()).contains("chem:2: ").doesNotContain("Exception");
     assertThat(node.requests()).isEmpty();
 
-    Files.writeString(folder.resolve("chem"), "Chemistry\n50 1 0 1\nx1 2\n");
+    Files.writeString(directory.resolve("chem"), "Chemistry\n50 1 0 1\nx1 2\n");
     node.on("PUT /partners/bio", page(MAIN)).on("PUT /partners/chem", page(MAIN, BIO));
     assertThat(cli.run("setcl -f bio -f chem").status()).isZero();
     assertThat(node.requests())

@@ -34,7 +34,7 @@ final class MonSamples {
             .formatted(name, load, speed, running, running / 2, 8192 - usedMb));
   }
 
-  static JsonValue process(String id, String state, String host, int moves) {
+  static JsonValue task(String id, String state, String host, int moves) {
     return json(
         """
         {'id':'%s','job':'%s','state':'%s','host':%s,'home':'alpha','user':'ann','priority':50,
@@ -51,7 +51,7 @@ final class MonSamples {
                 String.join(",", java.util.Collections.nCopies(moves, "{}"))));
   }
 
-  static JsonValue waitingJob(String id) {
+  static JsonValue pendingJob(String id) {
     return json(
         """
         {'id':'%s','state':'waiting','home':'alpha','priority':50,'command':['later'],
@@ -82,10 +82,10 @@ final class MonSamples {
         "alpha",
         List.of(node("alpha", 2.25, 1, 4, 2048), blockedNode, unreachableNode),
         List.of(
-            process("alpha.1", "running", "beta", 1),
-            process("alpha.2", "running", "alpha", 0),
-            process("alpha.3.7", "frozen", "beta", 0)),
-        List.of(waitingJob("alpha.4")),
+            task("alpha.1", "running", "beta", 1),
+            task("alpha.2", "running", "alpha", 0),
+            task("alpha.3.7", "frozen", "beta", 0)),
+        List.of(pendingJob("alpha.4")),
         List.of(MOVE),
         List.of());
   }
@@ -93,13 +93,13 @@ final class MonSamples {
   /** Returns a cluster with one running task on each node. */
   static ClusterSnapshot fleet(int count) {
     List<JsonValue> nodes = new ArrayList<>();
-    List<JsonValue> processes = new ArrayList<>();
+    List<JsonValue> tasks = new ArrayList<>();
     for (int i = 1; i <= count; i++) {
       String name = "n%03d".formatted(i);
       nodes.add(node(name, i % 7 * 0.35, 1 + i % 3 * 0.5, i % 5, 1000 + i % 11 * 600));
-      processes.add(process("n001." + i, "running", name, 0));
+      tasks.add(task("n001." + i, "running", name, 0));
     }
     return new ClusterSnapshot(
-        SNAPSHOT_TIME, "n001", nodes, processes, List.of(), List.of(MOVE), List.of());
+        SNAPSHOT_TIME, "n001", nodes, tasks, List.of(), List.of(MOVE), List.of());
   }
 }

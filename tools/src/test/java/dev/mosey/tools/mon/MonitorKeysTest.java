@@ -20,12 +20,12 @@ class MonitorKeysTest {
   private final ClusterSnapshot fleet = MonSamples.fleet(500);
 
   private KeyResult press(ClusterSnapshot snapshot, String keys) {
-    KeyResult step = new KeyResult(ViewState.initial(BarMetric.ALL), null, false);
+    KeyResult result = new KeyResult(ViewState.initial(BarMetric.ALL), null, false);
     for (String key : keys.split(",")) {
-      assertThat(step.shouldQuit()).as("before %s", key).isFalse();
-      step = MonitorKeys.press(step.view(), key, snapshot, 24);
+      assertThat(result.shouldQuit()).as("before %s", key).isFalse();
+      result = MonitorKeys.press(result.view(), key, snapshot, 24);
     }
-    return step;
+    return result;
   }
 
   private ViewState viewAfter(String keys) {
@@ -115,11 +115,11 @@ class MonitorKeysTest {
     assertThat(MonitorKeys.press(view, "home", cluster, 12).view().currentFrame().index()).isZero();
     assertThat(MonitorKeys.press(view, "end", cluster, 22).view().currentFrame().index())
         .isEqualTo(1);
-    ViewState processView =
+    ViewState taskView =
         view.switchTo(Page.TASKS).push(new ViewState.Frame(Page.TASK, "alpha.1", null, 0));
-    assertThat(MonitorKeys.press(processView, "end", cluster, 12).view().currentFrame().index())
+    assertThat(MonitorKeys.press(taskView, "end", cluster, 12).view().currentFrame().index())
         .isEqualTo(5);
-    assertThat(MonitorKeys.press(processView, "end", cluster, 24).view().currentFrame().index())
+    assertThat(MonitorKeys.press(taskView, "end", cluster, 24).view().currentFrame().index())
         .isZero();
   }
 
@@ -198,9 +198,9 @@ class MonitorKeysTest {
     ViewState nodeView = viewAfter("down,enter");
     assertThat(nodeView.currentFrame().page()).isEqualTo(Page.NODE);
     assertThat(nodeView.currentFrame().subject()).isEqualTo("beta");
-    ViewState processView = viewAfter("down,enter,down,enter");
-    assertThat(processView.currentFrame().page()).isEqualTo(Page.TASK);
-    assertThat(processView.currentFrame().subject()).isEqualTo("alpha.3.7");
+    ViewState taskView = viewAfter("down,enter,down,enter");
+    assertThat(taskView.currentFrame().page()).isEqualTo(Page.TASK);
+    assertThat(taskView.currentFrame().subject()).isEqualTo("alpha.3.7");
     ViewState listView = viewAfter("down,enter,down,enter,escape,escape,escape");
     assertThat(listView.currentFrame().page()).isEqualTo(Page.NODES);
     assertThat(listView.currentFrame().selectedId()).isEqualTo("beta");
@@ -214,10 +214,10 @@ class MonitorKeysTest {
     assertThat(press(cluster, "down,B").view().prompt().line()).isEqualTo("block beta? [y/n]");
     assertThat(press(cluster, "down,B,y").action()).isEqualTo(new Action("block", "beta", null));
     for (String key : List.of("n", "escape", "enter", "q", "Y", "B")) {
-      KeyResult step = press(cluster, "down,B," + key);
-      assertThat(step.action()).as(key).isNull();
-      assertThat(step.shouldQuit()).as(key).isFalse();
-      assertThat(step.view().message()).as(key).isEqualTo("nothing was done");
+      KeyResult result = press(cluster, "down,B," + key);
+      assertThat(result.action()).as(key).isNull();
+      assertThat(result.shouldQuit()).as(key).isFalse();
+      assertThat(result.view().message()).as(key).isEqualTo("nothing was done");
     }
     assertThat(press(cluster, "E,y").action()).isEqualTo(new Action("expel", "alpha", null));
     assertThat(press(cluster, "enter,N,y").action())
@@ -248,8 +248,8 @@ class MonitorKeysTest {
     assertThat(viewAfter("M").message()).startsWith("select a process first");
     assertThat(viewAfter("2,E").message()).startsWith("select a node first");
     assertThat(viewAfter("2,E,down").message()).isNull();
-    KeyResult step = press(ClusterSnapshot.UNKNOWN, "down,enter,E");
-    assertThat(step.view().prompt()).isNull();
+    KeyResult result = press(ClusterSnapshot.UNKNOWN, "down,enter,E");
+    assertThat(result.view().prompt()).isNull();
   }
 
   @Test

@@ -73,16 +73,16 @@ class ScreenTest {
         "moves-80x12", draw(cluster, INITIAL_VIEW.switchTo(Page.MIGRATIONS), 80, 12));
     ViewState nodeView = INITIAL_VIEW.push(new Frame(Page.NODE, "beta", null, 0));
     assertMatchesGolden("node-80x24", draw(cluster, nodeView, 80, 24));
-    ViewState processView = INITIAL_VIEW.push(new Frame(Page.TASK, "alpha.1", null, 0));
-    assertMatchesGolden("process-80x24", draw(cluster, processView, 80, 24));
+    ViewState taskView = INITIAL_VIEW.push(new Frame(Page.TASK, "alpha.1", null, 0));
+    assertMatchesGolden("process-80x24", draw(cluster, taskView, 80, 24));
     assertMatchesGolden(
         "help-80x24", draw(cluster, INITIAL_VIEW.push(Frame.of(Page.HELP)), 80, 24));
   }
 
   @Test
   void detailPageReportsMissingNodeOrTask() {
-    ViewState processView = INITIAL_VIEW.push(new Frame(Page.TASK, "alpha.99", null, 0));
-    assertThat(draw(MonSamples.threeNodes(), processView, 80, 24).text())
+    ViewState taskView = INITIAL_VIEW.push(new Frame(Page.TASK, "alpha.99", null, 0));
+    assertThat(draw(MonSamples.threeNodes(), taskView, 80, 24).text())
         .contains("alpha.99 is no longer listed; run 'mosq show alpha.99'");
     ViewState nodeView = INITIAL_VIEW.push(new Frame(Page.NODE, "delta", null, 0));
     assertThat(draw(MonSamples.threeNodes(), nodeView, 80, 24).text())
@@ -189,8 +189,8 @@ class ScreenTest {
     List<String> lastPage = draw(MonSamples.threeNodes(), endView, 80, 12).text().lines().toList();
     assertThat(lastPage.get(1)).endsWith("lines 12-20 of 20");
     assertThat(lastPage.get(10)).contains("q  quit");
-    ViewState processView = INITIAL_VIEW.push(new Frame(Page.TASK, "alpha.1", null, 5));
-    assertThat(draw(MonSamples.threeNodes(), processView, 80, 12).text())
+    ViewState taskView = INITIAL_VIEW.push(new Frame(Page.TASK, "alpha.1", null, 5));
+    assertThat(draw(MonSamples.threeNodes(), taskView, 80, 12).text())
         .contains("lines 6-14 of 14", "MOVED", "13 ms")
         .doesNotContain("  name ");
   }
@@ -220,14 +220,14 @@ class ScreenTest {
   @Test
   void rendersLargeClusterWithin100Millis() {
     ClusterSnapshot fleet = MonSamples.fleet(500);
-    List<JsonValue> processes = new ArrayList<>();
+    List<JsonValue> tasks = new ArrayList<>();
     for (int i = 1; i <= 5000; i++) {
       String host = "n%03d".formatted(1 + i % 500);
-      processes.add(MonSamples.process("n001." + i, i % 3 == 0 ? "frozen" : "running", host, 1));
+      tasks.add(MonSamples.task("n001." + i, i % 3 == 0 ? "frozen" : "running", host, 1));
     }
     ClusterSnapshot busyCluster =
         new ClusterSnapshot(
-            fleet.fetchedAt(), "n001", fleet.nodes(), processes, List.of(), List.of(), List.of());
+            fleet.fetchedAt(), "n001", fleet.nodes(), tasks, List.of(), List.of(), List.of());
     ViewState nodesView = INITIAL_VIEW.with(INITIAL_VIEW.options().withNewPanel().withNewPanel());
     ViewState listView =
         INITIAL_VIEW.switchTo(Page.TASKS).with(INITIAL_VIEW.options().withNextOrder(Page.TASKS));
@@ -304,7 +304,7 @@ class ScreenTest {
     ClusterSnapshot cluster =
         MonSamples.threeNodes()
             .withHistoryAndReason(
-                List.of(MonSamples.process("alpha.9", "failed", "beta", 0)), "every slot is taken");
+                List.of(MonSamples.task("alpha.9", "failed", "beta", 0)), "every slot is taken");
     assertThat(draw(cluster, INITIAL_VIEW.switchTo(Page.QUEUE), 80, 12).text())
         .contains("\n every slot is taken");
     assertThat(draw(cluster, INITIAL_VIEW.switchTo(Page.MIGRATIONS.next()), 80, 12).text())

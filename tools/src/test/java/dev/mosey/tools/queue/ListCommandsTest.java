@@ -70,7 +70,7 @@ class ListCommandsTest extends ToolTestBase {
   }
 
   @Test
-  void adaptsPageLimitToRowSize() {
+  void shrinksPageLimitWhenRowsAreLarge() {
     String row =
         PENDING_JOB.replace("\"command\":[", "\"command\":[\"" + "b".repeat(1 << 20) + "\",");
     node.on("GET /jobs?scope=cluster&limit=500", "{\"items\":[" + row + "],\"next\":\"n\"}");

@@ -34,7 +34,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class AttachedSessionTest {
   private static final String ATTACH_REQUEST = "GET /jobs/alpha.1/attached?stdout=";
 
-  private static final String BLOCKED =
+  private static final String BLOCKED_EXPLANATION =
       """
       {"id":"alpha.1","state":"waiting","summary":"alpha.1 is next, and no node has room","nodes":[
        {"node":"alpha","could":false,"why":"the job runs only on gamma","lasting":true},
@@ -168,7 +168,7 @@ class AttachedSessionTest {
               Signals.NONE);
       alpha.on("POST /jobs", 201, "{\"id\":\"alpha.1\",\"home\":\"alpha\"}");
       alpha.on("GET /nodes", "{\"items\":[{\"name\":\"gamma\",\"state\":\"up\"}]}");
-      alpha.on("GET /jobs/alpha.1/why", BLOCKED);
+      alpha.on("GET /jobs/alpha.1/why", BLOCKED_EXPLANATION);
       alpha.beforeResponse(ATTACH_REQUEST + "0&stderr=0", () -> awaitLatch(reasonPrinted, 20));
       alpha.streamOn(
           ATTACH_REQUEST + "0&stderr=0", frames(frame(AttachFrame.EXIT, 0, "{\"code\":0}")));

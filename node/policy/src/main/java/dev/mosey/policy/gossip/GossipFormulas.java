@@ -45,7 +45,7 @@ public final class GossipFormulas {
    * #entriesUpTo(double, double, int)}) includes it. With a window of N / 2, the difference is a
    * quarter.
    */
-  public static double maximalAgePublished(double window, int nodeCount) {
+  public static double publishedMaxAge(double window, int nodeCount) {
     return -(Math.log(nodeCount) + EULER_MASCHERONI)
         / (window * Math.log(missProbability(nodeCount)));
   }
@@ -55,8 +55,8 @@ public final class GossipFormulas {
    * the window, the distribution is exponential and shifted by A_w, which shifts the published
    * maximum by the same amount.
    */
-  public static double maximalAge(double window, int nodeCount) {
-    return maximalAgePublished(window, nodeCount) + averageAgeInWindow(window, nodeCount);
+  public static double maxAge(double window, int nodeCount) {
+    return publishedMaxAge(window, nodeCount) + averageAgeInWindow(window, nodeCount);
   }
 
   /**

@@ -26,7 +26,7 @@ public final class UsageTable {
   private static final int BYTES_MAX = 8 * 1024;
 
   private static final int ENTRY_BYTES = 24;
-  private static final int LOAD_BYTES = 96;
+  private static final int USER_LOAD_BYTES = 96;
 
   private final HostId self;
   private final Map<NodeName, HomeUse> usageByHome = new HashMap<>();
@@ -110,7 +110,7 @@ public final class UsageTable {
       bytes += ENTRY_BYTES + user.getBytes(StandardCharsets.UTF_8).length;
     }
     for (String user : usage.loads().keySet()) {
-      bytes += LOAD_BYTES + user.getBytes(StandardCharsets.UTF_8).length;
+      bytes += USER_LOAD_BYTES + user.getBytes(StandardCharsets.UTF_8).length;
     }
     return bytes;
   }

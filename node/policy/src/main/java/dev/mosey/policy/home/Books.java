@@ -316,11 +316,11 @@ public final class Books {
   // dependents.
   private void evictFinishedJobs() {
     int excess = finishedJobs.size() - FINISHED_JOBS_MAX;
-    Iterator<Long> oldest = finishedJobs.iterator();
-    while (excess > 0 && oldest.hasNext()) {
-      long jobNumber = oldest.next();
+    Iterator<Long> iterator = finishedJobs.iterator();
+    while (excess > 0 && iterator.hasNext()) {
+      long jobNumber = iterator.next();
       if (!index.hasDependents(jobNumber)) {
-        oldest.remove();
+        iterator.remove();
         jobs.remove(jobNumber);
         excess--;
       }

@@ -496,8 +496,8 @@ public final class BooksView {
     if (job.startableCount() == 0) {
       return PendingReasons.arrayLimit(job.placedCount(), arrayLimit(job));
     }
-    String limit = userQuota.blockingReason(job);
-    return limit == null ? null : PendingReasons.userLimit(limit);
+    String limitReason = userQuota.blockingReason(job);
+    return limitReason == null ? null : PendingReasons.userLimit(limitReason);
   }
 
   private static int arrayLimit(Job job) {

@@ -131,7 +131,7 @@ final class CommandBatch {
         // Node eligibility changes over time, and an earlier notification may have been lost.
         queueChanged |= !books.index().queue().isEmpty();
       }
-      case BooksCommand.TrustHost trust -> links.circuitBreaker().reset(trust.node());
+      case BooksCommand.TrustHost trustHost -> links.circuitBreaker().reset(trustHost.node());
       case BooksCommand.Open open -> queueChanged = true;
       case BooksCommand other -> {}
     }

@@ -55,7 +55,7 @@ final class HomeCommands {
       case BooksCommand.MoveToFront(long jobNumber) ->
           reorder(
               jobNumber,
-              job -> new BooksEvent.Ordered(jobNumber, job.priority(), firstRank(books)));
+              job -> new BooksEvent.Ordered(jobNumber, job.priority(), nextFrontRank(books)));
       case BooksCommand.MoveToBack(long jobNumber) ->
           reorder(
               jobNumber,
@@ -165,7 +165,7 @@ final class HomeCommands {
     return Decision.done(job.size(), List.of(eventFactory.create(job)));
   }
 
-  private static long firstRank(Books books) {
+  private static long nextFrontRank(Books books) {
     return Math.min(books.firstRank(), 0) - 1;
   }
 
@@ -215,7 +215,7 @@ final class HomeCommands {
    * {@link Job#runsNow}.
    */
   static BooksEvent startNow(Books books, long jobNumber) {
-    return new BooksEvent.Ordered(jobNumber, 0, firstRank(books));
+    return new BooksEvent.Ordered(jobNumber, 0, nextFrontRank(books));
   }
 
   private Decision cancel(BooksCommand.Cancel cancel) {

@@ -103,14 +103,14 @@ public final class HomeLinks {
   public HomeLinks(
       LeaseRules leaseRules,
       SafetyRules rules,
-      HostCircuitBreaker.Settings circuitBreaker,
+      HostCircuitBreaker.Settings breakerSettings,
       ClockReading openedAt) {
     this(
         leaseRules,
         rules,
         openedAt.bootMillis(),
         new GrantedLeases<>(),
-        new HostCircuitBreaker(circuitBreaker),
+        new HostCircuitBreaker(breakerSettings),
         new PendingDeliveries(),
         new LostInputs());
   }

@@ -81,16 +81,17 @@ final class PendingDeliveries {
       return Decision.EMPTY;
     }
     // The user may have cancelled or restarted the task while its files were delivered.
-    TaskState state = books.taskState(task);
-    if (state.again()) {
+    TaskState taskState = books.taskState(task);
+    if (taskState.again()) {
       deferredExits.remove(task);
       return new Decision(
           List.of(
-              ReportReconciler.restartedByUser(task, state, BooksEvent.Proof.HOST_WORD, atMillis)),
+              ReportReconciler.restartedByUser(
+                  task, taskState, BooksEvent.Proof.HOST_WORD, atMillis)),
           null);
     }
     Ended exitEvent = deferredExits.get(task);
-    Outcome outcome = state.cancelled() ? Outcome.CANCELLED : exitEvent.outcome();
+    Outcome outcome = taskState.cancelled() ? Outcome.CANCELLED : exitEvent.outcome();
     boolean failsOnDelivery = delivered.failure() != null && outcome == Outcome.DONE;
     return new Decision(
         List.of(

@@ -464,11 +464,11 @@ final class ReportReconciler {
     }
   }
 
-  static BooksEvent restartedByUser(TaskKey task, TaskState state, Proof proof, long atMillis) {
+  static BooksEvent restartedByUser(TaskKey task, TaskState taskState, Proof proof, long atMillis) {
     return new BooksEvent.Requeued(
         task.job(),
         task.position(),
-        state.incarnation(),
+        taskState.incarnation(),
         proof,
         null,
         InterruptionReasons.RESTART_REQUESTED.text(),

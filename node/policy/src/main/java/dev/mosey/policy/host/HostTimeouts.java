@@ -102,8 +102,8 @@ final class HostTimeouts {
    * would also consider it dead once its lease has expired.
    */
   private void abandonStuckWorkload(Guest guest) {
-    long now = transition.now.bootMillis();
-    if (guest.bodyThere() && !guest.lease().isValidAt(now - KILL_TIMEOUT_MILLIS)) {
+    long nowMillis = transition.now.bootMillis();
+    if (guest.bodyThere() && !guest.lease().isValidAt(nowMillis - KILL_TIMEOUT_MILLIS)) {
       GuestBuilder builder = GuestBuilder.of(guest);
       builder.hasWorkload = false;
       transition.put(builder);

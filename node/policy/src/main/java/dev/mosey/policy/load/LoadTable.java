@@ -258,7 +258,7 @@ public final class LoadTable {
   }
 
   /** Returns the age of the oldest report, or 0 if the table is empty. */
-  public long maximalAgeMillis(long nowMillis) {
+  public long maxAgeMillis(long nowMillis) {
     long maxAge = 0;
     for (int row = 0; row < size; row++) {
       maxAge = Math.max(maxAge, nowMillis - sampledAtMillis[row]);

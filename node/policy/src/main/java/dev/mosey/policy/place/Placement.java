@@ -206,11 +206,11 @@ public final class Placement {
         if (head.runsNow()) {
           recentPlacements.merge(share.getKey(), count, Integer::sum);
         }
-        OfferedCapacity host = capacities.get(share.getKey());
+        OfferedCapacity capacity = capacities.get(share.getKey());
         assignments.add(
-            new Assignment(head.id().number(), takeTasks(ranges, count), host.state().host()));
+            new Assignment(head.id().number(), takeTasks(ranges, count), capacity.state().host()));
         ranges = skipTasks(ranges, count);
-        capacities.put(share.getKey(), host.afterPlacing(head.id(), head.spec(), count));
+        capacities.put(share.getKey(), capacity.afterPlacing(head.id(), head.spec(), count));
       }
     }
     return placedCount;

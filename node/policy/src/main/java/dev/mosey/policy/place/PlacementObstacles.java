@@ -28,16 +28,15 @@ public final class PlacementObstacles {
    * Returns a one-line explanation per host of whether the job can run there now.
    *
    * @param job the job's id, or null if it has not been submitted
-   * @param rejections the reasons given by hosts that refused the job for a missing requirement
+   * @param refusals the reasons given by hosts that refused the job for a missing requirement
    */
   public static List<Candidate> explain(
-      JobId job, JobSpec spec, Map<NodeName, Reason> rejections, List<OfferedCapacity> capacities) {
+      JobId job, JobSpec spec, Map<NodeName, Reason> refusals, List<OfferedCapacity> capacities) {
     List<Candidate> candidates = new ArrayList<>();
     for (OfferedCapacity capacity : capacities) {
       String name = capacity.state().name().value();
       Reason mismatch = permanentObstacle(spec, capacity.state());
-      Reason permanentReason =
-          mismatch == null ? rejections.get(capacity.state().name()) : mismatch;
+      Reason permanentReason = mismatch == null ? refusals.get(capacity.state().name()) : mismatch;
       Reason obstacle =
           permanentReason == null ? temporaryObstacle(job, spec, capacity) : permanentReason;
       candidates.add(

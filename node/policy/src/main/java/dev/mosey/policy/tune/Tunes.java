@@ -147,12 +147,12 @@ public record Tunes(TuneSet tuneSet) {
     Stream<String> partnerChanges =
         keys.stream()
             .filter(Partners::isKey)
-            .filter(key -> !value(key).equals(previous.value(key)))
-            .map(key -> key + " " + previous.value(key) + " -> " + value(key));
+            .filter(key -> !displayValue(key).equals(previous.displayValue(key)))
+            .map(key -> key + " " + previous.displayValue(key) + " -> " + displayValue(key));
     return Stream.concat(tuneChanges, partnerChanges).collect(Collectors.joining(", "));
   }
 
-  private String value(String key) {
+  private String displayValue(String key) {
     return tuneSet.values().getOrDefault(key, "nothing");
   }
 

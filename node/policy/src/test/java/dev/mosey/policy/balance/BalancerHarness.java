@@ -135,9 +135,9 @@ final class BalancerHarness {
   }
 
   private void sample(Node node) {
-    double foreignLoad = noise == 0 ? 0 : Math.max(0, noise * random.nextGaussian());
+    double externalDemand = noise == 0 ? 0 : Math.max(0, noise * random.nextGaussian());
     node.loads =
-        node.loads.withSample(node.trueLoad() + Loads.load(foreignLoad, node.cores, node.speed));
+        node.loads.withSample(node.trueLoad() + Loads.load(externalDemand, node.cores, node.speed));
     int running = node.tasks.size() + node.incomingCount;
     node.table.merge(
         new LoadReport(

@@ -157,7 +157,7 @@ class BalancerSupportTest {
   }
 
   @Test
-  void nodesOnSameMachineShareForeignLoad() {
+  void nodesOnSameMachineShareExternalLoad() {
     List<NodeState> states =
         NodeState.fromReports(
             List.of(
@@ -196,7 +196,7 @@ class BalancerSupportTest {
     assertThat(state.loadAfter(Resources.NONE)).isEqualTo(1);
   }
 
-  private static LoadReport report(String name, double load, double foreignLoad, String machine) {
+  private static LoadReport report(String name, double load, double externalLoad, String machine) {
     return new LoadReport(
         new HostId(NodeName.of(name), 1),
         1,
@@ -217,6 +217,6 @@ class BalancerSupportTest {
         0,
         0,
         machine,
-        foreignLoad);
+        externalLoad);
   }
 }

@@ -113,7 +113,7 @@ class FreezePolicyTest {
    */
   @Property(seed = "1", tries = 200)
   void neverFreezesTaskTwiceUnderSteadyLoad(
-      @ForAll @DoubleRange(min = 0, max = 4) double foreignLoad,
+      @ForAll @DoubleRange(min = 0, max = 4) double externalLoad,
       @ForAll @DoubleRange(min = 0.05, max = 1.5) double loadPerTask,
       @ForAll @DoubleRange(min = 0.01, max = 1) double gap,
       @ForAll @IntRange(min = 1, max = 12) int guestCount) {
@@ -126,7 +126,8 @@ class FreezePolicyTest {
     Map<ProcessId, Integer> freezeCounts = new HashMap<>();
     FreezePolicy policy = FreezePolicy.INITIAL;
     for (long now = 0; now < 100_000; now += 500) {
-      State state = new State(foreignLoad + running.size() * loadPerTask, loadPerTask, false, true);
+      State state =
+          new State(externalLoad + running.size() * loadPerTask, loadPerTask, false, true);
       Step step = policy.decide(rules, state, List.copyOf(running), now);
       policy = step.next();
       if (step.victim() != null) {
@@ -145,7 +146,7 @@ class FreezePolicyTest {
       }
     }
     assertThat(freezeCounts.values()).allMatch(count -> count == 1);
-    double load = foreignLoad + running.size() * loadPerTask;
+    double load = externalLoad + running.size() * loadPerTask;
     assertThat(load <= rules.aboveLoad() || running.isEmpty()).isTrue();
   }
 }

@@ -15,27 +15,27 @@ class MoveAuditTest {
   }
 
   @Test
-  void raisesCautionAfterEightUnprofitableMigrations() {
+  void raisesMarginAfterEightUnprofitableMigrations() {
     assertThat(afterMoves(MoveAudit.INITIAL, 7, 10, -5).marginFactor()).isEqualTo(1);
     assertThat(afterMoves(MoveAudit.INITIAL, 8, 10, -5).marginFactor()).isEqualTo(2);
   }
 
   @Test
-  void cautionGrowsUpToLimit() {
+  void marginGrowsUpToLimit() {
     assertThat(afterMoves(MoveAudit.INITIAL, 16, 10, 1).marginFactor()).isEqualTo(4);
     assertThat(afterMoves(MoveAudit.INITIAL, 1_000, 10, 1).marginFactor())
         .isEqualTo(MoveAudit.MARGIN_FACTOR_MAX);
   }
 
   @Test
-  void profitableMigrationsResetCaution() {
+  void profitableMigrationsResetMargin() {
     MoveAudit cautiousAudit = afterMoves(MoveAudit.INITIAL, 16, 10, -5);
     assertThat(afterMoves(cautiousAudit, 200, 10, 9).marginFactor()).isEqualTo(1);
     assertThat(afterMoves(MoveAudit.INITIAL, 200, 10, 9).marginFactor()).isEqualTo(1);
   }
 
   @Test
-  void cautionDecaysWithoutMigrations() {
+  void marginDecaysWithoutMigrations() {
     MoveAudit cautiousAudit = afterMoves(MoveAudit.INITIAL, 16, 10, -5);
     assertThat(cautiousAudit.decay(60_999)).isEqualTo(cautiousAudit);
     assertThat(cautiousAudit.decay(61_000).marginFactor()).isEqualTo(2);
@@ -43,7 +43,7 @@ class MoveAuditTest {
   }
 
   @Test
-  void describesAverageGainAndCaution() {
+  void describesAverageGainAndMargin() {
     assertThat(MoveAudit.INITIAL.summary()).isEqualTo("no migration has been evaluated yet");
     assertThat(afterMoves(MoveAudit.INITIAL, 3, 10, 8).summary())
         .isEqualTo("migrations saved 8.0 s on average (10.0 s predicted)");

@@ -17,10 +17,10 @@ class MoveGainTest {
   void realisesPredictedGainWhenLoadsAreUnchanged() {
     MoveGain gain = MIGRATION.withSample(4, 1, 6_000).withSample(4, 1, 11_000);
     assertThat(gain.isDue(11_000)).isTrue();
-    Evaluation verdict = gain.evaluateRunning();
-    assertThat(verdict.predictedSeconds()).isEqualTo(30);
-    assertThat(verdict.realisedSeconds()).isCloseTo(29.5, within(1e-9));
-    assertThat(verdict.observedSeconds()).isEqualTo(10);
+    Evaluation evaluation = gain.evaluateRunning();
+    assertThat(evaluation.predictedSeconds()).isEqualTo(30);
+    assertThat(evaluation.realisedSeconds()).isCloseTo(29.5, within(1e-9));
+    assertThat(evaluation.observedSeconds()).isEqualTo(10);
   }
 
   @Test
@@ -36,10 +36,10 @@ class MoveGainTest {
 
   @Test
   void earlyExitLimitsRealisedButNotPredictedGain() {
-    Evaluation verdict = MIGRATION.withSample(4, 1, 6_000).evaluateFinished(3_000);
-    assertThat(verdict.predictedSeconds()).isEqualTo(30);
-    assertThat(verdict.realisedSeconds()).isCloseTo(2 * 3 - 0.5, within(1e-9));
-    assertThat(verdict.observedSeconds()).isEqualTo(2);
+    Evaluation evaluation = MIGRATION.withSample(4, 1, 6_000).evaluateFinished(3_000);
+    assertThat(evaluation.predictedSeconds()).isEqualTo(30);
+    assertThat(evaluation.realisedSeconds()).isCloseTo(2 * 3 - 0.5, within(1e-9));
+    assertThat(evaluation.observedSeconds()).isEqualTo(2);
   }
 
   @Test
@@ -53,9 +53,9 @@ class MoveGainTest {
     MoveGain longRunning = MoveGain.start(36_000, 72_000, 0, 0);
     assertThat(longRunning.isDue(MoveGain.OBSERVATION_MILLIS_MAX - 1)).isFalse();
     assertThat(longRunning.isDue(MoveGain.OBSERVATION_MILLIS_MAX)).isTrue();
-    Evaluation verdict =
+    Evaluation evaluation =
         longRunning.withSample(2, 1, MoveGain.OBSERVATION_MILLIS_MAX).evaluateRunning();
-    assertThat(verdict.predictedSeconds()).isEqualTo(600);
-    assertThat(verdict.realisedSeconds()).isEqualTo(600);
+    assertThat(evaluation.predictedSeconds()).isEqualTo(600);
+    assertThat(evaluation.realisedSeconds()).isEqualTo(600);
   }
 }

@@ -78,7 +78,7 @@ class OpportunityCostPolicyTest {
     assertThat(POLICY.price(extremeNode, GIB, new PricingContext(1_000_000))).isFinite();
   }
 
-  private static BalanceInput randomInput(RandomGenerator random, double caution) {
+  private static BalanceInput randomInput(RandomGenerator random, double marginFactor) {
     List<NodeState> peers = new ArrayList<>();
     int count = 1 + random.nextInt(6);
     for (int i = 0; i < count; i++) {
@@ -97,17 +97,17 @@ class OpportunityCostPolicyTest {
     }
     NodeState self = node("alpha", 8 * random.nextDouble(), 1, 1 + random.nextInt(4), 0);
     return new BalanceInput(
-        self, peers, candidates, MoveCosts.of(Tunes.DEFAULTS, Map.of()), 8, false, caution);
+        self, peers, candidates, MoveCosts.of(Tunes.DEFAULTS, Map.of()), 8, false, marginFactor);
   }
 
   /** Checks the scaled cost margin for every migration, and the differential for the first one. */
   @Property(seed = "1", tries = 2_000)
   void neverMigratesForGainBelowThreshold(@ForAll long seed) {
     SplittableRandom random = new SplittableRandom(seed);
-    double caution = 1 + random.nextInt(4);
-    BalanceInput input = randomInput(random, caution);
+    double marginFactor = 1 + random.nextInt(4);
+    BalanceInput input = randomInput(random, marginFactor);
     List<Departure> departures = POLICY.decide(input, random).departures();
-    double margin = Tunes.DEFAULTS.number(Tune.COST_MARGIN) * caution;
+    double margin = Tunes.DEFAULTS.number(Tune.COST_MARGIN) * marginFactor;
     for (Departure departure : departures) {
       assertThat(departure.gainSeconds()).isGreaterThanOrEqualTo(margin * departure.costSeconds());
     }
@@ -153,7 +153,7 @@ class OpportunityCostPolicyTest {
   }
 
   @Test
-  void cautionPreventsMigrationAndIsReportedAsReason() {
+  void raisedMarginPreventsMigrationAndIsReportedAsReason() {
     NodeState self = node("alpha", 4, 1, 1, 0);
     List<NodeState> peers = List.of(node("beta", 0, 1, 1, 0));
     List<Candidate> candidates = List.of(BalanceFixtures.candidate(1, 6));

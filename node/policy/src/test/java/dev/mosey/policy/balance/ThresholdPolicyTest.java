@@ -49,7 +49,7 @@ class ThresholdPolicyTest {
   }
 
   @Test
-  void migratesToLeastLoadedFreshPeer() {
+  void migratesToLeastLoadedPeer() {
     BalanceDecision decision =
         decide(
             balanceInput(

@@ -69,7 +69,12 @@ class ExitClassifierTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"OUT_OF_MEMORY, TRANSIENT_FAILURE", "NOT_SAVED, UNLUCKY", "OUTPUT_MISSING, SUCCESS", "OTHER, FAILURE"})
+  @CsvSource({
+    "OUT_OF_MEMORY, TRANSIENT_FAILURE",
+    "NOT_SAVED, UNLUCKY",
+    "OUTPUT_MISSING, SUCCESS",
+    "OTHER, FAILURE"
+  })
   void classifiesByCauseCodeNotText(Cause cause, ExitClassifier expectedClass) {
     for (String text : List.of("reworded", Exit.OUT_OF_MEMORY, "it left no x")) {
       assertThat(ExitClassifier.of(Exit.code(0).withReason(new Reason(cause, text))))

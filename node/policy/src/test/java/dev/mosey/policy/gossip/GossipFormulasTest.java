@@ -32,7 +32,7 @@ class GossipFormulasTest {
   void matchesPublishedTable(int nodes, int window, double averageAge, double maxAge) {
     assertThat(GossipFormulas.averageAge(window, nodes))
         .isCloseTo(averageAge, within(0.015 * averageAge + 0.05));
-    assertThat(GossipFormulas.maximalAgePublished(window, nodes))
+    assertThat(GossipFormulas.publishedMaxAge(window, nodes))
         .isCloseTo(maxAge, within(0.015 * maxAge + 0.05));
   }
 
@@ -68,7 +68,7 @@ class GossipFormulasTest {
       tailProbability = 1 - Math.pow(Math.max(0, otherEntries) / (nodes - 1), nodes - 1);
       sum += tailProbability * step;
     }
-    assertThat(GossipFormulas.maximalAge(window, nodes)).isCloseTo(sum, within(0.01 * sum));
+    assertThat(GossipFormulas.maxAge(window, nodes)).isCloseTo(sum, within(0.01 * sum));
   }
 
   @Test

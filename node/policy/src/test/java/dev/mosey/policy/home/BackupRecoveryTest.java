@@ -125,12 +125,12 @@ class BackupRecoveryTest {
 
   @Test
   void marksPendingAttachedJobsAsLost() {
-    long runOnceJob = home.submit(JobFixtures.job().attached().nodeLoss(NodeLoss.FAIL).spec());
+    long atMostOnceJob = home.submit(JobFixtures.job().attached().nodeLoss(NodeLoss.FAIL).spec());
     long restartableJob = home.submit(JobFixtures.job().attached().spec());
     long placedJob = home.submit(JobFixtures.job().attached().spec());
     home.place(placedJob, BETA, 0);
     home.restoreFrom(backup());
-    for (long jobNumber : List.of(runOnceJob, restartableJob)) {
+    for (long jobNumber : List.of(atMostOnceJob, restartableJob)) {
       Job job = home.machine.books().job(jobNumber);
       assertThat(job.isEnded()).isTrue();
       assertThat(job.isHeld()).isFalse();
@@ -144,12 +144,12 @@ class BackupRecoveryTest {
 
   @Test
   void reopeningInSameSessionDoesNotRepeatRecovery() {
-    long runOnceJob = home.submit(JobFixtures.job().nodeLoss(NodeLoss.FAIL).spec());
+    long atMostOnceJob = home.submit(JobFixtures.job().nodeLoss(NodeLoss.FAIL).spec());
     home.restoreFrom(backup());
-    home.run(new BooksCommand.Release(runOnceJob));
+    home.run(new BooksCommand.Release(atMostOnceJob));
     long attachedJob = home.submit(JobFixtures.job().attached().spec());
     home.openFromBackup();
-    assertThat(home.machine.books().job(runOnceJob).isHeld()).isFalse();
+    assertThat(home.machine.books().job(atMostOnceJob).isHeld()).isFalse();
     assertThat(home.machine.books().job(attachedJob).isEnded()).isFalse();
     assertThat(home.submit(spec())).isEqualTo(attachedJob + 1);
   }

@@ -166,11 +166,11 @@ class ClusterFairShareTest {
         }
       }
       FreeCapacity free = new FreeCapacity(SLOTS - guests.size(), free(), 0);
-      Allocation division =
+      Allocation allocation =
           fairShare.allocate(free, List::of, claims, usageTable.snapshot(), nowMillis);
       List<NodeName> peers =
           nodes.stream().filter(node -> node != this).map(node -> node.id.node()).toList();
-      offers = OfferRecipients.choose(id.node(), division, peers, offerRecipients, 4, random);
+      offers = OfferRecipients.choose(id.node(), allocation, peers, offerRecipients, 4, random);
       offerRecipients = new HashSet<>(offers.keySet());
     }
   }
@@ -194,7 +194,7 @@ class ClusterFairShareTest {
         Report.Guest[] guests =
             host.guests.stream()
                 .filter(guest -> guest.id().home().equals(home.id.node()))
-                .map(this::state)
+                .map(this::reportEntry)
                 .toArray(Report.Guest[]::new);
         Report report = new Report(host.id, ++host.reportSeq, null, List.of(guests));
         home.execute(new BooksCommand.HostReport(report));
@@ -212,7 +212,7 @@ class ClusterFairShareTest {
     nodes.forEach(host -> host.updateOffers(reports));
   }
 
-  private Report.Guest state(Guest guest) {
+  private Report.Guest reportEntry(Guest guest) {
     boolean isFinished = guest.finishMillis() <= nowMillis;
     return Report.Guest.of(
         guest.id(),

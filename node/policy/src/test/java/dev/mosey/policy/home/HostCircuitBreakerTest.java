@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
  * readmits it.
  */
 class HostCircuitBreakerTest {
-  private static final HostCircuitBreaker.Settings RULES = BooksLimits.DEFAULTS.circuitBreaker();
+  private static final HostCircuitBreaker.Settings SETTINGS = BooksLimits.DEFAULTS.circuitBreaker();
 
   private final HomeMachineFixture home = new HomeMachineFixture();
 
@@ -66,7 +66,7 @@ class HostCircuitBreakerTest {
   @Test
   void excludesHostAfterConsecutiveFailures() {
     runJob(GAMMA, exited(0));
-    failOnBeta(RULES.failureThreshold() - 1);
+    failOnBeta(SETTINGS.failureThreshold() - 1);
     assertThat(isBetaExcluded()).isFalse();
     long lastJob = runJob(BETA, exited(7));
     assertThat(excludedHosts().get(BETA.node()))
@@ -93,16 +93,16 @@ class HostCircuitBreakerTest {
   @Test
   void successResetsFailureCount() {
     runJob(GAMMA, exited(0));
-    failOnBeta(RULES.failureThreshold() - 1);
+    failOnBeta(SETTINGS.failureThreshold() - 1);
     runJob(BETA, exited(0));
-    failOnBeta(RULES.failureThreshold() - 1);
+    failOnBeta(SETTINGS.failureThreshold() - 1);
     assertThat(isBetaExcluded()).isFalse();
   }
 
   @Test
   void ignoresJobsThatAlsoFailOnOtherHosts() {
     runJob(GAMMA, exited(0));
-    for (int i = 0; i < 2 * RULES.failureThreshold(); i++) {
+    for (int i = 0; i < 2 * SETTINGS.failureThreshold(); i++) {
       long jobNumber = home.submit(JobFixtures.job().retries(1).spec());
       tryPlace(BETA, jobNumber);
       home.report(BETA, guest(jobNumber, ProcessId.SINGLE, 1, exited(1)));
@@ -116,15 +116,15 @@ class HostCircuitBreakerTest {
 
   @Test
   void excludesNoHostWhenNoTaskSucceedsAnywhere() {
-    failOnBeta(3 * RULES.failureThreshold());
+    failOnBeta(3 * SETTINGS.failureThreshold());
     assertThat(excludedHosts()).isEmpty();
   }
 
   @Test
   void ignoresFailuresThatAreNotImmediate() {
     runJob(GAMMA, exited(0));
-    long runtimeMillis = RULES.immediateFailureMillis() + 1;
-    for (int i = 0; i < 2 * RULES.failureThreshold(); i++) {
+    long runtimeMillis = SETTINGS.immediateFailureMillis() + 1;
+    for (int i = 0; i < 2 * SETTINGS.failureThreshold(); i++) {
       runJob(BETA, new GuestState.Ended(Exit.code(1), OutputEnds.NONE, 1, 1 + runtimeMillis));
     }
     assertThat(excludedHosts()).isEmpty();
@@ -133,7 +133,7 @@ class HostCircuitBreakerTest {
   @Test
   void ignoresTimeLimitsAndCancellations() {
     runJob(GAMMA, exited(0));
-    for (int i = 0; i < 2 * RULES.failureThreshold(); i++) {
+    for (int i = 0; i < 2 * SETTINGS.failureThreshold(); i++) {
       Exit timeLimitExit = Exit.signal(9).because("time limit");
       runJob(BETA, new GuestState.Ended(timeLimitExit, OutputEnds.NONE, 1, 2));
       long jobNumber = home.submit(JobFixtures.job().spec());
@@ -147,7 +147,7 @@ class HostCircuitBreakerTest {
   @Test
   void countsArrayTaskFailuresOnceArraySucceedsElsewhere() {
     long arrayJob = home.submit(JobFixtures.job().array("0-9").spec());
-    for (int i = 0; i < RULES.failureThreshold(); i++) {
+    for (int i = 0; i < SETTINGS.failureThreshold(); i++) {
       home.place(arrayJob, BETA, i);
       home.report(BETA, guest(arrayJob, i, 1, exited(1)));
     }
@@ -160,7 +160,7 @@ class HostCircuitBreakerTest {
   @Test
   void countsStartFailures() {
     runJob(GAMMA, exited(0));
-    for (int i = 0; i < RULES.failureThreshold(); i++) {
+    for (int i = 0; i < SETTINGS.failureThreshold(); i++) {
       runJob(BETA, new GuestState.Refused(RefusalCode.NO_IMAGE, "its disk is full"));
     }
     assertThat(excludedHosts().get(BETA.node())).endsWith("its disk is full");
@@ -169,16 +169,16 @@ class HostCircuitBreakerTest {
   @Test
   void oldFailuresExpire() {
     runJob(GAMMA, exited(0));
-    failOnBeta(RULES.failureThreshold() - 1);
-    home.nowMillis += RULES.windowMillis() + 1;
+    failOnBeta(SETTINGS.failureThreshold() - 1);
+    home.nowMillis += SETTINGS.windowMillis() + 1;
     runJob(GAMMA, exited(0));
-    failOnBeta(RULES.failureThreshold() - 1);
+    failOnBeta(SETTINGS.failureThreshold() - 1);
     assertThat(isBetaExcluded()).isFalse();
   }
 
   private void excludeBeta() {
     runJob(GAMMA, exited(0));
-    failOnBeta(RULES.failureThreshold());
+    failOnBeta(SETTINGS.failureThreshold());
     assertThat(isBetaExcluded()).isTrue();
   }
 
@@ -197,7 +197,7 @@ class HostCircuitBreakerTest {
   @Test
   void successfulProbeReadmitsHost() {
     excludeBeta();
-    home.nowMillis += RULES.backoffMillis();
+    home.nowMillis += SETTINGS.backoffMillis();
     home.run(new BooksCommand.Tick());
     assertThat(home.effects).contains(new HomeEffect.QueueChanged());
     assertThat(isBetaExcluded()).isFalse();
@@ -213,11 +213,11 @@ class HostCircuitBreakerTest {
   @Test
   void longRunningProbeReadmitsHost() {
     excludeBeta();
-    home.nowMillis += RULES.backoffMillis();
+    home.nowMillis += SETTINGS.backoffMillis();
     long probeJob = placeProbe();
     home.report(BETA, guest(probeJob, 1, 1, running()));
     assertThat(isBetaExcluded()).isTrue();
-    home.nowMillis += RULES.immediateFailureMillis() + 1;
+    home.nowMillis += SETTINGS.immediateFailureMillis() + 1;
     home.report(BETA, guest(probeJob, 1, 1, running()));
     assertThat(isBetaExcluded()).isFalse();
   }
@@ -225,7 +225,7 @@ class HostCircuitBreakerTest {
   @Test
   void failedProbeDoublesBackoffUpToLimit() {
     excludeBeta();
-    long backoffMillis = RULES.backoffMillis();
+    long backoffMillis = SETTINGS.backoffMillis();
     for (int i = 0; i < 10; i++) {
       home.nowMillis += backoffMillis - 1;
       home.report(GAMMA);
@@ -233,19 +233,19 @@ class HostCircuitBreakerTest {
       home.nowMillis += 1;
       assertThat(isBetaExcluded()).as("probe %d", i).isFalse();
       runJob(BETA, exited(1));
-      backoffMillis = Math.min(2 * backoffMillis, RULES.backoffMaxMillis());
+      backoffMillis = Math.min(2 * backoffMillis, SETTINGS.backoffMaxMillis());
     }
-    assertThat(backoffMillis).isEqualTo(RULES.backoffMaxMillis());
+    assertThat(backoffMillis).isEqualTo(SETTINGS.backoffMaxMillis());
   }
 
   @Test
   void retriesRefusedProbeAfterBackoff() {
     excludeBeta();
-    home.nowMillis += RULES.backoffMillis();
+    home.nowMillis += SETTINGS.backoffMillis();
     long probeJob = placeProbe();
     home.report(BETA, guest(probeJob, 1, 1, new GuestState.Refused(RefusalCode.FULL, "full")));
     assertThat(isBetaExcluded()).isTrue();
-    home.nowMillis += RULES.backoffMillis();
+    home.nowMillis += SETTINGS.backoffMillis();
     assertThat(isBetaExcluded()).isFalse();
     assertThat(home.machine.view().excludedHosts()).containsKey(BETA.node());
   }
@@ -257,7 +257,7 @@ class HostCircuitBreakerTest {
     assertThat(excludedHosts()).isEmpty();
     assertThat(home.effects)
         .contains(new HomeEffect.TrustChanged(Map.of()), new HomeEffect.QueueChanged());
-    failOnBeta(RULES.failureThreshold() - 1);
+    failOnBeta(SETTINGS.failureThreshold() - 1);
     assertThat(isBetaExcluded()).as("the failure count was reset").isFalse();
   }
 }

@@ -276,7 +276,7 @@ class PoisonTaskDetectorTest {
 
   @Test
   void zeroThresholdDisablesDetection() {
-    HomeMachineFixture disabledHome = new HomeMachineFixture(limits(0));
+    HomeMachineFixture disabledHome = new HomeMachineFixture(limitsWithLossThreshold(0));
     long jobNumber = disabledHome.submit(JobFixtures.job().spec());
     for (HostId host : List.of(BETA, GAMMA, DELTA)) {
       disabledHome.place(jobNumber, host, 0);
@@ -294,7 +294,7 @@ class PoisonTaskDetectorTest {
     assertThat(disabledHome.task(jobNumber, 0).losses()).isEmpty();
   }
 
-  private static BooksLimits limits(int lossThreshold) {
+  private static BooksLimits limitsWithLossThreshold(int lossThreshold) {
     return BooksLimitsFixtures.with(Map.of("poisonAfter", lossThreshold));
   }
 }

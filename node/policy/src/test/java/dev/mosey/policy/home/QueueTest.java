@@ -54,7 +54,7 @@ class QueueTest {
   }
 
   @Test
-  void advanceRetardAndRunNowReorderQueue() {
+  void moveToFrontMoveToBackAndRunNowReorderQueue() {
     long firstJob = home.submit(JobFixtures.job().spec());
     long secondJob = home.submit(JobFixtures.job().spec());
     long delayedJob =

@@ -72,11 +72,11 @@ class MigrationIntoReservationTest {
    * Starts a task on beta and offers it to gamma. Returns the reason for declining, or null if
    * accepted.
    */
-  private String declineReason(int job, JobSpec spec, String reason) {
+  private String declineReason(int job, JobSpec spec, String migrationReason) {
     startTask(beta, job, spec);
     ProcessId id = new ProcessId(HOME, job, ProcessId.SINGLE);
     Offer offer =
-        sentMessage(Offer.class, beta, new HostInput.MoveOut(id, GAMMA.node(), reason, 0));
+        sentMessage(Offer.class, beta, new HostInput.MoveOut(id, GAMMA.node(), migrationReason, 0));
     return sentMessage(
             OfferAnswer.class, gamma, new HostInput.OfferReceived(BETA.node(), offer, null))
         .declined();

@@ -131,7 +131,7 @@ class LoadTableTest {
         .extracting(report -> report.host().node().value())
         .containsExactly("b", "c");
     assertThat(table.averageAgeMillis(0)).isEqualTo(200);
-    assertThat(table.maximalAgeMillis(10)).isEqualTo(310);
+    assertThat(table.maxAgeMillis(10)).isEqualTo(310);
   }
 
   @Test

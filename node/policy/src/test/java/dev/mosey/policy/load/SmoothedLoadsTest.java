@@ -11,14 +11,14 @@ import org.junit.jupiter.api.Test;
 
 class SmoothedLoadsTest {
   @Test
-  void localLoadRisesSlowlyAndExportedLoadImmediately() {
+  void internalLoadRisesSlowlyAndExportedLoadImmediately() {
     SmoothedLoads loads = SmoothedLoads.NONE.withSample(8);
     assertThat(loads).isEqualTo(new SmoothedLoads(3.0, 8.0));
     assertThat(loads.withSample(8)).isEqualTo(new SmoothedLoads((5 * 3.0 + 3 * 8) / 8, 8.0));
   }
 
   @Test
-  void localLoadFallsImmediatelyAndExportedLoadSlowly() {
+  void internalLoadFallsImmediatelyAndExportedLoadSlowly() {
     assertThat(new SmoothedLoads(8, 8).withSample(0)).isEqualTo(new SmoothedLoads(0, 7));
     assertThat(new SmoothedLoads(8, 8).withSample(0).withSample(0))
         .isEqualTo(new SmoothedLoads(0, 7 * 7 / 8.0));
@@ -46,7 +46,7 @@ class SmoothedLoadsTest {
    * This is the hysteresis: a node never advertises less load than it uses for its own decisions.
    */
   @Property(seed = "1")
-  void exportedLoadIsNeverBelowLocalLoad(
+  void sampleLiesBetweenInternalAndExportedLoad(
       @ForAll @Size(max = 50) java.util.List<@DoubleRange(min = 0, max = 100) Double> samples) {
     SmoothedLoads loads = SmoothedLoads.NONE;
     for (double sample : samples) {

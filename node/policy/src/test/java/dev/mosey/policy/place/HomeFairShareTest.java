@@ -39,7 +39,7 @@ class HomeFairShareTest {
     return new Claim(home, new NextJob(user, 50), 100, placedCount);
   }
 
-  private Allocation divide(int freeSlots, Claim... claims) {
+  private Allocation allocate(int freeSlots, Claim... claims) {
     return fairShare.allocate(
         new FreeCapacity(freeSlots, Resources.of(freeSlots, 0), 0),
         List::of,
@@ -49,8 +49,8 @@ class HomeFairShareTest {
   }
 
   private List<Integer> slots(int freeSlots, Claim... claims) {
-    Allocation division = divide(freeSlots, claims);
-    return Stream.of(claims).map(claim -> division.shareOf(claim.home()).slots()).toList();
+    Allocation allocation = allocate(freeSlots, claims);
+    return Stream.of(claims).map(claim -> allocation.shareOf(claim.home()).slots()).toList();
   }
 
   private void requestReservation(NodeName home, String user, int cores, long waitedMillis) {
@@ -76,15 +76,15 @@ class HomeFairShareTest {
 
   @Test
   void stopsHoldingSlotsForHomeThatIgnoredOffer() {
-    assertThat(divide(1, ann, bob).holdsCapacity()).isTrue();
+    assertThat(allocate(1, ann, bob).holdsCapacity()).isTrue();
     nowMillis += HomeFairShare.HOLD_TIMEOUT_MILLIS;
     assertThat(slots(1, ann, bob)).containsExactly(1, 1);
     Claim bobAfterPlacement = claim(ALPHA, "bob", 1);
-    divide(0, ann, bobAfterPlacement);
+    allocate(0, ann, bobAfterPlacement);
     assertThat(slots(1, ann, bobAfterPlacement))
         .as("the next slot is not held either")
         .containsExactly(1, 1);
-    divide(0, ann, bobAfterPlacement);
+    allocate(0, ann, bobAfterPlacement);
     nowMillis += HomeFairShare.RETRY_MILLIS;
     assertThat(slots(1, ann, bobAfterPlacement))
         .as("the home may have other jobs by now")
@@ -93,9 +93,9 @@ class HomeFairShareTest {
 
   @Test
   void skippedHomeRegainsPrecedenceWhenCapacityGrows() {
-    divide(1, ann, bob);
+    allocate(1, ann, bob);
     nowMillis += HomeFairShare.HOLD_TIMEOUT_MILLIS;
-    divide(1, ann, bob);
+    allocate(1, ann, bob);
     assertThat(slots(2, ann, bob)).containsExactly(2, 0);
   }
 
@@ -103,20 +103,20 @@ class HomeFairShareTest {
   void reservationFollowsFairShareOrder() {
     requestReservation(GAMMA, "cy", 2, 9_000);
     requestReservation(ALPHA, "bob", 2, 0);
-    Allocation division = divide(2, ann, bob);
-    assertThat(division.shareOf(BETA).slots()).isEqualTo(2);
-    assertThat(division.shareOf(ALPHA).reservation().job().home()).isEqualTo(ALPHA);
-    assertThat(division.shareOf(ALPHA).reservation().slots()).isZero();
+    Allocation allocation = allocate(2, ann, bob);
+    assertThat(allocation.shareOf(BETA).slots()).isEqualTo(2);
+    assertThat(allocation.shareOf(ALPHA).reservation().job().home()).isEqualTo(ALPHA);
+    assertThat(allocation.shareOf(ALPHA).reservation().slots()).isZero();
   }
 
   @Test
   void keepsPartlyAccumulatedReservationUntilJobStarts() {
     requestReservation(ALPHA, "bob", 3, 0);
-    divide(1, bob);
+    allocate(1, bob);
     requestReservation(BETA, "ann", 2, 0);
-    assertThat(divide(2, ann, bob).shareOf(BETA).free().cores()).isZero();
-    assertThat(divide(3, ann, bob).shareOf(ALPHA).reservation().job().home()).isEqualTo(ALPHA);
-    assertThat(divide(0, ann, bob).shareOf(ALPHA).reservation().job().home()).isEqualTo(BETA);
+    assertThat(allocate(2, ann, bob).shareOf(BETA).free().cores()).isZero();
+    assertThat(allocate(3, ann, bob).shareOf(ALPHA).reservation().job().home()).isEqualTo(ALPHA);
+    assertThat(allocate(0, ann, bob).shareOf(ALPHA).reservation().job().home()).isEqualTo(BETA);
   }
 
   @Test
@@ -126,7 +126,7 @@ class HomeFairShareTest {
     Map<NodeName, Integer> offeredSlots = new HashMap<>();
     OfferRecipients.choose(
             ALPHA,
-            divide(8, ann),
+            allocate(8, ann),
             otherHomes,
             Set.of(GAMMA, departedHome),
             2,

@@ -27,7 +27,7 @@ class HostRankingTest {
       NodeName name,
       double load,
       int running,
-      double foreignLoad,
+      double externalLoad,
       long memoryFreeMb,
       long ageMillis) {
     return new NodeState(
@@ -43,7 +43,7 @@ class HostRankingTest {
         true,
         ageMillis,
         60_000,
-        foreignLoad,
+        externalLoad,
         0,
         Resources.NONE);
   }
@@ -79,10 +79,10 @@ class HostRankingTest {
   }
 
   @Test
-  void oneExtraTaskMattersDespiteHighForeignLoad() {
-    double foreignLoad = 40;
-    NodeState home = node(ALPHA, foreignLoad + 0.25, 1, foreignLoad, 12_000, 0);
-    NodeState idle = node(BETA, foreignLoad, 0, foreignLoad, 12_000, 0);
+  void oneExtraTaskMattersDespiteHighExternalLoad() {
+    double externalLoad = 40;
+    NodeState home = node(ALPHA, externalLoad + 0.25, 1, externalLoad, 12_000, 0);
+    NodeState idle = node(BETA, externalLoad, 0, externalLoad, 12_000, 0);
     assertThat(countWins(home, idle)).containsOnlyKeys("beta");
   }
 
@@ -100,8 +100,8 @@ class HostRankingTest {
   void countsExitsBeforeExportedLoadDecays() {
     NodeState recentlyIdleNode = node(BETA, 1.5, 0, 0, 12_000, 0);
     assertThat(countWins(recentlyIdleNode, node(GAMMA, 4, 0))).containsOnlyKeys("beta");
-    NodeState foreignLoadedNode = node(BETA, 1.5, 0, 1.5, 12_000, 0);
-    assertThat(countWins(foreignLoadedNode, node(GAMMA, 4, 0))).containsOnlyKeys("gamma");
+    NodeState externallyLoadedNode = node(BETA, 1.5, 0, 1.5, 12_000, 0);
+    assertThat(countWins(externallyLoadedNode, node(GAMMA, 4, 0))).containsOnlyKeys("gamma");
   }
 
   @Test

@@ -192,7 +192,7 @@ final class MemberRegistry {
     knownMembers.put(name, new KnownMember(name, address, hello.books().storeId()));
   }
 
-  MembershipView view(boolean isMember, long nowMillis, List<Reason> blockers) {
+  MembershipView view(boolean isMember, long nowMillis, List<Reason> connectivityProblems) {
     Map<NodeName, MembershipView.Node> nodes = new TreeMap<>();
     Map<NodeName, Member> currentMembers = byName();
     Set<NodeName> names = new HashSet<>(knownMembers.keySet());
@@ -220,7 +220,7 @@ final class MemberRegistry {
               member == null ? Resources.NONE : PekkoConfig.parseResources(member.getRoles())));
     }
     unreachableSinceMillis.keySet().retainAll(names);
-    return new MembershipView(self, isMember, nodes, blockers);
+    return new MembershipView(self, isMember, nodes, connectivityProblems);
   }
 
   /**

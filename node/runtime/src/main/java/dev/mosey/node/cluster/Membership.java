@@ -104,7 +104,7 @@ public final class Membership {
 
   private record KeyMismatch(String address) implements Command {}
 
-  private record ProbeCompleted(ReachabilityTracker.Outcome result) implements Command {}
+  private record ProbeCompleted(ReachabilityTracker.Outcome outcome) implements Command {}
 
   private record Tick() implements Command {}
 
@@ -134,7 +134,7 @@ public final class Membership {
     ActorRef<Command> self = context.getSelf();
     this.reachability =
         new ReachabilityTracker(
-            dependencies, selfAddress, result -> self.tell(new ProbeCompleted(result)));
+            dependencies, selfAddress, outcome -> self.tell(new ProbeCompleted(outcome)));
     this.duplicateDetector = new DuplicateNodeDetector(roundMillis() * REPLY_TTL_ROUNDS);
   }
 
@@ -331,7 +331,7 @@ public final class Membership {
   }
 
   private Behavior<Command> onProbeCompleted(ProbeCompleted completion) {
-    reachability.recordOutcome(completion.result());
+    reachability.recordOutcome(completion.outcome());
     return schedulePublish();
   }
 
@@ -521,11 +521,11 @@ public final class Membership {
       registry.rememberMembers();
       dependencies.memberFile().write(registry.knownMembers().values());
     }
-    List<Reason> blockers = new ArrayList<>(reachability.blockedReasons());
+    List<Reason> connectivityProblems = new ArrayList<>(reachability.blockedReasons());
     if (!isMember && keyMismatchReason != null) {
-      blockers.add(keyMismatchReason);
+      connectivityProblems.add(keyMismatchReason);
     }
-    MembershipView view = registry.view(isMember, System.currentTimeMillis(), blockers);
+    MembershipView view = registry.view(isMember, System.currentTimeMillis(), connectivityProblems);
     if (!view.equals(publishedView)) {
       publishedView = view;
       dependencies.transport().updateAddresses(registry.addresses());

@@ -32,7 +32,7 @@ public record PolicySettings(LeaseRules lease, BooksLimits books, HostPolicySett
     return new PolicySettings(
         readLeaseRules(mosd.subsection("lease"), SharedSettings.isShared(mosd.subsection("store"))),
         readBooksLimits(mosd.subsection("books")),
-        readGuestsSettings(mosd.subsection("guests"), mosd.subsection("processes")));
+        readHostPolicySettings(mosd.subsection("guests"), mosd.subsection("processes")));
   }
 
   private static final long MINUTE_MILLIS = 60_000;
@@ -64,7 +64,7 @@ public record PolicySettings(LeaseRules lease, BooksLimits books, HostPolicySett
         millis(section, "poison-together", 0),
         readBackup(section.subsection("backup")),
         readRetry(section.subsection("retry")),
-        readCircuitBreakerRules(section.subsection("exclude")),
+        readCircuitBreakerSettings(section.subsection("exclude")),
         readStartNow(section.subsection("start-now")),
         millis(section, "share-half-life", MINUTE_MILLIS, YEAR_DAYS),
         readUserLimits(section));
@@ -111,7 +111,7 @@ public record PolicySettings(LeaseRules lease, BooksLimits books, HostPolicySett
         millis(section, "elsewhere", 0));
   }
 
-  private static HostCircuitBreaker.Settings readCircuitBreakerRules(ConfigSection section) {
+  private static HostCircuitBreaker.Settings readCircuitBreakerSettings(ConfigSection section) {
     return new HostCircuitBreaker.Settings(
         section.integer("after", 0, 100),
         millis(section, "at-once", 0),
@@ -126,7 +126,7 @@ public record PolicySettings(LeaseRules lease, BooksLimits books, HostPolicySett
    * @param processes the section with {@code report-every}, an alias for the report interval that
    *     takes precedence
    */
-  private static HostPolicySettings readGuestsSettings(
+  private static HostPolicySettings readHostPolicySettings(
       ConfigSection section, ConfigSection processes) {
     long defaultIntervalMillis = millis(section, "report-interval", 50);
     long reportIntervalMillis =

@@ -37,7 +37,7 @@ record ActorQueries(ActorSystem<?> system, Gateway.Actors actors, Duration timeo
 
   /** Queries loads and tunes. */
   <T> CompletableFuture<T> queryLoads(Function<LoadView, T> query) {
-    return ask(actors.loads(), replyTo -> new LoadMonitor.Read<>(query, replyTo));
+    return ask(actors.loadMonitor(), replyTo -> new LoadMonitor.Read<>(query, replyTo));
   }
 
   /** Queries placement and migration state. */

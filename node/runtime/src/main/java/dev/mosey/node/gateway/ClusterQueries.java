@@ -177,7 +177,7 @@ final class ClusterQueries {
    * Returns the text of each connectivity problem: a blocked route to or from a peer, or a cluster
    * key mismatch.
    */
-  List<String> blockedConnections() {
+  List<String> connectivityProblems() {
     return membership.get().connectivityProblems().stream().map(Reason::text).toList();
   }
 

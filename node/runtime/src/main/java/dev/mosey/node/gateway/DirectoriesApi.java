@@ -29,7 +29,7 @@ final class DirectoriesApi implements DirectoryPeers {
 
   private final ClusterQueries clusterQueries;
   private final DirectoryVerifier verifier;
-  private final Supplier<ExportRules.MountCapability> ability;
+  private final Supplier<ExportRules.MountCapability> mountCapability;
   private final boolean isDeputy;
   private final Executor blockingExecutor;
 
@@ -42,12 +42,12 @@ final class DirectoriesApi implements DirectoryPeers {
   DirectoriesApi(
       ClusterQueries clusterQueries,
       Users users,
-      Supplier<ExportRules.MountCapability> ability,
+      Supplier<ExportRules.MountCapability> mountCapability,
       boolean isDeputy,
       Executor blockingExecutor) {
     LongSupplier clock = () -> System.nanoTime() / 1_000_000;
     this.clusterQueries = clusterQueries;
-    this.ability = ability;
+    this.mountCapability = mountCapability;
     this.isDeputy = isDeputy;
     this.blockingExecutor = blockingExecutor;
     this.verifier =
@@ -80,7 +80,8 @@ final class DirectoriesApi implements DirectoryPeers {
     return CompletableFuture.supplyAsync(
         () -> {
           Finding finding = isDeputy ? new Finding(Verdict.UNKNOWN, null) : findingSupplier.get();
-          return ApiResponse.ok(new Finding(finding.verdict(), finding.id(), ability.get()));
+          return ApiResponse.ok(
+              new Finding(finding.verdict(), finding.id(), mountCapability.get()));
         },
         blockingExecutor);
   }
@@ -106,10 +107,10 @@ final class DirectoriesApi implements DirectoryPeers {
   }
 
   private CompletableFuture<Finding> call(
-      NodeName node, String route, Object body, Duration timeout) {
+      NodeName node, String route, Object body, Duration extraTimeout) {
     ApiRequest request = ApiRequest.parse("POST", "/" + route, "", null, Json.bytes(body));
     return CompletableFuture.completedFuture(node)
-        .thenCompose(peer -> clusterQueries.forward(peer, request, timeout))
+        .thenCompose(peer -> clusterQueries.forward(peer, request, extraTimeout))
         .thenApply(
             response ->
                 switch (response.status()) {

@@ -42,13 +42,14 @@ final class FeaturesApi {
    * Adds a host's ability to mount other nodes' files, the only feature that can change while the
    * node runs.
    */
-  static OfNode withMounts(OfNode node, ExportRules.MountCapability ability) {
-    String glibc = ability.platform().glibc();
+  static OfNode withMounts(OfNode node, ExportRules.MountCapability mountCapability) {
+    String glibc = mountCapability.platform().glibc();
     String description =
         "mounts the files of other nodes" + (glibc == null ? "" : " up to glibc " + glibc);
     return orEmpty(node.kinds()).isEmpty()
         ? node
-        : node.withFiles(ability.obstacle() == null ? description : ability.obstacle());
+        : node.withFiles(
+            mountCapability.obstacle() == null ? description : mountCapability.obstacle());
   }
 
   private static FeaturesView toView(Page<OfNode> page) {

@@ -40,8 +40,8 @@ final class FileAccessExplainer {
   }
 
   private List<TaskMount.Usage> localUsage(ProcessId id) {
-    TaskMount task = mounts.find(id);
-    return task == null ? List.of() : List.of(task.usage());
+    TaskMount mount = mounts.find(id);
+    return mount == null ? List.of() : List.of(mount.usage());
   }
 
   /**

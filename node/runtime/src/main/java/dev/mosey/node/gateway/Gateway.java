@@ -61,15 +61,15 @@ public final class Gateway {
    *
    * @param shutDown drains for the given time (null for the configured time) and exits
    * @param restart hands over to a new daemon at the given address (null for the current address)
-   * @param configCheck returns the configuration problems that a new daemon at the given address
-   *     would find; empty if they cannot be predicted because its version differs
+   * @param restartValidator returns the configuration problems that a new daemon at the given
+   *     address would find; empty if they cannot be predicted because its version differs
    * @param backup copies the stores into a directory that must not exist yet; blocks
    * @param adoption opens the job records on a lost node's disk
    */
   public record Daemon(
       Consumer<Duration> shutDown,
       Consumer<String> restart,
-      Function<String, Optional<ConfigProblems>> configCheck,
+      Function<String, Optional<ConfigProblems>> restartValidator,
       Consumer<Path> backup,
       Adoption adoption) {}
 
@@ -92,13 +92,13 @@ public final class Gateway {
    *
    * @param home owns the job records
    * @param scheduler decides placement and migration
-   * @param loads tracks loads and tunes
+   * @param loadMonitor tracks loads and tunes
    * @param host runs tasks
    */
   public record Actors(
       ActorRef<Home.Command> home,
       ActorRef<Scheduler.Command> scheduler,
-      ActorRef<LoadMonitor.Command> loads,
+      ActorRef<LoadMonitor.Command> loadMonitor,
       ActorRef<ProcessHost.Command> host) {}
 
   /**

@@ -27,7 +27,7 @@ final class Health {
    * @param memberStatus the node's Pekko member status in lower case, such as {@code up}, or null
    *     before it joins a cluster
    * @param cluster the current membership
-   * @param homeCondition the condition of the job records; fails if the home does not reply in time
+   * @param homeStatus the condition of the job records; fails if the home does not reply in time
    * @param hasDiskSpace whether the disk has space for new jobs
    * @param supervision {@code native} or {@code weak: REASON}
    */
@@ -35,7 +35,7 @@ final class Health {
       NodeName self,
       Supplier<String> memberStatus,
       Supplier<MembershipView> cluster,
-      Supplier<CompletableFuture<Home.Status>> homeCondition,
+      Supplier<CompletableFuture<Home.Status>> homeStatus,
       Supplier<Boolean> hasDiskSpace,
       String supervision) {}
 
@@ -96,11 +96,11 @@ final class Health {
     List<Finding> findings = new ArrayList<>();
     checkMembership(findings);
     return sources
-        .homeCondition()
+        .homeStatus()
         .get()
         .handle(
-            (homeCondition, failure) -> {
-              checkJobRecords(findings, failure == null ? homeCondition : null);
+            (homeStatus, failure) -> {
+              checkJobRecords(findings, failure == null ? homeStatus : null);
               checkEnvironment(findings);
               return findings;
             });
@@ -109,16 +109,16 @@ final class Health {
   private void checkMembership(List<Finding> findings) {
     String status = sources.memberStatus().get();
     if (status == null) {
-      List<String> blockedConnections =
+      List<String> connectivityProblems =
           sources.cluster().get().connectivityProblems().stream().map(Reason::text).toList();
       findings.add(
           new Finding(
               "no_cluster",
               sources.self() + " has not joined a cluster yet",
-              blockedConnections.isEmpty()
+              connectivityProblems.isEmpty()
                   ? "the node keeps trying its seeds and known members; check that a majority of"
                       + " them is running"
-                  : blockedConnections.getFirst(),
+                  : connectivityProblems.getFirst(),
               false));
     } else if (!status.equals("up")) {
       findings.add(
@@ -130,18 +130,18 @@ final class Health {
     }
   }
 
-  private void checkJobRecords(List<Finding> findings, Home.Status homeCondition) {
-    if (homeCondition == null) {
+  private void checkJobRecords(List<Finding> findings, Home.Status homeStatus) {
+    if (homeStatus == null) {
       findings.add(
           new Finding(
               "books_silent",
               "the node's job queue is not responding",
               "see the node's log for details",
               false));
-    } else if (homeCondition.closing()) {
+    } else if (homeStatus.closing()) {
       findings.add(
           new Finding("shutting_down", "the node is shutting down", "use another node", false));
-    } else if (!homeCondition.open()) {
+    } else if (!homeStatus.open()) {
       findings.add(
           new Finding(
               "books_closed",

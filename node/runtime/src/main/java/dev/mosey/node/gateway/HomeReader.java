@@ -99,7 +99,7 @@ final class HomeReader implements JobReader {
   }
 
   @Override
-  public CompletableFuture<Boolean> isCopyPending(JobId job, int taskIndex) {
+  public CompletableFuture<Boolean> hasPendingDetails(JobId job, int taskIndex) {
     return queries.queryHome(view -> view.hasPendingDetails(job.number(), taskIndex));
   }
 

@@ -25,7 +25,7 @@ import org.apache.pekko.http.javadsl.model.HttpResponse;
  * web page.
  */
 final class HttpRoutes {
-  private static final Duration INSPECT_TIMEOUT = Duration.ofSeconds(1);
+  private static final Duration HOME_STATUS_TIMEOUT = Duration.ofSeconds(1);
   private static final ContentType METRICS_CONTENT_TYPE =
       ContentTypes.parse("text/plain; version=0.0.4; charset=UTF-8");
 
@@ -45,7 +45,13 @@ final class HttpRoutes {
     RequestTimer timer = new RequestTimer(api);
     Metrics metrics =
         new Metrics(
-            queries, dependencies, api, timer, health, () -> inspectHome(queries), stream::metrics);
+            queries,
+            dependencies,
+            api,
+            timer,
+            health,
+            () -> queryHomeStatus(queries),
+            stream::metrics);
     return new HttpServer(
         system,
         new HttpServer.Settings(settings.bodyBytesMax(), settings.bodyTimeout()),
@@ -173,7 +179,7 @@ final class HttpRoutes {
             dependencies.transport().self().node(),
             () -> memberStatus(dependencies.cluster().system()),
             dependencies.cluster()::view,
-            () -> inspectHome(queries),
+            () -> queryHomeStatus(queries),
             dependencies.hasDiskSpace(),
             dependencies.features().supervision()));
   }
@@ -187,7 +193,9 @@ final class HttpRoutes {
     return status.equals("Removed") ? null : status.toLowerCase(Locale.ROOT);
   }
 
-  private static CompletableFuture<Home.Status> inspectHome(ActorQueries queries) {
-    return queries.withTimeout(INSPECT_TIMEOUT).ask(queries.actors().home(), Home.GetStatus::new);
+  private static CompletableFuture<Home.Status> queryHomeStatus(ActorQueries queries) {
+    return queries
+        .withTimeout(HOME_STATUS_TIMEOUT)
+        .ask(queries.actors().home(), Home.GetStatus::new);
   }
 }

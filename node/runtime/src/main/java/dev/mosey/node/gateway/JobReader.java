@@ -25,7 +25,7 @@ interface JobReader {
    * Returns true while the history still awaits the result of copying the task's output to a file,
    * or an array's task counts.
    */
-  CompletableFuture<Boolean> isCopyPending(JobId job, int taskIndex);
+  CompletableFuture<Boolean> hasPendingDetails(JobId job, int taskIndex);
 
   /** Returns the most recently submitted job, or empty if there is none or it has been purged. */
   CompletableFuture<Optional<JobView>> findNewest();

@@ -29,7 +29,7 @@ import java.util.stream.Stream;
 final class JobsApi {
   private static final Duration WAIT_MAX = Duration.ofSeconds(60);
   private static final int SIGNAL_MAX = 64;
-  private static final int OUTPUT_MAX = 32 * 1024;
+  private static final int OUTPUT_BYTES_MAX = 32 * 1024;
 
   /** The query parameters that job listings accept. */
   private static final String[] LIST_PARAMETERS = {
@@ -438,8 +438,8 @@ final class JobsApi {
             job ->
                 isFinished(job.state())
                     ? reader
-                        .isCopyPending(id.job(), id.first())
-                        .thenCompose(isCopyPending -> refreshWaitStatus(id, !isCopyPending))
+                        .hasPendingDetails(id.job(), id.first())
+                        .thenCompose(hasPendingDetails -> refreshWaitStatus(id, !hasPendingDetails))
                     : CompletableFuture.completedFuture(new WaitStatus(job, false)));
   }
 
@@ -493,7 +493,10 @@ final class JobsApi {
         };
     long offset = request.number("offset", 0, 0, Long.MAX_VALUE);
     int lastSeenAttempt = (int) request.number("seen", Integer.MAX_VALUE, 0, Integer.MAX_VALUE);
-    int max = (int) Math.min(OUTPUT_MAX, request.number("limit", OUTPUT_MAX, 1, Integer.MAX_VALUE));
+    int max =
+        (int)
+            Math.min(
+                OUTPUT_BYTES_MAX, request.number("limit", OUTPUT_BYTES_MAX, 1, Integer.MAX_VALUE));
     int attempt = (int) request.number("attempt", 0, 0, Integer.MAX_VALUE);
     OutputQuery query = new OutputQuery(stream, offset, lastSeenAttempt, max, attempt);
     long deadline = System.nanoTime() + Duration.ofSeconds(seconds(request, "wait")).toNanos();

@@ -158,22 +158,22 @@ final class LinksApi {
     measurementLock.lock();
     try {
       double roundTrip = measureRoundTrip(target);
-      LinkProbe.WriteTiming writeResult = probe.measureWrite(settings.bytes());
-      LinkProbe.FetchTiming transferResult;
+      LinkProbe.WriteTiming writeTiming = probe.measureWrite(settings.bytes());
+      LinkProbe.FetchTiming fetchTiming;
       try {
-        byte[] body = Json.bytes(new ProbeRequest(self.value(), writeResult.blob()));
+        byte[] body = Json.bytes(new ProbeRequest(self.value(), writeTiming.blob()));
         ApiRequest request = ApiRequest.parse("POST", "/local/probe", "", null, body);
-        transferResult = Json.parse(call(target, request).body(), LinkProbe.FetchTiming.class);
+        fetchTiming = Json.parse(call(target, request).body(), LinkProbe.FetchTiming.class);
       } finally {
-        probe.delete(writeResult.blob());
+        probe.delete(writeTiming.blob());
       }
       LinkMeasurement link =
           new LinkMeasurement(
               roundTrip,
-              transferResult.startSeconds(),
-              settings.bytes() / writeResult.seconds(),
-              settings.bytes() / transferResult.carrySeconds(),
-              settings.bytes() / transferResult.readSeconds());
+              fetchTiming.startSeconds(),
+              settings.bytes() / writeTiming.seconds(),
+              settings.bytes() / fetchTiming.carrySeconds(),
+              settings.bytes() / fetchTiming.readSeconds());
       LOG.info("event=link-measured to={} link={}", target, link);
       queries.actors().scheduler().tell(new Scheduler.LinkMeasured(target, link));
       return localLinks().join().stream()

@@ -21,7 +21,7 @@ final class Metrics {
   private final Api api;
   private final RequestTimer requestTimer;
   private final Health health;
-  private final Supplier<CompletableFuture<Home.Status>> homeCondition;
+  private final Supplier<CompletableFuture<Home.Status>> homeStatus;
   private final Supplier<Map<String, Double>> extraMetrics;
 
   /** {@code extraMetrics} supplies additional metrics that need no actor query. */
@@ -31,7 +31,7 @@ final class Metrics {
       Api api,
       RequestTimer requestTimer,
       Health health,
-      Supplier<CompletableFuture<Home.Status>> homeCondition,
+      Supplier<CompletableFuture<Home.Status>> homeStatus,
       Supplier<Map<String, Double>> extraMetrics) {
     this.queries =
         queries.timeout().compareTo(QUERY_TIMEOUT) < 0
@@ -41,7 +41,7 @@ final class Metrics {
     this.api = api;
     this.requestTimer = requestTimer;
     this.health = health;
-    this.homeCondition = homeCondition;
+    this.homeStatus = homeStatus;
     this.extraMetrics = extraMetrics;
   }
 
@@ -78,15 +78,15 @@ final class Metrics {
   }
 
   private CompletableFuture<Map<String, Double>> healthMetrics() {
-    return homeCondition
+    return homeStatus
         .get()
         .thenApply(
-            condition ->
+            status ->
                 Map.of(
                     "mosey_books_open",
-                    condition.open() ? 1.0 : 0.0,
+                    status.open() ? 1.0 : 0.0,
                     "mosey_home_pending_requests",
-                    (double) condition.pending()))
+                    (double) status.pending()))
         .exceptionally(failure -> Map.of("mosey_books_open", 0.0))
         .thenCombine(
             health.ready(),

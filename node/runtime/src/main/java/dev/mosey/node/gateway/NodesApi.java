@@ -122,7 +122,8 @@ final class NodesApi {
     return nodeViews()
         .thenApply(
             views ->
-                ApiResponse.ok(new Page<>(views, null, null, clusterQueries.blockedConnections())));
+                ApiResponse.ok(
+                    new Page<>(views, null, null, clusterQueries.connectivityProblems())));
   }
 
   private CompletableFuture<ApiResponse> showNode(NodeName name) {
@@ -160,7 +161,7 @@ final class NodesApi {
 
   /** A copy of the load monitor's state that is safe to use outside the actor. */
   record LoadSnapshot(
-      Map<NodeName, LoadReport> reports, List<String> unreadableSources, Map<String, Double> ages) {
+      Map<NodeName, LoadReport> reports, List<String> readErrors, Map<String, Double> ages) {
     static LoadSnapshot of(LoadView view) {
       return new LoadSnapshot(
           view.reports().stream()
@@ -183,13 +184,14 @@ final class NodesApi {
 
   /** The state reported by this node's scheduler and home. */
   private record LocalState(
-      boolean keepsTasks,
-      boolean keepsOwnTasks,
-      String movesPay,
-      double caution,
+      boolean migrationDisabled,
+      boolean localMigrationDisabled,
+      String migrationGainSummary,
+      double marginFactor,
       Map<NodeName, String> excludedHosts) {
     LocalState withExcludedHosts(Map<NodeName, String> hosts) {
-      return new LocalState(keepsTasks, keepsOwnTasks, movesPay, caution, hosts);
+      return new LocalState(
+          migrationDisabled, localMigrationDisabled, migrationGainSummary, marginFactor, hosts);
     }
   }
 
@@ -203,8 +205,8 @@ final class NodesApi {
         node.name().value(),
         isUp ? "up" : "away",
         report == null ? null : report.mode(),
-        isSelf ? localState.keepsTasks() : null,
-        isSelf ? localState.keepsOwnTasks() : null,
+        isSelf ? localState.migrationDisabled() : null,
+        isSelf ? localState.localMigrationDisabled() : null,
         report == null ? null : report.load(),
         report == null ? null : report.speed(),
         report == null ? null : report.cores(),
@@ -220,19 +222,19 @@ final class NodesApi {
         isSelf ? localIdentity.url() : node.hello() == null ? null : node.hello().httpUrl(),
         node.address(),
         isSelf ? dependencies.features().supervision() : null,
-        isSelf ? loads.unreadableSources() : null,
+        isSelf ? loads.readErrors() : null,
         NodeView.Books.of(books),
         isSelf ? dependencies.features().version() : null,
         isUp || node.unreachableSinceMillis() == 0
             ? null
             : Instant.ofEpochMilli(node.unreachableSinceMillis()).toString(),
-        isSelf ? localState.movesPay() : null,
+        isSelf ? localState.migrationGainSummary() : null,
         isSelf ? loads.ages() : null,
         localState.excludedHosts().get(node.name()),
         isSelf ? dependencies.features().labels() : node.resources().labels(),
         isSelf ? dependencies.features().resources() : node.resources().withoutLabels().amounts(),
         isUp && report != null ? Mode.explain(report.mode()) : null,
-        isSelf ? localState.caution() : null);
+        isSelf ? localState.marginFactor() : null);
   }
 
   private CompletableFuture<ApiResponse> findBestNodes(ApiRequest request) {
@@ -325,7 +327,7 @@ final class NodesApi {
           "run 'ip address' on that node to list its addresses");
     }
     return CompletableFuture.supplyAsync(
-            () -> dependencies.daemon().configCheck().apply(host), blockingExecutor)
+            () -> dependencies.daemon().restartValidator().apply(host), blockingExecutor)
         .thenCompose(
             problems -> {
               List<ConfigProblems.Problem> errors =
@@ -401,20 +403,21 @@ final class NodesApi {
     }
     return queries
         .<LoadMonitor.Command, Double>ask(
-            queries.actors().loads(), replyTo -> new LoadMonitor.SetSpeed(speed, replyTo))
+            queries.actors().loadMonitor(), replyTo -> new LoadMonitor.SetSpeed(speed, replyTo))
         .thenApply(newSpeed -> actionResponse("now has speed " + newSpeed, List.of()));
   }
 
   private CompletableFuture<ApiResponse> changeMode(
-      Mode mode, Boolean keepsTasks, Boolean keepsOwnTasks, String message) {
-    return setMode(mode, keepsTasks, keepsOwnTasks)
+      Mode mode, Boolean migrationDisabled, Boolean localMigrationDisabled, String message) {
+    return setMode(mode, migrationDisabled, localMigrationDisabled)
         .thenApply(newMode -> actionResponse(message, List.of()));
   }
 
-  private CompletableFuture<String> setMode(Mode mode, Boolean keepsTasks, Boolean keepsOwnTasks) {
+  private CompletableFuture<String> setMode(
+      Mode mode, Boolean migrationDisabled, Boolean localMigrationDisabled) {
     return queries.ask(
         queries.actors().scheduler(),
-        replyTo -> new Scheduler.SetMode(mode, keepsTasks, keepsOwnTasks, replyTo));
+        replyTo -> new Scheduler.SetMode(mode, migrationDisabled, localMigrationDisabled, replyTo));
   }
 
   /** Keeps this home's tasks on this node from now on, and expels the tasks of other homes. */

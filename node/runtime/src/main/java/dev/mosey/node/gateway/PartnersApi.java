@@ -169,7 +169,7 @@ final class PartnersApi {
       Map<String, String> values, ApiRequest request) {
     return queries
         .<LoadMonitor.Command, LoadMonitor.SetTunesResult>ask(
-            queries.actors().loads(),
+            queries.actors().loadMonitor(),
             replyTo -> new LoadMonitor.SetTunes(values, request.user(), replyTo))
         .thenCompose(
             reply -> {

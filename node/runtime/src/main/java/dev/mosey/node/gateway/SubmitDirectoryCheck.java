@@ -112,7 +112,7 @@ final class SubmitDirectoryCheck {
       Partners partners) {
     Map<NodeName, Verdict> verdicts = new TreeMap<>();
     findings.forEach((node, finding) -> verdicts.put(node, finding.verdict()));
-    NodeName node =
+    NodeName originNode =
         verdicts.get(clusterQueries.self()) == Verdict.SAME
             ? clusterQueries.self()
             : verdicts.keySet().stream()
@@ -125,12 +125,12 @@ final class SubmitDirectoryCheck {
                 exports,
                 findings.get(host).ability(),
                 Op.PROTOCOL_VERSION,
-                !partners.clusterOf(host).equals(partners.clusterOf(node)));
+                !partners.clusterOf(host).equals(partners.clusterOf(originNode)));
     DirectoryOrigin origin =
-        node == null
+        originNode == null
             ? null
             : DirectoryRules.origin(
-                node, path, findings.get(node).id(), verdicts, exports, mountObstacle);
+                originNode, path, findings.get(originNode).id(), verdicts, exports, mountObstacle);
     boolean isDefault = request.files() == null && requestedExports(request).isEmpty();
     boolean servesNamedNodes =
         origin != null
@@ -195,8 +195,8 @@ final class SubmitDirectoryCheck {
   }
 
   private static FilesMode requestedMode(SubmitRequest request, String path) {
-    boolean namesPaths = !requestedExports(request).isEmpty();
-    if (request.files() == null && !namesPaths) {
+    boolean hasExports = !requestedExports(request).isEmpty();
+    if (request.files() == null && !hasExports) {
       return null;
     }
     if (path == null) {
@@ -204,13 +204,13 @@ final class SubmitDirectoryCheck {
           "--files does not apply to a job with --in or --out, which has its own directory",
           "omit --files");
     }
-    if (namesPaths && request.files() != null && !request.files().equals("export")) {
+    if (hasExports && request.files() != null && !request.files().equals("export")) {
       throw ApiException.refused(
           "--files " + request.files() + " exports nothing, so it cannot be combined with a path",
           "omit either the mode or the path");
     }
     try {
-      return namesPaths ? FilesMode.EXPORT : FilesMode.parse(request.files());
+      return hasExports ? FilesMode.EXPORT : FilesMode.parse(request.files());
     } catch (IllegalArgumentException e) {
       throw ApiException.refused("invalid value for 'files': " + e.getMessage(), null);
     }

@@ -251,7 +251,7 @@ final class TaskExplainer {
     return "running".equals(job.state()) && job.note() != null && job.note().contains(job.reason());
   }
 
-  private static String failedTasks(Map<String, Long> tasksByState) {
+  private static String describeFailedTasks(Map<String, Long> tasksByState) {
     if (tasksByState == null || tasksByState.isEmpty()) {
       return "";
     }
@@ -265,7 +265,8 @@ final class TaskExplainer {
     String location = job.host() == null ? "" : " on " + job.host();
     return switch (job.state()) {
       case "done" -> "succeeded" + location;
-      case "failed" -> "failed" + location + describeExit(job.exit()) + failedTasks(job.tasks());
+      case "failed" ->
+          "failed" + location + describeExit(job.exit()) + describeFailedTasks(job.tasks());
       case "cancelled", "lost" -> "was " + job.state() + location;
       case "waiting" -> "is pending";
       case "moving" -> "is migrating" + (job.host() == null ? "" : " (now" + location + ")");

@@ -45,7 +45,7 @@ final class TunesApi {
     }
     return queries
         .<LoadMonitor.Command, LoadMonitor.SetTunesResult>ask(
-            queries.actors().loads(),
+            queries.actors().loadMonitor(),
             replyTo -> new LoadMonitor.SetTunes(values, request.user(), replyTo))
         .thenCompose(
             reply -> {

@@ -74,7 +74,7 @@ final class RecoveryNotes {
       return "resumed from its checkpoint of "
           + time(resumedFromMillis)
           + cause
-          + (spec.staging() == null ? "; " + laterChanges(spec, attempt.host()) : "");
+          + (spec.staging() == null ? "; " + fileChangesNote(spec, attempt.host()) : "");
     }
     return null;
   }
@@ -83,7 +83,7 @@ final class RecoveryNotes {
    * Describes what happened to file changes made after the checkpoint. The text is conditional
    * because the job's spec does not record whether a node that joined later shares the directory.
    */
-  private static String laterChanges(JobSpec spec, NodeName host) {
+  private static String fileChangesNote(JobSpec spec, NodeName host) {
     DirectoryOrigin origin = spec.origin();
     if (spec.exports() == null
         || origin.mountingNodes() == 0

@@ -99,7 +99,7 @@ final class StorageSweeper implements AutoCloseable {
       if (generation >= 0) {
         Set<String> retainedBlobs = new HashSet<>(references.blobs());
         retainedBlobs.addAll(dependencies.pinnedBlobs().get());
-        retainedBlobs.addAll(unfetchedResultBlobs());
+        retainedBlobs.addAll(expireAndListResultBlobs());
         freedBytes = dependencies.blobs().sweep(retainedBlobs, generation);
       }
       freedBytes += deleteOutput(findOrphanedOutput(references));
@@ -166,7 +166,7 @@ final class StorageSweeper implements AutoCloseable {
    * Returns the blobs of result files that are waiting to be fetched, and expires those past their
    * retention.
    */
-  private Set<String> unfetchedResultBlobs() {
+  private Set<String> expireAndListResultBlobs() {
     HistoryStore history = dependencies.history().get();
     long cutoffMillis =
         dependencies.wallClock().millis() - dependencies.settings().fileRetention().toMillis();

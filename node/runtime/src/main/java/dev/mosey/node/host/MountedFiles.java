@@ -31,7 +31,7 @@ final class MountedFiles {
   record MountRequest(HostMount mount, TaskMount joinedTask) {}
 
   private final WorkloadRequest request;
-  private final TaskMount task;
+  private final TaskMount taskMount;
   private final boolean ownsTaskMount;
 
   /** Registers the attempt with its mount until {@link #release}. */
@@ -39,7 +39,7 @@ final class MountedFiles {
     this.request = request;
     this.ownsTaskMount = request.files().joinedTask() == null;
     AttemptKey key = new AttemptKey(request.id().toString(), request.incarnation());
-    this.task =
+    this.taskMount =
         ownsTaskMount ? request.files().mount().join(key, onLost) : request.files().joinedTask();
   }
 
@@ -53,22 +53,23 @@ final class MountedFiles {
     boolean isExported =
         exports != null && request.spec().staging() == null && exports.workingDirectory() != null;
     Path workingDirectory = isExported ? Path.of(exports.workingDirectory()) : directory;
-    return task.mount()
-        .command(task.key(), workingDirectory, isLive ? input : null, isLive, program);
+    return taskMount
+        .mount()
+        .command(taskMount.key(), workingDirectory, isLive ? input : null, isLive, program);
   }
 
   String mountId() {
-    return ownsTaskMount ? task.mount().id() : null;
+    return ownsTaskMount ? taskMount.mount().id() : null;
   }
 
   boolean isBlocked() {
-    return task.usage().blockedMillis() >= BLOCKED_MILLIS;
+    return taskMount.usage().blockedMillis() >= BLOCKED_MILLIS;
   }
 
   /** Completes when the writes of the exited processes have reached the home. Never fails. */
   CompletableFuture<TaskMount.Result> finish() {
     return ownsTaskMount
-        ? task.finish()
+        ? taskMount.finish()
         : CompletableFuture.completedFuture(new TaskMount.Result(Outcome.DELIVERED, "", ""));
   }
 
@@ -95,7 +96,7 @@ final class MountedFiles {
 
   void release() {
     if (ownsTaskMount) {
-      task.release();
+      taskMount.release();
     }
   }
 }

@@ -171,8 +171,8 @@ final class WorkloadFactory {
     if (guest.spec().exports() == null) {
       return ProcessHost.FileUse.ORDINARY;
     }
-    TaskMount task = dependencies.mounts().find(guest.id());
-    if (task != null && task.isMostlyWaiting()) {
+    TaskMount taskMount = dependencies.mounts().find(guest.id());
+    if (taskMount != null && taskMount.isMostlyWaiting()) {
       return ProcessHost.FileUse.WAITING;
     }
     return returnedAtNanos.containsKey(guest.id())
@@ -389,15 +389,16 @@ final class WorkloadFactory {
       MountedFiles.MountRequest mountRequest =
           mount == null ? null : new MountedFiles.MountRequest(mount, null);
       if (spec.attached() != null && spec.attached().beside() != null) {
-        TaskMount task =
+        TaskMount taskMount =
             dependencies.mounts() == null
                 ? null
                 : dependencies.mounts().find(spec.attached().beside());
-        mountRequest = task == null ? null : new MountedFiles.MountRequest(task.mount(), task);
+        mountRequest =
+            taskMount == null ? null : new MountedFiles.MountRequest(taskMount.mount(), taskMount);
         String targetId = spec.attached().beside().toString();
         Optional<WorkloadEnvironment> target =
             WorkloadEnvironment.find(
-                "MOSEY_ID", targetId, dependencies.users().account(spec.user()), task != null);
+                "MOSEY_ID", targetId, dependencies.users().account(spec.user()), taskMount != null);
         if (target.isEmpty()) {
           String reason = targetId + " has no running process on " + services.node();
           return new ProcessCommand.Ready(

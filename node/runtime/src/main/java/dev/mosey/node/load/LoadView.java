@@ -87,7 +87,7 @@ public record LoadView(
     metrics.put("mosey_swap_free_mebibytes", (double) report.swapFreeMb());
     metrics.put("mosey_load_table_nodes", (double) table.size());
     metrics.put("mosey_load_age_average_seconds", averagePeerAgeMillis() / 1_000);
-    metrics.put("mosey_load_age_max_seconds", table.maximalAgeMillis(bootMillis) / 1_000.0);
+    metrics.put("mosey_load_age_max_seconds", table.maxAgeMillis(bootMillis) / 1_000.0);
     metrics.put("mosey_load_age_expected_seconds", expectedAgeSeconds());
     metrics.put("mosey_gossip_window_reports", (double) gossipPolicy.windowSize(memberCount));
     metrics.put("mosey_tunes_version", (double) effectiveTunes.tuneSet().version());

@@ -43,7 +43,7 @@ final class Preemptor {
   private final PreemptionPolicy.Rules rules;
   private final Map<ProcessId, Long> preemptedAtMillis = new HashMap<>();
   private Guests guests;
-  private PreemptionPolicy state = PreemptionPolicy.INITIAL;
+  private PreemptionPolicy policy = PreemptionPolicy.INITIAL;
   private int precedenceMax = Integer.MAX_VALUE;
 
   Preemptor(NodeName self, PreemptionPolicy.Rules rules) {
@@ -79,7 +79,7 @@ final class Preemptor {
       long nowMillis) {
     int previousMax = precedenceMax;
     if (guests == null || cluster.partners().isEmpty()) {
-      state = PreemptionPolicy.INITIAL;
+      policy = PreemptionPolicy.INITIAL;
       precedenceMax = Integer.MAX_VALUE;
       return previousMax != precedenceMax;
     }
@@ -91,9 +91,9 @@ final class Preemptor {
           toRunningGuest(migrations.guest(id), cluster.partners(), migrations.isMigrating(id)));
     }
     Step step =
-        state.decide(
+        policy.decide(
             rules, guests.freeSlots(), claims(cluster, nowMillis), runningGuests, nowMillis);
-    state = step.next();
+    policy = step.next();
     precedenceMax = step.precedenceMax();
     Set<ProcessId> tasksToFreeze = new TreeSet<>(step.victims());
     for (ProcessId id : step.victims()) {

@@ -456,7 +456,7 @@ public final class FileBlobStore implements BlobStore {
   private final class VerifyingInputStream extends FilterInputStream {
     private final String name;
     private final MessageDigest digest = sha256();
-    private boolean isVerified;
+    private boolean isHashChecked;
 
     VerifyingInputStream(InputStream in, String name) {
       super(in);
@@ -475,8 +475,8 @@ public final class FileBlobStore implements BlobStore {
       if (count > 0) {
         digest.update(target, offset, count);
       }
-      if (count < 0 && !isVerified) {
-        isVerified = true;
+      if (count < 0 && !isHashChecked) {
+        isHashChecked = true;
         if (!HexFormat.of().formatHex(digest.digest()).equals(name)) {
           throw StoreException.corrupt(
               path(name).toString(),

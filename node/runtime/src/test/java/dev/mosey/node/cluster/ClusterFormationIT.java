@@ -76,9 +76,9 @@ final class ClusterFormationIT {
   @Order(3)
   void nodesRejoinInAnyOrderAndClonedNodeIsRejected() throws IOException {
     TestNode gamma = cluster.node("gamma");
-    ExecutionLog diary = new ExecutionLog(cluster);
-    String id = gamma.jobs().submit(diary.countingJob(1, 0, "copied").on("gamma"));
-    diary.await(id, "started", 1);
+    ExecutionLog executionLog = new ExecutionLog(cluster);
+    String id = gamma.jobs().submit(executionLog.countingJob(1, 0, "copied").on("gamma"));
+    executionLog.await(id, "started", 1);
     cluster.forEachNode(TestNode::terminate);
     cluster.forEachNode(node -> assertThat(node.awaitExit()).isZero());
     try (TestCluster copyCluster = TestCluster.of("gamma")) {
@@ -89,7 +89,7 @@ final class ClusterFormationIT {
       cluster.node("alpha").start();
       gamma.start();
       cluster.awaitUp(3);
-      diary.await(id, "started", 2);
+      executionLog.await(id, "started", 2);
       copy.start();
       assertThat(copy.awaitExit()).isEqualTo(1);
       assertThat(copy.sessionLog())
@@ -97,8 +97,8 @@ final class ClusterFormationIT {
               "mosd: gamma cannot join its cluster: rejected by (alpha|beta|gamma): a node called"
                   + " gamma with the same job records is already running at ");
     }
-    assertThat(diary.events(id, "started")).hasSize(2);
-    diary.release("copied");
+    assertThat(executionLog.events(id, "started")).hasSize(2);
+    executionLog.release("copied");
     assertThat(gamma.isAlive()).isTrue();
     assertThat(gamma.sessionLog()).doesNotContain("event=removed-from-cluster");
     cluster.forEachNode(node -> node.awaitMembers(ALL_NODES));

@@ -67,28 +67,28 @@ final class ClusterKeyTest {
     KeyDirectory keys = new KeyDirectory(directory.resolve("changed"));
     ClusterKey key = ClusterKey.open(keys);
     String oldToken = key.token();
-    KeyMaterial first = key.generateNext();
-    key.applyRotationStep(KeyRing.Step.ACCEPT, first);
+    KeyMaterial firstKey = key.generateNext();
+    key.applyRotationStep(KeyRing.Step.ACCEPT, firstKey);
     assertThat(key.token()).isEqualTo(oldToken);
     assertThat(key.isToken(oldToken)).isTrue();
-    assertThat(key.isToken(first.token())).isTrue();
+    assertThat(key.isToken(firstKey.token())).isTrue();
     assertThat(key.isToken("")).isFalse();
     assertThat(ClusterKey.open(keys).acceptedKeyIds()).hasSize(2).isEqualTo(key.acceptedKeyIds());
     assertThat(ClusterKey.open(keys).token()).as("after a restart").isEqualTo(oldToken);
 
-    key.applyRotationStep(KeyRing.Step.SHOW, first);
-    assertThat(keys.read()).contains(first);
+    key.applyRotationStep(KeyRing.Step.SHOW, firstKey);
+    assertThat(keys.read()).contains(firstKey);
     assertThat(ClusterKey.open(keys).isToken(oldToken)).isTrue();
 
-    key.applyRotationStep(KeyRing.Step.KEEP, first);
+    key.applyRotationStep(KeyRing.Step.KEEP, firstKey);
     assertThat(key.isToken(oldToken)).isFalse();
-    assertThat(key.token()).isEqualTo(first.token());
-    assertThat(ClusterKey.open(keys).acceptedKeyIds()).containsExactly(first.id());
+    assertThat(key.token()).isEqualTo(firstKey.token());
+    assertThat(ClusterKey.open(keys).acceptedKeyIds()).containsExactly(firstKey.id());
 
     // The order holds even for keys that are created within the same second.
-    KeyMaterial second = key.generateNext();
-    assertThat(second).isGreaterThan(first);
-    assertThat(second.token()).isNotEqualTo(first.token());
+    KeyMaterial secondKey = key.generateNext();
+    assertThat(secondKey).isGreaterThan(firstKey);
+    assertThat(secondKey.token()).isNotEqualTo(firstKey.token());
   }
 
   /** Covers two-digit and four-digit years, and each form of DER length. */

@@ -19,7 +19,7 @@ final class JoinPolicyTest {
   private static final PeerState IN_CLUSTER = new PeerState(true, false, true);
 
   @Test
-  void firstNodeWithoutSeedsFoundsCluster() {
+  void firstNodeWithoutSeedsBootstrapsCluster() {
     assertThat(
             JoinPolicy.decide(new LocalState(BETA, true, Set.of(), 0, false, true, true), Map.of()))
         .isEqualTo(new Decision.Bootstrap());
@@ -35,7 +35,7 @@ final class JoinPolicyTest {
   }
 
   @Test
-  void lowestNodeFoundsClusterWhenSeedsAreShared() {
+  void lowestNodeBootstrapsClusterWhenSeedsAreShared() {
     LocalState alpha = new LocalState(ALPHA, true, Set.of(), 2, true, true, true);
     assertThat(JoinPolicy.decide(alpha, Map.of())).isEqualTo(new Decision.Wait());
     assertThat(JoinPolicy.decide(alpha, Map.of(BETA, GRANTS_VOTE)))
@@ -60,26 +60,26 @@ final class JoinPolicyTest {
   }
 
   @Test
-  void soleRemainingMemberFoundsClusterDespiteSeeds() {
+  void soleRemainingMemberBootstrapsClusterDespiteSeeds() {
     LocalState beta = new LocalState(BETA, false, Set.of(), 1, false, true, true);
     assertThat(JoinPolicy.decide(beta, Map.of())).isEqualTo(new Decision.Bootstrap());
     assertThat(JoinPolicy.decide(beta, Map.of(ALPHA, IN_CLUSTER)))
         .isEqualTo(new Decision.Join(ALPHA));
-    LocalState earlyStanding = new LocalState(BETA, false, Set.of(), 1, false, true, false);
-    assertThat(JoinPolicy.decide(earlyStanding, Map.of()))
+    LocalState justStartedState = new LocalState(BETA, false, Set.of(), 1, false, true, false);
+    assertThat(JoinPolicy.decide(justStartedState, Map.of()))
         .as("the other nodes may have returned")
         .isEqualTo(new Decision.Wait());
   }
 
   @Test
-  void onlyLowestRespondingNodeFoundsCluster() {
+  void onlyLowestRespondingNodeBootstrapsCluster() {
     LocalState beta = new LocalState(BETA, false, Set.of(ALPHA, GAMMA), 0, false, true, true);
     assertThat(JoinPolicy.decide(beta, Map.of(ALPHA, GRANTS_VOTE, GAMMA, GRANTS_VOTE)))
         .isEqualTo(new Decision.Wait());
   }
 
   @Test
-  void nodeThatVotedForPeerDoesNotFoundCluster() {
+  void nodeThatVotedForPeerDoesNotBootstrapCluster() {
     LocalState beta = new LocalState(BETA, false, Set.of(ALPHA, GAMMA), 0, false, false, true);
     assertThat(JoinPolicy.decide(beta, Map.of(GAMMA, GRANTS_VOTE))).isEqualTo(new Decision.Wait());
   }

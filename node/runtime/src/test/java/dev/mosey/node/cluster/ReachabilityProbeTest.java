@@ -156,13 +156,13 @@ class ReachabilityProbeTest {
 
   @Test
   void periodicallyProbesKnownNonMembers() throws InterruptedException {
-    LinkedBlockingQueue<ReachabilityTracker.Outcome> results = new LinkedBlockingQueue<>();
-    ReachabilityTracker tracker = newTracker(localProbe, results::add);
+    LinkedBlockingQueue<ReachabilityTracker.Outcome> outcomes = new LinkedBlockingQueue<>();
+    ReachabilityTracker tracker = newTracker(localProbe, outcomes::add);
     tracker.recordContact(BETA, "127.0.0.1:" + remotePort.port());
     for (int i = 0; i < 5; i++) {
-      assertThat(results).isEmpty();
+      assertThat(outcomes).isEmpty();
       tracker.onTick(Map.of(), name -> hello(), name -> null);
     }
-    assertThat(results.take().peer()).isEqualTo("beta");
+    assertThat(outcomes.take().peer()).isEqualTo("beta");
   }
 }

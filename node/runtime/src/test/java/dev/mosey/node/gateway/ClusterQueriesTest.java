@@ -266,7 +266,7 @@ class ClusterQueriesTest {
     }
 
     @Override
-    public CompletableFuture<Boolean> isCopyPending(JobId job, int taskIndex) {
+    public CompletableFuture<Boolean> hasPendingDetails(JobId job, int taskIndex) {
       return CompletableFuture.completedFuture(false);
     }
 

@@ -22,16 +22,16 @@ class EventLogTest {
     return log.readAfter(cursor, 3, Duration.ZERO).join();
   }
 
-  private static List<Long> numbers(EventLog.Batch page) {
-    return page.items().stream().map(EventLog.Entry::sequence).toList();
+  private static List<Long> sequenceNumbers(EventLog.Batch batch) {
+    return batch.items().stream().map(EventLog.Entry::sequence).toList();
   }
 
   @Test
   void pagesFromCursorWithoutGaps() {
     addEvents(5);
     EventLog.Batch first = readAfter("alpha-7-0");
-    assertThat(numbers(first)).containsExactly(1L, 2L, 3L);
-    assertThat(numbers(readAfter(first.cursor()))).containsExactly(4L, 5L);
+    assertThat(sequenceNumbers(first)).containsExactly(1L, 2L, 3L);
+    assertThat(sequenceNumbers(readAfter(first.cursor()))).containsExactly(4L, 5L);
     assertThat(readAfter(log.latestCursor()).items()).isEmpty();
     assertThat(readAfter(log.latestCursor()).cursor()).isEqualTo("alpha-7-5");
   }
@@ -39,7 +39,7 @@ class EventLogTest {
   @Test
   void reportsMissedEventsForInvalidCursor() {
     addEvents(6);
-    assertThat(numbers(readAfter("alpha-7-1"))).containsExactly(2L, 3L, 4L);
+    assertThat(sequenceNumbers(readAfter("alpha-7-1"))).containsExactly(2L, 3L, 4L);
     for (String invalidCursor :
         List.of("alpha-7-0", "alpha-6-3", "beta-7-3", "alpha-7-7", "alpha-7-x", "")) {
       assertThat(readAfter(invalidCursor).gapReason()).as(invalidCursor).isNotNull();
@@ -54,7 +54,7 @@ class EventLogTest {
         log.readAfter(log.latestCursor(), 3, Duration.ofMinutes(1));
     assertThat(pendingRead).isNotDone();
     addEvents(1);
-    assertThat(numbers(pendingRead.join())).containsExactly(1L);
+    assertThat(sequenceNumbers(pendingRead.join())).containsExactly(1L);
     assertThat(log.readAfter(log.latestCursor(), 3, Duration.ofMillis(20)).join().items())
         .isEmpty();
   }

@@ -72,7 +72,7 @@ final class EventWatcher implements AutoCloseable {
   }
 
   /** Returns the types of the job's events, in order. */
-  List<String> of(String jobId) {
+  List<String> eventTypesOf(String jobId) {
     return events.stream()
         .filter(event -> jobId.equals(event.path("job").asText()))
         .map(event -> event.get("event").asText())

@@ -215,7 +215,7 @@ final class GatewayIT {
     try (EventWatcher watcher = EventWatcher.of(alpha())) {
       firstJobId = submit(beta(), validTask);
       watcher.awaitJobExit(firstJobId);
-      assertThat(watcher.of(firstJobId))
+      assertThat(watcher.eventTypesOf(firstJobId))
           .containsExactly("job-submitted", "job-started", "job-ended");
       assertThat(watcher.events())
           .allMatch(
@@ -233,12 +233,12 @@ final class GatewayIT {
       Await.until(
           TIMEOUT,
           remoteJobId + " has ended",
-          () -> watcher.of(remoteJobId).stream().filter("job-ended"::equals).count() == 2,
+          () -> watcher.eventTypesOf(remoteJobId).stream().filter("job-ended"::equals).count() == 2,
           watcher.events()::toString);
-      assertThat(watcher.of(firstJobId)).isEmpty();
-      assertThat(watcher.of(localJobId))
+      assertThat(watcher.eventTypesOf(firstJobId)).isEmpty();
+      assertThat(watcher.eventTypesOf(localJobId))
           .containsExactly("job-submitted", "job-started", "job-ended");
-      assertThat(watcher.of(remoteJobId)).startsWith("job-submitted", "job-started");
+      assertThat(watcher.eventTypesOf(remoteJobId)).startsWith("job-submitted", "job-started");
       assertThat(watcher.events())
           .noneMatch(event -> EventWatcher.hasType(event, "reread"))
           .anyMatch(

@@ -18,7 +18,7 @@ class HealthTest {
   private static final NodeName BETA = NodeName.of("beta");
 
   private String membership = "up";
-  private CompletableFuture<Home.Status> homeCondition = condition(true, false);
+  private CompletableFuture<Home.Status> homeStatus = completedStatus(true, false);
   private boolean betaReachable = true;
   private boolean hasDiskSpace = true;
 
@@ -28,11 +28,11 @@ class HealthTest {
               ALPHA,
               () -> membership,
               this::cluster,
-              () -> homeCondition,
+              () -> homeStatus,
               () -> hasDiskSpace,
               "native supervision"));
 
-  private static CompletableFuture<Home.Status> condition(boolean open, boolean closing) {
+  private static CompletableFuture<Home.Status> completedStatus(boolean open, boolean closing) {
     return CompletableFuture.completedFuture(new Home.Status(open, closing, 0, 0));
   }
 
@@ -47,7 +47,7 @@ class HealthTest {
                     BETA, "b:1", true, betaReachable, 0, null, true, Resources.NONE)));
   }
 
-  private String codes() {
+  private String statusAndProblemCodes() {
     JsonNode response = Json.parse(health.health().join().body(), JsonNode.class);
     return response.get("status").asText()
         + response.get("problems").findValuesAsText("code").toString();
@@ -56,7 +56,7 @@ class HealthTest {
   private void assertNotReady(String code) {
     assertThat(health.ready().join().status()).isEqualTo(503);
     assertThat(health.health().join().status()).isEqualTo(503);
-    assertThat(codes()).isEqualTo("not_ready[" + code + "]");
+    assertThat(statusAndProblemCodes()).isEqualTo("not_ready[" + code + "]");
     assertThat(health.alive().status()).isEqualTo(200);
   }
 
@@ -64,16 +64,16 @@ class HealthTest {
   void readyWhenUpAndJobRecordsAreOpen() {
     assertThat(health.ready().join().status()).isEqualTo(200);
     assertThat(health.health().join().status()).isEqualTo(200);
-    assertThat(codes()).isEqualTo("ok[]");
+    assertThat(statusAndProblemCodes()).isEqualTo("ok[]");
   }
 
   @Test
   void aliveButNotReadyWhenJobRecordsAreUnavailable() {
-    homeCondition = condition(false, false);
+    homeStatus = completedStatus(false, false);
     assertNotReady("books_closed");
-    homeCondition = condition(false, true);
+    homeStatus = completedStatus(false, true);
     assertNotReady("shutting_down");
-    homeCondition = CompletableFuture.failedFuture(new TimeoutException());
+    homeStatus = CompletableFuture.failedFuture(new TimeoutException());
     assertNotReady("books_silent");
   }
 
@@ -93,6 +93,6 @@ class HealthTest {
     hasDiskSpace = false;
     assertThat(health.ready().join().status()).isEqualTo(200);
     assertThat(health.health().join().status()).isEqualTo(200);
-    assertThat(codes()).isEqualTo("degraded[unreachable, disk_full]");
+    assertThat(statusAndProblemCodes()).isEqualTo("degraded[unreachable, disk_full]");
   }
 }

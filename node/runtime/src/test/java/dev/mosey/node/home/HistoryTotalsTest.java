@@ -27,7 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 class HistoryTotalsTest {
   private static final NodeName ALPHA = NodeName.of("alpha");
-  private static final HistoryTotals.Limits LARGE_BOUNDS =
+  private static final HistoryTotals.Limits LARGE_LIMITS =
       new HistoryTotals.Limits(10_000, 1 << 20);
   private static final long DAY_MILLIS = 86_400_000L;
 
@@ -205,7 +205,7 @@ class HistoryTotalsTest {
         List<String> groupBy = List.of(keys.split(","));
         assertThat(
                 readTotals(
-                    new HistoryTotals(history, ALPHA, LARGE_BOUNDS), query, groupBy, List.of()))
+                    new HistoryTotals(history, ALPHA, LARGE_LIMITS), query, groupBy, List.of()))
             .as("%s by %s", query, keys)
             .hasSizeGreaterThan(0)
             .isEqualTo(totalsFromListing(history, query, groupBy));
@@ -218,7 +218,7 @@ class HistoryTotalsTest {
     HistoryStore history = writeHistory(rows());
     Map<Map<String, String>, SumView> expected =
         readTotals(
-            new HistoryTotals(history, ALPHA, LARGE_BOUNDS),
+            new HistoryTotals(history, ALPHA, LARGE_LIMITS),
             ALL_JOBS,
             List.of("user", "day"),
             List.of());
@@ -245,7 +245,7 @@ class HistoryTotalsTest {
     List<HistoryRow> rows = rows();
     Map<Map<String, String>, SumView> expected =
         readTotals(
-            new HistoryTotals(writeHistory(List.of()), ALPHA, LARGE_BOUNDS),
+            new HistoryTotals(writeHistory(List.of()), ALPHA, LARGE_LIMITS),
             ALL_JOBS,
             List.of("user", "state"),
             rows);

@@ -374,13 +374,13 @@ class HomeHistoryTest {
     Optional<String> cursor = Optional.empty();
     do {
       List<HistoryRow> unwrittenRows = home.read(HomeView::unprojectedRows);
-      JobHistory.HistoryPage part =
+      JobHistory.HistoryPage page =
           home.history()
               .list(
                   query, unwrittenRows, cursor.orElse(null), query.limit(), id -> Optional.empty());
-      assertThat(part.views().size()).isLessThanOrEqualTo(query.limit());
-      part.views().forEach(view -> ids.add(view.id()));
-      cursor = part.next();
+      assertThat(page.views().size()).isLessThanOrEqualTo(query.limit());
+      page.views().forEach(view -> ids.add(view.id()));
+      cursor = page.next();
     } while (cursor.isPresent());
     return ids;
   }

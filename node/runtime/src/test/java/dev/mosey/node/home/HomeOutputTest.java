@@ -73,7 +73,7 @@ class HomeOutputTest {
     try (TestHome home =
         new TestHome(
             directory,
-            TestSettings.with(TestSettings::shortReportDeferral),
+            TestSettings.with(TestSettings::shortExitDeferral),
             dependencies -> dependencies)) {
       FakeHost beta = home.addHost("beta", 1, false);
       ProcessId deferredTask = startJob(home, beta, spec("true"));

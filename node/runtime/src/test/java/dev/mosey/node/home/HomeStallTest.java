@@ -102,7 +102,7 @@ class HomeStallTest {
     try (TestHome home =
         new TestHome(
             directory,
-            TestSettings.with(TestSettings::shortReportDeferral),
+            TestSettings.with(TestSettings::shortExitDeferral),
             this::withStallingOutput)) {
       home.awaitOpen();
       FakeHost beta = home.addHost("beta", 1, false);

@@ -63,7 +63,7 @@ class ResultFilesTest {
       CompletableFuture<Void> fetchGate, UnaryOperator<HomeDependencies> customizer) {
     return new TestHome(
         directory.resolve("data"),
-        TestSettings.with(settings -> settings.snapshotRecords(10).shortReportDeferral()),
+        TestSettings.with(settings -> settings.snapshotRecords(10).shortExitDeferral()),
         dependencies ->
             TestSettings.withFetcher(
                 customizer.apply(dependencies),

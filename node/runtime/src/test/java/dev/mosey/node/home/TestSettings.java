@@ -165,7 +165,7 @@ record TestSettings(HomeSettings base) {
   }
 
   /** Shortens the time that a report waits for output before it is processed without the exit. */
-  TestSettings shortReportDeferral() {
+  TestSettings shortExitDeferral() {
     Duration deferralMax = Duration.ofMillis(300);
     return copy(
         base.pendingMax(), base.snapshotRecords(), base.pageMax(), base.sweepAfter(), deferralMax);

@@ -26,16 +26,16 @@ class CompatibilityProbeTest {
   }
 
   @Test
-  void buildIdChangesOnlyWhenLibraryChanges(@TempDir Path folder) throws IOException {
-    Files.writeString(folder.resolve("libssl.so.3"), "one");
-    String previousBuild = CompatibilityProbe.libraryFingerprint(folder);
-    Files.writeString(folder.resolve("notes"), "no library");
-    assertThat(CompatibilityProbe.libraryFingerprint(folder)).isEqualTo(previousBuild);
-    Files.createSymbolicLink(folder.resolve("libssl.so"), Path.of("libssl.so.3"));
-    Files.createSymbolicLink(folder.resolve("libnone.so"), Path.of("nothing"));
-    previousBuild = CompatibilityProbe.libraryFingerprint(folder);
-    Files.writeString(folder.resolve("libssl.so.3"), "another");
-    assertThat(CompatibilityProbe.libraryFingerprint(folder)).isNotEqualTo(previousBuild);
+  void fingerprintChangesOnlyWhenLibraryChanges(@TempDir Path directory) throws IOException {
+    Files.writeString(directory.resolve("libssl.so.3"), "one");
+    String previousFingerprint = CompatibilityProbe.libraryFingerprint(directory);
+    Files.writeString(directory.resolve("notes"), "no library");
+    assertThat(CompatibilityProbe.libraryFingerprint(directory)).isEqualTo(previousFingerprint);
+    Files.createSymbolicLink(directory.resolve("libssl.so"), Path.of("libssl.so.3"));
+    Files.createSymbolicLink(directory.resolve("libnone.so"), Path.of("nothing"));
+    previousFingerprint = CompatibilityProbe.libraryFingerprint(directory);
+    Files.writeString(directory.resolve("libssl.so.3"), "another");
+    assertThat(CompatibilityProbe.libraryFingerprint(directory)).isNotEqualTo(previousFingerprint);
   }
 
   @Test

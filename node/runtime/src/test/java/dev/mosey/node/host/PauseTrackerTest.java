@@ -24,7 +24,7 @@ class PauseTrackerTest {
   private long wallMillis = 1_000_000;
 
   private PauseTracker newTracker() {
-    GuestProcess.Dependencies shared =
+    GuestProcess.Dependencies dependencies =
         new GuestProcess.Dependencies(
             new NoOpTransport(),
             input -> images.add(((HostInput.WorkloadCheckpointed) input).image()),
@@ -34,7 +34,7 @@ class PauseTrackerTest {
             new OutputBufferPool(0));
     StartWorkload start = new StartWorkload(ProcessFixture.ID, 1, null, null, null, 0, Map.of());
     Outbox outbox = new Outbox(ProcessFixture.ID, 1, OutputEnds.NONE, 1_000, 100);
-    return new PauseTracker(shared, start, OutputEnds.NONE, outbox);
+    return new PauseTracker(dependencies, start, OutputEnds.NONE, outbox);
   }
 
   private Image checkpoint(PauseTracker tracker) {

@@ -23,7 +23,7 @@ class WorkerPoolTest {
   private final Keeper keeper = ProcessFixture.startKeeper();
   @TempDir private Path directory;
   private WorkerPool pool;
-  private WorkerPool.Profile kind;
+  private WorkerPool.Profile profile;
 
   private GuestFiles files() {
     return new GuestFiles(Users.SINGLE_USER, directory.resolve("guests"), null);
@@ -33,7 +33,7 @@ class WorkerPoolTest {
   void setUp() {
     WorkerArchive.linkInto(directory);
     pool = new WorkerPool(keeper, HostSettings.defaults(), files());
-    kind =
+    profile =
         new WorkerPool.Profile(
             null,
             directory,
@@ -51,25 +51,25 @@ class WorkerPoolTest {
 
   @Test
   void warmupCompletesOnlyWhenWorkerIsReady() throws Exception {
-    CompletableFuture<Void> warmup = pool.prestart(kind);
+    CompletableFuture<Void> warmup = pool.prestart(profile);
     assertThat(warmup).as("the JVM is still starting").isNotDone();
-    assertThat(pool.prestart(kind)).as("repeated request").isSameAs(warmup);
+    assertThat(pool.prestart(profile)).as("repeated request").isSameAs(warmup);
     warmup.get(60, TimeUnit.SECONDS);
-    assertThat(pool.prestart(kind)).as("the ready worker is reused").isSameAs(warmup);
+    assertThat(pool.prestart(profile)).as("the ready worker is reused").isSameAs(warmup);
   }
 
   @Test
   void reservesSeparateWorkerForEachTask() throws Exception {
-    CompletableFuture<Void> warmup = pool.prestart(kind);
-    CompletableFuture<Void> first = pool.reserve(ProcessId.parse("alpha.1"), kind);
-    CompletableFuture<Void> second = pool.reserve(ProcessId.parse("alpha.2"), kind);
+    CompletableFuture<Void> warmup = pool.prestart(profile);
+    CompletableFuture<Void> first = pool.reserve(ProcessId.parse("alpha.1"), profile);
+    CompletableFuture<Void> second = pool.reserve(ProcessId.parse("alpha.2"), profile);
     assertThat(first).as("the existing worker").isSameAs(warmup);
     assertThat(second).as("a new worker").isNotSameAs(first);
-    assertThat(pool.reserve(ProcessId.parse("alpha.2"), kind))
+    assertThat(pool.reserve(ProcessId.parse("alpha.2"), profile))
         .as("a repeated reservation starts no worker")
         .isIn(first, second);
     CompletableFuture.allOf(first, second).get(60, TimeUnit.SECONDS);
-    assertThat(pool.prestart(kind)).as("a reserved worker satisfies a warmup request").isDone();
+    assertThat(pool.prestart(profile)).as("a reserved worker satisfies a warmup request").isDone();
   }
 
   @Test
@@ -79,7 +79,7 @@ class WorkerPoolTest {
     try {
       List<CompletableFuture<Void>> reservations = new ArrayList<>();
       for (int i = 1; i <= 4; i++) {
-        reservations.add(serialPool.reserve(ProcessId.parse("alpha." + i), kind));
+        reservations.add(serialPool.reserve(ProcessId.parse("alpha." + i), profile));
       }
       List<CompletableFuture<Boolean>> orderChecks = new ArrayList<>();
       for (int i = 0; i < 2; i++) {
@@ -102,9 +102,9 @@ class WorkerPoolTest {
 
   @Test
   void closeCompletesPendingWarmup() throws Exception {
-    CompletableFuture<Void> warmup = pool.prestart(kind);
+    CompletableFuture<Void> warmup = pool.prestart(profile);
     pool.close();
     warmup.get(60, TimeUnit.SECONDS);
-    assertThat(pool.prestart(kind)).as("a new worker").isNotSameAs(warmup);
+    assertThat(pool.prestart(profile)).as("a new worker").isNotSameAs(warmup);
   }
 }

@@ -380,15 +380,15 @@ abstract class KeeperContract {
     String renewedMarker = KeeperTestSupport.newMarker();
     String unleasedMarker = KeeperTestSupport.newMarker();
     String script = "setsid sleep 300 & sleep 300";
-    Recorder first = new Recorder();
-    Recorder second = new Recorder();
-    Recorder third = new Recorder();
+    Recorder expiringRecorder = new Recorder();
+    Recorder renewedRecorder = new Recorder();
+    Recorder unleasedRecorder = new Recorder();
     KeeperWorkload expiringWorkload =
-        keeper.spawn(KeeperTestSupport.shell(script, expiringMarker).build(), first);
+        keeper.spawn(KeeperTestSupport.shell(script, expiringMarker).build(), expiringRecorder);
     KeeperWorkload renewedWorkload =
-        keeper.spawn(KeeperTestSupport.shell(script, renewedMarker).build(), second);
+        keeper.spawn(KeeperTestSupport.shell(script, renewedMarker).build(), renewedRecorder);
     KeeperWorkload unleasedWorkload =
-        keeper.spawn(KeeperTestSupport.shell(script, unleasedMarker).build(), third);
+        keeper.spawn(KeeperTestSupport.shell(script, unleasedMarker).build(), unleasedRecorder);
     for (String marker : List.of(expiringMarker, renewedMarker, unleasedMarker)) {
       KeeperTestSupport.awaitProcesses(marker, 3);
     }
@@ -398,14 +398,14 @@ abstract class KeeperContract {
     renewedWorkload.leaseUntil(expiryMillis + 300_000);
     unleasedWorkload.leaseUntil(expiryMillis);
     unleasedWorkload.clearLease();
-    KeeperTestSupport.awaitResult(first.leaseExpired);
+    KeeperTestSupport.awaitResult(expiringRecorder.leaseExpired);
     assertThat(BootClock.system().millis()).isGreaterThanOrEqualTo(expiryMillis);
-    first.awaitKilled();
+    expiringRecorder.awaitKilled();
     KeeperTestSupport.awaitNoProcesses(expiringMarker);
     assertThat(KeeperTestSupport.livePids(renewedMarker)).hasSize(3);
     assertThat(KeeperTestSupport.livePids(unleasedMarker)).hasSize(3);
-    assertThat(second.leaseExpired).isNotDone();
-    assertThat(third.leaseExpired).isNotDone();
+    assertThat(renewedRecorder.leaseExpired).isNotDone();
+    assertThat(unleasedRecorder.leaseExpired).isNotDone();
   }
 
   @Test

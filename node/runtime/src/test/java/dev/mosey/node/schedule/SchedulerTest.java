@@ -281,7 +281,7 @@ class SchedulerTest {
   }
 
   @Test
-  void raisesAndReportsCautionAfterUnprofitableMigrations() {
+  void raisesAndReportsMarginAfterUnprofitableMigrations() {
     fixture.withMembers(30, 0, 0);
     for (int number = 1; number <= 8; number++) {
       fixture.publishGuests(

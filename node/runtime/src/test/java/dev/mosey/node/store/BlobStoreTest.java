@@ -87,11 +87,11 @@ class BlobStoreTest {
   }
 
   @Test
-  void adoptsFileWithoutCopyAndAllowsReadBeforeSync() throws IOException {
+  void movesFileInWithoutCopyAndAllowsReadBeforeSync() throws IOException {
     FileBlobStore store = open(1000);
     Path file = Files.write(directory.resolve("image"), bytes("abc"));
     disk.operations.clear();
-    Blob adoptedBlob =
+    Blob movedBlob =
         store.moveIn(
             file,
             blob -> {
@@ -102,14 +102,14 @@ class BlobStoreTest {
                   .isFalse();
               assertThat(read(store)).isEqualTo("abc");
             });
-    assertThat(adoptedBlob).isEqualTo(new Blob(ABC_SHA256, 3));
+    assertThat(movedBlob).isEqualTo(new Blob(ABC_SHA256, 3));
     assertThat(file).doesNotExist();
     assertThat(disk.count("write")).isZero();
     assertThat(disk.operations)
         .containsSubsequence(
             "sync put-1", "rename put-1 " + ABC_SHA256.substring(2), "sync-directory ba");
     assertThat(read(store)).isEqualTo("abc");
-    assertThat(store.moveIn(Files.write(file, bytes("abc")), blob -> {})).isEqualTo(adoptedBlob);
+    assertThat(store.moveIn(Files.write(file, bytes("abc")), blob -> {})).isEqualTo(movedBlob);
     assertThat(store.bytes()).isEqualTo(3);
   }
 
@@ -122,7 +122,7 @@ class BlobStoreTest {
   }
 
   @Test
-  void failedAdoptionLeavesNoFiles() throws IOException {
+  void failedMoveInLeavesNoFiles() throws IOException {
     FileBlobStore store = open(2);
     Path file = directory.resolve("image");
     Files.write(file, bytes("abc"));

@@ -146,8 +146,8 @@ class CorruptionTest {
   void acceptsTornTailAtAnyOffset() throws IOException {
     Path log = largestFile("*.log");
     byte[] intactBytes = Files.readAllBytes(log);
-    int lastRecord = intactBytes.length - 120;
-    for (int length = intactBytes.length - 1; length >= lastRecord; length -= 7) {
+    int lastRecordOffset = intactBytes.length - 120;
+    for (int length = intactBytes.length - 1; length >= lastRecordOffset; length -= 7) {
       Files.write(log, Arrays.copyOf(intactBytes, length));
       assertThatCode(() -> RocksLogCheck.check(log)).doesNotThrowAnyException();
     }

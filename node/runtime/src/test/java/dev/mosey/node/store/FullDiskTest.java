@@ -169,9 +169,9 @@ class FullDiskTest {
           .hasMessageContaining("stopped accepting writes after an error: disk full");
     }
     try (NodeStore store = open(noReserveConfig)) {
-      List<Long> events = readEventNumbers(store);
-      assertThat(events.size()).isGreaterThanOrEqualTo((int) acknowledgedCount);
-      acknowledgedCount = events.size();
+      List<Long> eventNumbers = readEventNumbers(store);
+      assertThat(eventNumbers.size()).isGreaterThanOrEqualTo((int) acknowledgedCount);
+      acknowledgedCount = eventNumbers.size();
       commit(store);
     }
   }

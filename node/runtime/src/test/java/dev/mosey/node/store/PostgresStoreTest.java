@@ -78,10 +78,10 @@ class PostgresStoreTest {
   }
 
   private PostgresStore openAs(
-      SharedDatabase database, WriterLease.Candidate opener, Duration timeout) {
+      SharedDatabase database, WriterLease.Candidate candidate, Duration timeout) {
     PostgresStore store =
         PostgresStore.open(
-            database, ALPHA, opener, settings().books(), timeout, new Random(resources.size()));
+            database, ALPHA, candidate, settings().books(), timeout, new Random(resources.size()));
     resources.add(store);
     return store;
   }

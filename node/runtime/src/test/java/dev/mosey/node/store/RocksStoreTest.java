@@ -188,7 +188,7 @@ class RocksStoreTest {
   }
 
   @Test
-  void groupsDeferredCommitWithNextCommit() {
+  void groupsDeferrableCommitWithNextCommit() {
     List<Integer> groupSizes = new CopyOnWriteArrayList<>();
     var sink =
         new GroupCommitWriter.Sink() {

@@ -26,7 +26,7 @@ class AttachmentTest {
 
   private final LinkedBlockingQueue<String> calls = new LinkedBlockingQueue<>();
   private final ByteArrayOutputStream input = new ByteArrayOutputStream();
-  private int inputSpaceBytes = 1 << 20;
+  private int inputCapacityBytes = 1 << 20;
   private boolean hasTerminal;
 
   private Attachment newAttachment(long timeoutMillis) {
@@ -36,8 +36,8 @@ class AttachmentTest {
 
   /** Creates an attachment with a connected client and a very short reconnect timeout. */
   private Attachment withClient(long graceMillis) {
-    Attachment.Timeouts times = new Attachment.Timeouts(20, graceMillis, 60_000, 60_000);
-    Attachment attachment = new Attachment(new RecordingProgram(), times, () -> {});
+    Attachment.Timeouts timeouts = new Attachment.Timeouts(20, graceMillis, 60_000, 60_000);
+    Attachment attachment = new Attachment(new RecordingProgram(), timeouts, () -> {});
     attachment.onClientConnected();
     return attachment.start();
   }
@@ -77,12 +77,12 @@ class AttachmentTest {
 
     @Override
     public int inputCapacity() {
-      return inputSpaceBytes;
+      return inputCapacityBytes;
     }
 
     @Override
     public void write(byte[] bytes) {
-      inputSpaceBytes -= bytes.length;
+      inputCapacityBytes -= bytes.length;
       input.writeBytes(bytes);
     }
 
@@ -202,7 +202,7 @@ class AttachmentTest {
 
   @Test
   void streamsSurviveHandoverWithoutLossOrDuplicates() throws Exception {
-    inputSpaceBytes = 3;
+    inputCapacityBytes = 3;
     Attachments oldAttachments =
         new Attachments(new Attachment.Timeouts(60_000, 50, 60_000, 60_000), 1 << 20);
     Attachment attachment = oldAttachments.open(ID, new RecordingProgram());
@@ -216,7 +216,7 @@ class AttachmentTest {
     Attachments newAttachments = restoreAfterHandover(oldAttachments.handOver());
     assertThatThrownBy(() -> attachment.handleFrame(stdin(6, "gone")))
         .isInstanceOf(IOException.class);
-    inputSpaceBytes = 100;
+    inputCapacityBytes = 100;
     Attachment adoptedAttachment =
         newAttachments.adopt(ID, readsDirectly -> new RecordingProgram());
     adoptedAttachment.handleFrame(stdin(0, "hello "));
@@ -278,7 +278,7 @@ class AttachmentTest {
 
   @Test
   void signalsBypassBlockedInput() throws Exception {
-    inputSpaceBytes = 3;
+    inputCapacityBytes = 3;
     Attachment attachment = newAttachment(60_000);
     attachment.handleFrame(stdin(0, "hello"));
     attachment.handleFrame(AttachFrame.of(AttachFrame.STDIN_END, 5));
@@ -286,7 +286,7 @@ class AttachmentTest {
 
     assertThat(input.toString(UTF_8)).isEqualTo("hel");
     assertThat(nextCall()).isEqualTo("signal 2");
-    inputSpaceBytes = 10;
+    inputCapacityBytes = 10;
     attachment.onInputConsumed();
     assertThat(input.toString(UTF_8)).isEqualTo("hello");
     assertThat(nextCall()).isEqualTo("end");

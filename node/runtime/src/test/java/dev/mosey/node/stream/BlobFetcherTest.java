@@ -88,8 +88,8 @@ class BlobFetcherTest {
     return new InetSocketAddress(InetAddress.getLoopbackAddress(), port);
   }
 
-  private BlobFetcher fetcherTo(InetSocketAddress address, ClusterKey tlsSource) {
-    return fetcherTo(address, tlsSource::sslContext);
+  private BlobFetcher fetcherTo(InetSocketAddress address, ClusterKey clusterKey) {
+    return fetcherTo(address, clusterKey::sslContext);
   }
 
   private BlobFetcher fetcherTo(InetSocketAddress address, Supplier<SSLContext> tlsSource) {
@@ -217,7 +217,7 @@ class BlobFetcherTest {
   }
 
   @Test
-  void fetchesParentOfIncrementalImage() throws Exception {
+  void fetchesBaseOfIncrementalImage() throws Exception {
     Blob baseBlob = remoteBlobs.put(randomBytes(300_000, 1));
     Path image = Files.createDirectory(directory.resolve("image"));
     Files.write(image.resolve(DirectoryImage.OLDER), DirectoryImage.older(baseBlob));

@@ -198,9 +198,9 @@ final class TestJvm {
   }
 
   /** Packs a class directory into a jar, unless an up-to-date jar exists. */
-  private Path buildJar(Path folder) throws IOException {
+  private Path buildJar(Path classDirectory) throws IOException {
     List<Path> files;
-    try (Stream<Path> walk = Files.walk(folder)) {
+    try (Stream<Path> walk = Files.walk(classDirectory)) {
       files = walk.filter(Files::isRegularFile).sorted().toList();
     }
     CRC32 checksum = new CRC32();
@@ -218,7 +218,7 @@ final class TestJvm {
         JarOutputStream archive = new JarOutputStream(out)) {
       archive.setLevel(0);
       for (Path file : files) {
-        archive.putNextEntry(new JarEntry(folder.relativize(file).toString()));
+        archive.putNextEntry(new JarEntry(classDirectory.relativize(file).toString()));
         Files.copy(file, archive);
         archive.closeEntry();
       }

@@ -12,7 +12,7 @@ final class InvariantChecker {
   private static final byte NOT_ARRIVED = 0;
   private static final byte WAITING = 1;
   private static final byte RUNNING = 2;
-  private static final byte MOVING = 3;
+  private static final byte MIGRATING = 3;
   private static final byte DONE = 4;
 
   /** The number of events between checks of all machines, rather than only the affected one. */
@@ -46,14 +46,14 @@ final class InvariantChecker {
   }
 
   void onDeparted(int task, int machine, long now) {
-    transition(task, RUNNING, MOVING, now);
+    transition(task, RUNNING, MIGRATING, now);
     if (machineByTask[task] != machine) {
       throw new Violation(name(task) + " left a machine that it was not running on", now);
     }
   }
 
   void onResumed(int task, int machine, int incarnation, long now) {
-    transition(task, MOVING, RUNNING, now);
+    transition(task, MIGRATING, RUNNING, now);
     advanceIncarnation(task, incarnation, now);
     machineByTask[task] = machine;
   }
@@ -72,8 +72,13 @@ final class InvariantChecker {
 
   /** Checks a policy's decision to migrate a task. */
   void checkDecision(
-      int task, long residentMillis, long residency, long age, long ageMax, long now) {
-    if (incarnations[task] > 1 && residentMillis < residency) {
+      int task,
+      long residentMillis,
+      long residencyMillis,
+      long reportAgeMillis,
+      long reportAgeMaxMillis,
+      long now) {
+    if (incarnations[task] > 1 && residentMillis < residencyMillis) {
       throw new Violation(
           name(task)
               + " was chosen to migrate after "
@@ -81,11 +86,11 @@ final class InvariantChecker {
               + " ms, within its residency time",
           now);
     }
-    if (age > ageMax) {
+    if (reportAgeMillis > reportAgeMaxMillis) {
       throw new Violation(
           name(task)
               + " was chosen to migrate based on a load report that is too old ("
-              + age
+              + reportAgeMillis
               + " ms)",
           now);
     }
@@ -111,9 +116,9 @@ final class InvariantChecker {
 
   /** Checks the machine that the last event affected, and periodically all machines. */
   void check(Machine[] machines, Machine affectedMachine, int migratingCount, long now) {
-    if (countsByState[MOVING] != migratingCount) {
+    if (countsByState[MIGRATING] != migratingCount) {
       throw new Violation(
-          countsByState[MOVING] + " tasks are migrating, but the model counts " + migratingCount,
+          countsByState[MIGRATING] + " tasks are migrating, but the model counts " + migratingCount,
           now);
     }
     if (affectedMachine != null) {

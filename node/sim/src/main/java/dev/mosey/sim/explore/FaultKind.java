@@ -7,19 +7,19 @@ enum FaultKind {
   /** The machine loses power, which also resets its boot-time clock. */
   POWER_LOST,
   /** The daemon is suspended while its keeper runs. Messages queue until the daemon resumes. */
-  FROZEN,
+  SUSPENDED,
   /** Writes to the home's disk block temporarily. */
-  DISK_STALLS,
+  DISK_STALLED,
   /** The home reopens its job records after a failed write. The node's host keeps running. */
-  BOOKS_REOPENED,
+  JOB_RECORDS_REOPENED,
   /** The daemon is killed, and its job records are restored from an older backup. */
-  BOOKS_LOST,
+  BACKUP_RESTORED,
   /** The daemon restarts gracefully and hands its workloads over to its successor. */
   HANDED_OVER,
   /** The node and some others are partitioned from the rest. */
-  CUT_OFF,
+  PARTITIONED,
   /** The node's outgoing messages are lost. */
-  MUTE,
+  OUTBOUND_BLOCKED,
   /** The node's incoming messages are lost. */
-  DEAF
+  INBOUND_BLOCKED
 }

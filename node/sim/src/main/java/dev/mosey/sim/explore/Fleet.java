@@ -202,14 +202,14 @@ public final class Fleet implements ModelEnvironment {
     trace.add("%,d %s %s".formatted(time, actor, event));
   }
 
-  private void scheduleRepeating(long millis, FleetNode node, Runnable action) {
+  private void scheduleRepeating(long intervalMillisMax, FleetNode node, Runnable action) {
     scheduleAfter(
-        1 + random.nextLong(millis),
+        1 + random.nextLong(intervalMillisMax),
         () -> {
           if (node.isActive()) {
             action.run();
           }
-          scheduleRepeating(millis, node, action);
+          scheduleRepeating(intervalMillisMax, node, action);
         });
   }
 

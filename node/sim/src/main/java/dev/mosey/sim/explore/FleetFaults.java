@@ -36,14 +36,16 @@ final class FleetFaults {
     switch (kind) {
       case KILLED -> kill(node, millis, false);
       case POWER_LOST -> kill(node, millis, true);
-      case FROZEN -> freeze(node, millis);
-      case DISK_STALLS -> stallDisk(node, millis);
-      case BOOKS_REOPENED -> reopen(node);
-      case BOOKS_LOST -> scheduleRestore(node, millis);
+      case SUSPENDED -> suspendDaemon(node, millis);
+      case DISK_STALLED -> stallDisk(node, millis);
+      case JOB_RECORDS_REOPENED -> reopen(node);
+      case BACKUP_RESTORED -> scheduleRestore(node, millis);
       case HANDED_OVER -> handOver(node);
-      case CUT_OFF -> partition(node, millis);
-      case MUTE -> blockTraffic(Set.of(node.name), nodesOutside(Set.of(node.name)), millis);
-      case DEAF -> blockTraffic(nodesOutside(Set.of(node.name)), Set.of(node.name), millis);
+      case PARTITIONED -> partition(node, millis);
+      case OUTBOUND_BLOCKED ->
+          blockTraffic(Set.of(node.name), nodesOutside(Set.of(node.name)), millis);
+      case INBOUND_BLOCKED ->
+          blockTraffic(nodesOutside(Set.of(node.name)), Set.of(node.name), millis);
     }
   }
 
@@ -87,7 +89,7 @@ final class FleetFaults {
     fleet.onHostChanged(node);
   }
 
-  private void freeze(FleetNode node, long millis) {
+  private void suspendDaemon(FleetNode node, long millis) {
     node.isSuspended = true;
     fleet.scheduleAfter(
         millis,

@@ -204,13 +204,13 @@ final class StateFingerprint {
     for (Guest guest : host.hostMachine.allGuests()) {
       addGuest(guest, host, now);
     }
-    for (IncomingMigration arrival : host.hostMachine.incomingMigrations()) {
-      addIncarnation(arrival.id(), arrival.incarnation());
-      add(arrival.moveNumber());
-      addImage(arrival.sourceImage());
-      addImage(arrival.image());
-      add(arrival.isAcknowledged() ? 1 : 0);
-      add(remainingMillis(arrival.expiresAtMillis(), now));
+    for (IncomingMigration incomingMigration : host.hostMachine.incomingMigrations()) {
+      addIncarnation(incomingMigration.id(), incomingMigration.incarnation());
+      add(incomingMigration.moveNumber());
+      addImage(incomingMigration.sourceImage());
+      addImage(incomingMigration.image());
+      add(incomingMigration.isAcknowledged() ? 1 : 0);
+      add(remainingMillis(incomingMigration.expiresAtMillis(), now));
     }
     add(host.machineNumber);
     addWorkloads(host.workloads, now);

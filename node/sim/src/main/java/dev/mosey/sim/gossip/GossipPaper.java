@@ -52,7 +52,7 @@ public final class GossipPaper {
           line.measured().maximal(),
           line.promised().maximal(),
           percent(line.maximalDeviation()),
-          GossipFormulas.maximalAgePublished(line.window(), line.nodes()),
+          GossipFormulas.publishedMaxAge(line.window(), line.nodes()),
           percent(line.maximalDeviationFromPublished()));
     }
     return table;

@@ -55,7 +55,7 @@ public final class GossipTrial {
 
     /** Returns the relative deviation of the measured maximum from the published formula. */
     public double maximalDeviationFromPublished() {
-      return measured.maximal() / GossipFormulas.maximalAgePublished(window, nodes) - 1;
+      return measured.maximal() / GossipFormulas.publishedMaxAge(window, nodes) - 1;
     }
 
     /** Returns the relative deviation of the measured maximum from the prediction. */
@@ -96,8 +96,7 @@ public final class GossipTrial {
    */
   public static Line measure(int nodes, int window, int steps, long seed) {
     Ages predicted =
-        new Ages(
-            GossipFormulas.averageAge(window, nodes), GossipFormulas.maximalAge(window, nodes));
+        new Ages(GossipFormulas.averageAge(window, nodes), GossipFormulas.maxAge(window, nodes));
     GossipTrial trial = new GossipTrial(nodes, window, seed);
     trial.run(20 + (int) Math.ceil(1.5 * predicted.maximal()));
     double average = 0;
@@ -167,7 +166,7 @@ public final class GossipTrial {
       LoadTable table = tables.get(node);
       double ownAgeMillis = table.get(names.get(node), now).ageMillis();
       average += (table.averageAgeMillis(now) * table.size() - ownAgeMillis) / nodes;
-      maximal += table.maximalAgeMillis(now);
+      maximal += table.maxAgeMillis(now);
     }
     return new Ages(average / nodes / STEP_MILLIS, maximal / nodes / STEP_MILLIS);
   }

@@ -25,15 +25,15 @@ class OpportunityPaperTest {
   @Test
   @Tag("long")
   void reproducesPublishedRankingAndDefaultPolicyWins() {
-    List<Double> publishedSlowdowns =
+    List<Double> paperStrategySlowdowns =
         List.of(
             slowdown("pvm"),
             slowdown("enhanced-pvm"),
             slowdown("mosix"),
             slowdown("enhanced-mosix"));
-    assertThat(publishedSlowdowns)
+    assertThat(paperStrategySlowdowns)
         .isSortedAccordingTo((left, right) -> Double.compare(right, left));
-    assertThat(slowdown("opportunity-cost")).isLessThan(publishedSlowdowns.getLast());
+    assertThat(slowdown("opportunity-cost")).isLessThan(paperStrategySlowdowns.getLast());
   }
 
   /**

@@ -20,9 +20,9 @@ class ScaleTest {
    * Twice the measured usage. At these limits, 10,000 nodes and 1,000,000 tasks need less than 1
    * GiB.
    */
-  private static final long NODE_BYTES = 30_000;
+  private static final long NODE_BYTES_MAX = 30_000;
 
-  private static final long TASK_BYTES = 600;
+  private static final long TASK_BYTES_MAX = 600;
 
   private static long usedHeapBytes() {
     System.gc();
@@ -39,7 +39,7 @@ class ScaleTest {
       SimulationResult result =
           Simulation.run(scenario, "default", driver, 1, ModelFault.NONE, 1_000_000).statistics();
       assertThat(usedHeapBytes() - baselineBytes)
-          .isLessThan(NODES * NODE_BYTES + TASKS * TASK_BYTES);
+          .isLessThan(NODES * NODE_BYTES_MAX + TASKS * TASK_BYTES_MAX);
       assertThat(result.meanSlowdown()).isLessThan(1.5);
     } finally {
       Reference.reachabilityFence(driver); // Keeps the nodes' state on the measured heap.

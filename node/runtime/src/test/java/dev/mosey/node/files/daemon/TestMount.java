@@ -239,8 +239,11 @@ final class TestMount implements AutoCloseable {
      * Asks the home to prepare for resuming from a checkpoint. Returns the obstacle, or null if
      * there is none.
      */
-    String resume(String mark, boolean wasRecorded) throws IOException {
-      return home.exports().resume(new Resumption(id, 1, mark, wasRecorded)).join().obstacle();
+    String resume(String checkpointId, boolean wasRecorded) throws IOException {
+      return home.exports()
+          .resume(new Resumption(id, 1, checkpointId, wasRecorded))
+          .join()
+          .obstacle();
     }
 
     String readLine() throws IOException {

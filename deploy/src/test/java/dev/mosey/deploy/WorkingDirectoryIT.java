@@ -135,7 +135,7 @@ class WorkingDirectoryIT {
         .contains("not shared with beta", "sees different files after a migration");
     assertThat(runInProject(dryRun + "alpha,beta -- true").ok().err())
         .contains("not shared with beta")
-        .doesNotContain("migrates");
+        .doesNotContain("after a migration");
     assertThat(
             mosey
                 .runOn("alpha", "cd /var/tmp; mkdir mine; cd mine; " + dryRun + "beta -- true")

@@ -9,7 +9,7 @@
   <name>Mosey</name>
   <description>Pools Linux machines into one: jobs start where they finish soonest, and move while they run.</description>
 
-  <!-- Whatever waits for nobody is built side by side, in this order: the node's tests mostly wait, and the others fill the gaps. -->
+  <!-- Independent modules are built in parallel, in this order. The node's tests mostly wait, and the others use the idle CPU time. -->
   <modules>
     <module>protocol</module>
     <module>node/policy</module>
@@ -28,23 +28,23 @@
 
     <tidy.skip>false</tidy.skip>
     <skipTests>false</skipTests>
-    <!-- A compiler warning fails the build. These Error Prone checks are off: each cries out at code that is meant. -->
+    <!-- A compiler warning fails the build. These Error Prone checks are disabled because they flag intentional code. -->
     <errorprone.off>-XepDisableWarningsInGeneratedCode -Xep:OperatorPrecedence:OFF -Xep:ArrayRecordComponent:OFF -Xep:FutureReturnValueIgnored:OFF -Xep:EffectivelyPrivate:OFF -Xep:MissingSummary:OFF -Xep:InvalidBlockTag:OFF -Xep:EmptyBlockTag:OFF -Xep:StringSplitter:OFF -Xep:JavaTimeDefaultTimeZone:OFF -Xep:AssignmentExpression:OFF -Xep:LabelledBreakTarget:OFF -Xep:StatementSwitchToExpressionSwitch:OFF -Xep:UnnecessaryParentheses:OFF -Xep:ImmutableEnumChecker:OFF -Xep:InlineMeSuggester:OFF -Xep:ThreadPriorityCheck:OFF -Xep:AnnotateFormatMethod:OFF</errorprone.off>
-    <!-- Most tests are over before the work of the second compiler has paid. -->
+    <!-- Most tests finish too soon to benefit from the C2 compiler. -->
     <test.compiler>-XX:TieredStopAtLevel=1</test.compiler>
-    <!-- Where tests calculate it does pay, if it inlines little and begins late: else it takes half of their time. -->
+    <!-- C2 settings for CPU-bound tests. With the default inlining and thresholds, compilation takes half of their time. -->
     <test.second.compiler>-XX:MaxInlineLevel=6 -XX:FreqInlineSize=100 -XX:InlineSmallCode=1000 -XX:Tier4InvocationThreshold=30000 -XX:Tier4MinInvocationThreshold=4000 -XX:Tier4CompileThreshold=80000 -XX:Tier4BackEdgeThreshold=200000</test.second.compiler>
     <test.jvm>--enable-native-access=ALL-UNNAMED -XX:+UseSerialGC ${test.compiler}</test.jvm>
-    <!-- What holds no promise, or holds one again at greater length, takes hours: mvn verify -Plong. -->
+    <!-- Tests tagged "long" take hours in total. Run them with mvn verify -Plong. -->
     <test.excluded>long</test.excluded>
     <test.seconds.max>1800</test.seconds.max>
-    <!-- Whether test classes run side by side, and how many: where there are enough of them to gain by it. -->
+    <!-- Whether unit test classes run in parallel, and how many at a time. -->
     <test.parallel>false</test.parallel>
     <test.classes>2</test.classes>
-    <!-- The same of integration tests, which start nodes and mostly wait for them. -->
+    <!-- The same settings for integration tests, which mostly wait for the nodes that they start. -->
     <it.parallel>true</it.parallel>
     <it.classes>3</it.classes>
-    <!-- Each test has a thread of its own, which is left behind when its time is over: no interrupt ends a read from a process. -->
+    <!-- Each test runs on its own thread, which is abandoned on timeout, because a read from a process cannot be interrupted. -->
     <test.parameters>
       junit.jupiter.execution.timeout.default = 3 m
       junit.jupiter.execution.timeout.thread.mode.default = separate_thread
@@ -60,7 +60,7 @@
       jqwik.failures.after.default = SAMPLE_FIRST
     </test.parameters>
 
-    <!-- The one place for versions. -->
+    <!-- All dependency versions are declared here. -->
     <scala.binary>2.13</scala.binary>
     <pekko.version>1.7.0</pekko.version>
     <pekko-http.version>1.3.0</pekko-http.version>
@@ -214,7 +214,7 @@
         <executions>
           <execution>
             <goals><goal>select-jdk-toolchain</goal></goals>
-            <!-- Also when Maven runs on that JDK itself: the java on PATH may be another. -->
+            <!-- Uses the toolchain even if Maven runs on the same JDK, because the java on PATH may be a different one. -->
             <configuration><version>[25,26)</version><useJdk>Never</useJdk></configuration>
           </execution>
         </executions>
@@ -232,7 +232,7 @@
             </configuration>
           </execution>
           <execution>
-            <!-- Late, because the dependencies must resolve: in a fresh clone that takes compiled modules. -->
+            <!-- Runs late because dependencies must resolve, which requires compiled modules in a fresh clone. -->
             <id>dependencies</id>
             <phase>process-test-classes</phase>
             <goals><goal>enforce</goal></goals>
@@ -254,7 +254,7 @@
         </executions>
       </plugin>
       <plugin>
-        <!-- The formatter for .ci/Tidy.java, apart from every class path of the product. -->
+        <!-- Fetches the formatter for .ci/Tidy.java without adding it to any class path of the product. -->
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>
         <inherited>false</inherited>
@@ -365,7 +365,7 @@
       <properties><test.excluded/><test.seconds.max>86400</test.seconds.max></properties>
     </profile>
     <profile>
-      <!-- One test asked for by name: do not hold it up for the format of another file. -->
+      <!-- Skips the source checks when a test is selected by name. -->
       <id>one-test</id>
       <activation><property><name>test</name></property></activation>
       <properties><tidy.skip>true</tidy.skip></properties>

@@ -169,8 +169,7 @@ final class JavaRules extends TreePathScanner<Void, Boolean> {
             && actualLines.get(matchingLines).equals(expectedLines.get(matchingLines))) {
           matchingLines++;
         }
-        findings.add(
-            new Tidy.Finding(file, matchingLines + 1, "not formatted; .ci/format does it"));
+        findings.add(new Tidy.Finding(file, matchingLines + 1, "not formatted; run .ci/format"));
       }
     } catch (FormatterException e) {
       findings.add(
@@ -229,7 +228,7 @@ final class JavaRules extends TreePathScanner<Void, Boolean> {
       checkLayer(tree, name);
     }
     if (name.equals("java.lang.Thread.sleep")) {
-      report(tree, "call it as Thread.sleep, so that it is seen");
+      report(tree, "write Thread.sleep, so that the sleep check finds the call");
     }
     return null;
   }
@@ -371,7 +370,7 @@ final class JavaRules extends TreePathScanner<Void, Boolean> {
       }
       line--;
     }
-    report(tree, "sleeps: await the condition, or say why in a line above: // sleeps because ...");
+    report(tree, "unexplained sleep; await a condition, or add above it: // sleeps because ...");
   }
 
   @Override
@@ -476,6 +475,6 @@ enum Layer {
     boolean isForbidden =
         bannedPrefixes.stream().anyMatch(name::startsWith)
             || !allowedPrefixes.isEmpty() && allowedPrefixes.stream().noneMatch(name::startsWith);
-    return isForbidden ? directory + " must not see " + name : null;
+    return isForbidden ? directory + " must not depend on " + name : null;
   }
 }

@@ -26,7 +26,7 @@ final class LinkChecker {
         }
         if (!Files.exists(target)
             || !link.group(2).isEmpty() && !hasHeading(target, link.group(2))) {
-          findings.add(new Tidy.Finding(file, lineNumber, "leads to nothing: " + link.group()));
+          findings.add(new Tidy.Finding(file, lineNumber, "broken link: " + link.group()));
         }
       }
     }

@@ -78,9 +78,9 @@ public final class QuickJars {
 
   private static final String NOTICE_TEXT =
       """
-      Rewritten so that a JVM starts quicker with it: lambdas can't be serialized, comments in
-      reference.conf, signatures, most of the manifest and what only compilers and debuggers read
-      of classes are gone, and classes for Java 5 are for Java 8. It does the same otherwise.
+      This jar was rewritten for faster JVM startup. Lambdas are no longer serializable, and Java 5
+      class files are upgraded to Java 8. Signatures, most of the manifest, comments in
+      reference.conf, and class attributes used only by compilers and debuggers were removed.
       """;
 
   private static final Pattern JAR_SIGNATURE = Pattern.compile("META-INF/[^/]+\\.(SF|RSA|DSA|EC)");

@@ -241,7 +241,7 @@ public final class Tidy {
       }
       if (MACHINE_PATH.matcher(line).find()
           || checkoutPath != null && line.contains(checkoutPath)) {
-        fileFindings.add(new Finding(file, lineNumber, "names a directory of one machine"));
+        fileFindings.add(new Finding(file, lineNumber, "contains a machine-specific path"));
       }
       if (REGISTRY_HOST.matcher(line).find()) {
         fileFindings.add(

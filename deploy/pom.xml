@@ -10,7 +10,7 @@
   </parent>
   <artifactId>mosey-deploy</artifactId>
   <name>Mosey distribution</name>
-  <description>The distribution, its launchers, the demo, and the end-to-end tests against what was built.</description>
+  <description>The distribution, its launchers, the demo and the end-to-end tests.</description>
 
   <dependencies>
     <dependency><groupId>dev.mosey</groupId><artifactId>mosey-runtime</artifactId></dependency>
@@ -19,7 +19,7 @@
     <dependency><groupId>dev.mosey</groupId><artifactId>mosey-examples</artifactId><version>${project.version}</version></dependency>
     <dependency><groupId>com.networknt</groupId><artifactId>json-schema-validator</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.seleniumhq.selenium</groupId><artifactId>selenium-chrome-driver</artifactId><scope>test</scope></dependency>
-    <!-- The released daemon needs it, which UpgradeIT builds. -->
+    <!-- Needed by the earlier release that UpgradeIT builds. -->
     <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.yaml</groupId><artifactId>snakeyaml</artifactId><version>2.5</version><scope>test</scope></dependency>
   </dependencies>
@@ -52,7 +52,7 @@
         <artifactId>maven-antrun-plugin</artifactId>
         <executions>
           <execution>
-            <!-- Before the jars: an assembly only adds, and an old jar beside the new one would be on the class path. -->
+            <!-- Runs before the assembly, which only adds files: a stale jar would stay on the class path. -->
             <id>nothing-stale</id>
             <phase>prepare-package</phase>
             <goals><goal>run</goal></goals>
@@ -63,13 +63,13 @@
             </configuration>
           </execution>
           <execution>
-            <!-- After the jars: what Maven has no assembly for. -->
+            <!-- Runs after the assembly, for the steps that the assembly plugin cannot do. -->
             <id>rest</id>
             <phase>package</phase>
             <goals><goal>run</goal></goals>
             <configuration>
               <target>
-                <!-- RocksDB's jar has native libraries for 15 platforms; Mosey ships two, beside the jar, so that no start unpacks one. -->
+                <!-- RocksDB's jar has native libraries for 15 platforms. Mosey ships two, unpacked, to speed up startup. -->
                 <jar destfile="${distribution}/lib/node/rocksdbjni.jar" filesetmanifest="skip">
                   <zipfileset src="${org.rocksdb:rocksdbjni:jar}">
                     <exclude name="META-INF/**"/>
@@ -84,7 +84,7 @@
                     <include name="librocksdbjni-linux-aarch64.so"/>
                   </patternset>
                 </unzip>
-                <!-- The same for the cryptography; without its signatures, for the cache takes no class of a signed jar. -->
+                <!-- Unpacks the cryptography library too. Its signatures are removed, because the AOT cache skips signed jars. -->
                 <unzip dest="${project.build.directory}/accp">
                   <fileset dir="${distribution}/lib/node" includes="AmazonCorrettoCryptoProvider-*.jar"/>
                 </unzip>

@@ -10,7 +10,7 @@
   </parent>
   <artifactId>mosey-protocol</artifactId>
   <name>Mosey protocol</name>
-  <description>What crosses a process boundary: ids, messages, events, API records, the Java program API.</description>
+  <description>Types shared between processes: IDs, messages, events, API records and the Java program API.</description>
 
   <properties>
     <test.parallel>true</test.parallel>

@@ -10,18 +10,18 @@
   </parent>
   <artifactId>mosey-tools</artifactId>
   <name>Mosey tools</name>
-  <description>The command line: speaks HTTP to any node; no Pekko inside.</description>
+  <description>The command-line tools. They call any node over HTTP and do not depend on Pekko.</description>
 
   <dependencies>
     <dependency><groupId>dev.mosey</groupId><artifactId>mosey-protocol</artifactId></dependency>
-    <!-- The terminal of mon: asks stty, and so needs no native code. -->
+    <!-- Terminal support for mon. It uses stty, so it needs no native code. -->
     <dependency><groupId>org.jline</groupId><artifactId>jline-terminal</artifactId></dependency>
   </dependencies>
 
   <build>
     <plugins>
       <plugin>
-        <!-- The native front, where a C compiler is; elsewhere the tools do without, a little slower. -->
+        <!-- Builds the native front end if a C compiler is installed. Without it, the tools start more slowly. -->
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>exec-maven-plugin</artifactId>
         <executions>

@@ -10,7 +10,7 @@
   </parent>
   <artifactId>mosey-examples</artifactId>
   <name>Mosey examples</name>
-  <description>Java programs that move while they run, written against the public program API alone.</description>
+  <description>Example Java programs that can migrate. They use only the public program API.</description>
 
   <dependencies>
     <dependency><groupId>dev.mosey</groupId><artifactId>mosey-protocol</artifactId></dependency>

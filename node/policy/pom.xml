@@ -10,11 +10,11 @@
   </parent>
   <artifactId>mosey-policy</artifactId>
   <name>Mosey policy</name>
-  <description>Pure decisions: the books, the lease, placement, balance, joining. No Pekko, no clock, no randomness, no I/O.</description>
+  <description>Pure decision logic: job records, leases, placement and balancing. Uses no Pekko, clock, randomness or I/O.</description>
 
   <properties>
     <test.parallel>true</test.parallel>
-    <!-- Many calculations: here the second compiler pays. -->
+    <!-- These tests are CPU-bound, so they benefit from the C2 compiler. -->
     <test.compiler>${test.second.compiler}</test.compiler>
   </properties>
 

@@ -10,10 +10,10 @@
   </parent>
   <artifactId>mosey-runtime</artifactId>
   <name>Mosey node</name>
-  <description>The daemon: thin Pekko actors round the pure decisions, the store, the keeper, HTTP.</description>
+  <description>The daemon: Pekko actors that apply the decisions, the store, the keeper and the HTTP API.</description>
 
   <properties>
-    <!-- Many of these wait: for a process, a lease, a repetition. -->
+    <!-- Many of these tests wait for a process, a lease or a retry, so they run in parallel. -->
     <test.parallel>true</test.parallel>
     <test.classes>6</test.classes>
     <it.classes>4</it.classes>
@@ -48,7 +48,7 @@
     <resources>
       <resource><directory>src/main/resources</directory></resource>
       <resource>
-        <!-- What openapi.json refers to: the schemas that the distribution publishes. -->
+        <!-- The published schemas, which openapi.json refers to. -->
         <directory>${mosey.root}/deploy/src/dist/share/schema</directory>
         <targetPath>dev/mosey/node/gateway/schema</targetPath>
         <excludes><exclude>index.json</exclude></excludes>
@@ -56,7 +56,7 @@
     </resources>
     <plugins>
       <plugin>
-        <!-- The native keeper, where a C compiler is; elsewhere the node runs with weak supervision and says so. -->
+        <!-- Builds the native keeper if a C compiler is installed. Without it, the node reports weak supervision. -->
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>exec-maven-plugin</artifactId>
         <executions>

@@ -10,10 +10,10 @@
   </parent>
   <artifactId>mosey-sim</artifactId>
   <name>Mosey simulator</name>
-  <description>The exhaustive explorer and the simulator over the pure classes.</description>
+  <description>The model checker and the simulator, which run the decision logic.</description>
 
   <properties>
-    <!-- Many calculations: here the second compiler pays. -->
+    <!-- These tests are CPU-bound, so they benefit from the C2 compiler. -->
     <test.compiler>${test.second.compiler}</test.compiler>
   </properties>
 
@@ -27,7 +27,7 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
-          <!-- These tests only calculate and watch no clock: they fill the gaps while those of the node wait. -->
+          <!-- These tests do not depend on timing, so they run at low priority while the node's tests wait. -->
           <jvm>${mosey.root}/.ci/nice/bin/java</jvm>
           <properties>
             <configurationParameters>

@@ -1,6 +1,6 @@
 <assembly xmlns="http://maven.apache.org/ASSEMBLY/2.2.0" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
           xsi:schemaLocation="http://maven.apache.org/ASSEMBLY/2.2.0 http://maven.apache.org/xsd/assembly-2.2.0.xsd">
-  <!-- What is installed: bin/ lib/ conf/ share/. lib/ is what the tools need, lib/node/ what only the daemon needs, lib/sim/ the simulator. -->
+  <!-- Installs bin/, lib/, conf/ and share/. lib/ has the jars of the tools, lib/node/ those of the daemon, and lib/sim/ the simulator. -->
   <id>distribution</id>
   <formats><format>dir</format></formats>
   <includeBaseDirectory>false</includeBaseDirectory>
@@ -45,7 +45,7 @@
     </dependencySet>
   </dependencySets>
   <fileSets>
-    <!-- To be read, not to be changed: a node takes its defaults from the same files in its jar. -->
+    <!-- These copies are for reference only. A node reads its defaults from its jar. -->
     <fileSet>
       <directory>../node/runtime/src/main/resources</directory>
       <outputDirectory>conf</outputDirectory>

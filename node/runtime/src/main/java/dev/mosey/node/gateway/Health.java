@@ -29,7 +29,7 @@ final class Health {
    * @param cluster the current membership
    * @param homeStatus the condition of the job records; fails if the home does not reply in time
    * @param hasDiskSpace whether the disk has space for new jobs
-   * @param supervision {@code native} or {@code weak: REASON}
+   * @param supervision {@code native} or {@code weak}
    */
   record Sources(
       NodeName self,

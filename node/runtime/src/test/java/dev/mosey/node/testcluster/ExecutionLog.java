@@ -166,7 +166,7 @@ public final class ExecutionLog {
   private static String content(File file) {
     try {
       return Files.readString(file.toPath(), StandardCharsets.ISO_8859_1);
-    } catch (NoSuchFileException replacedByANewerOne) {
+    } catch (NoSuchFileException superseded) {
       return "";
     } catch (IOException e) {
       throw new UncheckedIOException(e);

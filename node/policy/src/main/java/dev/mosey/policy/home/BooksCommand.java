@@ -185,16 +185,18 @@ public sealed interface BooksCommand {
    * repeatedly until it covers all tasks. If both lists are empty, the job is unknown, and
    * dependents that require its success are cancelled.
    *
+   * <p>Homes exchange this record as JSON, so its component names must not change.
+   *
    * @param array the job's array indices, or null for a single task
-   * @param succeeded the positions of the successful tasks
-   * @param failed the positions of the tasks that finished unsuccessfully
+   * @param ok the positions of the successful tasks
+   * @param bad the positions of the tasks that finished unsuccessfully
    */
-  record DependencyEnded(JobId job, ArraySpec array, List<Run> succeeded, List<Run> failed)
+  record DependencyEnded(JobId job, ArraySpec array, List<Run> ok, List<Run> bad)
       implements BooksCommand {
     /** Copies the lists. */
     public DependencyEnded {
-      succeeded = List.copyOf(succeeded);
-      failed = List.copyOf(failed);
+      ok = List.copyOf(ok);
+      bad = List.copyOf(bad);
     }
   }
 

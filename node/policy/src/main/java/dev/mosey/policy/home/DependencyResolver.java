@@ -102,13 +102,13 @@ final class DependencyResolver {
     if (queryResult == null) {
       return null;
     }
-    boolean isUnknown = queryResult.succeeded().isEmpty() && queryResult.failed().isEmpty();
+    boolean isUnknown = queryResult.ok().isEmpty() && queryResult.bad().isEmpty();
     int size = isUnknown ? 0 : queryResult.array() == null ? 1 : queryResult.array().size();
     return new DependencyStatus(
         queryResult.array(),
         size,
-        TaskRangeSet.of(queryResult.succeeded()),
-        TaskRangeSet.of(queryResult.failed()),
+        TaskRangeSet.of(queryResult.ok()),
+        TaskRangeSet.of(queryResult.bad()),
         null);
   }
 

@@ -328,10 +328,10 @@ class HomeHistoryTest {
           home.history().dependencyOutcome(JobId.parse("alpha.77"));
 
       ConditionWait.until(() -> home.<Boolean>read(view -> view.isHistoryComplete(job.number())));
-      assertThat(knownResult.succeeded().getFirst().size()).isEqualTo(3);
-      assertThat(knownResult.failed()).isEmpty();
-      assertThat(unknownResult.succeeded()).isEmpty();
-      assertThat(unknownResult.failed()).isEmpty();
+      assertThat(knownResult.ok().getFirst().size()).isEqualTo(3);
+      assertThat(knownResult.bad()).isEmpty();
+      assertThat(unknownResult.ok()).isEmpty();
+      assertThat(unknownResult.bad()).isEmpty();
     }
   }
 

@@ -140,6 +140,10 @@ class NodeIsolationIT {
         "gamma to be gone",
         () -> mosey.json("mosctl", "status", "gamma").at("/items/0/state").asText(),
         "away"::equals);
+    mosey.await(
+        "gamma's daemon to exit",
+        () -> mosey.run("mosixd", "status", "--json").out(),
+        status -> status.contains("\"down\""));
   }
 
   @Test

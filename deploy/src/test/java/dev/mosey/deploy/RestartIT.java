@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
@@ -50,6 +51,13 @@ class RestartIT {
     Files.createSymbolicLink(nextVersion.resolve("lib"), distribution().resolve("lib"));
     Files.delete(versionLink);
     return Files.createSymbolicLink(versionLink, nextVersion).toRealPath();
+  }
+
+  /** A daemon can check the configuration before a restart only if the version stays the same. */
+  @AfterEach
+  void restoreVersionLink() throws IOException {
+    Files.delete(versionLink);
+    Files.createSymbolicLink(versionLink, distribution());
   }
 
   @AfterAll

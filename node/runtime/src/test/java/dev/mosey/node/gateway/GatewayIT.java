@@ -147,7 +147,7 @@ final class GatewayIT {
   }
 
   @Test
-  @Order(3)
+  @Order(4)
   void rewindsOutputFollowerAfterRetryTruncatesOutput() {
     String script = "mkdir ran && echo first && exit 1; echo 'the second, and longer'";
     String directory = cluster.directory().toAbsolutePath().toString();
@@ -172,7 +172,7 @@ final class GatewayIT {
   }
 
   @Test
-  @Order(4)
+  @Order(6)
   void explainsPendingJobsOfRemoteHomes() {
     assertThat(alpha().get("/why").json().get("summary").asText()).isEqualTo("no pending tasks");
     String task = "{\"command\":[\"true\"],\"cwd\":\"/tmp\",\"resources\":{\"memory_mb\":1e9}}";
@@ -191,8 +191,9 @@ final class GatewayIT {
     assertThat(explanation.get("nodes").findValuesAsText("node")).containsExactly("alpha", "beta");
   }
 
+  /** Runs before beta has finished jobs, because the limit of a list applies to each home. */
   @Test
-  @Order(4)
+  @Order(5)
   void listsTasksOfFinishedArray() {
     String id = submit("{\"command\":[\"true\"],\"cwd\":\"/tmp\",\"array\":\"1-3\"}");
     alpha().get("/jobs/" + id + "/wait?timeout=30");
@@ -205,7 +206,7 @@ final class GatewayIT {
   }
 
   @Test
-  @Order(5)
+  @Order(7)
   void streamsClusterEventsWithoutGapsAcrossReconnect() {
     String task = "{\"command\":[\"true\"],\"cwd\":\"/tmp\",\"name\":\"<b>\\n\"}";
     String validTask = task.replace("<b>\\n", "<b>");
@@ -250,7 +251,7 @@ final class GatewayIT {
   }
 
   @Test
-  @Order(6)
+  @Order(8)
   void eventStreamRequiresToken() {
     for (String authorization : new String[] {"Bearer wrong", "Basic x"}) {
       Response response =
@@ -261,7 +262,7 @@ final class GatewayIT {
   }
 
   @Test
-  @Order(7)
+  @Order(9)
   void streamsMembershipAndRereadEvents() {
     try (EventWatcher watcher = EventWatcher.of(alpha())) {
       cluster.node("beta").kill9();
@@ -289,7 +290,7 @@ final class GatewayIT {
   }
 
   @Test
-  @Order(8)
+  @Order(10)
   void waitReturnsAfterOutputIsCopiedOrReportsCopyFailure() throws Exception {
     Path stdoutFile = cluster.directory().resolve("wanted");
     for (int i = 0; i < 10; i++) {
@@ -309,7 +310,7 @@ final class GatewayIT {
   }
 
   @Test
-  @Order(9)
+  @Order(11)
   void webPageIsPublicAndUsesOnlyDocumentedRoutes() {
     Response page = alpha().send("GET", "//", null, Map.of("Authorization", "none"));
     assertThat(page.status()).isEqualTo(200);
@@ -335,7 +336,7 @@ final class GatewayIT {
   }
 
   @Test
-  @Order(10)
+  @Order(12)
   void openApiDescribesRequestAndResponseBodies() {
     JsonNode document = alpha().get("/openapi.json").json();
     assertThat(document.findValuesAsText("$ref"))

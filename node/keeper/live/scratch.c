@@ -86,7 +86,7 @@ static size_t scan_mapping(const struct mapping *mapping, int pagemap) {
   return scanned;
 }
 
-/* A shell builds a name such as /tmp/part.$$ anew for each command, so the path is not in its memory. */
+/* A shell builds a name such as /tmp/part.$$ again for each command, so the path is not in its memory. */
 static bool is_named_after_process(const char *path, const struct snapshot *snapshot) {
   char *rest;
   for (const char *cursor = path; (cursor = strpbrk(cursor, "0123456789")); cursor = rest) {

@@ -19,16 +19,16 @@ class ExitClassifierTest {
   @ParameterizedTest
   @CsvSource({
     "0,   ,              SUCCESS, 0",
-    "3,   ,              FAILURE,  3",
-    "137, ,              FAILURE,  137",
-    "0,   TIME_LIMIT,    FAILURE,  143",
-    "3,   TIME_LIMIT,    FAILURE,  3",
-    "143, TIME_LIMIT,    FAILURE,  143",
-    "137, TIME_LIMIT,    FAILURE,  137",
-    "0,   IDLE_LIMIT,    FAILURE,  143",
-    "0,   CANCELLED,     FAILURE,  143",
-    "0,   HOST_SHUTDOWN, FAILURE,  143",
-    "137, PROCESS_LIMIT, FAILURE,  137",
+    "3,   ,              FAILURE, 3",
+    "137, ,              FAILURE, 137",
+    "0,   TIME_LIMIT,    FAILURE, 143",
+    "3,   TIME_LIMIT,    FAILURE, 3",
+    "143, TIME_LIMIT,    FAILURE, 143",
+    "137, TIME_LIMIT,    FAILURE, 137",
+    "0,   IDLE_LIMIT,    FAILURE, 143",
+    "0,   CANCELLED,     FAILURE, 143",
+    "0,   HOST_SHUTDOWN, FAILURE, 143",
+    "137, PROCESS_LIMIT, FAILURE, 137",
   })
   void terminatedTaskNeverCountsAsSucceeded(
       int status, Cause cause, ExitClassifier expectedClass, int expectedStatus) {
@@ -71,7 +71,7 @@ class ExitClassifierTest {
   @ParameterizedTest
   @CsvSource({
     "OUT_OF_MEMORY, TRANSIENT_FAILURE",
-    "NOT_SAVED, UNLUCKY",
+    "NOT_SAVED, TRANSIENT_FAILURE",
     "OUTPUT_MISSING, SUCCESS",
     "OTHER, FAILURE"
   })

@@ -11,7 +11,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
@@ -144,11 +143,14 @@ class UpgradeIT {
           commandLine -> !commandLine.contains("before"));
       awaitAllNodesUp();
       assertJobsRunBetweenAllNodes();
-      String host = mosey.json("mosq", "show", migratingId).path("host").asText();
+      JsonNode before = mosey.json("mosq", "show", migratingId);
+      String host = before.path("host").asText();
       String target = NODES.get((NODES.indexOf(host) + 1) % NODES.size());
-      assertThat(mosey.run("migrate", migratingId, target).ok().out())
-          .contains(
-              String.format(Locale.ROOT, "%s migrated from %s to %s", migratingId, host, target));
+      mosey.run("migrate", migratingId, target).ok();
+      JsonNode after = mosey.json("mosq", "show", migratingId);
+      assertThat(after.path("host").asText()).isEqualTo(target);
+      assertThat(after.path("moves").size()).isEqualTo(before.path("moves").size() + 1);
+      assertThat(after.path("restarts").asInt()).isZero();
     }
 
     Files.writeString(stopFile, "");

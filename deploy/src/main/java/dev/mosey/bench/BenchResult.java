@@ -13,7 +13,7 @@ package dev.mosey.bench;
  */
 public record BenchResult(
     String bench, String name, double value, String unit, String aim, int samples) {
-  /** Returns a placeholder for a measurement that is unavailable. The name gives the reason. */
+  /** Returns a result without a value, for a skipped measurement. The name gives the reason. */
   static BenchResult absent(String bench, String name) {
     return new BenchResult(bench, name, Double.NaN, "", null, 0);
   }

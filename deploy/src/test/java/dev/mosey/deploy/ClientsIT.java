@@ -133,7 +133,7 @@ class ClientsIT {
   void writerBlocksUntilReaderReads() {
     String writer = "dd if=/dev/zero bs=65536 count=1500 status=none";
     // sleeps because there is no event that shows that the writer stays blocked
-    String slowReader = "sleep 2; [ ! -e all ] || echo nobody stood still; wc -c; rm all";
+    String slowReader = "sleep 2; [ ! -e all ] || echo no backpressure; wc -c; rm all";
     assertThat(
             shell("mosrun -r beta sh -c '" + writer + "; echo >all' | (" + slowReader + ")")
                 .ok()
@@ -152,7 +152,7 @@ class ClientsIT {
     String run = "mosrun --detach -r beta sh -c ";
     String writer = "seq 4000000; echo >all";
     // sleeps because there is no event that shows that the writer stays blocked
-    String slowReader = "sleep 2; [ ! -e all ] || echo nobody stood still; cksum; rm all";
+    String slowReader = "sleep 2; [ ! -e all ] || echo no backpressure; cksum; rm all";
     String checksum = shell("seq 4000000 | cksum").ok().line();
     assertThat(shell(run + "'" + writer + "' | (" + slowReader + ")").ok().line())
         .isEqualTo(checksum);

@@ -127,10 +127,10 @@ class JobCommandsIT {
 
   @Test
   void retryFailedRerunsOnlyFailedTasks() throws IOException {
-    String script = "echo $MOSEY_TASK >>ran; [ $MOSEY_TASK = 1 ] || [ -e mended ]";
+    String script = "echo $MOSEY_TASK >>ran; [ $MOSEY_TASK = 1 ] || [ -e fixed ]";
     String id = submit("-a", "1-2", "--", "sh", "-c", script);
     assertThat(mosey.run("mosq", "wait", id).status()).isEqualTo(1);
-    openGate("mended");
+    openGate("fixed");
     mosey.run("mosq", "retry", id, "--failed").ok();
     mosey.run("mosq", "wait", id).ok();
     assertThat(mosey.folder().resolve("ran")).hasContent("1\n2\n2");

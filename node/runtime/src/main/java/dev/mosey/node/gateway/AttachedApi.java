@@ -90,7 +90,7 @@ final class AttachedApi {
     this.streamsMax = system.settings().config().getInt(MAX_CONNECTIONS_KEY) / 4 * 3;
   }
 
-  /** Registers placeholder routes. The streams themselves are served only directly over HTTP. */
+  /** Registers routes that reject forwarded requests, because streams need a direct connection. */
   void register() {
     api.route(
             "GET",

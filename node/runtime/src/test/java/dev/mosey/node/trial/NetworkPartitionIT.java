@@ -76,7 +76,7 @@ final class NetworkPartitionIT {
     String id =
         alpha.submit(
             executionLog
-                .countingJob(LONG_COUNT, 0.1, "mended")
+                .countingJob(LONG_COUNT, 0.1, "healed")
                 .move("restart")
                 .notOn("alpha")
                 .lease(LEASE_SECONDS));
@@ -85,7 +85,7 @@ final class NetworkPartitionIT {
         host.jobs()
             .submit(
                 executionLog
-                    .committingJob(LONG_COUNT, 0.1, 10, "mended")
+                    .committingJob(LONG_COUNT, 0.1, 10, "healed")
                     .on("alpha")
                     .lease(CHECKPOINT_LEASE_SECONDS));
     host.jobs().awaitRunning(remoteJob);
@@ -125,7 +125,7 @@ final class NetworkPartitionIT {
             job -> job.path("state").asText().equals("waiting"));
     network.heal(host.name());
     cluster.forEachNode(node -> node.awaitMembers(ALL_NODES));
-    executionLog.release("mended");
+    executionLog.release("healed");
     assertAllNodesShowResults(newJobs);
     // The task resumes from its final checkpoint, or from the home's copy if it is placed before
     // the host reports.

@@ -383,14 +383,17 @@ public final class Books {
     return index.jobsToRecheck();
   }
 
+  /** Returns the indexes that are derived from the jobs. */
   BooksIndex index() {
     return index;
   }
 
+  /** Returns a lower bound on the queue ranks in use. */
   long firstRank() {
     return firstRank;
   }
 
+  /** Returns an upper bound on the queue ranks in use. */
   long lastRank() {
     return lastRank;
   }
@@ -468,6 +471,7 @@ public final class Books {
     return jobNumber == null ? null : new JobId(home, jobNumber);
   }
 
+  /** Returns the restrictions that apply after a backup was restored. */
   BackupRecovery backupRecovery() {
     return backupRecovery;
   }
@@ -520,6 +524,7 @@ public final class Books {
     return job == null ? null : job.taskState(task.position());
   }
 
+  /** Returns the record of node losses, which is used to detect poison tasks. */
   LostNodes lostNodes() {
     return lostNodes;
   }

@@ -227,14 +227,17 @@ final class BooksIndex {
     return immediateStarts.next(queue, mayStart);
   }
 
+  /** Returns the pending jobs in scheduling order. */
   QueueOrder queue() {
     return queue;
   }
 
+  /** Returns the tasks placed on a node. Callers must not modify the set. */
   Set<TaskKey> placedAt(NodeName node) {
     return tasksByHost.getOrDefault(node, Set.of());
   }
 
+  /** Returns the nodes on which tasks are placed. */
   Set<NodeName> hosts() {
     return Collections.unmodifiableSet(tasksByHost.keySet());
   }

@@ -18,10 +18,12 @@ public record Decision(List<BooksEvent> events, BooksReply reply) {
     events = List.copyOf(events);
   }
 
+  /** Refuses a command without producing events. */
   static Decision refused(String code, String message, String hint) {
     return new Decision(List.of(), new BooksReply.Refused(code, message, hint));
   }
 
+  /** Accepts a command that affects the given number of tasks. */
   static Decision done(int tasks, List<? extends BooksEvent> events) {
     return new Decision(List.copyOf(events), new BooksReply.Done(tasks));
   }

@@ -80,6 +80,7 @@ final class FairShareUsage {
     return coreSeconds(user, nowMillis) + ClusterUsage.START_CHARGE_SECONDS * cores(user);
   }
 
+  /** Returns the users with recorded usage. */
   Iterable<String> users() {
     return accounts.keySet();
   }

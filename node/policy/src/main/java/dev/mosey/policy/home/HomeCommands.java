@@ -31,12 +31,14 @@ final class HomeCommands {
   private final HomeLinks links;
   private final ClockReading now;
 
+  /** Creates a decider that evaluates commands at the given time. */
   HomeCommands(Books books, HomeLinks links, ClockReading now) {
     this.books = books;
     this.links = links;
     this.now = now;
   }
 
+  /** Returns the command's events and reply, without applying the events. */
   Decision decide(BooksCommand command) {
     if (books.openedBy() == null && !(command instanceof BooksCommand.Open)) {
       return Decision.refused(

@@ -518,6 +518,7 @@ public final class Job implements ListSortKey {
     return satisfiedByDependency.get(dependency).size() == size();
   }
 
+  /** Returns the dependency at the given position of the job's specification. */
   After dependency(int index) {
     return spec.after().get(index);
   }

@@ -22,6 +22,7 @@ final class PoisonTaskDetector {
   private final BooksLimits limits;
   private final ClockReading now;
 
+  /** Creates a detector that evaluates node losses at the given time. */
   PoisonTaskDetector(LostNodes lostNodes, BooksLimits limits, ClockReading now) {
     this.lostNodes = lostNodes;
     this.limits = limits;

@@ -25,6 +25,7 @@ final class StartForecast {
     }
   }
 
+  /** Starts a forecast from the tasks that are running now. */
   StartForecast(List<RunningTask> runningTasks) {
     runningTasks.forEach(task -> finishTimes.add(task.remainingMillis()));
     medianMillis =

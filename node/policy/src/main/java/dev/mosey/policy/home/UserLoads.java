@@ -45,6 +45,7 @@ final class UserLoads {
     return new UserLoad(tasks, 0, tasks * cores, tasks * spec.resources().memoryMb());
   }
 
+  /** Returns a user's load, which is zero for an unknown user. */
   UserLoad loadOf(String user) {
     return loadsByUser.getOrDefault(user, UserLoad.NONE);
   }

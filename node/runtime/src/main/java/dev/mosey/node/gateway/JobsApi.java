@@ -515,6 +515,7 @@ final class JobsApi {
 
     record Cancel(Boolean waitingOnly) {}
 
+    /** The body of a request to change a job's priority. */
     record Priority(Integer priority) {}
 
     record Retry(Boolean failedOnly, Boolean running) {}

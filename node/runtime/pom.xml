@@ -50,7 +50,7 @@
       <resource>
         <!-- The published schemas, which openapi.json refers to. -->
         <directory>${mosey.root}/deploy/src/dist/share/schema</directory>
-        <targetPath>dev/mosey/node/gateway/schema</targetPath>
+        <targetPath>dev/mosey/node/gateway/route/schema</targetPath>
         <excludes><exclude>index.json</exclude></excludes>
       </resource>
     </resources>

@@ -11,11 +11,11 @@ import dev.mosey.node.home.Home;
 import dev.mosey.node.home.HomeDependencies;
 import dev.mosey.node.store.NodeStore;
 import dev.mosey.node.store.StoreBench;
-import dev.mosey.node.store.StoreSettings;
+import dev.mosey.node.store.disk.StoreSettings;
 import dev.mosey.node.store.journal.StoreSetup;
 import dev.mosey.node.user.Users;
-import dev.mosey.policy.home.BooksCommand;
-import dev.mosey.policy.home.BooksReply;
+import dev.mosey.policy.home.message.BooksCommand;
+import dev.mosey.policy.home.message.BooksReply;
 import dev.mosey.protocol.id.BooksId;
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.NodeName;
@@ -161,10 +161,10 @@ final class HomeBench {
         ConfigFactory.parseString(
                 """
                 pekko.actor {
-                  serializers.mosey-books = "dev.mosey.node.home.BooksSerializer"
+                  serializers.mosey-books = "dev.mosey.node.home.journal.BooksSerializer"
                   serialization-bindings {
-                    "dev.mosey.node.home.BooksRecord" = mosey-books
-                    "dev.mosey.node.home.HomeSnapshot" = mosey-books
+                    "dev.mosey.node.home.journal.BooksRecord" = mosey-books
+                    "dev.mosey.node.home.journal.HomeSnapshot" = mosey-books
                   }
                 }
                 pekko.loglevel = WARNING

@@ -1,8 +1,8 @@
 package dev.mosey.bench;
 
 import dev.mosey.demo.DemoFailure;
+import dev.mosey.node.config.KeeperSettings;
 import dev.mosey.node.keeper.Keeper;
-import dev.mosey.node.keeper.KeeperSettings;
 import dev.mosey.node.keeper.KeeperWorkload;
 import dev.mosey.node.keeper.Keepers;
 import dev.mosey.node.keeper.StartFailure;

@@ -2,7 +2,7 @@ package dev.mosey.deploy;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
-import dev.mosey.node.gateway.WebPage;
+import dev.mosey.node.gateway.http.WebPage;
 import dev.mosey.protocol.api.JobView;
 import dev.mosey.protocol.json.Json;
 import java.io.IOException;

@@ -1,6 +1,7 @@
 package dev.mosey.tools;
 
 import dev.mosey.protocol.option.Command;
+import dev.mosey.tools.command.CommandContext;
 import dev.mosey.tools.conf.Mosconf;
 import dev.mosey.tools.conf.Setcl;
 import dev.mosey.tools.conf.Setpe;

@@ -1,5 +1,7 @@
 package dev.mosey.tools;
 
+import dev.mosey.tools.caller.Caller;
+import dev.mosey.tools.caller.Signals;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;

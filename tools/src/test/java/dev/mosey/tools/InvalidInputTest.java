@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mosey.protocol.option.Command;
 import dev.mosey.tools.CliRunner.CliResult;
+import dev.mosey.tools.command.CommandContext;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;

@@ -6,6 +6,7 @@ import dev.mosey.protocol.option.Command;
 import dev.mosey.protocol.option.Option;
 import dev.mosey.protocol.option.Parsed;
 import dev.mosey.protocol.option.Parser;
+import dev.mosey.tools.command.CommandContext;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashSet;

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.mosey.protocol.option.Command;
 import dev.mosey.protocol.option.Operand;
 import dev.mosey.tools.CliRunner.CliResult;
+import dev.mosey.tools.command.CommandContext;
 import dev.mosey.tools.run.Mosrun;
 import java.nio.file.Path;
 import java.util.ArrayList;

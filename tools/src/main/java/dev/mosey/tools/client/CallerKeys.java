@@ -5,7 +5,7 @@ import dev.mosey.protocol.key.KeyMaterial;
 import dev.mosey.protocol.key.Pass;
 import dev.mosey.protocol.key.RunNote;
 import dev.mosey.protocol.option.Failure;
-import dev.mosey.tools.Caller;
+import dev.mosey.tools.caller.Caller;
 import dev.mosey.tools.json.JsonText;
 import dev.mosey.tools.json.JsonValue;
 import java.io.IOException;

@@ -3,7 +3,7 @@ package dev.mosey.tools.client;
 import dev.mosey.protocol.key.Pass;
 import dev.mosey.protocol.key.RunNote;
 import dev.mosey.protocol.option.Failure;
-import dev.mosey.tools.Caller;
+import dev.mosey.tools.caller.Caller;
 import dev.mosey.tools.json.JsonValue;
 import java.io.IOException;
 import java.io.InputStream;

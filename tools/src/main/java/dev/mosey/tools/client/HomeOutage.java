@@ -1,7 +1,7 @@
 package dev.mosey.tools.client;
 
 import dev.mosey.protocol.option.Failure;
-import dev.mosey.tools.CommandContext;
+import dev.mosey.tools.command.CommandContext;
 
 /** Lets a polling command wait out an unreachable home, with one warning per outage. */
 public final class HomeOutage {

@@ -1,7 +1,7 @@
 package dev.mosey.tools.conf;
 
 import dev.mosey.protocol.option.Failure;
-import dev.mosey.tools.CommandContext;
+import dev.mosey.tools.command.CommandContext;
 import dev.mosey.tools.json.JsonText;
 import dev.mosey.tools.json.JsonValue;
 import dev.mosey.tools.output.OutputFormat;

@@ -1,7 +1,7 @@
 package dev.mosey.tools.conf;
 
 import dev.mosey.protocol.key.RunNote;
-import dev.mosey.tools.CommandContext;
+import dev.mosey.tools.command.CommandContext;
 import dev.mosey.tools.json.JsonValue;
 import dev.mosey.tools.output.Table;
 import java.nio.file.Path;

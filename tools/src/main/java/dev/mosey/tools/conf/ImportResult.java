@@ -1,8 +1,8 @@
 package dev.mosey.tools.conf;
 
 import dev.mosey.protocol.option.Failure;
-import dev.mosey.tools.CommandContext;
-import dev.mosey.tools.FileArgument;
+import dev.mosey.tools.caller.FileArgument;
+import dev.mosey.tools.command.CommandContext;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;

@@ -2,10 +2,10 @@ package dev.mosey.tools.mon;
 
 import dev.mosey.protocol.option.Common;
 import dev.mosey.protocol.option.Failure;
-import dev.mosey.tools.Caller;
-import dev.mosey.tools.CommandContext;
-import dev.mosey.tools.JobControl;
+import dev.mosey.tools.caller.Caller;
+import dev.mosey.tools.caller.JobControl;
 import dev.mosey.tools.client.Client;
+import dev.mosey.tools.command.CommandContext;
 import dev.mosey.tools.json.JsonValue;
 import dev.mosey.tools.mon.ViewState.Action;
 import java.io.IOException;

@@ -1,10 +1,10 @@
 package dev.mosey.tools.node;
 
 import dev.mosey.protocol.option.Failure;
-import dev.mosey.tools.CommandContext;
 import dev.mosey.tools.client.Pages;
 import dev.mosey.tools.client.Request;
 import dev.mosey.tools.client.Response;
+import dev.mosey.tools.command.CommandContext;
 import dev.mosey.tools.conf.Setcl;
 import dev.mosey.tools.json.JsonValue;
 import dev.mosey.tools.output.OutputFormat;

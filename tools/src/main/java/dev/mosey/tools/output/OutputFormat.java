@@ -3,8 +3,8 @@ package dev.mosey.tools.output;
 import dev.mosey.protocol.option.Common;
 import dev.mosey.protocol.option.Failure;
 import dev.mosey.protocol.option.Parsed;
-import dev.mosey.tools.Caller;
-import dev.mosey.tools.CommandContext;
+import dev.mosey.tools.caller.Caller;
+import dev.mosey.tools.command.CommandContext;
 
 /** The output format of a command. */
 public enum OutputFormat {

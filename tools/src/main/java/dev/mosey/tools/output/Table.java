@@ -1,6 +1,6 @@
 package dev.mosey.tools.output;
 
-import dev.mosey.tools.Caller;
+import dev.mosey.tools.caller.Caller;
 import java.util.ArrayList;
 import java.util.List;
 

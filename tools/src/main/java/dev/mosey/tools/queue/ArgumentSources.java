@@ -1,7 +1,7 @@
 package dev.mosey.tools.queue;
 
 import dev.mosey.protocol.option.Failure;
-import dev.mosey.tools.CommandContext;
+import dev.mosey.tools.command.CommandContext;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;

@@ -2,8 +2,8 @@ package dev.mosey.tools.queue;
 
 import dev.mosey.protocol.option.Failure;
 import dev.mosey.protocol.text.CommandTemplate;
-import dev.mosey.tools.CommandContext;
-import dev.mosey.tools.FileArgument;
+import dev.mosey.tools.caller.FileArgument;
+import dev.mosey.tools.command.CommandContext;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;

@@ -2,8 +2,8 @@ package dev.mosey.tools.queue;
 
 import dev.mosey.protocol.option.Failure;
 import dev.mosey.protocol.text.ProgressPattern;
-import dev.mosey.tools.CallerEnvironment;
-import dev.mosey.tools.CommandContext;
+import dev.mosey.tools.caller.CallerEnvironment;
+import dev.mosey.tools.command.CommandContext;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;

@@ -2,9 +2,9 @@ package dev.mosey.tools.queue;
 
 import dev.mosey.protocol.option.Failure;
 import dev.mosey.protocol.option.Option;
-import dev.mosey.tools.CommandContext;
 import dev.mosey.tools.client.Request;
 import dev.mosey.tools.client.Response;
+import dev.mosey.tools.command.CommandContext;
 import dev.mosey.tools.json.JsonValue;
 import dev.mosey.tools.output.OutputFormat;
 import java.io.IOException;

@@ -2,7 +2,7 @@ package dev.mosey.tools.queue;
 
 import dev.mosey.protocol.option.Option;
 import dev.mosey.protocol.option.Values;
-import dev.mosey.tools.CommandContext;
+import dev.mosey.tools.command.CommandContext;
 import dev.mosey.tools.json.JsonValue;
 import java.util.List;
 

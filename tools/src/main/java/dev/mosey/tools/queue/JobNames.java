@@ -1,8 +1,8 @@
 package dev.mosey.tools.queue;
 
 import dev.mosey.protocol.option.Failure;
-import dev.mosey.tools.CommandContext;
 import dev.mosey.tools.client.Pages;
+import dev.mosey.tools.command.CommandContext;
 import dev.mosey.tools.json.JsonValue;
 import java.util.List;
 import java.util.stream.Stream;

@@ -2,7 +2,7 @@ package dev.mosey.tools.queue;
 
 import dev.mosey.protocol.option.Failure;
 import dev.mosey.protocol.text.FileTrouble;
-import dev.mosey.tools.CommandContext;
+import dev.mosey.tools.command.CommandContext;
 import dev.mosey.tools.json.JsonValue;
 import java.io.BufferedWriter;
 import java.io.IOException;

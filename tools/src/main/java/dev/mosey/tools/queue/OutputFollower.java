@@ -1,9 +1,9 @@
 package dev.mosey.tools.queue;
 
-import dev.mosey.tools.CommandContext;
 import dev.mosey.tools.client.HomeOutage;
 import dev.mosey.tools.client.Request;
 import dev.mosey.tools.client.Response;
+import dev.mosey.tools.command.CommandContext;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;

@@ -1,7 +1,7 @@
 package dev.mosey.tools.queue;
 
-import dev.mosey.tools.CommandContext;
 import dev.mosey.tools.client.Request;
+import dev.mosey.tools.command.CommandContext;
 import dev.mosey.tools.json.JsonValue;
 import dev.mosey.tools.output.OutputFormat;
 import dev.mosey.tools.output.Table;

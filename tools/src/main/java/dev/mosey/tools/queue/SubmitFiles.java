@@ -1,9 +1,9 @@
 package dev.mosey.tools.queue;
 
 import dev.mosey.protocol.option.Failure;
-import dev.mosey.tools.CommandContext;
-import dev.mosey.tools.FileArgument;
+import dev.mosey.tools.caller.FileArgument;
 import dev.mosey.tools.client.Request;
+import dev.mosey.tools.command.CommandContext;
 import dev.mosey.tools.json.JsonValue;
 import java.nio.file.Path;
 import java.security.MessageDigest;

@@ -3,7 +3,7 @@ package dev.mosey.tools.queue;
 import dev.mosey.protocol.option.Command;
 import dev.mosey.protocol.option.Option;
 import dev.mosey.protocol.option.Values;
-import dev.mosey.tools.CommandContext;
+import dev.mosey.tools.command.CommandContext;
 
 /** The options of {@code mosq submit}. */
 public final class SubmitOptions {

@@ -4,7 +4,7 @@ import dev.mosey.protocol.job.DirectoryId;
 import dev.mosey.protocol.job.DirectoryMarker;
 import dev.mosey.protocol.option.Failure;
 import dev.mosey.protocol.option.Option;
-import dev.mosey.tools.Caller;
+import dev.mosey.tools.caller.Caller;
 import dev.mosey.tools.client.Response;
 import dev.mosey.tools.json.JsonValue;
 import java.io.IOException;

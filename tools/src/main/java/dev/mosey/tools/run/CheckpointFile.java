@@ -2,7 +2,7 @@ package dev.mosey.tools.run;
 
 import dev.mosey.protocol.option.Failure;
 import dev.mosey.protocol.text.FileTrouble;
-import dev.mosey.tools.CommandContext;
+import dev.mosey.tools.command.CommandContext;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.FileAlreadyExistsException;

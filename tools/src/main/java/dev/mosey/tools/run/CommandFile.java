@@ -2,10 +2,10 @@ package dev.mosey.tools.run;
 
 import dev.mosey.protocol.option.Common;
 import dev.mosey.protocol.option.Failure;
-import dev.mosey.tools.CommandContext;
-import dev.mosey.tools.FileArgument;
-import dev.mosey.tools.Signals;
+import dev.mosey.tools.caller.FileArgument;
+import dev.mosey.tools.caller.Signals;
 import dev.mosey.tools.client.Client;
+import dev.mosey.tools.command.CommandContext;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintStream;

@@ -1,11 +1,11 @@
 package dev.mosey.tools.server;
 
-import dev.mosey.tools.Caller;
-import dev.mosey.tools.CallerEnvironment;
 import dev.mosey.tools.Main;
 import dev.mosey.tools.RawArguments;
-import dev.mosey.tools.Signals;
-import dev.mosey.tools.Tty;
+import dev.mosey.tools.caller.Caller;
+import dev.mosey.tools.caller.CallerEnvironment;
+import dev.mosey.tools.caller.Signals;
+import dev.mosey.tools.caller.Tty;
 import dev.mosey.tools.run.Mosrun;
 import java.io.BufferedOutputStream;
 import java.io.DataInputStream;

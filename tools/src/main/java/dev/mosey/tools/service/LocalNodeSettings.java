@@ -2,7 +2,7 @@ package dev.mosey.tools.service;
 
 import dev.mosey.protocol.id.NodeAddress;
 import dev.mosey.protocol.option.Failure;
-import dev.mosey.tools.Caller;
+import dev.mosey.tools.caller.Caller;
 import dev.mosey.tools.json.JsonText;
 import dev.mosey.tools.json.JsonValue;
 import java.io.IOException;

@@ -4,7 +4,7 @@ import dev.mosey.protocol.option.Command;
 import dev.mosey.protocol.option.Operand;
 import dev.mosey.protocol.option.Option;
 import dev.mosey.protocol.option.Values;
-import dev.mosey.tools.CommandContext;
+import dev.mosey.tools.command.CommandContext;
 import java.util.List;
 
 /** {@code mosixd}: starts, stops and lists the user's nodes on this machine. */

@@ -2,7 +2,7 @@ package dev.mosey.tools.service;
 
 import dev.mosey.protocol.key.RunNote;
 import dev.mosey.protocol.option.Failure;
-import dev.mosey.tools.CommandContext;
+import dev.mosey.tools.command.CommandContext;
 import dev.mosey.tools.output.OutputFormat;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

@@ -4,7 +4,7 @@ import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.key.RunNote;
 import dev.mosey.protocol.option.Failure;
 import dev.mosey.protocol.text.Nearest;
-import dev.mosey.tools.CommandContext;
+import dev.mosey.tools.command.CommandContext;
 import dev.mosey.tools.json.JsonValue;
 import dev.mosey.tools.output.OutputFormat;
 import dev.mosey.tools.output.Table;

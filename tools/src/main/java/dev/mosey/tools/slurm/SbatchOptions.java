@@ -2,7 +2,7 @@ package dev.mosey.tools.slurm;
 
 import dev.mosey.protocol.job.ArraySpec;
 import dev.mosey.protocol.option.Failure;
-import dev.mosey.tools.Caller;
+import dev.mosey.tools.caller.Caller;
 import dev.mosey.tools.client.Client;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;

@@ -2,7 +2,7 @@ package dev.mosey.tools.slurm;
 
 import dev.mosey.protocol.option.Command;
 import dev.mosey.protocol.option.Option;
-import dev.mosey.tools.CommandContext;
+import dev.mosey.tools.command.CommandContext;
 import dev.mosey.tools.json.JsonValue;
 import dev.mosey.tools.slurm.SlurmFields.Column;
 import java.util.ArrayList;

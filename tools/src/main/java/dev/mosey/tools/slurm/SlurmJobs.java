@@ -1,9 +1,9 @@
 package dev.mosey.tools.slurm;
 
 import dev.mosey.protocol.job.ArraySpec;
-import dev.mosey.tools.CommandContext;
 import dev.mosey.tools.client.Pages;
 import dev.mosey.tools.client.Request;
+import dev.mosey.tools.command.CommandContext;
 import dev.mosey.tools.json.JsonValue;
 import java.util.ArrayList;
 import java.util.List;

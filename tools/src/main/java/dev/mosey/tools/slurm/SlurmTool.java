@@ -7,7 +7,7 @@ import dev.mosey.protocol.option.Help;
 import dev.mosey.protocol.option.Operand;
 import dev.mosey.protocol.option.Parsed;
 import dev.mosey.protocol.option.Values;
-import dev.mosey.tools.CommandContext;
+import dev.mosey.tools.command.CommandContext;
 import dev.mosey.tools.queue.JobControlCommands;
 import java.util.List;
 import java.util.Map;

@@ -2,8 +2,8 @@ package dev.mosey.tools.output;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mosey.tools.Caller;
-import dev.mosey.tools.Signals;
+import dev.mosey.tools.caller.Caller;
+import dev.mosey.tools.caller.Signals;
 import java.io.ByteArrayOutputStream;
 import java.io.InputStream;
 import java.io.PrintStream;

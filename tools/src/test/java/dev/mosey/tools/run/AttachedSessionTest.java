@@ -3,12 +3,12 @@ package dev.mosey.tools.run;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mosey.protocol.attach.AttachFrame;
-import dev.mosey.tools.Caller;
 import dev.mosey.tools.CliRunner;
 import dev.mosey.tools.CliRunner.CliResult;
 import dev.mosey.tools.FakeNode;
 import dev.mosey.tools.Main;
-import dev.mosey.tools.Signals;
+import dev.mosey.tools.caller.Caller;
+import dev.mosey.tools.caller.Signals;
 import dev.mosey.tools.client.CallerKeys;
 import dev.mosey.tools.client.Client;
 import dev.mosey.tools.json.JsonText;

@@ -2,8 +2,8 @@ package dev.mosey.tools.run;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mosey.tools.Caller;
-import dev.mosey.tools.Signals;
+import dev.mosey.tools.caller.Caller;
+import dev.mosey.tools.caller.Signals;
 import dev.mosey.tools.client.CallerKeys;
 import dev.mosey.tools.client.Client;
 import dev.mosey.tools.client.Request;

@@ -5,10 +5,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import dev.mosey.tools.CallerEnvironment;
 import dev.mosey.tools.CliRunner.CliResult;
 import dev.mosey.tools.FakeNode;
-import dev.mosey.tools.Signals;
+import dev.mosey.tools.caller.CallerEnvironment;
+import dev.mosey.tools.caller.Signals;
 import dev.mosey.tools.json.JsonText;
 import dev.mosey.tools.json.JsonValue;
 import java.io.DataInputStream;

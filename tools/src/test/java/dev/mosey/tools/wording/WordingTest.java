@@ -3,8 +3,8 @@ package dev.mosey.tools.wording;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mosey.protocol.option.Command;
-import dev.mosey.tools.CommandContext;
 import dev.mosey.tools.Tools;
+import dev.mosey.tools.command.CommandContext;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;

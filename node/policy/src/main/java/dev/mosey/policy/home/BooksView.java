@@ -1,5 +1,19 @@
 package dev.mosey.policy.home;
 
+import dev.mosey.policy.home.books.Books;
+import dev.mosey.policy.home.books.FairShareUsage;
+import dev.mosey.policy.home.books.Job;
+import dev.mosey.policy.home.books.MemoryRequests;
+import dev.mosey.policy.home.books.QueueOrder;
+import dev.mosey.policy.home.books.RecordedExit;
+import dev.mosey.policy.home.books.TaskKey;
+import dev.mosey.policy.home.books.TaskRangeSet;
+import dev.mosey.policy.home.books.TaskState;
+import dev.mosey.policy.home.queue.FairShareInterleaver;
+import dev.mosey.policy.home.queue.PendingReason;
+import dev.mosey.policy.home.queue.QueueHead;
+import dev.mosey.policy.home.queue.QueuePosition;
+import dev.mosey.policy.home.queue.StartForecast;
 import dev.mosey.policy.lease.ClockReading;
 import dev.mosey.policy.reason.NodeReasons;
 import dev.mosey.policy.reason.PendingReasons;

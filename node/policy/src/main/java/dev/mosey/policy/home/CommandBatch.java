@@ -1,5 +1,15 @@
 package dev.mosey.policy.home;
 
+import dev.mosey.policy.home.books.Books;
+import dev.mosey.policy.home.books.Job;
+import dev.mosey.policy.home.books.PoisonTaskDetector;
+import dev.mosey.policy.home.books.TaskKey;
+import dev.mosey.policy.home.books.TaskState;
+import dev.mosey.policy.home.message.BatchResult;
+import dev.mosey.policy.home.message.BooksCommand;
+import dev.mosey.policy.home.message.BooksReply;
+import dev.mosey.policy.home.message.Decision;
+import dev.mosey.policy.home.message.HomeEffect;
 import dev.mosey.policy.lease.ClockReading;
 import dev.mosey.policy.reason.ExitReasons;
 import dev.mosey.protocol.event.BooksEvent;

@@ -1,5 +1,11 @@
 package dev.mosey.policy.home;
 
+import dev.mosey.policy.home.books.Books;
+import dev.mosey.policy.home.books.Job;
+import dev.mosey.policy.home.books.RecordedExit;
+import dev.mosey.policy.home.books.TaskRangeSet;
+import dev.mosey.policy.home.books.TaskState;
+import dev.mosey.policy.home.message.BooksCommand;
 import dev.mosey.policy.lease.ClockReading;
 import dev.mosey.policy.reason.ExitReasons;
 import dev.mosey.protocol.event.BooksEvent;

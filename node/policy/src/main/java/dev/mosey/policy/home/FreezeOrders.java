@@ -1,5 +1,11 @@
 package dev.mosey.policy.home;
 
+import dev.mosey.policy.home.books.Books;
+import dev.mosey.policy.home.books.Job;
+import dev.mosey.policy.home.books.TaskRangeSet;
+import dev.mosey.policy.home.books.TaskState;
+import dev.mosey.policy.home.message.BooksCommand;
+import dev.mosey.policy.home.message.Decision;
 import dev.mosey.policy.lease.ClockReading;
 import dev.mosey.policy.reason.PendingReasons;
 import dev.mosey.protocol.event.BooksEvent;
@@ -13,7 +19,7 @@ import java.util.List;
  * task, then repeats the order until the host has checkpointed and released the task. A thaw lets
  * the task be placed from the queue again.
  */
-final class FreezeOrders {
+public final class FreezeOrders {
 
   private final Books books;
   private final ClockReading now;
@@ -24,7 +30,7 @@ final class FreezeOrders {
   }
 
   /** True if a user has requested a freeze, whether or not it has completed. */
-  static boolean isFreezeRequested(TaskState task) {
+  public static boolean isFreezeRequested(TaskState task) {
     return task.frozen() == FrozenBy.HAND;
   }
 

@@ -1,5 +1,14 @@
 package dev.mosey.policy.home;
 
+import dev.mosey.policy.home.books.Books;
+import dev.mosey.policy.home.books.BooksLimits;
+import dev.mosey.policy.home.books.Job;
+import dev.mosey.policy.home.books.RecordedExit;
+import dev.mosey.policy.home.books.TaskKey;
+import dev.mosey.policy.home.books.TaskRangeSet;
+import dev.mosey.policy.home.books.TaskState;
+import dev.mosey.policy.home.message.BooksCommand;
+import dev.mosey.policy.home.message.Decision;
 import dev.mosey.policy.lease.ClockReading;
 import dev.mosey.policy.reason.ExitReasons;
 import dev.mosey.policy.reason.InterruptionReasons;
@@ -23,7 +32,7 @@ import java.util.function.Predicate;
  * Computes the events and the reply for a command. Reads the job records and the host state without
  * changing them.
  */
-final class HomeCommands {
+public final class HomeCommands {
   /** How long a task keeps an image that only an absent machine could restore. */
   static final long SUITABLE_HOST_TIMEOUT_MILLIS = 3_600_000;
 
@@ -32,14 +41,14 @@ final class HomeCommands {
   private final ClockReading now;
 
   /** Creates a decider that evaluates commands at the given time. */
-  HomeCommands(Books books, HomeLinks links, ClockReading now) {
+  public HomeCommands(Books books, HomeLinks links, ClockReading now) {
     this.books = books;
     this.links = links;
     this.now = now;
   }
 
   /** Returns the command's events and reply, without applying the events. */
-  Decision decide(BooksCommand command) {
+  public Decision decide(BooksCommand command) {
     if (books.openedBy() == null && !(command instanceof BooksCommand.Open)) {
       return Decision.refused(
           "not-open",

@@ -1,5 +1,11 @@
 package dev.mosey.policy.home;
 
+import dev.mosey.policy.home.books.Books;
+import dev.mosey.policy.home.books.BooksLimits;
+import dev.mosey.policy.home.books.Job;
+import dev.mosey.policy.home.books.TaskKey;
+import dev.mosey.policy.home.books.TaskState;
+import dev.mosey.policy.home.message.BooksCommand;
 import dev.mosey.policy.lease.ClockReading;
 import dev.mosey.policy.lease.GrantedLeases;
 import dev.mosey.policy.lease.LeaseRules;

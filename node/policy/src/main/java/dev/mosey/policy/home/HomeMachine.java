@@ -1,5 +1,9 @@
 package dev.mosey.policy.home;
 
+import dev.mosey.policy.home.books.Books;
+import dev.mosey.policy.home.message.BatchResult;
+import dev.mosey.policy.home.message.BooksCommand;
+import dev.mosey.policy.home.message.HomeEffect;
 import dev.mosey.policy.lease.ClockReading;
 import dev.mosey.policy.lease.LeaseRules;
 import dev.mosey.policy.lease.SafetyRules;

@@ -1,5 +1,6 @@
 package dev.mosey.policy.home;
 
+import dev.mosey.policy.home.books.TaskKey;
 import dev.mosey.protocol.id.NodeName;
 import java.util.ArrayList;
 import java.util.HashMap;

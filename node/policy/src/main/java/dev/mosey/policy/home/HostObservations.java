@@ -1,6 +1,10 @@
 package dev.mosey.policy.home;
 
 import dev.mosey.policy.end.ExitClassifier;
+import dev.mosey.policy.home.books.Books;
+import dev.mosey.policy.home.books.TaskKey;
+import dev.mosey.policy.home.books.TaskState;
+import dev.mosey.policy.home.message.HomeEffect;
 import dev.mosey.policy.lease.ClockReading;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.Blob;

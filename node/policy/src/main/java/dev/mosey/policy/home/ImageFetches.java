@@ -1,5 +1,9 @@
 package dev.mosey.policy.home;
 
+import dev.mosey.policy.home.books.Books;
+import dev.mosey.policy.home.books.TaskKey;
+import dev.mosey.policy.home.books.TaskState;
+import dev.mosey.policy.home.message.HomeEffect;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.Image;
 import dev.mosey.protocol.wire.Report;

@@ -1,5 +1,10 @@
 package dev.mosey.policy.home;
 
+import dev.mosey.policy.home.books.Books;
+import dev.mosey.policy.home.books.TaskKey;
+import dev.mosey.policy.home.books.TaskState;
+import dev.mosey.policy.home.message.BooksReply;
+import dev.mosey.policy.home.message.Decision;
 import dev.mosey.policy.lease.ClockReading;
 import dev.mosey.policy.reason.InterruptionReasons;
 import dev.mosey.protocol.event.BooksEvent.Proof;

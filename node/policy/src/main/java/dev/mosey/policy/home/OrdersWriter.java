@@ -1,5 +1,10 @@
 package dev.mosey.policy.home;
 
+import dev.mosey.policy.home.books.Books;
+import dev.mosey.policy.home.books.MemoryRequests;
+import dev.mosey.policy.home.books.TaskKey;
+import dev.mosey.policy.home.books.TaskState;
+import dev.mosey.policy.home.message.HomeEffect;
 import dev.mosey.policy.lease.ClockReading;
 import dev.mosey.policy.lease.GrantedLeases;
 import dev.mosey.policy.reason.ExitReasons;

@@ -1,5 +1,11 @@
 package dev.mosey.policy.home;
 
+import dev.mosey.policy.home.books.Books;
+import dev.mosey.policy.home.books.TaskKey;
+import dev.mosey.policy.home.books.TaskState;
+import dev.mosey.policy.home.message.BooksCommand;
+import dev.mosey.policy.home.message.Decision;
+import dev.mosey.policy.home.message.HomeEffect;
 import dev.mosey.policy.reason.ExitReasons;
 import dev.mosey.protocol.event.BooksEvent;
 import dev.mosey.protocol.event.BooksEvent.Delivery;

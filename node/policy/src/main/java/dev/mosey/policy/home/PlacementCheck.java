@@ -1,5 +1,16 @@
 package dev.mosey.policy.home;
 
+import dev.mosey.policy.home.books.Books;
+import dev.mosey.policy.home.books.Job;
+import dev.mosey.policy.home.books.QueueOrder;
+import dev.mosey.policy.home.books.TaskKey;
+import dev.mosey.policy.home.books.TaskRangeSet;
+import dev.mosey.policy.home.books.TaskState;
+import dev.mosey.policy.home.books.UserLoads;
+import dev.mosey.policy.home.message.Assignment;
+import dev.mosey.policy.home.message.BooksCommand;
+import dev.mosey.policy.home.message.BooksReply;
+import dev.mosey.policy.home.message.Decision;
 import dev.mosey.policy.lease.ClockReading;
 import dev.mosey.protocol.event.BooksEvent;
 import dev.mosey.protocol.event.BooksEvent.Run;

@@ -1,6 +1,11 @@
 package dev.mosey.policy.home;
 
 import dev.mosey.policy.end.ExitClassifier;
+import dev.mosey.policy.home.books.Books;
+import dev.mosey.policy.home.books.MemoryRequests;
+import dev.mosey.policy.home.books.TaskKey;
+import dev.mosey.policy.home.books.TaskState;
+import dev.mosey.policy.home.message.Decision;
 import dev.mosey.policy.lease.ClockReading;
 import dev.mosey.policy.lease.GrantedLeases;
 import dev.mosey.policy.reason.InterruptionReasons;

@@ -1,6 +1,10 @@
 package dev.mosey.policy.home;
 
-import dev.mosey.policy.home.UserLimits.Limit;
+import dev.mosey.policy.home.books.Books;
+import dev.mosey.policy.home.books.Job;
+import dev.mosey.policy.home.books.UserLimits;
+import dev.mosey.policy.home.books.UserLimits.Limit;
+import dev.mosey.policy.home.message.Decision;
 import dev.mosey.policy.load.Loads;
 import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.job.Resources;

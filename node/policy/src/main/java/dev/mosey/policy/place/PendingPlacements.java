@@ -1,7 +1,7 @@
 package dev.mosey.policy.place;
 
-import dev.mosey.policy.home.Assignment;
-import dev.mosey.policy.home.QueueHead;
+import dev.mosey.policy.home.message.Assignment;
+import dev.mosey.policy.home.queue.QueueHead;
 import dev.mosey.protocol.event.BooksEvent.Run;
 import java.util.ArrayList;
 import java.util.BitSet;

@@ -2,8 +2,8 @@ package dev.mosey.policy.place;
 
 import dev.mosey.policy.balance.BalancePolicy;
 import dev.mosey.policy.balance.NodeState;
-import dev.mosey.policy.home.Assignment;
-import dev.mosey.policy.home.QueueHead;
+import dev.mosey.policy.home.message.Assignment;
+import dev.mosey.policy.home.queue.QueueHead;
 import dev.mosey.protocol.event.BooksEvent.Run;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.JobSpec;

@@ -1,6 +1,6 @@
 package dev.mosey.policy.place;
 
-import dev.mosey.policy.home.QueueHead;
+import dev.mosey.policy.home.queue.QueueHead;
 import dev.mosey.protocol.id.JobId;
 
 /**

@@ -1,7 +1,7 @@
 package dev.mosey.policy.place;
 
 import dev.mosey.policy.balance.NodeState;
-import dev.mosey.policy.home.QueueHead;
+import dev.mosey.policy.home.queue.QueueHead;
 import dev.mosey.protocol.id.JobId;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.Resources;

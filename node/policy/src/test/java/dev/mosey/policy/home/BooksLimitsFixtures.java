@@ -2,16 +2,17 @@ package dev.mosey.policy.home;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mosey.policy.home.books.BooksLimits;
 import java.lang.reflect.RecordComponent;
 import java.util.Arrays;
 import java.util.Map;
 
 /** Creates {@link BooksLimits} with selected defaults overridden. */
-final class BooksLimitsFixtures {
+public final class BooksLimitsFixtures {
   private BooksLimitsFixtures() {}
 
   /** Returns the default limits with the given overrides, keyed by record component name. */
-  static BooksLimits with(Map<String, ?> overrides) {
+  public static BooksLimits with(Map<String, ?> overrides) {
     RecordComponent[] components = BooksLimits.class.getRecordComponents();
     assertThat(components).extracting(RecordComponent::getName).containsAll(overrides.keySet());
     try {

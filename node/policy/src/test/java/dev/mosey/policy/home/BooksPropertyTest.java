@@ -2,6 +2,16 @@ package dev.mosey.policy.home;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mosey.policy.home.books.Books;
+import dev.mosey.policy.home.books.BooksLimits;
+import dev.mosey.policy.home.books.BooksSnapshot;
+import dev.mosey.policy.home.books.Job;
+import dev.mosey.policy.home.books.ListSortKey;
+import dev.mosey.policy.home.books.TaskKey;
+import dev.mosey.policy.home.books.TaskState;
+import dev.mosey.policy.home.message.Assignment;
+import dev.mosey.policy.home.message.BooksCommand;
+import dev.mosey.policy.home.message.Decision;
 import dev.mosey.policy.lease.SafetyRules;
 import dev.mosey.protocol.event.BooksEvent;
 import dev.mosey.protocol.event.BooksEvent.Outcome;

@@ -8,6 +8,9 @@ import static dev.mosey.policy.home.JobFixtures.HOME;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mosey.policy.balance.MachineCompatibility;
+import dev.mosey.policy.home.books.TaskState;
+import dev.mosey.policy.home.message.BooksCommand;
+import dev.mosey.policy.home.message.HomeEffect;
 import dev.mosey.policy.reason.InterruptionReasons;
 import dev.mosey.protocol.event.BooksEvent;
 import dev.mosey.protocol.event.BooksEvent.Run;

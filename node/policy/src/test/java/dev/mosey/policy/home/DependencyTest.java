@@ -5,6 +5,12 @@ import static dev.mosey.policy.home.JobFixtures.BETA;
 import static dev.mosey.policy.home.JobFixtures.HOME;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mosey.policy.home.books.Job;
+import dev.mosey.policy.home.message.Assignment;
+import dev.mosey.policy.home.message.BooksCommand;
+import dev.mosey.policy.home.message.BooksReply;
+import dev.mosey.policy.home.message.HomeEffect;
+import dev.mosey.policy.home.queue.PendingReason;
 import dev.mosey.policy.reason.PendingReasons;
 import dev.mosey.protocol.event.BooksEvent.Outcome;
 import dev.mosey.protocol.event.BooksEvent.Run;

@@ -7,6 +7,10 @@ import static dev.mosey.policy.home.JobFixtures.BETA;
 import static dev.mosey.policy.home.JobFixtures.GAMMA;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mosey.policy.home.books.BooksLimits;
+import dev.mosey.policy.home.books.Job;
+import dev.mosey.policy.home.message.BooksCommand;
+import dev.mosey.policy.home.message.BooksReply;
 import dev.mosey.protocol.api.JobView.State;
 import dev.mosey.protocol.event.BooksEvent;
 import dev.mosey.protocol.job.Cause;

@@ -1,5 +1,13 @@
 package dev.mosey.policy.home;
 
+import dev.mosey.policy.home.books.Books;
+import dev.mosey.policy.home.books.BooksLimits;
+import dev.mosey.policy.home.books.TaskState;
+import dev.mosey.policy.home.message.Assignment;
+import dev.mosey.policy.home.message.BatchResult;
+import dev.mosey.policy.home.message.BooksCommand;
+import dev.mosey.policy.home.message.BooksReply;
+import dev.mosey.policy.home.message.HomeEffect;
 import dev.mosey.policy.lease.ClockReading;
 import dev.mosey.policy.lease.LeaseRules;
 import dev.mosey.policy.lease.SafetyRules;
@@ -22,40 +30,40 @@ import java.util.List;
 import java.util.Map;
 
 /** Drives a {@link HomeMachine} with a manual clock and records its journal and effects. */
-final class HomeMachineFixture {
-  static final long LEASE_MILLIS = 10_000;
-  static final LeaseRules LEASE_RULES = new LeaseRules(0.01, 0);
+public final class HomeMachineFixture {
+  public static final long LEASE_MILLIS = 10_000;
+  public static final LeaseRules LEASE_RULES = new LeaseRules(0.01, 0);
 
-  final List<BooksEvent> journal = new ArrayList<>();
-  final List<HomeEffect> effects = new ArrayList<>();
-  HomeMachine machine;
-  long nowMillis = 1_000_000;
+  public final List<BooksEvent> journal = new ArrayList<>();
+  public final List<HomeEffect> effects = new ArrayList<>();
+  public HomeMachine machine;
+  public long nowMillis = 1_000_000;
   private long session = 1;
   private final Map<NodeName, Long> reportSeqs = new HashMap<>();
   private final BooksLimits limits;
   private final LeaseRules rules;
 
-  HomeMachineFixture() {
+  public HomeMachineFixture() {
     this(BooksLimits.DEFAULTS);
   }
 
-  HomeMachineFixture(BooksLimits limits) {
+  public HomeMachineFixture(BooksLimits limits) {
     this(limits, LEASE_RULES);
   }
 
-  HomeMachineFixture(BooksLimits limits, LeaseRules rules) {
+  public HomeMachineFixture(BooksLimits limits, LeaseRules rules) {
     this.limits = limits;
     this.rules = rules;
     machine = new HomeMachine(new Books(JobFixtures.HOME, limits), rules, SafetyRules.SAFE, now());
     open();
   }
 
-  ClockReading now() {
+  public ClockReading now() {
     return new ClockReading(nowMillis + 1_000_000_000, nowMillis);
   }
 
   /** Simulates a restart: discards the in-memory state and replays the journal. */
-  void restart() {
+  public void restart() {
     Books books = new Books(JobFixtures.HOME, limits);
     journal.forEach(books::apply);
     machine = new HomeMachine(books, rules, SafetyRules.SAFE, now());
@@ -63,7 +71,7 @@ final class HomeMachineFixture {
   }
 
   /** Replaces the journal with the backup and starts a new session. */
-  void restoreFrom(List<BooksEvent> backup) {
+  public void restoreFrom(List<BooksEvent> backup) {
     journal.clear();
     journal.addAll(backup);
     Books books = new Books(JobFixtures.HOME, limits);
@@ -76,7 +84,7 @@ final class HomeMachineFixture {
   /**
    * Opens the job records with the backup flag, which a restored node passes for its whole session.
    */
-  void openFromBackup() {
+  public void openFromBackup() {
     run(new BooksCommand.Open(new HostId(JobFixtures.HOME, session), "store", true, true));
   }
 
@@ -84,7 +92,7 @@ final class HomeMachineFixture {
     run(new BooksCommand.Open(new HostId(JobFixtures.HOME, 1), "store", false));
   }
 
-  BooksReply run(BooksCommand command) {
+  public BooksReply run(BooksCommand command) {
     effects.clear();
     BatchResult result = machine.processBatch(List.of(command), now());
     journal.addAll(result.events());
@@ -99,11 +107,11 @@ final class HomeMachineFixture {
     return List.copyOf(journal.subList(startIndex, journal.size()));
   }
 
-  long submit(JobSpec spec) {
+  public long submit(JobSpec spec) {
     return ((BooksReply.Accepted) run(new BooksCommand.Submit(null, spec, false))).id().number();
   }
 
-  BooksReply place(long job, HostId host, int... positions) {
+  public BooksReply place(long job, HostId host, int... positions) {
     List<Run> ranges = new ArrayList<>();
     for (int position : positions) {
       ranges.add(Run.of(position));
@@ -111,7 +119,7 @@ final class HomeMachineFixture {
     return run(new BooksCommand.Place(List.of(new Assignment(job, ranges, host))));
   }
 
-  List<BooksEvent> report(HostId host, Report.Guest... guests) {
+  public List<BooksEvent> report(HostId host, Report.Guest... guests) {
     long seq = reportSeqs.merge(host.node(), 1L, Long::sum);
     return runForEvents(new BooksCommand.HostReport(new Report(host, seq, null, List.of(guests))));
   }
@@ -132,7 +140,7 @@ final class HomeMachineFixture {
   }
 
   /** Returns the orders that the last command sent to the host. */
-  List<Order> orders(HostId host) {
+  public List<Order> orders(HostId host) {
     List<Order> orders = new ArrayList<>();
     for (HomeEffect effect : effects) {
       if (effect instanceof HomeEffect.SendOrders(NodeName to, Orders message)
@@ -143,31 +151,31 @@ final class HomeMachineFixture {
     return orders;
   }
 
-  TaskState task(long job, int position) {
+  public TaskState task(long job, int position) {
     return machine.books().job(job).taskState(position);
   }
 
-  static ProcessId id(long job) {
+  public static ProcessId id(long job) {
     return new ProcessId(JobFixtures.HOME, job, ProcessId.SINGLE);
   }
 
-  static Report.Guest guest(long job, int incarnation, GuestState state) {
+  public static Report.Guest guest(long job, int incarnation, GuestState state) {
     return Report.Guest.of(id(job), incarnation, state);
   }
 
-  static GuestState running() {
+  public static GuestState running() {
     return new GuestState.Running(1, null);
   }
 
-  static GuestState exited(int exitCode) {
+  public static GuestState exited(int exitCode) {
     return new GuestState.Ended(Exit.code(exitCode), OutputEnds.NONE, 1, 2);
   }
 
-  static GuestState leftHost(Image image) {
+  public static GuestState leftHost(Image image) {
     return new GuestState.Left(image, OutputEnds.NONE, "left");
   }
 
-  static GuestState moveRequested(int moveNumber, HostId target, Image image) {
+  public static GuestState moveRequested(int moveNumber, HostId target, Image image) {
     return new GuestState.AsksToMove(moveNumber, target, image, OutputEnds.NONE, "hand", 0, 5);
   }
 }

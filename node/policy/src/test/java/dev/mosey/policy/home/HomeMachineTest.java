@@ -11,6 +11,11 @@ import static dev.mosey.policy.home.JobFixtures.GAMMA;
 import static dev.mosey.policy.home.JobFixtures.HOME;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mosey.policy.home.books.BooksLimits;
+import dev.mosey.policy.home.books.Job;
+import dev.mosey.policy.home.books.TaskState;
+import dev.mosey.policy.home.message.BooksCommand;
+import dev.mosey.policy.home.message.HomeEffect;
 import dev.mosey.policy.lease.LeaseRules;
 import dev.mosey.protocol.api.JobView.State;
 import dev.mosey.protocol.event.BooksEvent;

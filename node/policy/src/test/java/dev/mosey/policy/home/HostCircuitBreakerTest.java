@@ -7,6 +7,12 @@ import static dev.mosey.policy.home.JobFixtures.GAMMA;
 import static dev.mosey.policy.home.JobFixtures.HOME;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mosey.policy.home.books.BooksLimits;
+import dev.mosey.policy.home.books.Job;
+import dev.mosey.policy.home.message.Assignment;
+import dev.mosey.policy.home.message.BooksCommand;
+import dev.mosey.policy.home.message.BooksReply;
+import dev.mosey.policy.home.message.HomeEffect;
 import dev.mosey.policy.reason.NodeReasons;
 import dev.mosey.protocol.event.BooksEvent.Run;
 import dev.mosey.protocol.id.HostId;

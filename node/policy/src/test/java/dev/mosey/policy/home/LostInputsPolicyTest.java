@@ -4,6 +4,9 @@ import static dev.mosey.policy.home.JobFixtures.BETA;
 import static dev.mosey.policy.home.JobFixtures.GAMMA;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mosey.policy.home.books.RecordedExit;
+import dev.mosey.policy.home.message.BooksCommand;
+import dev.mosey.policy.home.message.HomeEffect;
 import dev.mosey.protocol.event.BooksEvent.Outcome;
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.JobId;

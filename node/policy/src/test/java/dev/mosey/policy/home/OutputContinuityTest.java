@@ -7,6 +7,8 @@ import static dev.mosey.policy.home.JobFixtures.GAMMA;
 import static dev.mosey.policy.home.JobFixtures.HOME;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mosey.policy.home.books.TaskState;
+import dev.mosey.policy.home.message.BooksCommand;
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.job.Blob;
 import dev.mosey.protocol.job.Exit;

@@ -7,6 +7,14 @@ import static dev.mosey.policy.home.JobFixtures.BETA;
 import static dev.mosey.policy.home.JobFixtures.GAMMA;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mosey.policy.home.books.Books;
+import dev.mosey.policy.home.books.BooksLimits;
+import dev.mosey.policy.home.message.Assignment;
+import dev.mosey.policy.home.message.BooksCommand;
+import dev.mosey.policy.home.message.BooksReply;
+import dev.mosey.policy.home.message.HomeEffect;
+import dev.mosey.policy.home.queue.PendingReason;
+import dev.mosey.policy.home.queue.QueueHead;
 import dev.mosey.policy.reason.PendingReasons;
 import dev.mosey.protocol.event.BooksEvent;
 import dev.mosey.protocol.event.BooksEvent.Run;

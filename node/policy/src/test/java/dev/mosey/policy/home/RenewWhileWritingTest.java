@@ -7,6 +7,11 @@ import static dev.mosey.policy.home.HomeMachineFixture.running;
 import static dev.mosey.policy.home.JobFixtures.BETA;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mosey.policy.home.books.Books;
+import dev.mosey.policy.home.books.BooksLimits;
+import dev.mosey.policy.home.message.Assignment;
+import dev.mosey.policy.home.message.BooksCommand;
+import dev.mosey.policy.home.message.HomeEffect;
 import dev.mosey.policy.lease.SafetyRules;
 import dev.mosey.protocol.event.BooksEvent;
 import dev.mosey.protocol.wire.Orders.Order;

@@ -6,6 +6,7 @@ import static dev.mosey.policy.home.JobFixtures.BETA;
 import static dev.mosey.policy.home.JobFixtures.HOME;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mosey.policy.home.message.BooksCommand;
 import dev.mosey.protocol.id.BooksId;
 import dev.mosey.protocol.wire.Report;
 import java.util.List;

@@ -7,6 +7,15 @@ import static dev.mosey.policy.home.JobFixtures.GAMMA;
 import static dev.mosey.policy.home.JobFixtures.HOME;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mosey.policy.home.books.BooksLimits;
+import dev.mosey.policy.home.books.Job;
+import dev.mosey.policy.home.books.RecordedExit;
+import dev.mosey.policy.home.books.TaskState;
+import dev.mosey.policy.home.message.BooksCommand;
+import dev.mosey.policy.home.message.BooksReply;
+import dev.mosey.policy.home.message.HomeEffect;
+import dev.mosey.policy.home.queue.PendingReason;
+import dev.mosey.policy.home.queue.QueueHead;
 import dev.mosey.policy.reason.InterruptionReasons;
 import dev.mosey.policy.reason.NodeReasons;
 import dev.mosey.policy.reason.PendingReasons;

@@ -5,6 +5,9 @@ import static dev.mosey.policy.home.HomeMachineFixture.running;
 import static dev.mosey.policy.home.JobFixtures.BETA;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mosey.policy.home.books.Job;
+import dev.mosey.policy.home.books.TaskRangeSet;
+import dev.mosey.policy.home.message.BooksCommand;
 import dev.mosey.protocol.api.JobView.State;
 import dev.mosey.protocol.event.BooksEvent.Run;
 import dev.mosey.protocol.id.ProcessId;

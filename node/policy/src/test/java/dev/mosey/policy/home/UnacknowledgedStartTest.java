@@ -6,6 +6,8 @@ import static dev.mosey.policy.home.HomeMachineFixture.running;
 import static dev.mosey.policy.home.JobFixtures.BETA;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mosey.policy.home.message.BooksCommand;
+import dev.mosey.policy.home.queue.QueueHead;
 import dev.mosey.protocol.event.BooksEvent;
 import dev.mosey.protocol.event.BooksEvent.Proof;
 import dev.mosey.protocol.job.Cause;

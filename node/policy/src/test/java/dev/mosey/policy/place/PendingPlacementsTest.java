@@ -3,8 +3,8 @@ package dev.mosey.policy.place;
 import static dev.mosey.policy.place.PlacementFixtures.head;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mosey.policy.home.Assignment;
-import dev.mosey.policy.home.QueueHead;
+import dev.mosey.policy.home.message.Assignment;
+import dev.mosey.policy.home.queue.QueueHead;
 import dev.mosey.protocol.event.BooksEvent.Run;
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.NodeName;

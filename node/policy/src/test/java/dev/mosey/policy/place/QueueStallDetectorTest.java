@@ -3,7 +3,7 @@ package dev.mosey.policy.place;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mosey.policy.home.JobFixtures;
-import dev.mosey.policy.home.QueueHead;
+import dev.mosey.policy.home.queue.QueueHead;
 import dev.mosey.protocol.event.BooksEvent.Run;
 import dev.mosey.protocol.id.JobId;
 import java.util.ArrayList;

@@ -7,8 +7,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mosey.policy.balance.BalancePolicy;
 import dev.mosey.policy.balance.OpportunityCostPolicy;
-import dev.mosey.policy.home.Assignment;
-import dev.mosey.policy.home.QueueHead;
+import dev.mosey.policy.home.message.Assignment;
+import dev.mosey.policy.home.queue.QueueHead;
 import dev.mosey.policy.tune.Tunes;
 import dev.mosey.protocol.id.NodeName;
 import java.util.List;

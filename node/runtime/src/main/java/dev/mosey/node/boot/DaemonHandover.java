@@ -1,8 +1,8 @@
 package dev.mosey.node.boot;
 
-import dev.mosey.node.host.HostHandoverState;
+import dev.mosey.node.host.workload.HostHandoverState;
 import dev.mosey.node.keeper.ProcessExec;
-import dev.mosey.node.store.AtomicFile;
+import dev.mosey.node.store.disk.AtomicFile;
 import dev.mosey.protocol.json.Json;
 import java.io.File;
 import java.io.IOException;

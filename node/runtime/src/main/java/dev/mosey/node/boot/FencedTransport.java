@@ -1,7 +1,7 @@
 package dev.mosey.node.boot;
 
 import dev.mosey.node.cluster.Transport;
-import dev.mosey.node.store.BooksStore;
+import dev.mosey.node.store.table.BooksStore;
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.wire.Orders;

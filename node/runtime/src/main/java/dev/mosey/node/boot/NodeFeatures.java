@@ -1,11 +1,11 @@
 package dev.mosey.node.boot;
 
 import dev.mosey.node.config.NodeSettings;
-import dev.mosey.node.host.HostSettings;
-import dev.mosey.node.host.LiveProbe;
+import dev.mosey.node.host.live.LiveProbe;
+import dev.mosey.node.host.workload.HostSettings;
 import dev.mosey.node.keeper.Keeper;
 import dev.mosey.node.keeper.WorkloadCgroups;
-import dev.mosey.node.store.StoreSettings;
+import dev.mosey.node.store.disk.StoreSettings;
 import dev.mosey.protocol.api.FeaturesView.OfNode;
 import java.io.File;
 import java.nio.file.Files;

@@ -1,6 +1,6 @@
 package dev.mosey.node.boot;
 
-import dev.mosey.node.store.OutputStore;
+import dev.mosey.node.store.output.OutputStore;
 import dev.mosey.protocol.id.ProcessId;
 import java.util.Collection;
 import java.util.Set;

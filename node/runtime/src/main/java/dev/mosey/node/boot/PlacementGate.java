@@ -1,6 +1,6 @@
 package dev.mosey.node.boot;
 
-import dev.mosey.node.store.DataDirectory;
+import dev.mosey.node.store.disk.DataDirectory;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 

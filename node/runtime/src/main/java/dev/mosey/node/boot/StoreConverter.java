@@ -1,9 +1,9 @@
 package dev.mosey.node.boot;
 
 import dev.mosey.node.config.NodeSettings;
-import dev.mosey.node.store.SharedSettings;
+import dev.mosey.node.config.SharedSettings;
 import dev.mosey.node.store.StoreConversion;
-import dev.mosey.node.store.StoreException;
+import dev.mosey.node.store.disk.StoreException;
 import java.io.PrintStream;
 import java.security.SecureRandom;
 

@@ -2,12 +2,6 @@ package dev.mosey.node.config;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
-import dev.mosey.node.files.daemon.FilesSettings;
-import dev.mosey.node.gateway.GatewaySettings;
-import dev.mosey.node.keeper.KeeperSettings;
-import dev.mosey.node.load.LoadSettings;
-import dev.mosey.node.schedule.ScheduleSettings;
-import dev.mosey.node.store.SharedSettings;
 import dev.mosey.protocol.id.NodeName;
 import java.nio.file.Path;
 import java.util.Set;

@@ -1,9 +1,8 @@
 package dev.mosey.node.config;
 
-import dev.mosey.node.store.SharedSettings;
-import dev.mosey.policy.home.BooksLimits;
 import dev.mosey.policy.home.HostCircuitBreaker;
-import dev.mosey.policy.home.UserLimits;
+import dev.mosey.policy.home.books.BooksLimits;
+import dev.mosey.policy.home.books.UserLimits;
 import dev.mosey.policy.host.HostPolicySettings;
 import dev.mosey.policy.lease.LeaseRules;
 import java.time.Duration;

@@ -4,25 +4,59 @@ import dev.mosey.node.cluster.ClusterKey;
 import dev.mosey.node.cluster.ClusterLifecycle;
 import dev.mosey.node.cluster.Transport;
 import dev.mosey.node.config.ConfigProblems;
+import dev.mosey.node.config.GatewaySettings;
 import dev.mosey.node.config.MultiUserSettings;
 import dev.mosey.node.files.JobFiles;
-import dev.mosey.node.files.Resumption;
 import dev.mosey.node.files.SubmitterFiles;
 import dev.mosey.node.files.daemon.FileService;
-import dev.mosey.node.home.FinishedResults;
+import dev.mosey.node.files.daemon.Resumption;
+import dev.mosey.node.gateway.auth.KeyApi;
+import dev.mosey.node.gateway.events.Events;
+import dev.mosey.node.gateway.http.HttpServer;
+import dev.mosey.node.gateway.jobs.DirectoriesApi;
+import dev.mosey.node.gateway.jobs.FileAccessExplainer;
+import dev.mosey.node.gateway.jobs.HistoryTotalsApi;
+import dev.mosey.node.gateway.jobs.JobsApi;
+import dev.mosey.node.gateway.jobs.MigrateApi;
+import dev.mosey.node.gateway.jobs.MovesApi;
+import dev.mosey.node.gateway.jobs.ProcessApi;
+import dev.mosey.node.gateway.jobs.RollbackApi;
+import dev.mosey.node.gateway.jobs.SharesApi;
+import dev.mosey.node.gateway.nodes.FeaturesApi;
+import dev.mosey.node.gateway.nodes.ForgetNodeApi;
+import dev.mosey.node.gateway.nodes.LinksApi;
+import dev.mosey.node.gateway.nodes.LoadHistoryApi;
+import dev.mosey.node.gateway.nodes.NodesApi;
+import dev.mosey.node.gateway.nodes.PartnersApi;
+import dev.mosey.node.gateway.nodes.TunesApi;
+import dev.mosey.node.gateway.query.ActorQueries;
+import dev.mosey.node.gateway.query.ClusterQueries;
+import dev.mosey.node.gateway.query.HomeReader;
+import dev.mosey.node.gateway.query.JobNumbers;
+import dev.mosey.node.gateway.query.PeerGateways;
+import dev.mosey.node.gateway.query.TaskUsageHistories;
+import dev.mosey.node.gateway.route.Api;
+import dev.mosey.node.gateway.route.ApiException;
+import dev.mosey.node.gateway.route.ApiRequest;
+import dev.mosey.node.gateway.route.ApiResponse;
+import dev.mosey.node.gateway.route.OpenApi;
+import dev.mosey.node.gateway.submit.SubmitApi;
+import dev.mosey.node.gateway.submit.SubmitDirectoryCheck;
+import dev.mosey.node.gateway.submit.SubmitRules;
 import dev.mosey.node.home.Home;
-import dev.mosey.node.home.JobHistory;
+import dev.mosey.node.home.history.JobHistory;
+import dev.mosey.node.home.output.FinishedResults;
 import dev.mosey.node.host.LinkProbe;
 import dev.mosey.node.host.ProcessHost;
 import dev.mosey.node.load.LoadMonitor;
 import dev.mosey.node.schedule.Scheduler;
 import dev.mosey.node.schedule.TaskOutcome;
-import dev.mosey.node.store.BlobStore;
-import dev.mosey.node.store.OutputStore;
+import dev.mosey.node.store.blob.BlobStore;
+import dev.mosey.node.store.output.OutputStore;
 import dev.mosey.node.stream.AttachedStreams;
 import dev.mosey.node.stream.BlobFetcher;
 import dev.mosey.node.user.Users;
-import dev.mosey.policy.home.BooksCommand;
+import dev.mosey.policy.home.message.BooksCommand;
 import dev.mosey.policy.tune.Tunes;
 import dev.mosey.protocol.api.FeaturesView;
 import dev.mosey.protocol.id.BooksId;
@@ -81,8 +115,8 @@ public final class Gateway {
      *
      * @param directory the local path of the lost node's data directory
      * @return the name of the adopted home
-     * @throws dev.mosey.node.store.StoreException with a one-line message if the job records cannot
-     *     be opened
+     * @throws dev.mosey.node.store.disk.StoreException with a one-line message if the job records
+     *     cannot be opened
      */
     NodeName adopt(Path directory);
   }
@@ -109,7 +143,7 @@ public final class Gateway {
    * @param directoryLimits the size limits for a directory that is transferred between nodes
    */
   public record Blobs(BlobStore store, BlobFetcher fetcher, DirectoryImage.Bounds directoryLimits) {
-    boolean has(Blob blob) {
+    public boolean has(Blob blob) {
       return store.has(blob.sha256());
     }
   }

@@ -1,6 +1,25 @@
 package dev.mosey.node.gateway;
 
 import dev.mosey.node.cluster.MembershipView;
+import dev.mosey.node.config.GatewaySettings;
+import dev.mosey.node.gateway.auth.AccessCheck;
+import dev.mosey.node.gateway.auth.AuditLog;
+import dev.mosey.node.gateway.auth.Authenticator;
+import dev.mosey.node.gateway.events.ClusterFeed;
+import dev.mosey.node.gateway.events.EventStream;
+import dev.mosey.node.gateway.http.AttachedApi;
+import dev.mosey.node.gateway.http.HttpServer;
+import dev.mosey.node.gateway.http.ManagementRoutes;
+import dev.mosey.node.gateway.http.Uploads;
+import dev.mosey.node.gateway.http.WebPage;
+import dev.mosey.node.gateway.jobs.JobsApi;
+import dev.mosey.node.gateway.metrics.Health;
+import dev.mosey.node.gateway.metrics.Metrics;
+import dev.mosey.node.gateway.metrics.RequestTimer;
+import dev.mosey.node.gateway.query.ActorQueries;
+import dev.mosey.node.gateway.query.ClusterQueries;
+import dev.mosey.node.gateway.route.Api;
+import dev.mosey.node.gateway.route.ApiException;
 import dev.mosey.node.home.Home;
 import dev.mosey.policy.right.Principal;
 import java.nio.charset.StandardCharsets;

@@ -1,6 +1,9 @@
 package dev.mosey.node.home;
 
 import dev.mosey.node.config.HomeSettings;
+import dev.mosey.node.home.journal.BooksRecord;
+import dev.mosey.node.home.journal.HomeSnapshot;
+import dev.mosey.node.home.journal.PersistentHomeState;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;

@@ -1,7 +1,8 @@
 package dev.mosey.node.home;
 
-import dev.mosey.policy.home.Books;
+import dev.mosey.node.home.history.HistoryRow;
 import dev.mosey.policy.home.HomeLinks;
+import dev.mosey.policy.home.books.Books;
 import dev.mosey.protocol.event.BooksEvent;
 import dev.mosey.protocol.id.ProcessId;
 import java.util.ArrayList;

@@ -1,8 +1,12 @@
 package dev.mosey.node.home;
 
-import dev.mosey.node.store.StoreException;
-import dev.mosey.policy.home.BooksCommand;
-import dev.mosey.policy.home.HomeEffect;
+import dev.mosey.node.home.history.JobHistory;
+import dev.mosey.node.home.output.EarlyResults;
+import dev.mosey.node.home.output.OutputCopies;
+import dev.mosey.node.home.output.SlurmOutputFiles;
+import dev.mosey.node.store.disk.StoreException;
+import dev.mosey.policy.home.message.BooksCommand;
+import dev.mosey.policy.home.message.HomeEffect;
 import dev.mosey.policy.reason.ExitReasons;
 import dev.mosey.protocol.id.JobId;
 import dev.mosey.protocol.id.ProcessId;

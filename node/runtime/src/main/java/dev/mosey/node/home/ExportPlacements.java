@@ -1,8 +1,9 @@
 package dev.mosey.node.home;
 
-import dev.mosey.policy.home.Books;
-import dev.mosey.policy.home.TaskKey;
-import dev.mosey.policy.home.TaskState;
+import dev.mosey.node.home.output.OutputStart;
+import dev.mosey.policy.home.books.Books;
+import dev.mosey.policy.home.books.TaskKey;
+import dev.mosey.policy.home.books.TaskState;
 import dev.mosey.protocol.id.ProcessId;
 import java.util.HashMap;
 import java.util.List;

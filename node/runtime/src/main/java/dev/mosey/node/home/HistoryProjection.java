@@ -1,7 +1,10 @@
 package dev.mosey.node.home;
 
-import dev.mosey.node.store.HistoryStore;
-import dev.mosey.node.store.StoreException;
+import dev.mosey.node.home.events.CompletionNotifier;
+import dev.mosey.node.home.history.HistoryRow;
+import dev.mosey.node.home.output.OutputCopies;
+import dev.mosey.node.store.disk.StoreException;
+import dev.mosey.node.store.table.HistoryStore;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
@@ -91,17 +94,17 @@ final class HistoryProjection implements AutoCloseable {
 
   private void write(List<Batch> group) throws InterruptedException {
     List<HistoryStore.Entry> entries = new ArrayList<>();
-    boolean isAwaited = false;
+    boolean hasWaiters = false;
     for (Batch batch : group) {
       for (HistoryRow row : batch.rows) {
         HistoryStore.Entry entry = copies.copy(row).toEntry();
         entries.add(entry);
-        isAwaited |= entry.open() || row.isAwaited();
+        hasWaiters |= entry.open() || row.hasWaiters();
       }
     }
     long sequenceNumber = group.getLast().sequenceNumber;
     long backoffMillis = RETRY_MILLIS_MIN;
-    while (!tryPut(entries, sequenceNumber, isAwaited)) {
+    while (!tryPut(entries, sequenceNumber, hasWaiters)) {
       if (isClosing) {
         return;
       }
@@ -118,9 +121,10 @@ final class HistoryProjection implements AutoCloseable {
    * Returns true once the entries are durable, or false if the write was rejected because the disk
    * or the write queue is full.
    */
-  private boolean tryPut(List<HistoryStore.Entry> entries, long sequenceNumber, boolean isAwaited) {
+  private boolean tryPut(
+      List<HistoryStore.Entry> entries, long sequenceNumber, boolean hasWaiters) {
     try {
-      store.put(entries, sequenceNumber, isAwaited).join();
+      store.put(entries, sequenceNumber, hasWaiters).join();
       return true;
     } catch (CompletionException e) {
       if (e.getCause() instanceof StoreException cause) {

@@ -1,8 +1,9 @@
 package dev.mosey.node.home;
 
-import dev.mosey.policy.home.BooksCommand;
-import dev.mosey.policy.home.BooksReply;
-import dev.mosey.policy.home.QueueHead;
+import dev.mosey.node.home.journal.PersistentHomeState;
+import dev.mosey.policy.home.message.BooksCommand;
+import dev.mosey.policy.home.message.BooksReply;
+import dev.mosey.policy.home.queue.QueueHead;
 import dev.mosey.protocol.api.EventView;
 import dev.mosey.protocol.id.BooksId;
 import dev.mosey.protocol.id.NodeName;
@@ -133,7 +134,7 @@ public final class Home {
    * @param heads the first jobs that are eligible to start, in queue order
    * @param waiting the total number of pending tasks
    * @param unreachableHosts the hosts whose capacity offers are no longer valid; see {@link
-   *     dev.mosey.policy.home.HomeEffect.QueueChanged}
+   *     dev.mosey.policy.home.message.HomeEffect.QueueChanged}
    * @param usageByUser the fair-share usage at this home, for a bounded number of users
    * @param loads the allocation and demand at this home, for a bounded number of users; empty if no
    *     user limits are set

@@ -3,14 +3,15 @@ package dev.mosey.node.home;
 import dev.mosey.node.cluster.Transport;
 import dev.mosey.node.config.BootClock;
 import dev.mosey.node.config.HomeSettings;
-import dev.mosey.node.store.BlobStore;
-import dev.mosey.node.store.DiskSpaceMonitor;
-import dev.mosey.node.store.HistoryStore;
+import dev.mosey.node.home.output.FinishedResults;
 import dev.mosey.node.store.HomeStore;
-import dev.mosey.node.store.OutputStore;
+import dev.mosey.node.store.blob.BlobStore;
+import dev.mosey.node.store.disk.DiskSpaceMonitor;
+import dev.mosey.node.store.output.OutputStore;
+import dev.mosey.node.store.table.HistoryStore;
 import dev.mosey.node.stream.BlobSource;
 import dev.mosey.node.user.Users;
-import dev.mosey.policy.home.BooksLimits;
+import dev.mosey.policy.home.books.BooksLimits;
 import dev.mosey.policy.lease.ClockReading;
 import dev.mosey.policy.lease.LeaseRules;
 import dev.mosey.policy.lease.SafetyRules;
@@ -73,7 +74,7 @@ public record HomeDependencies(
   }
 
   /** Returns the store for images, jars and environments. */
-  BlobStore blobs() {
+  public BlobStore blobs() {
     return store.blobs();
   }
 

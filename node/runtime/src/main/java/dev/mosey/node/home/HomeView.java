@@ -1,13 +1,17 @@
 package dev.mosey.node.home;
 
-import dev.mosey.policy.home.Books;
+import dev.mosey.node.home.history.HistoryRow;
+import dev.mosey.node.home.history.HomeQuery;
+import dev.mosey.node.home.history.JobViews;
+import dev.mosey.node.home.history.ListCursor;
 import dev.mosey.policy.home.BooksView;
 import dev.mosey.policy.home.HomeLinks;
-import dev.mosey.policy.home.Job;
-import dev.mosey.policy.home.PendingReason;
-import dev.mosey.policy.home.QueuePosition;
-import dev.mosey.policy.home.TaskRangeSet;
-import dev.mosey.policy.home.TaskState;
+import dev.mosey.policy.home.books.Books;
+import dev.mosey.policy.home.books.Job;
+import dev.mosey.policy.home.books.TaskRangeSet;
+import dev.mosey.policy.home.books.TaskState;
+import dev.mosey.policy.home.queue.PendingReason;
+import dev.mosey.policy.home.queue.QueuePosition;
 import dev.mosey.policy.lease.ClockReading;
 import dev.mosey.policy.reason.PendingReasons;
 import dev.mosey.protocol.api.JobView;
@@ -190,7 +194,7 @@ public final class HomeView {
   public boolean hasPendingDetails(long jobNumber, int taskIndex) {
     return unprojectedRows.values().stream()
         .flatMap(List::stream)
-        .filter(HistoryRow::isAwaited)
+        .filter(HistoryRow::hasWaiters)
         .map(HistoryRow::id)
         .anyMatch(
             id ->

@@ -1,6 +1,6 @@
 package dev.mosey.node.home;
 
-import dev.mosey.policy.home.BooksCommand.DependencyEnded;
+import dev.mosey.policy.home.message.BooksCommand.DependencyEnded;
 import dev.mosey.protocol.id.JobId;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;

@@ -1,7 +1,10 @@
 package dev.mosey.node.home;
 
-import dev.mosey.node.store.HistoryStore;
-import dev.mosey.node.store.OutputStore;
+import dev.mosey.node.home.history.HistoryRow;
+import dev.mosey.node.home.history.JobHistory;
+import dev.mosey.node.home.journal.LiveReferences;
+import dev.mosey.node.store.output.OutputStore;
+import dev.mosey.node.store.table.HistoryStore;
 import dev.mosey.protocol.api.JobView;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;

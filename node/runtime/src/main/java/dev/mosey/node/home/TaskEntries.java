@@ -2,7 +2,7 @@ package dev.mosey.node.home;
 
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
-import dev.mosey.node.store.BlobStore;
+import dev.mosey.node.store.blob.BlobStore;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.json.Json;

@@ -2,7 +2,7 @@ package dev.mosey.node.host;
 
 import com.fasterxml.jackson.core.type.TypeReference;
 import com.fasterxml.jackson.databind.json.JsonMapper;
-import dev.mosey.node.store.BlobStore;
+import dev.mosey.node.store.blob.BlobStore;
 import dev.mosey.protocol.job.Blob;
 import java.io.IOException;
 import java.io.InputStream;

@@ -1,6 +1,7 @@
 package dev.mosey.node.host;
 
 import dev.mosey.node.host.ProcessHost.Phase;
+import dev.mosey.node.host.checkpoint.ImageChangeRate;
 import dev.mosey.policy.host.Guest;
 import dev.mosey.policy.host.HostMachine;
 import dev.mosey.policy.host.IncomingMigration;

@@ -2,6 +2,9 @@ package dev.mosey.node.host;
 
 import dev.mosey.node.host.ProcessHost.Command;
 import dev.mosey.node.host.ProcessHost.HandoverResult;
+import dev.mosey.node.host.guest.ProcessCommand;
+import dev.mosey.node.host.workload.ErrorMessages;
+import dev.mosey.node.host.workload.HostHandoverState;
 import dev.mosey.node.keeper.Keeper;
 import dev.mosey.node.keeper.KeeperHandoverState;
 import dev.mosey.node.stream.Attachments;

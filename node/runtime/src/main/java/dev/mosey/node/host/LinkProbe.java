@@ -7,7 +7,7 @@ import dev.mosey.node.keeper.WorkloadExit;
 import dev.mosey.node.keeper.WorkloadListener;
 import dev.mosey.node.keeper.WorkloadSpec;
 import dev.mosey.node.keeper.WorkloadStream;
-import dev.mosey.node.store.BlobStore;
+import dev.mosey.node.store.blob.BlobStore;
 import dev.mosey.node.stream.BlobSource;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.Blob;

@@ -1,5 +1,6 @@
 package dev.mosey.node.host;
 
+import dev.mosey.node.host.workload.ErrorMessages;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.Blob;
 import dev.mosey.protocol.wire.Offer;

@@ -3,10 +3,13 @@ package dev.mosey.node.host;
 import dev.mosey.node.cluster.Transport;
 import dev.mosey.node.config.BootClock;
 import dev.mosey.node.files.JobFiles;
-import dev.mosey.node.files.Resumption;
 import dev.mosey.node.files.daemon.HostMounts;
+import dev.mosey.node.files.daemon.Resumption;
+import dev.mosey.node.host.state.HostStateStore;
+import dev.mosey.node.host.workload.HostHandoverState;
+import dev.mosey.node.host.workload.HostSettings;
 import dev.mosey.node.keeper.Keeper;
-import dev.mosey.node.store.BlobStore;
+import dev.mosey.node.store.blob.BlobStore;
 import dev.mosey.node.stream.Attachments;
 import dev.mosey.node.stream.BlobSource;
 import dev.mosey.node.user.Users;
@@ -343,7 +346,7 @@ public final class ProcessHost {
     }
 
     /**
-     * Returns the directory for staged files. Must match {@link WorkDirectory}.
+     * Returns the directory for staged files. Must match {@code WorkDirectory}.
      *
      * @param guestsRoot this node's {@link ProcessHost#directory}
      */

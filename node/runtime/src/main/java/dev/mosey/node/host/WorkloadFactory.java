@@ -2,8 +2,25 @@ package dev.mosey.node.host;
 
 import dev.mosey.node.files.daemon.HostMount;
 import dev.mosey.node.files.daemon.TaskMount;
+import dev.mosey.node.host.checkpoint.BaseImages;
+import dev.mosey.node.host.checkpoint.ImageChangeRate;
+import dev.mosey.node.host.command.CommandWorkload;
+import dev.mosey.node.host.guest.ProcessCommand;
+import dev.mosey.node.host.java.InProcessWorkload;
+import dev.mosey.node.host.java.WorkerPool;
+import dev.mosey.node.host.java.WorkerWorkload;
+import dev.mosey.node.host.live.LiveProbe;
+import dev.mosey.node.host.workload.ErrorMessages;
+import dev.mosey.node.host.workload.GuestFiles;
+import dev.mosey.node.host.workload.HostHandoverState;
+import dev.mosey.node.host.workload.HostSettings;
+import dev.mosey.node.host.workload.MountedFiles;
+import dev.mosey.node.host.workload.Workload;
+import dev.mosey.node.host.workload.WorkloadEvent;
+import dev.mosey.node.host.workload.WorkloadRequest;
+import dev.mosey.node.host.workload.WorkloadServices;
 import dev.mosey.node.keeper.WorkloadEnvironment;
-import dev.mosey.node.store.StoreException;
+import dev.mosey.node.store.disk.StoreException;
 import dev.mosey.node.stream.BaseCopy;
 import dev.mosey.node.user.UnknownUserException;
 import dev.mosey.node.user.Users;
@@ -52,7 +69,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Fetches and verifies the blobs that guests need, and creates their workloads. */
-final class WorkloadFactory {
+public final class WorkloadFactory {
   private static final Logger LOG = LoggerFactory.getLogger(WorkloadFactory.class);
 
   private static final int VERIFIED_ENTRIES_MAX = 1_000;
@@ -535,7 +552,7 @@ final class WorkloadFactory {
   }
 
   /** Fetches an incoming task's blobs and reserves a worker for it. */
-  CompletionStage<Void> prefetch(ProcessId id, JobSpec spec) {
+  public CompletionStage<Void> prefetch(ProcessId id, JobSpec spec) {
     List<Blob> missing = missingBlobs(spec);
     CompletableFuture<Void> blobsReady =
         missing.isEmpty()
@@ -637,14 +654,14 @@ final class WorkloadFactory {
   }
 
   /** Lets the task's reserved worker read the image from which the task will probably resume. */
-  CompletionStage<Void> readAhead(ProcessId id, Image image) {
+  public CompletionStage<Void> readAhead(ProcessId id, Image image) {
     return pool.readAhead(id, image.blob());
   }
 
   /**
    * Converts a preparation failure. A full disk has its own code, so that the image is not blamed.
    */
-  static WorkloadEvent.Refused refusal(Throwable failure) {
+  public static WorkloadEvent.Refused refusal(Throwable failure) {
     Throwable cause = unwrap(failure);
     RefusalCode code =
         StoreException.isDiskFull(cause) ? RefusalCode.NO_SPACE : RefusalCode.NO_IMAGE;

@@ -1,5 +1,6 @@
 package dev.mosey.node.keeper;
 
+import dev.mosey.node.config.KeeperSettings;
 import dev.mosey.node.user.Account;
 import dev.mosey.protocol.job.ByteText;
 import java.nio.ByteBuffer;

@@ -1,6 +1,7 @@
 package dev.mosey.node.keeper;
 
 import dev.mosey.node.config.BootClock;
+import dev.mosey.node.config.KeeperSettings;
 import dev.mosey.protocol.job.ByteText;
 import java.io.IOException;
 import java.nio.file.Files;

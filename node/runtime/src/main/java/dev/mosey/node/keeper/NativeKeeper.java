@@ -1,5 +1,6 @@
 package dev.mosey.node.keeper;
 
+import dev.mosey.node.config.KeeperSettings;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStream;

@@ -2,6 +2,7 @@ package dev.mosey.node.load;
 
 import dev.mosey.node.cluster.Transport;
 import dev.mosey.node.config.BootClock;
+import dev.mosey.node.config.LoadSettings;
 import dev.mosey.node.home.Home;
 import dev.mosey.node.host.ProcessHost;
 import dev.mosey.policy.gossip.GossipPolicy;

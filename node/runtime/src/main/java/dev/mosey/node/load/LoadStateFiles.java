@@ -6,8 +6,8 @@ import static java.nio.file.StandardOpenOption.READ;
 import static java.nio.file.StandardOpenOption.WRITE;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
-import dev.mosey.node.store.AtomicFile;
-import dev.mosey.node.store.StoreException;
+import dev.mosey.node.store.disk.AtomicFile;
+import dev.mosey.node.store.disk.StoreException;
 import dev.mosey.protocol.json.Json;
 import dev.mosey.protocol.load.TuneSet;
 import java.io.IOException;

@@ -1,5 +1,6 @@
 package dev.mosey.node.schedule;
 
+import dev.mosey.node.config.ScheduleSettings;
 import dev.mosey.node.host.ProcessHost.Guests;
 import dev.mosey.node.load.LoadSnapshot;
 import dev.mosey.policy.balance.InFlightLoad;

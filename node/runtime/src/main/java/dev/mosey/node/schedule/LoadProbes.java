@@ -1,8 +1,9 @@
 package dev.mosey.node.schedule;
 
+import dev.mosey.node.config.ScheduleSettings;
 import dev.mosey.policy.balance.BalancePolicy;
 import dev.mosey.policy.balance.NodeState;
-import dev.mosey.policy.home.QueueHead;
+import dev.mosey.policy.home.queue.QueueHead;
 import dev.mosey.policy.place.ProbeSelector;
 import dev.mosey.protocol.id.NodeName;
 import java.util.HashMap;

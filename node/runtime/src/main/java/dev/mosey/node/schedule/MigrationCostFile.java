@@ -2,8 +2,8 @@ package dev.mosey.node.schedule;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.type.TypeReference;
-import dev.mosey.node.store.AtomicFile;
-import dev.mosey.node.store.StoreException;
+import dev.mosey.node.store.disk.AtomicFile;
+import dev.mosey.node.store.disk.StoreException;
 import dev.mosey.policy.balance.LinkMeasurement;
 import dev.mosey.protocol.api.LinkView;
 import dev.mosey.protocol.id.NodeName;

@@ -1,7 +1,7 @@
 package dev.mosey.node.schedule;
 
-import dev.mosey.node.store.AtomicFile;
-import dev.mosey.node.store.StoreException;
+import dev.mosey.node.store.disk.AtomicFile;
+import dev.mosey.node.store.disk.StoreException;
 import dev.mosey.policy.host.HostInput.Mode;
 import java.nio.file.Path;
 import java.util.Arrays;

@@ -1,5 +1,6 @@
 package dev.mosey.node.schedule;
 
+import dev.mosey.node.config.ScheduleSettings;
 import dev.mosey.node.host.ProcessHost;
 import dev.mosey.node.host.ProcessHost.GuestView;
 import dev.mosey.node.host.ProcessHost.MoveOutcome;

@@ -1,6 +1,7 @@
 package dev.mosey.node.schedule;
 
 import dev.mosey.node.cluster.Transport;
+import dev.mosey.node.config.ScheduleSettings;
 import dev.mosey.node.host.ProcessHost;
 import dev.mosey.node.host.ProcessHost.GuestView;
 import dev.mosey.node.host.ProcessHost.Guests;

@@ -1,5 +1,6 @@
 package dev.mosey.node.schedule;
 
+import dev.mosey.node.config.ScheduleSettings;
 import dev.mosey.node.host.ProcessHost;
 import dev.mosey.node.host.ProcessHost.MoveOutcome;
 import dev.mosey.node.load.LoadSnapshot;
@@ -9,9 +10,9 @@ import dev.mosey.policy.balance.BalanceDecision.Departure;
 import dev.mosey.policy.balance.BalancePolicy;
 import dev.mosey.policy.balance.LinkMeasurement;
 import dev.mosey.policy.balance.StayReason;
-import dev.mosey.policy.home.Assignment;
-import dev.mosey.policy.home.BooksCommand;
-import dev.mosey.policy.home.QueueHead;
+import dev.mosey.policy.home.message.Assignment;
+import dev.mosey.policy.home.message.BooksCommand;
+import dev.mosey.policy.home.queue.QueueHead;
 import dev.mosey.policy.host.HostInput.Mode;
 import dev.mosey.policy.owner.GuestAdmission;
 import dev.mosey.policy.place.HomeFairShare;

@@ -2,8 +2,9 @@ package dev.mosey.node.schedule;
 
 import dev.mosey.node.cluster.Transport;
 import dev.mosey.node.config.BootClock;
+import dev.mosey.node.config.ScheduleSettings;
 import dev.mosey.node.host.ProcessHost;
-import dev.mosey.policy.home.BooksCommand;
+import dev.mosey.policy.home.message.BooksCommand;
 import dev.mosey.policy.host.HostInput.Mode;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;

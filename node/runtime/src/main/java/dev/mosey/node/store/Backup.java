@@ -1,5 +1,11 @@
 package dev.mosey.node.store;
 
+import dev.mosey.node.store.disk.AtomicFile;
+import dev.mosey.node.store.disk.DataDirectory;
+import dev.mosey.node.store.disk.DataDirectoryIdentity;
+import dev.mosey.node.store.disk.DirectoryLock;
+import dev.mosey.node.store.disk.Disk;
+import dev.mosey.node.store.disk.StoreException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -187,7 +193,7 @@ public final class Backup {
   }
 
   /** Performs the remaining steps 3 to 5 of a committed restore, if there is one. */
-  static void finishRestore(Path dataDirectory) {
+  public static void finishRestore(Path dataDirectory) {
     AtomicFile pendingFile = new AtomicFile(dataDirectory.resolve(PENDING_RESTORE_FILE));
     Optional<String> identity = pendingFile.readText();
     if (identity.isEmpty()) {

@@ -1,5 +1,10 @@
 package dev.mosey.node.store;
 
+import dev.mosey.node.store.blob.BlobStore;
+import dev.mosey.node.store.disk.StoreSettings;
+import dev.mosey.node.store.output.OutputStore;
+import dev.mosey.node.store.table.BooksStore;
+import dev.mosey.node.store.table.HistoryStore;
 import dev.mosey.protocol.id.NodeName;
 import java.util.function.Supplier;
 

@@ -1,5 +1,17 @@
 package dev.mosey.node.store;
 
+import dev.mosey.node.config.SharedSettings;
+import dev.mosey.node.store.blob.BlobStore;
+import dev.mosey.node.store.blob.FileBlobStore;
+import dev.mosey.node.store.disk.DataDirectory;
+import dev.mosey.node.store.disk.StoreException;
+import dev.mosey.node.store.disk.StoreSettings;
+import dev.mosey.node.store.output.OutputStore;
+import dev.mosey.node.store.output.SegmentOutputStore;
+import dev.mosey.node.store.rocks.RocksStore;
+import dev.mosey.node.store.table.BooksStore;
+import dev.mosey.node.store.table.HistoryStore;
+import dev.mosey.node.store.table.Spool;
 import dev.mosey.protocol.id.NodeName;
 import java.nio.file.Path;
 import java.time.Instant;

@@ -1,5 +1,17 @@
 package dev.mosey.node.store;
 
+import dev.mosey.node.config.SharedSettings;
+import dev.mosey.node.store.blob.FileBlobStore;
+import dev.mosey.node.store.blob.SharedBlobs;
+import dev.mosey.node.store.disk.DataDirectory;
+import dev.mosey.node.store.disk.StoreException;
+import dev.mosey.node.store.disk.StoreSettings;
+import dev.mosey.node.store.output.SegmentOutputStore;
+import dev.mosey.node.store.postgres.LastSeenWrite;
+import dev.mosey.node.store.postgres.PostgresStore;
+import dev.mosey.node.store.postgres.SharedDatabase;
+import dev.mosey.node.store.postgres.WriterLease;
+import dev.mosey.node.store.table.StoreBackedDisk;
 import dev.mosey.protocol.id.NodeName;
 import java.io.IOException;
 import java.net.InetAddress;

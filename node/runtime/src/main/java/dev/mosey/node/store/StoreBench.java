@@ -1,6 +1,12 @@
 package dev.mosey.node.store;
 
-import dev.mosey.node.store.Commit.Family;
+import dev.mosey.node.store.disk.Disk;
+import dev.mosey.node.store.disk.StoreException;
+import dev.mosey.node.store.disk.StoreSettings;
+import dev.mosey.node.store.output.OutputStore;
+import dev.mosey.node.store.table.Commit;
+import dev.mosey.node.store.table.Commit.Family;
+import dev.mosey.node.store.table.RowKeys;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
 import java.io.IOException;

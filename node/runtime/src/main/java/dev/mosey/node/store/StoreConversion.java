@@ -1,6 +1,20 @@
 package dev.mosey.node.store;
 
-import dev.mosey.node.store.Commit.Family;
+import dev.mosey.node.config.SharedSettings;
+import dev.mosey.node.store.blob.BlobStore;
+import dev.mosey.node.store.blob.FileBlobStore;
+import dev.mosey.node.store.blob.SharedBlobs;
+import dev.mosey.node.store.disk.DataDirectory;
+import dev.mosey.node.store.disk.Disk;
+import dev.mosey.node.store.disk.StoreException;
+import dev.mosey.node.store.disk.StoreSettings;
+import dev.mosey.node.store.postgres.PostgresStore;
+import dev.mosey.node.store.rocks.RocksStore;
+import dev.mosey.node.store.table.BooksStore;
+import dev.mosey.node.store.table.Commit;
+import dev.mosey.node.store.table.Commit.Family;
+import dev.mosey.node.store.table.RowKeys;
+import dev.mosey.node.store.table.StoreBackedDisk;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.Blob;
 import java.io.IOException;
@@ -208,7 +222,7 @@ public final class StoreConversion {
     return family != Family.META || !startsWith(key, MARKER_KEY) && !SharedBlobs.isMarker(key);
   }
 
-  static boolean startsWith(byte[] key, byte[] prefix) {
+  public static boolean startsWith(byte[] key, byte[] prefix) {
     return key.length >= prefix.length
         && Arrays.equals(key, 0, prefix.length, prefix, 0, prefix.length);
   }

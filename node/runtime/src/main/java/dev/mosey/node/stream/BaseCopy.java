@@ -1,6 +1,6 @@
 package dev.mosey.node.stream;
 
-import dev.mosey.node.store.StoreException;
+import dev.mosey.node.store.disk.StoreException;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.Blob;
 import java.io.IOException;

@@ -1,7 +1,7 @@
 package dev.mosey.node.stream;
 
 import dev.mosey.node.cluster.ClusterKey;
-import dev.mosey.node.store.BlobStore;
+import dev.mosey.node.store.blob.BlobStore;
 import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
 import java.io.Closeable;

@@ -2,8 +2,8 @@ package dev.mosey.node.boot;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mosey.node.store.DataDirectory;
-import dev.mosey.node.store.StoreSettings;
+import dev.mosey.node.store.disk.DataDirectory;
+import dev.mosey.node.store.disk.StoreSettings;
 import dev.mosey.protocol.id.NodeName;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.InstanceOfAssertFactories.STRING;
 
 import dev.mosey.node.config.ConfigProblems.Problem;
-import dev.mosey.policy.home.UserLimits;
+import dev.mosey.policy.home.books.UserLimits;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

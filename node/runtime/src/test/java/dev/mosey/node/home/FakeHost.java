@@ -27,7 +27,7 @@ import java.util.function.Consumer;
  * A host that applies orders and reports its guests according to the protocol, but runs nothing.
  * The test decides when a task exits, migrates or is lost. Thread-safe.
  */
-final class FakeHost {
+public final class FakeHost {
 
   private final HostId id;
   private final Consumer<WireMessage> toHome;
@@ -51,7 +51,7 @@ final class FakeHost {
     this.exitsImmediately = exitsImmediately;
   }
 
-  HostId id() {
+  public HostId id() {
     return id;
   }
 
@@ -145,19 +145,19 @@ final class FakeHost {
   }
 
   /** Adds a guest that the home already knows, without sending a report. */
-  synchronized void addGuest(ProcessId processId, int incarnation, GuestState state) {
+  public synchronized void addGuest(ProcessId processId, int incarnation, GuestState state) {
     guests.put(processId, Guest.of(processId, incarnation, state));
   }
 
   /** Sets a guest's state without sending a report. */
-  synchronized boolean setState(ProcessId processId, GuestState state) {
+  public synchronized boolean setState(ProcessId processId, GuestState state) {
     Guest guest = guests.get(processId);
     guests.put(processId, new Guest(processId, guest.incarnation(), state, 1234, 5678, null));
     return true;
   }
 
   /** Marks a guest as exited and sends a report. */
-  synchronized void reportExit(ProcessId processId, Exit exit, OutputEnds outputEnds) {
+  public synchronized void reportExit(ProcessId processId, Exit exit, OutputEnds outputEnds) {
     setState(processId, new GuestState.Ended(exit, outputEnds, 1, 2));
     report();
   }
@@ -172,13 +172,14 @@ final class FakeHost {
   }
 
   /** Reports all guests to the home. */
-  synchronized void report() {
+  public synchronized void report() {
     reportSeq++;
     toHome.accept(new Report(id, reportSeq, books, List.copyOf(guests.values())));
   }
 
   /** Sends a chunk of output. */
-  void sendOutput(ProcessId processId, int incarnation, int stream, long offset, String text) {
+  public void sendOutput(
+      ProcessId processId, int incarnation, int stream, long offset, String text) {
     toHome.accept(
         new Output(
             processId,
@@ -188,7 +189,7 @@ final class FakeHost {
             text.getBytes(java.nio.charset.StandardCharsets.UTF_8)));
   }
 
-  synchronized List<Guest> guests() {
+  public synchronized List<Guest> guests() {
     return List.copyOf(guests.values());
   }
 

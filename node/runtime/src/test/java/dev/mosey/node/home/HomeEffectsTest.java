@@ -4,8 +4,8 @@ import static dev.mosey.node.home.TestHome.spec;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mosey.node.config.HomeSettings;
-import dev.mosey.policy.home.BooksCommand;
-import dev.mosey.policy.home.BooksReply;
+import dev.mosey.policy.home.message.BooksCommand;
+import dev.mosey.policy.home.message.BooksReply;
 import dev.mosey.protocol.event.BooksEvent.Run;
 import dev.mosey.protocol.id.JobId;
 import dev.mosey.protocol.id.NodeName;

@@ -3,11 +3,14 @@ package dev.mosey.node.home;
 import static dev.mosey.node.home.TestHome.spec;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mosey.node.store.HistoryStore;
+import dev.mosey.node.home.history.HistoryRow;
+import dev.mosey.node.home.history.HomeQuery;
+import dev.mosey.node.home.history.JobHistory;
 import dev.mosey.node.store.NodeStore;
 import dev.mosey.node.store.StoreFixtures;
-import dev.mosey.policy.home.BooksCommand;
-import dev.mosey.policy.home.BooksReply;
+import dev.mosey.node.store.table.HistoryStore;
+import dev.mosey.policy.home.message.BooksCommand;
+import dev.mosey.policy.home.message.BooksReply;
 import dev.mosey.policy.reason.PendingReasons;
 import dev.mosey.protocol.api.JobView;
 import dev.mosey.protocol.api.JobView.State;

@@ -4,6 +4,7 @@ import static dev.mosey.node.home.TestHome.join;
 import static dev.mosey.node.home.TestHome.spec;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mosey.node.home.events.TaskLog;
 import dev.mosey.protocol.job.ArraySpec;
 import dev.mosey.protocol.job.Exit;
 import dev.mosey.protocol.wire.Report.OutputEnds;

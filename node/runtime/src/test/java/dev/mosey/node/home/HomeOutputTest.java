@@ -4,8 +4,9 @@ import static dev.mosey.node.home.TestHome.spec;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import dev.mosey.node.store.OutputStore;
-import dev.mosey.policy.home.BooksCommand;
+import dev.mosey.node.home.output.OutputCopies;
+import dev.mosey.node.store.output.OutputStore;
+import dev.mosey.policy.home.message.BooksCommand;
 import dev.mosey.protocol.api.JobView;
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.JobId;

@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.management.OperatingSystemMXBean;
 import dev.mosey.node.config.HomeSettings;
-import dev.mosey.node.store.Commit.Family;
-import dev.mosey.node.store.RowKeys;
-import dev.mosey.policy.home.BooksCommand;
-import dev.mosey.policy.home.BooksReply;
+import dev.mosey.node.store.table.Commit.Family;
+import dev.mosey.node.store.table.RowKeys;
+import dev.mosey.policy.home.message.BooksCommand;
+import dev.mosey.policy.home.message.BooksReply;
 import dev.mosey.protocol.id.JobId;
 import dev.mosey.protocol.job.ArraySpec;
 import java.lang.management.ManagementFactory;

@@ -3,11 +3,11 @@ package dev.mosey.node.home;
 import static dev.mosey.node.home.TestHome.spec;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mosey.node.config.SharedSettings;
 import dev.mosey.node.store.PostgresServer;
-import dev.mosey.node.store.SharedSettings;
 import dev.mosey.node.store.StoreFixtures;
-import dev.mosey.policy.home.BooksCommand;
-import dev.mosey.policy.home.BooksReply;
+import dev.mosey.policy.home.message.BooksCommand;
+import dev.mosey.policy.home.message.BooksReply;
 import dev.mosey.protocol.id.BooksId;
 import dev.mosey.protocol.id.JobId;
 import dev.mosey.protocol.id.ProcessId;

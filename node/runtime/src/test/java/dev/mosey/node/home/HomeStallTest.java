@@ -3,9 +3,9 @@ package dev.mosey.node.home;
 import static dev.mosey.node.home.TestHome.spec;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mosey.node.store.OutputStore;
-import dev.mosey.policy.home.BooksCommand;
-import dev.mosey.policy.home.BooksReply;
+import dev.mosey.node.store.output.OutputStore;
+import dev.mosey.policy.home.message.BooksCommand;
+import dev.mosey.policy.home.message.BooksReply;
 import dev.mosey.protocol.id.JobId;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.Exit;

@@ -5,8 +5,8 @@ import static dev.mosey.node.home.TestHome.spec;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mosey.node.config.HomeSettings;
-import dev.mosey.policy.home.BooksCommand;
-import dev.mosey.policy.home.BooksReply;
+import dev.mosey.policy.home.message.BooksCommand;
+import dev.mosey.policy.home.message.BooksReply;
 import dev.mosey.protocol.id.BooksId;
 import dev.mosey.protocol.id.JobId;
 import java.nio.file.Path;

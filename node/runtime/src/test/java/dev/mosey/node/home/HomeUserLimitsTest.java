@@ -2,8 +2,8 @@ package dev.mosey.node.home;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mosey.policy.home.BooksLimits;
-import dev.mosey.policy.home.UserLimits;
+import dev.mosey.policy.home.books.BooksLimits;
+import dev.mosey.policy.home.books.UserLimits;
 import dev.mosey.protocol.wire.UserLoad;
 import java.nio.file.Path;
 import java.util.Map;

@@ -4,6 +4,8 @@ import static dev.mosey.node.home.TestHome.spec;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.mosey.node.home.history.HomeQuery;
+import dev.mosey.node.home.history.JobViews;
 import dev.mosey.protocol.api.JobView;
 import dev.mosey.protocol.api.JobView.State;
 import dev.mosey.protocol.api.Page;

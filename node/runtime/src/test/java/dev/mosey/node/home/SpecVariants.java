@@ -9,7 +9,7 @@ import java.nio.file.Path;
 import java.util.List;
 
 /** Creates modified copies of job specs. */
-final class SpecVariants {
+public final class SpecVariants {
   private SpecVariants() {}
 
   static JobSpec withOutputFiles(JobSpec spec, String stdoutFile, String stderrFile) {
@@ -21,11 +21,11 @@ final class SpecVariants {
   }
 
   /** Returns the spec as submitted by sbatch, with the given output file. */
-  static JobSpec asSlurmJob(JobSpec spec, String stdoutFile) {
+  public static JobSpec asSlurmJob(JobSpec spec, String stdoutFile) {
     return asSlurmJob(spec, stdoutFile, new SlurmSpec(null, null, null, null, null));
   }
 
-  static JobSpec asSlurmJob(JobSpec spec, String stdoutFile, SlurmSpec slurm) {
+  public static JobSpec asSlurmJob(JobSpec spec, String stdoutFile, SlurmSpec slurm) {
     return new JobSpec(
         spec.kind(),
         spec.name(),
@@ -75,7 +75,7 @@ final class SpecVariants {
     return copy(spec, spec.priority(), spec.user(), null, null, entries, spec.after(), spec.env());
   }
 
-  static JobSpec withDependency(JobSpec spec, After dependency) {
+  public static JobSpec withDependency(JobSpec spec, After dependency) {
     return copy(
         spec,
         spec.priority(),
@@ -91,7 +91,7 @@ final class SpecVariants {
    * Returns a copy with the given working directory, file staging and notification target. The last
    * two may be null.
    */
-  static JobSpec withStagingAndNotify(
+  public static JobSpec withStagingAndNotify(
       JobSpec spec, Path cwd, Staging staging, String notifyTarget) {
     return new JobSpec(
         spec.kind(),

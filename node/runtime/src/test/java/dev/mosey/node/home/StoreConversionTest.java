@@ -6,14 +6,14 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.mosey.node.config.SharedSettings;
 import dev.mosey.node.store.NodeStore;
-import dev.mosey.node.store.OutputStore;
 import dev.mosey.node.store.PostgresServer;
-import dev.mosey.node.store.SharedSettings;
 import dev.mosey.node.store.StoreConversion;
 import dev.mosey.node.store.StoreConversion.Totals;
-import dev.mosey.node.store.StoreException;
 import dev.mosey.node.store.StoreFixtures;
+import dev.mosey.node.store.disk.StoreException;
+import dev.mosey.node.store.output.OutputStore;
 import dev.mosey.protocol.id.BooksId;
 import dev.mosey.protocol.id.JobId;
 import dev.mosey.protocol.id.ProcessId;

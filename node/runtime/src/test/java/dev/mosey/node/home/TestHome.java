@@ -4,15 +4,16 @@ import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import dev.mosey.node.cluster.Transport;
 import dev.mosey.node.config.HomeSettings;
+import dev.mosey.node.home.history.JobHistory;
 import dev.mosey.node.store.NodeStore;
 import dev.mosey.node.store.StoreFixtures;
 import dev.mosey.node.store.journal.StoreSetup;
 import dev.mosey.node.user.Users;
-import dev.mosey.policy.home.Assignment;
-import dev.mosey.policy.home.BooksCommand;
-import dev.mosey.policy.home.BooksLimits;
-import dev.mosey.policy.home.BooksReply;
-import dev.mosey.policy.home.QueueHead;
+import dev.mosey.policy.home.books.BooksLimits;
+import dev.mosey.policy.home.message.Assignment;
+import dev.mosey.policy.home.message.BooksCommand;
+import dev.mosey.policy.home.message.BooksReply;
+import dev.mosey.policy.home.queue.QueueHead;
 import dev.mosey.policy.lease.LeaseRules;
 import dev.mosey.policy.lease.SafetyRules;
 import dev.mosey.protocol.api.JobView;
@@ -58,18 +59,18 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
  * Runs a home actor on a real store, with fake hosts and a scheduler that places every task on one
  * chosen host.
  */
-final class TestHome implements AutoCloseable {
-  static final NodeName ALPHA = StoreFixtures.ALPHA;
+public final class TestHome implements AutoCloseable {
+  public static final NodeName ALPHA = StoreFixtures.ALPHA;
   static final Duration TIMEOUT = Duration.ofSeconds(20);
 
   private static final Config CONFIG =
       ConfigFactory.parseString(
               """
               pekko.actor {
-                serializers.mosey-books = "dev.mosey.node.home.BooksSerializer"
+                serializers.mosey-books = "dev.mosey.node.home.journal.BooksSerializer"
                 serialization-bindings {
-                  "dev.mosey.node.home.BooksRecord" = mosey-books
-                  "dev.mosey.node.home.HomeSnapshot" = mosey-books
+                  "dev.mosey.node.home.journal.BooksRecord" = mosey-books
+                  "dev.mosey.node.home.journal.HomeSnapshot" = mosey-books
                 }
               }
               pekko.loglevel = WARNING
@@ -99,21 +100,21 @@ final class TestHome implements AutoCloseable {
           new HomeSettings.Notifications(Duration.ofSeconds(20), 3, Duration.ofMillis(10), 2));
 
   final HookedJournal.Hook journal = new HookedJournal.Hook();
-  final NodeStore store;
+  public final NodeStore store;
   final ActorTestKit testKit;
   final ActorRef<Home.Command> actor;
-  final AtomicLong skewMillis = new AtomicLong();
+  public final AtomicLong skewMillis = new AtomicLong();
   private volatile LongSupplier clock = () -> System.nanoTime() / 1_000_000;
   final List<String> fatalErrors = new CopyOnWriteArrayList<>();
   private final HostId self;
   private final Map<NodeName, FakeHost> hosts = new ConcurrentHashMap<>();
   private volatile HostId placementTarget;
 
-  TestHome(Path directory, String... storeSettings) {
+  public TestHome(Path directory, String... storeSettings) {
     this(directory, SETTINGS, UnaryOperator.identity(), storeSettings);
   }
 
-  TestHome(
+  public TestHome(
       Path directory,
       HomeSettings settings,
       UnaryOperator<HomeDependencies> customizer,
@@ -122,7 +123,8 @@ final class TestHome implements AutoCloseable {
   }
 
   /** Starts a home on the given store, which is closed with the home. */
-  TestHome(NodeStore store, HomeSettings settings, UnaryOperator<HomeDependencies> customizer) {
+  public TestHome(
+      NodeStore store, HomeSettings settings, UnaryOperator<HomeDependencies> customizer) {
     this.store = store;
     self = new HostId(ALPHA, store.directory().identity().session());
     ActorSystem<Void> system =
@@ -190,7 +192,7 @@ final class TestHome implements AutoCloseable {
    * Registers a fake host and sends its first report. The host replaces any earlier one with the
    * same name.
    */
-  FakeHost addHost(String name, long session, boolean exitsImmediately) {
+  public FakeHost addHost(String name, long session, boolean exitsImmediately) {
     HostId id = new HostId(NodeName.of(name), session);
     FakeHost host =
         new FakeHost(
@@ -203,7 +205,7 @@ final class TestHome implements AutoCloseable {
   }
 
   /** Places all runnable tasks on the given host from now on. Null stops placement. */
-  void placeOn(HostId host) {
+  public void placeOn(HostId host) {
     placementTarget = host;
     actor.tell(new Home.SharesChanged(Map.of(), Map.of()));
   }
@@ -222,7 +224,7 @@ final class TestHome implements AutoCloseable {
     return new Assignment(head.id().number(), head.tasks(), target);
   }
 
-  BooksId awaitOpen() {
+  public BooksId awaitOpen() {
     return join(ask(Home.AwaitOpen::new));
   }
 
@@ -234,7 +236,7 @@ final class TestHome implements AutoCloseable {
     return join(executeAsync(command));
   }
 
-  JobId submit(JobSpec spec) {
+  public JobId submit(JobSpec spec) {
     return ((BooksReply.Accepted) execute(new BooksCommand.Submit(null, spec, false))).id();
   }
 
@@ -246,7 +248,7 @@ final class TestHome implements AutoCloseable {
     return read(view -> view.find(job.number(), ProcessId.SINGLE));
   }
 
-  String stateOf(JobId job) {
+  public String stateOf(JobId job) {
     return find(job).map(JobView::state).orElse("unknown here");
   }
 
@@ -263,12 +265,12 @@ final class TestHome implements AutoCloseable {
     return testKit.createTestProbe();
   }
 
-  JobHistory history() {
+  public JobHistory history() {
     return new JobHistory(store.reopenHistory(), ALPHA);
   }
 
   /** Stops the home gracefully, writing a snapshot. */
-  void stop() {
+  public void stop() {
     Done done = join(ask(Home.Stop::new));
     assert done != null;
   }
@@ -280,11 +282,11 @@ final class TestHome implements AutoCloseable {
     store.close();
   }
 
-  static JobSpec spec(String... command) {
+  public static JobSpec spec(String... command) {
     return spec(null, command);
   }
 
-  static JobSpec spec(ArraySpec array, String... command) {
+  public static JobSpec spec(ArraySpec array, String... command) {
     return new JobSpec(
         Kind.COMMAND,
         "a name",

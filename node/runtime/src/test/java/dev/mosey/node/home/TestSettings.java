@@ -1,8 +1,9 @@
 package dev.mosey.node.home;
 
 import dev.mosey.node.config.HomeSettings;
-import dev.mosey.node.store.HistoryStore;
+import dev.mosey.node.home.output.FinishedResults;
 import dev.mosey.node.store.HomeStore;
+import dev.mosey.node.store.table.HistoryStore;
 import dev.mosey.node.stream.BlobSource;
 import dev.mosey.node.user.Users;
 import java.time.Duration;
@@ -10,8 +11,8 @@ import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 
 /** Creates modified copies of a test home's settings and dependencies. */
-record TestSettings(HomeSettings base) {
-  static HomeSettings with(UnaryOperator<TestSettings> customizer) {
+public record TestSettings(HomeSettings base) {
+  public static HomeSettings with(UnaryOperator<TestSettings> customizer) {
     return customizer.apply(new TestSettings(TestHome.SETTINGS)).base();
   }
 
@@ -25,7 +26,7 @@ record TestSettings(HomeSettings base) {
         dependencies.remoteDependencies());
   }
 
-  static HomeDependencies withFetcher(HomeDependencies dependencies, BlobSource fetcher) {
+  public static HomeDependencies withFetcher(HomeDependencies dependencies, BlobSource fetcher) {
     return copy(
         dependencies,
         dependencies.store(),
@@ -81,7 +82,8 @@ record TestSettings(HomeSettings base) {
         dependencies.remoteDependencies());
   }
 
-  static HomeDependencies withResults(HomeDependencies dependencies, FinishedResults results) {
+  public static HomeDependencies withResults(
+      HomeDependencies dependencies, FinishedResults results) {
     return new HomeDependencies(
         dependencies.transport(),
         dependencies.store(),
@@ -149,7 +151,7 @@ record TestSettings(HomeSettings base) {
         max, base.snapshotRecords(), base.pageMax(), base.sweepAfter(), base.exitDeferralMax());
   }
 
-  TestSettings snapshotRecords(int records) {
+  public TestSettings snapshotRecords(int records) {
     return copy(
         base.pendingMax(), records, base.pageMax(), base.sweepAfter(), base.exitDeferralMax());
   }
@@ -165,7 +167,7 @@ record TestSettings(HomeSettings base) {
   }
 
   /** Shortens the time that a report waits for output before it is processed without the exit. */
-  TestSettings shortExitDeferral() {
+  public TestSettings shortExitDeferral() {
     Duration deferralMax = Duration.ofMillis(300);
     return copy(
         base.pendingMax(), base.snapshotRecords(), base.pageMax(), base.sweepAfter(), deferralMax);

@@ -4,9 +4,10 @@ import static dev.mosey.node.testcluster.TestUsers.ANN;
 import static dev.mosey.node.testcluster.TestUsers.BOB;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mosey.node.home.output.OutputCopies;
 import dev.mosey.node.testcluster.TestUsers;
 import dev.mosey.node.user.SystemUsers;
-import dev.mosey.policy.home.BooksCommand;
+import dev.mosey.policy.home.message.BooksCommand;
 import dev.mosey.protocol.api.JobView;
 import dev.mosey.protocol.id.JobId;
 import dev.mosey.protocol.id.ProcessId;

@@ -12,10 +12,10 @@ import dev.mosey.protocol.json.Json;
 import java.util.List;
 
 /** Builds job specifications. */
-final class HostSpecs {
+public final class HostSpecs {
   private HostSpecs() {}
 
-  static JobSpec shell(MoveMode moveMode, String script) {
+  public static JobSpec shell(MoveMode moveMode, String script) {
     return command(moveMode, "sh", "-c", script);
   }
 
@@ -36,15 +36,15 @@ final class HostSpecs {
         0);
   }
 
-  static JobSpec command(MoveMode moveMode, String... command) {
+  public static JobSpec command(MoveMode moveMode, String... command) {
     return of(Kind.COMMAND, moveMode, List.of(command), "/tmp", null, null, 0, null, null);
   }
 
-  static JobSpec inDirectory(String directory, String... command) {
+  public static JobSpec inDirectory(String directory, String... command) {
     return of(Kind.COMMAND, MoveMode.NEVER, List.of(command), directory, null, null, 0, null, null);
   }
 
-  static JobSpec commandWith(Blob env, Blob stdin, long timeLimitMillis, String... command) {
+  public static JobSpec commandWith(Blob env, Blob stdin, long timeLimitMillis, String... command) {
     return of(
         Kind.COMMAND,
         MoveMode.NEVER,
@@ -58,7 +58,7 @@ final class HostSpecs {
   }
 
   /** Returns a shell job with staged files and a working directory that does not exist. */
-  static JobSpec staged(Blob inputs, List<String> outputPatterns, String script) {
+  public static JobSpec staged(Blob inputs, List<String> outputPatterns, String script) {
     JobSpec spec = inDirectory("/no/such/directory", "sh", "-c", script);
     return new JobSpec(
         spec.kind(),
@@ -95,7 +95,7 @@ final class HostSpecs {
         null);
   }
 
-  static JobSpec withGrace(long millis, JobSpec spec) {
+  public static JobSpec withGrace(long millis, JobSpec spec) {
     ObjectNode json = Json.MAPPER.valueToTree(spec);
     return Json.parse(Json.bytes(json.put("grace_millis", millis)), JobSpec.class);
   }
@@ -105,11 +105,11 @@ final class HostSpecs {
     return Json.parse(Json.bytes(json.put("user", user)), JobSpec.class);
   }
 
-  static JobSpec java(Blob jar, Class<?> program, String... arguments) {
+  public static JobSpec java(Blob jar, Class<?> program, String... arguments) {
     return java(jar, program.getName(), arguments);
   }
 
-  static JobSpec java(Blob jar, String program, String... arguments) {
+  public static JobSpec java(Blob jar, String program, String... arguments) {
     return of(Kind.JAVA, MoveMode.LIVE, List.of(arguments), "/tmp", null, null, 0, jar, program);
   }
 
@@ -139,12 +139,12 @@ final class HostSpecs {
   }
 
   /** Returns a job that runs a script blob. The command holds the script's name and arguments. */
-  static JobSpec script(MoveMode moveMode, Blob script, String... command) {
+  public static JobSpec script(MoveMode moveMode, Blob script, String... command) {
     return of(
         Kind.COMMAND, moveMode, List.of(command), "/tmp", null, null, 0, null, null, 0, script, 0);
   }
 
-  static JobSpec withIdleLimit(long limitMillis, MoveMode moveMode, String script) {
+  public static JobSpec withIdleLimit(long limitMillis, MoveMode moveMode, String script) {
     return of(
         Kind.COMMAND,
         moveMode,

@@ -4,6 +4,8 @@ import static dev.mosey.node.testcluster.TestUsers.ANN;
 import static dev.mosey.node.testcluster.TestUsers.BOB;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mosey.node.host.guest.ProcessCommand;
+import dev.mosey.node.host.workload.HostSettings;
 import dev.mosey.node.testcluster.TestUsers;
 import dev.mosey.node.user.SystemUsers;
 import dev.mosey.policy.host.HostInput.OutputAcknowledged;

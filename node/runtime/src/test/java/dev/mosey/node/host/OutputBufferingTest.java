@@ -3,6 +3,8 @@ package dev.mosey.node.host;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
+import dev.mosey.node.host.output.OutputBufferPool;
+import dev.mosey.node.host.workload.HostSettings;
 import dev.mosey.policy.host.HostInput.OutputAcknowledged;
 import dev.mosey.policy.host.HostInput.WorkloadExited;
 import dev.mosey.policy.host.HostInput.WorkloadStarted;

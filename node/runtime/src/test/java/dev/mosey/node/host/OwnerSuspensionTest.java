@@ -2,6 +2,8 @@ package dev.mosey.node.host;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mosey.node.host.guest.ProcessCommand;
+import dev.mosey.node.host.workload.HostSettings;
 import dev.mosey.node.testcluster.Await;
 import dev.mosey.policy.host.HostInput.WorkloadExited;
 import dev.mosey.policy.host.HostInput.WorkloadPaused;

@@ -2,9 +2,15 @@ package dev.mosey.node.host;
 
 import dev.mosey.node.cluster.Transport;
 import dev.mosey.node.config.BootClock;
+import dev.mosey.node.config.KeeperSettings;
 import dev.mosey.node.files.JobFiles;
+import dev.mosey.node.host.guest.GuestProcess;
+import dev.mosey.node.host.guest.OomKillDetector;
+import dev.mosey.node.host.guest.ProcessCommand;
+import dev.mosey.node.host.output.OutputBufferPool;
+import dev.mosey.node.host.workload.HostHandoverState;
+import dev.mosey.node.host.workload.HostSettings;
 import dev.mosey.node.keeper.Keeper;
-import dev.mosey.node.keeper.KeeperSettings;
 import dev.mosey.node.keeper.Keepers;
 import dev.mosey.node.stream.Attachments;
 import dev.mosey.node.stream.BlobSource;
@@ -46,40 +52,40 @@ import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /** Runs one task under the real keeper, with a stub home that only accepts output. */
-final class ProcessFixture implements AutoCloseable {
-  static final HostId SELF = new HostId(NodeName.of("beta"), 1);
+public final class ProcessFixture implements AutoCloseable {
+  public static final HostId SELF = new HostId(NodeName.of("beta"), 1);
   static final NodeName HOME = NodeName.of("alpha");
-  static final ProcessId ID = ProcessId.parse("alpha.17");
+  public static final ProcessId ID = ProcessId.parse("alpha.17");
 
-  final FakeBlobStore blobs;
+  public final FakeBlobStore blobs;
   final Path directory;
   final Keeper keeper;
   final ActorTestKit testKit = ActorTestKit.create();
-  final LinkedBlockingQueue<HostInput> events = new LinkedBlockingQueue<>();
-  final Map<Integer, ByteArrayOutputStream> log = new HashMap<>();
-  final WorkloadFactory workloads;
+  public final LinkedBlockingQueue<HostInput> events = new LinkedBlockingQueue<>();
+  public final Map<Integer, ByteArrayOutputStream> log = new HashMap<>();
+  public final WorkloadFactory workloads;
   final Attachments attachments = new Attachments(StreamSettings.defaults().attached());
 
   /** True while the home acknowledges output. */
-  volatile boolean isHomeReachable = true;
+  public volatile boolean isHomeReachable = true;
 
   /** Buffer space for output that is written while the home is unreachable. */
   final OutputBufferPool bufferPool = new OutputBufferPool(64 << 20);
 
   /** Stands in for /proc/vmstat. */
-  final Path vmstatFile;
+  public final Path vmstatFile;
 
-  final AtomicInteger messageCount = new AtomicInteger();
+  public final AtomicInteger messageCount = new AtomicInteger();
   private final ProcessHost.Dependencies dependencies;
   private final Thread heartbeatThread;
   private ActorRef<ProcessCommand> process;
   private int incarnation;
 
-  ProcessFixture(Path directory, HostSettings settings) {
+  public ProcessFixture(Path directory, HostSettings settings) {
     this(directory, settings, Users.SINGLE_USER);
   }
 
-  ProcessFixture(Path directory, HostSettings settings, Users users) {
+  public ProcessFixture(Path directory, HostSettings settings, Users users) {
     this.directory = directory;
     this.vmstatFile = directory.resolve("vmstat");
     this.blobs = new FakeBlobStore(directory.resolve("blobs"));
@@ -114,7 +120,7 @@ final class ProcessFixture implements AutoCloseable {
     this.heartbeatThread = Thread.ofVirtual().start(this::sendHeartbeats);
   }
 
-  static Keeper startKeeper() {
+  public static Keeper startKeeper() {
     KeeperSettings settings =
         new KeeperSettings(
             Optional.empty(),
@@ -143,11 +149,12 @@ final class ProcessFixture implements AutoCloseable {
   }
 
   /** Starts the next attempt of the job's only task. */
-  ActorRef<ProcessCommand> start(JobSpec spec, Image image) {
+  public ActorRef<ProcessCommand> start(JobSpec spec, Image image) {
     return start(spec, image, null, Long.MAX_VALUE);
   }
 
-  ActorRef<ProcessCommand> start(JobSpec spec, Image image, String entry, long deadlineBootMillis) {
+  public ActorRef<ProcessCommand> start(
+      JobSpec spec, Image image, String entry, long deadlineBootMillis) {
     StartWorkload start =
         new StartWorkload(ID, ++incarnation, spec, image, entry, deadlineBootMillis, Map.of());
     process = testKit.spawn(GuestProcess.create(sharedDependencies(), start));
@@ -166,7 +173,7 @@ final class ProcessFixture implements AutoCloseable {
   }
 
   /** Adopts the first attempt from the state that a previous daemon handed over. */
-  void adopt(JobSpec spec, HostHandoverState.WorkloadState workloadState) {
+  public void adopt(JobSpec spec, HostHandoverState.WorkloadState workloadState) {
     StartWorkload start = new StartWorkload(ID, 1, spec, null, null, Long.MAX_VALUE, Map.of());
     Guest guest =
         new Guest(
@@ -212,7 +219,7 @@ final class ProcessFixture implements AutoCloseable {
    * Waits for the next event of the given type and skips others. Fails if the workload exits, is
    * lost or fails to start first.
    */
-  <T extends HostInput> T await(Class<T> type) {
+  public <T extends HostInput> T await(Class<T> type) {
     long deadlineNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(40);
     try {
       while (true) {
@@ -236,11 +243,11 @@ final class ProcessFixture implements AutoCloseable {
     }
   }
 
-  String stdout() {
+  public String stdout() {
     return text(1);
   }
 
-  String stderr() {
+  public String stderr() {
     return text(2);
   }
 

@@ -3,6 +3,7 @@ package dev.mosey.node.host;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
+import dev.mosey.node.host.workload.HostSettings;
 import dev.mosey.node.stream.FakeBlobStore;
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.NodeName;

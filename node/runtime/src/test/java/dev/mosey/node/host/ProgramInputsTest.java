@@ -3,6 +3,7 @@ package dev.mosey.node.host;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mosey.node.host.workload.HostSettings;
 import dev.mosey.node.stream.FakeBlobStore;
 import dev.mosey.policy.host.HostInput.WorkloadStartFailed;
 import dev.mosey.protocol.id.ProcessId;

@@ -16,7 +16,7 @@ import java.util.List;
 import java.util.concurrent.locks.LockSupport;
 
 /** Sample Java programs for tests, and a jar that contains them. */
-final class Programs {
+public final class Programs {
   /**
    * The duration of a step. Must be a compile-time constant, because the enclosing class is not in
    * the jar.
@@ -26,7 +26,7 @@ final class Programs {
   private Programs() {}
 
   /** Builds a jar with the sample programs and their state classes. */
-  static byte[] jar() {
+  public static byte[] jar() {
     return ClassJar.of(
         RandomWalk.class,
         RandomWalk.WalkState.class,

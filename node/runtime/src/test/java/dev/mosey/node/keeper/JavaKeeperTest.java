@@ -2,6 +2,7 @@ package dev.mosey.node.keeper;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mosey.node.config.KeeperSettings;
 import java.io.IOException;
 import java.nio.file.Files;
 import org.junit.jupiter.api.Test;

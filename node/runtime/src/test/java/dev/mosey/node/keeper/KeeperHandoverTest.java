@@ -3,6 +3,7 @@ package dev.mosey.node.keeper;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mosey.node.config.BootClock;
+import dev.mosey.node.config.KeeperSettings;
 import dev.mosey.node.keeper.KeeperTestSupport.Recorder;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

@@ -1,5 +1,6 @@
 package dev.mosey.node.keeper;
 
+import dev.mosey.node.config.KeeperSettings;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.mosey.node.config.BootClock;
+import dev.mosey.node.config.KeeperSettings;
 import dev.mosey.node.keeper.KeeperTestSupport.Recorder;
 import dev.mosey.protocol.job.ByteText;
 import java.io.IOException;

@@ -1,5 +1,6 @@
 package dev.mosey.node.keeper;
 
+import dev.mosey.node.config.KeeperSettings;
 import java.time.Duration;
 import java.util.concurrent.locks.LockSupport;
 

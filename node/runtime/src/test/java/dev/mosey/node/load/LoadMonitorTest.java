@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.typesafe.config.ConfigFactory;
 import dev.mosey.node.cluster.Transport;
 import dev.mosey.node.cluster.WireCodec;
+import dev.mosey.node.config.LoadSettings;
 import dev.mosey.node.load.LoadMonitor.Command;
 import dev.mosey.node.load.LoadMonitor.SetTunesResult;
 import dev.mosey.node.testcluster.VirtualTime;

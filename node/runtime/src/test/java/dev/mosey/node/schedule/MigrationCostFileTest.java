@@ -8,7 +8,7 @@ import static org.assertj.core.api.Assertions.within;
 import dev.mosey.node.host.ProcessHost.MoveOut;
 import dev.mosey.node.host.ProcessHost.MoveOutcome;
 import dev.mosey.node.load.GuestSamples;
-import dev.mosey.node.store.AtomicFile;
+import dev.mosey.node.store.disk.AtomicFile;
 import dev.mosey.policy.balance.LinkMeasurement;
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.NodeName;

@@ -4,14 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
 import dev.mosey.node.cluster.Transport;
+import dev.mosey.node.config.ScheduleSettings;
 import dev.mosey.node.host.ProcessHost;
 import dev.mosey.node.load.LoadSnapshot;
 import dev.mosey.node.schedule.Scheduler.Command;
 import dev.mosey.node.testcluster.VirtualTime;
 import dev.mosey.policy.balance.FreezeRules;
 import dev.mosey.policy.gossip.ClusterUsage;
-import dev.mosey.policy.home.Assignment;
-import dev.mosey.policy.home.BooksCommand;
+import dev.mosey.policy.home.message.Assignment;
+import dev.mosey.policy.home.message.BooksCommand;
 import dev.mosey.policy.host.HostInput.Mode;
 import dev.mosey.policy.owner.GuestAdmission;
 import dev.mosey.policy.partner.PreemptionPolicy;

@@ -13,7 +13,7 @@ import dev.mosey.node.host.ProcessHost.MoveOutcome;
 import dev.mosey.node.host.ProcessHost.Phase;
 import dev.mosey.node.load.GuestSamples;
 import dev.mosey.policy.balance.StayReason;
-import dev.mosey.policy.home.QueueHead;
+import dev.mosey.policy.home.queue.QueueHead;
 import dev.mosey.protocol.event.BooksEvent.Run;
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.JobId;

@@ -8,8 +8,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mosey.node.host.ProcessHost;
 import dev.mosey.node.load.GuestSamples;
-import dev.mosey.policy.home.Assignment;
-import dev.mosey.policy.home.QueueHead;
+import dev.mosey.policy.home.message.Assignment;
+import dev.mosey.policy.home.queue.QueueHead;
 import dev.mosey.protocol.event.BooksEvent.Run;
 import dev.mosey.protocol.id.JobId;
 import dev.mosey.protocol.id.NodeName;

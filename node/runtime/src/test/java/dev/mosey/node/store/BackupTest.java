@@ -8,7 +8,13 @@ import static dev.mosey.node.store.StoreFixtures.restore;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.mosey.node.store.Commit.Family;
+import dev.mosey.node.store.disk.AtomicFile;
+import dev.mosey.node.store.disk.DataDirectoryIdentity;
+import dev.mosey.node.store.disk.StoreException;
+import dev.mosey.node.store.output.OutputStore;
+import dev.mosey.node.store.table.Commit;
+import dev.mosey.node.store.table.Commit.Family;
+import dev.mosey.node.store.table.RowKeys;
 import dev.mosey.protocol.job.Blob;
 import java.io.IOException;
 import java.nio.ByteBuffer;

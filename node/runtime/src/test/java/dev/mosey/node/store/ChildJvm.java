@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.zip.ZipFile;
 
 /** A child JVM that runs a main class from the test class path. Its stdout is read line by line. */
-final class ChildJvm {
+public final class ChildJvm {
   private static Path nativeDirectory;
 
   private final Process process;
@@ -26,7 +26,7 @@ final class ChildJvm {
             new InputStreamReader(process.getInputStream(), StandardCharsets.US_ASCII));
   }
 
-  static ChildJvm start(Class<?> main, String... arguments) throws IOException {
+  public static ChildJvm start(Class<?> main, String... arguments) throws IOException {
     return start(List.of(), main, arguments);
   }
 
@@ -73,17 +73,17 @@ final class ChildJvm {
     return nativeDirectory;
   }
 
-  long pid() {
+  public long pid() {
     return process.pid();
   }
 
   /** Returns the next line of stdout, or null at end of stream. */
-  String readLine() throws IOException {
+  public String readLine() throws IOException {
     return output.readLine();
   }
 
   /** Closes the child's stdin and returns its exit code. */
-  int closeStdinAndWait() throws IOException, InterruptedException {
+  public int closeStdinAndWait() throws IOException, InterruptedException {
     process.getOutputStream().close();
     return process.waitFor();
   }
@@ -91,7 +91,7 @@ final class ChildJvm {
   /**
    * Sends SIGKILL. Unlike Process.destroyForcibly, this leaves the child's stdout open for reading.
    */
-  void kill() throws InterruptedException {
+  public void kill() throws InterruptedException {
     process.toHandle().destroyForcibly();
     process.waitFor();
   }

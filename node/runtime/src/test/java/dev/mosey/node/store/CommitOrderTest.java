@@ -2,6 +2,9 @@ package dev.mosey.node.store;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mosey.node.store.disk.StoreException;
+import dev.mosey.node.store.table.BooksStore;
+import dev.mosey.node.store.table.Commit;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import java.util.ArrayList;

@@ -5,7 +5,14 @@ import static dev.mosey.node.store.StoreFixtures.settings;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.mosey.node.store.Commit.Family;
+import dev.mosey.node.store.blob.FileBlobStore;
+import dev.mosey.node.store.disk.Disk;
+import dev.mosey.node.store.disk.DiskSpaceMonitor;
+import dev.mosey.node.store.disk.StoreException;
+import dev.mosey.node.store.rocks.RocksStore;
+import dev.mosey.node.store.table.BooksStore;
+import dev.mosey.node.store.table.Commit;
+import dev.mosey.node.store.table.Commit.Family;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

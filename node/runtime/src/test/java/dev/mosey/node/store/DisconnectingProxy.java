@@ -8,7 +8,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 
 /** A TCP proxy for a local server that drops a connection once, at a chosen request. */
-final class DisconnectingProxy implements AutoCloseable {
+public final class DisconnectingProxy implements AutoCloseable {
   private static final InetAddress LOOPBACK = InetAddress.getLoopbackAddress();
 
   private final ServerSocket listener = new ServerSocket(0, 0, LOOPBACK);
@@ -18,16 +18,16 @@ final class DisconnectingProxy implements AutoCloseable {
    * Requests are numbered from 1 across all connections. Each read from a client counts as one
    * request.
    */
-  DisconnectingProxy(int serverPort, int disconnectAtRequest) throws IOException {
+  public DisconnectingProxy(int serverPort, int disconnectAtRequest) throws IOException {
     remainingRequests = new AtomicInteger(disconnectAtRequest);
     Thread.startVirtualThread(() -> accept(serverPort));
   }
 
-  int port() {
+  public int port() {
     return listener.getLocalPort();
   }
 
-  boolean hasDisconnected() {
+  public boolean hasDisconnected() {
     return remainingRequests.get() <= 0;
   }
 

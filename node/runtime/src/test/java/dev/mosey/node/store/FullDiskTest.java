@@ -7,7 +7,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.typesafe.config.ConfigFactory;
-import dev.mosey.node.store.Commit.Family;
+import dev.mosey.node.store.disk.DiskSpaceMonitor;
+import dev.mosey.node.store.disk.StoreException;
+import dev.mosey.node.store.disk.StoreSettings;
+import dev.mosey.node.store.table.Commit;
+import dev.mosey.node.store.table.Commit.Family;
+import dev.mosey.node.store.table.RowKeys;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;

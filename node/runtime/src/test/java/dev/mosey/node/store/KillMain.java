@@ -2,7 +2,11 @@ package dev.mosey.node.store;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
-import dev.mosey.node.store.Commit.Family;
+import dev.mosey.node.store.output.OutputStore;
+import dev.mosey.node.store.table.Commit;
+import dev.mosey.node.store.table.Commit.Family;
+import dev.mosey.node.store.table.RowKeys;
+import dev.mosey.node.store.table.Spool;
 import dev.mosey.protocol.id.ProcessId;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;

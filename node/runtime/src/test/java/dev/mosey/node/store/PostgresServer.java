@@ -2,6 +2,7 @@ package dev.mosey.node.store;
 
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import dev.mosey.node.config.SharedSettings;
 import dev.mosey.node.testcluster.TestPorts;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -151,7 +152,7 @@ public final class PostgresServer implements AutoCloseable {
   }
 
   /** Returns settings for a new schema, accessed through a proxy on the given port. */
-  SharedSettings freshSchemaViaProxy(int proxyPort, Duration leaseDuration) {
+  public SharedSettings freshSchemaViaProxy(int proxyPort, Duration leaseDuration) {
     return settings(urlAt(proxyPort), "mosey_" + ++schemaCount, leaseDuration);
   }
 
@@ -178,7 +179,7 @@ public final class PostgresServer implements AutoCloseable {
     return urlAt(port);
   }
 
-  int port() {
+  public int port() {
     return port;
   }
 

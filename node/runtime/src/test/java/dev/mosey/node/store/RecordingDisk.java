@@ -1,5 +1,6 @@
 package dev.mosey.node.store;
 
+import dev.mosey.node.store.disk.Disk;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -12,16 +13,16 @@ import java.util.Map;
  * Wraps the real disk and logs its operations. Can inject a failure at a given operation, and
  * simulate a power loss with {@link #losePower}.
  */
-final class RecordingDisk implements Disk {
-  final List<String> operations = new ArrayList<>();
+public final class RecordingDisk implements Disk {
+  public final List<String> operations = new ArrayList<>();
 
   /**
    * The 1-based number of the first operation to fail, or 0 for none. All later operations fail
    * too.
    */
-  int failAt;
+  public int failAt;
 
-  String failureMessage = "Input/output error";
+  public String failureMessage = "Input/output error";
 
   /** A file name to omit from directory listings, or null for none. */
   String hiddenFile;
@@ -36,7 +37,7 @@ final class RecordingDisk implements Disk {
     operations.add(operation);
   }
 
-  synchronized long count(String prefix) {
+  public synchronized long count(String prefix) {
     return operations.stream().filter(line -> line.startsWith(prefix)).count();
   }
 
@@ -44,7 +45,7 @@ final class RecordingDisk implements Disk {
    * Truncates the files opened through this disk, keeping only the fraction {@code
    * survivingFraction} of their unsynced bytes.
    */
-  synchronized void losePower(double survivingFraction) throws IOException {
+  public synchronized void losePower(double survivingFraction) throws IOException {
     for (Map.Entry<Path, Long> entry : sizes.entrySet()) {
       if (!entry.getKey().toFile().exists()) {
         continue;

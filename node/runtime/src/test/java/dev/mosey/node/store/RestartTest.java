@@ -4,7 +4,11 @@ import static dev.mosey.node.store.StoreFixtures.open;
 import static dev.mosey.node.store.StoreFixtures.processId;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mosey.node.store.Commit.Family;
+import dev.mosey.node.store.output.OutputStore;
+import dev.mosey.node.store.table.Commit;
+import dev.mosey.node.store.table.Commit.Family;
+import dev.mosey.node.store.table.HistoryStore;
+import dev.mosey.node.store.table.RowKeys;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;

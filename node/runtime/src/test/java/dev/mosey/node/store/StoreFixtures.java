@@ -1,6 +1,11 @@
 package dev.mosey.node.store;
 
 import com.typesafe.config.ConfigFactory;
+import dev.mosey.node.config.SharedSettings;
+import dev.mosey.node.store.blob.FileBlobStore;
+import dev.mosey.node.store.disk.DataDirectory;
+import dev.mosey.node.store.disk.StoreSettings;
+import dev.mosey.node.store.postgres.PostgresStore;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
 import java.io.IOException;
@@ -35,7 +40,7 @@ public final class StoreFixtures {
    * Returns settings with small limits. Avoids parsing a configuration, which takes longer than
    * opening the stores.
    */
-  static StoreSettings smallSettings() {
+  public static StoreSettings smallSettings() {
     return new StoreSettings(
         new StoreSettings.Space(0, 0, 0, 0),
         new StoreSettings.Books(
@@ -67,7 +72,7 @@ public final class StoreFixtures {
     return openShared(path, ALPHA, sharedSettings, configLines);
   }
 
-  static NodeStore openShared(
+  public static NodeStore openShared(
       Path path, NodeName name, SharedSettings sharedSettings, String... configLines) {
     return NodeStore.open(
         path,
@@ -101,18 +106,18 @@ public final class StoreFixtures {
     return NodeStore.open(path, ALPHA, settings(), Optional.of(backup), now, new Random(2));
   }
 
-  static ProcessId processId(long job) {
+  public static ProcessId processId(long job) {
     return new ProcessId(ALPHA, job, ProcessId.SINGLE);
   }
 
-  static void flipBit(Path file, long offset) throws IOException {
+  public static void flipBit(Path file, long offset) throws IOException {
     byte[] content = Files.readAllBytes(file);
     content[(int) offset] ^= 0x10;
     Files.write(file, content);
   }
 
   /** Copies a directory tree, for example to capture the state that a crash would leave. */
-  static void copyTree(Path from, Path to) throws IOException {
+  public static void copyTree(Path from, Path to) throws IOException {
     try (Stream<Path> paths = Files.walk(from)) {
       for (Path path : (Iterable<Path>) paths::iterator) {
         Path target = to.resolve(from.relativize(path).toString());
@@ -125,7 +130,7 @@ public final class StoreFixtures {
     }
   }
 
-  static void deleteTree(Path root) throws IOException {
+  public static void deleteTree(Path root) throws IOException {
     if (!Files.exists(root)) {
       return;
     }

@@ -2,6 +2,9 @@ package dev.mosey.node.store;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
+import dev.mosey.node.store.output.OutputStore;
+import dev.mosey.node.store.table.Commit;
+import dev.mosey.node.store.table.RowKeys;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
 import java.io.IOException;

@@ -1,7 +1,7 @@
 package dev.mosey.node.stream;
 
-import dev.mosey.node.store.BlobStore;
-import dev.mosey.node.store.StoreException;
+import dev.mosey.node.store.blob.BlobStore;
+import dev.mosey.node.store.disk.StoreException;
 import dev.mosey.protocol.job.Blob;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;

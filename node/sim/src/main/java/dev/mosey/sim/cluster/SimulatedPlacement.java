@@ -1,8 +1,8 @@
 package dev.mosey.sim.cluster;
 
 import dev.mosey.policy.balance.NodeState;
-import dev.mosey.policy.home.Assignment;
-import dev.mosey.policy.home.QueueHead;
+import dev.mosey.policy.home.message.Assignment;
+import dev.mosey.policy.home.queue.QueueHead;
 import dev.mosey.policy.place.BackfillReservation;
 import dev.mosey.policy.place.OfferedCapacity;
 import dev.mosey.policy.place.Placement;
@@ -17,7 +17,6 @@ import dev.mosey.protocol.job.NodeLoss;
 import dev.mosey.protocol.job.Resources;
 import dev.mosey.protocol.load.LoadReport;
 import dev.mosey.protocol.wire.RoomWish;
-import dev.mosey.sim.PlainJob;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;

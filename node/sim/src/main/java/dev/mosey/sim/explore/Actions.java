@@ -1,10 +1,10 @@
 package dev.mosey.sim.explore;
 
-import dev.mosey.policy.home.Assignment;
-import dev.mosey.policy.home.BooksCommand;
 import dev.mosey.policy.home.HostLink;
-import dev.mosey.policy.home.Job;
-import dev.mosey.policy.home.TaskState;
+import dev.mosey.policy.home.books.Job;
+import dev.mosey.policy.home.books.TaskState;
+import dev.mosey.policy.home.message.Assignment;
+import dev.mosey.policy.home.message.BooksCommand;
 import dev.mosey.policy.host.Guest;
 import dev.mosey.policy.host.HostInput;
 import dev.mosey.policy.reason.InterruptionReasons;

@@ -1,9 +1,9 @@
 package dev.mosey.sim.explore;
 
-import dev.mosey.policy.home.BooksCommand;
-import dev.mosey.policy.home.BooksLimits;
 import dev.mosey.policy.home.HostCircuitBreaker;
 import dev.mosey.policy.home.HostLink;
+import dev.mosey.policy.home.books.BooksLimits;
+import dev.mosey.policy.home.message.BooksCommand;
 import dev.mosey.policy.host.Guest;
 import dev.mosey.policy.host.HostMachine;
 import dev.mosey.policy.host.HostPolicySettings;
@@ -22,7 +22,7 @@ import dev.mosey.protocol.wire.OfferAnswer;
 import dev.mosey.protocol.wire.Orders;
 import dev.mosey.protocol.wire.Report;
 import dev.mosey.protocol.wire.WireMessage;
-import dev.mosey.sim.PlainJob;
+import dev.mosey.sim.cluster.PlainJob;
 import java.util.ArrayList;
 import java.util.List;
 

@@ -1,11 +1,11 @@
 package dev.mosey.sim.explore;
 
-import dev.mosey.policy.home.Assignment;
-import dev.mosey.policy.home.BooksCommand;
-import dev.mosey.policy.home.BooksLimits;
 import dev.mosey.policy.home.HostCircuitBreaker;
-import dev.mosey.policy.home.Job;
-import dev.mosey.policy.home.TaskState;
+import dev.mosey.policy.home.books.BooksLimits;
+import dev.mosey.policy.home.books.Job;
+import dev.mosey.policy.home.books.TaskState;
+import dev.mosey.policy.home.message.Assignment;
+import dev.mosey.policy.home.message.BooksCommand;
 import dev.mosey.policy.host.Guest;
 import dev.mosey.policy.host.HostInput;
 import dev.mosey.policy.host.HostMachine;

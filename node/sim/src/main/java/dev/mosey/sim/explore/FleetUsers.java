@@ -1,8 +1,8 @@
 package dev.mosey.sim.explore;
 
-import dev.mosey.policy.home.BooksCommand;
-import dev.mosey.policy.home.Job;
-import dev.mosey.policy.home.TaskState;
+import dev.mosey.policy.home.books.Job;
+import dev.mosey.policy.home.books.TaskState;
+import dev.mosey.policy.home.message.BooksCommand;
 import dev.mosey.policy.host.Guest;
 import dev.mosey.policy.host.HostInput;
 import dev.mosey.protocol.id.NodeName;
@@ -11,7 +11,7 @@ import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.job.MoveMode;
 import dev.mosey.protocol.job.NodeLoss;
 import dev.mosey.protocol.job.Resources;
-import dev.mosey.sim.PlainJob;
+import dev.mosey.sim.cluster.PlainJob;
 import java.util.List;
 import java.util.SplittableRandom;
 

@@ -1,12 +1,12 @@
 package dev.mosey.sim.explore;
 
-import dev.mosey.policy.home.BatchResult;
-import dev.mosey.policy.home.Books;
-import dev.mosey.policy.home.BooksCommand;
-import dev.mosey.policy.home.HomeEffect;
 import dev.mosey.policy.home.HomeMachine;
-import dev.mosey.policy.home.Job;
-import dev.mosey.policy.home.TaskState;
+import dev.mosey.policy.home.books.Books;
+import dev.mosey.policy.home.books.Job;
+import dev.mosey.policy.home.books.TaskState;
+import dev.mosey.policy.home.message.BatchResult;
+import dev.mosey.policy.home.message.BooksCommand;
+import dev.mosey.policy.home.message.HomeEffect;
 import dev.mosey.policy.host.Guest;
 import dev.mosey.policy.lease.LeaseRules;
 import dev.mosey.protocol.event.BooksEvent;

@@ -1,7 +1,7 @@
 package dev.mosey.sim.explore;
 
-import dev.mosey.policy.home.Job;
-import dev.mosey.policy.home.TaskState;
+import dev.mosey.policy.home.books.Job;
+import dev.mosey.policy.home.books.TaskState;
 import dev.mosey.policy.host.Guest;
 
 /**

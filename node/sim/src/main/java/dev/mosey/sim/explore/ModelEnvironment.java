@@ -1,6 +1,6 @@
 package dev.mosey.sim.explore;
 
-import dev.mosey.policy.home.BooksLimits;
+import dev.mosey.policy.home.books.BooksLimits;
 import dev.mosey.policy.host.HostPolicySettings;
 import dev.mosey.policy.lease.ClockReading;
 import dev.mosey.policy.lease.SafetyRules;

@@ -1,12 +1,12 @@
 package dev.mosey.sim.explore;
 
-import dev.mosey.policy.home.BatchResult;
-import dev.mosey.policy.home.HomeEffect;
 import dev.mosey.policy.home.HomeLinks;
 import dev.mosey.policy.home.HostLink;
-import dev.mosey.policy.home.Job;
-import dev.mosey.policy.home.TaskKey;
-import dev.mosey.policy.home.TaskState;
+import dev.mosey.policy.home.books.Job;
+import dev.mosey.policy.home.books.TaskKey;
+import dev.mosey.policy.home.books.TaskState;
+import dev.mosey.policy.home.message.BatchResult;
+import dev.mosey.policy.home.message.HomeEffect;
 import dev.mosey.policy.host.Guest;
 import dev.mosey.policy.host.HostInput;
 import dev.mosey.policy.host.IncomingMigration;

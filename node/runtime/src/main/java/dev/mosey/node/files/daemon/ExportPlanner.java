@@ -1,6 +1,7 @@
 package dev.mosey.node.files.daemon;
 
 import com.sun.security.auth.module.UnixSystem;
+import dev.mosey.node.config.FilesSettings;
 import dev.mosey.node.user.Account;
 import dev.mosey.node.user.Users;
 import dev.mosey.policy.files.ExportRules;

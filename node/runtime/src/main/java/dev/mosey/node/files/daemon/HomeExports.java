@@ -1,6 +1,6 @@
 package dev.mosey.node.files.daemon;
 
-import dev.mosey.node.files.Resumption;
+import dev.mosey.node.config.FilesSettings;
 import dev.mosey.node.files.server.FileServer;
 import dev.mosey.node.files.wire.AttemptKey;
 import dev.mosey.node.files.wire.Control;

@@ -1,5 +1,6 @@
 package dev.mosey.node.files.daemon;
 
+import dev.mosey.node.config.FilesSettings;
 import dev.mosey.node.files.mount.Mount;
 import dev.mosey.node.files.wire.AttemptKey;
 import dev.mosey.node.files.wire.Control;

@@ -1,10 +1,10 @@
 package dev.mosey.node.store.journal;
 
-import dev.mosey.node.store.BooksStore;
-import dev.mosey.node.store.Commit;
-import dev.mosey.node.store.Commit.Family;
-import dev.mosey.node.store.RowKeys;
-import dev.mosey.node.store.StoreException;
+import dev.mosey.node.store.disk.StoreException;
+import dev.mosey.node.store.table.BooksStore;
+import dev.mosey.node.store.table.Commit;
+import dev.mosey.node.store.table.Commit.Family;
+import dev.mosey.node.store.table.RowKeys;
 import java.io.ByteArrayInputStream;
 import java.io.InputStream;
 import java.io.OutputStream;

@@ -1,6 +1,6 @@
 package dev.mosey.node.store.journal;
 
-import dev.mosey.node.store.BooksStore;
+import dev.mosey.node.store.table.BooksStore;
 import org.apache.pekko.actor.ActorSystem;
 import org.apache.pekko.actor.setup.Setup;
 

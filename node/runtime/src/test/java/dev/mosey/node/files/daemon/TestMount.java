@@ -3,7 +3,7 @@ package dev.mosey.node.files.daemon;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import dev.mosey.node.files.Resumption;
+import dev.mosey.node.config.FilesSettings;
 import dev.mosey.node.files.wire.AttemptKey;
 import dev.mosey.node.files.wire.Outcome;
 import dev.mosey.node.stream.BlobConnectionPool;

@@ -1,0 +1,622 @@
+package dev.mosey.policy.home.books;
+
+import com.fasterxml.jackson.annotation.JsonInclude;
+import dev.mosey.policy.balance.MachineCompatibility;
+import dev.mosey.policy.home.FreezeOrders;
+import dev.mosey.policy.reason.InterruptionReasons;
+import dev.mosey.policy.reason.PendingReasons;
+import dev.mosey.protocol.event.BooksEvent;
+import dev.mosey.protocol.event.BooksEvent.Proof;
+import dev.mosey.protocol.id.HostId;
+import dev.mosey.protocol.id.NodeName;
+import dev.mosey.protocol.job.Blob;
+import dev.mosey.protocol.job.Cause;
+import dev.mosey.protocol.job.FrozenBy;
+import dev.mosey.protocol.job.Image;
+import dev.mosey.protocol.job.Reason;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.UnaryOperator;
+
+/**
+ * The immutable, individual state of a task that is or has been placed.
+ *
+ * @param position the position in the job
+ * @param phase the current phase
+ * @param incarnation the latest attempt number
+ * @param host the current host if {@code PLACED}, otherwise the last one
+ * @param image the image from which the current or next attempt resumes; null to start from the
+ *     beginning
+ * @param checkpoint the latest checkpoint stored at the home, or null
+ * @param checkpointOf the attempt that created {@code checkpoint}, or 0
+ * @param move the number of the last migration that was committed or aborted
+ * @param movesCount the number of migrations
+ * @param moves the latest migrations, at most {@link #MOVE_HISTORY_MAX}
+ * @param failures how often the task failed and was retried
+ * @param restarts how often the task was requeued after a host had accepted it
+ * @param cancelled whether termination has been requested
+ * @param lapsed true if the task is pending because its lease expired or its node was forgotten;
+ *     the last host may still report an exit
+ * @param sinceMillis when the task entered this phase, in epoch milliseconds
+ * @param ending the exit, if {@code ENDED}
+ * @param why why the task was requeued or its last migration was aborted, or null
+ * @param losses the nodes lost while running the task, oldest first, at most {@link
+ *     #LOSS_HISTORY_MAX}; cleared on release
+ * @param held why the task is held individually, or null
+ * @param earlier the previous checkpoint at the home, used if {@code checkpoint} is unreadable; or
+ *     null
+ * @param earlierOf the attempt that created {@code earlier}, or 0
+ * @param failedOn the nodes on which the task failed, oldest first, at most {@link
+ *     #FAILED_NODES_MAX}
+ * @param notBeforeMillis the earliest restart time in epoch milliseconds, or 0 for no delay
+ * @param frozen the initiator of a freeze, or null; {@code HAND} on a placed task is a manual
+ *     request
+ * @param freezes how often hosts have frozen the task
+ * @param again whether the task restarts after the requested termination
+ * @param attempts the earlier attempts, oldest first, at most {@link #ATTEMPT_HISTORY_MAX}
+ * @param cause the code for {@code why}
+ */
+public record TaskState(
+    int position,
+    Phase phase,
+    int incarnation,
+    HostId host,
+    Image image,
+    Image checkpoint,
+    int checkpointOf,
+    int move,
+    int movesCount,
+    List<MoveRecord> moves,
+    int failures,
+    int restarts,
+    boolean cancelled,
+    boolean lapsed,
+    long sinceMillis,
+    RecordedExit ending,
+    String why,
+    List<NodeLoss> losses,
+    String held,
+    Image earlier,
+    int earlierOf,
+    List<NodeName> failedOn,
+    long notBeforeMillis,
+    FrozenBy frozen,
+    int freezes,
+    boolean again,
+    List<Attempt> attempts,
+    Cause cause) {
+  /** The number of migrations retained per task. Older ones are only in the move ledger. */
+  public static final int MOVE_HISTORY_MAX = 32;
+
+  /** The number of recent node losses retained per task. */
+  public static final int LOSS_HISTORY_MAX = 16;
+
+  /** The maximum length of the list of nodes on which a task has failed. */
+  public static final int FAILED_NODES_MAX = 16;
+
+  /** The number of earlier attempts retained per task. */
+  public static final int ATTEMPT_HISTORY_MAX = 16;
+
+  /**
+   * An earlier run of the task, after which it was requeued.
+   *
+   * @param host the last host of the run
+   * @param incarnation the attempt number on that host
+   * @param startedAtMillis when the task was placed
+   * @param endedAtMillis when the task was known to have stopped
+   * @param why why the task was requeued, or null
+   * @param interruption how the host stopped the task; null if it failed or the user restarted it
+   * @param resumedFromMillis the creation time of the image from which the next attempt resumed; 0
+   *     if that attempt started from the beginning, null if it has not been placed
+   * @param cause the code for {@code why}
+   */
+  public record Attempt(
+      NodeName host,
+      int incarnation,
+      long startedAtMillis,
+      long endedAtMillis,
+      String why,
+      @JsonInclude(JsonInclude.Include.NON_NULL) Interruption interruption,
+      @JsonInclude(JsonInclude.Include.NON_NULL) Long resumedFromMillis,
+      Cause cause) {
+
+    /** Derives the cause from the text if an older version wrote no code. */
+    public Attempt {
+      cause = Cause.resolve(cause, why);
+    }
+
+    Attempt withResumption(String newReason, Long newResumedFromMillis) {
+      return new Attempt(
+          host,
+          incarnation,
+          startedAtMillis,
+          endedAtMillis,
+          newReason,
+          interruption,
+          newResumedFromMillis,
+          cause);
+    }
+  }
+
+  /** How a host stopped a task that had not finished. */
+  public enum Interruption {
+    /** The host handed over an image, as for a freeze or a migration. */
+    SAVED,
+    /** The task may have kept running after its last checkpoint. */
+    LOST
+  }
+
+  /**
+   * The loss of a node that was running the task.
+   *
+   * @param node the lost node
+   * @param incarnation the attempt that ran on the node
+   * @param atMillis when the node last reported or its restart was detected, in epoch milliseconds
+   */
+  public record NodeLoss(NodeName node, int incarnation, long atMillis) {}
+
+  /** The lifecycle phase of a task. */
+  public enum Phase {
+    /** Pending in the queue. */
+    WAITING,
+    /** Assigned to a host. */
+    PLACED,
+    /** Finished, with any outcome. */
+    ENDED
+  }
+
+  /** Copies the lists and supplies defaults for fields that older versions did not write. */
+  public TaskState {
+    moves = moves == null ? List.of() : List.copyOf(moves);
+    losses = losses == null ? List.of() : List.copyOf(losses);
+    failedOn = failedOn == null ? List.of() : List.copyOf(failedOn);
+    attempts = attempts == null ? List.of() : List.copyOf(attempts);
+    cause = Cause.resolve(cause, why);
+  }
+
+  /** Returns why the task was last requeued or failed to migrate, or null. */
+  public Reason reason() {
+    return Reason.of(cause, why);
+  }
+
+  /** Returns why this task is held individually, or null. */
+  public Reason holdReason() {
+    return Reason.of(FreezeOrders.isFreezeRequested(this) ? Cause.FROZEN : Cause.HOSTS_DIED, held);
+  }
+
+  /** Creates the state of a pending task whose last attempt number was {@code incarnation}. */
+  static TaskState waiting(int position, int incarnation, long atMillis) {
+    Builder builder = new Builder(position);
+    builder.phase = Phase.WAITING;
+    builder.incarnation = incarnation;
+    builder.sinceMillis = atMillis;
+    return builder.build();
+  }
+
+  /** True if the task is pending with a retry delay. */
+  boolean hasRetryDelay() {
+    return phase == Phase.WAITING && notBeforeMillis > 0;
+  }
+
+  /**
+   * True if the task is pending and its placement is constrained by earlier failures or by its
+   * image.
+   */
+  boolean hasPlacementConstraints() {
+    return phase == Phase.WAITING && (!failedOn.isEmpty() || requiredMachine() != null);
+  }
+
+  /** Returns the kind of machine that can restore the task's image, or null for any. */
+  public MachineCompatibility requiredMachine() {
+    return image == null ? null : MachineCompatibility.ofImage(image.format());
+  }
+
+  /** True if the task is assigned to a host. */
+  public boolean isPlaced() {
+    return phase == Phase.PLACED;
+  }
+
+  TaskState placed(HostId newHost, int newIncarnation, long atMillis) {
+    Builder builder = new Builder(this);
+    builder.phase = Phase.PLACED;
+    builder.incarnation = newIncarnation;
+    builder.host = newHost;
+    builder.leaseExpired = false;
+    builder.notBeforeMillis = 0;
+    builder.frozenBy = null;
+    builder.sinceMillis = atMillis;
+    builder.changeLastAttempt(
+        lastAttempt ->
+            lastAttempt.withResumption(
+                lastAttempt.why(), image == null ? 0 : image.takenAtMillis()));
+    return builder.build();
+  }
+
+  /** True if the current attempt arrived by migration rather than from the queue. */
+  public boolean arrivedByMigration() {
+    return phase == Phase.PLACED
+        && !moves.isEmpty()
+        && moves.getLast().atMillis() >= sinceMillis
+        && moves.getLast().to().node().equals(host.node());
+  }
+
+  /** Returns the node on which the task ran before its current attempt, or null. */
+  public NodeName lastRanOn() {
+    if (arrivedByMigration()) {
+      return moves.getLast().from().node();
+    }
+    return attempts.isEmpty() ? null : attempts.getLast().host();
+  }
+
+  TaskState moved(MoveRecord moveRecord, int newIncarnation, int moveNumber, Image resumeImage) {
+    Builder builder = new Builder(this);
+    builder.phase = Phase.PLACED;
+    builder.incarnation = newIncarnation;
+    builder.host = moveRecord.to();
+    builder.image = resumeImage;
+    builder.moveNumber = moveNumber;
+    builder.movesCount++;
+    builder.moves = appendBounded(moves, moveRecord, MOVE_HISTORY_MAX);
+    builder.leaseExpired = false;
+    return builder.build();
+  }
+
+  private static <T> List<T> appendBounded(List<T> items, T item, int limit) {
+    List<T> result = new ArrayList<>(items);
+    result.add(item);
+    return result.subList(Math.max(0, result.size() - limit), result.size());
+  }
+
+  /** Returns when the task was assigned to its current host, in epoch milliseconds. */
+  public long hostSinceMillis() {
+    return moves.isEmpty() ? sinceMillis : Math.max(sinceMillis, moves.getLast().atMillis());
+  }
+
+  TaskState moveAborted(int moveNumber, String reason) {
+    Builder builder = new Builder(this);
+    builder.moveNumber = Math.max(move, moveNumber);
+    builder.reason = reason;
+    builder.cause = Cause.MIGRATION_FAILED;
+    return builder.build();
+  }
+
+  TaskState requeued(BooksEvent.Requeued e) {
+    Builder builder = new Builder(this);
+    boolean hasRun = phase == Phase.PLACED && e.proof() != Proof.REFUSED;
+    builder.phase = Phase.WAITING;
+    builder.image = e.image();
+    if (e.image() == null) {
+      builder.clearCheckpoints();
+    } else if (e.image().equals(earlier) && !e.image().equals(checkpoint)) {
+      builder.revertToPreviousCheckpoint();
+    }
+    builder.failures += e.countsAsFailure() ? 1 : 0;
+    builder.restarts += hasRun && e.frozen() == null ? 1 : 0;
+    if (hasRun && host != null) {
+      Attempt attempt =
+          new Attempt(
+              host.node(),
+              incarnation,
+              sinceMillis,
+              e.at(),
+              e.why(),
+              interruption(e),
+              null,
+              e.cause());
+      builder.attempts = appendBounded(attempts, attempt, ATTEMPT_HISTORY_MAX);
+    } else if (arrivedByMigration()) {
+      // The target never ran the task, so the history records an interruption instead of a
+      // migration.
+      Reason failure = InterruptionReasons.migrationFailed(e.why());
+      Attempt attempt =
+          new Attempt(
+              lastRanOn(),
+              incarnation - 1,
+              sinceMillis,
+              e.at(),
+              failure.text(),
+              Interruption.SAVED,
+              null,
+              failure.cause());
+      builder.attempts = appendBounded(attempts, attempt, ATTEMPT_HISTORY_MAX);
+      builder.moves = moves.subList(0, moves.size() - 1);
+      builder.movesCount--;
+    } else if (phase == Phase.PLACED && image != null && e.image() == null) {
+      builder.changeLastAttempt(
+          lastAttempt -> lastAttempt.withResumption(lastAttempt.why() + "; " + e.why(), null));
+    }
+    builder.frozenBy = FreezeOrders.isFreezeRequested(this) ? frozen : e.frozen();
+    builder.freezes += builder.frozenBy == null || FreezeOrders.isFreezeRequested(this) ? 0 : 1;
+    // Ignore any late result of an attempt that the user has restarted.
+    builder.leaseExpired =
+        !again && (e.proof() == Proof.LEASE_LAPSED || e.proof() == Proof.FORGOTTEN);
+    builder.cancelled &= !again;
+    builder.restartRequested = false;
+    builder.sinceMillis = e.at();
+    builder.reason = e.why();
+    builder.cause = e.cause();
+    builder.notBeforeMillis = e.notBefore();
+    if (e.countsAsFailure() && host != null) {
+      List<NodeName> otherNodes =
+          failedOn.stream().filter(node -> !node.equals(host.node())).toList();
+      builder.failedNodes = appendBounded(otherNodes, host.node(), FAILED_NODES_MAX);
+    }
+    if (e.hostLostAt() > 0 && host != null) {
+      NodeLoss loss = new NodeLoss(host.node(), incarnation, e.hostLostAt());
+      builder.losses = appendBounded(losses, loss, LOSS_HISTORY_MAX);
+    }
+    return builder.build();
+  }
+
+  private Interruption interruption(BooksEvent.Requeued e) {
+    if (again || e.countsAsFailure()) {
+      return null;
+    }
+    return e.proof() == Proof.HOST_WORD && e.hostLostAt() == 0 && e.image() != null
+        ? Interruption.SAVED
+        : Interruption.LOST;
+  }
+
+  TaskState checkpointed(Image newCheckpoint, int imageIncarnation) {
+    boolean isNewer =
+        checkpoint == null
+            || imageIncarnation > checkpointOf
+            || imageIncarnation == checkpointOf
+                && newCheckpoint.takenAtMillis() >= checkpoint.takenAtMillis();
+    if (!isNewer) {
+      return this;
+    }
+    Builder builder = new Builder(this);
+    // Prefer the home's copy of the same image, because the host may fail. Also prefer a checkpoint
+    // that arrived after the lease expired, because it is newer.
+    boolean isSameBlob = image != null && image.blob().equals(newCheckpoint.blob());
+    boolean isLateCheckpoint = phase == Phase.WAITING && lapsed && imageIncarnation == incarnation;
+    builder.image = isSameBlob || isLateCheckpoint ? newCheckpoint : image;
+    if (checkpoint != null && !checkpoint.blob().equals(newCheckpoint.blob())) {
+      builder.previousCheckpoint = checkpoint;
+      builder.previousCheckpointIncarnation = checkpointOf;
+    }
+    builder.checkpoint = newCheckpoint;
+    builder.checkpointIncarnation = imageIncarnation;
+    return builder.build();
+  }
+
+  /**
+   * Returns the state without an unreadable image, falling back to the previous checkpoint if there
+   * is one.
+   */
+  TaskState imageLost(Blob blob, String reason) {
+    Builder builder = new Builder(this);
+    if (earlier != null && earlier.blob().equals(blob)) {
+      builder.previousCheckpoint = null;
+      builder.previousCheckpointIncarnation = 0;
+    }
+    if (checkpoint != null && checkpoint.blob().equals(blob)) {
+      builder.revertToPreviousCheckpoint();
+    }
+    if (phase == Phase.WAITING && image != null && image.blob().equals(blob)) {
+      builder.image = builder.checkpoint;
+      if (builder.image == null) {
+        builder.changeLastAttempt(
+            lastAttempt -> lastAttempt.withResumption(lastAttempt.why() + "; " + reason, null));
+      }
+    }
+    builder.reason = reason;
+    builder.cause = Cause.CHECKPOINT_LOST;
+    return builder.build();
+  }
+
+  TaskState withCancelRequested() {
+    Builder builder = new Builder(this);
+    builder.cancelled = true;
+    builder.restartRequested = false;
+    return builder.build();
+  }
+
+  /** Returns the state after a request to terminate and restart the task. */
+  TaskState withRestartRequested() {
+    Builder builder = new Builder(this);
+    builder.cancelled = true;
+    builder.restartRequested = true;
+    builder.frozenBy = null;
+    builder.holdReason = null;
+    return builder.build();
+  }
+
+  TaskState ended(RecordedExit exit, HostId lastHost, long atMillis) {
+    Builder builder = new Builder(this);
+    builder.phase = Phase.ENDED;
+    builder.incarnation = exit.incarnation();
+    builder.host = lastHost;
+    builder.image = null;
+    builder.clearCheckpoints();
+    builder.leaseExpired = false;
+    builder.sinceMillis = atMillis;
+    builder.exit = exit;
+    builder.losses = List.of();
+    builder.holdReason = null;
+    builder.failedNodes = List.of();
+    builder.notBeforeMillis = 0;
+    builder.frozenBy = null;
+    return builder.build();
+  }
+
+  TaskState held(String reason, FrozenBy frozenBy) {
+    Builder builder = new Builder(this);
+    builder.holdReason = reason;
+    builder.frozenBy = frozenBy == null ? frozen : frozenBy;
+    return builder.build();
+  }
+
+  /** Returns the state without any hold, freeze, retry delay or node losses. */
+  TaskState released() {
+    Builder builder = new Builder(this);
+    builder.losses = List.of();
+    builder.holdReason = null;
+    builder.notBeforeMillis = 0;
+    builder.frozenBy = null;
+    return builder.build();
+  }
+
+  /**
+   * Returns the state without an attempt's node loss, after the host has reported that it was only
+   * partitioned.
+   */
+  TaskState withoutLoss(int clearedIncarnation) {
+    Builder builder = new Builder(this);
+    builder.losses =
+        losses.stream().filter(loss -> loss.incarnation() != clearedIncarnation).toList();
+    builder.holdReason = FreezeOrders.isFreezeRequested(this) ? PendingReasons.FROZEN.text() : null;
+    return builder.build();
+  }
+
+  /**
+   * True if the image is consistent with the task's output at the home. Each attempt truncates the
+   * output to the point from which it resumes, which invalidates older attempts' images beyond that
+   * point. The only valid images are those of the latest attempt and the one from which that
+   * attempt resumes.
+   *
+   * @param imageIncarnation the attempt that created the image
+   */
+  public boolean canResumeFrom(int imageIncarnation, Image candidate) {
+    boolean isFromLatestAttempt =
+        imageIncarnation == incarnation && (phase == Phase.PLACED || lapsed);
+    return isFromLatestAttempt || image != null && image.blob().equals(candidate.blob());
+  }
+
+  /** True if the image is one of the two checkpoints stored at the home. */
+  public boolean hasCheckpoint(Image candidate) {
+    return candidate.equals(checkpoint) || candidate.equals(earlier);
+  }
+
+  /**
+   * Returns the latest image from which a new attempt can resume, or null to start from the
+   * beginning.
+   */
+  public Image resumeFrom() {
+    if (checkpoint != null && (checkpointOf == incarnation || image == null)) {
+      return checkpoint;
+    }
+    return image;
+  }
+
+  /** A mutable copy of a task state, used to build the next state. */
+  private static final class Builder {
+    private final int position;
+    private Phase phase;
+    private int incarnation;
+    private HostId host;
+    private Image image;
+    private Image checkpoint;
+    private int checkpointIncarnation;
+    private int moveNumber;
+    private int movesCount;
+    private List<MoveRecord> moves = List.of();
+    private int failures;
+    private int restarts;
+    private boolean cancelled;
+    private boolean leaseExpired;
+    private long sinceMillis;
+    private RecordedExit exit;
+    private String reason;
+    private Cause cause;
+    private List<NodeLoss> losses = List.of();
+    private String holdReason;
+    private Image previousCheckpoint;
+    private int previousCheckpointIncarnation;
+    private List<NodeName> failedNodes = List.of();
+    private long notBeforeMillis;
+    private FrozenBy frozenBy;
+    private int freezes;
+    private boolean restartRequested;
+    private List<Attempt> attempts = List.of();
+
+    Builder(int position) {
+      this.position = position;
+    }
+
+    Builder(TaskState state) {
+      this(state.position);
+      phase = state.phase;
+      incarnation = state.incarnation;
+      host = state.host;
+      image = state.image;
+      checkpoint = state.checkpoint;
+      checkpointIncarnation = state.checkpointOf;
+      moveNumber = state.move;
+      movesCount = state.movesCount;
+      moves = state.moves;
+      failures = state.failures;
+      restarts = state.restarts;
+      cancelled = state.cancelled;
+      leaseExpired = state.lapsed;
+      sinceMillis = state.sinceMillis;
+      exit = state.ending;
+      reason = state.why;
+      cause = state.cause;
+      losses = state.losses;
+      holdReason = state.held;
+      previousCheckpoint = state.earlier;
+      previousCheckpointIncarnation = state.earlierOf;
+      failedNodes = state.failedOn;
+      notBeforeMillis = state.notBeforeMillis;
+      frozenBy = state.frozen;
+      freezes = state.freezes;
+      restartRequested = state.again;
+      attempts = state.attempts;
+    }
+
+    void changeLastAttempt(UnaryOperator<Attempt> change) {
+      if (!attempts.isEmpty()) {
+        attempts = new ArrayList<>(attempts);
+        attempts.add(change.apply(attempts.removeLast()));
+      }
+    }
+
+    void clearCheckpoints() {
+      checkpoint = null;
+      checkpointIncarnation = 0;
+      previousCheckpoint = null;
+      previousCheckpointIncarnation = 0;
+    }
+
+    void revertToPreviousCheckpoint() {
+      checkpoint = previousCheckpoint;
+      checkpointIncarnation = previousCheckpointIncarnation;
+      previousCheckpoint = null;
+      previousCheckpointIncarnation = 0;
+    }
+
+    TaskState build() {
+      return new TaskState(
+          position,
+          phase,
+          incarnation,
+          host,
+          image,
+          checkpoint,
+          checkpointIncarnation,
+          moveNumber,
+          movesCount,
+          moves,
+          failures,
+          restarts,
+          cancelled,
+          leaseExpired,
+          sinceMillis,
+          exit,
+          reason,
+          losses,
+          holdReason,
+          previousCheckpoint,
+          previousCheckpointIncarnation,
+          failedNodes,
+          notBeforeMillis,
+          frozenBy,
+          freezes,
+          restartRequested,
+          attempts,
+          cause);
+    }
+  }
+}

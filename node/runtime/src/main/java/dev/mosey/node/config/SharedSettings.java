@@ -1,0 +1,147 @@
+package dev.mosey.node.config;
+
+import dev.mosey.protocol.text.NotText;
+import dev.mosey.protocol.text.SavedText;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+
+/**
+ * Selects and configures the store for a home's job records. For defaults and units, see {@code
+ * mosd.store} in {@code store-reference.conf}.
+ *
+ * @param shared true if the job records are in a database, which the other components describe
+ * @param url the database URL, {@code jdbc:postgresql://HOST:PORT/NAME}
+ * @param user the database user
+ * @param password the password, or empty for none
+ * @param schema the schema of the tables; created if missing
+ * @param connections the maximum number of connections
+ * @param connectTimeout the timeout for establishing a connection
+ * @param statementTimeout the timeout for one statement
+ * @param openTimeout how long startup waits for an unavailable database
+ * @param writerLease the duration of the writer lease
+ * @param takeoverAfter the delay between lease expiry and takeover by another node; zero disables
+ *     takeover
+ */
+public record SharedSettings(
+    boolean shared,
+    String url,
+    String user,
+    String password,
+    String schema,
+    int connections,
+    Duration connectTimeout,
+    Duration statementTimeout,
+    Duration openTimeout,
+    Duration writerLease,
+    Duration takeoverAfter) {
+  /** The settings for a node that stores everything on its local disk. */
+  public static final SharedSettings NONE =
+      new SharedSettings(
+          false,
+          "",
+          "",
+          "",
+          "",
+          0,
+          Duration.ZERO,
+          Duration.ZERO,
+          Duration.ZERO,
+          Duration.ZERO,
+          Duration.ZERO);
+
+  /** The store kind for job records in the data directory. */
+  public static final String EMBEDDED = "embedded";
+
+  /** The store kind for job records in a database. */
+  public static final String POSTGRESQL = "postgresql";
+
+  /** Reads {@code mosd.store} and reports invalid values to the section. */
+  public static SharedSettings read(ConfigSection store) {
+    String kind = store.text("kind");
+    if (!kind.equals(EMBEDDED) && !kind.equals(POSTGRESQL)) {
+      store.addError(
+          "kind",
+          "mosd.store.kind = " + kind + " is not a valid store kind",
+          "use embedded or postgresql");
+    }
+    boolean shared = isShared(store);
+    ConfigSection section = store.subsection(POSTGRESQL);
+    // Store conversion uses the database even when it is not the configured store.
+    boolean usesDatabase = shared || !section.text("url").isEmpty();
+    Duration second = Duration.ofSeconds(1);
+    SharedSettings settings =
+        new SharedSettings(
+            shared,
+            section.text("url"),
+            section.text("user"),
+            usesDatabase ? readPassword(section) : "",
+            section.text("schema"),
+            section.integer("connections", 2, 100),
+            section.duration("connect-timeout", second.dividedBy(10), second.multipliedBy(300)),
+            section.duration("statement-timeout", second, second.multipliedBy(3600)),
+            section.duration("open-timeout", Duration.ZERO, second.multipliedBy(86_400)),
+            section.duration("right", second, second.multipliedBy(3600)),
+            section.duration("takeover-after", Duration.ZERO, second.multipliedBy(604_800)));
+    if (usesDatabase) {
+      settings.validate(section);
+    }
+    return settings;
+  }
+
+  /** True if {@code mosd.store} selects the database. */
+  public static boolean isShared(ConfigSection store) {
+    return store.text("kind").equals(POSTGRESQL);
+  }
+
+  private void validate(ConfigSection section) {
+    if (!url.startsWith("jdbc:postgresql:")) {
+      section.addError(
+          "url",
+          "mosd.store.postgresql.url = '" + url + "' is not a PostgreSQL JDBC URL",
+          "use the form jdbc:postgresql://HOST:PORT/DATABASE");
+    }
+    if (url.contains("password=")) {
+      section.addError(
+          "url",
+          "mosd.store.postgresql.url must not contain a password",
+          "put the password in a file with mode 600 and set password-file to its path");
+    }
+    if (section.isSet("right") && openTimeout.compareTo(writerLease) < 0) {
+      section.addError(
+          "right",
+          "mosd.store.postgresql.right is longer than open-timeout",
+          "raise open-timeout or lower right: a starting node must wait until the previous lease on"
+              + " its job records expires");
+    }
+    if (user.isEmpty()) {
+      section.addError(
+          "user",
+          "mosd.store.postgresql.user is not set",
+          "set it to the name of the database user");
+    }
+    if (!schema.matches("[a-z_][a-z0-9_]{0,62}")) {
+      section.addError(
+          "schema",
+          "mosd.store.postgresql.schema = '" + schema + "' is not a valid schema name",
+          "use up to 63 characters from a-z, 0-9 and _, not starting with a digit");
+    }
+  }
+
+  private static String readPassword(ConfigSection section) {
+    String file = section.text("password-file");
+    if (file.isEmpty()) {
+      return "";
+    }
+    try {
+      return SavedText.text(Files.readAllBytes(Path.of(file))).strip();
+    } catch (IOException | NotText e) {
+      section.addError(
+          "password-file",
+          "cannot read mosd.store.postgresql.password-file " + file,
+          "check that the file contains only the password and is owned by the user that runs mosd");
+      return "";
+    }
+  }
+}

@@ -1,0 +1,216 @@
+package dev.mosey.node.gateway.auth;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import dev.mosey.node.gateway.query.ClusterQueries;
+import dev.mosey.node.gateway.route.Api;
+import dev.mosey.node.gateway.route.ApiRequest;
+import dev.mosey.node.gateway.route.ApiResponse;
+import dev.mosey.node.gateway.route.Requester;
+import dev.mosey.protocol.api.AuditView;
+import dev.mosey.protocol.api.Page;
+import dev.mosey.protocol.id.NodeName;
+import dev.mosey.protocol.json.Json;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Records the requests to this node that changed something, read another user's data or were
+ * denied. Each entry is one JSON line in a rotated file that only the daemon's user can read.
+ */
+public final class AuditLog {
+  private static final Logger LOG = LoggerFactory.getLogger(AuditLog.class);
+
+  /** The number of entries that fit into one response between nodes. */
+  private static final int LINES_PER_CALL = 50;
+
+  private static final int LINES_MAX = 1_000;
+  private static final int TEXT_LENGTH_MAX = 200;
+
+  /**
+   * Log rotation limits.
+   *
+   * @param bytes the size at which a file is rotated
+   * @param files the number of files to keep
+   */
+  public record Retention(long bytes, int files) {
+    public static final Retention DEFAULT = new Retention(4 << 20, 8);
+  }
+
+  private final NodeName self;
+  private final Path directory;
+  private final Retention retention;
+  private final InstantSource clock;
+  private final Executor blockingExecutor;
+
+  /**
+   * Creates the log. No file is created until the first entry is written.
+   *
+   * @param directory the directory for the log files, or null to disable logging
+   * @param blockingExecutor runs blocking disk I/O
+   */
+  public AuditLog(
+      NodeName self,
+      Path directory,
+      Retention retention,
+      InstantSource clock,
+      Executor blockingExecutor) {
+    this.self = self;
+    this.directory = directory;
+    this.retention = retention;
+    this.clock = clock;
+    this.blockingExecutor = blockingExecutor;
+  }
+
+  public void register(Api api, ClusterQueries clusterQueries) {
+    api.route(
+            "GET",
+            "audit",
+            (request, captures) -> listClusterEntries(request, clusterQueries),
+            "limit")
+        .route(
+            "GET",
+            "local/audit",
+            (request, captures) -> readNewest(LINES_PER_CALL).thenApply(ApiResponse::ok));
+  }
+
+  private CompletableFuture<ApiResponse> listClusterEntries(
+      ApiRequest request, ClusterQueries clusterQueries) {
+    int limit = (int) request.number("limit", 100, 1, LINES_MAX);
+    if (directory == null) {
+      List<String> notes = List.of("no audit log is kept because this is a single-user cluster");
+      return CompletableFuture.completedFuture(
+          ApiResponse.ok(new Page<>(List.of(), null, null, notes)));
+    }
+    return clusterQueries
+        .gather("/local/audit", request.user(), readNewest(limit), AuditView[].class)
+        .thenApply(
+            page ->
+                ApiResponse.ok(
+                    new Page<>(
+                        page.items().stream()
+                            .sorted(Comparator.comparing(AuditView::at).reversed())
+                            .limit(limit)
+                            .toList(),
+                        null,
+                        page.incomplete(),
+                        page.notes())));
+  }
+
+  /** Logs the request if it is not a GET or was denied, then completes with the response. */
+  CompletableFuture<ApiResponse> logIfRelevant(
+      Requester requester, ApiRequest request, ApiResponse response) {
+    boolean isMutation = !request.method().equals("GET");
+    return isMutation || response.status() == 403
+        ? write(requester, request, response).thenApply(ignored -> response)
+        : CompletableFuture.completedFuture(response);
+  }
+
+  /** Appends an entry for the request and its outcome. */
+  CompletableFuture<Void> write(Requester requester, ApiRequest request, ApiResponse response) {
+    if (directory == null) {
+      return CompletableFuture.completedFuture(null);
+    }
+    AuditView line =
+        new AuditView(
+            clock.instant(),
+            self.value(),
+            requester.principal().user(),
+            requester.principal().hasClusterKey() ? true : null,
+            requester.address(),
+            truncate(request.method() + " " + String.join("/", request.path())),
+            jobIdOf(request, response),
+            response.status(),
+            response.status() < 400
+                ? "done"
+                : truncate(Json.parse(response.body(), JsonNode.class).path("title").asText()));
+    return CompletableFuture.runAsync(() -> append(line), blockingExecutor);
+  }
+
+  private static String jobIdOf(ApiRequest request, ApiResponse response) {
+    boolean hasId = request.path().size() > 1;
+    if (hasId) {
+      boolean isJob = Set.of("jobs", "processes").contains(request.path().getFirst());
+      return isJob ? truncate(request.path().get(1)) : null;
+    }
+    return response.status() == 201
+        ? Json.parse(response.body(), JsonNode.class).path("id").asText()
+        : null;
+  }
+
+  private static String truncate(String text) {
+    return text.length() <= TEXT_LENGTH_MAX ? text : text.substring(0, TEXT_LENGTH_MAX) + "...";
+  }
+
+  private Path file(int generation) {
+    return directory.resolve(generation == 0 ? "audit.log" : "audit." + generation + ".log");
+  }
+
+  private synchronized void append(AuditView line) {
+    try {
+      Path file = file(0);
+      if (Files.exists(file) && Files.size(file) >= retention.bytes()) {
+        for (int generation = retention.files() - 1; generation > 0; generation--) {
+          if (Files.exists(file(generation - 1))) {
+            Files.move(file(generation - 1), file(generation), StandardCopyOption.REPLACE_EXISTING);
+          }
+        }
+      }
+      try (FileChannel channel =
+          FileChannel.open(
+              file,
+              Set.of(StandardOpenOption.CREATE, StandardOpenOption.APPEND),
+              PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")))) {
+        byte[] json = Json.bytes(line);
+        ByteBuffer buffer = ByteBuffer.allocate(json.length + 1).put(json).put((byte) '\n').flip();
+        while (buffer.hasRemaining()) {
+          channel.write(buffer);
+        }
+      }
+    } catch (IOException e) {
+      LOG.error("event=audit-unwritten line={}", line, e);
+    }
+  }
+
+  /** Returns the most recent entries, newest first. */
+  CompletableFuture<List<AuditView>> readNewest(int limit) {
+    return CompletableFuture.supplyAsync(() -> read(limit), blockingExecutor);
+  }
+
+  private synchronized List<AuditView> read(int limit) {
+    List<AuditView> entries = new ArrayList<>();
+    try {
+      for (int generation = 0;
+          directory != null && generation < retention.files() && entries.size() < limit;
+          generation++) {
+        if (Files.exists(file(generation))) {
+          List<String> lines = Files.readAllLines(file(generation));
+          for (String line : lines.reversed()) {
+            if (entries.size() < limit && line.endsWith("}")) {
+              entries.add(Json.parse(line.getBytes(StandardCharsets.UTF_8), AuditView.class));
+            }
+          }
+        }
+      }
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    return entries;
+  }
+}

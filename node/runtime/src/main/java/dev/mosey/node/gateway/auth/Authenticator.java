@@ -1,0 +1,98 @@
+package dev.mosey.node.gateway.auth;
+
+import dev.mosey.node.gateway.http.WebPage;
+import dev.mosey.node.gateway.route.ApiException;
+import dev.mosey.policy.right.Principal;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
+
+/**
+ * Authenticates HTTP requests. Health checks and metrics need no token. Other requests need the
+ * cluster token or, in a multi-user cluster, a personal token. Requests with a foreign host name
+ * (DNS rebinding) or origin are rejected even with a valid token.
+ *
+ * @param principalLookup maps a token to its principal, or to empty if the token is invalid
+ * @param shared whether this is a multi-user cluster
+ * @param allowedHosts the host names and addresses, without ports, for which this node accepts
+ *     requests
+ */
+public record Authenticator(
+    Function<String, Optional<Principal>> principalLookup,
+    boolean shared,
+    Set<String> allowedHosts) {
+  private static final Set<String> PUBLIC_PATHS =
+      Set.of("/ready", "/alive", "/health", "/metrics", "/cluster/members");
+
+  /**
+   * Returns the authenticated principal, or empty for an anonymous request to a public path.
+   *
+   * @param method the HTTP method
+   * @param path the path without the query
+   * @param authorization the {@code Authorization} header, or null
+   * @param host the {@code Host} header, or null
+   * @param origin the {@code Origin} header, or null
+   * @throws ApiException 401 or 403 if the request is rejected
+   */
+  public Optional<Principal> authenticate(
+      String method, String path, String authorization, String host, String origin) {
+    if (host != null && !allowedHosts.contains(withoutPort(host))) {
+      throw new ApiException(
+          403,
+          "forbidden",
+          "this node does not accept requests for host name '" + withoutPort(host) + "'",
+          "connect to the node by its IP address");
+    }
+    if (origin != null
+        && !allowedHosts.contains(withoutPort(origin.replaceFirst("^https?://", "")))) {
+      throw new ApiException(
+          403,
+          "forbidden",
+          "cross-origin requests are not allowed",
+          "open the web page that this node serves");
+    }
+    Optional<Principal> principal = bearerToken(authorization).flatMap(principalLookup);
+    if (principal.isPresent() || isPublic(method, path)) {
+      return principal;
+    }
+    throw shared
+        ? new ApiException(
+            401,
+            "unauthorised",
+            authorization == null
+                ? "authentication required: no personal token was sent"
+                : "invalid or expired token",
+            "run 'moskey token' on a cluster node to get a token; tokens expire, and rotating the"
+                + " cluster key revokes them")
+        : new ApiException(
+            401,
+            "unauthorised",
+            authorization == null
+                ? "authentication required: no token was sent"
+                : "authentication failed: wrong cluster key or token",
+            "run 'moskey invite' on a cluster node for a command that installs the key; with curl,"
+                + " send 'Authorization: Bearer $(moskey show --token)'");
+  }
+
+  private static boolean isPublic(String method, String path) {
+    return ("GET".equals(method) || "HEAD".equals(method))
+        && (PUBLIC_PATHS.contains(path)
+            || WebPage.handles(path)
+            || path.startsWith("/cluster/members/"));
+  }
+
+  private static Optional<String> bearerToken(String authorization) {
+    return authorization != null && authorization.regionMatches(true, 0, "Bearer ", 0, 7)
+        ? Optional.of(authorization.substring(7).trim())
+        : Optional.empty();
+  }
+
+  private static String withoutPort(String host) {
+    if (host.startsWith("[")) {
+      int end = host.indexOf(']');
+      return end < 0 ? host : host.substring(1, end);
+    }
+    int colon = host.indexOf(':');
+    return colon < 0 ? host : host.substring(0, colon);
+  }
+}

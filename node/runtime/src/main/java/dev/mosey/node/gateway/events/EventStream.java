@@ -1,0 +1,160 @@
+package dev.mosey.node.gateway.events;
+
+import dev.mosey.node.gateway.route.ApiException;
+import dev.mosey.protocol.api.EventView;
+import dev.mosey.protocol.json.Json;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import org.apache.pekko.NotUsed;
+import org.apache.pekko.http.javadsl.model.HttpEntities;
+import org.apache.pekko.http.javadsl.model.HttpResponse;
+import org.apache.pekko.http.javadsl.model.MediaTypes;
+import org.apache.pekko.http.javadsl.model.headers.RawHeader;
+import org.apache.pekko.japi.Pair;
+import org.apache.pekko.stream.javadsl.Source;
+import org.apache.pekko.util.ByteString;
+
+/**
+ * Serves {@code GET /mosey/v1/events} as server-sent events. The only state per client is a cursor
+ * into the log, so slow readers use no extra memory. A client that falls behind the bounded log is
+ * told to reload and is disconnected. A client that stops reading is disconnected after a timeout.
+ */
+public final class EventStream {
+  private static final int BATCH_SIZE = 64;
+
+  /**
+   * Limits of the event stream.
+   *
+   * @param watchersMax the maximum number of concurrent clients
+   * @param heartbeatInterval the time between heartbeats
+   * @param stallTimeout how long a client may go without reading
+   */
+  public record Settings(int watchersMax, Duration heartbeatInterval, Duration stallTimeout) {}
+
+  /** Fetches the events of other nodes while clients are watching. */
+  @FunctionalInterface
+  public interface Feed {
+    /**
+     * Signals that a client is watching. The future completes once no further events can be missed,
+     * and never fails.
+     */
+    CompletableFuture<Void> activate();
+  }
+
+  /**
+   * A client's position in the stream. {@code isClosed} is true if the client is to be
+   * disconnected.
+   */
+  private record ClientState(String cursor, boolean hasStarted, boolean isClosed) {}
+
+  private final EventLog log;
+  private final Feed feed;
+  private final Settings settings;
+  private final AtomicInteger watchers = new AtomicInteger();
+  private final AtomicLong droppedWatchers = new AtomicLong();
+
+  public EventStream(EventLog log, Feed feed, Settings settings) {
+    this.log = log;
+    this.feed = feed;
+    this.settings = settings;
+  }
+
+  public Map<String, Double> metrics() {
+    return Map.of(
+        "mosey_event_watchers",
+        (double) watchers.get(),
+        "mosey_events_total",
+        (double) log.count(),
+        "mosey_event_watchers_cut_off_total",
+        (double) droppedWatchers.get());
+  }
+
+  /**
+   * Opens a stream.
+   *
+   * @param lastId the ID of the last event that the client received, or null
+   * @throws ApiException 503 if too many clients are connected
+   */
+  public CompletionStage<HttpResponse> open(String lastId) {
+    if (watchers.get() >= settings.watchersMax()) {
+      throw ApiException.busy(
+          "too many event stream clients: " + watchers.get() + " are already connected",
+          "try again later, use another node, or raise mosd.gateway.event-watchers");
+    }
+    String cursor = lastId == null || lastId.isBlank() ? log.latestCursor() : lastId.trim();
+    return feed.activate()
+        .thenApply(
+            ignored ->
+                HttpResponse.create()
+                    .addHeader(RawHeader.create("Cache-Control", "no-store"))
+                    .addHeader(RawHeader.create("X-Accel-Buffering", "no"))
+                    .withEntity(
+                        HttpEntities.create(
+                            MediaTypes.TEXT_EVENT_STREAM.toContentType(), stream(cursor))));
+  }
+
+  /** Returns the response body for one client, starting after the given cursor. */
+  Source<ByteString, NotUsed> stream(String cursor) {
+    return Source.single(ByteString.fromString("retry: 2000\n\n"))
+        .concat(Source.unfoldAsync(new ClientState(cursor, false, false), this::nextChunk))
+        .backpressureTimeout(settings.stallTimeout())
+        .watchTermination(
+            (notUsed, termination) -> {
+              watchers.incrementAndGet();
+              termination.whenComplete(
+                  (ignored, failure) -> {
+                    watchers.decrementAndGet();
+                    if (failure instanceof java.util.concurrent.TimeoutException) {
+                      droppedWatchers.incrementAndGet();
+                    }
+                  });
+              return notUsed;
+            });
+  }
+
+  private CompletionStage<Optional<Pair<ClientState, ByteString>>> nextChunk(ClientState client) {
+    if (client.isClosed()) {
+      return CompletableFuture.completedFuture(Optional.empty());
+    }
+    feed.activate();
+    // The first read does not wait, so the client learns its position immediately.
+    Duration timeout = client.hasStarted() ? settings.heartbeatInterval() : Duration.ZERO;
+    return log.readAfter(client.cursor(), BATCH_SIZE, timeout)
+        .thenApply(batch -> Optional.of(encodeBatch(client, batch)));
+  }
+
+  private Pair<ClientState, ByteString> encodeBatch(ClientState client, EventLog.Batch batch) {
+    StringBuilder text = new StringBuilder();
+    if (batch.gapReason() != null) {
+      EventView reread = EventView.reread(null, null, batch.gapReason());
+      append(text, batch.cursor(), reread);
+      if (client.hasStarted()) {
+        droppedWatchers.incrementAndGet();
+      }
+      return Pair.create(
+          new ClientState(batch.cursor(), true, client.hasStarted()),
+          ByteString.fromString(text.toString()));
+    }
+    batch.items().forEach(entry -> append(text, log.cursorOf(entry.sequence()), entry.view()));
+    if (text.isEmpty()) {
+      text.append(client.hasStarted() ? ":\n\n" : "id: " + client.cursor() + "\n\n");
+    }
+    return Pair.create(
+        new ClientState(batch.cursor(), true, false), ByteString.fromString(text.toString()));
+  }
+
+  private static void append(StringBuilder text, String id, EventView event) {
+    text.append("id: ")
+        .append(id)
+        .append("\nevent: ")
+        .append(event.event())
+        .append("\ndata: ")
+        .append(new String(Json.bytes(event), java.nio.charset.StandardCharsets.UTF_8))
+        .append("\n\n");
+  }
+}

@@ -1,0 +1,116 @@
+package dev.mosey.node.gateway.jobs;
+
+import dev.mosey.node.cluster.MembershipView;
+import dev.mosey.node.files.daemon.HostMounts;
+import dev.mosey.node.files.daemon.TaskMount;
+import dev.mosey.node.gateway.query.ClusterQueries;
+import dev.mosey.node.gateway.query.TaskSelection;
+import dev.mosey.node.gateway.route.Api;
+import dev.mosey.node.gateway.route.ApiException;
+import dev.mosey.node.gateway.route.ApiRequest;
+import dev.mosey.node.gateway.route.ApiResponse;
+import dev.mosey.protocol.api.JobView;
+import dev.mosey.protocol.id.NodeName;
+import dev.mosey.protocol.id.ProcessId;
+import dev.mosey.protocol.json.Json;
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+
+/**
+ * Adds to {@code mosq why} how a running task uses its home's files, as reported by the task's
+ * host.
+ */
+public final class FileAccessExplainer {
+  private static final long BLOCKED_MILLIS = 1_000;
+  private static final long BYTES_PER_MIB = 1 << 20;
+
+  private final ClusterQueries clusterQueries;
+  private final HostMounts mounts;
+
+  public FileAccessExplainer(ClusterQueries clusterQueries, HostMounts mounts) {
+    this.clusterQueries = clusterQueries;
+    this.mounts = mounts;
+  }
+
+  void register(Api api) {
+    api.route(
+        "GET",
+        "local/mounts/*",
+        (request, captures) ->
+            CompletableFuture.completedFuture(
+                ApiResponse.ok(localUsage(ProcessId.parse(captures.getFirst())))));
+  }
+
+  private List<TaskMount.Usage> localUsage(ProcessId id) {
+    TaskMount mount = mounts.find(id);
+    return mount == null ? List.of() : List.of(mount.usage());
+  }
+
+  /**
+   * Wraps a handler so that, while a task's home is unreachable, the error includes the host's
+   * report.
+   */
+  Api.Handler withHostFallback(Api.Handler delegate) {
+    return (request, captures) -> {
+      ProcessId id = TaskSelection.parse(captures.getFirst()).processId();
+      MembershipView.Node home =
+          clusterQueries.isSelf(id.home()) ? null : clusterQueries.node(id.home());
+      if (home == null || home.reachable()) {
+        return delegate.handle(request, captures);
+      }
+      return clusterQueries
+          .gather(
+              "/local/mounts/" + id,
+              request.user(),
+              CompletableFuture.completedFuture(localUsage(id)),
+              TaskMount.Usage[].class)
+          .thenCompose(
+              usages -> {
+                if (usages.items().isEmpty()) {
+                  return delegate.handle(request, captures);
+                }
+                String usage = describeUsage(usages.items().getFirst(), id.home());
+                throw ApiException.unavailable(
+                    clusterQueries.unreachableNote(home)
+                        + "; "
+                        + id
+                        + " is still running ("
+                        + usage
+                        + ")",
+                    "it continues if " + id.home() + " is back before its lease expires");
+              });
+    };
+  }
+
+  /** Returns no remark if the task uses no mount, or if its host does not answer. */
+  CompletableFuture<Optional<String>> remark(JobView job) {
+    if (job.exports() == null || job.host() == null || job.ended() != null) {
+      return CompletableFuture.completedFuture(Optional.empty());
+    }
+    ApiRequest request = ApiRequest.parse("GET", "/local/mounts/" + job.id(), "", null, null);
+    return CompletableFuture.completedFuture(NodeName.of(job.host()))
+        .thenCompose(host -> clusterQueries.forward(host, request, Duration.ZERO))
+        .thenApply(
+            response ->
+                Stream.of(Json.parse(response.body(), TaskMount.Usage[].class))
+                    .findAny()
+                    .map(usage -> describeUsage(usage, ProcessId.parse(job.id()).home())))
+        .exceptionally(failure -> Optional.empty());
+  }
+
+  private static String describeUsage(TaskMount.Usage usage, NodeName home) {
+    if (usage.blockedMillis() >= BLOCKED_MILLIS) {
+      return "blocked on files from " + home + " for " + usage.blockedMillis() / 1000 + " s";
+    }
+    return String.format(
+        Locale.ROOT,
+        "uses files from %s: %d MiB transferred, %.1f s waited",
+        home,
+        usage.bytes() / BYTES_PER_MIB,
+        usage.waitedMillis() / 1000.0);
+  }
+}

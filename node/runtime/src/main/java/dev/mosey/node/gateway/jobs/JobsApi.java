@@ -1,0 +1,556 @@
+package dev.mosey.node.gateway.jobs;
+
+import dev.mosey.node.gateway.query.ActorQueries;
+import dev.mosey.node.gateway.query.ClusterQueries;
+import dev.mosey.node.gateway.query.JobQueries;
+import dev.mosey.node.gateway.query.JobReader;
+import dev.mosey.node.gateway.query.OutputQuery;
+import dev.mosey.node.gateway.query.ProcessFollower;
+import dev.mosey.node.gateway.query.TaskExplainer;
+import dev.mosey.node.gateway.query.TaskRange;
+import dev.mosey.node.gateway.query.TaskSelection;
+import dev.mosey.node.gateway.route.Api;
+import dev.mosey.node.gateway.route.ApiException;
+import dev.mosey.node.gateway.route.ApiRequest;
+import dev.mosey.node.gateway.route.ApiResponse;
+import dev.mosey.node.home.Home;
+import dev.mosey.node.home.history.HomeQuery;
+import dev.mosey.policy.home.message.BooksCommand;
+import dev.mosey.policy.home.message.BooksReply;
+import dev.mosey.policy.tune.Tune;
+import dev.mosey.policy.tune.Tunes;
+import dev.mosey.protocol.api.JobView;
+import dev.mosey.protocol.api.Page;
+import dev.mosey.protocol.api.WhyView;
+import dev.mosey.protocol.event.BooksEvent.Run;
+import dev.mosey.protocol.id.NodeName;
+import dev.mosey.protocol.id.ProcessId;
+import dev.mosey.protocol.job.ArraySpec;
+import dev.mosey.protocol.json.Json;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
+import java.util.stream.Stream;
+
+/**
+ * Serves the job routes: listing, lookup, queue actions, waiting, output and explanations. A
+ * request for a job of another home is forwarded to that home.
+ */
+public final class JobsApi {
+  private static final Duration WAIT_MAX = Duration.ofSeconds(60);
+  private static final int SIGNAL_MAX = 64;
+  private static final int OUTPUT_BYTES_MAX = 32 * 1024;
+
+  /** The query parameters that job listings accept. */
+  private static final String[] LIST_PARAMETERS = {
+    "ids",
+    "state",
+    "user",
+    "mine",
+    "home",
+    "elements",
+    "ended",
+    "order",
+    "since",
+    "until",
+    "limit",
+    "after",
+    "scope",
+    "history",
+    "brief"
+  };
+
+  private final ActorQueries queries;
+  private final ProcessFollower follower;
+  private final JobReader reader;
+  private final ClusterQueries clusterQueries;
+  private final HistoryTotalsApi historyTotals;
+  private final MigrationExplainer migrationExplainer;
+  private final FileAccessExplainer fileAccessExplainer;
+
+  public JobsApi(
+      ActorQueries queries,
+      JobReader reader,
+      ClusterQueries clusterQueries,
+      HistoryTotalsApi historyTotals,
+      FileAccessExplainer fileAccessExplainer) {
+    this.historyTotals = historyTotals;
+    this.queries = queries;
+    this.follower = new ProcessFollower(queries);
+    this.reader = reader;
+    this.clusterQueries = clusterQueries;
+    this.fileAccessExplainer = fileAccessExplainer;
+    this.migrationExplainer = new MigrationExplainer(queries, clusterQueries);
+  }
+
+  public void register(Api api) {
+    migrationExplainer.register(api);
+    fileAccessExplainer.register(api);
+    api.route(
+            "GET",
+            "jobs",
+            (request, captures) -> list(request).thenApply(ApiResponse::ok),
+            LIST_PARAMETERS)
+        .route(
+            "GET",
+            "history",
+            (request, captures) -> listHistory(request),
+            Stream.concat(Stream.of("sum"), Stream.of(LIST_PARAMETERS)).toArray(String[]::new))
+        .route(
+            "GET",
+            "processes",
+            this::listProcesses,
+            Stream.concat(Stream.of("node"), Stream.of(LIST_PARAMETERS)).toArray(String[]::new))
+        .route("GET", "why", (request, captures) -> explainQueues(request), "node")
+        .route(
+            "GET",
+            "local/why",
+            (request, captures) -> reader.explainQueue().thenApply(ApiResponse::ok))
+        .route("GET", "jobs/last", (request, captures) -> showNewest(request.user()))
+        .route("GET", "jobs/*", routeToHome((request, id) -> show(id)))
+        .route("DELETE", "jobs/*", routeToHome((request, id) -> cancel(request, id)))
+        .route("POST", "jobs/*/cancel", routeToHome(this::cancel))
+        .route(
+            "POST",
+            "jobs/*/hold",
+            routeToHome((request, id) -> execute(id, new BooksCommand.Hold(id.job().number()))))
+        .route(
+            "POST",
+            "jobs/*/release",
+            routeToHome((request, id) -> execute(id, new BooksCommand.Release(id.job().number()))))
+        .route(
+            "POST",
+            "jobs/*/run",
+            routeToHome((request, id) -> execute(id, new BooksCommand.RunNow(id.job().number()))))
+        .route(
+            "POST",
+            "jobs/*/advance",
+            routeToHome(
+                (request, id) -> execute(id, new BooksCommand.MoveToFront(id.job().number()))))
+        .route(
+            "POST",
+            "jobs/*/retard",
+            routeToHome(
+                (request, id) -> execute(id, new BooksCommand.MoveToBack(id.job().number()))))
+        .route("POST", "jobs/*/priority", routeToHome(this::prioritise))
+        .route("POST", "jobs/*/retry", routeToHome(this::retry))
+        .route("POST", "jobs/*/signal", routeToHome(this::signal))
+        .route("GET", "jobs/*/wait", routeToHome(this::await), "timeout")
+        .route("GET", "jobs/*/elements", routeToHome(this::listTaskRanges), "after")
+        .route(
+            "GET",
+            "jobs/*/why",
+            fileAccessExplainer.withHostFallback(routeToHome(this::explain)),
+            "node")
+        .route(
+            "GET",
+            "jobs/*/output",
+            routeToHome(this::readOutput),
+            "stream",
+            "offset",
+            "seen",
+            "limit",
+            "attempt",
+            "wait");
+  }
+
+  private Api.Handler routeToHome(
+      BiFunction<ApiRequest, TaskSelection, CompletableFuture<ApiResponse>> localHandler) {
+    return (request, captures) -> {
+      TaskSelection id = TaskSelection.parse(captures.getFirst());
+      NodeName home = id.job().home();
+      return clusterQueries.isSelf(home)
+          ? localHandler.apply(request, id)
+          : clusterQueries.forward(home, request, longPollTimeout(request));
+    };
+  }
+
+  private static Duration longPollTimeout(ApiRequest request) {
+    return Duration.ofSeconds(Math.max(seconds(request, "timeout"), seconds(request, "wait")));
+  }
+
+  private static long seconds(ApiRequest request, String name) {
+    return request.number(name, 0, 0, WAIT_MAX.toSeconds());
+  }
+
+  private CompletableFuture<ApiResponse> listProcesses(ApiRequest request, List<String> captures) {
+    Optional<NodeName> node = nodeParameter(request);
+    return list(request
+            .withParameter("state", "starting,running,moving,frozen")
+            .withParameter("elements", "true"))
+        .thenCombine(
+            queries.queryLoads(view -> new Tunes(view.tuneSet()).bytes(Tune.COST_IMAGE_MAX)),
+            (page, imageBytesMax) ->
+                ApiResponse.ok(
+                    new Page<>(
+                        page.items().stream()
+                            .filter(job -> node.isEmpty() || isOn(node.get(), job))
+                            .map(job -> isLarge(job, imageBytesMax) ? job.fixed("large") : job)
+                            .toList(),
+                        page.next(),
+                        page.incomplete(),
+                        page.notes())));
+  }
+
+  private static boolean isOn(NodeName node, JobView job) {
+    return node.value().equals(job.host());
+  }
+
+  /**
+   * Returns true if the task is too large for automatic migration. The size is known only once the
+   * task has a checkpoint.
+   */
+  public static boolean isLarge(JobView job, double imageBytesMax) {
+    return job.cantMove() == null
+        && job.checkpoint() != null
+        && job.checkpoint().bytes() > imageBytesMax;
+  }
+
+  private CompletableFuture<ApiResponse> listHistory(ApiRequest originalRequest) {
+    ApiRequest request = JobQueries.resolveMineFilter(originalRequest);
+    if (request.text("sum").isPresent()) {
+      return historyTotals
+          .queryTotals(request, JobQueries.parse(request))
+          .thenApply(ApiResponse::ok);
+    }
+    return list(request
+            .withParameter("ended", "true")
+            .withParameter("order", "newest")
+            .withParameter("history", "true"))
+        .thenApply(ApiResponse::ok);
+  }
+
+  private CompletableFuture<Page<JobView>> list(ApiRequest originalRequest) {
+    ApiRequest request = JobQueries.resolveMineFilter(originalRequest);
+    return request.flag("brief")
+        ? listDetailed(request).thenApply(JobsApi::abbreviate)
+        : listDetailed(request);
+  }
+
+  private static Page<JobView> abbreviate(Page<JobView> page) {
+    return new Page<>(
+        page.items().stream().map(JobView::brief).toList(),
+        page.next(),
+        page.incomplete(),
+        page.notes());
+  }
+
+  private CompletableFuture<Page<JobView>> listDetailed(ApiRequest request) {
+    if (request.text("ids").isPresent()) {
+      return clusterQueries.findByIds(
+          List.of(request.text("ids").get().split(",")), this::findById);
+    }
+    HomeQuery query = JobQueries.parse(request);
+    boolean historyOnly = request.flag("history");
+    if (JobQueries.oneOf(request, "scope", "cluster", "local").equals("local")) {
+      return reader.list(query, historyOnly);
+    }
+    return clusterQueries.list(request, query, reader);
+  }
+
+  /** Looks up a task at its home, local or remote. Fails if the home does not respond. */
+  public CompletableFuture<Optional<JobView>> find(ProcessId id) {
+    return CompletableFuture.completedFuture(id.toString()).thenCompose(this::findById);
+  }
+
+  private CompletableFuture<Optional<JobView>> findById(String text) {
+    TaskSelection id = TaskSelection.parse(text);
+    if (clusterQueries.isSelf(id.job().home())) {
+      return reader.find(id.job(), id.first());
+    }
+    return clusterQueries.find(id.job().home(), text, "");
+  }
+
+  /**
+   * Returns this home's newest job in any state or, if this node is not a home, the newest job in
+   * the cluster.
+   */
+  private CompletableFuture<ApiResponse> showNewest(String user) {
+    return (clusterQueries.isHome() ? reader.findNewest() : clusterQueries.findNewestJob(user))
+        .thenApply(
+            job ->
+                ApiResponse.ok(
+                    job.orElseThrow(
+                        () ->
+                            ApiException.notFound(
+                                "cannot find the last job: no job has been submitted on this node"
+                                    + " yet",
+                                "run 'mosq listall' to see the jobs of all nodes"))));
+  }
+
+  private CompletableFuture<ApiResponse> show(TaskSelection id) {
+    return requireJob(id).thenApply(ApiResponse::ok);
+  }
+
+  private CompletableFuture<JobView> requireJob(TaskSelection id) {
+    return reader.find(id.job(), id.first()).thenApply(job -> job.orElseThrow(() -> noSuchJob(id)));
+  }
+
+  private CompletableFuture<ApiResponse> listTaskRanges(ApiRequest request, TaskSelection id) {
+    int after = (int) request.number("after", 0, 0, Integer.MAX_VALUE);
+    return requireJob(new TaskSelection(id.job(), ProcessId.SINGLE, ProcessId.SINGLE))
+        .thenCompose(
+            job -> {
+              if (job.array() == null) {
+                throw ApiException.badRequest(
+                    job.id() + " is not a job array", "request the job itself: " + job.id());
+              }
+              ArraySpec array = ArraySpec.parse(job.array());
+              return reader
+                  .tasksByState(job)
+                  .thenApply(tasks -> ApiResponse.ok(TaskRange.page(array, tasks, after)));
+            });
+  }
+
+  private static ApiException noSuchJob(TaskSelection id) {
+    String text = id.isWholeJob() ? id.job().toString() : id.processId().toString();
+    return ApiException.notFound(
+        "no such job: " + text,
+        "run 'mosq listall' to see active jobs, or 'mosq history' for finished ones");
+  }
+
+  private CompletableFuture<ApiResponse> cancel(ApiRequest request, TaskSelection id) {
+    boolean waitingOnly =
+        request.body().length > 0
+            && Boolean.TRUE.equals(
+                RequestBody.parse(request, RequestBody.Cancel.class).waitingOnly());
+    return positions(id)
+        .thenCompose(
+            ranges ->
+                execute(
+                    id,
+                    new BooksCommand.Cancel(
+                        id.job().number(), ranges.orElse(null), request.user(), waitingOnly)));
+  }
+
+  private CompletableFuture<ApiResponse> prioritise(ApiRequest request, TaskSelection id) {
+    int priority =
+        requireInRange(
+            RequestBody.parse(request, RequestBody.Priority.class).priority(),
+            "priority",
+            0,
+            1_000_000);
+    return execute(id, new BooksCommand.Prioritise(id.job().number(), priority));
+  }
+
+  private static int requireInRange(Integer value, String name, int min, int max) {
+    String hint = "send a JSON object such as {\"" + name + "\": 15}";
+    if (value == null) {
+      throw ApiException.badRequest("missing field '" + name + "'", hint);
+    }
+    if (value < min || value > max) {
+      throw ApiException.badRequest(
+          "invalid " + name + " " + value + ": expected a number from " + min + " to " + max, hint);
+    }
+    return value;
+  }
+
+  private CompletableFuture<ApiResponse> retry(ApiRequest request, TaskSelection id) {
+    RequestBody.Retry options =
+        request.body().length > 0
+            ? RequestBody.parse(request, RequestBody.Retry.class)
+            : new RequestBody.Retry(false, false);
+    boolean failedOnly = Boolean.TRUE.equals(options.failedOnly());
+    boolean includeRunning = Boolean.TRUE.equals(options.running());
+    return positions(id)
+        .thenCompose(
+            ranges ->
+                execute(
+                    id,
+                    new BooksCommand.Retry(
+                        id.job().number(), ranges.orElse(null), failedOnly, includeRunning)));
+  }
+
+  private CompletableFuture<ApiResponse> signal(ApiRequest request, TaskSelection id) {
+    int signal =
+        requireInRange(
+            RequestBody.parse(request, RequestBody.Signal.class).signal(), "signal", 1, SIGNAL_MAX);
+    String requestId =
+        request.idempotencyKey() == null
+            ? java.util.UUID.randomUUID().toString()
+            : request.idempotencyKey();
+    return positions(id)
+        .thenCompose(
+            ranges ->
+                execute(
+                    id,
+                    new BooksCommand.Signal(
+                        id.job().number(), ranges.orElse(null), signal, requestId)));
+  }
+
+  private CompletableFuture<Optional<List<Run>>> positions(TaskSelection id) {
+    return reader
+        .findArraySpec(id.job())
+        .thenApply(array -> Optional.ofNullable(id.positions(array.orElse(null))));
+  }
+
+  private CompletableFuture<ApiResponse> execute(TaskSelection id, BooksCommand command) {
+    return askHome(command).thenCompose(reply -> toResponse(id, reply));
+  }
+
+  /** Sends a command to the local home, which replies after syncing to disk. */
+  public CompletableFuture<BooksReply> askHome(BooksCommand command) {
+    return queries.ask(queries.actors().home(), replyTo -> new Home.Request(command, replyTo));
+  }
+
+  private CompletableFuture<ApiResponse> toResponse(TaskSelection id, BooksReply reply) {
+    return switch (reply) {
+      case BooksReply.Refused refusal -> throw toApiException(refusal);
+      case BooksReply.Done done ->
+          reader
+              .find(id.job(), id.first())
+              .thenApply(
+                  job ->
+                      ApiResponse.ok(
+                          job.<Object>map(view -> view).orElse(Map.of("id", id.job().toString()))));
+      case BooksReply.Accepted accepted ->
+          CompletableFuture.completedFuture(
+              ApiResponse.created(Map.of("id", accepted.id().toString())));
+      case BooksReply.Placed placed ->
+          CompletableFuture.completedFuture(
+              ApiResponse.ok(Map.of("placed", placed.assignments().size())));
+    };
+  }
+
+  /** Converts a refusal by the home to an API error. */
+  public static ApiException toApiException(BooksReply.Refused refusal) {
+    int status =
+        switch (refusal.code()) {
+          case "not-found" -> 404;
+          case "bad-request" -> 400;
+          case "ended", "not-running", "not-frozen" -> 409;
+          case "too-large" -> 413;
+          case "not-open", "closing", "busy", "too-many" -> 503;
+          default -> 422;
+        };
+    return new ApiException(
+        status, refusal.code().replace('-', '_'), refusal.message(), refusal.hint());
+  }
+
+  private CompletableFuture<ApiResponse> await(ApiRequest request, TaskSelection id) {
+    long deadline =
+        System.nanoTime()
+            + Duration.ofSeconds(request.number("timeout", 30, 0, WAIT_MAX.toSeconds())).toNanos();
+    return follower
+        .await(id.processId(), () -> readWaitStatus(id), WaitStatus::isComplete, deadline)
+        .thenApply(status -> ApiResponse.ok(status.job()));
+  }
+
+  /**
+   * A job and whether it is complete, which means that it has finished and its copy results and
+   * task counts are recorded.
+   */
+  private record WaitStatus(JobView job, boolean isComplete) {}
+
+  private CompletableFuture<WaitStatus> readWaitStatus(TaskSelection id) {
+    return requireJob(id)
+        .thenCompose(
+            job ->
+                isFinished(job.state())
+                    ? reader
+                        .hasPendingDetails(id.job(), id.first())
+                        .thenCompose(hasPendingDetails -> refreshWaitStatus(id, !hasPendingDetails))
+                    : CompletableFuture.completedFuture(new WaitStatus(job, false)));
+  }
+
+  /** Reads the job again, because the outcome of copying its output is known only now. */
+  private CompletableFuture<WaitStatus> refreshWaitStatus(TaskSelection id, boolean isComplete) {
+    return requireJob(id).thenApply(job -> new WaitStatus(job, isComplete));
+  }
+
+  private static boolean isFinished(String state) {
+    return JobView.State.of(state).isEnd();
+  }
+
+  private Optional<NodeName> nodeParameter(ApiRequest request) {
+    return request.text("node").map(name -> clusterQueries.node(NodeName.of(name)).name());
+  }
+
+  private CompletableFuture<ApiResponse> explain(ApiRequest request, TaskSelection id) {
+    return reader
+        .explain(id.job(), id.first(), nodeParameter(request))
+        .thenCombine(
+            reader.find(id.job(), id.first()),
+            (explanation, job) ->
+                migrationExplainer
+                    .addMigrationDetails(
+                        explanation.orElseThrow(() -> noSuchJob(id)),
+                        job.orElseThrow(() -> noSuchJob(id)))
+                    .thenCombine(
+                        fileAccessExplainer.remark(job.orElseThrow()), TaskExplainer::withRemark))
+        .thenCompose(future -> future)
+        .thenApply(ApiResponse::ok);
+  }
+
+  /** Explains for every home why the head of its queue is pending. */
+  private CompletableFuture<ApiResponse> explainQueues(ApiRequest request) {
+    Optional<NodeName> node = nodeParameter(request);
+    return clusterQueries
+        .gather("/local/why", request.user(), reader.explainQueue(), WhyView[].class)
+        .thenCombine(
+            queries.queryLoads(view -> List.copyOf(view.reports())),
+            (homes, loads) -> ApiResponse.ok(TaskExplainer.explainQueues(homes, loads, node)));
+  }
+
+  private CompletableFuture<ApiResponse> readOutput(ApiRequest request, TaskSelection id) {
+    int stream =
+        switch (request.text("stream").orElse("stdout")) {
+          case "stdout", "1" -> 1;
+          case "stderr", "2" -> 2;
+          default ->
+              throw ApiException.badRequest(
+                  "unknown stream '" + request.query().get("stream") + "'", "use stdout or stderr");
+        };
+    long offset = request.number("offset", 0, 0, Long.MAX_VALUE);
+    int lastSeenAttempt = (int) request.number("seen", Integer.MAX_VALUE, 0, Integer.MAX_VALUE);
+    int max =
+        (int)
+            Math.min(
+                OUTPUT_BYTES_MAX, request.number("limit", OUTPUT_BYTES_MAX, 1, Integer.MAX_VALUE));
+    int attempt = (int) request.number("attempt", 0, 0, Integer.MAX_VALUE);
+    OutputQuery query = new OutputQuery(stream, offset, lastSeenAttempt, max, attempt);
+    long deadline = System.nanoTime() + Duration.ofSeconds(seconds(request, "wait")).toNanos();
+    return follower
+        .await(
+            id.processId(),
+            () -> reader.readOutput(id.job(), id.first(), query),
+            part -> part.isEmpty() || query.hasUpdate(part.get(), isFinished(part.get().state())),
+            deadline)
+        .thenApply(part -> ApiResponse.ok(part.orElseThrow(() -> noSuchJob(id))));
+  }
+
+  /** The request bodies of job actions. */
+  public static final class RequestBody {
+    private RequestBody() {}
+
+    record Cancel(Boolean waitingOnly) {}
+
+    /** The body of a request to change a job's priority. */
+    public record Priority(Integer priority) {}
+
+    record Retry(Boolean failedOnly, Boolean running) {}
+
+    record Signal(Integer signal) {}
+
+    static <T> T parse(ApiRequest request, Class<T> type) {
+      return request.parseBody(type);
+    }
+  }
+
+  /** Parses a page of jobs from another node's gateway. */
+  public static final class JobPage {
+    private JobPage() {}
+
+    public static Page<JobView> parse(ApiResponse response) {
+      try {
+        return Json.MAPPER.readValue(
+            response.body(), new com.fasterxml.jackson.core.type.TypeReference<Page<JobView>>() {});
+      } catch (java.io.IOException e) {
+        throw new IllegalStateException("cannot parse the job list from another node", e);
+      }
+    }
+  }
+}

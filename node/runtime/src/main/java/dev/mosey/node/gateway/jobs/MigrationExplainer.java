@@ -1,0 +1,134 @@
+package dev.mosey.node.gateway.jobs;
+
+import dev.mosey.node.gateway.query.ActorQueries;
+import dev.mosey.node.gateway.query.ClusterQueries;
+import dev.mosey.node.gateway.query.TaskExplainer;
+import dev.mosey.node.gateway.route.Api;
+import dev.mosey.node.gateway.route.ApiException;
+import dev.mosey.node.gateway.route.ApiRequest;
+import dev.mosey.node.gateway.route.ApiResponse;
+import dev.mosey.policy.balance.BalanceDecision.Stay;
+import dev.mosey.protocol.api.JobView;
+import dev.mosey.protocol.api.MoveView;
+import dev.mosey.protocol.api.WhyView;
+import dev.mosey.protocol.api.WhyView.Stays;
+import dev.mosey.protocol.id.NodeName;
+import dev.mosey.protocol.id.ProcessId;
+import dev.mosey.protocol.json.Json;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+
+/**
+ * Adds migration details to {@code mosq why}: what past migrations gained, from their source nodes,
+ * and why the task is not migrating, from its current host. Nodes that do not respond are skipped,
+ * because the rest of the explanation is still useful.
+ */
+final class MigrationExplainer {
+  private static final int NODES_MAX = 8;
+  private static final int LEDGER_ENTRIES_MAX = 32;
+
+  private final ActorQueries queries;
+  private final ClusterQueries clusterQueries;
+
+  MigrationExplainer(ActorQueries queries, ClusterQueries clusterQueries) {
+    this.queries = queries;
+    this.clusterQueries = clusterQueries;
+  }
+
+  void register(Api api) {
+    api.route(
+        "GET",
+        "local/stays/*",
+        (request, captures) ->
+            localStayReason(ProcessId.parse(captures.getFirst())).thenApply(ApiResponse::ok));
+  }
+
+  /** Returns the explanation with the migration details added. */
+  CompletableFuture<WhyView> addMigrationDetails(WhyView explanation, JobView job) {
+    List<MoveView> moves = explanation.moves() == null ? List.of() : explanation.moves();
+    List<CompletableFuture<List<MoveView>>> ledgers =
+        moves.stream()
+            .map(MoveView::from)
+            .distinct()
+            .limit(NODES_MAX)
+            .map(source -> fetchLedger(NodeName.of(source), explanation.id()))
+            .toList();
+    return ClusterQueries.allOf(ledgers)
+        .thenCombine(
+            fetchStayReason(job),
+            (entries, stayResponse) ->
+                TaskExplainer.withMigrationDetails(
+                    explanation,
+                    entries.stream().flatMap(List::stream).toList(),
+                    stayResponse.orNull()));
+  }
+
+  /** Wraps a nullable reason, so that the response is always a JSON object. */
+  record StayResponse(Stays stays) {
+    static final StayResponse NONE = new StayResponse(null);
+
+    Stays orNull() {
+      return stays;
+    }
+  }
+
+  private CompletableFuture<StayResponse> localStayReason(ProcessId id) {
+    return queries.queryScheduler(
+        view ->
+            view.stayDecision(id)
+                .map(MigrationExplainer::toView)
+                .map(StayResponse::new)
+                .orElse(StayResponse.NONE));
+  }
+
+  private static Stays toView(Stay stay) {
+    return new Stays(
+        stay.reason().code(),
+        stay.message(),
+        stay.bestTarget() == null ? null : stay.bestTarget().value(),
+        stay.factors());
+  }
+
+  private CompletableFuture<StayResponse> fetchStayReason(JobView job) {
+    if (!"running".equals(job.state()) || job.host() == null || job.id() == null) {
+      return CompletableFuture.completedFuture(StayResponse.NONE);
+    }
+    NodeName host = NodeName.of(job.host());
+    if (clusterQueries.isSelf(host)) {
+      return localStayReason(ProcessId.parse(job.id()));
+    }
+    return fetchOrDefault(
+        host,
+        "/local/stays/" + job.id(),
+        body -> Json.parse(body, StayResponse.class),
+        StayResponse.NONE);
+  }
+
+  private CompletableFuture<List<MoveView>> fetchLedger(NodeName node, String id) {
+    if (clusterQueries.isSelf(node)) {
+      return queries.queryScheduler(
+          view -> new ArrayList<>(view.moves(ProcessId.parse(id), LEDGER_ENTRIES_MAX)));
+    }
+    return fetchOrDefault(
+        node,
+        "/local/moves?limit=" + LEDGER_ENTRIES_MAX + "&id=" + id,
+        body -> List.of(Json.parse(body, MoveView[].class)),
+        List.of());
+  }
+
+  private <T> CompletableFuture<T> fetchOrDefault(
+      NodeName node, String path, Function<byte[], T> parser, T fallback) {
+    try {
+      return clusterQueries
+          .forward(node, ApiRequest.parse("GET", path, "", null, null), Duration.ZERO)
+          .thenApply(
+              response -> response.status() == 200 ? parser.apply(response.body()) : fallback)
+          .exceptionally(failure -> fallback);
+    } catch (ApiException e) {
+      return CompletableFuture.completedFuture(fallback);
+    }
+  }
+}

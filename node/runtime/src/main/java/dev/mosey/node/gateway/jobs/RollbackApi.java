@@ -1,0 +1,75 @@
+package dev.mosey.node.gateway.jobs;
+
+import dev.mosey.node.files.daemon.HomeExports;
+import dev.mosey.node.files.daemon.Resumption;
+import dev.mosey.node.gateway.query.ClusterQueries;
+import dev.mosey.node.gateway.route.Api;
+import dev.mosey.node.gateway.route.ApiException;
+import dev.mosey.node.gateway.route.ApiRequest;
+import dev.mosey.node.gateway.route.ApiResponse;
+import dev.mosey.protocol.id.NodeName;
+import dev.mosey.protocol.json.Json;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+
+/** Sends a host's request for a rollback of a task's files to the task's home. */
+public final class RollbackApi {
+  private static final String ROUTE = "local/exports/resume";
+  private static final Duration TIMEOUT = Duration.ofMinutes(2);
+
+  private final ClusterQueries clusterQueries;
+  private final HomeExports exports;
+  private final Executor blockingExecutor;
+
+  public RollbackApi(
+      ClusterQueries clusterQueries, HomeExports exports, Executor blockingExecutor) {
+    this.clusterQueries = clusterQueries;
+    this.exports = exports;
+    this.blockingExecutor = blockingExecutor;
+  }
+
+  public void register(Api api) {
+    api.route(
+        "POST",
+        ROUTE,
+        (request, captures) ->
+            rollBackLocally(Json.parse(request.body(), Resumption.class))
+                .thenApply(ApiResponse::ok));
+  }
+
+  /** Fails if the home is unreachable or returns an error. */
+  public CompletableFuture<Resumption.Answer> requestRollback(Resumption resumption) {
+    NodeName home = resumption.task().home();
+    if (clusterQueries.isSelf(home)) {
+      return rollBackLocally(resumption);
+    }
+    ApiRequest request = ApiRequest.parse("POST", "/" + ROUTE, "", null, Json.bytes(resumption));
+    return CompletableFuture.completedFuture(home)
+        .thenCompose(node -> clusterQueries.forward(node, request, TIMEOUT))
+        .thenApply(
+            response -> {
+              if (response.status() != 200) {
+                throw new IllegalStateException("the rollback request to node " + home + " failed");
+              }
+              return Json.parse(response.body(), Resumption.Answer.class);
+            });
+  }
+
+  private CompletableFuture<Resumption.Answer> rollBackLocally(Resumption resumption) {
+    return CompletableFuture.supplyAsync(
+        () -> {
+          try {
+            return exports
+                .resume(resumption)
+                .orTimeout(TIMEOUT.toSeconds(), TimeUnit.SECONDS)
+                .join();
+          } catch (IOException e) {
+            throw new ApiException(503, "unavailable", e.getMessage(), null);
+          }
+        },
+        blockingExecutor);
+  }
+}

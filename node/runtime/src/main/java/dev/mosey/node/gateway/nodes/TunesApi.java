@@ -1,0 +1,86 @@
+package dev.mosey.node.gateway.nodes;
+
+import dev.mosey.node.config.SettingsLoader;
+import dev.mosey.node.gateway.query.ActorQueries;
+import dev.mosey.node.gateway.route.Api;
+import dev.mosey.node.gateway.route.ApiException;
+import dev.mosey.node.gateway.route.ApiRequest;
+import dev.mosey.node.gateway.route.ApiResponse;
+import dev.mosey.node.load.LoadMonitor;
+import dev.mosey.policy.partner.Partners;
+import dev.mosey.policy.tune.Tune;
+import dev.mosey.protocol.api.Page;
+import dev.mosey.protocol.text.Nearest;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
+
+/** Lists the tunes and updates them for the whole cluster. */
+public final class TunesApi {
+  private final ActorQueries queries;
+
+  public TunesApi(ActorQueries queries) {
+    this.queries = queries;
+  }
+
+  public void register(Api api) {
+    api.route("GET", "tunes", (request, captures) -> show(), "limit", "after")
+        .route("PATCH", "tunes", (request, captures) -> update(request));
+  }
+
+  private CompletableFuture<ApiResponse> show() {
+    return queries
+        .queryLoads(view -> List.copyOf(view.tunes()))
+        .thenApply(tunes -> ApiResponse.ok(Page.of(tunes)));
+  }
+
+  private CompletableFuture<ApiResponse> update(ApiRequest request) {
+    Map<String, String> values = new TreeMap<>();
+    request
+        .parseBody(com.fasterxml.jackson.databind.JsonNode.class)
+        .properties()
+        .forEach(entry -> values.put(entry.getKey(), entry.getValue().asText()));
+    if (values.isEmpty()) {
+      throw ApiException.badRequest(
+          "no tuning parameter given", "send a JSON object such as {\"differential\":\"0.3\"}");
+    }
+    return queries
+        .<LoadMonitor.Command, LoadMonitor.SetTunesResult>ask(
+            queries.actors().loadMonitor(),
+            replyTo -> new LoadMonitor.SetTunes(values, request.user(), replyTo))
+        .thenCompose(
+            reply -> {
+              if (!reply.errors().isEmpty()) {
+                throw ApiException.refused(
+                    reply.errors().entrySet().stream()
+                        .map(rejection -> rejection.getKey() + ": " + rejection.getValue())
+                        .collect(Collectors.joining("; ")),
+                    hint(reply.errors().keySet()));
+              }
+              return show();
+            });
+  }
+
+  /** Suggests what the user may have meant by a rejected name that is not a tune. */
+  static String hint(Set<String> rejectedNames) {
+    for (String name : rejectedNames) {
+      if (Tune.findByName(name).isPresent() || Partners.isKey(name)) {
+        continue;
+      }
+      String suggestion =
+          Nearest.hint(name, Arrays.stream(Tune.values()).map(Tune::wireName).toList());
+      if (suggestion != null) {
+        return suggestion;
+      }
+      String setting = name.startsWith("mosd.") ? name : "mosd." + name;
+      if (SettingsLoader.isSetting(setting)) {
+        return setting + " is a per-node setting; change it in the node's configuration file";
+      }
+    }
+    return "run 'tune' to list the tuning parameters and their ranges";
+  }
+}

@@ -1,0 +1,505 @@
+package dev.mosey.node.gateway.query;
+
+import dev.mosey.node.cluster.MembershipView;
+import dev.mosey.node.gateway.jobs.JobsApi;
+import dev.mosey.node.gateway.route.ApiException;
+import dev.mosey.node.gateway.route.ApiRequest;
+import dev.mosey.node.gateway.route.ApiResponse;
+import dev.mosey.node.home.history.HomeQuery;
+import dev.mosey.protocol.api.JobView;
+import dev.mosey.protocol.api.Page;
+import dev.mosey.protocol.id.NodeName;
+import dev.mosey.protocol.job.Reason;
+import dev.mosey.protocol.job.Resources;
+import dev.mosey.protocol.json.Json;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.Deque;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.PriorityQueue;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentSkipListSet;
+import java.util.function.Function;
+import java.util.function.Supplier;
+
+/**
+ * Answers cluster-wide queries by querying each node, merging the results and listing the nodes
+ * that did not respond.
+ */
+public final class ClusterQueries {
+  /** The number of list rows that fit into one response between nodes. */
+  private static final int ROWS_PER_CALL = 48;
+
+  private final NodeName self;
+  private final Supplier<MembershipView> membership;
+  private final PeerGateways peerGateways;
+  private final Function<NodeName, CompletableFuture<Long>> pendingTaskLookup;
+
+  /**
+   * Creates queries based on this node's view of the membership.
+   *
+   * @param pendingTaskLookup returns the last known number of pending tasks at a home, or 0 if
+   *     unknown
+   */
+  public ClusterQueries(
+      NodeName self,
+      Supplier<MembershipView> membership,
+      PeerGateways peerGateways,
+      Function<NodeName, CompletableFuture<Long>> pendingTaskLookup) {
+    this.self = self;
+    this.membership = membership;
+    this.peerGateways = peerGateways;
+    this.pendingTaskLookup = pendingTaskLookup;
+  }
+
+  public NodeName self() {
+    return self;
+  }
+
+  public boolean isSelf(NodeName node) {
+    return self.equals(node);
+  }
+
+  public boolean isHome() {
+    MembershipView.Node localNode = knownNodes().get(self);
+    return !localNode.member() || localNode.isHome();
+  }
+
+  /** Forwards a request to the given node, or throws a 503 error if the node is unreachable. */
+  public CompletableFuture<ApiResponse> forward(
+      NodeName node, ApiRequest request, Duration extraTimeout) {
+    MembershipView.Node member = node(node);
+    if (!member.reachable()) {
+      throw ApiException.unavailable(unreachableNote(member), "try again when the node is back");
+    }
+    return peerGateways.call(node, request, extraTimeout);
+  }
+
+  /**
+   * Returns the node with the given name.
+   *
+   * @throws ApiException 404 if the node is unknown
+   */
+  public MembershipView.Node node(NodeName name) {
+    MembershipView.Node node = knownNodes().get(name);
+    if (node == null) {
+      throw ApiException.notFound("no such node: " + name, "run 'mosctl status' to list the nodes");
+    }
+    return node;
+  }
+
+  /**
+   * Concatenates the lists that all nodes serve at {@code path}. Nodes that do not respond are
+   * listed as missing.
+   */
+  public <T> CompletableFuture<Page<T>> gather(
+      String path, String user, CompletableFuture<List<T>> localItems, Class<T[]> type) {
+    return gather(path, user, localItems, type, Integer.MAX_VALUE, lastItem -> "");
+  }
+
+  /**
+   * Concatenates paginated lists from all nodes.
+   *
+   * @param pageSize the number of items in a full page
+   * @param cursorOf maps the last item of a page to the {@code after} parameter of the next request
+   */
+  public <T> CompletableFuture<Page<T>> gather(
+      String path,
+      String user,
+      CompletableFuture<List<T>> localItems,
+      Class<T[]> type,
+      int pageSize,
+      Function<T, String> cursorOf) {
+    List<CompletableFuture<List<T>>> futures = new ArrayList<>();
+    List<String> missingNodes = Collections.synchronizedList(new ArrayList<>());
+    for (MembershipView.Node node : nodes()) {
+      if (isSelf(node.name())) {
+        futures.add(localItems);
+      } else if (node.reachable()) {
+        futures.add(
+            fetchAllPages(node.name(), path, user, type, pageSize, cursorOf, new ArrayList<>())
+                .exceptionally(
+                    failure -> {
+                      missingNodes.add(node.name().value());
+                      return List.of();
+                    }));
+      } else {
+        missingNodes.add(node.name().value());
+      }
+    }
+    return allOf(futures)
+        .thenApply(
+            results ->
+                new Page<>(
+                    results.stream().flatMap(List::stream).toList(), null, missingNodes, null));
+  }
+
+  private <T> CompletableFuture<List<T>> fetchAllPages(
+      NodeName node,
+      String path,
+      String user,
+      Class<T[]> type,
+      int pageSize,
+      Function<T, String> cursorOf,
+      List<T> results) {
+    String target = results.isEmpty() ? path : path + "?after=" + cursorOf.apply(results.getLast());
+    return forward(node, ApiRequest.parse("GET", target, user, null, null), Duration.ZERO)
+        .thenCompose(
+            response -> {
+              if (response.status() != 200) {
+                throw ApiException.unavailable("request to node " + node + " failed", null);
+              }
+              T[] page = Json.parse(response.body(), type);
+              results.addAll(List.of(page));
+              return page.length < pageSize
+                  ? CompletableFuture.completedFuture(results)
+                  : fetchAllPages(node, path, user, type, pageSize, cursorOf, results);
+            });
+  }
+
+  /** Returns all known nodes, including this one. */
+  public java.util.Collection<MembershipView.Node> nodes() {
+    return knownNodes().values();
+  }
+
+  public List<NodeName> nodeNames() {
+    return List.copyOf(knownNodes().keySet());
+  }
+
+  /**
+   * Returns the text of each connectivity problem: a blocked route to or from a peer, or a cluster
+   * key mismatch.
+   */
+  public List<String> connectivityProblems() {
+    return membership.get().connectivityProblems().stream().map(Reason::text).toList();
+  }
+
+  /**
+   * Always includes this node, so that it can answer for itself while it is not in a cluster, for
+   * example after losing all peers.
+   */
+  private Map<NodeName, MembershipView.Node> knownNodes() {
+    Map<NodeName, MembershipView.Node> nodes = membership.get().nodes();
+    if (nodes.containsKey(self)) {
+      return nodes;
+    }
+    Map<NodeName, MembershipView.Node> nodesWithSelf = new TreeMap<>(nodes);
+    nodesWithSelf.put(
+        self, new MembershipView.Node(self, "", false, true, 0, null, false, Resources.NONE));
+    return nodesWithSelf;
+  }
+
+  /**
+   * Fetches a job from its home, by ID or as {@code last}. The result is empty if there is no such
+   * job.
+   */
+  public CompletableFuture<Optional<JobView>> find(NodeName home, String id, String user) {
+    if (!knownNodes().containsKey(home)) {
+      return CompletableFuture.completedFuture(Optional.empty());
+    }
+    return forward(home, ApiRequest.parse("GET", "/jobs/" + id, user, null, null), Duration.ZERO)
+        .thenApply(
+            response ->
+                switch (response.status()) {
+                  case 200 -> Optional.of(Json.parse(response.body(), JobView.class));
+                  case 404 -> Optional.empty();
+                  default ->
+                      throw ApiException.unavailable("request to node " + home + " failed", null);
+                });
+  }
+
+  /**
+   * Finds the most recently submitted job across all homes. The caller may be about to cancel it,
+   * so the lookup fails if an unreachable home could have a newer job. A home that was already
+   * unreachable at the job's submit time is ignored.
+   */
+  public CompletableFuture<Optional<JobView>> findNewestJob(String user) {
+    List<CompletableFuture<Optional<JobView>>> lookups = new ArrayList<>();
+    List<MembershipView.Node> unreachableHomes = new ArrayList<>();
+    for (MembershipView.Node node : nodes()) {
+      if (node.reachable() && node.isHome()) {
+        lookups.add(find(node.name(), "last", user));
+      } else if (!node.reachable() && (node.isHome() || !node.member())) {
+        unreachableHomes.add(node);
+      }
+    }
+    return allOf(lookups)
+        .thenApply(
+            results -> {
+              Optional<JobView> newest =
+                  results.stream()
+                      .flatMap(Optional::stream)
+                      .max(Comparator.comparing(JobView::submitted));
+              long submittedMillis = newest.map(job -> job.submitted().toEpochMilli()).orElse(0L);
+              for (MembershipView.Node node : unreachableHomes) {
+                if (node.unreachableSinceMillis() >= submittedMillis) {
+                  throw ApiException.unavailable(
+                      unreachableNote(node) + " and may have the most recent job",
+                      "specify a job ID; run 'mosq listall' to see job IDs");
+                }
+              }
+              return newest;
+            });
+  }
+
+  /** Lists the jobs of all homes. */
+  public CompletableFuture<Page<JobView>> list(
+      ApiRequest request, HomeQuery query, JobReader localReader) {
+    Map<String, String> cursors = decodeCursors(query.cursor());
+    String homeFilter = request.text("home").orElse(null);
+    List<CompletableFuture<HomeResult>> futures = new ArrayList<>();
+    for (MembershipView.Node member : nodes()) {
+      String name = member.name().value();
+      if ((homeFilter != null && !homeFilter.equals(name))
+          || (query.cursor() != null && !cursors.containsKey(name))) {
+        continue;
+      }
+      HomeQuery homeQuery = JobQueries.withPage(query, query.limit(), cursors.get(name));
+      if (isSelf(member.name())) {
+        futures.add(
+            localReader
+                .list(homeQuery, request.flag("history"))
+                .thenApply(rows -> new HomeResult(member, rows.items(), rows.next(), null)));
+      } else if (!member.reachable()) {
+        futures.add(
+            missingJobsNote(member, request.flag("history"))
+                .thenApply(note -> new HomeResult(member, List.of(), null, note)));
+      } else {
+        futures.add(
+            fetchRows(member.name(), request, homeQuery, new ArrayList<>(), ROWS_PER_CALL)
+                .thenApply(rows -> new HomeResult(member, rows.items(), rows.next(), null))
+                .exceptionally(
+                    failure ->
+                        new HomeResult(
+                            member,
+                            List.of(),
+                            null,
+                            "node " + member.name() + " is not responding")));
+      }
+    }
+    return allOf(futures).thenApply(results -> merge(results, query));
+  }
+
+  /**
+   * Fetches pages from one home until the query's limit is reached. Halves the page size if a
+   * response is too large.
+   */
+  private CompletableFuture<Page<JobView>> fetchRows(
+      NodeName node, ApiRequest request, HomeQuery query, List<JobView> results, int pageSize) {
+    ApiRequest baseRequest =
+        request
+            .withParameter("scope", "local")
+            .withParameter(
+                "limit", Integer.toString(Math.min(pageSize, query.limit() - results.size())));
+    ApiRequest pageRequest =
+        query.cursor() == null ? baseRequest : baseRequest.withParameter("after", query.cursor());
+    return peerGateways
+        .call(node, pageRequest, Duration.ZERO)
+        .thenCompose(
+            response -> {
+              if (pageSize > 1 && PeerGateways.isTooLarge(response)) {
+                return fetchRows(node, request, query, results, pageSize / 2);
+              }
+              if (response.status() != 200) {
+                throw ApiException.unavailable("request to node " + node + " failed", null);
+              }
+              Page<JobView> page = JobsApi.JobPage.parse(response);
+              results.addAll(page.items());
+              boolean isComplete = page.next() == null || results.size() >= query.limit();
+              return isComplete
+                  ? CompletableFuture.completedFuture(new Page<>(results, page.next(), null, null))
+                  : fetchRows(
+                      node,
+                      request,
+                      JobQueries.withPage(query, query.limit(), page.next()),
+                      results,
+                      Math.min(ROWS_PER_CALL, 2 * pageSize));
+            });
+  }
+
+  private record HomeResult(
+      MembershipView.Node member, List<JobView> items, String next, String missingReason) {}
+
+  private static Page<JobView> merge(List<HomeResult> homeResults, HomeQuery query) {
+    List<JobView> items = new ArrayList<>();
+    List<String> incomplete = new ArrayList<>();
+    List<String> notes = new ArrayList<>();
+    Map<String, String> nextCursors = new TreeMap<>();
+    for (HomeResult result : homeResults) {
+      items.addAll(result.items());
+      if (result.missingReason() != null) {
+        incomplete.add(result.member().name().value());
+        notes.add(result.missingReason());
+      }
+      if (result.next() != null) {
+        nextCursors.put(result.member().name().value(), result.next());
+      }
+    }
+    if (query.newestFirst()) {
+      items.sort(NEWEST_FIRST);
+    } else {
+      items = mergeQueues(homeResults.stream().map(HomeResult::items).toList());
+    }
+    String cursor =
+        nextCursors.isEmpty()
+            ? null
+            : Base64.getUrlEncoder().withoutPadding().encodeToString(Json.bytes(nextCursors));
+    return new Page<>(items, cursor, incomplete, notes);
+  }
+
+  private static final Comparator<JobView> NEWEST_FIRST =
+      Comparator.comparing(
+          (JobView job) -> job.ended() == null ? job.submitted() : job.ended(),
+          Comparator.nullsLast(Comparator.reverseOrder()));
+
+  /**
+   * Merges the queues of several homes by repeatedly taking the best head. This preserves each
+   * queue's order, which a user may have changed.
+   */
+  static List<JobView> mergeQueues(List<List<JobView>> queues) {
+    Comparator<JobView> order = QUEUE_ORDER.thenComparing(JobView::id);
+    PriorityQueue<Deque<JobView>> remainingQueues =
+        new PriorityQueue<>(Comparator.comparing(Deque::getFirst, order));
+    queues.stream()
+        .filter(queue -> !queue.isEmpty())
+        .map(ArrayDeque::new)
+        .forEach(remainingQueues::add);
+    List<JobView> mergedJobs = new ArrayList<>();
+    while (!remainingQueues.isEmpty()) {
+      Deque<JobView> bestQueue = remainingQueues.remove();
+      mergedJobs.add(bestQueue.removeFirst());
+      if (!bestQueue.isEmpty()) {
+        remainingQueues.add(bestQueue);
+      }
+    }
+    return mergedJobs;
+  }
+
+  /** Orders started jobs first, then by priority and submit time. */
+  private static final Comparator<JobView> QUEUE_ORDER =
+      Comparator.comparing(
+              (JobView job) ->
+                  !List.of("starting", "running", "moving", "frozen", "unknown")
+                      .contains(job.state()))
+          .thenComparing(job -> job.priority() == null ? 50 : job.priority())
+          .thenComparing(JobView::submitted, Comparator.nullsLast(Comparator.naturalOrder()));
+
+  /**
+   * Looks up several jobs by ID. An unknown job produces a note. An unreachable home is listed as
+   * missing, because no other node knows its jobs.
+   */
+  public CompletableFuture<Page<JobView>> findByIds(
+      List<String> ids, Function<String, CompletableFuture<Optional<JobView>>> jobLookup) {
+    Set<String> incomplete = new ConcurrentSkipListSet<>();
+    Set<String> notes = new ConcurrentSkipListSet<>();
+    List<CompletableFuture<Optional<JobView>>> lookups = new ArrayList<>();
+    for (String id : ids) {
+      NodeName home = TaskSelection.parse(id).job().home();
+      lookups.add(
+          CompletableFuture.completedFuture(id)
+              .thenCompose(jobLookup)
+              .handle(
+                  (job, failure) -> {
+                    if (failure != null && !isNotFound(failure)) {
+                      incomplete.add(home.value());
+                      notes.add(describeFailure(home, failure));
+                      return Optional.empty();
+                    }
+                    if (failure != null || job.isEmpty()) {
+                      notes.add("no such job: " + id);
+                      return Optional.empty();
+                    }
+                    return job;
+                  }));
+    }
+    return allOf(lookups)
+        .thenApply(
+            jobs ->
+                new Page<>(
+                    jobs.stream().flatMap(Optional::stream).toList(),
+                    null,
+                    List.copyOf(incomplete),
+                    List.copyOf(notes)));
+  }
+
+  private static boolean isNotFound(Throwable failure) {
+    return unwrap(failure) instanceof ApiException apiError && apiError.problem().status() == 404;
+  }
+
+  /** Returns a one-line reason why a home's results are missing. */
+  public static String describeFailure(NodeName home, Throwable failure) {
+    return unwrap(failure) instanceof ApiException apiError
+        ? apiError.getMessage()
+        : "node " + home + " is not responding";
+  }
+
+  private static Throwable unwrap(Throwable failure) {
+    return failure instanceof CompletionException ? failure.getCause() : failure;
+  }
+
+  /** Returns a message that says since when the node has been unreachable. */
+  public String unreachableNote(MembershipView.Node member) {
+    String since =
+        member.unreachableSinceMillis() == 0
+            ? ""
+            : " (since "
+                + Instant.ofEpochMilli(member.unreachableSinceMillis())
+                    .truncatedTo(ChronoUnit.SECONDS)
+                + ")";
+    return "node " + member.name() + " is unreachable" + since;
+  }
+
+  /**
+   * Like {@link #unreachableNote}, but adds the node's last known number of pending tasks unless
+   * only history was requested.
+   */
+  private CompletableFuture<String> missingJobsNote(MembershipView.Node node, boolean historyOnly) {
+    if (historyOnly) {
+      return CompletableFuture.completedFuture(unreachableNote(node));
+    }
+    return pendingTaskLookup
+        .apply(node.name())
+        .exceptionally(failure -> 0L)
+        .thenApply(
+            count ->
+                unreachableNote(node)
+                    + (count == 0
+                        ? ""
+                        : "; it has " + count + (count == 1 ? " pending task" : " pending tasks")));
+  }
+
+  private static Map<String, String> decodeCursors(String after) {
+    if (after == null) {
+      return Map.of();
+    }
+    try {
+      Map<String, String> cursors = new TreeMap<>();
+      Json.MAPPER
+          .readTree(new String(Base64.getUrlDecoder().decode(after), StandardCharsets.UTF_8))
+          .properties()
+          .forEach(entry -> cursors.put(entry.getKey(), entry.getValue().asText()));
+      return cursors;
+    } catch (IllegalArgumentException | java.io.IOException e) {
+      throw ApiException.badRequest(
+          "invalid value for 'after': expected the 'next' value of the previous page", null);
+    }
+  }
+
+  /** Completes with the results of all futures, in order. */
+  public static <T> CompletableFuture<List<T>> allOf(List<CompletableFuture<T>> futures) {
+    return CompletableFuture.allOf(futures.toArray(CompletableFuture[]::new))
+        .thenApply(ignored -> futures.stream().map(CompletableFuture::join).toList());
+  }
+}

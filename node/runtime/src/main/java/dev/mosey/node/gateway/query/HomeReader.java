@@ -1,0 +1,370 @@
+package dev.mosey.node.gateway.query;
+
+import dev.mosey.node.gateway.route.ApiException;
+import dev.mosey.node.gateway.route.OutputPart;
+import dev.mosey.node.home.HomeView;
+import dev.mosey.node.home.history.HistoryRow;
+import dev.mosey.node.home.history.HistoryTotals;
+import dev.mosey.node.home.history.HomeQuery;
+import dev.mosey.node.home.history.JobHistory;
+import dev.mosey.node.store.output.OutputStore;
+import dev.mosey.policy.balance.MachineCompatibility;
+import dev.mosey.policy.files.DirectoryRules;
+import dev.mosey.policy.home.books.TaskRangeSet;
+import dev.mosey.policy.home.message.BooksCommand;
+import dev.mosey.policy.home.queue.PendingReason;
+import dev.mosey.protocol.api.JobView;
+import dev.mosey.protocol.api.JobView.State;
+import dev.mosey.protocol.api.Page;
+import dev.mosey.protocol.api.SumView;
+import dev.mosey.protocol.api.WhyView;
+import dev.mosey.protocol.api.WhyView.Candidate;
+import dev.mosey.protocol.id.JobId;
+import dev.mosey.protocol.id.NodeName;
+import dev.mosey.protocol.id.ProcessId;
+import dev.mosey.protocol.job.ArraySpec;
+import dev.mosey.protocol.job.Cause;
+import dev.mosey.protocol.job.JobSpec;
+import dev.mosey.protocol.job.Reason;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.Function;
+
+/**
+ * Reads this node's home: active jobs from the job records, finished jobs from the history, and
+ * output from the output store.
+ */
+public final class HomeReader implements JobReader {
+  private static final String HISTORY_CURSOR_PREFIX = "h:";
+
+  private final ActorQueries queries;
+  private final JobHistory history;
+  private final OutputStore output;
+  private final Executor blockingExecutor;
+
+  public HomeReader(
+      ActorQueries queries, JobHistory history, OutputStore output, Executor blockingExecutor) {
+    this.queries = queries;
+    this.history = history;
+    this.output = output;
+    this.blockingExecutor = blockingExecutor;
+  }
+
+  @Override
+  public CompletableFuture<Optional<JobView>> find(JobId job, int taskIndex) {
+    record Lookup(
+        Optional<JobView> task, Optional<JobView> pendingHistory, Optional<JobView> wholeJob) {}
+    ProcessId processId = job.process(taskIndex);
+    return queries
+        .queryHome(
+            view -> {
+              Optional<JobView> task = view.find(job.number(), taskIndex);
+              return isActive(task)
+                  ? new Lookup(task, Optional.empty(), Optional.empty())
+                  : new Lookup(
+                      task,
+                      view.findUnprojected(processId),
+                      view.find(job.number(), ProcessId.SINGLE));
+            })
+        .thenApplyAsync(
+            lookup ->
+                isActive(lookup.task())
+                    ? lookup.task()
+                    : history
+                        .find(processId, lookup.pendingHistory(), id -> lookup.wholeJob())
+                        .or(lookup::task),
+            blockingExecutor);
+  }
+
+  /**
+   * Returns the outcome of a job on which another job depends, or empty while the outcome can still
+   * change. The history alone is not enough, because it may not yet include tasks that have just
+   * finished.
+   */
+  public CompletableFuture<Optional<BooksCommand.DependencyEnded>> dependencyOutcome(JobId job) {
+    return queries
+        .queryHome(view -> view.isHistoryComplete(job.number()))
+        .thenApplyAsync(
+            isFinished ->
+                isFinished ? Optional.of(history.dependencyOutcome(job)) : Optional.empty(),
+            blockingExecutor);
+  }
+
+  private static boolean isActive(Optional<JobView> job) {
+    return job.filter(jobView -> !State.of(jobView.state()).isEnd()).isPresent();
+  }
+
+  @Override
+  public CompletableFuture<Boolean> hasPendingDetails(JobId job, int taskIndex) {
+    return queries.queryHome(view -> view.hasPendingDetails(job.number(), taskIndex));
+  }
+
+  @Override
+  public CompletableFuture<Optional<JobView>> findNewest() {
+    return queries
+        .queryHome(HomeView::newestJob)
+        .thenCompose(
+            job ->
+                job.isEmpty()
+                    ? CompletableFuture.completedFuture(Optional.empty())
+                    : find(job.get(), ProcessId.SINGLE));
+  }
+
+  @Override
+  public CompletableFuture<Optional<ArraySpec>> findArraySpec(JobId job) {
+    return find(job, ProcessId.SINGLE)
+        .thenApply(jobView -> jobView.map(JobView::array).map(ArraySpec::parse));
+  }
+
+  @Override
+  public CompletableFuture<Map<State, TaskRangeSet>> tasksByState(JobView array) {
+    return queries
+        .queryHome(view -> view.tasks(JobId.parse(array.id()).number()))
+        .thenApplyAsync(
+            activeTasks -> activeTasks.orElseGet(() -> history.tasksByState(array)),
+            blockingExecutor);
+  }
+
+  @Override
+  public CompletableFuture<Page<JobView>> list(HomeQuery query, boolean historyOnly) {
+    String cursor = query.cursor();
+    if (historyOnly || (cursor != null && cursor.startsWith(HISTORY_CURSOR_PREFIX))) {
+      String historyCursor =
+          cursor == null || !cursor.startsWith(HISTORY_CURSOR_PREFIX)
+              ? null
+              : cursor.substring(HISTORY_CURSOR_PREFIX.length());
+      return listHistory(
+          query,
+          historyCursor == null || historyCursor.isEmpty() ? null : historyCursor,
+          query.limit());
+    }
+    query.validateCursor();
+    return queries
+        .queryHome(view -> view.list(query))
+        .thenCompose(
+            activePage -> {
+              int remaining = query.limit() - activePage.items().size();
+              if (!query.includeFinished() || activePage.next() != null) {
+                return CompletableFuture.completedFuture(activePage);
+              }
+              if (remaining <= 0) {
+                return CompletableFuture.completedFuture(
+                    new Page<>(activePage.items(), HISTORY_CURSOR_PREFIX, null, null));
+              }
+              return listHistory(query, null, remaining)
+                  .thenApply(historyPage -> mergePages(activePage.items(), historyPage));
+            });
+  }
+
+  private static Page<JobView> mergePages(List<JobView> activeJobs, Page<JobView> historyPage) {
+    // A job that finished between the two reads appears in both lists.
+    Map<String, JobView> items = new LinkedHashMap<>();
+    activeJobs.forEach(job -> items.put(job.id(), job));
+    historyPage.items().forEach(job -> items.put(job.id(), job));
+    return new Page<>(List.copyOf(items.values()), historyPage.next(), null, null);
+  }
+
+  /**
+   * Lists rows of the history. Arrays that are still active are fetched from the job records once,
+   * up front.
+   */
+  private CompletableFuture<Page<JobView>> listHistory(
+      HomeQuery query, String historyCursor, int limit) {
+    record Snapshot(Map<JobId, JobView> arrays, List<HistoryRow> pendingHistory) {}
+    return queries
+        .queryHome(view -> new Snapshot(partlyFinishedArrays(view), view.unprojectedRows()))
+        .thenApplyAsync(
+            snapshot -> {
+              Function<JobId, Optional<JobView>> arrays =
+                  id -> Optional.ofNullable(snapshot.arrays.get(id));
+              JobHistory.HistoryPage page =
+                  history.list(query, snapshot.pendingHistory, historyCursor, limit, arrays);
+              return new Page<>(
+                  page.views(),
+                  page.next().map(next -> HISTORY_CURSOR_PREFIX + next).orElse(null),
+                  null,
+                  null);
+            },
+            blockingExecutor);
+  }
+
+  @Override
+  public CompletableFuture<Page<SumView>> totals(HomeQuery query, List<String> keys) {
+    long cursor = query.cursor() == null ? 0 : parseCursor(query.cursor());
+    return queries
+        .queryHome(HomeView::unprojectedRows)
+        .thenApplyAsync(
+            pendingHistory -> {
+              HistoryTotals.PartialTotals page =
+                  history.totals(query, keys, pendingHistory, cursor);
+              String next = page.next().map(job -> Long.toString(job)).orElse(null);
+              return new Page<>(page.sums(), next, null, null);
+            },
+            blockingExecutor);
+  }
+
+  private static long parseCursor(String cursor) {
+    try {
+      return Long.parseUnsignedLong(cursor);
+    } catch (NumberFormatException e) {
+      throw new IllegalArgumentException("invalid history cursor '" + cursor + "'", e);
+    }
+  }
+
+  private static Map<JobId, JobView> partlyFinishedArrays(HomeView view) {
+    Map<JobId, JobView> arrays = new TreeMap<>();
+    view.arraysWithFinishedTasks().forEach(job -> arrays.put(JobId.parse(job.id()), job));
+    return arrays;
+  }
+
+  @Override
+  public CompletableFuture<Optional<OutputPart>> readOutput(
+      JobId job, int taskIndex, OutputQuery query) {
+    ProcessId processId = job.process(taskIndex);
+    return find(job, taskIndex)
+        .thenApplyAsync(
+            jobView -> {
+              if (jobView.isEmpty()) {
+                return Optional.empty();
+              }
+              if (taskIndex == ProcessId.SINGLE && jobView.get().array() != null) {
+                throw ApiException.badRequest(
+                    job + " is a job array, and each array task has its own output",
+                    "specify one array task, such as "
+                        + job
+                        + "."
+                        + ArraySpec.parse(jobView.get().array()).indexAt(0));
+              }
+              int attempt = query.attempt() == 0 ? Integer.MAX_VALUE : query.attempt();
+              OutputStore.Chunk chunk =
+                  output.follow(
+                      processId,
+                      attempt,
+                      query.stream(),
+                      query.offset(),
+                      query.lastSeenAttempt(),
+                      query.maxBytes());
+              checkAttempt(jobView.get(), query.attempt(), chunk.incarnation());
+              return Optional.of(
+                  new OutputPart(
+                      chunk.from(),
+                      chunk.size(),
+                      jobView.get().state(),
+                      chunk.truncated(),
+                      chunk.incarnation(),
+                      chunk.bytes()));
+            },
+            blockingExecutor);
+  }
+
+  private static void checkAttempt(JobView job, int attempt, int outputAttempt) {
+    int latestAttempt = Math.max(outputAttempt, job.incarnation() == null ? 0 : job.incarnation());
+    if (attempt > latestAttempt) {
+      throw ApiException.notFound(
+          job.id() + " has no attempt " + attempt,
+          latestAttempt == 0
+              ? "the job has not started yet"
+              : "the latest attempt is " + latestAttempt);
+    }
+  }
+
+  @Override
+  public CompletableFuture<Optional<WhyView>> explain(
+      JobId job, int taskIndex, Optional<NodeName> node) {
+    return find(job, taskIndex)
+        .thenCompose(
+            jobView ->
+                jobView.isEmpty()
+                    ? CompletableFuture.completedFuture(Optional.empty())
+                    : explainTask(jobView.get(), job, taskIndex, node).thenApply(Optional::of));
+  }
+
+  private CompletableFuture<WhyView> explainTask(
+      JobView view, JobId job, int taskIndex, Optional<NodeName> node) {
+    record TaskDetails(
+        Optional<PendingReason> pendingReason,
+        Optional<HomeView.HostLossImpact> loss,
+        Optional<JobSpec> spec) {}
+    return queries
+        .queryHome(
+            home ->
+                new TaskDetails(
+                    home.pendingReason(job.number(), taskIndex),
+                    home.hostLossImpact(job.number(), taskIndex),
+                    home.spec(job.number())))
+        .thenCompose(
+            details ->
+                candidates(view, job, details.pendingReason(), details.spec(), node)
+                    .thenApply(
+                        nodes ->
+                            TaskExplainer.explain(
+                                view, details.pendingReason(), details.loss(), nodes, node))
+                    .thenApply(
+                        explanation ->
+                            TaskExplainer.withRemark(
+                                explanation,
+                                details.spec().flatMap(DirectoryRules::singleNodeNotice))));
+  }
+
+  /**
+   * Evaluates the nodes on which the task could run, but only if it is waiting for capacity or a
+   * node was specified.
+   */
+  private CompletableFuture<List<Candidate>> candidates(
+      JobView view,
+      JobId job,
+      Optional<PendingReason> pendingReason,
+      Optional<JobSpec> spec,
+      Optional<NodeName> node) {
+    boolean isQueued = pendingReason.filter(reason -> reason.cause() == Cause.QUEUED).isPresent();
+    if (spec.isEmpty() || (!isQueued && node.isEmpty())) {
+      return CompletableFuture.completedFuture(List.of());
+    }
+    Map<NodeName, Reason> refusals = pendingReason.map(PendingReason::refusals).orElse(Map.of());
+    boolean isRunningAndMovable =
+        view.host() != null && pendingReason.isEmpty() && spec.get().movesAsItIs();
+    return queries.queryScheduler(
+        schedulerView -> {
+          MachineCompatibility compatibility =
+              isRunningAndMovable
+                  ? schedulerView.restoreRequirements(NodeName.of(view.host()))
+                  : pendingReason.map(PendingReason::requiredMachine).orElse(null);
+          return schedulerView.candidates(job, spec.get(), refusals, compatibility);
+        });
+  }
+
+  @Override
+  public CompletableFuture<List<WhyView>> explainQueue() {
+    record QueueSummary(Optional<ProcessId> head, Map<String, Double> statistics) {}
+    return queries
+        .queryHome(
+            view ->
+                new QueueSummary(
+                    view.firstInQueue(),
+                    Map.of(
+                        "waiting",
+                        (double) view.pendingTaskCount(),
+                        "startable",
+                        (double) view.queue(Set.of()).heads().size())))
+        .thenCompose(
+            queue ->
+                queue.head().isEmpty()
+                    ? CompletableFuture.completedFuture(List.of())
+                    : explain(
+                            queue.head().get().jobId(), queue.head().get().task(), Optional.empty())
+                        .thenApply(
+                            explanation ->
+                                explanation.stream()
+                                    .map(
+                                        head ->
+                                            TaskExplainer.explainHomeQueue(
+                                                head, queue.statistics()))
+                                    .toList()));
+  }
+}

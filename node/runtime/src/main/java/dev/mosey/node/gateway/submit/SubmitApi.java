@@ -1,0 +1,401 @@
+package dev.mosey.node.gateway.submit;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.mosey.node.cluster.MembershipView;
+import dev.mosey.node.gateway.Gateway;
+import dev.mosey.node.gateway.jobs.JobsApi;
+import dev.mosey.node.gateway.nodes.NodesApi;
+import dev.mosey.node.gateway.query.ClusterQueries;
+import dev.mosey.node.gateway.query.JobNumbers;
+import dev.mosey.node.gateway.route.Api;
+import dev.mosey.node.gateway.route.ApiException;
+import dev.mosey.node.gateway.route.ApiRequest;
+import dev.mosey.node.gateway.route.ApiResponse;
+import dev.mosey.policy.files.DirectoryRules;
+import dev.mosey.policy.home.message.BooksCommand;
+import dev.mosey.policy.home.message.BooksReply;
+import dev.mosey.policy.place.HomeSelector;
+import dev.mosey.policy.tune.Tunes;
+import dev.mosey.protocol.api.SubmitRequest;
+import dev.mosey.protocol.id.JobId;
+import dev.mosey.protocol.id.NodeName;
+import dev.mosey.protocol.image.DirectoryImage;
+import dev.mosey.protocol.job.Blob;
+import dev.mosey.protocol.job.JobSpec;
+import dev.mosey.protocol.job.Resources;
+import dev.mosey.protocol.json.Json;
+import java.io.BufferedInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+
+/**
+ * Handles job submission. Large parts go into this node's blob store, and the specification then
+ * goes to the home, which is this node unless the request names another. A node that is not a home
+ * redirects the client to one. The home fetches the blobs before it writes to its journal, so an
+ * acknowledged job is entirely on the home's disk.
+ */
+public final class SubmitApi {
+  /** A job specification forwarded to its home. The node {@code from} has the job's blobs. */
+  record ForwardedJob(NodeName from, JobSpec spec, boolean held) {}
+
+  /** An internal parameter that clients cannot set. See {@link #withTaskList}. */
+  private static final String TASK_LIST_PARAMETER = "lines";
+
+  /**
+   * A specification is embedded in job records, messages and lists. This limit applies after its
+   * large parts have become blobs.
+   */
+  private static final int SPEC_BYTES_MAX = 256 * 1024;
+
+  private static final Resources ONE_CORE = Resources.of(Map.of(Resources.CORES, 1.0));
+
+  private final NodeName self;
+  private final boolean isHome;
+  private final SubmitRules rules;
+  private final Supplier<CompletableFuture<Tunes>> tunes;
+  private final Gateway.Blobs blobs;
+  private final JobsApi jobs;
+  private final JobNumbers numbers;
+  private final ClusterQueries clusterQueries;
+  private final NodesApi nodes;
+  private final SubmitDirectoryCheck directoryCheck;
+  private final InstantSource clock;
+  private final Executor blockingExecutor;
+
+  public SubmitApi(
+      NodeName self,
+      boolean isHome,
+      SubmitRules rules,
+      Supplier<CompletableFuture<Tunes>> tunes,
+      Gateway.Blobs blobs,
+      JobsApi jobs,
+      JobNumbers numbers,
+      ClusterQueries clusterQueries,
+      NodesApi nodes,
+      SubmitDirectoryCheck directoryCheck,
+      InstantSource clock,
+      Executor blockingExecutor) {
+    this.self = self;
+    this.isHome = isHome;
+    this.rules = rules;
+    this.tunes = tunes;
+    this.blobs = blobs;
+    this.jobs = jobs;
+    this.numbers = numbers;
+    this.clusterQueries = clusterQueries;
+    this.nodes = nodes;
+    this.directoryCheck = directoryCheck;
+    this.clock = clock;
+    this.blockingExecutor = blockingExecutor;
+  }
+
+  public void register(Api api) {
+    api.route("POST", "jobs", (request, captures) -> submit(request), "home", "dry_run")
+        .route("POST", "local/jobs", (request, captures) -> onForwardedJob(request));
+  }
+
+  private CompletableFuture<ApiResponse> submit(ApiRequest request) {
+    SubmitRequest submission = request.parseBody(SubmitRequest.class);
+    return numbers
+        .resolveDependencies(request, dependencies(submission))
+        .map(resolvedRequest -> resolvedRequest.thenCompose(this::submit))
+        .orElseGet(() -> submit(request, submission));
+  }
+
+  private static List<String> dependencies(SubmitRequest submission) {
+    return Stream.of(
+            submission.after(),
+            submission.afterAny(),
+            submission.afterEach() == null ? null : List.of(submission.afterEach()))
+        .flatMap(ids -> ids == null ? Stream.empty() : ids.stream())
+        .filter(Objects::nonNull)
+        .toList();
+  }
+
+  private CompletableFuture<ApiResponse> submit(ApiRequest request, SubmitRequest submission) {
+    return tunes
+        .get()
+        .thenApplyAsync(
+            currentTunes ->
+                directoryCheck.apply(
+                    submission,
+                    buildSpec(submission, request, rules.withTunes(currentTunes)),
+                    currentTunes.partners()),
+            blockingExecutor)
+        .thenCompose(
+            checkResult ->
+                sendToHome(request, submission, checkResult.spec())
+                    .thenApply(response -> withWarning(response, checkResult.warning())));
+  }
+
+  private static ApiResponse withWarning(ApiResponse response, String warning) {
+    if (warning == null || response.status() >= 300) {
+      return response;
+    }
+    ObjectNode body = Json.parse(response.body(), ObjectNode.class).put("warning", warning);
+    return new ApiResponse(response.status(), Json.bytes(body));
+  }
+
+  private JobSpec buildSpec(
+      SubmitRequest submission, ApiRequest request, SubmitRules currentRules) {
+    boolean isDryRun = request.flag("dry_run");
+    CommandArguments.check(submission);
+    JobSpec draftSpec =
+        currentRules.buildSpec(submission, null, null, request.user(), clock.instant());
+    draftSpec.after().forEach(dependency -> checkHome(dependency.job()));
+    checkFiles(submission.in());
+    Blob env =
+        isDryRun || submission.env() == null
+            ? null
+            : blobs.store().put(Json.bytes(validateEnvironment(submission.env())));
+    Blob entries =
+        isDryRun || submission.listed() < 0
+            ? request.text(TASK_LIST_PARAMETER).map(SubmitApi::parseBlobReference).orElse(null)
+            : blobs
+                .store()
+                .put(
+                    Json.bytes(
+                        submission.commands() == null
+                            ? submission.entries()
+                            : submission.commands()));
+    SubmitRequest finalSubmission = isDryRun ? submission : wrapLongCommand(submission);
+    JobSpec spec =
+        currentRules.buildSpec(finalSubmission, env, entries, request.user(), clock.instant());
+    if (request.body().length > SPEC_BYTES_MAX && Json.bytes(spec).length > SPEC_BYTES_MAX) {
+      throw ApiException.refused(
+          "the job specification exceeds the limit of " + SPEC_BYTES_MAX + " bytes",
+          "list fewer nodes and patterns, and put long values in a file");
+    }
+    return spec;
+  }
+
+  /** Replaces a long command with a wrapper script that is stored as a blob. */
+  private SubmitRequest wrapLongCommand(SubmitRequest submission) {
+    Optional<String> script = CommandArguments.wrapperScript(submission);
+    if (script.isEmpty()) {
+      return submission;
+    }
+    Blob scriptBlob = blobs.store().put(script.get().getBytes(StandardCharsets.UTF_8));
+    ObjectNode json = Json.MAPPER.valueToTree(submission);
+    json.set(
+        "command", Json.MAPPER.valueToTree(CommandArguments.wrapperCommand(submission.command())));
+    json.set("script", Json.MAPPER.valueToTree(scriptBlob));
+    return Json.parse(Json.bytes(json), SubmitRequest.class);
+  }
+
+  /** Returns a copy of the request that references a task list already in the blob store. */
+  public static ApiRequest withTaskList(ApiRequest request, Blob taskList) {
+    return request.withParameter(TASK_LIST_PARAMETER, taskList.sha256() + " " + taskList.bytes());
+  }
+
+  private static Blob parseBlobReference(String reference) {
+    String[] fields = reference.split(" ");
+    return new Blob(fields[0], Long.parseLong(fields[1]));
+  }
+
+  /** Rejects input files that no host could unpack, because the job would stay pending forever. */
+  private void checkFiles(Blob in) {
+    if (in == null || !blobs.has(in)) {
+      return;
+    }
+    Path file = blobs.store().path(in.sha256());
+    try (InputStream bytes = new BufferedInputStream(Files.newInputStream(file))) {
+      DirectoryImage.check(bytes, blobs.directoryLimits());
+    } catch (IOException e) {
+      throw ApiException.refused(
+          "cannot accept the job's input files: " + e.getMessage(),
+          "the limits are files-max and bytes-max in mosd.processes.checkpoint");
+    }
+  }
+
+  /**
+   * Rejects a dependency on an unknown home, which could never be satisfied. An unreachable home is
+   * accepted, because it may return.
+   */
+  private void checkHome(JobId job) {
+    if (clusterQueries.nodes().stream().noneMatch(node -> node.name().equals(job.home()))) {
+      throw ApiException.refused(
+          "invalid dependency " + job + ": no such node: " + job.home(),
+          "run 'mosctl status' to list the nodes");
+    }
+  }
+
+  private static Map<String, String> validateEnvironment(Map<String, String> env) {
+    env.forEach(
+        (name, value) -> {
+          if (name.isEmpty()
+              || name.indexOf('=') >= 0
+              || name.indexOf('\0') >= 0
+              || value == null
+              || value.indexOf('\0') >= 0) {
+            throw ApiException.refused(
+                "invalid name or value for environment variable '" + name + "'", null);
+          }
+        });
+    return new TreeMap<>(env);
+  }
+
+  private CompletableFuture<ApiResponse> sendToHome(
+      ApiRequest request, SubmitRequest submission, JobSpec spec) {
+    if (request.flag("dry_run")) {
+      return nodes.previewPlacement(spec).thenApply(ApiResponse::ok);
+    }
+    for (Blob blob : blobsOf(spec)) {
+      if (!blobs.has(blob)) {
+        throw ApiException.refused(
+            "blob " + blob.sha256().substring(0, 12) + "... has not been uploaded to this node",
+            "upload it to the same node with PUT /mosey/v1/blobs first");
+      }
+    }
+    NodeName home = request.text("home").map(NodeName::of).orElse(self);
+    boolean held = Boolean.TRUE.equals(submission.hold());
+    if (home.equals(self)) {
+      return submitLocally(request.idempotencyKey(), spec, held, false);
+    }
+    ApiRequest homeRequest =
+        new ApiRequest(
+            "POST",
+            List.of("local", "jobs"),
+            Map.of(),
+            request.user(),
+            request.idempotencyKey(),
+            Json.bytes(new ForwardedJob(self, spec, held)));
+    return clusterQueries.forward(home, homeRequest, Duration.ZERO);
+  }
+
+  private CompletableFuture<ApiResponse> onForwardedJob(ApiRequest request) {
+    ForwardedJob forwardedJob = Json.parse(request.body(), ForwardedJob.class);
+    List<CompletableFuture<?>> fetches = new ArrayList<>();
+    for (Blob blob : blobsOf(forwardedJob.spec())) {
+      if (!blobs.has(blob)) {
+        fetches.add(blobs.fetcher().fetch(forwardedJob.from(), blob).toCompletableFuture());
+      }
+    }
+    return CompletableFuture.allOf(fetches.toArray(CompletableFuture[]::new))
+        .thenCompose(
+            ignored ->
+                submitLocally(
+                    request.idempotencyKey(), forwardedJob.spec(), forwardedJob.held(), true));
+  }
+
+  private CompletableFuture<ApiResponse> submitLocally(
+      String idempotencyKey, JobSpec spec, boolean held, boolean isForwarded) {
+    if (!isHome) {
+      return CompletableFuture.completedFuture(ApiResponse.redirectTo(chooseHome(idempotencyKey)));
+    }
+    return jobs.askHome(new BooksCommand.Submit(idempotencyKey, spec, held))
+        .thenCompose(
+            reply -> {
+              BooksReply.Accepted accepted = requireAccepted(reply);
+              if (isForwarded && writesOutputFiles(spec)) {
+                String note =
+                    "the job's home node is " + self + ", so its output files are written there";
+                Optional<String> notes =
+                    joinNotes(Optional.of(note), DirectoryRules.singleNodeNotice(spec));
+                return CompletableFuture.completedFuture(
+                    acceptedResponse(accepted, notes.orElseThrow()));
+              }
+              return placementNote(spec)
+                  .thenApply(note -> acceptedResponse(accepted, note.orElse(null)));
+            });
+  }
+
+  /**
+   * Chooses a home when this node is not one. The client is redirected instead of the job being
+   * forwarded, so the client knows the home before the job can exist there. Every retry then goes
+   * to the same home, and no second home accepts the job if that home or this node fails in
+   * between.
+   */
+  private NodeName chooseHome(String idempotencyKey) {
+    List<NodeName> homes =
+        clusterQueries.nodes().stream()
+            .filter(node -> node.reachable() && node.isHome())
+            .map(MembershipView.Node::name)
+            .toList();
+    return HomeSelector.select(
+            homes, idempotencyKey == null ? UUID.randomUUID().toString() : idempotencyKey)
+        .orElseThrow(
+            () ->
+                ApiException.refused(
+                    "node " + self + " does not store jobs, and no node that does is reachable",
+                    "run 'mosctl status' to see which nodes are up, or 'qmd start' to start a node"
+                        + " that stores jobs"));
+  }
+
+  private static boolean writesOutputFiles(JobSpec spec) {
+    boolean stagesOut = spec.staging() != null && !spec.staging().out().isEmpty();
+    return spec.stdoutFile() != null || spec.stderrFile() != null || stagesOut;
+  }
+
+  /**
+   * Returns a placement note for the submitter. The scheduler is queried only for jobs with node or
+   * resource constraints.
+   */
+  private CompletableFuture<Optional<String>> placementNote(JobSpec spec) {
+    boolean runsAnywhere =
+        spec.on().isEmpty() && spec.excludedNodes().isEmpty() && spec.resources().equals(ONE_CORE);
+    return runsAnywhere
+        ? CompletableFuture.completedFuture(Optional.empty())
+        : nodes
+            .unschedulableReason(spec)
+            .thenApply(reason -> reason.map(text -> "no node can currently run this job: " + text))
+            .exceptionally(failure -> Optional.empty()) // The job has been accepted regardless.
+            .thenApply(warning -> joinNotes(warning, DirectoryRules.singleNodeNotice(spec)));
+  }
+
+  private static Optional<String> joinNotes(Optional<String> first, Optional<String> second) {
+    return Stream.concat(first.stream(), second.stream()).reduce((a, b) -> a + "; " + b);
+  }
+
+  private static ApiResponse acceptedResponse(BooksReply.Accepted accepted, String note) {
+    return ApiResponse.created(
+        new SubmitResponse(
+            accepted.id().toString(),
+            accepted.id().home().value(),
+            accepted.isDuplicate() ? true : null,
+            note));
+  }
+
+  private static BooksReply.Accepted requireAccepted(BooksReply reply) {
+    return switch (reply) {
+      case BooksReply.Accepted accepted -> accepted;
+      case BooksReply.Refused refusal -> throw JobsApi.toApiException(refusal);
+      case BooksReply.Done done ->
+          throw new IllegalStateException("unexpected reply to a submission: " + done);
+      case BooksReply.Placed placed ->
+          throw new IllegalStateException("unexpected reply to a submission: " + placed);
+    };
+  }
+
+  /**
+   * The response to a submit.
+   *
+   * @param repeated true if the job was already accepted with the same idempotency key
+   * @param note a remark for the submitter, or null
+   */
+  private record SubmitResponse(String id, String home, Boolean repeated, String note) {}
+
+  private static List<Blob> blobsOf(JobSpec spec) {
+    List<Blob> jobBlobs = new ArrayList<>(spec.blobs());
+    if (spec.entries() != null) {
+      jobBlobs.add(spec.entries());
+    }
+    return jobBlobs;
+  }
+}

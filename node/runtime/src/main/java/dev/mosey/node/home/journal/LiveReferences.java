@@ -1,0 +1,49 @@
+package dev.mosey.node.home.journal;
+
+import dev.mosey.node.home.history.HistoryRow;
+import dev.mosey.policy.home.books.Job;
+import dev.mosey.policy.home.books.TaskKey;
+import dev.mosey.policy.home.books.TaskState;
+import dev.mosey.protocol.id.ProcessId;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * The stored data that is still referenced and must survive a storage sweep.
+ *
+ * @param blobs the hashes of the blobs that the job records and unwritten history rows refer to
+ * @param jobs the numbers of the jobs that are in the job records or have unwritten history rows
+ * @param startedTasks the started but unfinished tasks, whose output may still be appended to
+ * @param newestJob the highest job number assigned so far; later jobs are not covered
+ */
+public record LiveReferences(
+    Set<String> blobs, Set<Long> jobs, Set<ProcessId> startedTasks, long newestJob) {
+  /** Collects the references of the current state. */
+  public static LiveReferences of(PersistentHomeState state) {
+    Set<String> blobs = new HashSet<>();
+    state.books().referencedBlobs().forEach(blob -> blobs.add(blob.sha256()));
+    Set<Long> jobs = new HashSet<>();
+    Set<ProcessId> startedTasks = new HashSet<>();
+    for (Job job : state.books().jobs()) {
+      jobs.add(job.number());
+      for (TaskState task : job.taskStates()) {
+        if (task.ending() == null) {
+          startedTasks.add(state.books().processOf(new TaskKey(job.number(), task.position())));
+        }
+      }
+    }
+    for (List<HistoryRow> rows : state.unprojectedRows().values()) {
+      for (HistoryRow row : rows) {
+        jobs.add(row.id().job());
+        if (row.view().files() != null) {
+          blobs.add(row.view().files().sha256());
+        }
+        if (row.env() != null) {
+          blobs.add(row.env().sha256());
+        }
+      }
+    }
+    return new LiveReferences(blobs, jobs, startedTasks, state.books().nextJob() - 1);
+  }
+}

@@ -1,0 +1,61 @@
+package dev.mosey.node.host.command;
+
+import dev.mosey.protocol.wire.Report.RefusalCode;
+
+/** A status line from {@code mosd-live} or {@code mosd-view} about the command being run. */
+sealed interface HelperStatus {
+  /** The program is running and can be checkpointed. */
+  record Running() implements HelperStatus {}
+
+  /** The program is running but cannot be checkpointed on this node. */
+  record NotMigratable(String reason) implements HelperStatus {}
+
+  /** The program has been dumped and is about to exit. */
+  record Saved() implements HelperStatus {}
+
+  /** The program has been dumped and keeps running. */
+  record Checkpointed() implements HelperStatus {}
+
+  /** The program is paused, and the helper waits for all pending input to reach its stdin. */
+  record AwaitingInput() implements HelperStatus {}
+
+  /** The dump failed, and the program keeps running. */
+  record DumpFailed(String reason) implements HelperStatus {}
+
+  /** The program could not be started or restored. */
+  record NotStarted(RefusalCode code, String reason) implements HelperStatus {}
+
+  static HelperStatus parse(String line) {
+    int space = line.indexOf(' ');
+    String keyword = space < 0 ? line : line.substring(0, space);
+    String argument = space < 0 ? "" : line.substring(space + 1);
+    return switch (keyword) {
+      case "up" -> new Running();
+      case "plain" -> new NotMigratable(argument);
+      case "saved" -> new Saved();
+      case "kept" -> new Checkpointed();
+      case "input" -> new AwaitingInput();
+      case "unable" -> new DumpFailed(argument);
+      case "refused" -> fromErrno(argument);
+      case "directory" ->
+          new NotStarted(
+              RefusalCode.NO_DIRECTORY, "cannot enter the job's working directory: " + argument);
+      case "files" ->
+          new NotStarted(
+              RefusalCode.NOT_ABLE, "cannot access the job's files on the home node: " + argument);
+      case "stale" -> new NotStarted(RefusalCode.IMAGE_STALE, argument);
+      case "lost" -> new NotStarted(RefusalCode.RESTORE_FAILED, argument);
+      default -> new DumpFailed("unexpected reply from mosd-live: " + line);
+    };
+  }
+
+  /** Maps the errno of a failed exec to a refusal. */
+  private static NotStarted fromErrno(String errno) {
+    return switch (errno) {
+      case "2", "20" -> new NotStarted(RefusalCode.NO_COMMAND, "No such file or directory");
+      case "13" -> new NotStarted(RefusalCode.NOT_EXECUTABLE, "Permission denied");
+      default ->
+          new NotStarted(RefusalCode.NOT_EXECUTABLE, "cannot execute the command: errno " + errno);
+    };
+  }
+}

@@ -1,0 +1,72 @@
+package dev.mosey.node.host.guest;
+
+import dev.mosey.node.host.workload.HostHandoverState;
+import dev.mosey.node.host.workload.Workload;
+import dev.mosey.node.host.workload.WorkloadEvent;
+import dev.mosey.policy.host.Guest;
+import dev.mosey.protocol.id.NodeName;
+import dev.mosey.protocol.job.Reason;
+import dev.mosey.protocol.wire.Output;
+import dev.mosey.protocol.wire.OutputTaken;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.function.Function;
+
+/** The messages that a {@link GuestProcess} accepts. */
+public sealed interface ProcessCommand {
+  /** A message that the actor sends to itself. */
+  non-sealed interface Internal extends ProcessCommand {}
+
+  /**
+   * Supplies the workload's factory once all blobs are local, or the failure that prevents a start.
+   */
+  record Ready(Function<Consumer<WorkloadEvent>, Workload> factory, WorkloadEvent.Refused failure)
+      implements ProcessCommand {}
+
+  /**
+   * Brings the workload to a safe point.
+   *
+   * @param forMigration true if another host resumes the task immediately, so the home must first
+   *     have all output
+   */
+  record Pause(boolean forMigration, NodeName target) implements ProcessCommand {
+    /** Creates a pause without a known target. */
+    public Pause(boolean forMigration) {
+      this(forMigration, null);
+    }
+  }
+
+  /** Suspends the workload for the machine's owner, or lifts the suspension. */
+  record SetSuspended(boolean suspended) implements ProcessCommand {}
+
+  /** Resumes the workload after a pause. */
+  record Resume() implements ProcessCommand {}
+
+  /** Sends SIGTERM, and SIGKILL after the grace period. */
+  record Stop(long graceMillis, Reason reason) implements ProcessCommand {}
+
+  /** Kills the workload immediately. Its output is still delivered if the home accepts it. */
+  record Kill(Reason reason) implements ProcessCommand {}
+
+  /** Sets the lease deadline on the boot clock; {@link Long#MAX_VALUE} means no lease. */
+  record SetLease(long deadlineBootMillis) implements ProcessCommand {}
+
+  /** Delivers a signal to the workload. */
+  record Signal(int number) implements ProcessCommand {}
+
+  /** Takes a checkpoint and leaves the workload running. */
+  record Checkpoint() implements ProcessCommand {}
+
+  /** The home has acknowledged output. */
+  record OutputAcked(OutputTaken ack) implements ProcessCommand {}
+
+  /** Discards the remaining output, because the home has recorded the exit. */
+  record Forget() implements ProcessCommand {}
+
+  /** Requests the state for the next daemon. The actor ignores all later messages. */
+  record HandOver(Guest guest, Consumer<HostHandoverState.GuestState> callback)
+      implements ProcessCommand {}
+
+  /** Requests the unacknowledged output, so that it can be spooled to disk. */
+  record SpoolOutput(Consumer<List<Output>> callback) implements ProcessCommand {}
+}

@@ -1,0 +1,116 @@
+package dev.mosey.node.host.live;
+
+import dev.mosey.policy.balance.MachineCompatibility;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.FileVisitOption;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.BiPredicate;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * Detects this machine's CPU flags and system libraries, which determine the live images it can
+ * restore.
+ */
+final class CompatibilityProbe {
+  private static final List<String> LIBC_PATHS =
+      List.of("/lib/x86_64-linux-gnu/libc.so.6", "/lib64/libc.so.6", "/lib/ld-musl-x86_64.so.1");
+
+  private static final String GLIBC_BANNER = "GNU C Library (";
+
+  /**
+   * Matches, for example, {@code GNU C Library (Debian GLIBC 2.36-9+deb12u10) stable release
+   * version 2.36.}
+   */
+  private static final Pattern GLIBC_VERSION =
+      Pattern.compile(
+          Pattern.quote(GLIBC_BANNER) + "([A-Za-z]+)[^)]*\\) [a-z ]*version ([0-9]+\\.[0-9]+)");
+
+  private CompatibilityProbe() {}
+
+  /** Defers detection until first use. */
+  private static final class Holder {
+    private static final MachineCompatibility INSTANCE = detect();
+  }
+
+  static MachineCompatibility localMachine() {
+    return Holder.INSTANCE;
+  }
+
+  private static MachineCompatibility detect() {
+    for (String name : LIBC_PATHS) {
+      try {
+        Path file = Path.of(name).toRealPath();
+        byte[] library = Files.readAllBytes(file);
+        return MachineCompatibility.of(
+            cpuFlags(), libcName(library), libraryFingerprint(file.getParent()));
+      } catch (IOException e) {
+        // Try the next distribution's path.
+      }
+    }
+    return MachineCompatibility.of(cpuFlags(), "unknown", "unknown");
+  }
+
+  /**
+   * Hashes all shared libraries in the directory, since a program may have mapped any of them. Uses
+   * names, sizes and modification times, which packages preserve; reading the contents would
+   * dominate the daemon's startup time.
+   */
+  static String libraryFingerprint(Path directory) throws IOException {
+    SortedMap<String, String> libraries = new TreeMap<>();
+    BiPredicate<Path, BasicFileAttributes> collector =
+        (file, attributes) -> {
+          String name = file.getFileName().toString();
+          if (name.contains(".so")) {
+            libraries.put(name, attributes.size() + " " + attributes.lastModifiedTime().toMillis());
+          }
+          return false;
+        };
+    // Files.find passes the attributes to the predicate, so each file needs only one stat call.
+    try (Stream<Path> walk = Files.find(directory, 1, collector, FileVisitOption.FOLLOW_LINKS)) {
+      walk.forEach(file -> {});
+      byte[] text = libraries.toString().getBytes(StandardCharsets.UTF_8);
+      byte[] digest = MessageDigest.getInstance("SHA-256").digest(text);
+      return HexFormat.of().formatHex(digest, 0, 6);
+    } catch (NoSuchAlgorithmException e) {
+      throw new IllegalStateException("SHA-256 is not available in this JDK", e);
+    }
+  }
+
+  /** Returns the C library's vendor and version, such as {@code debian-glibc-2.36}. */
+  static String libcName(byte[] library) {
+    String text = new String(library, StandardCharsets.ISO_8859_1);
+    int bannerIndex = text.indexOf(GLIBC_BANNER);
+    Matcher matcher = GLIBC_VERSION.matcher(text.substring(Math.max(0, bannerIndex)));
+    return bannerIndex >= 0 && matcher.lookingAt()
+        ? matcher.group(1).toLowerCase(Locale.ROOT) + "-glibc-" + matcher.group(2)
+        : "other";
+  }
+
+  private static Set<String> cpuFlags() {
+    try (Stream<String> lines =
+        Files.lines(Path.of("/proc/cpuinfo"), StandardCharsets.ISO_8859_1)) {
+      return lines
+          .filter(line -> line.startsWith("flags"))
+          .findFirst()
+          .map(
+              line ->
+                  Set.copyOf(List.of(line.substring(line.indexOf(':') + 1).strip().split(" +"))))
+          .orElse(Set.of());
+    } catch (IOException e) {
+      return Set.of();
+    }
+  }
+}

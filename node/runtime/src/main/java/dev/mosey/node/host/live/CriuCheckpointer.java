@@ -1,0 +1,459 @@
+package dev.mosey.node.host.live;
+
+import dev.mosey.node.files.daemon.Resumption;
+import dev.mosey.node.host.checkpoint.Checkpointer;
+import dev.mosey.node.host.workload.ErrorMessages;
+import dev.mosey.node.host.workload.LiveTools;
+import dev.mosey.node.host.workload.WorkloadEvent;
+import dev.mosey.node.host.workload.WorkloadRequest;
+import dev.mosey.node.host.workload.WorkloadServices;
+import dev.mosey.node.keeper.KeeperWorkload;
+import dev.mosey.node.keeper.WorkloadExit;
+import dev.mosey.node.keeper.WorkloadStream;
+import dev.mosey.node.user.Users;
+import dev.mosey.policy.balance.MachineCompatibility;
+import dev.mosey.policy.files.ExportRules;
+import dev.mosey.program.worker.CheckpointPace;
+import dev.mosey.protocol.id.NodeName;
+import dev.mosey.protocol.image.DirectoryImage;
+import dev.mosey.protocol.image.Trees;
+import dev.mosey.protocol.job.Blob;
+import dev.mosey.protocol.job.DirectoryOrigin;
+import dev.mosey.protocol.job.Image;
+import dev.mosey.protocol.wire.Report.RefusalCode;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletionException;
+import java.util.function.Consumer;
+import java.util.regex.Pattern;
+
+/**
+ * Checkpoints an unmodified command with CRIU. The command runs under {@code mosd-live} (see {@code
+ * node/keeper/live}), which takes one-line commands over the control channel.
+ */
+public final class CriuCheckpointer extends Checkpointer {
+  /** Matches CRIU's memory dump files. */
+  private static final Pattern PAGES_FILES = Pattern.compile("pages-\\d+\\.img");
+
+  /** Matches the file with the pages that have changed since the base image. */
+  private static final Pattern CHANGED_PAGES_FILE = Pattern.compile("changed");
+
+  /**
+   * The file with an image's position in the home's undo log; see {@code node/keeper/live/mount.c}.
+   */
+  private static final String UNDO_MARK_FILE = "mark";
+
+  private static final long IN_PLACE_BYTES_MIN = 1 << 20;
+
+  /** Smaller images are not used as a base, because sending them is as fast as comparing them. */
+  private static final long BASE_BYTES_MIN = 8 << 20;
+
+  private static final long REBASE_DELAY_NANOS = 10_000_000_000L;
+
+  /**
+   * Caps the backoff after repeated checkpoint failures, so that they are still retried and logged.
+   */
+  private static final long RETRY_NANOS_MAX = 600_000_000_000L;
+
+  private static final int FAILURES_BEFORE_BACKOFF = 3;
+
+  /**
+   * Keeps common libraries from using what cannot be checkpointed, without changing their results:
+   * io_uring in libuv (Julia, Node.js), and a helper daemon and the network transports in Open MPI.
+   */
+  private static final Map<String, String> ENVIRONMENT_DEFAULTS =
+      Map.of(
+          "UV_USE_IO_URING",
+          "0",
+          "OMPI_MCA_ess_singleton_isolated",
+          "1",
+          "OMPI_MCA_btl",
+          "^tcp,ofi,usnic,openib,uct");
+
+  private final LiveTools tools;
+  private final CheckpointPace pace;
+
+  /** Migrates with the program, which sees it under the same path on every node. */
+  private final Path privateDirectory;
+
+  /** The most recent full (not incremental) image, or null if there is none. */
+  private volatile Blob baseImage;
+
+  private volatile long baseTakenAtMillis;
+
+  /** True if the program was restored from an incremental image. */
+  private boolean wasRestoredIncrementally;
+
+  /** True if the saved image contains only the changes since the base image. */
+  private volatile boolean isIncremental;
+
+  /** True if the running {@code mosd-live} can write incremental images. */
+  private boolean supportsIncremental;
+
+  private boolean isRunning;
+  private boolean isSaved;
+
+  /** Why the program cannot be checkpointed on this node, or null. */
+  private String unsupportedReason;
+
+  /** True if the most recently requested image includes the system libraries. */
+  private volatile boolean includesLibraries;
+
+  /** True if the next image may be restored after an update of the system libraries. */
+  private boolean isForStorage;
+
+  /** Whether the next host mounts the home's files too, so that the job can keep its locks. */
+  private boolean migratesLocks;
+
+  private int consecutiveFailures;
+  private long checkpointStartNanos;
+  private volatile long saveStartNanos;
+  private volatile boolean isArchivingDump;
+  private long nextCheckpointNanos;
+
+  public CriuCheckpointer(
+      WorkloadRequest request, WorkloadServices services, Consumer<WorkloadEvent> events) {
+    super(request, services, events);
+    this.tools = services.settings().live();
+    // Attached jobs get no periodic checkpoints: a restore would repeat output that the client has
+    // already seen.
+    boolean isDetached = request.spec().attached() == null;
+    this.pace =
+        isDetached ? services.settings().java().pace(request.spec()) : new CheckpointPace(0, 0);
+    this.privateDirectory = privateDirectory(request);
+    if (!request.devices().isEmpty()) {
+      unsupportedReason =
+          "the job has been assigned a device ("
+              + String.join(", ", request.devices().keySet())
+              + "), and a running program cannot switch to another device";
+    }
+    if (request.image() != null) {
+      baseTakenAtMillis = request.image().wholeAtMillis();
+    }
+  }
+
+  /** Returns the directory that migrates with the command. */
+  public static Path privateDirectory(WorkloadRequest request) {
+    return request.directory().resolve("travels");
+  }
+
+  @Override
+  public List<String> command(List<String> program) throws IOException {
+    isRunning = isSaved = isIncremental = false;
+    supportsIncremental = true;
+    List<String> command = new ArrayList<>(tools.command(request::visiblePath));
+    DirectoryOrigin origin = request.spec().origin();
+    if (origin != null
+        && request.spec().staging() == null
+        && origin.path().equals(request.spec().cwd())) {
+      command.add("-s");
+    }
+    if (request.files() != null) {
+      command.addAll(List.of("-m", request.files().mount().anyExport()));
+    }
+    command.addAll(
+        List.of(
+            "-t",
+            request.visiblePath(privateDirectory).toString(),
+            request.visiblePath(checkpoints.path()).toString()));
+    command.addAll(program);
+    return command;
+  }
+
+  @Override
+  public void addEnvironmentDefaults(Map<String, String> environment) {
+    ENVIRONMENT_DEFAULTS.forEach(environment::putIfAbsent);
+  }
+
+  @Override
+  public void prepareForStorage() {
+    isForStorage = true;
+  }
+
+  public void setMigrationTarget(NodeName target) {
+    DirectoryOrigin origin = request.spec().origin();
+    migratesLocks =
+        target != null
+            && request.files() != null
+            && !target.equals(origin.node())
+            && !ExportRules.toMount(origin.exports(), origin.sharedWith().contains(target))
+                .isEmpty();
+  }
+
+  @Override
+  public String unsupportedReason() {
+    return unsupportedReason;
+  }
+
+  @Override
+  public Path exposedDirectory() {
+    return null;
+  }
+
+  @Override
+  public boolean usesControlChannel() {
+    return true;
+  }
+
+  @Override
+  public boolean includesWorkDirectory() {
+    return true;
+  }
+
+  @Override
+  public void prepareDirectory(Blob image) throws IOException {
+    if (image == null) {
+      super.prepareDirectory(null);
+      users().callAs(user(), () -> Files.createDirectories(privateDirectory.resolve("tmp")));
+    } else {
+      // The private directory is restored from the image.
+      users().runAs(user(), () -> Trees.delete(privateDirectory));
+      unpackExceptPages(image);
+    }
+  }
+
+  @Override
+  public WorkloadEvent.Refused prepareFiles(Blob image) throws IOException {
+    byte[] mark = image == null ? null : checkpoints.takeFile(UNDO_MARK_FILE);
+    if (image == null
+        || request.spec().exports() == null
+        || (mark == null && request.files() == null)) {
+      return null;
+    }
+    String id = mark == null ? image.sha256() : new String(mark, StandardCharsets.US_ASCII);
+    try {
+      String obstacle =
+          services
+              .rollback()
+              .apply(new Resumption(request.id(), request.incarnation(), id, mark != null))
+              .join()
+              .obstacle();
+      return obstacle == null
+          ? null
+          : new WorkloadEvent.Refused(
+              RefusalCode.IMAGE_STALE,
+              "cannot roll the job's files back to the checkpoint: " + obstacle);
+    } catch (CompletionException e) {
+      return new WorkloadEvent.Refused(
+          RefusalCode.FULL,
+          "the home node cannot prepare the job's files: " + ErrorMessages.of(e.getCause()));
+    }
+  }
+
+  private Users users() {
+    return services.files().users();
+  }
+
+  private String user() {
+    return request.spec().user();
+  }
+
+  /**
+   * Unpacks the image except for large memory files, which are read in place; see {@code
+   * node/keeper/live/memory.c}.
+   */
+  private void unpackExceptPages(Blob image) throws IOException {
+    Blob base = services.blobs().baseImage(image.sha256());
+    baseImage = base == null ? image : base;
+    wasRestoredIncrementally = base != null;
+    List<DirectoryImage.Left> skippedFiles =
+        checkpoints.unpackExcept(
+            image, base == null ? PAGES_FILES : CHANGED_PAGES_FILE, IN_PLACE_BYTES_MIN);
+    if (base != null) {
+      writeIndex("older", base, List.of());
+    }
+    if (!skippedFiles.isEmpty()) {
+      writeIndex("pages", image, skippedFiles);
+    }
+  }
+
+  private void writeIndex(String name, Blob image, List<DirectoryImage.Left> skippedFiles)
+      throws IOException {
+    StringBuilder lines = new StringBuilder(readablePath(image) + "\n");
+    for (DirectoryImage.Left file : skippedFiles) {
+      lines.append(file.name() + " " + file.position() + " " + file.bytes() + "\n");
+    }
+    users().callAs(user(), () -> Files.writeString(checkpoints.path().resolve(name), lines));
+  }
+
+  /** Returns a path at which {@code mosd-live} can read the image. */
+  private Path readablePath(Blob image) throws IOException {
+    return request.visiblePath(services.files().exposeBlob(user(), image.sha256()));
+  }
+
+  @Override
+  public boolean requestSave(KeeperWorkload workload, long pid, boolean blocksSigterm) {
+    // The program keeps running until the previous checkpoint has been archived.
+    if (!isRunning || checkpointStartNanos != 0 || isArchivingDump) {
+      return false;
+    }
+    saveStartNanos = System.nanoTime();
+    Blob base = baseImage;
+    boolean useBase = supportsIncremental && base != null && base.bytes() >= BASE_BYTES_MIN;
+    if (migratesLocks) {
+      sendCommand(workload, "locks");
+    }
+    requestDump(workload, useBase ? "save" + baseArgument(base) : "save", isForStorage);
+    isForStorage = false;
+    return true;
+  }
+
+  /**
+   * Returns the argument of {@code save}, or "" for a slower full dump if the base image is gone.
+   */
+  private String baseArgument(Blob base) {
+    try {
+      return " " + readablePath(base);
+    } catch (IOException e) {
+      return "";
+    }
+  }
+
+  @Override
+  public boolean hasSaved(WorkloadExit exit) {
+    return isSaved;
+  }
+
+  @Override
+  public void poll(KeeperWorkload workload) {
+    boolean isDue = pace.isOn() && System.nanoTime() - nextCheckpointNanos >= 0;
+    if (isRunning && isDue) {
+      requestCheckpoint(workload);
+    }
+  }
+
+  /** Requests a checkpoint of the running program, unless one is in progress. */
+  public void requestCheckpoint(KeeperWorkload workload) {
+    if (!isRunning || checkpointStartNanos != 0 || isArchivingDump) {
+      return;
+    }
+    if (unsupportedReason != null) {
+      onCheckpointFinished(false, 0, 0);
+      events.accept(new WorkloadEvent.CheckpointFailed(unsupportedReason));
+      return;
+    }
+    checkpointStartNanos = System.nanoTime();
+    requestDump(workload, "keep", false);
+  }
+
+  /** An image includes the job's libraries if it is stored, or if another node has other builds. */
+  private void requestDump(KeeperWorkload workload, String command, boolean forStorage) {
+    includesLibraries =
+        forStorage
+            || services.peerCompatibility().get().stream()
+                .anyMatch(compatibility()::isOtherBuildOf);
+    if (includesLibraries) {
+      sendCommand(workload, "carry");
+    }
+    sendCommand(workload, command);
+  }
+
+  /** Notifies {@code mosd-live} that all pending input has reached the stdin pipe. */
+  public void confirmInputDrained(KeeperWorkload workload) {
+    sendCommand(workload, "all");
+  }
+
+  @Override
+  protected String format() {
+    String format =
+        (includesLibraries ? compatibility().withBundledLibraries() : compatibility()).format();
+    // Nodes without incremental images read this format as a different C library and reject it.
+    return isIncremental ? Image.building(format, baseTakenAtMillis) : format;
+  }
+
+  private MachineCompatibility compatibility() {
+    return LiveProbe.of(tools).compatibility();
+  }
+
+  @Override
+  protected long pausedMillis() {
+    return (System.nanoTime() - saveStartNanos) / 1_000_000;
+  }
+
+  @Override
+  protected void onArchivingFinished() {
+    isArchivingDump = false;
+  }
+
+  @Override
+  protected void onArchived(Blob image) {
+    baseImage = image;
+    baseTakenAtMillis = System.currentTimeMillis();
+  }
+
+  @Override
+  protected void beforeArchive() throws IOException {
+    isIncremental = checkpoints.commitContains("changes");
+    if (isIncremental) {
+      checkpoints.addToCommit(DirectoryImage.OLDER, DirectoryImage.older(baseImage));
+    }
+  }
+
+  private static void sendCommand(KeeperWorkload workload, String command) {
+    byte[] line = (command + "\n").getBytes(StandardCharsets.US_ASCII);
+    if (workload.inputCapacity(WorkloadStream.CONTROL) >= line.length) {
+      workload.write(WorkloadStream.CONTROL, line);
+    }
+  }
+
+  /** Records that the program is running, and schedules its first checkpoint. */
+  public void onRunning() {
+    isRunning = true;
+    // After an incremental restore, take a full image soon, or each later increment would be
+    // larger.
+    long delayNanos =
+        wasRestoredIncrementally
+            ? Math.min(REBASE_DELAY_NANOS, pace.intervalNanos())
+            : pace.intervalNanos();
+    nextCheckpointNanos = System.nanoTime() + delayNanos;
+  }
+
+  /**
+   * Takes over a program from the previous daemon. Its {@code mosd-live} may be an older version.
+   */
+  public void onAdopted(long pid) {
+    try {
+      supportsIncremental = Files.isSameFile(Path.of("/proc/" + pid + "/exe"), tools.launcher());
+    } catch (IOException e) {
+      supportsIncremental = false;
+    }
+    onRunning();
+  }
+
+  /** Records that the program runs but cannot be checkpointed. */
+  public void markUnsupported(String reason) {
+    unsupportedReason = reason;
+  }
+
+  /** Records that the dump is complete and the program is about to exit. */
+  public void onSaved() {
+    isSaved = true;
+  }
+
+  /**
+   * Archives a committed checkpoint of the running program and schedules the next one, with backoff
+   * after repeated failures.
+   */
+  public void onCheckpointFinished(boolean committed, long stdout, long stderr) {
+    long now = System.nanoTime();
+    if (committed) {
+      pace.took(now - checkpointStartNanos);
+      isArchivingDump = true;
+      archiveCommitAsync(stdout, stderr);
+    }
+    checkpointStartNanos = 0;
+    consecutiveFailures = committed ? 0 : consecutiveFailures + 1;
+    int doublings = Math.clamp(consecutiveFailures - FAILURES_BEFORE_BACKOFF, 0, 10);
+    long interval = pace.intervalNanos();
+    nextCheckpointNanos =
+        now
+            + Math.max(
+                interval,
+                Math.min(RETRY_NANOS_MAX, Math.min(RETRY_NANOS_MAX, interval) << doublings));
+  }
+}

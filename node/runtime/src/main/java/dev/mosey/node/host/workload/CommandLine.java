@@ -1,0 +1,156 @@
+package dev.mosey.node.host.workload;
+
+import dev.mosey.node.host.live.CriuCheckpointer;
+import dev.mosey.node.keeper.WorkloadSpec;
+import dev.mosey.node.user.Account;
+import dev.mosey.protocol.id.JobNumber;
+import dev.mosey.protocol.id.ProcessId;
+import dev.mosey.protocol.job.MoveMode;
+import dev.mosey.protocol.job.SlurmSpec;
+import dev.mosey.protocol.text.CommandTemplate;
+import dev.mosey.protocol.text.ProgressPattern;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+
+/** Builds a task's command line and environment from its job specification. */
+public final class CommandLine {
+  /** Used when the job's environment has no PATH. */
+  public static final String PATH_DEFAULT =
+      "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
+
+  /** Linux reads no more than this many bytes of a shebang line. */
+  private static final int SHEBANG_BYTES_MAX = 255;
+
+  private CommandLine() {}
+
+  /**
+   * Returns the command line that runs a script with its shebang interpreter, or {@code sh}. The
+   * submitted content is linked or copied under the script's original name, so that {@code $0} and
+   * error messages show that name.
+   *
+   * @param storedScript the stored script, readable by the job's user
+   */
+  public static List<String> ofScript(WorkloadRequest request, Path storedScript)
+      throws IOException {
+    boolean isLive = request.spec().move() == MoveMode.LIVE;
+    Path directory = isLive ? CriuCheckpointer.privateDirectory(request) : request.directory();
+    Path script = directory.resolve("script").resolve(request.spec().command().getFirst());
+    Files.createDirectories(script.getParent());
+    Files.deleteIfExists(script);
+    if (isLive) {
+      Files.copy(storedScript, script);
+    } else {
+      Files.createSymbolicLink(script, request.visiblePath(storedScript.toAbsolutePath()));
+    }
+    List<String> command = new ArrayList<>(ignoreSignalPrefix(request.spec().slurm()));
+    command.addAll(interpreter(storedScript));
+    command.add(request.visiblePath(script).toString());
+    command.addAll(of(request).subList(1, request.spec().command().size()));
+    return command;
+  }
+
+  /**
+   * Returns a command prefix that makes the batch script ignore the Slurm warning signal, if that
+   * signal is meant only for the steps started by srun.
+   */
+  private static List<String> ignoreSignalPrefix(SlurmSpec slurm) {
+    return slurm == null || slurm.signal() == null || Boolean.TRUE.equals(slurm.batch())
+        ? List.of()
+        : List.of("/bin/sh", "-c", "trap '' " + slurm.signal() + "; exec \"$0\" \"$@\"");
+  }
+
+  /** Parses the shebang line into a program and at most one argument, the rest of the line. */
+  private static List<String> interpreter(Path script) throws IOException {
+    String firstLine;
+    try (InputStream in = Files.newInputStream(script)) {
+      String text = new String(in.readNBytes(SHEBANG_BYTES_MAX), StandardCharsets.UTF_8);
+      firstLine = text.lines().findFirst().orElse("");
+    }
+    String shebang = firstLine.startsWith("#!") ? firstLine.substring(2).strip() : "";
+    return shebang.isEmpty() ? List.of("/bin/sh") : List.of(shebang.split("\\s+", 2));
+  }
+
+  /** Returns the command, with {@code {}} replaced by the task's entry if it has one. */
+  public static List<String> of(WorkloadRequest request) {
+    List<String> command = request.spec().command();
+    String entry = request.entry();
+    if (entry == null) {
+      return command;
+    }
+    return new CommandTemplate(command).with(entry);
+  }
+
+  /**
+   * Returns the submitted environment plus the variables that Mosey sets.
+   *
+   * @param account the account to run as, or null for the daemon's user
+   */
+  public static Map<String, String> environment(
+      WorkloadRequest request, String host, Path checkpointDirectory, Account account) {
+    Map<String, String> environment = WorkloadSpec.environmentOf(account, request.environment());
+    environment.putIfAbsent("PATH", PATH_DEFAULT);
+    environment.remove(ProgressPattern.VARIABLE); // Must not leak into nested submits.
+    ProcessId id = request.id();
+    environment.put("MOSEY_ID", id.toString());
+    environment.put("MOSEY_JOB", id.jobId().toString());
+    if (id.isElement()) {
+      environment.put("MOSEY_TASK", Integer.toString(id.task()));
+    }
+    environment.put("MOSEY_HOME", id.home().toString());
+    environment.put("MOSEY_HOST", host);
+    environment.put("MOSEY_INCARNATION", Integer.toString(request.incarnation()));
+    if (checkpointDirectory != null) {
+      environment.put("MOSEY_CHECKPOINT_DIR", request.visiblePath(checkpointDirectory).toString());
+    }
+    if (request.entry() != null) {
+      environment.put("MOSEY_ENTRY", request.entry());
+    }
+    environment.putAll(DeviceVariables.of(request.devices()));
+    if (request.spec().slurm() != null) {
+      addSlurmVariables(request, host, environment);
+    }
+    return environment;
+  }
+
+  private static String hostname() {
+    try {
+      return Files.readString(Path.of("/proc/sys/kernel/hostname")).strip();
+    } catch (IOException e) {
+      return "localhost";
+    }
+  }
+
+  /** Adds the Slurm variables whose values only the host knows. */
+  private static void addSlurmVariables(
+      WorkloadRequest request, String host, Map<String, String> environment) {
+    ProcessId id = request.id();
+    String jobNumber = Long.toString(JobNumber.of(id));
+    environment.put("SLURM_JOB_ID", jobNumber);
+    environment.put("SLURM_JOBID", jobNumber);
+    if (id.isElement()) {
+      environment.put("SLURM_ARRAY_JOB_ID", Long.toString(JobNumber.of(id.jobId().process(-1))));
+      environment.put("SLURM_ARRAY_TASK_ID", Integer.toString(id.task()));
+    }
+    environment.put("SLURMD_NODENAME", host);
+    // Distributed programs derive their rendezvous address from the node list, so use the hostname.
+    environment.put("SLURM_JOB_NODELIST", hostname());
+    environment.put("SLURM_NODELIST", hostname());
+    if (request.incarnation() > 1) {
+      environment.put("SLURM_RESTART_COUNT", Integer.toString(request.incarnation() - 1));
+    }
+    if (!ignoreSignalPrefix(request.spec().slurm()).isEmpty()) {
+      environment.put("MOSEY_WARNED_BY", request.spec().slurm().signal().toString());
+    }
+    String stdout = request.spec().stdoutFile();
+    String stderr = request.spec().stderrFile();
+    if (stdout != null && (stderr == null || stderr.equals(stdout))) {
+      environment.put(WorkloadSpec.STDERR, "/dev/stdout"); // Keeps the lines in order.
+    }
+  }
+}

@@ -1,0 +1,49 @@
+package dev.mosey.node.host.workload;
+
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+
+/**
+ * Builds the environment variables that list a task's assigned devices, such as {@code
+ * MOSEY_FPGA=/dev/fpga0}. For GPUs it also sets the vendor's variable, which hides all other GPUs.
+ */
+final class DeviceVariables {
+  private static final String GPU = "gpu";
+
+  /** The prefix of a GPU's name identifies its vendor; a name without one means NVIDIA. */
+  private static final String AMD_PREFIX = "rocr:";
+
+  private static final String NVIDIA_PREFIX = "cuda:";
+
+  private DeviceVariables() {}
+
+  /** Returns the variables for the given device names, which are keyed by resource. */
+  static Map<String, String> of(Map<String, List<String>> devices) {
+    Map<String, String> variables = new HashMap<>();
+    devices.forEach(
+        (resource, names) -> {
+          String deviceList =
+              names.stream()
+                  .map(DeviceVariables::stripVendorPrefix)
+                  .reduce((a, b) -> a + "," + b)
+                  .get();
+          variables.put("MOSEY_" + resource.toUpperCase(Locale.ROOT), deviceList);
+          if (resource.equals(GPU) && names.getFirst().startsWith(AMD_PREFIX)) {
+            variables.put("ROCR_VISIBLE_DEVICES", deviceList);
+          } else if (resource.equals(GPU)) {
+            variables.put("CUDA_VISIBLE_DEVICES", deviceList);
+            // By default, CUDA numbers the devices fastest first.
+            variables.put("CUDA_DEVICE_ORDER", "PCI_BUS_ID");
+          }
+        });
+    return variables;
+  }
+
+  private static String stripVendorPrefix(String name) {
+    return name.startsWith(AMD_PREFIX) || name.startsWith(NVIDIA_PREFIX)
+        ? name.substring(AMD_PREFIX.length())
+        : name;
+  }
+}

@@ -1,0 +1,40 @@
+package dev.mosey.node.host.workload;
+
+import dev.mosey.protocol.id.ProcessId;
+import dev.mosey.protocol.job.Image;
+import dev.mosey.protocol.job.JobSpec;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Describes the attempt that a workload runs. All blobs that it refers to are local.
+ *
+ * @param id the task
+ * @param incarnation the attempt number
+ * @param spec the job specification
+ * @param image the image to resume from, or null to start from the beginning
+ * @param entry the line of {@code --each-line}, or null
+ * @param environment the submitted environment
+ * @param cwd the working directory, unless the job has staged files
+ * @param devices the assigned devices, by resource
+ * @param directory the attempt's own directory on this host
+ * @param files the mount of the home's files, or null
+ */
+public record WorkloadRequest(
+    ProcessId id,
+    int incarnation,
+    JobSpec spec,
+    Image image,
+    String entry,
+    Map<String, String> environment,
+    Path cwd,
+    Map<String, List<String>> devices,
+    Path directory,
+    MountedFiles.MountRequest files) {
+
+  /** Returns the path under which the program finds a file of this host. */
+  public Path visiblePath(Path path) {
+    return files == null ? path : files.mount().visiblePath(path.toAbsolutePath());
+  }
+}

@@ -1,0 +1,117 @@
+package dev.mosey.node.store.disk;
+
+import com.typesafe.config.Config;
+import com.typesafe.config.ConfigFactory;
+import dev.mosey.node.config.ConfigSection;
+import java.time.Duration;
+
+/**
+ * The limits of a node's stores, with sizes in bytes. See {@code store-reference.conf} for defaults
+ * and tuning advice.
+ */
+public record StoreSettings(
+    Space space, Books books, Blobs blobs, Output output, SpoolLimits spool) {
+
+  /** The ballast size and the free-space thresholds. */
+  public record Space(long ballastBytes, long reserveBytes, long criticalBytes, long floorBytes) {}
+
+  /**
+   * The settings of RocksDB and the group commit writer.
+   *
+   * @param linger how long a deferrable commit waits to share a sync with others
+   * @param syncEnabled true if commits wait for the sync; false only in fault-injection tests
+   */
+  public record Books(
+      int queueMax,
+      long queueBytesMax,
+      int groupMax,
+      long groupBytesMax,
+      Duration linger,
+      long memtableBytes,
+      long cacheBytes,
+      long logBytesMax,
+      int openFilesMax,
+      int readers,
+      long historyMax,
+      boolean syncEnabled) {}
+
+  /** The limit of the blob store. */
+  public record Blobs(long bytesMax) {}
+
+  /** The settings of the output store. */
+  public record Output(
+      long segmentBytes,
+      long streamBytesMax,
+      long cutBytesMax,
+      long bytesMax,
+      double compactBelow) {}
+
+  /** The limit of the spool. */
+  public record SpoolLimits(long bytesMax) {}
+
+  /** Returns the default settings. */
+  public static StoreSettings defaults() {
+    return from(ConfigFactory.empty());
+  }
+
+  /** Reads {@code mosd.store} and reports invalid values to the section. */
+  public static StoreSettings from(ConfigSection mosd) {
+    ConfigSection store = mosd.subsection("store");
+    return new StoreSettings(
+        space(store.subsection("space")),
+        books(store.subsection("books"), mosd.subsection("unsafe").flag("sync")),
+        new Blobs(store.subsection("blobs").bytes("bytes-max", 0, Long.MAX_VALUE)),
+        output(store.subsection("output")),
+        new SpoolLimits(store.subsection("spool").bytes("bytes-max", 0, Long.MAX_VALUE)));
+  }
+
+  private static Space space(ConfigSection space) {
+    Space settings =
+        new Space(
+            space.bytes("ballast", 0, Long.MAX_VALUE),
+            space.bytes("reserve", 0, Long.MAX_VALUE),
+            space.bytes("critical", 0, Long.MAX_VALUE),
+            space.bytes("floor", 0, Long.MAX_VALUE));
+    if (settings.criticalBytes < settings.floorBytes
+        || settings.reserveBytes < settings.criticalBytes) {
+      space.addError(
+          "critical", "mosd.store.space must satisfy floor <= critical <= reserve", null);
+    }
+    return settings;
+  }
+
+  private static Books books(ConfigSection books, boolean syncEnabled) {
+    int max = Integer.MAX_VALUE;
+    return new Books(
+        books.integer("queue-max", 1, max),
+        books.bytes("queue-bytes-max", 0, Long.MAX_VALUE),
+        books.integer("group-max", 1, max),
+        books.bytes("group-bytes-max", 0, Long.MAX_VALUE),
+        books.duration("patience", Duration.ZERO, Duration.ofSeconds(1)),
+        books.bytes("memtable", 64 * 1024, Long.MAX_VALUE),
+        books.bytes("cache", 0, Long.MAX_VALUE),
+        books.bytes("log-max", 0, Long.MAX_VALUE),
+        books.integer("open-files-max", 32, max),
+        books.integer("readers", 1, 1_024),
+        books.integer("history-max", 1, max),
+        syncEnabled);
+  }
+
+  private static Output output(ConfigSection output) {
+    return new Output(
+        output.bytes("segment", 1024, 1L << 30),
+        output.bytes("stream-max", 0, Long.MAX_VALUE),
+        output.bytes("cut-max", 0, Long.MAX_VALUE),
+        output.bytes("bytes-max", 0, Long.MAX_VALUE),
+        output.number("compact-below", 0, 0.9));
+  }
+
+  /**
+   * Reads the settings from a configuration, using defaults for missing values.
+   *
+   * @throws IllegalArgumentException with a one-line list of all invalid values
+   */
+  public static StoreSettings from(Config config) {
+    return ConfigSection.readOrThrow(config, StoreSettings::from);
+  }
+}

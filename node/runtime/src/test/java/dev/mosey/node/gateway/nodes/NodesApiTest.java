@@ -1,0 +1,29 @@
+package dev.mosey.node.gateway.nodes;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.mosey.node.schedule.Scheduler.EvacuationResult;
+import dev.mosey.policy.balance.StayReason;
+import dev.mosey.protocol.id.ProcessId;
+import java.util.List;
+import java.util.TreeMap;
+import org.junit.jupiter.api.Test;
+
+class NodesApiTest {
+  private static String describeRemaining(StayReason... reasons) {
+    TreeMap<ProcessId, StayReason> remainingTasks = new TreeMap<>();
+    for (StayReason reason : reasons) {
+      remainingTasks.put(ProcessId.parse("alpha." + (remainingTasks.size() + 1)), reason);
+    }
+    return NodesApi.describeRemaining(new EvacuationResult(List.of(), remainingTasks));
+  }
+
+  @Test
+  void distinguishesNonMigratableTasksFromTasksWithoutTarget() {
+    assertThat(describeRemaining()).isEmpty();
+    assertThat(describeRemaining(StayReason.CANNOT_MOVE)).isEqualTo("; 1 cannot migrate");
+    assertThat(
+            describeRemaining(StayReason.CANNOT_MOVE, StayReason.NO_ROOM, StayReason.NO_FRESH_PEER))
+        .isEqualTo("; 1 cannot migrate, 2 found no available node");
+  }
+}

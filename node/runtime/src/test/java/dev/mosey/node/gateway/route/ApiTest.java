@@ -1,0 +1,110 @@
+package dev.mosey.node.gateway.route;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.mosey.node.gateway.jobs.JobsApi;
+import dev.mosey.policy.home.message.BooksReply;
+import dev.mosey.protocol.api.JobView;
+import dev.mosey.protocol.api.Problem;
+import dev.mosey.protocol.json.Json;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+
+class ApiTest {
+  private final Api api =
+      new Api()
+          .route(
+              "GET",
+              "nodes/best",
+              (request, parameters) ->
+                  CompletableFuture.completedFuture(ApiResponse.ok(Map.of("fixed", true))))
+          .route(
+              "GET",
+              "nodes/*",
+              (request, parameters) ->
+                  CompletableFuture.completedFuture(ApiResponse.ok(parameters)))
+          .route(
+              "POST",
+              "jobs/*/cancel",
+              (request, parameters) -> {
+                throw ApiException.notFound("no " + parameters.getFirst(), "look again");
+              })
+          .route(
+              "GET",
+              "bug",
+              (request, parameters) ->
+                  CompletableFuture.failedFuture(new IllegalStateException("bug")));
+
+  private ApiResponse send(String method, String target) {
+    return api.handle(ApiRequest.parse(method, target, "ann", null, null)).join();
+  }
+
+  private Problem problem(String method, String target) {
+    return Json.parse(send(method, target).body(), Problem.class);
+  }
+
+  @Test
+  void literalPathTakesPrecedenceOverWildcard() {
+    assertThat(new String(send("GET", "/nodes/best?memory_mb=3").body(), StandardCharsets.UTF_8))
+        .contains("fixed");
+    assertThat(new String(send("GET", "/nodes/al%20pha").body(), StandardCharsets.UTF_8))
+        .isEqualTo("[\"al pha\"]");
+  }
+
+  @Test
+  void errorResponsesHaveTitleAndHint() {
+    assertThat(problem("POST", "/jobs/alpha.1/cancel"))
+        .isEqualTo(
+            new Problem("about:blank#not_found", "no alpha.1", 404, "not_found", "look again"));
+    assertThat(problem("GET", "/nothing").status()).isEqualTo(404);
+    assertThat(problem("DELETE", "/nodes/alpha").status()).isEqualTo(405);
+    assertThat(problem("DELETE", "/nodes/alpha").hint()).contains("GET");
+  }
+
+  @Test
+  void mapsRetryableRejectionsTo503() {
+    assertThat(List.of("closing", "busy", "not-open"))
+        .allSatisfy(
+            code ->
+                assertThat(
+                        JobsApi.toApiException(new BooksReply.Refused(code, "line", "hint"))
+                            .problem()
+                            .status())
+                    .isEqualTo(503));
+    assertThat(
+            JobsApi.toApiException(new BooksReply.Refused("full", "line", "hint"))
+                .problem()
+                .status())
+        .isEqualTo(422);
+  }
+
+  @Test
+  void taskIsLargeWhenCheckpointExceedsLimit() {
+    String job = "{\"id\":\"alpha.1\",\"checkpoint\":{\"bytes\":101}}";
+    JobView view = Json.parse(job.getBytes(StandardCharsets.UTF_8), JobView.class);
+    assertThat(JobsApi.isLarge(view, 100)).isTrue();
+    assertThat(JobsApi.isLarge(view, 101)).isFalse();
+    assertThat(JobsApi.isLarge(view.fixed("locked"), 100))
+        .as("the task already cannot migrate for another reason")
+        .isFalse();
+  }
+
+  @Test
+  void hidesInternalErrorFromCaller() {
+    Problem problem = problem("GET", "/bug");
+    assertThat(problem.status()).isEqualTo(500);
+    assertThat(problem.title()).doesNotContain("bug");
+  }
+
+  @Test
+  void requestTargetRoundTrips() {
+    ApiRequest request =
+        ApiRequest.parse("GET", "/jobs/alpha.1/output?stream=stderr&x=a%26b+c", "ann", "k", null);
+    ApiRequest reparsed = ApiRequest.parse("GET", request.target(), "ann", "k", null);
+    assertThat(reparsed.path()).isEqualTo(request.path());
+    assertThat(reparsed.query()).isEqualTo(request.query()).containsEntry("x", "a&b c");
+  }
+}

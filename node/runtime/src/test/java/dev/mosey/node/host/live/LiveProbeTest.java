@@ -1,0 +1,30 @@
+package dev.mosey.node.host.live;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.mosey.node.host.workload.LiveTools;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+
+class LiveProbeTest {
+  @Test
+  void parsesSupportReasonAndSuggestedFix() {
+    assertThat(LiveProbe.parse("able\n").isSupported()).isTrue();
+    assertThat(LiveProbe.parse("able\t4.1.1\n").criuVersion()).isEqualTo("4.1.1");
+    assertThat(LiveProbe.parse("able\t4.1.1\t832\n").compatibility().xsaveBytes()).isEqualTo(832);
+    assertThat(LiveProbe.parse("unable\tno namespaces\tsysctl -w x=1\n"))
+        .isEqualTo(new LiveProbe("no namespaces", "sysctl -w x=1", null, 0));
+    assertThat(LiveProbe.parse("unable\tit stands still\t\n"))
+        .isEqualTo(new LiveProbe("it stands still", null, null, 0));
+    assertThat(LiveProbe.parse("").isSupported()).isFalse();
+  }
+
+  @Test
+  void reportsUnsupportedWhenHelperIsMissingOrDisabled() {
+    Path missingPath = Path.of("/nonexistent");
+    assertThat(LiveProbe.of(new LiveTools(missingPath, missingPath, "criu", false)).failure())
+        .isEqualTo("this installation was built without mosd-live");
+    assertThat(LiveProbe.of(new LiveTools(missingPath, missingPath, "off", false)).isSupported())
+        .isFalse();
+  }
+}

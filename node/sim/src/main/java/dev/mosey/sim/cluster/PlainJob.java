@@ -1,0 +1,53 @@
+package dev.mosey.sim.cluster;
+
+import dev.mosey.protocol.job.JobSpec;
+import dev.mosey.protocol.job.Kind;
+import dev.mosey.protocol.job.MoveMode;
+import dev.mosey.protocol.job.NodeLoss;
+import dev.mosey.protocol.job.Resources;
+import java.util.List;
+
+/** Builds minimal job specifications for the simulator and the explorer. */
+public final class PlainJob {
+  /** The default job priority. */
+  public static final int PRIORITY = 50;
+
+  private PlainJob() {}
+
+  /** Returns a specification without files, dependencies or a time limit. */
+  public static JobSpec of(
+      String command,
+      Resources request,
+      long graceMillis,
+      long leaseMillis,
+      MoveMode moveMode,
+      NodeLoss nodeLoss) {
+    return new JobSpec(
+        Kind.COMMAND,
+        "",
+        "u",
+        List.of(command),
+        "/",
+        request,
+        PRIORITY,
+        null,
+        null,
+        null,
+        null,
+        null,
+        null,
+        0,
+        graceMillis,
+        leaseMillis,
+        0,
+        moveMode,
+        nodeLoss,
+        false,
+        List.of(),
+        List.of(),
+        List.of(),
+        0,
+        null,
+        null);
+  }
+}

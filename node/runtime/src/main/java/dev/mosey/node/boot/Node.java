@@ -18,6 +18,9 @@ import dev.mosey.node.files.JobFiles;
 import dev.mosey.node.files.daemon.FileService;
 import dev.mosey.node.gateway.Gateway;
 import dev.mosey.node.gateway.events.Events;
+import dev.mosey.node.gateway.nodes.DaemonControl;
+import dev.mosey.node.gateway.query.NodeActors;
+import dev.mosey.node.gateway.query.NodeBlobs;
 import dev.mosey.node.home.Home;
 import dev.mosey.node.home.HomeDependencies;
 import dev.mosey.node.home.history.JobHistory;
@@ -140,7 +143,7 @@ final class Node {
    *     configured one
    * @param restart restarts the daemon in place, with a new advertised address unless null
    * @param restartValidator predicts the configuration problems of a restarted daemon; see {@link
-   *     Gateway.Daemon}
+   *     DaemonControl}
    * @param adoption opens the job records on a lost node's disk that was moved to this machine
    * @param inheritedState the state handed over by the previous daemon, or null
    * @param deputy true if this node stands in for an unreachable home under that home's name. A
@@ -159,7 +162,7 @@ final class Node {
       Consumer<Duration> shutDown,
       Consumer<String> restart,
       Function<String, Optional<ConfigProblems>> restartValidator,
-      Gateway.Adoption adoption,
+      DaemonControl.Adoption adoption,
       HostHandoverState inheritedState,
       boolean deputy) {}
 
@@ -608,11 +611,11 @@ final class Node {
   private Gateway createGateway() {
     Gateway.Dependencies gatewayDependencies =
         new Gateway.Dependencies(
-            new Gateway.Actors(home, scheduler, loadMonitor, host),
+            new NodeActors(home, scheduler, loadMonitor, host),
             dependencies.transport(),
             dependencies.cluster(),
             events,
-            new Gateway.Blobs(
+            new NodeBlobs(
                 dependencies.store().blobs(),
                 homeFetcher,
                 HostSettings.from(dependencies.settings().effectiveConfig()).checkpointBounds()),
@@ -631,7 +634,7 @@ final class Node {
             HttpPort.hostNames(dependencies.settings().network()),
             dependencies.settings().gateway(),
             Clock.systemUTC(),
-            new Gateway.Daemon(
+            new DaemonControl(
                 dependencies.shutDown(),
                 dependencies.restart(),
                 dependencies.restartValidator(),

@@ -3,7 +3,6 @@ package dev.mosey.node.gateway;
 import dev.mosey.node.cluster.ClusterKey;
 import dev.mosey.node.cluster.ClusterLifecycle;
 import dev.mosey.node.cluster.Transport;
-import dev.mosey.node.config.ConfigProblems;
 import dev.mosey.node.config.GatewaySettings;
 import dev.mosey.node.config.MultiUserSettings;
 import dev.mosey.node.files.JobFiles;
@@ -22,6 +21,7 @@ import dev.mosey.node.gateway.jobs.MovesApi;
 import dev.mosey.node.gateway.jobs.ProcessApi;
 import dev.mosey.node.gateway.jobs.RollbackApi;
 import dev.mosey.node.gateway.jobs.SharesApi;
+import dev.mosey.node.gateway.nodes.DaemonControl;
 import dev.mosey.node.gateway.nodes.FeaturesApi;
 import dev.mosey.node.gateway.nodes.ForgetNodeApi;
 import dev.mosey.node.gateway.nodes.LinksApi;
@@ -33,6 +33,8 @@ import dev.mosey.node.gateway.query.ActorQueries;
 import dev.mosey.node.gateway.query.ClusterQueries;
 import dev.mosey.node.gateway.query.HomeReader;
 import dev.mosey.node.gateway.query.JobNumbers;
+import dev.mosey.node.gateway.query.NodeActors;
+import dev.mosey.node.gateway.query.NodeBlobs;
 import dev.mosey.node.gateway.query.PeerGateways;
 import dev.mosey.node.gateway.query.TaskUsageHistories;
 import dev.mosey.node.gateway.route.Api;
@@ -43,18 +45,13 @@ import dev.mosey.node.gateway.route.OpenApi;
 import dev.mosey.node.gateway.submit.SubmitApi;
 import dev.mosey.node.gateway.submit.SubmitDirectoryCheck;
 import dev.mosey.node.gateway.submit.SubmitRules;
-import dev.mosey.node.home.Home;
 import dev.mosey.node.home.history.JobHistory;
 import dev.mosey.node.home.output.FinishedResults;
 import dev.mosey.node.host.LinkProbe;
 import dev.mosey.node.host.ProcessHost;
-import dev.mosey.node.load.LoadMonitor;
-import dev.mosey.node.schedule.Scheduler;
 import dev.mosey.node.schedule.TaskOutcome;
-import dev.mosey.node.store.blob.BlobStore;
 import dev.mosey.node.store.output.OutputStore;
 import dev.mosey.node.stream.AttachedStreams;
-import dev.mosey.node.stream.BlobFetcher;
 import dev.mosey.node.user.Users;
 import dev.mosey.policy.home.message.BooksCommand;
 import dev.mosey.policy.tune.Tunes;
@@ -63,7 +60,6 @@ import dev.mosey.protocol.id.BooksId;
 import dev.mosey.protocol.id.JobId;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
-import dev.mosey.protocol.image.DirectoryImage;
 import dev.mosey.protocol.job.Blob;
 import dev.mosey.protocol.json.Json;
 import dev.mosey.protocol.wire.Call;
@@ -77,11 +73,8 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
-import java.util.function.Consumer;
-import java.util.function.Function;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
-import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.http.javadsl.ServerBinding;
 
@@ -90,64 +83,6 @@ import org.apache.pekko.http.javadsl.ServerBinding;
  * state: it queries the local actors, or the gateway of the node that has the data.
  */
 public final class Gateway {
-  /**
-   * Operations on the daemon as a whole.
-   *
-   * @param shutDown drains for the given time (null for the configured time) and exits
-   * @param restart hands over to a new daemon at the given address (null for the current address)
-   * @param restartValidator returns the configuration problems that a new daemon at the given
-   *     address would find; empty if they cannot be predicted because its version differs
-   * @param backup copies the stores into a directory that must not exist yet; blocks
-   * @param adoption opens the job records on a lost node's disk
-   */
-  public record Daemon(
-      Consumer<Duration> shutDown,
-      Consumer<String> restart,
-      Function<String, Optional<ConfigProblems>> restartValidator,
-      Consumer<Path> backup,
-      Adoption adoption) {}
-
-  /** Opens job records whose disk has been moved to this machine. */
-  @FunctionalInterface
-  public interface Adoption {
-    /**
-     * Blocks until the adopted home is up.
-     *
-     * @param directory the local path of the lost node's data directory
-     * @return the name of the adopted home
-     * @throws dev.mosey.node.store.disk.StoreException with a one-line message if the job records
-     *     cannot be opened
-     */
-    NodeName adopt(Path directory);
-  }
-
-  /**
-   * The actors that the gateway queries.
-   *
-   * @param home owns the job records
-   * @param scheduler decides placement and migration
-   * @param loadMonitor tracks loads and tunes
-   * @param host runs tasks
-   */
-  public record Actors(
-      ActorRef<Home.Command> home,
-      ActorRef<Scheduler.Command> scheduler,
-      ActorRef<LoadMonitor.Command> loadMonitor,
-      ActorRef<ProcessHost.Command> host) {}
-
-  /**
-   * Access to this node's blobs.
-   *
-   * @param store the local store
-   * @param fetcher copies blobs from other nodes into the local store
-   * @param directoryLimits the size limits for a directory that is transferred between nodes
-   */
-  public record Blobs(BlobStore store, BlobFetcher fetcher, DirectoryImage.Bounds directoryLimits) {
-    public boolean has(Blob blob) {
-      return store.has(blob.sha256());
-    }
-  }
-
   /**
    * The dependencies of the gateway.
    *
@@ -176,11 +111,11 @@ public final class Gateway {
    * @param files exports and mounts the files of jobs
    */
   public record Dependencies(
-      Actors actors,
+      NodeActors actors,
       Transport transport,
       ClusterLifecycle cluster,
       Events events,
-      Blobs blobs,
+      NodeBlobs blobs,
       OutputStore output,
       JobHistory history,
       Supplier<Boolean> hasDiskSpace,
@@ -192,7 +127,7 @@ public final class Gateway {
       Set<String> allowedHosts,
       GatewaySettings settings,
       InstantSource clock,
-      Daemon daemon,
+      DaemonControl daemon,
       LinkProbe probe,
       AttachedStreams attachedStreams,
       Path dataDirectory,

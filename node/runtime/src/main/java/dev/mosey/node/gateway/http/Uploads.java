@@ -1,6 +1,6 @@
 package dev.mosey.node.gateway.http;
 
-import dev.mosey.node.gateway.Gateway;
+import dev.mosey.node.gateway.query.NodeBlobs;
 import dev.mosey.node.gateway.route.ApiException;
 import dev.mosey.node.gateway.submit.StreamingSubmit;
 import dev.mosey.node.store.disk.StoreException;
@@ -33,10 +33,10 @@ import org.apache.pekko.stream.javadsl.StreamConverters;
  */
 public final class Uploads {
   private final ActorSystem<?> system;
-  private final Gateway.Blobs blobs;
+  private final NodeBlobs blobs;
   private final Executor blockingExecutor;
 
-  public Uploads(ActorSystem<?> system, Gateway.Blobs blobs, Executor blockingExecutor) {
+  public Uploads(ActorSystem<?> system, NodeBlobs blobs, Executor blockingExecutor) {
     this.system = system;
     this.blobs = blobs;
     this.blockingExecutor = blockingExecutor;

@@ -1,10 +1,10 @@
 package dev.mosey.node.gateway.jobs;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
-import dev.mosey.node.gateway.Gateway;
 import dev.mosey.node.gateway.query.ActorQueries;
 import dev.mosey.node.gateway.query.ClusterQueries;
 import dev.mosey.node.gateway.query.JobReader;
+import dev.mosey.node.gateway.query.NodeBlobs;
 import dev.mosey.node.gateway.query.TaskSelection;
 import dev.mosey.node.gateway.query.TaskUsageHistories;
 import dev.mosey.node.gateway.route.Api;
@@ -69,7 +69,7 @@ public final class ProcessApi {
   private final TaskUsageHistories usage;
   private final Path guestsDirectory;
   private final Users users;
-  private final Gateway.Blobs blobs;
+  private final NodeBlobs blobs;
   private final Executor blockingExecutor;
   private final Map<String, Set<MatchingFiles.FileEntry>> deliveredByImage =
       Collections.synchronizedMap(
@@ -96,7 +96,7 @@ public final class ProcessApi {
       TaskUsageHistories usage,
       Path guestsDirectory,
       Users users,
-      Gateway.Blobs blobs,
+      NodeBlobs blobs,
       Executor blockingExecutor) {
     this.queries = queries;
     this.reader = reader;

@@ -3,7 +3,6 @@ package dev.mosey.node.gateway.nodes;
 import dev.mosey.node.cluster.MembershipView;
 import dev.mosey.node.config.ConfigProblems;
 import dev.mosey.node.config.NetworkSettings;
-import dev.mosey.node.gateway.Gateway;
 import dev.mosey.node.gateway.query.ActorQueries;
 import dev.mosey.node.gateway.query.ClusterQueries;
 import dev.mosey.node.gateway.route.Api;
@@ -65,7 +64,7 @@ public final class NodesApi {
    * @param features the features that this node supports
    * @param daemon shuts down or restarts the daemon, takes backups and adopts job records
    */
-  public record Dependencies(NodeName self, FeaturesView.OfNode features, Gateway.Daemon daemon) {}
+  public record Dependencies(NodeName self, FeaturesView.OfNode features, DaemonControl daemon) {}
 
   private record ActionOptions(
       Double deadlineSeconds, Double speed, String directory, String host) {}

@@ -1,6 +1,5 @@
 package dev.mosey.node.gateway.query;
 
-import dev.mosey.node.gateway.Gateway;
 import dev.mosey.node.home.Home;
 import dev.mosey.node.home.HomeView;
 import dev.mosey.node.load.LoadMonitor;
@@ -20,7 +19,7 @@ import org.apache.pekko.actor.typed.javadsl.AskPattern;
  * @param actors the actors to query
  * @param timeout how long to wait for a reply
  */
-public record ActorQueries(ActorSystem<?> system, Gateway.Actors actors, Duration timeout) {
+public record ActorQueries(ActorSystem<?> system, NodeActors actors, Duration timeout) {
   public ActorQueries withTimeout(Duration newTimeout) {
     return new ActorQueries(system, actors, newTimeout);
   }

@@ -2,11 +2,11 @@ package dev.mosey.node.gateway.submit;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mosey.node.cluster.MembershipView;
-import dev.mosey.node.gateway.Gateway;
 import dev.mosey.node.gateway.jobs.JobsApi;
 import dev.mosey.node.gateway.nodes.NodesApi;
 import dev.mosey.node.gateway.query.ClusterQueries;
 import dev.mosey.node.gateway.query.JobNumbers;
+import dev.mosey.node.gateway.query.NodeBlobs;
 import dev.mosey.node.gateway.route.Api;
 import dev.mosey.node.gateway.route.ApiException;
 import dev.mosey.node.gateway.route.ApiRequest;
@@ -69,7 +69,7 @@ public final class SubmitApi {
   private final boolean isHome;
   private final SubmitRules rules;
   private final Supplier<CompletableFuture<Tunes>> tunes;
-  private final Gateway.Blobs blobs;
+  private final NodeBlobs blobs;
   private final JobsApi jobs;
   private final JobNumbers numbers;
   private final ClusterQueries clusterQueries;
@@ -83,7 +83,7 @@ public final class SubmitApi {
       boolean isHome,
       SubmitRules rules,
       Supplier<CompletableFuture<Tunes>> tunes,
-      Gateway.Blobs blobs,
+      NodeBlobs blobs,
       JobsApi jobs,
       JobNumbers numbers,
       ClusterQueries clusterQueries,

@@ -3,8 +3,8 @@ package dev.mosey.node.gateway.http;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
-import dev.mosey.node.gateway.Gateway;
 import dev.mosey.node.gateway.query.ActorQueries;
+import dev.mosey.node.gateway.query.NodeActors;
 import dev.mosey.node.gateway.route.Api;
 import dev.mosey.node.gateway.route.ApiException;
 import dev.mosey.node.gateway.route.ApiRequest;
@@ -75,7 +75,7 @@ class AttachedApiTest {
     Attachments noAttachments = new Attachments(StreamSettings.defaults().attached());
     AttachedApi attachedApi =
         new AttachedApi(
-            new ActorQueries(KIT.system(), new Gateway.Actors(STUB_HOME, null, null, null), null),
+            new ActorQueries(KIT.system(), new NodeActors(STUB_HOME, null, null, null), null),
             new Api(),
             id -> {
               lastLookupNanos.set(System.nanoTime());
@@ -160,7 +160,7 @@ class AttachedApiTest {
         new BlobFetcher(endpointLookup, () -> null, null, StreamSettings.defaults())) {
       AttachedApi attachedApi =
           new AttachedApi(
-              new ActorQueries(KIT.system(), new Gateway.Actors(STUB_HOME, null, null, null), null),
+              new ActorQueries(KIT.system(), new NodeActors(STUB_HOME, null, null, null), null),
               new Api(),
               id -> CompletableFuture.failedFuture(new TimeoutException()),
               new AttachedStreams(gamma::equals, localAttachments, fetcher),

@@ -166,7 +166,13 @@ final class HomeActor {
     OutputCopies copies =
         new OutputCopies(dependencies.output(), dependencies.blobs(), dependencies.users());
     this.slurmFiles = new SlurmOutputFiles(dependencies.output(), copies, dependencies.users());
-    this.earlyResults = new EarlyResults(dependencies);
+    this.earlyResults =
+        new EarlyResults(
+            dependencies.results(),
+            dependencies.fetcher(),
+            dependencies.blobs(),
+            dependencies.users(),
+            dependencies.bootClock());
     this.outputReceiver =
         new OutputReceiver(
             dependencies.output(),
@@ -189,7 +195,12 @@ final class HomeActor {
     this.projection =
         new HistoryProjection(dependencies, position -> self.tell(new Home.Projected(position)));
     ResultFiles files =
-        new ResultFiles(dependencies, () -> self.tell(new Home.OutputSynced(Set.of())));
+        new ResultFiles(
+            dependencies.fetcher(),
+            dependencies.blobs(),
+            dependencies.bootClock(),
+            settings.exitDeferralMax().toMillis(),
+            () -> self.tell(new Home.OutputSynced(Set.of())));
     this.deferredReports =
         new DeferredReports(
             outputReceiver::isDurable,

@@ -1,6 +1,9 @@
 package dev.mosey.node.home.output;
 
-import dev.mosey.node.home.HomeDependencies;
+import dev.mosey.node.config.BootClock;
+import dev.mosey.node.store.blob.BlobStore;
+import dev.mosey.node.stream.BlobSource;
+import dev.mosey.node.user.Users;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.image.DirectoryImage;
 import dev.mosey.protocol.job.Blob;
@@ -32,15 +35,28 @@ public final class EarlyResults {
 
   private static final int CONCURRENT_POLLS = 4;
 
-  private final HomeDependencies dependencies;
+  private final FinishedResults finishedResults;
+  private final BlobSource fetcher;
+  private final BlobStore blobs;
+  private final Users users;
+  private final BootClock bootClock;
   private final Map<ProcessId, Task> tasks = new ConcurrentHashMap<>();
 
   /** Runs the polls. Threads exist only while there is work. */
   private final ExecutorService executor;
 
-  public EarlyResults(HomeDependencies dependencies) {
-    this.dependencies = dependencies;
-    this.executor = dependencies.users().newExecutor("early-", CONCURRENT_POLLS);
+  public EarlyResults(
+      FinishedResults finishedResults,
+      BlobSource fetcher,
+      BlobStore blobs,
+      Users users,
+      BootClock bootClock) {
+    this.finishedResults = finishedResults;
+    this.fetcher = fetcher;
+    this.blobs = blobs;
+    this.users = users;
+    this.bootClock = bootClock;
+    this.executor = users.newExecutor("early-", CONCURRENT_POLLS);
   }
 
   /** Starts tracking a new attempt, if the job requests result files. */
@@ -52,7 +68,7 @@ public final class EarlyResults {
 
   /** Polls the hosts of all tasks whose poll interval has elapsed. */
   public void poll() {
-    long now = dependencies.bootClock().millis();
+    long now = bootClock.millis();
     for (Task task : tasks.values()) {
       if (now >= task.nextPollMillis && !task.isPolling.getAndSet(true)) {
         executor.execute(task::poll);
@@ -86,7 +102,7 @@ public final class EarlyResults {
   }
 
   private Set<String> fileNames(Blob files) throws IOException {
-    try (InputStream image = dependencies.blobs().open(files.sha256())) {
+    try (InputStream image = blobs.open(files.sha256())) {
       return DirectoryImage.files(image);
     }
   }
@@ -96,7 +112,7 @@ public final class EarlyResults {
     private final OutputStart start;
     private final Path directory;
     private final AtomicBoolean isPolling = new AtomicBoolean();
-    private volatile long nextPollMillis = dependencies.bootClock().millis() + POLL_INTERVAL_MILLIS;
+    private volatile long nextPollMillis = bootClock.millis() + POLL_INTERVAL_MILLIS;
     private Blob lastImage;
     private volatile boolean isStopped;
 
@@ -118,30 +134,23 @@ public final class EarlyResults {
 
     void poll() {
       try {
-        isStopped |=
-            !dependencies
-                .users()
-                // Without the directory, results stay on the home until fetched.
-                .hasDirectory(user(), directory);
+        // Without the directory, results stay on the home until fetched.
+        isStopped |= !users.hasDirectory(user(), directory);
         if (isStopped) {
           return;
         }
         Optional<FinishedResults.ResultImage> results =
-            dependencies.results().find(start.id(), user(), lastImage).toCompletableFuture().join();
+            finishedResults.find(start.id(), user(), lastImage).toCompletableFuture().join();
         if (results.isPresent() && !isStopped) {
           Blob files = results.get().files();
-          dependencies
-              .fetcher()
-              .fetch(List.of(results.get().host()), files)
-              .toCompletableFuture()
-              .join();
+          fetcher.fetch(List.of(results.get().host()), files).toCompletableFuture().join();
           deliver(files);
         }
       } catch (IOException | RuntimeException e) {
         // The final delivery retries these files and reports any error.
         LOG.debug("event=results-not-early process={} why=\"{}\"", start.id(), e.toString());
       } finally {
-        nextPollMillis = dependencies.bootClock().millis() + POLL_INTERVAL_MILLIS;
+        nextPollMillis = bootClock.millis() + POLL_INTERVAL_MILLIS;
         isPolling.set(false);
       }
     }
@@ -151,11 +160,9 @@ public final class EarlyResults {
         return;
       }
       deliveredFiles.addAll(EarlyResults.this.fileNames(files));
-      try (InputStream image = dependencies.blobs().open(files.sha256())) {
+      try (InputStream image = blobs.open(files.sha256())) {
         String tempSuffix = start.id() + "." + start.incarnation();
-        dependencies
-            .users()
-            .runAs(user(), () -> DirectoryImage.unpackOver(image, directory, tempSuffix));
+        users.runAs(user(), () -> DirectoryImage.unpackOver(image, directory, tempSuffix));
       }
       lastImage = files;
     }
@@ -168,7 +175,7 @@ public final class EarlyResults {
       try {
         deliveredFiles.removeAll(EarlyResults.this.fileNames(finalResults));
         for (String name : deliveredFiles) {
-          dependencies.users().callAs(user(), () -> Files.deleteIfExists(directory.resolve(name)));
+          users.callAs(user(), () -> Files.deleteIfExists(directory.resolve(name)));
         }
       } catch (IOException | RuntimeException e) {
         LOG.debug("event=results-not-settled process={} why=\"{}\"", start.id(), e.toString());

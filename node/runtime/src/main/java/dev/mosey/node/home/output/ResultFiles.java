@@ -1,6 +1,8 @@
 package dev.mosey.node.home.output;
 
-import dev.mosey.node.home.HomeDependencies;
+import dev.mosey.node.config.BootClock;
+import dev.mosey.node.store.blob.BlobStore;
+import dev.mosey.node.stream.BlobSource;
 import dev.mosey.node.stream.StreamException;
 import dev.mosey.protocol.job.Blob;
 import dev.mosey.protocol.job.Image;
@@ -38,17 +40,29 @@ public final class ResultFiles {
 
   private record Fetch(long sinceMillis, int refusals, boolean inProgress) {}
 
-  private final HomeDependencies dependencies;
+  private final BlobSource fetcher;
+  private final BlobStore blobs;
+  private final BootClock bootClock;
+  private final long overdueAfterMillis;
   private final Runnable onFetched;
   private final Map<Blob, Fetch> fetches = new ConcurrentHashMap<>();
 
   /**
    * Creates an instance with no transfers.
    *
+   * @param overdueAfterMillis the maximum time for which a report waits for a transfer
    * @param onFetched called whenever a transfer completes
    */
-  public ResultFiles(HomeDependencies dependencies, Runnable onFetched) {
-    this.dependencies = dependencies;
+  public ResultFiles(
+      BlobSource fetcher,
+      BlobStore blobs,
+      BootClock bootClock,
+      long overdueAfterMillis,
+      Runnable onFetched) {
+    this.fetcher = fetcher;
+    this.blobs = blobs;
+    this.bootClock = bootClock;
+    this.overdueAfterMillis = overdueAfterMillis;
     this.onFetched = onFetched;
   }
 
@@ -57,18 +71,16 @@ public final class ResultFiles {
     Blob blob = files.blob();
     Fetch fetch = fetches.get(blob);
     boolean isLost = fetch != null && fetch.refusals >= REFUSALS_MAX;
-    if (isLost || dependencies.blobs().has(blob.sha256())) {
+    if (isLost || blobs.has(blob.sha256())) {
       return State.COMPLETE;
     }
-    long now = dependencies.bootClock().millis();
+    long now = bootClock.millis();
     if (fetch == null || !fetch.inProgress) {
       fetch = new Fetch(fetch == null ? now : fetch.sinceMillis, refusals(fetch), true);
       fetches.put(blob, fetch);
       fetch(files);
     }
-    return now - fetch.sinceMillis < dependencies.settings().exitDeferralMax().toMillis()
-        ? State.IN_PROGRESS
-        : State.OVERDUE;
+    return now - fetch.sinceMillis < overdueAfterMillis ? State.IN_PROGRESS : State.OVERDUE;
   }
 
   private static int refusals(Fetch fetch) {
@@ -76,8 +88,7 @@ public final class ResultFiles {
   }
 
   private void fetch(Image files) {
-    dependencies
-        .fetcher()
+    fetcher
         .fetch(List.of(files.at()), files.blob())
         .whenComplete(
             (blob, failure) -> {

@@ -16,6 +16,7 @@ import dev.mosey.node.home.output.OutputStart;
 import dev.mosey.node.home.output.ResultFiles;
 import dev.mosey.node.home.output.SlurmOutputFiles;
 import dev.mosey.node.metrics.Histogram;
+import dev.mosey.node.store.HomeStore;
 import dev.mosey.node.store.disk.StoreException;
 import dev.mosey.policy.home.HomeLinks;
 import dev.mosey.policy.home.HomeMachine;
@@ -52,25 +53,11 @@ import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
  * form the next batch, which {@link BooksEntity} persists with a single sync. Lease renewals never
  * wait for a write; the home replies to hosts immediately, based on the committed placements.
  *
- * <pre>
- *   opening --recovered, Opened is committed----> open --Stop--> closing --snapshot--> (stopped)
- *      ^                                           |
- *      +------- write failed: back off, replay ----+
- * </pre>
- *
- * The commands of a failed write are retried in the first batch after reopening. If a submit was
- * stored despite the failure, its idempotency key prevents a duplicate.
+ * <p>After a failed write the home backs off and reopens the job records; see {@link
+ * BooksLifecycle}. The commands of a failed write are retried in the first batch after reopening.
+ * If a submit was stored despite the failure, its idempotency key prevents a duplicate.
  */
 final class HomeActor {
-  private enum Phase {
-    /** The home is replaying the journal or writing the first record. Other commands wait. */
-    OPENING,
-    /** The home processes batches. */
-    OPEN,
-    /** The home commits the pending commands and refuses new requests. */
-    CLOSING
-  }
-
   /**
    * After copying host state for the replica, the home waits this multiple of the copy time before
    * it copies again.
@@ -124,13 +111,13 @@ final class HomeActor {
   private final List<Consumer<List<EventView>>> eventSubscribers = new ArrayList<>();
   private final List<ActorRef<BooksId>> awaitingOpen = new ArrayList<>();
 
-  private Phase phase = Phase.OPENING;
+  private final BooksLifecycle lifecycle = new BooksLifecycle();
   private ActorRef<BooksEntity.Command> entity;
+
+  /** The job records in memory; null until they are recovered, and after a failure. */
   private PersistentHomeState state;
+
   private long lastSequenceNumber;
-  private boolean isRecovered;
-  private boolean isOpen;
-  private boolean hasOpenedBefore;
   private long batchCount;
   private long idCounter;
   private List<BatchItem> inFlight;
@@ -149,7 +136,10 @@ final class HomeActor {
   private long usagePublishedMillis;
   private Home.Queue queue = new Home.Queue(List.of(), 0, Set.of(), Map.of(), Map.of());
   private BooksId booksId;
+
+  /** The sender of {@link Home.Stop}, or null if no stop has been requested. */
   private ActorRef<Done> stopReplyTo;
+
   private boolean isReleased;
 
   private HomeActor(
@@ -260,18 +250,10 @@ final class HomeActor {
       }
       case Home.SubscribeToEvents subscription -> eventSubscribers.add(subscription.subscriber());
       case Home.WatchPlacements watch -> placements.listen(watch.listener());
-      case Home.GetStatus request ->
-          request
-              .replyTo()
-              .tell(
-                  new Home.Status(
-                      isOpen && phase == Phase.OPEN,
-                      phase == Phase.CLOSING,
-                      pending.size(),
-                      historyLag));
+      case Home.GetStatus request -> request.replyTo().tell(status());
       case Home.GetLatencies request -> request.replyTo().tell(latencies());
       case Home.AwaitOpen request -> onAwaitOpen(request.replyTo());
-      case Home.Stop stop -> onStop(stop.replyTo());
+      case Home.Stop stop -> stopReplyTo = stop.replyTo();
       case Home.Tick tick -> onTick();
       case Home.InternalCommand message -> pending.add(new BatchItem(message.command(), null));
       case Home.OutputSynced message -> {
@@ -289,11 +271,21 @@ final class HomeActor {
         return stop();
       }
     }
-    if (phase == Phase.CLOSING && entity == null) {
+    if (isStopping() && lifecycle.isClosed()) {
       return stop();
     }
     startNextBatch();
     return Behaviors.same();
+  }
+
+  /** True once the home refuses new requests. It stops when the pending commands are committed. */
+  private boolean isStopping() {
+    return stopReplyTo != null;
+  }
+
+  private Home.Status status() {
+    return new Home.Status(
+        lifecycle.isOpen() && !isStopping(), isStopping(), pending.size(), historyLag);
   }
 
   private Map<String, Double> latencies() {
@@ -324,7 +316,7 @@ final class HomeActor {
       case Output output -> {
         // The current attempt is unknown until the job records are open. The host retransmits
         // dropped output.
-        if (isOpen) {
+        if (lifecycle.isOpen()) {
           deferredReports.onOutputReceived(output.id());
           outputReceiver.receive(envelope.from().node(), output);
         }
@@ -339,7 +331,7 @@ final class HomeActor {
    * output.
    */
   private void renewLeases(Report report) {
-    if (isOpen && state != null) {
+    if (lifecycle.isOpen() && state != null) {
       state.machine().renew(report, dependencies.now()).forEach(effects::run);
     }
   }
@@ -372,7 +364,7 @@ final class HomeActor {
   }
 
   private BooksReply.Refused checkAdmission(BooksCommand command) {
-    if (phase == Phase.CLOSING) {
+    if (isStopping()) {
       return new BooksReply.Refused(
           "closing",
           "node " + dependencies.name() + " is shutting down",
@@ -405,16 +397,11 @@ final class HomeActor {
   }
 
   private void onAwaitOpen(ActorRef<BooksId> replyTo) {
-    if (isOpen) {
+    if (lifecycle.isOpen()) {
       replyTo.tell(booksId);
     } else {
       awaitingOpen.add(replyTo);
     }
-  }
-
-  private void onStop(ActorRef<Done> replyTo) {
-    stopReplyTo = replyTo;
-    phase = Phase.CLOSING;
   }
 
   private void onTick() {
@@ -452,9 +439,7 @@ final class HomeActor {
   }
 
   private void spawnEntity() {
-    isRecovered = false;
-    isOpen = false;
-    state = null;
+    lifecycle.onEntityStarted();
     entity =
         context.spawn(
             BooksEntity.create(dependencies, context.getSelf(), projectedSequenceNumber),
@@ -463,7 +448,7 @@ final class HomeActor {
   }
 
   private void onRecovered(Home.Recovered recovery) {
-    isRecovered = true;
+    lifecycle.onRecovered();
     state = recovery.state();
     lastSequenceNumber = recovery.lastSequenceNumber();
     state.onProjected(projectedSequenceNumber);
@@ -496,33 +481,32 @@ final class HomeActor {
 
   /** Starts the next batch if commands are pending and the previous batch is committed. */
   private void startNextBatch() {
-    if (!isRecovered
-        || entity == null
-        || inFlight != null
-        || historyLag > settings.historyLagMax()) {
+    if (!lifecycle.isWritable() || inFlight != null || historyLag > settings.historyLagMax()) {
       return;
     }
-    if (isSweepRequested && isOpen) {
+    if (isSweepRequested && lifecycle.isOpen()) {
       isSweepRequested = false;
       sweeper.sweep(LiveReferences.of(state));
     }
-    if (!isOpen) {
-      processBatch(
-          List.of(
-              new BatchItem(
-                  new BooksCommand.Open(
-                      dependencies.transport().self(),
-                      dependencies.store().storeId(),
-                      dependencies.store().needsNewEpoch() && !hasOpenedBefore,
-                      dependencies.store().fromBackup() && !hasOpenedBefore),
-                  null)));
+    if (!lifecycle.isOpen()) {
+      processBatch(List.of(new BatchItem(openCommand(), null)));
     } else if (!pending.isEmpty() || isQueueStale) {
       processBatch(
           isolatedRetriesLeft > 0 ? pending.takeOne() : pending.takeBatch(settings.batchMax()));
-    } else if (phase == Phase.CLOSING) {
-      isRecovered = false;
+    } else if (isStopping()) {
+      lifecycle.onEntityStopping();
       entity.tell(new BooksEntity.Close(state.close(lastSequenceNumber + 1)));
     }
+  }
+
+  private BooksCommand openCommand() {
+    HomeStore store = dependencies.store();
+    boolean isFirstOpen = !lifecycle.hasOpenedBefore();
+    return new BooksCommand.Open(
+        dependencies.transport().self(),
+        store.storeId(),
+        store.needsNewEpoch() && isFirstOpen,
+        store.fromBackup() && isFirstOpen);
   }
 
   private void processBatch(List<BatchItem> items) {
@@ -536,7 +520,7 @@ final class HomeActor {
       // The in-memory state has partial changes that were never persisted, so it must be discarded.
       onBatchFailed(error);
       state = null;
-      isRecovered = false;
+      lifecycle.onEntityStopping();
       entity.tell(new BooksEntity.Discard());
       return;
     }
@@ -577,8 +561,9 @@ final class HomeActor {
     }
     List<OutputStart> starts = OutputStart.of(state.books(), committedBatch.result().events());
     starts.forEach(this::onTaskStarted);
-    if (!isOpen || !committedBatch.result().events().isEmpty()) {
-      placements.update(state.books(), isOpen ? starts : OutputStart.allWriters(state.books()));
+    if (!lifecycle.isOpen() || !committedBatch.result().events().isEmpty()) {
+      placements.update(
+          state.books(), lifecycle.isOpen() ? starts : OutputStart.allWriters(state.books()));
     }
     project(committedBatch.sequenceNumber(), committedBatch.rows());
     updateReplica(committedBatch);
@@ -595,7 +580,7 @@ final class HomeActor {
               committedBatch.queueChanged().map(QueueChanged::unreachableHosts).orElse(Set.of()));
       queueObservers.forEach(observer -> observer.accept(queue));
     }
-    if (!isOpen) {
+    if (!lifecycle.isOpen()) {
       onOpened();
     }
   }
@@ -612,7 +597,7 @@ final class HomeActor {
    * writes.
    */
   private void updateReplica(UncommittedBatch batch) {
-    isReplicaInitialized &= isOpen;
+    isReplicaInitialized &= lifecycle.isOpen();
     if (isReplicaInitialized && batch.hasNothingToWrite()) {
       publishHostState();
       return;
@@ -652,19 +637,15 @@ final class HomeActor {
   }
 
   private void onOpened() {
-    isOpen = true;
-    if (hasOpenedBefore) {
+    if (lifecycle.hasOpenedBefore()) {
       // The failed write may have been persisted without its events being published.
       Instant now = Instant.ofEpochMilli(dependencies.now().epochMillis());
       publishEvents(
           List.of(
               EventView.reread(now, dependencies.name().value(), "the job records were reopened")));
     }
-    hasOpenedBefore = true;
+    lifecycle.onOpened();
     isQueueStale = true;
-    if (phase == Phase.OPENING) {
-      phase = Phase.OPEN;
-    }
     if (dependencies.store().needsNewEpoch()) {
       dependencies.store().onEpochRaised().run();
     }
@@ -679,7 +660,7 @@ final class HomeActor {
    */
   private void onBatchFailed(RuntimeException error) {
     context.getLog().error("event=batch-failed items={}", inFlight.size(), error);
-    if (inFlight.size() == 1 && isOpen) {
+    if (inFlight.size() == 1 && lifecycle.isOpen()) {
       if (inFlight.getFirst().replyTo() != null) {
         inFlight
             .getFirst()
@@ -693,23 +674,21 @@ final class HomeActor {
                     null));
       }
       inFlight = null;
-    } else if (isOpen) {
+    } else if (lifecycle.isOpen()) {
       isolatedRetriesLeft = inFlight.size();
     }
   }
 
   private void onEntityStopped() {
     entity = null;
-    isRecovered = false;
-    if (inFlight != null && isOpen) {
+    if (inFlight != null && lifecycle.isOpen()) {
       pending.putBack(inFlight);
     }
     inFlight = null;
     currentBatch = null;
     state = null;
-    isOpen = false;
-    if (phase != Phase.CLOSING) {
-      phase = Phase.OPENING;
+    lifecycle.onEntityStopped();
+    if (!isStopping()) {
       context.getLog().warn("event=books-closed reopen_in={}", reopenBackoff);
       timers.startSingleTimer(new Home.Reopen(), reopenBackoff);
       Duration doubledBackoff = reopenBackoff.multipliedBy(2);

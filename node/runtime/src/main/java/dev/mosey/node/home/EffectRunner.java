@@ -1,9 +1,6 @@
 package dev.mosey.node.home;
 
 import dev.mosey.node.home.history.JobHistory;
-import dev.mosey.node.home.output.EarlyResults;
-import dev.mosey.node.home.output.OutputCopies;
-import dev.mosey.node.home.output.SlurmOutputFiles;
 import dev.mosey.node.store.disk.StoreException;
 import dev.mosey.policy.home.message.BooksCommand;
 import dev.mosey.policy.home.message.HomeEffect;
@@ -15,8 +12,6 @@ import dev.mosey.protocol.job.Image;
 import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.wire.Orders;
 import dev.mosey.protocol.wire.Orders.Order;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -27,7 +22,6 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ExecutorService;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.slf4j.Logger;
@@ -40,21 +34,13 @@ import org.slf4j.LoggerFactory;
 final class EffectRunner {
   private static final Logger LOG = LoggerFactory.getLogger(EffectRunner.class);
 
-  private static final int CONCURRENT_COPIES = 4;
-
   private record ImageFetch(ProcessId processId, int incarnation, Image image) {}
 
   private record JobInput(long job, Blob blob) {}
 
   private final HomeDependencies dependencies;
   private final Consumer<BooksCommand> commandSink;
-  private final OutputCopies copies;
-  private final SlurmOutputFiles slurmFiles;
-  private final EarlyResults earlyResults;
-
-  /** Runs output deliveries. Threads exist only while there is work. */
-  private final ExecutorService copyExecutor;
-
+  private final HomeOutput output;
   private final TaskEntries taskEntries;
   private final JobHistory history;
   private final Set<ImageFetch> fetchesInFlight = ConcurrentHashMap.newKeySet();
@@ -64,17 +50,10 @@ final class EffectRunner {
   private long ordersSent;
 
   EffectRunner(
-      HomeDependencies dependencies,
-      OutputCopies copies,
-      SlurmOutputFiles slurmFiles,
-      EarlyResults earlyResults,
-      Consumer<BooksCommand> commandSink) {
+      HomeDependencies dependencies, HomeOutput output, Consumer<BooksCommand> commandSink) {
     this.dependencies = dependencies;
     this.commandSink = commandSink;
-    this.copies = copies;
-    this.slurmFiles = slurmFiles;
-    this.copyExecutor = dependencies.users().newExecutor("copy-", CONCURRENT_COPIES);
-    this.earlyResults = earlyResults;
+    this.output = output;
     this.taskEntries = new TaskEntries(dependencies.blobs());
     this.history = new JobHistory(dependencies.history().get(), dependencies.name());
   }
@@ -85,7 +64,7 @@ final class EffectRunner {
       case HomeEffect.SendOrders send -> sendOrders(send);
       case HomeEffect.FetchImage fetch ->
           fetch(new ImageFetch(fetch.process(), fetch.incarnation(), fetch.image()));
-      case HomeEffect.Deliver deliver -> deliver(deliver);
+      case HomeEffect.Deliver delivery -> output.deliver(delivery, commandSink);
       case HomeEffect.CheckImage(var processId, var image) ->
           verifyBlob(
               image.blob(),
@@ -166,41 +145,6 @@ final class EffectRunner {
                           fetch.incarnation,
                           String.valueOf(failure.getMessage())));
             });
-  }
-
-  private void deliver(HomeEffect.Deliver delivery) {
-    JobSpec spec = delivery.spec();
-    boolean isSlurmJob = spec.slurm() != null;
-    boolean isCollected = spec.staging() != null && spec.staging().collected() != null;
-    OutputCopies.CopyRequest request =
-        new OutputCopies.CopyRequest(
-            delivery.process(),
-            spec.user(),
-            isSlurmJob ? null : spec.stdoutFile(),
-            isSlurmJob ? null : spec.stderrFile(),
-            spec.cwd(),
-            isCollected && !Files.isDirectory(Path.of(spec.cwd())) ? null : delivery.files(),
-            spec.env());
-    copyExecutor.execute(
-        () -> {
-          OutputCopies.CopyResult result;
-          try {
-            String failure = isSlurmJob ? slurmFiles.finish(delivery.process(), spec) : null;
-            earlyResults.stopDelivery(delivery.process());
-            result = copies.copy(request).withFailure(failure);
-            earlyResults.deleteStaleFiles(
-                delivery.process(), result.filesDelivered() ? delivery.files() : null);
-          } catch (RuntimeException e) {
-            LOG.error("event=not-delivered id={}", delivery.process(), e);
-            result = new OutputCopies.CopyResult("cannot copy the output: " + e, false);
-          }
-          commandSink.accept(
-              new BooksCommand.Delivered(
-                  delivery.process(),
-                  delivery.incarnation(),
-                  result.failure(),
-                  result.filesDelivered()));
-        });
   }
 
   private void checkInputs(long job, List<Blob> blobs) {

@@ -8,16 +8,9 @@ import dev.mosey.node.home.journal.LiveReferences;
 import dev.mosey.node.home.journal.PendingCommands;
 import dev.mosey.node.home.journal.PersistentHomeState;
 import dev.mosey.node.home.journal.UncommittedBatch;
-import dev.mosey.node.home.output.DeferredReports;
-import dev.mosey.node.home.output.EarlyResults;
-import dev.mosey.node.home.output.OutputCopies;
-import dev.mosey.node.home.output.OutputReceiver;
 import dev.mosey.node.home.output.OutputStart;
-import dev.mosey.node.home.output.ResultFiles;
-import dev.mosey.node.home.output.SlurmOutputFiles;
 import dev.mosey.node.metrics.Histogram;
 import dev.mosey.node.store.HomeStore;
-import dev.mosey.node.store.disk.StoreException;
 import dev.mosey.policy.home.HomeLinks;
 import dev.mosey.policy.home.HomeMachine;
 import dev.mosey.policy.home.books.Job;
@@ -26,7 +19,6 @@ import dev.mosey.policy.home.message.BooksReply;
 import dev.mosey.policy.home.message.HomeEffect.QueueChanged;
 import dev.mosey.protocol.api.EventView;
 import dev.mosey.protocol.id.BooksId;
-import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.wire.Envelope;
 import dev.mosey.protocol.wire.Output;
 import dev.mosey.protocol.wire.Report;
@@ -58,30 +50,19 @@ import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
  * If a submit was stored despite the failure, its idempotency key prevents a duplicate.
  */
 final class HomeActor {
-  /**
-   * After copying host state for the replica, the home waits this multiple of the copy time before
-   * it copies again.
-   */
-  private static final int COPY_PAUSE_FACTOR = 50;
-
   private static final long USAGE_PUBLISH_INTERVAL_MILLIS = 5_000;
-
-  /**
-   * Caps the pause between copies, because a copy can be slow merely because the thread was
-   * descheduled.
-   */
-  private static final long COPY_PAUSE_NANOS_MAX = 1_000_000_000;
+  private static final double[] QUEUE_WAIT_BUCKETS_SECONDS = {
+    0.01, 0.05, 0.25, 1, 5, 15, 60, 300, 900, 3_600, 14_400, 86_400
+  };
 
   private final ActorContext<Home.Command> context;
   private final TimerScheduler<Home.Command> timers;
   private final HomeDependencies dependencies;
   private final HomeSettings settings;
   private final PendingCommands pending;
-  private final OutputReceiver outputReceiver;
-  private final SlurmOutputFiles slurmFiles;
-  private final EarlyResults earlyResults;
+  private final HomeOutput output;
   private final HistoryProjection projection;
-  private final DeferredReports deferredReports;
+  private final ReplicaFeed replica;
   private final EffectRunner effects;
   private final StorageSweeper sweeper;
   private final ExportPlacements placements = new ExportPlacements();
@@ -89,24 +70,8 @@ final class HomeActor {
   private final Histogram commitDuration =
       Histogram.forShortOperations("mosey_journal_commit_duration_seconds", "");
   private final Histogram queueWait =
-      new Histogram(
-          "mosey_task_queue_wait_seconds",
-          "",
-          0.01,
-          0.05,
-          0.25,
-          1,
-          5,
-          15,
-          60,
-          300,
-          900,
-          3_600,
-          14_400,
-          86_400);
+      new Histogram("mosey_task_queue_wait_seconds", "", QUEUE_WAIT_BUCKETS_SECONDS);
   private long commitStartNanos;
-  private ActorRef<BooksReplica.Command> replica;
-  private boolean isReplicaInitialized;
   private final List<Consumer<Home.Queue>> queueObservers = new ArrayList<>();
   private final List<Consumer<List<EventView>>> eventSubscribers = new ArrayList<>();
   private final List<ActorRef<BooksId>> awaitingOpen = new ArrayList<>();
@@ -123,7 +88,6 @@ final class HomeActor {
   private List<BatchItem> inFlight;
   private UncommittedBatch currentBatch;
   private boolean isSweepRequested;
-  private long nextHostCopyNanos = System.nanoTime();
   private int isolatedRetriesLeft;
   private Duration reopenBackoff;
   private long projectedSequenceNumber;
@@ -153,59 +117,20 @@ final class HomeActor {
     this.pending = new PendingCommands(settings.pendingMax());
     this.reopenBackoff = settings.reopenBackoffMin();
     ActorRef<Home.Command> self = context.getSelf();
-    OutputCopies copies =
-        new OutputCopies(dependencies.output(), dependencies.blobs(), dependencies.users());
-    this.slurmFiles = new SlurmOutputFiles(dependencies.output(), copies, dependencies.users());
-    this.earlyResults =
-        new EarlyResults(
-            dependencies.results(),
-            dependencies.fetcher(),
-            dependencies.blobs(),
-            dependencies.users(),
-            dependencies.bootClock());
-    this.outputReceiver =
-        new OutputReceiver(
-            dependencies.output(),
-            dependencies.transport(),
-            settings.outputPendingMax(),
-            new OutputReceiver.Listener() {
-              @Override
-              public void onSynced(Set<ProcessId> processIds) {
-                slurmFiles.onOutputSynced(processIds);
-                self.tell(new Home.OutputSynced(processIds));
-              }
-
-              @Override
-              public void onFatalError(StoreException cause) {
-                dependencies.onFatalError().accept(cause.getMessage());
-              }
-            });
+    this.output =
+        new HomeOutput(
+            dependencies,
+            processIds -> self.tell(new Home.OutputSynced(processIds)),
+            this::enqueueReport);
     this.projectedSequenceNumber = dependencies.history().get().position();
     this.queuedSequenceNumber = projectedSequenceNumber;
     this.projection =
         new HistoryProjection(dependencies, position -> self.tell(new Home.Projected(position)));
-    ResultFiles files =
-        new ResultFiles(
-            dependencies.fetcher(),
-            dependencies.blobs(),
-            dependencies.bootClock(),
-            settings.exitDeferralMax().toMillis(),
-            () -> self.tell(new Home.OutputSynced(Set.of())));
-    this.deferredReports =
-        new DeferredReports(
-            outputReceiver::isDurable,
-            files::state,
-            settings.exitDeferralMax().toMillis(),
-            this::enqueueReport);
     this.effects =
         new EffectRunner(
-            dependencies,
-            copies,
-            slurmFiles,
-            earlyResults,
-            command -> self.tell(new Home.InternalCommand(command)));
+            dependencies, output, command -> self.tell(new Home.InternalCommand(command)));
     this.sweeper = new StorageSweeper(dependencies);
-    spawnReplica();
+    this.replica = new ReplicaFeed(context, dependencies);
   }
 
   static Behavior<Home.Command> create(HomeDependencies dependencies) {
@@ -218,7 +143,8 @@ final class HomeActor {
   }
 
   private Behavior<Home.Command> start() {
-    outputReceiver.start();
+    replica.spawn();
+    output.start();
     timers.startTimerWithFixedDelay(new Home.Tick(), settings.tick());
     spawnEntity();
     return Behaviors.receive(Home.Command.class)
@@ -257,7 +183,7 @@ final class HomeActor {
       case Home.Tick tick -> onTick();
       case Home.InternalCommand message -> pending.add(new BatchItem(message.command(), null));
       case Home.OutputSynced message -> {
-        deferredReports.releaseDue(dependencies.bootClock().millis());
+        output.releaseReports();
         replica.tell(new BooksReplica.OutputWritten(message.processIds()));
       }
       case Home.Projected message -> onProjected(message.sequenceNumber());
@@ -265,7 +191,7 @@ final class HomeActor {
       case Home.Written message -> onWritten(message.batch());
       case Home.SnapshotSaved message -> isSweepRequested = true;
       case Home.EntityStopped message -> onEntityStopped();
-      case Home.ReplicaStopped message -> spawnReplica();
+      case Home.ReplicaStopped message -> replica.spawn();
       case Home.Reopen reopen -> spawnEntity();
       case Home.Closed message -> {
         return stop();
@@ -310,15 +236,14 @@ final class HomeActor {
       case Report report -> {
         if (report.host().equals(envelope.from())) {
           renewLeases(report);
-          deferredReports.onReport(report, dependencies.bootClock().millis());
+          output.onReport(report);
         }
       }
-      case Output output -> {
+      case Output chunk -> {
         // The current attempt is unknown until the job records are open. The host retransmits
         // dropped output.
         if (lifecycle.isOpen()) {
-          deferredReports.onOutputReceived(output.id());
-          outputReceiver.receive(envelope.from().node(), output);
+          output.receive(envelope.from().node(), chunk);
         }
       }
       case WireMessage other ->
@@ -411,12 +336,14 @@ final class HomeActor {
       usagePublishedMillis = now;
       isQueueStale = true; // Running tasks accrue usage even when the queue is unchanged.
     }
-    deferredReports.releaseDue(dependencies.bootClock().millis());
+    output.releaseReports();
     effects.tick(projectedSequenceNumber >= queuedSequenceNumber);
-    earlyResults.poll();
+    output.pollEarlyResults();
     taskLog.closeWindows(now, this::isJobFinished);
     isSweepRequested |= sweeper.isDue();
-    publishHostState();
+    if (state != null) {
+      replica.publishHostState(state, shares);
+    }
   }
 
   private boolean isJobFinished(long jobNumber) {
@@ -449,6 +376,7 @@ final class HomeActor {
 
   private void onRecovered(Home.Recovered recovery) {
     lifecycle.onRecovered();
+    replica.onRecovered();
     state = recovery.state();
     lastSequenceNumber = recovery.lastSequenceNumber();
     state.onProjected(projectedSequenceNumber);
@@ -457,19 +385,8 @@ final class HomeActor {
             state.books(), dependencies.leaseRules(), dependencies.rules(), dependencies.now()),
         dependencies.wallClock());
     updateClusterState();
-    OutputStart.allWriters(state.books()).forEach(this::onTaskStarted);
-    outputReceiver.onRecoveryComplete();
+    output.onRecovered(state.books());
     new TreeMap<>(state.unprojectedRows()).forEach(this::project);
-  }
-
-  private void onTaskStarted(OutputStart start) {
-    if (start.keepsFullOutput()) {
-      dependencies.output().keepFullOutput(start.id());
-    }
-    outputReceiver.onTaskStarted(
-        start.id(), start.incarnation(), start.stdoutOffset(), start.stderrOffset());
-    slurmFiles.onTaskStarted(start);
-    earlyResults.onTaskStarted(start);
   }
 
   private void project(long sequenceNumber, List<HistoryRow> rows) {
@@ -554,19 +471,17 @@ final class HomeActor {
       taskLog.write(state.takeLogEntries(), dependencies.bootClock().millis());
     }
     for (HistoryRow row : committedBatch.rows()) {
-      outputReceiver.onTaskFinished(row.id());
-      deferredReports.onTaskFinished(row.id());
-      slurmFiles.onTaskFinished(row.id());
-      earlyResults.onTaskFinished(row.id());
+      output.onTaskFinished(row.id());
     }
     List<OutputStart> starts = OutputStart.of(state.books(), committedBatch.result().events());
-    starts.forEach(this::onTaskStarted);
+    starts.forEach(output::onTaskStarted);
     if (!lifecycle.isOpen() || !committedBatch.result().events().isEmpty()) {
       placements.update(
           state.books(), lifecycle.isOpen() ? starts : OutputStart.allWriters(state.books()));
     }
     project(committedBatch.sequenceNumber(), committedBatch.rows());
-    updateReplica(committedBatch);
+    replica.onCommitted(committedBatch, state);
+    replica.publishHostState(state, shares);
     committedBatch.sendReplies();
     committedBatch.result().effects().forEach(effects::run);
     publishEvents(committedBatch.jobEvents());
@@ -582,51 +497,6 @@ final class HomeActor {
     }
     if (!lifecycle.isOpen()) {
       onOpened();
-    }
-  }
-
-  /** Starts or restarts the read replica, which receives the job records with the next batch. */
-  private void spawnReplica() {
-    replica = context.spawnAnonymous(BooksReplica.create(dependencies));
-    context.watchWith(replica, new Home.ReplicaStopped());
-    isReplicaInitialized = false;
-  }
-
-  /**
-   * Updates the replica. Must run before replies are sent, so that clients can read their own
-   * writes.
-   */
-  private void updateReplica(UncommittedBatch batch) {
-    isReplicaInitialized &= lifecycle.isOpen();
-    if (isReplicaInitialized && batch.hasNothingToWrite()) {
-      publishHostState();
-      return;
-    }
-    if (isReplicaInitialized) {
-      replica.tell(
-          new BooksReplica.Written(batch.result().events(), batch.sequenceNumber(), batch.rows()));
-    } else {
-      HomeLinks links = state.machine().links().copy();
-      replica.tell(
-          new BooksReplica.Opened(
-              state.books().copy(), links, new TreeMap<>(state.unprojectedRows())));
-      isReplicaInitialized = true;
-    }
-    publishHostState();
-  }
-
-  /**
-   * Sends host state to the replica, rate-limited so that copying takes a small share of the
-   * actor's time.
-   */
-  private void publishHostState() {
-    long startNanos = System.nanoTime();
-    if (state != null && startNanos >= nextHostCopyNanos) {
-      HomeLinks links = state.machine().links().copy();
-      long endNanos = System.nanoTime();
-      nextHostCopyNanos =
-          endNanos + Math.min(COPY_PAUSE_NANOS_MAX, COPY_PAUSE_FACTOR * (endNanos - startNanos));
-      replica.tell(new BooksReplica.HostsUpdated(links, shares));
     }
   }
 
@@ -715,7 +585,7 @@ final class HomeActor {
     if (!isReleased) {
       isReleased = true;
       projection.close();
-      outputReceiver.close();
+      output.close();
       sweeper.close();
       taskLog.close();
     }

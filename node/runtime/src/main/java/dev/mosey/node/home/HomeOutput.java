@@ -1,0 +1,190 @@
+package dev.mosey.node.home;
+
+import dev.mosey.node.config.HomeSettings;
+import dev.mosey.node.home.output.DeferredReports;
+import dev.mosey.node.home.output.EarlyResults;
+import dev.mosey.node.home.output.OutputCopies;
+import dev.mosey.node.home.output.OutputReceiver;
+import dev.mosey.node.home.output.OutputStart;
+import dev.mosey.node.home.output.ResultFiles;
+import dev.mosey.node.home.output.SlurmOutputFiles;
+import dev.mosey.node.store.disk.StoreException;
+import dev.mosey.policy.home.books.Books;
+import dev.mosey.policy.home.message.BooksCommand;
+import dev.mosey.policy.home.message.HomeEffect;
+import dev.mosey.protocol.id.NodeName;
+import dev.mosey.protocol.id.ProcessId;
+import dev.mosey.protocol.job.JobSpec;
+import dev.mosey.protocol.wire.Output;
+import dev.mosey.protocol.wire.Report;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Set;
+import java.util.concurrent.ExecutorService;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Connects the components of {@code home.output}, which store the output and result files of tasks
+ * and deliver them to the submitter. The methods run on the thread of {@link HomeActor}.
+ */
+final class HomeOutput {
+  private static final Logger LOG = LoggerFactory.getLogger(HomeOutput.class);
+  private static final int CONCURRENT_COPIES = 4;
+
+  private final HomeDependencies dependencies;
+  private final OutputReceiver outputReceiver;
+  private final DeferredReports deferredReports;
+  private final OutputCopies copies;
+  private final SlurmOutputFiles slurmFiles;
+  private final EarlyResults earlyResults;
+
+  /** Runs output deliveries. Threads exist only while there is work. */
+  private final ExecutorService copyExecutor;
+
+  /**
+   * Creates the components without starting them.
+   *
+   * @param onStored called on any thread with the tasks whose new output is durable, or with no
+   *     tasks when result files have arrived
+   * @param reportSink receives the host reports that no longer wait for output
+   */
+  HomeOutput(
+      HomeDependencies dependencies,
+      Consumer<Set<ProcessId>> onStored,
+      Consumer<Report> reportSink) {
+    this.dependencies = dependencies;
+    HomeSettings settings = dependencies.settings();
+    this.copies =
+        new OutputCopies(dependencies.output(), dependencies.blobs(), dependencies.users());
+    this.slurmFiles = new SlurmOutputFiles(dependencies.output(), copies, dependencies.users());
+    this.earlyResults =
+        new EarlyResults(
+            dependencies.results(),
+            dependencies.fetcher(),
+            dependencies.blobs(),
+            dependencies.users(),
+            dependencies.bootClock());
+    this.outputReceiver =
+        new OutputReceiver(
+            dependencies.output(),
+            dependencies.transport(),
+            settings.outputPendingMax(),
+            new OutputReceiver.Listener() {
+              @Override
+              public void onSynced(Set<ProcessId> processIds) {
+                slurmFiles.onOutputSynced(processIds);
+                onStored.accept(processIds);
+              }
+
+              @Override
+              public void onFatalError(StoreException cause) {
+                dependencies.onFatalError().accept(cause.getMessage());
+              }
+            });
+    ResultFiles files =
+        new ResultFiles(
+            dependencies.fetcher(),
+            dependencies.blobs(),
+            dependencies.bootClock(),
+            settings.exitDeferralMax().toMillis(),
+            () -> onStored.accept(Set.of()));
+    this.deferredReports =
+        new DeferredReports(
+            outputReceiver::isDurable,
+            files::state,
+            settings.exitDeferralMax().toMillis(),
+            reportSink);
+    this.copyExecutor = dependencies.users().newExecutor("copy-", CONCURRENT_COPIES);
+  }
+
+  void start() {
+    outputReceiver.start();
+  }
+
+  /** Resumes tracking the attempts that can still write output. */
+  void onRecovered(Books books) {
+    OutputStart.allWriters(books).forEach(this::onTaskStarted);
+    outputReceiver.onRecoveryComplete();
+  }
+
+  void onTaskStarted(OutputStart start) {
+    if (start.keepsFullOutput()) {
+      dependencies.output().keepFullOutput(start.id());
+    }
+    outputReceiver.onTaskStarted(
+        start.id(), start.incarnation(), start.stdoutOffset(), start.stderrOffset());
+    slurmFiles.onTaskStarted(start);
+    earlyResults.onTaskStarted(start);
+  }
+
+  void onTaskFinished(ProcessId id) {
+    outputReceiver.onTaskFinished(id);
+    deferredReports.onTaskFinished(id);
+    slurmFiles.onTaskFinished(id);
+    earlyResults.onTaskFinished(id);
+  }
+
+  void receive(NodeName host, Output chunk) {
+    deferredReports.onOutputReceived(chunk.id());
+    outputReceiver.receive(host, chunk);
+  }
+
+  /** Passes the report on, or defers it if it refers to output that has not arrived. */
+  void onReport(Report report) {
+    deferredReports.onReport(report, dependencies.bootClock().millis());
+  }
+
+  /** Passes on the deferred reports that are now complete or have timed out. */
+  void releaseReports() {
+    deferredReports.releaseDue(dependencies.bootClock().millis());
+  }
+
+  void pollEarlyResults() {
+    earlyResults.poll();
+  }
+
+  /**
+   * Copies the output and result files of an exited task to their destinations in the background,
+   * and reports the outcome as a command.
+   */
+  void deliver(HomeEffect.Deliver delivery, Consumer<BooksCommand> commandSink) {
+    JobSpec spec = delivery.spec();
+    boolean isSlurmJob = spec.slurm() != null;
+    boolean isCollected = spec.staging() != null && spec.staging().collected() != null;
+    OutputCopies.CopyRequest request =
+        new OutputCopies.CopyRequest(
+            delivery.process(),
+            spec.user(),
+            isSlurmJob ? null : spec.stdoutFile(),
+            isSlurmJob ? null : spec.stderrFile(),
+            spec.cwd(),
+            isCollected && !Files.isDirectory(Path.of(spec.cwd())) ? null : delivery.files(),
+            spec.env());
+    copyExecutor.execute(
+        () -> {
+          OutputCopies.CopyResult result;
+          try {
+            String failure = isSlurmJob ? slurmFiles.finish(delivery.process(), spec) : null;
+            earlyResults.stopDelivery(delivery.process());
+            result = copies.copy(request).withFailure(failure);
+            earlyResults.deleteStaleFiles(
+                delivery.process(), result.filesDelivered() ? delivery.files() : null);
+          } catch (RuntimeException e) {
+            LOG.error("event=not-delivered id={}", delivery.process(), e);
+            result = new OutputCopies.CopyResult("cannot copy the output: " + e, false);
+          }
+          commandSink.accept(
+              new BooksCommand.Delivered(
+                  delivery.process(),
+                  delivery.incarnation(),
+                  result.failure(),
+                  result.filesDelivered()));
+        });
+  }
+
+  void close() {
+    outputReceiver.close();
+  }
+}

@@ -1,0 +1,331 @@
+package dev.mosey.node.home.history;
+
+import dev.mosey.policy.home.books.Job;
+import dev.mosey.policy.home.books.MoveRecord;
+import dev.mosey.policy.home.books.TaskState;
+import dev.mosey.protocol.api.JobView;
+import dev.mosey.protocol.api.JobView.State;
+import dev.mosey.protocol.api.MoveView;
+import dev.mosey.protocol.id.HostId;
+import dev.mosey.protocol.id.NodeName;
+import dev.mosey.protocol.id.ProcessId;
+import dev.mosey.protocol.job.Blob;
+import dev.mosey.protocol.job.Cause;
+import dev.mosey.protocol.job.Exit;
+import dev.mosey.protocol.job.FrozenBy;
+import dev.mosey.protocol.job.Image;
+import dev.mosey.protocol.job.JobSpec;
+import dev.mosey.protocol.job.Kind;
+import dev.mosey.protocol.job.MoveMode;
+import dev.mosey.protocol.job.Reason;
+import dev.mosey.protocol.wire.Report;
+import java.time.Instant;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+
+/**
+ * Assembles a {@link JobView} for {@link JobViews}. Each field has the name of its component in the
+ * view, and stays null if it does not apply.
+ */
+final class JobViewBuilder {
+  private static final double MILLIS_PER_SECOND = 1000.0;
+  private static final double MIB = 1 << 20;
+
+  private final String id;
+  private final String job;
+  private final Integer task;
+  private String name;
+  private String kind;
+  private List<String> command;
+  private String state;
+  private String reason;
+  private String user;
+  private Integer priority;
+  private Map<String, Double> resources;
+  private String home;
+  private String host;
+  private Integer incarnation;
+  private Double leaseSeconds;
+  private Instant submitted;
+  private Instant started;
+  private Instant ended;
+  private Exit exit;
+  private Integer restarts;
+  private Double cpuSeconds;
+  private Long rssBytes;
+  private String move;
+  private List<MoveView> moves;
+  private String array;
+  private Map<String, Long> tasks;
+  private String progress;
+  private String cwd;
+  private String className;
+  private String note;
+  private String frozen;
+  private JobView.Checkpoint checkpoint;
+  private List<String> where;
+  private String cantMove;
+  private Blob files;
+  private String notice;
+  private Double recoverySeconds;
+  private List<String> after;
+  private List<String> out;
+  private Double quietSeconds;
+  private Double expectedMemoryMb;
+  private Double timeLimitSeconds;
+  private String partition;
+  private List<JobView.Attempt> attempts;
+  private List<String> exports;
+  private Cause cause;
+
+  /** False for a compact task, which also omits a restart count of zero. */
+  private boolean hasJobFields;
+
+  private JobViewBuilder(NodeName homeName, long jobNumber, int index, JobSpec spec) {
+    job = homeName + "." + jobNumber;
+    task = index == ProcessId.SINGLE ? null : Integer.valueOf(index);
+    id = task == null ? job : job + "." + index;
+    cantMove = spec.attached() == null ? null : JobView.ATTACHED;
+  }
+
+  /** Starts the view of a whole array. */
+  static JobViewBuilder ofArray(NodeName home, Job job) {
+    return new JobViewBuilder(home, job.number(), ProcessId.SINGLE, job.spec())
+        .jobFields(home, job, job.spec());
+  }
+
+  /** Starts the view of a task, whose spec may differ from that of its job. */
+  static JobViewBuilder ofTask(NodeName home, Job job, JobSpec spec, int position) {
+    return new JobViewBuilder(home, job.number(), job.indexOf(position), spec)
+        .jobFields(home, job, spec);
+  }
+
+  /**
+   * Starts the view of an array task without the fields that {@link JobViews#merge} takes from the
+   * array.
+   */
+  static JobViewBuilder ofCompactTask(NodeName home, Job job, int position) {
+    return new JobViewBuilder(home, job.number(), job.indexOf(position), job.spec());
+  }
+
+  private JobViewBuilder jobFields(NodeName homeName, Job jobRecord, JobSpec spec) {
+    hasJobFields = true;
+    home = homeName.value();
+    priority = jobRecord.priority();
+    submitted = instant(jobRecord.submittedAt());
+    name = spec.name();
+    kind = lowerCaseName(spec.kind() == null ? Kind.COMMAND : spec.kind());
+    command = spec.command();
+    user = spec.user();
+    resources = spec.resources().withoutLabels().amounts();
+    where = spec.resources().labels();
+    leaseSeconds = spec.leaseMillis() / MILLIS_PER_SECOND;
+    move = lowerCaseName(spec.move() == null ? MoveMode.NEVER : spec.move());
+    cwd = spec.cwd();
+    className = spec.className();
+    after = spec.after().stream().map(dependency -> dependency.job().toString()).toList();
+    out = spec.staging() == null ? null : spec.staging().out();
+    timeLimitSeconds =
+        spec.timeLimitMillis() > 0 ? spec.timeLimitMillis() / MILLIS_PER_SECOND : null;
+    partition = spec.slurm() == null ? null : spec.slurm().partition();
+    exports = spec.exports() == null ? null : spec.exports().directories();
+    if (task == null) {
+      array = spec.array() == null ? null : spec.array().toString();
+      notice = spec.notice();
+    }
+    return this;
+  }
+
+  JobViewBuilder state(State newState, Reason newReason) {
+    state = newState.word();
+    reason = Reason.textOf(newReason);
+    cause = Reason.causeOf(newReason);
+    return this;
+  }
+
+  JobViewBuilder started(long epochMillis) {
+    started = instant(epochMillis);
+    return this;
+  }
+
+  JobViewBuilder ended(long epochMillis) {
+    ended = instant(epochMillis);
+    return this;
+  }
+
+  JobViewBuilder taskCounts(Map<String, Long> countsByState) {
+    tasks = countsByState;
+    return this;
+  }
+
+  /** Adds the task's attempts, migrations, checkpoint and host. The state must be set first. */
+  JobViewBuilder taskState(TaskState taskState) {
+    if (taskState == null) {
+      restarts = hasJobFields ? 0 : null;
+      return this;
+    }
+    incarnation = taskState.incarnation();
+    restarts = hasJobFields || taskState.restarts() > 0 ? taskState.restarts() : null;
+    moves = taskState.moves().stream().map(JobViewBuilder::moveView).toList();
+    attempts = taskState.attempts().stream().map(JobViewBuilder::attemptView).toList();
+    boolean isFrozen = state.equals(State.FROZEN.word());
+    frozen = isFrozen && taskState.frozen() != null ? taskState.frozen().word() : null;
+    Image image = taskState.checkpoint();
+    checkpoint =
+        image == null
+            ? null
+            : new JobView.Checkpoint(
+                Instant.ofEpochMilli(image.takenAtMillis()), image.blob().bytes());
+    return taskState.phase() == TaskState.Phase.WAITING ? this : host(taskState.host());
+  }
+
+  JobViewBuilder expectedMemory(long bytes) {
+    expectedMemoryMb = bytes == 0 ? null : Math.ceil(bytes / MIB);
+    return this;
+  }
+
+  JobViewBuilder host(HostId hostId) {
+    if (hostId != null) {
+      host = hostId.node().value();
+    }
+    return this;
+  }
+
+  JobViewBuilder guest(Report.Guest guest) {
+    if (guest != null) {
+      cpuSeconds = guest.cpuMillis() / MILLIS_PER_SECOND;
+      rssBytes = guest.rssBytes();
+      progress = guest.progress();
+    }
+    return this;
+  }
+
+  JobViewBuilder withoutRss() {
+    rssBytes = null;
+    return this;
+  }
+
+  JobViewBuilder files(Blob resultFiles) {
+    files = resultFiles;
+    return this;
+  }
+
+  JobViewBuilder note(String text) {
+    note = text;
+    return this;
+  }
+
+  JobViewBuilder exit(Exit taskExit, int lastIncarnation) {
+    exit = taskExit;
+    incarnation = lastIncarnation == 0 ? null : Integer.valueOf(lastIncarnation);
+    return this;
+  }
+
+  JobViewBuilder frozenBy(FrozenBy trigger) {
+    frozen = trigger.word();
+    return this;
+  }
+
+  JobViewBuilder migrationBlocker(String blocker) {
+    cantMove = blocker;
+    return this;
+  }
+
+  JobViewBuilder quietSeconds(double seconds) {
+    quietSeconds = seconds;
+    return this;
+  }
+
+  JobViewBuilder recoverySeconds(double seconds) {
+    recoverySeconds = seconds;
+    return this;
+  }
+
+  JobView build() {
+    return new JobView(
+        id,
+        job,
+        task,
+        name,
+        kind,
+        command,
+        state,
+        reason,
+        user,
+        priority,
+        resources,
+        home,
+        host,
+        incarnation,
+        leaseSeconds,
+        submitted,
+        started,
+        ended,
+        exit,
+        restarts,
+        cpuSeconds,
+        rssBytes,
+        move,
+        moves,
+        array,
+        tasks,
+        progress,
+        cwd,
+        className,
+        note,
+        frozen,
+        checkpoint,
+        where,
+        cantMove,
+        files,
+        notice,
+        recoverySeconds,
+        after,
+        /* starts= */ null,
+        out,
+        quietSeconds,
+        expectedMemoryMb,
+        timeLimitSeconds,
+        partition,
+        attempts,
+        exports,
+        cause);
+  }
+
+  private static String lowerCaseName(Enum<?> value) {
+    return value.name().toLowerCase(Locale.ROOT);
+  }
+
+  private static Instant instant(long millis) {
+    return millis <= 0 ? null : Instant.ofEpochMilli(millis);
+  }
+
+  private static JobView.Attempt attemptView(TaskState.Attempt attempt) {
+    Long resumedFromMillis = attempt.resumedFromMillis();
+    return new JobView.Attempt(
+        attempt.host().value(),
+        attempt.incarnation(),
+        instant(attempt.startedAtMillis()),
+        instant(attempt.endedAtMillis()),
+        attempt.why(),
+        resumedFromMillis == null ? null : instant(resumedFromMillis),
+        resumedFromMillis != null && resumedFromMillis == 0 ? Boolean.TRUE : null,
+        attempt.cause());
+  }
+
+  private static MoveView moveView(MoveRecord move) {
+    double pauseSeconds = Math.max(0, move.atMillis() - move.pausedAtMillis()) / MILLIS_PER_SECOND;
+    return new MoveView(
+        /* id= */ null,
+        move.from().node().value(),
+        move.to().node().value(),
+        Instant.ofEpochMilli(move.atMillis()),
+        move.pausedAtMillis() <= 0 ? null : pauseSeconds,
+        move.reason(),
+        move.gainSeconds(),
+        /* realisedGainSeconds= */ null,
+        /* outcome= */ "moved",
+        /* figures= */ null);
+  }
+}

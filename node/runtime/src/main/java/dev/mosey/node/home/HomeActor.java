@@ -181,7 +181,7 @@ final class HomeActor {
       case Home.AwaitOpen request -> onAwaitOpen(request.replyTo());
       case Home.Stop stop -> stopReplyTo = stop.replyTo();
       case Home.Tick tick -> onTick();
-      case Home.InternalCommand message -> pending.add(new BatchItem(message.command(), null));
+      case Home.InternalCommand message -> pending.add(BatchItem.withoutReply(message.command()));
       case Home.OutputSynced message -> {
         output.releaseReports();
         replica.tell(new BooksReplica.OutputWritten(message.processIds()));
@@ -262,7 +262,7 @@ final class HomeActor {
   }
 
   private void enqueueReport(Report report) {
-    BatchItem item = new BatchItem(new BooksCommand.HostReport(report), null);
+    BatchItem item = BatchItem.withoutReply(new BooksCommand.HostReport(report));
     pending.put(new PendingCommands.Slot.HostReport(report.host().node()), item);
   }
 
@@ -330,7 +330,7 @@ final class HomeActor {
   }
 
   private void onTick() {
-    pending.put(new PendingCommands.Slot.Tick(), new BatchItem(new BooksCommand.Tick(), null));
+    pending.put(new PendingCommands.Slot.Tick(), BatchItem.withoutReply(new BooksCommand.Tick()));
     long now = dependencies.bootClock().millis();
     if (now - usagePublishedMillis >= USAGE_PUBLISH_INTERVAL_MILLIS) {
       usagePublishedMillis = now;
@@ -406,7 +406,7 @@ final class HomeActor {
       sweeper.sweep(LiveReferences.of(state));
     }
     if (!lifecycle.isOpen()) {
-      processBatch(List.of(new BatchItem(openCommand(), null)));
+      processBatch(List.of(BatchItem.withoutReply(openCommand())));
     } else if (!pending.isEmpty() || isQueueStale) {
       processBatch(
           isolatedRetriesLeft > 0 ? pending.takeOne() : pending.takeBatch(settings.batchMax()));
@@ -541,7 +541,7 @@ final class HomeActor {
                     "internal error on node "
                         + dependencies.name()
                         + "; see event=batch-failed in its log",
-                    null));
+                    /* hint= */ null));
       }
       inFlight = null;
     } else if (lifecycle.isOpen()) {

@@ -173,7 +173,9 @@ final class HomeOutput {
                 delivery.process(), result.filesDelivered() ? delivery.files() : null);
           } catch (RuntimeException e) {
             LOG.error("event=not-delivered id={}", delivery.process(), e);
-            result = new OutputCopies.CopyResult("cannot copy the output: " + e, false);
+            result =
+                new OutputCopies.CopyResult(
+                    "cannot copy the output: " + e, /* filesDelivered= */ false);
           }
           commandSink.accept(
               new BooksCommand.Delivered(

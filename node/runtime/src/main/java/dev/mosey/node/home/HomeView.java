@@ -156,7 +156,7 @@ public final class HomeView {
   public List<JobView> arraysWithFinishedTasks() {
     return books.jobs().stream()
         .filter(job -> job.spec().array() != null && job.endedCount() > 0)
-        .map(job -> views.job(job, view, now, null))
+        .map(job -> views.job(job, view, now, /* reason= */ null))
         .toList();
   }
 
@@ -342,8 +342,7 @@ public final class HomeView {
       ListCursor jobCursor = isContinuation ? cursor : ListCursor.of(job, query.newestFirst());
       if (!query.expandArrays() || job.spec().array() == null) {
         if (items.size() == limit) {
-          return new Page<>(
-              sortByQueuePosition(items, queue, query), lastCursor.toString(), null, null);
+          return pageEndingAt(lastCursor, sortByQueuePosition(items, queue, query));
         }
         JobView item =
             withEstimatedStart(
@@ -360,8 +359,7 @@ public final class HomeView {
           continue;
         }
         if (items.size() == limit) {
-          return new Page<>(
-              sortByQueuePosition(items, queue, query), lastCursor.toString(), null, null);
+          return pageEndingAt(lastCursor, sortByQueuePosition(items, queue, query));
         }
         JobView item = views.task(job, position, view, now, briefReason(job, position, queue));
         if (query.matches(item)) {
@@ -370,7 +368,11 @@ public final class HomeView {
         }
       }
     }
-    return new Page<>(sortByQueuePosition(items, queue, query), null, null, null);
+    return Page.of(sortByQueuePosition(items, queue, query));
+  }
+
+  private static Page<JobView> pageEndingAt(ListCursor cursor, List<JobView> items) {
+    return new Page<>(items, cursor.toString(), /* incomplete= */ null, /* notes= */ null);
   }
 
   /**

@@ -185,7 +185,7 @@ final class StorageSweeper implements AutoCloseable {
                     job,
                     "the result files were deleted because they were not fetched in time"
                         + " (mosd.home.files-kept)"),
-                null,
+                /* resultFiles= */ null,
                 job.notice());
         history
             .replace(

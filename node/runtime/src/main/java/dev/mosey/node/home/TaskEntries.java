@@ -96,12 +96,12 @@ final class TaskEntries {
 
   private static Entry readEntry(JsonParser parser) throws IOException {
     if (parser.currentToken() != JsonToken.START_ARRAY) {
-      return new Entry(parser.getText(), null);
+      return new Entry(parser.getText(), /* command= */ null);
     }
     List<String> arguments = new ArrayList<>();
     while (parser.nextToken() != JsonToken.END_ARRAY) {
       arguments.add(parser.getText());
     }
-    return new Entry(null, List.copyOf(arguments));
+    return new Entry(/* line= */ null, List.copyOf(arguments));
   }
 }

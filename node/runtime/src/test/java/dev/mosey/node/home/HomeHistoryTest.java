@@ -267,7 +267,7 @@ class HomeHistoryTest {
       }
       home.execute(new BooksCommand.MoveToFront(20));
 
-      List<String> ids = listActiveIds(home, HomeQuery.live(100));
+      List<String> ids = listActiveIds(home, activeQuery(/* expandArrays= */ false));
 
       assertThat(ids).hasSize(20).doesNotHaveDuplicates();
       assertThat(ids.subList(0, 3)).containsExactly("alpha.20", "alpha.2", "alpha.4");
@@ -287,15 +287,14 @@ class HomeHistoryTest {
       home.submit(spec("single"));
       home.submit(spec(ArraySpec.parse("5-9"), "true"));
 
-      HomeQuery taskQuery =
-          new HomeQuery(Set.of(), null, true, false, false, null, null, 100, null);
+      HomeQuery taskQuery = activeQuery(/* expandArrays= */ true);
 
       assertThat(listActiveIds(home, taskQuery))
           .hasSize(16)
           .startsWith("alpha.1.1", "alpha.1.2")
           .endsWith("alpha.3.9")
           .contains("alpha.2");
-      assertThat(listActiveIds(home, HomeQuery.live(100)))
+      assertThat(listActiveIds(home, activeQuery(/* expandArrays= */ false)))
           .containsExactly("alpha.1", "alpha.2", "alpha.3");
     }
   }
@@ -370,6 +369,19 @@ class HomeHistoryTest {
 
   private static HomeQuery query(Set<State> states, String user, int limit) {
     return new HomeQuery(states, user, false, true, true, null, null, limit, null);
+  }
+
+  private static HomeQuery activeQuery(boolean expandArrays) {
+    return new HomeQuery(
+        Set.of(),
+        /* user= */ null,
+        expandArrays,
+        /* includeFinished= */ false,
+        /* newestFirst= */ false,
+        /* since= */ null,
+        /* until= */ null,
+        100,
+        /* cursor= */ null);
   }
 
   private static List<String> listFinishedIds(TestHome home, HomeQuery query) {

@@ -80,7 +80,7 @@ public final class CompletionNotifier implements AutoCloseable {
   }
 
   private void sendWithRetries(HistoryStore.Entry entry, JobView job) {
-    JobView notifiedJob = job.left(job.note(), job.files(), null);
+    JobView notifiedJob = job.left(job.note(), job.files(), /* pendingNotice= */ null);
     try {
       String failure = trySend(entry, job.notice(), notifiedJob);
       for (int attempt = 1; failure != null && attempt < settings.attempts(); attempt++) {
@@ -93,7 +93,9 @@ public final class CompletionNotifier implements AutoCloseable {
         String note = "--notify failed: " + failure;
         notifiedJob =
             notifiedJob.left(
-                job.note() == null ? note : job.note() + "; " + note, job.files(), null);
+                job.note() == null ? note : job.note() + "; " + note,
+                job.files(),
+                /* pendingNotice= */ null);
       }
     } catch (InterruptedException e) {
       return;

@@ -57,15 +57,17 @@ public final class JobEventPublisher {
       case BooksEvent.Released e ->
           addChangeEvent(e.job(), e.at(), "released", "waiting", e.tasks());
       case BooksEvent.CancelAsked e ->
-          addChangeEvent(e.job(), e.at(), "cancelled", null, e.tasks());
+          addChangeEvent(e.job(), e.at(), "cancelled", /* state= */ null, e.tasks());
       case BooksEvent.Retried e -> addChangeEvent(e.job(), e.at(), "retried", "waiting", e.tasks());
-      case BooksEvent.Ordered e -> addChangeEvent(e.job(), 0, "ordered", null, null);
+      case BooksEvent.Ordered e ->
+          addChangeEvent(
+              e.job(), /* timeMillis= */ 0, "ordered", /* state= */ null, /* tasks= */ null);
       case BooksEvent.MoveAborted e -> {
         // The host's move ledger reports aborted migrations.
       }
       case BooksEvent.Cleared e -> onCleared(e);
       case BooksEvent.ImageLost e ->
-          addChangeEvent(e.job(), e.at(), e.why(), null, List.of(Run.of(e.task())));
+          addChangeEvent(e.job(), e.at(), e.why(), /* state= */ null, List.of(Run.of(e.task())));
       case BooksEvent.Opened e -> {}
       case BooksEvent.Checkpointed e -> {}
       case BooksEvent.DependencyMet e -> {}

@@ -71,30 +71,44 @@ public final class TaskLogEntries {
   }
 
   private static TaskLogEntry started(NodeName home, Job job, BooksEvent.Placed e) {
-    return new Subject(home, job, e.tasks(), e.incarnation(), e.host())
-        .entry(Level.DEBUG, "task-started", null, null, null);
+    return new EntryBuilder(home, job, e.tasks())
+        .attempt(e.incarnation(), e.host())
+        .build(Level.DEBUG, "task-started");
   }
 
   private static TaskLogEntry migrated(NodeName home, Job job, BooksEvent.Moved e) {
-    return new Subject(home, job, List.of(Run.of(e.task())), e.incarnation(), e.to())
-        .entry(Level.INFO, "task-migrated", "from=" + e.from().node(), null, e.reason());
+    return new EntryBuilder(home, job, List.of(Run.of(e.task())))
+        .attempt(e.incarnation(), e.to())
+        .details("from=" + e.from().node())
+        .reason(e.reason())
+        .build(Level.INFO, "task-migrated");
   }
 
   private static TaskLogEntry migrationAborted(NodeName home, Job job, BooksEvent.MoveAborted e) {
     return currentAttempt(home, job, e.task())
-        .entry(
-            Level.INFO, "task-migration-failed", "requeued=false", Cause.MIGRATION_FAILED, e.why());
+        .details("requeued=false")
+        .cause(Cause.MIGRATION_FAILED)
+        .reason(e.why())
+        .build(Level.INFO, "task-migration-failed");
   }
 
   private static TaskLogEntry requeued(NodeName home, Job job, BooksEvent.Requeued e) {
-    Subject subject = currentAttempt(home, job, e.task());
+    EntryBuilder entry = currentAttempt(home, job, e.task());
     TaskState task = job.taskState(e.task());
     if (e.proof() == Proof.REFUSED && task != null && task.arrivedByMigration()) {
       String details = "from=" + task.moves().getLast().from().node() + " requeued=true";
-      return subject.entry(Level.WARN, "task-migration-failed", details, e.cause(), e.why());
+      return entry
+          .details(details)
+          .cause(e.cause())
+          .reason(e.why())
+          .build(Level.WARN, "task-migration-failed");
     }
     String details = e.image() == null ? "checkpoint=false" : "checkpoint=true";
-    return subject.entry(requeueLevel(e), "task-requeued", details, e.cause(), e.why());
+    return entry
+        .details(details)
+        .cause(e.cause())
+        .reason(e.why())
+        .build(requeueLevel(e), "task-requeued");
   }
 
   private static Level requeueLevel(BooksEvent.Requeued e) {
@@ -106,23 +120,22 @@ public final class TaskLogEntries {
   }
 
   private static TaskLogEntry ended(NodeName home, Job job, BooksEvent.Ended e) {
-    Subject subject = new Subject(home, job, e.tasks(), e.incarnation(), e.host());
+    EntryBuilder entry = new EntryBuilder(home, job, e.tasks()).attempt(e.incarnation(), e.host());
     Cause cause = e.exit() == null ? null : e.exit().cause();
     String reason = e.exit() == null ? null : e.exit().why();
     return switch (e.outcome()) {
-      case DONE -> subject.entry(Level.DEBUG, "task-succeeded", null, null, null);
+      case DONE -> entry.build(Level.DEBUG, "task-succeeded");
       case FAILED ->
-          subject.entry(
-              Level.INFO,
-              "task-failed",
-              exitStatus(e.exit()),
-              cause == null ? Cause.FAILED : cause,
-              reason);
+          entry
+              .details(exitStatus(e.exit()))
+              .cause(cause == null ? Cause.FAILED : cause)
+              .reason(reason)
+              .build(Level.INFO, "task-failed");
       case CANCELLED ->
           cause == null || cause == Cause.CANCELLED
-              ? subject.entry(Level.DEBUG, "task-cancelled", null, Cause.CANCELLED, null)
-              : subject.entry(Level.INFO, "task-cancelled", null, cause, reason);
-      case LOST -> subject.entry(Level.WARN, "task-lost", null, cause, reason);
+              ? entry.cause(Cause.CANCELLED).build(Level.DEBUG, "task-cancelled")
+              : entry.cause(cause).reason(reason).build(Level.INFO, "task-cancelled");
+      case LOST -> entry.cause(cause).reason(reason).build(Level.WARN, "task-lost");
     };
   }
 
@@ -143,26 +156,63 @@ public final class TaskLogEntries {
     boolean isWholeJob = e.tasks() == null;
     List<Run> tasks = isWholeJob ? List.of(new Run(0, job.size() - 1)) : e.tasks();
     Cause cause = isWholeJob ? Cause.FROM_BACKUP : Cause.HOSTS_DIED;
-    return new Subject(home, job, tasks, 0, null)
-        .entry(Level.WARN, "task-held", null, cause, e.why());
+    return new EntryBuilder(home, job, tasks)
+        .cause(cause)
+        .reason(e.why())
+        .build(Level.WARN, "task-held");
   }
 
   private static TaskLogEntry checkpointDiscarded(NodeName home, Job job, BooksEvent.ImageLost e) {
-    return new Subject(home, job, List.of(Run.of(e.task())), 0, null)
-        .entry(Level.WARN, "task-checkpoint-discarded", null, null, e.why());
+    return new EntryBuilder(home, job, List.of(Run.of(e.task())))
+        .reason(e.why())
+        .build(Level.WARN, "task-checkpoint-discarded");
   }
 
-  private static Subject currentAttempt(NodeName home, Job job, int position) {
+  private static EntryBuilder currentAttempt(NodeName home, Job job, int position) {
     TaskState task = job.taskState(position);
-    List<Run> tasks = List.of(Run.of(position));
-    return task == null
-        ? new Subject(home, job, tasks, 0, null)
-        : new Subject(home, job, tasks, task.incarnation(), task.host());
+    EntryBuilder entry = new EntryBuilder(home, job, List.of(Run.of(position)));
+    return task == null ? entry : entry.attempt(task.incarnation(), task.host());
   }
 
-  /** The tasks and the attempt that an entry is about. */
-  private record Subject(NodeName home, Job job, List<Run> tasks, int attempt, HostId host) {
-    TaskLogEntry entry(Level level, String event, String details, Cause cause, String reason) {
+  /** Collects the optional fields of an entry about some tasks of a job. */
+  private static final class EntryBuilder {
+    private final NodeName home;
+    private final Job job;
+    private final List<Run> tasks;
+    private int attempt;
+    private HostId host;
+    private String details;
+    private Cause cause;
+    private String reason;
+
+    EntryBuilder(NodeName home, Job job, List<Run> tasks) {
+      this.home = home;
+      this.job = job;
+      this.tasks = tasks;
+    }
+
+    EntryBuilder attempt(int attempt, HostId host) {
+      this.attempt = attempt;
+      this.host = host;
+      return this;
+    }
+
+    EntryBuilder details(String details) {
+      this.details = details;
+      return this;
+    }
+
+    EntryBuilder cause(Cause cause) {
+      this.cause = cause;
+      return this;
+    }
+
+    EntryBuilder reason(String reason) {
+      this.reason = reason;
+      return this;
+    }
+
+    TaskLogEntry build(Level level, String event) {
       int count = 0;
       for (Run run : tasks) {
         count += run.size();

@@ -39,6 +39,19 @@ public record HistoryRow(
   private static final CBORFactory FORMAT = new CBORFactory();
   private static final ObjectMapper MAPPER = Json.mapper(FORMAT);
 
+  /** Creates a row that has no output or result files to copy, such as that of a whole array. */
+  static HistoryRow withoutFiles(ProcessId id, long endedAtMillis, JobView view) {
+    return new HistoryRow(
+        id,
+        endedAtMillis,
+        view,
+        /* stdoutFile= */ null,
+        /* stderrFile= */ null,
+        /* filesTo= */ null,
+        /* env= */ null,
+        /* user= */ null);
+  }
+
   /**
    * Returns a copy with the given error note, undelivered result files and pending notification.
    */

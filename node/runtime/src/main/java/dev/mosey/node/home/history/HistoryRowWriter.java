@@ -90,7 +90,7 @@ public final class HistoryRowWriter {
       JobView arrayView =
           views.finishedArray(job, endedEvent, countByState(job, endedEvent, newlyFinished));
       ProcessId id = new ProcessId(books.home(), job.number(), ProcessId.SINGLE);
-      rows.add(new HistoryRow(id, endedEvent.at(), arrayView, null, null, null, null, null));
+      rows.add(HistoryRow.withoutFiles(id, endedEvent.at(), arrayView));
     }
   }
 

@@ -32,11 +32,6 @@ public record HomeQuery(
     states = Set.copyOf(states);
   }
 
-  /** Returns a query for all unfinished jobs, in queue order. */
-  public static HomeQuery live(int limit) {
-    return new HomeQuery(Set.of(), null, false, false, false, null, null, limit, null);
-  }
-
   /**
    * Validates the cursor.
    *

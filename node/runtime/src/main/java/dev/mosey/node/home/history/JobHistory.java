@@ -147,7 +147,7 @@ public final class JobHistory {
       return new HistoryPage(
           List.copyOf(matches.values()), Optional.of(UNPROJECTED_CURSOR_PREFIX + index));
     }
-    HistoryPage storedPage = list(query, null, remaining, liveJobs);
+    HistoryPage storedPage = list(query, /* cursor= */ null, remaining, liveJobs);
     storedPage.views().forEach(view -> matches.put(view.id(), view));
     return new HistoryPage(List.copyOf(matches.values()), storedPage.next());
   }
@@ -197,7 +197,7 @@ public final class JobHistory {
   public DependencyEnded dependencyOutcome(JobId job) {
     Optional<JobView> row = find(job.process(ProcessId.SINGLE));
     if (row.isEmpty()) {
-      return new DependencyEnded(job, null, List.of(), List.of());
+      return new DependencyEnded(job, /* array= */ null, List.of(), List.of());
     }
     TaskRangeSet succeededTasks = new TaskRangeSet();
     TaskRangeSet failedTasks = new TaskRangeSet();

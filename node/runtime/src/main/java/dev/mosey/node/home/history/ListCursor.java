@@ -17,15 +17,22 @@ public record ListCursor(
     int stateGroup, int priority, double share, long rank, long job, int position)
     implements ListSortKey {
   private static final int FIELD_COUNT = 6;
+  private static final int RUNNING = 0;
+  private static final int PENDING = 1;
+  private static final int WHOLE_JOB = -1;
 
   public static ListCursor of(Job job, boolean newestFirst) {
     if (newestFirst) {
-      return new ListCursor(0, 0, 0, -job.number(), job.number(), -1);
+      return ofJob(job, RUNNING, /* priority= */ 0, /* rank= */ -job.number());
     }
     if (job.isRunning()) {
-      return new ListCursor(0, 0, 0, job.number(), job.number(), -1);
+      return ofJob(job, RUNNING, /* priority= */ 0, /* rank= */ job.number());
     }
-    return new ListCursor(1, job.priority(), 0, job.rank(), job.number(), -1);
+    return ofJob(job, PENDING, job.priority(), job.rank());
+  }
+
+  private static ListCursor ofJob(Job job, int stateGroup, int priority, long rank) {
+    return new ListCursor(stateGroup, priority, /* share= */ 0, rank, job.number(), WHOLE_JOB);
   }
 
   public ListCursor withPosition(int newPosition) {
@@ -39,7 +46,7 @@ public record ListCursor(
 
   @Override
   public boolean isRunning() {
-    return stateGroup == 0;
+    return stateGroup == RUNNING;
   }
 
   @Override

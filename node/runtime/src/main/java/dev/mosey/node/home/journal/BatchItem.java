@@ -12,6 +12,10 @@ import org.apache.pekko.actor.typed.ActorRef;
 public record BatchItem(BooksCommand command, ActorRef<BooksReply> replyTo) {
   private static final long BASE_BYTES = 1024;
 
+  public static BatchItem withoutReply(BooksCommand command) {
+    return new BatchItem(command, /* replyTo= */ null);
+  }
+
   /** Returns the approximate size of the command in memory and in a journal record. */
   long estimatedBytes() {
     return command instanceof BooksCommand.Submit submit && submit.spec() != null

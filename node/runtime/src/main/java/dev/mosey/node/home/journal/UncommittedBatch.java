@@ -35,7 +35,8 @@ public record UncommittedBatch(
     BatchResult result =
         state.machine().processBatch(items.stream().map(BatchItem::command).toList(), now);
     if (result.events().isEmpty()) {
-      return new UncommittedBatch(items, result, null, 0, List.of(), List.of());
+      return new UncommittedBatch(
+          items, result, /* record= */ null, /* sequenceNumber= */ 0, List.of(), List.of());
     }
     BooksRecord record = new BooksRecord(result.events());
     List<HistoryRow> rows = state.onBatchApplied(record, nextSequenceNumber);

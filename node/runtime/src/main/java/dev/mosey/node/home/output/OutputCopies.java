@@ -109,7 +109,9 @@ public final class OutputCopies {
     if (row.view().tasks() != null) {
       String firstTaskNote = firstNoteByArray.remove(row.id().jobId());
       return row.withPending(
-          firstTaskNote == null ? row.view().note() : firstTaskNote, null, row.view().notice());
+          firstTaskNote == null ? row.view().note() : firstTaskNote,
+          /* files= */ null,
+          row.view().notice());
     }
     Blob files = row.filesTo() == null ? null : row.view().files();
     CopyResult result =

@@ -91,7 +91,7 @@ final class OutputGate {
       case GuestState.Left left -> isDurable(guest, left.ends(), left.image());
       case GuestState.Refused refused -> true;
       case GuestState.Ended ended ->
-          isDurable(guest, ended.ends(), null)
+          isDurable(guest, ended.ends(), /* image= */ null)
               && (ended.files() == null
                   || resultFilesState.apply(ended.files()) == ResultFiles.State.COMPLETE);
     };
@@ -115,6 +115,6 @@ final class OutputGate {
           case GuestState.Left left -> 0;
           case GuestState.Refused refused -> 0;
         };
-    return guest.in(new GuestState.Running(startedAt, null));
+    return guest.in(new GuestState.Running(startedAt, /* checkpoint= */ null));
   }
 }

@@ -300,8 +300,8 @@ public final class OutputReceiver implements AutoCloseable {
     long end = chunk.offset() + chunk.bytes().length;
     return switch (result) {
       case STORED, DUPLICATE, GAP ->
-          newAck(chunk, store.state(chunk.id(), chunk.stream()).size(), null);
-      case TRUNCATED -> newAck(chunk, end, null);
+          newAck(chunk, store.state(chunk.id(), chunk.stream()).size(), /* refusalReason= */ null);
+      case TRUNCATED -> newAck(chunk, end, /* refusalReason= */ null);
       case STALE -> newAck(chunk, 0, "superseded by a later attempt");
     };
   }

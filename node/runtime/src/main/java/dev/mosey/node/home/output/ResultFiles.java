@@ -76,7 +76,9 @@ public final class ResultFiles {
     }
     long now = bootClock.millis();
     if (fetch == null || !fetch.inProgress) {
-      fetch = new Fetch(fetch == null ? now : fetch.sinceMillis, refusals(fetch), true);
+      fetch =
+          new Fetch(
+              fetch == null ? now : fetch.sinceMillis, refusals(fetch), /* inProgress= */ true);
       fetches.put(blob, fetch);
       fetch(files);
     }
@@ -119,6 +121,9 @@ public final class ResultFiles {
                 fetches.computeIfPresent(
                     files.blob(),
                     (blob, fetch) ->
-                        new Fetch(fetch.sinceMillis, fetch.refusals + (isMissing ? 1 : 0), false)));
+                        new Fetch(
+                            fetch.sinceMillis,
+                            fetch.refusals + (isMissing ? 1 : 0),
+                            /* inProgress= */ false)));
   }
 }

@@ -98,7 +98,7 @@ class HistoryTotalsTest {
             null,
             null,
             null);
-    return new HistoryRow(id, endedMillis, view, null, null, null, null, null);
+    return HistoryRow.withoutFiles(id, endedMillis, view);
   }
 
   private static List<HistoryRow> rows() {

@@ -138,20 +138,14 @@ final class HomeBench {
     HomeDependencies dependencies =
         new HomeDependencies(
             noopTransport,
-            store.home(),
-            "mosey.journal",
-            "mosey.snapshots",
-            store.output(),
-            store::reopenHistory,
-            store.directory().space(),
-            (from, blob) -> CompletableFuture.failedFuture(new IOException("no other node")),
-            job -> CompletableFuture.completedFuture(Optional.empty()),
-            (process, user, after) -> CompletableFuture.completedFuture(Optional.empty()),
-            Set::of,
+            HomeDependencies.Storage.of(store, store.output(), Set::of),
+            new HomeDependencies.Peers(
+                (from, blob) -> CompletableFuture.failedFuture(new IOException("no other node")),
+                job -> CompletableFuture.completedFuture(Optional.empty()),
+                (process, user, after) -> CompletableFuture.completedFuture(Optional.empty())),
             settings.home(),
-            settings.policy().books(),
-            settings.policy().lease(),
-            settings.unsafe().rules(),
+            new HomeDependencies.Rules(
+                settings.policy().books(), settings.policy().lease(), settings.unsafe().rules()),
             effect -> {},
             Clock.systemUTC(),
             BootClock.system(),

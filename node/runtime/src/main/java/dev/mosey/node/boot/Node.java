@@ -320,22 +320,21 @@ final class Node {
     NodeStore store = dependencies.store();
     return new HomeDependencies(
         new FencedTransport(transport, store.books()),
-        store.home(),
-        "mosey.journal",
-        "mosey.snapshots",
-        dependencies.settings().unsafe().truncateOutput()
-            ? store.output()
-            : new NonTruncatingOutputStore(store.output()),
-        store::reopenHistory,
-        store.directory().space(),
-        homeFetcher,
-        id -> this.gateway.fetchDependency(id),
-        (id, user, after) -> this.gateway.fetchFinishedResults(id, user, after),
-        this::guestBlobsInUse,
+        HomeDependencies.Storage.of(
+            store,
+            dependencies.settings().unsafe().truncateOutput()
+                ? store.output()
+                : new NonTruncatingOutputStore(store.output()),
+            this::guestBlobsInUse),
+        new HomeDependencies.Peers(
+            homeFetcher,
+            id -> this.gateway.fetchDependency(id),
+            (id, user, after) -> this.gateway.fetchFinishedResults(id, user, after)),
         dependencies.settings().home(),
-        dependencies.settings().policy().books(),
-        dependencies.settings().policy().lease(),
-        dependencies.settings().unsafe().rules(),
+        new HomeDependencies.Rules(
+            dependencies.settings().policy().books(),
+            dependencies.settings().policy().lease(),
+            dependencies.settings().unsafe().rules()),
         crashInjector,
         Clock.systemUTC(),
         BootClock.system(),

@@ -78,17 +78,18 @@ final class BooksEntity
 
   @Override
   public String journalPluginId() {
-    return dependencies.journalPlugin();
+    return dependencies.storage().journalPlugin();
   }
 
   @Override
   public String snapshotPluginId() {
-    return dependencies.snapshotPlugin();
+    return "mosey.snapshots";
   }
 
   @Override
   public PersistentHomeState emptyState() {
-    return PersistentHomeState.empty(dependencies.name(), dependencies.limits(), historyOffset);
+    return PersistentHomeState.empty(
+        dependencies.name(), dependencies.rules().limits(), historyOffset);
   }
 
   @Override
@@ -107,7 +108,7 @@ final class BooksEntity
       @Override
       public PersistentHomeState fromJournal(Object snapshot) {
         return PersistentHomeState.restore(
-            (HomeSnapshot) snapshot, dependencies.limits(), historyOffset);
+            (HomeSnapshot) snapshot, dependencies.rules().limits(), historyOffset);
       }
     };
   }

@@ -55,7 +55,7 @@ final class EffectRunner {
     this.commandSink = commandSink;
     this.output = output;
     this.taskEntries = new TaskEntries(dependencies.blobs());
-    this.history = new JobHistory(dependencies.history().get(), dependencies.name());
+    this.history = new JobHistory(dependencies.storage().history().get(), dependencies.name());
   }
 
   void run(HomeEffect effect) {
@@ -119,7 +119,7 @@ final class EffectRunner {
    */
   private CompletionStage<Optional<BooksCommand.DependencyEnded>> queryRemoteDependency(JobId job) {
     try {
-      return dependencies.remoteDependencies().find(job);
+      return dependencies.peers().remoteDependencies().find(job);
     } catch (RuntimeException e) {
       return CompletableFuture.failedFuture(e);
     }
@@ -131,6 +131,7 @@ final class EffectRunner {
     }
     Image image = fetch.image;
     dependencies
+        .peers()
         .fetcher()
         .fetch(List.of(image.at()), image.blob())
         .whenComplete(
@@ -207,7 +208,7 @@ final class EffectRunner {
   }
 
   private void sendOrders(HomeEffect.SendOrders send) {
-    int bytesMax = dependencies.limits().ordersBytesMax();
+    int bytesMax = dependencies.rules().limits().ordersBytesMax();
     for (Orders message : withEntries(send.orders())) {
       for (Orders page : OrderPages.split(message, bytesMax, () -> ++ordersSent)) {
         dependencies.transport().send(send.host(), page);

@@ -52,9 +52,10 @@ final class HistoryProjection implements AutoCloseable {
    *     covered
    */
   HistoryProjection(HomeDependencies dependencies, LongConsumer onProjected) {
-    this.storeSupplier = dependencies.history();
+    this.storeSupplier = dependencies.storage().history();
     this.copies =
-        new OutputCopies(dependencies.output(), dependencies.blobs(), dependencies.users());
+        new OutputCopies(
+            dependencies.storage().output(), dependencies.blobs(), dependencies.users());
     this.onProjected = onProjected;
     this.onFatalError = dependencies.onFatalError();
     this.store = storeSupplier.get();

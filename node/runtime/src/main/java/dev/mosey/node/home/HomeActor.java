@@ -122,7 +122,7 @@ final class HomeActor {
             dependencies,
             processIds -> self.tell(new Home.OutputSynced(processIds)),
             this::enqueueReport);
-    this.projectedSequenceNumber = dependencies.history().get().position();
+    this.projectedSequenceNumber = dependencies.storage().history().get().position();
     this.queuedSequenceNumber = projectedSequenceNumber;
     this.projection =
         new HistoryProjection(dependencies, position -> self.tell(new Home.Projected(position)));
@@ -297,7 +297,7 @@ final class HomeActor {
     }
     boolean isNewWork =
         command instanceof BooksCommand.Submit || command instanceof BooksCommand.Retry;
-    if (isNewWork && !dependencies.diskSpace().admitsNewWork()) {
+    if (isNewWork && !dependencies.storage().diskSpace().admitsNewWork()) {
       return new BooksReply.Refused(
           "full",
           "node " + dependencies.name() + " cannot accept new jobs: its disk is full",
@@ -382,7 +382,10 @@ final class HomeActor {
     state.onProjected(projectedSequenceNumber);
     state.onRecovered(
         new HomeMachine(
-            state.books(), dependencies.leaseRules(), dependencies.rules(), dependencies.now()),
+            state.books(),
+            dependencies.rules().lease(),
+            dependencies.rules().safety(),
+            dependencies.now()),
         dependencies.wallClock());
     updateClusterState();
     output.onRecovered(state.books());
@@ -417,7 +420,7 @@ final class HomeActor {
   }
 
   private BooksCommand openCommand() {
-    HomeStore store = dependencies.store();
+    HomeStore store = dependencies.storage().store();
     boolean isFirstOpen = !lifecycle.hasOpenedBefore();
     return new BooksCommand.Open(
         dependencies.transport().self(),
@@ -516,8 +519,8 @@ final class HomeActor {
     }
     lifecycle.onOpened();
     isQueueStale = true;
-    if (dependencies.store().needsNewEpoch()) {
-      dependencies.store().onEpochRaised().run();
+    if (dependencies.storage().store().needsNewEpoch()) {
+      dependencies.storage().store().onEpochRaised().run();
     }
     context.getLog().info("event=books-open books={}", booksId);
     awaitingOpen.forEach(replyTo -> replyTo.tell(booksId));

@@ -5,6 +5,7 @@ import dev.mosey.node.config.BootClock;
 import dev.mosey.node.config.HomeSettings;
 import dev.mosey.node.home.output.FinishedResults;
 import dev.mosey.node.store.HomeStore;
+import dev.mosey.node.store.NodeStore;
 import dev.mosey.node.store.blob.BlobStore;
 import dev.mosey.node.store.disk.DiskSpaceMonitor;
 import dev.mosey.node.store.output.OutputStore;
@@ -25,21 +26,7 @@ import java.util.function.Supplier;
  * The collaborators and settings of a home.
  *
  * @param transport sends messages, and identifies this node and its session
- * @param store the persistent storage of the home
- * @param journalPlugin the Pekko plugin ID of the journal
- * @param snapshotPlugin the Pekko plugin ID of the snapshot store
- * @param output stores task output
- * @param history opens the history store; called again after a failed write
- * @param diskSpace reports whether there is disk space for new jobs
- * @param fetcher fetches images from other nodes
- * @param remoteDependencies looks up the outcome of jobs at other homes
- * @param results queries hosts for the completed result files of running tasks
- * @param pinnedBlobs the blobs that guests on this node need, which must not be deleted
  * @param settings the settings of the home actor
- * @param limits the limits of the job records
- * @param leaseRules the lease timing rules
- * @param rules the rules that prevent a task from running twice at once; normally {@link
- *     SafetyRules#SAFE}
  * @param effectHook called before each effect runs
  * @param wallClock the clock for user-visible times
  * @param bootClock the clock for leases
@@ -49,25 +36,65 @@ import java.util.function.Supplier;
  */
 public record HomeDependencies(
     Transport transport,
-    HomeStore store,
-    String journalPlugin,
-    String snapshotPlugin,
-    OutputStore output,
-    Supplier<HistoryStore> history,
-    DiskSpaceMonitor diskSpace,
-    BlobSource fetcher,
-    RemoteDependencies remoteDependencies,
-    FinishedResults results,
-    Supplier<Set<String>> pinnedBlobs,
+    Storage storage,
+    Peers peers,
     HomeSettings settings,
-    BooksLimits limits,
-    LeaseRules leaseRules,
-    SafetyRules rules,
+    Rules rules,
     Consumer<Object> effectHook,
     InstantSource wallClock,
     BootClock bootClock,
     Consumer<String> onFatalError,
     Users users) {
+  /**
+   * The stores of a home.
+   *
+   * @param store the persistent storage of the home
+   * @param journalPlugin the Pekko plugin ID of the journal
+   * @param output stores task output
+   * @param history opens the history store; called again after a failed write
+   * @param diskSpace reports whether there is disk space for new jobs
+   * @param pinnedBlobs the blobs that guests on this node need, which must not be deleted
+   */
+  public record Storage(
+      HomeStore store,
+      String journalPlugin,
+      OutputStore output,
+      Supplier<HistoryStore> history,
+      DiskSpaceMonitor diskSpace,
+      Supplier<Set<String>> pinnedBlobs) {
+    /** Returns the stores of the node's own home, with task output going to {@code output}. */
+    public static Storage of(
+        NodeStore node, OutputStore output, Supplier<Set<String>> pinnedBlobs) {
+      return new Storage(
+          node.home(),
+          "mosey.journal",
+          output,
+          node::reopenHistory,
+          node.directory().space(),
+          pinnedBlobs);
+    }
+  }
+
+  /**
+   * The requests that a home makes to other nodes.
+   *
+   * @param fetcher fetches images from other nodes
+   * @param remoteDependencies looks up the outcome of jobs at other homes
+   * @param results queries hosts for the completed result files of running tasks
+   */
+  public record Peers(
+      BlobSource fetcher, RemoteDependencies remoteDependencies, FinishedResults results) {}
+
+  /**
+   * The parameters of the home's state machine.
+   *
+   * @param limits the limits of the job records
+   * @param lease the lease timing rules
+   * @param safety the rules that prevent a task from running twice at once; normally {@link
+   *     SafetyRules#SAFE}
+   */
+  public record Rules(BooksLimits limits, LeaseRules lease, SafetyRules safety) {}
+
   /** Returns the name of this home. */
   public NodeName name() {
     return transport.self().node();
@@ -75,7 +102,7 @@ public record HomeDependencies(
 
   /** Returns the store for images, jars and environments. */
   public BlobStore blobs() {
-    return store.blobs();
+    return storage.store().blobs();
   }
 
   /** Reads the wall clock and the boot clock. */

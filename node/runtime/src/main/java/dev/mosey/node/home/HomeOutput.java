@@ -1,5 +1,6 @@
 package dev.mosey.node.home;
 
+import dev.mosey.node.config.BootClock;
 import dev.mosey.node.config.HomeSettings;
 import dev.mosey.node.home.output.DeferredReports;
 import dev.mosey.node.home.output.EarlyResults;
@@ -9,6 +10,8 @@ import dev.mosey.node.home.output.OutputStart;
 import dev.mosey.node.home.output.ResultFiles;
 import dev.mosey.node.home.output.SlurmOutputFiles;
 import dev.mosey.node.store.disk.StoreException;
+import dev.mosey.node.store.output.OutputStore;
+import dev.mosey.node.user.Users;
 import dev.mosey.policy.home.books.Books;
 import dev.mosey.policy.home.message.BooksCommand;
 import dev.mosey.policy.home.message.HomeEffect;
@@ -33,7 +36,8 @@ final class HomeOutput {
   private static final Logger LOG = LoggerFactory.getLogger(HomeOutput.class);
   private static final int CONCURRENT_COPIES = 4;
 
-  private final HomeDependencies dependencies;
+  private final OutputStore store;
+  private final BootClock bootClock;
   private final OutputReceiver outputReceiver;
   private final DeferredReports deferredReports;
   private final OutputCopies copies;
@@ -54,21 +58,18 @@ final class HomeOutput {
       HomeDependencies dependencies,
       Consumer<Set<ProcessId>> onStored,
       Consumer<Report> reportSink) {
-    this.dependencies = dependencies;
+    this.store = dependencies.storage().output();
+    this.bootClock = dependencies.bootClock();
+    HomeDependencies.Peers peers = dependencies.peers();
+    Users users = dependencies.users();
     HomeSettings settings = dependencies.settings();
-    this.copies =
-        new OutputCopies(dependencies.output(), dependencies.blobs(), dependencies.users());
-    this.slurmFiles = new SlurmOutputFiles(dependencies.output(), copies, dependencies.users());
+    this.copies = new OutputCopies(store, dependencies.blobs(), users);
+    this.slurmFiles = new SlurmOutputFiles(store, copies, users);
     this.earlyResults =
-        new EarlyResults(
-            dependencies.results(),
-            dependencies.fetcher(),
-            dependencies.blobs(),
-            dependencies.users(),
-            dependencies.bootClock());
+        new EarlyResults(peers.results(), peers.fetcher(), dependencies.blobs(), users, bootClock);
     this.outputReceiver =
         new OutputReceiver(
-            dependencies.output(),
+            store,
             dependencies.transport(),
             settings.outputPendingMax(),
             new OutputReceiver.Listener() {
@@ -85,9 +86,9 @@ final class HomeOutput {
             });
     ResultFiles files =
         new ResultFiles(
-            dependencies.fetcher(),
+            peers.fetcher(),
             dependencies.blobs(),
-            dependencies.bootClock(),
+            bootClock,
             settings.exitDeferralMax().toMillis(),
             () -> onStored.accept(Set.of()));
     this.deferredReports =
@@ -96,7 +97,7 @@ final class HomeOutput {
             files::state,
             settings.exitDeferralMax().toMillis(),
             reportSink);
-    this.copyExecutor = dependencies.users().newExecutor("copy-", CONCURRENT_COPIES);
+    this.copyExecutor = users.newExecutor("copy-", CONCURRENT_COPIES);
   }
 
   void start() {
@@ -111,7 +112,7 @@ final class HomeOutput {
 
   void onTaskStarted(OutputStart start) {
     if (start.keepsFullOutput()) {
-      dependencies.output().keepFullOutput(start.id());
+      store.keepFullOutput(start.id());
     }
     outputReceiver.onTaskStarted(
         start.id(), start.incarnation(), start.stdoutOffset(), start.stderrOffset());
@@ -133,12 +134,12 @@ final class HomeOutput {
 
   /** Passes the report on, or defers it if it refers to output that has not arrived. */
   void onReport(Report report) {
-    deferredReports.onReport(report, dependencies.bootClock().millis());
+    deferredReports.onReport(report, bootClock.millis());
   }
 
   /** Passes on the deferred reports that are now complete or have timed out. */
   void releaseReports() {
-    deferredReports.releaseDue(dependencies.bootClock().millis());
+    deferredReports.releaseDue(bootClock.millis());
   }
 
   void pollEarlyResults() {

@@ -101,7 +101,7 @@ final class StorageSweeper implements AutoCloseable {
       long freedBytes = 0;
       if (generation >= 0) {
         Set<String> retainedBlobs = new HashSet<>(references.blobs());
-        retainedBlobs.addAll(dependencies.pinnedBlobs().get());
+        retainedBlobs.addAll(dependencies.storage().pinnedBlobs().get());
         retainedBlobs.addAll(expireAndListResultBlobs());
         freedBytes = dependencies.blobs().sweep(retainedBlobs, generation);
       }
@@ -117,18 +117,18 @@ final class StorageSweeper implements AutoCloseable {
 
   private long deleteOutput(List<ProcessId> tasks) {
     if (!tasks.isEmpty()) {
-      dependencies.output().delete(tasks);
+      dependencies.storage().output().delete(tasks);
     }
-    return dependencies.output().compact();
+    return dependencies.storage().output().compact();
   }
 
   private List<ProcessId> selectOutputToEvict(LiveReferences references) {
-    OutputStore output = dependencies.output();
+    OutputStore output = dependencies.storage().output();
     List<ProcessId> oldestTasks = new ArrayList<>();
     if (output.bytes() < output.bytesMax() / 5 * 4) {
       return oldestTasks;
     }
-    HistoryStore history = dependencies.history().get();
+    HistoryStore history = dependencies.storage().history().get();
     long[] excessBytes = {output.bytes() - output.bytesMax() / 5 * 3};
     history.visitByEndTime(
         processId -> {
@@ -170,7 +170,7 @@ final class StorageSweeper implements AutoCloseable {
    * retention.
    */
   private Set<String> expireAndListResultBlobs() {
-    HistoryStore history = dependencies.history().get();
+    HistoryStore history = dependencies.storage().history().get();
     long cutoffMillis =
         dependencies.wallClock().millis() - dependencies.settings().fileRetention().toMillis();
     Set<String> retainedBlobs = new HashSet<>();
@@ -197,10 +197,11 @@ final class StorageSweeper implements AutoCloseable {
   }
 
   private List<ProcessId> findOrphanedOutput(LiveReferences references) {
-    JobHistory history = new JobHistory(dependencies.history().get(), dependencies.name());
+    JobHistory history =
+        new JobHistory(dependencies.storage().history().get(), dependencies.name());
     NodeName home = dependencies.name();
     List<ProcessId> tasks = new ArrayList<>();
-    for (ProcessId processId : dependencies.output().processes()) {
+    for (ProcessId processId : dependencies.storage().output().processes()) {
       if (processId.home().equals(home)
           && processId.job() <= references.newestJob()
           && !references.jobs().contains(processId.job())

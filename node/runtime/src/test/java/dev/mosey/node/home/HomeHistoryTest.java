@@ -140,7 +140,7 @@ class HomeHistoryTest {
             directory.resolve("data"),
             TestHome.SETTINGS,
             dependencies -> {
-              Supplier<HistoryStore> realHistory = dependencies.history();
+              Supplier<HistoryStore> realHistory = dependencies.storage().history();
               return TestSettings.withHistory(
                   dependencies,
                   () -> attempts.incrementAndGet() > 3 ? realHistory.get() : failingHistory);

@@ -41,27 +41,7 @@ class HomeStallTest {
   }
 
   private HomeDependencies withStallingOutput(HomeDependencies dependencies) {
-    return new HomeDependencies(
-        dependencies.transport(),
-        dependencies.store(),
-        dependencies.journalPlugin(),
-        dependencies.snapshotPlugin(),
-        withStallingSync(dependencies.output()),
-        dependencies.history(),
-        dependencies.diskSpace(),
-        dependencies.fetcher(),
-        dependencies.remoteDependencies(),
-        dependencies.results(),
-        dependencies.pinnedBlobs(),
-        dependencies.settings(),
-        dependencies.limits(),
-        dependencies.leaseRules(),
-        dependencies.rules(),
-        dependencies.effectHook(),
-        dependencies.wallClock(),
-        dependencies.bootClock(),
-        dependencies.onFatalError(),
-        dependencies.users());
+    return TestSettings.withOutput(dependencies, withStallingSync(dependencies.storage().output()));
   }
 
   private static ProcessId startJob(TestHome home, FakeHost host) {

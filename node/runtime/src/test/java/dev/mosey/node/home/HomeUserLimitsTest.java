@@ -22,27 +22,7 @@ class HomeUserLimitsTest {
   private final BlockingQueue<Home.Queue> queueUpdates = new LinkedBlockingQueue<>();
 
   private static HomeDependencies withUserLimit(HomeDependencies dependencies) {
-    return new HomeDependencies(
-        dependencies.transport(),
-        dependencies.store(),
-        dependencies.journalPlugin(),
-        dependencies.snapshotPlugin(),
-        dependencies.output(),
-        dependencies.history(),
-        dependencies.diskSpace(),
-        dependencies.fetcher(),
-        dependencies.remoteDependencies(),
-        dependencies.results(),
-        dependencies.pinnedBlobs(),
-        dependencies.settings(),
-        oneTaskPerUser(dependencies.limits()),
-        dependencies.leaseRules(),
-        dependencies.rules(),
-        dependencies.effectHook(),
-        dependencies.wallClock(),
-        dependencies.bootClock(),
-        dependencies.onFatalError(),
-        dependencies.users());
+    return TestSettings.withLimits(dependencies, oneTaskPerUser(dependencies.rules().limits()));
   }
 
   private static BooksLimits oneTaskPerUser(BooksLimits defaults) {

@@ -154,23 +154,22 @@ public final class TestHome implements AutoCloseable {
             }
           }
         },
-        store.home(),
-        "test.journal",
-        "mosey.snapshots",
-        store.output(),
-        store::reopenHistory,
-        store.directory().space(),
-        (sources, blob) ->
-            store.blobs().has(blob.sha256())
-                ? CompletableFuture.completedFuture(blob)
-                : CompletableFuture.failedFuture(new IllegalStateException("blob not found")),
-        job -> CompletableFuture.completedFuture(Optional.empty()),
-        (processId, user, after) -> CompletableFuture.completedFuture(Optional.empty()),
-        Set::of,
+        new HomeDependencies.Storage(
+            store.home(),
+            "test.journal",
+            store.output(),
+            store::reopenHistory,
+            store.directory().space(),
+            Set::of),
+        new HomeDependencies.Peers(
+            (sources, blob) ->
+                store.blobs().has(blob.sha256())
+                    ? CompletableFuture.completedFuture(blob)
+                    : CompletableFuture.failedFuture(new IllegalStateException("blob not found")),
+            job -> CompletableFuture.completedFuture(Optional.empty()),
+            (processId, user, after) -> CompletableFuture.completedFuture(Optional.empty())),
         settings,
-        BooksLimits.DEFAULTS,
-        LeaseRules.DEFAULTS,
-        SafetyRules.SAFE,
+        new HomeDependencies.Rules(BooksLimits.DEFAULTS, LeaseRules.DEFAULTS, SafetyRules.SAFE),
         effect -> {},
         InstantSource.system(),
         () -> clock.getAsLong() + skewMillis.get(),

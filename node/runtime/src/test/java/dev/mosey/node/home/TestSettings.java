@@ -1,11 +1,16 @@
 package dev.mosey.node.home;
 
 import dev.mosey.node.config.HomeSettings;
+import dev.mosey.node.home.HomeDependencies.Peers;
+import dev.mosey.node.home.HomeDependencies.Rules;
+import dev.mosey.node.home.HomeDependencies.Storage;
 import dev.mosey.node.home.output.FinishedResults;
 import dev.mosey.node.store.HomeStore;
+import dev.mosey.node.store.output.OutputStore;
 import dev.mosey.node.store.table.HistoryStore;
 import dev.mosey.node.stream.BlobSource;
 import dev.mosey.node.user.Users;
+import dev.mosey.policy.home.books.BooksLimits;
 import java.time.Duration;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
@@ -18,41 +23,45 @@ public record TestSettings(HomeSettings base) {
 
   static HomeDependencies withHistory(
       HomeDependencies dependencies, Supplier<HistoryStore> history) {
-    return copy(
-        dependencies,
-        dependencies.store(),
-        history,
-        dependencies.fetcher(),
-        dependencies.remoteDependencies());
+    Storage storage = dependencies.storage();
+    return withStores(dependencies, storage.store(), storage.output(), history);
+  }
+
+  static HomeDependencies withOutput(HomeDependencies dependencies, OutputStore output) {
+    Storage storage = dependencies.storage();
+    return withStores(dependencies, storage.store(), output, storage.history());
   }
 
   public static HomeDependencies withFetcher(HomeDependencies dependencies, BlobSource fetcher) {
-    return copy(
-        dependencies,
-        dependencies.store(),
-        dependencies.history(),
-        fetcher,
-        dependencies.remoteDependencies());
+    Peers peers = dependencies.peers();
+    return withPeers(dependencies, new Peers(fetcher, peers.remoteDependencies(), peers.results()));
   }
 
   static HomeDependencies withRemoteDependencies(
       HomeDependencies dependencies, RemoteDependencies remoteDependencies) {
+    Peers peers = dependencies.peers();
+    return withPeers(dependencies, new Peers(peers.fetcher(), remoteDependencies, peers.results()));
+  }
+
+  public static HomeDependencies withResults(
+      HomeDependencies dependencies, FinishedResults results) {
+    Peers peers = dependencies.peers();
+    return withPeers(dependencies, new Peers(peers.fetcher(), peers.remoteDependencies(), results));
+  }
+
+  static HomeDependencies withLimits(HomeDependencies dependencies, BooksLimits limits) {
+    Rules rules = dependencies.rules();
     return copy(
         dependencies,
-        dependencies.store(),
-        dependencies.history(),
-        dependencies.fetcher(),
-        remoteDependencies);
+        dependencies.storage(),
+        dependencies.peers(),
+        new Rules(limits, rules.lease(), rules.safety()),
+        dependencies.users());
   }
 
   static HomeDependencies withUsers(HomeDependencies dependencies, Users users) {
     return copy(
-        dependencies,
-        dependencies.store(),
-        dependencies.history(),
-        dependencies.fetcher(),
-        dependencies.remoteDependencies(),
-        users);
+        dependencies, dependencies.storage(), dependencies.peers(), dependencies.rules(), users);
   }
 
   /**
@@ -60,7 +69,8 @@ public record TestSettings(HomeSettings base) {
    * its epoch.
    */
   static HomeDependencies withRestoredStore(HomeDependencies dependencies, Runnable onEpochRaised) {
-    HomeStore store = dependencies.store();
+    Storage storage = dependencies.storage();
+    HomeStore store = storage.store();
     HomeStore restoredStore =
         new HomeStore(
             store.name(),
@@ -74,71 +84,35 @@ public record TestSettings(HomeSettings base) {
             store.blobs(),
             store.guestBlobs(),
             store.settings());
+    return withStores(dependencies, restoredStore, storage.output(), storage.history());
+  }
+
+  private static HomeDependencies withStores(
+      HomeDependencies dependencies,
+      HomeStore store,
+      OutputStore output,
+      Supplier<HistoryStore> history) {
+    Storage old = dependencies.storage();
+    Storage storage =
+        new Storage(
+            store, old.journalPlugin(), output, history, old.diskSpace(), old.pinnedBlobs());
     return copy(
-        dependencies,
-        restoredStore,
-        dependencies.history(),
-        dependencies.fetcher(),
-        dependencies.remoteDependencies());
+        dependencies, storage, dependencies.peers(), dependencies.rules(), dependencies.users());
   }
 
-  public static HomeDependencies withResults(
-      HomeDependencies dependencies, FinishedResults results) {
-    return new HomeDependencies(
-        dependencies.transport(),
-        dependencies.store(),
-        dependencies.journalPlugin(),
-        dependencies.snapshotPlugin(),
-        dependencies.output(),
-        dependencies.history(),
-        dependencies.diskSpace(),
-        dependencies.fetcher(),
-        dependencies.remoteDependencies(),
-        results,
-        dependencies.pinnedBlobs(),
-        dependencies.settings(),
-        dependencies.limits(),
-        dependencies.leaseRules(),
-        dependencies.rules(),
-        dependencies.effectHook(),
-        dependencies.wallClock(),
-        dependencies.bootClock(),
-        dependencies.onFatalError(),
-        dependencies.users());
+  private static HomeDependencies withPeers(HomeDependencies dependencies, Peers peers) {
+    return copy(
+        dependencies, dependencies.storage(), peers, dependencies.rules(), dependencies.users());
   }
 
   private static HomeDependencies copy(
-      HomeDependencies dependencies,
-      HomeStore store,
-      Supplier<HistoryStore> history,
-      BlobSource fetcher,
-      RemoteDependencies remoteDependencies) {
-    return copy(dependencies, store, history, fetcher, remoteDependencies, dependencies.users());
-  }
-
-  private static HomeDependencies copy(
-      HomeDependencies dependencies,
-      HomeStore store,
-      Supplier<HistoryStore> history,
-      BlobSource fetcher,
-      RemoteDependencies remoteDependencies,
-      Users users) {
+      HomeDependencies dependencies, Storage storage, Peers peers, Rules rules, Users users) {
     return new HomeDependencies(
         dependencies.transport(),
-        store,
-        dependencies.journalPlugin(),
-        dependencies.snapshotPlugin(),
-        dependencies.output(),
-        history,
-        dependencies.diskSpace(),
-        fetcher,
-        remoteDependencies,
-        dependencies.results(),
-        dependencies.pinnedBlobs(),
+        storage,
+        peers,
         dependencies.settings(),
-        dependencies.limits(),
-        dependencies.leaseRules(),
-        dependencies.rules(),
+        rules,
         dependencies.effectHook(),
         dependencies.wallClock(),
         dependencies.bootClock(),

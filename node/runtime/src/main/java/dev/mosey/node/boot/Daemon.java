@@ -77,10 +77,30 @@ final class Daemon {
   private final CompletableFuture<Void> stopRequested = new CompletableFuture<>();
   private final Set<Reason> reportedJoinBlockers = new HashSet<>();
   private RunNote runNote;
-  private boolean restartRequested;
-  private String successorHost;
-  private HostHandoverState handoverState;
-  private Optional<String> forwardedSignal = Optional.empty();
+
+  /** Null until the main thread has accepted a restart request. */
+  private Successor plannedSuccessor;
+
+  /**
+   * The daemon that is to replace this one in the same process.
+   *
+   * @param host the new advertised address, or null if it is unchanged
+   * @param handoverState the running tasks that the successor adopts, or null
+   * @param inheritsStop true if a stop request has been forwarded to the successor
+   */
+  record Successor(String host, HostHandoverState handoverState, boolean inheritsStop) {
+    static Successor at(String host) {
+      return new Successor(host, /* handoverState= */ null, /* inheritsStop= */ false);
+    }
+
+    Successor withHandoverState(HostHandoverState state) {
+      return new Successor(host, state, inheritsStop);
+    }
+
+    Successor withInheritedStop() {
+      return new Successor(host, handoverState, /* inheritsStop= */ true);
+    }
+  }
 
   /** An event handled by the main thread. */
   private sealed interface Event {
@@ -156,11 +176,7 @@ final class Daemon {
         cryptoInstalled.join();
         return runNode(key, store, keeper, self, keeper.wasAdopted() ? inheritedState : null);
       } finally {
-        if (handoverState != null) {
-          forwardedSignal = pendingStopSignal();
-          DaemonHandover.write(
-              handoverFile, new DaemonHandover.State(handoverState, forwardedSignal.orElse(null)));
-        }
+        writeHandover(handoverFile);
       }
     } catch (StoreException e) {
       throw new DaemonException(DaemonException.REFUSED, e.getMessage(), e.hint());
@@ -169,26 +185,32 @@ final class Daemon {
     } finally {
       // On a restart the run file stays until the successor replaces it, so that tools wait for the
       // successor.
-      if (runNote != null && !shouldRestart()) {
+      if (runNote != null && successor().isEmpty()) {
         runNote.remove(keyDirectory);
       }
     }
   }
 
-  /** True if, after this daemon has stopped, a successor should be started in the same process. */
-  boolean shouldRestart() {
+  /** Returns the daemon to start after this one has stopped, if any. */
+  Optional<Successor> successor() {
     // A pending stop that was not forwarded to the successor cancels the restart.
-    return restartRequested && (forwardedSignal.isPresent() || pendingStopSignal().isEmpty());
+    return Optional.ofNullable(plannedSuccessor)
+        .filter(successor -> successor.inheritsStop() || !hasPendingStop());
   }
 
-  /** Returns the successor's advertised address, or null if it is unchanged. */
-  String successorHost() {
-    return successorHost;
-  }
-
-  /** Returns the state to hand over to the successor, or null. */
-  HostHandoverState handoverState() {
-    return handoverState;
+  /**
+   * If tasks were handed over, passes their state and any pending stop request to the successor.
+   */
+  private void writeHandover(AtomicFile file) {
+    if (plannedSuccessor == null || plannedSuccessor.handoverState() == null) {
+      return;
+    }
+    Optional<String> stopSignal = pendingStopSignal();
+    if (stopSignal.isPresent()) {
+      plannedSuccessor = plannedSuccessor.withInheritedStop();
+    }
+    DaemonHandover.write(
+        file, new DaemonHandover.State(plannedSuccessor.handoverState(), stopSignal.orElse(null)));
   }
 
   private int runNode(
@@ -224,7 +246,7 @@ final class Daemon {
       ClusterLifecycle.LocalEndpoints endpoints = node.localEndpoints();
       cluster.start(endpoints);
       int exitStatus = runEventLoop(node, cluster, endpoints);
-      if (!restartRequested) {
+      if (plannedSuccessor == null) {
         deputies.stop();
       }
       return exitStatus;
@@ -302,7 +324,7 @@ final class Daemon {
   private int abortStartup() {
     for (Event event : events) {
       if (event instanceof Event.Restart) {
-        restartRequested = true;
+        plannedSuccessor = Successor.at(/* host= */ null);
         return 0;
       }
       if (event instanceof Event.FatalError error) {
@@ -354,11 +376,11 @@ final class Daemon {
         case Event.FatalError error -> throw fatalException(error.reason());
         case Event.Restart restart -> {
           LOG.info("event=restarting");
-          restartRequested = true;
-          successorHost = restart.host();
-          handoverState =
+          plannedSuccessor = Successor.at(restart.host());
+          HostHandoverState handoverState =
               node.handOver(
                   settings.shutdown().handoverTimeout(), settings.shutdown().takeoverTimeout());
+          plannedSuccessor = plannedSuccessor.withHandoverState(handoverState);
           if (handoverState == null) {
             node.drain(settings.shutdown().interruptTimeout(), this::hasPendingStop);
           }

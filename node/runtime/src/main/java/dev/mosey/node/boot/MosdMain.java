@@ -41,11 +41,13 @@ public final class MosdMain {
   public static void main(String[] args) {
     List<Daemon> daemonHolder = new ArrayList<>(1);
     int exitStatus = run(args, System.getenv(), System.out, System.err, daemonHolder::add);
-    if (exitStatus == 0 && !daemonHolder.isEmpty() && daemonHolder.getFirst().shouldRestart()) {
+    Optional<Daemon.Successor> successor =
+        daemonHolder.stream().findFirst().flatMap(Daemon::successor);
+    if (exitStatus == 0 && successor.isPresent()) {
       try {
         DaemonHandover.exec(
-            DaemonHandover.successorCommand(List.of(args), daemonHolder.getFirst().successorHost()),
-            daemonHolder.getFirst().handoverState());
+            DaemonHandover.successorCommand(List.of(args), successor.get().host()),
+            successor.get().handoverState());
       } catch (DaemonException | IllegalStateException e) {
         printError(
             System.err, e.getMessage(), "start the node again; its running tasks were terminated");

@@ -23,7 +23,6 @@ import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.Reason;
 import dev.mosey.protocol.key.KeyDirectory;
-import dev.mosey.protocol.key.RunNote;
 import dev.mosey.protocol.text.FileTrouble;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -35,10 +34,7 @@ import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.HashSet;
-import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
@@ -70,13 +66,10 @@ final class Daemon {
   private final Path restoreFrom;
   private final Optional<NodeName> deputyBy;
   private final Function<String, Optional<ConfigProblems>> restartValidator;
-  private final PrintStream out;
-  private final PrintStream err;
+  private final ReadyAnnouncer announcer;
   private final KeyDirectory keyDirectory;
   private final BlockingQueue<Event> events = new LinkedBlockingQueue<>();
   private final CompletableFuture<Void> stopRequested = new CompletableFuture<>();
-  private final Set<Reason> reportedJoinBlockers = new HashSet<>();
-  private RunNote runNote;
 
   /** Null until the main thread has accepted a restart request. */
   private Successor plannedSuccessor;
@@ -143,9 +136,8 @@ final class Daemon {
     this.restoreFrom = restoreFrom;
     this.deputyBy = Optional.ofNullable(deputyBy).map(NodeName::of);
     this.restartValidator = restartValidator;
-    this.out = out;
-    this.err = err;
     this.keyDirectory = new KeyDirectory(settings.keyDirectory());
+    this.announcer = new ReadyAnnouncer(settings.name(), keyDirectory, out, err);
   }
 
   /**
@@ -185,8 +177,8 @@ final class Daemon {
     } finally {
       // On a restart the run file stays until the successor replaces it, so that tools wait for the
       // successor.
-      if (runNote != null && successor().isEmpty()) {
-        runNote.remove(keyDirectory);
+      if (successor().isEmpty()) {
+        announcer.removeRunFile();
       }
     }
   }
@@ -364,7 +356,7 @@ final class Daemon {
       switch (takeEvent()) {
         case Event.MembershipChanged change -> {
           node.onMembershipChanged(change.view());
-          announceReady(change.view(), endpoints.httpUrl(), node.localHttpUrl());
+          announcer.onMembershipChanged(change.view(), endpoints.httpUrl(), node.localHttpUrl());
         }
         case Event.JoinRefused refusal -> {
           cluster.leave(Duration.ZERO);
@@ -408,48 +400,6 @@ final class Daemon {
         .filter(Event.Stop.class::isInstance)
         .map(stop -> ((Event.Stop) stop).signal())
         .findFirst();
-  }
-
-  private void announceReady(MembershipView view, String httpUrl, String localUrl) {
-    if (runNote != null) {
-      return;
-    }
-    if (!view.member()) {
-      reportJoinBlockers(view.connectivityProblems());
-      return;
-    }
-    runNote = RunNote.ofThisProcess(settings.name().value(), httpUrl, localUrl);
-    try {
-      runNote.leave(keyDirectory);
-    } catch (IOException e) {
-      LOG.warn("event=no-run-note: commands need --node to find this node", e);
-    }
-    int size = view.members().size();
-    out.println("mosd: " + settings.name() + " is up in a cluster of " + size + ", " + httpUrl);
-    out.flush();
-  }
-
-  /**
-   * Reports each obstacle once. The tool that started this daemon reads the {@code cause:} line, so
-   * all lines are written at once.
-   */
-  private void reportJoinBlockers(List<Reason> reasons) {
-    for (Reason reason : reasons) {
-      if (reportedJoinBlockers.add(reason)) {
-        String hint = JoinReasons.hint(reason.cause());
-        err.print(
-            "mosd: "
-                + settings.name()
-                + " has not joined its cluster: "
-                + reason.text()
-                + "\n"
-                + (hint == null ? "" : "hint: if this is the right cluster, " + hint + "\n")
-                + "cause: "
-                + reason.cause().word()
-                + "\n");
-        err.flush();
-      }
-    }
   }
 
   private void onSignal(String signal) {

@@ -58,7 +58,7 @@ final class ArgumentFiles {
           DaemonException.USAGE, e.what(file.toString()), e.hint(file.toString(), null));
     } catch (IOException e) {
       throw new DaemonException(
-          DaemonException.USAGE, "cannot read " + file + ": " + FileTrouble.why(e), null);
+          DaemonException.USAGE, "cannot read " + file + ": " + FileTrouble.why(e));
     }
   }
 }

@@ -96,7 +96,7 @@ public final class CheckConfMain {
       String hint = "see 'mos_checkconf --help'";
       return checker.reportUsageError(e.getMessage(), Objects.requireNonNullElse(e.hint(), hint));
     } catch (IllegalArgumentException e) {
-      return checker.reportUsageError(e.getMessage(), null);
+      return checker.reportUsageError(e.getMessage(), /* hint= */ null);
     }
   }
 

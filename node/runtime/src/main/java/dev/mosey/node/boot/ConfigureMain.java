@@ -99,7 +99,7 @@ public final class ConfigureMain {
           Files.deleteIfExists(tempFile);
         }
       } catch (ConfigException e) {
-        addErrorIfFirst(problems, file + ": " + e.getMessage(), null);
+        addErrorIfFirst(problems, file + ": " + e.getMessage(), /* hint= */ null);
       } catch (IllegalArgumentException e) {
         addErrorIfFirst(problems, file + ": " + e.getMessage(), "edit the file manually");
       } catch (NotText e) {

@@ -7,6 +7,7 @@ import dev.mosey.node.cluster.MemberFile;
 import dev.mosey.node.cluster.MembershipView;
 import dev.mosey.node.config.ConfigProblems;
 import dev.mosey.node.config.NodeSettings;
+import dev.mosey.node.gateway.nodes.DaemonControl;
 import dev.mosey.node.host.workload.HostHandoverState;
 import dev.mosey.node.host.workload.HostSettings;
 import dev.mosey.node.keeper.Keeper;
@@ -14,6 +15,7 @@ import dev.mosey.node.keeper.KeeperException;
 import dev.mosey.node.keeper.Keepers;
 import dev.mosey.node.keeper.OrphanSweep;
 import dev.mosey.node.keeper.WorkloadCgroups;
+import dev.mosey.node.store.Backup;
 import dev.mosey.node.store.NodeStore;
 import dev.mosey.node.store.disk.AtomicFile;
 import dev.mosey.node.store.disk.StoreException;
@@ -157,7 +159,7 @@ final class Daemon {
       String fence = store.directory().fenceId();
       AtomicFile handoverFile = store.directory().file("succession");
       DaemonHandover.State inherited =
-          DaemonHandover.consume(handoverFile).orElse(new DaemonHandover.State(null, null));
+          DaemonHandover.consume(handoverFile).orElse(DaemonHandover.State.NONE);
       HostHandoverState inheritedState = inherited.over();
       try (RestartingKeeper keeper =
           startKeeper(fence, inheritedState, store.directory().isNew())) {
@@ -173,7 +175,7 @@ final class Daemon {
     } catch (StoreException e) {
       throw new DaemonException(DaemonException.REFUSED, e.getMessage(), e.hint());
     } catch (KeeperException e) {
-      throw new DaemonException(DaemonException.REFUSED, e.getMessage(), null);
+      throw new DaemonException(DaemonException.REFUSED, e.getMessage());
     } finally {
       // On a restart the run file stays until the successor replaces it, so that tools wait for the
       // successor.
@@ -228,8 +230,19 @@ final class Daemon {
     try {
       node =
           Node.start(
-              nodeDependencies(
-                  key, store, keeper, transport, cluster, self, deputies, inheritedState));
+              new Node.Dependencies(
+                  settings,
+                  key,
+                  store,
+                  keeper,
+                  transport,
+                  cluster,
+                  self,
+                  reason -> onFatalError(store, reason),
+                  stopRequested,
+                  control(store, deputies),
+                  inheritedState,
+                  deputyBy.isPresent()));
     } catch (CancellationException e) {
       deputies.close();
       return abortStartup();
@@ -254,35 +267,18 @@ final class Daemon {
     }
   }
 
-  private Node.Dependencies nodeDependencies(
-      ClusterKey key,
-      NodeStore store,
-      Keeper keeper,
-      ClusterTransport transport,
-      ClusterLifecycle cluster,
-      HostId self,
-      StandbyHomes deputies,
-      HostHandoverState inheritedState) {
-    return new Node.Dependencies(
-        settings,
-        key,
-        store,
-        keeper,
-        transport,
-        cluster,
-        self,
-        reason -> onFatalError(store, reason),
-        stopRequested,
-        drainTimeout ->
-            requestStop(
-                new Event.Stop(
-                    "shutdown",
-                    drainTimeout == null ? settings.shutdown().drainTimeout() : drainTimeout)),
+  private DaemonControl control(NodeStore store, StandbyHomes deputies) {
+    return new DaemonControl(
+        this::onShutdownRequest,
         host -> events.add(new Event.Restart(host)),
         restartValidator,
-        deputies::adopt,
-        inheritedState,
-        deputyBy.isPresent());
+        directory -> Backup.create(store, directory),
+        deputies::adopt);
+  }
+
+  private void onShutdownRequest(Duration drainTimeout) {
+    Duration timeout = drainTimeout == null ? settings.shutdown().drainTimeout() : drainTimeout;
+    requestStop(new Event.Stop("shutdown", timeout));
   }
 
   /**
@@ -293,7 +289,7 @@ final class Daemon {
   private void onFatalError(NodeStore store, String reason) {
     if (store.books().isTakenOver() && deputyBy.isEmpty()) {
       LOG.warn("event=books-taken why=\"{}\": restarting the node", reason);
-      requestStop(new Event.Restart(null));
+      requestStop(new Event.Restart(/* host= */ null));
     } else {
       requestStop(new Event.FatalError(reason));
     }
@@ -305,7 +301,7 @@ final class Daemon {
    */
   private Event joinRefusedEvent(NodeStore store, Reason reason) {
     return deputyBy.isEmpty() && !store.books().holdsWriterLease()
-        ? new Event.Restart(null)
+        ? new Event.Restart(/* host= */ null)
         : new Event.JoinRefused(reason);
   }
 
@@ -474,7 +470,7 @@ final class Daemon {
     try {
       return StoreSettings.from(settings.effectiveConfig());
     } catch (IllegalArgumentException e) {
-      throw new DaemonException(DaemonException.USAGE, e.getMessage(), null);
+      throw new DaemonException(DaemonException.USAGE, e.getMessage());
     }
   }
 
@@ -521,6 +517,6 @@ final class Daemon {
     if (!isNewDirectory) {
       killOrphans(fence);
     }
-    return new RestartingKeeper(null, starter, onKeeperLost, cgroups);
+    return new RestartingKeeper(/* adopter= */ null, starter, onKeeperLost, cgroups);
   }
 }

@@ -16,6 +16,10 @@ final class DaemonException extends RuntimeException {
   private final String hint;
   private final int exitStatus;
 
+  DaemonException(int exitStatus, String message) {
+    this(exitStatus, message, /* hint= */ null);
+  }
+
   DaemonException(int exitStatus, String message, String hint) {
     super(message);
     this.exitStatus = exitStatus;

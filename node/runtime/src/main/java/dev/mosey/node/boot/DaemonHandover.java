@@ -50,7 +50,10 @@ final class DaemonHandover {
    * @param stop the stop signal that arrived during the handover and that the successor must
    *     handle, or null
    */
-  record State(HostHandoverState over, String stop) {}
+  record State(HostHandoverState over, String stop) {
+    /** The state of a daemon that has no predecessor. */
+    static final State NONE = new State(/* over= */ null, /* stop= */ null);
+  }
 
   static void write(AtomicFile file, State state) {
     HandoverFile content = new HandoverFile(ProcessHandle.current().pid(), startTicks(), state);

@@ -45,7 +45,7 @@ final class HttpPort {
           ? new Urls("http://" + authority, "http://" + authority)
           : new Urls(
               "https://" + authority,
-              "http://" + LOOPBACK + ":" + bind(gateway, LOOPBACK, 0, null));
+              "http://" + LOOPBACK + ":" + bind(gateway, LOOPBACK, /* port= */ 0, /* tls= */ null));
     } catch (CompletionException e) {
       throw new DaemonException(
           DaemonException.REFUSED,

@@ -94,7 +94,7 @@ public final class MosdMain {
       printError(err, e.getMessage(), e.hint());
       return e.exitStatus();
     } catch (IllegalArgumentException e) {
-      printError(err, e.getMessage(), null);
+      printError(err, e.getMessage(), /* hint= */ null);
       return DaemonException.USAGE;
     } catch (RuntimeException e) {
       LoggerFactory.getLogger(MosdMain.class).error("event=fault", e);
@@ -130,7 +130,7 @@ public final class MosdMain {
           .users()
           .check(problems);
     } catch (IllegalArgumentException e) {
-      problems.addError(e.getMessage(), null);
+      problems.addError(e.getMessage(), /* hint= */ null);
     }
     return Optional.of(problems);
   }

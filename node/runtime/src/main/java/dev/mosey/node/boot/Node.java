@@ -9,7 +9,6 @@ import dev.mosey.node.cluster.PekkoConfig;
 import dev.mosey.node.cluster.Recipients;
 import dev.mosey.node.cluster.Transport;
 import dev.mosey.node.config.BootClock;
-import dev.mosey.node.config.ConfigProblems;
 import dev.mosey.node.config.MultiUserSettings;
 import dev.mosey.node.config.NetworkSettings;
 import dev.mosey.node.config.NodeSettings;
@@ -42,7 +41,6 @@ import dev.mosey.node.schedule.MoveLedger;
 import dev.mosey.node.schedule.NodeModeFile;
 import dev.mosey.node.schedule.Scheduler;
 import dev.mosey.node.schedule.SchedulerDependencies;
-import dev.mosey.node.store.Backup;
 import dev.mosey.node.store.NodeStore;
 import dev.mosey.node.store.disk.DataDirectory;
 import dev.mosey.node.store.journal.StoreSetup;
@@ -76,7 +74,6 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.BootstrapSetup;
 import org.apache.pekko.actor.setup.ActorSystemSetup;
@@ -123,14 +120,16 @@ final class Node {
   private final Optional<LocalLogin> login;
   private final BooksId booksId;
   private MembershipView lastMembership;
-  private boolean joined;
-  private volatile boolean shuttingDown;
+  private boolean hasJoined;
+
+  /** True once the actors are expected to stop. After a fatal error, no drain precedes this. */
+  private volatile boolean isShuttingDown;
 
   /**
    * True once a drain or handover has begun. Owner activity is then ignored, so that it cannot
    * reopen the node to guests.
    */
-  private volatile boolean leaving;
+  private volatile boolean isLeaving;
 
   /**
    * The services and callbacks that a node needs.
@@ -139,12 +138,7 @@ final class Node {
    * @param self this node's name and session
    * @param onFatalError receives a one-line message when the node must exit
    * @param stopRequested completes when the daemon is asked to stop or has failed
-   * @param shutDown stops the daemon cleanly, with the given drain timeout or, if null, the
-   *     configured one
-   * @param restart restarts the daemon in place, with a new advertised address unless null
-   * @param restartValidator predicts the configuration problems of a restarted daemon; see {@link
-   *     DaemonControl}
-   * @param adoption opens the job records on a lost node's disk that was moved to this machine
+   * @param control the operations on the daemon that the HTTP API offers
    * @param inheritedState the state handed over by the previous daemon, or null
    * @param deputy true if this node stands in for an unreachable home under that home's name. A
    *     deputy runs no tasks and must not report on behalf of the host of that name
@@ -159,10 +153,7 @@ final class Node {
       HostId self,
       Consumer<String> onFatalError,
       CompletableFuture<?> stopRequested,
-      Consumer<Duration> shutDown,
-      Consumer<String> restart,
-      Function<String, Optional<ConfigProblems>> restartValidator,
-      DaemonControl.Adoption adoption,
+      DaemonControl control,
       HostHandoverState inheritedState,
       boolean deputy) {}
 
@@ -176,7 +167,8 @@ final class Node {
             dependencies.deputy() ? null : dependencies.store().directory().path());
     this.transport = FaultInjectingTransport.wrapIfEnabled(dependencies.transport(), unsafe);
     this.crashInjector = new CrashInjector(unsafe.haltAt(), unsafe.haltCount());
-    this.lastMembership = new MembershipView(dependencies.self().node(), false, Map.of());
+    this.lastMembership =
+        new MembershipView(dependencies.self().node(), /* member= */ false, Map.of());
     this.events =
         new Events(
             dependencies.self(),
@@ -211,13 +203,13 @@ final class Node {
     this.files = createFileService();
     this.host = spawn(ProcessHost.create(hostDependencies()), "host");
     this.home = spawn(Home.create(homeDependencies()), "home");
-    home.tell(new Home.Joined(false));
+    home.tell(new Home.Joined(/* hasJoined= */ false));
     this.scheduler = spawn(Scheduler.create(schedulerDependencies()), "scheduler");
     this.loadMonitor = spawn(LoadMonitor.create(loadMonitorDependencies()), "loads");
     loadMonitorFuture.complete(loadMonitor);
     startUserActivityMonitor();
     spawn(
-        ActorWatchdog.create(essentialActors(), () -> shuttingDown, dependencies.onFatalError()),
+        ActorWatchdog.create(essentialActors(), () -> isShuttingDown, dependencies.onFatalError()),
         "vitals");
     this.gateway = createGateway();
     jobFiles.complete(gateway.jobFiles());
@@ -471,7 +463,7 @@ final class Node {
             .toCompletableFuture();
     CompletableFuture.anyOf(openFuture, dependencies.stopRequested()).join();
     if (!openFuture.isDone()) {
-      shuttingDown = true;
+      isShuttingDown = true;
       system.terminate();
       throw new CancellationException("the start was cancelled before the job records were open");
     }
@@ -501,9 +493,9 @@ final class Node {
 
   /** Forwards a membership change to the local actors. */
   void onMembershipChanged(MembershipView view) {
-    if (view.member() && !joined) {
-      joined = true;
-      home.tell(new Home.Joined(true));
+    if (view.member() && !hasJoined) {
+      hasJoined = true;
+      home.tell(new Home.Joined(/* hasJoined= */ true));
     }
     placementGate.onMembershipChanged(view.member());
     boolean unchanged =
@@ -523,7 +515,7 @@ final class Node {
   }
 
   private void onUserActivity(long idleMillis) {
-    if (!leaving) {
+    if (!isLeaving) {
       scheduler.tell(new Scheduler.IdleTimeSampled(idleMillis));
     }
   }
@@ -535,7 +527,7 @@ final class Node {
    * @param shouldAbort returns true to stop waiting immediately
    */
   void drain(Duration timeout, BooleanSupplier shouldAbort) {
-    leaving = true;
+    isLeaving = true;
     host.tell(new ProcessHost.ModeChanged(Mode.DRAINING));
     loadMonitor.tell(new LoadMonitor.ModeChanged(Mode.DRAINING));
     long deadlineNanos = System.nanoTime() + timeout.toNanos();
@@ -568,7 +560,7 @@ final class Node {
    * @return the state for the successor, or null if the handover is not possible
    */
   HostHandoverState handOver(Duration prepareTimeout, Duration successorTimeout) {
-    leaving = true;
+    isLeaving = true;
     loadMonitor.tell(new LoadMonitor.ModeChanged(Mode.DRAINING));
     try {
       ProcessHost.HandoverResult result =
@@ -591,7 +583,7 @@ final class Node {
 
   /** Closes the job records cleanly and stops the actors. */
   void stop() {
-    shuttingDown = true;
+    isShuttingDown = true;
     login.ifPresent(LocalLogin::close);
     ShutdownWaiter.waitFor(
         "closing the job records",
@@ -633,12 +625,7 @@ final class Node {
             HttpPort.hostNames(dependencies.settings().network()),
             dependencies.settings().gateway(),
             Clock.systemUTC(),
-            new DaemonControl(
-                dependencies.shutDown(),
-                dependencies.restart(),
-                dependencies.restartValidator(),
-                directory -> Backup.create(dependencies.store(), directory),
-                dependencies.adoption()),
+            dependencies.control(),
             new LinkProbe(
                 dependencies.store().home().guestBlobs(),
                 fetcher,

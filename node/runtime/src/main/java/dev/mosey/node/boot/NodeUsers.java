@@ -45,7 +45,7 @@ final class NodeUsers {
         checkSearchable(Keepers.nativeDirectory());
       }
     } catch (IOException e) {
-      throw usageError(e.toString(), null);
+      throw usageError(e.toString(), /* hint= */ null);
     }
     return users;
   }

@@ -245,7 +245,7 @@ final class StandbyHomes implements AutoCloseable {
       awaitUp(home, deputy);
       return home;
     } catch (IOException e) {
-      throw refusal("cannot start a daemon for " + home + ": " + e.getMessage(), null);
+      throw refusal("cannot start a daemon for " + home + ": " + e.getMessage(), /* hint= */ null);
     }
   }
 

@@ -70,7 +70,7 @@ final class CommandBatch {
       effects.addAll(new HostObservations(books, links, now).record(report));
       reportingNodes.add(report.host().node());
     }
-    Decision decision = books.decide(command, links, now);
+    Decision decision = new HomeCommands(books, links, now).decide(command);
     replies.add(decision.reply());
     decision.events().forEach(this::apply);
     if (!(decision.reply() instanceof BooksReply.Refused)) {

@@ -19,7 +19,7 @@ import java.util.List;
  * task, then repeats the order until the host has checkpointed and released the task. A thaw lets
  * the task be placed from the queue again.
  */
-public final class FreezeOrders {
+final class FreezeOrders {
 
   private final Books books;
   private final ClockReading now;
@@ -29,18 +29,13 @@ public final class FreezeOrders {
     this.now = now;
   }
 
-  /** True if a user has requested a freeze, whether or not it has completed. */
-  public static boolean isFreezeRequested(TaskState task) {
-    return task.frozen() == FrozenBy.HAND;
-  }
-
   /**
    * Returns the initiator of the freeze for a task that has left its host, or null if the task is
    * not frozen.
    */
   static FrozenBy frozenBy(TaskState task, FrozenBy reportedInitiator) {
     // The user may have thawed the task in the meantime.
-    return reportedInitiator == FrozenBy.HAND && !isFreezeRequested(task)
+    return reportedInitiator == FrozenBy.HAND && !task.hasFreezeRequest()
         ? null
         : reportedInitiator;
   }
@@ -56,8 +51,8 @@ public final class FreezeOrders {
     int alreadyRequested = 0;
     for (TaskState task : selectTasks(job, tasks)) {
       boolean canFreeze = task.isPlaced() && !task.cancelled() || isFrozen(task);
-      alreadyRequested += isFreezeRequested(task) ? 1 : 0;
-      if (canFreeze && !isFreezeRequested(task)) {
+      alreadyRequested += task.hasFreezeRequest() ? 1 : 0;
+      if (canFreeze && !task.hasFreezeRequest()) {
         tasksToFreeze.add(task.position());
       }
     }

@@ -32,7 +32,7 @@ import java.util.function.Predicate;
  * Computes the events and the reply for a command. Reads the job records and the host state without
  * changing them.
  */
-public final class HomeCommands {
+final class HomeCommands {
   /** How long a task keeps an image that only an absent machine could restore. */
   static final long SUITABLE_HOST_TIMEOUT_MILLIS = 3_600_000;
 
@@ -40,15 +40,17 @@ public final class HomeCommands {
   private final HomeLinks links;
   private final ClockReading now;
 
-  /** Creates a decider that evaluates commands at the given time. */
-  public HomeCommands(Books books, HomeLinks links, ClockReading now) {
+  HomeCommands(Books books, HomeLinks links, ClockReading now) {
     this.books = books;
     this.links = links;
     this.now = now;
   }
 
-  /** Returns the command's events and reply, without applying the events. */
-  public Decision decide(BooksCommand command) {
+  /**
+   * Returns the command's events and reply, without applying the events. A host report must already
+   * be recorded in the {@link HomeLinks}.
+   */
+  Decision decide(BooksCommand command) {
     if (books.openedBy() == null && !(command instanceof BooksCommand.Open)) {
       return Decision.refused(
           "not-open",

@@ -238,7 +238,7 @@ final class OrdersWriter {
   }
 
   private static void addFreezeOrder(TaskState taskState, Report.Guest guest, List<Order> orders) {
-    boolean isFreezeRequested = FreezeOrders.isFreezeRequested(taskState);
+    boolean isFreezeRequested = taskState.hasFreezeRequest();
     // A suspension for the machine's owner is independent of the home's freeze requests.
     boolean isInDesiredState =
         guest.state() instanceof GuestState.Running running

@@ -168,7 +168,7 @@ final class ReportReconciler {
     if (taskState.cancelled()) {
       return "the task was cancelled";
     }
-    if (FreezeOrders.isFreezeRequested(taskState)) {
+    if (taskState.hasFreezeRequest()) {
       return "the task is being frozen";
     }
     if (target.node().equals(taskState.host().node())) {
@@ -207,7 +207,7 @@ final class ReportReconciler {
     // Back off exponentially, so that the task does not oscillate around the hosts' freeze
     // thresholds.
     boolean isFrozenByHost =
-        frozenBy != null && frozenBy != FrozenBy.HAND && !FreezeOrders.isFreezeRequested(taskState);
+        frozenBy != null && frozenBy != FrozenBy.HAND && !taskState.hasFreezeRequest();
     long backoffMillis =
         isFrozenByHost ? books.limits().retry().delayMillis(taskState.freezes()) : 0;
     long notBefore = backoffMillis == 0 ? 0 : now.epochMillis() + backoffMillis;

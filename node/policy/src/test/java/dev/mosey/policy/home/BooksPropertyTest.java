@@ -175,7 +175,9 @@ class BooksPropertyTest {
         () -> {
           Books books = home.machine.books();
           BooksSnapshot before = books.snapshot();
-          Decision decision = books.decide(randomCommand(random), home.machine.links(), home.now());
+          BooksCommand command = randomCommand(random);
+          Decision decision =
+              new HomeCommands(books, home.machine.links(), home.now()).decide(command);
           assertThat(books.snapshot()).isEqualTo(before);
           assertThat(decision).isNotNull();
         });

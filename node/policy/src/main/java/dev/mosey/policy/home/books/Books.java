@@ -1,10 +1,5 @@
 package dev.mosey.policy.home.books;
 
-import dev.mosey.policy.home.HomeCommands;
-import dev.mosey.policy.home.HomeLinks;
-import dev.mosey.policy.home.message.BooksCommand;
-import dev.mosey.policy.home.message.Decision;
-import dev.mosey.policy.lease.ClockReading;
 import dev.mosey.protocol.event.BooksEvent;
 import dev.mosey.protocol.event.BooksEvent.Run;
 import dev.mosey.protocol.id.BooksId;
@@ -133,15 +128,6 @@ public final class Books {
     copy.lostNodes = new LostNodes(lostNodes.snapshot());
     copy.index.copyStateFrom(index);
     return copy;
-  }
-
-  /**
-   * Returns the events and the reply for a command, without changing any state.
-   *
-   * @param links the in-memory host state; a host report must already be recorded there
-   */
-  public Decision decide(BooksCommand command, HomeLinks links, ClockReading now) {
-    return new HomeCommands(this, links, now).decide(command);
   }
 
   /**

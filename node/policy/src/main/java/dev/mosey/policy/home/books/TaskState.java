@@ -2,7 +2,6 @@ package dev.mosey.policy.home.books;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import dev.mosey.policy.balance.MachineCompatibility;
-import dev.mosey.policy.home.FreezeOrders;
 import dev.mosey.policy.reason.InterruptionReasons;
 import dev.mosey.policy.reason.PendingReasons;
 import dev.mosey.protocol.event.BooksEvent;
@@ -179,9 +178,14 @@ public record TaskState(
     return Reason.of(cause, why);
   }
 
+  /** True if a user has requested a freeze, whether or not it has completed. */
+  public boolean hasFreezeRequest() {
+    return frozen == FrozenBy.HAND;
+  }
+
   /** Returns why this task is held individually, or null. */
   public Reason holdReason() {
-    return Reason.of(FreezeOrders.isFreezeRequested(this) ? Cause.FROZEN : Cause.HOSTS_DIED, held);
+    return Reason.of(hasFreezeRequest() ? Cause.FROZEN : Cause.HOSTS_DIED, held);
   }
 
   /** Creates the state of a pending task whose last attempt number was {@code incarnation}. */
@@ -325,8 +329,8 @@ public record TaskState(
       builder.changeLastAttempt(
           lastAttempt -> lastAttempt.withResumption(lastAttempt.why() + "; " + e.why(), null));
     }
-    builder.frozenBy = FreezeOrders.isFreezeRequested(this) ? frozen : e.frozen();
-    builder.freezes += builder.frozenBy == null || FreezeOrders.isFreezeRequested(this) ? 0 : 1;
+    builder.frozenBy = hasFreezeRequest() ? frozen : e.frozen();
+    builder.freezes += builder.frozenBy == null || hasFreezeRequest() ? 0 : 1;
     // Ignore any late result of an attempt that the user has restarted.
     builder.leaseExpired =
         !again && (e.proof() == Proof.LEASE_LAPSED || e.proof() == Proof.FORGOTTEN);
@@ -466,7 +470,7 @@ public record TaskState(
     Builder builder = new Builder(this);
     builder.losses =
         losses.stream().filter(loss -> loss.incarnation() != clearedIncarnation).toList();
-    builder.holdReason = FreezeOrders.isFreezeRequested(this) ? PendingReasons.FROZEN.text() : null;
+    builder.holdReason = hasFreezeRequest() ? PendingReasons.FROZEN.text() : null;
     return builder.build();
   }
 

@@ -139,7 +139,8 @@ final class HomeCommands {
       } else if (!job.spec().restartsWhenLost()) {
         // The job may already have run to completion after the backup was taken.
         events.add(
-            new BooksEvent.Held(job.number(), nowMillis, null, PendingReasons.MAY_HAVE_RUN.text()));
+            new BooksEvent.Held(
+                job.number(), nowMillis, /* tasks= */ null, PendingReasons.MAY_HAVE_RUN.text()));
       }
     }
     return Decision.done(0, events);
@@ -258,7 +259,7 @@ final class HomeCommands {
     events.add(
         new BooksEvent.CancelAsked(
             job.number(), tasksToCancel.ranges(), cancel.user(), now.epochMillis()));
-    events.addAll(finishPendingTasks(job, pendingTasks, Outcome.CANCELLED, null, now));
+    events.addAll(finishPendingTasks(job, pendingTasks, Outcome.CANCELLED, /* exit= */ null, now));
     return Decision.done(tasksToCancel.size(), events);
   }
 
@@ -289,9 +290,9 @@ final class HomeCommands {
                     outcome,
                     exit,
                     incarnation,
-                    null,
-                    null,
-                    0,
+                    /* host= */ null,
+                    /* ends= */ null,
+                    /* startedAt= */ 0,
                     now.epochMillis())));
     return events;
   }
@@ -356,7 +357,7 @@ final class HomeCommands {
     int count = placedTasks(job, tasks).size();
     if (count == 0) {
       return Decision.refused(
-          "not-running", books.home() + "." + jobNumber + " has no running tasks", null);
+          "not-running", books.home() + "." + jobNumber + " has no running tasks");
     }
     return Decision.done(count, List.of());
   }
@@ -408,7 +409,7 @@ final class HomeCommands {
         }
       }
     }
-    return new Decision(events, null);
+    return Decision.withoutReply(events);
   }
 
   private Decision onNoHostLeft(BooksCommand.NoHostLeft noHostLeft) {
@@ -431,7 +432,7 @@ final class HomeCommands {
         isMissingEverywhere
             ? Exit.code(127).withReason(ExitReasons.commandNotFound(command))
             : Exit.code(126).withReason(ExitReasons.notExecutable(command));
-    return new Decision(finishPendingTasks(job, job.waiting(), Outcome.FAILED, exit, now), null);
+    return Decision.withoutReply(finishPendingTasks(job, job.waiting(), Outcome.FAILED, exit, now));
   }
 
   private Decision onImageStored(BooksCommand.ImageStored stored) {
@@ -445,15 +446,14 @@ final class HomeCommands {
     if (!isNeeded) {
       return Decision.EMPTY;
     }
-    return new Decision(
+    return Decision.withoutReply(
         List.of(
             new BooksEvent.Checkpointed(
                 task.job(),
                 task.position(),
                 stored.incarnation(),
                 stored.image(),
-                now.epochMillis())),
-        null);
+                now.epochMillis())));
   }
 
   private Decision onImageDamaged(BooksCommand.ImageDamaged damaged) {
@@ -467,11 +467,10 @@ final class HomeCommands {
     Reason unreadable = InterruptionReasons.checkpointUnreadable(damaged.reason());
     Reason reason =
         isLatest ? InterruptionReasons.withFallback(unreadable, taskState.earlier()) : unreadable;
-    return new Decision(
+    return Decision.withoutReply(
         List.of(
             new BooksEvent.ImageLost(
-                task.job(), task.position(), damaged.image(), reason.text(), now.epochMillis())),
-        null);
+                task.job(), task.position(), damaged.image(), reason.text(), now.epochMillis())));
   }
 
   private static boolean hasBlob(Image image, Blob blob) {
@@ -533,7 +532,6 @@ final class HomeCommands {
   }
 
   static Decision alreadyFinished(Books books, long jobNumber) {
-    return Decision.refused(
-        "ended", books.home() + "." + jobNumber + " has already finished", null);
+    return Decision.refused("ended", books.home() + "." + jobNumber + " has already finished");
   }
 }

@@ -66,7 +66,7 @@ final class LeaseExpiry {
         }
       }
     }
-    return new Decision(reconciler.events(), null);
+    return Decision.withoutReply(reconciler.events());
   }
 
   /** True if the placement is known only from a backup and the host does not report the task. */

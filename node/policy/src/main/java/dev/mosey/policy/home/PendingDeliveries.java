@@ -90,16 +90,13 @@ final class PendingDeliveries {
     TaskState taskState = books.taskState(task);
     if (taskState.again()) {
       deferredExits.remove(task);
-      return new Decision(
-          List.of(
-              ReportReconciler.restartedByUser(
-                  task, taskState, BooksEvent.Proof.HOST_WORD, atMillis)),
-          null);
+      Requeue restart = Requeue.requestedByUser(task, taskState, BooksEvent.Proof.HOST_WORD);
+      return Decision.withoutReply(List.of(restart.toEvent(atMillis)));
     }
     Ended exitEvent = deferredExits.get(task);
     Outcome outcome = taskState.cancelled() ? Outcome.CANCELLED : exitEvent.outcome();
     boolean failsOnDelivery = delivered.failure() != null && outcome == Outcome.DONE;
-    return new Decision(
+    return Decision.withoutReply(
         List.of(
             new Ended(
                 exitEvent.job(),
@@ -115,8 +112,7 @@ final class PendingDeliveries {
                 exitEvent.startedAt(),
                 atMillis,
                 delivered.filesDelivered() ? null : exitEvent.files(),
-                new Delivery(delivered.failure()))),
-        null);
+                new Delivery(delivered.failure()))));
   }
 
   void remove(TaskKey task) {

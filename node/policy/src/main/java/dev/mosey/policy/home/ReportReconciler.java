@@ -84,7 +84,7 @@ final class ReportReconciler {
         }
       }
     }
-    return new Decision(events, null);
+    return Decision.withoutReply(events);
   }
 
   /**
@@ -181,7 +181,7 @@ final class ReportReconciler {
 
   private void onLeft(TaskKey task, TaskState taskState, GuestState.Left left, HostId host) {
     if (taskState.cancelled()) {
-      onCancelled(task, taskState, Proof.HOST_WORD, endedWithoutStatus(left.ends(), null), host);
+      onCancelled(task, taskState, Proof.HOST_WORD, endedWithoutStatus(left.ends()), host);
       return;
     }
     if (!taskState.isPlaced()) {
@@ -210,27 +210,17 @@ final class ReportReconciler {
         frozenBy != null && frozenBy != FrozenBy.HAND && !taskState.hasFreezeRequest();
     long backoffMillis =
         isFrozenByHost ? books.limits().retry().delayMillis(taskState.freezes()) : 0;
-    long notBefore = backoffMillis == 0 ? 0 : now.epochMillis() + backoffMillis;
-    requeue(
-        task,
-        taskState,
-        Proof.HOST_WORD,
-        resumeImage,
-        left.reason(),
-        false,
-        0,
-        notBefore,
-        frozenBy);
+    emit(
+        new Requeue(task, taskState, Proof.HOST_WORD, left.reason())
+            .resumingFrom(resumeImage)
+            .delayedBy(backoffMillis)
+            .frozenBy(frozenBy));
   }
 
   private void onRefused(TaskKey task, TaskState taskState, GuestState.Refused refused) {
     if (taskState.cancelled()) {
       onCancelled(
-          task,
-          taskState,
-          Proof.REFUSED,
-          endedWithoutStatus(OutputEnds.NONE, null),
-          taskState.host());
+          task, taskState, Proof.REFUSED, endedWithoutStatus(OutputEnds.NONE), taskState.host());
       return;
     }
     if (!taskState.isPlaced()) {
@@ -252,7 +242,7 @@ final class ReportReconciler {
     if (!Objects.equals(resumeImage, taskState.image())) {
       reason = InterruptionReasons.withFallback(reason, resumeImage);
     }
-    requeue(task, taskState, Proof.REFUSED, resumeImage, reason, false);
+    emit(new Requeue(task, taskState, Proof.REFUSED, reason).resumingFrom(resumeImage));
   }
 
   /** True if restoring the task's image has failed too often to try again. */
@@ -275,14 +265,9 @@ final class ReportReconciler {
   private void restartWithoutImage(TaskKey task, TaskState taskState, GuestState.Refused refused) {
     Reason reason = InterruptionReasons.restoreFailed(taskState.host().node(), refused.why());
     if (books.job(task.job()).spec().restartsWhenLost()) {
-      requeue(task, taskState, Proof.REFUSED, null, reason, false);
+      emit(new Requeue(task, taskState, Proof.REFUSED, reason));
     } else {
-      finishTask(
-          task,
-          taskState,
-          Outcome.LOST,
-          endedWithoutStatus(OutputEnds.NONE, reason),
-          taskState.host());
+      finishAsLost(task, taskState, reason);
     }
   }
 
@@ -324,8 +309,11 @@ final class ReportReconciler {
       Reason reason = InterruptionReasons.failed(host.node(), ExitClassifier.forDisplay(exit));
       Image resumeImage = isTransient ? taskState.resumeFrom() : null;
       long backoffMillis = books.limits().retry().delayMillis(taskState.failures());
-      long notBefore = backoffMillis == 0 ? 0 : now.epochMillis() + backoffMillis;
-      requeue(task, taskState, Proof.HOST_WORD, resumeImage, reason, true, 0, notBefore, null);
+      emit(
+          new Requeue(task, taskState, Proof.HOST_WORD, reason)
+              .resumingFrom(resumeImage)
+              .asFailure()
+              .delayedBy(backoffMillis));
     } else {
       finishTask(task, taskState, Outcome.FAILED, ended, host);
     }
@@ -364,19 +352,16 @@ final class ReportReconciler {
   void onAttemptLost(
       TaskKey task, TaskState taskState, Proof proof, Reason reason, long hostLostAt) {
     if (taskState.cancelled()) {
-      onCancelled(
-          task, taskState, proof, endedWithoutStatus(OutputEnds.NONE, null), taskState.host());
+      onCancelled(task, taskState, proof, endedWithoutStatus(OutputEnds.NONE), taskState.host());
     } else if (books.job(task.job()).spec().restartsWhenLost()) {
       long lossAtMillis =
           mayHaveRun(task, taskState) && books.limits().poisonAfter() > 0 ? hostLostAt : 0;
-      requeue(task, taskState, proof, taskState.resumeFrom(), reason, false, lossAtMillis, 0, null);
+      emit(
+          new Requeue(task, taskState, proof, reason)
+              .resumingFrom(taskState.resumeFrom())
+              .withHostLostAt(lossAtMillis));
     } else {
-      finishTask(
-          task,
-          taskState,
-          Outcome.LOST,
-          endedWithoutStatus(OutputEnds.NONE, reason),
-          taskState.host());
+      finishAsLost(task, taskState, reason);
     }
   }
 
@@ -386,9 +371,11 @@ final class ReportReconciler {
    */
   private void onUnacknowledged(TaskKey task, TaskState taskState, Reason reason) {
     if (taskState.cancelled() || mayHaveRun(task, taskState)) {
-      onAttemptLost(task, taskState, Proof.LEASE_LAPSED, reason, 0);
+      onAttemptLost(task, taskState, Proof.LEASE_LAPSED, reason, /* hostLostAt= */ 0);
     } else {
-      requeue(task, taskState, Proof.LEASE_LAPSED, taskState.resumeFrom(), reason, false);
+      emit(
+          new Requeue(task, taskState, Proof.LEASE_LAPSED, reason)
+              .resumingFrom(taskState.resumeFrom()));
     }
   }
 
@@ -406,40 +393,8 @@ final class ReportReconciler {
     return events;
   }
 
-  private void requeue(
-      TaskKey task,
-      TaskState taskState,
-      Proof proof,
-      Image resumeImage,
-      Reason reason,
-      boolean countsAsFailure) {
-    requeue(task, taskState, proof, resumeImage, reason, countsAsFailure, 0, 0, null);
-  }
-
-  private void requeue(
-      TaskKey task,
-      TaskState taskState,
-      Proof proof,
-      Image resumeImage,
-      Reason reason,
-      boolean countsAsFailure,
-      long hostLostAt,
-      long notBefore,
-      FrozenBy frozenBy) {
-    events.add(
-        new BooksEvent.Requeued(
-            task.job(),
-            task.position(),
-            taskState.incarnation(),
-            proof,
-            resumeImage,
-            Reason.textOf(reason),
-            countsAsFailure,
-            now.epochMillis(),
-            hostLostAt,
-            notBefore,
-            frozenBy,
-            Reason.causeOf(reason)));
+  private void emit(Requeue requeue) {
+    events.add(requeue.toEvent(now.epochMillis()));
   }
 
   /**
@@ -456,33 +411,30 @@ final class ReportReconciler {
    */
   private static GuestState.Ended endedWithoutStatus(OutputEnds outputEnds, Reason reason) {
     return new GuestState.Ended(
-        reason == null ? null : Exit.withoutStatus(reason), outputEnds, 0, 0);
+        reason == null ? null : Exit.withoutStatus(reason),
+        outputEnds,
+        /* startedAtMillis= */ 0,
+        /* endedAtMillis= */ 0);
+  }
+
+  private static GuestState.Ended endedWithoutStatus(OutputEnds outputEnds) {
+    return endedWithoutStatus(outputEnds, /* reason= */ null);
   }
 
   /** Finishes a task that the user cancelled, or requeues it if the user requested a restart. */
   private void onCancelled(
       TaskKey task, TaskState taskState, Proof proof, GuestState.Ended ended, HostId host) {
     if (taskState.again()) {
-      events.add(restartedByUser(task, taskState, proof, now.epochMillis()));
+      emit(Requeue.requestedByUser(task, taskState, proof));
     } else {
       finishTask(task, taskState, Outcome.CANCELLED, ended, host);
     }
   }
 
-  static BooksEvent restartedByUser(TaskKey task, TaskState taskState, Proof proof, long atMillis) {
-    return new BooksEvent.Requeued(
-        task.job(),
-        task.position(),
-        taskState.incarnation(),
-        proof,
-        null,
-        InterruptionReasons.RESTART_REQUESTED.text(),
-        false,
-        atMillis,
-        0,
-        0,
-        null,
-        InterruptionReasons.RESTART_REQUESTED.cause());
+  /** Finishes a task that may not restart and whose host has reported no output offsets. */
+  private void finishAsLost(TaskKey task, TaskState taskState, Reason reason) {
+    GuestState.Ended ended = endedWithoutStatus(OutputEnds.NONE, reason);
+    finishTask(task, taskState, Outcome.LOST, ended, taskState.host());
   }
 
   private void finishTask(

@@ -61,10 +61,10 @@ final class SubmitAdmission {
             .mapToLong(argument -> argument.getBytes(StandardCharsets.UTF_8).length + 1)
             .sum();
     if (spec.kind() == null || spec.kind() == Kind.UNKNOWN) {
-      return Decision.refused("bad-request", "this node does not support this kind of job", null);
+      return Decision.refused("bad-request", "this node does not support this kind of job");
     }
     if (spec.user() == null || spec.user().isEmpty()) {
-      return Decision.refused("bad-request", "the job has no user", null);
+      return Decision.refused("bad-request", "the job has no user");
     }
     if (spec.priority() < 0) {
       return Decision.refused(
@@ -121,12 +121,11 @@ final class SubmitAdmission {
 
   private Decision validate(After dependency) {
     if (dependency.kind() == null || dependency.kind() == After.Kind.UNKNOWN) {
-      return Decision.refused(
-          "bad-request", "this node does not support this kind of dependency", null);
+      return Decision.refused("bad-request", "this node does not support this kind of dependency");
     }
     if (dependency.job().home().equals(books.home())
         && dependency.job().number() >= books.nextJob()) {
-      return Decision.refused("not-found", "no such job to wait for: " + dependency.job(), null);
+      return Decision.refused("not-found", "no such job to wait for: " + dependency.job());
     }
     return null;
   }

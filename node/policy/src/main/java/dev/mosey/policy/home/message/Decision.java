@@ -11,11 +11,21 @@ import java.util.List;
  */
 public record Decision(List<BooksEvent> events, BooksReply reply) {
   /** No events and no reply. */
-  public static final Decision EMPTY = new Decision(List.of(), null);
+  public static final Decision EMPTY = withoutReply(List.of());
 
   /** Copies the list. */
   public Decision {
     events = List.copyOf(events);
+  }
+
+  /** Records events for a command whose sender expects no reply. */
+  public static Decision withoutReply(List<BooksEvent> events) {
+    return new Decision(events, /* reply= */ null);
+  }
+
+  /** Refuses a command for which there is no remedy to suggest. */
+  public static Decision refused(String code, String message) {
+    return refused(code, message, /* hint= */ null);
   }
 
   /** Refuses a command without producing events. */

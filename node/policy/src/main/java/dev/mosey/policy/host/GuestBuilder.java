@@ -7,6 +7,7 @@ import dev.mosey.protocol.job.FrozenBy;
 import dev.mosey.protocol.job.Image;
 import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.job.Reason;
+import dev.mosey.protocol.wire.Orders.Order;
 import dev.mosey.protocol.wire.Report;
 import dev.mosey.protocol.wire.Report.OutputEnds;
 import dev.mosey.protocol.wire.Report.RefusalCode;
@@ -55,6 +56,21 @@ final class GuestBuilder {
     this.phase = Guest.Phase.PREPARING;
     this.lease = Lease.NONE;
     this.outputEnds = OutputEnds.NONE;
+  }
+
+  static GuestBuilder forStart(Order.Start start, JobSpec spec, Lease lease, long epochMillis) {
+    GuestBuilder builder =
+        new GuestBuilder(start.id(), start.incarnation(), spec, start.entry(), epochMillis);
+    builder.lease = lease;
+    builder.lastMove = start.move();
+    builder.startImage = start.image();
+    return builder;
+  }
+
+  /** Creates a guest without a job spec, for an attempt whose start order has not arrived. */
+  static GuestBuilder forStopBeforeStart(Order.Stop stop, long epochMillis) {
+    return new GuestBuilder(
+        stop.id(), stop.incarnation(), /* spec= */ null, /* entry= */ null, epochMillis);
   }
 
   static GuestBuilder of(Guest guest) {

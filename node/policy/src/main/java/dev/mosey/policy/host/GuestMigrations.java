@@ -30,8 +30,7 @@ final class GuestMigrations {
     Guest guest = table.latestAttempt(request.id());
     String obstacle = migrationObstacle(guest, request.target());
     if (obstacle != null) {
-      transition.addEffect(
-          new HostEffect.MigrationFinished(request.id(), null, obstacle, 0, 0, false));
+      transition.addEffect(HostEffect.MigrationFinished.notStarted(request.id(), obstacle));
       return;
     }
     int moveNumber = guest.lastMove() + 1;
@@ -42,13 +41,13 @@ final class GuestMigrations {
         new Guest.Move(
             moveNumber,
             request.target(),
-            null,
+            /* target= */ null,
             request.reason(),
             request.predictedGainSeconds(),
             transition.now.bootMillis()
                 + preCopyWaitMillis(guest)
                 + table.settings.offerTimeoutMillis(),
-            0);
+            /* pausedAtMillis= */ 0);
     table.put(builder.build());
     transition.markChanged();
     if (needsPreCopyCheckpoint(guest)) {
@@ -121,7 +120,8 @@ final class GuestMigrations {
   private void sendImage(Guest guest, Image image) {
     transition.send(
         guest.move().node(),
-        new TakeImage(guest.id(), guest.incarnation(), guest.move().number(), image, null));
+        new TakeImage(
+            guest.id(), guest.incarnation(), guest.move().number(), image, /* inline= */ null));
   }
 
   /**
@@ -267,17 +267,8 @@ final class GuestMigrations {
       if (existing != null) {
         table.remove(existing);
       }
-      table.put(
-          new IncomingMigration(
-              offer.id(),
-              offer.incarnation(),
-              offer.move(),
-              input.source(),
-              offer.spec(),
-              null,
-              null,
-              false,
-              transition.now.bootMillis() + table.settings.reservationMillis()));
+      long expiresAtMillis = transition.now.bootMillis() + table.settings.reservationMillis();
+      table.put(IncomingMigration.reserved(offer, input.source(), expiresAtMillis));
       transition.markChanged();
     }
     transition.send(
@@ -334,20 +325,17 @@ final class GuestMigrations {
           "the target node no longer has capacity reserved for the task");
       return;
     }
-    boolean hasImage =
-        request.image() == null
-            || incoming.image() != null && incoming.image().blob().equals(request.image().blob());
+    boolean hasImage = incoming.hasImage(request.image());
     boolean isFetching = !hasImage && request.image().equals(incoming.sourceImage());
     if (isFetching) {
       return;
     }
     long deadlineMillis =
         transition.now.bootMillis() + table.settings.reservationMillis(request.image());
-    updateIncoming(
-        incoming, request.image(), hasImage ? incoming.image() : null, hasImage, deadlineMillis);
     if (hasImage) {
-      sendImageTaken(input.source(), request.id(), request.incarnation(), request.move(), null);
+      acknowledge(input.source(), incoming.acknowledged(request.image(), deadlineMillis));
     } else {
+      table.put(incoming.fetching(request.image(), deadlineMillis));
       transition.addEffect(
           new HostEffect.FetchImage(
               request.id(),
@@ -374,10 +362,7 @@ final class GuestMigrations {
             && incoming.sourceImage() != null
             && incoming.sourceImage().blob().equals(event.image().blob());
     if (isExpected) {
-      updateIncoming(
-          incoming, incoming.sourceImage(), event.image(), true, incoming.expiresAtMillis());
-      sendImageTaken(
-          incoming.source(), incoming.id(), incoming.incarnation(), incoming.moveNumber(), null);
+      acknowledge(incoming.source(), incoming.fetched(event.image()));
     }
   }
 
@@ -410,23 +395,10 @@ final class GuestMigrations {
     }
   }
 
-  private void updateIncoming(
-      IncomingMigration incoming,
-      Image sourceImage,
-      Image image,
-      boolean isAcknowledged,
-      long deadlineMillis) {
-    table.put(
-        new IncomingMigration(
-            incoming.id(),
-            incoming.incarnation(),
-            incoming.moveNumber(),
-            incoming.source(),
-            incoming.spec(),
-            sourceImage,
-            image,
-            isAcknowledged,
-            deadlineMillis));
+  private void acknowledge(NodeName source, IncomingMigration incoming) {
+    table.put(incoming);
+    sendImageTaken(
+        source, incoming.id(), incoming.incarnation(), incoming.moveNumber(), /* failure= */ null);
   }
 
   private void sendImageTaken(

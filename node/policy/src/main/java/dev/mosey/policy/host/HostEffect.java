@@ -129,7 +129,27 @@ public sealed interface HostEffect {
       long pauseMillis,
       long imageBytes,
       boolean isCheckpointFailure)
-      implements HostEffect {}
+      implements HostEffect {
+    static MigrationFinished notStarted(ProcessId id, String obstacle) {
+      return new MigrationFinished(
+          id,
+          /* target= */ null,
+          obstacle,
+          /* pauseMillis= */ 0,
+          /* imageBytes= */ 0,
+          /* isCheckpointFailure= */ false);
+    }
+
+    static MigrationFinished checkpointFailed(ProcessId id, HostId target, String failure) {
+      return new MigrationFinished(
+          id,
+          target,
+          failure,
+          /* pauseMillis= */ 0,
+          /* imageBytes= */ 0,
+          /* isCheckpointFailure= */ true);
+    }
+  }
 
   /** Notifies the scheduler and the load monitor that the guests have changed. */
   record GuestsChanged() implements HostEffect {}

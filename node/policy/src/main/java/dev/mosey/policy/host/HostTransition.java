@@ -125,7 +125,8 @@ final class HostTransition {
     builder.devices = devices;
     effects.add(HostEffect.StartWorkload.of(put(builder)));
     if (table.isSuspendedForOwner(guest)) {
-      effects.add(new HostEffect.SuspendWorkload(guest.id(), guest.incarnation(), true));
+      effects.add(
+          new HostEffect.SuspendWorkload(guest.id(), guest.incarnation(), /* isSuspended= */ true));
     }
   }
 
@@ -158,7 +159,7 @@ final class HostTransition {
     Guest.Move move = guest.move();
     if (move != null) {
       send(move.node(), new OfferWithdrawn(guest.id(), guest.incarnation(), move.number()));
-      effects.add(new HostEffect.MigrationFinished(guest.id(), move.target(), reason, 0, 0, true));
+      effects.add(HostEffect.MigrationFinished.checkpointFailed(guest.id(), move.target(), reason));
     }
   }
 
@@ -168,7 +169,12 @@ final class HostTransition {
     long imageBytes = guest.image() == null ? 0 : guest.image().blob().bytes();
     effects.add(
         new HostEffect.MigrationFinished(
-            guest.id(), target, failure, Math.max(0, pauseMillis), imageBytes, false));
+            guest.id(),
+            target,
+            failure,
+            Math.max(0, pauseMillis),
+            imageBytes,
+            /* isCheckpointFailure= */ false));
   }
 
   /**
@@ -242,10 +248,11 @@ final class HostTransition {
         guest.phase() == Guest.Phase.ASKING && !guest.isRequestingCommit();
     if (isBeingEvicted || isStoppingForMigration) {
       // The workload is being killed. No new attempt may start until it has exited.
-      return new GuestState.Running(guest.startedAtMillis(), null);
+      return new GuestState.Running(guest.startedAtMillis(), /* checkpoint= */ null);
     }
     if (guest.phase() == Guest.Phase.RUNNING && table.isSuspendedForOwner(guest)) {
-      return new GuestState.Running(guest.startedAtMillis(), guest.image(), true, FrozenBy.OWNER);
+      return new GuestState.Running(
+          guest.startedAtMillis(), guest.image(), /* frozen= */ true, FrozenBy.OWNER);
     }
     return switch (guest.phase()) {
       case QUEUED, PREPARING -> new GuestState.Preparing();
@@ -253,8 +260,11 @@ final class HostTransition {
       case STARTING, RUNNING, OFFERING, PAUSING, PARKED, STOPPING ->
           new GuestState.Running(
               guest.startedAtMillis(), guest.move() == null ? guest.image() : null);
-      case PACKED, DRAINING -> new GuestState.Running(guest.startedAtMillis(), null);
-      case FROZEN -> new GuestState.Running(guest.startedAtMillis(), null, true);
+      case PACKED, DRAINING ->
+          new GuestState.Running(guest.startedAtMillis(), /* checkpoint= */ null);
+      case FROZEN ->
+          new GuestState.Running(
+              guest.startedAtMillis(), /* checkpoint= */ null, /* frozen= */ true);
       case ASKING ->
           new GuestState.AsksToMove(
               guest.move().number(),

@@ -4,9 +4,12 @@ import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.Image;
 import dev.mosey.protocol.job.JobSpec;
+import dev.mosey.protocol.wire.Offer;
 
 /**
- * A capacity reservation for a task that is migrating to this host.
+ * A capacity reservation for a task that is migrating to this host. A migration starts as {@link
+ * #reserved}, is {@link #fetching} while its image is transferred, and is then {@link #fetched}. If
+ * there is nothing to fetch, the request is {@link #acknowledged} at once.
  *
  * @param id the task
  * @param incarnation the attempt number at the source
@@ -27,4 +30,53 @@ public record IncomingMigration(
     Image sourceImage,
     Image image,
     boolean isAcknowledged,
-    long expiresAtMillis) {}
+    long expiresAtMillis) {
+
+  /** Returns the state after this host has accepted an offer. */
+  static IncomingMigration reserved(Offer offer, NodeName source, long expiresAtMillis) {
+    return new IncomingMigration(
+        offer.id(),
+        offer.incarnation(),
+        offer.move(),
+        source,
+        offer.spec(),
+        /* sourceImage= */ null,
+        /* image= */ null,
+        /* isAcknowledged= */ false,
+        expiresAtMillis);
+  }
+
+  /** Starts a transfer, which supersedes any image that was fetched earlier. */
+  IncomingMigration fetching(Image requested, long deadlineMillis) {
+    return with(requested, /* image= */ null, /* isAcknowledged= */ false, deadlineMillis);
+  }
+
+  /** Completes the transfer with the verified local copy. */
+  IncomingMigration fetched(Image localCopy) {
+    return with(sourceImage, localCopy, /* isAcknowledged= */ true, expiresAtMillis);
+  }
+
+  /** Accepts a request that needs no transfer, because {@link #hasImage} is true for it. */
+  IncomingMigration acknowledged(Image requested, long deadlineMillis) {
+    return with(requested, image, /* isAcknowledged= */ true, deadlineMillis);
+  }
+
+  /** True if the requested image is already on this host, or the task needs none. */
+  boolean hasImage(Image requested) {
+    return requested == null || image != null && image.blob().equals(requested.blob());
+  }
+
+  private IncomingMigration with(
+      Image sourceImage, Image image, boolean isAcknowledged, long expiresAtMillis) {
+    return new IncomingMigration(
+        id,
+        incarnation,
+        moveNumber,
+        source,
+        spec,
+        sourceImage,
+        image,
+        isAcknowledged,
+        expiresAtMillis);
+  }
+}

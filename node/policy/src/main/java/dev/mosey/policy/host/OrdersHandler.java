@@ -148,12 +148,7 @@ final class OrdersHandler {
         || latestAttempt != null && latestAttempt.incarnation() > start.incarnation()) {
       return;
     }
-    GuestBuilder builder =
-        new GuestBuilder(
-            start.id(), start.incarnation(), spec, start.entry(), transition.now.epochMillis());
-    builder.lease = lease;
-    builder.lastMove = start.move();
-    builder.startImage = start.image();
+    GuestBuilder builder = GuestBuilder.forStart(start, spec, lease, transition.now.epochMillis());
     IncomingMigration incoming = table.incomingMigration(start.id());
     boolean isMigration = incoming != null && incoming.incarnation() < start.incarnation();
     if (isMigration) {
@@ -195,7 +190,11 @@ final class OrdersHandler {
     if (!builder.imageReady) {
       transition.addEffect(
           new HostEffect.FetchImage(
-              guest.id(), guest.incarnation(), start.image(), start.image().at(), null));
+              guest.id(),
+              guest.incarnation(),
+              start.image(),
+              start.image().at(),
+              /* inline= */ null));
     }
     transition.tryStart(guest);
   }
@@ -239,8 +238,7 @@ final class OrdersHandler {
 
   private void onStop(Order.Stop stop, Guest guest) {
     if (guest == null) {
-      GuestBuilder builder =
-          new GuestBuilder(stop.id(), stop.incarnation(), null, null, transition.now.epochMillis());
+      GuestBuilder builder = GuestBuilder.forStopBeforeStart(stop, transition.now.epochMillis());
       transition.refuse(builder, RefusalCode.STOPPED, stop.why());
       return;
     }
@@ -286,7 +284,7 @@ final class OrdersHandler {
     }
     NodeName target = guest.move() == null ? null : guest.move().node();
     if (guest.move() != null) {
-      transition.reportMigrationResult(guest, guest.move(), null);
+      transition.reportMigrationResult(guest, guest.move(), /* failure= */ null);
     }
     transition.evict(guest, InterruptionReasons.migrated(target));
   }

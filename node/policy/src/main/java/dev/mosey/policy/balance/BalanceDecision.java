@@ -75,7 +75,11 @@ public record BalanceDecision(List<Departure> departures, Map<ProcessId, Stay> s
 
     /** Creates a decision with only a reason. */
     public static Stay because(StayReason reason) {
-      return new Stay(reason, null, Map.of());
+      return because(reason, /* detail= */ null);
+    }
+
+    static Stay because(StayReason reason, String detail) {
+      return new Stay(reason, /* bestTarget= */ null, Map.of(), detail);
     }
   }
 }

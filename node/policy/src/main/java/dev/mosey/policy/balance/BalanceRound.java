@@ -131,7 +131,7 @@ final class BalanceRound {
         movableTasks.add(candidate);
       } else if (reason == StayReason.RESIDENT_TOO_SHORT) {
         String text = "arrived less than " + tunes.text(Tune.RESIDENCY) + " s ago (residency)";
-        stays.put(candidate.id(), new Stay(reason, null, Map.of(), text));
+        stays.put(candidate.id(), Stay.because(reason, text));
       } else {
         stays.put(candidate.id(), Stay.because(reason));
       }
@@ -208,7 +208,7 @@ final class BalanceRound {
               home ->
                   new MoveOption(
                       candidate, home, candidate.remainingSeconds() / 2, cost(candidate, home)))
-          .filter(option -> isWorthwhile(option, margin) && departures.size() < budget(false))
+          .filter(option -> isWorthwhile(option, margin) && departures.size() < budget())
           .findAny()
           .ifPresent(
               option ->
@@ -223,7 +223,7 @@ final class BalanceRound {
     }
     boolean isNearlyExhausted = memoryThresholds.isNearlyExhausted(self);
     double shortfallMb = memoryThresholds.shortfallMb(self);
-    while (shortfallMb > 0 && departures.size() < budget(false)) {
+    while (shortfallMb > 0 && departures.size() < budget()) {
       MoveOption option = selectMemoryVictim(shortfallMb, isNearlyExhausted);
       if (option == null) {
         return;
@@ -283,8 +283,8 @@ final class BalanceRound {
     int quota = herdAvoidance.roundedQuota(random);
     int departureCount = 0;
     while (departureCount < quota && !movableTasks.isEmpty()) {
-      boolean batchOnly = departures.size() >= budget(false);
-      if (departures.size() >= budget(true)) {
+      boolean batchOnly = departures.size() >= budget();
+      if (departures.size() >= batchBudget()) {
         keepRemainingTasks(StayReason.ROUND_FULL);
         return;
       }
@@ -305,10 +305,14 @@ final class BalanceRound {
     }
   }
 
-  /** Returns the total number of departures allowed in this round. */
-  private int budget(boolean batch) {
-    double normalLimit = tunes.number(Tune.MOVES_PER_ROUND);
-    double limit = batch ? Math.max(normalLimit, tunes.number(Tune.BATCH_PER_ROUND)) : normalLimit;
+  /** Returns the number of departures allowed in this round, unless tasks migrate as a batch. */
+  private int budget() {
+    return (int) Math.min(tunes.number(Tune.MOVES_PER_ROUND), input.migrationBudget());
+  }
+
+  /** Returns the total number of departures allowed in this round, including a batch. */
+  private int batchBudget() {
+    double limit = Math.max(tunes.number(Tune.MOVES_PER_ROUND), tunes.number(Tune.BATCH_PER_ROUND));
     return (int) Math.min(limit, input.migrationBudget());
   }
 

@@ -6,7 +6,6 @@ import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.MoveMode;
 import dev.mosey.protocol.job.Resources;
 import java.util.List;
-import java.util.Map;
 import java.util.stream.Collectors;
 
 /**
@@ -114,7 +113,7 @@ public record Candidate(
             .collect(Collectors.joining(", "));
     String suffix = eligibleNodes.size() > LISTED_NODES_MAX ? ", and more" : "";
     StayReason reason = StayReason.OTHER_MACHINES;
-    return new Stay(reason, null, Map.of(), reason.message() + ": " + obstacles + suffix);
+    return Stay.because(reason, reason.message() + ": " + obstacles + suffix);
   }
 
   /** Resident memory in MiB. */

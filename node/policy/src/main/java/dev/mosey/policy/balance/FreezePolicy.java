@@ -25,7 +25,11 @@ public record FreezePolicy(
     long shortageStartMillis) {
   /** The state of a host that has just started. */
   public static final FreezePolicy INITIAL =
-      new FreezePolicy(false, false, Long.MIN_VALUE, Long.MAX_VALUE);
+      new FreezePolicy(
+          /* overloaded= */ false,
+          /* memoryConstrained= */ false,
+          /* lastFreezeMillis= */ Long.MIN_VALUE,
+          /* shortageStartMillis= */ Long.MAX_VALUE);
 
   /**
    * The host's current load and memory state.
@@ -56,7 +60,11 @@ public record FreezePolicy(
    * @param victim the task to freeze now, or null
    * @param cause the cause of the freeze, or null if no task is frozen
    */
-  public record Step(FreezePolicy next, ProcessId victim, FrozenBy cause) {}
+  public record Step(FreezePolicy next, ProcessId victim, FrozenBy cause) {
+    static Step noVictim(FreezePolicy next) {
+      return new Step(next, /* victim= */ null, /* cause= */ null);
+    }
+  }
 
   /** Runs one round, which selects at most one guest to freeze. */
   public Step decide(FreezeRules rules, State state, List<RunningGuest> guests, long nowMillis) {
@@ -73,7 +81,7 @@ public record FreezePolicy(
     boolean inCooldown =
         lastFreezeMillis != Long.MIN_VALUE && nowMillis - lastFreezeMillis < rules.cooldownMillis();
     if (inCooldown) {
-      return new Step(withoutFreeze, null, null);
+      return Step.noVictim(withoutFreeze);
     }
     boolean shortagePersists =
         rules.freezesOnMemory()
@@ -84,7 +92,8 @@ public record FreezePolicy(
           selectVictim(rules, guests, Comparator.comparingLong(guest -> -guest.rssBytes()));
       if (largest != null) {
         // Restart the shortage timer to give this freeze time to take effect.
-        FreezePolicy next = new FreezePolicy(isOverloaded, true, nowMillis, nowMillis);
+        FreezePolicy next =
+            new FreezePolicy(isOverloaded, /* memoryConstrained= */ true, nowMillis, nowMillis);
         return new Step(next, largest, FrozenBy.MEMORY);
       }
     }
@@ -97,7 +106,7 @@ public record FreezePolicy(
             ? selectVictim(rules, guests, Comparator.comparingLong(RunningGuest::imageBytes))
             : null;
     return cheapest == null
-        ? new Step(withoutFreeze, null, null)
+        ? Step.noVictim(withoutFreeze)
         : new Step(
             new FreezePolicy(isOverloaded, isConstrained, nowMillis, shortageStart),
             cheapest,

@@ -202,40 +202,20 @@ public record NodeState(
 
   /** Returns a copy with the given load. */
   public NodeState withLoad(double newLoad) {
-    return copyWith(newLoad, externalLoad);
+    return copyWith(
+        newLoad, running, free, memoryFreeMb, externalLoad, memoryPressure, totalResources);
   }
 
   /** Returns a copy with the given external load, and the total load adjusted to match. */
   private NodeState withExternalLoad(double newExternalLoad) {
-    return copyWith(Math.max(0, load - externalLoad + newExternalLoad), newExternalLoad);
+    double newLoad = Math.max(0, load - externalLoad + newExternalLoad);
+    return copyWith(
+        newLoad, running, free, memoryFreeMb, newExternalLoad, memoryPressure, totalResources);
   }
 
   /** Returns a copy with the given labels and total resources. */
   public NodeState withTotalResources(Resources resources) {
-    return copyWith(load, externalLoad, resources);
-  }
-
-  private NodeState copyWith(double load, double externalLoad) {
-    return copyWith(load, externalLoad, totalResources);
-  }
-
-  private NodeState copyWith(double load, double externalLoad, Resources totalResources) {
-    return new NodeState(
-        host,
-        load,
-        speed,
-        cores,
-        slots,
-        running,
-        free,
-        memoryTotalMb,
-        memoryFreeMb,
-        open,
-        ageMillis,
-        knownMillis,
-        externalLoad,
-        memoryPressure,
-        totalResources);
+    return copyWith(load, running, free, memoryFreeMb, externalLoad, memoryPressure, resources);
   }
 
   /** Returns the state after a task with this request arrives. */
@@ -245,14 +225,29 @@ public record NodeState(
 
   /** Returns the state after {@code count} tasks with this request arrive. */
   public NodeState withArrivals(Resources request, int count) {
+    Resources total = request.times(count);
     double addedLoad = Loads.load(count * Loads.demand(request), cores, speed);
-    return withTaskChange(load + addedLoad, running + count, request.times(count), -1);
+    return copyWith(
+        load + addedLoad,
+        running + count,
+        free.minus(total),
+        memoryFreeMb - Math.round(total.memoryMb()),
+        externalLoad,
+        memoryPressure,
+        totalResources);
   }
 
   /** Returns the state after a task with this request leaves. */
   public NodeState withDeparture(Resources request) {
     double remainingLoad = load - Loads.load(Loads.demand(request), cores, speed);
-    return withTaskChange(Math.max(0, remainingLoad), Math.max(0, running - 1), request, 1);
+    return copyWith(
+        Math.max(0, remainingLoad),
+        Math.max(0, running - 1),
+        free.plus(request),
+        memoryFreeMb + Math.round(request.memoryMb()),
+        externalLoad,
+        memoryPressure,
+        totalResources);
   }
 
   /** Returns a copy with the given load and memory usage removed. Only for comparing costs. */
@@ -272,6 +267,18 @@ public record NodeState(
   }
 
   private NodeState withMemory(double load, long memoryFreeMb, double memoryPressure) {
+    return copyWith(
+        load, running, free, memoryFreeMb, externalLoad, memoryPressure, totalResources);
+  }
+
+  private NodeState copyWith(
+      double load,
+      int running,
+      Resources free,
+      long memoryFreeMb,
+      double externalLoad,
+      double memoryPressure,
+      Resources totalResources) {
     return new NodeState(
         host,
         load,
@@ -282,25 +289,6 @@ public record NodeState(
         free,
         memoryTotalMb,
         memoryFreeMb,
-        open,
-        ageMillis,
-        knownMillis,
-        externalLoad,
-        memoryPressure,
-        totalResources);
-  }
-
-  private NodeState withTaskChange(double load, int running, Resources request, int sign) {
-    return new NodeState(
-        host,
-        load,
-        speed,
-        cores,
-        slots,
-        running,
-        sign < 0 ? free.minus(request) : free.plus(request),
-        memoryTotalMb,
-        memoryFreeMb + sign * Math.round(request.memoryMb()),
         open,
         ageMillis,
         knownMillis,

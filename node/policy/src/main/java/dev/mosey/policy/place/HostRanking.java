@@ -48,7 +48,11 @@ public final class HostRanking {
       double load,
       int recentPlacements,
       int localityRank,
-      double randomKey) {}
+      double randomKey) {
+    static RatedHost unrated(NodeName name, double randomKey) {
+      return new RatedHost(name, 0, 0, 0, 0, randomKey);
+    }
+  }
 
   /**
    * Returns the hosts, best first.
@@ -89,7 +93,7 @@ public final class HostRanking {
       case RANDOM -> {
         List<RatedHost> ratedHosts = new ArrayList<>();
         for (NodeState state : states) {
-          ratedHosts.add(new RatedHost(state.name(), 0, 0, 0, 0, random.nextDouble()));
+          ratedHosts.add(RatedHost.unrated(state.name(), random.nextDouble()));
         }
         ratedHosts.sort(Comparator.comparingDouble(RatedHost::randomKey));
         yield names(ratedHosts);

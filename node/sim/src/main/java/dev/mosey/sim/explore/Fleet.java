@@ -153,7 +153,7 @@ public final class Fleet implements ModelEnvironment {
           () -> FleetUsers.issueRandomRequest(this, network.isReliable()));
     }
     for (FleetNode node : nodes.subList(nodes.size() - config.lateJoiners(), nodes.size())) {
-      node.isDown = true;
+      node.daemon = node.daemon.stop();
       scheduleAt(random.nextLong(time, faultPhaseEnd), () -> join(node));
     }
     int faultCount = (int) Math.round(config.nodes() * config.faultsPerNode());
@@ -217,7 +217,7 @@ public final class Fleet implements ModelEnvironment {
 
   private void join(FleetNode node) {
     recordTrace(node.name.value(), "joins");
-    node.isDown = false;
+    node.daemon = node.daemon.start();
   }
 
   private void tickHost(FleetNode node) {
@@ -237,7 +237,7 @@ public final class Fleet implements ModelEnvironment {
   /** Places a pending task on a random host, whose current state the home may not know. */
   private void place(FleetNode node, Job job) {
     FleetNode target = nodes.get(random.nextInt(nodes.size()));
-    if (network.isReliable() && (target.isDown || target.host.hostMachine.freeSlots() == 0)) {
+    if (network.isReliable() && (target.isDown() || target.host.hostMachine.freeSlots() == 0)) {
       return;
     }
     HostId host = target.host.id();
@@ -401,10 +401,10 @@ public final class Fleet implements ModelEnvironment {
 
   private void deliver(InFlightMessage envelope) {
     FleetNode node = nodesByName.get(envelope.to());
-    if (node.isDown) {
+    if (node.isDown()) {
       return;
     }
-    if (node.isSuspended) {
+    if (node.isSuspended()) {
       node.queuedMessages.add(envelope);
       return;
     }
@@ -430,7 +430,7 @@ public final class Fleet implements ModelEnvironment {
 
   /** Resumes a suspended daemon, which first processes its queued events and messages. */
   void resumeDaemon(FleetNode node) {
-    node.isSuspended = false;
+    node.daemon = node.daemon.resume();
     processKeeperEvents(node);
     while (node.isActive() && !node.queuedMessages.isEmpty()) {
       deliver(node.queuedMessages.removeFirst());

@@ -28,14 +28,14 @@ final class FleetFaults {
     SplittableRandom random = fleet.random;
     FleetNode node = fleet.nodes.get(random.nextInt(fleet.nodes.size()));
     FaultKind kind = KINDS[random.nextInt(KINDS.length)];
-    if (node.isDown || node.isSuspended) {
+    if (!node.isActive()) {
       return;
     }
     fleet.recordTrace(node.name.value(), kind);
     long millis = 100 + random.nextLong(random.nextLong(FAULT_MILLIS_MAX) + 1);
     switch (kind) {
-      case KILLED -> kill(node, millis, false);
-      case POWER_LOST -> kill(node, millis, true);
+      case KILLED -> kill(node, millis, /* isPowerLoss= */ false);
+      case POWER_LOST -> kill(node, millis, /* isPowerLoss= */ true);
       case SUSPENDED -> suspendDaemon(node, millis);
       case DISK_STALLED -> stallDisk(node, millis);
       case JOB_RECORDS_REOPENED -> reopen(node);
@@ -53,8 +53,8 @@ final class FleetFaults {
   void repairAll() {
     fleet.network.makeReliable();
     for (FleetNode node : fleet.nodes) {
-      restart(node, false);
-      if (node.isSuspended) {
+      restart(node, /* isPowerLoss= */ false);
+      if (node.isSuspended()) {
         fleet.resumeDaemon(node);
       }
       resumeDisk(node);
@@ -63,7 +63,7 @@ final class FleetFaults {
   }
 
   private void kill(FleetNode node, long millis, boolean isPowerLoss) {
-    node.isDown = true;
+    node.daemon = node.daemon.stop();
     node.queuedMessages.clear();
     node.host.workloads.clear();
     node.host.keeperEvents.clear();
@@ -72,10 +72,10 @@ final class FleetFaults {
   }
 
   private void restart(FleetNode node, boolean isPowerLoss) {
-    if (!node.isDown) {
+    if (!node.isDown()) {
       return;
     }
-    node.isDown = false;
+    node.daemon = node.daemon.start();
     if (isPowerLoss) {
       node.reboot(fleet.time());
     }
@@ -90,11 +90,11 @@ final class FleetFaults {
   }
 
   private void suspendDaemon(FleetNode node, long millis) {
-    node.isSuspended = true;
+    node.daemon = node.daemon.suspend();
     fleet.scheduleAfter(
         millis,
         () -> {
-          if (node.isSuspended) {
+          if (node.isSuspended()) {
             fleet.resumeDaemon(node);
           }
         });
@@ -109,9 +109,9 @@ final class FleetFaults {
 
   /** Ends a disk stall. A suspended daemon sees the completed write only after it resumes. */
   private void resumeDisk(FleetNode node) {
-    if (node.isSuspended) {
+    if (node.isSuspended()) {
       fleet.scheduleAfter(HANDOVER_TIMEOUT_MILLIS, () -> resumeDisk(node));
-    } else if (node.home != null && !node.isDown) {
+    } else if (node.home != null && !node.isDown()) {
       node.home.resumeDisk(fleet);
       fleet.onHostChanged(node);
     }
@@ -146,7 +146,7 @@ final class FleetFaults {
           if (isSameEpoch && node.isActive() && fleet.time() < faultPhaseEnd) {
             fleet.recordTrace(node.name.value(), "crashes and will be restored from its backup");
             node.backup = backup;
-            kill(node, 1_000, false);
+            kill(node, 1_000, /* isPowerLoss= */ false);
           }
         });
   }

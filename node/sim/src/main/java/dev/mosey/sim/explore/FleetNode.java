@@ -28,11 +28,7 @@ final class FleetNode {
   /** The true time at which the boot-time clock read zero. */
   private double bootedAt;
 
-  /** True while the machine is off or its daemon is dead. */
-  boolean isDown;
-
-  /** True while the daemon is suspended. The keeper keeps running. */
-  boolean isSuspended;
+  DaemonState daemon = DaemonState.RUNNING;
 
   /** The messages that arrived while the daemon was suspended. */
   final Deque<InFlightMessage> queuedMessages = new ArrayDeque<>();
@@ -57,7 +53,15 @@ final class FleetNode {
 
   /** True if the daemon can process events. */
   boolean isActive() {
-    return !isDown && !isSuspended;
+    return daemon == DaemonState.RUNNING;
+  }
+
+  boolean isDown() {
+    return daemon == DaemonState.DOWN;
+  }
+
+  boolean isSuspended() {
+    return daemon == DaemonState.SUSPENDED;
   }
 
   ClockReading nowAt(long trueMillis) {
@@ -75,6 +79,6 @@ final class FleetNode {
   }
 
   boolean hasImage(String blob) {
-    return !isDown && (host.images.contains(blob) || home != null && home.images.contains(blob));
+    return !isDown() && (host.images.contains(blob) || home != null && home.images.contains(blob));
   }
 }

@@ -20,11 +20,31 @@ public record SafetyRules(
     boolean homeWaitsAfterRestart,
     boolean validatesRenewals) {
   /** Enables all rules. */
-  public static final SafetyRules SAFE = new SafetyRules(true, true, true);
+  public static final SafetyRules SAFE = new SafetyRules(true, true, true, true);
 
   /** Creates rules with {@code validatesRenewals} enabled. */
   public SafetyRules(
       boolean enforcesLeases, boolean sourceAwaitsCommit, boolean homeWaitsAfterRestart) {
     this(enforcesLeases, sourceAwaitsCommit, homeWaitsAfterRestart, true);
+  }
+
+  /** Returns a copy with {@code enforcesLeases} disabled. */
+  public SafetyRules withoutLeases() {
+    return new SafetyRules(false, sourceAwaitsCommit, homeWaitsAfterRestart, validatesRenewals);
+  }
+
+  /** Returns a copy with {@code sourceAwaitsCommit} disabled. */
+  public SafetyRules withoutCommitWait() {
+    return new SafetyRules(enforcesLeases, false, homeWaitsAfterRestart, validatesRenewals);
+  }
+
+  /** Returns a copy with {@code homeWaitsAfterRestart} disabled. */
+  public SafetyRules withoutRestartWait() {
+    return new SafetyRules(enforcesLeases, sourceAwaitsCommit, false, validatesRenewals);
+  }
+
+  /** Returns a copy with {@code validatesRenewals} disabled. */
+  public SafetyRules withoutRenewalValidation() {
+    return new SafetyRules(enforcesLeases, sourceAwaitsCommit, homeWaitsAfterRestart, false);
   }
 }

@@ -5,25 +5,66 @@ import java.util.List;
 /** The profiles that the build explores, and larger ones for a long run. */
 public final class Profiles {
   /** Every interleaving of two tasks and two migrations, with message faults only. */
-  public static final Profile MOVES = messageFaultsOnly("two-moves", 2, 2, 2, 200_000);
+  public static final Profile MOVES =
+      Profile.of(
+          "two-moves",
+          profile -> {
+            profile.tasks = 2;
+            profile.slots = 2;
+            profile.placements = 2;
+            profile.migrations = 2;
+            profile.statesMax = 200_000;
+            profile.livenessInterval = 50;
+          });
 
   /** One task migrates while its lease may expire at any point. */
-  public static final Profile LEASE_EXPIRY = withLeaseExpiry("lapse", 1, 1, 0, 0, 0, 100_000);
+  public static final Profile LEASE_EXPIRY =
+      Profile.of(
+          "lapse",
+          profile -> {
+            profile.placements = 1;
+            profile.migrations = 1;
+            profile.timeSteps = 1;
+            profile.statesMax = 100_000;
+          });
 
   /** The home is restarted at any moment, before and after any sync. */
   public static final Profile HOME_RESTART =
-      withLeaseExpiry("home-restart", 1, 1, 1, 0, 0, 300_000);
+      LEASE_EXPIRY.with(
+          "home-restart",
+          profile -> {
+            profile.homeCrashes = 1;
+            profile.statesMax = 300_000;
+          });
 
   /** The home restarts while its task is placed a second time. */
   public static final Profile HOME_RESTART_REQUEUE =
-      withLeaseExpiry("home-again", 2, 0, 1, 0, 0, 150_000);
+      Profile.of(
+          "home-again",
+          profile -> {
+            profile.placements = 2;
+            profile.homeCrashes = 1;
+            profile.timeSteps = 1;
+            profile.statesMax = 150_000;
+          });
 
   /** A host is restarted at any moment. */
   public static final Profile HOST_RESTART =
-      withLeaseExpiry("host-restart", 1, 1, 0, 1, 0, 300_000);
+      LEASE_EXPIRY.with(
+          "host-restart",
+          profile -> {
+            profile.hostCrashes = 1;
+            profile.statesMax = 300_000;
+          });
 
   /** A host's daemon restarts gracefully and hands over its workloads at any point. */
-  public static final Profile HAND_OVER = withLeaseExpiry("hand-over", 1, 1, 0, 0, 1, 300_000);
+  public static final Profile HAND_OVER =
+      LEASE_EXPIRY.with(
+          "hand-over",
+          profile -> {
+            profile.handOvers = 1;
+            profile.statesMax = 300_000;
+          });
 
   /** The home's own node hands over, which also reopens the job records. */
   public static final Profile HAND_OVER_AT_HOME =
@@ -69,7 +110,14 @@ public final class Profiles {
 
   /** The home's disk stalls at any moment, for longer than a lease. */
   public static final Profile STALL =
-      withLeaseExpiry("stall", 2, 0, 0, 0, 0, 300_000).with("stall", profile -> profile.stalls = 1);
+      Profile.of(
+          "stall",
+          profile -> {
+            profile.placements = 2;
+            profile.stalls = 1;
+            profile.timeSteps = 1;
+            profile.statesMax = 300_000;
+          });
 
   /** The home crashes during a disk stall, with or without completing its last write. */
   public static final Profile STALL_CRASH =
@@ -240,11 +288,43 @@ public final class Profiles {
   /** Profiles that take hours to explore. */
   public static final List<Profile> LARGE =
       List.of(
-          messageFaultsOnly("two-moves+", 2, 3, 3, 5_000_000),
-          withLeaseExpiry("lapse+", 2, 1, 0, 0, 0, 5_000_000),
-          withLeaseExpiry("home+", 2, 2, 2, 0, 0, 5_000_000),
-          withLeaseExpiry("host+", 2, 2, 0, 2, 0, 5_000_000),
-          withLeaseExpiry("hand-over+", 2, 2, 0, 0, 2, 5_000_000),
+          MOVES.with(
+              "two-moves+",
+              profile -> {
+                profile.placements = 3;
+                profile.migrations = 3;
+                profile.statesMax = 5_000_000;
+              }),
+          LEASE_EXPIRY.with(
+              "lapse+",
+              profile -> {
+                profile.placements = 2;
+                profile.statesMax = 5_000_000;
+              }),
+          HOME_RESTART.with(
+              "home+",
+              profile -> {
+                profile.placements = 2;
+                profile.migrations = 2;
+                profile.homeCrashes = 2;
+                profile.statesMax = 5_000_000;
+              }),
+          HOST_RESTART.with(
+              "host+",
+              profile -> {
+                profile.placements = 2;
+                profile.migrations = 2;
+                profile.hostCrashes = 2;
+                profile.statesMax = 5_000_000;
+              }),
+          HAND_OVER.with(
+              "hand-over+",
+              profile -> {
+                profile.placements = 2;
+                profile.migrations = 2;
+                profile.handOvers = 2;
+                profile.statesMax = 5_000_000;
+              }),
           Profile.of(
               "users+",
               profile -> {
@@ -280,39 +360,4 @@ public final class Profiles {
               }));
 
   private Profiles() {}
-
-  private static Profile messageFaultsOnly(
-      String name, int tasks, int placements, int migrations, int statesMax) {
-    return Profile.of(
-        name,
-        profile -> {
-          profile.tasks = tasks;
-          profile.slots = tasks;
-          profile.placements = placements;
-          profile.migrations = migrations;
-          profile.statesMax = statesMax;
-          profile.livenessInterval = 50;
-        });
-  }
-
-  private static Profile withLeaseExpiry(
-      String name,
-      int placements,
-      int migrations,
-      int homeCrashes,
-      int hostCrashes,
-      int handOvers,
-      int statesMax) {
-    return Profile.of(
-        name,
-        profile -> {
-          profile.placements = placements;
-          profile.migrations = migrations;
-          profile.homeCrashes = homeCrashes;
-          profile.hostCrashes = hostCrashes;
-          profile.handOvers = handOvers;
-          profile.timeSteps = 1;
-          profile.statesMax = statesMax;
-        });
-  }
 }

@@ -85,7 +85,8 @@ class ExplorerTest {
   @Test
   void randomWalksDetectRestartedHomeThatSkipsLeaseWait() {
     assertThat(
-            walk(Profiles.HOME_RESTART.withRules(new SafetyRules(true, true, false))).violation())
+            walk(Profiles.HOME_RESTART.withRules(SafetyRules.SAFE.withoutRestartWait()))
+                .violation())
         .contains("runs on");
   }
 
@@ -128,26 +129,27 @@ class ExplorerTest {
   @Test
   void findsViolationWhenLeasesAreDisabled() {
     assertViolationFound(
-        new SafetyRules(false, true, true), "h.1/1 runs on a#1, but the job records say WAITING");
+        SafetyRules.SAFE.withoutLeases(), "h.1/1 runs on a#1, but the job records say WAITING");
   }
 
   @Test
   @Tag("long")
   void findsViolationWhenSourceResumesOnTimeout() {
     assertViolationFound(
-        new SafetyRules(true, false, true),
+        SafetyRules.SAFE.withoutCommitWait(),
         "h.1/1 runs on a#1, but the job records say PLACED b#1");
   }
 
   @Test
   void findsViolationWhenRestartedHomeSkipsLeaseWait() {
     assertViolationFound(
-        new SafetyRules(true, true, false), "h.1/1 runs on a#1, but the job records say WAITING");
+        SafetyRules.SAFE.withoutRestartWait(),
+        "h.1/1 runs on a#1, but the job records say WAITING");
   }
 
   @Test
   void findsViolationWhenStalledHomeRenewsUnconditionally() {
-    SafetyRules rules = new SafetyRules(true, true, true, false);
+    SafetyRules rules = SafetyRules.SAFE.withoutRenewalValidation();
     Explorer.Result result = Explorer.explore(Profiles.STALL.withRules(rules));
     System.out.println(result.describe("without"));
     assertThat(result.violation()).contains("runs on a#1, but the job records say");

@@ -62,18 +62,18 @@ class FleetTest {
 
   @Test
   void findsViolationWhenLeasesAreDisabled() {
-    assertViolationFound(new SafetyRules(false, true, true), 1);
+    assertViolationFound(SafetyRules.SAFE.withoutLeases(), 1);
   }
 
   @Test
   void findsViolationWhenSourceResumesOnTimeout() {
     // Only about one seed in 200 triggers the violation, so start shortly before such a seed.
-    assertViolationFound(new SafetyRules(true, false, true), 340);
+    assertViolationFound(SafetyRules.SAFE.withoutCommitWait(), 340);
   }
 
   @Test
   void findsViolationWhenRestartedHomeSkipsLeaseWait() {
-    assertViolationFound(new SafetyRules(true, true, false), 1);
+    assertViolationFound(SafetyRules.SAFE.withoutRestartWait(), 1);
   }
 
   @Test

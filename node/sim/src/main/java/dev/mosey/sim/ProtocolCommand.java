@@ -44,6 +44,12 @@ final class ProtocolCommand {
   record Totals(
       int nodes, long firstSeed, long seeds, long events, long ended, long restarts, int broken) {}
 
+  private record Counts(long events, long ended, long restarts) {
+    Counts plus(Counts other) {
+      return new Counts(events + other.events, ended + other.ended, restarts + other.restarts);
+    }
+  }
+
   private static int run(SimulatorInvocation invocation) {
     int nodes = (int) invocation.arguments().number(NODES, 8, 2, 10_000);
     long seeds = invocation.arguments().number(SEEDS, 1_000, 1, 1_000_000_000);
@@ -57,17 +63,20 @@ final class ProtocolCommand {
             FAULT_PHASE_MILLIS,
             FAULTS_PER_NODE,
             SafetyRules.SAFE);
-    Totals emptyTotals = new Totals(nodes, firstSeed, seeds, 0, 0, 0, 0);
-    Totals totals =
+    Counts counts =
         LongStream.range(firstSeed, firstSeed + seeds)
             .parallel()
-            .mapToObj(seed -> toTotalsOrThrow(Fleet.run(config, seed)))
-            .reduce(emptyTotals, ProtocolCommand::combine, ProtocolCommand::combine);
+            .mapToObj(seed -> toCountsOrThrow(Fleet.run(config, seed)))
+            .reduce(Counts::plus)
+            .orElseThrow();
+    Totals totals =
+        new Totals(
+            nodes, firstSeed, seeds, counts.events, counts.ended, counts.restarts, /* broken= */ 0);
     invocation.out().println(invocation.json() ? Mosim.toJson(totals) : format(totals));
     return 0;
   }
 
-  private static Totals toTotalsOrThrow(Fleet.Result result) {
+  private static Counts toCountsOrThrow(Fleet.Result result) {
     if (result.violation() != null) {
       throw new Violation(
           "with seed "
@@ -77,18 +86,7 @@ final class ProtocolCommand {
               + "\n  "
               + String.join("\n  ", result.trace()));
     }
-    return new Totals(0, 0, 0, result.events(), result.finishedJobs(), result.restarts(), 0);
-  }
-
-  private static Totals combine(Totals a, Totals b) {
-    return new Totals(
-        Math.max(a.nodes, b.nodes),
-        Math.max(a.firstSeed, b.firstSeed),
-        Math.max(a.seeds, b.seeds),
-        a.events + b.events,
-        a.ended + b.ended,
-        a.restarts + b.restarts,
-        0);
+    return new Counts(result.events(), result.finishedJobs(), result.restarts());
   }
 
   private static String format(Totals totals) {

@@ -104,46 +104,20 @@ final class LiveDriver implements Driver {
       cluster.scheduleTick(phase * STEP_MILLIS / phases, phase);
     }
     if (count <= settings.tableCapacity() && count <= 2_048) {
-      seedLoadTables(count);
+      seedLoadTables();
     }
   }
 
   /** Gives every node a report from every other node, as in a long-running cluster. */
-  private void seedLoadTables(int count) {
-    List<LoadReport> initialReports = new ArrayList<>();
-    for (SimulatedNode node : nodes) {
-      initialReports.add(report(node));
-    }
-    for (int i = 0; i < count; i++) {
-      for (LoadReport report : initialReports) {
-        nodes[i].table.merge(report.aged(1_000), -3_600_000);
-        nodes[i].table.merge(nextReport(report), 0);
+  private void seedLoadTables() {
+    for (SimulatedNode sender : nodes) {
+      LoadReport first = report(sender).aged(1_000);
+      LoadReport latest = sender.peekNextReport(freeResources(sender.machine)).aged(500);
+      for (SimulatedNode receiver : nodes) {
+        receiver.table.merge(first, -3_600_000);
+        receiver.table.merge(latest, 0);
       }
     }
-  }
-
-  private static LoadReport nextReport(LoadReport report) {
-    return new LoadReport(
-        report.host(),
-        report.seq() + 1,
-        500,
-        report.load(),
-        report.speed(),
-        report.cores(),
-        report.slots(),
-        report.running(),
-        report.free(),
-        report.memoryTotalMb(),
-        report.memoryFreeMb(),
-        -1,
-        -1,
-        -1,
-        report.mode(),
-        0,
-        0,
-        0,
-        null,
-        0);
   }
 
   private static int indexOf(NodeName name) {

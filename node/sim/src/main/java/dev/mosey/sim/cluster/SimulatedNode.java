@@ -86,10 +86,19 @@ final class SimulatedNode {
 
   LoadReport report(double load, Resources free) {
     refresh(load);
+    return buildReport(++seq, free);
+  }
+
+  /** Returns a report that supersedes the last one, without consuming a sequence number. */
+  LoadReport peekNextReport(Resources free) {
+    return buildReport(seq + 1, free);
+  }
+
+  private LoadReport buildReport(long reportSeq, Resources free) {
     MachineSpec spec = machine.spec;
     return new LoadReport(
         host,
-        ++seq,
+        reportSeq,
         0,
         loads.exported(),
         spec.speed(),

@@ -59,11 +59,15 @@ public final class Workloads {
     List<MachineSpec> machines = identicalMachines(nodes, CORES * SLOTS_PER_CORE);
     return switch (name) {
       case "poisson" ->
-          faultFreeScenario(name, machines, poissonArrivals(machines, tasks, 0.8, false, random));
+          faultFreeScenario(
+              name, machines, poissonArrivals(machines, tasks, 0.8, CpuDemand.EXPONENTIAL, random));
       case "bursty" ->
           faultFreeScenario(name, machines, burstyArrivals(machines, tasks, 0.7, random));
       case "heavy-cpu" ->
-          faultFreeScenario(name, machines, poissonArrivals(machines, tasks, 0.7, true, random));
+          faultFreeScenario(
+              name,
+              machines,
+              poissonArrivals(machines, tasks, 0.7, CpuDemand.HEAVY_TAILED, random));
       case "heavy-memory" -> heavyMemoryScenario(name, machines, tasks, false, random);
       case "memory-told" -> heavyMemoryScenario(name, machines, tasks, true, random);
       case "bag" -> {
@@ -73,11 +77,15 @@ public final class Workloads {
       case "unequal" -> {
         List<MachineSpec> mixedMachines = heterogeneousMachines(nodes, random);
         yield faultFreeScenario(
-            name, mixedMachines, poissonArrivals(mixedMachines, tasks, 0.7, false, random));
+            name,
+            mixedMachines,
+            poissonArrivals(mixedMachines, tasks, 0.7, CpuDemand.EXPONENTIAL, random));
       }
       case "one-home" ->
           faultFreeScenario(
-              name, machines, withSingleHome(poissonArrivals(machines, tasks, 0.8, false, random)));
+              name,
+              machines,
+              withSingleHome(poissonArrivals(machines, tasks, 0.8, CpuDemand.EXPONENTIAL, random)));
       case "tides" -> faultFreeScenario(name, machines, periodicArrivals(machines, tasks, random));
       case "failing" -> failureScenario(name, machines, tasks, random);
       case "scale" ->
@@ -131,10 +139,17 @@ public final class Workloads {
     return 20 + random.nextInt(180);
   }
 
-  private static double cpuDemand(boolean isHeavyTailed, RandomGenerator random) {
-    return isHeavyTailed
-        ? pareto(2, 1.1, 3_600, random)
-        : 0.1 + exponential(MEAN_CPU_SECONDS, random);
+  /** The distribution of the tasks' CPU time, in seconds. */
+  private enum CpuDemand {
+    EXPONENTIAL,
+    HEAVY_TAILED;
+
+    double draw(RandomGenerator random) {
+      return switch (this) {
+        case EXPONENTIAL -> 0.1 + exponential(MEAN_CPU_SECONDS, random);
+        case HEAVY_TAILED -> pareto(2, 1.1, 3_600, random);
+      };
+    }
   }
 
   /** Returns the sample mean. The cap on the tail makes the analytic mean inapplicable. */
@@ -146,10 +161,10 @@ public final class Workloads {
       List<MachineSpec> machines,
       int count,
       double load,
-      boolean isHeavyTailed,
+      CpuDemand cpuDemand,
       RandomGenerator random) {
     double[] demands = new double[count];
-    Arrays.setAll(demands, i -> cpuDemand(isHeavyTailed, random));
+    Arrays.setAll(demands, i -> cpuDemand.draw(random));
     double meanInterarrival = mean(demands) / (load * capacity(machines));
     Tasks tasks = new Tasks();
     double now = 0;
@@ -168,7 +183,7 @@ public final class Workloads {
       int burst = Math.min(count - tasks.size(), 10 + random.nextInt(41));
       int home = random.nextInt(machines.size());
       for (int i = 0; i < burst; i++) {
-        tasks.add(now, cpuDemand(false, random), smallMemory(random), home);
+        tasks.add(now, CpuDemand.EXPONENTIAL.draw(random), smallMemory(random), home);
       }
       now += exponential(burst * MEAN_CPU_SECONDS / (load * capacity(machines)), random);
     }
@@ -201,7 +216,10 @@ public final class Workloads {
       double load = 0.8 + 0.6 * Math.sin(2 * Math.PI * now / period);
       now += exponential(MEAN_CPU_SECONDS / (load * capacity(machines)), random);
       tasks.add(
-          now, cpuDemand(false, random), smallMemory(random), random.nextInt(machines.size()));
+          now,
+          CpuDemand.EXPONENTIAL.draw(random),
+          smallMemory(random),
+          random.nextInt(machines.size()));
     }
     return tasks;
   }
@@ -226,7 +244,7 @@ public final class Workloads {
       int count,
       boolean isMemoryDeclared,
       RandomGenerator random) {
-    Tasks baseTasks = poissonArrivals(machines, count, 0.6, false, random);
+    Tasks baseTasks = poissonArrivals(machines, count, 0.6, CpuDemand.EXPONENTIAL, random);
     Tasks tasks = new Tasks();
     for (int i = 0; i < count; i++) {
       int memoryMb = (int) pareto(600, 1.1, 0.75 * MEMORY_MB, random);
@@ -238,7 +256,7 @@ public final class Workloads {
 
   private static Scenario failureScenario(
       String name, List<MachineSpec> machines, int count, RandomGenerator random) {
-    Tasks tasks = poissonArrivals(machines, count, 0.6, false, random);
+    Tasks tasks = poissonArrivals(machines, count, 0.6, CpuDemand.EXPONENTIAL, random);
     long spanMillis = Math.round(1_000 * tasks.arrivalSeconds(count - 1));
     List<Outage> outages = new ArrayList<>();
     for (int i = 1; i < machines.size(); i += 4) {

@@ -58,7 +58,7 @@ final class ProtocolCommand {
         new FleetConfig(
             nodes,
             Math.max(1, nodes * 3 / 8),
-            2,
+            /* slots= */ 2,
             nodes * 3 / 2,
             FAULT_PHASE_MILLIS,
             FAULTS_PER_NODE,

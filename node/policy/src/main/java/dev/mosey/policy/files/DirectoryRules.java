@@ -59,7 +59,15 @@ public final class DirectoryRules {
       Map<NodeName, Verdict> verdicts,
       Exports exports,
       Function<NodeName, String> cannotMount) {
-    DirectoryOrigin baseOrigin = new DirectoryOrigin(node, path, id, null, null, exports, 0);
+    DirectoryOrigin baseOrigin =
+        new DirectoryOrigin(
+            node,
+            path,
+            id,
+            /* sharedWith= */ null,
+            /* excluded= */ null,
+            exports,
+            /* mountingNodes= */ 0);
     List<NodeName> sharedWith = new ArrayList<>();
     List<Exclusion> excluded = new ArrayList<>();
     int mountingNodes = 0;

@@ -461,7 +461,14 @@ public final class BooksView {
     int arrayLimit = arrayLimit(job);
     Reason blockingReason = blockedBy(job, position, now);
     if (blockingReason != null) {
-      return new PendingReason(blockingReason, 0, job.placedCount(), arrayLimit, 0, refusals, null);
+      return new PendingReason(
+          blockingReason,
+          /* retryAtMillis= */ 0,
+          job.placedCount(),
+          arrayLimit,
+          /* jobsAhead= */ 0,
+          refusals,
+          /* requiredMachine= */ null);
     }
     int jobsAhead = countJobsAhead(job, remoteUsage, now);
     return new PendingReason(

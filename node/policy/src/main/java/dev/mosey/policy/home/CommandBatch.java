@@ -125,15 +125,16 @@ final class CommandBatch {
         books.recheckDependents(ended.job());
       }
       case BooksCommand.ImageStored stored ->
-          fetches.onFetchFinished(stored.process(), stored.incarnation(), true);
+          fetches.onFetchFinished(stored.process(), stored.incarnation(), /* succeeded= */ true);
       case BooksCommand.ImageFetchFailed fetchFailed ->
-          fetches.onFetchFinished(fetchFailed.process(), fetchFailed.incarnation(), false);
+          fetches.onFetchFinished(
+              fetchFailed.process(), fetchFailed.incarnation(), /* succeeded= */ false);
       case BooksCommand.InputLost inputLost -> {
         Job job = books.job(inputLost.job());
         if (job != null && !job.isEnded() && !links.lostInputs().contains(job.number())) {
           Reason reason = ExitReasons.inputLost(job.spec(), inputLost.blob(), books.home());
           links.onInputLost(job.number(), reason);
-          markTasksChanged(job.number(), null);
+          markTasksChanged(job.number(), /* tasks= */ null);
         }
       }
       case BooksCommand.Tick() -> {

@@ -100,8 +100,8 @@ final class DependencyResolver {
       return new DependencyStatus(
           localJob.spec().array(),
           localJob.size(),
-          finishedTasks(localJob, true),
-          finishedTasks(localJob, false),
+          finishedTasks(localJob, /* isSuccess= */ true),
+          finishedTasks(localJob, /* isSuccess= */ false),
           firstFailureReason(localJob));
     }
     BooksCommand.DependencyEnded queryResult = links.dependencyOutcome(dependency.job());

@@ -199,7 +199,13 @@ public final class HomeLinks {
     circuitBreaker.setForeignBinding(
         node, isForeign && !reportedId.isForgotten() ? localId.home() : null);
     return isForeign
-        ? new Report(report.host(), report.seq(), reportedId, List.of(), true, report.continues())
+        ? new Report(
+                report.host(),
+                report.seq(),
+                reportedId,
+                /* guests= */ List.of(),
+                /* partial= */ true,
+                report.continues())
             .from(report.machine())
         : report;
   }

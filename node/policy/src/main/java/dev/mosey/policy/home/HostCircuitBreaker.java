@@ -44,7 +44,10 @@ public final class HostCircuitBreaker {
       long immediateFailureMillis,
       long windowMillis,
       long backoffMillis,
-      long backoffMaxMillis) {}
+      long backoffMaxMillis) {
+    /** Never excludes a host for failing tasks. */
+    public static final Settings DISABLED = new Settings(0, 0, 0, 0, 0);
+  }
 
   private record Failure(TaskKey task, long atMillis, String reason) {}
 

@@ -66,7 +66,7 @@ final class ImageFetches {
     if (previous != null && previous.inProgress() || failures >= books.limits().fetchAttempts()) {
       return false;
     }
-    links.putFetch(task, new HomeLinks.Fetch(incarnation, image, failures, true));
+    links.putFetch(task, new HomeLinks.Fetch(incarnation, image, failures, /* inProgress= */ true));
     return true;
   }
 
@@ -76,7 +76,8 @@ final class ImageFetches {
     HomeLinks.Fetch fetch = task == null ? null : links.fetchState(task);
     if (fetch != null && fetch.incarnation() == incarnation) {
       int failures = succeeded ? 0 : fetch.failures() + 1;
-      links.putFetch(task, new HomeLinks.Fetch(incarnation, fetch.image(), failures, false));
+      links.putFetch(
+          task, new HomeLinks.Fetch(incarnation, fetch.image(), failures, /* inProgress= */ false));
     }
   }
 }

@@ -317,7 +317,7 @@ final class OrdersWriter {
         taskState.image(),
         taskState.move(),
         leaseMillis,
-        null,
+        /* entry= */ null,
         books.job(task.job()).runsNow());
   }
 

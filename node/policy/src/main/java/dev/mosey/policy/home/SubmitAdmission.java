@@ -37,7 +37,7 @@ final class SubmitAdmission {
             "this idempotency key was already used for a different job: " + existingId,
             "use a different --key for each job");
       }
-      return new Decision(List.of(), new BooksReply.Accepted(existingId, true));
+      return new Decision(List.of(), new BooksReply.Accepted(existingId, /* isDuplicate= */ true));
     }
     Decision refusal = validate(submit.spec());
     if (refusal == null) {
@@ -51,7 +51,7 @@ final class SubmitAdmission {
         List.of(
             new BooksEvent.Submitted(
                 jobNumber, submit.spec(), submit.key(), submit.held(), now.epochMillis())),
-        new BooksReply.Accepted(new JobId(books.home(), jobNumber), false));
+        new BooksReply.Accepted(new JobId(books.home(), jobNumber), /* isDuplicate= */ false));
   }
 
   private Decision validate(JobSpec spec) {

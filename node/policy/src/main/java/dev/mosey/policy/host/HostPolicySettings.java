@@ -40,7 +40,18 @@ public record HostPolicySettings(
   /** The defaults, which match {@code reference.conf}. */
   public static final HostPolicySettings DEFAULTS =
       new HostPolicySettings(
-          8_000, 60_000, 90_000, 1_000, 60_000, 2_000, 256, 250, 150, 64, 500, 10_000);
+          /* offerTimeoutMillis= */ 8_000,
+          /* transferTimeoutMillis= */ 60_000,
+          /* reservationMillis= */ 90_000,
+          /* reportIntervalMillis= */ 1_000,
+          /* lingerMillis= */ 60_000,
+          /* checkpointMarginMillis= */ 2_000,
+          /* sendTimesMax= */ 256,
+          /* reportGuestsMax= */ 250,
+          /* prefetchMillis= */ 150,
+          /* prefetchMax= */ 64,
+          /* prefetchTimeoutMillis= */ 500,
+          /* baseAgeMillis= */ 10_000);
 
   /** The assumed throughput of a slow link, used to extend timeouts for large images. */
   private static final long BYTES_PER_MILLI = 1_000;

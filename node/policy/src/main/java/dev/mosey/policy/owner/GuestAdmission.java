@@ -16,11 +16,20 @@ import java.time.LocalDateTime;
  */
 public record GuestAdmission(Mode mode, long sinceMillis, boolean isBusy, long crossedAtMillis) {
   /** The state of a machine without admission rules. */
-  public static final GuestAdmission OPEN = new GuestAdmission(Mode.OPEN, 0, false, Long.MAX_VALUE);
+  public static final GuestAdmission OPEN =
+      new GuestAdmission(
+          Mode.OPEN,
+          /* sinceMillis= */ 0,
+          /* isBusy= */ false,
+          /* crossedAtMillis= */ Long.MAX_VALUE);
 
   /** The state before the first sample: closed, with the first sample taking effect immediately. */
   public static final GuestAdmission UNKNOWN =
-      new GuestAdmission(Mode.IN_USE, Long.MAX_VALUE, true, Long.MIN_VALUE / 2);
+      new GuestAdmission(
+          Mode.IN_USE,
+          /* sinceMillis= */ Long.MAX_VALUE,
+          /* isBusy= */ true,
+          /* crossedAtMillis= */ Long.MIN_VALUE / 2);
 
   /**
    * How long the load must stay high before the machine closes, so that brief spikes are ignored.

@@ -57,7 +57,8 @@ public final class Partners {
    */
   public record Rule(int priority, boolean allowsOutgoing, boolean allowsIncoming) {
     /** The rule that applies within a cluster, and to partners without an explicit rule. */
-    public static final Rule UNRESTRICTED = new Rule(0, true, true);
+    public static final Rule UNRESTRICTED =
+        new Rule(/* priority= */ 0, /* allowsOutgoing= */ true, /* allowsIncoming= */ true);
 
     /** Returns the rule as a setting value. */
     public String text() {

@@ -105,7 +105,10 @@ public final class HeldOffers {
 
   /** Records placements by resource request alone, without regard to reservations. */
   void recordPlacement(NodeName host, Resources request, int taskCount, long nowMillis) {
-    recordPlacement(host, new InFlightPlacement(request, null, false, nowMillis), taskCount);
+    recordPlacement(
+        host,
+        new InFlightPlacement(request, /* job= */ null, /* canBackfill= */ false, nowMillis),
+        taskCount);
   }
 
   private void recordPlacement(NodeName host, InFlightPlacement placement, int taskCount) {

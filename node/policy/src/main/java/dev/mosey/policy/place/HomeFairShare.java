@@ -67,7 +67,7 @@ public final class HomeFairShare {
 
     /** Returns the empty share that revokes this one. */
     public Share withdrawn() {
-      return new Share(0, Resources.NONE, 0, reservation);
+      return new Share(/* slots= */ 0, Resources.NONE, /* prefetchSlots= */ 0, reservation);
     }
   }
 
@@ -84,7 +84,11 @@ public final class HomeFairShare {
       SequencedMap<NodeName, Share> sharesByHome, Share defaultShare, boolean holdsCapacity) {
     /** The allocation of a host that accepts no tasks. */
     public static final Allocation CLOSED =
-        new Allocation(Collections.emptySortedMap(), new Share(0, Resources.NONE, 0, null), false);
+        new Allocation(
+            Collections.emptySortedMap(),
+            new Share(
+                /* slots= */ 0, Resources.NONE, /* prefetchSlots= */ 0, /* reservation= */ null),
+            /* holdsCapacity= */ false);
 
     /** Returns the given home's share. */
     public Share shareOf(NodeName home) {

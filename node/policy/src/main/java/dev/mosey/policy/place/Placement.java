@@ -87,7 +87,15 @@ public final class Placement {
       int lookAhead,
       RandomGenerator random) {
     return match(
-        policy, home, heads, capacities, lookAhead, random, null, Map.of(), (spec, host) -> false);
+        policy,
+        home,
+        heads,
+        capacities,
+        lookAhead,
+        random,
+        /* reservationRequests= */ null,
+        /* recentPlacements= */ Map.of(),
+        (spec, host) -> false);
   }
 
   /**

@@ -41,10 +41,10 @@ public final class PlacementObstacles {
           permanentReason == null ? temporaryObstacle(job, spec, capacity) : permanentReason;
       candidates.add(
           obstacle == null
-              ? new Candidate(name, true, "has free capacity", false)
+              ? new Candidate(name, /* could= */ true, "has free capacity", /* lasting= */ false)
               : new Candidate(
                   name,
-                  false,
+                  /* could= */ false,
                   obstacle.text(),
                   permanentReason != null,
                   blockingReservation(permanentReason, job, spec, capacity),

@@ -10,6 +10,6 @@ package dev.mosey.policy.right;
 public record Principal(String user, boolean isAdministrator, boolean hasClusterKey) {
   /** Returns a principal that holds the cluster key and acts as the given user. */
   public static Principal withClusterKey(String user) {
-    return new Principal(user, true, true);
+    return new Principal(user, /* isAdministrator= */ true, /* hasClusterKey= */ true);
   }
 }

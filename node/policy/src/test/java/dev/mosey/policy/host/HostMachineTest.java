@@ -506,7 +506,20 @@ class HostMachineTest {
 
   @Test
   void marksTruncatedReportAsPartial() {
-    HostPolicySettings settings = new HostPolicySettings(1, 1, 1, 1, 1, 1, 10, 1, 0, 0, 0, 0);
+    HostPolicySettings settings =
+        new HostPolicySettings(
+            /* offerTimeoutMillis= */ 1,
+            /* transferTimeoutMillis= */ 1,
+            /* reservationMillis= */ 1,
+            /* reportIntervalMillis= */ 1,
+            /* lingerMillis= */ 1,
+            /* checkpointMarginMillis= */ 1,
+            /* sendTimesMax= */ 10,
+            /* reportGuestsMax= */ 1,
+            /* prefetchMillis= */ 0,
+            /* prefetchMax= */ 0,
+            /* prefetchTimeoutMillis= */ 0,
+            /* baseAgeMillis= */ 0);
     HostMachine limitedHost =
         new HostMachine(BETA, settings, SafetyRules.SAFE, List.of(), List.of());
     ClockReading now = new ClockReading(0, 0);

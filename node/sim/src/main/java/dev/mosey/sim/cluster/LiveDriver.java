@@ -69,7 +69,8 @@ final class LiveDriver implements Driver {
    */
   record Settings(Tunes tunes, double averageAgeSteps, int windowMax, int tableCapacity) {
     static Settings defaults(Tunes tunes) {
-      return new Settings(tunes, 6, 128, 16_384);
+      return new Settings(
+          tunes, /* averageAgeSteps= */ 6, /* windowMax= */ 128, /* tableCapacity= */ 16_384);
     }
   }
 
@@ -252,7 +253,7 @@ final class LiveDriver implements Driver {
 
   /** Returns the advertised states of all reachable nodes, which a home uses for placement. */
   Map<NodeName, NodeState> states(SimulatedNode home) {
-    return states(home, false, Long.MAX_VALUE);
+    return states(home, /* useLocalLoad= */ false, /* ageMax= */ Long.MAX_VALUE);
   }
 
   /** Returns the states of this node and all reachable nodes, including in-flight load. */
@@ -287,7 +288,7 @@ final class LiveDriver implements Driver {
     }
     long now = cluster.nowMillis();
     node.audit = node.audit.decay(now);
-    NodeState self = selfState(node, true);
+    NodeState self = selfState(node, /* useLocalLoad= */ true);
     if (policy.canSkipRound(self, node.table, Loads.DEFAULT_DEMAND)) {
       return;
     }
@@ -296,7 +297,7 @@ final class LiveDriver implements Driver {
     for (int i = 0; i < node.machine.runningCount(); i++) {
       candidates.add(candidate(node, node.machine.taskAt(i)));
     }
-    Map<NodeName, NodeState> states = states(node, true, 2 * reportAgeMax);
+    Map<NodeName, NodeState> states = states(node, /* useLocalLoad= */ true, 2 * reportAgeMax);
     NodeState localState = states.remove(node.name);
     BalanceInput input =
         new BalanceInput(
@@ -305,7 +306,7 @@ final class LiveDriver implements Driver {
             candidates,
             MoveCosts.of(tunes, node.measuredBandwidths),
             Math.max(0, CONCURRENT_MIGRATIONS_MAX - node.outgoingCount),
-            false,
+            /* migrationDisabled= */ false,
             node.audit.marginFactor());
     BalanceDecision decision = policy.decide(input, random);
     for (Departure departure : decision.departures()) {
@@ -321,7 +322,8 @@ final class LiveDriver implements Driver {
         task, cluster.residentMillis(task), residencyMillis, age, reportAgeMax, now);
     cluster.recorder.recordReportAge(age);
     if (canAdmit(departure.target(), task)
-        && placement.respectsReservation(selfState(nodes[to], false), departure.request())
+        && placement.respectsReservation(
+            selfState(nodes[to], /* useLocalLoad= */ false), departure.request())
         && cluster.startMigration(
             task, to, tunes.number(Tune.COST_SETUP), departure.gainSeconds())) {
       node.outgoingCount++;
@@ -341,11 +343,11 @@ final class LiveDriver implements Driver {
         bytes,
         bytes,
         MoveMode.CHECKPOINT,
-        false,
-        true,
+        /* locked= */ false,
+        /* settled= */ true,
         node.backoffDeadlines.containsKey(task),
-        List.of(),
-        List.of());
+        /* allowedNodes= */ List.of(),
+        /* excludedNodes= */ List.of());
   }
 
   Resources request(int task) {

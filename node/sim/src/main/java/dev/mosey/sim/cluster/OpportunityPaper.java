@@ -61,7 +61,14 @@ public final class OpportunityPaper {
       tasks.add(now, cpu, memoryMb, random.nextInt(MACHINES.size()));
       now += Workloads.exponential(INTERARRIVAL_SECONDS, random);
     }
-    return new Scenario("paper", MACHINES, tasks, true, THRASHING_FACTOR, ETHERNET, List.of());
+    return new Scenario(
+        "paper",
+        MACHINES,
+        tasks,
+        /* isMemoryDeclared= */ true,
+        THRASHING_FACTOR,
+        ETHERNET,
+        /* outages= */ List.of());
   }
 
   /** Runs one strategy on the scenario for a seed. */

@@ -99,7 +99,7 @@ final class SimulatedNode {
     return new LoadReport(
         host,
         reportSeq,
-        0,
+        /* ageMillis= */ 0,
         loads.exported(),
         spec.speed(),
         spec.cores(),
@@ -108,15 +108,15 @@ final class SimulatedNode {
         free,
         spec.memoryMb(),
         spec.memoryMb() - machine.memoryMb,
-        -1,
-        -1,
-        -1,
+        /* pressureCpu= */ -1,
+        /* pressureMemory= */ -1,
+        /* pressureIo= */ -1,
         "open",
         pendingTasks.size(),
-        0,
-        0,
-        null,
-        0);
+        /* headPriority= */ 0,
+        /* headAgeMillis= */ 0,
+        /* machine= */ null,
+        /* foreign= */ 0);
   }
 
   static Resources request(int memoryMb, boolean isDeclared) {

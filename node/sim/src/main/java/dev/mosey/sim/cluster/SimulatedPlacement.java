@@ -187,7 +187,7 @@ final class SimulatedPlacement {
             name -> true,
             request,
             heads.size(),
-            false,
+            /* isImmediate= */ false,
             PROBES_MAX,
             random);
     for (NodeName name : targets) {

@@ -175,6 +175,12 @@ final class TraceBuilder {
       scenarioTasks.add(task.arrival() - firstArrival, task.cpu(), task.memoryMb(), home);
     }
     return new Scenario(
-        name, specs, scenarioTasks, true, THRASHING_FACTOR, Network.LOCAL, List.of());
+        name,
+        specs,
+        scenarioTasks,
+        /* isMemoryDeclared= */ true,
+        THRASHING_FACTOR,
+        Network.LOCAL,
+        /* outages= */ List.of());
   }
 }

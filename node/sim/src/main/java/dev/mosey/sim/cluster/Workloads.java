@@ -68,8 +68,10 @@ public final class Workloads {
               name,
               machines,
               poissonArrivals(machines, tasks, 0.7, CpuDemand.HEAVY_TAILED, random));
-      case "heavy-memory" -> heavyMemoryScenario(name, machines, tasks, false, random);
-      case "memory-told" -> heavyMemoryScenario(name, machines, tasks, true, random);
+      case "heavy-memory" ->
+          heavyMemoryScenario(name, machines, tasks, /* isMemoryDeclared= */ false, random);
+      case "memory-told" ->
+          heavyMemoryScenario(name, machines, tasks, /* isMemoryDeclared= */ true, random);
       case "bag" -> {
         List<MachineSpec> oneSlotPerCore = identicalMachines(nodes, CORES);
         yield faultFreeScenario(name, oneSlotPerCore, bagOfTasks(tasks, random));
@@ -93,16 +95,23 @@ public final class Workloads {
               name,
               machines,
               largeScaleArrivals(machines, tasks, random),
-              false,
+              /* isMemoryDeclared= */ false,
               THRASHING_FACTOR,
               Network.LOCAL,
-              List.of());
+              /* outages= */ List.of());
       default -> throw new IllegalArgumentException("no such workload: " + name);
     };
   }
 
   private static Scenario faultFreeScenario(String name, List<MachineSpec> machines, Tasks tasks) {
-    return new Scenario(name, machines, tasks, true, THRASHING_FACTOR, Network.LOCAL, List.of());
+    return new Scenario(
+        name,
+        machines,
+        tasks,
+        /* isMemoryDeclared= */ true,
+        THRASHING_FACTOR,
+        Network.LOCAL,
+        /* outages= */ List.of());
   }
 
   private static List<MachineSpec> identicalMachines(int nodes, int slots) {
@@ -251,7 +260,13 @@ public final class Workloads {
       tasks.add(baseTasks.arrivalSeconds(i), baseTasks.cpuSeconds(i), memoryMb, baseTasks.home(i));
     }
     return new Scenario(
-        name, machines, tasks, isMemoryDeclared, THRASHING_FACTOR, Network.LOCAL, List.of());
+        name,
+        machines,
+        tasks,
+        isMemoryDeclared,
+        THRASHING_FACTOR,
+        Network.LOCAL,
+        /* outages= */ List.of());
   }
 
   private static Scenario failureScenario(
@@ -271,6 +286,7 @@ public final class Workloads {
             List.of(
                 new Network.Partition(
                     spanMillis / 2, spanMillis / 2 + 30_000, machines.size() / 2)));
-    return new Scenario(name, machines, tasks, true, THRASHING_FACTOR, network, outages);
+    return new Scenario(
+        name, machines, tasks, /* isMemoryDeclared= */ true, THRASHING_FACTOR, network, outages);
   }
 }

@@ -42,26 +42,27 @@ final class ExploredState implements ModelEnvironment {
   public BooksLimits limits() {
     long lease = profile.leaseSteps * HOST_STEP_MILLIS;
     return new BooksLimits(
-        10,
-        10,
-        10,
-        1_000,
-        10,
-        10,
-        lease,
-        HOST_STEP_MILLIS,
-        0,
-        50_000,
-        0,
-        1,
-        1,
-        3,
-        0,
-        0,
-        0,
-        new BooksLimits.BackupGap(10, 10),
-        new BooksLimits.Retry(0, 0, 0),
-        new HostCircuitBreaker.Settings(0, 0, 0, 0, 0),
+        /* jobsMax= */ 10,
+        /* tasksMax= */ 10,
+        /* arrayMax= */ 10,
+        /* commandBytesMax= */ 1_000,
+        /* dependenciesMax= */ 10,
+        /* idempotencyKeysMax= */ 10,
+        /* leaseMillisDefault= */ lease,
+        /* leaseMillisMin= */ HOST_STEP_MILLIS,
+        /* reportTimeoutMillis= */ 0,
+        /* ordersBytesMax= */ 50_000,
+        /* renewMillis= */ 0,
+        /* refusalMillis= */ 1,
+        /* orderResendMillis= */ 1,
+        /* fetchAttempts= */ 3,
+        /* poisonAfter= */ 0,
+        /* poisonWindowMillis= */ 0,
+        /* poisonCorrelationMillis= */ 0,
+        new BooksLimits.BackupGap(/* jobs= */ 10, /* attempts= */ 10),
+        new BooksLimits.Retry(
+            /* backoffMillis= */ 0, /* backoffMaxMillis= */ 0, /* avoidNodeMillis= */ 0),
+        HostCircuitBreaker.Settings.DISABLED,
         BooksLimits.StartNow.DISABLED,
         BooksLimits.DEFAULTS.shareHalfLifeMillis(),
         BooksLimits.DEFAULTS.users());
@@ -129,18 +130,18 @@ final class ExploredState implements ModelEnvironment {
   @Override
   public HostPolicySettings settings() {
     return new HostPolicySettings(
-        HOST_STEP_MILLIS,
-        HOST_STEP_MILLIS,
-        3 * HOST_STEP_MILLIS,
-        Long.MAX_VALUE / 4,
-        0,
-        profile.leaseSteps > 1 ? HOST_STEP_MILLIS : 0,
-        64,
-        100,
-        Long.MAX_VALUE,
-        profile.slots < profile.tasks ? 1 : 0,
-        HOST_STEP_MILLIS,
-        Long.MAX_VALUE);
+        /* offerTimeoutMillis= */ HOST_STEP_MILLIS,
+        /* transferTimeoutMillis= */ HOST_STEP_MILLIS,
+        /* reservationMillis= */ 3 * HOST_STEP_MILLIS,
+        /* reportIntervalMillis= */ Long.MAX_VALUE / 4,
+        /* lingerMillis= */ 0,
+        /* checkpointMarginMillis= */ profile.leaseSteps > 1 ? HOST_STEP_MILLIS : 0,
+        /* sendTimesMax= */ 64,
+        /* reportGuestsMax= */ 100,
+        /* prefetchMillis= */ Long.MAX_VALUE,
+        /* prefetchMax= */ profile.slots < profile.tasks ? 1 : 0,
+        /* prefetchTimeoutMillis= */ HOST_STEP_MILLIS,
+        /* baseAgeMillis= */ Long.MAX_VALUE);
   }
 
   private JobSpec spec(int jobNumber) {

@@ -108,10 +108,18 @@ public final class Explorer {
         List<String> trace = new ArrayList<>();
         path.forEach(action -> trace.add(action.description().get()));
         String message = violation.getMessage() + " (seed " + (seed + walk) + ")";
-        return new Result(stepCount, stepCount, path.size(), walk + 1, false, message, trace);
+        return new Result(
+            stepCount, stepCount, path.size(), walk + 1, /* isComplete= */ false, message, trace);
       }
     }
-    return new Result(stepCount, stepCount, maxDepth, walks, false, null, List.of());
+    return new Result(
+        stepCount,
+        stepCount,
+        maxDepth,
+        walks,
+        /* isComplete= */ false,
+        /* violation= */ null,
+        /* trace= */ List.of());
   }
 
   private Result run() {
@@ -127,7 +135,7 @@ public final class Explorer {
         try {
           FairSchedule.check(node.state);
         } catch (InvariantViolation violation) {
-          return result(false, violation, traceTo(node.stateIndex));
+          return result(/* isComplete= */ false, violation, traceTo(node.stateIndex));
         }
       }
       List<Action> actions = Actions.of(node.state);
@@ -140,17 +148,17 @@ public final class Explorer {
         } catch (InvariantViolation violation) {
           List<String> trace = traceTo(node.stateIndex);
           trace.add(actions.get(i).description().get());
-          return result(false, violation, trace);
+          return result(/* isComplete= */ false, violation, trace);
         }
         if (markVisited(successor, node.stateIndex, i)) {
           frontier.add(new SearchNode(successor, stateCount - 1, node.depth + 1));
         }
       }
       if (stateCount >= statesMax) {
-        return result(false, null, List.of());
+        return result(/* isComplete= */ false, /* violation= */ null, /* trace= */ List.of());
       }
     }
-    return result(true, null, List.of());
+    return result(/* isComplete= */ true, /* violation= */ null, /* trace= */ List.of());
   }
 
   private Result result(boolean isComplete, InvariantViolation violation, List<String> trace) {

@@ -457,32 +457,46 @@ public final class Fleet implements ModelEnvironment {
   @Override
   public HostPolicySettings settings() {
     return new HostPolicySettings(
-        2_000, 3_000, 6_000, 1_000, 5_000, 2_000, 64, 100, 500, 2, 500, 10_000);
+        /* offerTimeoutMillis= */ 2_000,
+        /* transferTimeoutMillis= */ 3_000,
+        /* reservationMillis= */ 6_000,
+        /* reportIntervalMillis= */ 1_000,
+        /* lingerMillis= */ 5_000,
+        /* checkpointMarginMillis= */ 2_000,
+        /* sendTimesMax= */ 64,
+        /* reportGuestsMax= */ 100,
+        /* prefetchMillis= */ 500,
+        /* prefetchMax= */ 2,
+        /* prefetchTimeoutMillis= */ 500,
+        /* baseAgeMillis= */ 10_000);
   }
 
   @Override
   public BooksLimits limits() {
     return new BooksLimits(
-        10_000,
-        10_000,
-        10,
-        1_000,
-        10,
-        10_000,
-        10_000,
-        1_000,
-        5_000,
-        50_000,
-        500,
-        5_000,
-        5_000,
-        3,
-        0,
-        0,
-        0,
+        /* jobsMax= */ 10_000,
+        /* tasksMax= */ 10_000,
+        /* arrayMax= */ 10,
+        /* commandBytesMax= */ 1_000,
+        /* dependenciesMax= */ 10,
+        /* idempotencyKeysMax= */ 10_000,
+        /* leaseMillisDefault= */ 10_000,
+        /* leaseMillisMin= */ 1_000,
+        /* reportTimeoutMillis= */ 5_000,
+        /* ordersBytesMax= */ 50_000,
+        /* renewMillis= */ 500,
+        /* refusalMillis= */ 5_000,
+        /* orderResendMillis= */ 5_000,
+        /* fetchAttempts= */ 3,
+        /* poisonAfter= */ 0,
+        /* poisonWindowMillis= */ 0,
+        /* poisonCorrelationMillis= */ 0,
         BooksLimits.DEFAULTS.backupGap(),
-        new BooksLimits.Retry(1_000, 10_000, 2_000),
-        new HostCircuitBreaker.Settings(0, 0, 0, 0, 0),
+        new BooksLimits.Retry(
+            /* backoffMillis= */ 1_000,
+            /* backoffMaxMillis= */ 10_000,
+            /* avoidNodeMillis= */ 2_000),
+        HostCircuitBreaker.Settings.DISABLED,
         BooksLimits.StartNow.DISABLED,
         BooksLimits.DEFAULTS.shareHalfLifeMillis(),
         BooksLimits.DEFAULTS.users());

@@ -25,11 +25,25 @@ public record FleetConfig(
     int lateJoiners) {
   /** Small enough to run thousands of seeds per minute. */
   public static final FleetConfig SMALL =
-      new FleetConfig(8, 3, 2, 12, 60_000, 1.5, SafetyRules.SAFE);
+      new FleetConfig(
+          /* nodes= */ 8,
+          /* homes= */ 3,
+          /* slots= */ 2,
+          /* jobs= */ 12,
+          /* faultPhaseMillis= */ 60_000,
+          /* faultsPerNode= */ 1.5,
+          SafetyRules.SAFE);
 
   /** A cluster with hundreds of nodes. */
   public static final FleetConfig LARGE =
-      new FleetConfig(300, 40, 2, 600, 120_000, 2, SafetyRules.SAFE);
+      new FleetConfig(
+          /* nodes= */ 300,
+          /* homes= */ 40,
+          /* slots= */ 2,
+          /* jobs= */ 600,
+          /* faultPhaseMillis= */ 120_000,
+          /* faultsPerNode= */ 2,
+          SafetyRules.SAFE);
 
   public FleetConfig {
     if (nodes < 2 || nodes > 10_000 || homes < 1 || homes > nodes || slots < 1 || jobs < 1) {

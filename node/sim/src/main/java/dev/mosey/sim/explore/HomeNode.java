@@ -116,7 +116,9 @@ final class HomeNode {
         }
         case HomeEffect.CheckInputs ignored -> {}
         case HomeEffect.Deliver(var processId, var incarnation, var spec, var files) ->
-            commands.add(new BooksCommand.Delivered(processId, incarnation, null, true));
+            commands.add(
+                new BooksCommand.Delivered(
+                    processId, incarnation, /* failure= */ null, /* filesDelivered= */ true));
         case HomeEffect.TrustChanged ignored -> {}
         case HomeEffect.AskDependency ignored -> {}
         case HomeEffect.QueueChanged ignored -> {}
@@ -198,7 +200,7 @@ final class HomeNode {
       throw new InvariantViolation(
           "the job records replayed from the journal differ from those before the restart");
     }
-    open(replayedBooks, false, environment, daemonId);
+    open(replayedBooks, /* fromBackup= */ false, environment, daemonId);
   }
 
   /** Crashes the home and replaces its job records with a backup. */
@@ -210,7 +212,7 @@ final class HomeNode {
     lostIncarnations = issuedIncarnations;
     int jobsBefore = books().jobs().size();
     journal = backup;
-    open(replay(environment), true, environment, daemonId);
+    open(replay(environment), /* fromBackup= */ true, environment, daemonId);
     lostJobCount += jobsBefore - books().jobs().size();
   }
 
@@ -271,13 +273,31 @@ final class HomeNode {
     static TaskSnapshot of(Job job) {
       TaskState task = job.taskState(0);
       return task == null
-          ? new TaskSnapshot(0, null, false, job.isEnded(), false)
+          ? new TaskSnapshot(
+              /* incarnation= */ 0,
+              /* host= */ null,
+              /* cancelled= */ false,
+              job.isEnded(),
+              /* frozen= */ false)
           : new TaskSnapshot(
               task.incarnation(),
               task.isPlaced() ? task.host() : null,
               task.cancelled(),
               job.isEnded(),
               task.frozen() == FrozenBy.HAND);
+    }
+
+    TaskSnapshot asCancelled() {
+      return new TaskSnapshot(incarnation, host, /* cancelled= */ true, ended, frozen);
+    }
+
+    TaskSnapshot asRequeued() {
+      return new TaskSnapshot(incarnation, /* host= */ null, cancelled, ended, frozen);
+    }
+
+    TaskSnapshot asEnded() {
+      return new TaskSnapshot(
+          incarnation, /* host= */ null, cancelled, /* ended= */ true, /* frozen= */ false);
     }
 
     TaskSnapshot withFrozen(boolean isFrozen) {
@@ -318,17 +338,11 @@ final class HomeNode {
       }
       case BooksEvent.CancelAsked e -> {
         TaskSnapshot snapshot = snapshots.get(e.job());
-        snapshots.put(
-            e.job(),
-            new TaskSnapshot(
-                snapshot.incarnation, snapshot.host, true, snapshot.ended, snapshot.frozen));
+        snapshots.put(e.job(), snapshot.asCancelled());
       }
       case BooksEvent.Requeued e -> {
         TaskSnapshot snapshot = snapshots.get(e.job());
-        snapshots.put(
-            e.job(),
-            new TaskSnapshot(
-                snapshot.incarnation, null, snapshot.cancelled, snapshot.ended, snapshot.frozen));
+        snapshots.put(e.job(), snapshot.asRequeued());
       }
       case BooksEvent.Ended e -> {
         TaskSnapshot snapshot = snapshots.get(e.job());
@@ -338,8 +352,7 @@ final class HomeNode {
         if (snapshot.cancelled && e.outcome() != Outcome.CANCELLED) {
           throw new InvariantViolation("a cancelled task finished as " + e.outcome());
         }
-        snapshots.put(
-            e.job(), new TaskSnapshot(snapshot.incarnation, null, snapshot.cancelled, true, false));
+        snapshots.put(e.job(), snapshot.asEnded());
       }
       case BooksEvent.Held e -> {
         if (e.frozen() != null) {

@@ -117,7 +117,7 @@ final class HostNode {
         Exit.signal(signal),
         OutputEnds.NONE,
         now.epochMillis(),
-        true);
+        /* outputAcknowledged= */ true);
   }
 
   /** Simulates a workload exiting on its own. */
@@ -130,7 +130,7 @@ final class HostNode {
             Exit.code(code),
             OutputEnds.NONE,
             now.epochMillis(),
-            true));
+            /* outputAcknowledged= */ true));
   }
 
   /** Simulates a daemon crash: the keeper kills all workloads, and a new session starts. */
@@ -220,8 +220,8 @@ final class HostNode {
                   e.incarnation(),
                   e.deadlineBootMillis(),
                   restartsOnMigration,
-                  false,
-                  false));
+                  /* isPaused= */ false,
+                  /* isDying= */ false));
           return new HostInput.WorkloadStarted(e.id(), e.incarnation(), now.epochMillis());
         }
       }

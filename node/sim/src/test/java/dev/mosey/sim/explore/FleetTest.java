@@ -44,7 +44,18 @@ class FleetTest {
 
   @Test
   void invariantsHoldWhileNodesJoin() {
-    assertInvariantsHold(new FleetConfig(12, 2, 2, 20, 60_000, 1.5, SafetyRules.SAFE, 10), 1, 51);
+    assertInvariantsHold(
+        new FleetConfig(
+            /* nodes= */ 12,
+            /* homes= */ 2,
+            /* slots= */ 2,
+            /* jobs= */ 20,
+            /* faultPhaseMillis= */ 60_000,
+            /* faultsPerNode= */ 1.5,
+            SafetyRules.SAFE,
+            /* lateJoiners= */ 10),
+        1,
+        51);
   }
 
   private static void assertViolationFound(SafetyRules rules, long firstSeed) {
@@ -95,6 +106,16 @@ class FleetTest {
   @Timeout(value = 10, unit = TimeUnit.MINUTES)
   void invariantsHoldWhileClusterGrowsToFiveThousandNodes() {
     assertInvariantsHold(
-        new FleetConfig(5_000, 1_875, 2, 7_500, 120_000, 2, SafetyRules.SAFE, 3_000), 1, 2);
+        new FleetConfig(
+            /* nodes= */ 5_000,
+            /* homes= */ 1_875,
+            /* slots= */ 2,
+            /* jobs= */ 7_500,
+            /* faultPhaseMillis= */ 120_000,
+            /* faultsPerNode= */ 2,
+            SafetyRules.SAFE,
+            /* lateJoiners= */ 3_000),
+        1,
+        2);
   }
 }

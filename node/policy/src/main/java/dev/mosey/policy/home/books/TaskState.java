@@ -305,7 +305,7 @@ public record TaskState(
               e.at(),
               e.why(),
               interruption(e),
-              null,
+              /* resumedFromMillis= */ null,
               e.cause());
       builder.attempts = appendBounded(attempts, attempt, ATTEMPT_HISTORY_MAX);
     } else if (arrivedByMigration()) {
@@ -320,7 +320,7 @@ public record TaskState(
               e.at(),
               failure.text(),
               Interruption.SAVED,
-              null,
+              /* resumedFromMillis= */ null,
               failure.cause());
       builder.attempts = appendBounded(attempts, attempt, ATTEMPT_HISTORY_MAX);
       builder.moves = moves.subList(0, moves.size() - 1);

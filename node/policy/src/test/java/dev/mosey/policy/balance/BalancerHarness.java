@@ -1,6 +1,7 @@
 package dev.mosey.policy.balance;
 
 import dev.mosey.policy.gossip.GossipPolicy;
+import dev.mosey.policy.load.LoadReportBuilder;
 import dev.mosey.policy.load.LoadTable;
 import dev.mosey.policy.load.Loads;
 import dev.mosey.policy.load.SmoothedLoads;
@@ -140,27 +141,16 @@ final class BalancerHarness {
         node.loads.withSample(node.trueLoad() + Loads.load(externalDemand, node.cores, node.speed));
     int running = node.tasks.size() + node.incomingCount;
     node.table.merge(
-        new LoadReport(
-            new HostId(node.name, 1),
-            ++node.seq,
-            0,
-            node.loads.exported(),
-            node.speed,
-            node.cores,
-            node.slots,
-            running,
-            Resources.of(1_000, 1_000),
-            16_000,
-            8_000,
-            0,
-            0,
-            0,
-            "open",
-            0,
-            0,
-            0,
-            null,
-            0),
+        new LoadReportBuilder(new HostId(node.name, 1))
+            .seq(++node.seq)
+            .load(node.loads.exported())
+            .speed(node.speed)
+            .cores(node.cores)
+            .slots(node.slots)
+            .running(running)
+            .free(Resources.of(1_000, 1_000))
+            .memoryMb(16_000, 8_000)
+            .build(),
         now);
   }
 

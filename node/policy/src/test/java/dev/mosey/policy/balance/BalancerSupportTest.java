@@ -15,6 +15,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
 import dev.mosey.policy.balance.BalanceDecision.Departure;
+import dev.mosey.policy.load.LoadReportBuilder;
 import dev.mosey.policy.tune.Tunes;
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.NodeName;
@@ -171,52 +172,16 @@ class BalancerSupportTest {
   void toleratesInvalidLoadReport() {
     NodeState state =
         NodeState.of(
-            new LoadReport(
-                new HostId(BETA, 1),
-                1,
-                0,
-                Double.NaN,
-                0,
-                0,
-                1,
-                0,
-                Resources.NONE,
-                0,
-                0,
-                0,
-                0,
-                0,
-                "open",
-                0,
-                0,
-                0,
-                null,
-                0),
+            new LoadReportBuilder(new HostId(BETA, 1)).load(Double.NaN).speed(0).cores(0).build(),
             0);
     assertThat(state.loadAfter(Resources.NONE)).isEqualTo(1);
   }
 
   private static LoadReport report(String name, double load, double externalLoad, String machine) {
-    return new LoadReport(
-        new HostId(NodeName.of(name), 1),
-        1,
-        0,
-        load,
-        1,
-        1,
-        8,
-        0,
-        Resources.NONE,
-        0,
-        0,
-        0,
-        0,
-        0,
-        "open",
-        0,
-        0,
-        0,
-        machine,
-        externalLoad);
+    return new LoadReportBuilder(new HostId(NodeName.of(name), 1))
+        .load(load)
+        .slots(8)
+        .machine(machine, externalLoad)
+        .build();
   }
 }

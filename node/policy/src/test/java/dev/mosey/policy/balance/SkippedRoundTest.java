@@ -2,6 +2,7 @@ package dev.mosey.policy.balance;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mosey.policy.load.LoadReportBuilder;
 import dev.mosey.policy.load.LoadTable;
 import dev.mosey.policy.load.Loads;
 import dev.mosey.policy.tune.Tunes;
@@ -23,27 +24,17 @@ class SkippedRoundTest {
   private static LoadReport report(String name, SplittableRandom random) {
     int cores = random.nextInt(1, 6);
     double load = random.nextInt(0, 8 * cores) / 4.0 / cores;
-    return new LoadReport(
-        new HostId(NodeName.of(name), 1),
-        1,
-        random.nextInt(0, 8_000),
-        load,
-        random.nextInt(1, 5) / 2.0,
-        cores,
-        100,
-        (int) Math.round(load * cores),
-        Resources.of(100, 100_000),
-        16_000,
-        random.nextInt(10) == 0 ? 400 : 8_000,
-        0,
-        random.nextInt(10) == 0 ? 30 : 0,
-        0,
-        "open",
-        0,
-        0,
-        0,
-        null,
-        0);
+    return new LoadReportBuilder(new HostId(NodeName.of(name), 1))
+        .ageMillis(random.nextInt(0, 8_000))
+        .load(load)
+        .speed(random.nextInt(1, 5) / 2.0)
+        .cores(cores)
+        .slots(100)
+        .running((int) Math.round(load * cores))
+        .free(Resources.of(100, 100_000))
+        .memoryMb(16_000, random.nextInt(10) == 0 ? 400 : 8_000)
+        .pressure(0, random.nextInt(10) == 0 ? 30 : 0, 0)
+        .build();
   }
 
   @ParameterizedTest(name = "{0}")

@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.within;
 
+import dev.mosey.policy.load.LoadReportBuilder;
 import dev.mosey.policy.load.LoadTable;
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.NodeName;
-import dev.mosey.protocol.job.Resources;
 import dev.mosey.protocol.load.LoadReport;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -21,27 +21,7 @@ class GossipPolicyTest {
   private final RandomGenerator random = new SplittableRandom(7);
 
   private static LoadReport report(NodeName node, long seq) {
-    return new LoadReport(
-        new HostId(node, 1),
-        seq,
-        0,
-        0,
-        1,
-        1,
-        1,
-        0,
-        Resources.NONE,
-        0,
-        0,
-        0,
-        0,
-        0,
-        "open",
-        0,
-        0,
-        0,
-        null,
-        0);
+    return new LoadReportBuilder(new HostId(node, 1)).seq(seq).build();
   }
 
   private static List<NodeName> names(String prefix, int count) {

@@ -15,6 +15,7 @@ import dev.mosey.policy.home.message.BooksReply;
 import dev.mosey.policy.home.queue.QueueHead;
 import dev.mosey.policy.lease.ClockReading;
 import dev.mosey.policy.lease.SafetyRules;
+import dev.mosey.policy.load.LoadReportBuilder;
 import dev.mosey.policy.place.BackfillReservation;
 import dev.mosey.policy.place.FreeCapacity;
 import dev.mosey.policy.place.HomeFairShare;
@@ -119,27 +120,19 @@ class ClusterFairShareTest {
 
     private LoadReport report() {
       List<QueueHead> heads = heads();
-      return new LoadReport(
-          id,
-          ++reportSeq,
-          0,
-          guests.size() / (double) SLOTS,
-          1,
-          SLOTS,
-          SLOTS,
-          guests.size(),
-          free(),
-          0,
-          0,
-          -1,
-          -1,
-          -1,
-          "open",
-          home.books().waitingTasks(),
-          heads.isEmpty() ? 0 : heads.getFirst().priority(),
-          heads.isEmpty() ? 0 : now().epochMillis() - heads.getFirst().sinceMillis(),
-          null,
-          0);
+      return new LoadReportBuilder(id)
+          .seq(++reportSeq)
+          .load(guests.size() / (double) SLOTS)
+          .cores(SLOTS)
+          .slots(SLOTS)
+          .running(guests.size())
+          .free(free())
+          .pressure(-1, -1, -1)
+          .queue(
+              home.books().waitingTasks(),
+              heads.isEmpty() ? 0 : heads.getFirst().priority(),
+              heads.isEmpty() ? 0 : now().epochMillis() - heads.getFirst().sinceMillis())
+          .build();
     }
 
     /** Returns the capacity that this host currently offers to the given home. */

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.NodeName;
-import dev.mosey.protocol.job.Resources;
 import dev.mosey.protocol.load.LoadReport;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -12,27 +11,15 @@ import org.junit.jupiter.api.Test;
 class LoadHistoryTest {
   private static LoadReport report(
       String name, long ageMillis, double load, int cores, int running, long waiting) {
-    return new LoadReport(
-        new HostId(NodeName.of(name), 1),
-        1,
-        ageMillis,
-        load,
-        1,
-        cores,
-        cores,
-        running,
-        Resources.NONE,
-        1000,
-        500,
-        0,
-        0,
-        0,
-        "open",
-        waiting,
-        0,
-        0,
-        null,
-        0);
+    return new LoadReportBuilder(new HostId(NodeName.of(name), 1))
+        .ageMillis(ageMillis)
+        .load(load)
+        .cores(cores)
+        .slots(cores)
+        .running(running)
+        .memoryMb(1000, 500)
+        .queue(waiting, 0, 0)
+        .build();
   }
 
   @Test

@@ -21,27 +21,21 @@ class LoadTableTest {
 
   private static LoadReport report(
       String node, long session, long seq, long ageMillis, String mode) {
-    return new LoadReport(
-        new HostId(NodeName.of(node), session),
-        seq,
-        ageMillis,
-        1.25,
-        0.5,
-        4,
-        8,
-        3,
-        Resources.of(Map.of("cores", 2.0, "memory_mb", 100.0, "gpu", 1.0)),
-        16_000,
-        7_000,
-        1.5,
-        -1,
-        2.5,
-        mode,
-        17,
-        -3,
-        99_000,
-        "m1",
-        0.75);
+    return new LoadReportBuilder(new HostId(NodeName.of(node), session))
+        .seq(seq)
+        .ageMillis(ageMillis)
+        .load(1.25)
+        .speed(0.5)
+        .cores(4)
+        .slots(8)
+        .running(3)
+        .free(Resources.of(Map.of("cores", 2.0, "memory_mb", 100.0, "gpu", 1.0)))
+        .memoryMb(16_000, 7_000)
+        .pressure(1.5, -1, 2.5)
+        .mode(mode)
+        .queue(17, -3, 99_000)
+        .machine("m1", 0.75)
+        .build();
   }
 
   private static LoadReport report(String node, long session, long seq) {

@@ -1,2 +1,2 @@
-/** Classifies program exits as successes or failures. */
+/** Classifies program exits as successes or failures. Start at {@code ExitClassifier}. */
 package dev.mosey.policy.end;

@@ -1,2 +1,2 @@
-/** Online rotation of the cluster key. */
+/** Online rotation of the cluster key. Start at {@code KeyRing}. */
 package dev.mosey.policy.key;

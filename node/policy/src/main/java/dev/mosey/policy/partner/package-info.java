@@ -1,2 +1,5 @@
-/** Partner clusters: named subsets of the pool, with their access and preemption rules. */
+/**
+ * Partner clusters: named subsets of the pool, with their access and preemption rules. Start at
+ * {@code Partners}.
+ */
 package dev.mosey.policy.partner;

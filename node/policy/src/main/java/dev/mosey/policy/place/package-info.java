@@ -1,5 +1,5 @@
 /**
  * Placement of pending tasks: capacity offers, matching and backfill reservations. All code is
- * pure.
+ * pure. Start at {@code Placement}.
  */
 package dev.mosey.policy.place;

@@ -1,2 +1,2 @@
-/** Access control for multi-user clusters. */
+/** Access control for multi-user clusters. Start at {@code AccessPolicy}. */
 package dev.mosey.policy.right;

@@ -1,2 +1,5 @@
-/** The tunes: cluster-wide thresholds and cost parameters for the balancer. All code is pure. */
+/**
+ * The tunes: cluster-wide thresholds and cost parameters for the balancer. All code is pure. Start
+ * at {@code Tune}.
+ */
 package dev.mosey.policy.tune;

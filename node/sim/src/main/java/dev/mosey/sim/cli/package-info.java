@@ -1,2 +1,2 @@
-/** Output formatting for {@code mosim}. */
+/** Output formatting for {@code mosim}. Start at {@code TextTable}. */
 package dev.mosey.sim.cli;

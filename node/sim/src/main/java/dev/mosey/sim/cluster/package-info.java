@@ -1,5 +1,5 @@
 /**
  * A virtual-time model of machines, tasks, the network and failures, and the drivers that schedule
- * it.
+ * it. Start at {@code Simulation}.
  */
 package dev.mosey.sim.cluster;

@@ -43,7 +43,7 @@ class BooksPerformanceTest {
       List<Report.Guest> guests = new ArrayList<>();
       for (Run range : batch.tasks()) {
         for (int i = range.from(); i <= range.to(); i++) {
-          int index = home.machine.books().job(batch.job()).indexOf(i);
+          int index = home.machine().books().job(batch.job()).indexOf(i);
           guests.add(
               Report.Guest.of(
                   new ProcessId(HOME, batch.job(), index), 1, HomeMachineFixture.exited(0)));
@@ -51,7 +51,7 @@ class BooksPerformanceTest {
       }
       home.report(BETA, guests.toArray(Report.Guest[]::new));
       home.report(BETA);
-      home.journal.clear();
+      home.journal().clear();
     }
   }
 
@@ -66,7 +66,7 @@ class BooksPerformanceTest {
     long millis = cpuMillis(() -> startAndFinish(batches.subList(600, 800)));
     System.out.println("10,000 tasks of an array, started and ended: " + millis + " ms of CPU");
     assertThat(millis).isLessThan(1_500);
-    assertThat(Json.bytes(home.machine.books().snapshot()).length)
+    assertThat(Json.bytes(home.machine().books().snapshot()).length)
         .as("tasks in the same state are stored as ranges")
         .isLessThan(5_000);
   }
@@ -76,11 +76,11 @@ class BooksPerformanceTest {
     for (int i = 0; i < TASK_COUNT; i++) {
       home.submit(JobFixtures.job().user("u" + i % 10).spec());
     }
-    home.journal.clear();
+    home.journal().clear();
     Runnable work =
         () -> {
           for (int i = 0; i < 1_000; i++) {
-            QueueHead head = home.machine.view().heads(10, Map.of(), home.now()).get(0);
+            QueueHead head = home.machine().view().heads(10, Map.of(), home.now()).get(0);
             long job = head.id().number();
             startAndFinish(List.of(new Assignment(job, List.of(Run.of(0)), BETA)));
           }
@@ -96,7 +96,7 @@ class BooksPerformanceTest {
     for (int i = 0; i < TASK_COUNT; i++) {
       home.submit(JobFixtures.job().priority(i % 3).spec());
     }
-    Books books = home.machine.books();
+    Books books = home.machine().books();
     long millis = cpuMillis(() -> assertThat(countByPaging(books)).isEqualTo(TASK_COUNT));
     System.out.println("1,000 pages of a list of 100,000 jobs: " + millis + " ms of CPU");
     assertThat(millis).isLessThan(2_000);

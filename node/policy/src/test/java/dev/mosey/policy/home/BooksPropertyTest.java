@@ -81,7 +81,7 @@ class BooksPropertyTest {
 
   private BooksCommand randomSubmit(Random random) {
     JobFixtures builder = randomJob(random);
-    long nextJob = home.machine.books().nextJob();
+    long nextJob = home.machine().books().nextJob();
     if (nextJob > 1 && random.nextBoolean()) {
       After.Kind kind =
           List.of(After.Kind.OK, After.Kind.ANY, After.Kind.EACH).get(random.nextInt(3));
@@ -93,10 +93,11 @@ class BooksPropertyTest {
 
   private BooksCommand randomReport(Random random, HostId host) {
     List<Report.Guest> guests = new ArrayList<>();
-    for (Job job : home.machine.books().jobs()) {
+    for (Job job : home.machine().books().jobs()) {
       for (TaskState task : job.taskStates()) {
         if (task.host() != null && task.host().node().equals(host.node())) {
-          ProcessId id = home.machine.books().processOf(new TaskKey(job.number(), task.position()));
+          ProcessId id =
+              home.machine().books().processOf(new TaskKey(job.number(), task.position()));
           int incarnation = Math.max(1, task.incarnation() - random.nextInt(2));
           guests.add(Report.Guest.of(id, incarnation, randomState(random, host)));
         }
@@ -130,7 +131,7 @@ class BooksPropertyTest {
   private void runRandomCommands(long seed, Runnable afterEach) {
     Random random = new Random(seed);
     for (int i = 0; i < STEPS; i++) {
-      home.nowMillis += random.nextInt(4_000);
+      home.advance(random.nextInt(4_000));
       home.run(randomCommand(random));
       afterEach.run();
     }
@@ -140,24 +141,24 @@ class BooksPropertyTest {
   void journalReplayReproducesState(@ForAll long seed) {
     runRandomCommands(seed, () -> {});
     Books replayed = new Books(JobFixtures.HOME, BooksLimits.DEFAULTS);
-    home.journal.forEach(replayed::apply);
-    assertThat(replayed.snapshot()).isEqualTo(home.machine.books().snapshot());
-    assertThat(replayed.waitingTasks()).isEqualTo(home.machine.books().waitingTasks());
-    assertThat(replayed.liveTasks()).isEqualTo(home.machine.books().liveTasks());
-    assertThat(replayed.hosts()).isEqualTo(home.machine.books().hosts());
+    home.journal().forEach(replayed::apply);
+    assertThat(replayed.snapshot()).isEqualTo(home.machine().books().snapshot());
+    assertThat(replayed.waitingTasks()).isEqualTo(home.machine().books().waitingTasks());
+    assertThat(replayed.liveTasks()).isEqualTo(home.machine().books().liveTasks());
+    assertThat(replayed.hosts()).isEqualTo(home.machine().books().hosts());
   }
 
   @Property(seed = "1", tries = 200)
   void snapshotReproducesStateAndQueue(@ForAll long seed) {
     runRandomCommands(seed, () -> {});
-    Books books = home.machine.books();
+    Books books = home.machine().books();
     BooksSnapshot parsedSnapshot = Json.parse(Json.bytes(books.snapshot()), BooksSnapshot.class);
     Books restored = Books.restore(parsedSnapshot, BooksLimits.DEFAULTS);
     restored.restoreUsage(books.usageSnapshot());
     assertThat(restored).isEqualTo(books).hasSameHashCodeAs(books);
     HomeMachine restoredMachine =
         new HomeMachine(restored, HomeMachineFixture.LEASE_RULES, SafetyRules.SAFE, home.now());
-    assertThat(heads(restoredMachine)).isEqualTo(heads(home.machine));
+    assertThat(heads(restoredMachine)).isEqualTo(heads(home.machine()));
     assertThat(restored.liveJobs()).isEqualTo(books.liveJobs());
   }
 
@@ -173,11 +174,11 @@ class BooksPropertyTest {
     runRandomCommands(
         seed,
         () -> {
-          Books books = home.machine.books();
+          Books books = home.machine().books();
           BooksSnapshot before = books.snapshot();
           BooksCommand command = randomCommand(random);
           Decision decision =
-              new HomeCommands(books, home.machine.links(), home.now()).decide(command);
+              new HomeCommands(books, home.machine().links(), home.now()).decide(command);
           assertThat(books.snapshot()).isEqualTo(before);
           assertThat(decision).isNotNull();
         });
@@ -186,14 +187,14 @@ class BooksPropertyTest {
   @Property(seed = "1", tries = 100)
   void copyIsIndependent(@ForAll long seed) {
     runRandomCommands(seed, () -> {});
-    BooksSnapshot before = home.machine.books().snapshot();
-    HomeMachine copy = home.machine.copy();
+    BooksSnapshot before = home.machine().books().snapshot();
+    HomeMachine copy = home.machine().copy();
     assertThat(copy.books().snapshot()).isEqualTo(before);
     Random random = new Random(seed + 1);
     for (int i = 0; i < 20; i++) {
       copy.processBatch(List.of(randomCommand(random)), home.now());
     }
-    assertThat(home.machine.books().snapshot()).isEqualTo(before);
+    assertThat(home.machine().books().snapshot()).isEqualTo(before);
   }
 
   @Property(seed = "1", tries = 100)
@@ -201,7 +202,7 @@ class BooksPropertyTest {
     runRandomCommands(
         seed,
         () -> {
-          Books books = home.machine.books();
+          Books books = home.machine().books();
           List<Job> liveJobs = books.jobs().stream().filter(job -> !job.isEnded()).toList();
           List<Job> sorted = liveJobs.stream().sorted(ListSortKey.ORDER).toList();
           assertThat(books.jobsInListOrder(null)).containsExactlyElementsOf(sorted);
@@ -225,7 +226,7 @@ class BooksPropertyTest {
     java.util.Map<TaskKey, Integer> incarnations = new java.util.HashMap<>();
     java.util.Set<TaskKey> cancelledTasks = new java.util.HashSet<>();
     java.util.Set<TaskKey> heldTasks = new java.util.HashSet<>();
-    for (BooksEvent event : home.journal) {
+    for (BooksEvent event : home.journal()) {
       switch (event) {
         case BooksEvent.Placed e -> {
           for (TaskKey task : taskKeys(e.job(), e.tasks())) {
@@ -264,7 +265,7 @@ class BooksPropertyTest {
   }
 
   private void assertCountsConsistent() {
-    Books books = home.machine.books();
+    Books books = home.machine().books();
     long pendingCount = 0;
     long liveCount = 0;
     for (Job job : books.jobs()) {

@@ -55,7 +55,7 @@ class CheckpointFallbackTest {
   }
 
   private void expireLease() {
-    home.nowMillis += 2 * HomeMachineFixture.LEASE_MILLIS;
+    home.advance(2 * HomeMachineFixture.LEASE_MILLIS);
     home.run(new BooksCommand.Tick());
     assertThat(task().phase()).isEqualTo(TaskState.Phase.WAITING);
   }
@@ -79,8 +79,8 @@ class CheckpointFallbackTest {
   }
 
   private boolean isVerificationRequested(int imageNumber) {
-    return home.effects.contains(
-        new HomeEffect.CheckImage(id(jobNumber), storedImage(imageNumber)));
+    return home.effects()
+        .contains(new HomeEffect.CheckImage(id(jobNumber), storedImage(imageNumber)));
   }
 
   private void failRestore(HostId host, RefusalCode code) {
@@ -90,7 +90,7 @@ class CheckpointFallbackTest {
   }
 
   private void skipRefusalBackoff() {
-    home.nowMillis += 600_000;
+    home.advance(600_000);
   }
 
   @Test
@@ -148,7 +148,7 @@ class CheckpointFallbackTest {
 
     home.run(noCompatibleHost);
     assertThat(task().image()).isEqualTo(image);
-    home.nowMillis += HomeCommands.SUITABLE_HOST_TIMEOUT_MILLIS;
+    home.advance(HomeCommands.SUITABLE_HOST_TIMEOUT_MILLIS);
     home.run(noCompatibleHost);
 
     assertThat(task().image()).isNull();
@@ -160,7 +160,7 @@ class CheckpointFallbackTest {
     runAndCheckpoint(1, 2, 3);
     assertThat(task().checkpoint()).isEqualTo(storedImage(3));
     assertThat(task().earlier()).isEqualTo(storedImage(2));
-    assertThat(home.machine.books().referencedBlobs())
+    assertThat(home.machine().books().referencedBlobs())
         .contains(storedImage(3).blob(), storedImage(2).blob())
         .doesNotContain(storedImage(1).blob());
   }
@@ -192,7 +192,7 @@ class CheckpointFallbackTest {
     assertThat(avoidedNodes()).contains(GAMMA.node());
     reportCorruption(2);
     assertThat(avoidedNodes()).isEmpty();
-    assertThat(home.effects)
+    assertThat(home.effects())
         .as("the scheduler is notified")
         .contains(new HomeEffect.QueueChanged());
     assertThat(placeAndGetImage(GAMMA)).isEqualTo(storedImage(1));
@@ -213,7 +213,7 @@ class CheckpointFallbackTest {
   }
 
   private Set<NodeName> avoidedNodes() {
-    return home.machine.view().heads(1, Map.of(), home.now()).getFirst().excludedNodes();
+    return home.machine().view().heads(1, Map.of(), home.now()).getFirst().excludedNodes();
   }
 
   @Test
@@ -285,7 +285,7 @@ class CheckpointFallbackTest {
       assertThat(placeAndGetImage(host)).isEqualTo(storedImage(2));
       GuestState.Refused refusal = new GuestState.Refused(RefusalCode.NO_SPACE, "disk full");
       home.report(host, guest(jobNumber, task().incarnation(), refusal));
-      assertThat(home.machine.view().heads(1, Map.of(), home.now()).getFirst().excludedNodes())
+      assertThat(home.machine().view().heads(1, Map.of(), home.now()).getFirst().excludedNodes())
           .contains(host.node());
     }
     assertThat(placeAndGetImage(GAMMA)).isEqualTo(storedImage(2));
@@ -299,7 +299,7 @@ class CheckpointFallbackTest {
     int incarnation = task().incarnation();
     GuestState leftState = HomeMachineFixture.leftHost(JobFixtures.image(2, BETA.node()));
     home.report(BETA, guest(jobNumber, incarnation, leftState));
-    assertThat(home.effects)
+    assertThat(home.effects())
         .contains(
             new HomeEffect.FetchImage(
                 id(jobNumber), incarnation, JobFixtures.image(2, BETA.node())));
@@ -315,7 +315,7 @@ class CheckpointFallbackTest {
             1,
             HomeMachineFixture.moveRequested(1, GAMMA, JobFixtures.image(2, GAMMA.node()))));
     home.report(GAMMA, guest(jobNumber, 2, new GuestState.Refused(RefusalCode.NO_IMAGE, "gone")));
-    assertThat(home.effects).noneMatch(HomeEffect.CheckImage.class::isInstance);
+    assertThat(home.effects()).noneMatch(HomeEffect.CheckImage.class::isInstance);
     assertThat(placeAndGetImage(GAMMA)).isEqualTo(storedImage(1));
   }
 }

@@ -34,7 +34,7 @@ class DependencyTest {
   }
 
   private Job job(long jobNumber) {
-    return home.machine.books().job(jobNumber);
+    return home.machine().books().job(jobNumber);
   }
 
   private void runToExit(long job, int exitCode) {
@@ -47,7 +47,7 @@ class DependencyTest {
     long first = home.submit(JobFixtures.job().spec());
     long second = home.submit(JobFixtures.job().after(after(After.Kind.OK, first)).spec());
     assertThat(home.place(second, BETA, 0)).isEqualTo(new BooksReply.Placed(List.of()));
-    assertThat(home.machine.view().pendingReason(job(second), 0, Map.of(), home.now()))
+    assertThat(home.machine().view().pendingReason(job(second), 0, Map.of(), home.now()))
         .extracting(PendingReason::reason)
         .isEqualTo(PendingReasons.dependency(new JobId(HOME, first)));
     runToExit(first, 0);
@@ -107,7 +107,7 @@ class DependencyTest {
   void resolvesRemoteDependencyThroughOtherHome() {
     JobId remoteJob = new JobId(NodeName.of("delta"), 9);
     long job = home.submit(JobFixtures.job().after(new After(After.Kind.OK, remoteJob)).spec());
-    assertThat(home.effects).contains(new HomeEffect.AskDependency(remoteJob));
+    assertThat(home.effects()).contains(new HomeEffect.AskDependency(remoteJob));
     home.run(new BooksCommand.DependencyEnded(remoteJob, null, List.of(Run.of(0)), List.of()));
     assertThat(job(job).ready().contains(0)).isTrue();
   }
@@ -125,7 +125,7 @@ class DependencyTest {
     JobId remoteJob = new JobId(NodeName.of("delta"), 9);
     home.submit(JobFixtures.job().after(new After(After.Kind.OK, remoteJob)).spec());
     home.restart();
-    assertThat(home.effects).contains(new HomeEffect.AskDependency(remoteJob));
+    assertThat(home.effects()).contains(new HomeEffect.AskDependency(remoteJob));
   }
 
   @Test

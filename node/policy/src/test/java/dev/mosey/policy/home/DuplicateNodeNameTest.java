@@ -33,20 +33,20 @@ class DuplicateNodeNameTest {
   }
 
   private boolean isPending() {
-    return home.machine.books().job(jobNumber).waiting().contains(0);
+    return home.machine().books().job(jobNumber).waiting().contains(0);
   }
 
   @Test
   void waitsForLeaseExpiryWhenOtherMachineTakesName() {
     long expiryMillis =
-        home.nowMillis + HomeMachineFixture.LEASE_MILLIS + HomeMachineFixture.LEASE_MILLIS / 100;
-    while (home.nowMillis < expiryMillis - 1) {
-      home.nowMillis = Math.min(expiryMillis - 1, home.nowMillis + 1_000);
+        home.nowMillis() + HomeMachineFixture.LEASE_MILLIS + HomeMachineFixture.LEASE_MILLIS / 100;
+    while (home.nowMillis() < expiryMillis - 1) {
+      home.advanceTo(Math.min(expiryMillis - 1, home.nowMillis() + 1_000));
       assertThat(home.reportFrom(SECOND_MACHINE, LATER_SESSION)).isEmpty();
       assertThat(home.orders(LATER_SESSION)).isEmpty();
       assertThat(home.runForEvents(new BooksCommand.Tick())).isEmpty();
     }
-    home.nowMillis = expiryMillis;
+    home.advanceTo(expiryMillis);
     home.reportFrom(SECOND_MACHINE, LATER_SESSION);
     assertThat(home.runForEvents(new BooksCommand.Tick()))
         .singleElement()
@@ -63,14 +63,14 @@ class DuplicateNodeNameTest {
     home.reportFrom(SECOND_MACHINE, LATER_SESSION, guest(secondMachineJob, 1, running()));
 
     home.reportFrom(SECOND_MACHINE, new HostId(BETA.node(), LATER_SESSION.session() + 1));
-    assertThat(home.machine.books().job(secondMachineJob).waiting().contains(0)).isTrue();
+    assertThat(home.machine().books().job(secondMachineJob).waiting().contains(0)).isTrue();
     assertThat(isPending()).isFalse();
   }
 
   @Test
   void acceptsSpooledExitFromSecondMachine() {
     home.reportFrom(SECOND_MACHINE, LATER_SESSION, guest(jobNumber, 1, exited(0)));
-    assertThat(home.machine.books().job(jobNumber).isEnded()).isTrue();
+    assertThat(home.machine().books().job(jobNumber).isEnded()).isTrue();
   }
 
   @Test
@@ -89,7 +89,7 @@ class DuplicateNodeNameTest {
   void ignoresCloneWithSameSessionNumber() {
     assertThat(home.reportFrom(SECOND_MACHINE, BETA, guest(jobNumber, 1, exited(0)))).isEmpty();
     assertThat(home.orders(BETA)).isEmpty();
-    home.nowMillis += HomeMachineFixture.LEASE_MILLIS + HomeMachineFixture.LEASE_MILLIS / 100;
+    home.advance(HomeMachineFixture.LEASE_MILLIS + HomeMachineFixture.LEASE_MILLIS / 100);
     home.reportFrom(SECOND_MACHINE, BETA);
     assertThat(home.runForEvents(new BooksCommand.Tick())).hasSize(1);
   }

@@ -30,7 +30,7 @@ class HomeFreezingTest {
   private final HomeMachineFixture home = new HomeMachineFixture();
 
   private State state(long jobNumber) {
-    return home.machine.view().state(home.machine.books().job(jobNumber), 0, home.now());
+    return home.machine().view().state(home.machine().books().job(jobNumber), 0, home.now());
   }
 
   private long startJob(MoveMode moveMode) {
@@ -66,10 +66,10 @@ class HomeFreezingTest {
     assertThat(home.task(jobNumber, 0).restarts()).isZero();
     assertThat(home.place(jobNumber, GAMMA, 0))
         .isEqualTo(new BooksReply.Placed(java.util.List.of()));
-    Job job = home.machine.books().job(jobNumber);
-    assertThat(home.machine.view().countByState(job, home.now()))
+    Job job = home.machine().books().job(jobNumber);
+    assertThat(home.machine().view().countByState(job, home.now()))
         .isEqualTo(Map.of(State.FROZEN, 1));
-    assertThat(home.machine.view().pendingReason(job, 0, Map.of(), home.now()).cause())
+    assertThat(home.machine().view().pendingReason(job, 0, Map.of(), home.now()).cause())
         .isEqualTo(Cause.FROZEN);
     thaw(jobNumber);
     assertThat(state(jobNumber)).isEqualTo(State.WAITING);
@@ -96,7 +96,7 @@ class HomeFreezingTest {
     long jobNumber = startJob(MoveMode.CHECKPOINT);
     freeze(jobNumber);
     home.restart();
-    home.nowMillis += 3 * HomeMachineFixture.LEASE_MILLIS;
+    home.advance(3 * HomeMachineFixture.LEASE_MILLIS);
     home.run(new BooksCommand.Tick());
     assertThat(state(jobNumber)).isEqualTo(State.FROZEN);
     home.place(jobNumber, GAMMA, 0);
@@ -151,7 +151,7 @@ class HomeFreezingTest {
   }
 
   private void advanceAndTick(long millis) {
-    home.nowMillis += millis;
+    home.advance(millis);
     home.run(new BooksCommand.Tick());
   }
 

@@ -34,10 +34,10 @@ public final class HomeMachineFixture {
   public static final long LEASE_MILLIS = 10_000;
   public static final LeaseRules LEASE_RULES = new LeaseRules(0.01, 0);
 
-  public final List<BooksEvent> journal = new ArrayList<>();
-  public final List<HomeEffect> effects = new ArrayList<>();
-  public HomeMachine machine;
-  public long nowMillis = 1_000_000;
+  private final List<BooksEvent> journal = new ArrayList<>();
+  private final List<HomeEffect> effects = new ArrayList<>();
+  HomeMachine machine;
+  private long nowMillis = 1_000_000;
   private long session = 1;
   private final Map<NodeName, Long> reportSeqs = new HashMap<>();
   private final BooksLimits limits;
@@ -56,6 +56,31 @@ public final class HomeMachineFixture {
     this.rules = rules;
     machine = new HomeMachine(new Books(JobFixtures.HOME, limits), rules, SafetyRules.SAFE, now());
     open();
+  }
+
+  public HomeMachine machine() {
+    return machine;
+  }
+
+  public List<BooksEvent> journal() {
+    return journal;
+  }
+
+  /** Returns the effects of the last command. */
+  public List<HomeEffect> effects() {
+    return effects;
+  }
+
+  public long nowMillis() {
+    return nowMillis;
+  }
+
+  public void advance(long millis) {
+    nowMillis += millis;
+  }
+
+  public void advanceTo(long bootMillis) {
+    nowMillis = bootMillis;
   }
 
   public ClockReading now() {

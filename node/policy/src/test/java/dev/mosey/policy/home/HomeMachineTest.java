@@ -41,11 +41,11 @@ class HomeMachineTest {
   private HomeMachineFixture home = new HomeMachineFixture();
 
   private Job job(long jobNumber) {
-    return home.machine.books().job(jobNumber);
+    return home.machine().books().job(jobNumber);
   }
 
   private State state(long jobNumber) {
-    return home.machine.view().state(job(jobNumber), 0, home.now());
+    return home.machine().view().state(job(jobNumber), 0, home.now());
   }
 
   @Test
@@ -113,9 +113,9 @@ class HomeMachineTest {
     long jobNumber = home.submit(JobFixtures.job().spec());
     home.place(jobNumber, BETA, 0);
     home.report(BETA, guest(jobNumber, 1, running()));
-    home.nowMillis += HomeMachineFixture.LEASE_MILLIS + HomeMachineFixture.LEASE_MILLIS / 100 - 1;
+    home.advance(HomeMachineFixture.LEASE_MILLIS + HomeMachineFixture.LEASE_MILLIS / 100 - 1);
     assertThat(home.runForEvents(new BooksCommand.Tick())).isEmpty();
-    home.nowMillis += 1;
+    home.advance(1);
     assertThat(home.runForEvents(new BooksCommand.Tick()))
         .singleElement()
         .isInstanceOfSatisfying(
@@ -123,7 +123,7 @@ class HomeMachineTest {
             event -> assertThat(event.proof()).isEqualTo(Proof.LEASE_LAPSED));
     // Otherwise the task could be placed on beta again before the cluster detects that beta is
     // down.
-    assertThat(home.effects).contains(new HomeEffect.QueueChanged(Set.of(BETA.node())));
+    assertThat(home.effects()).contains(new HomeEffect.QueueChanged(Set.of(BETA.node())));
   }
 
   @Test
@@ -131,21 +131,21 @@ class HomeMachineTest {
     long jobNumber = home.submit(JobFixtures.job().nodeLoss(NodeLoss.FAIL).spec());
     home.place(jobNumber, BETA, 0);
     home.report(BETA, guest(jobNumber, 1, running()));
-    home.nowMillis += 2 * HomeMachineFixture.LEASE_MILLIS;
+    home.advance(2 * HomeMachineFixture.LEASE_MILLIS);
     home.run(new BooksCommand.Tick());
     assertThat(state(jobNumber)).isEqualTo(State.LOST);
-    assertThat(home.effects).contains(new HomeEffect.QueueChanged(Set.of(BETA.node())));
+    assertThat(home.effects()).contains(new HomeEffect.QueueChanged(Set.of(BETA.node())));
   }
 
   @Test
   void restartedHomeMeasuresLeasesFromStartup() {
     long jobNumber = home.submit(JobFixtures.job().spec());
     home.place(jobNumber, BETA, 0);
-    home.nowMillis += 1_000_000;
+    home.advance(1_000_000);
     home.restart();
-    home.nowMillis += HomeMachineFixture.LEASE_MILLIS + HomeMachineFixture.LEASE_MILLIS / 100 - 1;
+    home.advance(HomeMachineFixture.LEASE_MILLIS + HomeMachineFixture.LEASE_MILLIS / 100 - 1);
     assertThat(home.runForEvents(new BooksCommand.Tick())).isEmpty();
-    home.nowMillis += 1;
+    home.advance(1);
     assertThat(home.runForEvents(new BooksCommand.Tick())).hasSize(1);
     assertThat(job(jobNumber).waiting().contains(0)).isTrue();
   }
@@ -155,13 +155,13 @@ class HomeMachineTest {
     long jobNumber = home.submit(JobFixtures.job().spec());
     home.place(jobNumber, BETA, 0);
     home.restart();
-    home.machine.links().setJoinedMillis(Long.MAX_VALUE);
-    home.nowMillis += 10 * HomeMachineFixture.LEASE_MILLIS;
+    home.machine().links().setJoinedMillis(Long.MAX_VALUE);
+    home.advance(10 * HomeMachineFixture.LEASE_MILLIS);
     assertThat(home.runForEvents(new BooksCommand.Tick())).isEmpty();
-    home.machine.links().setJoinedMillis(home.nowMillis);
-    home.nowMillis += 2_999;
+    home.machine().links().setJoinedMillis(home.nowMillis());
+    home.advance(2_999);
     assertThat(home.runForEvents(new BooksCommand.Tick())).isEmpty();
-    home.nowMillis += 1;
+    home.advance(1);
     assertThat(home.runForEvents(new BooksCommand.Tick())).hasSize(1);
   }
 
@@ -172,7 +172,7 @@ class HomeMachineTest {
     home.place(jobNumber, localHost, 0);
     assertThat(home.orders(localHost))
         .containsExactly(new Order.Start(id(jobNumber), 1, null, 0, 0, null));
-    home.nowMillis += 10 * HomeMachineFixture.LEASE_MILLIS;
+    home.advance(10 * HomeMachineFixture.LEASE_MILLIS);
     assertThat(home.runForEvents(new BooksCommand.Tick())).isEmpty();
   }
 
@@ -187,9 +187,9 @@ class HomeMachineTest {
             new Order.Start(id(jobNumber), 1, null, 0, HomeMachineFixture.LEASE_MILLIS, null));
     home.report(localHost, guest(jobNumber, 1, running()));
     home.restart();
-    home.nowMillis += HomeMachineFixture.LEASE_MILLIS + HomeMachineFixture.LEASE_MILLIS / 100 - 1;
+    home.advance(HomeMachineFixture.LEASE_MILLIS + HomeMachineFixture.LEASE_MILLIS / 100 - 1);
     assertThat(home.runForEvents(new BooksCommand.Tick())).isEmpty();
-    home.nowMillis += 1;
+    home.advance(1);
     assertThat(home.runForEvents(new BooksCommand.Tick())).hasSize(1);
     assertThat(job(jobNumber).waiting().contains(0)).isTrue();
   }
@@ -213,7 +213,7 @@ class HomeMachineTest {
     home.place(missingJob, BETA, 0);
     home.report(BETA, guest(handedOverJob, 1, running()), guest(missingJob, 1, running()));
 
-    home.nowMillis += HomeMachineFixture.LEASE_MILLIS / 2;
+    home.advance(HomeMachineFixture.LEASE_MILLIS / 2);
     home.reportAfterHandover(newSession, 1, guest(handedOverJob, 1, running()));
     assertThat(home.orders(newSession))
         .containsExactly(new Order.Renew(id(handedOverJob), 1, HomeMachineFixture.LEASE_MILLIS));
@@ -250,7 +250,7 @@ class HomeMachineTest {
   void acceptsLateExitWhileRequeuedTaskIsPending() {
     long jobNumber = home.submit(JobFixtures.job().spec());
     home.place(jobNumber, BETA, 0);
-    home.nowMillis += 3 * HomeMachineFixture.LEASE_MILLIS;
+    home.advance(3 * HomeMachineFixture.LEASE_MILLIS);
     home.run(new BooksCommand.Tick());
     home.report(BETA, guest(jobNumber, 1, exited(0)));
     assertThat(state(jobNumber)).isEqualTo(State.DONE);
@@ -260,7 +260,7 @@ class HomeMachineTest {
     long jobNumber = home.submit(JobFixtures.job().spec());
     home.place(jobNumber, BETA, 0);
     home.report(BETA, guest(jobNumber, 1, running()));
-    home.nowMillis += 3 * HomeMachineFixture.LEASE_MILLIS;
+    home.advance(3 * HomeMachineFixture.LEASE_MILLIS);
     home.run(new BooksCommand.Tick());
     assertThat(home.task(jobNumber, 0).lapsed()).isTrue();
     return jobNumber;
@@ -284,7 +284,7 @@ class HomeMachineTest {
   void expiredTaskStopsWaitingWhenHostIsUnreachableAgain() {
     long jobNumber = jobWithExpiredLease();
     home.report(BETA, guest(jobNumber, 1, running()));
-    home.nowMillis += BooksLimits.DEFAULTS.leaseMillisMin();
+    home.advance(BooksLimits.DEFAULTS.leaseMillisMin());
     home.place(jobNumber, GAMMA, 0);
     assertThat(state(jobNumber)).isEqualTo(State.STARTING);
   }
@@ -308,7 +308,7 @@ class HomeMachineTest {
     home.restart();
     home.place(otherJob, GAMMA, 0);
     assertThat(state(otherJob)).isEqualTo(State.STARTING);
-    home.nowMillis += HomeMachineFixture.LEASE_MILLIS + HomeMachineFixture.LEASE_MILLIS / 100;
+    home.advance(HomeMachineFixture.LEASE_MILLIS + HomeMachineFixture.LEASE_MILLIS / 100);
     home.place(jobNumber, BETA, 0);
     assertThat(state(jobNumber)).isEqualTo(State.STARTING);
   }
@@ -327,7 +327,7 @@ class HomeMachineTest {
     home.report(GAMMA, guest(jobNumber, 2, running()));
     home.report(BETA, guest(jobNumber, 1, leftHost(image)));
     assertThat(home.orders(BETA)).isEmpty();
-    assertThat(home.effects).contains(new HomeEffect.FetchImage(id(jobNumber), 1, image));
+    assertThat(home.effects()).contains(new HomeEffect.FetchImage(id(jobNumber), 1, image));
 
     home.run(new BooksCommand.ImageStored(id(jobNumber), 1, JobFixtures.image(1, HOME)));
     home.report(BETA, guest(jobNumber, 1, leftHost(image)));
@@ -403,7 +403,7 @@ class HomeMachineTest {
         .isInstanceOfSatisfying(
             BooksEvent.Ended.class,
             event -> assertThat(event.outcome()).isEqualTo(Outcome.CANCELLED));
-    assertThat(home.machine.books().liveTasks()).isZero();
+    assertThat(home.machine().books().liveTasks()).isZero();
   }
 
   @Test
@@ -453,7 +453,8 @@ class HomeMachineTest {
     long jobNumber = home.submit(JobFixtures.job().array("1-4").spec());
     home.place(jobNumber, BETA, 1);
     home.run(new BooksCommand.Cancel(jobNumber, null, "ann", true));
-    assertThat(home.machine.view().countByState(home.machine.books().job(jobNumber), home.now()))
+    assertThat(
+            home.machine().view().countByState(home.machine().books().job(jobNumber), home.now()))
         .isEqualTo(Map.of(State.CANCELLED, 3, State.STARTING, 1));
     assertThat(home.task(jobNumber, 1).cancelled()).isFalse();
   }
@@ -466,7 +467,7 @@ class HomeMachineTest {
     assertThat(state(jobNumber)).isEqualTo(State.WAITING);
     home.report(BETA, guest(jobNumber, 1, exited(3)));
     assertThat(state(jobNumber)).as("the same exit is not counted twice").isEqualTo(State.WAITING);
-    home.nowMillis += BooksLimits.DEFAULTS.retry().backoffMillis();
+    home.advance(BooksLimits.DEFAULTS.retry().backoffMillis());
     home.run(new BooksCommand.Tick());
     home.place(jobNumber, BETA, 0);
     home.report(BETA, guest(jobNumber, 2, exited(3)));
@@ -485,7 +486,8 @@ class HomeMachineTest {
     home.place(jobNumber, BETA, 0);
     home.report(
         BETA, guest(jobNumber, 1, new GuestState.Refused(RefusalCode.NO_COMMAND, "not found")));
-    assertThat(home.machine.view().heads(1, java.util.Map.of(), home.now()).get(0).excludedNodes())
+    assertThat(
+            home.machine().view().heads(1, java.util.Map.of(), home.now()).get(0).excludedNodes())
         .containsExactly(BETA.node());
     assertThat(home.task(jobNumber, 0).restarts()).as("the task never ran").isZero();
     assertThat(home.task(jobNumber, 0).attempts()).isEmpty();
@@ -499,10 +501,10 @@ class HomeMachineTest {
   @Test
   void recordsAttemptHistoryOnRequeue() {
     long jobNumber = home.submit(JobFixtures.job().retries(1).spec());
-    home.nowMillis += 10;
+    home.advance(10);
     long placedAtMillis = home.now().epochMillis();
     home.place(jobNumber, BETA, 0);
-    home.nowMillis += 10;
+    home.advance(10);
     home.report(BETA, guest(jobNumber, 1, exited(3)));
     TaskState task = home.task(jobNumber, 0);
     assertThat(task.attempts())
@@ -562,7 +564,7 @@ class HomeMachineTest {
     assertThat(home.orders(BETA)).contains(new Order.Signal(id(jobNumber), 1, 10, "r1"));
     home.report(BETA, guest(jobNumber, 1, running()));
     assertThat(home.orders(BETA)).contains(new Order.Signal(id(jobNumber), 1, 10, "r1"));
-    home.nowMillis += BooksLimits.DEFAULTS.orderResendMillis();
+    home.advance(BooksLimits.DEFAULTS.orderResendMillis());
     home.report(BETA, guest(jobNumber, 1, running()));
     assertThat(home.orders(BETA)).doesNotContain(new Order.Signal(id(jobNumber), 1, 10, "r1"));
   }
@@ -572,7 +574,7 @@ class HomeMachineTest {
     long jobNumber = home.submit(JobFixtures.job().spec());
     home.place(jobNumber, BETA, 0);
     home.report(BETA, guest(jobNumber, 1, running()));
-    home.nowMillis += BooksLimits.DEFAULTS.reportTimeoutMillis() + 1;
+    home.advance(BooksLimits.DEFAULTS.reportTimeoutMillis() + 1);
     assertThat(state(jobNumber)).isEqualTo(State.UNKNOWN);
   }
 }

@@ -62,7 +62,7 @@ class HostCircuitBreakerTest {
   }
 
   private Map<NodeName, String> excludedHosts() {
-    return home.machine.links().circuitBreaker().blockedHosts(home.now().bootMillis());
+    return home.machine().links().circuitBreaker().blockedHosts(home.now().bootMillis());
   }
 
   private boolean isBetaExcluded() {
@@ -81,19 +81,20 @@ class HostCircuitBreakerTest {
                 + " failure: alpha."
                 + lastJob
                 + " exited with status 7");
-    assertThat(home.effects)
+    assertThat(home.effects())
         .contains(new HomeEffect.TrustChanged(excludedHosts()), new HomeEffect.QueueChanged());
     long nextJob = home.submit(JobFixtures.job().spec());
     assertThat(tryPlace(BETA, nextJob)).isFalse();
-    assertThat(home.machine.view().heads(1, Map.of(), home.now()).getFirst().excludedNodes())
+    assertThat(home.machine().view().heads(1, Map.of(), home.now()).getFirst().excludedNodes())
         .containsExactly(BETA.node());
-    assertThat(home.machine.view().pendingReason(job(nextJob), 0, Map.of(), home.now()).refusals())
+    assertThat(
+            home.machine().view().pendingReason(job(nextJob), 0, Map.of(), home.now()).refusals())
         .containsEntry(BETA.node(), NodeReasons.failing(excludedHosts().get(BETA.node())));
     assertThat(tryPlace(GAMMA, nextJob)).isTrue();
   }
 
   private Job job(long jobNumber) {
-    return home.machine.books().job(jobNumber);
+    return home.machine().books().job(jobNumber);
   }
 
   @Test
@@ -112,7 +113,7 @@ class HostCircuitBreakerTest {
       long jobNumber = home.submit(JobFixtures.job().retries(1).spec());
       tryPlace(BETA, jobNumber);
       home.report(BETA, guest(jobNumber, ProcessId.SINGLE, 1, exited(1)));
-      home.nowMillis += BooksLimits.DEFAULTS.retry().backoffMillis();
+      home.advance(BooksLimits.DEFAULTS.retry().backoffMillis());
       home.run(new BooksCommand.Tick());
       tryPlace(GAMMA, jobNumber);
       home.report(GAMMA, guest(jobNumber, ProcessId.SINGLE, 2, exited(1)));
@@ -176,7 +177,7 @@ class HostCircuitBreakerTest {
   void oldFailuresExpire() {
     runJob(GAMMA, exited(0));
     failOnBeta(SETTINGS.failureThreshold() - 1);
-    home.nowMillis += SETTINGS.windowMillis() + 1;
+    home.advance(SETTINGS.windowMillis() + 1);
     runJob(GAMMA, exited(0));
     failOnBeta(SETTINGS.failureThreshold() - 1);
     assertThat(isBetaExcluded()).isFalse();
@@ -203,15 +204,15 @@ class HostCircuitBreakerTest {
   @Test
   void successfulProbeReadmitsHost() {
     excludeBeta();
-    home.nowMillis += SETTINGS.backoffMillis();
+    home.advance(SETTINGS.backoffMillis());
     home.run(new BooksCommand.Tick());
-    assertThat(home.effects).contains(new HomeEffect.QueueChanged());
+    assertThat(home.effects()).contains(new HomeEffect.QueueChanged());
     assertThat(isBetaExcluded()).isFalse();
     long probeJob = placeProbe();
     assertThat(isBetaExcluded()).as("while the probe is running").isTrue();
     home.report(BETA, guest(probeJob, 1, 1, exited(0)));
     assertThat(isBetaExcluded()).isFalse();
-    assertThat(home.machine.view().excludedHosts()).isEmpty();
+    assertThat(home.machine().view().excludedHosts()).isEmpty();
     home.place(probeJob, BETA, 1, 2, 3);
     assertThat(job(probeJob).placedCount()).isEqualTo(3);
   }
@@ -219,11 +220,11 @@ class HostCircuitBreakerTest {
   @Test
   void longRunningProbeReadmitsHost() {
     excludeBeta();
-    home.nowMillis += SETTINGS.backoffMillis();
+    home.advance(SETTINGS.backoffMillis());
     long probeJob = placeProbe();
     home.report(BETA, guest(probeJob, 1, 1, running()));
     assertThat(isBetaExcluded()).isTrue();
-    home.nowMillis += SETTINGS.immediateFailureMillis() + 1;
+    home.advance(SETTINGS.immediateFailureMillis() + 1);
     home.report(BETA, guest(probeJob, 1, 1, running()));
     assertThat(isBetaExcluded()).isFalse();
   }
@@ -233,10 +234,10 @@ class HostCircuitBreakerTest {
     excludeBeta();
     long backoffMillis = SETTINGS.backoffMillis();
     for (int i = 0; i < 10; i++) {
-      home.nowMillis += backoffMillis - 1;
+      home.advance(backoffMillis - 1);
       home.report(GAMMA);
       assertThat(isBetaExcluded()).as("just before probe %d", i).isTrue();
-      home.nowMillis += 1;
+      home.advance(1);
       assertThat(isBetaExcluded()).as("probe %d", i).isFalse();
       runJob(BETA, exited(1));
       backoffMillis = Math.min(2 * backoffMillis, SETTINGS.backoffMaxMillis());
@@ -247,13 +248,13 @@ class HostCircuitBreakerTest {
   @Test
   void retriesRefusedProbeAfterBackoff() {
     excludeBeta();
-    home.nowMillis += SETTINGS.backoffMillis();
+    home.advance(SETTINGS.backoffMillis());
     long probeJob = placeProbe();
     home.report(BETA, guest(probeJob, 1, 1, new GuestState.Refused(RefusalCode.FULL, "full")));
     assertThat(isBetaExcluded()).isTrue();
-    home.nowMillis += SETTINGS.backoffMillis();
+    home.advance(SETTINGS.backoffMillis());
     assertThat(isBetaExcluded()).isFalse();
-    assertThat(home.machine.view().excludedHosts()).containsKey(BETA.node());
+    assertThat(home.machine().view().excludedHosts()).containsKey(BETA.node());
   }
 
   @Test
@@ -261,7 +262,7 @@ class HostCircuitBreakerTest {
     excludeBeta();
     home.run(new BooksCommand.TrustHost(BETA.node()));
     assertThat(excludedHosts()).isEmpty();
-    assertThat(home.effects)
+    assertThat(home.effects())
         .contains(new HomeEffect.TrustChanged(Map.of()), new HomeEffect.QueueChanged());
     failOnBeta(SETTINGS.failureThreshold() - 1);
     assertThat(isBetaExcluded()).as("the failure count was reset").isFalse();

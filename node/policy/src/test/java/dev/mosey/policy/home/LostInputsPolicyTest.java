@@ -57,7 +57,7 @@ class LostInputsPolicyTest {
   }
 
   private RecordedExit recordedExit(int taskIndex) {
-    return home.machine.books().job(jobNumber).exitOf(taskIndex - 1);
+    return home.machine().books().job(jobNumber).exitOf(taskIndex - 1);
   }
 
   @Test
@@ -65,7 +65,7 @@ class LostInputsPolicyTest {
     home.place(jobNumber, BETA, 0, 1);
     home.report(BETA, guest(1, REFUSED), guest(2, REFUSED));
     List<Blob> hostInputs = List.of(INPUTS).subList(1, 6);
-    assertThat(home.effects.stream().filter(HomeEffect.CheckInputs.class::isInstance))
+    assertThat(home.effects().stream().filter(HomeEffect.CheckInputs.class::isInstance))
         .containsExactly(new HomeEffect.CheckInputs(jobNumber, hostInputs));
     assertThat(recordedExit(1)).as("the inputs may be intact").isNull();
   }
@@ -98,7 +98,7 @@ class LostInputsPolicyTest {
     assertThat(recordedExit(3)).isNotNull();
     home.report(BETA, guest(1, HomeMachineFixture.running()), guest(2, REFUSED));
     assertThat(recordedExit(2).outcome()).isEqualTo(Outcome.FAILED);
-    assertThat(home.effects).noneMatch(HomeEffect.CheckInputs.class::isInstance);
+    assertThat(home.effects()).noneMatch(HomeEffect.CheckInputs.class::isInstance);
     home.report(BETA, guest(1, HomeMachineFixture.exited(0)));
     assertThat(recordedExit(1).outcome()).isEqualTo(Outcome.DONE);
   }
@@ -119,19 +119,19 @@ class LostInputsPolicyTest {
     home.report(GAMMA, guest(1, HomeMachineFixture.running()));
     loseInput(3);
     home.run(new BooksCommand.Retry(jobNumber, null, true));
-    assertThat(home.machine.books().job(jobNumber).waiting().size()).isEqualTo(2);
+    assertThat(home.machine().books().job(jobNumber).waiting().size()).isEqualTo(2);
   }
 
   @Test
   void clearsHostRefusalsWhenInputIsLost() {
     placeAndRefuse(BETA, 1);
     placeAndRefuse(BETA, 1);
-    assertThat(home.machine.links().refusals(home.machine.books().job(jobNumber), home.now()))
+    assertThat(home.machine().links().refusals(home.machine().books().job(jobNumber), home.now()))
         .containsKey(BETA.node());
     home.place(jobNumber, GAMMA, 1);
     home.report(GAMMA, guest(2, HomeMachineFixture.running()));
     loseInput(4);
-    assertThat(home.machine.links().refusals(home.machine.books().job(jobNumber), home.now()))
+    assertThat(home.machine().links().refusals(home.machine().books().job(jobNumber), home.now()))
         .isEmpty();
   }
 
@@ -140,8 +140,8 @@ class LostInputsPolicyTest {
     After dependency = new After(After.Kind.OK, new JobId(JobFixtures.HOME, jobNumber));
     long dependentJob = home.submit(JobFixtures.job().after(dependency).spec());
     loseInput(0);
-    assertThat(home.machine.books().job(dependentJob).exitOf(0).outcome())
+    assertThat(home.machine().books().job(dependentJob).exitOf(0).outcome())
         .isEqualTo(Outcome.CANCELLED);
-    assertThat(home.machine.view().heads(9, Map.of(), home.now())).isEmpty();
+    assertThat(home.machine().view().heads(9, Map.of(), home.now())).isEmpty();
   }
 }

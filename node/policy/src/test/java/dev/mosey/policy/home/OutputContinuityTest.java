@@ -108,7 +108,7 @@ class OutputContinuityTest {
   }
 
   private void expireLease() {
-    home.nowMillis += 2 * HomeMachineFixture.LEASE_MILLIS;
+    home.advance(2 * HomeMachineFixture.LEASE_MILLIS);
     home.run(new BooksCommand.Tick());
   }
 
@@ -193,7 +193,7 @@ class OutputContinuityTest {
     } else if (choice == 5 && task() != null && task().lapsed()) {
       reportState(HomeMachineFixture.leftHost(writeAndCheckpoint(random.nextInt(50))));
     } else if (task() == null || !task().isPlaced()) {
-      home.nowMillis += HomeMachineFixture.LEASE_MILLIS;
+      home.advance(HomeMachineFixture.LEASE_MILLIS);
       startOn(random.nextBoolean() ? BETA : GAMMA);
     } else {
       stepRunningTask(random);

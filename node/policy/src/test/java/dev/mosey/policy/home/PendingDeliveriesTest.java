@@ -30,7 +30,7 @@ class PendingDeliveriesTest {
   }
 
   private Job job(long jobNumber) {
-    return home.machine.books().job(jobNumber);
+    return home.machine().books().job(jobNumber);
   }
 
   private void completeDelivery(String failure) {
@@ -39,12 +39,12 @@ class PendingDeliveriesTest {
 
   @Test
   void dependentJobBecomesReadyAfterDelivery() {
-    assertThat(home.effects).hasAtLeastOneElementOfType(HomeEffect.Deliver.class);
+    assertThat(home.effects()).hasAtLeastOneElementOfType(HomeEffect.Deliver.class);
     assertThat(job(producerJob).isEnded()).isFalse();
     assertThat(job(dependentJob).ready().contains(0)).isFalse();
-    home.effects.clear();
+    home.effects().clear();
     home.report(BETA, HomeMachineFixture.guest(producerJob, 1, exited(0)));
-    assertThat(home.effects).doesNotHaveAnyElementsOfTypes(HomeEffect.Deliver.class);
+    assertThat(home.effects()).doesNotHaveAnyElementsOfTypes(HomeEffect.Deliver.class);
     completeDelivery(null);
     assertThat(job(producerJob).exitOf(0).outcome()).isEqualTo(Outcome.DONE);
     assertThat(job(dependentJob).ready().contains(0)).isTrue();
@@ -81,7 +81,7 @@ class PendingDeliveriesTest {
 
   @Test
   void leaseExpiryDuringDeliveryDoesNotRequeue() {
-    home.nowMillis += 3 * HomeMachineFixture.LEASE_MILLIS;
+    home.advance(3 * HomeMachineFixture.LEASE_MILLIS);
     home.run(new BooksCommand.Tick());
     assertThat(home.task(producerJob, 0).isPlaced()).isTrue();
     completeDelivery(null);
@@ -94,7 +94,7 @@ class PendingDeliveriesTest {
     completeDelivery(null);
     assertThat(job(producerJob).isEnded()).isFalse();
     home.report(BETA, HomeMachineFixture.guest(producerJob, 1, exited(0)));
-    assertThat(home.effects).hasAtLeastOneElementOfType(HomeEffect.Deliver.class);
+    assertThat(home.effects()).hasAtLeastOneElementOfType(HomeEffect.Deliver.class);
     completeDelivery(null);
     assertThat(job(producerJob).exitOf(0).outcome()).isEqualTo(Outcome.DONE);
   }

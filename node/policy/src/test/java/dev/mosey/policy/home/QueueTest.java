@@ -33,19 +33,19 @@ class QueueTest {
   private final HomeMachineFixture home = new HomeMachineFixture();
 
   private List<Long> queueOrder(Map<String, Double> remoteUsage) {
-    return home.machine.view().heads(100, remoteUsage, home.now()).stream()
+    return home.machine().view().heads(100, remoteUsage, home.now()).stream()
         .map(head -> head.id().number())
         .toList();
   }
 
   private QueueHead head() {
-    return home.machine.view().heads(1, Map.of(), home.now()).get(0);
+    return home.machine().view().heads(1, Map.of(), home.now()).get(0);
   }
 
   private PendingReason pendingReason(long job, int position) {
-    return home.machine
+    return home.machine()
         .view()
-        .pendingReason(home.machine.books().job(job), position, Map.of(), home.now());
+        .pendingReason(home.machine().books().job(job), position, Map.of(), home.now());
   }
 
   @Test
@@ -93,9 +93,9 @@ class QueueTest {
     assertThat(queueOrder(Map.of())).isEmpty();
     assertThat(pendingReason(job, 0).cause()).isEqualTo(Cause.BEGIN_TIME);
     assertThat(home.place(job, BETA, 0)).isEqualTo(new BooksReply.Placed(List.of()));
-    home.nowMillis += 10;
+    home.advance(10);
     home.run(new BooksCommand.Tick());
-    assertThat(home.effects).contains(new HomeEffect.QueueChanged());
+    assertThat(home.effects()).contains(new HomeEffect.QueueChanged());
     assertThat(queueOrder(Map.of())).containsExactly(job);
   }
 
@@ -143,10 +143,10 @@ class QueueTest {
     GuestState.Refused refusal = new GuestState.Refused(RefusalCode.NO_SPACE, "disk full");
     home.report(BETA, HomeMachineFixture.guest(job, 1, refusal));
     assertThat(head().excludedNodes()).containsExactly(BETA.node());
-    home.nowMillis += BooksLimits.DEFAULTS.retry().avoidNodeMillis();
+    home.advance(BooksLimits.DEFAULTS.retry().avoidNodeMillis());
     home.run(new BooksCommand.Tick());
     assertThat(head().excludedNodes()).isEmpty();
-    assertThat(home.effects).contains(new HomeEffect.QueueChanged());
+    assertThat(home.effects()).contains(new HomeEffect.QueueChanged());
   }
 
   @Test
@@ -171,7 +171,7 @@ class QueueTest {
   }
 
   private Optional<ProcessId> firstTask() {
-    return home.machine.view().firstPendingTask(Map.of(), home.now());
+    return home.machine().view().firstPendingTask(Map.of(), home.now());
   }
 
   @Test
@@ -214,7 +214,7 @@ class QueueTest {
                     null, JobFixtures.job().command(longArgument).spec(), false)))
         .isInstanceOfSatisfying(
             BooksReply.Refused.class, refusal -> assertThat(refusal.code()).isEqualTo("too-large"));
-    assertThat(home.machine.books().jobs()).isEmpty();
+    assertThat(home.machine().books().jobs()).isEmpty();
   }
 
   @Test
@@ -230,7 +230,7 @@ class QueueTest {
       long job = home.submit(JobFixtures.job().spec());
       home.run(new BooksCommand.Cancel(job, null, "ann"));
     }
-    assertThat(home.machine.books().jobs()).hasSize(Books.FINISHED_JOBS_MAX);
+    assertThat(home.machine().books().jobs()).hasSize(Books.FINISHED_JOBS_MAX);
     assertThat(home.run(new BooksCommand.Retry(1, null, false)))
         .isInstanceOfSatisfying(
             BooksReply.Refused.class, refusal -> assertThat(refusal.code()).isEqualTo("ended"));
@@ -247,7 +247,7 @@ class QueueTest {
   }
 
   private static List<Long> immediateJobs(HomeMachineFixture home) {
-    return home.machine.view().heads(100, Map.of(), home.now()).stream()
+    return home.machine().view().heads(100, Map.of(), home.now()).stream()
         .filter(QueueHead::runsNow)
         .map(head -> head.id().number())
         .sorted()
@@ -260,7 +260,7 @@ class QueueTest {
     home.submit(jobOf("ann").priority(0).spec());
     home.submit(jobOf("bob").spec());
     assertThat(immediateJobs(home)).isEmpty();
-    assertThat(home.journal).noneMatch(BooksEvent.Ordered.class::isInstance);
+    assertThat(home.journal()).noneMatch(BooksEvent.Ordered.class::isInstance);
   }
 
   @Test

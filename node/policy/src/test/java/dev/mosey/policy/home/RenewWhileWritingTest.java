@@ -33,12 +33,12 @@ class RenewWhileWritingTest {
 
   /** Processes a batch whose events are treated as not yet durable. */
   private List<BooksEvent> beginWrite(BooksCommand... commands) {
-    return home.machine.processBatch(List.of(commands), home.now()).events();
+    return home.machine().processBatch(List.of(commands), home.now()).events();
   }
 
   private List<Order> renewalOrders(Report.Guest... guests) {
     Report report = new Report(BETA, ++seq, null, List.of(guests));
-    return home.machine.renew(report, home.now()).stream()
+    return home.machine().renew(report, home.now()).stream()
         .flatMap(effect -> ((HomeEffect.SendOrders) effect).orders().orders().stream())
         .toList();
   }
@@ -51,28 +51,28 @@ class RenewWhileWritingTest {
   void renewsAndHonorsLeasesDuringWrite() {
     assertThat(beginWrite(submitCommand())).hasSize(1);
     for (int seconds = 0; seconds < 60; seconds += 2) {
-      home.nowMillis += 2_000;
+      home.advance(2_000);
       assertThat(renewalOrders(guest(jobNumber, 1, running())))
           .containsExactly(new Order.Renew(id(jobNumber), 1, HomeMachineFixture.LEASE_MILLIS));
     }
-    home.nowMillis += HomeMachineFixture.LEASE_MILLIS;
+    home.advance(HomeMachineFixture.LEASE_MILLIS);
     assertThat(home.runForEvents(new BooksCommand.Tick())).isEmpty();
-    home.nowMillis += HomeMachineFixture.LEASE_MILLIS / 100;
+    home.advance(HomeMachineFixture.LEASE_MILLIS / 100);
     assertThat(home.runForEvents(new BooksCommand.Tick())).hasSize(1);
   }
 
   @Test
   void taskExitingDuringWriteIsNotLost() {
     beginWrite(submitCommand());
-    home.nowMillis += HomeMachineFixture.LEASE_MILLIS - 1;
+    home.advance(HomeMachineFixture.LEASE_MILLIS - 1);
     renewalOrders(guest(jobNumber, 1, exited(0)));
-    home.nowMillis += 1_000;
+    home.advance(1_000);
     assertThat(home.runForEvents(new BooksCommand.Tick())).isEmpty();
   }
 
   @Test
   void doesNotRenewTaskRequeuedByPendingWrite() {
-    home.nowMillis += HomeMachineFixture.LEASE_MILLIS + HomeMachineFixture.LEASE_MILLIS / 100;
+    home.advance(HomeMachineFixture.LEASE_MILLIS + HomeMachineFixture.LEASE_MILLIS / 100);
     assertThat(beginWrite(new BooksCommand.Tick())).hasSize(1);
     assertThat(renewalOrders(guest(jobNumber, 1, running()))).isEmpty();
   }
@@ -83,7 +83,7 @@ class RenewWhileWritingTest {
     beginWrite(
         new BooksCommand.Place(
             List.of(new Assignment(secondJob, List.of(BooksEvent.Run.of(0)), BETA))));
-    home.nowMillis += 5_000;
+    home.advance(5_000);
     assertThat(renewalOrders(guest(jobNumber, 1, running())))
         .containsExactly(new Order.Renew(id(jobNumber), 1, HomeMachineFixture.LEASE_MILLIS));
   }
@@ -96,7 +96,7 @@ class RenewWhileWritingTest {
     home.run(new BooksCommand.Cancel(jobNumber, null, "ann"));
     home.run(new BooksCommand.Cancel(secondJob, null, "ann"));
     beginWrite(submitCommand());
-    home.nowMillis += 5_000;
+    home.advance(5_000);
     assertThat(
             renewalOrders(
                 guest(jobNumber, 1, running()), guest(secondJob, 1, new GuestState.Preparing())))
@@ -106,11 +106,11 @@ class RenewWhileWritingTest {
   @Test
   void sendsNoOrdersBeforeOpenIsDurable() {
     Books books = new Books(JobFixtures.HOME, BooksLimits.DEFAULTS);
-    home.journal.forEach(books::apply);
+    home.journal().forEach(books::apply);
     home.machine =
         new HomeMachine(books, HomeMachineFixture.LEASE_RULES, SafetyRules.SAFE, home.now());
     assertThat(renewalOrders(guest(jobNumber, 1, running()))).isEmpty();
-    assertThat(beginWrite(new BooksCommand.Open(home.machine.books().openedBy(), "store", false)))
+    assertThat(beginWrite(new BooksCommand.Open(home.machine().books().openedBy(), "store", false)))
         .isNotEmpty();
     assertThat(renewalOrders(guest(jobNumber, 1, running()))).isEmpty();
   }

@@ -35,7 +35,7 @@ class ReplacedHomeTest {
   }
 
   private String exclusionReason() {
-    return home.machine
+    return home.machine()
         .links()
         .circuitBreaker()
         .blockedHosts(home.now().bootMillis())
@@ -45,11 +45,11 @@ class ReplacedHomeTest {
   @Test
   void ignoresReportForSameJobNumberOfLostHome() {
     report(LOST_BOOKS, guest(jobNumber, 1, exited(0)));
-    assertThat(home.machine.books().job(jobNumber).isEnded()).isFalse();
+    assertThat(home.machine().books().job(jobNumber).isEnded()).isFalse();
     report(LOST_BOOKS.forgotten(), guest(jobNumber, 1, exited(0)));
-    assertThat(home.machine.books().job(jobNumber).isEnded()).isFalse();
-    report(home.machine.books().id(), guest(jobNumber, 1, exited(0)));
-    assertThat(home.machine.books().job(jobNumber).isEnded()).isTrue();
+    assertThat(home.machine().books().job(jobNumber).isEnded()).isFalse();
+    report(home.machine().books().id(), guest(jobNumber, 1, exited(0)));
+    assertThat(home.machine().books().job(jobNumber).isEnded()).isTrue();
   }
 
   @Test

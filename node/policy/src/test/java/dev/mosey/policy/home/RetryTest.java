@@ -44,7 +44,7 @@ class RetryTest {
   private final HomeMachineFixture home = new HomeMachineFixture();
 
   private QueueHead head() {
-    List<QueueHead> heads = home.machine.view().heads(1, Map.of(), home.now());
+    List<QueueHead> heads = home.machine().view().heads(1, Map.of(), home.now());
     return heads.isEmpty() ? null : heads.getFirst();
   }
 
@@ -56,8 +56,8 @@ class RetryTest {
   }
 
   private PendingReason pendingReason(long jobNumber) {
-    Job job = home.machine.books().job(jobNumber);
-    return home.machine.view().pendingReason(job, 0, Map.of(), home.now());
+    Job job = home.machine().books().job(jobNumber);
+    return home.machine().view().pendingReason(job, 0, Map.of(), home.now());
   }
 
   @Test
@@ -73,9 +73,9 @@ class RetryTest {
                 home.now().epochMillis() + RULES.backoffMillis()));
     home.place(jobNumber, GAMMA, 0);
     assertThat(home.task(jobNumber, 0).isPlaced()).isFalse();
-    home.nowMillis += RULES.backoffMillis();
+    home.advance(RULES.backoffMillis());
     home.run(new BooksCommand.Tick());
-    assertThat(home.effects).contains(new HomeEffect.QueueChanged());
+    assertThat(home.effects()).contains(new HomeEffect.QueueChanged());
     assertThat(head().id().number()).isEqualTo(jobNumber);
     home.place(jobNumber, GAMMA, 0);
     assertThat(home.task(jobNumber, 0).isPlaced()).isTrue();
@@ -98,7 +98,7 @@ class RetryTest {
         .containsEntry(BETA.node(), new Reason(Cause.NO_DIRECTORY, "it is not there"));
     assertThat(pendingReason(jobNumber).retryAtMillis())
         .isEqualTo(refusedAtMillis + RULES.avoidNodeMillis());
-    home.nowMillis += RULES.avoidNodeMillis();
+    home.advance(RULES.avoidNodeMillis());
     assertThat(head().excludedNodes()).isEmpty();
     assertThat(pendingReason(jobNumber).retryAtMillis()).isZero();
   }
@@ -116,7 +116,7 @@ class RetryTest {
     home.run(new BooksCommand.Cancel(first, null, "ann"));
     assertThat(head().id().number()).isEqualTo(second);
     assertThat(head().excludedNodes()).containsExactly(BETA.node());
-    home.nowMillis += BooksLimits.DEFAULTS.refusalMillis();
+    home.advance(BooksLimits.DEFAULTS.refusalMillis());
     assertThat(head().excludedNodes()).as("the account may have been created since").isEmpty();
   }
 
@@ -128,9 +128,9 @@ class RetryTest {
       failOn(BETA, jobNumber);
       assertThat(home.task(jobNumber, 0).notBeforeMillis())
           .isEqualTo(home.now().epochMillis() + backoffMillis);
-      home.nowMillis += backoffMillis - 1;
+      home.advance(backoffMillis - 1);
       assertThat(head()).as("failure %d", i).isNull();
-      home.nowMillis += 1;
+      home.advance(1);
       assertThat(head()).isNotNull();
       backoffMillis = Math.min(2 * backoffMillis, RULES.backoffMaxMillis());
     }
@@ -143,7 +143,7 @@ class RetryTest {
     failOn(BETA, jobNumber);
     home.restart();
     assertThat(head()).isNull();
-    home.nowMillis += RULES.backoffMillis();
+    home.advance(RULES.backoffMillis());
     assertThat(head()).isNotNull();
     assertThat(head().failedNodes()).containsExactly(BETA.node());
   }
@@ -152,17 +152,17 @@ class RetryTest {
   void temporarilyAvoidsNodesWhereTaskFailed() {
     long jobNumber = home.submit(JobFixtures.job().retries(3).spec());
     failOn(BETA, jobNumber);
-    home.nowMillis += RULES.backoffMillis();
+    home.advance(RULES.backoffMillis());
     assertThat(head().failedNodes()).containsExactly(BETA.node());
     assertThat(pendingReason(jobNumber).refusals())
         .containsEntry(BETA.node(), NodeReasons.TASK_FAILED_THERE);
     failOn(GAMMA, jobNumber);
-    home.nowMillis += 2 * RULES.backoffMillis();
+    home.advance(2 * RULES.backoffMillis());
     assertThat(head().failedNodes()).containsExactlyInAnyOrder(BETA.node(), GAMMA.node());
-    home.nowMillis += RULES.avoidNodeMillis();
+    home.advance(RULES.avoidNodeMillis());
     assertThat(head().failedNodes()).as("any node is acceptable after the timeout").isEmpty();
     home.run(new BooksCommand.Tick());
-    assertThat(home.effects)
+    assertThat(home.effects())
         .as("the scheduler is notified")
         .contains(new HomeEffect.QueueChanged());
   }
@@ -176,8 +176,8 @@ class RetryTest {
     List<Run> otherTasks = List.of(Run.of(0), new Run(2, 3));
     assertThat(head().tasks()).isEqualTo(otherTasks);
     assertThat(head().failedNodes()).isEmpty();
-    home.nowMillis += RULES.backoffMillis();
-    List<QueueHead> heads = home.machine.view().heads(5, Map.of(), home.now());
+    home.advance(RULES.backoffMillis());
+    List<QueueHead> heads = home.machine().view().heads(5, Map.of(), home.now());
     assertThat(heads).extracting(QueueHead::tasks).containsExactly(List.of(Run.of(1)), otherTasks);
     assertThat(heads).extracting(QueueHead::count).containsExactly(1, 3);
     assertThat(heads)
@@ -191,7 +191,7 @@ class RetryTest {
     long jobNumber = home.submit(JobFixtures.job().retries(1).spec());
     home.place(jobNumber, BETA, 0);
     home.report(BETA, guest(jobNumber, 1, HomeMachineFixture.running()));
-    home.nowMillis += 2 * HomeMachineFixture.LEASE_MILLIS;
+    home.advance(2 * HomeMachineFixture.LEASE_MILLIS);
     home.run(new BooksCommand.Tick());
     assertThat(head().failedNodes()).isEmpty();
   }
@@ -201,15 +201,15 @@ class RetryTest {
     long jobNumber = home.submit(JobFixtures.job().retries(1).spec());
     home.place(jobNumber, BETA, 0);
     home.report(BETA, guest(jobNumber, 1, HomeMachineFixture.running()));
-    home.nowMillis += 2 * HomeMachineFixture.LEASE_MILLIS;
+    home.advance(2 * HomeMachineFixture.LEASE_MILLIS);
     home.run(new BooksCommand.Tick());
     home.report(BETA, guest(jobNumber, 1, exited(3)));
-    assertThat(home.machine.books().job(jobNumber).isEnded()).isFalse();
+    assertThat(home.machine().books().job(jobNumber).isEnded()).isFalse();
     assertThat(home.task(jobNumber, 0).cause()).isEqualTo(Cause.FAILED);
-    home.nowMillis += RULES.backoffMillis();
+    home.advance(RULES.backoffMillis());
     assertThat(head().failedNodes()).containsExactly(BETA.node());
     failOn(GAMMA, jobNumber);
-    assertThat(home.machine.books().job(jobNumber).exitOf(0).outcome()).isEqualTo(Outcome.FAILED);
+    assertThat(home.machine().books().job(jobNumber).exitOf(0).outcome()).isEqualTo(Outcome.FAILED);
   }
 
   private void oomKillOn(HostId host, long jobNumber) {
@@ -217,7 +217,7 @@ class RetryTest {
   }
 
   private void exitOn(HostId host, long jobNumber, Exit exit) {
-    home.nowMillis += RULES.backoffMillis();
+    home.advance(RULES.backoffMillis());
     home.place(jobNumber, host, 0);
     int incarnation = home.task(jobNumber, 0).incarnation();
     home.report(
@@ -233,10 +233,10 @@ class RetryTest {
     oomKillOn(BETA, jobNumber);
     assertThat(home.task(jobNumber, 0).cause()).isEqualTo(Cause.OUT_OF_MEMORY);
     assertThat(home.task(jobNumber, 0).image()).isEqualTo(image);
-    home.nowMillis += RULES.backoffMillis();
+    home.advance(RULES.backoffMillis());
     assertThat(head().failedNodes()).containsExactly(BETA.node());
     oomKillOn(GAMMA, jobNumber);
-    RecordedExit recordedExit = home.machine.books().job(jobNumber).exitOf(0);
+    RecordedExit recordedExit = home.machine().books().job(jobNumber).exitOf(0);
     assertThat(recordedExit.outcome()).isEqualTo(Outcome.FAILED);
     assertThat(recordedExit.exit().why()).isEqualTo("out of memory");
   }
@@ -250,18 +250,18 @@ class RetryTest {
     exitOn(BETA, jobNumber, Exit.code(0).because(Exit.NOT_SAVED));
     assertThat(home.task(jobNumber, 0).image()).isEqualTo(image);
     for (int i = 0; i < ReportReconciler.CHECKPOINT_RETRIES_MAX; i++) {
-      home.nowMillis += RULES.backoffMaxMillis() + RULES.avoidNodeMillis();
+      home.advance(RULES.backoffMaxMillis() + RULES.avoidNodeMillis());
       assertThat(head()).isNotNull();
       exitOn(GAMMA, jobNumber, Exit.code(0).because(Exit.NOT_SAVED));
     }
-    assertThat(home.machine.books().job(jobNumber).exitOf(0).outcome()).isEqualTo(Outcome.FAILED);
+    assertThat(home.machine().books().job(jobNumber).exitOf(0).outcome()).isEqualTo(Outcome.FAILED);
   }
 
   @Test
   void doesNotRetryAtMostOnceJobAfterOomKill() {
     long jobNumber = home.submit(JobFixtures.job().nodeLoss(NodeLoss.FAIL).spec());
     oomKillOn(BETA, jobNumber);
-    assertThat(home.machine.books().job(jobNumber).isEnded()).isTrue();
+    assertThat(home.machine().books().job(jobNumber).isEnded()).isTrue();
   }
 
   @Test
@@ -282,6 +282,6 @@ class RetryTest {
         .isInstanceOfSatisfying(
             BooksReply.Refused.class,
             refusal -> assertThat(refusal.hint()).isEqualTo("run the mosrun command again"));
-    assertThat(home.machine.books().job(jobNumber).isEnded()).isTrue();
+    assertThat(home.machine().books().job(jobNumber).isEnded()).isTrue();
   }
 }

@@ -22,13 +22,13 @@ class TasksByStateTest {
   private final HomeMachineFixture home = new HomeMachineFixture();
 
   private Map<State, List<Run>> tasksByState(long jobNumber) {
-    Job job = home.machine.books().job(jobNumber);
-    Map<State, TaskRangeSet> tasks = home.machine.view().tasksByState(job, home.now());
+    Job job = home.machine().books().job(jobNumber);
+    Map<State, TaskRangeSet> tasks = home.machine().view().tasksByState(job, home.now());
     // The listed tasks must agree with the per-state counts.
     Map<State, Integer> sizes =
         tasks.entrySet().stream()
             .collect(Collectors.toMap(Map.Entry::getKey, entry -> entry.getValue().size()));
-    assertThat(sizes).isEqualTo(home.machine.view().countByState(job, home.now()));
+    assertThat(sizes).isEqualTo(home.machine().view().countByState(job, home.now()));
     return tasks.entrySet().stream()
         .collect(Collectors.toMap(Map.Entry::getKey, entry -> entry.getValue().ranges()));
   }

@@ -35,10 +35,10 @@ class UnacknowledgedStartTest {
     for (long elapsedMillis = 0;
         elapsedMillis < millis && events.isEmpty();
         elapsedMillis += 1_000) {
-      home.nowMillis += 1_000;
+      home.advance(1_000);
       events = home.report(BETA);
       if (home.orders(BETA).stream().anyMatch(Order.Start.class::isInstance)) {
-        lastStartOrderAt = home.nowMillis;
+        lastStartOrderAt = home.nowMillis();
       }
     }
     return events;
@@ -47,7 +47,7 @@ class UnacknowledgedStartTest {
   @Test
   void requeuesAndAvoidsHostAfterLastLeaseExpires() {
     home.place(jobNumber, BETA, 0);
-    long placedAt = home.nowMillis;
+    long placedAt = home.nowMillis();
     assertThat(sendEmptyReports(60_000))
         .singleElement()
         .isInstanceOfSatisfying(
@@ -57,8 +57,8 @@ class UnacknowledgedStartTest {
               assertThat(event.cause()).isEqualTo(Cause.NOT_STARTED);
             });
     assertThat(lastStartOrderAt - placedAt).isGreaterThan(HomeMachineFixture.LEASE_MILLIS);
-    assertThat(home.nowMillis - lastStartOrderAt).isGreaterThan(HomeMachineFixture.LEASE_MILLIS);
-    QueueHead head = home.machine.view().heads(1, Map.of(), home.now()).getFirst();
+    assertThat(home.nowMillis() - lastStartOrderAt).isGreaterThan(HomeMachineFixture.LEASE_MILLIS);
+    QueueHead head = home.machine().view().heads(1, Map.of(), home.now()).getFirst();
     assertThat(head.excludedNodes()).containsExactly(BETA.node());
   }
 
@@ -88,7 +88,7 @@ class UnacknowledgedStartTest {
   void partialReportDoesNotCountTaskAsMissing() {
     home.place(jobNumber, BETA, 0);
     for (int seq = 1; seq < 60; seq++) {
-      home.nowMillis += 1_000;
+      home.advance(1_000);
       Report partialReport = new Report(BETA, seq, null, List.of(), true, 0);
       assertThat(home.runForEvents(new BooksCommand.HostReport(partialReport))).isEmpty();
       assertThat(home.orders(BETA)).hasSize(1);

@@ -38,12 +38,12 @@ class BackupRecoveryTest {
   }
 
   private List<QueueHead> heads() {
-    return home.machine.view().heads(5, Map.of(), home.now());
+    return home.machine().view().heads(5, Map.of(), home.now());
   }
 
   /** Takes a backup. Restoring the backup loses all later events. */
   private List<BooksEvent> backup() {
-    return List.copyOf(home.journal);
+    return List.copyOf(home.journal());
   }
 
   private void tick() {
@@ -73,8 +73,8 @@ class BackupRecoveryTest {
     home.place(jobNumber, GAMMA, 0);
     assertThat(home.task(jobNumber, 0)).isNull();
     assertThat(heads()).isEmpty();
-    Job job = home.machine.books().job(jobNumber);
-    PendingReason pendingReason = home.machine.view().pendingReason(job, 0, Map.of(), home.now());
+    Job job = home.machine().books().job(jobNumber);
+    PendingReason pendingReason = home.machine().view().pendingReason(job, 0, Map.of(), home.now());
     assertThat(pendingReason.reason())
         .isEqualTo(
             PendingReasons.retryDelay(
@@ -87,12 +87,12 @@ class BackupRecoveryTest {
         .isInstanceOfSatisfying(
             Order.Stop.class, stop -> assertThat(stop.incarnation()).isEqualTo(1));
 
-    home.nowMillis += LEASE_TIMEOUT_MILLIS - 1;
+    home.advance(LEASE_TIMEOUT_MILLIS - 1);
     home.place(jobNumber, GAMMA, 0);
     assertThat(home.task(jobNumber, 0)).isNull();
-    home.nowMillis += 1;
+    home.advance(1);
     tick();
-    assertThat(home.effects)
+    assertThat(home.effects())
         .as("the scheduler is notified")
         .contains(new HomeEffect.QueueChanged());
     assertThat(heads()).hasSize(1);
@@ -108,19 +108,20 @@ class BackupRecoveryTest {
     // The other tasks may have run to completion after the backup.
     home.restoreFrom(backup);
     home.restart();
-    home.nowMillis += LEASE_TIMEOUT_MILLIS;
+    home.advance(LEASE_TIMEOUT_MILLIS);
     tick();
     assertThat(heads()).isEmpty();
     home.place(jobNumber, GAMMA, 1, 2);
     assertThat(home.task(jobNumber, 1)).isNull();
-    Job job = home.machine.books().job(jobNumber);
-    assertThat(home.machine.view().state(job, 1, home.now())).isEqualTo(State.HELD);
-    PendingReason pendingReason = home.machine.view().pendingReason(job, 1, Map.of(), home.now());
+    Job job = home.machine().books().job(jobNumber);
+    assertThat(home.machine().view().state(job, 1, home.now())).isEqualTo(State.HELD);
+    PendingReason pendingReason = home.machine().view().pendingReason(job, 1, Map.of(), home.now());
     assertThat(pendingReason.cause()).isEqualTo(Cause.FROM_BACKUP);
-    assertThat(Books.restore(home.machine.books().snapshot(), BooksLimits.DEFAULTS).job(jobNumber))
+    assertThat(
+            Books.restore(home.machine().books().snapshot(), BooksLimits.DEFAULTS).job(jobNumber))
         .extracting(Job::holdReason)
         .isEqualTo(PendingReasons.MAY_HAVE_RUN);
-    assertThat(home.machine.view().state(job, 0, home.now()))
+    assertThat(home.machine().view().state(job, 0, home.now()))
         .as("running at backup time and never reported again")
         .isEqualTo(State.LOST);
 
@@ -137,13 +138,13 @@ class BackupRecoveryTest {
     home.place(placedJob, BETA, 0);
     home.restoreFrom(backup());
     for (long jobNumber : List.of(atMostOnceJob, restartableJob)) {
-      Job job = home.machine.books().job(jobNumber);
+      Job job = home.machine().books().job(jobNumber);
       assertThat(job.isEnded()).isTrue();
       assertThat(job.isHeld()).isFalse();
       assertThat(job.exitOf(0).outcome()).isEqualTo(BooksEvent.Outcome.LOST);
       assertThat(job.exitOf(0).exit().cause()).isEqualTo(Cause.FROM_BACKUP);
     }
-    assertThat(home.machine.books().job(placedJob).isEnded())
+    assertThat(home.machine().books().job(placedJob).isEnded())
         .as("the task may still be running")
         .isFalse();
   }
@@ -155,8 +156,8 @@ class BackupRecoveryTest {
     home.run(new BooksCommand.Release(atMostOnceJob));
     long attachedJob = home.submit(JobFixtures.job().attached().spec());
     home.openFromBackup();
-    assertThat(home.machine.books().job(atMostOnceJob).isHeld()).isFalse();
-    assertThat(home.machine.books().job(attachedJob).isEnded()).isFalse();
+    assertThat(home.machine().books().job(atMostOnceJob).isHeld()).isFalse();
+    assertThat(home.machine().books().job(attachedJob).isEnded()).isFalse();
     assertThat(home.submit(spec())).isEqualTo(attachedJob + 1);
   }
 
@@ -181,11 +182,11 @@ class BackupRecoveryTest {
     assertThat(home.orders(BETA)).isEmpty();
     home.report(new HostId(BETA.node(), BETA.session() + 1));
     assertThat(home.task(jobNumber, 0).isPlaced()).as("a restart of beta proves nothing").isTrue();
-    home.nowMillis += LEASE_TIMEOUT_MILLIS - 1;
+    home.advance(LEASE_TIMEOUT_MILLIS - 1);
     home.report(new HostId(BETA.node(), BETA.session() + 1));
     tick();
     assertThat(home.task(jobNumber, 0).isPlaced()).isTrue();
-    home.nowMillis += 1;
+    home.advance(1);
     tick();
     assertThat(home.task(jobNumber, 0).isPlaced()).isFalse();
     home.place(jobNumber, GAMMA, 0);
@@ -202,7 +203,7 @@ class BackupRecoveryTest {
     for (int i = 0; i < 30; i++) {
       home.report(BETA, guest(jobNumber, 1, running()));
       assertThat(home.orders(BETA)).noneMatch(Order.Stop.class::isInstance);
-      home.nowMillis += 1_000;
+      home.advance(1_000);
       tick();
     }
     assertThat(home.task(jobNumber, 0).isPlaced()).isTrue();
@@ -234,7 +235,7 @@ class BackupRecoveryTest {
   void snapshotPreservesRecoveryState() {
     long jobNumber = home.submit(spec());
     home.restoreFrom(backup());
-    Books books = Books.restore(home.machine.books().snapshot(), BooksLimits.DEFAULTS);
+    Books books = Books.restore(home.machine().books().snapshot(), BooksLimits.DEFAULTS);
     assertThat(books.backupRecovery())
         .isEqualTo(
             new BackupRecovery(jobNumber + 1, jobNumber + 1 + ID_GAPS.jobs(), ID_GAPS.attempts()));

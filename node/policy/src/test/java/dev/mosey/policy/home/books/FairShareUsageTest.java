@@ -22,7 +22,7 @@ class FairShareUsageTest {
   private final HomeMachineFixture home = new HomeMachineFixture();
 
   private List<QueueHead> heads(Map<String, Double> remoteUsage) {
-    return home.machine.view().heads(100, remoteUsage, home.now());
+    return home.machine().view().heads(100, remoteUsage, home.now());
   }
 
   private List<String> queuedUsers(Map<String, Double> remoteUsage) {
@@ -34,7 +34,7 @@ class FairShareUsageTest {
   }
 
   private double usedSeconds(String user) {
-    return home.machine.view().shares(home.now()).stream()
+    return home.machine().view().shares(home.now()).stream()
         .filter(share -> share.user().equals(user))
         .mapToDouble(ShareView::usedSeconds)
         .sum();
@@ -96,10 +96,10 @@ class FairShareUsageTest {
     long job = submit("ann");
     assertThat(usedSeconds("ann")).isZero();
     home.place(job, BETA, 0);
-    home.nowMillis += 4_000;
+    home.advance(4_000);
     assertThat(usedSeconds("ann")).isCloseTo(4, within(0.1));
     home.report(BETA, guest(job, 1, exited(0)));
-    home.nowMillis += HOUR_MILLIS;
+    home.advance(HOUR_MILLIS);
     assertThat(usedSeconds("ann")).isCloseTo(2, within(0.1));
   }
 
@@ -107,9 +107,9 @@ class FairShareUsageTest {
   void usageSurvivesSnapshotAndRestart() {
     long job = submit("ann");
     home.place(job, BETA, 0);
-    home.nowMillis += 4_000;
-    Books restored = Books.restore(home.machine.books().snapshot(), BooksLimits.DEFAULTS);
-    restored.restoreUsage(home.machine.books().usageSnapshot());
+    home.advance(4_000);
+    Books restored = Books.restore(home.machine().books().snapshot(), BooksLimits.DEFAULTS);
+    restored.restoreUsage(home.machine().books().usageSnapshot());
     FairShareUsage usage = restored.index().usage();
     assertThat(usage.coreSeconds("ann", home.now().epochMillis())).isCloseTo(4, within(0.1));
     assertThat(usage.cores("ann")).isEqualTo(1);

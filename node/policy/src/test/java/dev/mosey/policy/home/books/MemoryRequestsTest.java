@@ -30,7 +30,7 @@ class MemoryRequestsTest {
   private final HomeMachineFixture home = new HomeMachineFixture();
 
   private List<QueueHead> heads() {
-    return home.machine.view().heads(9, Map.of(), home.now());
+    return home.machine().view().heads(9, Map.of(), home.now());
   }
 
   private static GuestState.Ended exitedWith(Exit exit) {
@@ -39,7 +39,7 @@ class MemoryRequestsTest {
 
   /** Returns the largest memory request in the last start orders, or -1 if there were none. */
   private double orderedMemoryMb() {
-    return home.effects.stream()
+    return home.effects().stream()
         .filter(HomeEffect.SendOrders.class::isInstance)
         .map(effect -> ((HomeEffect.SendOrders) effect).orders())
         .filter(orders -> orders.orders().stream().anyMatch(Order.Start.class::isInstance))
@@ -62,7 +62,7 @@ class MemoryRequestsTest {
       Exit exit = Exit.signal(9).withReason(ExitReasons.memoryLimit(5324.8, 4096));
       home.report(BETA, guest(jobNumber, incarnation, exitedWith(exit)));
       assertThat(home.task(jobNumber, 0).cause()).isEqualTo(Cause.MEMORY_LIMIT);
-      home.nowMillis += 3_600_000;
+      home.advance(3_600_000);
     }
   }
 
@@ -72,7 +72,7 @@ class MemoryRequestsTest {
         home.submit(JobFixtures.job().retries(2).resources(Resources.of(1, 64)).spec());
     home.place(jobNumber, BETA, 0);
     home.report(BETA, guest(jobNumber, 1, exitedWith(Exit.code(3))));
-    home.nowMillis += 3_600_000;
+    home.advance(3_600_000);
     assertThat(heads().getFirst().spec().resources().memoryMb()).isEqualTo(64);
   }
 
@@ -83,14 +83,14 @@ class MemoryRequestsTest {
   @Test
   void arrayPeakMemoryGuidesPlacementWithoutSettingLimit() {
     long jobNumber = home.submit(JobFixtures.job().array("1-9").spec());
-    Job job = home.machine.books().job(jobNumber);
+    Job job = home.machine().books().job(jobNumber);
     home.place(jobNumber, BETA, 0, 1, 2);
     home.report(
         BETA,
         arrayGuest(jobNumber, 1, exitedWith(Exit.code(0)), 700),
         arrayGuest(jobNumber, 2, exitedWith(Exit.code(0)), 900),
         arrayGuest(jobNumber, 3, HomeMachineFixture.running(), 0));
-    assertThat(home.machine.view().expectedMemoryBytes(job)).isEqualTo(900 * MIB);
+    assertThat(home.machine().view().expectedMemoryBytes(job)).isEqualTo(900 * MIB);
     assertThat(heads().getFirst().spec().resources().memoryMb()).isEqualTo(900);
     home.place(jobNumber, BETA, 3);
     assertThat(orderedMemoryMb()).as("no limit").isZero();

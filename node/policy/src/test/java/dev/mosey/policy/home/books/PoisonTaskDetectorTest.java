@@ -41,11 +41,11 @@ class PoisonTaskDetectorTest {
   }
 
   private Job job(long jobNumber) {
-    return home.machine.books().job(jobNumber);
+    return home.machine().books().job(jobNumber);
   }
 
   private State state(long jobNumber) {
-    return home.machine.view().state(job(jobNumber), 0, home.now());
+    return home.machine().view().state(job(jobNumber), 0, home.now());
   }
 
   private void startJobs(HostId host, long... jobNumbers) {
@@ -58,7 +58,7 @@ class PoisonTaskDetectorTest {
   }
 
   private void expireLeases() {
-    home.nowMillis += 2 * HomeMachineFixture.LEASE_MILLIS;
+    home.advance(2 * HomeMachineFixture.LEASE_MILLIS);
     home.run(new BooksCommand.Tick());
   }
 
@@ -66,7 +66,7 @@ class PoisonTaskDetectorTest {
   private void crashWhileRunning(HostId host, long... jobNumbers) {
     startJobs(host, jobNumbers);
     expireLeases();
-    home.nowMillis += LOSS_INTERVAL_MILLIS;
+    home.advance(LOSS_INTERVAL_MILLIS);
   }
 
   @Test
@@ -79,12 +79,12 @@ class PoisonTaskDetectorTest {
     Reason holdReason = PendingReasons.hostsDied(List.of(GAMMA.node(), BETA.node()));
     assertThat(home.task(jobNumber, 0).holdReason()).isEqualTo(holdReason);
     PendingReason pendingReason =
-        home.machine.view().pendingReason(job(jobNumber), 0, Map.of(), home.now());
+        home.machine().view().pendingReason(job(jobNumber), 0, Map.of(), home.now());
     assertThat(pendingReason.reason()).isEqualTo(holdReason);
-    assertThat(home.machine.view().heads(10, Map.of(), home.now())).isEmpty();
+    assertThat(home.machine().view().heads(10, Map.of(), home.now())).isEmpty();
     home.place(jobNumber, DELTA, 0);
     assertThat(state(jobNumber)).isEqualTo(State.HELD);
-    assertThat(home.machine.view().countByState(job(jobNumber), home.now()))
+    assertThat(home.machine().view().countByState(job(jobNumber), home.now()))
         .isEqualTo(Map.of(State.HELD, 1));
   }
 
@@ -108,7 +108,7 @@ class PoisonTaskDetectorTest {
     crashWhileRunning(GAMMA, jobNumber);
     home.restart();
     assertThat(state(jobNumber)).isEqualTo(State.HELD);
-    assertThat(home.machine.view().heads(10, Map.of(), home.now())).isEmpty();
+    assertThat(home.machine().view().heads(10, Map.of(), home.now())).isEmpty();
   }
 
   @Test
@@ -135,7 +135,7 @@ class PoisonTaskDetectorTest {
     long jobNumber = home.submit(JobFixtures.job().spec());
     startJobs(BETA, jobNumber);
     home.report(restarted(BETA));
-    home.nowMillis += LOSS_INTERVAL_MILLIS;
+    home.advance(LOSS_INTERVAL_MILLIS);
     startJobs(GAMMA, jobNumber);
     home.report(restarted(GAMMA));
     assertThat(state(jobNumber)).isEqualTo(State.HELD);
@@ -148,7 +148,7 @@ class PoisonTaskDetectorTest {
       home.place(jobNumber, host, 0);
       home.report(host, guest(jobNumber, home.task(jobNumber, 0).incarnation(), preparing()));
       home.report(restarted(host));
-      home.nowMillis += LOSS_INTERVAL_MILLIS;
+      home.advance(LOSS_INTERVAL_MILLIS);
     }
     assertThat(state(jobNumber)).isEqualTo(State.WAITING);
   }
@@ -165,7 +165,7 @@ class PoisonTaskDetectorTest {
       int incarnation = home.task(jobNumber, 0).incarnation();
       home.report(
           restarted(host), guest(jobNumber, incarnation, HomeMachineFixture.leftHost(null)));
-      home.nowMillis += LOSS_INTERVAL_MILLIS;
+      home.advance(LOSS_INTERVAL_MILLIS);
     }
     assertThat(state(jobNumber)).isEqualTo(State.WAITING);
     assertThat(home.task(jobNumber, 0).losses()).isEmpty();
@@ -175,7 +175,7 @@ class PoisonTaskDetectorTest {
   void oldLossesExpire() {
     long jobNumber = home.submit(JobFixtures.job().spec());
     crashWhileRunning(BETA, jobNumber);
-    home.nowMillis += BooksLimits.DEFAULTS.poisonWindowMillis();
+    home.advance(BooksLimits.DEFAULTS.poisonWindowMillis());
     crashWhileRunning(GAMMA, jobNumber);
     assertThat(state(jobNumber)).isEqualTo(State.WAITING);
     crashWhileRunning(BETA, jobNumber);
@@ -190,7 +190,7 @@ class PoisonTaskDetectorTest {
     startJobs(BETA, jobNumber);
     startJobs(GAMMA, otherJob);
     expireLeases();
-    home.nowMillis += LOSS_INTERVAL_MILLIS;
+    home.advance(LOSS_INTERVAL_MILLIS);
     startJobs(GAMMA, jobNumber);
     startJobs(BETA, otherJob);
     expireLeases();
@@ -212,7 +212,7 @@ class PoisonTaskDetectorTest {
       startJobs(hosts.get(i), firstJob);
       startJobs(hosts.get(i + 1), secondJob);
       expireLeases();
-      home.nowMillis += LOSS_INTERVAL_MILLIS;
+      home.advance(LOSS_INTERVAL_MILLIS);
     }
     assertThat(state(firstJob)).isEqualTo(State.HELD);
     assertThat(state(secondJob)).isEqualTo(State.HELD);
@@ -229,9 +229,9 @@ class PoisonTaskDetectorTest {
         home.report(host, Report.Guest.of(id, round + 1, running()));
       }
       expireLeases();
-      home.nowMillis += LOSS_INTERVAL_MILLIS;
+      home.advance(LOSS_INTERVAL_MILLIS);
     }
-    assertThat(home.machine.view().countByState(job(jobNumber), home.now()))
+    assertThat(home.machine().view().countByState(job(jobNumber), home.now()))
         .isEqualTo(Map.of(State.HELD, 2));
   }
 
@@ -244,9 +244,9 @@ class PoisonTaskDetectorTest {
       ProcessId id = new ProcessId(HOME, jobNumber, 2);
       home.report(host, Report.Guest.of(id, incarnation, running()));
       expireLeases();
-      home.nowMillis += LOSS_INTERVAL_MILLIS;
+      home.advance(LOSS_INTERVAL_MILLIS);
     }
-    assertThat(home.machine.view().countByState(job(jobNumber), home.now()))
+    assertThat(home.machine().view().countByState(job(jobNumber), home.now()))
         .isEqualTo(Map.of(State.HELD, 1, State.WAITING, 2));
     assertThat(job(jobNumber).startableCount()).isEqualTo(2);
     home.run(new BooksCommand.RunNow(jobNumber));
@@ -288,13 +288,13 @@ class PoisonTaskDetectorTest {
       disabledHome.report(
           host, guest(jobNumber, disabledHome.task(jobNumber, 0).incarnation(), running()));
       disabledHome.report(restarted(host));
-      disabledHome.nowMillis += LOSS_INTERVAL_MILLIS;
+      disabledHome.advance(LOSS_INTERVAL_MILLIS);
     }
     assertThat(
             disabledHome
-                .machine
+                .machine()
                 .view()
-                .state(disabledHome.machine.books().job(jobNumber), 0, disabledHome.now()))
+                .state(disabledHome.machine().books().job(jobNumber), 0, disabledHome.now()))
         .isEqualTo(State.WAITING);
     assertThat(disabledHome.task(jobNumber, 0).losses()).isEmpty();
   }

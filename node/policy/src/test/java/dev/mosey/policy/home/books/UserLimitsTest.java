@@ -49,15 +49,15 @@ class UserLimitsTest {
   }
 
   private static List<String> startableTasks(HomeMachineFixture home) {
-    return home.machine.view().heads(100, Map.of(), home.now()).stream()
+    return home.machine().view().heads(100, Map.of(), home.now()).stream()
         .map(head -> head.spec().user() + " " + head.count())
         .toList();
   }
 
   private static PendingReason pendingReason(HomeMachineFixture home, long job) {
-    return home.machine
+    return home.machine()
         .view()
-        .pendingReason(home.machine.books().job(job), 0, Map.of(), home.now());
+        .pendingReason(home.machine().books().job(job), 0, Map.of(), home.now());
   }
 
   private static BooksReply.Refused submitExpectingRefusal(
@@ -89,11 +89,11 @@ class UserLimitsTest {
     assertThat(startableTasks(home)).containsExactly("ann 3");
     Assignment allTasks = new Assignment(job, List.of(new Run(0, 8)), BETA);
     home.run(new BooksCommand.Place(List.of(allTasks)));
-    assertThat(home.machine.books().job(job).placedCount()).isEqualTo(3);
+    assertThat(home.machine().books().job(job).placedCount()).isEqualTo(3);
     assertThat(
-            home.machine
+            home.machine()
                 .view()
-                .pendingReason(home.machine.books().job(job), 8, Map.of(), home.now()))
+                .pendingReason(home.machine().books().job(job), 8, Map.of(), home.now()))
         .extracting(pendingReason -> pendingReason.reason().text())
         .isEqualTo("user limit reached: ann has 3 running tasks (the limit is 3)");
   }
@@ -116,14 +116,14 @@ class UserLimitsTest {
   void countsTasksOfOtherHomes() {
     HomeMachineFixture home = createHome(new Limit(0, 5, 4, 0));
     submit(home, "ann", 2, 0);
-    home.machine.links().setRemoteUserLoads(Map.of("ann", new UserLoad(3, 4, 3, 0)));
+    home.machine().links().setRemoteUserLoads(Map.of("ann", new UserLoad(3, 4, 3, 0)));
     assertThat(startableTasks(home)).isEmpty();
     assertThat(submitExpectingRefusal(home, JobFixtures.job()).message())
         .startsWith("ann has 5 pending tasks");
-    home.machine.links().setRemoteUserLoads(Map.of("ann", new UserLoad(5, 0, 5, 0)));
+    home.machine().links().setRemoteUserLoads(Map.of("ann", new UserLoad(5, 0, 5, 0)));
     assertThat(pendingReason(home, 1).reason().text())
         .isEqualTo("user limit reached: ann has 5 cores (the limit is 4)");
-    home.machine.links().setRemoteUserLoads(Map.of("ann", new UserLoad(2, 0, 2, 0)));
+    home.machine().links().setRemoteUserLoads(Map.of("ann", new UserLoad(2, 0, 2, 0)));
     assertThat(startableTasks(home)).containsExactly("ann 1");
   }
 
@@ -164,8 +164,8 @@ class UserLimitsTest {
     home.place(home.submit(JobFixtures.job().priority(50).spec()), BETA, 0);
     long blockedJob = home.submit(JobFixtures.job().priority(0).spec());
     long immediateJob = home.submit(JobFixtures.job().priority(0).user("bob").spec());
-    assertThat(home.machine.books().job(blockedJob).runsNow()).isFalse();
-    assertThat(home.machine.books().job(immediateJob).runsNow()).isTrue();
+    assertThat(home.machine().books().job(blockedJob).runsNow()).isFalse();
+    assertThat(home.machine().books().job(immediateJob).runsNow()).isTrue();
     assertThat(startableTasks(home)).containsExactly("bob 1");
   }
 
@@ -174,7 +174,7 @@ class UserLimitsTest {
     Random random = new Random(seed);
     HomeMachineFixture home = createHome(new Limit(4, 0, 5, 6 * MB_PER_GB), Map.of(), 2);
     for (int step = 0; step < 60; step++) {
-      List<Job> jobs = List.copyOf(home.machine.books().jobs());
+      List<Job> jobs = List.copyOf(home.machine().books().jobs());
       Job job = jobs.isEmpty() ? null : jobs.get(random.nextInt(jobs.size()));
       int choice = random.nextInt(10);
       if (job == null || choice < 3) {
@@ -200,7 +200,7 @@ class UserLimitsTest {
 
   private static void assertWithinLimits(HomeMachineFixture home, String user) {
     UserLoad load = UserLoad.NONE;
-    for (Job job : home.machine.books().jobs()) {
+    for (Job job : home.machine().books().jobs()) {
       if (job.spec().user().equals(user)) {
         Resources taskResources = job.spec().resources();
         int tasks = (int) job.taskStates().stream().filter(TaskState::isPlaced).count();

@@ -65,7 +65,7 @@ public final class Tools {
    */
   public static Command<CommandContext> find(String name) {
     return switch (name) {
-      case "mosq" -> Mosq.command();
+      case "mosq" -> Mosq.command(Mosrun::exec);
       case "mosixd" -> Mosixd.command();
       case "mosps" -> Mosps.command();
       case "migrate", "mosmigrate" -> Migrate.command();

@@ -4,7 +4,6 @@ import dev.mosey.protocol.option.Common;
 import dev.mosey.protocol.option.Failure;
 import dev.mosey.protocol.option.Parsed;
 import dev.mosey.tools.caller.Caller;
-import dev.mosey.tools.command.CommandContext;
 
 /** The output format of a command. */
 public enum OutputFormat {
@@ -18,7 +17,7 @@ public enum OutputFormat {
   QUIET;
 
   /** Returns the format selected by the options, or else by {@code MOSEY_FORMAT}. */
-  public static OutputFormat of(Parsed<CommandContext> arguments, Caller caller) {
+  public static OutputFormat of(Parsed<?> arguments, Caller caller) {
     if (arguments.has(Common.JSON)) {
       return JSON;
     }

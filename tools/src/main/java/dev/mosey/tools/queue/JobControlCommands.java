@@ -15,7 +15,7 @@ import java.util.Locale;
 /**
  * Implements the {@code mosq} subcommands that change jobs, such as cancel, hold, retry and signal.
  */
-public final class JobControlCommands {
+final class JobControlCommands {
   static final Option YES = Option.flag("-y, --yes", "Do not ask for confirmation.");
   static final Option FAILED =
       Option.flag("--failed", "Retry only the array tasks that did not succeed.");
@@ -28,18 +28,12 @@ public final class JobControlCommands {
 
   private static final String UNFINISHED_QUERY = "scope=cluster";
   private static final int PRIORITY_MAX = 1_000_000;
-  private static final int SIGNAL_MAX = 64;
-  private static final List<String> SIGNAL_NAMES =
-      List.of(
-          "", "HUP", "INT", "QUIT", "ILL", "TRAP", "ABRT", "BUS", "FPE", "KILL", "USR1", "SEGV",
-          "USR2", "PIPE", "ALRM", "TERM", "STKFLT", "CHLD", "CONT", "STOP", "TSTP", "TTIN", "TTOU",
-          "URG", "XCPU", "XFSZ", "VTALRM", "PROF", "WINCH", "IO", "PWR", "SYS");
 
   private JobControlCommands() {}
 
   static int cancel(CommandContext context) {
     String firstOperand = context.arguments().operand();
-    if (firstOperand.matches("-\\d+") || isDashedSignal(firstOperand)) {
+    if (firstOperand.matches("-\\d+") || SignalNames.isDashedSignal(firstOperand)) {
       throw Failure.usage(
           "cancel does not take a signal: '" + firstOperand + "'",
           "omit the signal, or run 'mosq signal " + firstOperand.substring(1) + " ID'");
@@ -139,7 +133,8 @@ public final class JobControlCommands {
 
   static int signal(CommandContext context) {
     JsonValue body =
-        new JsonValue.Members().put("signal", parseSignal(context.arguments().operand()));
+        new JsonValue.Members()
+            .put("signal", SignalNames.parseSignal(context.arguments().operand()));
     List<String> operands = context.arguments().operands();
     return applyToOperands(
         context,
@@ -148,39 +143,6 @@ public final class JobControlCommands {
         body,
         false,
         UNFINISHED_QUERY + "&state=running");
-  }
-
-  /** Returns the signal's name, or its number if it has no name. */
-  static String signalName(int number) {
-    return number < SIGNAL_NAMES.size() ? SIGNAL_NAMES.get(number) : Integer.toString(number);
-  }
-
-  /** True for a signal name with a leading dash, such as {@code -KILL} or {@code -sigterm}. */
-  static boolean isDashedSignal(String argument) {
-    return argument.startsWith("-") && signalByName(argument.substring(1)) > 0;
-  }
-
-  private static int signalByName(String text) {
-    String name = text.toUpperCase(Locale.ROOT);
-    return SIGNAL_NAMES.indexOf(name.startsWith("SIG") ? name.substring(3) : name);
-  }
-
-  /** Parses a signal given as {@code TERM}, {@code SIGTERM}, {@code 15} or {@code -15}. */
-  public static int parseSignal(String argument) {
-    String text = argument.startsWith("-") ? argument.substring(1) : argument;
-    if (signalByName(text) > 0) {
-      return signalByName(text);
-    }
-    try {
-      int number = Integer.parseInt(text);
-      if (number >= 1 && number <= SIGNAL_MAX) {
-        return number;
-      }
-    } catch (NumberFormatException e) {
-      // Reported below.
-    }
-    throw Failure.usage(
-        "unknown signal '" + argument + "'", "put the signal first: mosq signal USR1 alpha.17");
   }
 
   private static int applyToOperands(

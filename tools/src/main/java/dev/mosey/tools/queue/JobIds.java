@@ -9,7 +9,6 @@ import dev.mosey.tools.client.Request;
 import dev.mosey.tools.client.Response;
 import dev.mosey.tools.command.CommandContext;
 import dev.mosey.tools.json.JsonValue;
-import dev.mosey.tools.slurm.SlurmJobs;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -192,7 +191,7 @@ public final class JobIds {
   private static List<String> resolveSlurmId(
       CommandContext context, String operand, boolean keepTaskRanges) {
     List<String> ids = new ArrayList<>();
-    for (String slurmId : SlurmJobs.toApiIds(List.of(operand))) {
+    for (String slurmId : SlurmIds.toApiIds(List.of(operand))) {
       int dot = slurmId.indexOf('.');
       String number = dot < 0 ? slurmId : slurmId.substring(0, dot);
       Response response =

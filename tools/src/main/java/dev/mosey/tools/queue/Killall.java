@@ -46,7 +46,7 @@ public final class Killall {
             Operand.maybe(
                 "SIGNAL", Values.ANY, "The signal, e.g. -9, -KILL or -SIGKILL (default: -TERM)."))
         .options(JobFilter.JOB, CLASS, JobControlCommands.YES)
-        .takesWithDash(JobControlCommands::isDashedSignal)
+        .takesWithDash(SignalNames::isDashedSignal)
         .exits(
             "0:every matching job was signalled or cancelled",
             "1:no job matched, or a job could not be signalled or cancelled",
@@ -71,13 +71,13 @@ public final class Killall {
     }
     String jobCountText = jobs.size() == 1 ? "1 job" : jobs.size() + " jobs";
     JobControlCommands.confirm(
-        context, "send " + JobControlCommands.signalName(signal) + " to " + jobCountText + "?");
+        context, "send " + SignalNames.signalName(signal) + " to " + jobCountText + "?");
     return new SignalSender(context, signal).sendTo(jobs);
   }
 
   private static int parseSignal(String argument) {
     try {
-      return JobControlCommands.parseSignal(argument);
+      return SignalNames.parseSignal(argument);
     } catch (Failure failure) {
       throw Failure.usage(failure.getMessage(), "for example: moskillall -9 or moskillall -KILL");
     }
@@ -146,7 +146,7 @@ public final class Killall {
     private void sendSignal(JobText job) {
       Response response = post(job, "signal", new JsonValue.Members().put("signal", signal));
       if (response.isOk()) {
-        reportSuccess(job, response.json(), JobControlCommands.signalName(signal));
+        reportSuccess(job, response.json(), SignalNames.signalName(signal));
         return;
       }
       switch (response.failure().code()) {

@@ -5,8 +5,8 @@ import dev.mosey.protocol.option.Operand;
 import dev.mosey.protocol.option.Option;
 import dev.mosey.protocol.option.Values;
 import dev.mosey.tools.command.CommandContext;
-import dev.mosey.tools.run.Mosrun;
 import java.util.List;
+import java.util.function.ToIntFunction;
 
 /** Defines the subcommands, options and help text of {@code mosq}. */
 public final class Mosq {
@@ -37,7 +37,13 @@ public final class Mosq {
 
   private Mosq() {}
 
-  public static Command<CommandContext> command() {
+  /**
+   * Defines the tool.
+   *
+   * @param execAction implements {@code mosq exec}; it belongs to {@code mosrun}, which depends on
+   *     this package
+   */
+  public static Command<CommandContext> command(ToIntFunction<CommandContext> execAction) {
     return CommandContext.command("mosq", "Submit, monitor and control jobs")
         .details(
             "Without a subcommand, mosq prints the same summary as 'mosq status'. Run 'mosq"
@@ -77,7 +83,7 @@ public final class Mosq {
                     .does(JobControlCommands::release),
                 retry(),
                 signal(),
-                exec()))
+                exec().does(execAction)))
         .verbGroup("Change the queue order", queueOrderCommands())
         .verbGroup(
             "Other listings",
@@ -119,7 +125,8 @@ public final class Mosq {
             .does(JobControlCommands::runNow));
   }
 
-  private static Command<CommandContext> submit() {
+  /** Defines {@code mosq submit}, to which {@code sbatch} delegates. */
+  public static Command<CommandContext> submit() {
     return SubmitOptions.addTo(CommandContext.command("submit", "Submit a job and print its ID"))
         .details(
             "The job runs on the node that is expected to finish it soonest, with your environment"
@@ -212,7 +219,7 @@ public final class Mosq {
   private static Command<CommandContext> cancel() {
     return commandWithJobIds("cancel", "Cancel pending or running jobs")
         .alias("kill", "delete")
-        .takesWithDash(JobControlCommands::isDashedSignal)
+        .takesWithDash(SignalNames::isDashedSignal)
         .details(
             "A running job receives SIGTERM, and SIGKILL when its grace period (--grace at"
                 + " submission) expires. To send another signal, use 'mosq signal'.")
@@ -310,8 +317,7 @@ public final class Mosq {
         .examples(
             "mosq exec alpha.17 -- ls -l",
             "mosq exec last -- sh",
-            "mosq exec alpha.18.3 -- sh -c 'gdb -p $(pgrep simulate)'")
-        .does(Mosrun::exec);
+            "mosq exec alpha.18.3 -- sh -c 'gdb -p $(pgrep simulate)'");
   }
 
   private static Command<CommandContext> signal() {

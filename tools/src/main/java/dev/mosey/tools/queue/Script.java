@@ -200,7 +200,7 @@ final class Script {
     settings.put("partition", sbatchOptions.partition());
     SbatchOptions.Signal signal = sbatchOptions.signal();
     if (signal != null) {
-      settings.put("signal", JobControlCommands.parseSignal(signal.name()));
+      settings.put("signal", SignalNames.parseSignal(signal.name()));
       settings.put("signal_seconds", signal.seconds()).put("batch", signal.batch());
     }
     return settings;

@@ -149,7 +149,7 @@ public final class Mosrun {
       arguments.add(Common.JSON.name());
     }
     Parsed<CommandContext> delegateArguments =
-        Parser.parse(isResume ? Migrate.command() : Mosq.command(), arguments);
+        Parser.parse(isResume ? Migrate.command() : Mosq.command(Mosrun::exec), arguments);
     try (CommandContext delegateContext = new CommandContext(delegateArguments, context.caller())) {
       return delegateArguments.command().action().applyAsInt(delegateContext);
     } catch (Failure failure) {

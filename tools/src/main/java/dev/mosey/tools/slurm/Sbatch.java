@@ -170,7 +170,7 @@ public final class Sbatch {
         operands.isEmpty() || hasWrap ? operands : operands.subList(1, operands.size()));
     Command<CommandContext> tool =
         CommandContext.command(NAME, "")
-            .verbs(Mosq.command().verbs().subList(0, 1)); // so that messages start with "sbatch"
+            .verbs(List.of(Mosq.submit())); // so that messages start with "sbatch"
     try (CommandContext submitContext =
         new CommandContext(
             Parser.parse(tool, submitArguments), callerForSubmit(context.caller(), options))) {

@@ -514,7 +514,7 @@ public final class SbatchOptions {
           null);
     }
     // Validated here so that the hint shows sbatch's syntax.
-    SlurmTool.parseSignal(matcher.group(2), "--signal B:USR2@30");
+    SlurmArguments.parseSignal(matcher.group(2), "--signal B:USR2@30");
     boolean batch = matcher.group(1) != null && matcher.group(1).contains("B");
     return new Signal(
         matcher.group(2),

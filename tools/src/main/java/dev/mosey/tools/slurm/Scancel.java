@@ -10,6 +10,7 @@ import dev.mosey.tools.client.Request;
 import dev.mosey.tools.client.Response;
 import dev.mosey.tools.command.CommandContext;
 import dev.mosey.tools.json.JsonValue;
+import dev.mosey.tools.queue.SlurmIds;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
@@ -66,7 +67,7 @@ public final class Scancel {
   }
 
   private static int run(CommandContext context, SlurmArguments.Result arguments) {
-    List<String> ids = SlurmJobs.toApiIds(arguments.operands());
+    List<String> ids = SlurmIds.toApiIds(arguments.operands());
     boolean hasFilter =
         Stream.of("user", "me", "name", "jobname", "state", "partition").anyMatch(arguments::has);
     if (ids.isEmpty() && !hasFilter) {
@@ -81,7 +82,8 @@ public final class Scancel {
     JsonValue body =
         arguments.has("signal")
             ? new JsonValue.Members()
-                .put("signal", SlurmTool.parseSignal(arguments.text("signal"), "--signal USR1"))
+                .put(
+                    "signal", SlurmArguments.parseSignal(arguments.text("signal"), "--signal USR1"))
             : null;
     int status = 0;
     for (String id : ids) {

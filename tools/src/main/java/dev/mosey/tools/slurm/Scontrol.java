@@ -8,6 +8,7 @@ import dev.mosey.protocol.option.Values;
 import dev.mosey.tools.client.Request;
 import dev.mosey.tools.command.CommandContext;
 import dev.mosey.tools.json.JsonValue;
+import dev.mosey.tools.queue.SlurmIds;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -87,7 +88,7 @@ public final class Scontrol {
 
   private static int applyToJobs(
       CommandContext context, String action, JsonValue body, List<String> operands) {
-    List<String> ids = SlurmJobs.toApiIds(operands);
+    List<String> ids = SlurmIds.toApiIds(operands);
     if (ids.isEmpty()) {
       throw Failure.usage("no job ID given", "run 'squeue' to see job IDs");
     }

@@ -1,6 +1,7 @@
 package dev.mosey.tools.slurm;
 
 import dev.mosey.protocol.option.Failure;
+import dev.mosey.tools.queue.SignalNames;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -86,6 +87,17 @@ final class SlurmArguments {
               : parseShortOptions(argument, arguments, nextIndex, values);
     }
     return new Result(values, operands);
+  }
+
+  /** Parses a signal name or number; {@code example} shows valid usage in the error's hint. */
+  static int parseSignal(String text, String example) {
+    try {
+      return SignalNames.parseSignal(text);
+    } catch (Failure e) {
+      throw Failure.usage(
+          "invalid signal '" + text + "' for --signal",
+          "use a signal name or number, e.g. '" + example + "'");
+    }
   }
 
   private int parseLongOption(

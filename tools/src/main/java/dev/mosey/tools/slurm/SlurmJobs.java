@@ -5,24 +5,15 @@ import dev.mosey.tools.client.Pages;
 import dev.mosey.tools.client.Request;
 import dev.mosey.tools.command.CommandContext;
 import dev.mosey.tools.json.JsonValue;
+import dev.mosey.tools.queue.SlurmIds;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
-import java.util.stream.Stream;
 
 /** Fetches jobs for the Slurm-compatible commands and expands arrays into rows as Slurm does. */
-public final class SlurmJobs {
+final class SlurmJobs {
   private static final int IDS_PER_REQUEST = 100;
-
-  /**
-   * Matches a job id with an optional array suffix such as {@code _3} or {@code _[1,4-9%2]}. A step
-   * suffix is ignored.
-   */
-  private static final Pattern SLURM_ID =
-      Pattern.compile("([^_\\[\\]]+?)(?:_\\[?([\\d,:-]+)(?:%\\d+)?]?)?(?:\\.(?:batch|extern))?");
 
   private final CommandContext context;
   private final boolean needsTaskDetails;
@@ -34,25 +25,6 @@ public final class SlurmJobs {
   SlurmJobs(CommandContext context, boolean needsTaskDetails) {
     this.context = context;
     this.needsTaskDetails = needsTaskDetails;
-  }
-
-  /** Converts Slurm-style ids to the API's form, such as {@code 17384729102.4-9}. */
-  public static List<String> toApiIds(List<String> arguments) {
-    List<String> ids = new ArrayList<>();
-    for (String argument : arguments) {
-      // Split at commas between ids, but not at those inside brackets.
-      for (String slurmId : argument.split(",(?![^\\[]*])")) {
-        Matcher matcher = SLURM_ID.matcher(slurmId.strip());
-        if (!matcher.matches() || matcher.group(2) == null) {
-          ids.add(matcher.matches() ? matcher.group(1) : slurmId);
-        } else {
-          Stream.of(matcher.group(2).split(","))
-              .forEach(range -> ids.add(matcher.group(1) + "." + range));
-        }
-      }
-    }
-    ids.removeIf(String::isEmpty);
-    return ids;
   }
 
   /** Returns the jobs that match a {@code /jobs} query. */
@@ -67,7 +39,7 @@ public final class SlurmJobs {
   List<SlurmJob> fetchByIds(List<String> arguments) {
     List<JsonValue> items = new ArrayList<>();
     List<String> ids = new ArrayList<>();
-    for (String id : toApiIds(arguments)) {
+    for (String id : SlurmIds.toApiIds(arguments)) {
       int dash = id.indexOf('.') < 0 ? -1 : id.indexOf('-', id.lastIndexOf('.'));
       if (dash < 0) {
         ids.add(id);

@@ -2,13 +2,11 @@ package dev.mosey.tools.slurm;
 
 import dev.mosey.protocol.option.Command;
 import dev.mosey.protocol.option.Common;
-import dev.mosey.protocol.option.Failure;
 import dev.mosey.protocol.option.Help;
 import dev.mosey.protocol.option.Operand;
 import dev.mosey.protocol.option.Parsed;
 import dev.mosey.protocol.option.Values;
 import dev.mosey.tools.command.CommandContext;
-import dev.mosey.tools.queue.JobControlCommands;
 import java.util.List;
 import java.util.Map;
 import java.util.function.ToIntBiFunction;
@@ -41,17 +39,6 @@ final class SlurmTool {
         .common(List.of(Common.HELP, Common.VERSION))
         .operands(Operand.any("ARG", Values.ANY, "Accepted and ignored."))
         .takesWithDash(argument -> true);
-  }
-
-  /** Parses a signal name or number; {@code example} shows valid usage in the error's hint. */
-  static int parseSignal(String text, String example) {
-    try {
-      return JobControlCommands.parseSignal(text);
-    } catch (Failure e) {
-      throw Failure.usage(
-          "invalid signal '" + text + "' for --signal",
-          "use a signal name or number, e.g. '" + example + "'");
-    }
   }
 
   private static int run(

@@ -1,9 +1,9 @@
 package dev.mosey.tools.mon;
 
+import dev.mosey.tools.job.JobText;
 import dev.mosey.tools.json.JsonValue;
 import dev.mosey.tools.output.Timestamps;
 import dev.mosey.tools.output.Units;
-import dev.mosey.tools.queue.JobText;
 import java.time.Instant;
 import java.time.zone.ZoneRules;
 import java.util.ArrayList;

@@ -1,7 +1,7 @@
 package dev.mosey.tools.mon;
 
+import dev.mosey.tools.job.JobText;
 import dev.mosey.tools.json.JsonValue;
-import dev.mosey.tools.queue.JobText;
 import java.util.List;
 import java.util.Locale;
 

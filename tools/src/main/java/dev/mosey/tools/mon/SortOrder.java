@@ -1,8 +1,8 @@
 package dev.mosey.tools.mon;
 
+import dev.mosey.tools.job.JobText;
 import dev.mosey.tools.json.JsonValue;
 import dev.mosey.tools.mon.ViewState.Page;
-import dev.mosey.tools.queue.JobText;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;

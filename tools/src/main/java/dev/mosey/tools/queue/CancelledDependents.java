@@ -4,6 +4,7 @@ import dev.mosey.protocol.job.Cause;
 import dev.mosey.protocol.option.Failure;
 import dev.mosey.tools.client.Pages;
 import dev.mosey.tools.command.CommandContext;
+import dev.mosey.tools.job.JobText;
 import dev.mosey.tools.json.JsonValue;
 import java.util.ArrayList;
 import java.util.Comparator;

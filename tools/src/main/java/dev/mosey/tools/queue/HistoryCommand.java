@@ -6,6 +6,8 @@ import dev.mosey.protocol.option.Option;
 import dev.mosey.tools.client.Pages;
 import dev.mosey.tools.client.Request;
 import dev.mosey.tools.command.CommandContext;
+import dev.mosey.tools.command.TimeArgument;
+import dev.mosey.tools.job.JobText;
 import dev.mosey.tools.json.JsonValue;
 import dev.mosey.tools.output.OutputFormat;
 import dev.mosey.tools.output.Table;

@@ -5,6 +5,8 @@ import dev.mosey.protocol.option.Option;
 import dev.mosey.tools.client.Request;
 import dev.mosey.tools.client.Response;
 import dev.mosey.tools.command.CommandContext;
+import dev.mosey.tools.job.JobIds;
+import dev.mosey.tools.job.SignalNames;
 import dev.mosey.tools.json.JsonValue;
 import dev.mosey.tools.output.OutputFormat;
 import java.io.IOException;

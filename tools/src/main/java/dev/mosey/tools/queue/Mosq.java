@@ -5,6 +5,13 @@ import dev.mosey.protocol.option.Operand;
 import dev.mosey.protocol.option.Option;
 import dev.mosey.protocol.option.Values;
 import dev.mosey.tools.command.CommandContext;
+import dev.mosey.tools.follow.LogsCommand;
+import dev.mosey.tools.follow.WaitCommand;
+import dev.mosey.tools.job.JobFilter;
+import dev.mosey.tools.job.JobIds;
+import dev.mosey.tools.job.SignalNames;
+import dev.mosey.tools.submit.SubmitCommand;
+import dev.mosey.tools.submit.SubmitOptions;
 import java.util.List;
 import java.util.function.ToIntFunction;
 

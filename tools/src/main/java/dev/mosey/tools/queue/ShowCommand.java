@@ -3,6 +3,8 @@ package dev.mosey.tools.queue;
 import dev.mosey.tools.client.Pages;
 import dev.mosey.tools.client.Request;
 import dev.mosey.tools.command.CommandContext;
+import dev.mosey.tools.job.JobIds;
+import dev.mosey.tools.job.JobText;
 import dev.mosey.tools.json.JsonValue;
 import dev.mosey.tools.output.Table;
 import dev.mosey.tools.output.Units;

@@ -2,7 +2,7 @@ package dev.mosey.tools.run;
 
 import dev.mosey.protocol.option.Option;
 import dev.mosey.protocol.option.Values;
-import dev.mosey.tools.queue.WorkingDirectory;
+import dev.mosey.tools.submit.WorkingDirectory;
 import java.util.List;
 
 /**

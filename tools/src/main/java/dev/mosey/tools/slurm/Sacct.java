@@ -7,6 +7,8 @@ import dev.mosey.tools.client.Pages;
 import dev.mosey.tools.command.CommandContext;
 import dev.mosey.tools.slurm.SlurmFields.Column;
 import dev.mosey.tools.slurm.SlurmJob.State;
+import dev.mosey.tools.slurm.option.Partitions;
+import dev.mosey.tools.slurm.option.SlurmArguments;
 import java.time.DateTimeException;
 import java.time.Instant;
 import java.time.LocalDate;

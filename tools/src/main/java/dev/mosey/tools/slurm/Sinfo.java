@@ -5,6 +5,8 @@ import dev.mosey.protocol.option.Option;
 import dev.mosey.tools.command.CommandContext;
 import dev.mosey.tools.json.JsonValue;
 import dev.mosey.tools.slurm.SlurmFields.Column;
+import dev.mosey.tools.slurm.option.Partitions;
+import dev.mosey.tools.slurm.option.SlurmArguments;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;

@@ -1,5 +1,6 @@
 package dev.mosey.tools.slurm;
 
+import dev.mosey.tools.slurm.option.Partitions;
 import java.time.zone.ZoneRules;
 import java.util.List;
 import java.util.Locale;

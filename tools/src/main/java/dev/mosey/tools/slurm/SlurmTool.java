@@ -7,6 +7,7 @@ import dev.mosey.protocol.option.Operand;
 import dev.mosey.protocol.option.Parsed;
 import dev.mosey.protocol.option.Values;
 import dev.mosey.tools.command.CommandContext;
+import dev.mosey.tools.slurm.option.SlurmArguments;
 import java.util.List;
 import java.util.Map;
 import java.util.function.ToIntBiFunction;

@@ -1,0 +1,72 @@
+package dev.mosey.tools.job;
+
+import dev.mosey.protocol.job.ArraySpec;
+import dev.mosey.tools.client.Pages;
+import dev.mosey.tools.command.CommandContext;
+import dev.mosey.tools.json.JsonValue;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+
+/** Expands job arrays into their tasks. */
+public final class ArrayTasks {
+  private static final int IDS_PER_REQUEST = 100;
+
+  private ArrayTasks() {}
+
+  /** Returns the ids of an array's tasks, or the job's own id if it is not an array. */
+  public static List<String> taskIds(JsonValue job) {
+    String id = job.text("id");
+    String range = job.text("array");
+    if (range == null) {
+      return List.of(id);
+    }
+    ArraySpec array = ArraySpec.parse(range);
+    List<String> ids = new ArrayList<>();
+    for (int i = 0; i < array.size(); i++) {
+      ids.add(id + "." + array.indexAt(i));
+    }
+    return ids;
+  }
+
+  /**
+   * Fetches jobs and tasks by id, as a page with {@code items}, {@code incomplete} and {@code
+   * notes}.
+   */
+  public static JsonValue.Members fetchByIds(CommandContext context, List<String> ids) {
+    List<JsonValue> items = new ArrayList<>();
+    List<String> incomplete = new ArrayList<>();
+    List<String> notes = new ArrayList<>();
+    for (int start = 0; start < ids.size(); start += IDS_PER_REQUEST) {
+      List<String> batch = ids.subList(start, Math.min(ids.size(), start + IDS_PER_REQUEST));
+      JsonValue page =
+          Pages.fetchAll(
+              context.client(),
+              "/jobs?ids=" + Pages.encode(String.join(",", batch)),
+              Long.MAX_VALUE);
+      items.addAll(page.get("items").items());
+      page.texts("incomplete").stream()
+          .filter(home -> !incomplete.contains(home))
+          .forEach(incomplete::add);
+      page.texts("notes").stream().filter(note -> !notes.contains(note)).forEach(notes::add);
+    }
+    return new JsonValue.Members()
+        .put("items", items)
+        .put("incomplete", incomplete.isEmpty() ? null : incomplete)
+        .put("notes", notes.isEmpty() ? null : notes);
+  }
+
+  /** Returns a copy of the page in which each array is replaced by its tasks. */
+  public static JsonValue.Members expandArrays(CommandContext context, JsonValue.Members page) {
+    List<String> ids = new ArrayList<>();
+    page.get("items").items().forEach(job -> ids.addAll(taskIds(job)));
+    JsonValue.Members expandedPage = fetchByIds(context, ids);
+    for (String field : List.of("incomplete", "notes")) {
+      Set<String> merged = new LinkedHashSet<>(page.texts(field));
+      merged.addAll(expandedPage.texts(field));
+      expandedPage.put(field, merged.isEmpty() ? null : List.copyOf(merged));
+    }
+    return expandedPage;
+  }
+}

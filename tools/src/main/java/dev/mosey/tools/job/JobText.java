@@ -1,0 +1,234 @@
+package dev.mosey.tools.job;
+
+import dev.mosey.protocol.job.Cause;
+import dev.mosey.tools.json.JsonValue;
+import dev.mosey.tools.output.Table;
+import dev.mosey.tools.output.Units;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Reads the fields of a job or task and formats them for display.
+ *
+ * @param json the job or task as returned by the API
+ */
+public record JobText(JsonValue json) {
+  private static final int SIGNAL_STATUS_BASE = 128;
+
+  public String id() {
+    return json.text("id", "-");
+  }
+
+  public String state() {
+    return json.text("state", "unknown");
+  }
+
+  /**
+   * Returns the state or, for an array with mixed states, counts such as {@code running:4,held:6}.
+   */
+  public String stateSummary() {
+    if (!isArray()) {
+      return state();
+    }
+    List<String> states = new ArrayList<>();
+    for (Map.Entry<String, JsonValue> entry : json.get("tasks").members().entrySet()) {
+      if (!isTerminalState(entry.getKey())) {
+        states.add(entry.getKey() + ":" + (long) entry.getValue().asNumber());
+      }
+    }
+    return states.size() < 2 ? state() : String.join(",", states);
+  }
+
+  public boolean isFinished() {
+    return isTerminalState(state());
+  }
+
+  public static boolean isTerminalState(String state) {
+    return switch (state) {
+      case "done", "failed", "cancelled", "lost" -> true;
+      default -> false;
+    };
+  }
+
+  /** True if the job, or one of its array tasks, is assigned to a host. */
+  public boolean isOnHost() {
+    return switch (state()) {
+      case "running", "starting", "moving" -> true;
+      case "frozen" -> json.has("host");
+      default -> isArray() && count("running") + count("starting") + count("moving") > 0;
+    };
+  }
+
+  /** Returns the reason for a migration as tables show it. JSON keeps the released codes. */
+  public static String migrationReason(JsonValue migration) {
+    String code = migration.text("reason", "-");
+    return code.equals("hand") ? "manual" : code;
+  }
+
+  public boolean isArray() {
+    return json.has("tasks");
+  }
+
+  /** Returns the number of array tasks in a state. */
+  public long count(String state) {
+    double count = json.get("tasks").number(state);
+    return Double.isNaN(count) ? 0 : (long) count;
+  }
+
+  /** Returns the number of tasks, which is 1 unless the job is an array. */
+  public long taskCount() {
+    long total = 0;
+    for (JsonValue count : json.get("tasks").members().values()) {
+      total += (long) count.asNumber();
+    }
+    return isArray() ? total : 1;
+  }
+
+  /**
+   * Formats an array's finished and total tasks like {@code 36/100}. Returns "1" for other jobs.
+   */
+  public String taskProgress() {
+    if (!isArray()) {
+      return "1";
+    }
+    return finishedTaskCount() + "/" + taskCount();
+  }
+
+  public long finishedTaskCount() {
+    long finishedCount = 0;
+    for (Map.Entry<String, JsonValue> entry : json.get("tasks").members().entrySet()) {
+      finishedCount += isTerminalState(entry.getKey()) ? (long) entry.getValue().asNumber() : 0;
+    }
+    return finishedCount;
+  }
+
+  /** Returns the command on one line. */
+  public String command() {
+    List<String> argv = json.texts("command");
+    String line = String.join(" ", argv);
+    String main = json.text("class_name");
+    return Table.printable(main == null ? line : (main + " " + line).strip());
+  }
+
+  /** Returns the command, prefixed with the job name if there is one. */
+  public String nameAndCommand() {
+    String name = json.text("name");
+    if (name == null || name.isEmpty()) {
+      return command();
+    }
+    return command().isEmpty() ? name : name + ": " + command();
+  }
+
+  /** Formats the requested memory like {@code 200M}. */
+  public String memory() {
+    double megabytes = json.get("resources").number("memory_mb");
+    return Double.isNaN(megabytes) || megabytes == 0 ? "-" : Units.formatSize(megabytes);
+  }
+
+  /**
+   * Describes the lease and how soon the job is requeued after a host failure; null without a
+   * lease.
+   */
+  public String lease() {
+    double seconds = json.number("lease_seconds");
+    double recoverySeconds = json.number("recovery_seconds");
+    if (Double.isNaN(seconds)) {
+      return null;
+    }
+    return Units.formatDuration(seconds)
+        + (Double.isNaN(recoverySeconds)
+            ? ""
+            : ": requeued within "
+                + Units.formatDuration(recoverySeconds)
+                + " if its host is lost");
+  }
+
+  /** Returns the seconds from the start until the exit, or until now if the job is unfinished. */
+  public double runSeconds(Instant now) {
+    Instant endTime = Units.parseInstant(json.text("ended"));
+    return Units.secondsSince(json.text("started"), endTime == null ? now : endTime);
+  }
+
+  /** Estimates an array's remaining time from the rate at which its tasks have finished so far. */
+  public String remainingTime(Instant now) {
+    double elapsedSeconds = Units.secondsSince(json.text("submitted"), now);
+    long finishedCount = finishedTaskCount();
+    if (!isArray() || finishedCount == 0 || Double.isNaN(elapsedSeconds)) {
+      return "-";
+    }
+    return "~"
+        + Units.formatDuration(elapsedSeconds * (taskCount() - finishedCount) / finishedCount);
+  }
+
+  /** Formats the estimated time until the job starts, or returns null if unknown. */
+  public String startsIn(Instant now) {
+    double secondsSinceStart = Units.secondsSince(json.text("starts"), now);
+    return Double.isNaN(secondsSinceStart)
+        ? null
+        : Units.formatDuration(Math.max(1, -secondsSinceStart));
+  }
+
+  /**
+   * Describes the reported progress and any long gap in output. Returns null if there is neither.
+   */
+  public String progress() {
+    String reportedProgress = json.text("progress");
+    double idleSeconds = json.number("quiet_seconds");
+    if (Double.isNaN(idleSeconds)) {
+      return reportedProgress;
+    }
+    long minutes = (long) (idleSeconds / 60);
+    String idleText = "no output for " + (minutes < 120 ? minutes + " min" : minutes / 60 + " h");
+    return reportedProgress == null ? idleText : reportedProgress + ", " + idleText;
+  }
+
+  /**
+   * Returns the exit status as a shell would report it, or -1 if the program did not exit on its
+   * own.
+   */
+  public int exitStatus() {
+    JsonValue exit = json.get("exit");
+    if (exit.has("code")) {
+      return (int) exit.number("code");
+    }
+    if (exit.has("signal") && !state().equals("cancelled")) {
+      return SIGNAL_STATUS_BASE + (int) exit.number("signal");
+    }
+    return state().equals("done") ? 0 : -1;
+  }
+
+  /** Returns the cause of the job's state, or null. Older nodes send only the reason text. */
+  public Cause cause() {
+    String code = json.text("cause");
+    return code != null ? Cause.of(code) : Cause.resolve(null, json.text("reason"));
+  }
+
+  /**
+   * Returns the one-line exit note, or null if there is none or it repeats {@link #describeExit}.
+   */
+  public String note() {
+    String note = json.text("note");
+    boolean repeatsExitReason = note != null && note.equals(json.get("exit").text("why"));
+    return repeatsExitReason ? null : note;
+  }
+
+  /**
+   * Formats the exit like {@code exit 2} or {@code signal 9 (time limit)}; null if there is none.
+   */
+  public String describeExit() {
+    JsonValue exit = json.get("exit");
+    String status = null;
+    if (exit.has("code")) {
+      status = "exit " + exit.text("code");
+    } else if (exit.has("signal")) {
+      status = "signal " + exit.text("signal");
+    }
+    String reason = exit.text("why");
+    if (status == null || reason == null) {
+      return status == null ? reason : status;
+    }
+    return status + " (" + reason + ")";
+  }
+}

@@ -1,0 +1,441 @@
+package dev.mosey.tools.submit;
+
+import static dev.mosey.tools.submit.SubmitOptions.*;
+
+import dev.mosey.protocol.option.Failure;
+import dev.mosey.protocol.option.Option;
+import dev.mosey.protocol.option.Parsed;
+import dev.mosey.tools.client.Request;
+import dev.mosey.tools.client.Response;
+import dev.mosey.tools.command.CommandContext;
+import dev.mosey.tools.command.TimeArgument;
+import dev.mosey.tools.follow.WaitCommand;
+import dev.mosey.tools.job.JobIds;
+import dev.mosey.tools.json.JsonValue;
+import dev.mosey.tools.output.OutputFormat;
+import dev.mosey.tools.output.Units;
+import dev.mosey.tools.slurm.option.SbatchOptions;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+
+/**
+ * Implements {@code mosq submit}: validates the arguments, sends the request and prints the result.
+ */
+public final class SubmitCommand {
+  private static final int KEY_BYTES = 16;
+  private static final int KEY_LENGTH_MAX = 200;
+  private static final int NAME_LENGTH_MAX = 200;
+  private static final int RETRY_MEMORY_FACTOR_MAX = 100;
+  private static final int PRIORITY_MAX = 1_000_000;
+
+  /** Extra time for a node to process a long input list. */
+  private static final Duration LIST_EXTRA_TIMEOUT = Duration.ofMinutes(5);
+
+  private final CommandContext context;
+  private final Parsed<CommandContext> arguments;
+  private final SubmitFiles files;
+  private Consumer<String> idPrinter;
+
+  private SubmitCommand(CommandContext context) {
+    this.context = context;
+    this.arguments = context.arguments();
+    this.files = new SubmitFiles(context);
+  }
+
+  public static int run(CommandContext context) {
+    if (!context.arguments().has(SCRIPT)) {
+      Submission submission = prepare(context);
+      if (!context.arguments().has(JAR) && !context.arguments().has(IN)) {
+        Path directory = new SubmitFiles(context).directory(context.arguments().text(CWD));
+        ShellSyntaxCheck.check(context, context.arguments().operands(), directory);
+      }
+      return new SubmitCommand(context).submit(submission);
+    }
+    return submitScript(context, null, null);
+  }
+
+  /**
+   * Submits a batch script.
+   *
+   * @param sbatchOptions the command-line options of sbatch, or null
+   * @param idPrinter prints the job id in sbatch's format, or null for the normal output
+   */
+  public static int submitScript(
+      CommandContext context, SbatchOptions sbatchOptions, Consumer<String> idPrinter) {
+    SubmitFiles files = new SubmitFiles(context);
+    Script script =
+        Script.read(context.arguments().text(SCRIPT), context).withSbatchOptions(sbatchOptions);
+    try (CommandContext mergedContext = new CommandContext(script.options(), context.caller())) {
+      Submission submission = script.withErrorLocation(mergedContext, SubmitCommand::prepare);
+      submission
+          .body()
+          .put("slurm", script.slurmSettings())
+          .put("script", files.upload(script.content()));
+      SubmitCommand command = new SubmitCommand(mergedContext);
+      command.idPrinter = idPrinter;
+      return command.submit(submission);
+    }
+  }
+
+  /** A request body and its input list, which is null if the job has none. */
+  private record Submission(JsonValue.Members body, ListFile list) {}
+
+  private static Submission prepare(CommandContext context) {
+    SubmitCommand command = new SubmitCommand(context);
+    command.checkOptionConflicts();
+    SubmittedTasks tasks = SubmittedTasks.of(context);
+    return new Submission(command.buildBody(tasks), tasks.list());
+  }
+
+  private Response send(Submission submission, String key) {
+    Request request =
+        Request.json(
+                "POST", arguments.has(DRY_RUN) ? "/jobs?dry_run=true" : "/jobs", submission.body())
+            .with("Idempotency-Key", key);
+    if (submission.list() != null) {
+      request =
+          request.with("entries", submission.list().file()).withExtraTimeout(LIST_EXTRA_TIMEOUT);
+    }
+    return context.client().submit(request);
+  }
+
+  private int submit(Submission submission) {
+    String key = idempotencyKey();
+    JsonValue result =
+        WorkingDirectory.submit(submission.body(), () -> send(submission, key)).json();
+    if (result.has("warning") && context.format() != OutputFormat.JSON) {
+      context.printNote("warning: " + result.text("warning"));
+    }
+    if (arguments.has(DRY_RUN)) {
+      return printDryRun(result);
+    }
+    String id = result.text("id");
+    boolean waits = arguments.has(WAIT) || arguments.has(FOLLOW);
+    if (!waits) {
+      print(result, id);
+      return 0;
+    }
+    if (arguments.has(FOLLOW)) {
+      context.printNote(id);
+      printNote(result);
+      context.caller().err().flush();
+    } else {
+      print(result, id);
+      context.out().flush();
+    }
+    return WaitCommand.awaitSubmitted(context, id, arguments.has(FOLLOW));
+  }
+
+  private void print(JsonValue result, String id) {
+    if (idPrinter != null) {
+      printNote(result); // before the id: some scripts take the last word of 2>&1
+      idPrinter.accept(id);
+      return;
+    }
+    switch (context.format()) {
+      case JSON -> context.printJson(result);
+      case QUIET, TABLE, WIDE -> context.out().println(id);
+    }
+    if (result.isTrue("repeated") && context.format().isHumanReadable()) {
+      context.printNote(id + " was already submitted with this --key");
+    }
+    printNote(result);
+  }
+
+  private void printNote(JsonValue result) {
+    if (result.has("note") && context.format() != OutputFormat.JSON) {
+      context.printNote(result.text("note"));
+    }
+  }
+
+  private int printDryRun(JsonValue result) {
+    printNote(result);
+    switch (context.format()) {
+      case JSON -> context.printJson(result);
+      case QUIET -> context.out().println(result.text("node", "-"));
+      case TABLE, WIDE -> context.out().println(result.text("message", result.text("node", "-")));
+    }
+    return 0;
+  }
+
+  private void checkOptionConflicts() {
+    if (arguments.has(JAR) != arguments.has(CLASS)) {
+      throw Failure.usage(
+          "--jar and --class must be used together",
+          "for example: mosq submit --jar a.jar --class x.Y");
+    }
+    if (arguments.has(JAR) && arguments.has(SCRIPT)) {
+      throw Failure.usage("--jar cannot be combined with --script", null);
+    }
+    if (!arguments.has(JAR)
+        && (arguments.operands().isEmpty() || arguments.operands().getFirst().isEmpty())) {
+      throw Failure.usage(
+          "no command given", "put the command last: mosq submit -- gzip -9 file.tar");
+    }
+    if (arguments.has(WaitCommand.TIMEOUT) && !arguments.has(WAIT) && !arguments.has(FOLLOW)) {
+      throw Failure.usage(
+          "--timeout requires --wait or --follow", "use --time-limit to limit the job's run time");
+    }
+    if (arguments.has(DRY_RUN) && (arguments.has(WAIT) || arguments.has(FOLLOW))) {
+      throw Failure.usage(
+          "--dry-run cannot be combined with " + (arguments.has(WAIT) ? "--wait" : "--follow"),
+          "a dry run does not submit a job to wait for");
+    }
+    for (Option arrayOption : List.of(ARRAY, EACH_LINE, EACH)) {
+      if (arguments.has(FOLLOW) && arguments.has(arrayOption)) {
+        throw Failure.usage(
+            "--follow cannot be combined with " + arrayOption.name(),
+            "use --wait, then 'mosq logs ID.N'");
+      }
+    }
+    if (arguments.has(NULL) && !arguments.has(EACH_LINE) && !arguments.has(EACH)) {
+      throw Failure.usage(
+          "--null requires --each-line or --each",
+          "for example: find . -print0 | mosq submit -0 --each-line - -- gzip {}");
+    }
+    List<String> stdinOptions =
+        Stream.concat(
+                Stream.of(STDIN, EACH_LINE, SCRIPT)
+                    .filter(option -> "-".equals(arguments.text(option)))
+                    .map(option -> option.name() + " -"),
+                SubmittedTasks.readsStdin(arguments) ? Stream.of(EACH.name()) : Stream.of())
+            .toList();
+    if (stdinOptions.size() > 1) {
+      throw Failure.usage(String.join(" and ", stdinOptions) + " cannot both read stdin", null);
+    }
+    if (arguments.has(REQUIRE_OUT) && !arguments.has(OUT)) {
+      throw Failure.usage(
+          "--require-out requires --out", "name the expected files, e.g. --out 'result*.csv'");
+    }
+    if (arguments.has(JAR) && (arguments.has(IN) || arguments.has(OUT))) {
+      throw Failure.usage(
+          (arguments.has(IN) ? "--in" : "--out")
+              + " cannot be combined with --jar: a Java job has no working directory",
+          "package the input files in the jar");
+    }
+    checkNameAndMoveMode();
+  }
+
+  private void checkNameAndMoveMode() {
+    if (arguments.has(NAME)
+        && (arguments.text(NAME).length() > NAME_LENGTH_MAX
+            || arguments.text(NAME).chars().anyMatch(Character::isISOControl))) {
+      throw Failure.usage(
+          "--name must be one line of at most " + NAME_LENGTH_MAX + " printable characters", null);
+    }
+    if (arguments.has(JAR) && "checkpoint".equals(arguments.text(MOVE))) {
+      throw Failure.usage(
+          "--move checkpoint cannot be combined with --jar: Java jobs migrate live", null);
+    }
+  }
+
+  private String idempotencyKey() {
+    String explicitKey = arguments.text(KEY);
+    if (explicitKey == null) {
+      byte[] random = new byte[KEY_BYTES];
+      new SecureRandom().nextBytes(random);
+      return HexFormat.of().formatHex(random);
+    }
+    boolean isPrintableAscii = explicitKey.chars().allMatch(c -> c > ' ' && c <= '~');
+    if (explicitKey.isEmpty() || explicitKey.length() > KEY_LENGTH_MAX || !isPrintableAscii) {
+      throw Failure.usage(
+          "--key must be 1 to " + KEY_LENGTH_MAX + " printable ASCII characters without spaces",
+          null);
+    }
+    return explicitKey;
+  }
+
+  private JsonValue.Members buildBody(SubmittedTasks tasks) {
+    JsonValue.Members body = new JsonValue.Members();
+    body.put("command", tasks.command()).put("kind", arguments.has(JAR) ? "java" : "command");
+    body.put("name", arguments.text(NAME));
+    body.put("priority", arguments.number(PRIORITY, 0, PRIORITY_MAX));
+    body.put("resources", resources());
+    body.put("array", tasks.array());
+    body.put("entries", tasks.entries());
+    body.put("template", tasks.template()).put("commands", tasks.commands());
+    body.put("env", new ExportedEnvironment(context).variables());
+    describeDirectory(body);
+    body.put("stdout_file", absolutePath(STDOUT));
+    body.put("stderr_file", absolutePath(STDERR));
+    body.put("time_limit_seconds", timeLimit());
+    body.put("grace_seconds", seconds(GRACE));
+    body.put("lease_seconds", secondsAtLeastOne(LEASE));
+    body.put("checkpoint_seconds", seconds(CHECKPOINT));
+    body.put("retries", arguments.number(RETRIES, 0, 1000));
+    body.put("retry_memory", retryMemory());
+    body.put(
+        "move",
+        arguments.has(MOVE) || arguments.has(JAR)
+            ? arguments.text(MOVE)
+            : context.caller().variable(MOVE_VARIABLE));
+    body.put("node_loss", arguments.text(NODE_LOSS));
+    body.put("lock", arguments.has(LOCK) ? true : null);
+    body.put("on", nodes(ON));
+    body.put("not", nodes(NOT));
+    body.put("after", jobIds(AFTER));
+    body.put("after_any", jobIds(AFTER_ANY));
+    body.put(
+        "after_each",
+        arguments.has(AFTER_EACH) ? JobIds.resolveOne(context, arguments.text(AFTER_EACH)) : null);
+    body.put(
+        "begin",
+        arguments.has(BEGIN)
+            ? TimeArgument.parse(arguments.text(BEGIN), context.caller().zone())
+            : null);
+    body.put("hold", arguments.has(HOLD) ? true : null);
+    body.put("stdin", arguments.has(STDIN) ? files.upload(arguments.text(STDIN)) : null);
+    body.put("jar", arguments.has(JAR) ? files.uploadJar(arguments.text(JAR)) : null);
+    body.put("class_name", arguments.text(CLASS));
+    body.put("where", arguments.has(WHERE) ? commaSeparated(WHERE) : null);
+    body.put("idle_limit_seconds", secondsAtLeastOne(IDLE_LIMIT));
+    body.put("in", arguments.has(IN) ? new InputFiles(context).upload(arguments.all(IN)) : null);
+    body.put("out", arguments.has(OUT) ? arguments.all(OUT) : null);
+    body.put("require_out", arguments.has(REQUIRE_OUT) ? true : null);
+    body.put("notify", arguments.text(NOTIFY));
+    return body;
+  }
+
+  private void describeDirectory(JsonValue.Members body) {
+    Path directory = files.directory(arguments.text(CWD));
+    List<String> filesValues = arguments.all(WorkingDirectory.FILES);
+    if (arguments.has(IN) || arguments.has(OUT)) {
+      WorkingDirectory.describeFiles(
+          body.put("cwd", directory.toString()), context.caller(), filesValues);
+    } else {
+      WorkingDirectory.describe(body, context.caller(), directory, arguments.has(CWD), filesValues);
+    }
+  }
+
+  private Double retryMemory() {
+    if (!arguments.has(RETRY_MEMORY)) {
+      return null;
+    }
+    String argument = arguments.text(RETRY_MEMORY);
+    double factor = parseNumber(argument.startsWith("x") ? argument.substring(1) : argument);
+    if (!(factor > 1 && factor <= RETRY_MEMORY_FACTOR_MAX)) {
+      throw Failure.usage(
+          "invalid value '"
+              + argument
+              + "' for --retry-memory: expected a factor above x1, up to x100",
+          "use x2 to double the memory on each retry");
+    }
+    if (!arguments.has(MEMORY) || !arguments.has(RETRIES)) {
+      throw Failure.usage(
+          "--retry-memory requires --memory and --retries",
+          "for example: --memory 4G --retries 3 --retry-memory x2");
+    }
+    return factor;
+  }
+
+  private JsonValue.Members resources() {
+    JsonValue.Members resources = new JsonValue.Members();
+    if (arguments.has(CORES)) {
+      double cores = parseNumber(arguments.text(CORES));
+      if (!(cores > 0 && cores <= 1e6)) {
+        throw Failure.usage(
+            "invalid value '"
+                + arguments.text(CORES)
+                + "' for --cores: expected a number above 0, up to 1000000",
+            null);
+      }
+      resources.put("cores", cores);
+    }
+    if (arguments.has(MEMORY)) {
+      double memory = Units.parseMegabytes("--memory", arguments.text(MEMORY));
+      if (memory == 0) {
+        throw Failure.usage("--memory must be greater than 0", "omit --memory to run on any node");
+      }
+      resources.put("memory_mb", memory);
+      context.printNoteIfAny(Units.smallSizeWarning("--memory", arguments.text(MEMORY)));
+    }
+    for (String need : commaSeparated(NEED)) {
+      int equalsIndex = need.indexOf('=');
+      String name = equalsIndex < 0 ? need : need.substring(0, equalsIndex);
+      double amount = equalsIndex < 0 ? 1 : parseNumber(need.substring(equalsIndex + 1));
+      if (name.equals("cores") || name.equals("memory_mb")) {
+        throw Failure.usage("--need cannot request " + name, "use --cores or --memory");
+      }
+      if (name.isEmpty() || !(amount > 0 && amount <= 1e12)) {
+        throw Failure.usage(
+            "invalid value '" + need + "' for --need: expected NAME or NAME=N",
+            "run 'features' to list each node's resources");
+      }
+      resources.put(name, amount);
+    }
+    return resources.entries().isEmpty() ? null : resources;
+  }
+
+  /** Parses a number, returning NaN if the text is invalid. */
+  static double parseNumber(String text) {
+    try {
+      return Double.parseDouble(text);
+    } catch (NumberFormatException e) {
+      return Double.NaN;
+    }
+  }
+
+  private String absolutePath(Option option) {
+    return arguments.has(option)
+        ? context.caller().resolveFile(arguments.text(option)).toString()
+        : null;
+  }
+
+  private Double seconds(Option option) {
+    return arguments.has(option) ? Units.parseSeconds(option.name(), arguments.text(option)) : null;
+  }
+
+  private Double timeLimit() {
+    Double limit = seconds(TIME_LIMIT);
+    if (limit != null && limit == 0) {
+      throw Failure.usage(
+          "--time-limit must be greater than 0", "omit --time-limit to run without a limit");
+    }
+    return limit;
+  }
+
+  private Double secondsAtLeastOne(Option option) {
+    Double time = seconds(option);
+    if (time != null && time < 1) {
+      throw Failure.usage(
+          "invalid value '"
+              + arguments.text(option)
+              + "' for "
+              + option.name()
+              + ": expected at least 1s",
+          null);
+    }
+    return time;
+  }
+
+  private List<String> nodes(Option option) {
+    List<String> nodes = commaSeparated(option).stream().map(JobIds::parseNodeName).toList();
+    return nodes.isEmpty() ? null : nodes;
+  }
+
+  private List<String> jobIds(Option option) {
+    List<String> operands = commaSeparated(option);
+    return operands.isEmpty() ? null : JobIds.resolve(context, operands, false, null);
+  }
+
+  private List<String> commaSeparated(Option option) {
+    List<String> items = new ArrayList<>();
+    for (String value : arguments.all(option)) {
+      for (String item : value.split(",")) {
+        if (!item.isBlank()) {
+          items.add(item.strip());
+        }
+      }
+    }
+    if (arguments.has(option) && items.isEmpty()) {
+      throw Failure.usage(option.name() + " requires a value: " + option.label(), null);
+    }
+    return items;
+  }
+}

@@ -1,0 +1,258 @@
+package dev.mosey.tools.submit;
+
+import static dev.mosey.tools.submit.SubmitOptions.*;
+
+import dev.mosey.protocol.job.ArraySpec;
+import dev.mosey.protocol.option.Failure;
+import dev.mosey.protocol.option.Parsed;
+import dev.mosey.protocol.text.CommandTemplate;
+import dev.mosey.protocol.text.Marks;
+import dev.mosey.tools.client.Request;
+import dev.mosey.tools.command.CommandContext;
+import dev.mosey.tools.json.JsonValue;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.IntStream;
+
+/**
+ * The tasks of a submission. Either they share one command whose placeholders the node expands, or
+ * each has its own command.
+ *
+ * @param command the shared command, or null with per-task commands
+ * @param array the array indices, or null
+ * @param entries the value of <code>{}</code> for each task, or null
+ * @param list the entries stored in a file, or null
+ * @param template the command to display with per-task commands; otherwise null
+ * @param commands the per-task commands, or null
+ */
+record SubmittedTasks(
+    List<String> command,
+    String array,
+    List<String> entries,
+    ListFile list,
+    List<String> template,
+    List<List<String>> commands) {
+
+  static SubmittedTasks of(CommandContext context) {
+    Parsed<CommandContext> arguments = context.arguments();
+    if (arguments.has(EACH) || arguments.has(CHUNK)) {
+      return new CommandExpander(context).tasks();
+    }
+    if (arguments.has(EACH_LINE)) {
+      ListFile list = ListFile.of(context, new EntryList(context, arguments.text(EACH_LINE)));
+      return new SubmittedTasks(
+          arguments.operands(), arrayForLines(arguments, list.size()), null, list, null, null);
+    }
+    ArraySpec array = arguments.has(ARRAY) ? parseArray(arguments.text(ARRAY)) : null;
+    String text = array == null ? null : array.toString();
+    return new SubmittedTasks(
+        arguments.operands(),
+        text,
+        array == null ? null : indices(context, array),
+        null,
+        null,
+        null);
+  }
+
+  /** True if {@code --each} reads its values from standard input. */
+  static boolean readsStdin(Parsed<CommandContext> arguments) {
+    int sourcesStart = ArgumentSources.firstSeparatorIndex(arguments.operands());
+    boolean hasOtherSource =
+        arguments.has(EACH_LINE)
+            || hasIndices(arguments)
+            || sourcesStart < arguments.operands().size();
+    return arguments.has(EACH)
+        && (!hasOtherSource
+            || ArgumentSources.readsStdin(
+                arguments.operands().subList(sourcesStart, arguments.operands().size())));
+  }
+
+  private static boolean hasIndices(Parsed<CommandContext> arguments) {
+    return arguments.has(ARRAY) && !arguments.text(ARRAY).startsWith("%");
+  }
+
+  private static ArraySpec parseArray(String text) {
+    try {
+      return ArraySpec.parse(text);
+    } catch (IllegalArgumentException e) {
+      throw Failure.usage(e.getMessage(), null);
+    }
+  }
+
+  /** Returns the array range for an input list, or null to number the tasks from 1. */
+  private static String arrayForLines(Parsed<CommandContext> arguments, int lineCount) {
+    if (!arguments.has(ARRAY)) {
+      return null;
+    }
+    ArraySpec array =
+        parseArray(
+            hasIndices(arguments)
+                ? arguments.text(ARRAY)
+                : "1-" + lineCount + arguments.text(ARRAY));
+    if (array.size() != lineCount) {
+      // The node would reject this too, but its message could not name the file.
+      throw Failure.usage(
+          "the array has "
+              + array.size()
+              + " tasks, but '"
+              + arguments.text(EACH_LINE)
+              + "' has "
+              + (lineCount == 1 ? "1 line" : lineCount + " lines"),
+          "omit --array to run one task per line");
+    }
+    return array.toString();
+  }
+
+  /**
+   * Returns the array indices to substitute for {}, or null if the command has no {} or interprets
+   * it itself, as find does.
+   */
+  private static List<String> indices(CommandContext context, ArraySpec array) {
+    CommandTemplate command = new CommandTemplate(context.arguments().operands());
+    if (!command.isUsed()) {
+      return null;
+    }
+    if (command.hasOwnUse()) {
+      context.printNote("{} is passed to the command unchanged; use $MOSEY_TASK for the index");
+      return null;
+    }
+    return indexStrings(array);
+  }
+
+  private static List<String> indexStrings(ArraySpec array) {
+    return IntStream.range(0, array.size())
+        .mapToObj(position -> Integer.toString(array.indexAt(position)))
+        .toList();
+  }
+
+  /** Builds per-task commands on the client by expanding GNU parallel placeholders. */
+  private static final class CommandExpander {
+    private final CommandContext context;
+    private final Parsed<CommandContext> arguments;
+    private final List<String> template;
+
+    /** The array whose indices are the input values, or null. */
+    private final ArraySpec array;
+
+    CommandExpander(CommandContext context) {
+      this.context = context;
+      this.arguments = context.arguments();
+      int sourcesStart =
+          arguments.has(EACH)
+              ? ArgumentSources.firstSeparatorIndex(arguments.operands())
+              : arguments.operands().size();
+      this.template = new ArrayList<>(arguments.operands().subList(0, sourcesStart));
+      boolean hasOtherSource =
+          arguments.has(EACH_LINE) || sourcesStart < arguments.operands().size();
+      this.array =
+          hasIndices(arguments) && !hasOtherSource ? parseArray(arguments.text(ARRAY)) : null;
+      if (template.isEmpty()) {
+        throw Failure.usage(
+            "no command before " + arguments.operand(),
+            "for example: mosq submit --each -- gzip {} ::: *.txt");
+      }
+      if (hasIndices(arguments) && hasOtherSource) {
+        throw Failure.usage(
+            "--array indices cannot be combined with the input values of " + optionName(),
+            "use --array %4 to run at most four tasks at once");
+      }
+    }
+
+    private String optionName() {
+      return (arguments.has(EACH) ? EACH : CHUNK).name();
+    }
+
+    SubmittedTasks tasks() {
+      List<List<String>> values = values();
+      if (!Marks.areIn(template)) {
+        if (array != null && arguments.has(CHUNK)) {
+          throw Failure.usage(
+              "--chunk requires a placeholder in the command",
+              "use {} for all indices of the chunk, {1} for the first or {-1} for the last");
+        }
+        template.addAll(array == null ? List.of("{}") : List.of());
+      }
+      if (arguments.has(CHUNK)) {
+        values = chunks(values);
+      }
+      CommandTemplate command = new CommandTemplate(template);
+      List<List<String>> commands = new ArrayList<>(values.size());
+      for (List<String> taskValues : values) {
+        List<String> taskCommand = command.with(new Marks(commands.size() + 1, taskValues));
+        if (taskCommand == null) {
+          throw Failure.refused(
+              "a placeholder is inside inline code, where '"
+                  + String.join(" ", taskValues)
+                  + "' would be parsed as code",
+              "pass {} as a separate argument after the code");
+        }
+        commands.add(taskCommand);
+      }
+      return new SubmittedTasks(null, arrayRange(commands.size()), null, null, template, commands);
+    }
+
+    private String arrayRange(int taskCount) {
+      if (array != null && !arguments.has(CHUNK)) {
+        return array.toString();
+      }
+      String limitSuffix =
+          arguments.has(ARRAY) ? arguments.text(ARRAY).replaceFirst("^[^%]*", "") : "";
+      return parseArray("1-" + taskCount + limitSuffix).toString();
+    }
+
+    private List<List<String>> values() {
+      int sourcesStart = template.size();
+      if (sourcesStart < arguments.operands().size()) {
+        List<String> sourceArguments =
+            arguments.operands().subList(sourcesStart, arguments.operands().size());
+        return ArgumentSources.combine(ArgumentSources.read(context, sourceArguments));
+      }
+      if (array != null) {
+        return indexStrings(array).stream().map(List::of).toList();
+      }
+      boolean wouldReadTerminal = context.caller().terminal().in() && !arguments.has(EACH_LINE);
+      if (wouldReadTerminal || !arguments.has(EACH) && !arguments.has(EACH_LINE)) {
+        throw Failure.usage(
+            optionName() + " has no input values",
+            arguments.has(EACH)
+                ? "put the values after the command: mosq submit --each -- gzip {} ::: *.txt"
+                : "provide values with --array, --each-line or --each");
+      }
+      String file = arguments.has(EACH_LINE) ? arguments.text(EACH_LINE) : "-";
+      return new EntryList(context, file).read().stream().map(List::of).toList();
+    }
+
+    private List<List<String>> chunks(List<List<String>> values) {
+      int chunkSizeMax = Math.toIntExact(arguments.number(CHUNK, 1, 1_000_000));
+      List<Integer> groupSizes =
+          array == null
+              ? List.of(values.size())
+              : array.ranges().stream().map(ArraySpec.Range::size).toList();
+      List<List<String>> chunks = new ArrayList<>();
+      int offset = 0;
+      for (int size : Chunks.sizes(groupSizes, chunkSizeMax, estimateParallelism())) {
+        chunks.add(values.subList(offset, offset + size).stream().flatMap(List::stream).toList());
+        offset += size;
+      }
+      return chunks;
+    }
+
+    /**
+     * Estimates how many tasks can run concurrently, from the cores of open nodes and the array's
+     * limit.
+     */
+    private int estimateParallelism() {
+      double cores = 0;
+      for (JsonValue node :
+          context.client().execute(Request.get("/nodes")).json().get("items").items()) {
+        boolean acceptsJobs = node.text("state").equals("up") && "open".equals(node.text("mode"));
+        cores += acceptsJobs ? node.number("cores") : 0;
+      }
+      String coresPerTask = arguments.text(CORES);
+      int capacity =
+          (int) (cores / (coresPerTask == null ? 1 : SubmitCommand.parseNumber(coresPerTask)));
+      int arrayLimit = arguments.has(ARRAY) ? parseArray(arrayRange(1)).atOnce() : 0;
+      return arrayLimit == 0 ? capacity : Math.min(capacity, arrayLimit);
+    }
+  }
+}

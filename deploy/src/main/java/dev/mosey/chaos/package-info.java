@@ -1,5 +1,5 @@
 /**
  * The chaos test: five nodes under load, faults drawn from a seed, and a checker that reads a log
- * written by the tasks themselves.
+ * written by the tasks themselves. Start with {@link dev.mosey.chaos.Chaos}.
  */
 package dev.mosey.chaos;

@@ -1,2 +1,5 @@
-/** Simulates separate machines for integration tests, the chaos run and the demo. */
+/**
+ * Simulates separate machines for integration tests, the chaos run and the demo. Start with {@link
+ * dev.mosey.machines.SeparateMachines}.
+ */
 package dev.mosey.machines;

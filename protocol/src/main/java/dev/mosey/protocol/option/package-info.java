@@ -1,5 +1,5 @@
 /**
  * The shared model of programs, subcommands and options, which drives parsing, help, manual pages
- * and completions.
+ * and completions. Start with {@link dev.mosey.protocol.option.Command}.
  */
 package dev.mosey.protocol.option;

@@ -1,2 +1,5 @@
-/** {@code moskey add}: installs Mosey and the cluster key on other machines over ssh. */
+/**
+ * {@code moskey add}: installs Mosey and the cluster key on other machines over ssh. Start with
+ * {@link dev.mosey.tools.add.AddCommand}.
+ */
 package dev.mosey.tools.add;

@@ -1,5 +1,5 @@
 /**
  * Commands for nodes and running tasks: mosps, migrate, mosctl, bestnode, features, tune and
- * moskey.
+ * moskey. Start with {@link dev.mosey.tools.node.Mosctl}.
  */
 package dev.mosey.tools.node;

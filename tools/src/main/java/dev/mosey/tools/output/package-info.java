@@ -1,2 +1,5 @@
-/** Output formatting for the tools: tables, timestamps, durations and sizes. */
+/**
+ * Output formatting for the tools: tables, timestamps, durations and sizes. Start with {@link
+ * dev.mosey.tools.output.Table}.
+ */
 package dev.mosey.tools.output;

@@ -262,14 +262,12 @@ public final class AddCommand {
       AddStep step = AddStep.of(remoteMachine, localMachine, destination);
       if (step.action() == AddStep.Action.STOP || context.arguments().has(DRY_RUN)) {
         login.send("stop\n".getBytes(StandardCharsets.UTF_8));
-        return new AddResult(
-            destination, remoteMachine, step, step.node(), context.arguments().has(DRY_RUN), null);
+        return AddResult.unchanged(destination, remoteMachine, step);
       }
-      return new AddResult(
-          destination, remoteMachine, step, executeStep(login, remoteMachine, step), false, null);
+      return AddResult.joined(
+          destination, remoteMachine, step, executeStep(login, remoteMachine, step));
     } catch (Failure e) {
-      return new AddResult(
-          destination, remoteMachine, null, null, context.arguments().has(DRY_RUN), e);
+      return AddResult.failed(destination, remoteMachine, e);
     }
   }
 

@@ -2,6 +2,7 @@ package dev.mosey.tools.add;
 
 import dev.mosey.protocol.option.Failure;
 import dev.mosey.tools.json.JsonValue;
+import java.util.Locale;
 
 /**
  * The result of adding one machine.
@@ -9,28 +10,45 @@ import dev.mosey.tools.json.JsonValue;
  * @param remoteMachine the facts that the machine reported; empty if it was not reached
  * @param step the chosen step; null after a failure
  * @param node the machine's node name; null if it has none
- * @param isDryRun whether this was a dry run
  * @param failure null on success
  */
 record AddResult(
+    State state,
     SshDestination destination,
     RemoteMachine remoteMachine,
     AddStep step,
     String node,
-    boolean isDryRun,
     Failure failure) {
   private static final int MB_PER_GB = 1024;
 
-  private String state() {
-    if (failure != null) {
-      return "failed";
-    }
-    return step.action() == AddStep.Action.STOP ? "member" : isDryRun ? "found" : "joined";
+  /** The outcome. The JSON output contains these names in lower case. */
+  enum State {
+    /** The machine already was a node. */
+    MEMBER,
+    /** A dry run found that the machine can join. */
+    FOUND,
+    JOINED,
+    FAILED
+  }
+
+  /** Returns the result of a dry run, or for a machine that already is a node. */
+  static AddResult unchanged(SshDestination destination, RemoteMachine machine, AddStep step) {
+    State state = step.action() == AddStep.Action.STOP ? State.MEMBER : State.FOUND;
+    return new AddResult(state, destination, machine, step, step.node(), null);
+  }
+
+  static AddResult joined(
+      SshDestination destination, RemoteMachine machine, AddStep step, String node) {
+    return new AddResult(State.JOINED, destination, machine, step, node, null);
+  }
+
+  static AddResult failed(SshDestination destination, RemoteMachine machine, Failure failure) {
+    return new AddResult(State.FAILED, destination, machine, null, null, failure);
   }
 
   JsonValue json() {
     JsonValue.Members json = new JsonValue.Members().put("machine", destination.account());
-    json.put("state", state()).put("node", node);
+    json.put("state", state.name().toLowerCase(Locale.ROOT)).put("node", node);
     if (remoteMachine.number("cores") > 0) {
       json.put("cores", remoteMachine.number("cores"))
           .put("memory_mb", remoteMachine.megabytes("memory_kb"));
@@ -51,15 +69,15 @@ record AddResult(
   /** Returns a summary such as {@code joined: 8 cores, 32 GB}. */
   @Override
   public String toString() {
-    return switch (state()) {
-      case "failed" ->
+    return switch (state) {
+      case FAILED ->
           "failed: " + failure.getMessage() + (failure.hint() == null ? "" : "; " + failure.hint());
-      case "member" -> "already a node: " + formatHardware();
-      case "found" ->
+      case MEMBER -> "already a node: " + formatHardware();
+      case FOUND ->
           "can join"
               + (step.needsCopy() ? " (Mosey will be installed): " : ": ")
               + formatHardware();
-      default -> "joined: " + formatHardware();
+      case JOINED -> "joined: " + formatHardware();
     };
   }
 }

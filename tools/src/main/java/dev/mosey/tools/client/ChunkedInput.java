@@ -12,11 +12,18 @@ import java.nio.charset.StandardCharsets;
 final class ChunkedInput extends InputStream {
   private static final int SIZE_DIGITS_MAX = 8;
 
+  private enum State {
+    BEFORE_FIRST_CHUNK,
+    /** A line break separates the current chunk from the next header. */
+    IN_CHUNK,
+    /** The empty chunk that terminates the body has been read. */
+    AT_END
+  }
+
   private final InputStream in;
   private final HttpConnection connection;
   private int chunkRemaining;
-  private boolean hasStarted;
-  private boolean isAtEnd;
+  private State state = State.BEFORE_FIRST_CHUNK;
 
   ChunkedInput(InputStream in, HttpConnection connection) {
     this.in = in;
@@ -31,10 +38,10 @@ final class ChunkedInput extends InputStream {
 
   @Override
   public int read(byte[] bytes, int offset, int count) throws IOException {
-    if (chunkRemaining == 0 && !isAtEnd) {
+    if (chunkRemaining == 0 && state != State.AT_END) {
       readChunkHeader();
     }
-    if (isAtEnd) {
+    if (state == State.AT_END) {
       return -1;
     }
     int bytesRead = in.read(bytes, offset, Math.min(count, chunkRemaining));
@@ -46,10 +53,10 @@ final class ChunkedInput extends InputStream {
   }
 
   private void readChunkHeader() throws IOException {
-    if (hasStarted && !readLine().isEmpty()) {
+    if (state == State.IN_CHUNK && !readLine().isEmpty()) {
       throw new IOException("not a valid HTTP response");
     }
-    hasStarted = true;
+    state = State.IN_CHUNK;
     String size = readLine().split(";", 2)[0].trim();
     try {
       if (size.length() > SIZE_DIGITS_MAX) {
@@ -59,7 +66,9 @@ final class ChunkedInput extends InputStream {
     } catch (NumberFormatException e) {
       throw new IOException("not a valid HTTP response", e);
     }
-    isAtEnd = chunkRemaining == 0;
+    if (chunkRemaining == 0) {
+      state = State.AT_END;
+    }
   }
 
   private String readLine() throws IOException {

@@ -218,7 +218,7 @@ public final class LogsCommand {
       for (String stream : List.of("stdout", "stderr")) {
         Path file = directory.resolve(id + (stream.equals("stdout") ? ".out" : ".err"));
         try (OutputStream out = Files.newOutputStream(file)) {
-          new OutputFollower(context, id, stream, null, out).read();
+          new OutputFollower(context, id, stream, out).read();
         }
       }
       downloadResultFiles(context, id, directory);
@@ -267,9 +267,8 @@ public final class LogsCommand {
   static void follow(CommandContext context, String id, Consumer<String> beforeRequest) {
     follow(
         context,
-        new OutputFollower(context, id, "stdout", null, context.out())
-            .withBeforeRequest(beforeRequest),
-        new OutputFollower(context, id, "stderr", null, context.caller().err())
+        new OutputFollower(context, id, "stdout", context.out()).withBeforeRequest(beforeRequest),
+        new OutputFollower(context, id, "stderr", context.caller().err())
             .withBeforeRequest(beforeRequest));
   }
 

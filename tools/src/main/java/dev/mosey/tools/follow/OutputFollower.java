@@ -30,9 +30,12 @@ final class OutputFollower {
   private long seenIncarnation = -1;
   private final HomeOutage outage;
   private boolean waitsForHome;
-  private boolean hasStarted;
-  private boolean truncated;
-  private boolean isFinished;
+
+  /** False until the first chunk, which is not a rollback even if it starts before the offset. */
+  private boolean hasReadChunk;
+
+  private boolean hasReportedTruncation;
+
   private Consumer<String> beforeRequest = id -> {};
 
   /**
@@ -48,6 +51,11 @@ final class OutputFollower {
     this.attempt = attempt;
     this.out = out;
     this.outage = new HomeOutage(context);
+  }
+
+  /** Creates a follower at the start of the current output. */
+  OutputFollower(CommandContext context, String id, String stream, OutputStream out) {
+    this(context, id, stream, null, out);
   }
 
   /** Makes later requests wait for an unreachable home instead of failing. */
@@ -107,6 +115,8 @@ final class OutputFollower {
   boolean poll(int waitSeconds) {
     Response response = fetch("&offset=" + offset + "&wait=" + waitSeconds, waitSeconds);
     onResponse(response);
+    String state = response.header("mosey-state");
+    boolean isFinished = state != null && JobText.isTerminalState(state);
     return !(isFinished && response.body().length == 0);
   }
 
@@ -129,7 +139,7 @@ final class OutputFollower {
 
   private void onResponse(Response response) {
     long startOffset = response.longHeader("mosey-offset", offset);
-    if (hasStarted && startOffset < offset) {
+    if (hasReadChunk && startOffset < offset) {
       context.printNote(id + " was rolled back: its output repeats from byte " + startOffset);
       if (out instanceof Rewindable rewindable) {
         rewindable.rewind(offset - startOffset);
@@ -141,12 +151,10 @@ final class OutputFollower {
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
-    hasStarted = true;
+    hasReadChunk = true;
     offset = startOffset + response.body().length;
-    String state = response.header("mosey-state");
-    isFinished = state != null && JobText.isTerminalState(state);
-    if (!truncated && "true".equalsIgnoreCase(response.header("mosey-truncated"))) {
-      truncated = true;
+    if (!hasReportedTruncation && "true".equalsIgnoreCase(response.header("mosey-truncated"))) {
+      hasReportedTruncation = true;
       context.printNote(id + " exceeded the output limit: its " + stream + " is truncated");
     }
   }

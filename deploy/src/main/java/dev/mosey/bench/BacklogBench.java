@@ -47,7 +47,7 @@ final class BacklogBench {
       String jobsLabel = "%,d jobs".formatted(jobs);
       return List.of(
           new BenchResult(
-              "backlog", "resident after submitting " + jobsLabel, filledMebibytes, "MiB", null, 1),
+              "backlog", "resident after submitting " + jobsLabel, filledMebibytes, "MiB", 1),
           new BenchResult(
               "backlog", "start after kill -9", restartSeconds.median(), "s", "< 7", RESTARTS),
           new BenchResult(

@@ -78,14 +78,13 @@ final class BalanceBench {
     double lowerBound = taskDurations().stream().mapToDouble(seconds -> seconds).sum() / NODES;
     List<BenchResult> results = new ArrayList<>();
     results.add(
-        new BenchResult("balance", "lower bound, work freely divisible", lowerBound, "s", null, 1));
+        new BenchResult("balance", "lower bound, work freely divisible", lowerBound, "s", 1));
     results.add(
         new BenchResult(
             "balance",
             "lower bound, equal CPU share per task",
             equalShareMakespan(taskDurations()),
             "s",
-            null,
             1));
     results.add(
         new BenchResult(
@@ -95,17 +94,15 @@ final class BalanceBench {
             "s",
             "< %.1f".formatted(lowerBound * TARGET_RATIO),
             rounds));
-    results.add(
-        new BenchResult("balance", "migrations", migrationCounts.median(), "", null, rounds));
+    results.add(new BenchResult("balance", "migrations", migrationCounts.median(), "", rounds));
     if (staticMakespans.count() > 0) {
       results.add(
-          new BenchResult(
-              "balance", "makespan, policy static", staticMakespans.median(), "s", null, 1));
+          new BenchResult("balance", "makespan, policy static", staticMakespans.median(), "s", 1));
     }
     results.add(
         slurmMakespans.count() > 0
             ? new BenchResult(
-                "balance", "Slurm, queued on 4 nodes", slurmMakespans.median(), "s", null, rounds)
+                "balance", "Slurm, queued on 4 nodes", slurmMakespans.median(), "s", rounds)
             : BenchResult.absent(
                 "balance", "Slurm, queued on 4 nodes: " + SlurmCluster.unavailableReason()));
     results.add(

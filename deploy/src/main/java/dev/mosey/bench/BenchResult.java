@@ -13,9 +13,14 @@ package dev.mosey.bench;
  */
 public record BenchResult(
     String bench, String name, double value, String unit, String aim, int samples) {
+  /** Creates a result that has no target and is reported only for comparison. */
+  BenchResult(String bench, String name, double value, String unit, int samples) {
+    this(bench, name, value, unit, null, samples);
+  }
+
   /** Returns a result without a value, for a skipped measurement. The name gives the reason. */
   static BenchResult absent(String bench, String name) {
-    return new BenchResult(bench, name, Double.NaN, "", null, 0);
+    return new BenchResult(bench, name, Double.NaN, "", 0);
   }
 
   /** True if the value could not be measured on this machine. */

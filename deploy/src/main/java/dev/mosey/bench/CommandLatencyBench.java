@@ -60,7 +60,7 @@ final class CommandLatencyBench {
             results.add(
                 new BenchResult(NAME, label + ", p50", samples.median(), "ms", target, count));
             results.add(
-                new BenchResult(NAME, label + ", p95", samples.quantile(0.95), "ms", null, count));
+                new BenchResult(NAME, label + ", p95", samples.quantile(0.95), "ms", count));
           });
     } finally {
       slurm.ifPresent(SlurmCluster::close);

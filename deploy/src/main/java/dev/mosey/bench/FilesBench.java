@@ -143,8 +143,7 @@ final class FilesBench implements AutoCloseable {
     List<BenchResult> results = new ArrayList<>();
     long firstTaskNanos = timeOnHome("mosrun -r beta true");
     results.add(
-        new BenchResult(
-            NAME, "first task, new mount" + suffix, firstTaskNanos / 1e6, "ms", null, 1));
+        new BenchResult(NAME, "first task, new mount" + suffix, firstTaskNanos / 1e6, "ms", 1));
     for (TestCase testCase : TEST_CASES) {
       System.err.println("bench: " + testCase.name() + suffix);
       boolean isWarm = testCase.localRatio() > 0;

@@ -49,7 +49,7 @@ final class ListBench {
         new BenchResult(
             "list", "concurrent submissions", rate, "/s", "> " + SUBMITS_PER_SECOND * 9 / 10, 1),
         new BenchResult("list", "mosq list, p50", latencies.median(), "ms", "< 50", count),
-        new BenchResult("list", "mosq list, p95", latencies.quantile(0.95), "ms", null, count));
+        new BenchResult("list", "mosq list, p95", latencies.quantile(0.95), "ms", count));
   }
 
   /** Submits jobs until stopped. The shared counter paces all clients to the target rate. */

@@ -132,9 +132,8 @@ final class LiveBench {
     double ratio = pauses.median() / baseline.median();
     String target = size.mebibytes == 0 ? "< 1.3" : "< 1";
     return List.of(
-        new BenchResult(
-            "live", name + "CRIU alone, p50", baseline.median(), "ms", null, migrations),
-        new BenchResult("live", name + "pause, p50", pauses.median(), "ms", null, migrations),
+        new BenchResult("live", name + "CRIU alone, p50", baseline.median(), "ms", migrations),
+        new BenchResult("live", name + "pause, p50", pauses.median(), "ms", migrations),
         new BenchResult("live", name + "pause / CRIU alone", ratio, "", target, migrations));
   }
 
@@ -160,9 +159,9 @@ final class LiveBench {
     }
     double overheadMillis = liveLatencies.median() - plainLatencies.median();
     return List.of(
-        new BenchResult("live", "submit to start, p50", liveLatencies.median(), "ms", null, pairs),
+        new BenchResult("live", "submit to start, p50", liveLatencies.median(), "ms", pairs),
         new BenchResult(
-            "live", "the same with --move never, p50", plainLatencies.median(), "ms", null, pairs),
+            "live", "the same with --move never, p50", plainLatencies.median(), "ms", pairs),
         new BenchResult("live", "added start latency, p50", overheadMillis, "ms", "< 10", pairs));
   }
 

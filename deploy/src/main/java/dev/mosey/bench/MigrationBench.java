@@ -85,7 +85,7 @@ final class MigrationBench {
     String name = "pause, image of " + size.name;
     return List.of(
         new BenchResult("moves", name + ", p50", samples.median(), "ms", target, sampleCount),
-        new BenchResult("moves", name + ", p95", samples.quantile(0.95), "ms", null, sampleCount));
+        new BenchResult("moves", name + ", p95", samples.quantile(0.95), "ms", sampleCount));
   }
 
   private static JsonNode fetchJob(BenchCluster cluster, String id) {

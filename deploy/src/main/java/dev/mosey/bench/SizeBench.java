@@ -32,8 +32,8 @@ final class SizeBench {
     Cost scaledCost = measure(parentDirectory, SCALE_FACTOR * baseJobs);
     String jobsLabel = "%,d jobs of 2 KB".formatted(SCALE_FACTOR * baseJobs);
     return List.of(
-        new BenchResult("size", "opening " + jobsLabel, scaledCost.millis, "ms", null, 1),
-        new BenchResult("size", "heap of " + jobsLabel, scaledCost.mebibytes, "MiB", null, 1),
+        new BenchResult("size", "opening " + jobsLabel, scaledCost.millis, "ms", 1),
+        new BenchResult("size", "heap of " + jobsLabel, scaledCost.mebibytes, "MiB", 1),
         new BenchResult(
             "size",
             "time, relative to a tenth of the jobs",

@@ -87,12 +87,7 @@ final class SlurmBench {
         (labelPrefix, samples) ->
             results.add(
                 new BenchResult(
-                    NAME,
-                    labelPrefix + SUITE_LABELS.get(suite),
-                    samples.median(),
-                    "s",
-                    null,
-                    rounds)));
+                    NAME, labelPrefix + SUITE_LABELS.get(suite), samples.median(), "s", rounds)));
     if (slurm.isPresent()) {
       results.add(
           new BenchResult(NAME, suite + ": lines that differ", differenceCount, "", "< 1", rounds));

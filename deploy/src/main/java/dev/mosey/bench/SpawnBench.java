@@ -81,10 +81,9 @@ final class SpawnBench {
     List<BenchResult> results = new ArrayList<>();
     rates.forEach(
         (label, rate) -> {
-          results.add(new BenchResult("spawn", label, rate.median(), "/s", null, rounds));
+          results.add(new BenchResult("spawn", label, rate.median(), "/s", rounds));
           double cpuPerSpawn = cpuTimes.get(label).median();
-          results.add(
-              new BenchResult("spawn", label + ", CPU each", cpuPerSpawn, "ms", null, rounds));
+          results.add(new BenchResult("spawn", label + ", CPU each", cpuPerSpawn, "ms", rounds));
         });
     return results;
   }

@@ -49,21 +49,18 @@ final class StartBench {
             "the same, p95",
             daemonLatencies.quantile(0.95),
             "ms",
-            null,
             daemonLatencies.count()),
         new BenchResult(
             "start",
             "with the HTTP request, p50",
             totalLatencies.median(),
             "ms",
-            null,
             totalLatencies.count()),
         new BenchResult(
             "start",
             "floor: ProcessBuilder alone, p50",
             baseline.median(),
             "ms",
-            null,
             baseline.count()));
   }
 

@@ -37,7 +37,12 @@ final class ThroughputBench {
   }
 
   private record Variant(
-      String name, Runner runner, int count, String rateTarget, String cpuTarget) {}
+      String name, Runner runner, int count, String rateTarget, String cpuTarget) {
+    /** Creates a variant without targets. */
+    Variant(String name, Runner runner, int count) {
+      this(name, runner, count, null, null);
+    }
+  }
 
   static List<BenchResult> run(BenchCluster cluster, boolean quick) throws Exception {
     ThroughputBench bench = new ThroughputBench(cluster, quick ? ARRAY_SIZE / 10 : ARRAY_SIZE);
@@ -47,11 +52,10 @@ final class ThroughputBench {
   private List<BenchResult> measure(int rounds) throws Exception {
     List<Variant> variants = new ArrayList<>();
     variants.add(new Variant("one array", this::runArray, taskCount, "> 500", "< 4"));
-    variants.add(new Variant("one by one", this::runIndividualJobs, taskCount / 2, null, null));
-    variants.add(new Variant("baseline: xargs -P2", this::runXargs, taskCount, null, null));
+    variants.add(new Variant("one by one", this::runIndividualJobs, taskCount / 2));
+    variants.add(new Variant("baseline: xargs -P2", this::runXargs, taskCount));
     if (isOnPath("tsp")) {
-      variants.add(
-          new Variant("baseline: task-spooler", this::runTaskSpooler, taskCount / 10, null, null));
+      variants.add(new Variant("baseline: task-spooler", this::runTaskSpooler, taskCount / 10));
     }
     for (Variant variant : variants) {
       variant.runner.run(variant.count);

@@ -303,17 +303,15 @@ public final class Chaos {
     // Print the records of the first few stuck tasks for debugging.
     unfinishedTasks.stream()
         .limit(STUCK_TASKS_SHOWN)
-        .flatMap(task -> client.send("GET", "jobs/" + task.id(), null, null).stream())
+        .flatMap(task -> client.get("jobs/" + task.id()).stream())
         .forEach(response -> log("unfinished: " + response.text()));
     return outcomes;
   }
 
   private Optional<ReportedOutcome> fetchOutcome(String id) {
     // Wait briefly for a running job and for the delivery of its result files.
-    Optional<FailoverClient.Response> job =
-        client.send("GET", "jobs/" + id + "/wait?timeout=5", null, null);
-    Optional<FailoverClient.Response> output =
-        client.send("GET", "jobs/" + id + "/output", null, null);
+    Optional<FailoverClient.Response> job = client.get("jobs/" + id + "/wait?timeout=5");
+    Optional<FailoverClient.Response> output = client.get("jobs/" + id + "/output");
     if (job.isEmpty()
         || job.get().status() != 200
         || output.isEmpty()

@@ -14,7 +14,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 
-/** An API client that sends requests to any node and tolerates node failures. */
+/**
+ * An API client that tolerates node failures: a request returns empty if its node is unreachable or
+ * unavailable.
+ */
 final class FailoverClient {
   private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(8);
 
@@ -44,17 +47,30 @@ final class FailoverClient {
     this.random = random;
   }
 
-  /** Sends a request to a random node. Returns empty if the node is unreachable or unavailable. */
-  Optional<Response> send(String method, String path, Object body, String idempotencyKey) {
-    return send(randomNode(), method, path, body, idempotencyKey);
-  }
-
   ChaosNode randomNode() {
     return nodes.get(random.nextInt(nodes.size()));
   }
 
-  /** Sends a request to the given node. */
-  Optional<Response> send(
+  /** Sends a GET request to a random node. */
+  Optional<Response> get(String path) {
+    return get(randomNode(), path);
+  }
+
+  Optional<Response> get(ChaosNode node, String path) {
+    return sendJson(node, "GET", path, null, null);
+  }
+
+  /** Posts a JSON body, or no body if it is null. */
+  Optional<Response> post(ChaosNode node, String path, Object body) {
+    return sendJson(node, "POST", path, body, null);
+  }
+
+  /** Posts a request with a key by which the node recognizes a repetition. */
+  Optional<Response> post(ChaosNode node, String path, Object body, String idempotencyKey) {
+    return sendJson(node, "POST", path, body, idempotencyKey);
+  }
+
+  private Optional<Response> sendJson(
       ChaosNode node, String method, String path, Object body, String idempotencyKey) {
     HttpRequest.BodyPublisher publisher =
         body == null
@@ -108,7 +124,7 @@ final class FailoverClient {
 
   /** True if the node reports exactly the given number of members as up. */
   boolean isReady(ChaosNode node, int memberCount) {
-    return send(node, "GET", "nodes", null, null)
+    return get(node, "nodes")
         .filter(response -> response.status() == 200)
         .map(response -> response.body().path("items"))
         .map(

@@ -146,12 +146,7 @@ final class FaultInjector {
       }
       // A daemon that is still starting may not respond, which is not an error.
       case Fault.Replace replace ->
-          client.send(
-              nodes.get(replace.node()),
-              "POST",
-              "nodes/" + replace.node() + "/restart",
-              null,
-              null);
+          client.post(nodes.get(replace.node()), "nodes/" + replace.node() + "/restart", null);
       case Fault.HaltAt halt -> halt(nodes.get(halt.node()), halt);
       case Fault.TornJournal tornJournal -> {
         ChaosNode node = nodes.get(tornJournal.node());
@@ -251,7 +246,7 @@ final class FaultInjector {
   /** Waits until the daemon responds or exits. */
   private void awaitUp(ChaosNode node) {
     for (int i = 0; i < STARTUP_TIMEOUT_SECONDS && !node.exitsWithin(1); i++) {
-      if (client.send(node, "GET", "nodes", null, null).isPresent()) {
+      if (client.get(node, "nodes").isPresent()) {
         return;
       }
     }

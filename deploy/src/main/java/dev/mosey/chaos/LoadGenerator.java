@@ -408,24 +408,21 @@ final class LoadGenerator implements Runnable {
 
   private boolean migrate(String id, String target) {
     return client
-        .send("POST", "processes/" + id + "/migrate", Map.of("target", target), null)
+        .post(client.randomNode(), "processes/" + id + "/migrate", Map.of("target", target))
         .isPresent();
   }
 
   /** True if the home no longer knows a job that it acknowledged. */
   private boolean isLost(String id) {
     return id != null
-        && client
-            .send("GET", "jobs/" + id, null, null)
-            .filter(reply -> reply.status() == 404)
-            .isPresent();
+        && client.get("jobs/" + id).filter(reply -> reply.status() == 404).isPresent();
   }
 
   /** Retries until the job is acknowledged and returns its id, or empty after giving up. */
   private Optional<String> submit(Submission submission, BooleanSupplier shouldStop) {
     while (!shouldStop.getAsBoolean()) {
       Optional<FailoverClient.Response> response =
-          client.send(submission.node, "POST", "jobs", buildRequest(submission), submission.key);
+          client.post(submission.node, "jobs", buildRequest(submission), submission.key);
       boolean isQueueFull =
           response.filter(reply -> reply.body().path("code").asText().equals("full")).isPresent();
       if (response.isPresent() && response.get().status() == 404 && isLost(submission.dependency)) {
@@ -463,7 +460,7 @@ final class LoadGenerator implements Runnable {
     for (int requestCount = 1; !isClosing; requestCount++) {
       submittedTasks.put(id, task.withCancellation(Double.NaN, requestCount));
       Optional<FailoverClient.Response> response =
-          client.send("POST", "jobs/" + id + "/cancel", null, "cancel-" + id);
+          client.post(client.randomNode(), "jobs/" + id + "/cancel", null, "cancel-" + id);
       if (response.isPresent()) {
         boolean isAccepted =
             response.get().status() == 200

@@ -95,35 +95,23 @@ public record EventView(
 
   /** Creates the event that reports the loss of earlier events. */
   public static EventView reread(Instant time, String node, String reason) {
-    return new EventView(
-        REREAD, time, node, null, null, null, null, null, null, null, null, null, null, reason,
-        null);
+    return withoutJob(REREAD, time, node, null, reason);
   }
 
   /** Creates an event for a node that became reachable or unreachable. */
   public static EventView node(String event, Instant time, String self, String node) {
-    return new EventView(
-        event, time, self, null, null, null, null, null, null, null, node, null, null, null, null);
+    return withoutJob(event, time, self, node, null);
   }
 
   /** Creates an event for a change of the tunes. {@code changes} lists the old and new values. */
   public static EventView tuned(Instant time, String self, String changes) {
+    return withoutJob("tunes-changed", time, self, null, changes);
+  }
+
+  private static EventView withoutJob(
+      String event, Instant time, String node, String to, String reason) {
     return new EventView(
-        "tunes-changed",
-        time,
-        self,
-        null,
-        null,
-        null,
-        null,
-        null,
-        null,
-        null,
-        null,
-        null,
-        null,
-        changes,
-        null);
+        event, time, node, null, null, null, null, null, null, null, to, null, null, reason, null);
   }
 
   /** Creates an event from a move ledger entry. */

@@ -80,7 +80,19 @@ public final class DirectoryImage {
     public static final Bounds ANY = new Bounds(Integer.MAX_VALUE, Long.MAX_VALUE);
   }
 
-  private record Entry(char type, Path path, String name, int mode, long size, String target) {}
+  private record Entry(char type, Path path, String name, int mode, long size, String target) {
+    static Entry directory(Path path, String name, int mode) {
+      return new Entry('D', path, name, mode, 0, null);
+    }
+
+    static Entry file(Path path, String name, int mode, long size) {
+      return new Entry('F', path, name, mode, size, null);
+    }
+
+    static Entry link(Path path, String name, String target) {
+      return new Entry('L', path, name, 0, 0, target);
+    }
+  }
 
   /**
    * Streams the image of a directory, which must not change while it is read.
@@ -178,7 +190,7 @@ public final class DirectoryImage {
         String parent = name.substring(0, end);
         Entry existing = entries.get(parent);
         if (existing == null) {
-          put(new Entry('D', null, parent, PARENT_MODE, 0, null));
+          put(Entry.directory(null, parent, PARENT_MODE));
         } else if (existing.type() != 'D') {
           throw duplicateName(parent);
         }
@@ -232,13 +244,13 @@ public final class DirectoryImage {
         if (escapesRoot(name, target)) {
           throw new IOException("symbolic link " + name + " points outside the directory");
         }
-        return new Entry('L', path, name, 0, 0, target);
+        return Entry.link(path, name, target);
       }
       if (attributes.isDirectory()) {
-        return new Entry('D', path, name, mode(path), 0, null);
+        return Entry.directory(path, name, mode(path));
       }
       if (attributes.isRegularFile()) {
-        return new Entry('F', path, name, mode(path), attributes.size(), null);
+        return Entry.file(path, name, mode(path), attributes.size());
       }
       throw new IOException(name + " is not a regular file, directory or symbolic link");
     }
@@ -463,7 +475,7 @@ public final class DirectoryImage {
         case 'D' -> {
           if (path != null) {
             Files.createDirectory(path);
-            pendingModes.push(new Entry('D', path, name, mode, 0, null));
+            pendingModes.push(Entry.directory(path, name, mode));
             createdPaths.add(path);
           }
           directories.add(name);
@@ -479,7 +491,7 @@ public final class DirectoryImage {
             in.skipNBytes(size);
           } else {
             extractFile(in, path, size);
-            pendingModes.push(new Entry('F', path, name, mode, size, null));
+            pendingModes.push(Entry.file(path, name, mode, size));
             createdPaths.add(path);
           }
         }

@@ -27,23 +27,26 @@ public record Request(
 
   /** Creates a GET request for a path under {@code /mosey/v1}. */
   public static Request get(String path) {
-    return new Request("GET", PREFIX + path, Map.of(), null, null, Duration.ZERO);
+    return withoutBody("GET", PREFIX + path, Map.of());
   }
 
   /** Creates a GET request for an absolute path, such as a Pekko Management route. */
   public static Request getAbsolute(String target) {
-    return new Request("GET", target, Map.of(), null, null, Duration.ZERO);
+    return withoutBody("GET", target, Map.of());
   }
 
   /** Creates a request with a JSON body for a path under {@code /mosey/v1}. */
   public static Request json(String method, String path, Object json) {
-    return new Request(
+    return raw(
         method,
-        PREFIX + path,
+        path,
         Map.of("Content-Type", "application/json"),
-        json == null ? new byte[0] : json.toString().getBytes(StandardCharsets.UTF_8),
-        null,
-        Duration.ZERO);
+        json == null ? new byte[0] : json.toString().getBytes(StandardCharsets.UTF_8));
+  }
+
+  /** Creates a POST request with an empty body for a path under {@code /mosey/v1}. */
+  public static Request post(String path) {
+    return json("POST", path, "");
   }
 
   /** Creates a request with a binary body for a path under {@code /mosey/v1}. */
@@ -55,17 +58,21 @@ public record Request(
   static Request put(String path, long length) {
     Map<String, String> headers =
         Map.of("Content-Type", "application/octet-stream", "Content-Length", Long.toString(length));
-    return new Request("PUT", PREFIX + path, headers, null, null, Duration.ZERO);
+    return withoutBody("PUT", PREFIX + path, headers);
+  }
+
+  private static Request withoutBody(String method, String target, Map<String, String> headers) {
+    return new Request(method, target, headers, null, null, Duration.ZERO);
   }
 
   /** Returns a copy without body or headers, for {@link Client#openRequestStream}. */
   public Request streamed() {
-    return new Request(method, target, Map.of(), null, null, extraTimeout);
+    return withoutBody(method, target, Map.of()).withExtraTimeout(extraTimeout);
   }
 
   /** Returns a HEAD request for the same target. */
   public Request head() {
-    return new Request("HEAD", target, headers, null, null, extraTimeout);
+    return withoutBody("HEAD", target, headers).withExtraTimeout(extraTimeout);
   }
 
   /** Returns a copy with an additional header. */

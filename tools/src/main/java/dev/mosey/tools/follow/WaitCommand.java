@@ -49,8 +49,7 @@ public final class WaitCommand {
 
   public static int run(CommandContext context) {
     WaitCommand command = new WaitCommand(context);
-    List<String> ids =
-        JobIds.resolve(context, context.arguments().operands(), false, "scope=cluster");
+    List<String> ids = JobIds.resolve(context, context.arguments().operands());
     List<JsonValue> finishedJobs = new ArrayList<>();
     int highestStatus = 0;
     for (String id : ids) {

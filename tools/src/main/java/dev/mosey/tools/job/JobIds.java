@@ -187,6 +187,11 @@ public final class JobIds {
     return ids;
   }
 
+  /** Resolves operands to single ids. {@code all} stands for the caller's unfinished jobs. */
+  public static List<String> resolve(CommandContext context, List<String> operands) {
+    return resolve(context, operands, false, "scope=cluster");
+  }
+
   /** Resolves a numeric Slurm-style id. Returns an empty list if no home has that job. */
   private static List<String> resolveSlurmId(
       CommandContext context, String operand, boolean keepTaskRanges) {
@@ -210,9 +215,14 @@ public final class JobIds {
     return ids;
   }
 
+  /** Resolves operands to single ids, and rejects {@code all}. */
+  public static List<String> resolveExplicit(CommandContext context, List<String> operands) {
+    return resolve(context, operands, false, null);
+  }
+
   /** Resolves one operand to all matching ids. */
   public static List<String> resolveAll(CommandContext context, String operand) {
-    return resolve(context, List.of(operand), false, null);
+    return resolveExplicit(context, List.of(operand));
   }
 
   /** An operand with a dot is an id, unless {@code -j} requests a lookup by name. */
@@ -228,7 +238,7 @@ public final class JobIds {
    * note.
    */
   public static String resolveOne(CommandContext context, String operand) {
-    List<String> ids = resolve(context, List.of(operand), false, null);
+    List<String> ids = resolveExplicit(context, List.of(operand));
     if (ids.size() > 1 && mayBeName(context, operand)) {
       String newestId = newest(context, ids);
       context.printNote(

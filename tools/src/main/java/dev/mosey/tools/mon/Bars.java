@@ -50,7 +50,7 @@ final class Bars {
         .putBar("#".repeat(usedCells), bar.style)
         .putBar("~".repeat(totalCells - usedCells), Style.FROZEN);
     line.put(" ".repeat(length - totalCells) + "] ")
-        .putCell(bar.label, labelWidth, true, Style.PLAIN);
+        .putCell(bar.label, labelWidth, Align.RIGHT, Style.PLAIN);
   }
 
   private static int labelWidth(BarMetric metric) {
@@ -129,7 +129,7 @@ final class Bars {
     line.put("[")
         .putBar("#".repeat(usedCells), bar.style)
         .put(" ".repeat(length - usedCells) + "] ");
-    line.putCell(bar.label, LABEL_WIDTH, true, Style.PLAIN);
+    line.putCell(bar.label, LABEL_WIDTH, Align.RIGHT, Style.PLAIN);
   }
 
   /** Returns the value of a full bar: the smallest round number that no node exceeds. */

@@ -40,7 +40,7 @@ final class DetailRenderer {
   private Screen.Line fieldLine(String label, String value) {
     return new Screen.LineBuilder(width)
         .put("  ")
-        .putCell(label, LABEL_WIDTH, false, Style.BOLD)
+        .putCell(label, LABEL_WIDTH, Align.LEFT, Style.BOLD)
         .put(value == null ? "-" : value)
         .build();
   }
@@ -73,7 +73,7 @@ final class DetailRenderer {
             node.text("cores", "-") + " cores, " + node.text("slots", "-") + " slots"));
     for (BarMetric metric : BARS) {
       Screen.LineBuilder line = new Screen.LineBuilder(width).put("  ");
-      line.putCell(label(metric), LABEL_WIDTH, false, Style.BOLD);
+      line.putCell(label(metric), LABEL_WIDTH, Align.LEFT, Style.BOLD);
       double scale = Bars.scale(metric, cluster, cluster.nodes());
       Bars.draw(line, metric, cluster, node, scale, Math.min(60, line.remainingColumns()));
       lines.add(line.build());

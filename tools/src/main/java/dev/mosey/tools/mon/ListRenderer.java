@@ -23,21 +23,23 @@ final class ListRenderer {
   }
 
   /** A list column. A width of 0, used for the last column, takes the remaining space. */
-  private record Column(
-      String header, int width, boolean isRightAligned, Function<JsonValue, String> value) {}
+  private record Column(String header, int width, Align align, Function<JsonValue, String> value) {}
 
   /** Renders the header and as many tasks as fit. */
   List<Screen.Line> renderTasks(List<JsonValue> items, int selectedIndex, int height) {
     return draw(
         List.of(
             idColumn("PROCESS", items),
-            new Column("STATE", 8, false, row -> row.text("state")),
-            new Column("HOST", NODE_WIDTH, false, row -> row.text("host")),
-            new Column("CPU", 5, true, this::formatCpuPercent),
-            new Column("MEM", 6, true, row -> Units.formatSize(row.number("rss_bytes") / 1048576)),
-            new Column("TIME", 7, true, row -> Units.formatDuration(row.number("cpu_seconds"))),
-            new Column("MOVES", 5, true, row -> Integer.toString(row.get("moves").items().size())),
-            new Column("COMMAND", 0, false, ListRenderer::commandWithProgress)),
+            new Column("STATE", 8, Align.LEFT, row -> row.text("state")),
+            new Column("HOST", NODE_WIDTH, Align.LEFT, row -> row.text("host")),
+            new Column("CPU", 5, Align.RIGHT, this::formatCpuPercent),
+            new Column(
+                "MEM", 6, Align.RIGHT, row -> Units.formatSize(row.number("rss_bytes") / 1048576)),
+            new Column(
+                "TIME", 7, Align.RIGHT, row -> Units.formatDuration(row.number("cpu_seconds"))),
+            new Column(
+                "MOVES", 5, Align.RIGHT, row -> Integer.toString(row.get("moves").items().size())),
+            new Column("COMMAND", 0, Align.LEFT, ListRenderer::commandWithProgress)),
         items,
         selectedIndex,
         height);
@@ -47,15 +49,15 @@ final class ListRenderer {
   List<Screen.Line> renderPendingJobs(List<JsonValue> items, int selectedIndex, int height) {
     List<Column> columns = new ArrayList<>();
     columns.add(idColumn("WAITING", items));
-    columns.add(new Column("STATE", 8, false, row -> row.text("state")));
-    columns.add(new Column("HOME", NODE_WIDTH, false, row -> row.text("home")));
-    columns.add(new Column("PRI", 5, true, row -> row.text("priority")));
-    columns.add(new Column("TASKS", 9, true, row -> new JobText(row).taskProgress()));
-    columns.add(new Column("SINCE", 7, true, row -> formatAge(row.text("submitted"))));
+    columns.add(new Column("STATE", 8, Align.LEFT, row -> row.text("state")));
+    columns.add(new Column("HOME", NODE_WIDTH, Align.LEFT, row -> row.text("home")));
+    columns.add(new Column("PRI", 5, Align.RIGHT, row -> row.text("priority")));
+    columns.add(new Column("TASKS", 9, Align.RIGHT, row -> new JobText(row).taskProgress()));
+    columns.add(new Column("SINCE", 7, Align.RIGHT, row -> formatAge(row.text("submitted"))));
     if (items.stream().anyMatch(row -> row.has("starts"))) {
-      columns.add(new Column("STARTS", 9, true, this::formatStartEstimate));
+      columns.add(new Column("STARTS", 9, Align.RIGHT, this::formatStartEstimate));
     }
-    columns.add(new Column("COMMAND", 0, false, ListRenderer::commandWithReason));
+    columns.add(new Column("COMMAND", 0, Align.LEFT, ListRenderer::commandWithReason));
     return draw(columns, items, selectedIndex, height);
   }
 
@@ -63,12 +65,12 @@ final class ListRenderer {
     return draw(
         List.of(
             idColumn("MOVED", items),
-            new Column("AGO", 7, true, row -> formatAge(row.text("at"))),
-            new Column("FROM", NODE_WIDTH, false, row -> row.text("from")),
-            new Column("TO", NODE_WIDTH, false, row -> row.text("to")),
-            new Column("PAUSE", 8, true, ListRenderer::formatDowntime),
-            new Column("WHY", 8, false, JobText::migrationReason),
-            new Column("OUTCOME", 0, false, row -> row.text("outcome"))),
+            new Column("AGO", 7, Align.RIGHT, row -> formatAge(row.text("at"))),
+            new Column("FROM", NODE_WIDTH, Align.LEFT, row -> row.text("from")),
+            new Column("TO", NODE_WIDTH, Align.LEFT, row -> row.text("to")),
+            new Column("PAUSE", 8, Align.RIGHT, ListRenderer::formatDowntime),
+            new Column("WHY", 8, Align.LEFT, JobText::migrationReason),
+            new Column("OUTCOME", 0, Align.LEFT, row -> row.text("outcome"))),
         items,
         selectedIndex,
         height);
@@ -78,13 +80,17 @@ final class ListRenderer {
     return draw(
         List.of(
             idColumn("ENDED", items),
-            new Column("STATE", 9, false, row -> row.text("state")),
-            new Column("AGO", 7, true, row -> formatAge(row.text("ended"))),
-            new Column("HOST", NODE_WIDTH, false, row -> row.text("host")),
+            new Column("STATE", 9, Align.LEFT, row -> row.text("state")),
+            new Column("AGO", 7, Align.RIGHT, row -> formatAge(row.text("ended"))),
+            new Column("HOST", NODE_WIDTH, Align.LEFT, row -> row.text("host")),
             new Column(
-                "RAN", 7, true, row -> Units.formatDuration(new JobText(row).runSeconds(now))),
-            new Column("TIME", 7, true, row -> Units.formatDuration(row.number("cpu_seconds"))),
-            new Column("COMMAND", 0, false, ListRenderer::commandWithReason)),
+                "RAN",
+                7,
+                Align.RIGHT,
+                row -> Units.formatDuration(new JobText(row).runSeconds(now))),
+            new Column(
+                "TIME", 7, Align.RIGHT, row -> Units.formatDuration(row.number("cpu_seconds"))),
+            new Column("COMMAND", 0, Align.LEFT, ListRenderer::commandWithReason)),
         items,
         selectedIndex,
         height);
@@ -100,7 +106,7 @@ final class ListRenderer {
     for (JsonValue item : items) {
       maxLength = Math.max(maxLength, item.text("id", "").length());
     }
-    return new Column(header, Math.min(maxLength, ID_WIDTH_MAX), false, row -> row.text("id"));
+    return new Column(header, Math.min(maxLength, ID_WIDTH_MAX), Align.LEFT, row -> row.text("id"));
   }
 
   private String formatCpuPercent(JsonValue task) {
@@ -156,7 +162,7 @@ final class ListRenderer {
 
   private static void writeCell(Screen.LineBuilder line, Column column, String value, Style style) {
     int width = column.width == 0 ? Math.max(1, line.remainingColumns() - 1) : column.width;
-    line.putCell(value, width, column.isRightAligned, style);
+    line.putCell(value, width, column.align, style);
   }
 
   private static Style style(String header, String value) {

@@ -24,7 +24,11 @@ final class MonitorKeys {
    * @param action the action to execute, or null
    * @param shouldQuit whether the monitor should exit
    */
-  record KeyResult(ViewState view, Action action, boolean shouldQuit) {}
+  record KeyResult(ViewState view, Action action, boolean shouldQuit) {
+    static KeyResult quit(ViewState view) {
+      return new KeyResult(view, null, true);
+    }
+  }
 
   /**
    * Handles one key press.
@@ -35,14 +39,14 @@ final class MonitorKeys {
    */
   static KeyResult press(ViewState view, String key, ClusterSnapshot cluster, int height) {
     if (key.equals("ctrl-c")) {
-      return new KeyResult(view, null, true);
+      return KeyResult.quit(view);
     }
     if (view.prompt() != null) {
       return onPromptKey(view, key, cluster);
     }
     ViewState clearedView = view.withMessage(null);
     return switch (key) {
-      case "q", "Q" -> new KeyResult(clearedView, null, true);
+      case "q", "Q" -> KeyResult.quit(clearedView);
       case "enter", "right" -> withoutAction(openSelectedRow(clearedView, cluster));
       case "escape" -> withoutAction(onEscape(clearedView));
       case "backspace", "left" -> withoutAction(clearedView.back());
@@ -155,14 +159,14 @@ final class MonitorKeys {
       return view;
     }
     return switch (view.currentFrame().page()) {
-      case NODES -> view.push(new Frame(Page.NODE, selectedId, null, 0));
-      case TASKS, NODE, QUEUE, FINISHED -> view.push(new Frame(Page.TASK, selectedId, null, 0));
+      case NODES -> view.push(Frame.of(Page.NODE, selectedId));
+      case TASKS, NODE, QUEUE, FINISHED -> view.push(Frame.of(Page.TASK, selectedId));
       case MIGRATIONS -> {
         String id =
             view.items(cluster)
                 .get(view.currentFrame().selectedIndex(view.rowIds(cluster)))
                 .text("id");
-        yield id == null ? view : view.push(new Frame(Page.TASK, id, null, 0));
+        yield id == null ? view : view.push(Frame.of(Page.TASK, id));
       }
       case TASK, HELP -> view;
     };
@@ -181,9 +185,9 @@ final class MonitorKeys {
       case "M" -> view.with(Prompt.target(new Action("migrate", subject, "")));
       case "F" -> view.with(Prompt.confirmation(new Action("freeze", subject, "freeze")));
       case "C" -> view.with(Prompt.confirmation(new Action("continue", subject, "continue")));
-      case "E" -> view.with(Prompt.confirmation(new Action("expel", subject, null)));
-      case "B" -> view.with(Prompt.confirmation(new Action("block", subject, null)));
-      default -> view.with(Prompt.confirmation(new Action("noblock", subject, null)));
+      case "E" -> view.with(Prompt.confirmation(Action.onNode("expel", subject)));
+      case "B" -> view.with(Prompt.confirmation(Action.onNode("block", subject)));
+      default -> view.with(Prompt.confirmation(Action.onNode("noblock", subject)));
     };
   }
 

@@ -62,18 +62,20 @@ final class NodeRows {
 
   Screen.Line renderHeader() {
     Screen.LineBuilder line = new Screen.LineBuilder(width).put("  ");
-    line.putCell("NODE", nameWidth, false, Style.BOLD)
-        .putCell("STATE", STATE_WIDTH, false, Style.BOLD);
+    line.putCell("NODE", nameWidth, Align.LEFT, Style.BOLD)
+        .putCell("STATE", STATE_WIDTH, Align.LEFT, Style.BOLD);
     List<Integer> barWidths = barWidths();
     List<String> headers =
         metric == BarMetric.ALL
             ? List.of("LOAD", "MEMORY", "SLOTS")
             : List.of(metric.name().equals("BOTH") ? "LOAD" : metric.name());
     for (int i = 0; i < barWidths.size(); i++) {
-      line.putCell(headers.get(i), barWidths.get(i) - 1, false, Style.BOLD);
+      line.putCell(headers.get(i), barWidths.get(i) - 1, Align.LEFT, Style.BOLD);
     }
-    line.putCell("SPEED", 5, true, Style.BOLD).putCell("RUN", 7, true, Style.BOLD);
-    return line.putCell("WAIT", 5, true, Style.BOLD).putCell("AGE", 5, true, Style.BOLD).build();
+    line.putCell("SPEED", 5, Align.RIGHT, Style.BOLD).putCell("RUN", 7, Align.RIGHT, Style.BOLD);
+    return line.putCell("WAIT", 5, Align.RIGHT, Style.BOLD)
+        .putCell("AGE", 5, Align.RIGHT, Style.BOLD)
+        .build();
   }
 
   /**
@@ -94,13 +96,13 @@ final class NodeRows {
     Screen.LineBuilder line =
         new Screen.LineBuilder(width).put(isSelected ? "> " : "  ", Style.BOLD);
     boolean isUp = "up".equals(node.text("state"));
-    line.putCell(node.text("name"), nameWidth, false, isSelected ? Style.BOLD : Style.PLAIN);
+    line.putCell(node.text("name"), nameWidth, Align.LEFT, isSelected ? Style.BOLD : Style.PLAIN);
     String mode = node.text("mode", "up");
     String state = !isUp ? node.text("state") : mode.equals("open") ? "up" : mode;
     line.putCell(
         state,
         STATE_WIDTH,
-        false,
+        Align.LEFT,
         !isUp ? Style.BAD : state.equals("up") ? Style.GOOD : Style.WARN);
     if (!isUp) {
       String unreachableSince = node.text("away");
@@ -118,14 +120,17 @@ final class NodeRows {
     if (barWidths.size() > 2) {
       Bars.drawSlots(line, node, barWidths.get(2));
     }
-    line.putCell(Units.formatHundredths(node.number("speed")), 5, true, Style.PLAIN);
+    line.putCell(Units.formatHundredths(node.number("speed")), 5, Align.RIGHT, Style.PLAIN);
     String runningText =
         node.has("running") ? node.text("running") + "/" + node.text("slots") : null;
-    line.putCell(runningText, 7, true, Style.PLAIN)
-        .putCell(node.text("waiting"), 5, true, Style.PLAIN);
+    line.putCell(runningText, 7, Align.RIGHT, Style.PLAIN)
+        .putCell(node.text("waiting"), 5, Align.RIGHT, Style.PLAIN);
     double ageSeconds = cluster.ageSeconds(node, now);
     return line.putCell(
-            Units.formatDuration(ageSeconds), 5, true, ageSeconds > 10 ? Style.WARN : Style.PLAIN)
+            Units.formatDuration(ageSeconds),
+            5,
+            Align.RIGHT,
+            ageSeconds > 10 ? Style.WARN : Style.PLAIN)
         .build();
   }
 }

@@ -172,16 +172,16 @@ record Screen(List<Line> lines) {
     }
 
     /** Appends a table cell, truncated or padded to the given width, and a separating space. */
-    LineBuilder putCell(String text, int columns, boolean isRightAligned, Style style) {
+    LineBuilder putCell(String text, int columns, Align align, Style style) {
       String printable = Table.printable(text == null || text.isEmpty() ? "-" : text);
       String displayText =
           displayWidth(printable) <= columns ? printable : truncate(printable, columns - 1) + "~";
       String padding = " ".repeat(columns - displayWidth(displayText));
-      if (isRightAligned) {
+      if (align == Align.RIGHT) {
         put(padding);
       }
       put(displayText, style);
-      return put(isRightAligned ? " " : padding + " ");
+      return put(align == Align.RIGHT ? " " : padding + " ");
     }
 
     /** Appends the spans of another builder. */

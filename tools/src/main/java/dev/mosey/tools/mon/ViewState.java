@@ -17,6 +17,11 @@ record ViewState(List<Frame> frames, ListOptions options, Prompt prompt, String 
     frames = List.copyOf(frames);
   }
 
+  /** Creates a state without a prompt or a message. */
+  private ViewState(List<Frame> frames, ListOptions options) {
+    this(frames, options, null, null);
+  }
+
   enum Page {
     NODES,
     TASKS,
@@ -60,7 +65,12 @@ record ViewState(List<Frame> frames, ListOptions options, Prompt prompt, String 
 
     /** Opens a page at its first row. */
     static Frame of(Page page) {
-      return new Frame(page, null, null, 0);
+      return of(page, null);
+    }
+
+    /** Opens the detail page of a node or task at its first row. */
+    static Frame of(Page page, String subject) {
+      return new Frame(page, subject, null, 0);
     }
 
     /** Returns the current index of the selected row, or 0 for an empty list. */
@@ -96,6 +106,10 @@ record ViewState(List<Frame> frames, ListOptions options, Prompt prompt, String 
    * @param target the migration target, {@code freeze} or {@code continue}; null for a node
    */
   record Action(String operation, String subject, String target) {
+    static Action onNode(String operation, String node) {
+      return new Action(operation, node, null);
+    }
+
     String confirmationText() {
       String action =
           switch (operation) {
@@ -114,7 +128,7 @@ record ViewState(List<Frame> frames, ListOptions options, Prompt prompt, String 
   }
 
   static ViewState initial(BarMetric metric) {
-    return new ViewState(List.of(Frame.of(Page.NODES)), ListOptions.initial(metric), null, null);
+    return new ViewState(List.of(Frame.of(Page.NODES)), ListOptions.initial(metric));
   }
 
   Frame currentFrame() {
@@ -130,19 +144,17 @@ record ViewState(List<Frame> frames, ListOptions options, Prompt prompt, String 
   ViewState push(Frame frame) {
     List<Frame> newFrames = new ArrayList<>(frames);
     newFrames.add(frame);
-    return new ViewState(newFrames, options, null, null);
+    return new ViewState(newFrames, options);
   }
 
   /** Returns to the previous page, if there is one. */
   ViewState back() {
-    return frames.size() == 1
-        ? this
-        : new ViewState(frames.subList(0, frames.size() - 1), options, null, null);
+    return frames.size() == 1 ? this : new ViewState(frames.subList(0, frames.size() - 1), options);
   }
 
   /** Replaces the navigation stack with a single page. */
   ViewState switchTo(Page page) {
-    return new ViewState(List.of(Frame.of(page)), options, null, null);
+    return new ViewState(List.of(Frame.of(page)), options);
   }
 
   /** Returns a copy with the current frame replaced. */

@@ -40,8 +40,7 @@ final class HomeSubcommands {
     List<JsonValue> results = new ArrayList<>();
     for (String node : NodeSubcommands.targetNodeNames(context)) {
       Request request =
-          Request.json("POST", "/nodes/" + node + "/isolate", null)
-              .withExtraTimeout(MIGRATION_TIMEOUT);
+          Request.post("/nodes/" + node + "/isolate").withExtraTimeout(MIGRATION_TIMEOUT);
       results.add(migrateTasksHome(context, node, context.client().execute(request).json()));
     }
     return NodeSubcommands.printResults(context, results);

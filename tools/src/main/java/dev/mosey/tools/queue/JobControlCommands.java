@@ -31,6 +31,32 @@ final class JobControlCommands {
   private static final String UNFINISHED_QUERY = "scope=cluster";
   private static final int PRIORITY_MAX = 1_000_000;
 
+  /** An operation that is posted to {@code /jobs/ID/ROUTE} for each job. */
+  private enum Action {
+    CANCEL("cancel", UNFINISHED_QUERY),
+    HOLD("hold", UNFINISHED_QUERY + "&state=waiting"),
+    RELEASE("release", UNFINISHED_QUERY + "&state=held"),
+    RUN_NOW("run", null),
+    MOVE_TO_TOP("advance", UNFINISHED_QUERY + "&state=waiting"),
+    MOVE_TO_BOTTOM("retard", UNFINISHED_QUERY + "&state=waiting"),
+    CHANGE_PRIORITY("priority", UNFINISHED_QUERY),
+    SIGNAL("signal", UNFINISHED_QUERY + "&state=running");
+
+    private final String route;
+
+    /** The {@code /jobs} query that the operand {@code all} stands for, or null to reject it. */
+    private final String allQuery;
+
+    Action(String route, String allQuery) {
+      this.route = route;
+      this.allQuery = allQuery;
+    }
+
+    boolean acceptsTaskRanges() {
+      return this == CANCEL;
+    }
+  }
+
   private JobControlCommands() {}
 
   static int cancel(CommandContext context) {
@@ -40,52 +66,27 @@ final class JobControlCommands {
           "cancel does not take a signal: '" + firstOperand + "'",
           "omit the signal, or run 'mosq signal " + firstOperand.substring(1) + " ID'");
     }
-    return applyToOperands(
-        context, context.arguments().operands(), "cancel", null, true, UNFINISHED_QUERY);
+    return applyToOperands(context, Action.CANCEL);
   }
 
   static int hold(CommandContext context) {
-    return applyToOperands(
-        context,
-        context.arguments().operands(),
-        "hold",
-        null,
-        false,
-        UNFINISHED_QUERY + "&state=waiting");
+    return applyToOperands(context, Action.HOLD);
   }
 
   static int release(CommandContext context) {
-    return applyToOperands(
-        context,
-        context.arguments().operands(),
-        "release",
-        null,
-        false,
-        UNFINISHED_QUERY + "&state=held");
+    return applyToOperands(context, Action.RELEASE);
   }
 
   static int runNow(CommandContext context) {
-    return applyToOperands(context, context.arguments().operands(), "run", null, false, null);
+    return applyToOperands(context, Action.RUN_NOW);
   }
 
   static int moveToTop(CommandContext context) {
-    return applyToOperands(
-        context,
-        context.arguments().operands(),
-        "advance",
-        null,
-        false,
-        UNFINISHED_QUERY + "&state=waiting");
+    return applyToOperands(context, Action.MOVE_TO_TOP);
   }
 
   static int moveToBottom(CommandContext context) {
-    return applyToOperands(
-        context,
-        context.arguments().operands(),
-        "retard",
-        null,
-        false,
-        UNFINISHED_QUERY + "&state=waiting");
+    return applyToOperands(context, Action.MOVE_TO_BOTTOM);
   }
 
   static int retry(CommandContext context) {
@@ -130,7 +131,7 @@ final class JobControlCommands {
     JsonValue body = new JsonValue.Members().put("priority", priority);
     List<String> operands = context.arguments().operands();
     return applyToOperands(
-        context, operands.subList(1, operands.size()), "priority", body, false, UNFINISHED_QUERY);
+        context, Action.CHANGE_PRIORITY, operands.subList(1, operands.size()), body);
   }
 
   static int signal(CommandContext context) {
@@ -138,27 +139,21 @@ final class JobControlCommands {
         new JsonValue.Members()
             .put("signal", SignalNames.parseSignal(context.arguments().operand()));
     List<String> operands = context.arguments().operands();
-    return applyToOperands(
-        context,
-        operands.subList(1, operands.size()),
-        "signal",
-        body,
-        false,
-        UNFINISHED_QUERY + "&state=running");
+    return applyToOperands(context, Action.SIGNAL, operands.subList(1, operands.size()), body);
+  }
+
+  private static int applyToOperands(CommandContext context, Action action) {
+    return applyToOperands(context, action, context.arguments().operands(), null);
   }
 
   private static int applyToOperands(
-      CommandContext context,
-      List<String> operands,
-      String action,
-      JsonValue body,
-      boolean keepTaskRanges,
-      String allQuery) {
+      CommandContext context, Action action, List<String> operands, JsonValue body) {
     if (operands.contains("all")) {
       confirm(context, "apply '" + context.arguments().command().name() + "' to all your jobs?");
     }
-    return applyToJobs(
-        context, JobIds.resolve(context, operands, keepTaskRanges, allQuery), action, body);
+    List<String> ids =
+        JobIds.resolve(context, operands, action.acceptsTaskRanges(), action.allQuery);
+    return applyToJobs(context, ids, action.route, body);
   }
 
   private static int applyToJobs(

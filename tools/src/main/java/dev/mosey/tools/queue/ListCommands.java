@@ -139,7 +139,7 @@ final class ListCommands {
     List<String> allIds = new ArrayList<>();
     List<List<String>> idsPerOperand = new ArrayList<>();
     for (String argument : context.arguments().operands()) {
-      idsPerOperand.add(JobIds.resolve(context, List.of(argument), false, "scope=cluster"));
+      idsPerOperand.add(JobIds.resolve(context, List.of(argument)));
       allIds.addAll(idsPerOperand.getLast());
     }
     JsonValue.Members page = ArrayTasks.fetchByIds(context, allIds);

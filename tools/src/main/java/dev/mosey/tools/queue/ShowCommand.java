@@ -21,8 +21,7 @@ final class ShowCommand {
   private ShowCommand() {}
 
   static int show(CommandContext context) {
-    List<String> ids =
-        JobIds.resolve(context, context.arguments().operands(), false, "scope=cluster");
+    List<String> ids = JobIds.resolve(context, context.arguments().operands());
     List<JsonValue> jobs = new ArrayList<>();
     for (String id : ids) {
       jobs.add(context.client().execute(Request.get("/jobs/" + id)).json());

@@ -77,48 +77,54 @@ final class AttachedSession {
   /** True if stdout failed for a reason other than a closed pipe. */
   private boolean isOutputLost;
 
+  // The fields below are shared with the thread that delivers signals.
   private volatile boolean hasStarted;
+
+  /** The signal that cancelled the job while it was pending, or 0. */
   private volatile int cancelSignal;
+
+  /** True once the local terminal is connected to the program's. */
   private volatile boolean usesTerminal;
+
+  /**
+   * How the program is connected to the caller.
+   *
+   * @param in the program's standard input, or null for none
+   * @param terminal the local terminal, used if the program has one too; or null
+   * @param detached true if the program keeps running after this process exits
+   * @param isReattach true when reattaching to a program that had another client
+   */
+  record Options(InputStream in, Tty terminal, boolean detached, boolean isReattach) {
+    /** Returns the options for a new program that has no terminal and ends with its client. */
+    static Options piped(InputStream in) {
+      return new Options(in, null, false, false);
+    }
+  }
 
   /**
    * Creates a session without connecting.
    *
    * @param client a client for the exclusive use of this session
    * @param id the task id
-   * @param in the program's standard input, or null for none
    * @param caller receives the output and supplies the signals
-   * @param detached true if the program keeps running after this process exits
-   * @param isReattach true when reattaching to a program that had another client
-   * @param terminal the local terminal, used if the program has one too; or null
    * @param nanoTime the clock for the reconnect timeout
    */
-  AttachedSession(
-      Client client,
-      String id,
-      InputStream in,
-      Caller caller,
-      boolean detached,
-      boolean isReattach,
-      Tty terminal,
-      LongSupplier nanoTime) {
-    this.terminal = terminal;
+  AttachedSession(Client client, String id, Caller caller, Options options, LongSupplier nanoTime) {
+    this.terminal = options.terminal();
     this.nanoTime = nanoTime;
     this.lastFrameNanos = nanoTime.getAsLong();
     this.client = client;
     this.id = id;
-    this.in = in;
+    this.in = options.in();
     this.caller = caller;
-    this.detached = detached;
-    this.isReattach = isReattach;
+    this.detached = options.detached();
+    this.isReattach = options.isReattach();
     this.stdoutOffset = isReattach ? -1 : 0;
     this.stderrOffset = isReattach ? -1 : 0;
     this.stopCount = isReattach ? -1 : 0;
     this.inputSender =
         new InputSender(
-            () ->
-                client.openRequestStream(
-                    Request.json("POST", "/jobs/" + id + "/input", "").streamed()),
+            () -> client.openRequestStream(Request.post("/jobs/" + id + "/input").streamed()),
             detached);
   }
 
@@ -422,7 +428,7 @@ final class AttachedSession {
         && Signals.isTerminating(signalNumber)
         && controlClient.execute(Request.get("/jobs/" + id)).json().text("host") == null) {
       cancelSignal = signalNumber;
-      controlClient.execute(Request.json("POST", "/jobs/" + id + "/cancel", null));
+      controlClient.execute(Request.post("/jobs/" + id + "/cancel"));
       return;
     }
     switch (signalNumber) {

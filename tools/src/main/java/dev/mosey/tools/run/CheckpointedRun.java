@@ -167,7 +167,7 @@ final class CheckpointedRun {
   }
 
   private Failure cancel(String id, int signal) {
-    context.client().execute(Request.json("POST", "/jobs/" + id + "/cancel", null));
+    context.client().execute(Request.post("/jobs/" + id + "/cancel"));
     return new Failure(SIGNAL_STATUS_BASE + signal, "interrupted", id + " was cancelled", null);
   }
 

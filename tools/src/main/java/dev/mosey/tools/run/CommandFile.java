@@ -110,11 +110,8 @@ final class CommandFile {
           new AttachedSession(
               client,
               id,
-              InputStream.nullInputStream(),
               context.caller(),
-              false,
-              false,
-              null,
+              AttachedSession.Options.piped(InputStream.nullInputStream()),
               System::nanoTime);
       sessions.add(session);
       try {

@@ -222,17 +222,12 @@ public final class Mosrun {
                 context,
                 context.client(),
                 new RunRequest(context, queued).buildCheckedBody(context.arguments().operands()));
+    AttachedSession.Options options =
+        new AttachedSession.Options(
+            input(context), terminal(context), context.arguments().has(DETACH), isReattach);
     AttachedSession session =
-        new AttachedSession(
-            context.client(),
-            id,
-            input(context),
-            context.caller(),
-            context.arguments().has(DETACH),
-            isReattach,
-            terminal(context),
-            System::nanoTime);
-    if (context.arguments().has(DETACH)) {
+        new AttachedSession(context.client(), id, context.caller(), options, System::nanoTime);
+    if (options.detached()) {
       context.printNote(id);
       context.caller().err().flush();
     }

@@ -39,6 +39,18 @@ final class FrontConnection {
   private static final int DIMENSION_MAX = 0xfff;
   private static final int SIGNAL_MASK = 0x7f;
 
+  // The types of the frames that the front end receives.
+  private static final char FRAME_ACCEPTED = 'a';
+  private static final char FRAME_FALL_BACK = 'f';
+  private static final char FRAME_STDOUT = 'o';
+  private static final char FRAME_STDERR = 'e';
+  private static final char FRAME_READ_STDIN = 'r';
+  private static final char FRAME_EXIT = 'x';
+  private static final char FRAME_RAW_MODE = 'l';
+  private static final char FRAME_RESTORE_TERMINAL = 'g';
+  private static final char FRAME_SUSPEND = 'z';
+  private static final char FRAME_STOP = 's';
+
   /** Bounds the memory used for stream buffers. Further attached commands start their own JVM. */
   private static final int ATTACHED_MAX = 64;
 
@@ -51,6 +63,8 @@ final class FrontConnection {
   private final FrontSignals signals = new FrontSignals();
   private final FrontTerminal tty = new FrontTerminal();
   private final Thread worker = Thread.currentThread();
+
+  /** Set before the exit status is sent, so that the disconnect that follows interrupts nothing. */
   private volatile boolean isFinished;
 
   /**
@@ -78,7 +92,7 @@ final class FrontConnection {
     boolean hasValidMagic = request.readString().equals("MOSEY2");
     String tool = request.readString();
     if (!hasValidMagic || !request.readString().equals(namespaceId)) {
-      send('f', new byte[0], 0, 0);
+      send(FRAME_FALL_BACK);
       return;
     }
     Path physicalDirectory = Path.of(request.readString());
@@ -92,17 +106,17 @@ final class FrontConnection {
     Map<String, String> environment = CallerEnvironment.of(request.readByteStrings());
     if (RawArguments.mayBeGarbled(arguments)) {
       // The launcher's JVM can read the raw arguments and reject invalid UTF-8.
-      send('f', new byte[0], 0, 0);
+      send(FRAME_FALL_BACK);
       return;
     }
     boolean isAttached = Mosrun.NAMES.contains(tool);
     if (isAttached && ATTACHED_COUNT.incrementAndGet() > ATTACHED_MAX) {
       ATTACHED_COUNT.decrementAndGet();
-      send('f', new byte[0], 0, 0);
+      send(FRAME_FALL_BACK);
       return;
     }
     try {
-      send('a', new byte[0], 0, 0);
+      send(FRAME_ACCEPTED);
       Thread.ofVirtual().start(this::receiveLoop);
       Path directory =
           CallerEnvironment.logicalDirectory(signals.pid, physicalDirectory, environment);
@@ -126,8 +140,8 @@ final class FrontConnection {
             environment,
             directory,
             new FrontStdin(),
-            frameStream('o'),
-            frameStream('e'),
+            frameStream(FRAME_STDOUT),
+            frameStream(FRAME_STDERR),
             terminal,
             signals);
     int status = Main.run(tool, arguments, caller);
@@ -137,7 +151,7 @@ final class FrontConnection {
 
   private void exit(int status) throws IOException {
     isFinished = true;
-    send('x', new byte[] {(byte) status}, 0, 1);
+    send(FRAME_EXIT, new byte[] {(byte) status}, 0, 1);
   }
 
   private static Caller.Terminal parseTerminal(String[] terminalFields) {
@@ -173,6 +187,10 @@ final class FrontConnection {
     }
   }
 
+  private void send(char type) throws IOException {
+    send(type, new byte[0], 0, 0);
+  }
+
   private synchronized void send(char type, byte[] bytes, int offset, int count)
       throws IOException {
     out.writeByte(type);
@@ -196,7 +214,7 @@ final class FrontConnection {
             }
           }
         };
-    boolean autoFlush = type == 'e';
+    boolean autoFlush = type == FRAME_STDERR;
     return new PrintStream(
         new BufferedOutputStream(frames, PAYLOAD_BYTES_MAX), autoFlush, StandardCharsets.UTF_8);
   }
@@ -216,7 +234,7 @@ final class FrontConnection {
     @Override
     public int read(byte[] bytes, int offset, int count) throws IOException {
       if (position == chunk.length && !isAtEof) {
-        send('r', new byte[0], 0, 0);
+        send(FRAME_READ_STDIN);
         try {
           chunk = stdinChunks.take();
         } catch (InterruptedException e) {
@@ -239,7 +257,7 @@ final class FrontConnection {
   /** Sends a frame without payload, ignoring a disconnected front end. */
   private void sendControl(char type) {
     try {
-      send(type, new byte[0], 0, 0);
+      send(type);
     } catch (IOException e) {
       // The receiving thread handles the disconnect.
     }
@@ -262,17 +280,17 @@ final class FrontConnection {
 
     @Override
     public void enterRawMode() {
-      sendControl('l');
+      sendControl(FRAME_RAW_MODE);
     }
 
     @Override
     public void restore() {
-      sendControl('g');
+      sendControl(FRAME_RESTORE_TERMINAL);
     }
 
     @Override
     public void suspend() {
-      sendControl('z');
+      sendControl(FRAME_SUSPEND);
     }
   }
 
@@ -308,7 +326,7 @@ final class FrontConnection {
 
     @Override
     public void stop() {
-      sendControl('s');
+      sendControl(FRAME_STOP);
     }
 
     @Override

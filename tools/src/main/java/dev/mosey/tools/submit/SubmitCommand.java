@@ -421,7 +421,7 @@ public final class SubmitCommand {
 
   private List<String> jobIds(Option option) {
     List<String> operands = commaSeparated(option);
-    return operands.isEmpty() ? null : JobIds.resolve(context, operands, false, null);
+    return operands.isEmpty() ? null : JobIds.resolveExplicit(context, operands);
   }
 
   private List<String> commaSeparated(Option option) {

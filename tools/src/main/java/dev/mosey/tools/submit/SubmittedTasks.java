@@ -40,18 +40,32 @@ record SubmittedTasks(
     }
     if (arguments.has(EACH_LINE)) {
       ListFile list = ListFile.of(context, new EntryList(context, arguments.text(EACH_LINE)));
-      return new SubmittedTasks(
-          arguments.operands(), arrayForLines(arguments, list.size()), null, list, null, null);
+      return sharedCommand(arguments.operands(), arrayForLines(arguments, list.size()))
+          .withList(list);
     }
-    ArraySpec array = arguments.has(ARRAY) ? parseArray(arguments.text(ARRAY)) : null;
-    String text = array == null ? null : array.toString();
-    return new SubmittedTasks(
-        arguments.operands(),
-        text,
-        array == null ? null : indices(context, array),
-        null,
-        null,
-        null);
+    if (arguments.has(ARRAY)) {
+      ArraySpec array = parseArray(arguments.text(ARRAY));
+      return sharedCommand(arguments.operands(), array.toString())
+          .withEntries(indices(context, array));
+    }
+    return sharedCommand(arguments.operands(), null);
+  }
+
+  private static SubmittedTasks sharedCommand(List<String> command, String array) {
+    return new SubmittedTasks(command, array, null, null, null, null);
+  }
+
+  private static SubmittedTasks perTaskCommands(
+      List<String> template, List<List<String>> commands, String array) {
+    return new SubmittedTasks(null, array, null, null, template, commands);
+  }
+
+  private SubmittedTasks withEntries(List<String> newEntries) {
+    return new SubmittedTasks(command, array, newEntries, list, template, commands);
+  }
+
+  private SubmittedTasks withList(ListFile newList) {
+    return new SubmittedTasks(command, array, entries, newList, template, commands);
   }
 
   /** True if {@code --each} reads its values from standard input. */
@@ -188,7 +202,7 @@ record SubmittedTasks(
         }
         commands.add(taskCommand);
       }
-      return new SubmittedTasks(null, arrayRange(commands.size()), null, null, template, commands);
+      return perTaskCommands(template, commands, arrayRange(commands.size()));
     }
 
     private String arrayRange(int taskCount) {

@@ -115,8 +115,7 @@ class MonitorKeysTest {
     assertThat(MonitorKeys.press(view, "home", cluster, 12).view().currentFrame().index()).isZero();
     assertThat(MonitorKeys.press(view, "end", cluster, 22).view().currentFrame().index())
         .isEqualTo(1);
-    ViewState taskView =
-        view.switchTo(Page.TASKS).push(new ViewState.Frame(Page.TASK, "alpha.1", null, 0));
+    ViewState taskView = view.switchTo(Page.TASKS).push(ViewState.Frame.of(Page.TASK, "alpha.1"));
     assertThat(MonitorKeys.press(taskView, "end", cluster, 12).view().currentFrame().index())
         .isEqualTo(5);
     assertThat(MonitorKeys.press(taskView, "end", cluster, 24).view().currentFrame().index())

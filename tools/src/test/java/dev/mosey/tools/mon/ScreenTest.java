@@ -71,9 +71,9 @@ class ScreenTest {
     assertMatchesGolden("queue-80x12", draw(cluster, INITIAL_VIEW.switchTo(Page.QUEUE), 80, 12));
     assertMatchesGolden(
         "moves-80x12", draw(cluster, INITIAL_VIEW.switchTo(Page.MIGRATIONS), 80, 12));
-    ViewState nodeView = INITIAL_VIEW.push(new Frame(Page.NODE, "beta", null, 0));
+    ViewState nodeView = INITIAL_VIEW.push(Frame.of(Page.NODE, "beta"));
     assertMatchesGolden("node-80x24", draw(cluster, nodeView, 80, 24));
-    ViewState taskView = INITIAL_VIEW.push(new Frame(Page.TASK, "alpha.1", null, 0));
+    ViewState taskView = INITIAL_VIEW.push(Frame.of(Page.TASK, "alpha.1"));
     assertMatchesGolden("process-80x24", draw(cluster, taskView, 80, 24));
     assertMatchesGolden(
         "help-80x24", draw(cluster, INITIAL_VIEW.push(Frame.of(Page.HELP)), 80, 24));
@@ -81,10 +81,10 @@ class ScreenTest {
 
   @Test
   void detailPageReportsMissingNodeOrTask() {
-    ViewState taskView = INITIAL_VIEW.push(new Frame(Page.TASK, "alpha.99", null, 0));
+    ViewState taskView = INITIAL_VIEW.push(Frame.of(Page.TASK, "alpha.99"));
     assertThat(draw(MonSamples.threeNodes(), taskView, 80, 24).text())
         .contains("alpha.99 is no longer listed; run 'mosq show alpha.99'");
-    ViewState nodeView = INITIAL_VIEW.push(new Frame(Page.NODE, "delta", null, 0));
+    ViewState nodeView = INITIAL_VIEW.push(Frame.of(Page.NODE, "delta"));
     assertThat(draw(MonSamples.threeNodes(), nodeView, 80, 24).text())
         .contains("delta is no longer in the cluster");
   }
@@ -140,7 +140,7 @@ class ScreenTest {
         List.of(MonSamples.threeNodes(), MonSamples.fleet(500), ClusterSnapshot.UNKNOWN)) {
       for (Page page : Page.values()) {
         String subject = page == Page.NODE ? "alpha" : "alpha.1";
-        ViewState view = INITIAL_VIEW.push(new Frame(page, subject, null, 0));
+        ViewState view = INITIAL_VIEW.push(Frame.of(page, subject));
         Screen screen = draw(cluster, view, width, height);
         assertThat(screen.lines()).as("%s", page).hasSize(height);
         assertThat(screen.text().lines())
@@ -197,7 +197,7 @@ class ScreenTest {
 
   @Test
   void keepsSelectedTaskVisibleOnSmallScreen() {
-    ViewState firstSelected = INITIAL_VIEW.push(new Frame(Page.NODE, "beta", null, 0));
+    ViewState firstSelected = INITIAL_VIEW.push(Frame.of(Page.NODE, "beta"));
     assertThat(draw(MonSamples.threeNodes(), firstSelected, 80, 10).text())
         .contains("load + frozen");
     ViewState secondSelected = INITIAL_VIEW.push(new Frame(Page.NODE, "beta", "alpha.3.7", 1));
@@ -310,9 +310,7 @@ class ScreenTest {
     assertThat(draw(cluster, INITIAL_VIEW.switchTo(Page.MIGRATIONS.next()), 80, 12).text())
         .containsPattern(
             "ENDED +STATE +AGO +HOST +RAN +TIME +COMMAND\\s+> alpha.9 +failed .* beta ");
-    assertThat(
-            draw(cluster, INITIAL_VIEW.push(new Frame(Page.TASK, "alpha.9", null, 0)), 80, 24)
-                .text())
+    assertThat(draw(cluster, INITIAL_VIEW.push(Frame.of(Page.TASK, "alpha.9")), 80, 24).text())
         .contains("failed", "ran for");
   }
 }

@@ -139,7 +139,8 @@ class AttachedSessionTest {
       alpha.streamOn(
           ATTACH_REQUEST + "0&stderr=0", frames(frame(AttachFrame.EXIT, 0, "{\"code\":7}")));
       AttachedSession session =
-          new AttachedSession(client, "alpha.1", caller.in(), caller, false, false, null, now::get);
+          new AttachedSession(
+              client, "alpha.1", caller, AttachedSession.Options.piped(caller.in()), now::get);
       assertThat(session.runUntilExit()).isEqualTo(new AttachedSession.ProgramExit(7, null, null));
     }
   }

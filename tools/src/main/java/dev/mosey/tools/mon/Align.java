@@ -1,0 +1,7 @@
+package dev.mosey.tools.mon;
+
+/** The alignment of text in a table cell. */
+enum Align {
+  LEFT,
+  RIGHT
+}

@@ -15,7 +15,7 @@ public record BenchResult(
     String bench, String name, double value, String unit, String aim, int samples) {
   /** Creates a result that has no target and is reported only for comparison. */
   BenchResult(String bench, String name, double value, String unit, int samples) {
-    this(bench, name, value, unit, null, samples);
+    this(bench, name, value, unit, /* aim= */ null, samples);
   }
 
   /** Returns a result without a value, for a skipped measurement. The name gives the reason. */

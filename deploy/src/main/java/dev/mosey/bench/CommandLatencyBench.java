@@ -104,19 +104,25 @@ final class CommandLatencyBench {
     commands.put("mosrun true", new TimedCommand(cluster.shell.builder("mosrun", "true"), "< 80"));
     commands.put(
         "mosrun -r beta true",
-        new TimedCommand(cluster.shell.builder("mosrun", "-r", "beta", "true"), null));
-    commands.put("baseline: true", new TimedCommand(new ProcessBuilder("true"), null));
+        new TimedCommand(
+            cluster.shell.builder("mosrun", "-r", "beta", "true"), /* target= */ null));
+    commands.put(
+        "baseline: true", new TimedCommand(new ProcessBuilder("true"), /* target= */ null));
     if (slurm.isPresent()) {
-      commands.put("baseline: squeue", new TimedCommand(slurm.get().clientCommand("squeue"), null));
       commands.put(
-          "baseline: srun true", new TimedCommand(slurm.get().clientCommand("srun", "true"), null));
+          "baseline: squeue",
+          new TimedCommand(slurm.get().clientCommand("squeue"), /* target= */ null));
+      commands.put(
+          "baseline: srun true",
+          new TimedCommand(slurm.get().clientCommand("srun", "true"), /* target= */ null));
     } else if (SlurmCluster.unavailableReason() != null) {
       results.add(
           BenchResult.absent(NAME, "baseline: Slurm (" + SlurmCluster.unavailableReason() + ")"));
     }
     if (Files.isExecutable(Path.of("/usr/bin/tsp"))) {
       commands.put(
-          "baseline: tsp -l", new TimedCommand(new ProcessBuilder("/usr/bin/tsp", "-l"), null));
+          "baseline: tsp -l",
+          new TimedCommand(new ProcessBuilder("/usr/bin/tsp", "-l"), /* target= */ null));
     } else {
       results.add(BenchResult.absent(NAME, "baseline: tsp (it is not installed)"));
     }

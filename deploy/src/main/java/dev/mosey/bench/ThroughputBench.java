@@ -40,7 +40,7 @@ final class ThroughputBench {
       String name, Runner runner, int count, String rateTarget, String cpuTarget) {
     /** Creates a variant without targets. */
     Variant(String name, Runner runner, int count) {
-      this(name, runner, count, null, null);
+      this(name, runner, count, /* rateTarget= */ null, /* cpuTarget= */ null);
     }
   }
 

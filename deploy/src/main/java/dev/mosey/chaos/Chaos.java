@@ -346,8 +346,8 @@ public final class Chaos {
         faultInjector.faultCounts());
     System.out.println("migrations with saved state: " + checkResult.migrationCount());
     System.out.println("halted right before " + String.join(", ", faultInjector.haltedSteps()));
-    printRecoveries("home up throughout", checkResult, true);
-    printRecoveries("home temporarily down", checkResult, false);
+    printRecoveries("home up throughout", checkResult, /* wasHomeUp= */ true);
+    printRecoveries("home temporarily down", checkResult, /* wasHomeUp= */ false);
     printSlowRecoveries(checkResult);
     for (HistoryChecker.Guarantee guarantee : HistoryChecker.Guarantee.values()) {
       long count =
@@ -434,7 +434,7 @@ public final class Chaos {
     loadGenerator.close();
     for (ChaosNode node : nodes) {
       if (node.isAlive()) {
-        PosixSignals.send("CONT", node.processes(true));
+        PosixSignals.send("CONT", node.processes(/* includeKeeper= */ true));
         node.kill();
       }
     }

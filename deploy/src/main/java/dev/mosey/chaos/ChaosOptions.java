@@ -117,7 +117,7 @@ record ChaosOptions(
         leaseSeconds,
         unfinishedJobsMax,
         usesPostgres,
-        false,
+        /* verifiesChecker= */ false,
         mechanism);
   }
 
@@ -134,6 +134,6 @@ record ChaosOptions(
     }
     throw Failure.usage(
         option.name() + " takes a number from " + min + " to " + max + ", not '" + text + "'",
-        null);
+        /* hint= */ null);
   }
 }

@@ -57,12 +57,12 @@ final class FailoverClient {
   }
 
   Optional<Response> get(ChaosNode node, String path) {
-    return sendJson(node, "GET", path, null, null);
+    return sendJson(node, "GET", path, /* body= */ null, /* idempotencyKey= */ null);
   }
 
   /** Posts a JSON body, or no body if it is null. */
   Optional<Response> post(ChaosNode node, String path, Object body) {
-    return sendJson(node, "POST", path, body, null);
+    return sendJson(node, "POST", path, body, /* idempotencyKey= */ null);
   }
 
   /** Posts a request with a key by which the node recognizes a repetition. */
@@ -83,7 +83,8 @@ final class FailoverClient {
   Optional<Response> put(ChaosNode node, String path, Path file) {
     try {
       HttpRequest.BodyPublisher publisher = HttpRequest.BodyPublishers.ofFile(file);
-      return send(node, "PUT", path, publisher, "application/octet-stream", null);
+      return send(
+          node, "PUT", path, publisher, "application/octet-stream", /* idempotencyKey= */ null);
     } catch (IOException e) {
       throw new DemoFailure(file + " cannot be read");
     }

@@ -125,9 +125,9 @@ final class FaultInjector {
       case Fault.KillDaemon kill ->
           killAndRestart(nodes.get(kill.node()), kill.downMillis(), () -> {});
       case Fault.FreezeDaemon freeze ->
-          freeze(nodes.get(freeze.node()).processes(false), freeze.millis());
+          freeze(nodes.get(freeze.node()).processes(/* includeKeeper= */ false), freeze.millis());
       case Fault.FreezeDaemonAndKeeper freeze ->
-          freeze(nodes.get(freeze.node()).processes(true), freeze.millis());
+          freeze(nodes.get(freeze.node()).processes(/* includeKeeper= */ true), freeze.millis());
       case Fault.FreezeKeeper freeze -> freeze(nodes.get(freeze.node()).keepers(), freeze.millis());
       case Fault.KillKeeper kill ->
           nodes.get(kill.node()).keepers().forEach(ProcessHandle::destroyForcibly);
@@ -146,7 +146,8 @@ final class FaultInjector {
       }
       // A daemon that is still starting may not respond, which is not an error.
       case Fault.Replace replace ->
-          client.post(nodes.get(replace.node()), "nodes/" + replace.node() + "/restart", null);
+          client.post(
+              nodes.get(replace.node()), "nodes/" + replace.node() + "/restart", /* body= */ null);
       case Fault.HaltAt halt -> halt(nodes.get(halt.node()), halt);
       case Fault.TornJournal tornJournal -> {
         ChaosNode node = nodes.get(tornJournal.node());

@@ -81,18 +81,18 @@ final class FaultPlan {
     TORN_JOURNAL,
     FLIPPED_JOURNAL,
     FLIPPED_IMAGE,
-    FULL_DISK(Requirement.DISKS, false),
-    STALLED_DISK(Requirement.DISKS, false),
-    CUT(Requirement.NETWORKS, true),
-    CUT_ONE_WAY(Requirement.NETWORKS, true),
-    CRASH_DATABASE(Requirement.DATABASE, true),
-    POWER_CUT(Requirement.NOTHING, true);
+    FULL_DISK(Requirement.DISKS, /* isClusterWide= */ false),
+    STALLED_DISK(Requirement.DISKS, /* isClusterWide= */ false),
+    CUT(Requirement.NETWORKS, /* isClusterWide= */ true),
+    CUT_ONE_WAY(Requirement.NETWORKS, /* isClusterWide= */ true),
+    CRASH_DATABASE(Requirement.DATABASE, /* isClusterWide= */ true),
+    POWER_CUT(Requirement.NOTHING, /* isClusterWide= */ true);
 
     private final Requirement requirement;
     private final boolean isClusterWide;
 
     Kind() {
-      this(Requirement.NOTHING, false);
+      this(Requirement.NOTHING, /* isClusterWide= */ false);
     }
 
     Kind(Requirement requirement, boolean isClusterWide) {
@@ -199,8 +199,8 @@ final class FaultPlan {
       case FLIPPED_IMAGE -> new Fault.ImageBitFlip(node, random.nextDouble());
       case FULL_DISK -> new Fault.FullDisk(node, millis);
       case STALLED_DISK -> new Fault.StalledDisk(node, millis);
-      case CUT -> new Fault.Partition(randomSubset(), false, 2 * millis);
-      case CUT_ONE_WAY -> new Fault.Partition(randomSubset(), true, 2 * millis);
+      case CUT -> new Fault.Partition(randomSubset(), /* oneWay= */ false, 2 * millis);
+      case CUT_ONE_WAY -> new Fault.Partition(randomSubset(), /* oneWay= */ true, 2 * millis);
       case CRASH_DATABASE -> new Fault.CrashDatabase(millis);
       case POWER_CUT -> new Fault.PowerCut(shuffledNodes(), millis / 2);
     };

@@ -460,7 +460,8 @@ final class LoadGenerator implements Runnable {
     for (int requestCount = 1; !isClosing; requestCount++) {
       submittedTasks.put(id, task.withCancellation(Double.NaN, requestCount));
       Optional<FailoverClient.Response> response =
-          client.post(client.randomNode(), "jobs/" + id + "/cancel", null, "cancel-" + id);
+          client.post(
+              client.randomNode(), "jobs/" + id + "/cancel", /* body= */ null, "cancel-" + id);
       if (response.isPresent()) {
         boolean isAccepted =
             response.get().status() == 200

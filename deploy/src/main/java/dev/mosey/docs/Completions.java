@@ -270,7 +270,7 @@ final class Completions {
           (isVariadic ? "*:" : position++ + (operand.least() == 0 ? "::" : ":"))
               + escapeZsh(operand.label())
               + ":"
-              + zshValues(operand.values(), false));
+              + zshValues(operand.values(), /* isList= */ false));
     }
     return specs;
   }
@@ -373,7 +373,7 @@ final class Completions {
     }
     int position = subcommandDepth;
     for (Operand operand : command.operands()) {
-      String values = fishValues(operand.values(), false);
+      String values = fishValues(operand.values(), /* isList= */ false);
       if (!values.isEmpty()) {
         script
             .append(prefix)

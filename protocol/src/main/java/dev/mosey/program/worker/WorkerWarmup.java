@@ -36,7 +36,7 @@ final class WorkerWarmup {
 
   static void run() throws IOException {
     ObjectMapper mapper = Stepper.createMapper();
-    Part part = new Part(new byte[] {1}, true);
+    Part part = new Part(new byte[] {1}, /* flag= */ true);
     Sample sample =
         new Sample(1, new int[] {1}, new double[] {1}, "a", Map.of("a", 1L), List.of(part));
     mapper.readValue(new ByteArrayInputStream(mapper.writeValueAsBytes(sample)), Sample.class);
@@ -46,7 +46,20 @@ final class WorkerWarmup {
   /** Exercises the code that runs between the run request and the first step. */
   private static void warmUpStartPath() throws IOException {
     Task task =
-        new Task("a.1", -1, null, "a", 1, Resources.NONE, "", "", List.of(), null, "", 0, 1);
+        new Task(
+            "a.1",
+            -1,
+            /* entry= */ null,
+            "a",
+            1,
+            Resources.NONE,
+            "",
+            "",
+            List.of(),
+            /* state= */ null,
+            "",
+            0,
+            1);
     byte[] frame = new ToWorker.Run(task).bytes();
     ToWorker.read(new DataInputStream(new BufferedInputStream(new ByteArrayInputStream(frame))));
     new FromWorker.Started().frame();

@@ -90,28 +90,42 @@ public record EventView(
         exit,
         reason,
         pauseSeconds,
-        null);
+        /* cause= */ null);
   }
 
   /** Creates the event that reports the loss of earlier events. */
   public static EventView reread(Instant time, String node, String reason) {
-    return withoutJob(REREAD, time, node, null, reason);
+    return withoutJob(REREAD, time, node, /* to= */ null, reason);
   }
 
   /** Creates an event for a node that became reachable or unreachable. */
   public static EventView node(String event, Instant time, String self, String node) {
-    return withoutJob(event, time, self, node, null);
+    return withoutJob(event, time, self, node, /* reason= */ null);
   }
 
   /** Creates an event for a change of the tunes. {@code changes} lists the old and new values. */
   public static EventView tuned(Instant time, String self, String changes) {
-    return withoutJob("tunes-changed", time, self, null, changes);
+    return withoutJob("tunes-changed", time, self, /* to= */ null, changes);
   }
 
   private static EventView withoutJob(
       String event, Instant time, String node, String to, String reason) {
     return new EventView(
-        event, time, node, null, null, null, null, null, null, null, to, null, null, reason, null);
+        event,
+        time,
+        node,
+        /* job= */ null,
+        /* tasks= */ null,
+        /* count= */ null,
+        /* name= */ null,
+        /* user= */ null,
+        /* state= */ null,
+        /* from= */ null,
+        to,
+        /* incarnation= */ null,
+        /* exit= */ null,
+        reason,
+        /* pauseSeconds= */ null);
   }
 
   /** Creates an event from a move ledger entry. */
@@ -121,15 +135,15 @@ public record EventView(
         time,
         self,
         move.id(),
-        null,
-        null,
-        null,
-        null,
+        /* tasks= */ null,
+        /* count= */ null,
+        /* name= */ null,
+        /* user= */ null,
         move.outcome(),
         move.from(),
         move.to(),
-        null,
-        null,
+        /* incarnation= */ null,
+        /* exit= */ null,
         move.reason(),
         move.pauseSeconds());
   }

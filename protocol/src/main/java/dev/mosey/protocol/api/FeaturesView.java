@@ -102,7 +102,7 @@ public record FeaturesView(List<OfNode> items, OfCluster cluster, List<String> i
           liveCure,
           memory,
           memoryWhy,
-          null);
+          /* files= */ null);
     }
 
     /** Returns a copy with another value of {@code files}. */

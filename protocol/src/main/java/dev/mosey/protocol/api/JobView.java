@@ -221,8 +221,8 @@ public record JobView(
         timeLimitSeconds,
         partition,
         attempts,
-        null,
-        null);
+        /* exports= */ null,
+        /* cause= */ null);
   }
 
   /**
@@ -270,12 +270,19 @@ public record JobView(
         String reason,
         Instant resumedFrom,
         Boolean restarted) {
-      this(host, incarnation, started, ended, reason, resumedFrom, restarted, null);
+      this(host, incarnation, started, ended, reason, resumedFrom, restarted, /* cause= */ null);
     }
 
     /** Creates an attempt whose successor has not started. */
     public Attempt(String host, int incarnation, Instant started, Instant ended, String reason) {
-      this(host, incarnation, started, ended, reason, null, null);
+      this(
+          host,
+          incarnation,
+          started,
+          ended,
+          reason,
+          /* resumedFrom= */ null,
+          /* restarted= */ null);
     }
   }
 
@@ -306,7 +313,7 @@ public record JobView(
         job,
         task,
         name,
-        null,
+        /* kind= */ null,
         name == null ? command : null,
         state,
         reason,
@@ -316,38 +323,38 @@ public record JobView(
         home,
         host,
         incarnation,
-        null,
+        /* leaseSeconds= */ null,
         submitted,
         started,
         ended,
         exit,
-        null,
+        /* restarts= */ null,
         cpuSeconds,
         rssBytes,
         move,
-        null,
+        /* moves= */ null,
         array,
         tasks,
         progress,
-        null,
+        /* cwd= */ null,
         className,
         note,
         frozen,
-        null,
-        null,
+        /* checkpoint= */ null,
+        /* where= */ null,
         cantMove,
-        null,
-        null,
-        null,
-        null,
+        /* files= */ null,
+        /* notice= */ null,
+        /* recoverySeconds= */ null,
+        /* after= */ null,
         starts,
-        null,
+        /* out= */ null,
         quietSeconds,
-        null,
-        null,
-        null,
-        null,
-        null,
+        /* expectedMemoryMb= */ null,
+        /* timeLimitSeconds= */ null,
+        /* partition= */ null,
+        /* attempts= */ null,
+        /* exports= */ null,
         cause);
   }
 

@@ -25,6 +25,6 @@ public record MigrateResult(
   /** Creates the result of a migration between two nodes, without an image size. */
   public MigrateResult(
       String id, String from, String to, boolean moved, Double pauseSeconds, String message) {
-    this(id, from, to, moved, pauseSeconds, message, null);
+    this(id, from, to, moved, pauseSeconds, message, /* bytes= */ null);
   }
 }

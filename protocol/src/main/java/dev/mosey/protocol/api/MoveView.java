@@ -42,14 +42,14 @@ public record MoveView(
    */
   public static MoveView tuned(String node, Instant time, String changes, long version) {
     return new MoveView(
-        null,
+        /* id= */ null,
         node,
-        null,
+        /* to= */ null,
         time,
-        null,
+        /* pauseSeconds= */ null,
         TUNED,
-        null,
-        null,
+        /* predictedGainSeconds= */ null,
+        /* realisedGainSeconds= */ null,
         changes,
         java.util.Map.of("version", (double) version));
   }

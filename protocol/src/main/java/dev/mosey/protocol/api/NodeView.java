@@ -147,7 +147,7 @@ public record NodeView(
         labels,
         resources,
         closed,
-        null);
+        /* caution= */ null);
   }
 
   /**

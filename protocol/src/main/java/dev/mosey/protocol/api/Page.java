@@ -19,6 +19,6 @@ public record Page<T>(
     @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> notes) {
   /** Returns a single page that holds the complete list. */
   public static <T> Page<T> of(List<T> items) {
-    return new Page<>(items, null, null, null);
+    return new Page<>(items, /* next= */ null, /* incomplete= */ null, /* notes= */ null);
   }
 }

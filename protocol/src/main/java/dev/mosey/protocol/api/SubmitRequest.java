@@ -212,11 +212,11 @@ public record SubmitRequest(
         slurm,
         retryMemory,
         collect,
-        null,
-        null,
-        null,
-        null,
-        null);
+        /* files= */ null,
+        /* cwdId= */ null,
+        /* cwdMarker= */ null,
+        /* usesDirectory= */ null,
+        /* exports= */ null);
   }
 
   /**

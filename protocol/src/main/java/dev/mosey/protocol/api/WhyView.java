@@ -45,7 +45,18 @@ public record WhyView(
       Double recoverySeconds,
       Map<String, Double> figures,
       Stays stays) {
-    this(id, state, summary, reason, nodes, moves, recoverySeconds, figures, stays, null, null);
+    this(
+        id,
+        state,
+        summary,
+        reason,
+        nodes,
+        moves,
+        recoverySeconds,
+        figures,
+        stays,
+        /* homes= */ null,
+        /* incomplete= */ null);
   }
 
   /**
@@ -90,12 +101,12 @@ public record WhyView(
 
     /** Creates an entry without a code. */
     public Candidate(String node, boolean could, String why, boolean lasting, String keptFor) {
-      this(node, could, why, lasting, keptFor, null);
+      this(node, could, why, lasting, keptFor, /* cause= */ null);
     }
 
     /** Creates an entry for a node without a reservation. */
     public Candidate(String node, boolean could, String why, boolean lasting) {
-      this(node, could, why, lasting, null);
+      this(node, could, why, lasting, /* keptFor= */ null);
     }
   }
 }

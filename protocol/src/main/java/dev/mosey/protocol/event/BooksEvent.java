@@ -112,12 +112,12 @@ public sealed interface BooksEvent {
       implements BooksEvent {
     /** Creates a user-requested hold of the whole job. */
     public Held(long job, long at) {
-      this(job, at, null, null, null);
+      this(job, at, /* tasks= */ null, /* why= */ null, /* frozen= */ null);
     }
 
     /** Creates a hold that does not freeze running tasks. */
     public Held(long job, long at, List<Run> tasks, String why) {
-      this(job, at, tasks, why, null);
+      this(job, at, tasks, why, /* frozen= */ null);
     }
   }
 
@@ -130,7 +130,7 @@ public sealed interface BooksEvent {
   record Released(long job, long at, List<Run> tasks) implements BooksEvent {
     /** Creates a release of the whole job. */
     public Released(long job, long at) {
-      this(job, at, null);
+      this(job, at, /* tasks= */ null);
     }
   }
 
@@ -227,7 +227,7 @@ public sealed interface BooksEvent {
           hostLostAt,
           notBefore,
           frozen,
-          null);
+          /* cause= */ null);
     }
 
     /** Creates the event for a task that was not frozen. */
@@ -253,7 +253,7 @@ public sealed interface BooksEvent {
           at,
           hostLostAt,
           notBefore,
-          null);
+          /* frozen= */ null);
     }
   }
 
@@ -306,7 +306,18 @@ public sealed interface BooksEvent {
         long startedAt,
         long at,
         Blob files) {
-      this(job, tasks, outcome, exit, incarnation, host, ends, startedAt, at, files, null);
+      this(
+          job,
+          tasks,
+          outcome,
+          exit,
+          incarnation,
+          host,
+          ends,
+          startedAt,
+          at,
+          files,
+          /* delivery= */ null);
     }
 
     /** Creates the event for tasks without result files. */
@@ -320,7 +331,7 @@ public sealed interface BooksEvent {
         OutputEnds ends,
         long startedAt,
         long at) {
-      this(job, tasks, outcome, exit, incarnation, host, ends, startedAt, at, null);
+      this(job, tasks, outcome, exit, incarnation, host, ends, startedAt, at, /* files= */ null);
     }
   }
 
@@ -341,7 +352,7 @@ public sealed interface BooksEvent {
   record Retried(long job, List<Run> tasks, long at, Boolean running) implements BooksEvent {
     /** Creates a retry that does not affect running tasks. */
     public Retried(long job, List<Run> tasks, long at) {
-      this(job, tasks, at, null);
+      this(job, tasks, at, /* running= */ null);
     }
   }
 

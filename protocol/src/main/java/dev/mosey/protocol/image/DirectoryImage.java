@@ -82,11 +82,11 @@ public final class DirectoryImage {
 
   private record Entry(char type, Path path, String name, int mode, long size, String target) {
     static Entry directory(Path path, String name, int mode) {
-      return new Entry('D', path, name, mode, 0, null);
+      return new Entry('D', path, name, mode, 0, /* target= */ null);
     }
 
     static Entry file(Path path, String name, int mode, long size) {
-      return new Entry('F', path, name, mode, size, null);
+      return new Entry('F', path, name, mode, size, /* target= */ null);
     }
 
     static Entry link(Path path, String name, String target) {
@@ -190,7 +190,7 @@ public final class DirectoryImage {
         String parent = name.substring(0, end);
         Entry existing = entries.get(parent);
         if (existing == null) {
-          put(Entry.directory(null, parent, PARENT_MODE));
+          put(Entry.directory(/* path= */ null, parent, PARENT_MODE));
         } else if (existing.type() != 'D') {
           throw duplicateName(parent);
         }
@@ -420,7 +420,12 @@ public final class DirectoryImage {
    * @throws IOException with the error that {@link #unpack} would report
    */
   public static void check(InputStream image, Bounds bounds) throws IOException {
-    readEntries(new DataInputStream(image), null, bounds, SkipFilter.NONE, new ArrayList<>());
+    readEntries(
+        new DataInputStream(image),
+        /* directory= */ null,
+        bounds,
+        SkipFilter.NONE,
+        new ArrayList<>());
   }
 
   /**
@@ -432,7 +437,7 @@ public final class DirectoryImage {
     Set<String> names = new HashSet<>();
     readEntries(
         new DataInputStream(image),
-        null,
+        /* directory= */ null,
         Bounds.ANY,
         (name, size) -> names.add(name),
         new ArrayList<>());

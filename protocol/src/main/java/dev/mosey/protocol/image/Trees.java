@@ -23,12 +23,12 @@ public final class Trees {
 
   /** Deletes a tree if it exists, without following symbolic links. */
   public static void delete(Path root) throws IOException {
-    delete(root, true);
+    delete(root, /* includeRoot= */ true);
   }
 
   /** Deletes the content of an existing directory, but not the directory itself. */
   public static void empty(Path directory) throws IOException {
-    delete(directory, false);
+    delete(directory, /* includeRoot= */ false);
   }
 
   private static void delete(Path root, boolean includeRoot) throws IOException {

@@ -135,13 +135,13 @@ public record ArraySpec(List<Range> ranges, int atOnce) {
 
   /** Returns the array index of the task at a zero-based position. */
   public int indexAt(int position) {
-    Range range = ranges.get(findRange(position, false));
+    Range range = ranges.get(findRange(position, /* isIndex= */ false));
     return range.first + (position - range.before) * range.step;
   }
 
   /** Returns the zero-based position of an array index, or -1 if the array has no such index. */
   public int positionOf(int index) {
-    Range range = ranges.get(findRange(index, true));
+    Range range = ranges.get(findRange(index, /* isIndex= */ true));
     int distance = index - range.first;
     return distance < 0 || index > range.last || distance % range.step != 0
         ? -1
@@ -150,7 +150,7 @@ public record ArraySpec(List<Range> ranges, int atOnce) {
 
   /** Returns the number of indices that are smaller than this number. */
   public int below(long number) {
-    Range range = ranges.get(findRange(number, true));
+    Range range = ranges.get(findRange(number, /* isIndex= */ true));
     int distance = (int) Math.min(number, range.last + 1L) - range.first;
     return range.before + Math.max(0, Math.ceilDiv(distance, range.step));
   }
@@ -162,9 +162,11 @@ public record ArraySpec(List<Range> ranges, int atOnce) {
   public List<String> indices(int from, int to) {
     List<String> texts = new ArrayList<>();
     for (int position = from; position <= to; ) {
-      Range range = ranges.get(findRange(position, false));
+      Range range = ranges.get(findRange(position, /* isIndex= */ false));
       int end = Math.min(to, range.before + range.size() - 1);
-      texts.add(new Range(indexAt(position), indexAt(end), range.step, 0).format(false));
+      texts.add(
+          new Range(indexAt(position), indexAt(end), range.step, 0)
+              .format(/* isOnlyRange= */ false));
       position = end + 1;
     }
     return texts;

@@ -33,27 +33,27 @@ public record Exit(Integer code, Integer signal, String why, Integer endedWithIt
 
   /** Creates an exit whose cause is derived from the text of an older version. */
   public Exit(Integer code, Integer signal, String why, Integer endedWithIt) {
-    this(code, signal, why, endedWithIt, null);
+    this(code, signal, why, endedWithIt, /* cause= */ null);
   }
 
   /** Creates an exit at which no child processes were killed. */
   public Exit(Integer code, Integer signal, String why) {
-    this(code, signal, why, null, null);
+    this(code, signal, why, /* endedWithIt= */ null, /* cause= */ null);
   }
 
   /** Returns the exit of a program that exited with this status. */
   public static Exit code(int code) {
-    return new Exit(code, null, null);
+    return new Exit(code, /* signal= */ null, /* why= */ null);
   }
 
   /** Returns the exit of a program that this signal killed. */
   public static Exit signal(int signal) {
-    return new Exit(null, signal, null);
+    return new Exit(/* code= */ null, signal, /* why= */ null);
   }
 
   /** Returns the exit of a task that has no exit status, because it never ran or was lost. */
   public static Exit withoutStatus(Reason reason) {
-    return new Exit(null, null, null).withReason(reason);
+    return new Exit(/* code= */ null, /* signal= */ null, /* why= */ null).withReason(reason);
   }
 
   /** Returns a copy with this text. Prefer {@link #withReason}, which also sets the cause. */

@@ -171,7 +171,7 @@ public record JobSpec(
         notice,
         slurm,
         retryMemory,
-        null);
+        /* origin= */ null);
   }
 
   /** Creates a job without Slurm settings or memory growth on retries. */
@@ -241,8 +241,8 @@ public record JobSpec(
         idleLimitMillis,
         staging,
         notice,
-        null,
-        null);
+        /* slurm= */ null,
+        /* retryMemory= */ null);
   }
 
   /** Creates a job with the defaults for all components after {@code className}. */
@@ -301,13 +301,13 @@ public record JobSpec(
         jar,
         className,
         0,
-        null,
-        null,
+        /* attached= */ null,
+        /* script= */ null,
         0,
-        null,
-        null,
-        null,
-        null);
+        /* staging= */ null,
+        /* notice= */ null,
+        /* slurm= */ null,
+        /* retryMemory= */ null);
   }
 
   /** Returns the blobs that a host must fetch before it starts a task. */
@@ -338,7 +338,14 @@ public record JobSpec(
    * array. Older hosts cannot parse index lists.
    */
   public JobSpec ofTask(List<String> taskCommand) {
-    return with(taskCommand, null, null, env, beginMillis, resources, origin);
+    return with(
+        taskCommand,
+        /* newArray= */ null,
+        /* newEntries= */ null,
+        env,
+        beginMillis,
+        resources,
+        origin);
   }
 
   /** Returns a copy with this memory request. */

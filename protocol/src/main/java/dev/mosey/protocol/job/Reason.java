@@ -28,7 +28,7 @@ public record Reason(Cause cause, String text) {
   /** Returns the reason for a text that an older version wrote without a code. */
   @JsonCreator(mode = JsonCreator.Mode.DELEGATING)
   public static Reason ofLegacyText(String text) {
-    return of(null, text);
+    return of(/* cause= */ null, text);
   }
 
   /** Returns the code of a reason, or null for null. */

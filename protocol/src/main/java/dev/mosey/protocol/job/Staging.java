@@ -23,6 +23,6 @@ public record Staging(Blob in, List<String> out, Boolean required, Boolean colle
 
   /** Creates settings under which missing result files are not an error. */
   public Staging(Blob in, List<String> out) {
-    this(in, out, null, null);
+    this(in, out, /* required= */ null, /* collected= */ null);
   }
 }

@@ -31,7 +31,7 @@ public record RunNote(
 
   /** Creates a note without a separate local URL. */
   public RunNote(String name, long pid, long startedAtMillis, String bootId, String url) {
-    this(name, pid, startedAtMillis, bootId, url, null);
+    this(name, pid, startedAtMillis, bootId, url, /* here= */ null);
   }
 
   /** Creates a note for the current process. */

@@ -15,11 +15,11 @@ import java.util.TreeMap;
  */
 public record TuneSet(long version, NodeName by, String user, Map<String, String> values) {
   /** The initial version, in which every tune has its default. */
-  public static final TuneSet DEFAULTS = new TuneSet(0, null, Map.of());
+  public static final TuneSet DEFAULTS = new TuneSet(0, /* by= */ null, Map.of());
 
   /** Creates a version whose author is unknown. */
   public TuneSet(long version, NodeName by, Map<String, String> values) {
-    this(version, by, null, values);
+    this(version, by, /* user= */ null, values);
   }
 
   /** Makes a sorted, immutable copy of the values. */

@@ -20,7 +20,7 @@ public record Option(
 
   /** Creates an option without a value, from names such as {@code "-f, --follow"}. */
   public static Option flag(String names, String help) {
-    return new Option(split(names), null, help, false, Values.ANY);
+    return new Option(split(names), /* label= */ null, help, /* repeats= */ false, Values.ANY);
   }
 
   /**
@@ -28,7 +28,7 @@ public record Option(
    * {@code "N"}.
    */
   public static Option value(String names, String label, String help) {
-    return new Option(split(names), label, help, false, Values.ANY);
+    return new Option(split(names), label, help, /* repeats= */ false, Values.ANY);
   }
 
   /**
@@ -36,12 +36,12 @@ public record Option(
    * -q7}.
    */
   public static Option maybe(String names, String label, String help) {
-    return new Option(split(names), "[" + label + "]", help, false, Values.ANY);
+    return new Option(split(names), "[" + label + "]", help, /* repeats= */ false, Values.ANY);
   }
 
   /** Returns a copy that may be given several times. */
   public Option many() {
-    return new Option(names, label, help, true, values);
+    return new Option(names, label, help, /* repeats= */ true, values);
   }
 
   /**

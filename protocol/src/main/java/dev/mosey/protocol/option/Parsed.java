@@ -63,7 +63,7 @@ public record Parsed<R>(
             + option.name()
             + ": expected an integer "
             + (max == Long.MAX_VALUE ? "of at least " + min : "from " + min + " to " + max),
-        null);
+        /* hint= */ null);
   }
 
   /**

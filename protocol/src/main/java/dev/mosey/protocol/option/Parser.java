@@ -118,7 +118,7 @@ public final class Parser<R> {
     Option option = findOption(name, argument);
     if (option.isFlag()) {
       if (equalsIndex >= 0) {
-        throw Failure.usage(name + " does not take a value", null);
+        throw Failure.usage(name + " does not take a value", /* hint= */ null);
       }
       addValue(option, "");
     } else {
@@ -150,7 +150,7 @@ public final class Parser<R> {
       return "";
     }
     if (nextIndex == arguments.size()) {
-      throw Failure.usage(option.name() + " requires a value: " + option.label(), null);
+      throw Failure.usage(option.name() + " requires a value: " + option.label(), /* hint= */ null);
     }
     return requireNonEmpty(option, arguments.get(nextIndex++));
   }
@@ -161,7 +161,7 @@ public final class Parser<R> {
    */
   private String requireNonEmpty(Option option, String value) {
     if (value.isEmpty() && !tool.isLenient()) {
-      throw Failure.usage(option.name() + " requires a value: " + option.label(), null);
+      throw Failure.usage(option.name() + " requires a value: " + option.label(), /* hint= */ null);
     }
     return value;
   }
@@ -169,7 +169,7 @@ public final class Parser<R> {
   private void addValue(Option option, String value) {
     List<String> optionValues = values.computeIfAbsent(option, key -> new ArrayList<>());
     if (!optionValues.isEmpty() && !option.repeats() && !option.isFlag() && !tool.isLenient()) {
-      throw Failure.usage(option.name() + " was given more than once", null);
+      throw Failure.usage(option.name() + " was given more than once", /* hint= */ null);
     }
     optionValues.add(value);
   }

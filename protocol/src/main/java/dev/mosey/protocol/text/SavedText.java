@@ -55,7 +55,8 @@ public final class SavedText {
     }
     int nulIndex = indexOf(text, (byte) 0, end);
     if (nulIndex < end) {
-      throw new NotText(lineAt(text, nulIndex), "not a text file: found a NUL byte", null);
+      throw new NotText(
+          lineAt(text, nulIndex), "not a text file: found a NUL byte", /* hintTemplate= */ null);
     }
     return normalizeLineEndings(text, end);
   }

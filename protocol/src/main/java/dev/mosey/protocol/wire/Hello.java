@@ -83,6 +83,6 @@ public record Hello(
         answer,
         size,
         knowsYou,
-        null);
+        /* refusalCause= */ null);
   }
 }

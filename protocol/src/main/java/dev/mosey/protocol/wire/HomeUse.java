@@ -28,6 +28,6 @@ public record HomeUse(
 
   /** Creates an entry for a home that has no job to start. */
   public HomeUse(HostId home, long seq, Map<String, Double> users, Map<String, UserLoad> loads) {
-    this(home, seq, users, loads, null);
+    this(home, seq, users, loads, /* next= */ null);
   }
 }

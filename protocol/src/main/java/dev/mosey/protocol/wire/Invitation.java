@@ -34,11 +34,11 @@ public record Invitation(
   /** Creates an offer from a host without a reservation. */
   public Invitation(
       HostId host, long seq, long placed, Resources free, int slots, int ahead, LoadReport load) {
-    this(host, seq, placed, free, slots, ahead, load, null);
+    this(host, seq, placed, free, slots, ahead, load, /* kept= */ null);
   }
 
   /** Creates an unsolicited offer, without a load report or reservation. */
   public Invitation(HostId host, long seq, long placed, Resources free, int slots, int ahead) {
-    this(host, seq, placed, free, slots, ahead, null, null);
+    this(host, seq, placed, free, slots, ahead, /* load= */ null, /* kept= */ null);
   }
 }

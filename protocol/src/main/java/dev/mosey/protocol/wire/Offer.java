@@ -40,11 +40,11 @@ public record Offer(
       long imageBytes,
       Blob base,
       boolean byBalancer) {
-    this(id, incarnation, move, spec, imageBytes, base, byBalancer, false);
+    this(id, incarnation, move, spec, imageBytes, base, byBalancer, /* forFiles= */ false);
   }
 
   /** Creates an offer for an explicitly requested migration without pre-copy. */
   public Offer(ProcessId id, int incarnation, int move, JobSpec spec, long imageBytes) {
-    this(id, incarnation, move, spec, imageBytes, null, false);
+    this(id, incarnation, move, spec, imageBytes, /* base= */ null, /* byBalancer= */ false);
   }
 }

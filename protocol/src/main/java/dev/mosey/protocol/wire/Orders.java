@@ -80,7 +80,7 @@ public record Orders(
       /** Creates a start that waits for free capacity. */
       public Start(
           ProcessId id, int incarnation, Image image, int move, long leaseMillis, String entry) {
-        this(id, incarnation, image, move, leaseMillis, entry, false);
+        this(id, incarnation, image, move, leaseMillis, entry, /* now= */ false);
       }
     }
 
@@ -110,7 +110,7 @@ public record Orders(
 
       /** Creates the order as an older home sends it, without a code. */
       public Stop(ProcessId id, int incarnation, long graceMillis, String why) {
-        this(id, incarnation, graceMillis, why, null);
+        this(id, incarnation, graceMillis, why, /* cause= */ null);
       }
 
       /** Returns the order to stop an attempt for this reason. */

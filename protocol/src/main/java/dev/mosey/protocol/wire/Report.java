@@ -54,13 +54,13 @@ public record Report(
 
   /** Creates a complete report from a session that inherited no tasks. */
   public Report(HostId host, long seq, BooksId books, List<Guest> guests) {
-    this(host, seq, books, guests, false, 0);
+    this(host, seq, books, guests, /* partial= */ false, 0);
   }
 
   /** Creates a report without a machine id. */
   public Report(
       HostId host, long seq, BooksId books, List<Guest> guests, boolean partial, long continues) {
-    this(host, seq, books, guests, partial, continues, null);
+    this(host, seq, books, guests, partial, continues, /* machine= */ null);
   }
 
   /** Returns a copy with these guests. */
@@ -105,7 +105,15 @@ public record Report(
         long rssBytes,
         String progress,
         long wroteAtMillis) {
-      this(id, incarnation, state, cpuMillis, rssBytes, progress, wroteAtMillis, null);
+      this(
+          id,
+          incarnation,
+          state,
+          cpuMillis,
+          rssBytes,
+          progress,
+          wroteAtMillis,
+          /* checkpointFailure= */ null);
     }
 
     /** Returns a copy in another state. */
@@ -134,7 +142,7 @@ public record Report(
 
     /** Creates a guest without usage measurements. */
     public static Guest of(ProcessId id, int incarnation, GuestState state) {
-      return new Guest(id, incarnation, state, 0, 0, null);
+      return new Guest(id, incarnation, state, 0, 0, /* progress= */ null);
     }
   }
 
@@ -175,12 +183,12 @@ public record Report(
         implements GuestState {
       /** Creates the state of a task that is not suspended for the host's owner. */
       public Running(long startedAtMillis, Image checkpoint, boolean frozen) {
-        this(startedAtMillis, checkpoint, frozen, null);
+        this(startedAtMillis, checkpoint, frozen, /* by= */ null);
       }
 
       /** Creates the state of a task that is not frozen. */
       public Running(long startedAtMillis, Image checkpoint) {
-        this(startedAtMillis, checkpoint, false);
+        this(startedAtMillis, checkpoint, /* frozen= */ false);
       }
     }
 
@@ -234,7 +242,7 @@ public record Report(
 
       /** Creates the state as an older host reports it, without a code. */
       public Left(Image image, OutputEnds ends, String why, boolean cutOff, FrozenBy frozen) {
-        this(image, ends, why, cutOff, frozen, null);
+        this(image, ends, why, cutOff, frozen, /* cause= */ null);
       }
 
       /** Returns the cause and its text, or null if the host gave no reason. */
@@ -244,12 +252,12 @@ public record Report(
 
       /** Creates the state of a task that was not frozen. */
       public Left(Image image, OutputEnds ends, String why, boolean cutOff) {
-        this(image, ends, why, cutOff, null);
+        this(image, ends, why, cutOff, /* frozen= */ null);
       }
 
       /** Creates the state of a task that was neither frozen nor cut off from its home. */
       public Left(Image image, OutputEnds ends, String why) {
-        this(image, ends, why, false);
+        this(image, ends, why, /* cutOff= */ false);
       }
     }
 
@@ -275,7 +283,7 @@ public record Report(
         implements GuestState {
       /** Creates the state of a task without result files. */
       public Ended(Exit exit, OutputEnds ends, long startedAtMillis, long endedAtMillis) {
-        this(exit, ends, startedAtMillis, endedAtMillis, null);
+        this(exit, ends, startedAtMillis, endedAtMillis, /* files= */ null);
       }
     }
   }

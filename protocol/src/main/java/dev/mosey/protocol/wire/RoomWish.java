@@ -22,6 +22,6 @@ public record RoomWish(
     @JsonInclude(JsonInclude.Include.NON_NULL) String user) {
   /** Creates a request without a user. */
   public RoomWish(JobId job, Resources request, int priority, long waitedMillis) {
-    this(job, request, priority, waitedMillis, null);
+    this(job, request, priority, waitedMillis, /* user= */ null);
   }
 }

@@ -163,7 +163,8 @@ public final class AddCommand {
           "no machines given", "name the machines to add, e.g. 'moskey add ann@pc1 ann@pc2'");
     }
     if (machines.size() > MACHINES_MAX) {
-      throw Failure.usage("cannot add more than " + MACHINES_MAX + " machines at once", null);
+      throw Failure.usage(
+          "cannot add more than " + MACHINES_MAX + " machines at once", /* hint= */ null);
     }
     return List.copyOf(machines);
   }
@@ -192,7 +193,8 @@ public final class AddCommand {
               : script + "main";
       return script.getBytes(StandardCharsets.UTF_8);
     } catch (IOException e) {
-      throw Failure.refused("the local Mosey installation is damaged: " + FileTrouble.why(e), null);
+      throw Failure.refused(
+          "the local Mosey installation is damaged: " + FileTrouble.why(e), /* hint= */ null);
     }
   }
 
@@ -273,13 +275,13 @@ public final class AddCommand {
 
   private SshLogin login(SshDestination destination) {
     PrintStream terminal = context.caller().terminal().err() ? context.caller().err() : null;
-    SshLogin batchLogin = startSsh(destination, null);
+    SshLogin batchLogin = startSsh(destination, /* terminal= */ null);
     if (batchLogin.awaitLogin()) {
       return batchLogin;
     }
     List<String> diagnostics = batchLogin.diagnostics();
     if (terminal == null || !SshErrors.needsInteractiveLogin(diagnostics)) {
-      throw SshErrors.toFailure(destination, diagnostics, false);
+      throw SshErrors.toFailure(destination, diagnostics, /* wasInteractive= */ false);
     }
     promptLock.lock();
     try {
@@ -287,7 +289,8 @@ public final class AddCommand {
       if (interactiveLogin.awaitLogin()) {
         return interactiveLogin;
       }
-      throw SshErrors.toFailure(destination, interactiveLogin.diagnostics(), true);
+      throw SshErrors.toFailure(
+          destination, interactiveLogin.diagnostics(), /* wasInteractive= */ true);
     } finally {
       promptLock.unlock();
     }
@@ -297,7 +300,7 @@ public final class AddCommand {
     try {
       return new SshLogin(ssh, context.caller().environment(), destination, script, terminal);
     } catch (IOException e) {
-      throw Failure.refused("cannot start ssh: " + e.getMessage(), null);
+      throw Failure.refused("cannot start ssh: " + e.getMessage(), /* hint= */ null);
     }
   }
 
@@ -332,7 +335,7 @@ public final class AddCommand {
         login.awaitResponse(
             Duration.ofMillis((long) (1000 * (timeoutSeconds + TIMEOUT_MARGIN_SECONDS))));
     if (!response.text("failed").isEmpty()) {
-      throw Failure.refused(response.text("failed"), null);
+      throw Failure.refused(response.text("failed"), /* hint= */ null);
     }
     for (String part : response.text("answer").split("\t")) {
       if (part.startsWith("{")) {
@@ -343,7 +346,7 @@ public final class AddCommand {
       throw connectionLost(login);
     }
     throw Failure.refused(
-        "remote error: " + RemoteMachine.firstLine(response.text("answer")), null);
+        "remote error: " + RemoteMachine.firstLine(response.text("answer")), /* hint= */ null);
   }
 
   private static String parseNodeName(JsonValue response) {

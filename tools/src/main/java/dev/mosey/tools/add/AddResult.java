@@ -34,16 +34,17 @@ record AddResult(
   /** Returns the result of a dry run, or for a machine that already is a node. */
   static AddResult unchanged(SshDestination destination, RemoteMachine machine, AddStep step) {
     State state = step.action() == AddStep.Action.STOP ? State.MEMBER : State.FOUND;
-    return new AddResult(state, destination, machine, step, step.node(), null);
+    return new AddResult(state, destination, machine, step, step.node(), /* failure= */ null);
   }
 
   static AddResult joined(
       SshDestination destination, RemoteMachine machine, AddStep step, String node) {
-    return new AddResult(State.JOINED, destination, machine, step, node, null);
+    return new AddResult(State.JOINED, destination, machine, step, node, /* failure= */ null);
   }
 
   static AddResult failed(SshDestination destination, RemoteMachine machine, Failure failure) {
-    return new AddResult(State.FAILED, destination, machine, null, null, failure);
+    return new AddResult(
+        State.FAILED, destination, machine, /* step= */ null, /* node= */ null, failure);
   }
 
   JsonValue json() {

@@ -46,7 +46,7 @@ record AddStep(Action action, boolean needsCopy, String node) {
     Optional<JsonValue> upNode = findNode(remoteMachine, "up");
     String name = upNode.map(node -> node.text("name", "")).orElse("");
     if (hasClusterKey && localMachine.upNodes().contains(name)) {
-      return new AddStep(Action.STOP, false, name);
+      return new AddStep(Action.STOP, /* needsCopy= */ false, name);
     }
     if (upNode.isPresent() && !localMachine.isShared()) {
       throw Failure.refused(
@@ -64,7 +64,7 @@ record AddStep(Action action, boolean needsCopy, String node) {
           "the machine has the key of another cluster", "use --replace to overwrite that key");
     }
     if (localMachine.isShared()) {
-      return new AddStep(Action.SERVE, needsCopy, null);
+      return new AddStep(Action.SERVE, needsCopy, /* node= */ null);
     }
     Optional<JsonValue> startingNode = findNode(remoteMachine, "starting");
     return startingNode.isPresent() && hasClusterKey
@@ -145,7 +145,7 @@ record AddStep(Action action, boolean needsCopy, String node) {
     }
     if (remoteMachine.text("libc").isEmpty()) {
       throw Failure.refused(
-          "Mosey requires glibc, but the machine has a different C library", null);
+          "Mosey requires glibc, but the machine has a different C library", /* hint= */ null);
     }
     if (!installation.hasJava() && !remoteMachine.text("java").isEmpty()) {
       throw Failure.refused(

@@ -77,7 +77,7 @@ final class Installation {
           / BYTES_PER_MB;
     } catch (IOException e) {
       throw Failure.refused(
-          "cannot read the local Mosey installation: " + FileTrouble.why(e), null);
+          "cannot read the local Mosey installation: " + FileTrouble.why(e), /* hint= */ null);
     }
   }
 
@@ -137,7 +137,7 @@ final class Installation {
           "cannot archive the local Mosey installation: " + FileTrouble.why(e),
           "check for free space in " + System.getProperty("java.io.tmpdir"));
     } catch (InterruptedException e) {
-      throw Failure.refused("interrupted", null);
+      throw Failure.refused("interrupted", /* hint= */ null);
     }
   }
 

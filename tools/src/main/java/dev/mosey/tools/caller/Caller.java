@@ -43,7 +43,8 @@ public record Caller(
    */
   public record Terminal(boolean in, boolean out, boolean err, int columns) {
     /** No stream is a terminal, as in a script. */
-    public static final Terminal NONE = new Terminal(false, false, false, 0);
+    public static final Terminal NONE =
+        new Terminal(/* in= */ false, /* out= */ false, /* err= */ false, 0);
 
     /** Detects the terminals of the current process from the links in {@code /proc/self/fd}. */
     public static Terminal ofThisProcess() {

@@ -34,9 +34,9 @@ public record FileArgument(Caller caller, String name) {
           ? caller.in().readAllBytes()
           : Files.readAllBytes(caller.resolveFile(name));
     } catch (NoSuchFileException e) {
-      throw Failure.refused("no such file: '" + name + "'", null);
+      throw Failure.refused("no such file: '" + name + "'", /* hint= */ null);
     } catch (IOException e) {
-      throw Failure.refused("cannot read '" + name + "': " + FileTrouble.why(e), null);
+      throw Failure.refused("cannot read '" + name + "': " + FileTrouble.why(e), /* hint= */ null);
     }
   }
 
@@ -93,9 +93,9 @@ public record FileArgument(Caller caller, String name) {
         splitIntoChunks(in, delimiter, consumer);
       }
     } catch (NoSuchFileException e) {
-      throw Failure.refused("no such file: '" + name + "'", null);
+      throw Failure.refused("no such file: '" + name + "'", /* hint= */ null);
     } catch (IOException e) {
-      throw Failure.refused("cannot read '" + name + "': " + FileTrouble.why(e), null);
+      throw Failure.refused("cannot read '" + name + "': " + FileTrouble.why(e), /* hint= */ null);
     }
   }
 

@@ -141,7 +141,7 @@ public final class CallerKeys {
     try {
       return effectiveDirectory().read().orElseThrow(this::missingKeyFailure);
     } catch (IOException e) {
-      throw Failure.refused(e.getMessage(), null);
+      throw Failure.refused(e.getMessage(), /* hint= */ null);
     }
   }
 

@@ -87,7 +87,7 @@ public final class Client implements AutoCloseable {
     if (urls != null) {
       for (String url : urls.split(",")) {
         if (!url.isBlank()) {
-          endpoints.add(Endpoint.parse(url.strip(), null));
+          endpoints.add(Endpoint.parse(url.strip(), /* node= */ null));
         }
       }
       if (endpoints.isEmpty()) {
@@ -106,7 +106,9 @@ public final class Client implements AutoCloseable {
       endpointSource =
           credential.isPresent() ? EndpointSource.MULTI_USER_NODE : EndpointSource.DEFAULT_ADDRESS;
       endpoints.add(
-          credential.map(Client::endpointOf).orElseGet(() -> Endpoint.parse(defaultUrl, null)));
+          credential
+              .map(Client::endpointOf)
+              .orElseGet(() -> Endpoint.parse(defaultUrl, /* node= */ null)));
     }
     return new Client(keys, endpoints, endpointSource, timeout(caller));
   }
@@ -122,7 +124,8 @@ public final class Client implements AutoCloseable {
           value == null ? TIMEOUT_SECONDS : Math.max(1, Long.parseLong(value)));
     } catch (NumberFormatException e) {
       throw Failure.usage(
-          "invalid value '" + value + "' for MOSEY_TIMEOUT: expected a number of seconds", null);
+          "invalid value '" + value + "' for MOSEY_TIMEOUT: expected a number of seconds",
+          /* hint= */ null);
     }
   }
 
@@ -298,7 +301,7 @@ public final class Client implements AutoCloseable {
    * the request by its idempotency key.
    */
   public Response submit(Request request) {
-    return submit(request, null);
+    return submit(request, /* home= */ null);
   }
 
   /** After a redirect, pins the submission to that home, whichever node forwards it. */
@@ -329,7 +332,7 @@ public final class Client implements AutoCloseable {
       try {
         Response response = exchangeWithRetry(request);
         if (home != null && response.isHomeUnreachable()) {
-          throw unknownOutcomeFailure(request, home, null, "");
+          throw unknownOutcomeFailure(request, home, /* nodeUrl= */ null, "");
         }
         return Optional.of(response);
       } catch (NotSentException e) {
@@ -394,7 +397,7 @@ public final class Client implements AutoCloseable {
       Thread.sleep(millis);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw Failure.refused("interrupted", null);
+      throw Failure.refused("interrupted", /* hint= */ null);
     }
   }
 

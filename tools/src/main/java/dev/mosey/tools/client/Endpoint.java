@@ -57,7 +57,7 @@ public record Endpoint(boolean secure, String host, int port, String node) {
 
   /** Returns a copy without the optional node name, for comparing addresses. */
   Endpoint address() {
-    return new Endpoint(secure, host, port, null);
+    return new Endpoint(secure, host, port, /* node= */ null);
   }
 
   /** Returns the value of the Host header. */

@@ -51,7 +51,8 @@ public record Request(
 
   /** Creates a request with a binary body for a path under {@code /mosey/v1}. */
   public static Request raw(String method, String path, Map<String, String> headers, byte[] body) {
-    return new Request(method, PREFIX + path, headers, body, null, Duration.ZERO);
+    return new Request(
+        method, PREFIX + path, headers, body, /* trailingFile= */ null, Duration.ZERO);
   }
 
   /** Creates a PUT request under {@code /mosey/v1} whose body is streamed separately. */
@@ -62,7 +63,8 @@ public record Request(
   }
 
   private static Request withoutBody(String method, String target, Map<String, String> headers) {
-    return new Request(method, target, headers, null, null, Duration.ZERO);
+    return new Request(
+        method, target, headers, /* body= */ null, /* trailingFile= */ null, Duration.ZERO);
   }
 
   /** Returns a copy without body or headers, for {@link Client#openRequestStream}. */

@@ -36,7 +36,7 @@ final class HomeOutage {
       Thread.sleep(RETRY_DELAY_MILLIS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw Failure.refused("interrupted", null);
+      throw Failure.refused("interrupted", /* hint= */ null);
     }
     return true;
   }

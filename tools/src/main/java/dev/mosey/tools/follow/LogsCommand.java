@@ -211,7 +211,8 @@ public final class LogsCommand {
   private static void saveToFiles(CommandContext context, String id) {
     Path directory = context.caller().resolveFile(context.arguments().text(TO));
     if (Files.exists(directory) && !Files.isDirectory(directory)) {
-      throw Failure.refused("'" + context.arguments().text(TO) + "' is not a directory", null);
+      throw Failure.refused(
+          "'" + context.arguments().text(TO) + "' is not a directory", /* hint= */ null);
     }
     try {
       Files.createDirectories(directory);

@@ -55,7 +55,7 @@ final class OutputFollower {
 
   /** Creates a follower at the start of the current output. */
   OutputFollower(CommandContext context, String id, String stream, OutputStream out) {
-    this(context, id, stream, null, out);
+    this(context, id, stream, /* attempt= */ null, out);
   }
 
   /** Makes later requests wait for an unreachable home instead of failing. */

@@ -175,7 +175,8 @@ public final class WaitCommand {
   private void checkTimeout(String id) {
     if (deadlineNanos != Long.MAX_VALUE && deadlineNanos - System.nanoTime() <= 0) {
       clearProgress();
-      throw new Failure(Failure.TIMEOUT, "timeout", "timed out waiting for " + id, null);
+      throw new Failure(
+          Failure.TIMEOUT, "timeout", "timed out waiting for " + id, /* hint= */ null);
     }
   }
 

@@ -77,16 +77,18 @@ public final class JobIds {
     int dash = range.indexOf('-');
     if (dash < 0) {
       parseNumber(text, range, secondDot < 0 ? 1 : 0);
-      return new Range(text, -1, -1, false);
+      return new Range(text, -1, -1, /* isTaskRange= */ false);
     }
     long first = parseNumber(text, range.substring(0, dash), secondDot < 0 ? 1 : 0);
     long last = parseNumber(text, range.substring(dash + 1), 0);
     if (last < first) {
-      throw Failure.usage("invalid range '" + text + "': the end is before the start", null);
+      throw Failure.usage(
+          "invalid range '" + text + "': the end is before the start", /* hint= */ null);
     }
     if (last - first >= RANGE_SIZE_MAX) {
       throw Failure.usage(
-          "range '" + text + "' is too long: the limit is " + RANGE_SIZE_MAX + " IDs", null);
+          "range '" + text + "' is too long: the limit is " + RANGE_SIZE_MAX + " IDs",
+          /* hint= */ null);
     }
     return new Range(job, first, last, secondDot >= 0);
   }
@@ -189,7 +191,7 @@ public final class JobIds {
 
   /** Resolves operands to single ids. {@code all} stands for the caller's unfinished jobs. */
   public static List<String> resolve(CommandContext context, List<String> operands) {
-    return resolve(context, operands, false, "scope=cluster");
+    return resolve(context, operands, /* keepTaskRanges= */ false, "scope=cluster");
   }
 
   /** Resolves a numeric Slurm-style id. Returns an empty list if no home has that job. */
@@ -217,7 +219,7 @@ public final class JobIds {
 
   /** Resolves operands to single ids, and rejects {@code all}. */
   public static List<String> resolveExplicit(CommandContext context, List<String> operands) {
-    return resolve(context, operands, false, null);
+    return resolve(context, operands, /* keepTaskRanges= */ false, /* allQuery= */ null);
   }
 
   /** Resolves one operand to all matching ids. */

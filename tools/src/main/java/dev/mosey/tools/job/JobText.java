@@ -202,7 +202,7 @@ public record JobText(JsonValue json) {
   /** Returns the cause of the job's state, or null. Older nodes send only the reason text. */
   public Cause cause() {
     String code = json.text("cause");
-    return code != null ? Cause.of(code) : Cause.resolve(null, json.text("reason"));
+    return code != null ? Cause.of(code) : Cause.resolve(/* code= */ null, json.text("reason"));
   }
 
   /**

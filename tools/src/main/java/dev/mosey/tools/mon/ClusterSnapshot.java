@@ -41,7 +41,14 @@ record ClusterSnapshot(
     Index index) {
   /** The empty snapshot that is used before the first response. */
   static final ClusterSnapshot UNKNOWN =
-      new ClusterSnapshot(null, null, List.of(), List.of(), List.of(), List.of(), List.of());
+      new ClusterSnapshot(
+          /* fetchedAt= */ null,
+          /* node= */ null,
+          List.of(),
+          List.of(),
+          List.of(),
+          List.of(),
+          List.of());
 
   ClusterSnapshot {
     nodes = List.copyOf(nodes);
@@ -69,7 +76,7 @@ record ClusterSnapshot(
         jobs,
         migrations,
         List.of(),
-        null,
+        /* pendingReason= */ null,
         notes,
         Index.of(nodes, tasks));
   }

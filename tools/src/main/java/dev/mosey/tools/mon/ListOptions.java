@@ -31,7 +31,12 @@ record ListOptions(
 
   /** Returns the defaults: one panel, all nodes, and the API's order. */
   static ListOptions initial(BarMetric metric) {
-    return new ListOptions(List.of(metric), true, SortOrder.DEFAULT, SortOrder.DEFAULT, false);
+    return new ListOptions(
+        List.of(metric),
+        /* showsUnreachable= */ true,
+        SortOrder.DEFAULT,
+        SortOrder.DEFAULT,
+        /* isReversed= */ false);
   }
 
   SortOrder order(Page page) {
@@ -43,8 +48,10 @@ record ListOptions(
   /** Returns a copy with the page's next sort order. */
   ListOptions withNextOrder(Page page) {
     return page == Page.NODES
-        ? new ListOptions(panels, showsUnreachable, nodeOrder.next(page), taskOrder, false)
-        : new ListOptions(panels, showsUnreachable, nodeOrder, taskOrder.next(page), false);
+        ? new ListOptions(
+            panels, showsUnreachable, nodeOrder.next(page), taskOrder, /* isReversed= */ false)
+        : new ListOptions(
+            panels, showsUnreachable, nodeOrder, taskOrder.next(page), /* isReversed= */ false);
   }
 
   ListOptions toggleReversed() {

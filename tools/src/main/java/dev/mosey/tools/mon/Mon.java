@@ -130,7 +130,8 @@ public final class Mon {
     double intervalSeconds =
         text == null ? INTERVAL_DEFAULT_SECONDS : Units.parseSeconds("--every", text);
     if (intervalSeconds < INTERVAL_MIN_SECONDS || intervalSeconds > INTERVAL_MAX_SECONDS) {
-      throw Failure.usage("invalid value '" + text + "' for --every: expected 0.5s to 1h", null);
+      throw Failure.usage(
+          "invalid value '" + text + "' for --every: expected 0.5s to 1h", /* hint= */ null);
     }
     return intervalSeconds;
   }

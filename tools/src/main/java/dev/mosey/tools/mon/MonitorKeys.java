@@ -26,7 +26,7 @@ final class MonitorKeys {
    */
   record KeyResult(ViewState view, Action action, boolean shouldQuit) {
     static KeyResult quit(ViewState view) {
-      return new KeyResult(view, null, true);
+      return new KeyResult(view, /* action= */ null, /* shouldQuit= */ true);
     }
   }
 
@@ -70,7 +70,7 @@ final class MonitorKeys {
   }
 
   private static KeyResult withoutAction(ViewState view) {
-    return new KeyResult(view, null, false);
+    return new KeyResult(view, /* action= */ null, /* shouldQuit= */ false);
   }
 
   /** Clears the filter if there is one, and otherwise goes back. */
@@ -216,7 +216,7 @@ final class MonitorKeys {
               ? new KeyResult(
                   viewWithoutPrompt.withMessage(prompt.action().operation() + " ..."),
                   prompt.action(),
-                  false)
+                  /* shouldQuit= */ false)
               : withoutAction(viewWithoutPrompt.withMessage("nothing was done"));
       case TARGET ->
           withoutAction(

@@ -30,11 +30,11 @@ record Prompt(Kind kind, Action action, String input) {
   }
 
   static Prompt filter(String currentFilter) {
-    return new Prompt(Kind.FILTER, null, currentFilter);
+    return new Prompt(Kind.FILTER, /* action= */ null, currentFilter);
   }
 
   static Prompt goToRow() {
-    return new Prompt(Kind.GO_TO_ROW, null, "");
+    return new Prompt(Kind.GO_TO_ROW, /* action= */ null, "");
   }
 
   Prompt withInput(String text) {

@@ -200,7 +200,8 @@ record Screen(List<Line> lines) {
     Line buildFullWidth(Style style) {
       String text = new Line(spans).text();
       return new Line(
-          List.of(new Span(text + " ".repeat(width - displayWidth(text)), style, false)));
+          List.of(
+              new Span(text + " ".repeat(width - displayWidth(text)), style, /* isBar= */ false)));
     }
 
     Line build() {

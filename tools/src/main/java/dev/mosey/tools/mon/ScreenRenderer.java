@@ -86,7 +86,8 @@ final class ScreenRenderer {
       int height) {
     int bodyHeight = bodyHeight(height);
     ScreenRenderer renderer =
-        new ScreenRenderer(cluster, view, pollError, now, width, bodyHeight, false);
+        new ScreenRenderer(
+            cluster, view, pollError, now, width, bodyHeight, /* isOneShot= */ false);
     List<Screen.Line> lines = new ArrayList<>(renderer.renderHeader());
     List<Screen.Line> footer = renderer.renderFooter();
     List<Screen.Line> body = renderer.renderBody();
@@ -107,7 +108,14 @@ final class ScreenRenderer {
       ClusterSnapshot cluster, ViewState view, Instant now, int width, int height) {
     int fullHeight = Math.max(height, cluster.nodes().size() + HEADER_FOOTER_ROWS + 1);
     ScreenRenderer renderer =
-        new ScreenRenderer(cluster, view, null, now, width, bodyHeight(fullHeight), true);
+        new ScreenRenderer(
+            cluster,
+            view,
+            /* pollError= */ null,
+            now,
+            width,
+            bodyHeight(fullHeight),
+            /* isOneShot= */ true);
     List<Screen.Line> lines = new ArrayList<>(renderer.renderHeader());
     lines.addAll(renderer.renderBody());
     while (lines.getLast().spans().isEmpty()) {

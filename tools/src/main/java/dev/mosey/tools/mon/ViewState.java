@@ -19,7 +19,7 @@ record ViewState(List<Frame> frames, ListOptions options, Prompt prompt, String 
 
   /** Creates a state without a prompt or a message. */
   private ViewState(List<Frame> frames, ListOptions options) {
-    this(frames, options, null, null);
+    this(frames, options, /* prompt= */ null, /* message= */ null);
   }
 
   enum Page {
@@ -65,12 +65,12 @@ record ViewState(List<Frame> frames, ListOptions options, Prompt prompt, String 
 
     /** Opens a page at its first row. */
     static Frame of(Page page) {
-      return of(page, null);
+      return of(page, /* subject= */ null);
     }
 
     /** Opens the detail page of a node or task at its first row. */
     static Frame of(Page page, String subject) {
-      return new Frame(page, subject, null, 0);
+      return new Frame(page, subject, /* selectedId= */ null, 0);
     }
 
     /** Returns the current index of the selected row, or 0 for an empty list. */
@@ -82,7 +82,7 @@ record ViewState(List<Frame> frames, ListOptions options, Prompt prompt, String 
     /** Returns a copy with the given row selected. The index is clamped to the list. */
     Frame select(List<String> rowIds, int requestedIndex) {
       if (rowIds.isEmpty()) {
-        return new Frame(page, subject, null, 0, filter);
+        return new Frame(page, subject, /* selectedId= */ null, 0, filter);
       }
       int index = Math.clamp(requestedIndex, 0, rowIds.size() - 1);
       return new Frame(page, subject, rowIds.get(index), index, filter);
@@ -90,7 +90,7 @@ record ViewState(List<Frame> frames, ListOptions options, Prompt prompt, String 
 
     /** Returns a copy of a text page that is scrolled to the given line. */
     Frame scrollTo(int line) {
-      return new Frame(page, subject, null, line, filter);
+      return new Frame(page, subject, /* selectedId= */ null, line, filter);
     }
 
     Frame withFilter(String text) {
@@ -107,7 +107,7 @@ record ViewState(List<Frame> frames, ListOptions options, Prompt prompt, String 
    */
   record Action(String operation, String subject, String target) {
     static Action onNode(String operation, String node) {
-      return new Action(operation, node, null);
+      return new Action(operation, node, /* target= */ null);
     }
 
     String confirmationText() {
@@ -170,7 +170,7 @@ record ViewState(List<Frame> frames, ListOptions options, Prompt prompt, String 
 
   /** Returns a copy with the given prompt, which may be null, and without a message. */
   ViewState with(Prompt newPrompt) {
-    return new ViewState(frames, options, newPrompt, null);
+    return new ViewState(frames, options, newPrompt, /* message= */ null);
   }
 
   ViewState withMessage(String newMessage) {

@@ -35,7 +35,8 @@ final class AuditCommand {
     if (limitText != null
         && (!limitText.matches("[1-9]\\d{0,3}") || Integer.parseInt(limitText) > LIMIT_MAX)) {
       throw Failure.usage(
-          "invalid value '" + limitText + "' for --limit: expected 1 to " + LIMIT_MAX, null);
+          "invalid value '" + limitText + "' for --limit: expected 1 to " + LIMIT_MAX,
+          /* hint= */ null);
     }
     JsonValue page =
         context

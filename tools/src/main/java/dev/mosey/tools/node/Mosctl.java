@@ -190,11 +190,11 @@ public final class Mosctl {
             .details("Applies to the whole cluster of the node you are connected to.")
             .operands(CLUSTERS)
             .examples("mosctl opengrid")
-            .does(context -> HomeSubcommands.setPartnerAccess(context, true)),
+            .does(context -> HomeSubcommands.setPartnerAccess(context, /* isAllowed= */ true)),
         CommandContext.command("closegrid", "Stop accepting jobs from partner clusters")
             .operands(CLUSTERS)
             .examples("mosctl closegrid", "mosctl closegrid bio")
-            .does(context -> HomeSubcommands.setPartnerAccess(context, false)),
+            .does(context -> HomeSubcommands.setPartnerAccess(context, /* isAllowed= */ false)),
         CommandContext.command("cngpri", "Set the priority of a partner cluster's jobs")
             .operands(
                 Operand.one("CLUSTER", Values.ANY, "Partner cluster."),

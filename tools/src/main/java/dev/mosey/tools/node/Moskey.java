@@ -159,7 +159,7 @@ public final class Moskey {
     try {
       invitation = InvitationLine.parse(invitationText.replaceFirst("^\\s*moskey\\s+join\\s+", ""));
     } catch (IllegalArgumentException e) {
-      throw Failure.usage(e.getMessage(), null);
+      throw Failure.usage(e.getMessage(), /* hint= */ null);
     }
     Optional<KeyMaterial> previousKey = saveKey(context, invitation.key());
     if (!context.arguments().has(NO_START) && !invitation.seeds().isEmpty()) {
@@ -239,7 +239,7 @@ public final class Moskey {
       context.keys().directory().write(key);
       return existingKey;
     } catch (IOException e) {
-      throw Failure.refused(FileTrouble.why(e), null);
+      throw Failure.refused(FileTrouble.why(e), /* hint= */ null);
     }
   }
 
@@ -337,7 +337,8 @@ public final class Moskey {
         || Long.parseLong(text) < 1
         || Long.parseLong(text) > Pass.LONGEST.toDays()) {
       throw Failure.usage(
-          "invalid value '" + text + "' for --days: expected 1 to " + Pass.LONGEST.toDays(), null);
+          "invalid value '" + text + "' for --days: expected 1 to " + Pass.LONGEST.toDays(),
+          /* hint= */ null);
     }
     return Long.parseLong(text);
   }

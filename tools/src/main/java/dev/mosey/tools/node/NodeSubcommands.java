@@ -275,7 +275,7 @@ final class NodeSubcommands {
   private static String directoryOperand(CommandContext context, String label) {
     String operand = context.arguments().operand();
     if (operand.isEmpty()) {
-      throw Failure.usage(label + " must not be empty", null);
+      throw Failure.usage(label + " must not be empty", /* hint= */ null);
     }
     return context.caller().resolveFile(operand).toString();
   }
@@ -305,7 +305,7 @@ final class NodeSubcommands {
       answer = -1;
     }
     if (answer != 'y' && answer != 'Y') {
-      throw Failure.refused("nothing was done", null);
+      throw Failure.refused("nothing was done", /* hint= */ null);
     }
   }
 

@@ -35,7 +35,7 @@ public enum OutputFormat {
               "invalid value '"
                   + formatName
                   + "' for MOSEY_FORMAT: expected table, wide, json or quiet",
-              null);
+              /* hint= */ null);
     };
   }
 

@@ -69,7 +69,7 @@ public final class Table {
     int gap = totalWidth(widths, 2) > availableWidth ? 1 : 2;
     boolean[] folds = fold(widths, gap, availableWidth);
     StringBuilder text = new StringBuilder();
-    appendRow(text, headers, widths, folds, gap, false);
+    appendRow(text, headers, widths, folds, gap, /* useColour= */ false);
     for (List<String> row : rows) {
       appendRow(text, row, widths, folds, gap, caller.usesColour());
     }

@@ -66,7 +66,8 @@ final class HistoryCommand {
     boolean isExport = context.arguments().has(EXPORT);
     Long limit = context.arguments().number(ListCommands.LIMIT, 1, Long.MAX_VALUE);
     long rowLimit = limit != null ? limit : isExport ? Long.MAX_VALUE : LIMIT_DEFAULT;
-    JsonValue page = Pages.fetchAll(context.client(), requestPath(context, null), rowLimit);
+    JsonValue page =
+        Pages.fetchAll(context.client(), requestPath(context, /* keys= */ null), rowLimit);
     List<JsonValue> items = page.get("items").items();
     if (isExport) {
       printCsv(context, items);

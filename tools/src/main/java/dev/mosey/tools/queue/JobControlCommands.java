@@ -36,7 +36,7 @@ final class JobControlCommands {
     CANCEL("cancel", UNFINISHED_QUERY),
     HOLD("hold", UNFINISHED_QUERY + "&state=waiting"),
     RELEASE("release", UNFINISHED_QUERY + "&state=held"),
-    RUN_NOW("run", null),
+    RUN_NOW("run", /* allQuery= */ null),
     MOVE_TO_TOP("advance", UNFINISHED_QUERY + "&state=waiting"),
     MOVE_TO_BOTTOM("retard", UNFINISHED_QUERY + "&state=waiting"),
     CHANGE_PRIORITY("priority", UNFINISHED_QUERY),
@@ -97,7 +97,9 @@ final class JobControlCommands {
       body.put("running", true); // sent only when set, because older nodes lack this field
       allQuery += ",running";
     }
-    List<String> ids = JobIds.resolve(context, context.arguments().operands(), true, allQuery);
+    List<String> ids =
+        JobIds.resolve(
+            context, context.arguments().operands(), /* keepTaskRanges= */ true, allQuery);
     if (context.arguments().operands().contains("all")) {
       confirm(context, "retry all your jobs?");
     }
@@ -143,7 +145,7 @@ final class JobControlCommands {
   }
 
   private static int applyToOperands(CommandContext context, Action action) {
-    return applyToOperands(context, action, context.arguments().operands(), null);
+    return applyToOperands(context, action, context.arguments().operands(), /* body= */ null);
   }
 
   private static int applyToOperands(
@@ -233,7 +235,7 @@ final class JobControlCommands {
     }
     String normalizedAnswer = answer.toString().strip().toLowerCase(Locale.ROOT);
     if (!normalizedAnswer.equals("y") && !normalizedAnswer.equals("yes")) {
-      throw Failure.refused("not confirmed; nothing was changed", null);
+      throw Failure.refused("not confirmed; nothing was changed", /* hint= */ null);
     }
   }
 }

@@ -62,19 +62,19 @@ final class ListCommands {
   private ListCommands() {}
 
   static int listPending(CommandContext context) {
-    return list(context, "waiting,held,frozen", false);
+    return list(context, "waiting,held,frozen", /* localOnly= */ false);
   }
 
   static int listAll(CommandContext context) {
-    return list(context, null, false);
+    return list(context, /* states= */ null, /* localOnly= */ false);
   }
 
   static int listLocalPending(CommandContext context) {
-    return list(context, "waiting,held,frozen", true);
+    return list(context, "waiting,held,frozen", /* localOnly= */ true);
   }
 
   static int listLocalAll(CommandContext context) {
-    return list(context, null, true);
+    return list(context, /* states= */ null, /* localOnly= */ true);
   }
 
   private static int list(CommandContext context, String states, boolean localOnly) {

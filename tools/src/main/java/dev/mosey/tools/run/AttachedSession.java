@@ -97,7 +97,7 @@ final class AttachedSession {
   record Options(InputStream in, Tty terminal, boolean detached, boolean isReattach) {
     /** Returns the options for a new program that has no terminal and ends with its client. */
     static Options piped(InputStream in) {
-      return new Options(in, null, false, false);
+      return new Options(in, /* terminal= */ null, /* detached= */ false, /* isReattach= */ false);
     }
   }
 
@@ -200,7 +200,7 @@ final class AttachedSession {
       Thread.sleep(RECONNECT_DELAY_MILLIS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new Failure(Failure.OWN, "interrupted", "interrupted", null);
+      throw new Failure(Failure.OWN, "interrupted", "interrupted", /* hint= */ null);
     }
   }
 
@@ -403,7 +403,8 @@ final class AttachedSession {
       signal = cancelSignal;
     }
     return isOutputLost && code != null && code == 0
-        ? new ProgramExit(Failure.OWN, null, "cannot write the program's output to stdout")
+        ? new ProgramExit(
+            Failure.OWN, /* signal= */ null, "cannot write the program's output to stdout")
         : new ProgramExit(code, signal, exitReason(exit));
   }
 

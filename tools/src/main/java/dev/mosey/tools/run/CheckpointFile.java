@@ -80,7 +80,7 @@ record CheckpointFile(String name, String id) {
       Matcher matcher = JOB_ID_PATTERN.matcher(Files.readString(file, StandardCharsets.ISO_8859_1));
       return matcher.find() ? new CheckpointFile(name, matcher.group(1)) : null;
     } catch (IOException e) {
-      throw Failure.refused("cannot read '" + name + "': " + FileTrouble.why(e), null);
+      throw Failure.refused("cannot read '" + name + "': " + FileTrouble.why(e), /* hint= */ null);
     }
   }
 }

@@ -79,7 +79,7 @@ final class CheckpointedRun {
     }
     List<JsonValue> nodes =
         context.client().execute(Request.get("/nodes")).json().get("items").items();
-    List<String> allowedNodes = new RunRequest(context, false).allowedNodes();
+    List<String> allowedNodes = new RunRequest(context, /* queued= */ false).allowedNodes();
     boolean canCheckpoint =
         nodes.stream()
             .filter(node -> allowedNodes.isEmpty() || allowedNodes.contains(node.text("name")))
@@ -115,7 +115,7 @@ final class CheckpointedRun {
     body.put("stdin", isStdinFile() ? new SubmitFiles(context).upload("-") : null);
     installSignalHandler();
     if (!context.arguments().has(CHECKPOINT_FILE)) {
-      return follow(Mosrun.submit(context, context.client(), body), null);
+      return follow(Mosrun.submit(context, context.client(), body), /* file= */ null);
     }
     CheckpointFile file =
         CheckpointFile.create(
@@ -136,7 +136,7 @@ final class CheckpointedRun {
         .json()
         .text("state")
         .equals("frozen")) {
-      migrate(file.id(), "continue", false).orFail();
+      migrate(file.id(), "continue", /* waits= */ false).orFail();
     }
     return follow(file.id(), file);
   }
@@ -168,11 +168,12 @@ final class CheckpointedRun {
 
   private Failure cancel(String id, int signal) {
     context.client().execute(Request.post("/jobs/" + id + "/cancel"));
-    return new Failure(SIGNAL_STATUS_BASE + signal, "interrupted", id + " was cancelled", null);
+    return new Failure(
+        SIGNAL_STATUS_BASE + signal, "interrupted", id + " was cancelled", /* hint= */ null);
   }
 
   private Failure checkpointAndStop(CheckpointFile file, int signal) {
-    Response response = migrate(file.id(), "chkstop", true);
+    Response response = migrate(file.id(), "chkstop", /* waits= */ true);
     boolean isStopped = response.isOk() && response.json().isTrue("moved");
     return new Failure(
         SIGNAL_STATUS_BASE + signal,

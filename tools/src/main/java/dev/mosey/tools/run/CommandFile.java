@@ -70,7 +70,7 @@ final class CommandFile {
       pool.awaitTermination(Long.MAX_VALUE, TimeUnit.NANOSECONDS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new Failure(Failure.OWN, "interrupted", "interrupted", null);
+      throw new Failure(Failure.OWN, "interrupted", "interrupted", /* hint= */ null);
     }
     return Math.min(failedCount.get(), EXIT_STATUS_MAX);
   }

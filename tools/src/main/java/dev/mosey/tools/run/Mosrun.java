@@ -81,7 +81,7 @@ public final class Mosrun {
                 + " Use 'native' to run a program locally without these options. Exit status 125"
                 + " means an error in Mosey itself, 126 that the program cannot be executed, and"
                 + " 127 that it was not found on any node.")
-        .does(context -> run(context, false));
+        .does(context -> run(context, /* queued= */ false));
   }
 
   public static Command<CommandContext> mosenvCommand() {
@@ -90,7 +90,7 @@ public final class Mosrun {
             "In MOSIX, mosrun was setuid and lost variables such as LD_LIBRARY_PATH, which mosenv"
                 + " preserved. Mosey's mosrun preserves the whole environment, so the two commands"
                 + " are identical.")
-        .does(context -> run(context, false));
+        .does(context -> run(context, /* queued= */ false));
   }
 
   public static Command<CommandContext> mosqueueCommand() {
@@ -98,7 +98,7 @@ public final class Mosrun {
         .details(
             "The program waits in the queue until a node has free capacity. Use mosq to list or"
                 + " reorder the queue.")
-        .does(context -> run(context, true));
+        .does(context -> run(context, /* queued= */ true));
   }
 
   private static Command<CommandContext> baseCommand(String name, String summary) {
@@ -177,7 +177,7 @@ public final class Mosrun {
         command.getFirst().equals("--") ? command.subList(1, command.size()) : command);
     try (CommandContext delegateContext =
         new CommandContext(Parser.parse(command(), arguments), context.caller())) {
-      return run(delegateContext, false);
+      return run(delegateContext, /* queued= */ false);
     }
   }
 

@@ -58,10 +58,10 @@ public final class Native {
           "not_run",
           context.arguments().operand()
               + (isDenied ? ": cannot execute: permission denied" : ": command not found"),
-          null);
+          /* hint= */ null);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw Failure.refused("interrupted", null);
+      throw Failure.refused("interrupted", /* hint= */ null);
     }
   }
 }

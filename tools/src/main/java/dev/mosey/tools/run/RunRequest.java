@@ -110,7 +110,8 @@ final class RunRequest {
     }
     String host = task.text("host");
     if (host == null || !task.text("state").equals("running")) {
-      throw Failure.refused(id + " is not running: its state is " + task.text("state"), null);
+      throw Failure.refused(
+          id + " is not running: its state is " + task.text("state"), /* hint= */ null);
     }
     return host;
   }

@@ -26,7 +26,7 @@ public final class Sacct {
   private static final SlurmArguments PARSER =
       new SlurmArguments(
           "sacct",
-          false,
+          /* stopsAtOperand= */ false,
           "j,jobs: u,user: uid: name: s,state: S,starttime: E,endtime: o,format: X,allocations"
               + " n,noheader p,parsable P,parsable2 delimiter: a,allusers M,clusters: L,allclusters"
               + " A,accounts: r,partition: q,qos: D,duplicates l,long b,brief T,truncate"
@@ -118,7 +118,7 @@ public final class Sacct {
         new SlurmJobs(context, SlurmFields.needsTaskDetails(names) || names.contains("state"));
     Set<State> states =
         Squeue.parseStates(arguments.has("state") ? arguments.text("state") : "all");
-    SlurmFields fields = new SlurmFields(context.caller().zone(), true);
+    SlurmFields fields = new SlurmFields(context.caller().zone(), /* accounting= */ true);
     List<SlurmJob> candidates =
         arguments.has("jobs")
             ? jobs.fetchByIds(List.of(arguments.text("jobs")))

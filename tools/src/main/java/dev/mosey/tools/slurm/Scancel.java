@@ -22,7 +22,7 @@ public final class Scancel {
   private static final SlurmArguments PARSER =
       new SlurmArguments(
           "scancel",
-          false,
+          /* stopsAtOperand= */ false,
           "s,signal: b,batch f,full u,user: me n,name: jobname: t,state: p,partition: A,account:"
               + " q,qos: M,clusters: R,reservation: w,nodelist: wckey: H,hurry c,cron Q,quiet"
               + " v,verbose i,interactive ctld sibling: h,help usage V,version");
@@ -114,7 +114,7 @@ public final class Scancel {
     List<String> ids = new ArrayList<>();
     JsonValue page = Pages.fetchAll(context.client(), query.toString(), Long.MAX_VALUE);
     for (JsonValue job : page.get("items").items()) {
-      SlurmJob slurmJob = new SlurmJob(job, null, job.text("state", "unknown"));
+      SlurmJob slurmJob = new SlurmJob(job, /* tasks= */ null, job.text("state", "unknown"));
       boolean matchesState =
           !arguments.has("state")
               || Squeue.parseStates(arguments.text("state")).contains(slurmJob.state());

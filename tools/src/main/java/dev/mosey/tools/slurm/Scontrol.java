@@ -24,7 +24,7 @@ public final class Scontrol {
   private static final SlurmArguments PARSER =
       new SlurmArguments(
           "scontrol",
-          false,
+          /* stopsAtOperand= */ false,
           "o,oneliner d,details dd a,all M,clusters: Q,quiet v,verbose h,help usage V,version");
 
   private static final Pattern HOST_LIST_ENTRY = Pattern.compile("([^,\\[]+)(?:\\[([^]]*)])?,?");
@@ -69,11 +69,11 @@ public final class Scontrol {
     List<String> rest = operands.isEmpty() ? operands : operands.subList(1, operands.size());
     return switch (subcommand) {
       case "show" -> show(context, arguments, rest);
-      case "hold", "uhold" -> applyToJobs(context, "hold", null, rest);
-      case "release" -> applyToJobs(context, "release", null, rest);
+      case "hold", "uhold" -> applyToJobs(context, "hold", /* body= */ null, rest);
+      case "release" -> applyToJobs(context, "release", /* body= */ null, rest);
       case "requeue" ->
           applyToJobs(context, "retry", new JsonValue.Members().put("running", true), rest);
-      case "top" -> applyToJobs(context, "advance", null, rest);
+      case "top" -> applyToJobs(context, "advance", /* body= */ null, rest);
       case "ping" -> {
         context.client().execute(Request.get("/nodes")).orFail();
         context.out().println("Slurmctld(primary) at mosey is UP");
@@ -147,13 +147,13 @@ public final class Scontrol {
 
   private static void showJobs(
       CommandContext context, SlurmArguments.Result arguments, List<String> operands) {
-    SlurmJobs jobs = new SlurmJobs(context, true);
+    SlurmJobs jobs = new SlurmJobs(context, /* needsTaskDetails= */ true);
     List<SlurmJob> matchingJobs =
         operands.isEmpty() ? jobs.fetchByQuery("") : jobs.fetchByIds(operands);
     if (matchingJobs.isEmpty() && !operands.isEmpty()) {
-      throw Failure.refused("slurm_load_jobs error: Invalid job id specified", null);
+      throw Failure.refused("slurm_load_jobs error: Invalid job id specified", /* hint= */ null);
     }
-    SlurmFields fields = new SlurmFields(context.caller().zone(), false);
+    SlurmFields fields = new SlurmFields(context.caller().zone(), /* accounting= */ false);
     for (SlurmJob job : matchingJobs) {
       String array =
           job.tasks() == null
@@ -176,7 +176,7 @@ public final class Scontrol {
                       + " BatchFlag=1 ExitCode="
                       + job.formatExit(),
                   "RunTime="
-                      + SlurmJob.formatDuration(job.elapsedSeconds(), true)
+                      + SlurmJob.formatDuration(job.elapsedSeconds(), /* alwaysShowHours= */ true)
                       + " TimeLimit="
                       + fields.format(job, "timelimit"),
                   "SubmitTime=" + fields.format(job, "submittime"),

@@ -20,7 +20,7 @@ public final class Sinfo {
   private static final SlurmArguments PARSER =
       new SlurmArguments(
           "sinfo",
-          false,
+          /* stopsAtOperand= */ false,
           "N,Node o,format: O,Format: h,noheader l,long s,summarize p,partition: n,nodes: t,states:"
               + " a,all e,exact r,responding d,dead R,list-reasons M,clusters: S,sort: v,verbose"
               + " i,iterate: help usage V,version");

@@ -91,7 +91,8 @@ final class SlurmFields {
       case "priority", "prioritylong" -> job.json().text("priority", "50");
       case "workdir" -> job.json().text("cwd", "");
       case "command" -> String.join(" ", job.json().texts("command"));
-      case "totalcpu", "cputime" -> SlurmJob.formatDuration(cpuSeconds(job), true);
+      case "totalcpu", "cputime" ->
+          SlurmJob.formatDuration(cpuSeconds(job), /* alwaysShowHours= */ true);
       case "cputimeraw" -> Long.toString(cpuSeconds(job));
       case "maxrss" -> memoryUsed(job);
       default -> accounting ? "" : "N/A";

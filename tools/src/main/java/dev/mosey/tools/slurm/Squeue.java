@@ -31,7 +31,7 @@ public final class Squeue {
   private static final SlurmArguments PARSER =
       new SlurmArguments(
           "squeue",
-          false,
+          /* stopsAtOperand= */ false,
           "j,jobs:: u,user: me n,name: t,states: o,format: O,Format: h,noheader l,long r,array"
               + " w,nodelist: p,partition: A,account: q,qos: M,clusters: S,sort: a,all v,verbose"
               + " i,iterate: help usage V,version noconvert hide federation local sibling");
@@ -135,12 +135,12 @@ public final class Squeue {
     List<SlurmJob> candidates =
         byId ? jobs.fetchByIds(ids) : jobs.fetchByQuery(query(context, arguments, states));
     if (byId && candidates.isEmpty()) {
-      throw Failure.refused("Invalid job id specified", null);
+      throw Failure.refused("Invalid job id specified", /* hint= */ null);
     }
     if (!arguments.has("noheader")) {
       printRow(context, columns.stream().map(column -> column.fit(column.header(), "")).toList());
     }
-    SlurmFields fields = new SlurmFields(context.caller().zone(), false);
+    SlurmFields fields = new SlurmFields(context.caller().zone(), /* accounting= */ false);
     for (SlurmJob job : candidates) {
       if (states.contains(job.state()) && matchesFilters(arguments, job, context)) {
         printRow(

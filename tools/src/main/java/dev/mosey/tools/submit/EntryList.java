@@ -58,7 +58,7 @@ final class EntryList {
       new LineReader(countingConsumer).read();
     }
     if (count[0] == 0) {
-      throw Failure.refused("'" + file.name() + "' is empty: no tasks to run", null);
+      throw Failure.refused("'" + file.name() + "' is empty: no tasks to run", /* hint= */ null);
     }
   }
 

@@ -68,7 +68,7 @@ public final class ExportedEnvironment {
       int equalsIndex = assignment.indexOf('=');
       if (equalsIndex < 1 || assignment.substring(0, equalsIndex).chars().anyMatch(c -> c <= ' ')) {
         throw Failure.usage(
-            "invalid value '" + assignment + "' for --env: expected NAME=VALUE", null);
+            "invalid value '" + assignment + "' for --env: expected NAME=VALUE", /* hint= */ null);
       }
       variables.put(assignment.substring(0, equalsIndex), assignment.substring(equalsIndex + 1));
     }

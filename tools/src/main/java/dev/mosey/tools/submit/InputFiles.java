@@ -40,7 +40,7 @@ final class InputFiles {
       }
       return upload(filesByName);
     } catch (IOException e) {
-      throw Failure.refused("cannot read the --in files: " + FileTrouble.why(e), null);
+      throw Failure.refused("cannot read the --in files: " + FileTrouble.why(e), /* hint= */ null);
     }
   }
 
@@ -60,7 +60,7 @@ final class InputFiles {
     try {
       file = context.caller().resolveFile(argument).toRealPath();
     } catch (NoSuchFileException e) {
-      throw Failure.refused("no such file: '" + argument + "'", null);
+      throw Failure.refused("no such file: '" + argument + "'", /* hint= */ null);
     }
     Path previous = filesByName.put(name.toString(), file);
     if (previous != null && !previous.equals(file)) {

@@ -49,6 +49,6 @@ record ListFile(Path file, int size) {
             + System.getProperty("java.io.tmpdir")
             + ": "
             + FileTrouble.why(failure),
-        null);
+        /* hint= */ null);
   }
 }

@@ -80,7 +80,7 @@ final class Script {
       Script script = new Script(fileName, context, SavedText.plain(rawContent));
       String text = new String(script.content, StandardCharsets.UTF_8);
       if (text.isBlank()) {
-        throw Failure.refused("'" + fileName + "' is empty: nothing to run", null);
+        throw Failure.refused("'" + fileName + "' is empty: nothing to run", /* hint= */ null);
       }
       script.warnOfMixedLineEndings(rawContent);
       script.parseDirectives(text.split("\n"));
@@ -138,7 +138,8 @@ final class Script {
     }
     if (!options.operands().isEmpty()) {
       throw withLocation(
-          lineNumber, Failure.usage("'" + options.operand() + "' is not an option", null));
+          lineNumber,
+          Failure.usage("'" + options.operand() + "' is not an option", /* hint= */ null));
     }
     for (Option option : options.values().keySet()) {
       if (COMMAND_LINE_ONLY.contains(option) || Common.ALL.contains(option)) {
@@ -151,7 +152,8 @@ final class Script {
       if (isSingleValued
           && directives.stream().anyMatch(directive -> directive.options().has(option))) {
         throw withLocation(
-            lineNumber, Failure.usage(option.name() + " was given more than once", null));
+            lineNumber,
+            Failure.usage(option.name() + " was given more than once", /* hint= */ null));
       }
     }
     directives.add(new Directive(lineNumber, options));
@@ -162,7 +164,7 @@ final class Script {
     try {
       List<String> operands = options.parse(splitWords(line));
       if (!operands.isEmpty()) {
-        throw Failure.usage("'" + operands.getFirst() + "' is not an option", null);
+        throw Failure.usage("'" + operands.getFirst() + "' is not an option", /* hint= */ null);
       }
     } catch (Failure failure) {
       throw withLocation(lineNumber, failure);
@@ -268,7 +270,7 @@ final class Script {
       }
     }
     if (quote != 0) {
-      throw Failure.usage("missing closing " + quote, null);
+      throw Failure.usage("missing closing " + quote, /* hint= */ null);
     }
     if (word != null) {
       words.add(word.toString());

@@ -57,7 +57,7 @@ public final class SubmitCommand {
       }
       return new SubmitCommand(context).submit(submission);
     }
-    return submitScript(context, null, null);
+    return submitScript(context, /* sbatchOptions= */ null, /* idPrinter= */ null);
   }
 
   /**
@@ -171,7 +171,7 @@ public final class SubmitCommand {
           "for example: mosq submit --jar a.jar --class x.Y");
     }
     if (arguments.has(JAR) && arguments.has(SCRIPT)) {
-      throw Failure.usage("--jar cannot be combined with --script", null);
+      throw Failure.usage("--jar cannot be combined with --script", /* hint= */ null);
     }
     if (!arguments.has(JAR)
         && (arguments.operands().isEmpty() || arguments.operands().getFirst().isEmpty())) {
@@ -207,7 +207,8 @@ public final class SubmitCommand {
                 SubmittedTasks.readsStdin(arguments) ? Stream.of(EACH.name()) : Stream.of())
             .toList();
     if (stdinOptions.size() > 1) {
-      throw Failure.usage(String.join(" and ", stdinOptions) + " cannot both read stdin", null);
+      throw Failure.usage(
+          String.join(" and ", stdinOptions) + " cannot both read stdin", /* hint= */ null);
     }
     if (arguments.has(REQUIRE_OUT) && !arguments.has(OUT)) {
       throw Failure.usage(
@@ -227,11 +228,13 @@ public final class SubmitCommand {
         && (arguments.text(NAME).length() > NAME_LENGTH_MAX
             || arguments.text(NAME).chars().anyMatch(Character::isISOControl))) {
       throw Failure.usage(
-          "--name must be one line of at most " + NAME_LENGTH_MAX + " printable characters", null);
+          "--name must be one line of at most " + NAME_LENGTH_MAX + " printable characters",
+          /* hint= */ null);
     }
     if (arguments.has(JAR) && "checkpoint".equals(arguments.text(MOVE))) {
       throw Failure.usage(
-          "--move checkpoint cannot be combined with --jar: Java jobs migrate live", null);
+          "--move checkpoint cannot be combined with --jar: Java jobs migrate live",
+          /* hint= */ null);
     }
   }
 
@@ -246,7 +249,7 @@ public final class SubmitCommand {
     if (explicitKey.isEmpty() || explicitKey.length() > KEY_LENGTH_MAX || !isPrintableAscii) {
       throw Failure.usage(
           "--key must be 1 to " + KEY_LENGTH_MAX + " printable ASCII characters without spaces",
-          null);
+          /* hint= */ null);
     }
     return explicitKey;
   }
@@ -343,7 +346,7 @@ public final class SubmitCommand {
             "invalid value '"
                 + arguments.text(CORES)
                 + "' for --cores: expected a number above 0, up to 1000000",
-            null);
+            /* hint= */ null);
       }
       resources.put("cores", cores);
     }
@@ -409,7 +412,7 @@ public final class SubmitCommand {
               + "' for "
               + option.name()
               + ": expected at least 1s",
-          null);
+          /* hint= */ null);
     }
     return time;
   }
@@ -434,7 +437,7 @@ public final class SubmitCommand {
       }
     }
     if (arguments.has(option) && items.isEmpty()) {
-      throw Failure.usage(option.name() + " requires a value: " + option.label(), null);
+      throw Failure.usage(option.name() + " requires a value: " + option.label(), /* hint= */ null);
     }
     return items;
   }

@@ -31,7 +31,7 @@ public final class SubmitFiles {
     }
     Path directory = context.caller().resolveDirectory(path);
     if (!java.nio.file.Files.isDirectory(directory)) {
-      throw Failure.refused("no such directory: '" + path + "'", null);
+      throw Failure.refused("no such directory: '" + path + "'", /* hint= */ null);
     }
     return directory;
   }

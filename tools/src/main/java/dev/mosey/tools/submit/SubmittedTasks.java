@@ -48,16 +48,23 @@ record SubmittedTasks(
       return sharedCommand(arguments.operands(), array.toString())
           .withEntries(indices(context, array));
     }
-    return sharedCommand(arguments.operands(), null);
+    return sharedCommand(arguments.operands(), /* array= */ null);
   }
 
   private static SubmittedTasks sharedCommand(List<String> command, String array) {
-    return new SubmittedTasks(command, array, null, null, null, null);
+    return new SubmittedTasks(
+        command,
+        array,
+        /* entries= */ null,
+        /* list= */ null,
+        /* template= */ null,
+        /* commands= */ null);
   }
 
   private static SubmittedTasks perTaskCommands(
       List<String> template, List<List<String>> commands, String array) {
-    return new SubmittedTasks(null, array, null, null, template, commands);
+    return new SubmittedTasks(
+        /* command= */ null, array, /* entries= */ null, /* list= */ null, template, commands);
   }
 
   private SubmittedTasks withEntries(List<String> newEntries) {
@@ -89,7 +96,7 @@ record SubmittedTasks(
     try {
       return ArraySpec.parse(text);
     } catch (IllegalArgumentException e) {
-      throw Failure.usage(e.getMessage(), null);
+      throw Failure.usage(e.getMessage(), /* hint= */ null);
     }
   }
 

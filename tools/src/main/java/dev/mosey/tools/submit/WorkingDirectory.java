@@ -71,7 +71,8 @@ public final class WorkingDirectory {
       JsonValue.Members body, Caller caller, List<String> files, String source) {
     List<String> modes = files.stream().filter(MODES::contains).distinct().toList();
     if (modes.size() > 1) {
-      throw Failure.refused(source + " cannot be both " + String.join(" and ", modes), null);
+      throw Failure.refused(
+          source + " cannot be both " + String.join(" and ", modes), /* hint= */ null);
     }
     List<String> paths = new ArrayList<>();
     for (String path : files) {

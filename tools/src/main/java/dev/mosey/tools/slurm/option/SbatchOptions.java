@@ -24,7 +24,7 @@ public final class SbatchOptions {
   private static final SlurmArguments PARSER =
       new SlurmArguments(
           "sbatch",
-          true,
+          /* stopsAtOperand= */ true,
           "J,job-name: o,output: e,error: i,input: n,ntasks: N,nodes: c,cpus-per-task: mem:"
               + " mem-per-cpu: t,time: a,array: d,dependency: D,chdir: workdir: H,hold b,begin:"
               + " w,nodelist: x,exclude: C,constraint: G,gpus: gpus-per-node: gpus-per-task: gres:"
@@ -187,7 +187,8 @@ public final class SbatchOptions {
     }
     if (!COUNT.matcher(text).matches() || Long.parseLong(text) == 0) {
       throw Failure.usage(
-          "invalid value '" + text + "' for --" + name + ": expected a positive integer", null);
+          "invalid value '" + text + "' for --" + name + ": expected a positive integer",
+          /* hint= */ null);
     }
     return Long.parseLong(text);
   }
@@ -228,7 +229,7 @@ public final class SbatchOptions {
               + "' for "
               + (isPerCpu ? "--mem-per-cpu" : "--mem")
               + ": expected a size such as 4000 (MB) or 4G",
-          null);
+          /* hint= */ null);
     }
     double megabytes =
         Double.parseDouble(size.group(1))
@@ -260,7 +261,7 @@ public final class SbatchOptions {
           "invalid value '"
               + text
               + "' for --time: expected a duration such as 90 (minutes), 1:30:00 or 2-12:00:00",
-          null);
+          /* hint= */ null);
     }
     long seconds = 0;
     // The first field is hours if it follows days or is one of three; otherwise it is minutes.
@@ -293,7 +294,7 @@ public final class SbatchOptions {
     if (!relativeTime.matches()) {
       throw Failure.usage(
           "invalid value '" + text + "' for --begin: expected a time such as 22:30 or now+1hour",
-          null);
+          /* hint= */ null);
     }
     if (relativeTime.group(1) == null) {
       return null;
@@ -330,7 +331,8 @@ public final class SbatchOptions {
     String text = text("constraint");
     if (text != null && text.matches(".*[|*\\[\\]].*")) {
       throw Failure.usage(
-          "--constraint=" + text + " is not supported: labels can only be combined with '&'", null);
+          "--constraint=" + text + " is not supported: labels can only be combined with '&'",
+          /* hint= */ null);
     }
     return text == null ? null : text.replace('&', ',');
   }
@@ -370,7 +372,8 @@ public final class SbatchOptions {
     String recipient = has("mail-user") ? text("mail-user") : "\"$(id -un)\"";
     if (has("mail-user") && !recipient.matches("[\\w.@+%,-]+")) {
       throw Failure.usage(
-          "invalid value '" + recipient + "' for --mail-user: expected an email address", null);
+          "invalid value '" + recipient + "' for --mail-user: expected an email address",
+          /* hint= */ null);
     }
     return "command -v mail >/dev/null || exit 0; "
         + (mailsOnAnyExit ? "" : "[ \"$MOSEY_STATE\" = done ] || ")
@@ -404,7 +407,7 @@ public final class SbatchOptions {
           };
       String ids = colon < 0 ? "" : dependency.substring(colon + 1).replace(':', ',');
       if (ids.isEmpty()) {
-        throw Failure.usage("--dependency=" + dependency + " has no job ID", null);
+        throw Failure.usage("--dependency=" + dependency + " has no job ID", /* hint= */ null);
       }
       arguments.add(option + ids);
     }
@@ -481,7 +484,7 @@ public final class SbatchOptions {
       variables.put("SLURM_ARRAY_TASK_MAX", Integer.toString(array.indexAt(array.size() - 1)));
       variables.put("SLURM_ARRAY_TASK_STEP", Integer.toString(step));
     } catch (IllegalArgumentException e) {
-      throw Failure.usage("invalid --array: " + e.getMessage(), null);
+      throw Failure.usage("invalid --array: " + e.getMessage(), /* hint= */ null);
     }
   }
 
@@ -495,7 +498,8 @@ public final class SbatchOptions {
     String mode = text("open-mode");
     if (mode != null && !mode.matches("a(ppend)?|t(runcate)?")) {
       throw Failure.usage(
-          "invalid value '" + mode + "' for --open-mode: expected append or truncate", null);
+          "invalid value '" + mode + "' for --open-mode: expected append or truncate",
+          /* hint= */ null);
     }
     return mode == null ? null : mode.startsWith("a");
   }
@@ -511,7 +515,7 @@ public final class SbatchOptions {
           "invalid value '"
               + text("signal")
               + "' for --signal: expected [B:]SIG[@SECONDS], e.g. B:USR2@30",
-          null);
+          /* hint= */ null);
     }
     // Validated here so that the hint shows sbatch's syntax.
     SlurmArguments.parseSignal(matcher.group(2), "--signal B:USR2@30");

@@ -108,7 +108,7 @@ public final class SlurmArguments {
             argument.substring(2, equalsIndex < 0 ? argument.length() : equalsIndex));
     Arity arity = arityByName.get(name);
     if (equalsIndex >= 0 && arity == Arity.NONE) {
-      throw Failure.usage("option --" + name + " does not take a value", null);
+      throw Failure.usage("option --" + name + " does not take a value", /* hint= */ null);
     }
     if (equalsIndex < 0 && arity == Arity.REQUIRED) {
       put(values, name, requireValue("--" + name, arguments, nextIndex));
@@ -152,7 +152,7 @@ public final class SlurmArguments {
 
   private static String requireValue(String option, List<String> arguments, int nextIndex) {
     if (nextIndex == arguments.size()) {
-      throw Failure.usage("option " + option + " requires a value", null);
+      throw Failure.usage("option " + option + " requires a value", /* hint= */ null);
     }
     return arguments.get(nextIndex);
   }

@@ -5,6 +5,7 @@ import dev.mosey.node.store.disk.DataDirectory;
 import dev.mosey.node.store.disk.DataDirectoryIdentity;
 import dev.mosey.node.store.disk.DirectoryLock;
 import dev.mosey.node.store.disk.Disk;
+import dev.mosey.node.store.disk.PendingRestore;
 import dev.mosey.node.store.disk.StoreException;
 import java.io.IOException;
 import java.io.InputStream;
@@ -17,9 +18,6 @@ import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Instant;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import java.util.zip.CRC32C;
@@ -42,10 +40,7 @@ import java.util.zip.CRC32C;
  * </ol>
  */
 public final class Backup {
-  private static final List<String> STORES = List.of("books", "blobs", "output");
   private static final String MANIFEST_FILE = "backup";
-  private static final String PENDING_RESTORE_FILE = "restore";
-  private static final String INCOMING_DIRECTORY = "incoming";
 
   private Backup() {}
 
@@ -147,19 +142,13 @@ public final class Backup {
   public static void restore(Path dataDirectory, Path backup, Instant now) {
     DataDirectory.prepare(dataDirectory, DataDirectory.FileSystemType.real());
     try (DirectoryLock _ = DirectoryLock.acquire(dataDirectory)) {
-      finishRestore(dataDirectory);
+      PendingRestore.finish(dataDirectory);
       DataDirectoryIdentity identity = verify(backup);
-      Path incomingDirectory = dataDirectory.resolve(INCOMING_DIRECTORY);
-      deleteTree(incomingDirectory);
+      Path incomingDirectory = PendingRestore.prepare(dataDirectory);
       copyTree(backup, incomingDirectory);
       syncTree(incomingDirectory);
-      Instant restoreTime = now;
-      while (Files.exists(replacedDirectory(dataDirectory, restoreTime))) {
-        restoreTime = restoreTime.plusSeconds(1);
-      }
-      new AtomicFile(dataDirectory.resolve(PENDING_RESTORE_FILE))
-          .writeText(identity.withRestoredAt(restoreTime).toText());
-      finishRestore(dataDirectory);
+      PendingRestore.commit(dataDirectory, identity, now);
+      PendingRestore.finish(dataDirectory);
     } catch (IOException e) {
       throw StoreException.io("restore from " + backup + " into", dataDirectory, e);
     }
@@ -192,44 +181,6 @@ public final class Backup {
     return DataDirectoryIdentity.parse(identity.readText().orElse(""), identity.path().toString());
   }
 
-  /** Performs the remaining steps 3 to 5 of a committed restore, if there is one. */
-  public static void finishRestore(Path dataDirectory) {
-    AtomicFile pendingFile = new AtomicFile(dataDirectory.resolve(PENDING_RESTORE_FILE));
-    Optional<String> identity = pendingFile.readText();
-    if (identity.isEmpty()) {
-      return;
-    }
-    Optional<Instant> restoredAt =
-        DataDirectoryIdentity.parse(identity.get(), pendingFile.path().toString()).restoredAt();
-    Path incomingDirectory = dataDirectory.resolve(INCOMING_DIRECTORY);
-    Path replacedDirectory = replacedDirectory(dataDirectory, restoredAt.orElseThrow());
-    try {
-      Files.createDirectories(replacedDirectory);
-      for (String store : STORES) {
-        Path storePath = dataDirectory.resolve(store);
-        // A store that is no longer in incoming/ has already been moved into place.
-        if (!Files.exists(incomingDirectory.resolve(store))) {
-          continue;
-        }
-        if (Files.exists(storePath)) {
-          Disk.real().rename(storePath, replacedDirectory.resolve(store));
-        }
-        Disk.real().rename(incomingDirectory.resolve(store), storePath);
-      }
-      Disk.real().syncDirectory(dataDirectory);
-      new AtomicFile(dataDirectory.resolve("identity")).writeText(identity.get());
-      Files.deleteIfExists(pendingFile.path());
-      Disk.real().syncDirectory(dataDirectory);
-      deleteTree(incomingDirectory);
-    } catch (IOException e) {
-      throw StoreException.io("finish the restore in", dataDirectory, e);
-    }
-  }
-
-  private static Path replacedDirectory(Path dataDirectory, Instant restoredAt) {
-    return dataDirectory.resolve("replaced-" + restoredAt.getEpochSecond());
-  }
-
   private static void copyTree(Path from, Path to) throws IOException {
     try (Stream<Path> paths = Files.walk(from)) {
       for (Path path : (Iterable<Path>) paths::iterator) {
@@ -242,19 +193,6 @@ public final class Backup {
       }
     } catch (UncheckedIOException e) {
       throw e.getCause();
-    }
-  }
-
-  private static void deleteTree(Path root) throws IOException {
-    if (!Files.exists(root)) {
-      return;
-    }
-    List<Path> paths = new ArrayList<>();
-    try (Stream<Path> walk = Files.walk(root)) {
-      walk.forEach(paths::add);
-    }
-    for (Path path : paths.reversed()) {
-      Files.delete(path);
     }
   }
 }

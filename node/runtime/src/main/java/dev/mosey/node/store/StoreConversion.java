@@ -20,7 +20,6 @@ import dev.mosey.protocol.job.Blob;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -219,12 +218,8 @@ public final class StoreConversion {
 
   /** False for conversion and blob markers, which are specific to their store. */
   private static boolean shouldCopy(Family family, byte[] key) {
-    return family != Family.META || !startsWith(key, MARKER_KEY) && !SharedBlobs.isMarker(key);
-  }
-
-  public static boolean startsWith(byte[] key, byte[] prefix) {
-    return key.length >= prefix.length
-        && Arrays.equals(key, 0, prefix.length, prefix, 0, prefix.length);
+    return family != Family.META
+        || !RowKeys.startsWith(key, MARKER_KEY) && !SharedBlobs.isMarker(key);
   }
 
   private static void copy(BooksStore from, BooksStore to, Family family) {

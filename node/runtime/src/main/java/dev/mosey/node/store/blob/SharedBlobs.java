@@ -1,6 +1,5 @@
 package dev.mosey.node.store.blob;
 
-import dev.mosey.node.store.StoreConversion;
 import dev.mosey.node.store.disk.StoreException;
 import dev.mosey.node.store.disk.StoreSettings;
 import dev.mosey.node.store.table.BooksStore;
@@ -94,8 +93,7 @@ public final class SharedBlobs implements BlobStore {
 
   /** True if a key in the META family is a blob marker. */
   public static boolean isMarker(byte[] key) {
-    return StoreConversion.startsWith(key, COMPLETE_PREFIX)
-        || StoreConversion.startsWith(key, INCOMPLETE_PREFIX);
+    return RowKeys.startsWith(key, COMPLETE_PREFIX) || RowKeys.startsWith(key, INCOMPLETE_PREFIX);
   }
 
   private static String nameIn(byte[] key, byte[] prefix) {

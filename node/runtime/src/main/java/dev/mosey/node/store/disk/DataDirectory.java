@@ -1,6 +1,5 @@
 package dev.mosey.node.store.disk;
 
-import dev.mosey.node.store.Backup;
 import dev.mosey.protocol.id.NodeName;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -136,7 +135,7 @@ public final class DataDirectory implements AutoCloseable {
     prepare(path, fileSystemType);
     DirectoryLock lock = DirectoryLock.acquire(path);
     try {
-      Backup.finishRestore(path);
+      PendingRestore.finish(path);
       AtomicFile file = new AtomicFile(path.resolve("identity"));
       Optional<DataDirectoryIdentity> identity =
           file.readText().map(text -> DataDirectoryIdentity.parse(text, file.path().toString()));

@@ -1,6 +1,5 @@
 package dev.mosey.node.store.disk;
 
-import dev.mosey.node.store.NodeStore;
 import dev.mosey.protocol.id.NodeName;
 import java.time.Instant;
 import java.util.HashMap;
@@ -14,7 +13,7 @@ import java.util.Optional;
  * @param storeId 16 random hex digits, chosen when the directory was created and preserved by a
  *     restore
  * @param session increases with every start of a node with this name. It never repeats, even after
- *     a restore or with an empty directory, because {@link NodeStore#open} raises it to the current
+ *     a restore or with an empty directory, because {@code NodeStore.open} raises it to the current
  *     time
  * @param location the directory's location when its node last joined a cluster (see {@link
  *     DataDirectory#isRelocated}); empty if written by an older version

@@ -1,8 +1,6 @@
 package dev.mosey.node.store.table;
 
 import dev.mosey.node.store.disk.StoreException;
-import dev.mosey.node.store.postgres.PostgresStore;
-import dev.mosey.node.store.rocks.RocksStore;
 import dev.mosey.node.store.table.Commit.Family;
 import java.util.List;
 import java.util.Optional;
@@ -14,7 +12,7 @@ import java.util.function.Supplier;
 
 /**
  * An ordered key-value store with a single writer. It holds the journal, snapshots and history, and
- * in a shared store also output and blobs. {@link RocksStore} uses the local disk, and {@link
+ * in a shared store also output and blobs. {@code RocksStore} uses the local disk, and {@code
  * PostgresStore} uses a database.
  *
  * <p>Writes use group commit, and a commit's future completes when it is durable. Futures complete

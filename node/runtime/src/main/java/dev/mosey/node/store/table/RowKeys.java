@@ -2,6 +2,7 @@ package dev.mosey.node.store.table;
 
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import java.util.HexFormat;
 
 /**
@@ -48,5 +49,10 @@ public final class RowKeys {
       return new String(key, 0, separatorIndex, StandardCharsets.UTF_8) + " #" + number(key);
     }
     return HexFormat.of().formatHex(key);
+  }
+
+  public static boolean startsWith(byte[] key, byte[] prefix) {
+    return key.length >= prefix.length
+        && Arrays.equals(key, 0, prefix.length, prefix, 0, prefix.length);
   }
 }

@@ -1,7 +1,7 @@
 package dev.mosey.node.cluster;
 
 import com.typesafe.config.Config;
-import dev.mosey.node.load.LinuxMachine;
+import dev.mosey.node.kernel.RunQueue;
 import java.util.function.DoubleSupplier;
 import java.util.function.LongSupplier;
 import org.apache.pekko.event.EventStream;
@@ -38,7 +38,7 @@ public final class LoadAwareFailureDetector implements FailureDetector {
     this(
         new PhiAccrualFailureDetector(config, events),
         config.getDuration("acceptable-heartbeat-pause").toNanos(),
-        LinuxMachine::runnablePerCore,
+        RunQueue::runnablePerCore,
         System::nanoTime);
   }
 

@@ -1,5 +1,7 @@
 package dev.mosey.node.load;
 
+import dev.mosey.node.kernel.KernelFile;
+import dev.mosey.node.kernel.KernelText;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -1,7 +1,9 @@
 package dev.mosey.node.load;
 
+import dev.mosey.node.kernel.KernelFile;
+import dev.mosey.node.kernel.KernelText;
+import dev.mosey.node.kernel.RunQueue;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.MessageDigest;
@@ -9,7 +11,6 @@ import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
-import java.util.stream.Stream;
 
 /**
  * Samples a Linux machine from {@code loadavg} (the run queue), {@code meminfo}, {@code pressure/*}
@@ -46,7 +47,7 @@ public final class LinuxMachine implements MachineProbe {
     this.ioPressureFile = new KernelFile(procRoot.resolve("pressure/io"));
     this.limits = new CgroupLimits(procRoot, cgroupRoot);
     this.machineId = readMachineId();
-    this.cores = countCores(procRoot);
+    this.cores = RunQueue.countCores(procRoot);
   }
 
   /** Returns the kernel's host name, or {@code localhost} if it cannot be read. */
@@ -58,27 +59,11 @@ public final class LinuxMachine implements MachineProbe {
     }
   }
 
-  /**
-   * Returns the runnable threads per core: the current count or the one-minute average, whichever
-   * is higher.
-   */
-  public static double runnablePerCore() {
-    return runnablePerCore(Path.of("/proc"));
-  }
-
-  static double runnablePerCore(Path procRoot) {
-    try (KernelFile file = new KernelFile(procRoot.resolve("loadavg"))) {
-      String text = file.read();
-      double minuteAverage = text == null ? 0 : KernelText.parseLong(text.split("[. ]")[0]);
-      return Math.max(minuteAverage, parseRunnable(text)) / countCores(procRoot);
-    }
-  }
-
   @Override
   public Sample sample() {
     if (++sampleCount % SAMPLES_PER_LIMIT_REFRESH == 0) {
       limits.refresh();
-      cores = countCores(procRoot);
+      cores = RunQueue.countCores(procRoot);
     }
     String loadAverageText = loadAverage.read();
     String memoryText = meminfo.read();
@@ -98,7 +83,7 @@ public final class LinuxMachine implements MachineProbe {
     }
     readErrors.addAll(limits.readErrors());
     return new Sample(
-        parseRunnable(loadAverageText),
+        RunQueue.parseRunnable(loadAverageText),
         cores,
         limits.cores() < cores ? limits.cores() : 0,
         totalMb,
@@ -120,37 +105,11 @@ public final class LinuxMachine implements MachineProbe {
     return cgroupPressure >= 0 ? cgroupPressure : KernelText.parsePressure(machineFile.read());
   }
 
-  /**
-   * Parses the runnable count and excludes this thread: {@code 0.20 0.18 0.12 3/80 11206} yields 2.
-   */
-  private static int parseRunnable(String text) {
-    if (text == null) {
-      return 0;
-    }
-    String[] fields = text.split(" ");
-    int slash = fields.length > 3 ? fields[3].indexOf('/') : -1;
-    return slash < 0
-        ? 0
-        : (int) Math.max(0, KernelText.parseLong(fields[3].substring(0, slash)) - 1);
-  }
-
   /** Returns the smaller of a meminfo value and the cgroup limit, or 0 if neither is known. */
   private static long effectiveMb(String text, String key, long limitMb) {
     long kib = text == null ? -1 : KernelText.valueAfter(text, key);
     long resultMb = Math.min(kib < 0 ? Long.MAX_VALUE : kib / 1024, limitMb);
     return resultMb == Long.MAX_VALUE ? 0 : resultMb;
-  }
-
-  private static int countCores(Path procRoot) {
-    try (Stream<String> lines = Files.lines(procRoot.resolve("stat"), StandardCharsets.US_ASCII)) {
-      long count = lines.filter(line -> line.matches("cpu\\d+ .*")).count();
-      if (count > 0) {
-        return (int) count;
-      }
-    } catch (IOException | RuntimeException e) {
-      // Fall back to the JVM's processor count.
-    }
-    return Runtime.getRuntime().availableProcessors();
   }
 
   /**

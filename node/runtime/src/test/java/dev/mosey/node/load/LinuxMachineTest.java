@@ -72,14 +72,6 @@ class LinuxMachineTest {
   }
 
   @Test
-  void threadsPerCoreIsMaxOfCurrentAndOneMinuteLoad() throws IOException {
-    assertThat(LinuxMachine.runnablePerCore(proc)).isEqualTo(1.5);
-    write(proc, "loadavg", "60.20 0.18 0.12 7/80 11206\n");
-    assertThat(LinuxMachine.runnablePerCore(proc)).isEqualTo(15);
-    assertThat(LinuxMachine.runnablePerCore(root.resolve("nothing"))).isZero();
-  }
-
-  @Test
   void rereadsFilesOnEachSample() throws IOException {
     try (LinuxMachine machine = new LinuxMachine(proc, cgroup)) {
       machine.sample();

@@ -1,4 +1,4 @@
-package dev.mosey.node.load;
+package dev.mosey.node.kernel;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -11,7 +11,7 @@ import java.nio.file.StandardOpenOption;
  * A small kernel pseudo-file that is polled. The file stays open, and each read starts at offset 0,
  * which makes the kernel regenerate the contents. After a failure, reads are skipped for a while.
  */
-final class KernelFile implements AutoCloseable {
+public final class KernelFile implements AutoCloseable {
   private static final int BYTES_MAX = 16 * 1024;
   private static final int SKIPPED_READS_AFTER_FAILURE = 60;
 
@@ -21,12 +21,12 @@ final class KernelFile implements AutoCloseable {
   private String failure;
   private int readsToSkip;
 
-  KernelFile(Path path) {
+  public KernelFile(Path path) {
     this.path = path;
   }
 
   /** Returns the first 16 KiB of the file, or null if it cannot be read. */
-  String read() {
+  public String read() {
     if (readsToSkip > 0) {
       readsToSkip--;
       return null;
@@ -52,7 +52,7 @@ final class KernelFile implements AutoCloseable {
   }
 
   /** Formats a read failure as a one-line message for users. */
-  static String describeFailure(Path path, IOException e) {
+  public static String describeFailure(Path path, IOException e) {
     return path
         + ": "
         + switch (e) {
@@ -63,7 +63,7 @@ final class KernelFile implements AutoCloseable {
   }
 
   /** Returns the error message of the last read, or null if it succeeded. */
-  String failure() {
+  public String failure() {
     return failure;
   }
 

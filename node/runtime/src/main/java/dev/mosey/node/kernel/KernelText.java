@@ -1,11 +1,11 @@
-package dev.mosey.node.load;
+package dev.mosey.node.kernel;
 
 /** Parses numbers from kernel pseudo-files without throwing exceptions. */
-final class KernelText {
+public final class KernelText {
   private KernelText() {}
 
   /** Parses an integer, or returns -1 if the text is not one. */
-  static long parseLong(String text) {
+  public static long parseLong(String text) {
     try {
       return Long.parseLong(text.strip());
     } catch (NumberFormatException e) {
@@ -14,7 +14,7 @@ final class KernelText {
   }
 
   /** Returns the integer that follows the key at the start of a line, or -1. */
-  static long valueAfter(String text, String key) {
+  public static long valueAfter(String text, String key) {
     int index = text.startsWith(key) ? 0 : text.indexOf("\n" + key);
     if (index < 0) {
       return -1;
@@ -31,7 +31,7 @@ final class KernelText {
   }
 
   /** Returns the {@code avg10} value in the first line of a PSI file, or -1. */
-  static double parsePressure(String text) {
+  public static double parsePressure(String text) {
     int index = text == null ? -1 : text.indexOf("avg10=");
     if (index < 0) {
       return -1;

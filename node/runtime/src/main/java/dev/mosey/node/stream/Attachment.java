@@ -7,9 +7,6 @@ import dev.mosey.protocol.job.Exit;
 import dev.mosey.protocol.json.Json;
 import java.io.IOException;
 import java.io.OutputStream;
-import java.util.ArrayDeque;
-import java.util.Arrays;
-import java.util.Deque;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
@@ -85,6 +82,14 @@ public final class Attachment {
     }
   }
 
+  /** An attachment leaves {@code OPEN} once, whether or not its program has exited. */
+  private enum State {
+    OPEN,
+    CLOSED,
+    /** Another daemon or host continues the streams, and the client must reconnect. */
+    HANDED_OVER
+  }
+
   private static final int STREAM_COUNT = 2;
 
   /** The minimum client timeout after a handover, since a restart can be slow on a busy node. */
@@ -99,35 +104,28 @@ public final class Attachment {
 
   private final long[] endOffsets = new long[STREAM_COUNT];
   private final long[] ackedOffsets = new long[STREAM_COUNT];
-  private final Deque<byte[]> inputQueue = new ArrayDeque<>();
+  private final StdinBuffer stdin;
+  private State state = State.OPEN;
   private long nextSequence;
-  private long inputReceived;
-  private long inputDelivered;
-  private long inputQueuedBytes;
-  private boolean isEofReceived;
-  private boolean isEofDelivered;
   private long stopCount;
   private int currentReaderId;
   private int clientCount;
-  private boolean isDetached;
-  private boolean isOutputDiscarded;
 
-  /** True while input is held back for a checkpoint. */
-  private boolean isInputHeld;
+  /** True if the program may keep running without a client. */
+  private boolean isDetached;
+
+  /** True once the client has timed out. A client that connects later does not reset this. */
+  private boolean isOutputDiscarded;
 
   private Exit exit;
   private boolean isExitSent;
-  private boolean isClosed;
-
-  /** True once the state has been handed over and the client must reconnect. */
-  private boolean isHandedOver;
-
   private long clientTimeoutMillis;
 
   Attachment(Program program, Timeouts timeouts, Runnable unregister) {
     this.program = program;
     this.timeouts = timeouts;
     this.unregister = unregister;
+    this.stdin = new StdinBuffer(program, this::notifyAll);
     this.clientTimeoutMillis = timeouts.clientTimeoutMillis();
   }
 
@@ -138,23 +136,18 @@ public final class Attachment {
   }
 
   /** Restores the state from a previous daemon or host. */
-  synchronized void restore(StreamHandoverState state) {
+  synchronized void restore(StreamHandoverState saved) {
     clientTimeoutMillis =
-        state.unread() ? 0 : Math.max(clientTimeoutMillis, RECONNECT_TIMEOUT_MILLIS);
-    state.output().forEach(chunk -> outputChunks.put(nextSequence++, chunk));
-    endOffsets[0] = state.stdout();
-    endOffsets[1] = state.stderr();
-    inputQueue.addAll(state.input());
-    inputQueuedBytes = state.input().stream().mapToLong(bytes -> bytes.length).sum();
-    inputReceived = state.inputReceived();
-    inputDelivered = inputReceived - inputQueuedBytes;
-    isEofReceived = state.inputEnds();
-    isEofDelivered = state.inputEnded();
-    stopCount = state.stops();
-    isDetached = state.detached();
-    isOutputDiscarded = state.unread();
-    exit = state.exit();
-    deliverInput();
+        saved.unread() ? 0 : Math.max(clientTimeoutMillis, RECONNECT_TIMEOUT_MILLIS);
+    saved.output().forEach(chunk -> outputChunks.put(nextSequence++, chunk));
+    endOffsets[0] = saved.stdout();
+    endOffsets[1] = saved.stderr();
+    stdin.restore(saved);
+    stopCount = saved.stops();
+    isDetached = saved.detached();
+    isOutputDiscarded = saved.unread();
+    exit = saved.exit();
+    stdin.deliver();
   }
 
   /**
@@ -162,21 +155,20 @@ public final class Attachment {
    * closed.
    */
   public synchronized StreamHandoverState handOver(ProcessId id) {
-    if (isClosed) {
+    if (!isOpen()) {
       return null;
     }
-    isHandedOver = true;
-    isClosed = true;
+    state = State.HANDED_OVER;
     notifyAll();
     return new StreamHandoverState(
         id,
         List.copyOf(outputChunks.values()),
         endOffsets[0],
         endOffsets[1],
-        List.copyOf(inputQueue),
-        inputReceived,
-        isEofReceived,
-        isEofDelivered,
+        stdin.queuedChunks(),
+        stdin.receivedBytes(),
+        stdin.isEofReceived(),
+        stdin.isEofDelivered(),
         program.hasTerminal(),
         program.hasDirectStdin(),
         stopCount,
@@ -187,7 +179,7 @@ public final class Attachment {
 
   /** Buffers output that the program wrote to stream 1 (stdout) or 2 (stderr). */
   public synchronized void onOutput(int stream, byte[] bytes) {
-    if (isClosed) {
+    if (!isOpen()) {
       return;
     }
     if (isOutputDiscarded) {
@@ -202,7 +194,7 @@ public final class Attachment {
 
   /** Called when the program can accept more input. */
   public synchronized void onInputConsumed() {
-    deliverInput();
+    stdin.deliver();
   }
 
   /**
@@ -217,15 +209,25 @@ public final class Attachment {
   /** Records the exit. Must be called after the last output. */
   public synchronized void onExited(Exit status) {
     exit = status;
-    inputQueue.clear();
+    stdin.onExited();
     notifyAll();
   }
 
   /** Closes and unregisters the attachment without sending an exit status. */
   public synchronized void close() {
-    isClosed = true;
+    markClosed();
     unregister.run();
     notifyAll();
+  }
+
+  private boolean isOpen() {
+    return state == State.OPEN;
+  }
+
+  private void markClosed() {
+    if (isOpen()) {
+      state = State.CLOSED;
+    }
   }
 
   /**
@@ -235,7 +237,7 @@ public final class Attachment {
   private synchronized void enforceTimeouts() {
     try {
       boolean sentHangup = false;
-      while (exit == null && !isClosed) {
+      while (exit == null && isOpen()) {
         if (!sentHangup && (clientCount > 0 || isDetached)) {
           wait();
         } else if (sentHangup || awaitClientTimeout(clientTimeoutMillis)) {
@@ -250,7 +252,7 @@ public final class Attachment {
         }
       }
       long deadlineNanos = System.nanoTime() + timeouts.retentionMillis() * 1_000_000;
-      while (!isClosed && !(isExitSent && outputChunks.isEmpty())) {
+      while (isOpen() && !(isExitSent && outputChunks.isEmpty())) {
         long remainingMillis = (deadlineNanos - System.nanoTime()) / 1_000_000;
         if (remainingMillis <= 0) {
           break;
@@ -276,7 +278,7 @@ public final class Attachment {
 
   private void awaitExit(long millis) throws InterruptedException {
     long deadlineNanos = System.nanoTime() + millis * 1_000_000;
-    while (exit == null && !isClosed) {
+    while (exit == null && isOpen()) {
       long remainingMillis = (deadlineNanos - System.nanoTime()) / 1_000_000;
       if (remainingMillis <= 0) {
         return;
@@ -287,7 +289,7 @@ public final class Attachment {
 
   private boolean awaitClientTimeout(long millis) throws InterruptedException {
     long deadlineNanos = System.nanoTime() + millis * 1_000_000;
-    while (clientCount == 0 && !isDetached && exit == null && !isClosed) {
+    while (clientCount == 0 && !isDetached && exit == null && isOpen()) {
       long remainingMillis = (deadlineNanos - System.nanoTime()) / 1_000_000;
       if (remainingMillis <= 0) {
         return true;
@@ -328,14 +330,14 @@ public final class Attachment {
       synchronized (this) {
         Map.Entry<Long, StreamHandoverState.Chunk> entry =
             awaitUpdate(readerId, sequence, sentInputOffset, sentStopCount);
-        if (readerId != currentReaderId || isClosed) {
+        if (readerId != currentReaderId || !isOpen()) {
           return false;
         }
         chunk = entry == null ? null : entry.getValue();
         if (entry != null) {
           sequence = entry.getKey() + 1;
         }
-        inputOffset = inputDelivered;
+        inputOffset = stdin.deliveredBytes();
         currentStopCount = stopCount;
         exitStatus = entry == null ? exit : null;
       }
@@ -370,7 +372,7 @@ public final class Attachment {
   }
 
   private boolean hasStatusUpdate(long sentInputOffset, long sentStopCount) {
-    return exit != null || inputDelivered != sentInputOffset || stopCount != sentStopCount;
+    return exit != null || stdin.deliveredBytes() != sentInputOffset || stopCount != sentStopCount;
   }
 
   private synchronized long stopCount() {
@@ -378,7 +380,7 @@ public final class Attachment {
   }
 
   private synchronized long inputReceived() {
-    return inputReceived;
+    return stdin.receivedBytes();
   }
 
   private synchronized int registerReader(long stdoutOffset, long stderrOffset) throws IOException {
@@ -400,7 +402,7 @@ public final class Attachment {
       int readerId, long sequence, long sentInputOffset, long sentStopCount) {
     long deadlineNanos = System.nanoTime() + timeouts.keepaliveMillis() * 1_000_000;
     try {
-      while (readerId == currentReaderId && !isClosed) {
+      while (readerId == currentReaderId && isOpen()) {
         Map.Entry<Long, StreamHandoverState.Chunk> entry = outputChunks.ceilingEntry(sequence);
         if (entry != null) {
           return entry;
@@ -413,7 +415,7 @@ public final class Attachment {
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      isClosed = true;
+      markClosed();
     }
     return null;
   }
@@ -446,18 +448,12 @@ public final class Attachment {
    * @throws IOException if input arrives out of sequence
    */
   synchronized void handleFrame(AttachFrame frame) throws IOException {
-    if (isHandedOver) {
+    if (state == State.HANDED_OVER) {
       throw new IOException("the host's daemon is restarting");
     }
     switch (frame.kind()) {
-      case AttachFrame.STDIN -> queueInput(frame);
-      case AttachFrame.STDIN_END -> {
-        if (frame.number() != inputReceived) {
-          throw outOfSequence();
-        }
-        isEofReceived = true;
-        deliverInput();
-      }
+      case AttachFrame.STDIN -> stdin.receive(frame.number(), frame.bytes());
+      case AttachFrame.STDIN_END -> stdin.receiveEof(frame.number());
       case AttachFrame.SIGNAL -> {
         if (frame.number() >= 1 && frame.number() <= 64 && exit == null) {
           program.signal((int) frame.number());
@@ -483,63 +479,9 @@ public final class Attachment {
     notifyAll();
   }
 
-  private static IOException outOfSequence() {
-    return new IOException("stdin data arrived out of sequence");
-  }
-
-  private void queueInput(AttachFrame frame) throws IOException {
-    byte[] bytes = frame.bytes();
-    long end = frame.number() + bytes.length;
-    if (frame.number() > inputReceived
-        || frame.number() < 0
-        || isEofReceived && end > inputReceived) {
-      throw outOfSequence();
-    }
-    int newBytes = (int) Math.min(bytes.length, end - inputReceived);
-    if (newBytes <= 0) {
-      return;
-    }
-    inputReceived += newBytes;
-    if (exit != null) {
-      return;
-    }
-    if (inputQueuedBytes + newBytes > 2L * AttachFrame.INPUT_WINDOW_BYTES) {
-      throw new IOException("stdin data exceeds the flow-control window");
-    }
-    inputQueue.add(
-        newBytes == bytes.length
-            ? bytes
-            : Arrays.copyOfRange(bytes, bytes.length - newBytes, bytes.length));
-    inputQueuedBytes += newBytes;
-    deliverInput();
-  }
-
   /** Holds back input from the program, or releases it. */
   public synchronized void setInputHeld(boolean isHeld) {
-    isInputHeld = isHeld;
-    deliverInput();
-  }
-
-  private void deliverInput() {
-    while (!isInputHeld && exit == null && !inputQueue.isEmpty()) {
-      int capacity = program.inputCapacity();
-      if (capacity <= 0) {
-        return;
-      }
-      byte[] chunk = inputQueue.poll();
-      if (chunk.length > capacity) {
-        inputQueue.addFirst(Arrays.copyOfRange(chunk, capacity, chunk.length));
-        chunk = Arrays.copyOf(chunk, capacity);
-      }
-      program.write(chunk);
-      inputDelivered += chunk.length;
-      inputQueuedBytes -= chunk.length;
-      notifyAll();
-    }
-    if (!isInputHeld && isEofReceived && !isEofDelivered && exit == null) {
-      isEofDelivered = true;
-      program.closeInput();
-    }
+    stdin.setHeld(isHeld);
   }
 
   private void acknowledge(int stream, long upTo) {

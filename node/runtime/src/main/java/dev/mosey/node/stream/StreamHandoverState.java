@@ -47,7 +47,7 @@ public record StreamHandoverState(
         input,
         inputReceived,
         inputEnds,
-        false,
+        /* inputEnded= */ false,
         terminal,
         readsItself,
         stops,

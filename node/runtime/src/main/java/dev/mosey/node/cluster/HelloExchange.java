@@ -19,6 +19,8 @@ final class HelloExchange {
   /** A hello lists at most this many members, lowest names first, and only counts the rest. */
   private static final int LISTED_MEMBERS_MAX = 500;
 
+  private static final long NO_ROUND = 0;
+
   private final MembershipDependencies dependencies;
   private final Set<HostId> legacyPeers = new HashSet<>();
   private String streamAddress = "";
@@ -28,20 +30,48 @@ final class HelloExchange {
   }
 
   /**
-   * Builds a hello.
+   * The membership that a hello reports.
    *
-   * @param recipient the recipient, or null if unknown
    * @param inCluster true if this node is a member
    * @param members the current members, or the remembered ones before joining
    */
-  Hello createHello(
+  record Roster(boolean inCluster, Set<NodeName> members) {}
+
+  /** Builds a request whose reply need not be matched with a round. */
+  Hello request(NodeName recipient, Roster roster) {
+    return request(recipient, roster, NO_ROUND);
+  }
+
+  /** Builds a request whose reply repeats the round. The recipient is null if unknown. */
+  Hello request(NodeName recipient, Roster roster, long round) {
+    return createHello(
+        recipient, roster, round, /* votedFor= */ null, /* refusal= */ null, /* isReply= */ false);
+  }
+
+  /**
+   * Builds the reply to a request.
+   *
+   * @param votedFor this node's vote for a founder, or null
+   * @param refusal why the recipient may not join, or null
+   */
+  Hello reply(NodeName recipient, Roster roster, long round, NodeName votedFor, Reason refusal) {
+    return createHello(recipient, roster, round, votedFor, refusal, /* isReply= */ true);
+  }
+
+  /** Builds a hello that is not sent, but compared with a peer's hello for admission. */
+  Hello describeSelf(Roster roster) {
+    return reply(
+        /* recipient= */ null, roster, NO_ROUND, /* votedFor= */ null, /* refusal= */ null);
+  }
+
+  private Hello createHello(
       NodeName recipient,
-      boolean inCluster,
-      Set<NodeName> members,
+      Roster roster,
       long round,
       NodeName votedFor,
       Reason refusal,
       boolean isReply) {
+    Set<NodeName> members = roster.members();
     Set<NodeName> listedMembers = members;
     if (members.size() > LISTED_MEMBERS_MAX) {
       listedMembers =
@@ -52,7 +82,7 @@ final class HelloExchange {
         NodeAdmission.PROTOCOL_VERSION,
         dependencies.capabilities(),
         dependencies.settings().digest(),
-        inCluster,
+        roster.inCluster(),
         listedMembers,
         dependencies.httpUrl(),
         streamAddress,

@@ -38,9 +38,10 @@ import org.slf4j.LoggerFactory;
  * The actor that discovers the cluster, joins it and tracks its members.
  *
  * <pre>
- *   discovering --(a peer is a member, or this node may found a cluster)--> joining
- *   joining     --(became a member)--> joined
- *   joining     --(timeout)--> discovering
+ *   DISCOVERING --(a peer is a member, or this node may found a cluster)--> JOINING
+ *   JOINING     --(timeout)--> DISCOVERING
+ *   JOINING     --(became a member, possibly after the timeout)--> JOINED
+ *   JOINED      --(found another cluster that takes precedence)--> YIELDING
  * </pre>
  *
  * <p>During discovery, the node sends a hello to its seeds and known members, which reply with
@@ -78,14 +79,20 @@ public final class Membership {
   private final Map<Long, Long> sentMillisByRound = new HashMap<>();
   private final HelloRetrySchedule discoveryRetries = new HelloRetrySchedule(REPLY_TTL_ROUNDS);
   private final HelloRetrySchedule helloRetries = new HelloRetrySchedule(EAGER_HELLO_ROUNDS);
-  private boolean isMember;
-  private boolean isJoining;
-  private boolean isYielding;
-  private boolean publishScheduled;
+  private Phase phase = Phase.DISCOVERING;
+  private boolean isPublishScheduled;
   private long currentRound;
   private long discoveryStartRound;
   private Reason keyMismatchReason;
   private MembershipView publishedView;
+
+  private enum Phase {
+    DISCOVERING,
+    JOINING,
+    JOINED,
+    /** Still a member, but the actor system is terminating so that the node can join anew. */
+    YIELDING
+  }
 
   /** A message to the membership actor. */
   public sealed interface Command {}
@@ -152,43 +159,62 @@ public final class Membership {
     cluster.subscriptions().tell(Subscribe.create(events, ClusterDomainEvent.class));
     dependencies
         .transport()
-        .onHello((sender, hello) -> self.tell(new HelloArrived(sender, hello, false)));
+        .onHello(
+            (sender, hello) -> self.tell(new HelloArrived(sender, hello, /* viaProbe= */ false)));
     dependencies
         .probe()
-        .onHello((sender, hello) -> self.tell(new HelloArrived(sender, hello, true)));
+        .onHello(
+            (sender, hello) -> self.tell(new HelloArrived(sender, hello, /* viaProbe= */ true)));
     dependencies.key().onKeyMismatch(address -> self.tell(new KeyMismatch(address)));
     publish();
-    return startDiscovery();
+    startDiscovery();
+    return Behaviors.receiveMessage(this::onCommand);
   }
 
-  private Behavior<Command> startDiscovery() {
-    isJoining = false;
+  private Behavior<Command> onCommand(Command command) {
+    switch (command) {
+      case Tick tick -> {
+        if (phase == Phase.DISCOVERING) {
+          runDiscoveryRound();
+        } else if (hasJoined()) {
+          contactUnresponsiveNodes();
+        }
+      }
+      case HelloArrived arrival -> {
+        onHello(arrival);
+        if (phase == Phase.DISCOVERING) {
+          decide();
+        } else if (hasJoined()) {
+          schedulePublish();
+        }
+      }
+      case JoinTimeout timeout -> {
+        if (phase == Phase.JOINING) {
+          startDiscovery();
+        }
+      }
+      case ClusterChanged change -> onClusterChanged(change);
+      case KeyMismatch mismatch -> onKeyMismatch(mismatch);
+      case Forget forget -> forget(forget);
+      case ProbeCompleted completion -> onProbeCompleted(completion);
+      case Publish publish -> publish();
+    }
+    return Behaviors.same();
+  }
+
+  private boolean hasJoined() {
+    return phase == Phase.JOINED || phase == Phase.YIELDING;
+  }
+
+  private void startDiscovery() {
+    phase = Phase.DISCOVERING;
     replies.clear();
     keyMismatches.reset();
     discoveryStartRound = currentRound;
     tickEvery(dependencies.settings().discoveryInterval());
-    return discovering();
   }
 
-  private Behavior<Command> discovering() {
-    return Behaviors.receiveMessage(
-        command ->
-            switch (command) {
-              case Tick tick -> runDiscoveryRound();
-              case HelloArrived arrival -> {
-                onHello(arrival);
-                yield decide();
-              }
-              case ClusterChanged change -> onEvent(change);
-              case KeyMismatch mismatch -> onEvent(mismatch);
-              case Forget forget -> forget(forget);
-              case ProbeCompleted completion -> onProbeCompleted(completion);
-              case Publish publish -> publish();
-              case JoinTimeout timeout -> Behaviors.same();
-            });
-  }
-
-  private Behavior<Command> runDiscoveryRound() {
+  private void runDiscoveryRound() {
     nextRound();
     if (currentRound % LOG_INTERVAL_ROUNDS == 0) {
       LOG.info(
@@ -197,20 +223,20 @@ public final class Membership {
           replies.keySet(),
           registry.knownMembers().keySet());
     }
-    Hello hello = createHello(null, currentRound, null, null, false);
+    Hello hello = helloExchange.request(/* recipient= */ null, roster(), currentRound);
     Map<String, NodeName> unresponsive = new HashMap<>();
     discoveryTargets().forEach(address -> unresponsive.put(address, registry.nameAt(address)));
     for (Reply reply : replies.values()) {
       if (unresponsive.keySet().remove(reply.received().address())) {
-        dependencies.transport().sendTo(reply.received().address(), null, hello);
+        dependencies.transport().sendTo(reply.received().address(), /* recipient= */ null, hello);
       }
     }
     discoveryRetries
         .nextRound(unresponsive.keySet())
-        .forEach(address -> dependencies.transport().sendTo(address, null, hello));
+        .forEach(address -> dependencies.transport().sendTo(address, /* recipient= */ null, hello));
     probeNodes(unresponsive);
     checkKeyMismatches();
-    return decide();
+    decide();
   }
 
   private long nextRound() {
@@ -220,7 +246,7 @@ public final class Membership {
     return currentRound;
   }
 
-  private Behavior<Command> decide() {
+  private void decide() {
     expireReplies();
     NodeName self = dependencies.self().node();
     Map<NodeName, JoinPolicy.PeerState> peers = new HashMap<>();
@@ -243,11 +269,11 @@ public final class Membership {
             isSeed,
             founderVote.isFree(nowMillis()),
             currentRound - discoveryStartRound > REPLY_TTL_ROUNDS);
-    return switch (JoinPolicy.decide(localState, peers)) {
+    switch (JoinPolicy.decide(localState, peers)) {
       case JoinPolicy.Decision.Join join -> join(replies.get(join.contact()).received().address());
       case JoinPolicy.Decision.Bootstrap bootstrap -> join(selfAddress);
-      case JoinPolicy.Decision.Wait wait -> Behaviors.same();
-    };
+      case JoinPolicy.Decision.Wait wait -> {}
+    }
   }
 
   private void expireReplies() {
@@ -263,56 +289,16 @@ public final class Membership {
     return founderVote.cast(dependencies.self().node(), candidates, nowMillis());
   }
 
-  private Behavior<Command> join(String address) {
-    isJoining = true;
+  private void join(String address) {
+    phase = Phase.JOINING;
     LOG.info("event=joining through={}", address.equals(selfAddress) ? "nobody" : address);
     cluster.manager().tell(Join.create(pekkoAddress(address)));
     timers.startSingleTimer(
         JoinTimeout.class, new JoinTimeout(), dependencies.settings().joinTimeout());
-    return joining();
-  }
-
-  private Behavior<Command> joining() {
-    return Behaviors.receiveMessage(
-        command ->
-            switch (command) {
-              case ClusterChanged change -> onEvent(change);
-              case JoinTimeout timeout -> startDiscovery();
-              case HelloArrived arrival -> {
-                onHello(arrival);
-                yield Behaviors.same();
-              }
-              case Forget forget -> forget(forget);
-              case ProbeCompleted completion -> onProbeCompleted(completion);
-              case Publish publish -> publish();
-              case Tick tick -> Behaviors.same();
-              case KeyMismatch mismatch -> Behaviors.same();
-            });
-  }
-
-  private Behavior<Command> joined() {
-    return Behaviors.receiveMessage(
-        command ->
-            switch (command) {
-              case Tick tick -> contactUnresponsiveNodes();
-              case HelloArrived arrival -> {
-                onHello(arrival);
-                yield schedulePublish();
-              }
-              case Publish publish -> publish();
-              case ClusterChanged change -> onEvent(change);
-              case Forget forget -> forget(forget);
-              case ProbeCompleted completion -> onProbeCompleted(completion);
-              case JoinTimeout timeout -> Behaviors.same();
-              case KeyMismatch mismatch -> {
-                recordKeyMismatch(mismatch);
-                yield Behaviors.same();
-              }
-            });
   }
 
   /** Asks members for their hello, and looks for remembered nodes that formed another cluster. */
-  private Behavior<Command> contactUnresponsiveNodes() {
+  private void contactUnresponsiveNodes() {
     Map<String, NodeName> unreachable = registry.unreachableNodes();
     Map<String, NodeName> unresponsive = new HashMap<>(unreachable);
     registry.membersWithoutHello().forEach((name, address) -> unresponsive.put(address, name));
@@ -320,23 +306,22 @@ public final class Membership {
         .nextRound(unresponsive.keySet())
         .forEach(address -> sendHello(unresponsive.get(address), address));
     probeNodes(unreachable);
-    return Behaviors.same();
   }
 
   private void probeNodes(Map<String, NodeName> unresponsive) {
     if (reachability.onTick(
-        unresponsive, name -> createHello(name, 0, null, null, false), registry::httpUrlOf)) {
+        unresponsive, name -> helloExchange.request(name, roster()), registry::httpUrlOf)) {
       schedulePublish();
     }
   }
 
-  private Behavior<Command> onProbeCompleted(ProbeCompleted completion) {
+  private void onProbeCompleted(ProbeCompleted completion) {
     reachability.recordOutcome(completion.outcome());
-    return schedulePublish();
+    schedulePublish();
   }
 
   private void sendHello(NodeName name, String address) {
-    dependencies.transport().sendTo(address, name, createHello(name, 0, null, null, false));
+    dependencies.transport().sendTo(address, name, helloExchange.request(name, roster()));
   }
 
   private void onHello(HelloArrived arrival) {
@@ -349,7 +334,7 @@ public final class Membership {
     Reason refusal =
         NodeAdmission.refusalReason(
             dependencies.self(),
-            createHello(null, 0, null, null, true),
+            helloExchange.describeSelf(roster()),
             registry.storeIds(),
             sender,
             hello);
@@ -366,14 +351,14 @@ public final class Membership {
               .sendTo(
                   memberAddress,
                   sender.node(),
-                  createHello(sender.node(), nextRound(), null, null, false));
+                  helloExchange.request(sender.node(), roster(), nextRound()));
           return;
         }
         case DUPLICATE -> refusal = JoinReasons.duplicate(sender.node(), memberAddress);
         case SUCCESSOR -> LOG.info("event=moved node={} from={}", sender.node(), memberAddress);
       }
     }
-    if (isMember
+    if (hasJoined()
         && memberAddress == null
         && hello.capabilities().contains(HelloExchange.ONE_PORT)) {
       reachability.recordContact(sender.node(), arrival.address());
@@ -381,7 +366,7 @@ public final class Membership {
     if (helloExchange.registerLegacyPeer(sender, hello)) {
       sendHello(sender.node(), arrival.address());
     }
-    if (hello.refusal() != null && !isMember) {
+    if (hello.refusal() != null && !hasJoined()) {
       dependencies
           .onRefused()
           .accept(
@@ -392,10 +377,10 @@ public final class Membership {
       acceptHello(new MemberRegistry.ReceivedHello(sender, arrival.address(), hello));
     }
     if (!hello.answer()) {
-      NodeName votedFor = isMember || isJoining ? null : castVote();
-      Hello reply = createHello(sender.node(), hello.knock(), votedFor, refusal, true);
+      NodeName votedFor = phase == Phase.DISCOVERING ? castVote() : null;
+      Hello reply = helloExchange.reply(sender.node(), roster(), hello.knock(), votedFor, refusal);
       if (arrival.viaProbe()) {
-        reachability.startProbe(sender.node(), arrival.address(), reply, null);
+        reachability.startProbe(sender.node(), arrival.address(), reply, /* httpUrl= */ null);
       } else {
         dependencies.transport().sendTo(arrival.address(), sender.node(), reply);
       }
@@ -414,9 +399,9 @@ public final class Membership {
     // A peer's report that it is in a cluster counts however late it arrives. Only votes age from
     // the time of the request.
     if (sentMillis != null && !hello.inCluster()) {
-      replies.put(name, new Reply(received, sentMillis, true));
+      replies.put(name, new Reply(received, sentMillis, /* voteValid= */ true));
     } else if (previous == null || hello.inCluster() || !previous.voteValid()) {
-      replies.put(name, new Reply(received, now, false));
+      replies.put(name, new Reply(received, now, /* voteValid= */ false));
     }
     for (Member staleMember : registry.staleMembers(name, received.address())) {
       cluster.manager().tell(new Down(staleMember.address()));
@@ -427,11 +412,11 @@ public final class Membership {
   private void resolveSplitBrain(NodeName peer, String address, Hello hello) {
     Set<NodeName> localMembers = registry.memberNames();
     boolean inOtherCluster =
-        isMember && hello.inCluster() && !localMembers.isEmpty() && !localMembers.contains(peer);
+        hasJoined() && hello.inCluster() && !localMembers.isEmpty() && !localMembers.contains(peer);
     if (inOtherCluster
-        && !isYielding
+        && phase != Phase.YIELDING
         && HelloExchange.mustYield(dependencies.self().node(), localMembers, hello)) {
-      isYielding = true;
+      phase = Phase.YIELDING;
       // This node may have forgotten the peer, and would then not contact it when rejoining.
       registry.remember(peer, address, hello);
       dependencies.memberFile().write(registry.knownMembers().values());
@@ -440,23 +425,23 @@ public final class Membership {
     }
   }
 
-  private Behavior<Command> onEvent(ClusterChanged change) {
+  private void onClusterChanged(ClusterChanged change) {
     switch (change.event()) {
       case MemberEvent event -> registry.updateMember(event.member());
       case ReachabilityEvent event ->
           registry.updateReachability(event.member(), event instanceof ReachableMember);
       case Object otherEvent -> {
-        return Behaviors.same();
+        return;
       }
     }
-    if (!isMember && isSelfMember()) {
-      isMember = true;
+    if (!hasJoined() && isSelfMember()) {
+      phase = Phase.JOINED;
       timers.cancel(JoinTimeout.class);
       tickEvery(JOINED_TICK_INTERVAL);
       publish();
-      return joined();
+    } else {
+      schedulePublish();
     }
-    return schedulePublish();
   }
 
   /** Checks the registry, because Pekko updates its own view only after publishing the event. */
@@ -464,15 +449,12 @@ public final class Membership {
     return registry.isMember(cluster.selfMember().uniqueAddress());
   }
 
-  private Behavior<Command> onEvent(KeyMismatch mismatch) {
-    recordKeyMismatch(mismatch);
-    checkKeyMismatches();
-    return Behaviors.same();
-  }
-
-  private void recordKeyMismatch(KeyMismatch mismatch) {
-    if (keyMismatches.recordMismatch(mismatch.address())) {
+  private void onKeyMismatch(KeyMismatch mismatch) {
+    if (phase != Phase.JOINING && keyMismatches.recordMismatch(mismatch.address())) {
       LOG.warn("event=other-key address={}", mismatch.address());
+    }
+    if (phase == Phase.DISCOVERING) {
+      checkKeyMismatches();
     }
   }
 
@@ -496,49 +478,45 @@ public final class Membership {
     publish();
   }
 
-  private Behavior<Command> forget(Forget forget) {
+  private void forget(Forget forget) {
     registry.forget(forget.name());
     forget.replyTo().tell(dependencies.memberFile().write(registry.knownMembers().values()));
     publish();
-    return Behaviors.same();
   }
 
   /**
    * Publishes after the messages already in the mailbox, because building a view iterates over all
    * members.
    */
-  private Behavior<Command> schedulePublish() {
-    if (!publishScheduled) {
-      publishScheduled = true;
+  private void schedulePublish() {
+    if (!isPublishScheduled) {
+      isPublishScheduled = true;
       context.getSelf().tell(new Publish());
     }
-    return Behaviors.same();
   }
 
-  private Behavior<Command> publish() {
-    publishScheduled = false;
+  private void publish() {
+    isPublishScheduled = false;
     if (isSelfMember()) {
       registry.rememberMembers();
       dependencies.memberFile().write(registry.knownMembers().values());
     }
     List<Reason> connectivityProblems = new ArrayList<>(reachability.blockedReasons());
-    if (!isMember && keyMismatchReason != null) {
+    if (!hasJoined() && keyMismatchReason != null) {
       connectivityProblems.add(keyMismatchReason);
     }
-    MembershipView view = registry.view(isMember, System.currentTimeMillis(), connectivityProblems);
+    MembershipView view =
+        registry.view(hasJoined(), System.currentTimeMillis(), connectivityProblems);
     if (!view.equals(publishedView)) {
       publishedView = view;
       dependencies.transport().updateAddresses(registry.addresses());
       dependencies.onChange().accept(view);
     }
-    return Behaviors.same();
   }
 
-  private Hello createHello(
-      NodeName recipient, long round, NodeName votedFor, Reason refusal, boolean isReply) {
-    Set<NodeName> members = isMember ? registry.memberNames() : registry.knownMembers().keySet();
-    return helloExchange.createHello(
-        recipient, isMember, members, round, votedFor, refusal, isReply);
+  private HelloExchange.Roster roster() {
+    return new HelloExchange.Roster(
+        hasJoined(), hasJoined() ? registry.memberNames() : registry.knownMembers().keySet());
   }
 
   /** Returns the addresses to contact during discovery: the seeds and the known members. */

@@ -36,9 +36,18 @@ final class Segment implements Closeable {
   private long size;
   private long syncedSize;
   private long liveBytes;
-  private boolean full;
   private boolean hasPartialWrite;
-  private volatile boolean indexed;
+
+  /** Volatile because the sidecar is written without the store's lock. */
+  private volatile State state = State.APPENDABLE;
+
+  /** A segment passes through these states in order. */
+  private enum State {
+    APPENDABLE,
+    /** Closed for appends, but without a sidecar yet. */
+    FULL,
+    INDEXED
+  }
 
   private Segment(Disk disk, int number, Disk.DiskFile file, long size) {
     this.disk = disk;
@@ -93,8 +102,7 @@ final class Segment implements Closeable {
     try {
       List<OutputRecord> sidecar = segment.readSidecar();
       if (sidecar != null) {
-        segment.full = true;
-        segment.indexed = true;
+        segment.state = State.INDEXED;
         segment.syncedSize = segment.size;
         sidecar.forEach(consumer);
       } else {
@@ -138,19 +146,21 @@ final class Segment implements Closeable {
 
   /** Marks the segment as closed for appends. The next sync writes the sidecar. */
   void markFull() {
-    full = true;
+    if (state == State.APPENDABLE) {
+      state = State.FULL;
+    }
   }
 
   boolean isFull() {
-    return full;
+    return state != State.APPENDABLE;
   }
 
   boolean isIndexed() {
-    return indexed;
+    return state == State.INDEXED;
   }
 
   boolean needsSync() {
-    return syncedSize < size || full && !indexed;
+    return syncedSize < size || state == State.FULL;
   }
 
   /**
@@ -198,7 +208,7 @@ final class Segment implements Closeable {
       throw corruption("length", end);
     }
     new AtomicFile(disk, sidecarOf(file.path().getParent(), number)).write(bytes.toByteArray());
-    indexed = true;
+    state = State.INDEXED;
   }
 
   private static void writeIndexEntry(

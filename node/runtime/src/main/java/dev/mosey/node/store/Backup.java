@@ -173,8 +173,7 @@ public final class Backup {
         throw new StoreException(
             StoreException.Kind.CORRUPT,
             "the backup " + backup + " is corrupt: missing or modified file " + file,
-            "nothing was changed; use another backup",
-            null);
+            "nothing was changed; use another backup");
       }
     }
     AtomicFile identity = new AtomicFile(backup.resolve("identity"));

@@ -266,8 +266,7 @@ public final class StoreConversion {
         StoreException.Kind.FAILED,
         "incomplete copy of %s: the source has %d (%d bytes), the target has %d (%d bytes)"
             .formatted(description, from.count, from.bytes, to.count, to.bytes),
-        "the source is unchanged; run the conversion again, and report a bug if it fails again",
-        null);
+        "the source is unchanged; run the conversion again, and report a bug if it fails again");
   }
 
   private static void copyOutput(Side from, Side to) throws IOException {

@@ -94,7 +94,7 @@ public final class AttachedStreams {
     try {
       return fetcher.open(host, line);
     } catch (IOException e) {
-      throw new StreamException("node " + host + " is unreachable: " + e.getMessage(), false, e);
+      throw StreamException.retriable("node " + host + " is unreachable: " + e.getMessage(), e);
     }
   }
 

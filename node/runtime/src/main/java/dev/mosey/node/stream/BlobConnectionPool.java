@@ -72,8 +72,7 @@ public final class BlobConnectionPool implements AutoCloseable {
     StreamEndpoint endpoint =
         addresses
             .apply(node)
-            .orElseThrow(
-                () -> new StreamException("the address of " + node + " is unknown", false, null));
+            .orElseThrow(() -> StreamException.retriable("the address of " + node + " is unknown"));
     for (Connection pooled = takeIdle(endpoint.address());
         pooled != null;
         pooled = takeIdle(endpoint.address())) {
@@ -128,8 +127,7 @@ public final class BlobConnectionPool implements AutoCloseable {
     StreamEndpoint endpoint =
         addresses
             .apply(node)
-            .orElseThrow(
-                () -> new StreamException("the address of " + node + " is unknown", false, null));
+            .orElseThrow(() -> StreamException.retriable("the address of " + node + " is unknown"));
     Connection connection = connect(node, endpoint);
     boolean accepted = false;
     try {
@@ -170,13 +168,13 @@ public final class BlobConnectionPool implements AutoCloseable {
       }
       if (reply.startsWith("NO ")) {
         release(connection);
-        throw new StreamException(
-            node + " cannot send the requested file: " + reply.substring(3), true, null);
+        throw StreamException.permanent(
+            node + " cannot send the requested file: " + reply.substring(3));
       }
       if (!reply.equals("OK " + expectedBytes)) {
         close(connection);
-        throw new StreamException(
-            node + " reported an unexpected size for the requested file", true, null);
+        throw StreamException.permanent(
+            node + " reported an unexpected size for the requested file");
       }
       return new Transfer(connection);
     } catch (StreamException e) {
@@ -198,8 +196,8 @@ public final class BlobConnectionPool implements AutoCloseable {
       isPermanent |= cause instanceof GeneralSecurityException;
     }
     return isPermanent
-        ? new StreamException(
-            node + " has a different cluster key: " + failure.getMessage(), true, failure)
+        ? StreamException.permanent(
+            node + " has a different cluster key: " + failure.getMessage(), failure)
         : failure;
   }
 

@@ -163,7 +163,7 @@ public final class BlobFetcher implements BlobSource, AutoCloseable {
   private void fetchFromAny(List<NodeName> sources, Blob blob)
       throws IOException, InterruptedException {
     if (sources.isEmpty()) {
-      throw new StreamException("no node is known to have the requested file", true, null);
+      throw StreamException.permanent("no node is known to have the requested file");
     }
     StreamException lastFailure = null;
     StringBuilder messages = new StringBuilder();
@@ -210,8 +210,8 @@ public final class BlobFetcher implements BlobSource, AutoCloseable {
       Blob stored = blobs.put(source);
       if (!stored.equals(blob)) {
         // Nothing refers to the wrong blob, so the store's next sweep deletes it.
-        throw new StreamException(
-            node + " sent data that does not match the checksum " + blob.sha256(), true, null);
+        throw StreamException.permanent(
+            node + " sent data that does not match the checksum " + blob.sha256());
       }
     }
   }
@@ -263,8 +263,8 @@ public final class BlobFetcher implements BlobSource, AutoCloseable {
       digest.update(buffer, start, count);
       remainingBytes -= count;
       if (remainingBytes == 0 && !HexFormat.of().formatHex(digest.digest()).equals(blob.sha256())) {
-        throw new StreamException(
-            "the received data does not match the checksum " + blob.sha256(), true, null);
+        throw StreamException.permanent(
+            "the received data does not match the checksum " + blob.sha256());
       }
       return count;
     }
@@ -311,7 +311,7 @@ public final class BlobFetcher implements BlobSource, AutoCloseable {
           retry(e);
         } catch (IOException e) {
           retry(
-              new StreamException("node " + node + " is unreachable: " + e.getMessage(), false, e));
+              StreamException.retriable("node " + node + " is unreachable: " + e.getMessage(), e));
         }
       }
     }

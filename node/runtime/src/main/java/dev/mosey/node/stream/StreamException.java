@@ -19,6 +19,22 @@ public final class StreamException extends IOException {
     this.isPermanent = isPermanent;
   }
 
+  static StreamException permanent(String message) {
+    return permanent(message, /* cause= */ null);
+  }
+
+  static StreamException permanent(String message, Throwable cause) {
+    return new StreamException(message, /* isPermanent= */ true, cause);
+  }
+
+  static StreamException retriable(String message) {
+    return retriable(message, /* cause= */ null);
+  }
+
+  static StreamException retriable(String message, Throwable cause) {
+    return new StreamException(message, /* isPermanent= */ false, cause);
+  }
+
   /** Returns true if retrying the same node would fail in the same way. */
   public boolean isPermanent() {
     return isPermanent;

@@ -152,7 +152,7 @@ public final class FileBlobStore implements BlobStore {
   @Override
   public Blob put(InputStream in, Consumer<Blob> onHashed) throws IOException {
     if (!space.admitsNewWork()) {
-      throw StoreException.full(root.toString(), null);
+      throw StoreException.full(root.toString());
     }
     Path temporary = incoming.resolve("put-" + tempFileCounter.incrementAndGet());
     long reservedBytes = 0;
@@ -195,7 +195,7 @@ public final class FileBlobStore implements BlobStore {
     Path temporary = incoming.resolve("put-" + tempFileCounter.incrementAndGet());
     try {
       if (!space.admitsNewWork()) {
-        throw StoreException.full(root.toString(), null);
+        throw StoreException.full(root.toString());
       }
       disk.rename(source, temporary);
     } catch (AtomicMoveNotSupportedException e) {
@@ -340,7 +340,7 @@ public final class FileBlobStore implements BlobStore {
     } catch (IOException e) {
       throw StoreException.io("read", path(sha256), e);
     }
-    throw StoreException.refused("no blob " + sha256 + " in " + root, null);
+    throw StoreException.refused("no blob " + sha256 + " in " + root, /* hint= */ null);
   }
 
   @Override
@@ -484,9 +484,7 @@ public final class FileBlobStore implements BlobStore {
         isHashChecked = true;
         if (!HexFormat.of().formatHex(digest.digest()).equals(name)) {
           throw StoreException.corrupt(
-              path(name).toString(),
-              "the content does not match the SHA-256 in the file name",
-              null);
+              path(name).toString(), "the content does not match the SHA-256 in the file name");
         }
       }
       return count;

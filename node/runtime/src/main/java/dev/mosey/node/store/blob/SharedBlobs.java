@@ -251,8 +251,7 @@ public final class SharedBlobs implements BlobStore {
           throw new StoreException(
               StoreException.Kind.CORRUPT,
               "the blob " + sha256 + " in the shared store is corrupt: checksum mismatch",
-              "nothing was changed; restore the database from a backup",
-              null);
+              "nothing was changed; restore the database from a backup");
         }
       } catch (IOException e) {
         throw StoreException.io("write", cache.path(sha256), e);

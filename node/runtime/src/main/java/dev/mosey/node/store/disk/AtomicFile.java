@@ -90,13 +90,13 @@ public final class AtomicFile {
     }
     Matcher header = HEADER.matcher(new String(fileBytes, 0, headerEnd, StandardCharsets.US_ASCII));
     if (!header.matches()) {
-      throw StoreException.corrupt(path.toString(), "invalid header line", null);
+      throw StoreException.corrupt(path.toString(), "invalid header line");
     }
     byte[] content =
         Arrays.copyOfRange(fileBytes, Math.min(headerEnd + 1, fileBytes.length), fileBytes.length);
     if (content.length != Long.parseLong(header.group(2))
         || (int) crcOf(content) != Integer.parseUnsignedInt(header.group(1), 16)) {
-      throw StoreException.corrupt(path.toString(), "checksum mismatch", null);
+      throw StoreException.corrupt(path.toString(), "checksum mismatch");
     }
     return Optional.of(content);
   }

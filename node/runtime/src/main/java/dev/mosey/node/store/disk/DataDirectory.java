@@ -166,8 +166,7 @@ public final class DataDirectory implements AutoCloseable {
             StoreException.Kind.UNSUITABLE,
             "data directory " + path + " is on a network file system (" + type + ")",
             "specify a local directory with --data DIR; locking and fsync are unreliable on network"
-                + " file systems",
-            null);
+                + " file systems");
       }
     } catch (IOException e) {
       throw StoreException.io("use the data directory", path, e);
@@ -194,9 +193,7 @@ public final class DataDirectory implements AutoCloseable {
     if (storedIdentity.isEmpty()) {
       if (Files.exists(path.resolve("books"))) {
         throw StoreException.corrupt(
-            path.resolve("identity").toString(),
-            "the file is missing although job records exist",
-            null);
+            path.resolve("identity").toString(), "the file is missing although job records exist");
       }
       String storeId = "%016x".formatted(random.nextLong());
       return new DataDirectoryIdentity(
@@ -209,8 +206,7 @@ public final class DataDirectory implements AutoCloseable {
           "data directory " + path + " belongs to node " + identity.name() + ", not to " + name,
           "start the node with --name "
               + identity.name()
-              + ", or specify another directory with --data DIR",
-          null);
+              + ", or specify another directory with --data DIR");
     }
     DataDirectoryIdentity nextIdentity = identity.withSession(identity.session() + 1);
     return nextIdentity.location().isEmpty()

@@ -65,8 +65,7 @@ public final class DirectoryLock implements Closeable {
     return new StoreException(
         StoreException.Kind.IN_USE,
         "data directory " + directory + " is in use by " + holder,
-        "stop the other node first, or specify a different directory with --data DIR",
-        null);
+        "stop the other node first, or specify a different directory with --data DIR");
   }
 
   @Override

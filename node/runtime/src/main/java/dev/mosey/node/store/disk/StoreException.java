@@ -53,6 +53,10 @@ public final class StoreException extends RuntimeException {
     this.hint = hint;
   }
 
+  public StoreException(Kind kind, String message, String hint) {
+    this(kind, message, hint, /* cause= */ null);
+  }
+
   public Kind kind() {
     return kind;
   }
@@ -60,6 +64,15 @@ public final class StoreException extends RuntimeException {
   /** Returns a one-line remedy, or null. */
   public String hint() {
     return hint;
+  }
+
+  /** Returns a BROKEN exception for an operation on a closed store. */
+  public static StoreException closed(String message) {
+    return new StoreException(Kind.BROKEN, message, /* hint= */ null);
+  }
+
+  public static StoreException corrupt(String location, String problem) {
+    return corrupt(location, problem, /* cause= */ null);
   }
 
   public static StoreException corrupt(String location, String problem, Throwable cause) {
@@ -72,11 +85,15 @@ public final class StoreException extends RuntimeException {
 
   /** Returns a CORRUPT exception for a missing part of the job records. */
   public static StoreException missing(String item) {
-    return corrupt("the job records", item + " is missing", null);
+    return corrupt("the job records", item + " is missing");
   }
 
   public static StoreException refused(String message, String hint) {
-    return new StoreException(Kind.REFUSED, message, hint, null);
+    return new StoreException(Kind.REFUSED, message, hint);
+  }
+
+  public static StoreException full(String location) {
+    return full(location, /* cause= */ null);
   }
 
   public static StoreException full(String location, Throwable cause) {

@@ -252,9 +252,7 @@ final class Segment implements Closeable {
     DataInputStream in = new DataInputStream(new ByteArrayInputStream(content));
     if (in.readLong() != size) {
       throw StoreException.corrupt(
-          file.path().toString(),
-          "the file size (" + size + " bytes) does not match its index",
-          null);
+          file.path().toString(), "the file size (" + size + " bytes) does not match its index");
     }
     List<OutputRecord> records = new ArrayList<>();
     List<NodeName> homes = new ArrayList<>();
@@ -355,7 +353,7 @@ final class Segment implements Closeable {
 
   private StoreException corruption(String field, long position) {
     return StoreException.corrupt(
-        file.path().toString(), "invalid " + field + " at byte " + position, null);
+        file.path().toString(), "invalid " + field + " at byte " + position);
   }
 
   /** Reads and verifies the data of the record at the given position. */

@@ -262,7 +262,7 @@ public final class SegmentOutputStore implements OutputStore {
     OutputRecord record =
         new OutputRecord(kind, processId, stream, incarnation, ordinal, offset, length, 0);
     if (space.beforeWrite(record.recordBytes()) == DiskSpaceMonitor.Level.FULL) {
-      throw StoreException.full(directory.toString(), null);
+      throw StoreException.full(directory.toString());
     }
     long position = appendRaw(record.encode(data, from));
     StreamLog.Entry entry =
@@ -603,12 +603,7 @@ public final class SegmentOutputStore implements OutputStore {
       }
       segments.clear();
       logs.clear();
-      fatalError =
-          new StoreException(
-              StoreException.Kind.BROKEN,
-              "the output store in " + directory + " is closed",
-              null,
-              null);
+      fatalError = StoreException.closed("the output store in " + directory + " is closed");
     } catch (IOException e) {
       throw StoreException.io("close", directory, e);
     } finally {

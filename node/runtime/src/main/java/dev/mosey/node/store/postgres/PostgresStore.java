@@ -369,7 +369,7 @@ public final class PostgresStore implements BooksStore {
   }
 
   private StoreException closedException() {
-    return new StoreException(StoreException.Kind.BROKEN, description + " are closed", null, null);
+    return StoreException.closed(description + " are closed");
   }
 
   @Override
@@ -467,8 +467,7 @@ public final class PostgresStore implements BooksStore {
         StoreException.Kind.CORRUPT,
         "corrupt record in %s: checksum mismatch for %s %s"
             .formatted(description, family, HexFormat.of().formatHex(key)),
-        "nothing was skipped or changed; restore the database from a backup",
-        null);
+        "nothing was skipped or changed; restore the database from a backup");
   }
 
   @Override

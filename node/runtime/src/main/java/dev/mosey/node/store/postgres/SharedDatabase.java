@@ -146,8 +146,7 @@ public final class SharedDatabase implements AutoCloseable {
         throw new StoreException(
             StoreException.Kind.UNSUITABLE,
             "the database " + name() + " is not crash-safe: " + row.getString(1) + " is off",
-            "turn that PostgreSQL setting on, or a power failure could lose acknowledged data",
-            null);
+            "turn that PostgreSQL setting on, or a power failure could lose acknowledged data");
       }
     }
   }

@@ -111,8 +111,7 @@ public final class WriterLease {
         throw new StoreException(
             StoreException.Kind.IN_USE,
             "the job records of " + home + " are in use by node " + result.node,
-            "stop that node first, or start this node under a different name with --name",
-            null);
+            "stop that node first, or start this node under a different name with --name");
       }
       if (!hasLogged) {
         LOG.info(
@@ -302,8 +301,7 @@ public final class WriterLease {
     return new StoreException(
         StoreException.Kind.FENCED,
         "the job records of " + home + " were taken over by another daemon",
-        "this node has stopped writing to them; restart it to reclaim them",
-        null);
+        "this node has stopped writing to them; restart it to reclaim them");
   }
 
   /**

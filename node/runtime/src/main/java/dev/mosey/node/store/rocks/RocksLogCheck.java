@@ -113,8 +113,7 @@ final class RocksLogCheck {
   }
 
   private static StoreException corruption(Path file, int position, String field) {
-    return StoreException.corrupt(
-        file.toString(), "invalid " + field + " at byte " + position, null);
+    return StoreException.corrupt(file.toString(), "invalid " + field + " at byte " + position);
   }
 
   private static int unmask(int masked) {

@@ -251,8 +251,7 @@ public final class RocksStore implements BooksStore {
     closeLock.readLock().lock();
     try {
       if (closed) {
-        throw new StoreException(
-            StoreException.Kind.BROKEN, "the store in " + directory + " is closed", null, null);
+        throw StoreException.closed("the store in " + directory + " is closed");
       }
       return action.get();
     } finally {
@@ -268,8 +267,7 @@ public final class RocksStore implements BooksStore {
         throw new StoreException(
             StoreException.Kind.FULL,
             "disk full: suspended writes to " + directory,
-            "free some space on this disk and the node will resume; no acknowledged data was lost",
-            null);
+            "free some space on this disk and the node will resume; no acknowledged data was lost");
       }
     }
 
@@ -306,8 +304,7 @@ public final class RocksStore implements BooksStore {
     }
     throw StoreException.corrupt(
         directory.toString(),
-        "checksum mismatch for " + family.columnFamily + " " + RowKeys.describe(key),
-        null);
+        "checksum mismatch for " + family.columnFamily + " " + RowKeys.describe(key));
   }
 
   private static StoreException toStoreException(Path directory, RocksDBException e) {

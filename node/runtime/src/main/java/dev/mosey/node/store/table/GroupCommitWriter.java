@@ -91,8 +91,7 @@ public final class GroupCommitWriter implements AutoCloseable {
   }
 
   private StoreException closedException() {
-    return new StoreException(
-        StoreException.Kind.BROKEN, "the store in " + name + " is closed", null, null);
+    return StoreException.closed("the store in " + name + " is closed");
   }
 
   private StoreException brokenException() {
@@ -173,7 +172,10 @@ public final class GroupCommitWriter implements AutoCloseable {
     } catch (RuntimeException | Error e) {
       failure =
           new StoreException(
-              StoreException.Kind.FAILED, "cannot write to " + name + ": " + e, null, e);
+              StoreException.Kind.FAILED,
+              "cannot write to " + name + ": " + e,
+              /* hint= */ null,
+              e);
     }
     if (failure != null && wasAttempted) {
       fatalError.complete(failure);

@@ -177,7 +177,7 @@ class RocksStoreTest {
           @Override
           public void write(List<Commit> group) {
             attempts.incrementAndGet();
-            throw StoreException.full("disk", null);
+            throw StoreException.full("disk");
           }
         };
     try (GroupCommitWriter writer = new GroupCommitWriter("books", sink, settings().books())) {

@@ -141,14 +141,14 @@ public final class NodeStore implements AutoCloseable {
     return new HomeStore(
         directory.identity().name(),
         directory.identity().storeId(),
-        directory.identity().isRestored(),
-        directory.identity().isRestored(),
+        /* needsNewEpoch= */ directory.identity().isRestored(),
+        /* fromBackup= */ directory.identity().isRestored(),
         directory::clearRestored,
-        () -> "",
+        /* requestedBy= */ () -> "",
         localStore,
         SegmentOutputStore.open(directory, settings.output()),
         localBlobs,
-        localBlobs,
+        /* guestBlobs= */ localBlobs,
         settings);
   }
 

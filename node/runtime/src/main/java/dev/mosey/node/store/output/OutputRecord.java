@@ -77,6 +77,11 @@ record OutputRecord(
     }
   }
 
+  /** Returns the record that marks all of a task's output as deleted. */
+  static OutputRecord tombstone(ProcessId processId) {
+    return new OutputRecord(Kind.DELETED, processId, OutputStore.STDOUT, 0, 0, 0, 0, 0);
+  }
+
   static int idBytes(ProcessId processId) {
     return processId.home().value().length() + ID_NUMBERS_BYTES;
   }

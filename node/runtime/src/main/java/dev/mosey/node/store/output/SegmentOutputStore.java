@@ -260,7 +260,8 @@ public final class SegmentOutputStore implements OutputStore {
       int length) {
     int ordinal = logOrEmpty(processId, stream).nextOrdinal();
     OutputRecord record =
-        new OutputRecord(kind, processId, stream, incarnation, ordinal, offset, length, 0);
+        new OutputRecord(
+            kind, processId, stream, incarnation, ordinal, offset, length, /* position= */ 0);
     if (space.beforeWrite(record.recordBytes()) == DiskSpaceMonitor.Level.FULL) {
       throw StoreException.full(directory.toString());
     }
@@ -440,7 +441,7 @@ public final class SegmentOutputStore implements OutputStore {
         if (streams == null) {
           continue;
         }
-        appendRaw(tombstone(processId).encode(NO_DATA, 0));
+        appendRaw(OutputRecord.tombstone(processId).encode(NO_DATA, 0));
         logs.remove(processId);
         for (StreamLog log : streams) {
           if (log != null) {
@@ -453,10 +454,6 @@ public final class SegmentOutputStore implements OutputStore {
     } finally {
       lock.writeLock().unlock();
     }
-  }
-
-  private static OutputRecord tombstone(ProcessId processId) {
-    return new OutputRecord(OutputRecord.Kind.DELETED, processId, STDOUT, 0, 0, 0, 0, 0);
   }
 
   @Override
@@ -524,7 +521,7 @@ public final class SegmentOutputStore implements OutputStore {
     ProcessId processId = record.processId();
     if (record.kind() == OutputRecord.Kind.DELETED) {
       if (keepTombstones) {
-        appendRaw(tombstone(processId).encode(NO_DATA, 0));
+        appendRaw(OutputRecord.tombstone(processId).encode(NO_DATA, 0));
       }
       return;
     }

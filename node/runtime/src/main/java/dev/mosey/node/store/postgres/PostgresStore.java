@@ -236,7 +236,7 @@ public final class PostgresStore implements BooksStore {
       lease.onRenewalCommitted(
           database.execute(
               connection -> {
-                WriterLease.Renewal renewal = lease.renew(connection, false);
+                WriterLease.Renewal renewal = lease.renew(connection, /* isWrite= */ false);
                 connection.commit();
                 return renewal;
               }));
@@ -265,7 +265,7 @@ public final class PostgresStore implements BooksStore {
               "write job records of " + home,
               PostgresStore.this::shouldRetry,
               connection -> {
-                WriterLease.Renewal renewal = lease.renew(connection, true);
+                WriterLease.Renewal renewal = lease.renew(connection, /* isWrite= */ true);
                 apply(connection, group);
                 connection.commit();
                 return renewal;
@@ -309,7 +309,7 @@ public final class PostgresStore implements BooksStore {
   private void bind(PreparedStatement statement, Family family, byte[] from, byte[] to)
       throws SQLException {
     statement.setString(1, home.value());
-    statement.setInt(2, family.code);
+    statement.setInt(2, family.code());
     statement.setBytes(3, from);
     statement.setBytes(4, to);
   }
@@ -331,7 +331,7 @@ public final class PostgresStore implements BooksStore {
         statement = connection.prepareStatement(operationSql);
       }
       statement.setString(1, home.value());
-      statement.setInt(2, operation.family().code);
+      statement.setInt(2, operation.family().code());
       statement.setBytes(3, operation.key());
       if (operation.value() != null) {
         statement.setBytes(4, operation.value());
@@ -378,7 +378,7 @@ public final class PostgresStore implements BooksStore {
         connection -> {
           try (PreparedStatement statement = connection.prepareStatement(GET)) {
             statement.setString(1, home.value());
-            statement.setInt(2, family.code);
+            statement.setInt(2, family.code());
             statement.setBytes(3, key);
             try (ResultSet row = statement.executeQuery()) {
               return row.next()

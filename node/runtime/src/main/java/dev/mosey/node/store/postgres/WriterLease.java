@@ -43,6 +43,8 @@ public final class WriterLease {
   private final String expirySql;
   private volatile long validUntilMillis;
   private volatile long lastWriteMicros;
+
+  // Independent facts: a lease may be released before or after a renewal detects a takeover.
   private volatile boolean isReleased;
   private volatile boolean isTakenOver;
   private volatile boolean isEpochRaised;
@@ -74,7 +76,7 @@ public final class WriterLease {
   public record Candidate(NodeName node, String holderId, boolean mayRequestRelease, long session) {
     /** Creates a candidate that may request a release and has no previous session. */
     public Candidate(NodeName node, String holderId) {
-      this(node, holderId, true, 0);
+      this(node, holderId, /* mayRequestRelease= */ true, /* session= */ 0);
     }
   }
 
@@ -99,7 +101,7 @@ public final class WriterLease {
               "open job records of " + home,
               () -> System.nanoTime() < deadlineNanos,
               connection -> tryAcquire(connection, database, home, candidate, newStoreId));
-      if (result.fencingToken > 0) {
+      if (result.isGranted()) {
         LOG.info(
             "event=books-opened home={} fence={} store={}",
             home,
@@ -136,6 +138,14 @@ public final class WriterLease {
       boolean needsNewEpoch,
       long lastWriteMicros,
       long session) {
+    boolean isGranted() {
+      return fencingToken > 0;
+    }
+
+    AcquireResult denied() {
+      return withTokenAndSession(0, 0);
+    }
+
     AcquireResult withTokenAndSession(long newToken, long newSession) {
       return new AcquireResult(newToken, storeId, node, needsNewEpoch, lastWriteMicros, newSession);
     }
@@ -183,9 +193,7 @@ public final class WriterLease {
       }
     }
     AcquireResult result =
-        isAvailable
-            ? takeOver(connection, current, home, candidate, expirySql)
-            : current.withTokenAndSession(0, 0);
+        isAvailable ? takeOver(connection, current, home, candidate, expirySql) : current.denied();
     if (!isAvailable && candidate.mayRequestRelease) {
       requestRelease(connection, current, home, candidate);
     }
@@ -219,7 +227,7 @@ public final class WriterLease {
       try (ResultSet row = update.executeQuery()) {
         return row.next()
             ? current.withTokenAndSession(current.fencingToken + 1, row.getLong(1))
-            : current.withTokenAndSession(0, 0);
+            : current.denied();
       }
     }
   }

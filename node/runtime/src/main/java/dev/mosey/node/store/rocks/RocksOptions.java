@@ -55,7 +55,7 @@ final class RocksOptions implements AutoCloseable {
     for (Family family : Family.embedded()) {
       columnFamilies.add(
           new ColumnFamilyDescriptor(
-              family.columnFamily.getBytes(StandardCharsets.US_ASCII),
+              family.columnFamily().getBytes(StandardCharsets.US_ASCII),
               new ColumnFamilyOptions()
                   .setWriteBufferSize(settings.memtableBytes())
                   .setCompressionType(CompressionType.NO_COMPRESSION)

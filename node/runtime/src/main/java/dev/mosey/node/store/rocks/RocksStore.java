@@ -304,7 +304,7 @@ public final class RocksStore implements BooksStore {
     }
     throw StoreException.corrupt(
         directory.toString(),
-        "checksum mismatch for " + family.columnFamily + " " + RowKeys.describe(key));
+        "checksum mismatch for " + family.columnFamily() + " " + RowKeys.describe(key));
   }
 
   private static StoreException toStoreException(Path directory, RocksDBException e) {

@@ -24,15 +24,12 @@ public final class Commit {
     /** Data that a host buffers until the home receives it. */
     SPOOL(4, "spool"),
     /** The output segment files of a shared store. */
-    FILES(5, null),
+    FILES(5, /* columnFamily= */ null),
     /** Blobs in a shared store. */
-    BLOBS(6, null);
+    BLOBS(6, /* columnFamily= */ null);
 
-    /** The family's ID in the database. Must never change. */
-    public final int code;
-
-    /** The RocksDB column family, or null if the family exists only in shared stores. */
-    public final String columnFamily;
+    private final int code;
+    private final String columnFamily;
 
     /** Returns the families of the embedded store. */
     public static List<Family> embedded() {
@@ -42,6 +39,16 @@ public final class Commit {
     Family(int code, String columnFamily) {
       this.code = code;
       this.columnFamily = columnFamily;
+    }
+
+    /** Returns the family's ID in the database, which must never change. */
+    public int code() {
+      return code;
+    }
+
+    /** Returns the RocksDB column family, or null if the family exists only in shared stores. */
+    public String columnFamily() {
+      return columnFamily;
     }
   }
 
@@ -58,21 +65,21 @@ public final class Commit {
   /** Sets a value, which is stored with a checksum of the key and value. */
   public Commit put(Family family, byte[] key, byte[] value) {
     bytes += key.length + value.length + OPERATION_BYTES;
-    operations.add(new Operation(family, key, Checksum.prepend(key, value), null));
+    operations.add(new Operation(family, key, Checksum.prepend(key, value), /* end= */ null));
     return this;
   }
 
   /** Deletes the key if it exists. */
   public Commit delete(Family family, byte[] key) {
     bytes += key.length + OPERATION_BYTES;
-    operations.add(new Operation(family, key, null, null));
+    operations.add(new Operation(family, key, /* value= */ null, /* end= */ null));
     return this;
   }
 
   /** Deletes all keys from {@code from} (inclusive) to {@code to} (exclusive). */
   public Commit deleteRange(Family family, byte[] from, byte[] to) {
     bytes += from.length + to.length + OPERATION_BYTES;
-    operations.add(new Operation(family, from, null, to));
+    operations.add(new Operation(family, from, /* value= */ null, to));
     return this;
   }
 

@@ -170,7 +170,7 @@ public final class HistoryStore {
     }
     Commit commit =
         new Commit().put(Family.HISTORY, key(replacement.processId()), encode(replacement));
-    updateOpenIndex(commit, replacement, true);
+    updateOpenIndex(commit, replacement, /* maybeOpen= */ true);
     return store.commit(commit);
   }
 

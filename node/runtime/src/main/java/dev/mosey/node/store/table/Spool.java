@@ -92,7 +92,7 @@ public final class Spool {
         PREFIX,
         RowKeys.upperBound(PREFIX),
         (key, value) -> {
-          addToIndex(decode(RowKeys.number(key), value), true);
+          addToIndex(decode(RowKeys.number(key), value), /* durable= */ true);
           return true;
         });
   }
@@ -129,7 +129,7 @@ public final class Spool {
                   + " mosd.store.spool.bytes-max"));
     }
     Entry entry = new Entry(lastNumber + 1, home, processId, incarnation, kind, content, blob);
-    addToIndex(entry, false);
+    addToIndex(entry, /* durable= */ false);
     Commit commit = new Commit();
     commit.put(Family.SPOOL, RowKeys.numbered(PREFIX, entry.number()), encode(entry));
     return store

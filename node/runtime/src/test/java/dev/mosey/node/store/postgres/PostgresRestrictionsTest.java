@@ -139,7 +139,7 @@ class PostgresRestrictionsTest {
     return Integer.parseInt(
         server.execute(
             "select count(*) from %s.mosey_entry where family = %d"
-                .formatted(sharedSettings.schema(), family.code)));
+                .formatted(sharedSettings.schema(), family.code())));
   }
 
   @Test

@@ -101,7 +101,7 @@ public final class ClusterLifecycle {
     this.probe = new ReachabilityProbe(() -> dependencies.key().sslContext());
     MemberRegistry registry =
         new MemberRegistry(dependencies.settings().name(), dependencies.memberFile().read());
-    this.view = registry.view(false, System.currentTimeMillis(), List.of());
+    this.view = registry.view(/* isMember= */ false, System.currentTimeMillis(), List.of());
   }
 
   /**
@@ -227,7 +227,7 @@ public final class ClusterLifecycle {
    * if this node is not a member.
    */
   public void leave(Duration timeout) {
-    leave(timeout, false);
+    leave(timeout, /* restarting= */ false);
   }
 
   /**
@@ -235,7 +235,7 @@ public final class ClusterLifecycle {
    * {@code exec} discards the actor system anyway.
    */
   public void leaveForRestart(Duration timeout) {
-    leave(timeout, true);
+    leave(timeout, /* restarting= */ true);
   }
 
   private void leave(Duration timeout, boolean restarting) {

@@ -56,7 +56,7 @@ public record MembershipView(
 
   /** Returns the names of the current members. */
   public Set<NodeName> members() {
-    return names(true);
+    return names(/* isMember= */ true);
   }
 
   /** Returns the members that are currently unreachable. */
@@ -68,7 +68,7 @@ public record MembershipView(
 
   /** Returns the former members that have not been forgotten and may return. */
   public Set<NodeName> formerMembers() {
-    return names(false);
+    return names(/* isMember= */ false);
   }
 
   private Set<NodeName> names(boolean isMember) {

@@ -59,7 +59,7 @@ final class ProbeSchedule {
   }
 
   private LastProbe lastProbeOf(String address) {
-    return lastProbes.getOrDefault(address, new LastProbe(Long.MIN_VALUE, false));
+    return lastProbes.getOrDefault(address, new LastProbe(Long.MIN_VALUE, /* closed= */ false));
   }
 
   /** Records a finished probe. {@code closed} is true if either direction was blocked. */

@@ -46,7 +46,17 @@ final class ReachabilityProbe {
    * @param peerAlive true if the peer accepted a connection on its cluster port or, failing that,
    *     its HTTP port
    */
-  record Result(String forwardError, String reverseError, boolean peerAlive) {}
+  record Result(String forwardError, String reverseError, boolean peerAlive) {
+    static final Result OPEN = new Result(null, null, true);
+
+    static Result forwardBlocked(String error, boolean peerAlive) {
+      return new Result(error, null, peerAlive);
+    }
+
+    static Result reverseBlocked(String error) {
+      return new Result(null, error, true);
+    }
+  }
 
   /**
    * Sets the listener that receives each hello delivered by a probe, with the sender's HOST:PORT.
@@ -67,7 +77,7 @@ final class ReachabilityProbe {
       try {
         connect(plainSocket, address);
       } catch (IOException | IllegalArgumentException e) {
-        return new Result(String.valueOf(e.getMessage()), null, isHttpReachable(httpUrl));
+        return Result.forwardBlocked(String.valueOf(e.getMessage()), isHttpReachable(httpUrl));
       }
       plainSocket.getOutputStream().write(MARKER);
       try (SSLSocket socket =
@@ -80,12 +90,12 @@ final class ReachabilityProbe {
         out.write(bytes);
         out.flush();
         String reverseError = new DataInputStream(socket.getInputStream()).readUTF();
-        return new Result(null, reverseError.isEmpty() ? null : reverseError, true);
+        return reverseError.isEmpty() ? Result.OPEN : Result.reverseBlocked(reverseError);
       }
     } catch (IOException e) {
       // The peer runs an older version or has a different key, but the route to it is open.
       LOG.debug("event=visit-ended address={} reason=\"{}\"", address, e.getMessage());
-      return new Result(null, null, true);
+      return Result.OPEN;
     }
   }
 

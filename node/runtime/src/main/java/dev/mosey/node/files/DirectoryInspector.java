@@ -34,7 +34,11 @@ public final class DirectoryInspector {
    * @param marker the name of a marker that exists in the directory during the comparison, or null
    * @param stamp replaces the marker in a read-only directory; otherwise null
    */
-  public record Evidence(String user, String path, String id, String marker, Stamp stamp) {}
+  public record Evidence(String user, String path, String id, String marker, Stamp stamp) {
+    static Evidence idOnly(String user, String path, String id) {
+      return new Evidence(user, path, id, null, null);
+    }
+  }
 
   /**
    * Attributes that an NFS server and all of its clients report alike.
@@ -91,7 +95,7 @@ public final class DirectoryInspector {
   public Finding compare(Evidence evidence) throws IOException {
     String localId = idOf(evidence.user(), evidence.path());
     if (localId == null) {
-      return new Finding(Verdict.MISSING, null);
+      return new Finding(Verdict.MISSING, /* id= */ null);
     }
     if (localId.equals(evidence.id())) {
       return new Finding(Verdict.SAME, localId);

@@ -35,7 +35,7 @@ public final class DirectoryVerifier {
   /** Bounds the wait for a file system that hangs. */
   private static final Duration HOST_TIMEOUT = Duration.ofSeconds(30);
 
-  private static final Finding UNDETERMINED = new Finding(Verdict.UNKNOWN, null);
+  private static final Finding UNDETERMINED = new Finding(Verdict.UNKNOWN, /* id= */ null);
 
   private record Survey(String user, String path, String id, List<NodeName> nodes) {}
 
@@ -91,8 +91,7 @@ public final class DirectoryVerifier {
    * Like {@link #survey}, but uncached and blocking. A marker is created only if a node needs one.
    */
   public Map<NodeName, Finding> check(String user, String path, String id, List<NodeName> nodes) {
-    Map<NodeName, Finding> findings =
-        collectFindings(nodes, new Evidence(user, path, id, null, null));
+    Map<NodeName, Finding> findings = collectFindings(nodes, Evidence.idOnly(user, path, id));
     List<NodeName> undecidedNodes =
         nodes.stream()
             .filter(node -> findings.get(node).verdict() == Verdict.UNKNOWN)
@@ -140,8 +139,7 @@ public final class DirectoryVerifier {
   }
 
   private Verdict verdict(JobSpec spec, DirectoryOrigin origin) {
-    Finding localFinding =
-        compare(new Evidence(spec.user(), origin.path(), origin.id(), null, null));
+    Finding localFinding = compare(Evidence.idOnly(spec.user(), origin.path(), origin.id()));
     if (localFinding.verdict() != Verdict.UNKNOWN) {
       return localFinding.verdict();
     }

@@ -47,7 +47,7 @@ public final class SubmitterFiles implements JobFiles {
         .thenCompose(
             verdict ->
                 ExportRules.toMount(origin.exports(), verdict == Verdict.SAME).isEmpty()
-                    ? refuse(DirectoryRules.obstacle(verdict, origin, null))
+                    ? CompletableFuture.completedFuture(withoutMount(verdict, origin))
                     : partners
                         .get()
                         .thenComposeAsync(
@@ -56,7 +56,7 @@ public final class SubmitterFiles implements JobFiles {
             failure -> {
               Throwable cause =
                   failure instanceof CompletionException ? failure.getCause() : failure;
-              return new Access(DirectoryRules.cannotMount(origin, cause.getMessage()), null);
+              return Access.refused(DirectoryRules.cannotMount(origin, cause.getMessage()));
             });
   }
 
@@ -69,14 +69,12 @@ public final class SubmitterFiles implements JobFiles {
             origin.exports(), service.mountCapability(), Op.PROTOCOL_VERSION, isPartner);
     String failureReason = DirectoryRules.obstacle(verdict, origin, mountFailure);
     return failureReason != null
-        ? refuse(failureReason)
-        : service
-            .mounts()
-            .acquire(spec, verdict == Verdict.SAME)
-            .thenApply(mount -> new Access(null, mount));
+        ? CompletableFuture.completedFuture(Access.refused(failureReason))
+        : service.mounts().acquire(spec, verdict == Verdict.SAME).thenApply(Access::mounted);
   }
 
-  private static CompletableFuture<Access> refuse(String failureReason) {
-    return CompletableFuture.completedFuture(new Access(failureReason, null));
+  private static Access withoutMount(Verdict verdict, DirectoryOrigin origin) {
+    String failureReason = DirectoryRules.obstacle(verdict, origin, null);
+    return failureReason == null ? Access.DIRECT : Access.refused(failureReason);
   }
 }

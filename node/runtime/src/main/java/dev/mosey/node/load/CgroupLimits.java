@@ -92,7 +92,7 @@ final class CgroupLimits implements AutoCloseable {
       coreLimit = Math.min(coreLimit, countCpus(readText(group.resolve("cpuset.cpus.effective"))));
       long memoryBytes = parseBytes(readText(group.resolve("memory.max")));
       long swapBytes = parseBytes(readText(group.resolve("memory.swap.max")));
-      updateLimits(group, false, quota < Double.MAX_VALUE, memoryBytes, swapBytes);
+      updateLimits(group, /* isV1= */ false, quota < Double.MAX_VALUE, memoryBytes, swapBytes);
     }
     for (Path group : cpuGroups) {
       String quota = readText(group.resolve("cpu.cfs_quota_us"));
@@ -111,8 +111,8 @@ final class CgroupLimits implements AutoCloseable {
           memoryAndSwapBytes < LimitedCgroup.NO_LIMIT && memoryBytes <= memoryAndSwapBytes;
       updateLimits(
           group,
-          true,
-          false,
+          /* isV1= */ true,
+          /* hasQuota= */ false,
           memoryBytes,
           hasSwapLimit ? memoryAndSwapBytes - memoryBytes : Long.MAX_VALUE);
     }

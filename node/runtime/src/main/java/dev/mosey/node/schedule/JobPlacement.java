@@ -431,16 +431,16 @@ final class JobPlacement {
   private static NodeState idleState(Credit credit) {
     return new NodeState(
         credit.host(),
-        0,
-        1,
-        Math.max(1, credit.slots()),
+        /* load= */ 0,
+        /* speed= */ 1,
+        /* cores= */ Math.max(1, credit.slots()),
         credit.slots(),
-        0,
+        /* running= */ 0,
         credit.free(),
-        0,
-        0,
-        true,
-        0,
-        0);
+        /* memoryTotalMb= */ 0,
+        /* memoryFreeMb= */ 0,
+        /* open= */ true,
+        /* ageMillis= */ 0,
+        /* knownMillis= */ 0);
   }
 }

@@ -45,6 +45,16 @@ public final class MigrationCostFile {
    */
   record Cost(
       double setupSeconds, long moves, Instant measured, LinkMeasurement link, Instant linked) {
+    static final Cost UNMEASURED = new Cost(0, 0, null, null, null);
+
+    Cost withMigration(double newSetupSeconds, Instant now) {
+      return new Cost(newSetupSeconds, moves + 1, now, link, linked);
+    }
+
+    Cost withLink(LinkMeasurement newLink, Instant now) {
+      return new Cost(setupSeconds, moves, measured, newLink, now);
+    }
+
     boolean hasData() {
       return measured != null && setupSeconds >= 0 || link != null && linked != null;
     }
@@ -127,21 +137,13 @@ public final class MigrationCostFile {
 
   /** Records the setup time after a migration. The next {@link #write} persists it. */
   void recordMigration(NodeName target, double setupSeconds, Instant now) {
-    costs.merge(
-        target,
-        new Cost(setupSeconds, 1, now, null, null),
-        (previous, unused) ->
-            new Cost(setupSeconds, previous.moves() + 1, now, previous.link(), previous.linked()));
+    costs.put(target, costs.getOrDefault(target, Cost.UNMEASURED).withMigration(setupSeconds, now));
     dirty = true;
   }
 
   /** Records a link measurement. The next {@link #write} persists it. */
   void recordLink(NodeName target, LinkMeasurement link, Instant now) {
-    costs.merge(
-        target,
-        new Cost(0, 0, null, link, now),
-        (previous, unused) ->
-            new Cost(previous.setupSeconds(), previous.moves(), previous.measured(), link, now));
+    costs.put(target, costs.getOrDefault(target, Cost.UNMEASURED).withLink(link, now));
     dirty = true;
   }
 

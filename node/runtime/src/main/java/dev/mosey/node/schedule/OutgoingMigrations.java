@@ -281,8 +281,8 @@ final class OutgoingMigrations {
                 peers(states, now.bootMillis()),
                 List.of(candidate(guest, cluster, now)),
                 costModel(tunes),
-                1,
-                false));
+                /* migrationBudget= */ 1,
+                /* migrationDisabled= */ false));
   }
 
   /**
@@ -513,7 +513,7 @@ final class OutgoingMigrations {
         outcome.failure() == null ? outcome.pauseMillis() / 1_000 : null,
         departure.reason(),
         departure.gainSeconds(),
-        null,
+        /* realisedGainSeconds= */ null,
         outcome.failure() == null ? "moved" : outcome.failure(),
         new TreeMap<>(factors));
   }

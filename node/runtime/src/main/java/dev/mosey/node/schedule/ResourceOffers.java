@@ -230,7 +230,7 @@ final class ResourceOffers {
           if (resendAll
               || isLocal
               || needsUpdate(home, share, allocation.sharesByHome().containsKey(home))) {
-            invitations.put(home, createInvitation(home, share, null));
+            invitations.put(home, createInvitation(home, share, /* load= */ null));
           }
           if (!share.isEmpty() && !isLocal) {
             newRecipients.add(home);

@@ -492,7 +492,8 @@ public final class Scheduler {
     if (cluster.hasLoads() && evacuations.isEmpty()) {
       migrations
           .balance(cluster, policy, tunes, switches, dependencies.random(), now)
-          .forEach(departure -> startMigration(departure, true, null));
+          .forEach(
+              departure -> startMigration(departure, /* automatic= */ true, /* requester= */ null));
       boolean limitChanged =
           freezer.runRound(
               cluster, migrations.guestViews(), tunes, now.bootMillis(), dependencies.host());
@@ -500,7 +501,7 @@ public final class Scheduler {
               cluster,
               migrations,
               this::planEvacuation,
-              departure -> startMigration(departure, false, null),
+              this::startEviction,
               dependencies.host(),
               now.bootMillis())
           || limitChanged) {
@@ -517,13 +518,17 @@ public final class Scheduler {
         migrations,
         this::planEvacuation,
         dependencies.settings().concurrentMigrationsMax() - migrations.migratingTasks().size(),
-        departure -> startMigration(departure, false, null),
+        this::startEviction,
         now.bootMillis());
     advanceEvacuations();
   }
 
   private BalanceDecision planEvacuation(List<ProcessId> ids, String reason) {
     return migrations.planEvacuation(ids, cluster, policy, tunes, reason, now());
+  }
+
+  private void startEviction(Departure departure) {
+    startMigration(departure, /* automatic= */ false, /* requester= */ null);
   }
 
   private void startMigration(
@@ -557,7 +562,7 @@ public final class Scheduler {
       startMigration(
           new Departure(
               request.id(), request.target(), resources, request.reason(), 0, 0, Map.of()),
-          false,
+          /* automatic= */ false,
           request.replyTo());
       return;
     }
@@ -565,7 +570,7 @@ public final class Scheduler {
     if (plan.departures().isEmpty()) {
       request.replyTo().tell(MoveOutcome.refused(request.id(), plan.stays().get(request.id())));
     } else {
-      startMigration(plan.departures().getFirst(), false, request.replyTo());
+      startMigration(plan.departures().getFirst(), /* automatic= */ false, request.replyTo());
     }
   }
 
@@ -592,6 +597,6 @@ public final class Scheduler {
         ids -> planEvacuation(ids, evacuation.reason),
         dependencies.settings().concurrentMigrationsMax() - migrations.migratingTasks().size(),
         now().bootMillis(),
-        departure -> startMigration(departure, false, null));
+        this::startEviction);
   }
 }

@@ -138,9 +138,9 @@ public record SchedulerView(
         ? candidate
         : new WhyView.Candidate(
             candidate.node(),
-            false,
+            /* could= */ false,
             NodeReasons.closed(reason).text(),
-            false,
+            /* lasting= */ false,
             candidate.keptFor(),
             candidate.cause());
   }
@@ -148,7 +148,8 @@ public record SchedulerView(
   private static WhyView.Candidate withStallNote(WhyView.Candidate candidate, long stalledMillis) {
     String note =
         ", but the task has not started for " + stalledMillis / 1_000 + " s; retrying placement";
-    return new WhyView.Candidate(candidate.node(), true, candidate.why() + note, false);
+    return new WhyView.Candidate(
+        candidate.node(), /* could= */ true, candidate.why() + note, /* lasting= */ false);
   }
 
   private List<OfferedCapacity> capacities() {

@@ -27,7 +27,11 @@ public final class Errno extends RuntimeException {
 
   /** Creates the exception without a stack trace, because it is an ordinary result. */
   public Errno(int number) {
-    super(null, null, false, false);
+    super(
+        /* message= */ null,
+        /* cause= */ null,
+        /* enableSuppression= */ false,
+        /* writableStackTrace= */ false);
     this.number = number;
   }
 

@@ -64,11 +64,11 @@ final class AttemptLifecycle {
           attach(
               request.attempt,
               () -> reply(request, request.attempt.isLost() ? request.attempt.reason : ""));
-      case "checkpoint" -> checkpoint(request, request.attempt, false);
-      case "migrate" -> checkpoint(request, request.attempt, true);
+      case "checkpoint" -> checkpoint(request, request.attempt, /* carriesLocks= */ false);
+      case "migrate" -> checkpoint(request, request.attempt, /* carriesLocks= */ true);
       case "parked" -> reply(request, handover.checkParked(request.attempt));
       case "adopt" -> {
-        request.attempt.handover = new LockHandover.State(true);
+        request.attempt.handover = new LockHandover.State(/* isAdopting= */ true);
         reply(request, "");
       }
       case "adopted", "stay" -> handover.complete(request.attempt, text -> reply(request, text));
@@ -122,7 +122,7 @@ final class AttemptLifecycle {
 
   /** The task is stopped. Its dirty pages are in no image, so they must reach the home now. */
   private void checkpoint(FuseRequest request, Attempt attempt, boolean carriesLocks) {
-    attempt.handover = carriesLocks ? new LockHandover.State(false) : null;
+    attempt.handover = carriesLocks ? new LockHandover.State(/* isAdopting= */ false) : null;
     List<Locks.Owner> heldLocks = locks.ownersOf(attempt);
     if (!heldLocks.isEmpty() && !carriesLocks) {
       reply(

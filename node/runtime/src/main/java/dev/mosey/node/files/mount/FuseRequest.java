@@ -47,7 +47,11 @@ final class FuseRequest {
 
   long blockedSinceMillis;
   boolean isAnswered;
+
+  /** Whether the caller received a signal. The request still needs an answer. */
   boolean isInterrupted;
+
+  /** Whether the request has met a conflicting lock, so its wait is not blamed on the home. */
   boolean isWaitingForLock;
 
   FuseRequest(int opcode, long unique, long node, int pid) {

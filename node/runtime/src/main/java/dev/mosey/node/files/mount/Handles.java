@@ -138,7 +138,7 @@ final class Handles {
       case OPENING -> handle.waiters.add(callback);
       case LOCAL -> {
         handle.waiters.add(callback);
-        sendOpen(handle, false);
+        sendOpen(handle, /* wantsData= */ false);
       }
     }
   }
@@ -174,7 +174,7 @@ final class Handles {
   void hold(Inode inode) {
     for (Handle handle : List.copyOf(inode.openHandles())) {
       if (localHandles.contains(handle)) {
-        sendOpen(handle, false);
+        sendOpen(handle, /* wantsData= */ false);
       }
     }
   }
@@ -185,7 +185,7 @@ final class Handles {
 
   void holdLongOpenFiles() {
     while (hasLocal() && Mount.now() - localHandles.getFirst().openedMillis >= HOLD_AFTER_MILLIS) {
-      sendOpen(localHandles.getFirst(), false);
+      sendOpen(localHandles.getFirst(), /* wantsData= */ false);
     }
   }
 
@@ -219,7 +219,7 @@ final class Handles {
   }
 
   private void releaseAtHome(Handle handle) {
-    HomeLink.Call call = home.begin(Op.RELEASE, null);
+    HomeLink.Call call = home.begin(Op.RELEASE);
     call.frame.put(handle.number);
     home.defer(call);
     if (handle.isWritable() || handle.hasLocked) {

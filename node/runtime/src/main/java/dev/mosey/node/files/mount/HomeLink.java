@@ -106,6 +106,11 @@ final class HomeLink {
     return hiddenPaths;
   }
 
+  /** Starts a request that changes no file, and so needs no attempt. */
+  Call begin(Op op) {
+    return begin(op, /* attempt= */ null);
+  }
+
   /** Starts a request. The attempt is null for a request that only reads. */
   Call begin(Op op, Attempt attempt) {
     return begin(op, attempt, 256);
@@ -149,6 +154,11 @@ final class HomeLink {
             send(op, attempt, inode, fields, reply);
           }
         });
+  }
+
+  /** Sends a request about a file that only reads. */
+  void send(Op op, Inode inode, Consumer<Frame> fields, Reply reply) {
+    send(op, /* attempt= */ null, inode, fields, reply);
   }
 
   /** Queues a request that has no reply. It is sent with the next request or on the next tick. */

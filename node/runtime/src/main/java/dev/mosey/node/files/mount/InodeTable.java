@@ -45,7 +45,7 @@ final class InodeTable {
   /** Adds an inode that the home does not know by id. The first one is the root of the mount. */
   Inode addSynthetic(int mode, String linkTarget) {
     FileId id = new FileId(-(lastNumber + 1), 0);
-    return add(new Attributes(id, mode, 7, 1, linkTarget.length(), 0, 0, 0, 0, linkTarget));
+    return add(Attributes.synthetic(id, mode, linkTarget));
   }
 
   private Inode add(Attributes attributes) {

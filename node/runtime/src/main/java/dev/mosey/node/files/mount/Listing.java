@@ -39,7 +39,9 @@ final class Listing {
   /** Whether names are looked up one by one, because the directory is huge or unreadable. */
   boolean isLookedUpByName;
 
+  /** Whether the home reports changes to this directory. */
   boolean isWatched;
+
   long fetchedMillis;
 
   /** The most recently fetched page, or null. A scan in progress may keep using it. */

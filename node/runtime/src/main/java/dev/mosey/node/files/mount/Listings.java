@@ -92,7 +92,6 @@ final class Listings {
   void fetchPage(Inode directory, long cookie, IntConsumer callback) {
     home.send(
         Op.LIST,
-        null,
         directory,
         frame -> frame.put(cookie),
         (errno, reply) -> {
@@ -107,14 +106,13 @@ final class Listings {
   void lookUp(Inode directory, String name, IntConsumer callback) {
     home.send(
         Op.LOOKUP,
-        null,
         directory,
         frame -> frame.put(name),
         (errno, reply) -> {
           if (errno == 0 && isStillKnown(directory)) {
             setWatched(directory, reply.readBoolean());
             inodes.update(directory, Attributes.read(reply));
-            inodes.setEntry(directory, name, Attributes.read(reply), false);
+            inodes.setEntry(directory, name, Attributes.read(reply), /* isLocal= */ false);
           }
           callback.accept(errno == 0 && directory.listing == null ? Errno.ESTALE : errno);
         });
@@ -158,7 +156,7 @@ final class Listings {
       Attributes file = Attributes.read(reply);
       if (file != null) {
         missingNames.remove(name);
-        inodes.setEntry(directory, name, file, false);
+        inodes.setEntry(directory, name, file, /* isLocal= */ false);
       }
       Attributes attributes = file != null ? file : dotEntry(directory, name).attributes;
       items.add(new Listing.Item(name, cookie, attributes.id().inode(), attributes.type()));
@@ -166,7 +164,8 @@ final class Listings {
     boolean isLast = reply.readBoolean();
     if (start == 0) {
       if (isLast) {
-        missingNames.forEach(name -> inodes.setEntry(directory, name, null, false));
+        missingNames.forEach(
+            name -> inodes.setEntry(directory, name, /* file= */ null, /* isLocal= */ false));
       }
       listing.isComplete = isLast;
       listing.isLookedUpByName = !isLast;
@@ -207,7 +206,7 @@ final class Listings {
     Inode oldInode = directory.listing.entries.get(name);
     boolean looksUnchanged =
         oldInode != null && file != null && oldInode.attributes.isSameVersion(file);
-    Inode inode = inodes.setEntry(directory, name, file, false);
+    Inode inode = inodes.setEntry(directory, name, file, /* isLocal= */ false);
     if (inode != oldInode || (inode == null && !directory.listing.isComplete)) {
       inodes.invalidateContent(directory);
     } else if (wasWritten && looksUnchanged && !file.isDirectory() && !inode.hasWriter()) {

@@ -126,7 +126,6 @@ final class Lookups {
     }
     home.send(
         Op.STAT,
-        null,
         inode,
         frame -> {},
         (errno, reply) -> {
@@ -194,7 +193,6 @@ final class Lookups {
     }
     home.send(
         Op.STATFS,
-        null,
         inode,
         frame -> {},
         (errno, reply) -> {

@@ -93,7 +93,7 @@ final class Mutations {
         frame -> frame.put(isDirectory),
         removedFile -> {
           updateLocal(removedFile);
-          inodes.setEntry(directory, name, null, !request.isAnswered);
+          inodes.setEntry(directory, name, /* file= */ null, !request.isAnswered);
           device.reply(request, 0);
         });
   }

@@ -95,7 +95,7 @@ final class Reads {
             reply.accept(errno, new Frame(0));
             return;
           }
-          HomeLink.Call call = home.begin(Op.READ, null);
+          HomeLink.Call call = home.begin(Op.READ);
           call.frame.put(handle.number).put(offset).put(length);
           home.send(call, reply);
         });

@@ -87,7 +87,7 @@ final class RequestDispatcher {
   }
 
   private void unwatch(FileId directory) {
-    HomeLink.Call call = home.begin(Op.UNWATCH, null);
+    HomeLink.Call call = home.begin(Op.UNWATCH);
     directory.write(call.frame);
     home.defer(call);
   }
@@ -152,7 +152,8 @@ final class RequestDispatcher {
 
   private void handleRootRequest(FuseRequest request) {
     if (request.opcode == FuseRequest.LOOKUP) {
-      device.replyEntry(request, exports.get(Integer.parseInt(device.readName())), true);
+      device.replyEntry(
+          request, exports.get(Integer.parseInt(device.readName())), /* isWatched= */ true);
     } else {
       device.reply(request, Errno.EPERM);
     }
@@ -213,7 +214,7 @@ final class RequestDispatcher {
                   mutations.fallocate(
                       request, inode, skip(in, 8).getLong(), in.getLong(), in.getInt());
           case FuseRequest.FSYNC -> () -> mutations.sync(request, inode, handles.get(in.getLong()));
-          case FuseRequest.FSYNCDIR -> () -> mutations.sync(request, inode, null);
+          case FuseRequest.FSYNCDIR -> () -> mutations.sync(request, inode, /* handle= */ null);
           case FuseRequest.GETLK, FuseRequest.SETLK, FuseRequest.SETLKW ->
               () -> lifecycle.lock(request, in);
           // For OPENDIR, this tells the kernel to open directories without asking.

@@ -121,7 +121,7 @@ final class DirectoryOperations {
       throw new Errno(Errno.EEXIST);
     }
     if (!exists) {
-      undo.beforeCreation(path + "/" + name, false);
+      undo.beforeCreation(path + "/" + name, /* isDirectory= */ false);
     } else if ((flags & Flags.O_TRUNC) != 0) {
       try (Descriptor old = tree.open(directory.number(), name, Flags.O_PATH, 0)) {
         undo.beforeChange(old, 0, Long.MAX_VALUE);
@@ -145,7 +145,7 @@ final class DirectoryOperations {
         if (tree.scope().containsHidden(path + "/" + name)) {
           throw new Errno(Errno.EACCES);
         }
-        undo.beforeCreation(path + "/" + name, false);
+        undo.beforeCreation(path + "/" + name, /* isDirectory= */ false);
         Libc.SYMLINKAT.call(tree.otherName(request.readString()), directoryFd, tree.name(name));
       }
       case LINK -> {

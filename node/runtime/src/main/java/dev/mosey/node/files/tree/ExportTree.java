@@ -167,12 +167,12 @@ public final class ExportTree {
         id,
         mode,
         isOwner || isLink ? (mode >> 6) & 7 : access(directory, entry),
-        stat.getInt(16),
-        stat.getLong(40),
-        stat.getLong(48),
-        nanos(64),
-        nanos(112),
-        nanos(96),
+        /* links= */ stat.getInt(16),
+        /* size= */ stat.getLong(40),
+        /* blocks= */ stat.getLong(48),
+        /* accessedNanos= */ nanos(64),
+        /* modifiedNanos= */ nanos(112),
+        /* changedNanos= */ nanos(96),
         isLink ? readLink(directory, entry) : "");
   }
 

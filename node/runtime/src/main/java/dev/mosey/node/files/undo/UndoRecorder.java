@@ -80,7 +80,7 @@ public final class UndoRecorder {
   public void beforeCreation(String path, boolean isDirectory) {
     if (isRecording()) {
       log.append(UndoRecord.of(UndoRecord.Kind.REMOVE, path, isDirectory ? Flags.S_IFDIR : 0, ""));
-      touch(path, null);
+      touch(path, /* oldAttributes= */ null);
     }
   }
 
@@ -99,7 +99,7 @@ public final class UndoRecorder {
       return;
     }
     touch(existingPath, oldAttributes);
-    beforeCreation(path, false);
+    beforeCreation(path, /* isDirectory= */ false);
     log.linkedNames(oldAttributes.id()).addAll(List.of(existingPath, path));
   }
 

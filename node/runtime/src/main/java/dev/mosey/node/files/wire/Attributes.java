@@ -20,6 +20,11 @@ public record Attributes(
     long changedNanos,
     String linkTarget) {
 
+  /** Returns attributes for a file of the mount itself: full access, one link and no times. */
+  public static Attributes synthetic(FileId id, int mode, String linkTarget) {
+    return new Attributes(id, mode, 7, 1, linkTarget.length(), 0, 0, 0, 0, linkTarget);
+  }
+
   /** Returns the {@code S_IFMT} bits of the mode. */
   public int type() {
     return mode & Flags.S_IFMT;

@@ -1,2 +1,5 @@
-/** Measures this machine's load, and exchanges load reports and tunes with other nodes. */
+/**
+ * Measures this machine's load, and exchanges load reports and tunes with other nodes. Start at
+ * {@link LoadMonitor}.
+ */
 package dev.mosey.node.load;

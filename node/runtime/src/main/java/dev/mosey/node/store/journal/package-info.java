@@ -1,5 +1,5 @@
 /**
  * The Pekko Persistence plugins for this node's store: {@code mosey.journal} and {@code
- * mosey.snapshots}.
+ * mosey.snapshots}. Start at {@link StoreJournal}.
  */
 package dev.mosey.node.store.journal;

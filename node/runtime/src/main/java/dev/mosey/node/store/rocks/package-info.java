@@ -1,0 +1,2 @@
+/** The embedded RocksDB engine of the key-value store. Start at {@link RocksStore}. */
+package dev.mosey.node.store.rocks;

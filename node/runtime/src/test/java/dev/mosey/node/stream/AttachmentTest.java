@@ -247,6 +247,34 @@ class AttachmentTest {
     assertThat(out.toString(UTF_8)).contains("words", "\"code\":5").doesNotContain("last");
   }
 
+  @Test
+  void stillRefusesFramesWhenClosedAfterHandover() {
+    Attachment attachment = newAttachment(60_000);
+    assertThat(attachment.handOver(ID)).isNotNull();
+    attachment.close();
+
+    assertThat(attachment.handOver(ID)).isNull();
+    assertThatThrownBy(() -> attachment.handleFrame(stdin(0, "late")))
+        .isInstanceOf(IOException.class);
+  }
+
+  @Test
+  void deliversEofOnceAfterHeldInput() throws IOException {
+    StdinBuffer buffer = new StdinBuffer(new RecordingProgram(), () -> calls.add("data"));
+    buffer.setHeld(true);
+    buffer.receive(0, new byte[3]);
+    assertThat(buffer.isEofReceived()).isFalse();
+    buffer.receiveEof(3);
+    assertThat(buffer.isEofReceived()).isTrue();
+    assertThat(buffer.isEofDelivered()).isFalse();
+
+    buffer.setHeld(false);
+    buffer.receiveEof(3);
+
+    assertThat(buffer.isEofDelivered()).isTrue();
+    assertThat(calls).containsExactly("data", "end");
+  }
+
   /** An action that declares an IOException which the tests do not expect. */
   private interface IoAction {
     void run() throws IOException;

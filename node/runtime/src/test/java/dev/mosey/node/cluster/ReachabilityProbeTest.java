@@ -119,13 +119,13 @@ class ReachabilityProbeTest {
     assertThat(offlineResult.peerAlive()).isFalse();
   }
 
-  private static ReachabilityTracker newTracker(
+  private ReachabilityTracker newTracker(
       ReachabilityProbe probe, java.util.function.Consumer<ReachabilityTracker.Outcome> listener) {
     MembershipDependencies dependencies =
         new MembershipDependencies(
             null, List.of(), ALPHA, null, Set.of(), "", () -> "", null, probe, null, null, null,
             null, null);
-    return new ReachabilityTracker(dependencies, "10.0.0.1:17355", listener);
+    return new ReachabilityTracker(dependencies, localAddress(), listener);
   }
 
   private static final ReachabilityProbe.Result BLOCKED =
@@ -147,7 +147,7 @@ class ReachabilityProbeTest {
     tracker.recordOutcome(
         new ReachabilityTracker.Outcome("beta", "10.0.0.2:17355", returnPathBlocked));
     assertThat(tracker.blockedReasons())
-        .containsExactly(JoinReasons.portBlocked("beta", "alpha", "10.0.0.1:17355", "timed out"));
+        .containsExactly(JoinReasons.portBlocked("beta", "alpha", localAddress(), "timed out"));
     tracker.recordOutcome(
         new ReachabilityTracker.Outcome(
             "beta", "10.0.0.2:17355", new ReachabilityProbe.Result(null, null, true)));

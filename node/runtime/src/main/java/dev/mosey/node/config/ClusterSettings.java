@@ -7,17 +7,10 @@ import java.time.Duration;
 import java.util.HexFormat;
 
 /**
- * Settings for node discovery and failure detection. See {@code mosd.cluster} in {@code
- * reference.conf}.
+ * Settings for node discovery and failure detection ({@code mosd.cluster}).
  *
- * @param heartbeatInterval the time between heartbeats
- * @param heartbeatPause the longest gap in heartbeats that does not count as a failure
- * @param stableAfter how long the membership must be unchanged before unreachable nodes are removed
- * @param gossipInterval the time between rounds of membership gossip
- * @param discoveryInterval the time between rounds of hellos to the seeds and known members while
- *     joining
- * @param joinTimeout how long to wait for an accepted join to complete before trying again
- * @param messageBytes the size above which a message between nodes is split into fragments
+ * @param discoveryInterval {@code knock-interval}
+ * @param joinTimeout {@code join-patience}
  * @param shared whether this is a multi-user cluster ({@code mosd.users.shared})
  */
 public record ClusterSettings(
@@ -32,20 +25,18 @@ public record ClusterSettings(
   /** The prefix of the digest of a multi-user cluster. */
   public static final String SHARED_PREFIX = "shared-";
 
-  private static final int MESSAGE_BYTES_MIN = 4 * 1024;
-  private static final int MESSAGE_BYTES_MAX = 192 * 1024;
   private static final int DIGEST_CHARACTERS = 16;
 
   static ClusterSettings read(ConfigSection section, boolean shared) {
     ClusterSettings settings =
         new ClusterSettings(
-            section.duration("heartbeat-interval", Duration.ofMillis(50), Duration.ofSeconds(10)),
-            section.duration("heartbeat-pause", Duration.ofMillis(200), Duration.ofMinutes(5)),
-            section.duration("stable-after", Duration.ofSeconds(1), Duration.ofMinutes(10)),
-            section.duration("gossip-interval", Duration.ofMillis(50), Duration.ofSeconds(10)),
-            section.duration("knock-interval", Duration.ofMillis(50), Duration.ofMinutes(1)),
-            section.duration("join-patience", Duration.ofSeconds(1), Duration.ofMinutes(5)),
-            (int) section.bytes("message-bytes", MESSAGE_BYTES_MIN, MESSAGE_BYTES_MAX),
+            section.duration("heartbeat-interval"),
+            section.duration("heartbeat-pause"),
+            section.duration("stable-after"),
+            section.duration("gossip-interval"),
+            section.duration("knock-interval"),
+            section.duration("join-patience"),
+            section.bytesAsInt("message-bytes"),
             shared);
     if (settings.heartbeatPause.compareTo(settings.heartbeatInterval.multipliedBy(2)) < 0) {
       section.addError(

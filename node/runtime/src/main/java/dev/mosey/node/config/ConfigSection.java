@@ -22,7 +22,8 @@ import java.util.function.LongSupplier;
 /**
  * Reads one section of the settings, for example {@code mosd.cluster}. A value that has the wrong
  * type or is out of range is reported to {@link ConfigProblems} and replaced by its default, so
- * that further errors can be found. Every key must have a default in {@code reference.conf}.
+ * that further errors can be found. Defaults and ranges come from the declaration of each setting;
+ * see {@link SettingRange}.
  */
 public final class ConfigSection {
   /** The value that tells the node to determine a setting automatically. */
@@ -33,12 +34,26 @@ public final class ConfigSection {
       Map.of("K", 1 << 10, "M", 1 << 20, "G", 1 << 30);
 
   private final String path;
+
+  /** The section that declares the ranges. Differs from the path only in a named subsection. */
+  private final String declarationPath;
+
   private final Config config;
   private final Config defaults;
   private final ConfigProblems problems;
 
   ConfigSection(String path, Config config, Config defaults, ConfigProblems problems) {
+    this(path, path, config, defaults, problems);
+  }
+
+  private ConfigSection(
+      String path,
+      String declarationPath,
+      Config config,
+      Config defaults,
+      ConfigProblems problems) {
     this.path = path;
+    this.declarationPath = declarationPath;
     this.config = config;
     this.defaults = defaults;
     this.problems = problems;
@@ -70,7 +85,8 @@ public final class ConfigSection {
   }
 
   public ConfigSection subsection(String name) {
-    return new ConfigSection(path + "." + name, config, defaults, problems);
+    return new ConfigSection(
+        fullPath(name), declarationPath + "." + name, config, defaults, problems);
   }
 
   /**
@@ -107,6 +123,7 @@ public final class ConfigSection {
                 name,
                 new ConfigSection(
                     subsectionPath,
+                    fullPath(fallbackKey),
                     config.withFallback(
                         config.getValue(fullPath(fallbackKey)).atPath(subsectionPath)),
                     defaults.withFallback(
@@ -131,8 +148,11 @@ public final class ConfigSection {
     return read(key, source -> source.getBoolean(fullPath(key)), value -> null, "on or off");
   }
 
-  /** Reads an integer between {@code min} and {@code max}, inclusive. */
-  public int integer(String key, int min, int max) {
+  /** Reads an integer within its declared range. */
+  public int integer(String key) {
+    SettingRange range = range(key);
+    int min = range.min(Config::getInt);
+    int max = range.max(Config::getInt, Integer.MAX_VALUE);
     return read(
         key,
         source -> isAutoDefault(source, key) ? min : source.getInt(fullPath(key)),
@@ -140,8 +160,11 @@ public final class ConfigSection {
         "a whole number");
   }
 
-  /** Reads a number between {@code min} and {@code max}, inclusive. */
-  public double number(String key, double min, double max) {
+  /** Reads a number within its declared range. */
+  public double number(String key) {
+    SettingRange range = range(key);
+    double min = range.min(Config::getDouble);
+    double max = range.max(Config::getDouble, Double.MAX_VALUE);
     return read(
         key,
         source -> isAutoDefault(source, key) ? min : source.getDouble(fullPath(key)),
@@ -149,11 +172,9 @@ public final class ConfigSection {
         "a number");
   }
 
-  /**
-   * Reads a duration ({@code 500ms}, {@code 10s}, {@code 5m}) within the given bounds, inclusive.
-   */
-  public Duration duration(String key, Duration min, Duration max) {
-    Duration value = readDuration(key, min, max);
+  /** Reads a duration ({@code 500ms}, {@code 10s}, {@code 5m}) within its declared range. */
+  public Duration duration(String key) {
+    Duration value = readDuration(key);
     warnIfUnitMissing(
         key,
         value.toMillis(),
@@ -163,7 +184,15 @@ public final class ConfigSection {
     return value;
   }
 
-  private Duration readDuration(String key, Duration min, Duration max) {
+  /** Reads a {@link #duration} in milliseconds. */
+  long millis(String key) {
+    return duration(key).toMillis();
+  }
+
+  private Duration readDuration(String key) {
+    SettingRange range = range(key);
+    Duration min = range.min(Config::getDuration);
+    Duration max = range.max(Config::getDuration, Duration.ofNanos(Long.MAX_VALUE));
     return read(
         key,
         source -> source.getDuration(fullPath(key)),
@@ -178,11 +207,16 @@ public final class ConfigSection {
         "a duration such as 500ms, 10s or 5m");
   }
 
-  /** Reads a size in bytes ({@code 64K}, {@code 2G}) within the given bounds, inclusive. */
-  public long bytes(String key, long min, long max) {
-    long value = readBytes(key, min, max);
+  /** Reads a size in bytes ({@code 64K}, {@code 2G}) within its declared range. */
+  public long bytes(String key) {
+    long value = readBytes(key);
     warnIfUnitMissing(key, value, "B", () -> defaults.getBytes(fullPath(key)), SIZE_UNITS);
     return value;
+  }
+
+  /** Reads a size whose declared range ends below 2 GiB. */
+  public int bytesAsInt(String key) {
+    return Math.toIntExact(bytes(key));
   }
 
   /**
@@ -247,7 +281,10 @@ public final class ConfigSection {
     return rawValue.matches("[1-9]\\d*") ? " (a number without a unit means " + unit + ")" : "";
   }
 
-  private long readBytes(String key, long min, long max) {
+  private long readBytes(String key) {
+    SettingRange range = range(key);
+    long min = range.min(Config::getBytes);
+    long max = range.max(Config::getBytes, Long.MAX_VALUE);
     return read(
         key,
         source -> source.getBytes(fullPath(key)),
@@ -364,6 +401,10 @@ public final class ConfigSection {
         + "' for "
         + fullPath(key)
         + ": ";
+  }
+
+  private SettingRange range(String key) {
+    return SettingRange.of(declarationPath + "." + key);
   }
 
   private String fullPath(String key) {

@@ -4,16 +4,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 
-/**
- * The section {@code mosd.files}.
- *
- * @param mount whether this node mounts the files of other nodes
- * @param hidden paths that are not exported unless a job names them
- * @param exportToPartners whether nodes of partner clusters may mount this node's files
- * @param keepMounted how long a mount and its cache are kept after the last task
- * @param watchesMax the maximum number of directories per user that are watched for changes
- * @param rollbackBytes the maximum size of one task's undo log
- */
+/** The section {@code mosd.files}. */
 public record FilesSettings(
     boolean mount,
     List<String> hidden,
@@ -28,9 +19,9 @@ public record FilesSettings(
         section.flag("mount"),
         section.list("hidden").stream().map(FilesSettings::normalized).toList(),
         section.flag("export-to-partners"),
-        section.duration("keep-mounted", Duration.ZERO, Duration.ofHours(24)),
-        section.integer("watches-max", 0, 1_000_000),
-        section.bytes("rollback-bytes", 0, 1L << 40));
+        section.duration("keep-mounted"),
+        section.integer("watches-max"),
+        section.bytes("rollback-bytes"));
   }
 
   private static String normalized(String path) {

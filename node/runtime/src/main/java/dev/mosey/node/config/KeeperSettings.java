@@ -5,15 +5,12 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * The keeper's settings; see {@code mosd.keeper} in {@code reference.conf}.
+ * The keeper's settings ({@code mosd.keeper}).
  *
  * @param binary the path of the native keeper; empty to locate it automatically
- * @param heartbeatTimeout the time without a heartbeat after which all workloads are killed
- * @param workloadsMax the maximum number of concurrent workloads
- * @param idleWardensMax the number of idle wardens kept for reuse
- * @param frameBytesMax the maximum size of a command with its environment
- * @param queueBytesMax the maximum size of the requests queued for the keeper
- * @param killTimeout how long a warden may take to kill its workload before it is killed itself
+ * @param heartbeatTimeout {@code silence-limit}
+ * @param workloadsMax {@code bodies-max}
+ * @param killTimeout {@code kill-patience}
  */
 public record KeeperSettings(
     Optional<Path> binary,
@@ -23,20 +20,16 @@ public record KeeperSettings(
     int frameBytesMax,
     int queueBytesMax,
     Duration killTimeout) {
-  private static final int WORKLOADS_MAX = 4096;
-  private static final int FRAME_BYTES_MIN = 128 << 10;
-  private static final int FRAME_BYTES_MAX = 4 << 20;
-  private static final int QUEUE_BYTES_MAX = 1 << 30;
 
   /** Reads {@code mosd.keeper}, and records invalid values as problems of the section. */
   public static KeeperSettings read(ConfigSection section) {
     return new KeeperSettings(
         section.isAuto("path") ? Optional.empty() : Optional.of(Path.of(section.text("path"))),
-        section.duration("silence-limit", Duration.ofMillis(100), Duration.ofHours(24)),
-        section.integer("bodies-max", 1, WORKLOADS_MAX),
-        section.integer("idle-wardens-max", 0, WORKLOADS_MAX),
-        (int) section.bytes("frame-bytes-max", FRAME_BYTES_MIN, FRAME_BYTES_MAX),
-        (int) section.bytes("queue-bytes-max", FRAME_BYTES_MAX, QUEUE_BYTES_MAX),
-        section.duration("kill-patience", Duration.ofMillis(10), Duration.ofHours(1)));
+        section.duration("silence-limit"),
+        section.integer("bodies-max"),
+        section.integer("idle-wardens-max"),
+        section.bytesAsInt("frame-bytes-max"),
+        section.bytesAsInt("queue-bytes-max"),
+        section.duration("kill-patience"));
   }
 }

@@ -27,10 +27,7 @@ public record MachineSettings(
     Set<String> labels,
     Map<String, List<String>> devices) {
   private static final String GPU = "gpu";
-  private static final int SLOTS_MAX = 10_000;
   private static final int NAMES_MAX = 64;
-  private static final double SPEED_MIN = 0.01;
-  private static final double SPEED_MAX = 100;
 
   /** Returns the named resources and labels that jobs can request. */
   public Resources namedResources() {
@@ -81,12 +78,10 @@ public record MachineSettings(
     validateNames(
         section, "label", labels, Resources::isLabel, "letters, digits, -, _ and dots, e.g. ssd");
     return new MachineSettings(
-        section.isAuto("slots")
-            ? OptionalInt.empty()
-            : OptionalInt.of(section.integer("slots", 0, SLOTS_MAX)),
+        section.isAuto("slots") ? OptionalInt.empty() : OptionalInt.of(section.integer("slots")),
         section.isAuto("speed")
             ? OptionalDouble.empty()
-            : OptionalDouble.of(section.number("speed", SPEED_MIN, SPEED_MAX)),
+            : OptionalDouble.of(section.number("speed")),
         resources,
         labels,
         section.devices("resource"));

@@ -6,15 +6,10 @@ import java.nio.file.Path;
 import java.util.regex.Pattern;
 
 /**
- * Settings for multi-user clusters. See {@code mosd.users} in {@code reference.conf}. Users are
- * identified by name, which must be the same on all machines.
+ * Settings for multi-user clusters ({@code mosd.users}). Users are identified by name, which must
+ * be the same on all machines.
  *
- * @param shared whether each user has separate permissions; if false, the other settings have no
- *     effect
- * @param rootJobs whether jobs submitted by root may run
- * @param administrators the Unix group whose members may control other users' jobs
- * @param machineOwner the user who owns this machine, or empty for none
- * @param loginSocket the socket that authenticates local users
+ * @param loginSocket {@code login}
  */
 public record MultiUserSettings(
     boolean shared,

@@ -9,18 +9,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
 
-/**
- * The addresses and seeds of this node.
- *
- * @param host the address advertised to other nodes
- * @param bindHost the address to listen on, usually the same as the advertised one
- * @param port the port for traffic between nodes; 0 means any free port
- * @param httpPort the port of the HTTP API; 0 means any free port
- * @param seeds the nodes to contact when joining, in addition to previously known members
- */
+/** The addresses and seeds of this node. */
 public record NetworkSettings(
     String host, String bindHost, int port, int httpPort, List<NodeAddress> seeds) {
-  private static final int PORT_MAX = 65_535;
 
   /** Matches names and addresses that explicitly denote the loopback interface. */
   private static final Pattern LOOPBACK =
@@ -76,8 +67,8 @@ public record NetworkSettings(
     return new NetworkSettings(
         NodeAddress.hostOf(host),
         NodeAddress.hostOf(section.isAuto("bind-host") ? host : section.text("bind-host")),
-        section.integer("port", 0, PORT_MAX),
-        section.integer("http-port", 0, PORT_MAX),
+        section.integer("port"),
+        section.integer("http-port"),
         seeds);
   }
 

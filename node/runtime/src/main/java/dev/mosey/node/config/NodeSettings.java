@@ -9,8 +9,8 @@ import java.util.TreeSet;
 
 /**
  * The validated settings of a node. Most subsystems have a component here; {@link #read} shows the
- * section of {@code reference.conf} for each. {@code HostSettings}, {@code StreamSettings} and
- * {@code StoreSettings} are read separately from {@link #effectiveConfig}.
+ * section for each. {@code HostSettings}, {@code StreamSettings} and {@code StoreSettings} are read
+ * separately from {@link #effectiveConfig}.
  *
  * @param name the node name
  * @param data the data directory

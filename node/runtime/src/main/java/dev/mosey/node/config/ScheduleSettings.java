@@ -7,25 +7,15 @@ import dev.mosey.policy.partner.PreemptionPolicy;
 import java.time.Duration;
 
 /**
- * The settings for placement, capacity offers and migration. See {@code mosd.schedule} in {@code
- * reference.conf}.
+ * The settings for placement, capacity offers and migration ({@code mosd.schedule}).
  *
- * @param lookAhead the number of jobs tried after the first that fits nowhere
- * @param offerRecipientsMax the number of other homes that receive capacity offers
- * @param invitationInterval the interval at which offers are resent
- * @param invitationPause the minimum time between offer updates
- * @param probesMax the maximum number of hosts probed before placement
- * @param probeTimeout the timeout for probe responses
- * @param invitationAgeMax the age at which an offer expires
- * @param placementTimeout the maximum time for a host to accept a placed task
- * @param visibleAfter the maximum time until an in-flight task appears in its target's report
- * @param concurrentMigrationsMax the maximum number of concurrent automatic migrations
- * @param backOff the backoff after the first failed migration
- * @param backOffMax the maximum backoff
- * @param migrationTimeout the time after which a migration without a result counts as failed
- * @param evacuationTimeout how long an evacuation waits for targets
- * @param ledgerBytes the maximum size of the ledger file
- * @param ledgerLines the number of ledger entries kept in memory
+ * @param offerRecipientsMax {@code invitations}
+ * @param probesMax {@code enquiries}
+ * @param probeTimeout {@code enquiry-patience}
+ * @param placementTimeout {@code placing-max}
+ * @param concurrentMigrationsMax {@code moves-under-way}
+ * @param migrationTimeout {@code move-patience}
+ * @param evacuationTimeout {@code evacuation-patience}
  * @param freeze the rules for freezing guests under overload
  * @param preemption the rules for preemption between partner clusters
  * @param admission the rules for admitting guests based on owner activity and time of day
@@ -50,9 +40,6 @@ public record ScheduleSettings(
     FreezeRules freeze,
     PreemptionPolicy.Rules preemption,
     GuestAdmission.Rules admission) {
-  private static final Duration MINUTE = Duration.ofMinutes(1);
-  private static final Duration HOUR = Duration.ofHours(1);
-  private static final double LOAD_MAX = 10_000;
 
   /** The kernel records terminal activity only once every eight seconds. */
   private static final Duration IDLE_MIN = Duration.ofSeconds(10);
@@ -65,22 +52,22 @@ public record ScheduleSettings(
   public static ScheduleSettings read(ConfigSection section, ConfigSection guestSection) {
     ScheduleSettings settings =
         new ScheduleSettings(
-            section.integer("look-ahead", 0, 10_000),
-            section.integer("invitations", 0, 64),
-            section.duration("invitation-interval", Duration.ofMillis(100), MINUTE),
-            section.duration("invitation-pause", Duration.ZERO, Duration.ofSeconds(10)),
-            section.integer("enquiries", 0, 256),
-            section.duration("enquiry-patience", Duration.ofMillis(1), Duration.ofSeconds(1)),
-            section.duration("invitation-age-max", Duration.ofSeconds(1), Duration.ofMinutes(10)),
-            section.duration("placing-max", Duration.ofMillis(100), Duration.ofMinutes(5)),
-            section.duration("visible-after", Duration.ofMillis(50), MINUTE),
-            section.integer("moves-under-way", 1, 1_000),
-            section.duration("back-off", Duration.ofMillis(100), HOUR),
-            section.duration("back-off-max", Duration.ofMillis(100), HOUR),
-            section.duration("move-patience", Duration.ofSeconds(1), Duration.ofHours(24)),
-            section.duration("evacuation-patience", Duration.ZERO, HOUR),
-            section.bytes("ledger-bytes", 64 << 10, 1 << 30),
-            section.integer("ledger-lines", 10, 100_000),
+            section.integer("look-ahead"),
+            section.integer("invitations"),
+            section.duration("invitation-interval"),
+            section.duration("invitation-pause"),
+            section.integer("enquiries"),
+            section.duration("enquiry-patience"),
+            section.duration("invitation-age-max"),
+            section.duration("placing-max"),
+            section.duration("visible-after"),
+            section.integer("moves-under-way"),
+            section.duration("back-off"),
+            section.duration("back-off-max"),
+            section.duration("move-patience"),
+            section.duration("evacuation-patience"),
+            section.bytes("ledger-bytes"),
+            section.integer("ledger-lines"),
             readFreezeRules(section.subsection("freeze")),
             readPreemptionRules(section.subsection("owners")),
             readAdmissionRules(guestSection));
@@ -95,14 +82,14 @@ public record ScheduleSettings(
 
   private static PreemptionPolicy.Rules readPreemptionRules(ConfigSection section) {
     return new PreemptionPolicy.Rules(
-        section.duration("wait", Duration.ZERO, MINUTE).toMillis(),
-        section.duration("patience", Duration.ofSeconds(1), HOUR).toMillis(),
-        section.duration("rest", Duration.ofSeconds(1), HOUR).toMillis(),
-        section.integer("at-once", 1, 1_000));
+        section.millis("wait"),
+        section.millis("patience"),
+        section.millis("rest"),
+        section.integer("at-once"));
   }
 
   private static GuestAdmission.Rules readAdmissionRules(ConfigSection section) {
-    Duration idleTime = section.duration("when-idle", Duration.ZERO, Duration.ofDays(30));
+    Duration idleTime = section.duration("when-idle");
     if (idleTime.isPositive() && idleTime.compareTo(IDLE_MIN) < 0) {
       section.addError(
           "when-idle",
@@ -115,13 +102,13 @@ public record ScheduleSettings(
     return new GuestAdmission.Rules(
         idleTime.toMillis(),
         hours == null ? GuestHours.ALWAYS : hours,
-        section.number("own-load-below", 0, LOAD_MAX),
-        section.duration("leave-after", Duration.ZERO, Duration.ofDays(365)).toMillis());
+        section.number("own-load-below"),
+        section.millis("leave-after"));
   }
 
   private static FreezeRules readFreezeRules(ConfigSection section) {
-    double aboveLoad = section.number("above-load", 0, LOAD_MAX);
-    double belowLoad = section.number("below-load", 0, LOAD_MAX);
+    double aboveLoad = section.number("above-load");
+    double belowLoad = section.number("below-load");
     if (aboveLoad > 0 && belowLoad >= aboveLoad) {
       section.addError(
           section.isSet("below-load") ? "below-load" : "above-load",
@@ -136,11 +123,9 @@ public record ScheduleSettings(
     return new FreezeRules(
         aboveLoad,
         belowLoad,
-        section.integer("keep-running", 0, 100_000),
-        section.integer("least-priority", 0, 1_000_000),
-        section.duration("pause", Duration.ofMillis(100), HOUR).toMillis(),
-        section.flag("for-memory")
-            ? section.duration("memory-patience", Duration.ofSeconds(1), HOUR).toMillis()
-            : 0);
+        section.integer("keep-running"),
+        section.integer("least-priority"),
+        section.millis("pause"),
+        section.flag("for-memory") ? section.millis("memory-patience") : 0);
   }
 }

@@ -8,21 +8,11 @@ import java.nio.file.Path;
 import java.time.Duration;
 
 /**
- * Selects and configures the store for a home's job records. For defaults and units, see {@code
- * mosd.store} in {@code store-reference.conf}.
+ * Selects and configures the store for a home's job records ({@code mosd.store}).
  *
  * @param shared true if the job records are in a database, which the other components describe
- * @param url the database URL, {@code jdbc:postgresql://HOST:PORT/NAME}
- * @param user the database user
  * @param password the password, or empty for none
- * @param schema the schema of the tables; created if missing
- * @param connections the maximum number of connections
- * @param connectTimeout the timeout for establishing a connection
- * @param statementTimeout the timeout for one statement
- * @param openTimeout how long startup waits for an unavailable database
- * @param writerLease the duration of the writer lease
- * @param takeoverAfter the delay between lease expiry and takeover by another node; zero disables
- *     takeover
+ * @param writerLease {@code right}
  */
 public record SharedSettings(
     boolean shared,
@@ -70,7 +60,6 @@ public record SharedSettings(
     ConfigSection section = store.subsection(POSTGRESQL);
     // Store conversion uses the database even when it is not the configured store.
     boolean usesDatabase = shared || !section.text("url").isEmpty();
-    Duration second = Duration.ofSeconds(1);
     SharedSettings settings =
         new SharedSettings(
             shared,
@@ -78,12 +67,12 @@ public record SharedSettings(
             section.text("user"),
             usesDatabase ? readPassword(section) : "",
             section.text("schema"),
-            section.integer("connections", 2, 100),
-            section.duration("connect-timeout", second.dividedBy(10), second.multipliedBy(300)),
-            section.duration("statement-timeout", second, second.multipliedBy(3600)),
-            section.duration("open-timeout", Duration.ZERO, second.multipliedBy(86_400)),
-            section.duration("right", second, second.multipliedBy(3600)),
-            section.duration("takeover-after", Duration.ZERO, second.multipliedBy(604_800)));
+            section.integer("connections"),
+            section.duration("connect-timeout"),
+            section.duration("statement-timeout"),
+            section.duration("open-timeout"),
+            section.duration("right"),
+            section.duration("takeover-after"));
     if (usesDatabase) {
       settings.validate(section);
     }

@@ -5,17 +5,12 @@ import java.time.Duration;
 
 /**
  * Test settings that inject rare faults, or disable guarantees to verify that violations are
- * detected. See {@code mosd.unsafe} in {@code reference.conf}.
+ * detected ({@code mosd.unsafe}).
  *
  * @param rules the enabled rules that keep a task from running twice at once
- * @param sync whether writes are synced to disk before they are acknowledged
- * @param truncateOutput whether stored output is truncated when a task restarts
- * @param messageFaultRate the fraction of messages that are duplicated, and also the fraction that
- *     are delayed
- * @param messageDelayMax the maximum injected delay
- * @param haltAt the simple class name of the effect before which the daemon halts, or empty for
- *     none
- * @param haltCount the occurrence of that effect before which the daemon halts, counted from 1
+ * @param truncateOutput {@code cut-back}
+ * @param messageFaultRate {@code disorder}
+ * @param messageDelayMax {@code disorder-most}
  */
 public record UnsafeSettings(
     SafetyRules rules,
@@ -25,7 +20,6 @@ public record UnsafeSettings(
     Duration messageDelayMax,
     String haltAt,
     int haltCount) {
-  private static final int HALT_COUNT_MAX = 1_000_000;
 
   /** Returns true if any guarantee is disabled or any fault is injected. */
   public boolean isEnabled() {
@@ -41,9 +35,9 @@ public record UnsafeSettings(
         section.flag("leases") ? SafetyRules.SAFE : new SafetyRules(false, true, false),
         section.flag("sync"),
         section.flag("cut-back"),
-        section.number("disorder", 0, 1),
-        section.duration("disorder-most", Duration.ofMillis(1), Duration.ofMinutes(1)),
+        section.number("disorder"),
+        section.duration("disorder-most"),
         section.text("halt-at"),
-        section.integer("halt-count", 1, HALT_COUNT_MAX));
+        section.integer("halt-count"));
   }
 }

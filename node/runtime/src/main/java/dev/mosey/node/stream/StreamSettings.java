@@ -6,15 +6,10 @@ import dev.mosey.node.config.ConfigSection;
 import java.time.Duration;
 
 /**
- * Limits for stream connections, from the section {@code mosd.stream}. Each setting is documented
- * in {@code host-reference.conf}.
+ * Limits for stream connections, from the section {@code mosd.stream}.
  *
- * @param connectionsMax the number of blob requests served concurrently, 1 to 4096
- * @param idleTimeout the time without a request after which a connection is closed
- * @param stallTimeout the time without progress after which a transfer reconnects
- * @param fetchesMax the number of blobs fetched concurrently, 1 to 256
- * @param attempts the number of consecutive failures after which a fetch is abandoned, 1 to 100
- * @param attached the limits for attached programs
+ * @param idleTimeout {@code idle}
+ * @param stallTimeout {@code stall}
  */
 public record StreamSettings(
     int connectionsMax,
@@ -26,22 +21,18 @@ public record StreamSettings(
   /**
    * Limits for programs with an attached client, from the section {@code attached}.
    *
-   * @param clientTimeout how long a program keeps running without its client, 1 s to 1 day
-   * @param grace how long a program may take to exit after SIGHUP, 0 to 1 hour
-   * @param retention how long the exit status and last output are retained for the client, 1 s to 1
-   *     day
-   * @param windowBytes the unacknowledged output at which a program blocks, 64 KiB to 1 GiB
+   * @param clientTimeout {@code patience}
+   * @param retention {@code kept}
+   * @param windowBytes {@code window}
    */
   public record Attached(
       Duration clientTimeout, Duration grace, Duration retention, int windowBytes) {
     private static Attached from(ConfigSection section) {
-      Duration second = Duration.ofSeconds(1);
-      Duration day = Duration.ofDays(1);
       return new Attached(
-          section.duration("patience", second, day),
-          section.duration("grace", Duration.ZERO, Duration.ofHours(1)),
-          section.duration("kept", second, day),
-          (int) section.bytes("window", 64L << 10, 1L << 30));
+          section.duration("patience"),
+          section.duration("grace"),
+          section.duration("kept"),
+          section.bytesAsInt("window"));
     }
   }
 
@@ -53,13 +44,12 @@ public record StreamSettings(
   /** Reads {@code mosd.stream}, and records invalid values as problems of the section. */
   public static StreamSettings from(ConfigSection mosd) {
     ConfigSection section = mosd.subsection("stream");
-    Duration timeoutMin = Duration.ofMillis(100);
     return new StreamSettings(
-        section.integer("connections-max", 1, 4096),
-        section.duration("idle", timeoutMin, Duration.ofDays(1)),
-        section.duration("stall", timeoutMin, Duration.ofDays(1)),
-        section.integer("fetches-max", 1, 256),
-        section.integer("attempts", 1, 100),
+        section.integer("connections-max"),
+        section.duration("idle"),
+        section.duration("stall"),
+        section.integer("fetches-max"),
+        section.integer("attempts"),
         Attached.from(section.subsection("attached")));
   }
 

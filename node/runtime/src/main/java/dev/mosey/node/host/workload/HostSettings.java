@@ -12,22 +12,14 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Limits for running tasks, from the section {@code mosd.processes}. Each setting is documented in
- * {@code host-reference.conf}.
+ * Limits for running tasks, from the section {@code mosd.processes}.
  *
- * @param nice the nice value of workloads, relative to the daemon
- * @param processesMax the maximum number of processes per workload; 0 means no limit
- * @param reportPause the minimum interval between reports to the same home
- * @param reportPauseBusy the same interval while tasks are queued on this node
  * @param outputWindowBytes the maximum unacknowledged output per task
  * @param outputSpoolBytes the same limit while the home is unreachable; at least {@code
  *     outputWindowBytes}
- * @param outputResend the timeout after which an unacknowledged chunk is resent
- * @param checkpointPoll the interval between checks for a committed checkpoint
  * @param checkpointBounds size limits for directories transferred between nodes: checkpoints, input
  *     files and result files
- * @param imageInlineBytes the largest image that is sent inside the message
- * @param java the settings for Java programs
+ * @param imageInlineBytes {@code image-inline}
  * @param live the tools for live migration
  */
 public record HostSettings(
@@ -49,15 +41,7 @@ public record HostSettings(
   /**
    * Settings for Java programs.
    *
-   * @param command the path of the java launcher; empty means this JVM's launcher
-   * @param options additional options for worker JVMs
-   * @param idleWorkers how many pre-started worker JVMs to keep once a Java program has run
-   * @param workersStarting how many idle worker JVMs may start concurrently
-   * @param checkpointEvery the minimum checkpoint interval; 0 disables periodic checkpoints
-   * @param nodeLossMean the mean time between failures of a node; see {@link CheckpointPace}
-   * @param trusted SHA-256 hashes of the jars that may run inside the daemon
    * @param trustedDirectory a directory of such jars, or null
-   * @param inProcessThreads the number of threads that run trusted jars
    */
   public record Java(
       String command,
@@ -107,23 +91,20 @@ public record HostSettings(
     ConfigSection host = mosd.subsection("processes");
     ConfigSection output = host.subsection("output");
     ConfigSection checkpoint = host.subsection("checkpoint");
-    int spoolBytes = (int) Math.min(output.bytes("spool-max", 0, Long.MAX_VALUE), 1 << 30);
+    int spoolBytes = (int) Math.min(output.bytes("spool-max"), 1 << 30);
     int window = readWindow(output, spoolBytes);
-    Duration reportInterval =
-        host.duration("report-every", Duration.ofMillis(50), Duration.ofSeconds(10));
+    Duration reportInterval = host.duration("report-every");
     return new HostSettings(
-        host.integer("nice", 0, 19),
-        host.integer("processes-max", 0, 1_000_000),
+        host.integer("nice"),
+        host.integer("processes-max"),
         readReportPause(host, "report-pause", reportInterval),
         readReportPause(host, "report-pause-busy", reportInterval),
         window,
         Math.max(window, spoolBytes),
-        output.duration("resend", Duration.ofMillis(50), Duration.ofMinutes(10)),
-        checkpoint.duration("poll", Duration.ofMillis(10), Duration.ofMinutes(10)),
-        new DirectoryImage.Bounds(
-            checkpoint.integer("files-max", 1, Integer.MAX_VALUE),
-            checkpoint.bytes("bytes-max", 1, Long.MAX_VALUE)),
-        (int) host.bytes("image-inline", 0, 32 * 1024),
+        output.duration("resend"),
+        checkpoint.duration("poll"),
+        new DirectoryImage.Bounds(checkpoint.integer("files-max"), checkpoint.bytes("bytes-max")),
+        host.bytesAsInt("image-inline"),
         readJava(host.subsection("java")),
         LiveTools.locate(
             host.subsection("live").text("criu"), mosd.subsection("users").flag("shared")));
@@ -132,12 +113,12 @@ public record HostSettings(
   /** Returns the output window, capped at the buffer limit for an unreachable home. */
   private static int readWindow(ConfigSection output, int spoolBytes) {
     int windowMin = 2 * OUTPUT_CHUNK_BYTES;
-    int window = (int) output.bytes("window", windowMin, 16 << 20);
+    int window = output.bytesAsInt("window");
     return Math.min(window, Math.max(windowMin, spoolBytes));
   }
 
   private static Duration readReportPause(ConfigSection host, String key, Duration reportInterval) {
-    Duration pause = host.duration(key, Duration.ZERO, Duration.ofSeconds(10));
+    Duration pause = host.duration(key);
     if (pause.compareTo(reportInterval) > 0) {
       host.addError(
           key, key + " is longer than report-every", "lower " + key + " or raise report-every");
@@ -150,15 +131,13 @@ public record HostSettings(
     return new Java(
         java.text("command"),
         java.list("options"),
-        java.integer("idle-workers", 0, 64),
-        java.isAuto("workers-starting")
-            ? halfOfTheCores()
-            : java.integer("workers-starting", 1, 64),
-        java.duration("checkpoint-every", Duration.ZERO, Duration.ofDays(30)),
-        java.duration("node-loss-mean", Duration.ofSeconds(1), Duration.ofDays(36_500)),
+        java.integer("idle-workers"),
+        java.isAuto("workers-starting") ? halfOfTheCores() : java.integer("workers-starting"),
+        java.duration("checkpoint-every"),
+        java.duration("node-loss-mean"),
         Set.copyOf(java.list("trusted")),
         directory.isEmpty() ? null : Path.of(directory),
-        java.integer("in-process-threads", 1, 1_024));
+        java.integer("in-process-threads"));
   }
 
   /** A starting JVM keeps two cores busy, because the JIT compiler runs alongside the program. */

@@ -5,10 +5,7 @@ import com.typesafe.config.ConfigFactory;
 import dev.mosey.node.config.ConfigSection;
 import java.time.Duration;
 
-/**
- * The limits of a node's stores, with sizes in bytes. See {@code store-reference.conf} for defaults
- * and tuning advice.
- */
+/** The limits of a node's stores, with sizes in bytes ({@code mosd.store}). */
 public record StoreSettings(
     Space space, Books books, Blobs blobs, Output output, SpoolLimits spool) {
 
@@ -18,7 +15,7 @@ public record StoreSettings(
   /**
    * The settings of RocksDB and the group commit writer.
    *
-   * @param linger how long a deferrable commit waits to share a sync with others
+   * @param linger {@code patience}
    * @param syncEnabled true if commits wait for the sync; false only in fault-injection tests
    */
   public record Books(
@@ -60,18 +57,18 @@ public record StoreSettings(
     return new StoreSettings(
         space(store.subsection("space")),
         books(store.subsection("books"), mosd.subsection("unsafe").flag("sync")),
-        new Blobs(store.subsection("blobs").bytes("bytes-max", 0, Long.MAX_VALUE)),
+        new Blobs(store.subsection("blobs").bytes("bytes-max")),
         output(store.subsection("output")),
-        new SpoolLimits(store.subsection("spool").bytes("bytes-max", 0, Long.MAX_VALUE)));
+        new SpoolLimits(store.subsection("spool").bytes("bytes-max")));
   }
 
   private static Space space(ConfigSection space) {
     Space settings =
         new Space(
-            space.bytes("ballast", 0, Long.MAX_VALUE),
-            space.bytes("reserve", 0, Long.MAX_VALUE),
-            space.bytes("critical", 0, Long.MAX_VALUE),
-            space.bytes("floor", 0, Long.MAX_VALUE));
+            space.bytes("ballast"),
+            space.bytes("reserve"),
+            space.bytes("critical"),
+            space.bytes("floor"));
     if (settings.criticalBytes < settings.floorBytes
         || settings.reserveBytes < settings.criticalBytes) {
       space.addError(
@@ -81,29 +78,28 @@ public record StoreSettings(
   }
 
   private static Books books(ConfigSection books, boolean syncEnabled) {
-    int max = Integer.MAX_VALUE;
     return new Books(
-        books.integer("queue-max", 1, max),
-        books.bytes("queue-bytes-max", 0, Long.MAX_VALUE),
-        books.integer("group-max", 1, max),
-        books.bytes("group-bytes-max", 0, Long.MAX_VALUE),
-        books.duration("patience", Duration.ZERO, Duration.ofSeconds(1)),
-        books.bytes("memtable", 64 * 1024, Long.MAX_VALUE),
-        books.bytes("cache", 0, Long.MAX_VALUE),
-        books.bytes("log-max", 0, Long.MAX_VALUE),
-        books.integer("open-files-max", 32, max),
-        books.integer("readers", 1, 1_024),
-        books.integer("history-max", 1, max),
+        books.integer("queue-max"),
+        books.bytes("queue-bytes-max"),
+        books.integer("group-max"),
+        books.bytes("group-bytes-max"),
+        books.duration("patience"),
+        books.bytes("memtable"),
+        books.bytes("cache"),
+        books.bytes("log-max"),
+        books.integer("open-files-max"),
+        books.integer("readers"),
+        books.integer("history-max"),
         syncEnabled);
   }
 
   private static Output output(ConfigSection output) {
     return new Output(
-        output.bytes("segment", 1024, 1L << 30),
-        output.bytes("stream-max", 0, Long.MAX_VALUE),
-        output.bytes("cut-max", 0, Long.MAX_VALUE),
-        output.bytes("bytes-max", 0, Long.MAX_VALUE),
-        output.number("compact-below", 0, 0.9));
+        output.bytes("segment"),
+        output.bytes("stream-max"),
+        output.bytes("cut-max"),
+        output.bytes("bytes-max"),
+        output.number("compact-below"));
   }
 
   /**

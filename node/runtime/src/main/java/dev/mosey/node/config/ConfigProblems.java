@@ -58,7 +58,9 @@ public final class ConfigProblems {
     return origin.lineNumber() > 0 ? file.replace(line, "") + line.replace(" ", "") : file;
   }
 
-  /** Returns true if the value comes from a {@code reference.conf} file. */
+  /**
+   * Returns true if the value comes from {@code reference.conf} or {@code internal-reference.conf}.
+   */
   static boolean isDefault(ConfigOrigin origin) {
     return origin.description().contains("reference.conf");
   }

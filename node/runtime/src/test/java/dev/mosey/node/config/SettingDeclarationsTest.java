@@ -15,7 +15,10 @@ import dev.mosey.policy.home.books.BooksLimits;
 import dev.mosey.policy.host.HostPolicySettings;
 import dev.mosey.policy.lease.LeaseRules;
 import dev.mosey.protocol.id.NodeAddress;
+import java.io.IOException;
+import java.io.InputStream;
 import java.math.BigDecimal;
+import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -62,6 +65,18 @@ final class SettingDeclarationsTest {
                 .asString()
                 .isNotBlank()
                 .doesNotContain("Range:"));
+  }
+
+  @Test
+  void noSettingIsDeclaredInBothFiles() throws IOException {
+    // The libraries have resources of the same name.
+    try (InputStream in = SETTINGS.get("mosd.name").origin().url().openStream()) {
+      String text = new String(in.readAllBytes(), StandardCharsets.UTF_8);
+      Config administrative = ConfigFactory.parseString(text.replaceAll("(?m)^include .*", ""));
+      Config internal = ConfigFactory.parseResources("internal-reference.conf");
+      assertThat(SETTINGS.keySet())
+          .allMatch(key -> administrative.hasPath(key) != internal.hasPath(key));
+    }
   }
 
   @Test

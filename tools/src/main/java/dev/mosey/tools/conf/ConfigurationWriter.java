@@ -4,6 +4,7 @@ import dev.mosey.protocol.key.RunNote;
 import dev.mosey.tools.command.CommandContext;
 import dev.mosey.tools.json.JsonValue;
 import dev.mosey.tools.output.Table;
+import dev.mosey.tools.service.Configuration;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;

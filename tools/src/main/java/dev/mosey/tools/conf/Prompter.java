@@ -3,6 +3,7 @@ package dev.mosey.tools.conf;
 import dev.mosey.protocol.option.Failure;
 import dev.mosey.tools.command.CommandContext;
 import dev.mosey.tools.conf.Mosconf.Setting;
+import dev.mosey.tools.service.Configuration;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;

@@ -10,6 +10,7 @@ import dev.mosey.protocol.option.Values;
 import dev.mosey.tools.caller.FileArgument;
 import dev.mosey.tools.command.CommandContext;
 import dev.mosey.tools.json.JsonValue;
+import dev.mosey.tools.service.Configuration;
 import dev.mosey.tools.service.LocalNodeSettings;
 import java.net.InetAddress;
 import java.util.ArrayList;

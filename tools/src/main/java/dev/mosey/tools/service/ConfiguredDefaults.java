@@ -4,7 +4,6 @@ import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.option.Failure;
 import dev.mosey.tools.caller.Caller;
 import dev.mosey.tools.command.CommandContext;
-import dev.mosey.tools.conf.Configuration;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,4 +1,4 @@
-package dev.mosey.tools.conf;
+package dev.mosey.tools.service;
 
 import dev.mosey.protocol.option.Failure;
 import dev.mosey.tools.command.CommandContext;
@@ -76,7 +76,7 @@ public final class Configuration {
    * Prints all errors but the last, and throws the last. In JSON mode, throws one combined error.
    * Does nothing if the list is empty.
    */
-  static void throwAll(CommandContext context, List<Failure> errors) {
+  public static void throwAll(CommandContext context, List<Failure> errors) {
     if (errors.isEmpty()) {
       return;
     }
@@ -185,7 +185,7 @@ public final class Configuration {
   }
 
   /** Returns the helper's entry for a key: the value and its source. */
-  JsonValue entry(String key) {
+  public JsonValue entry(String key) {
     return response.get("values").get(key);
   }
 }

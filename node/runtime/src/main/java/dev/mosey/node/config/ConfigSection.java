@@ -7,6 +7,7 @@ import com.typesafe.config.ConfigException;
 import com.typesafe.config.ConfigFactory;
 import com.typesafe.config.ConfigList;
 import com.typesafe.config.ConfigObject;
+import com.typesafe.config.ConfigOrigin;
 import com.typesafe.config.ConfigUtil;
 import com.typesafe.config.ConfigValue;
 import java.time.Duration;
@@ -150,31 +151,36 @@ public final class ConfigSection {
 
   /** Reads an integer within its declared range. */
   public int integer(String key) {
-    SettingRange range = range(key);
-    int min = range.min(Config::getInt);
-    int max = range.max(Config::getInt, Integer.MAX_VALUE);
     return read(
         key,
-        source -> isAutoDefault(source, key) ? min : source.getInt(fullPath(key)),
-        value -> rangeError(value, min, max),
+        source ->
+            isAutoDefault(source, key)
+                ? range(key).min(Config::getInt)
+                : source.getInt(fullPath(key)),
+        value -> numberRangeError(key, value, Integer.MAX_VALUE),
         "a whole number");
   }
 
   /** Reads a number within its declared range. */
   public double number(String key) {
-    SettingRange range = range(key);
-    double min = range.min(Config::getDouble);
-    double max = range.max(Config::getDouble, Double.MAX_VALUE);
     return read(
         key,
-        source -> isAutoDefault(source, key) ? min : source.getDouble(fullPath(key)),
-        value -> rangeError(value, min, max),
+        source ->
+            isAutoDefault(source, key)
+                ? range(key).min(Config::getDouble)
+                : source.getDouble(fullPath(key)),
+        value -> numberRangeError(key, value, Double.MAX_VALUE),
         "a number");
   }
 
   /** Reads a duration ({@code 500ms}, {@code 10s}, {@code 5m}) within its declared range. */
   public Duration duration(String key) {
-    Duration value = readDuration(key);
+    Duration value =
+        read(
+            key,
+            source -> source.getDuration(fullPath(key)),
+            parsed -> durationRangeError(key, parsed),
+            "a duration such as 500ms, 10s or 5m");
     warnIfUnitMissing(
         key,
         value.toMillis(),
@@ -189,27 +195,27 @@ public final class ConfigSection {
     return duration(key).toMillis();
   }
 
-  private Duration readDuration(String key) {
+  private String durationRangeError(String key, Duration value) {
     SettingRange range = range(key);
     Duration min = range.min(Config::getDuration);
     Duration max = range.max(Config::getDuration, Duration.ofNanos(Long.MAX_VALUE));
-    return read(
-        key,
-        source -> source.getDuration(fullPath(key)),
-        value ->
-            value.compareTo(min) < 0 || value.compareTo(max) > 0
-                ? "must be between "
-                    + formatDuration(min)
-                    + " and "
-                    + formatDuration(max)
-                    + missingUnitHint(key, "milliseconds")
-                : null,
-        "a duration such as 500ms, 10s or 5m");
+    return value.compareTo(min) < 0 || value.compareTo(max) > 0
+        ? "must be between "
+            + formatDuration(min)
+            + " and "
+            + formatDuration(max)
+            + missingUnitHint(key, "milliseconds")
+        : null;
   }
 
   /** Reads a size in bytes ({@code 64K}, {@code 2G}) within its declared range. */
   public long bytes(String key) {
-    long value = readBytes(key);
+    long value =
+        read(
+            key,
+            source -> source.getBytes(fullPath(key)),
+            parsed -> bytesRangeError(key, parsed),
+            "a size such as 64K, 512M or 2G");
     warnIfUnitMissing(key, value, "B", () -> defaults.getBytes(fullPath(key)), SIZE_UNITS);
     return value;
   }
@@ -281,23 +287,13 @@ public final class ConfigSection {
     return rawValue.matches("[1-9]\\d*") ? " (a number without a unit means " + unit + ")" : "";
   }
 
-  private long readBytes(String key) {
+  private String bytesRangeError(String key, long value) {
     SettingRange range = range(key);
     long min = range.min(Config::getBytes);
     long max = range.max(Config::getBytes, Long.MAX_VALUE);
-    return read(
-        key,
-        source -> source.getBytes(fullPath(key)),
-        value ->
-            value < min || value > max
-                ? "must be between "
-                    + min
-                    + " and "
-                    + max
-                    + " bytes"
-                    + missingUnitHint(key, "bytes")
-                : null,
-        "a size such as 64K, 512M or 2G");
+    return value < min || value > max
+        ? "must be between " + min + " and " + max + " bytes" + missingUnitHint(key, "bytes")
+        : null;
   }
 
   /**
@@ -379,7 +375,8 @@ public final class ConfigSection {
       String key, Function<Config, T> reader, Function<T, String> validator, String expected) {
     try {
       T value = reader.apply(config);
-      String error = validator.apply(value);
+      // A test validates the built-in defaults, so startup need not parse their ranges.
+      String error = isBuiltIn(key) ? null : validator.apply(value);
       if (error == null) {
         return value;
       }
@@ -389,6 +386,11 @@ public final class ConfigSection {
           locationPrefix(key) + invalidValuePrefix(key) + "expected " + expected, null);
     }
     return reader.apply(defaults);
+  }
+
+  private boolean isBuiltIn(String key) {
+    ConfigOrigin origin = config.getValue(fullPath(key)).origin();
+    return origin.resource() != null && ConfigProblems.isDefault(origin);
   }
 
   private String locationPrefix(String key) {
@@ -411,7 +413,10 @@ public final class ConfigSection {
     return path + "." + key;
   }
 
-  private static String rangeError(double value, double min, double max) {
+  private String numberRangeError(String key, double value, double typeMax) {
+    SettingRange range = range(key);
+    double min = range.min(Config::getDouble);
+    double max = range.max(Config::getDouble, typeMax);
     return value >= min && value <= max
         ? null
         : "must be between " + formatNumber(min) + " and " + formatNumber(max);

@@ -30,6 +30,9 @@ final class SettingDeclarationsTest {
   private static final Map<String, ConfigValue> SETTINGS =
       settingsIn("mosd", ConfigFactory.parseResources("reference.conf").getValue("mosd"));
 
+  private static final List<String> AUTO_TEXT_SETTINGS =
+      List.of("mosd.name", "mosd.bind-host", "mosd.data", "mosd.key-dir", "mosd.keeper.path");
+
   private enum NumericType {
     INTEGER("a whole number", "1"),
     NUMBER("a number", "0.001"),
@@ -84,7 +87,8 @@ final class SettingDeclarationsTest {
     SETTINGS.forEach(
         (key, value) -> {
           String defaultText = value.unwrapped().toString();
-          if (defaultText.matches("-?\\d+(\\.\\d+)? ?[A-Za-z]*")
+          if ((defaultText.equals(ConfigSection.AUTO) && !AUTO_TEXT_SETTINGS.contains(key))
+              || defaultText.matches("-?\\d+(\\.\\d+)? ?[A-Za-z]*")
               || value.origin().comments().toString().contains("Range:")) {
             assertThat(errors(key, defaultText)).as("default of %s", key).isEmpty();
             NumericType type = typeOf(key);

@@ -290,6 +290,14 @@ final class SettingsLoaderTest {
   }
 
   @Test
+  void enforcesRangesInFileNamedLikeTheDefaults() throws IOException {
+    load(
+        Files.writeString(
+            directory.resolve("reference.conf"), "# Range: 0 to 99999.\nmosd.port = 99999"));
+    assertThat(problems.errors()).singleElement().asString().contains("between 0 and 65535");
+  }
+
+  @Test
   void rangeErrorExplainsImplicitUnit() throws IOException {
     Path file = writeConfig("mosd.schedule.move-patience = 600\nmosd.cluster.message-bytes = 64");
     load(file);

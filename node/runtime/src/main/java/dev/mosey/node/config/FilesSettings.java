@@ -13,8 +13,7 @@ public record FilesSettings(
     int watchesMax,
     long rollbackBytes) {
 
-  /** Reads the section and reports invalid values to it. */
-  public static FilesSettings read(ConfigSection section) {
+  static FilesSettings read(ConfigSection section) {
     return new FilesSettings(
         section.flag("mount"),
         section.list("hidden").stream().map(FilesSettings::normalized).toList(),

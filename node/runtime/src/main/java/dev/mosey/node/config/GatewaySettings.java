@@ -54,8 +54,7 @@ public record GatewaySettings(
     };
   }
 
-  /** Reads {@code mosd.gateway} and reports errors through the section. */
-  public static GatewaySettings read(ConfigSection section) {
+  static GatewaySettings read(ConfigSection section) {
     return new GatewaySettings(
         section.bytes("body-bytes"),
         section.duration("body-timeout"),

@@ -21,8 +21,7 @@ public record KeeperSettings(
     int queueBytesMax,
     Duration killTimeout) {
 
-  /** Reads {@code mosd.keeper}, and records invalid values as problems of the section. */
-  public static KeeperSettings read(ConfigSection section) {
+  static KeeperSettings read(ConfigSection section) {
     return new KeeperSettings(
         section.isAuto("path") ? Optional.empty() : Optional.of(Path.of(section.text("path"))),
         section.duration("silence-limit"),

@@ -23,8 +23,7 @@ public record LoadSettings(
     int cores,
     Duration calibrationDelay) {
 
-  /** Parses the section and records invalid values as configuration problems. */
-  public static LoadSettings read(ConfigSection section) {
+  static LoadSettings read(ConfigSection section) {
     LoadSettings settings =
         new LoadSettings(
             section.duration("sample-interval"),

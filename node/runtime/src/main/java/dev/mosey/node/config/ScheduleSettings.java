@@ -49,7 +49,7 @@ public record ScheduleSettings(
    *
    * @param guestSection the section that configures guest admission
    */
-  public static ScheduleSettings read(ConfigSection section, ConfigSection guestSection) {
+  static ScheduleSettings read(ConfigSection section, ConfigSection guestSection) {
     ScheduleSettings settings =
         new ScheduleSettings(
             section.integer("look-ahead"),

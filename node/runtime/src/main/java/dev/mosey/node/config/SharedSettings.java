@@ -29,17 +29,17 @@ public record SharedSettings(
   /** The settings for a node that stores everything on its local disk. */
   public static final SharedSettings NONE =
       new SharedSettings(
-          false,
-          "",
-          "",
-          "",
-          "",
-          0,
-          Duration.ZERO,
-          Duration.ZERO,
-          Duration.ZERO,
-          Duration.ZERO,
-          Duration.ZERO);
+          /* shared= */ false,
+          /* url= */ "",
+          /* user= */ "",
+          /* password= */ "",
+          /* schema= */ "",
+          /* connections= */ 0,
+          /* connectTimeout= */ Duration.ZERO,
+          /* statementTimeout= */ Duration.ZERO,
+          /* openTimeout= */ Duration.ZERO,
+          /* writerLease= */ Duration.ZERO,
+          /* takeoverAfter= */ Duration.ZERO);
 
   /** The store kind for job records in the data directory. */
   public static final String EMBEDDED = "embedded";
@@ -47,8 +47,7 @@ public record SharedSettings(
   /** The store kind for job records in a database. */
   public static final String POSTGRESQL = "postgresql";
 
-  /** Reads {@code mosd.store} and reports invalid values to the section. */
-  public static SharedSettings read(ConfigSection store) {
+  static SharedSettings read(ConfigSection store) {
     String kind = store.text("kind");
     if (!kind.equals(EMBEDDED) && !kind.equals(POSTGRESQL)) {
       store.addError(
@@ -80,7 +79,7 @@ public record SharedSettings(
   }
 
   /** True if {@code mosd.store} selects the database. */
-  public static boolean isShared(ConfigSection store) {
+  static boolean isShared(ConfigSection store) {
     return store.text("kind").equals(POSTGRESQL);
   }
 

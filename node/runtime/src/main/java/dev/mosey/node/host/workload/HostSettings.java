@@ -41,7 +41,7 @@ public record HostSettings(
   /**
    * Settings for Java programs.
    *
-   * @param trustedDirectory a directory of such jars, or null
+   * @param trustedDirectory null if no directory is configured
    */
   public record Java(
       String command,

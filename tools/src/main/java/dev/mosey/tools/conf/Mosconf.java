@@ -38,90 +38,82 @@ public final class Mosconf {
           new Setting(
               "mosd.name",
               Option.value(
-                  "--name", "NAME", "Set the node name (default: auto, the short host name)."),
-              false),
+                  "--name", "NAME", "Set the node name (default: auto, the short host name).")),
           new Setting(
               "mosd.host",
               Option.value(
                   "--host",
                   "ADDR",
-                  "Set the address at which other machines reach the node (default: 127.0.0.1)."),
-              false),
+                  "Set the address at which other machines reach the node (default: 127.0.0.1).")),
           new Setting(
               "mosd.port",
               Option.value(
                   "--port",
                   "PORT",
-                  "Set the node-to-node port of this machine's first node (default: 17355)."),
-              false),
+                  "Set the node-to-node port of this machine's first node (default: 17355).")),
           new Setting(
               "mosd.http-port",
               Option.value(
                   "--http-port",
                   "PORT",
-                  "Set the HTTP API port of this machine's first node (default: 7626)."),
-              false),
+                  "Set the HTTP API port of this machine's first node (default: 7626).")),
           new Setting(
               "mosd.seed",
               Option.value(
                       "--seed", "HOST:PORT", "Set the nodes to contact when joining a cluster.")
-                  .many(),
-              true),
+                  .many()),
           new Setting(
               "mosd.slots",
               Option.value(
                   "--slots",
                   "N",
-                  "Limit how many tasks run at once (default: auto, one per core)."),
-              false),
+                  "Limit how many tasks run at once (default: auto, one per core).")),
           new Setting(
               "mosd.role",
               Option.value(
                       "--role",
                       "ROLE",
                       "Set the roles: home (queues jobs), host (runs tasks) (default: both).")
-                  .many(),
-              true),
+                  .many()),
           new Setting(
               "mosd.label",
               Option.value(
                       "--label", "L", "Set the node labels that jobs can require with --where.")
-                  .many(),
-              true),
+                  .many()),
           new Setting(
               "mosd.schedule.freeze.for-memory",
               Option.value(
                   "--freeze-for-memory",
                   "on|off",
-                  "Freeze the largest task to disk when memory is low (default: off)."),
-              false),
+                  "Freeze the largest task to disk when memory is low (default: off).")),
           new Setting(
               "mosd.schedule.freeze.memory-patience",
               Option.value(
                   "--memory-patience",
                   "D",
-                  "Freeze a task only after memory has been low this long (default: 10s)."),
-              false),
+                  "Freeze a task only after memory has been low this long (default: 10s).")),
           new Setting(
               "mosd.data",
               Option.value(
                       "--data",
                       "DIR",
                       "Set the data directory, if this machine has only one node (default: auto).")
-                  .of(Values.DIRECTORY),
-              false));
+                  .of(Values.DIRECTORY)));
 
   /**
    * A setting that {@code mosconf} prompts for.
    *
    * @param key the configuration key
    * @param option the equivalent command-line option
-   * @param isList whether the setting takes multiple values
    */
-  record Setting(String key, Option option, boolean isList) {
+  record Setting(String key, Option option) {
+    boolean isList() {
+      return option.repeats();
+    }
+
     /** Converts user input to the setting's value. For a list, {@code -} means empty. */
     Object parseValue(List<String> inputs, CommandContext context) {
-      if (isList) {
+      if (isList()) {
         List<String> items = new ArrayList<>();
         inputs.forEach(
             input ->

@@ -128,13 +128,14 @@ public final class Setpe {
   }
 
   private static int show(CommandContext context) {
-    Configuration configuration = Configuration.read(context, null, List.of(KEY));
+    Configuration configuration = Configuration.read(context, /* file= */ null, List.of(KEY));
     print(context, configuration, new JsonValue.Members());
     return 0;
   }
 
   private static int writeSeeds(CommandContext context, List<String> seeds) {
-    Configuration configuration = Configuration.update(context, null, Map.of(KEY, seeds));
+    Configuration configuration =
+        Configuration.update(context, /* file= */ null, Map.of(KEY, seeds));
     List<String> runningNodes = new ArrayList<>();
     context.keys().runningNodes().stream()
         .filter(RunNote::alive)

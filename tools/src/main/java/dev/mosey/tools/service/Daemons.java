@@ -87,7 +87,7 @@ final class Daemons {
   StartedDaemon start(LocalNodeSettings.StartOptions node) {
     Path log = nodes.logFile(node.name());
     List<String> command = new ArrayList<>();
-    Path setsid = findOnPath("setsid", context.caller().variable("PATH"), null);
+    Path setsid = findOnPath("setsid", context.caller().variable("PATH"), /* expectedFile= */ null);
     if (setsid != null) {
       command.add(setsid.toString());
     }

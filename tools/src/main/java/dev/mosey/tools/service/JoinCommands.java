@@ -39,7 +39,7 @@ public final class JoinCommands {
 
   /** Returns the path of a program on the caller's PATH, or null. */
   public static Path findProgram(CommandContext context, String name) {
-    return Daemons.findOnPath(name, context.caller().variable("PATH"), null);
+    return Daemons.findOnPath(name, context.caller().variable("PATH"), /* expectedFile= */ null);
   }
 
   /**
@@ -148,7 +148,7 @@ public final class JoinCommands {
         service.createOptions(
             name,
             host,
-            true,
+            /* isHostExplicit= */ true,
             seeds,
             previousOptions == null ? List.of() : previousOptions.extraArguments());
     nodes.put(newOptions);
@@ -267,7 +267,8 @@ public final class JoinCommands {
       // Save the address immediately, because the node restarts on it even if this command is
       // interrupted.
       LocalNodeSettings.StartOptions savedOptions = nodes.get(daemonInfo.name());
-      LocalNodeSettings.StartOptions newOptions = savedOptions.withHost(host, true);
+      LocalNodeSettings.StartOptions newOptions =
+          savedOptions.withHost(host, /* isExplicit= */ true);
       nodes.put(newOptions);
       nodes
           .all()

@@ -79,7 +79,10 @@ final class RestartCommand {
         daemonInfo.url().isEmpty() ? awaitReady(daemonInfo, deadlineNanos) : daemonInfo;
     String previousVersion = daemons.runFileVersion(readyDaemon.name());
     return new PendingRestart(
-        readyDaemon, previousVersion, daemons.restart(readyDaemon, null), deadlineNanos);
+        readyDaemon,
+        previousVersion,
+        daemons.restart(readyDaemon, /* host= */ null),
+        deadlineNanos);
   }
 
   /**

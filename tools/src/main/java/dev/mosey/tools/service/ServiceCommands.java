@@ -1,5 +1,6 @@
 package dev.mosey.tools.service;
 
+import dev.mosey.protocol.id.NodeAddress;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.key.RunNote;
 import dev.mosey.protocol.option.Failure;
@@ -18,14 +19,13 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /** Implements the {@code start}, {@code status} and {@code stop} subcommands of {@code mosixd}. */
-public final class ServiceCommands {
+final class ServiceCommands {
   private static final List<String> LOCAL_NAMES =
       List.of(
           "alpha", "beta", "gamma", "delta", "epsilon", "zeta", "eta", "theta", "iota", "kappa",
           "lambda", "mu", "nu", "xi", "omicron", "pi", "rho", "sigma", "tau", "upsilon", "phi",
           "chi", "psi", "omega");
   private static final String LOOPBACK = "127.0.0.1";
-  private static final int DEFAULT_PORT = 17_355;
   private static final int DEFAULT_HTTP_PORT = 7_626;
   private static final int START_ATTEMPTS_MAX = 4;
   static final double START_TIMEOUT_SECONDS = 60;
@@ -74,7 +74,7 @@ public final class ServiceCommands {
   private int start() {
     for (String operand : nodeOperands()) {
       if (nodes.get(operand) == null) {
-        String suggestion = suggestNodeName(operand, null);
+        String suggestion = suggestNodeName(operand, /* fallback= */ null);
         throw Failure.usage(
             "you have no node named '" + operand + "' on this machine",
             suggestion == null
@@ -280,7 +280,7 @@ public final class ServiceCommands {
       List<String> extraArguments) {
     Set<Integer> reservedPorts = new TreeSet<>();
     nodes.all().forEach(node -> reservedPorts.addAll(List.of(node.port(), node.httpPort())));
-    int port = Ports.findFree(defaults().port("port", DEFAULT_PORT), host, reservedPorts);
+    int port = Ports.findFree(defaults().port("port", NodeAddress.PORT_USUAL), host, reservedPorts);
     reservedPorts.add(port);
     int httpPort =
         Ports.findFree(defaults().port("http-port", DEFAULT_HTTP_PORT), host, reservedPorts);

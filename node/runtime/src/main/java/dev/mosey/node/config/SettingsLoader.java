@@ -49,7 +49,7 @@ public final class SettingsLoader {
 
   private final Config reference;
   private final Map<String, ConfigValue> knownSettings = new TreeMap<>();
-  private final List<String> invalidSections = new ArrayList<>();
+  private final List<String> invalidPaths = new ArrayList<>();
   private final Map<String, String> environment;
   private final ConfigProblems problems;
 
@@ -171,9 +171,9 @@ public final class SettingsLoader {
       }
       checkKnownKeys("", config.root());
       config.entrySet().forEach(entry -> checkTypography(entry.getKey(), entry.getValue()));
-      for (String sectionPath : invalidSections) {
-        // Fall back to the section's defaults, so that further errors can be found.
-        config = config.withoutPath(sectionPath);
+      for (String path : invalidPaths) {
+        // Fall back to the defaults, so that further errors can be found.
+        config = config.withoutPath(path);
       }
       return config;
     } catch (ConfigException.IO | IOException | UncheckedIOException e) {
@@ -239,7 +239,11 @@ public final class SettingsLoader {
     for (Map.Entry<String, ConfigValue> entry : object.entrySet()) {
       String key = prefix + ConfigUtil.quoteString(entry.getKey()).replace("\"", "");
       ConfigValue value = entry.getValue();
-      if (key.equals("pekko") || knownSettings.containsKey(key)) {
+      if (key.equals("pekko")) {
+        continue;
+      }
+      if (knownSettings.containsKey(key)) {
+        checkNotNull(key, value);
         continue;
       }
       boolean isSection =
@@ -253,12 +257,23 @@ public final class SettingsLoader {
                 + key
                 + " is a section and cannot be set to a value",
             "write " + key + " { ... }");
-        invalidSections.add(key);
+        invalidPaths.add(key);
       } else {
         problems.addError(
             ConfigProblems.describeOrigin(value.origin()) + ": no such setting: " + key,
             Nearest.hint(key, knownSettings.keySet()));
       }
+    }
+  }
+
+  private void checkNotNull(String key, ConfigValue value) {
+    if (value instanceof ConfigObject object) {
+      object.forEach((name, child) -> checkNotNull(key + "." + ConfigUtil.joinPath(name), child));
+    } else if (value.valueType() == ConfigValueType.NULL) {
+      problems.addError(
+          ConfigProblems.describeOrigin(value.origin()) + ": " + key + " cannot be null",
+          "set a value, or remove the entry to use the default");
+      invalidPaths.add(key);
     }
   }
 

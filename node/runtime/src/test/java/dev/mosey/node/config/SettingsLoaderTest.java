@@ -298,6 +298,17 @@ final class SettingsLoaderTest {
   }
 
   @Test
+  void rejectsNullValuesWithFileAndLine() throws IOException {
+    Path file = writeConfig("mosd.port = null\nmosd.books.users.\"a.b\".cores = null");
+    load(file);
+    assertThat(problems.errors())
+        .extracting(Problem::message)
+        .containsExactlyInAnyOrder(
+            file + ":1: mosd.port cannot be null",
+            file + ":2: mosd.books.users.\"a.b\".cores cannot be null");
+  }
+
+  @Test
   void rangeErrorExplainsImplicitUnit() throws IOException {
     Path file = writeConfig("mosd.schedule.move-patience = 600\nmosd.cluster.message-bytes = 64");
     load(file);

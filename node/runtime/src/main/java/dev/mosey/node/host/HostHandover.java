@@ -98,7 +98,7 @@ final class HostHandover {
         (state, failure) ->
             failure == null
                 ? new KeeperDone(state, null)
-                : new KeeperDone(null, ErrorMessages.of(WorkloadFactory.unwrap(failure))));
+                : new KeeperDone(null, ErrorMessages.of(ErrorMessages.unwrap(failure))));
   }
 
   /** Processes a step, and returns true if the handover is complete. */

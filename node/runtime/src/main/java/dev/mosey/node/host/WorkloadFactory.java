@@ -54,7 +54,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
@@ -316,7 +315,8 @@ public final class WorkloadFactory {
                 onReady.accept(
                     failure == null
                         ? create(start, mount)
-                        : new ProcessCommand.Ready(null, refusal(failure))),
+                        : new ProcessCommand.Ready(
+                            null, WorkloadEvent.Refused.ofPreparation(failure))),
             blockingExecutor);
   }
 
@@ -540,10 +540,12 @@ public final class WorkloadFactory {
    * @param failure the failure of {@link #prepareForOffer}, or null
    */
   String missingBlobsReason(JobSpec spec, Throwable failure) {
-    boolean mayStillArrive = failure == null || unwrap(failure) instanceof TimeoutException;
+    boolean mayStillArrive =
+        failure == null || ErrorMessages.unwrap(failure) instanceof TimeoutException;
     return mayStillArrive || missingBlobs(spec).isEmpty()
         ? null
-        : "the node cannot fetch the job's input files: " + ErrorMessages.of(unwrap(failure));
+        : "the node cannot fetch the job's input files: "
+            + ErrorMessages.of(ErrorMessages.unwrap(failure));
   }
 
   /** Discards the base images of tasks that are no longer expected. */
@@ -603,7 +605,7 @@ public final class WorkloadFactory {
         .handle(
             (ignored, failure) -> {
               if (failure != null) {
-                WorkloadEvent.Refused refusal = refusal(failure);
+                WorkloadEvent.Refused refusal = WorkloadEvent.Refused.ofPreparation(failure);
                 return new HostInput.ImageFetchFailed(
                     request.id(), request.incarnation(), refusal.code(), refusal.reason());
               }
@@ -656,23 +658,6 @@ public final class WorkloadFactory {
   /** Lets the task's reserved worker read the image from which the task will probably resume. */
   public CompletionStage<Void> readAhead(ProcessId id, Image image) {
     return pool.readAhead(id, image.blob());
-  }
-
-  /**
-   * Converts a preparation failure. A full disk has its own code, so that the image is not blamed.
-   */
-  public static WorkloadEvent.Refused refusal(Throwable failure) {
-    Throwable cause = unwrap(failure);
-    RefusalCode code =
-        StoreException.isDiskFull(cause) ? RefusalCode.NO_SPACE : RefusalCode.NO_IMAGE;
-    return new WorkloadEvent.Refused(code, ErrorMessages.of(cause));
-  }
-
-  /** Removes the {@link CompletionException} wrapper, if any. */
-  static Throwable unwrap(Throwable failure) {
-    return failure instanceof CompletionException && failure.getCause() != null
-        ? failure.getCause()
-        : failure;
   }
 
   void close() {

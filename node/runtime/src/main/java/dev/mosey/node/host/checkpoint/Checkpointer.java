@@ -1,6 +1,5 @@
 package dev.mosey.node.host.checkpoint;
 
-import dev.mosey.node.host.live.CriuCheckpointer;
 import dev.mosey.node.host.workload.ErrorMessages;
 import dev.mosey.node.host.workload.WorkloadEvent;
 import dev.mosey.node.host.workload.WorkloadEvent.StoredImage;
@@ -49,24 +48,12 @@ public class Checkpointer {
 
   private boolean isArchiving;
 
-  protected Checkpointer(
+  public Checkpointer(
       WorkloadRequest request, WorkloadServices services, Consumer<WorkloadEvent> events) {
     this.request = request;
     this.services = services;
     this.events = events;
     this.checkpoints = new CheckpointDirectory(request, services);
-  }
-
-  /**
-   * Returns the checkpointer for the job's migration mode, or null if that mode has no checkpoints.
-   */
-  public static Checkpointer of(
-      WorkloadRequest request, WorkloadServices services, Consumer<WorkloadEvent> events) {
-    return switch (request.spec().move()) {
-      case CHECKPOINT -> new Checkpointer(request, services, events);
-      case LIVE -> new CriuCheckpointer(request, services, events);
-      case NEVER, RESTART, UNKNOWN -> null;
-    };
   }
 
   /** Returns why the command cannot be checkpointed on this node, or null if it can. */
@@ -163,7 +150,7 @@ public class Checkpointer {
    * @param stdout bytes written to stdout at the checkpoint, or -1 for all output reported so far
    * @param stderr the same for stderr
    */
-  public final void archiveCommitAsync(long stdout, long stderr) {
+  protected final void archiveCommitAsync(long stdout, long stderr) {
     isArchiving = true;
     services.blockingExecutor().execute(() -> tryArchiveCommit(stdout, stderr));
   }

@@ -2,7 +2,6 @@ package dev.mosey.node.host.command;
 
 import dev.mosey.node.files.daemon.TaskMount;
 import dev.mosey.node.files.wire.Outcome;
-import dev.mosey.node.host.WorkloadFactory;
 import dev.mosey.node.host.checkpoint.Checkpointer;
 import dev.mosey.node.host.checkpoint.SigtermMaskDetector;
 import dev.mosey.node.host.live.CriuCheckpointer;
@@ -153,7 +152,7 @@ public final class CommandWorkload implements Workload {
     this.request = request;
     this.services = services;
     this.events = events;
-    this.checkpointer = Checkpointer.of(request, services, events);
+    this.checkpointer = createCheckpointer(request, services, events);
     boolean sharesOutput =
         request.spec().attached() != null && request.spec().attached().goesHomeToo();
     this.sharedCredit = sharesOutput ? new SharedOutputCredit() : null;
@@ -164,6 +163,18 @@ public final class CommandWorkload implements Workload {
     this.progress = ProgressTracker.of(request, services);
     this.mountedFiles =
         request.files() == null ? null : new MountedFiles(request, this::killProcesses);
+  }
+
+  /**
+   * Returns the checkpointer for the job's migration mode, or null if that mode has no checkpoints.
+   */
+  private static Checkpointer createCheckpointer(
+      WorkloadRequest request, WorkloadServices services, Consumer<WorkloadEvent> events) {
+    return switch (request.spec().move()) {
+      case CHECKPOINT -> new Checkpointer(request, services, events);
+      case LIVE -> new CriuCheckpointer(request, services, events);
+      case NEVER, RESTART, UNKNOWN -> null;
+    };
   }
 
   @Override
@@ -259,7 +270,7 @@ public final class CommandWorkload implements Workload {
         workDirectory.stageInputs();
       }
     } catch (IOException | RuntimeException e) {
-      events.accept(WorkloadFactory.refusal(e));
+      events.accept(WorkloadEvent.Refused.ofPreparation(e));
       return;
     }
     spawn();
@@ -322,7 +333,7 @@ public final class CommandWorkload implements Workload {
       String prefix = spec.script() == null ? "" : "cannot prepare the job's script: ";
       events.accept(
           new WorkloadEvent.Refused(
-              WorkloadFactory.refusal(e).code(), prefix + ErrorMessages.of(e)));
+              WorkloadEvent.Refused.ofPreparation(e).code(), prefix + ErrorMessages.of(e)));
     }
   }
 

@@ -1,6 +1,5 @@
 package dev.mosey.node.host.command;
 
-import dev.mosey.node.host.live.CriuCheckpointer;
 import dev.mosey.node.host.workload.ErrorMessages;
 import dev.mosey.node.host.workload.WorkloadRequest;
 import dev.mosey.node.host.workload.WorkloadServices;
@@ -59,8 +58,7 @@ final class ProgressTracker {
       return null;
     }
     try {
-      Path stateDirectory =
-          request.spec().movesAsItIs() ? CriuCheckpointer.privateDirectory(request) : null;
+      Path stateDirectory = request.spec().movesAsItIs() ? request.privateDirectory() : null;
       return new ProgressTracker(
           ProgressPattern.of(text), stateDirectory, services, request.spec().user());
     } catch (IllegalArgumentException e) {

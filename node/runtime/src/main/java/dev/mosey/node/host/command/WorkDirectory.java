@@ -1,6 +1,5 @@
 package dev.mosey.node.host.command;
 
-import dev.mosey.node.host.live.CriuCheckpointer;
 import dev.mosey.node.host.workload.ErrorMessages;
 import dev.mosey.node.host.workload.WorkloadEvent.StoredImage;
 import dev.mosey.node.host.workload.WorkloadRequest;
@@ -48,8 +47,7 @@ final class WorkDirectory {
     this.services = services;
     this.user = request.spec().user();
     boolean isLive = request.spec().move() == MoveMode.LIVE;
-    this.path =
-        (isLive ? CriuCheckpointer.privateDirectory(request) : request.directory()).resolve("work");
+    this.path = (isLive ? request.privateDirectory() : request.directory()).resolve("work");
   }
 
   Path path() {

@@ -125,7 +125,7 @@ public final class CriuCheckpointer extends Checkpointer {
     boolean isDetached = request.spec().attached() == null;
     this.pace =
         isDetached ? services.settings().java().pace(request.spec()) : new CheckpointPace(0, 0);
-    this.privateDirectory = privateDirectory(request);
+    this.privateDirectory = request.privateDirectory();
     if (!request.devices().isEmpty()) {
       unsupportedReason =
           "the job has been assigned a device ("
@@ -135,11 +135,6 @@ public final class CriuCheckpointer extends Checkpointer {
     if (request.image() != null) {
       baseTakenAtMillis = request.image().wholeAtMillis();
     }
-  }
-
-  /** Returns the directory that migrates with the command. */
-  public static Path privateDirectory(WorkloadRequest request) {
-    return request.directory().resolve("travels");
   }
 
   @Override

@@ -1,6 +1,5 @@
 package dev.mosey.node.host.workload;
 
-import dev.mosey.node.host.live.CriuCheckpointer;
 import dev.mosey.node.keeper.WorkloadSpec;
 import dev.mosey.node.user.Account;
 import dev.mosey.protocol.id.JobNumber;
@@ -39,7 +38,7 @@ public final class CommandLine {
   public static List<String> ofScript(WorkloadRequest request, Path storedScript)
       throws IOException {
     boolean isLive = request.spec().move() == MoveMode.LIVE;
-    Path directory = isLive ? CriuCheckpointer.privateDirectory(request) : request.directory();
+    Path directory = isLive ? request.privateDirectory() : request.directory();
     Path script = directory.resolve("script").resolve(request.spec().command().getFirst());
     Files.createDirectories(script.getParent());
     Files.deleteIfExists(script);

@@ -2,6 +2,7 @@ package dev.mosey.node.host.workload;
 
 import dev.mosey.node.keeper.StartFailure;
 import dev.mosey.node.keeper.WorkloadExit;
+import dev.mosey.node.store.disk.StoreException;
 import dev.mosey.policy.reason.InterruptionReasons;
 import dev.mosey.protocol.job.Blob;
 import dev.mosey.protocol.job.Exit;
@@ -37,6 +38,17 @@ public sealed interface WorkloadEvent {
       String prefix =
           code == RefusalCode.NO_DIRECTORY ? "cannot enter the job's working directory: " : "";
       return new Refused(code, prefix + failure.text());
+    }
+
+    /**
+     * Converts a preparation failure. A full disk has its own code, so that the image is not
+     * blamed.
+     */
+    public static Refused ofPreparation(Throwable failure) {
+      Throwable cause = ErrorMessages.unwrap(failure);
+      RefusalCode code =
+          StoreException.isDiskFull(cause) ? RefusalCode.NO_SPACE : RefusalCode.NO_IMAGE;
+      return new Refused(code, ErrorMessages.of(cause));
     }
   }
 

@@ -37,4 +37,9 @@ public record WorkloadRequest(
   public Path visiblePath(Path path) {
     return files == null ? path : files.mount().visiblePath(path.toAbsolutePath());
   }
+
+  /** Returns the directory that migrates with a command in the mode {@code live}. */
+  public Path privateDirectory() {
+    return directory.resolve("travels");
+  }
 }

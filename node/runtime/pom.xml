@@ -56,7 +56,7 @@
     </resources>
     <plugins>
       <plugin>
-        <!-- Builds the native keeper if a C compiler is installed. Without it, the node reports weak supervision. -->
+        <!-- Builds mosd-keeper, without which a node does not start, and the other native programs. -->
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>exec-maven-plugin</artifactId>
         <executions>

@@ -13,22 +13,7 @@ public interface Keeper extends AutoCloseable {
      * A separate process. No workload process outlives the daemon or the keeper, even if it has
      * detached.
      */
-    STRONG("keeper and wardens"),
-    /**
-     * Inside the daemon. Workloads survive a SIGKILL or SIGSTOP of the daemon until its next start.
-     */
-    WEAK("weak supervision");
-
-    private final String text;
-
-    Supervision(String text) {
-      this.text = text;
-    }
-
-    /** Returns the description used in error messages. */
-    public String text() {
-      return text;
-    }
+    STRONG
   }
 
   /**
@@ -62,13 +47,10 @@ public interface Keeper extends AutoCloseable {
    * Registers a listener for a workload of the previous daemon. Must be called before {@link
    * #resumeAfterHandover}, which delivers the events held back during the handover.
    */
-  default KeeperWorkload adopt(long id, WorkloadListener listener) {
-    throw new KeeperException(
-        KeeperException.Reason.ENDED, "the previous daemon left no tasks to take over");
-  }
+  KeeperWorkload adopt(long id, WorkloadListener listener);
 
   /** Resumes event delivery after a handover, and kills the workloads that were not adopted. */
-  default void resumeAfterHandover() {}
+  void resumeAfterHandover();
 
   /**
    * Stops delivering events, so that the next daemon can take over all workloads. A later {@link
@@ -78,19 +60,13 @@ public interface Keeper extends AutoCloseable {
    *     killing the workloads
    * @throws KeeperException if the workloads cannot be handed over
    */
-  default KeeperHandoverState handOver(Duration timeout) {
-    throw new KeeperException(
-        KeeperException.Reason.ENDED,
-        "tasks under " + supervision().text() + " cannot be handed over to a new daemon");
-  }
+  KeeperHandoverState handOver(Duration timeout);
 
   /**
    * Adds the requests made since {@link #handOver} to the state, for the next daemon to send. Call
    * once no further requests can be made.
    */
-  default KeeperHandoverState completeHandover(KeeperHandoverState state) {
-    return state;
-  }
+  KeeperHandoverState completeHandover(KeeperHandoverState state);
 
   /** Kills all workloads, reports them as lost and stops the keeper. Blocks until they are gone. */
   @Override

@@ -1,5 +1,7 @@
 package dev.mosey.node.keeper;
 
+import java.nio.file.Path;
+
 /**
  * Thrown if a keeper cannot be started or cannot accept a workload. The message is suitable for
  * users.
@@ -18,15 +20,33 @@ public final class KeeperException extends RuntimeException {
   }
 
   private final Reason reason;
+  private final String hint;
 
   KeeperException(Reason reason, String message) {
-    super(message);
-    this.reason = reason;
+    this(reason, message, /* cause= */ null);
   }
 
   KeeperException(Reason reason, String message, Throwable cause) {
+    this(reason, message, cause, /* hint= */ null);
+  }
+
+  private KeeperException(Reason reason, String message, Throwable cause, String hint) {
     super(message, cause);
     this.reason = reason;
+    this.hint = hint;
+  }
+
+  static KeeperException notInstalled(Path binary) {
+    return new KeeperException(
+        Reason.ENDED,
+        "cannot start the task supervisor: " + binary + " is missing or not executable",
+        /* cause= */ null,
+        "reinstall Mosey, rebuild it with gcc and make, or set mosd.keeper.path");
+  }
+
+  /** Returns how to fix the failure, or null. */
+  public String hint() {
+    return hint;
   }
 
   public Reason reason() {

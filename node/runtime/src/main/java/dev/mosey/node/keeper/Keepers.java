@@ -8,12 +8,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** Starts keepers and locates Mosey's native executables. */
 public final class Keepers {
-  private static final Logger LOG = LoggerFactory.getLogger(Keepers.class);
   private static final String NATIVE_DIRECTORY = "native";
   private static final String KEEPER_BINARY = "mosd-keeper";
   private static final String SESSION_BINARY = "mosd-session";
@@ -22,23 +19,15 @@ public final class Keepers {
   private Keepers() {}
 
   /**
-   * Starts the native keeper if it is installed, and the Java keeper otherwise.
+   * Starts {@code mosd-keeper}.
    *
    * @param fence this node's store ID, which every workload gets as {@code MOSEY_FENCE}
    * @param onExit called once when the keeper exits for any reason, after all its workloads are
    *     gone and reported; a new keeper may then be started
-   * @throws KeeperException if a configured keeper does not start
+   * @throws KeeperException if the keeper is not installed or does not start
    */
   public static Keeper start(KeeperSettings settings, String fence, Consumer<String> onExit) {
-    Optional<Path> binary = findBinary(settings);
-    if (binary.isPresent()) {
-      return NativeKeeper.start(binary.get(), settings, fence, onExit);
-    }
-    LOG.warn(
-        "event=weak-supervision reason=\"mosd-keeper not found, so tasks may outlive a daemon that"
-            + " is killed\" hint=\"install a C compiler and rebuild Mosey, or set"
-            + " mosd.keeper.path\"");
-    return new JavaKeeper(settings, fence, onExit);
+    return NativeKeeper.start(findBinary(settings), settings, fence, onExit);
   }
 
   /**
@@ -85,17 +74,25 @@ public final class Keepers {
    * Returns the path of the native keeper: from the system property {@value #PATH_PROPERTY}, else
    * from the settings, else in {@link #nativeDirectory}.
    */
-  static Optional<Path> findBinary(KeeperSettings settings) {
+  static Path findBinary(KeeperSettings settings) {
     Optional<Path> configuredPath =
         Optional.ofNullable(System.getProperty(PATH_PROPERTY)).map(Path::of).or(settings::binary);
     if (configuredPath.isEmpty()) {
-      return Optional.of(nativeDirectory().resolve(KEEPER_BINARY)).filter(Files::isExecutable);
+      return installedBinary(nativeDirectory());
     }
     if (Files.isExecutable(configuredPath.get())) {
-      return configuredPath;
+      return configuredPath.get();
     }
     throw new KeeperException(
         KeeperException.Reason.ENDED,
         "invalid mosd.keeper.path: " + configuredPath.get() + " is not an executable file");
+  }
+
+  static Path installedBinary(Path directory) {
+    Path binary = directory.resolve(KEEPER_BINARY);
+    if (!Files.isExecutable(binary)) {
+      throw KeeperException.notInstalled(binary);
+    }
+    return binary;
   }
 }

@@ -51,26 +51,17 @@ public final class OrphanSweep {
 
   /** Kills all processes with this fence, except the current process and its ancestors. */
   public static Result sweep(String fence) {
-    return sweep(FENCE_VARIABLE, fence, true);
-  }
-
-  /**
-   * Kills all processes with the given environment variable.
-   *
-   * @param thorough true to spend about 30 ms more searching for very short-lived processes
-   */
-  static Result sweep(String variable, String value, boolean thorough) {
     Set<Long> excludedPids = ProcessTable.selfAndAncestors();
     TreeMap<Long, Survivor> found = new TreeMap<>();
     ProcessTable.Selection selection =
         table -> {
-          Map<Long, ProcessTable.Entry> selected = select(table, variable, value, excludedPids);
+          Map<Long, ProcessTable.Entry> selected = select(table, fence, excludedPids);
           selected.keySet().forEach(pid -> found.computeIfAbsent(pid, OrphanSweep::survivor));
           return selected;
         };
     boolean allKilled = ProcessTable.killAll(selection, KILL_TIMEOUT);
-    for (int round = 0; thorough && allKilled && round < ROUNDS_MAX; round++) {
-      if (!ProcessTable.stopNewest(variable, value, excludedPids)) {
+    for (int round = 0; allKilled && round < ROUNDS_MAX; round++) {
+      if (!ProcessTable.stopNewest(FENCE_VARIABLE, fence, excludedPids)) {
         break;
       }
       allKilled = ProcessTable.killAll(selection, KILL_TIMEOUT);
@@ -86,10 +77,10 @@ public final class OrphanSweep {
             .toList());
   }
 
-  /** Returns the processes whose variable has this value, and their descendants. */
-  static Map<Long, ProcessTable.Entry> select(
-      ProcessTable table, String variable, String value, Set<Long> excludedPids) {
-    Set<Long> roots = table.findByVariable(variable, value);
+  /** Returns the processes with this fence, and their descendants. */
+  private static Map<Long, ProcessTable.Entry> select(
+      ProcessTable table, String fence, Set<Long> excludedPids) {
+    Set<Long> roots = table.findByVariable(FENCE_VARIABLE, fence);
     roots.removeAll(excludedPids);
     Map<Long, ProcessTable.Entry> selected = table.withDescendants(roots);
     selected.keySet().removeAll(excludedPids);

@@ -22,9 +22,6 @@ final class ProcessTable {
   private static final Path PROC = Path.of("/proc");
   private static final long RETRY_DELAY_NANOS = 500_000;
 
-  /** The unit of CPU time in /proc. USER_HZ is 100 on every supported platform. */
-  private static final long TICK_MICROS = 10_000;
-
   /**
    * Limits the attempts to stop processes, since one in uninterruptible sleep cannot be stopped.
    */
@@ -238,33 +235,6 @@ final class ProcessTable {
     return inSubtree;
   }
 
-  /** Sums the resource usage of the processes, skipping any that have exited. */
-  static WorkloadUsage usage(Set<Long> pids) {
-    long ticks = 0;
-    long kilobytes = 0;
-    int count = 0;
-    for (long pid : pids) {
-      try {
-        Path directory = PROC.resolve(Long.toString(pid));
-        String[] fields = statFields(pid);
-        // These fields are utime, stime, cutime and cstime.
-        for (int i = 11; i <= 14; i++) {
-          ticks += Long.parseLong(fields[i]);
-        }
-        for (String line :
-            Files.readAllLines(directory.resolve("status"), StandardCharsets.ISO_8859_1)) {
-          if (line.startsWith("VmRSS:")) {
-            kilobytes += Long.parseLong(line.replaceAll("[^0-9]", ""));
-          }
-        }
-        count++;
-      } catch (IOException | IndexOutOfBoundsException | NumberFormatException e) {
-        // The process has exited.
-      }
-    }
-    return new WorkloadUsage(ticks * TICK_MICROS, kilobytes << 10, count);
-  }
-
   /** Returns the process's real uid, or {@link #NO_UID} if it has exited. */
   static int uidOf(long pid) {
     try {
@@ -297,7 +267,7 @@ final class ProcessTable {
    * @param selection applied to a new snapshot in each round
    * @return the processes selected in the last round
    */
-  static Map<Long, Entry> freeze(Selection selection) {
+  private static Map<Long, Entry> freeze(Selection selection) {
     Map<Long, Entry> selected = Map.of();
     for (int round = 0; round < FREEZE_ROUNDS_MAX; round++) {
       selected = selection.select(read());

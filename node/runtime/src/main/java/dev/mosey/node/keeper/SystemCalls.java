@@ -12,13 +12,10 @@ import java.util.List;
 /** Wraps the C library functions that have no Java equivalent. */
 final class SystemCalls {
   static final int SIGKILL = 9;
-  static final int SIGCONT = 18;
   static final int SIGSTOP = 19;
 
   private static final MethodHandle KILL =
       downcall("kill", ValueLayout.JAVA_INT, ValueLayout.JAVA_INT);
-  private static final MethodHandle MKFIFO =
-      downcall("mkfifo", ValueLayout.ADDRESS, ValueLayout.JAVA_INT);
   private static final MethodHandle DUP = downcall("dup", ValueLayout.JAVA_INT);
   private static final MethodHandle CLOSE = downcall("close", ValueLayout.JAVA_INT);
   private static final MethodHandle EXECV =
@@ -49,14 +46,6 @@ final class SystemCalls {
       throw new IllegalArgumentException("invalid PID " + pid);
     }
     return call(() -> (int) KILL.invokeExact((int) pid, number)) == 0;
-  }
-
-  /** Creates a named pipe that only its owner can open. Returns false on failure. */
-  static boolean makeFifo(String path) {
-    try (Arena arena = Arena.ofConfined()) {
-      MemorySegment name = arena.allocateFrom(path);
-      return call(() -> (int) MKFIFO.invokeExact(name, 0600)) == 0;
-    }
   }
 
   /** Duplicates a descriptor. The duplicate stays open across an exec. */

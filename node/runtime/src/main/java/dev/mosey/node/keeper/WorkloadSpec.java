@@ -45,18 +45,10 @@ public record WorkloadSpec(
   /** The variable that sets the umask, in octal. The default is the keeper's umask. */
   public static final String UMASK = "MOSEY_UMASK";
 
-  /**
-   * The variable that sets soft limits, such as {@code stack=8388608 core=0}. They are capped at
-   * the keeper's hard limits.
-   */
-  public static final String LIMITS = "MOSEY_LIMITS";
-
   /** The variable that names a file to which the workload writes its stdout directly. */
   public static final String STDOUT = "MOSEY_STDOUT";
 
-  /**
-   * Like {@link #STDOUT}, for stderr. A keeper may ignore both and deliver the output as events.
-   */
+  /** Like {@link #STDOUT}, for stderr. */
   public static final String STDERR = "MOSEY_STDERR";
 
   /** The variable that names the directory of the cgroup to join. */

@@ -68,8 +68,12 @@ class ExitedMainThreadTest {
   }
 
   @Test
-  void orphanSweepKillsProcess() {
-    OrphanSweep.sweep(KeeperTestSupport.MARKER_VARIABLE, marker, false);
-    assertThat(recorder.awaitExit().value()).isEqualTo(9);
+  void orphanSweepKillsProcess() throws Exception {
+    process.destroyForcibly();
+    Process orphan = KeeperTestSupport.startOrphan(SCRIPT, marker);
+    process = orphan.toHandle();
+    await("the main thread exits", this::isZombie);
+    OrphanSweep.sweep(marker);
+    assertThat(awaitResult(orphan.onExit()).exitValue()).isEqualTo(128 + 9);
   }
 }

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.mosey.node.config.BootClock;
-import dev.mosey.node.config.KeeperSettings;
 import dev.mosey.node.keeper.KeeperTestSupport.Recorder;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -16,43 +15,11 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
-import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
 
-/** Tests that every keeper implementation must pass. Each implementation has a subclass. */
-@Timeout(value = 90, unit = TimeUnit.SECONDS)
-abstract class KeeperContract {
+/** Tests the life cycle, streams, signals and leases of workloads under a real keeper. */
+class KeeperContract extends KeeperFixture {
   private static final int FLOOD_BYTES = 10 << 20;
-
-  @TempDir Path directory;
-  Keeper keeper;
-
-  abstract Keeper start(KeeperSettings settings);
-
-  @BeforeEach
-  void startKeeper() {
-    keeper = start(KeeperTestSupport.settings(Duration.ofMinutes(2)));
-  }
-
-  @AfterEach
-  void closeKeeper() {
-    keeper.close();
-  }
-
-  Recorder run(WorkloadSpec spec) {
-    Recorder recorder = new Recorder();
-    keeper.spawn(spec, recorder);
-    return recorder;
-  }
-
-  Recorder run(String script) {
-    return run(KeeperTestSupport.shell(script).build());
-  }
 
   @Test
   void reportsStartOutputAndExitInOrder() {
@@ -299,9 +266,7 @@ abstract class KeeperContract {
         "the process exits",
         () -> !ProcessHandle.of(KeeperTestSupport.awaitResult(recorder.started)).isPresent());
     run("true").awaitExit();
-    if (keeper.supervision() == Keeper.Supervision.STRONG) {
-      assertThat(recorder.exited).isNotDone();
-    }
+    assertThat(recorder.exited).isNotDone();
     workload.grantOutput(100);
     recorder.awaitExit();
     assertThat(recorder.text(WorkloadStream.STDOUT)).isEqualTo("0123456789");
@@ -539,14 +504,5 @@ abstract class KeeperContract {
         .values()
         .forEach(entry -> states.append(entry.state()));
     return states.toString();
-  }
-
-  static void awaitState(String description, long pid, char state) {
-    KeeperTestSupport.await(
-        description,
-        () -> {
-          ProcessTable.Entry entry = ProcessTable.read().withDescendants(Set.of(pid)).get(pid);
-          return entry != null && entry.state() == state;
-        });
   }
 }

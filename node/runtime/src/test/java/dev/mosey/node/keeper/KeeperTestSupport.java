@@ -2,6 +2,7 @@ package dev.mosey.node.keeper;
 
 import dev.mosey.node.config.KeeperSettings;
 import java.io.ByteArrayOutputStream;
+import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Collection;
@@ -24,6 +25,8 @@ final class KeeperTestSupport {
    * The environment variable that identifies the processes of a test workload by a unique value.
    */
   static final String MARKER_VARIABLE = "MOSEY_TEST_MARK";
+
+  static final int SIGCONT = 18;
 
   private static final long TIMEOUT_SECONDS = 30;
   private static final int SCAN_COUNT = 3;
@@ -53,7 +56,7 @@ final class KeeperTestSupport {
   }
 
   static NativeKeeper startNativeKeeper(KeeperSettings settings, String fence) {
-    return NativeKeeper.start(Keepers.findBinary(settings).orElseThrow(), settings, fence, _ -> {});
+    return NativeKeeper.start(Keepers.findBinary(settings), settings, fence, _ -> {});
   }
 
   static WorkloadSpec.Builder shell(String script) {
@@ -62,6 +65,13 @@ final class KeeperTestSupport {
 
   static WorkloadSpec.Builder shell(String script, String marker) {
     return WorkloadSpec.of("/bin/sh", "-c", script).environment(environment(marker));
+  }
+
+  /** Starts a script that has the fence but no keeper. */
+  static Process startOrphan(String script, String fence) throws IOException {
+    ProcessBuilder builder = new ProcessBuilder("/bin/sh", "-c", script);
+    builder.environment().put(OrphanSweep.FENCE_VARIABLE, fence);
+    return builder.start();
   }
 
   static Map<String, String> environment(String marker) {

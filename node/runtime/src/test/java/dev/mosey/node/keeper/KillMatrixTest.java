@@ -85,7 +85,7 @@ class KillMatrixTest {
 
   private static void stop(long pid) {
     SystemCalls.kill(pid, SystemCalls.SIGSTOP);
-    KeeperContract.awaitState("the process is stopped", pid, 'T');
+    KeeperFixture.awaitState("the process is stopped", pid, 'T');
   }
 
   private static void kill(long pid) {
@@ -117,7 +117,7 @@ class KillMatrixTest {
   void workloadsSurviveBriefDaemonStop() throws IOException {
     Process daemon = startDaemon(LONG_TIMEOUT_MILLIS);
     stop(daemon.pid());
-    SystemCalls.kill(daemon.pid(), SystemCalls.SIGCONT);
+    SystemCalls.kill(daemon.pid(), KeeperTestSupport.SIGCONT);
     for (WorkloadKind kind : WorkloadKind.values()) {
       kind.awaitAllProcesses(marker);
     }
@@ -133,7 +133,7 @@ class KillMatrixTest {
     pids.forEach(KillMatrixTest::stop);
     // sleeps because the heartbeat timeout must elapse
     LockSupport.parkNanos(Duration.ofMillis(2500).toNanos());
-    pids.reversed().forEach(pid -> SystemCalls.kill(pid, SystemCalls.SIGCONT));
+    pids.reversed().forEach(pid -> SystemCalls.kill(pid, KeeperTestSupport.SIGCONT));
     // Give the daemon and the keeper time to check each other's heartbeats.
     LockSupport.parkNanos(Duration.ofSeconds(1).toNanos());
     assertThat(ProcessHandle.of(keeperPid)).isPresent();

@@ -22,25 +22,15 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Runs the keeper contract against the native keeper and tests its additional features. */
-class NativeKeeperTest extends KeeperContract {
+/** Tests sessions, terminals, wardens and failures of the keeper process. */
+class NativeKeeperTest extends KeeperFixture {
   private static final String CTRL_D = "\4";
   private static final String CTRL_Z = "\32";
   private static final int SIGTERM = 15;
   private static final int SIGCONT = 18;
 
-  @Override
-  Keeper start(KeeperSettings settings) {
-    return KeeperTestSupport.startNativeKeeper(settings, KeeperTestSupport.newMarker());
-  }
-
-  private long keeperPid() {
-    return ((NativeKeeper) keeper).pid();
-  }
-
   @Test
-  void reportsStrongSupervisionAndIsFoundInBuildTree() {
-    assertThat(keeper.supervision()).isEqualTo(Keeper.Supervision.STRONG);
+  void isFoundInBuildTree() {
     try (Keeper defaultKeeper =
         Keepers.start(
             KeeperTestSupport.settings(Duration.ofMinutes(1)),
@@ -270,13 +260,13 @@ class NativeKeeperTest extends KeeperContract {
         keeper.spawn(
             KeeperTestSupport.shell("sleep 300").leaseBootMillis(expiryMillis).build(), recorder);
     KeeperTestSupport.awaitResult(recorder.started);
-    SystemCalls.kill(keeperPid(), SystemCalls.SIGSTOP);
-    awaitState("the keeper is stopped", keeperPid(), 'T');
+    SystemCalls.kill(keeper.pid(), SystemCalls.SIGSTOP);
+    awaitState("the keeper is stopped", keeper.pid(), 'T');
     assertThat(recorder.leaseExpired).isNotDone();
     workload.leaseUntil(expiryMillis + 300_000);
     KeeperTestSupport.await(
         "the lease has expired", () -> BootClock.system().millis() > expiryMillis);
-    SystemCalls.kill(keeperPid(), SystemCalls.SIGCONT);
+    SystemCalls.kill(keeper.pid(), SIGCONT);
     KeeperTestSupport.awaitResult(recorder.leaseExpired);
     recorder.awaitKilled();
   }
@@ -291,10 +281,10 @@ class NativeKeeperTest extends KeeperContract {
     KeeperTestSupport.awaitProcesses(marker, 3);
     workload.leaseUntil(BootClock.system().millis() + 1500);
     assertThat(run("true").awaitExit().value()).as("the keeper has read the lease").isZero();
-    SystemCalls.kill(keeperPid(), SystemCalls.SIGSTOP);
-    awaitState("the keeper is stopped", keeperPid(), 'T');
+    SystemCalls.kill(keeper.pid(), SystemCalls.SIGSTOP);
+    awaitState("the keeper is stopped", keeper.pid(), 'T');
     KeeperTestSupport.awaitNoProcesses(marker);
-    SystemCalls.kill(keeperPid(), SystemCalls.SIGCONT);
+    SystemCalls.kill(keeper.pid(), SIGCONT);
     KeeperTestSupport.awaitResult(recorder.leaseExpired);
     recorder.awaitKilled();
     assertThat(run("true").awaitExit().value()).as("the next task").isZero();
@@ -312,13 +302,13 @@ class NativeKeeperTest extends KeeperContract {
     KeeperTestSupport.awaitResult(recorder.started);
     Recorder barrier = run("true");
     assertThat(barrier.awaitExit().value()).as("the keeper has read the renewal").isZero();
-    SystemCalls.kill(keeperPid(), SystemCalls.SIGSTOP);
+    SystemCalls.kill(keeper.pid(), SystemCalls.SIGSTOP);
     KeeperTestSupport.await(
         "the original lease has expired", () -> BootClock.system().millis() > expiryMillis + 300);
     assertThat(KeeperTestSupport.livePids(marker)).isNotEmpty();
     KeeperTestSupport.awaitNoProcesses(marker);
     assertThat(BootClock.system().millis()).isGreaterThanOrEqualTo(expiryMillis + 1500);
-    SystemCalls.kill(keeperPid(), SystemCalls.SIGCONT);
+    SystemCalls.kill(keeper.pid(), SIGCONT);
     KeeperTestSupport.awaitResult(recorder.leaseExpired);
   }
 
@@ -331,12 +321,12 @@ class NativeKeeperTest extends KeeperContract {
         KeeperTestSupport.shell("exec sleep 300", marker).leaseBootMillis(expiryMillis).build();
     keeper.spawn(spec, recorder);
     KeeperTestSupport.awaitProcesses(marker, 1);
-    SystemCalls.kill(keeperPid(), SystemCalls.SIGSTOP);
-    for (long warden : KeeperTestSupport.children(keeperPid())) {
+    SystemCalls.kill(keeper.pid(), SystemCalls.SIGSTOP);
+    for (long warden : KeeperTestSupport.children(keeper.pid())) {
       SystemCalls.kill(warden, SystemCalls.SIGSTOP);
     }
     KeeperTestSupport.awaitNoProcesses(marker);
-    SystemCalls.kill(keeperPid(), SystemCalls.SIGCONT);
+    SystemCalls.kill(keeper.pid(), SIGCONT);
     KeeperTestSupport.awaitResult(recorder.lost);
     assertThat(run("true").awaitExit().value()).as("the next task").isZero();
   }
@@ -359,12 +349,12 @@ class NativeKeeperTest extends KeeperContract {
     long expiry = BootClock.system().millis() + 1500;
     workload.leaseUntil(expiry);
     assertThat(run("true").awaitExit().value()).as("the keeper has read the lease").isZero();
-    SystemCalls.kill(keeperPid(), SystemCalls.SIGSTOP);
-    awaitState("the keeper is stopped", keeperPid(), 'T');
+    SystemCalls.kill(keeper.pid(), SystemCalls.SIGSTOP);
+    awaitState("the keeper is stopped", keeper.pid(), 'T');
     SystemCalls.kill(warden, SystemCalls.SIGKILL);
     KeeperTestSupport.await("the lease has expired", () -> BootClock.system().millis() > expiry);
 
-    SystemCalls.kill(keeperPid(), SystemCalls.SIGCONT);
+    SystemCalls.kill(keeper.pid(), SIGCONT);
 
     leasedRecorder.awaitKilled();
     assertThat(run("true").awaitExit().value()).as("the next task").isZero();
@@ -376,9 +366,9 @@ class NativeKeeperTest extends KeeperContract {
     for (int i = 0; i < 20; i++) {
       run("true").awaitExit();
     }
-    int wardenCount = KeeperTestSupport.children(keeperPid()).size();
+    int wardenCount = KeeperTestSupport.children(keeper.pid()).size();
     long wardenDescriptors =
-        KeeperTestSupport.children(keeperPid()).stream()
+        KeeperTestSupport.children(keeper.pid()).stream()
             .mapToLong(NativeKeeperTest::countDescriptors)
             .max()
             .orElse(0);
@@ -389,7 +379,7 @@ class NativeKeeperTest extends KeeperContract {
       assertThat(recorder.text(WorkloadStream.STDOUT)).isEqualTo("line " + i + "\n");
     }
     assertThat(countDescriptors()).isEqualTo(keeperDescriptors);
-    assertThat(KeeperTestSupport.children(keeperPid())).hasSize(wardenCount);
+    assertThat(KeeperTestSupport.children(keeper.pid())).hasSize(wardenCount);
 
     Semaphore permits = new Semaphore(64);
     List<Recorder> recorders = new ArrayList<>();
@@ -404,10 +394,10 @@ class NativeKeeperTest extends KeeperContract {
     }
     // Four idle wardens are kept.
     KeeperTestSupport.await(
-        "surplus wardens exit", () -> KeeperTestSupport.children(keeperPid()).size() <= 4);
+        "surplus wardens exit", () -> KeeperTestSupport.children(keeper.pid()).size() <= 4);
     KeeperTestSupport.await(
         "the warden sockets are closed", () -> countDescriptors() <= keeperDescriptors + 4);
-    assertThat(KeeperTestSupport.children(keeperPid()))
+    assertThat(KeeperTestSupport.children(keeper.pid()))
         .allSatisfy(warden -> assertThat(countDescriptors(warden)).isEqualTo(wardenDescriptors));
   }
 
@@ -416,7 +406,7 @@ class NativeKeeperTest extends KeeperContract {
    * varies.
    */
   private long countDescriptors() {
-    return countDescriptors(keeperPid());
+    return countDescriptors(keeper.pid());
   }
 
   private static long countDescriptors(long pid) {
@@ -444,7 +434,7 @@ class NativeKeeperTest extends KeeperContract {
     KeeperSettings settings = KeeperTestSupport.settings(heartbeatTimeout);
     NativeKeeper stoppedKeeper =
         NativeKeeper.start(
-            Keepers.findBinary(settings).orElseThrow(),
+            Keepers.findBinary(settings),
             settings,
             KeeperTestSupport.newMarker(),
             exitReason::complete);
@@ -471,8 +461,7 @@ class NativeKeeperTest extends KeeperContract {
 
   @Test
   void exitsWithOneLineErrorOnMalformedFrame() throws Exception {
-    Path binary =
-        Keepers.findBinary(KeeperTestSupport.settings(Duration.ofMinutes(1))).orElseThrow();
+    Path binary = Keepers.findBinary(KeeperTestSupport.settings(Duration.ofMinutes(1)));
     Process process = new ProcessBuilder(binary.toString()).start();
     try (OutputStream pipe = process.getOutputStream()) {
       Frames frames = new Frames();
@@ -488,6 +477,30 @@ class NativeKeeperTest extends KeeperContract {
             "mosd-keeper: unknown or malformed frame (frame type 99, 0 bytes, workload 5);"
                 + " killing all tasks\n");
     assertThat(process.exitValue()).isEqualTo(2);
+  }
+
+  @Test
+  void reportsMissingKeeperWithHint() {
+    assertThatThrownBy(() -> Keepers.installedBinary(directory))
+        .hasMessageContaining(directory.resolve("mosd-keeper").toString())
+        .isInstanceOfSatisfying(
+            KeeperException.class, e -> assertThat(e.hint()).contains("mosd.keeper.path"));
+  }
+
+  /** The sweep finds processes by their environment, which is briefly empty during exec. */
+  @Test
+  void orphanSweepKillsProcessThatExecsContinuously() throws IOException {
+    Path script = Files.writeString(directory.resolve("again"), "exec /bin/sh \"$0\"\n");
+    for (int i = 0; i < 30; i++) {
+      String fence = KeeperTestSupport.newMarker();
+      Process orphan = KeeperTestSupport.startOrphan("exec /bin/sh " + script, fence);
+      try {
+        OrphanSweep.sweep(fence);
+        assertThat(KeeperTestSupport.awaitResult(orphan.onExit()).exitValue()).isEqualTo(128 + 9);
+      } finally {
+        orphan.destroyForcibly();
+      }
+    }
   }
 
   @Test

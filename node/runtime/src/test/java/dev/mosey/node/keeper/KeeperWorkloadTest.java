@@ -18,7 +18,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 /** Tests the life cycle, streams, signals and leases of workloads under a real keeper. */
-class KeeperContract extends KeeperFixture {
+class KeeperWorkloadTest extends KeeperFixture {
   private static final int FLOOD_BYTES = 10 << 20;
 
   @Test

@@ -84,7 +84,7 @@ final class WorkDirectory {
    */
   Results collectResults(Exit exit) {
     if (staging.out().isEmpty()) {
-      return new Results(exit, null);
+      return new Results(exit, /* files= */ null);
     }
     List<String> unmatchedPatterns = new ArrayList<>(staging.out());
     DirectoryImage.Bounds bounds = services.settings().checkpointBounds();
@@ -100,7 +100,8 @@ final class WorkDirectory {
       Exit failedExit =
           ExitClassifier.of(exit) == ExitClassifier.SUCCESS ? Exit.code(STATUS_TOOL_FAILED) : exit;
       return new Results(
-          failedExit.withReason(ExitReasons.resultsNotStored(ErrorMessages.of(e))), null);
+          failedExit.withReason(ExitReasons.resultsNotStored(ErrorMessages.of(e))),
+          /* files= */ null);
     }
   }
 

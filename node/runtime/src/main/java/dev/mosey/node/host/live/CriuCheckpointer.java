@@ -53,15 +53,6 @@ public final class CriuCheckpointer extends Checkpointer {
   /** Smaller images are not used as a base, because sending them is as fast as comparing them. */
   private static final long BASE_BYTES_MIN = 8 << 20;
 
-  private static final long REBASE_DELAY_NANOS = 10_000_000_000L;
-
-  /**
-   * Caps the backoff after repeated checkpoint failures, so that they are still retried and logged.
-   */
-  private static final long RETRY_NANOS_MAX = 600_000_000_000L;
-
-  private static final int FAILURES_BEFORE_BACKOFF = 3;
-
   /**
    * Keeps common libraries from using what cannot be checkpointed, without changing their results:
    * io_uring in libuv (Julia, Node.js), and a helper daemon and the network transports in Open MPI.
@@ -75,8 +66,17 @@ public final class CriuCheckpointer extends Checkpointer {
           "OMPI_MCA_btl",
           "^tcp,ofi,usnic,openib,uct");
 
+  /** The progress of the latest spawn, as {@code mosd-live} reports it. */
+  private enum Phase {
+    /** The program is being started or restored, or runs without support for checkpoints. */
+    STARTING,
+    RUNNING,
+    /** The program has been dumped and exits. */
+    SAVED
+  }
+
   private final LiveTools tools;
-  private final CheckpointPace pace;
+  private final CheckpointCycle cycle;
 
   /** Migrates with the program, which sees it under the same path on every node. */
   private final Path privateDirectory;
@@ -95,8 +95,10 @@ public final class CriuCheckpointer extends Checkpointer {
   /** True if the running {@code mosd-live} can write incremental images. */
   private boolean supportsIncremental;
 
-  private boolean isRunning;
-  private boolean isSaved;
+  private Phase phase = Phase.STARTING;
+
+  /** True while a dump waits for all pending input to reach the program's stdin pipe. */
+  private boolean awaitsInput;
 
   /** Why the program cannot be checkpointed on this node, or null. */
   private String unsupportedReason;
@@ -110,11 +112,7 @@ public final class CriuCheckpointer extends Checkpointer {
   /** Whether the next host mounts the home's files too, so that the job can keep its locks. */
   private boolean migratesLocks;
 
-  private int consecutiveFailures;
-  private long checkpointStartNanos;
   private volatile long saveStartNanos;
-  private volatile boolean isArchivingDump;
-  private long nextCheckpointNanos;
 
   public CriuCheckpointer(
       WorkloadRequest request, WorkloadServices services, Consumer<WorkloadEvent> events) {
@@ -123,8 +121,9 @@ public final class CriuCheckpointer extends Checkpointer {
     // Attached jobs get no periodic checkpoints: a restore would repeat output that the client has
     // already seen.
     boolean isDetached = request.spec().attached() == null;
-    this.pace =
+    CheckpointPace pace =
         isDetached ? services.settings().java().pace(request.spec()) : new CheckpointPace(0, 0);
+    this.cycle = new CheckpointCycle(pace);
     this.privateDirectory = request.privateDirectory();
     if (!request.devices().isEmpty()) {
       unsupportedReason =
@@ -139,7 +138,8 @@ public final class CriuCheckpointer extends Checkpointer {
 
   @Override
   public List<String> command(List<String> program) throws IOException {
-    isRunning = isSaved = isIncremental = false;
+    phase = Phase.STARTING;
+    isIncremental = false;
     supportsIncremental = true;
     List<String> command = new ArrayList<>(tools.command(request::visiblePath));
     DirectoryOrigin origin = request.spec().origin();
@@ -203,7 +203,7 @@ public final class CriuCheckpointer extends Checkpointer {
   @Override
   public void prepareDirectory(Blob image) throws IOException {
     if (image == null) {
-      super.prepareDirectory(null);
+      super.prepareDirectory(/* image= */ null);
       users().callAs(user(), () -> Files.createDirectories(privateDirectory.resolve("tmp")));
     } else {
       // The private directory is restored from the image.
@@ -284,7 +284,7 @@ public final class CriuCheckpointer extends Checkpointer {
   @Override
   public boolean requestSave(KeeperWorkload workload, long pid, boolean blocksSigterm) {
     // The program keeps running until the previous checkpoint has been archived.
-    if (!isRunning || checkpointStartNanos != 0 || isArchivingDump) {
+    if (!canDump()) {
       return false;
     }
     saveStartNanos = System.nanoTime();
@@ -311,29 +311,32 @@ public final class CriuCheckpointer extends Checkpointer {
 
   @Override
   public boolean hasSaved(WorkloadExit exit) {
-    return isSaved;
+    return phase == Phase.SAVED;
+  }
+
+  private boolean canDump() {
+    return phase != Phase.STARTING && cycle.isIdle();
   }
 
   @Override
   public void poll(KeeperWorkload workload) {
-    boolean isDue = pace.isOn() && System.nanoTime() - nextCheckpointNanos >= 0;
-    if (isRunning && isDue) {
+    if (cycle.isDue(System.nanoTime())) {
       requestCheckpoint(workload);
     }
   }
 
   /** Requests a checkpoint of the running program, unless one is in progress. */
   public void requestCheckpoint(KeeperWorkload workload) {
-    if (!isRunning || checkpointStartNanos != 0 || isArchivingDump) {
+    if (!canDump()) {
       return;
     }
     if (unsupportedReason != null) {
-      onCheckpointFinished(false, 0, 0);
+      cycle.onDumpFailed(System.nanoTime());
       events.accept(new WorkloadEvent.CheckpointFailed(unsupportedReason));
       return;
     }
-    checkpointStartNanos = System.nanoTime();
-    requestDump(workload, "keep", false);
+    cycle.onDumpRequested(System.nanoTime());
+    requestDump(workload, "keep", /* forStorage= */ false);
   }
 
   /** An image includes the job's libraries if it is stored, or if another node has other builds. */
@@ -348,9 +351,18 @@ public final class CriuCheckpointer extends Checkpointer {
     sendCommand(workload, command);
   }
 
-  /** Notifies {@code mosd-live} that all pending input has reached the stdin pipe. */
-  public void confirmInputDrained(KeeperWorkload workload) {
-    sendCommand(workload, "all");
+  /** Records that a dump waits for pending input; see {@link #confirmInputIfDrained}. */
+  public void onAwaitingInput() {
+    awaitsInput = true;
+  }
+
+  /** Notifies a waiting {@code mosd-live} once all pending input has reached the stdin pipe. */
+  public void confirmInputIfDrained(KeeperWorkload workload) {
+    if (awaitsInput
+        && workload.inputCapacity(WorkloadStream.STDIN) == KeeperWorkload.INPUT_WINDOW_BYTES) {
+      awaitsInput = false;
+      sendCommand(workload, "all");
+    }
   }
 
   @Override
@@ -372,7 +384,7 @@ public final class CriuCheckpointer extends Checkpointer {
 
   @Override
   protected void onArchivingFinished() {
-    isArchivingDump = false;
+    cycle.onArchivingFinished();
   }
 
   @Override
@@ -398,14 +410,8 @@ public final class CriuCheckpointer extends Checkpointer {
 
   /** Records that the program is running, and schedules its first checkpoint. */
   public void onRunning() {
-    isRunning = true;
-    // After an incremental restore, take a full image soon, or each later increment would be
-    // larger.
-    long delayNanos =
-        wasRestoredIncrementally
-            ? Math.min(REBASE_DELAY_NANOS, pace.intervalNanos())
-            : pace.intervalNanos();
-    nextCheckpointNanos = System.nanoTime() + delayNanos;
+    phase = Phase.RUNNING;
+    cycle.scheduleFirst(System.nanoTime(), wasRestoredIncrementally);
   }
 
   /**
@@ -427,28 +433,18 @@ public final class CriuCheckpointer extends Checkpointer {
 
   /** Records that the dump is complete and the program is about to exit. */
   public void onSaved() {
-    isSaved = true;
+    phase = Phase.SAVED;
   }
 
-  /**
-   * Archives a committed checkpoint of the running program and schedules the next one, with backoff
-   * after repeated failures.
-   */
-  public void onCheckpointFinished(boolean committed, long stdout, long stderr) {
-    long now = System.nanoTime();
-    if (committed) {
-      pace.took(now - checkpointStartNanos);
-      isArchivingDump = true;
-      archiveCommitAsync(stdout, stderr);
-    }
-    checkpointStartNanos = 0;
-    consecutiveFailures = committed ? 0 : consecutiveFailures + 1;
-    int doublings = Math.clamp(consecutiveFailures - FAILURES_BEFORE_BACKOFF, 0, 10);
-    long interval = pace.intervalNanos();
-    nextCheckpointNanos =
-        now
-            + Math.max(
-                interval,
-                Math.min(RETRY_NANOS_MAX, Math.min(RETRY_NANOS_MAX, interval) << doublings));
+  /** Archives a committed checkpoint of the running program and schedules the next one. */
+  public void onCheckpointed(long stdout, long stderr) {
+    cycle.onDumped(System.nanoTime());
+    archiveCommitAsync(stdout, stderr);
+  }
+
+  /** Records that a dump has failed and the program keeps running. */
+  public void onDumpFailed() {
+    awaitsInput = false;
+    cycle.onDumpFailed(System.nanoTime());
   }
 }

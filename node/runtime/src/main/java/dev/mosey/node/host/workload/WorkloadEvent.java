@@ -110,7 +110,17 @@ public sealed interface WorkloadEvent {
 
     /** Creates the event for a task without result files. */
     public Exited(Exit exit, long cpuMillis, boolean unprompted) {
-      this(exit, cpuMillis, unprompted, null);
+      this(exit, cpuMillis, unprompted, /* files= */ null);
+    }
+
+    /** Creates the event for a program that exited by itself. */
+    public static Exited byProgram(Exit exit, long cpuMillis) {
+      return new Exited(exit, cpuMillis, /* unprompted= */ true);
+    }
+
+    /** Creates the event for a program that the host terminated. */
+    public static Exited byHost(Exit exit, long cpuMillis) {
+      return new Exited(exit, cpuMillis, /* unprompted= */ false);
     }
 
     /** Converts the keeper's exit status. */
@@ -118,8 +128,8 @@ public sealed interface WorkloadEvent {
       Integer leftoversKilled =
           status.leftoversKilled() == 0 ? null : Integer.valueOf(status.leftoversKilled());
       return status.signalled()
-          ? new Exit(null, status.value(), null, leftoversKilled)
-          : new Exit(status.value(), null, null, leftoversKilled);
+          ? new Exit(/* code= */ null, status.value(), /* why= */ null, leftoversKilled)
+          : new Exit(status.value(), /* signal= */ null, /* why= */ null, leftoversKilled);
     }
 
     /** A process with an exit code was not killed, so only SIGTERM could have prompted its exit. */

@@ -1,0 +1,171 @@
+package dev.mosey.node.host.command;
+
+import dev.mosey.node.host.checkpoint.Checkpointer;
+import dev.mosey.node.host.live.CriuCheckpointer;
+import dev.mosey.node.host.workload.CommandLine;
+import dev.mosey.node.host.workload.MountedFiles;
+import dev.mosey.node.host.workload.WorkloadEvent;
+import dev.mosey.node.host.workload.WorkloadRequest;
+import dev.mosey.node.host.workload.WorkloadServices;
+import dev.mosey.node.keeper.WorkloadCgroups;
+import dev.mosey.node.keeper.WorkloadSpec;
+import dev.mosey.node.user.Account;
+import dev.mosey.protocol.job.Blob;
+import dev.mosey.protocol.job.JobSpec;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Prepares each spawn of a command: its directories, cgroup, environment and command line. Guarded
+ * by the lock of {@link CommandWorkload} unless noted otherwise.
+ */
+final class CommandLauncher {
+  private final WorkloadRequest request;
+  private final WorkloadServices services;
+  private final CommandStreams streams;
+  private final Checkpointer checkpointer;
+  private final WorkDirectory workDirectory;
+  private final MountedFiles mountedFiles;
+
+  /** The workload's cgroup directory, or null. */
+  private Path cgroup;
+
+  /** Each of the last three arguments is null if the job does not use that feature. */
+  CommandLauncher(
+      WorkloadRequest request,
+      WorkloadServices services,
+      CommandStreams streams,
+      Checkpointer checkpointer,
+      WorkDirectory workDirectory,
+      MountedFiles mountedFiles) {
+    this.request = request;
+    this.services = services;
+    this.streams = streams;
+    this.checkpointer = checkpointer;
+    this.workDirectory = workDirectory;
+    this.mountedFiles = mountedFiles;
+  }
+
+  boolean needsDirectory() {
+    return checkpointer != null || workDirectory != null || request.spec().script() != null;
+  }
+
+  /** Whether the program is started by a helper, which reports on the control channel. */
+  boolean usesHelper() {
+    return mountedFiles != null || (checkpointer != null && checkpointer.usesControlChannel());
+  }
+
+  /**
+   * Prepares the directories. Input files are staged only for the first spawn, so that a program
+   * resumed on this node keeps its changes to them. Blocks on disk I/O and needs no lock.
+   *
+   * @return why the command must not be spawned, or null
+   */
+  WorkloadEvent.Refused prepareDirectories(Blob image, boolean isFirstSpawn) {
+    try {
+      services.files().createGuestDirectory(request);
+      boolean imageHasFiles =
+          checkpointer != null && checkpointer.includesWorkDirectory() && image != null;
+      if (checkpointer != null) {
+        checkpointer.prepareDirectory(image);
+        streams.restoreDetachedState(checkpointer.takeStreamState());
+        WorkloadEvent.Refused refusal = checkpointer.prepareFiles(image);
+        if (refusal != null) {
+          return refusal;
+        }
+      }
+      if (workDirectory != null && isFirstSpawn && !imageHasFiles) {
+        workDirectory.stageInputs();
+      }
+      return null;
+    } catch (IOException | RuntimeException e) {
+      return WorkloadEvent.Refused.ofPreparation(e);
+    }
+  }
+
+  /** Creates the cgroup and returns the request for the keeper. */
+  WorkloadSpec prepareSpawn(long leaseBootMillis) throws IOException {
+    JobSpec spec = request.spec();
+    Path checkpointDirectory = checkpointer == null ? null : checkpointer.exposedDirectory();
+    Account account = services.files().users().account(spec.user());
+    Map<String, String> environment =
+        CommandLine.environment(request, services.node().toString(), checkpointDirectory, account);
+    if (checkpointer != null) {
+      checkpointer.addEnvironmentDefaults(environment);
+    }
+    // The working directory may not exist until the image is restored.
+    boolean hasWorkDirectory = workDirectory != null && Files.isDirectory(workDirectory.path());
+    Path taskDirectory = hasWorkDirectory ? workDirectory.path() : request.directory();
+    Path directory = workDirectory == null ? request.cwd() : request.visiblePath(taskDirectory);
+    cgroup = services.keeper().cgroups().create(cgroupName(), spec.resources());
+    if (cgroup != null) {
+      environment.put(WorkloadSpec.CGROUP, cgroup.toString());
+    }
+    // The submitted PWD still names the submitter's directory.
+    environment.replace("PWD", directory.toString());
+    boolean hasInputFile = spec.attached() == null && spec.stdin() != null;
+    Path input =
+        hasInputFile ? services.files().exposeBlob(spec.user(), spec.stdin().sha256()) : null;
+    WorkloadSpec.Builder builder =
+        WorkloadSpec.of(command(directory, input))
+            .environment(environment)
+            .directory(mountedFiles == null ? directory : Path.of("/"))
+            .runAs(account)
+            .nice(services.settings().nice())
+            .leaseBootMillis(leaseBootMillis)
+            .outputCreditBytes(services.settings().outputWindowBytes());
+    if (usesHelper()) {
+      builder.control();
+    }
+    if (spec.attached() != null) {
+      streams.configureAttached(builder, environment);
+    } else if (input != null) {
+      builder.stdinFile(input);
+    }
+    return builder.build();
+  }
+
+  private List<String> command(Path directory, Path input) throws IOException {
+    List<String> program =
+        checkpointer == null ? commandLine() : checkpointer.command(commandLine());
+    return mountedFiles == null
+        ? program
+        : mountedFiles.command(directory, input, checkpointer instanceof CriuCheckpointer, program);
+  }
+
+  private List<String> commandLine() throws IOException {
+    Blob script = request.spec().script();
+    if (script == null) {
+      return CommandLine.of(request);
+    }
+    String user = request.spec().user();
+    Path storedScript = services.files().exposeBlob(user, script.sha256());
+    return services.files().users().callAs(user, () -> CommandLine.ofScript(request, storedScript));
+  }
+
+  private String cgroupName() {
+    return request.id() + "-" + request.incarnation();
+  }
+
+  /** Finds the cgroup that the previous daemon created. */
+  void adoptCgroup() {
+    cgroup = services.keeper().cgroups().find(cgroupName());
+  }
+
+  boolean wasOomKilled() {
+    return cgroup != null && WorkloadCgroups.wasOomKilled(cgroup);
+  }
+
+  /** Deletes the directory and the cgroup in the background. */
+  void cleanUp() {
+    if (needsDirectory()) {
+      services.blockingExecutor().execute(() -> services.files().delete(request.directory()));
+    }
+    if (cgroup != null) {
+      services.blockingExecutor().execute(() -> services.keeper().cgroups().remove(cgroup));
+    }
+  }
+}

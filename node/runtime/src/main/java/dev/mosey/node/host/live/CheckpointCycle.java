@@ -1,0 +1,85 @@
+package dev.mosey.node.host.live;
+
+import dev.mosey.program.worker.CheckpointPace;
+import java.util.concurrent.atomic.AtomicReference;
+
+/**
+ * Tracks the checkpoints of a program that keeps running: whether one is in progress, and when the
+ * next is due. Guarded by the workload's lock, except for {@link #onArchivingFinished}.
+ */
+final class CheckpointCycle {
+  private static final long REBASE_DELAY_NANOS = 10_000_000_000L;
+
+  /**
+   * Caps the backoff after repeated checkpoint failures, so that they are still retried and logged.
+   */
+  private static final long RETRY_NANOS_MAX = 600_000_000_000L;
+
+  private static final int FAILURES_BEFORE_BACKOFF = 3;
+
+  private enum State {
+    IDLE,
+    DUMPING,
+    ARCHIVING
+  }
+
+  private final CheckpointPace pace;
+  private final AtomicReference<State> state = new AtomicReference<>(State.IDLE);
+  private int consecutiveFailures;
+  private long dumpStartNanos;
+  private long dueNanos;
+
+  CheckpointCycle(CheckpointPace pace) {
+    this.pace = pace;
+  }
+
+  boolean isIdle() {
+    return state.get() == State.IDLE;
+  }
+
+  boolean isDue(long nowNanos) {
+    return pace.isOn() && nowNanos - dueNanos >= 0;
+  }
+
+  /**
+   * After an incremental restore, a full image is due soon, or each later increment would be
+   * larger.
+   */
+  void scheduleFirst(long nowNanos, boolean wasRestoredIncrementally) {
+    long interval = pace.intervalNanos();
+    dueNanos =
+        nowNanos + (wasRestoredIncrementally ? Math.min(REBASE_DELAY_NANOS, interval) : interval);
+  }
+
+  void onDumpRequested(long nowNanos) {
+    state.set(State.DUMPING);
+    dumpStartNanos = nowNanos;
+  }
+
+  void onDumped(long nowNanos) {
+    state.set(State.ARCHIVING);
+    pace.took(nowNanos - dumpStartNanos);
+    consecutiveFailures = 0;
+    scheduleNext(nowNanos);
+  }
+
+  /**
+   * Also called for the failed dump of a pause, which does not end the archiving of a checkpoint.
+   */
+  void onDumpFailed(long nowNanos) {
+    state.compareAndSet(State.DUMPING, State.IDLE);
+    consecutiveFailures++;
+    scheduleNext(nowNanos);
+  }
+
+  void onArchivingFinished() {
+    state.compareAndSet(State.ARCHIVING, State.IDLE);
+  }
+
+  private void scheduleNext(long nowNanos) {
+    int doublings = Math.clamp(consecutiveFailures - FAILURES_BEFORE_BACKOFF, 0, 10);
+    long interval = pace.intervalNanos();
+    long backoff = Math.min(RETRY_NANOS_MAX, Math.min(RETRY_NANOS_MAX, interval) << doublings);
+    dueNanos = nowNanos + Math.max(interval, backoff);
+  }
+}

@@ -1,0 +1,45 @@
+package dev.mosey.node.host.live;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.mosey.program.worker.CheckpointPace;
+import org.junit.jupiter.api.Test;
+
+class CheckpointCycleTest {
+  private static final long SECOND = 1_000_000_000L;
+
+  private final CheckpointCycle cycle = new CheckpointCycle(new CheckpointPace(60_000, 86_400_000));
+
+  @Test
+  void staysBusyUntilDumpIsArchived() {
+    cycle.onDumpRequested(0);
+    assertThat(cycle.isIdle()).isFalse();
+    cycle.onDumped(1);
+    cycle.onDumpFailed(2);
+    assertThat(cycle.isIdle()).isFalse();
+    cycle.onArchivingFinished();
+    assertThat(cycle.isIdle()).isTrue();
+  }
+
+  @Test
+  void backsOffAfterRepeatedFailuresUntilSuccess() {
+    for (int i = 0; i < 4; i++) {
+      cycle.onDumpRequested(0);
+      cycle.onDumpFailed(0);
+    }
+    assertThat(cycle.isIdle()).isTrue();
+    assertThat(cycle.isDue(120 * SECOND - 1)).isFalse();
+    assertThat(cycle.isDue(120 * SECOND)).isTrue();
+    cycle.onDumpRequested(0);
+    cycle.onDumped(0);
+    assertThat(cycle.isDue(60 * SECOND - 1)).isFalse();
+    assertThat(cycle.isDue(60 * SECOND)).isTrue();
+  }
+
+  @Test
+  void takesFullImageSoonAfterIncrementalRestore() {
+    cycle.scheduleFirst(0, /* wasRestoredIncrementally= */ true);
+    assertThat(cycle.isDue(10 * SECOND - 1)).isFalse();
+    assertThat(cycle.isDue(10 * SECOND)).isTrue();
+  }
+}

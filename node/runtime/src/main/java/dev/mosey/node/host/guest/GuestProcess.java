@@ -243,7 +243,7 @@ public final class GuestProcess {
             guest.spec(),
             guest.startImage(),
             guest.entry(),
-            0,
+            /* deadlineBootMillis= */ 0,
             Map.of());
     return Behaviors.withTimers(
         timers -> {
@@ -302,7 +302,12 @@ public final class GuestProcess {
         .hostInputs()
         .accept(
             new HostInput.WorkloadExited(
-                id, incarnation, exit, startOffsets, wallClockMillis(), true));
+                id,
+                incarnation,
+                exit,
+                startOffsets,
+                wallClockMillis(),
+                /* outputAcknowledged= */ true));
     return Behaviors.stopped();
   }
 
@@ -360,7 +365,7 @@ public final class GuestProcess {
               }
               case ProcessCommand.OutputAcked ack -> {
                 grantOutput(outputSender.onAck(ack.ack()));
-                pauseTracker.reportIfReady(false, workload);
+                pauseTracker.reportIfReady(workload);
                 yield Behaviors.same();
               }
               case ResendDue ignored -> {
@@ -369,7 +374,7 @@ public final class GuestProcess {
                 yield Behaviors.same();
               }
               case GraceExpired timeout ->
-                  timeout.stopId() == stopCount ? kill(null) : Behaviors.same();
+                  timeout.stopId() == stopCount ? kill(/* reason= */ null) : Behaviors.same();
               case PauseTimeout timeout -> {
                 pauseTracker.onPauseTimeout(timeout.pauseId(), workload);
                 yield Behaviors.same();
@@ -415,7 +420,7 @@ public final class GuestProcess {
         int discardedBytes = outbox.add(output.stream(), output.bytes());
         outputSender.send();
         grantOutput(discardedBytes + outputSender.borrowCredit());
-        pauseTracker.reportIfReady(false, workload);
+        pauseTracker.reportIfReady(workload);
       }
       case WorkloadEvent.Progress update -> {
         progress = update.line();
@@ -546,7 +551,7 @@ public final class GuestProcess {
     timers.startSingleTimer(
         new OutputWaitTimeout(paused.pauseId()),
         dependencies.settings().outputResend().multipliedBy(2));
-    pauseTracker.reportIfReady(false, workload);
+    pauseTracker.reportIfReady(workload);
   }
 
   private Behavior<ProcessCommand> resume() {

@@ -18,14 +18,23 @@ import org.slf4j.LoggerFactory;
 final class PauseTracker {
   private static final Logger LOG = LoggerFactory.getLogger(PauseTracker.class);
 
+  private enum Phase {
+    NONE,
+    /** The workload is on its way to a safe point. */
+    REQUESTED,
+    /** The workload has paused, but its output up to that point is still in transit. */
+    AWAITING_OUTPUT,
+    /** The host has been notified of the pause. */
+    REPORTED
+  }
+
   private final GuestProcess.Dependencies dependencies;
   private final StartWorkload start;
   private final OutputEnds startOffsets;
   private final Outbox outbox;
-  private int pauseCount;
 
-  /** The ID of the current pause request, or 0 if there is none. */
-  private int currentPauseId;
+  private Phase phase = Phase.NONE;
+  private int latestPauseId;
 
   /** The checkpoint of the current pause, or null if there is none. */
   private StoredImage checkpoint;
@@ -37,8 +46,6 @@ final class PauseTracker {
   private long pausedMillis;
 
   private boolean needsOutputAck;
-  private boolean isPaused;
-  private boolean isReported;
 
   /** The timestamp of the latest image. */
   private long lastImageAtMillis;
@@ -68,13 +75,11 @@ final class PauseTracker {
    * @return the request's ID
    */
   int begin(boolean forMigration) {
-    currentPauseId = ++pauseCount;
+    phase = Phase.REQUESTED;
     needsOutputAck = forMigration;
-    isPaused = false;
-    isReported = false;
     checkpoint = null;
     image = null;
-    return currentPauseId;
+    return ++latestPauseId;
   }
 
   /**
@@ -90,19 +95,23 @@ final class PauseTracker {
     if (!isFrozen) {
       return;
     }
-    currentPauseId = ++pauseCount;
-    isPaused = true;
-    isReported = true;
+    latestPauseId++;
+    phase = Phase.REPORTED;
   }
 
   /** Returns true if the workload is pausing or paused. */
   boolean isActive() {
-    return currentPauseId != 0;
+    return phase != Phase.NONE;
+  }
+
+  /** Returns the ID of the current pause request, or 0 if there is none. */
+  private int currentPauseId() {
+    return isActive() ? latestPauseId : 0;
   }
 
   /** Cancels the pause if the workload has not reached a safe point within its grace period. */
   void onPauseTimeout(int pauseId, Workload workload) {
-    if (pauseId == currentPauseId && !isPaused) {
+    if (pauseId == currentPauseId() && phase == Phase.REQUESTED) {
       workload.cancelPause();
       String reason =
           "the task did not reach a safe point or finish its checkpoint within its --grace period";
@@ -113,7 +122,7 @@ final class PauseTracker {
 
   void onPauseFailed(WorkloadEvent.PauseFailed event) {
     reportFailure(event.reason());
-    if (event.pauseId() == currentPauseId) {
+    if (event.pauseId() == currentPauseId()) {
       abort(event.reason());
     }
   }
@@ -129,7 +138,7 @@ final class PauseTracker {
 
   /** Abandons the current request and reports the reason to the host. */
   void abort(String reason) {
-    currentPauseId = 0;
+    phase = Phase.NONE;
     dependencies
         .hostInputs()
         .accept(new HostInput.WorkloadPauseFailed(start.id(), start.incarnation(), reason));
@@ -139,7 +148,7 @@ final class PauseTracker {
    * Announces a migration image early, so that the target can fetch it before it is durable here.
    */
   void onImageReadable(WorkloadEvent.ImageReadable event) {
-    if (event.pauseId() != currentPauseId || !needsOutputAck) {
+    if (event.pauseId() != currentPauseId() || !needsOutputAck) {
       return;
     }
     image = toImage(event.image());
@@ -150,10 +159,12 @@ final class PauseTracker {
 
   /** Records that the workload has paused. Returns false if the request is no longer current. */
   boolean acceptPause(WorkloadEvent.Paused event) {
-    if (event.pauseId() != currentPauseId) {
+    if (event.pauseId() != currentPauseId()) {
       return false;
     }
-    isPaused = true;
+    if (phase == Phase.REQUESTED) {
+      phase = Phase.AWAITING_OUTPUT;
+    }
     checkpoint = event.image();
     pausedMillis = event.pausedMillis();
     return true;
@@ -161,8 +172,8 @@ final class PauseTracker {
 
   /** Stops waiting for the home to acknowledge the output. */
   void onOutputWaitTimeout(int pauseId, Workload workload) {
-    if (pauseId == currentPauseId) {
-      reportIfReady(true, workload);
+    if (pauseId == currentPauseId()) {
+      reportOrAbort(/* hasTimedOut= */ true, workload);
     }
   }
 
@@ -172,8 +183,12 @@ final class PauseTracker {
    * the next attempt starts. A guest that leaves for another reason, such as an expiring lease,
    * does not wait: {@code OutgoingMessages} delays the report of its departure instead.
    */
-  void reportIfReady(boolean hasTimedOut, Workload workload) {
-    if (!isPaused || isReported || currentPauseId == 0) {
+  void reportIfReady(Workload workload) {
+    reportOrAbort(/* hasTimedOut= */ false, workload);
+  }
+
+  private void reportOrAbort(boolean hasTimedOut, Workload workload) {
+    if (phase != Phase.AWAITING_OUTPUT) {
       return;
     }
     OutputEnds offsets = checkpoint == null ? outbox.endOffsets() : outputOffsets(checkpoint);
@@ -184,12 +199,11 @@ final class PauseTracker {
     if (needsOutputAck && !willRestart && !outbox.isAckedUpTo(offsets)) {
       if (hasTimedOut) {
         workload.resume(checkpoint);
-        isPaused = false;
         abort("the home node is not accepting the job's output right now");
       }
       return;
     }
-    isReported = true;
+    phase = Phase.REPORTED;
     if (image == null && !willRestart) {
       image = toImage(checkpoint);
     }
@@ -203,13 +217,12 @@ final class PauseTracker {
 
   /** Resumes a paused workload, or cancels a pending pause. */
   void resume(Workload workload) {
-    currentPauseId = 0;
-    if (isPaused) {
+    if (phase == Phase.AWAITING_OUTPUT || phase == Phase.REPORTED) {
       workload.resume(checkpoint);
     } else {
       workload.cancelPause();
     }
-    isPaused = false;
+    phase = Phase.NONE;
     checkpoint = null;
   }
 

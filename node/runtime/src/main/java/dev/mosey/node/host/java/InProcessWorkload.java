@@ -52,11 +52,9 @@ public final class InProcessWorkload implements Workload {
   private long leaseBootMillis;
   private int outputCredit;
   private int pendingPauseId;
-  private boolean isPaused;
+  private SliceState state = SliceState.IDLE;
   private boolean isSuspended;
   private boolean isCheckpointRequested;
-  private boolean isScheduled;
-  private boolean isFinished;
   private int pendingSignal;
 
   public InProcessWorkload(
@@ -80,10 +78,10 @@ public final class InProcessWorkload implements Workload {
   }
 
   private synchronized void schedule() {
-    if (isScheduled || isFinished || isPaused || outputCredit <= 0 || shouldStaySuspended()) {
+    if (state != SliceState.IDLE || outputCredit <= 0 || shouldStaySuspended()) {
       return;
     }
-    isScheduled = true;
+    state = SliceState.SCHEDULED;
     stepExecutor.execute(this::runSlice);
   }
 
@@ -103,25 +101,25 @@ public final class InProcessWorkload implements Workload {
         OptionalInt status = stepper.step();
         if (status.isPresent()) {
           finish(
-              new WorkloadEvent.Exited(Exit.code(status.getAsInt()), cpuMillis(startNanos), true));
+              WorkloadEvent.Exited.byProgram(Exit.code(status.getAsInt()), cpuMillis(startNanos)));
           return;
         }
       }
       reportProgress();
     } catch (ProgramException e) {
       print(2, "mosey: " + e.getMessage() + "\n");
-      finish(new WorkloadEvent.Exited(Exit.code(e.status()), cpuMillis(startNanos), true));
+      finish(WorkloadEvent.Exited.byProgram(Exit.code(e.status()), cpuMillis(startNanos)));
       return;
     } catch (Throwable e) {
       print(2, Stepper.trace(e));
-      finish(new WorkloadEvent.Exited(Exit.code(1), cpuMillis(startNanos), true));
+      finish(WorkloadEvent.Exited.byProgram(Exit.code(1), cpuMillis(startNanos)));
       return;
     }
     cpuNanos += System.nanoTime() - startNanos;
     synchronized (this) {
-      isScheduled = false;
+      state = state.afterSlice();
       if (pendingSignal != 0) {
-        finish(new WorkloadEvent.Exited(Exit.signal(pendingSignal), cpuNanos / 1_000_000, false));
+        finish(WorkloadEvent.Exited.byHost(Exit.signal(pendingSignal), cpuNanos / 1_000_000));
       }
     }
     schedule();
@@ -146,11 +144,11 @@ public final class InProcessWorkload implements Workload {
     int pauseId;
     boolean needsCheckpoint;
     synchronized (this) {
-      if (isFinished) {
+      if (state == SliceState.FINISHED) {
         return false;
       }
       if (pendingSignal != 0) {
-        finish(new WorkloadEvent.Exited(Exit.signal(pendingSignal), cpuNanos / 1_000_000, false));
+        finish(WorkloadEvent.Exited.byHost(Exit.signal(pendingSignal), cpuNanos / 1_000_000));
         return false;
       }
       if (leaseBootMillis != 0 && services.bootMillis().getAsLong() >= leaseBootMillis) {
@@ -162,7 +160,9 @@ public final class InProcessWorkload implements Workload {
       boolean isDue = pace.isOn() && System.nanoTime() - checkpointAtNanos >= 0;
       needsCheckpoint = isCheckpointRequested || isDue;
       isCheckpointRequested = false;
-      isPaused = pauseId != 0;
+      if (pauseId != 0) {
+        state = SliceState.PAUSING;
+      }
     }
     if (pauseId != 0) {
       writeImage(pauseId);
@@ -187,7 +187,7 @@ public final class InProcessWorkload implements Workload {
               : new WorkloadEvent.Paused(pauseId, image));
     } catch (ProgramException | IOException | RuntimeException e) {
       synchronized (this) {
-        isPaused = false;
+        state = state.afterResume();
       }
       if (pauseId != 0) {
         events.accept(new WorkloadEvent.PauseFailed(pauseId, ErrorMessages.of(e)));
@@ -203,10 +203,10 @@ public final class InProcessWorkload implements Workload {
   }
 
   private synchronized void finish(WorkloadEvent finalEvent) {
-    if (isFinished) {
+    if (state == SliceState.FINISHED) {
       return;
     }
-    isFinished = true;
+    state = SliceState.FINISHED;
     if (stepper != null) {
       stepper.close();
     }
@@ -250,8 +250,8 @@ public final class InProcessWorkload implements Workload {
     }
     pendingSignal = number;
     // If a step is running, the exit is reported only after that step returns.
-    if (!isScheduled || stepper == null) {
-      finish(new WorkloadEvent.Exited(Exit.signal(number), cpuNanos / 1_000_000, false));
+    if (!state.hasSlice() || stepper == null) {
+      finish(WorkloadEvent.Exited.byHost(Exit.signal(number), cpuNanos / 1_000_000));
     }
   }
 
@@ -279,13 +279,13 @@ public final class InProcessWorkload implements Workload {
 
   @Override
   public void cancelPause() {
-    resume(null);
+    resume(/* checkpoint= */ null);
   }
 
   @Override
   public synchronized void resume(StoredImage checkpoint) {
     pendingPauseId = 0;
-    isPaused = false;
+    state = state.afterResume();
     schedule();
   }
 
@@ -302,7 +302,7 @@ public final class InProcessWorkload implements Workload {
 
   @Override
   public synchronized void discard() {
-    isFinished = true;
+    state = SliceState.FINISHED;
     services.blockingExecutor().execute(() -> DirectoryCleanup.delete(request.directory()));
   }
 

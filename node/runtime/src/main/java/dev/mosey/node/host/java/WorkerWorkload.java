@@ -2,6 +2,7 @@ package dev.mosey.node.host.java;
 
 import dev.mosey.node.host.workload.CommandLine;
 import dev.mosey.node.host.workload.ErrorMessages;
+import dev.mosey.node.host.workload.ExitDisposition;
 import dev.mosey.node.host.workload.GuestFiles;
 import dev.mosey.node.host.workload.HostSettings;
 import dev.mosey.node.host.workload.Workload;
@@ -62,8 +63,7 @@ public final class WorkerWorkload implements Workload {
   private final Deque<byte[]> sendQueue = new ArrayDeque<>();
   private final FromWorker.Assembler assembler = new FromWorker.Assembler();
   private KeeperWorkload keeperWorkload;
-  private boolean isLeaseExpired;
-  private boolean isDiscarded;
+  private ExitDisposition disposition = ExitDisposition.REPORT_EXIT;
 
   /**
    * True while the JVM is frozen for a pause. The program takes no steps then, but could have other
@@ -242,12 +242,12 @@ public final class WorkerWorkload implements Workload {
     if (isSuspended && keeperWorkload != null) {
       keeperWorkload.thaw(); // It must run to checkpoint.
     }
-    send(new ToWorker.Pack(pauseId, true));
+    send(new ToWorker.Pack(pauseId, /* pause= */ true));
   }
 
   @Override
   public void cancelPause() {
-    resume(null);
+    resume(/* checkpoint= */ null);
   }
 
   @Override
@@ -273,7 +273,7 @@ public final class WorkerWorkload implements Workload {
 
   @Override
   public void checkpoint() {
-    send(new ToWorker.Pack(CHECKPOINT_REQUEST_ID, false));
+    send(new ToWorker.Pack(CHECKPOINT_REQUEST_ID, /* pause= */ false));
   }
 
   @Override
@@ -285,7 +285,7 @@ public final class WorkerWorkload implements Workload {
 
   @Override
   public synchronized void discard() {
-    isDiscarded = true;
+    disposition = ExitDisposition.IGNORE;
     if (keeperWorkload != null) {
       keeperWorkload.kill();
     }
@@ -303,8 +303,9 @@ public final class WorkerWorkload implements Workload {
           events.accept(new WorkloadEvent.Progress(progress.line()));
       case FromWorker.Packed reply -> {
         if (reply.request() > 0) {
+          // The image is already written, so there is no need to wait for the freeze.
           freeze();
-        } // The image is already written, so there is no need to wait for the freeze.
+        }
         services.blockingExecutor().execute(() -> storeImage(reply));
       }
       case FromWorker.NotPacked failure -> {
@@ -337,7 +338,7 @@ public final class WorkerWorkload implements Workload {
               : new WorkloadEvent.Checkpointed(image));
     } catch (IOException | RuntimeException e) {
       if (reply.request() > 0) {
-        resume(null);
+        resume(/* checkpoint= */ null);
         events.accept(new WorkloadEvent.PauseFailed(reply.request(), ErrorMessages.of(e)));
       } else {
         LOG.warn(
@@ -372,9 +373,9 @@ public final class WorkerWorkload implements Workload {
     return new StoredImage(blob, Stepper.FORMAT, reply.stdout(), reply.stderr());
   }
 
-  private synchronized boolean detachAndCheckDiscarded() {
+  private synchronized ExitDisposition detach() {
     keeperWorkload = null;
-    return isDiscarded;
+    return disposition;
   }
 
   /** Receives keeper events on the keeper's threads. */
@@ -406,22 +407,22 @@ public final class WorkerWorkload implements Workload {
 
     @Override
     public void onExited(KeeperWorkload workload, WorkloadExit exit) {
-      if (detachAndCheckDiscarded()) {
-        return;
-      }
       long cpuMillis = (exit.userMicros() + exit.systemMicros()) / 1000;
-      events.accept(
-          isLeaseExpired
-              ? WorkloadEvent.Lost.leaseExpired(cpuMillis)
-              : new WorkloadEvent.Exited(
-                  WorkloadEvent.Exited.toExit(exit),
-                  cpuMillis,
-                  WorkloadEvent.Exited.isUnprompted(exit)));
+      switch (detach()) {
+        case REPORT_EXIT ->
+            events.accept(
+                new WorkloadEvent.Exited(
+                    WorkloadEvent.Exited.toExit(exit),
+                    cpuMillis,
+                    WorkloadEvent.Exited.isUnprompted(exit)));
+        case REPORT_LEASE_EXPIRY -> events.accept(WorkloadEvent.Lost.leaseExpired(cpuMillis));
+        case IGNORE -> {}
+      }
     }
 
     @Override
     public void onRefused(KeeperWorkload workload, StartFailure failure) {
-      detachAndCheckDiscarded();
+      detach();
       RefusalCode code =
           failure.reason() == StartFailure.Reason.DIRECTORY
               ? RefusalCode.NO_DIRECTORY
@@ -431,9 +432,10 @@ public final class WorkerWorkload implements Workload {
 
     @Override
     public void onLost(KeeperWorkload workload, String reason) {
-      if (!detachAndCheckDiscarded()) {
-        events.accept(
-            isLeaseExpired ? WorkloadEvent.Lost.leaseExpired(0) : WorkloadEvent.Lost.of(reason, 0));
+      switch (detach()) {
+        case REPORT_EXIT -> events.accept(WorkloadEvent.Lost.of(reason, 0));
+        case REPORT_LEASE_EXPIRY -> events.accept(WorkloadEvent.Lost.leaseExpired(0));
+        case IGNORE -> {}
       }
     }
 
@@ -441,14 +443,17 @@ public final class WorkerWorkload implements Workload {
     public void onFrozen(KeeperWorkload workload) {
       synchronized (WorkerWorkload.this) {
         if (!isPaused && !isSuspended) {
+          // The thaw covers a resume that came before the freeze completed.
           workload.thaw();
-        } // The thaw covers a resume that came before the freeze completed.
+        }
       }
     }
 
     @Override
     public void onLeaseExpired(KeeperWorkload workload) {
-      isLeaseExpired = true;
+      synchronized (WorkerWorkload.this) {
+        disposition = disposition.afterLeaseExpiry();
+      }
     }
 
     @Override
